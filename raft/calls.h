@@ -1,4 +1,4 @@
-// Calls: requests to another broker and their answers, on the data lane (DESIGN §7: forwarded
+// Calls: requests to another broker and their answers, on the data lane (forwarded
 // requests travel with a correlation id and the client's deadline). On the manager's loop.
 //
 // Every call ends exactly once: with its answer, at its deadline (kTimedOut), or when the stream is

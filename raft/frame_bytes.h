@@ -1,6 +1,6 @@
 // A frame as bytes on a stream, and what guards it on the way: CRC-32C over all of it
-// (docs/formats.md). A transport computes it when it takes a frame, and compares it before it gives
-// anything of the frame away. Any thread; pure.
+// (docs/internals/formats.md). A transport computes it when it takes a frame, and compares it
+// before it gives anything of the frame away. Any thread; pure.
 //
 // Budget: one pass over the bytes at either end. A batch at replication 3 passes four times: twice
 // at its leader (measured: 28 GB/s from memory, 51 GB/s from the cache) and once at each follower,

@@ -1,4 +1,4 @@
-// The bytes of lives, in messages and in the store: docs/formats.md, "Lives".
+// The bytes of lives, in messages and in the store: docs/internals/formats.md, "Lives".
 //
 // Pure; any thread.
 #pragma once

@@ -6,8 +6,7 @@
 //    all writes of the same group before it are durable; completions come in order. Several writes
 //    share a sync. Writes of a group that was removed may be left out, and are done with the
 //    removal.
-// 2. A failed append is final: every later one fails with the same error, and the process is to end
-//    (DESIGN §4).
+// 2. A failed append is final: every later one fails with the same error, and the process ends.
 // 3. `truncate_from` cuts the group's log in memory at once and is part of the same durable record
 //    group.
 // 4. Entries stay readable until ReleaseTo() passed them; the store may forget everything below.

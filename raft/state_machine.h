@@ -2,7 +2,7 @@
 // image.
 //
 // 1. Apply runs on the group's loop, in index order, each committed entry exactly once per life of
-//    the object; it depends on the entry alone (SAFETY R7) and does not block.
+//    the object; it depends on the entry alone and does not block.
 // 2. Install: the leader's side reads a consistent state at one index as chunks; the follower's
 //    side stages them beside the old state and swaps in Finish(), which completes when everything
 //    is durable.

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The long form of ./tests/run.sh: the same layers with the full counts, the whole tree under the sanitizers and
-# clang-tidy. Takes hours on two cores; see docs/testing.md.
+# clang-tidy. Takes hours on two cores; see docs/internals/testing.md.
 #
 #   ./tests/long.sh [LAYER...]     without names: every layer that exists
 set -euo pipefail

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs what is missing, builds, and runs the short form of every test layer; see docs/testing.md.
+# Installs what is missing, builds, and runs the short form of every test layer; see docs/internals/testing.md.
 # Ends with one line "N passed, N failed, N skipped"; the exit code is 0 only when nothing failed.
 #
 #   ./tests/run.sh [LAYER...]      without names: every layer that exists

@@ -13,7 +13,7 @@
 // 3. One is deleted only with what replaces it, in one batch, or at a start when no record names
 //    it.
 //
-// Source: docs/formats.md, "The partition log".
+// Source: docs/internals/formats.md, "The partition log".
 #pragma once
 
 #include <compare>

@@ -1,5 +1,5 @@
 // History: what producers were about to write and what they were told. The format is in
-// docs/formats.md.
+// docs/internals/formats.md.
 //
 // Pure. A batch of records with consecutive sequences is one event. An event `invoke` stands before
 // anything is sent; `ack` and `unknown` end it. What has no end is as good as `unknown`: it may be

@@ -1,5 +1,5 @@
 // SocketPeerStream: a PeerStream on a socket of the broker's own loop, so that no thread hands
-// a small record over on its way (docs/formats.md has the bytes).
+// a small record over on its way (docs/internals/formats.md has the bytes).
 //
 // 1. Each side begins with kPeerPreface, which tells brokers from everybody else who calls.
 // 2. One write is under way; what was sent meanwhile leaves with the next one, gathered.

@@ -1,7 +1,7 @@
 """The test layers, in the order in which they run: cheap and telling ones first.
 
 A layer is a ctest label in one build tree. A layer without tests prints nothing. Budgets are seconds on two
-cores; a layer is stopped when it has taken three times its budget. See docs/testing.md.
+cores; a layer is stopped when it has taken three times its budget. See docs/internals/testing.md.
 """
 
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-# The short form of the simulated seeds, and the proof that they and the scripts can fail; docs/testing.md has the long
+# The short form of the simulated seeds, and the proof that they and the scripts can fail; docs/internals/testing.md has the long
 # forms.
 if(KRONIKA_TEST_BUILD)
   add_test(NAME sim_core_seeds COMMAND kronika-sim core --seeds 1..300)

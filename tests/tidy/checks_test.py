@@ -170,7 +170,7 @@ class Words(TreeTest):
 
     def test_refused_synonym(self):
         glossary = "| term | meaning | not |\n|---|---|---|\n| **leader** | who orders | master, big boss |\n"
-        found = self.problems(words, docs__glossary_md=glossary, a_cc="// Big Boss and masters.\n")
+        found = self.problems(words, docs__internals__glossary_md=glossary, a_cc="// Big Boss and masters.\n")
         self.assertEqual(2, len(found), found)
         self.assertIn("the word here is 'leader'", found[0])
 
@@ -189,25 +189,18 @@ class Look(TreeTest):
 class Citations(TreeTest):
     def setUp(self):
         super().setUp()
-        self.write("docs/safety.md", "| A2 | what | rule |\n| D-7 | rule |\n")
+        self.write("docs/internals/safety.md", "| A2 | what | rule |\n| D-7 | rule |\n")
         self.write("docs/decisions/0009-a.md", "")
 
     def test_clean(self):
         self.assertEqual([], self.problems(
-            citations, a_cc="// Kept (SAFETY A2,\n// D-7), see decision 0009 and docs/safety.md.\nF(B1, B2);  // by design (KIP-951)\n"))
+            citations, a_cc="// Kept (SAFETY A2,\n// D-7), see decision 0009 and docs/internals/safety.md.\nF(B1, B2);  // by design (KIP-951)\n"))
 
     def test_what_does_not_exist(self):
-        for text, why in (("SAFETY A2, A3", "'A3': docs/safety.md has no rule"), ("(R4)", "'R4'"), ("(SAFETY A2,\n// R4)", "'R4'"),
+        for text, why in (("SAFETY A2, A3", "'A3': docs/internals/safety.md has no rule"), ("(R4)", "'R4'"), ("(SAFETY A2,\n// R4)", "'R4'"),
                           ("decision 0010", "no such page"), ("decision D7", "no such page"), ("docs/a.md", "no such page"),
                           ("DESIGN §3", "no such document")):
             self.assert_one(self.problems(citations, a_cc=f"// {text}\n"), why)
-
-    def test_what_is_left_may_only_shrink(self):
-        name = next(iter(citations.LEFT))
-        self.write(name, "// (R1)\n" * citations.LEFT[name])
-        self.assertEqual([], self.problems(citations))
-        self.write(name, "// (R1)\n" * (citations.LEFT[name] + 1))
-        self.assertEqual(citations.LEFT[name] + 1, len(self.problems(citations)))
 
 
 class Planted(TreeTest):

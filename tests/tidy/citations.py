@@ -4,33 +4,8 @@ import re
 
 from tree import CODE, blank
 
-SAFETY = "docs/safety.md"
+SAFETY = "docs/internals/safety.md"
 DECISIONS = "docs/decisions/"
-# Dead citations in files that are being mended. A number may only shrink; a file with none goes from the list.
-LEFT = {
-    "broker/broker.h": 1,
-    "broker/partition/isr.h": 1,
-    "broker/partition/partition.h": 1,
-    "broker/partition/partition_state.h": 1,
-    "broker/partition/producer_state.h": 1,
-    "broker/partition/replicas_fence.cc": 2,
-    "raft/README.md": 1,
-    "raft/beats.h": 1,
-    "raft/calls.h": 1,
-    "raft/core/follower.cc": 1,
-    "raft/core/node.h": 1,
-    "raft/core/node_impl.h": 1,
-    "raft/core/options.h": 1,
-    "raft/core/ready.cc": 1,
-    "raft/core/types.h": 1,
-    "raft/group.cc": 1,
-    "raft/group.h": 2,
-    "raft/group_manager.h": 1,
-    "raft/leader_states.h": 1,
-    "raft/log_store.h": 1,
-    "raft/state_machine.h": 1,
-    "raft/super_frame.h": 1,
-}
 
 RULE = r"[A-Z]-?\d{1,2}\b"
 AND = r"(?:,? and|,)\s+(?:(?://|#)\s*)?"  # a list may go on in the comment's next line
@@ -71,7 +46,5 @@ def check(tree):
         text = tree.text(name)
         if name.startswith("tests/tidy/") or not ANY.search(text):
             continue
-        found = list(dead(name, comments(name, text), rules, tree.names))
-        if len(found) > LEFT.get(name, 0):
-            for position, citation, why in found:
-                yield f"{name}:{text.count(chr(10), 0, position) + 1}: '{citation}': {why}; say in words what holds"
+        for position, citation, why in dead(name, comments(name, text), rules, tree.names):
+            yield f"{name}:{text.count(chr(10), 0, position) + 1}: '{citation}': {why}; say in words what holds"

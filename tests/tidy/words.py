@@ -1,13 +1,13 @@
 """The language of the repository: one word per thing, no leftovers, nothing that only one machine has.
 
-Refused synonyms are the third column of the table in docs/glossary.md.
+Refused synonyms are the third column of the table in docs/internals/glossary.md.
 """
 
 import re
 
 from tree import TEXT
 
-GLOSSARY = "docs/glossary.md"
+GLOSSARY = "docs/internals/glossary.md"
 # These files have to name what they refuse; the last one, to the program `ip`.
 EXEMPT = (GLOSSARY, "tests/tidy/words.py", "tests/tidy/checks_test.py", "tests/support/hosts.py")
 

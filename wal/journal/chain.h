@@ -1,8 +1,8 @@
 // Decides from the scans of all files where the chain begins and ends and what is damaged: torn,
 // corrupt, rolled back.
 //
-// A pure function; any thread. The table is in docs/formats.md ("The chain, and what a damaged one
-// means"); each of its rows is a test. Source: SAFETY A1, A5, A11, E.
+// A pure function; any thread. The table is in docs/internals/formats.md ("The chain, and what a
+// damaged one means"); each of its rows is a test. Source: SAFETY A1, A5, A11, E.
 #pragma once
 
 #include <vector>

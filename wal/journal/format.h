@@ -1,6 +1,7 @@
 // The bytes of a group commit: constants, encoding and decoding.
 //
-// Pure functions; any thread. Decoding trusts no byte. Source: docs/formats.md, "The journal".
+// Pure functions; any thread. Decoding trusts no byte. Source: docs/internals/formats.md, "The
+// journal".
 #pragma once
 
 #include <optional>

@@ -1,7 +1,7 @@
 // Gathers records into one group commit: one copy into an aligned buffer, with the checksum taken
 // while the bytes are in the cache.
 //
-// Any thread. Source: docs/formats.md, "Group commits".
+// Any thread. Source: docs/internals/formats.md, "Group commits".
 #pragma once
 
 #include <vector>

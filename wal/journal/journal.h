@@ -19,7 +19,7 @@
 // applied; ReleaseTo() per group; RewriteForward() if OldestIsPinned(); P =
 // CheckpointPosition(from); store (id, P) durably; Checkpoint({id, P}).
 //
-// Source: docs/formats.md, "The journal"; SAFETY A1, A2, A5, A7, A11, B5, B11, E.
+// Source: docs/internals/formats.md, "The journal"; SAFETY A1, A2, A5, A7, A11, B5, B11, E.
 #pragma once
 
 #include <functional>

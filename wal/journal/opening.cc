@@ -8,7 +8,7 @@
 // 2. A file that holds a group commit from the replay's start on, or a broken piece of one, is not
 //    written to.
 //
-// Source: docs/formats.md, "The journal"; SAFETY A1, A5, A11, E.
+// Source: docs/internals/formats.md, "The journal"; SAFETY A1, A5, A11, E.
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // What the journal stores, in its own terms: group, index, term and bytes. Raft's types are
 // translated in raft/journal_log_store.
 //
-// Values only; any thread. Source: docs/formats.md, "The journal".
+// Values only; any thread. Source: docs/internals/formats.md, "The journal".
 #pragma once
 
 #include <compare>

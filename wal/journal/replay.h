@@ -1,7 +1,7 @@
 // Replays the records of the chain, in its order, into the state of each group.
 //
-// Any thread. Later wins; rewritten entries only fill (SAFETY A7). Source: docs/formats.md,
-// "Records"; SAFETY E.
+// Any thread. Later wins; rewritten entries only fill (SAFETY A7). Source:
+// docs/internals/formats.md, "Records"; SAFETY E.
 #pragma once
 
 #include <map>

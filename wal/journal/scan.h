@@ -1,8 +1,8 @@
 // Finds the group commits in the blocks of one journal file, whole and broken ones.
 //
 // Pure functions; any thread. A whole commit's blocks are not looked into for others; behind a
-// broken one every block is. Source: docs/formats.md, "The chain, and what a damaged one means";
-// SAFETY A11.
+// broken one every block is. Source: docs/internals/formats.md, "The chain, and what a damaged one
+// means"; SAFETY A11.
 #pragma once
 
 #include <functional>

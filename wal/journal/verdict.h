@@ -1,7 +1,8 @@
 // The verdict of an open on the journal: where its chain ends, and which groups lost records to
 // damage.
 //
-// Values only. Source: docs/formats.md, "The chain, and what a damaged one means"; SAFETY A11, E.
+// Values only. Source: docs/internals/formats.md, "The chain, and what a damaged one means"; SAFETY
+// A11, E.
 #pragma once
 
 #include <cstdint>

@@ -8,7 +8,7 @@
 // 2. Timestamps in the .timeindex are strictly ascending; the last entry is made at roll and close.
 //
 // Source: Kafka's documentation of the log ("Index entries"), checked with its dump tool
-// (docs/testing.md).
+// (docs/internals/testing.md).
 #pragma once
 
 #include <cstdint>

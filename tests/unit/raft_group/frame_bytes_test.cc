@@ -1,4 +1,5 @@
-// A frame's bytes on a stream: the example of docs/formats.md, and that no altered byte gets by.
+// A frame's bytes on a stream: the example of docs/internals/formats.md, and that no altered byte
+// gets by.
 #include "raft/frame_bytes.h"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
-// Every row of the two tables of docs/formats.md ("The chain, and what a damaged one means"), and
-// of the replay's rules.
+// Every row of the two tables of docs/internals/formats.md ("The chain, and what a damaged one
+// means"), and of the replay's rules.
 #include "wal/journal/chain.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// The example of docs/formats.md, byte for byte.
+// The example of docs/internals/formats.md, byte for byte.
 #include "wal/journal/format.h"
 
 #include <fmt/format.h>
@@ -39,7 +39,7 @@ TEST(JournalFormat, TheExampleOfTheFormatPageIsWhatIsWritten) {
                  .append_time_ms = 1000,
                  .payload = Slice::CopyOf("hello")};
   const GatheredCommit commit = Gather(header, {entry});
-  std::ifstream page("docs/formats.md");
+  std::ifstream page("docs/internals/formats.md");
   std::stringstream text;
   text << page.rdbuf();
   EXPECT_NE(text.str().find(Hex(commit.bytes.bytes())), std::string::npos)
