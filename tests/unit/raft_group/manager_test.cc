@@ -274,12 +274,21 @@ TEST_F(ManagerTest, AFollowerTakesOfATurnWhatThereIsRoomFor) {
 // minute.
 TEST_F(ManagerTest, AlteredFramesAreCountedAndSentAgain) {
   ASSERT_TRUE(RunUntil([&] { return Leader() != nullptr; }, seconds(10)));
+  const auto damaged = [&] {
+    std::uint64_t sum = 0;
+    for (const auto& broker : brokers_) {
+      for (const auto& peer : broker->manager.Peers()) sum += peer.counters.damaged;
+    }
+    return sum;
+  };
   network_.options.flips = 0.05;
   std::size_t proposed = 0;
   for (int i = 0; i < 300; ++i) {
     if (Broker* leader = Leader())
       proposed += leader->group().Propose(EntryType::kData, Slice::CopyOf("entry")) ? 1 : 0;
     scheduler_.RunFor(milliseconds(100));
+    // At once: altered frames that get by soon break a check of the core.
+    ASSERT_EQ(damaged(), network_.counters().altered);
   }
   network_.options.flips = 0;
   ASSERT_GT(proposed, 100U);
@@ -292,16 +301,12 @@ TEST_F(ManagerTest, AlteredFramesAreCountedAndSentAgain) {
   };
   ASSERT_TRUE(RunUntil(level, seconds(60)));
   for (const auto& text : brokers_.front()->applied) EXPECT_TRUE(text.empty() || text == "entry");
-  std::uint64_t damaged = 0;
   for (const auto& broker : brokers_) {
-    for (const auto& peer : broker->manager.Peers()) {
-      damaged += peer.counters.damaged;
-      EXPECT_EQ(peer.counters.undecodable, 0U);
-    }
+    for (const auto& peer : broker->manager.Peers()) EXPECT_EQ(peer.counters.undecodable, 0U);
     EXPECT_LE(broker->errors.lines.size(), 2U) << "one line a peer and minute";
   }
   EXPECT_GT(network_.counters().altered, 20U);
-  EXPECT_EQ(damaged, network_.counters().altered);
+  EXPECT_EQ(damaged(), network_.counters().altered);
 }
 
 // A life that the cluster has not taken yet: it has its groups, and says nothing in them.
