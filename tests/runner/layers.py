@@ -28,6 +28,7 @@ QUICK = "^(unit|script|property)$"
 
 LAYERS = (
     Layer("tidy", "^tidy$", short_budget_seconds=150),
+    Layer("lint", "^lint$", short_budget_seconds=300),
     Layer("unit", "^unit$", short_budget_seconds=90),
     Layer("script", "^script$", short_budget_seconds=30),
     Layer("property", "^property$", short_budget_seconds=60),

@@ -1,8 +1,12 @@
-# Each check is one test of the layer tidy; checks_test shows that every check can fail.
+# Each check is one test of the layer tidy or lint; checks_test shows that every check can fail.
 if(KRONIKA_TEST_BUILD)
   foreach(check arrows sizes words look citations planted switches format clang)
     add_test(NAME tidy_${check} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/check.py ${check})
     set_tests_properties(tidy_${check} PROPERTIES LABELS tidy SKIP_RETURN_CODE 77)
+  endforeach()
+  foreach(check lint_cpp lint_python)
+    add_test(NAME ${check} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/check.py ${check})
+    set_tests_properties(${check} PROPERTIES LABELS lint SKIP_RETURN_CODE 77)
   endforeach()
   add_test(NAME tidy_checks_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/checks_test.py)
   set_tests_properties(tidy_checks_test PROPERTIES LABELS tidy)

@@ -5,12 +5,16 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 import arrows  # noqa: E402
+import changes  # noqa: E402
 import citations  # noqa: E402
 import clang  # noqa: E402
 import format as form  # noqa: E402
+import lint_cpp  # noqa: E402
+import lint_python  # noqa: E402
 import look  # noqa: E402
 import planted  # noqa: E402
 import sizes  # noqa: E402
@@ -153,6 +157,38 @@ class Clang(TreeTest):
         self.assert_one(self.compiled("// Purpose.\nclass B {\n  int unused_ = 0;\n};\n"), "broker/a.cc:3: private field")
 
 
+class Lint(TreeTest):
+    def commit(self, check, name, text):
+        """Makes this file the old code."""
+        self.write(name, text)
+        for settings in (".clang-tidy", ".ruff.toml"):
+            self.write(settings, (Path(__file__).resolve().parents[2] / settings).read_text())
+        self.write("build/dev/compile_commands.json", json.dumps([{"file": str(self.root / name), "command": "g++ -std=c++23"}]))
+        for command in ("init", "add .", "-c user.name=test -c user.email=test@localhost -c commit.gpgsign=false commit -m old"):
+            changes.git(Tree(self.root), *command.split()).check_returncode()
+        self.enterContext(mock.patch.object(changes, "SINCE", "HEAD"))
+        if reason := check.skip(Tree(self.root)):
+            self.skipTest(reason)
+        self.assertEqual([], self.problems(check))
+
+    def test_a_new_line_of_cpp(self):
+        self.commit(lint_cpp, "tests/a.cc", "int old = 0;\n")
+        self.assert_one(self.problems(lint_cpp, tests__a_cc="int old = 0;\nint young = 0;\n"), "tests/a.cc:2: variable 'young'")
+
+    def test_a_new_header(self):
+        self.commit(lint_cpp, "base/a.cc", "")
+        self.assert_one(self.problems(lint_cpp, base__b_h="#pragma once\nstruct B { B(int); };\n"), "base/b.h:2: single-argument")
+
+    def test_a_new_line_of_python(self):
+        self.commit(lint_python, "tests/a.py", "import os\n")
+        self.assert_one(self.problems(lint_python, tests__a_py="import os\nimport re\n"), "tests/a.py:2:")
+
+    def test_annotations_outside_tests(self):
+        self.commit(lint_python, "tests/a.py", "")
+        untyped = "def f(x):\n    return x\n"
+        self.assert_one(self.problems(lint_python, tests__b_py=untyped, bench__b_py=untyped), "bench/b.py:1:")
+
+
 class Words(TreeTest):
     def test_leftovers(self):
         self.assert_one(self.problems(words, a_cc="// TO" "DO: later\n"), "unfinished")
@@ -194,10 +230,12 @@ class Citations(TreeTest):
 
     def test_clean(self):
         self.assertEqual([], self.problems(
-            citations, a_cc="// Kept (SAFETY A2,\n// D-7), see decision 0009 and docs/internals/safety.md.\nF(B1, B2);  // by design (KIP-951)\n"))
+            citations,
+            a_cc="// Kept (SAFETY A2,\n// D-7), see decision 0009 and docs/internals/safety.md.\nF(B1, B2);  // by design (KIP-951)\n"))
 
     def test_what_does_not_exist(self):
-        for text, why in (("SAFETY A2, A3", "'A3': docs/internals/safety.md has no rule"), ("(R4)", "'R4'"), ("(SAFETY A2,\n// R4)", "'R4'"),
+        for text, why in (("SAFETY A2, A3", "'A3': docs/internals/safety.md has no rule"), ("(R4)", "'R4'"),
+                          ("(SAFETY A2,\n// R4)", "'R4'"),
                           ("decision 0010", "no such page"), ("decision D7", "no such page"), ("docs/a.md", "no such page"),
                           ("DESIGN §3", "no such document")):
             self.assert_one(self.problems(citations, a_cc=f"// {text}\n"), why)
