@@ -22,8 +22,15 @@ data_dir: /var/lib/kronika
 # HOST:PORT)
 # peer_listener: 127.0.0.1:9192
 
-# Where /livez, /readyz, /metrics and /v1/status are. (address; HOST:PORT)
+# Where /livez, /readyz, /metrics, /v1/status and /console/ are. (address; HOST:PORT)
 # admin_listener: 127.0.0.1:9644
+
+# Who may see the web console, which shows records and has no login: this machine (local), everybody
+# who reaches admin_listener (open), or nobody (off). (choice; local, open, off)
+# console: local
+
+# More host names under which browsers may open the console, such as that of a proxy. (list; HOST)
+# console_hosts:
 
 # Where other brokers are, if they are not found under the addresses of the founding text and of the
 # cluster, which are tried, too. This broker's own entry is what the others are told. (list;

@@ -158,6 +158,16 @@ Status SetPeers(std::vector<Peer>& field, std::string_view text) {
   });
 }
 
+Status SetHosts(std::vector<std::string>& field, std::string_view text) {
+  field.clear();
+  return EachPart(text, [&](std::string_view part) -> Status {
+    if (part.find_first_of(":/* ") != std::string_view::npos)
+      return Refuse(fmt::format("'{}' is not a host name; leave out scheme, port and *", part));
+    field.emplace_back(part);
+    return {};
+  });
+}
+
 // "name=value,name=value"; a part without '=' belongs to the value before it (lists have commas,
 // too).
 Status SetConfigs(metadata::ConfigMap& field, std::string_view text,
@@ -210,8 +220,20 @@ constexpr OptionDefinition kTable[] = {
      "Where other brokers are listened for; 0.0.0.0:9192 if they are on other hosts.",
      [](Options& o, std::string_view text) { return SetAddress(o.peer_listener, text); }},
     {"admin_listener", "address", "127.0.0.1:9644", "HOST:PORT",
-     "Where /livez, /readyz, /metrics and /v1/status are.",
+     "Where /livez, /readyz, /metrics, /v1/status and /console/ are.",
      [](Options& o, std::string_view text) { return SetAddress(o.admin_listener, text); }},
+    {"console", "choice", "local", "local, open, off",
+     "Who may see the web console, which shows records and has no login: this machine (local), "
+     "everybody who reaches admin_listener (open), or nobody (off).",
+     [](Options& o, std::string_view text) {
+       return SetChoice(o.console, text,
+                        {{"local", ConsoleMode::kLocal},
+                         {"open", ConsoleMode::kOpen},
+                         {"off", ConsoleMode::kOff}});
+     }},
+    {"console_hosts", "list", "", "HOST",
+     "More host names under which browsers may open the console, such as that of a proxy.",
+     [](Options& o, std::string_view text) { return SetHosts(o.console_hosts, text); }},
     {"cluster_peers", "list", "", "ID@HOST:PORT",
      "Where other brokers are, if they are not found under the addresses of the founding text and "
      "of "
@@ -294,7 +316,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 21);
+static_assert(std::size(kTable) == 23);
 
 struct Unit {
   std::string_view name;

@@ -30,6 +30,7 @@ namespace kronika::config {
 
 enum class JournalIo : std::uint8_t { kAuto, kUring, kThread };
 enum class LogFormat : std::uint8_t { kText, kJson };
+enum class ConsoleMode : std::uint8_t { kLocal, kOpen, kOff };
 
 struct Peer {
   BrokerId broker = kNoBroker;
@@ -46,6 +47,8 @@ struct Options {
       advertised_listeners;  // what clients are told; complete after Load()
   HostPort peer_listener;
   HostPort admin_listener;
+  ConsoleMode console = ConsoleMode::kLocal;
+  std::vector<std::string> console_hosts;
   std::vector<Peer> cluster_peers;  // beside what founding text and metadata log say
   std::string durability;           // "fsync", the only mode that exists
   std::uint32_t journal_files = 0;

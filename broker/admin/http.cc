@@ -21,7 +21,8 @@ using asio::ip::tcp;
 using boost::system::error_code;
 
 constexpr std::uint32_t kHeaderBytesMax = 8 * 1024;
-constexpr std::uint64_t kBodyBytesMax = 64 * 1024;
+// The console sends its offsets in every partition of a topic.
+constexpr std::uint64_t kBodyBytesMax = 1024 * 1024;
 constexpr Duration kAcceptPause = std::chrono::milliseconds(100);
 constexpr auto kWhat = "the admin port";
 
@@ -57,7 +58,10 @@ class Server final : public HttpServer {
   Status Bind();
   void Stop() override;
   std::uint16_t port() const override { return port_; }
-  HttpAnswer Handle(const HttpRequest& request) const { return handler_(request); }
+  HttpAnswer Handle(const HttpRequest& request) const {
+    auto answer = options_.console ? options_.console(request) : std::nullopt;
+    return answer ? std::move(*answer) : handler_(request);
+  }
   Duration request_time_max() const { return options_.request_time_max; }
   void Remove(std::uint64_t session) { sessions_.erase(session); }
 
@@ -104,11 +108,12 @@ void HttpSession::OnRead(error_code error) {
   if (server_ == nullptr) return;
   if (error) return End();
   const auto& request = parser_->get();
-  const auto method = request.method_string();
-  const auto target = request.target();
-  HttpAnswer answer = server_->Handle({.method = {method.data(), method.size()},
-                                       .target = {target.data(), target.size()},
-                                       .from_this_machine = IsFromThisMachine(stream_.socket())});
+  HttpRequest asked{.method = request.method_string(),
+                    .target = request.target(),
+                    .from_this_machine = IsFromThisMachine(stream_.socket()),
+                    .body = request.body()};
+  for (const auto& field : request) asked.headers.push_back({field.name_string(), field.value()});
+  HttpAnswer answer = server_->Handle(asked);
   if (!answer.later) return Respond(std::move(answer));
   answer.later([self = shared_from_this()](HttpAnswer known) { self->Respond(std::move(known)); });
 }
@@ -122,9 +127,12 @@ void HttpSession::Respond(HttpAnswer answer) {
   response_.set(http::field::content_type,
                 beast::string_view(answer.content_type.data(), answer.content_type.size()));
   response_.set(http::field::cache_control, "no-store");
+  for (const auto& header : answer.headers) response_.set(header.name, header.value);
   response_.keep_alive(request.keep_alive());
   response_.content_length(answer.body.size());
   if (request.method() != http::verb::head) response_.body() = std::move(answer.body);
+  // The time for the request may have run out while its answer was made.
+  stream_.expires_after(server_->request_time_max());
   http::async_write(
       stream_, response_,
       [self = shared_from_this()](error_code failed, std::size_t) { self->OnWritten(failed); });

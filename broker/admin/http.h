@@ -2,7 +2,7 @@
 //
 // One loop. Invariants:
 // 1. At most `connections_max` connections; further ones are closed at once.
-// 2. A request's header is at most 8 KiB and its body 64 KiB, and each request arrives within
+// 2. A request's header is at most 8 KiB and its body 1 MiB, and each request arrives within
 //    `request_time_max`.
 // 3. After Stop() the handler is not called any more.
 #pragma once
@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/loop.h"
@@ -27,6 +28,8 @@ struct HttpServerOptions {
   std::uint16_t port = 9644;  // 0 = the system chooses
   std::size_t connections_max = 64;
   Duration request_time_max = std::chrono::seconds(30);
+  // Asked before the handler, which gets the requests that this does not answer. May be empty.
+  std::function<std::optional<HttpAnswer>(const HttpRequest&)> console = {};
 };
 
 // What the server runs on; outlives it. `io` is the loop's own.

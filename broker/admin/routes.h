@@ -7,6 +7,7 @@
 //   GET /metrics       Prometheus text (metrics.h)
 //   GET /v1/founding   the founding text of the cluster as it is now
 //   /v1/brokers...     broker_routes.h
+// The console, at / and /console/, is answered by cmd/web.
 #pragma once
 
 #include <functional>
@@ -31,12 +32,18 @@ struct Readiness {
   std::string reason = {};  // why not; if it is: what people should know all the same
 };
 
+struct HttpHeader {
+  std::string_view name;
+  std::string_view value;
+};
+
 struct HttpAnswer {
   int status = 200;
   std::string_view content_type = "text/plain; charset=utf-8";
   std::string body = {};
   // Set: the answer is not known yet; called once with whom to tell.
   std::function<void(std::function<void(HttpAnswer)>)> later = {};
+  std::vector<HttpHeader> headers = {};  // of texts that last as long as the program
 };
 
 // What the broker tells; read at each request.
@@ -72,6 +79,11 @@ struct HttpRequest {
   std::string_view method;
   std::string_view target;  // path and query
   bool from_this_machine = false;
+  std::vector<HttpHeader> headers = {};
+  std::string_view body = {};
+
+  // The value of the first header with this name, in whatever case it was written.
+  std::optional<std::string_view> Header(std::string_view name) const;
 };
 
 HttpAnswer Answer(const HttpRequest& request, const Source& source);

@@ -11,6 +11,7 @@
 #include "cmd/kronika/command.h"
 #include "cmd/kronika/node_file.h"
 #include "cmd/kronika/peer_addresses.h"
+#include "cmd/web/console.h"
 
 namespace kronika::cmd {
 namespace {
@@ -22,11 +23,12 @@ constexpr Duration kReadyInterval = std::chrono::milliseconds(20);
 
 broker::ServerOptions ServerOptionsOf(const config::Options& options,
                                       const metadata::BrokerSettings& settings,
-                                      std::size_t connections_max) {
+                                      std::size_t connections_max, web::Console& console) {
   broker::ServerOptions out{
       .memory = {.bytes_max = static_cast<std::size_t>(settings.request_memory_bytes_max)},
       .connections_max = connections_max,
       .admin = {.host = options.admin_listener.host, .port = options.admin_listener.port}};
+  out.admin.console = [&console](const auto& request) { return console.Answer(request); };
   for (const auto& listener : options.listeners) {
     out.listeners.push_back(
         {.name = listener.name,
@@ -98,7 +100,7 @@ broker::BrokerConfig BrokerConfigOf(const config::Options& options,
 }  // namespace
 
 Daemon::Daemon(const config::Options& options, const DescriptorShares& descriptors,
-               std::unique_ptr<SpdlogLog> log)
+               std::unique_ptr<SpdlogLog> log, web::Console& console)
     : options_(options),
       descriptors_(descriptors),
       settings_(metadata::ResolveBrokerSettings(options.broker_defaults)),
@@ -106,9 +108,13 @@ Daemon::Daemon(const config::Options& options, const DescriptorShares& descripto
       writers_("writer", options.workers - 1),
       rng_(SystemEntropy()),
       process_nonce_(metadata::DrawNonce(rng_)),
-      source_(options.node_id, std::string(ThisBuild().version)) {}
+      source_(options.node_id, std::string(ThisBuild().version)),
+      console_(console) {
+  console_.Attach(loop_, source_);
+}
 
 Daemon::~Daemon() {
+  console_.Detach();
   // The broker goes before what it stands on, the server's handlers before the broker.
   server_.reset();
   broker_.reset();
@@ -136,7 +142,7 @@ Status Daemon::Open() {
   directory_ = std::move(*directory);
   auto server = broker::Server::Open(
       {.loop = &loop_, .writers = Writers(), .log = log_.get(), .source = &source_},
-      ServerOptionsOf(options_, settings_, descriptors_.clients));
+      ServerOptionsOf(options_, settings_, descriptors_.clients, console_));
   if (!server) return std::unexpected(std::move(server).error());
   server_ = std::move(*server);
   source_.Attach(server_.get());

@@ -23,12 +23,17 @@
 #include "cmd/kronika/signals.h"
 #include "raft/peers/peer_transport.h"
 
+namespace kronika::web {
+class Console;
+}
+
 namespace kronika::cmd {
 
 class Daemon {
  public:
+  // `console` outlives the daemon.
   Daemon(const config::Options& options, const DescriptorShares& descriptors,
-         std::unique_ptr<SpdlogLog> log);
+         std::unique_ptr<SpdlogLog> log, web::Console& console);
   ~Daemon();
 
   // Until the process is asked to end or cannot go on; the exit code.
@@ -57,6 +62,7 @@ class Daemon {
   SeededRng rng_;
   const std::uint64_t process_nonce_;
   broker::BrokerSource source_;
+  web::Console& console_;
   std::unique_ptr<DataDirectory> directory_;
   std::unique_ptr<raft::PeerTransport> transport_;
   std::unique_ptr<broker::Broker> broker_;

@@ -1,6 +1,7 @@
 // `kronika start`: reads the node file and runs the daemon until SIGTERM or SIGINT.
 #include <fmt/format.h>
 
+#include <cstdlib>
 #include <memory>
 
 #include "cmd/kronika/build_info.h"
@@ -9,6 +10,7 @@
 #include "cmd/kronika/descriptors.h"
 #include "cmd/kronika/node_file.h"
 #include "cmd/kronika/signals.h"
+#include "cmd/web/console.h"
 
 namespace kronika::cmd {
 namespace {
@@ -52,8 +54,15 @@ int RunDaemon(const config::Options& options, Signals& signals) {
   if (!log) return PrintError(log.error());
   LogFirstLine(**log, options);
   const DescriptorShares descriptors = TakeDescriptors(**log, options);
-  Daemon daemon(options, descriptors, std::move(*log));
-  return daemon.Run(signals);
+  web::Console console(options, ThisBuild().version);
+  if (options.console == config::ConsoleMode::kOpen) {
+    (*log)->Warn("the console is open: everybody who reaches {} can read all records",
+                 options.admin_listener.Describe());
+  }
+  const int exit_code = Daemon(options, descriptors, std::move(*log), console).Run(signals);
+  // The broker and its log are closed. A thread of the console may still wait for a silent broker.
+  if (console.busy()) std::_Exit(exit_code);
+  return exit_code;
 }
 
 int Start(const Arguments& arguments) {

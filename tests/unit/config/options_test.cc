@@ -43,6 +43,16 @@ TEST(Options, DefaultsAreWhatTheTableSays) {
   EXPECT_EQ(options->PeerAddress().Describe(), "127.0.0.1:9192");
 }
 
+TEST(Options, TheConsoleIsLocalUntilItIsOpened) {
+  EXPECT_EQ(Load(Yaml("admin_listener: 0.0.0.0:9644\nallow_insecure: true\n"))->console,
+            ConsoleMode::kLocal);
+  EXPECT_EQ(Load(Yaml("console: off\n"))->console, ConsoleMode::kOff);
+  EXPECT_EQ(Load(Yaml("console_hosts: [a.test, b]\n"))->console_hosts,
+            (std::vector<std::string>{"a.test", "b"}));
+  ExpectRefused("console: true\n", "none of local, open, off");
+  ExpectRefused("console_hosts: a.test:443\n", "leave out scheme, port");
+}
+
 TEST(Options, LaterSourcesWin) {
   auto sources =
       Yaml("rack: file\njournal_io: thread\nlog_level: warn\ntopic_defaults:\n  retention.ms: 1\n");

@@ -84,6 +84,21 @@ TEST_F(HttpTest, AnswersAndKeepsTheConnection) {
   EXPECT_FALSE(client.Closed());
 }
 
+TEST_F(HttpTest, TheConsoleIsAskedFirstWithHeadersAndBody) {
+  Open({.console = [](const HttpRequest& request) -> std::optional<HttpAnswer> {
+    if (request.target != "/mine") return std::nullopt;
+    return HttpAnswer{.body = std::string(request.Header("Host").value_or("")).append(request.body),
+                      .headers = {{"Location", "there"}}};
+  }});
+  net::SocketClient client(server->port());
+  client.Send("POST /mine HTTP/1.1\r\nhOST: name\r\nContent-Length: 3\r\n\r\na=b");
+  ASSERT_TRUE(Until([&] { return client.Receive().ends_with("namea=b"); }));
+  EXPECT_NE(client.Receive().find("Location: there\r\n"), std::string::npos);
+  EXPECT_EQ(last, "");
+  client.Send("GET /other HTTP/1.1\r\n\r\n");
+  EXPECT_TRUE(Until([&] { return last == "GET /other"; }));
+}
+
 TEST_F(HttpTest, EndsWhatIsNotHttpOrTooLong) {
   Open();
   net::SocketClient noise(server->port());

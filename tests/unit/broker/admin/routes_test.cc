@@ -220,6 +220,8 @@ TEST(AdminRoutes, ABrokersStateIsToldAndChanged) {
 TEST(AdminRoutes, RefusesWhatItDoesNotKnow) {
   FakeSource source;
   EXPECT_EQ(Answer({"GET", "/v2"}, source).status, 404);
+  EXPECT_EQ(Answer({"POST", "/v1/brokers/2/drain", true, {{"origin", "null"}}}, source).status, 403)
+      << "a web page in a browser on this machine";
   EXPECT_EQ(Answer({"GET", "/v1/founding"}, source).status, 503) << "not while starting";
   EXPECT_EQ(Answer({"POST", "/livez"}, source).status, 405);
   const std::string replace = "/v1/brokers/3/replace?uuid=AgEAAAAAAAAAAAAAAAAAAA";

@@ -1,0 +1,20 @@
+# The console: the web page of the admin port (page/) and the routes behind it.
+set(KRONIKA_PAGE AUTO CACHE STRING "The console's page: AUTO (if npm can install its packages), ON (or fail), OFF")
+find_package(fmt REQUIRED)
+pkg_check_modules(ABSL_STRINGS REQUIRED IMPORTED_TARGET absl_strings)
+
+file(GLOB page_sources CONFIGURE_DEPENDS LIST_DIRECTORIES false page/*)
+set(page_files ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc)
+# Each run of cmake tries again: npm or the network may be there by now.
+file(TOUCH ${CMAKE_CURRENT_BINARY_DIR}/configured)
+add_custom_command(OUTPUT ${page_files}
+  COMMAND ${CMAKE_COMMAND} -DKRONIKA_PAGE=${KRONIKA_PAGE} -DOUTPUT=${page_files} -P ${CMAKE_CURRENT_SOURCE_DIR}/bundle.cmake
+  DEPENDS bundle.cmake page_files.cc.in ${page_sources} ${CMAKE_CURRENT_BINARY_DIR}/configured
+  COMMENT "the console's page" VERBATIM)
+
+kronika_library(kronika_web
+  SOURCES access.cc form.cc excerpt.cc record_scan.cc inquiry.cc cluster_view.cc topics_view.cc groups_view.cc records_view.cc
+    console.cc ${page_files}
+  DEPS kronika_client_commands kronika_config kronika_broker_admin kronika_asio_loop fmt::fmt)
+target_link_libraries(kronika_web PRIVATE PkgConfig::ABSL_STRINGS)
+target_link_libraries(kronika PRIVATE kronika_web)

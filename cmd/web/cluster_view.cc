@@ -1,0 +1,96 @@
+// The views of brokers and health, and of configs; see views.h.
+#include <fmt/format.h>
+
+#include <tuple>
+
+#include "cmd/client/configs.h"
+#include "cmd/web/views.h"
+#include "proto/kafka/describe_log_dirs.h"
+
+namespace kronika::web {
+namespace {
+
+void AddDisk(std::int32_t broker, Inquiry& inquiry, Json& out) {
+  kafka::DescribeLogDirsRequest request;
+  request.topics.emplace();  // of no topic
+  const auto answer = inquiry.Ask(broker, request);
+  if (!answer || answer->results.empty() || answer->results.front().total_bytes <= 0) return;
+  out.Set("disk_bytes", answer->results.front().total_bytes);
+  out.Set("usable_bytes", answer->results.front().usable_bytes);
+}
+
+void AddBrokers(const LocalFacts& local, const cmd::Health& health, Inquiry& inquiry, Json& out) {
+  out.Objects("brokers", local.brokers, [&](const broker::admin::BrokerEntry& broker) {
+    const std::int32_t id = broker.id.value;
+    out.Set("id", id);
+    out.Set("address", broker.address);
+    out.Set("rack", broker.rack);
+    out.Set("state", broker.state);
+    out.Set("alive", broker.alive && std::ranges::count(health.missing, id) == 0);
+    out.Set("votes", broker.votes);
+    out.Set("replicas", broker.replicas);
+    out.Set("leads", broker.leads);
+    if (inquiry.cluster().brokers().contains(id)) AddDisk(id, inquiry, out);
+  });
+}
+
+void AddTotals(const client::ClusterInfo& info, Json& out) {
+  std::size_t partitions = 0;
+  for (const auto& topic : info.topics) partitions += topic.partitions.size();
+  out.Set("cluster", info.cluster_id);
+  out.Set("controller", info.controller);
+  out.Set("topics", info.topics.size());
+  out.Set("partitions", partitions);
+}
+
+}  // namespace
+
+Status ShowCluster(const Question& question, Inquiry& inquiry, Json& out) {
+  const LocalFacts& local = question.local;
+  cmd::Health health;
+  if (const Status described = inquiry.Describe(std::nullopt); described) {
+    health = inquiry.Health();
+    AddTotals(inquiry.info(), out);
+  } else {
+    health.reasons.push_back(Sentence(described.error()));
+  }
+  if (!local.ready) {
+    health.reasons.push_back(
+        fmt::format("broker {} is not ready: {}", local.self.value, local.reason));
+  } else if (!local.reason.empty()) {
+    inquiry.Note(local.reason);
+  }
+  out.Set("self", local.self.value);
+  out.Set("version", local.version);
+  out.Set("reasons", health.reasons);
+  AddBrokers(local, health, inquiry, out);
+  std::ranges::sort(health.partitions, {}, [](const cmd::PartitionProblem& each) {
+    return std::tie(each.writable, each.topic, each.partition);
+  });
+  out.Objects("problems", out.Page(health.partitions, question.form.page), [&](const auto& each) {
+    out.Set("topic", each.topic);
+    out.Set("partition", each.partition);
+    out.Set("writable", each.writable);
+    out.Set("problem", each.text);
+  });
+  return {};
+}
+
+Status ShowConfigs(const Question& question, Inquiry& inquiry, Json& out) {
+  const Form& form = question.form;
+  KRONIKA_TRY(inquiry.Describe(std::vector<std::string>{}));
+  const auto owner = form.broker
+                         ? client::ConfigOwner::Broker(static_cast<std::int32_t>(*form.broker))
+                         : client::ConfigOwner::Topic(form.topic);
+  const auto configs = client::DescribeConfigs(inquiry.cluster(), owner);
+  if (!configs) return std::unexpected(configs.error());
+  out.Objects("configs", *configs, [&](const client::ConfigInfo& each) {
+    out.Set("name", each.name);
+    out.Set("value", each.value);
+    out.Set("source", each.source);
+    out.Set("documentation", each.documentation);
+  });
+  return {};
+}
+
+}  // namespace kronika::web

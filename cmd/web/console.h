@@ -1,0 +1,59 @@
+// Console: the read-only web page of the admin port (docs/console.md, decision 0023).
+//
+//   /, /console           lead to /console/
+//   /console/FILE         page_files.h
+//   /console/api/VIEW     views.h; a POST, since its form can be too long for an address
+//
+// Called on the broker's loop. Invariants:
+// 1. Views run on threads of the console, which start with the first request for one.
+// 2. The requests that run or wait are bounded; one more is answered with 503.
+// 3. After Detach() nothing of the broker is touched, so the broker never waits for a view.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string_view>
+
+#include "base/worker_pool.h"
+#include "broker/admin/routes.h"
+#include "config/options.h"
+
+namespace kronika::web {
+
+class Console {
+ public:
+  using HttpAnswer = broker::admin::HttpAnswer;
+  using HttpRequest = broker::admin::HttpRequest;
+
+  // Both outlive the console.
+  Console(const config::Options& options, std::string_view version)
+      : options_(options), version_(version) {}
+
+  void Attach(Loop& loop, const broker::admin::Source& source);
+  // Drops the requests that have no answer yet.
+  void Detach();
+  // None: the path is not the console's. Only between Attach() and Detach().
+  std::optional<HttpAnswer> Answer(const HttpRequest& request);
+  // Whether the destructor would wait for a view.
+  bool busy() const { return unfinished_ > 0; }
+
+ private:
+  using Tell = std::function<void(HttpAnswer)>;
+  HttpAnswer AnswerView(std::string_view name, const HttpRequest& request);
+  void Start(std::function<HttpAnswer()> work, Tell tell);
+
+  const config::Options& options_;
+  const std::string_view version_;
+  const broker::admin::Source* source_ = nullptr;
+  std::map<std::uint64_t, Tell> waiting_;  // these own sockets of the loop, and stay on it
+  std::uint64_t last_request_ = 0;
+  std::atomic<std::size_t> unfinished_ = 0;
+  std::mutex mutex_;  // guards loop_
+  Loop* loop_ = nullptr;
+  std::optional<WorkerPool> threads_;  // last, as they use the members above
+};
+
+}  // namespace kronika::web

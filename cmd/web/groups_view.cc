@@ -1,0 +1,168 @@
+// The views of consumer groups, their lag and their members; see views.h.
+#include "cmd/client/admin.h"
+#include "cmd/web/views.h"
+#include "proto/kafka/list_groups.h"
+
+namespace kronika::web {
+namespace {
+
+constexpr auto kOffsetsTopic = "__consumer_offsets";
+constexpr std::size_t kAssignedShownMax = 20;
+
+struct Group {
+  client::GroupInfo info;
+  ByPartition committed;
+  // Assigned or committed; with the place in info.members of the member that reads it.
+  std::map<TopicPartition, std::optional<std::size_t>> partitions;
+};
+
+Result<Group> ReadGroup(Inquiry& inquiry, const std::string& id) {
+  client::Coordinator coordinator(inquiry.cluster(), id);
+  auto info = client::DescribeGroup(coordinator, inquiry.CallDeadline());
+  if (!info) return std::unexpected(info.error());
+  const auto committed = client::FetchCommitted(coordinator, {}, inquiry.CallDeadline());
+  if (!committed) return std::unexpected(committed.error());
+  Group out{.info = std::move(*info)};
+  for (const auto& [where, each] : *committed) {
+    out.committed[where] = each.offset;
+    out.partitions[where] = std::nullopt;
+  }
+  for (std::size_t i = 0; i < out.info.members.size(); ++i) {
+    for (const auto& where : out.info.members[i].assigned) out.partitions[where] = i;
+  }
+  return out;
+}
+
+Result<Group> FindGroup(Inquiry& inquiry, const std::string& id) {
+  const auto missing = Fail(ErrorCode::kNotFound, "there is no such consumer group");
+  // Asking for a coordinator would make the offsets topic, and the console changes nothing.
+  if (const Status described = inquiry.DescribeTopic(kOffsetsTopic); !described)
+    return described.error().code == ErrorCode::kNotFound ? missing
+                                                          : std::unexpected(described.error());
+  auto group = ReadGroup(inquiry, id);
+  if (group && group->info.state == "Dead" && group->committed.empty()) return missing;
+  return group;
+}
+
+// Unlike client::ListGroups, this goes on without the brokers that do not answer.
+std::vector<std::string> GroupIds(Inquiry& inquiry, const Filter& filter) {
+  for (const auto& topic : inquiry.info().topics) {
+    if (std::ranges::count(topic.partitions, -1, &client::PartitionInfo::leader) > 0)
+      inquiry.Note(
+          "Some partitions of __consumer_offsets have no leader. Their groups are left out.");
+  }
+  std::set<std::string> ids;
+  for (const auto& broker : inquiry.info().brokers) {
+    const auto answer = inquiry.Ask(broker.id, kafka::ListGroupsRequest{});
+    if (!answer) continue;
+    if (answer->error_code != kafka::KafkaError::kNone)
+      inquiry.Note(Sentence(client::FromKafka(answer->error_code, broker.address.Describe())));
+    for (const auto& each : answer->groups) {
+      if (filter.Matches(each.group_id)) ids.emplace(each.group_id);
+    }
+  }
+  return {ids.begin(), ids.end()};
+}
+
+ByPartition EndsOf(Inquiry& inquiry, std::span<const Group> groups) {
+  std::set<TopicPartition> partitions;
+  std::set<std::string> topics;
+  for (const auto& group : groups) {
+    for (const auto& [where, member] : group.partitions) {
+      partitions.insert(where);
+      topics.insert(where.topic);
+    }
+  }
+  const Status described = inquiry.Describe(std::vector(topics.begin(), topics.end()));
+  if (described) return inquiry.Offsets(partitions, client::kEndOfLog);
+  inquiry.Note(Sentence(described.error()));
+  return {};
+}
+
+std::optional<std::int64_t> LagOf(const Group& group, const TopicPartition& where,
+                                  const ByPartition& ends) {
+  const auto committed = ValueAt(group.committed, where);
+  const auto end = ValueAt(ends, where);
+  if (!committed || !end) return std::nullopt;
+  return *end - std::min(*end, *committed);
+}
+
+void AddSummary(const Group& group, const ByPartition& ends, Json& out) {
+  out.Set("group", group.info.group);
+  if (group.info.state.empty()) return;  // its coordinator did not answer
+  out.Set("state", group.info.state);
+  out.Set("protocol", group.info.protocol);
+  out.Set("coordinator", group.info.coordinator);
+  out.Set("member_count", group.info.members.size());
+  out.Set("partition_count", group.partitions.size());
+  std::int64_t sum = 0;
+  std::size_t known = 0;
+  for (const auto& [where, member] : group.partitions) {
+    const auto lag = LagOf(group, where, ends);
+    sum += lag.value_or(0);
+    if (lag || ValueAt(ends, where) == 0) ++known;  // clients commit nothing in an empty partition
+  }
+  if (known > 0) out.Set("lag", sum);
+  out.Set("lag_is_partial", known < group.partitions.size());
+}
+
+}  // namespace
+
+Status ShowGroups(const Question& question, Inquiry& inquiry, Json& out) {
+  KRONIKA_TRY(inquiry.Describe(std::vector<std::string>{kOffsetsTopic}));
+  const auto ids = GroupIds(inquiry, Filter(question.form.filter));
+  std::vector<Group> groups;
+  for (const auto& id : out.Page(ids, question.form.page)) {
+    groups.push_back({.info = {.group = id}});
+    if (inquiry.OutOfTime()) continue;
+    if (auto group = ReadGroup(inquiry, id); group) {
+      groups.back() = std::move(*group);
+    } else {
+      inquiry.Note(Sentence(group.error()));
+    }
+  }
+  const ByPartition ends = EndsOf(inquiry, groups);
+  out.Objects("groups", groups, [&](const Group& group) { AddSummary(group, ends, out); });
+  return {};
+}
+
+Status ShowGroup(const Question& question, Inquiry& inquiry, Json& out) {
+  const auto group = FindGroup(inquiry, question.form.group);
+  if (!group) return std::unexpected(group.error());
+  const ByPartition ends = EndsOf(inquiry, {&*group, 1});
+  AddSummary(*group, ends, out);
+  std::vector<TopicPartition> rows;
+  for (const auto& [where, member] : group->partitions) {
+    if (!question.form.only_problems || LagOf(*group, where, ends) > 0) rows.push_back(where);
+  }
+  out.Objects("partitions", out.Page(rows, question.form.page), [&](const TopicPartition& where) {
+    out.Set("topic", where.topic);
+    out.Set("partition", where.partition);
+    out.Set("committed", ValueAt(group->committed, where));
+    out.Set("end", ValueAt(ends, where));
+    out.Set("lag", LagOf(*group, where, ends));
+    if (const auto member = group->partitions.at(where))
+      out.Set("member", group->info.members[*member].member_id);
+  });
+  return {};
+}
+
+Status ShowMembers(const Question& question, Inquiry& inquiry, Json& out) {
+  const auto group = FindGroup(inquiry, question.form.group);
+  if (!group) return std::unexpected(group.error());
+  out.Objects("members", out.Page(group->info.members, question.form.page), [&](const auto& each) {
+    out.Set("member", each.member_id);
+    out.Set("instance", each.instance_id);
+    out.Set("client", each.client_id);
+    out.Set("host", each.host);
+    out.Set("partition_count", each.assigned.size());
+    std::vector<std::string> assigned;
+    for (const auto& where : each.assigned) {
+      if (assigned.size() < kAssignedShownMax) assigned.push_back(where.Describe());
+    }
+    out.Set("assigned", assigned);
+  });
+  return {};
+}
+
+}  // namespace kronika::web

@@ -1,0 +1,85 @@
+// Inquiry: the Kafka client behind one request of the page.
+//
+// One thread of the console; blocking. Invariants:
+// 1. A broker that fails is not asked again. The answer then has gaps, and a note says why.
+// 2. No broker is asked after the deadline.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "cmd/client/consumer_groups.h"
+#include "cmd/kronika/health.h"
+
+namespace kronika::web {
+
+using client::TopicPartition;
+using ByPartition = std::map<TopicPartition, std::int64_t>;
+
+template <class Map>
+std::optional<typename Map::mapped_type> ValueAt(const Map& map,
+                                                 const typename Map::key_type& key) {
+  const auto found = map.find(key);
+  return found == map.end() ? std::nullopt : std::optional(found->second);
+}
+
+// "where: text", for people.
+std::string Sentence(const Error& error);
+
+class Inquiry {
+ public:
+  Inquiry(std::vector<HostPort> brokers, client::Moment deadline);
+
+  // Asks for the brokers and for these topics (none: all), which info() has from then on.
+  Status Describe(const std::optional<std::vector<std::string>>& topics);
+  // The same for one topic. kNotFound.
+  Status DescribeTopic(const std::string& topic);
+  const client::ClusterInfo& info() const { return info_; }
+  std::int32_t LeaderOf(const TopicPartition& where) const;  // -1: it has none
+
+  // What `kronika cluster health` says of the brokers and topics of info().
+  cmd::Health Health();
+  // As client::ListOffsets, but only of these partitions, and with one request to each leader.
+  ByPartition Offsets(const std::set<TopicPartition>& partitions, std::int64_t timestamp);
+  // The bytes of each partition's largest replica.
+  ByPartition Sizes(std::span<const client::TopicInfo> topics);
+
+  // `call(connection)` returns a Result<T>. None: the broker did not answer.
+  template <class T, class Call>
+  std::optional<T> With(std::int32_t broker, Call call) {
+    if (silent_.contains(broker) || OutOfTime()) return std::nullopt;
+    const auto connection = cluster_.To(broker);
+    Result<T> answer = connection ? call(**connection) : std::unexpected(connection.error());
+    if (answer) return std::move(*answer);
+    GiveUpOn(broker, answer.error());
+    return std::nullopt;
+  }
+  template <class Request>
+  auto Ask(std::int32_t broker, const Request& request) {
+    return With<typename Request::Response>(broker, [&](client::Connection& connection) {
+      return connection.Call(request, CallDeadline());
+    });
+  }
+
+  client::Cluster& cluster() { return cluster_; }
+  client::Moment CallDeadline() const;
+  bool OutOfTime();
+  // The first few notes are kept.
+  void Note(std::string text);
+  const std::vector<std::string>& notes() const { return notes_; }
+
+ private:
+  void GiveUpOn(std::int32_t broker, const Error& why);
+
+  client::Cluster cluster_;
+  const client::Moment deadline_;
+  client::ClusterInfo info_;
+  std::set<std::int32_t> silent_;
+  std::vector<std::string> notes_;
+};
+
+}  // namespace kronika::web

@@ -1,0 +1,47 @@
+// Requests to the broker that served the page (cmd/web/views.h). 64-bit numbers come as strings.
+import { useEffect, useState } from "preact/hooks";
+import { formOf } from "./address.js";
+
+const REFRESH_MS = 3000;
+const TIMEOUT_MS = 30000;
+
+// Gives { data } or { error }, a sentence.
+export async function ask(view, params) {
+  try {
+    const answer = await fetch(`api/${view}`, {
+      method: "POST",
+      headers: { "X-Kronika-Console": "1" },
+      body: formOf(params),
+      signal: AbortSignal.timeout(TIMEOUT_MS),
+    });
+    return answer.ok
+      ? { data: await answer.json() }
+      : { error: (await answer.text()) || `HTTP status ${answer.status}` };
+  } catch {
+    return { error: "This broker does not answer. Wait for it, or open the console of another broker." };
+  }
+}
+
+// Asks until the returned function is called. A hidden tab asks only once, and a slow cluster is asked less often.
+export function poll(request, take, pauseMs) {
+  let stopped = false;
+  (async () => {
+    for (let first = true; !stopped; first = false) {
+      const begin = performance.now();
+      const answer = (first || !document.hidden) && (await request());
+      if (answer && !stopped) take(answer);
+      const tookMs = Math.min(performance.now() - begin, TIMEOUT_MS);
+      await new Promise((resolve) => setTimeout(resolve, Math.max(pauseMs, 2 * tookMs)));
+    }
+  })();
+  return () => (stopped = true);
+}
+
+// The newest answer of a view. After an error, `data` is that of the last good answer.
+export function useView(view, params) {
+  const [answer, setAnswer] = useState({});
+  const key = `${view}?${formOf(params)}`;
+  const take = ({ data, error }) => setAnswer((old) => ({ data: data ?? old.data, error, key }));
+  useEffect(() => poll(() => ask(view, params), take, REFRESH_MS), [key]);
+  return { ...answer, loading: answer.key !== key };
+}

@@ -1,0 +1,136 @@
+// The views of brokers and health, and of the configs of a broker or a topic.
+import { link } from "./address.js";
+import { useView } from "./api.js";
+import { UNKNOWN, count, size } from "./format.js";
+import { Answer, Badge, Check, Facts, Problem, Search, Table, TopicLink } from "./parts.jsx";
+
+function Health({ reasons }) {
+  const healthy = reasons.length === 0;
+  return (
+    <section class={`notice ${healthy ? "good" : "bad"}`} role="status" aria-label="Health">
+      <strong>{healthy ? "Healthy" : "Unhealthy"}</strong>
+      {healthy ? "All brokers answer, and all replicas are in sync." : reasons.join("\n")}
+    </section>
+  );
+}
+
+function State({ state, alive }) {
+  if (state === "gone") return <Badge>gone</Badge>;
+  if (!alive) return <Badge kind="bad">{state === "serving" ? "down" : `${state}, down`}</Badge>;
+  return <Badge kind={state === "serving" ? "good" : "warn"}>{state}</Badge>;
+}
+
+function Disk({ disk_bytes, usable_bytes }) {
+  if (!disk_bytes) return UNKNOWN;
+  return (
+    <>
+      <meter aria-label="Disk used" value={1 - usable_bytes / disk_bytes} low="0.8" high="0.95" optimum="0" />
+      {size(usable_bytes)} <span class="quiet">free of {size(disk_bytes)}</span>
+    </>
+  );
+}
+
+function brokerColumns({ self, controller }) {
+  const name = ({ id }) => (
+    <>
+      <a href={link("broker", { broker: id })}>Broker {id}</a> {id === self && <Badge>this one</Badge>}
+    </>
+  );
+  return [
+    ["Broker", name, "short"],
+    ["State", State],
+    ["Address", (broker) => broker.address || UNKNOWN, "code short"],
+    ["Rack", (broker) => broker.rack || UNKNOWN],
+    ["Metadata", (broker) => (broker.id === controller ? "controller" : broker.votes ? "voter" : "no vote")],
+    ["Leads", (broker) => count(broker.leads), "number"],
+    ["Replicas", (broker) => count(broker.replicas), "number"],
+    ["Disk", Disk, "short"],
+  ];
+}
+
+const PROBLEM_COLUMNS = [
+  ["Topic", TopicLink, "name"],
+  ["Partition", (row) => row.partition, "number"],
+  ["Problem", Problem],
+];
+
+function clusterFacts(data) {
+  const members = data.brokers.filter((broker) => broker.state !== "gone");
+  return [
+    [
+      "Brokers up",
+      members.length > 0 ? `${members.filter((broker) => broker.alive).length} of ${members.length}` : UNKNOWN,
+    ],
+    ["Topics", count(data.topics)],
+    ["Partitions", count(data.partitions)],
+    ["With problems", data.cluster ? count(data.paging.total) : UNKNOWN],
+  ];
+}
+
+export function Cluster({ page }) {
+  return (
+    <Answer of={useView("cluster", { page })}>
+      {(data) => (
+        <>
+          <Health reasons={data.reasons} />
+          <Facts facts={clusterFacts(data)} />
+          <h2>Brokers</h2>
+          <Table label="Brokers" columns={brokerColumns(data)} rows={data.brokers} empty="No broker is known yet." />
+          <p class="quiet">
+            Broker {data.self} runs Kronika {data.version}. {data.cluster && `The cluster's id is ${data.cluster}.`}
+          </p>
+          {data.problems.length > 0 && (
+            <>
+              <h2>Partitions with problems</h2>
+              <Table label="Problems" columns={PROBLEM_COLUMNS} rows={data.problems} paging={data.paging} />
+            </>
+          )}
+        </>
+      )}
+    </Answer>
+  );
+}
+
+const SOURCES = {
+  DYNAMIC_TOPIC_CONFIG: "this topic",
+  DYNAMIC_BROKER_CONFIG: "this broker",
+  DYNAMIC_DEFAULT_BROKER_CONFIG: "all brokers",
+  STATIC_BROKER_CONFIG: "node file",
+};
+
+const isSet = (config) => config.source !== "DEFAULT_CONFIG";
+
+const CONFIG_COLUMNS = [
+  ["Name", (config) => config.name, "code short"],
+  ["Value", (config) => config.value, "code name"],
+  [
+    "Source",
+    (config) => (isSet(config) ? <Badge>{SOURCES[config.source] ?? config.source}</Badge> : "default"),
+    "quiet short",
+  ],
+  ["Meaning", (config) => config.documentation, "quiet"],
+];
+
+export function Configs({ topic, broker, filter = "", set }) {
+  const shown = (config) => config.name.includes(filter.toLowerCase()) && (!set || isSet(config));
+  return (
+    <>
+      <div class="bar">
+        <Search label="Filter by name" value={filter} />
+        <Check name="set" value={set}>
+          Hide defaults
+        </Check>
+      </div>
+      <Answer of={useView("configs", { topic, broker })}>
+        {(data) => (
+          <Table
+            label="Configs"
+            columns={CONFIG_COLUMNS}
+            rows={data.configs.filter(shown)}
+            empty="No config matches."
+          />
+        )}
+      </Answer>
+    </>
+  );
+}

@@ -1,0 +1,118 @@
+// The views of all consumer groups, and of one group's lag and members.
+import { link } from "./address.js";
+import { useView } from "./api.js";
+import { UNKNOWN, count } from "./format.js";
+import { Answer, Badge, Check, Facts, Search, Table, TopicLink } from "./parts.jsx";
+
+const STATE_KINDS = { Stable: "good", Empty: "" };
+
+const lag = (group) => (group.lag && group.lag_is_partial ? "≥ " : "") + count(group.lag);
+
+const GROUP_COLUMNS = [
+  ["Group", ({ group }) => <a href={link("group", { group })}>{group || <i>empty id</i>}</a>, "name"],
+  ["State", ({ state = "unknown" }) => <Badge kind={STATE_KINDS[state] ?? "warn"}>{state}</Badge>],
+  ["Members", (group) => count(group.member_count), "number"],
+  ["Partitions", (group) => count(group.partition_count), "number"],
+  ["Lag", lag, "number"],
+];
+
+export function Groups({ filter, page }) {
+  return (
+    <>
+      <div class="bar">
+        <Search label="Filter by id" value={filter} />
+      </div>
+      <Answer of={useView("groups", { filter, page })}>
+        {(data) => (
+          <Table
+            label="Groups"
+            columns={GROUP_COLUMNS}
+            rows={data.groups}
+            keyOf={(row) => row.group}
+            paging={data.paging}
+            empty="No consumer group was found."
+          />
+        )}
+      </Answer>
+    </>
+  );
+}
+
+// Leads to the records that the group reads next.
+function Committed({ topic, partition, committed }) {
+  return committed ? (
+    <a href={link("records", { topic, partition, from: "offset", at: committed })}>{committed}</a>
+  ) : (
+    UNKNOWN
+  );
+}
+
+const LAG_COLUMNS = [
+  ["Topic", TopicLink, "name"],
+  ["Partition", (row) => row.partition, "number"],
+  ["Committed offset", Committed, "number"],
+  ["End offset", (row) => row.end ?? UNKNOWN, "number"],
+  ["Lag", (row) => count(row.lag), "number"],
+  ["Member", (row) => row.member ?? UNKNOWN, "code name"],
+];
+
+export function Group({ group, problems, page }) {
+  return (
+    <Answer of={useView("group", { group, problems, page })}>
+      {(data) => (
+        <>
+          <Facts
+            facts={[
+              ["Lag", lag(data)],
+              ["State", data.state],
+              ["Members", count(data.member_count)],
+              ["Assignor", data.protocol || UNKNOWN],
+              ["Coordinator", `Broker ${data.coordinator}`],
+            ]}
+          />
+          <div class="bar">
+            <Check name="problems" value={problems}>
+              Only with lag
+            </Check>
+          </div>
+          <Table
+            label="Lag"
+            columns={LAG_COLUMNS}
+            rows={data.partitions}
+            paging={data.paging}
+            empty="No partition was found."
+          />
+        </>
+      )}
+    </Answer>
+  );
+}
+
+function assignment({ assigned, partition_count }) {
+  const more = partition_count - assigned.length;
+  return (assigned.join(", ") || "none") + (more > 0 ? ` and ${count(more)} more` : "");
+}
+
+const MEMBER_COLUMNS = [
+  ["Member", (row) => row.member, "code name"],
+  ["Instance", (row) => row.instance ?? UNKNOWN, "name"],
+  ["Client", (row) => row.client, "name"],
+  ["Host", (row) => row.host, "code short"],
+  ["Partitions", assignment, "name"],
+];
+
+export function Members({ group, page }) {
+  return (
+    <Answer of={useView("members", { group, page })}>
+      {(data) => (
+        <Table
+          label="Members"
+          columns={MEMBER_COLUMNS}
+          rows={data.members}
+          paging={data.paging}
+          empty="The group has no members."
+        />
+      )}
+    </Answer>
+  );
+}

@@ -1,0 +1,42 @@
+// The views of the console: each answers one route below /console/api/ with JSON.
+//
+// A thread of the console; blocking. No view changes the cluster. kInvalidArgument and kNotFound
+// are about the form; other errors say why the cluster cannot tell.
+#pragma once
+
+#include <vector>
+
+#include "broker/admin/broker_entry.h"
+#include "cmd/web/form.h"
+#include "cmd/web/inquiry.h"
+#include "cmd/web/json.h"
+
+namespace kronika::web {
+
+// What this broker knows by itself, also while no broker serves clients.
+struct LocalFacts {
+  BrokerId self = kNoBroker;
+  std::string_view version;
+  bool ready = false;
+  std::string reason;  // as /readyz tells it
+  std::vector<broker::admin::BrokerEntry> brokers;
+};
+
+struct Question {
+  Form form;
+  LocalFacts local;
+};
+
+using View = Status (*)(const Question& question, Inquiry& inquiry, Json& out);
+
+Status ShowCluster(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowConfigs(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowTopics(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowPartitions(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowRecords(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowRecord(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowGroups(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowGroup(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowMembers(const Question& question, Inquiry& inquiry, Json& out);
+
+}  // namespace kronika::web
