@@ -145,11 +145,40 @@ Status CheckExposure(const Options& options) {
   return check("admin_listener", options.admin_listener);
 }
 
+bool Collide(const HostPort& one, const HostPort& other) {
+  if (one.port != other.port) return false;
+  const auto host = [](const HostPort& address) {
+    return address.host == "localhost" ? std::string("127.0.0.1") : address.host;
+  };
+  // A port of IPv4 and the same of IPv6 can both be listened at.
+  const bool one_family = one.host.contains(':') == other.host.contains(':');
+  return host(one) == host(other) || (one_family && (one.wildcard() || other.wildcard()));
+}
+
+Status CheckPorts(const Options& options) {
+  std::vector<std::pair<std::string, HostPort>> all;
+  for (const auto& listener : options.listeners)
+    all.emplace_back(fmt::format("listeners ({})", listener.name), listener.address);
+  all.emplace_back("peer_listener", options.peer_listener);
+  all.emplace_back("admin_listener", options.admin_listener);
+  for (auto later = all.begin(); later != all.end(); ++later) {
+    for (auto earlier = all.begin(); earlier != later; ++earlier) {
+      if (!Collide(earlier->second, later->second)) continue;
+      return Refuse(later->first,
+                    fmt::format("port {} is also that of {}; each needs a port of its own",
+                                later->second.port, earlier->first),
+                    "");
+    }
+  }
+  return {};
+}
+
 Status CheckTogether(Options& options) {
   if (options.node_id == kNoBroker) return Refuse("node_id", "is required", "");
   if (options.data_dir.empty()) return Refuse("data_dir", "is required", "");
   KRONIKA_TRY(CheckAdvertised(options));
   KRONIKA_TRY(CheckExposure(options));
+  KRONIKA_TRY(CheckPorts(options));
   const auto found = options.topic_defaults.find("max.message.bytes");
   if (found == options.topic_defaults.end()) return {};
   if (static_cast<std::uint64_t>(metadata::ConfigAsInt(found->second)) <= options.EntryBytesMax())
