@@ -94,6 +94,7 @@ Error WhyNoProducerId(KafkaError error) {
 Status CreateTopic(Cluster& cluster, const NewTopic& topic) {
   kafka::CreateTopicsRequest request;
   request.timeout_ms = PatienceOfBroker(cluster);
+  request.validate_only = topic.dry_run;
   auto& wanted = request.topics.emplace_back();
   wanted.name = topic.name;
   wanted.num_partitions = topic.partitions;

@@ -19,6 +19,7 @@ struct NewTopic {
   std::int32_t partitions = -1;          // -1: the cluster's default
   std::int16_t replication_factor = -1;  // likewise
   std::vector<std::pair<std::string, std::string>> configs;
+  bool dry_run = false;  // only ask whether the cluster would make it
 };
 
 Status CreateTopic(Cluster& cluster, const NewTopic& topic);

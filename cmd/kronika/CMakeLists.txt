@@ -1,6 +1,7 @@
 # The program `kronika`, at the top of the build folder.
 find_package(CLI11 REQUIRED)
 find_package(fmt REQUIRED)
+find_package(yaml-cpp REQUIRED)
 
 set(build_info ${CMAKE_CURRENT_BINARY_DIR}/build_info.cc)
 add_custom_target(kronika_build_info BYPRODUCTS ${build_info}
@@ -10,8 +11,9 @@ add_custom_target(kronika_build_info BYPRODUCTS ${build_info}
 
 # What commands share: reading arguments, printing results.
 kronika_library(kronika_command_line SOURCES arguments.cc output.cc client_arguments.cc health.cc time_text.cc wait_notice.cc
-  descriptors.cc
+  descriptors.cc yaml_text.cc
   DEPS kronika_client)
+target_link_libraries(kronika_command_line PRIVATE yaml-cpp fmt::fmt)
 # The commands that speak to a cluster as clients do, or read what it left on disk.
 kronika_library(kronika_client_commands
   SOURCES topic.cc topic_change.cc config_edits.cc live_config.cc topic_trim.cc topic_records.cc topic_consume.cc topic_consume_group.cc record_printer.cc interrupt.cc
@@ -24,6 +26,7 @@ target_link_libraries(kronika_client_commands PRIVATE PkgConfig::ABSL_STRINGS)
 
 add_executable(kronika
   main.cc commands.cc node_file.cc peer_addresses.cc signals.cc
+  dev.cc dev_folder.cc child_process.cc profile_commands.cc profiles.cc small_files.cc completion.cc
   daemon.cc data_directory.cc format.cc start.cc config.cc version.cc links.cc ${build_info})
 add_dependencies(kronika kronika_build_info)
 target_link_libraries(kronika PRIVATE kronika_flags kronika_client_commands kronika_kafka_tools kronika_config kronika_broker

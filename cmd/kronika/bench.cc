@@ -154,13 +154,14 @@ std::vector<Fact> Rates(std::uint64_t records, std::uint64_t bytes, double secon
 void PrintResult(Format format, const std::vector<Fact>& facts) {
   std::string line;
   for (const auto& [name, value] : facts) {
-    if (format == Format::kJson) {
+    if (!ForPeople(format)) {
       line += fmt::format("{}\"{}\":{}", line.empty() ? "{" : ",", name, value);
     } else {
       line += fmt::format("{}{} {}", line.empty() ? "" : ", ", name, value);
     }
   }
-  PrintLine(format == Format::kJson ? line + "}" : line);
+  if (ForPeople(format)) return PrintLine(line);
+  PrintDocument(format, line + "}");
 }
 
 // Shows progress until all producers have ended.

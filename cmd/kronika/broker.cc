@@ -39,17 +39,17 @@ CommandList BrokerCommands() {
   return {{.noun = "broker",
            .verb = "replace",
            .help = "Give a broker that lost its disk new, empty replicas in a new directory",
-           .options = {{.name = "BROKER", .help = "The broker's id", .required = true},
-                       {.name = "--uuid",
-                        .value = "UUID",
-                        .help = "The new directory, as `kronika format --replace` printed it",
-                        .required = true},
-                       {.name = "--accept-loss",
-                        .value = "N",
-                        .help = "So many partitions may end with the old directory: those that the "
-                                "refusal of this command named",
-                        .default_value = "0"},
-                       AdminOption()},
+           .options = WithAdminOptions(
+               {{.name = "BROKER", .help = "The broker's id", .required = true},
+                {.name = "--uuid",
+                 .value = "UUID",
+                 .help = "The new directory, as `kronika format --replace` printed it",
+                 .required = true},
+                {.name = "--accept-loss",
+                 .value = "N",
+                 .help = "So many partitions may end with the old directory: those that the "
+                         "refusal of this command named",
+                 .default_value = "0"}}),
            .run = &Replace}};
 }
 

@@ -190,8 +190,7 @@ int Decommission(const Arguments& arguments) {
 
 std::vector<Option> WithTarget(std::vector<Option> options) {
   options.insert(options.begin(), {.name = "BROKER", .help = "The broker's id", .required = true});
-  options.push_back(AdminOption());
-  return options;
+  return WithAdminOptions(std::move(options));
 }
 
 }  // namespace

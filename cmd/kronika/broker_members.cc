@@ -53,8 +53,8 @@ Result<std::vector<Member>> AskMembers(const HostPort& admin) {
 }
 
 int List(const Arguments& arguments) {
-  const auto admin = HostPort::Parse(arguments.Text("--admin"));
-  if (!admin) return UsageError({admin.error().code, admin.error().text, "--admin"});
+  const auto admin = ReadAdmin(arguments);
+  if (!admin) return UsageError(admin.error());
   const auto format = ParseFormat(arguments.Text("--format"));
   if (!format) return UsageError(format.error());
   const auto members = AskMembers(*admin);
@@ -144,25 +144,18 @@ CommandList BrokerMemberCommands() {
   return {{.noun = "broker",
            .verb = "add",
            .help = "Let a new broker into the cluster, which `kronika format --add` formatted",
-           .options = {{.name = "BROKER", .help = "The new broker's id", .required = true},
-                       {.name = "--uuid",
-                        .value = "UUID",
-                        .help = "Its directory, as `kronika format` printed it; by default the one "
-                                "that asks to join"},
-                       {.name = "--no-wait", .help = "Do not wait until it has joined"},
-                       AdminOption()},
+           .options = WithAdminOptions(
+               {{.name = "BROKER", .help = "The new broker's id", .required = true},
+                {.name = "--uuid",
+                 .value = "UUID",
+                 .help = "Its directory, as `kronika format` printed it; by default the one "
+                         "that asks to join"},
+                {.name = "--no-wait", .help = "Do not wait until it has joined"}}),
            .run = &Add},
           {.noun = "broker",
            .verb = "list",
            .help = "Show the brokers, their state, and what is on them",
-           .options = {{.name = "--admin",
-                        .value = "HOST:PORT",
-                        .help = "The admin port of any live broker",
-                        .default_value = "127.0.0.1:9644"},
-                       {.name = "--format",
-                        .value = "table|json",
-                        .help = "How the brokers are shown",
-                        .default_value = "table"}},
+           .options = WithAdminOptions({kFormatOption}),
            .run = &List}};
 }
 

@@ -12,18 +12,27 @@
 
 namespace kronika::cmd {
 
-Option AdminOption() {
-  return {.name = "--admin",
-          .value = "HOST:PORT",
-          .help = "The admin port of any live broker, from its own machine",
-          .default_value = "127.0.0.1:9644"};
+std::vector<Option> WithAdminOptions(std::vector<Option> options) {
+  options.push_back({.name = "--admin",
+                     .value = "HOST:PORT",
+                     .help = "The admin port of any live broker, which takes changes only from its "
+                             "own machine; else KRONIKA_ADMIN, or the profile in use",
+                     .default_value = "127.0.0.1:9644"});
+  options.push_back(kProfileOption);
+  return options;
+}
+
+Result<HostPort> ReadAdmin(const Arguments& arguments) {
+  auto admin = HostPort::Parse(arguments.Text("--admin"));
+  if (!admin) admin.error().where = "--admin";
+  return admin;
 }
 
 Result<Target> ReadTarget(const Arguments& arguments) {
   auto id = ReadNumber(arguments, "BROKER", {.first = 1, .last = INT32_MAX});
   if (!id) return std::unexpected(std::move(id).error());
-  const auto admin = HostPort::Parse(arguments.Text("--admin"));
-  if (!admin) return Fail(admin.error().code, admin.error().text, "--admin");
+  const auto admin = ReadAdmin(arguments);
+  if (!admin) return std::unexpected(admin.error());
   return Target{std::to_string(*id), *admin};
 }
 

@@ -18,8 +18,11 @@ struct Target {
   HostPort admin;
 };
 
-Option AdminOption();
+// `options`, then --admin and --profile.
+std::vector<Option> WithAdminOptions(std::vector<Option> options);
 
+// --admin.
+Result<HostPort> ReadAdmin(const Arguments& arguments);
 // BROKER and --admin.
 Result<Target> ReadTarget(const Arguments& arguments);
 // --uuid.

@@ -32,17 +32,15 @@ std::vector<Option> WithClientOptions(std::vector<Option> more) {
       {.name = "--brokers",
        .short_name = "-b",
        .value = "HOST:PORT,...",
-       .help = "Where to ask for the cluster",
+       .help = "Where to ask for the cluster; else KRONIKA_BROKERS, or the profile in use",
        .default_value = "127.0.0.1:9092"},
+      kProfileOption,
       {.name = "--timeout-ms",
        .value = "MS",
        .help = "How long one request may take; `topic produce` and `topic consume` "
                "give up after three times that without success",
        .default_value = "10000"},
-      {.name = "--format",
-       .value = "table|json",
-       .help = "How results are printed",
-       .default_value = "table"}};
+      kFormatOption};
   for (auto& option : more) out.push_back(option);
   return out;
 }

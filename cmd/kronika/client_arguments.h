@@ -17,7 +17,7 @@
 
 namespace kronika::cmd {
 
-// --brokers, --timeout-ms and --format, before `more`.
+// --brokers, --profile, --timeout-ms and --format, before `more`.
 std::vector<Option> WithClientOptions(std::vector<Option> more);
 
 // The parts of "a,b,c"; none of an empty text.

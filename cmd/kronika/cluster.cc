@@ -53,7 +53,7 @@ std::size_t PartitionCount(const ClusterInfo& info) {
   return count;
 }
 
-void PrintStatusJson(const ClusterInfo& info, const Health& health) {
+void PrintStatusJson(Format format, const ClusterInfo& info, const Health& health) {
   kafka::JsonText json;
   json.BeginObject();
   json.Key("cluster");
@@ -69,7 +69,7 @@ void PrintStatusJson(const ClusterInfo& info, const Health& health) {
   json.Key("problems");
   ProblemTable(health).ToJson(json);
   json.EndObject();
-  PrintLine(json.Take());
+  PrintDocument(format, json.Take());
 }
 
 int ShowStatus(const Arguments& arguments) {
@@ -79,8 +79,8 @@ int ShowStatus(const Arguments& arguments) {
   auto info = cluster.Describe(std::nullopt);
   if (!info) return OperationError(info.error());
   const Health health = Judge(LookAt(cluster, *info, 0));
-  if (setup->format == Format::kJson) {
-    PrintStatusJson(*info, health);
+  if (!ForPeople(setup->format)) {
+    PrintStatusJson(setup->format, *info, health);
     return kExitOk;
   }
   PrintLine("cluster " + info->cluster_id + ": " + std::to_string(info->brokers.size()) +
@@ -91,7 +91,7 @@ int ShowStatus(const Arguments& arguments) {
   return kExitOk;
 }
 
-void PrintHealthJson(const ClusterInfo& info, const Health& health) {
+void PrintHealthJson(Format format, const ClusterInfo& info, const Health& health) {
   kafka::JsonText json;
   json.BeginObject();
   json.Key("is_healthy");
@@ -113,7 +113,7 @@ void PrintHealthJson(const ClusterInfo& info, const Health& health) {
   json.Key("partitions");
   ProblemTable(health).ToJson(json);
   json.EndObject();
-  PrintLine(json.Take());
+  PrintDocument(format, json.Take());
 }
 
 // --expect-brokers is for clusters that do not tell of brokers which are away and hold nothing, as
@@ -128,8 +128,8 @@ int ShowHealth(const Arguments& arguments) {
   auto info = cluster.Describe(std::nullopt);
   if (!info) return OperationError(info.error());
   const Health health = Judge(LookAt(cluster, *info, static_cast<std::size_t>(*expected)));
-  if (setup->format == Format::kJson) {
-    PrintHealthJson(*info, health);
+  if (!ForPeople(setup->format)) {
+    PrintHealthJson(setup->format, *info, health);
   } else {
     PrintLine(health.reasons.empty() ? "healthy" : "unhealthy");
     for (const auto& reason : health.reasons) PrintLine("  " + reason);
@@ -154,7 +154,7 @@ int ElectLeaders(const Arguments& arguments) {
     table.Add(
         {each.topic, std::to_string(each.partition), each.error.empty() ? "elected" : each.error});
   }
-  if (table.empty() && setup->format == Format::kTable) {
+  if (table.empty() && ForPeople(setup->format)) {
     PrintLine("every partition is led by its preferred replica");
   } else {
     Print(setup->format, table);

@@ -33,8 +33,8 @@ bool TellTooOld(const std::vector<BrokerVersion>& versions, std::int16_t newest)
   return any;
 }
 
-void PrintOutcome(Format format, std::int16_t runs, std::int16_t newest, std::string_view text) {
-  if (format == Format::kTable) return PrintLine(text);
+void PrintVersions(Format format, std::int16_t runs, std::int16_t newest, std::string_view text) {
+  if (ForPeople(format)) return PrintLine(text);
   kafka::JsonText json;
   json.BeginObject();
   json.Key("version");
@@ -42,7 +42,7 @@ void PrintOutcome(Format format, std::int16_t runs, std::int16_t newest, std::st
   json.Key("newest");
   json.Value(newest);
   json.EndObject();
-  PrintLine(json.Take());
+  PrintDocument(format, json.Take());
 }
 
 }  // namespace
@@ -62,10 +62,10 @@ int UpgradeCluster(const Arguments& arguments) {
   if (TellTooOld(*versions, newest)) return kExitError;
   const std::int16_t runs = std::ranges::max(*versions, {}, &BrokerVersion::runs).runs;
   if (runs == newest) {
-    PrintOutcome(setup->format, runs, newest,
-                 fmt::format("the cluster runs metadata version {}, the newest that its brokers "
-                             "know",
-                             runs));
+    PrintVersions(setup->format, runs, newest,
+                  fmt::format("the cluster runs metadata version {}, the newest that its brokers "
+                              "know",
+                              runs));
     return kExitOk;
   }
   const bool dry_run = arguments.Has("--dry-run");
@@ -73,10 +73,10 @@ int UpgradeCluster(const Arguments& arguments) {
   if (!raised) return OperationError(raised.error());
   const std::string change = fmt::format("metadata version {} ", runs);
   if (dry_run) {
-    PrintOutcome(setup->format, runs, newest,
-                 change + fmt::format("can be raised to {}; nothing was changed", newest));
+    PrintVersions(setup->format, runs, newest,
+                  change + fmt::format("can be raised to {}; nothing was changed", newest));
   } else {
-    PrintOutcome(
+    PrintVersions(
         setup->format, newest, newest,
         change +
             fmt::format("was raised to {}; earlier programs cannot take part any more", newest));

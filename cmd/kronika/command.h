@@ -11,7 +11,7 @@
 
 namespace kronika::cmd {
 
-// Exit codes; documented in README.
+// Exit codes; documented in docs/cli.md.
 inline constexpr int kExitOk = 0;
 inline constexpr int kExitError = 1;
 inline constexpr int kExitUsage = 2;
@@ -30,6 +30,16 @@ struct Option {
   bool repeated = false;
   std::string_view default_value = {};
 };
+
+// Options that mean the same wherever they stand. A value's name with bars lists its choices.
+inline constexpr Option kFormatOption{.name = "--format",
+                                      .value = "table|wide|json|yaml",
+                                      .help = "How results are printed",
+                                      .default_value = "table"};
+// A command with this option gets --brokers or --admin as profiles.h finds them.
+inline constexpr Option kProfileOption{
+    .name = "--profile", .value = "PROFILE", .help = "Take the address from this profile"};
+inline constexpr Option kDryRunOption{.name = "--dry-run", .help = "Only say what would be done"};
 
 // What the user gave, by the option's name.
 class Arguments {
@@ -57,6 +67,9 @@ using CommandList = std::vector<Command>;
 
 // By noun, each in its own file.
 CommandList StartCommands();
+CommandList DevCommands();
+CommandList ProfileCommands();
+CommandList CompletionCommands();
 CommandList VersionCommands();
 CommandList LinkCommands();
 CommandList ConfigCommands();
@@ -78,5 +91,7 @@ CommandList DumpCommands();
 
 // All of the above, in the order in which help lists them.
 CommandList AllCommands();
+// What help says of a noun whose verbs do the work.
+std::string HelpOfNoun(std::string_view noun);
 
 }  // namespace kronika::cmd

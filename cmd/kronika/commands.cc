@@ -5,14 +5,34 @@ namespace kronika::cmd {
 
 CommandList AllCommands() {
   CommandList all;
-  for (auto* list : {&StartCommands, &FormatCommands, &ConfigCommands, &LiveConfigCommands,
-                     &TopicCommands, &TopicChangeCommands, &TopicTrimCommands, &GroupCommands,
-                     &ClusterCommands, &FoundingCommands, &PartitionCommands, &BrokerCommands,
-                     &BrokerMemberCommands, &BrokerStateCommands, &VerifyCommands, &BenchCommands,
-                     &DumpCommands, &LinkCommands, &VersionCommands}) {
+  for (auto* list :
+       {&DevCommands,        &StartCommands,        &FormatCommands,      &ConfigCommands,
+        &LiveConfigCommands, &TopicCommands,        &TopicChangeCommands, &TopicTrimCommands,
+        &GroupCommands,      &ClusterCommands,      &FoundingCommands,    &PartitionCommands,
+        &BrokerCommands,     &BrokerMemberCommands, &BrokerStateCommands, &VerifyCommands,
+        &BenchCommands,      &DumpCommands,         &ProfileCommands,     &CompletionCommands,
+        &LinkCommands,       &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;
+}
+
+std::string HelpOfNoun(std::string_view noun) {
+  static constexpr std::pair<std::string_view, std::string_view> kNouns[] = {
+      {"config", "Show and change configs of a running cluster; check node files"},
+      {"topic", "Make, show, change and delete topics; write and read records"},
+      {"group", "Show consumer groups and their lag; move their offsets; delete them"},
+      {"cluster", "Show the brokers; say whether all is well; upgrade; move leaders"},
+      {"partition", "Move partitions to other brokers"},
+      {"broker", "Add, replace, drain and decommission brokers"},
+      {"verify", "Write to a cluster, then prove from every replica that nothing was lost"},
+      {"bench", "Measure how fast a cluster takes and gives records"},
+      {"profile", "Keep the addresses of clusters under names"},
+      {"dump", "Print and check what lies in a data directory, without a broker"}};
+  for (const auto& [name, help] : kNouns) {
+    if (name == noun) return std::string(help);
+  }
+  return {};
 }
 
 }  // namespace kronika::cmd

@@ -11,6 +11,7 @@
 #include <fstream>
 #include <iostream>
 #include <optional>
+#include <sstream>
 
 #include "cmd/kronika/client_arguments.h"
 #include "wal/journal/describe.h"
@@ -74,7 +75,7 @@ std::vector<std::pair<std::string_view, std::string>> FieldsOf(const wal::BatchH
 
 void PrintBatch(const wal::BatchHeader& header, std::size_t position, Format format) {
   const std::string codec(header.has_known_codec() ? wal::Name(header.codec()) : "unknown");
-  if (format == Format::kTable) {
+  if (ForPeople(format)) {
     std::string line = fmt::format("position {}", position);
     for (const auto& [name, value] : FieldsOf(header)) line += fmt::format(" {} {}", name, value);
     line += fmt::format(" codec {} crc {:08x}", codec, header.crc);
@@ -84,8 +85,10 @@ void PrintBatch(const wal::BatchHeader& header, std::size_t position, Format for
   }
   std::string line = fmt::format("{{\"position\":{}", position);
   for (const auto& [name, value] : FieldsOf(header)) line += fmt::format(",\"{}\":{}", name, value);
-  PrintLine(line + fmt::format(R"(,"codec":"{}","crc":"{:08x}","transactional":{},"control":{}}})",
-                               codec, header.crc, header.transactional(), header.control()));
+  PrintDocument(
+      format,
+      line + fmt::format(R"(,"codec":"{}","crc":"{:08x}","transactional":{},"control":{}}})", codec,
+                         header.crc, header.transactional(), header.control()));
 }
 
 void PrintRecord(const wal::RecordView& record, Format format) {
@@ -113,7 +116,8 @@ void PrintRecord(const wal::RecordView& record, Format format) {
   }
   json.EndArray();
   json.EndObject();
-  PrintLine((format == Format::kTable ? "  " : "") + json.Take());
+  if (ForPeople(format)) return PrintLine("  " + json.Take());
+  PrintDocument(format, json.Take());
 }
 
 // What is wrong with the records of a batch whose header is right.
@@ -128,7 +132,7 @@ Status DumpRecords(Bytes batch, const wal::BatchHeader& header, const LogDump& d
 }
 
 void PrintNote(const LogDump& dump, std::string_view name, std::string_view what) {
-  if (dump.format == Format::kTable) return PrintLine(fmt::format("{}: {}", name, what));
+  if (ForPeople(dump.format)) return PrintLine(fmt::format("{}: {}", name, what));
   kafka::JsonText json;
   json.BeginObject();
   json.Key("file");
@@ -136,7 +140,7 @@ void PrintNote(const LogDump& dump, std::string_view name, std::string_view what
   json.Key("note");
   json.Value(what);
   json.EndObject();
-  PrintLine(json.Take());
+  PrintDocument(dump.format, json.Take());
 }
 
 // Whether every batch is right. After a damaged one nothing tells where the next begins.
@@ -221,17 +225,15 @@ int RunDumpJournal(const Arguments& arguments) {
                            "no journal files here; name the folder, like DATA/journal",
                            arguments.Text("DIR")});
   }
-  const wal::DumpOptions options{.format = *format == Format::kJson ? wal::DumpFormat::kJson
-                                                                    : wal::DumpFormat::kText};
-  const auto verdict = wal::DescribeJournal(named, options, std::cout);
+  const wal::DumpOptions options{.format = !ForPeople(*format) ? wal::DumpFormat::kJson
+                                                               : wal::DumpFormat::kText};
+  std::stringstream json;
+  const auto verdict =
+      wal::DescribeJournal(named, options, *format == Format::kYaml ? json : std::cout);
+  for (std::string line; std::getline(json, line);) PrintDocument(*format, line);
   std::cout.flush();
   return verdict.damages.empty() ? kExitOk : kExitError;
 }
-
-constexpr Option kFormat{.name = "--format",
-                         .value = "table|json",
-                         .help = "table: text, a line each; json: an object a line",
-                         .default_value = "table"};
 
 }  // namespace
 
@@ -241,12 +243,13 @@ CommandList DumpCommands() {
            .help = "Print and check the batches of a segment, or of all in a partition's folder",
            .options = {{.name = "PATH", .help = "A .log file or its folder", .required = true},
                        {.name = "--records", .help = "Their records, too"},
-                       kFormat},
+                       kFormatOption},
            .run = &RunDumpLog},
           {.noun = "dump",
            .verb = "journal",
            .help = "Print and check the group commits of a journal",
-           .options = {{.name = "DIR", .help = "The journal's folder", .required = true}, kFormat},
+           .options = {{.name = "DIR", .help = "The journal's folder", .required = true},
+                       kFormatOption},
            .run = &RunDumpJournal}};
 }
 

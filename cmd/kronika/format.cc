@@ -176,12 +176,12 @@ void PrintForPeople(const config::Options& options, const Uuid& directory, Purpo
                             : metadata::ReplaceWith(options.node_id, directory)));
 }
 
-void PrintForPrograms(const config::Options& options, const Uuid& directory) {
+void PrintForPrograms(Format format, const config::Options& options, const Uuid& directory) {
   Table table({{"DATA DIR", "data_dir"},
                {"BROKER", "broker", CellKind::kNumber},
                {"DIRECTORY", "directory"}});
   table.Add({options.data_dir, std::to_string(options.node_id.value), directory.ToString()});
-  Print(Format::kJson, table);
+  Print(format, table);
 }
 
 Result<Purpose> ReadPurpose(const Arguments& arguments, BrokerId node) {
@@ -220,8 +220,8 @@ int RunFormat(const Arguments& arguments) {
   if (!purpose) return UsageError(purpose.error().text);
   const auto formatted = FormatFrom(*options, arguments.Text("--from"), *purpose);
   if (!formatted) return PrintError(formatted.error());
-  if (*format == Format::kJson) {
-    PrintForPrograms(*options, *formatted);
+  if (!ForPeople(*format)) {
+    PrintForPrograms(*format, *options, *formatted);
   } else {
     PrintForPeople(*options, *formatted, *purpose);
   }
@@ -247,10 +247,7 @@ std::vector<Option> FormatOptions() {
                  .value = "ID",
                  .help = "The broker lost its disk: format an empty directory that takes its place "
                          "once `kronika broker replace` was run"});
-  out.push_back({.name = "--format",
-                 .value = "table|json",
-                 .help = "How it is said what was formatted",
-                 .default_value = "table"});
+  out.push_back(kFormatOption);
   return out;
 }
 

@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "cmd/kronika/admin_port.h"
+#include "cmd/kronika/broker_target.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/command.h"
 
@@ -13,8 +14,8 @@ namespace kronika::cmd {
 namespace {
 
 int PrintFounding(const Arguments& arguments) {
-  const auto admin = HostPort::Parse(arguments.Text("--admin"));
-  if (!admin) return UsageError({admin.error().code, admin.error().text, "--admin"});
+  const auto admin = ReadAdmin(arguments);
+  if (!admin) return UsageError(admin.error());
   const auto text = AskFoundingText(*admin);
   if (!text) return OperationError(text.error());
   std::fputs(text->c_str(), stdout);
@@ -42,10 +43,7 @@ CommandList FoundingCommands() {
            .help =
                "Print the founding text, from which `kronika format` formats directories of new "
                "brokers and of such that lost theirs",
-           .options = {{.name = "--admin",
-                        .value = "HOST:PORT",
-                        .help = "The admin port of any live broker",
-                        .default_value = "127.0.0.1:9644"}},
+           .options = WithAdminOptions({}),
            .run = &PrintFounding}};
 }
 

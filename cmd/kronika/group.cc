@@ -23,13 +23,13 @@ constexpr client::Milliseconds kWatchEvery{1'000};
 template <class Show>
 int OnceOrWatch(const Arguments& arguments, Format format, Show show) {
   const bool watch = arguments.Has("--watch");
-  const bool terminal = format == Format::kTable && isatty(STDOUT_FILENO) == 1;
+  const bool terminal = ForPeople(format) && isatty(STDOUT_FILENO) == 1;
   for (;;) {
     if (watch && terminal) std::fputs("\033[H\033[2J", stdout);
     Status shown = show();
     if (!watch) return shown ? kExitOk : OperationError(shown.error());
     if (!shown) OperationError(shown.error());
-    if (format == Format::kTable) PrintLine("");
+    if (ForPeople(format)) PrintLine("");
     std::fflush(stdout);
     if (std::ferror(stdout) != 0) return kExitOk;
     client::Pause(kWatchEvery);
@@ -139,7 +139,7 @@ CommandList GroupCommands() {
            .help = "Delete groups that have no members, and their offsets",
            .options = WithClientOptions(
                {{.name = "GROUP", .help = "The groups' ids", .required = true, .repeated = true},
-                {.name = "--dry-run", .help = "Only say what would be done"}}),
+                kDryRunOption}),
            .run = &Delete},
           {.noun = "group",
            .verb = "delete-offsets",

@@ -335,7 +335,7 @@ std::vector<Option> ResetOptions(const Option& group) {
           {.name = "--by-duration",
            .value = "TIME",
            .help = "To the first record of the last 90s, 2h, 7d, P1DT2H"},
-          {.name = "--dry-run", .help = "Only say what would be done"}};
+          kDryRunOption};
 }
 
 std::vector<Option> DeleteOffsetsOptions(const Option& group) {
@@ -345,7 +345,7 @@ std::vector<Option> DeleteOffsetsOptions(const Option& group) {
            .help = "A topic, or only these partitions of it; may be given again",
            .required = true,
            .repeated = true},
-          {.name = "--dry-run", .help = "Only say what would be done"}};
+          kDryRunOption};
 }
 
 }  // namespace kronika::cmd

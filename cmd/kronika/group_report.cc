@@ -102,7 +102,7 @@ void PrintText(const GroupReport& report) {
   }
 }
 
-void PrintJson(const GroupReport& report) {
+void PrintForPrograms(Format format, const GroupReport& report) {
   const GroupInfo& info = report.info;
   kafka::JsonText json;
   json.BeginObject();
@@ -123,7 +123,7 @@ void PrintJson(const GroupReport& report) {
   json.Key("members");
   MemberTable(info).ToJson(json);
   json.EndObject();
-  PrintLine(json.Take());
+  PrintDocument(format, json.Take());
 }
 
 }  // namespace
@@ -168,7 +168,7 @@ Result<GroupReport> ReportGroup(client::Coordinator& coordinator, client::Moment
 }
 
 void Print(Format format, const GroupReport& report) {
-  if (format == Format::kJson) return PrintJson(report);
+  if (!ForPeople(format)) return PrintForPrograms(format, report);
   PrintText(report);
 }
 

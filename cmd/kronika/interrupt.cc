@@ -9,6 +9,10 @@ namespace kronika::cmd {
 Interrupt::Interrupt() {
   sigemptyset(&watched_);
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) sigaddset(&watched_, signal);
+  // A blocked signal arrives even when it is ignored, as SIGHUP is under nohup.
+  struct sigaction hangup{};
+  sigaction(SIGHUP, nullptr, &hangup);
+  if (hangup.sa_handler == SIG_IGN) sigdelset(&watched_, SIGHUP);
   sigset_t blocked = watched_;
   sigaddset(&blocked, SIGPIPE);
   pthread_sigmask(SIG_BLOCK, &blocked, &before_);
@@ -27,7 +31,7 @@ Interrupt::~Interrupt() {
 
 bool Interrupt::Raised() {
   const timespec no_time{};
-  if (!raised_) raised_ = sigtimedwait(&watched_, nullptr, &no_time) > 0;
+  if (!raised_ && sigtimedwait(&watched_, nullptr, &no_time) > 0) raised_ = true;
   return raised_;
 }
 

@@ -7,6 +7,8 @@
 
 #include <signal.h>
 
+#include <atomic>
+
 namespace kronika::cmd {
 
 class Interrupt {
@@ -15,13 +17,13 @@ class Interrupt {
   ~Interrupt();
   Interrupt(const Interrupt&) = delete;
   Interrupt& operator=(const Interrupt&) = delete;
-  // From the first signal on, always. Does not wait.
+  // From the first signal on, always. Does not wait. Any thread.
   bool Raised();
 
  private:
   sigset_t watched_{};
   sigset_t before_{};
-  bool raised_ = false;
+  std::atomic<bool> raised_ = false;
 };
 
 }  // namespace kronika::cmd

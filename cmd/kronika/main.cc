@@ -10,6 +10,8 @@
 #include "cmd/kafka_tools/tool.h"
 #include "cmd/kronika/build_info.h"
 #include "cmd/kronika/command.h"
+#include "cmd/kronika/completion.h"
+#include "cmd/kronika/profiles.h"
 
 namespace kronika::cmd {
 namespace {
@@ -42,7 +44,7 @@ void AddOptions(Parsed& parsed) {
   }
 }
 
-Arguments ArgumentsOf(const Parsed& parsed) {
+Result<Arguments> ArgumentsOf(const Parsed& parsed) {
   Arguments out;
   for (const auto& option : parsed.command->options) {
     if (const auto flag = parsed.flags.find(option.name);
@@ -52,29 +54,14 @@ Arguments ArgumentsOf(const Parsed& parsed) {
     const auto values = parsed.values.find(option.name);
     if (values == parsed.values.end()) continue;
     for (const auto& value : values->second) out.Add(option.name, value);
-    if (values->second.empty() && !option.default_value.empty()) {
+  }
+  KRONIKA_TRY(AddAddresses(*parsed.command, out));
+  for (const auto& option : parsed.command->options) {
+    if (!out.Has(option.name) && !option.default_value.empty()) {
       out.Add(option.name, std::string(option.default_value));
     }
   }
   return out;
-}
-
-// What help says of a noun whose verbs do the work.
-std::string HelpOf(std::string_view noun) {
-  static constexpr std::pair<std::string_view, std::string_view> kNouns[] = {
-      {"config", "Show and change configs of a running cluster; check node files"},
-      {"topic", "Make, show, change and delete topics; write and read records"},
-      {"group", "Show consumer groups and their lag; move their offsets; delete them"},
-      {"cluster", "Show the brokers; say whether all is well; upgrade; move leaders"},
-      {"partition", "Move partitions to other brokers"},
-      {"broker", "Add, replace, drain and decommission brokers"},
-      {"verify", "Write to a cluster, then prove from every replica that nothing was lost"},
-      {"bench", "Measure how fast a cluster takes and gives records"},
-      {"dump", "Print and check what lies in a data directory, without a broker"}};
-  for (const auto& [name, help] : kNouns) {
-    if (name == noun) return std::string(help);
-  }
-  return {};
 }
 
 // A word that is no subcommand, or none where one is needed: CLI11 says neither which word was
@@ -88,6 +75,16 @@ int MissingSubcommand(const CLI::App& app, const CLI::App& at) {
   return kExitUsage;
 }
 
+// CLI11 takes the value of an unknown option for an argument, and complains of that first.
+std::string CauseOf(const CLI::App& app, const CLI::ParseError& error) {
+  for (const auto& word : app.remaining(true)) {
+    if (word == "--") break;
+    if (word.size() > 1 && word.starts_with('-'))
+      return "there is no option '" + word.substr(0, word.find('=')) + "'";
+  }
+  return error.what();
+}
+
 int WrongUsage(const CLI::App& app, const CLI::ParseError& error) {
   const CLI::App* at = &app;
   while (!at->get_subcommands().empty()) at = at->get_subcommands().front();
@@ -99,12 +96,14 @@ int WrongUsage(const CLI::App& app, const CLI::ParseError& error) {
   for (const CLI::App* up = at->get_parent(); up != nullptr; up = up->get_parent())
     path = up->get_name() + " " + path;
   std::fprintf(stderr, "kronika: '%s': %s; '%s --help' tells what it takes\n", path.c_str(),
-               error.what(), path.c_str());
+               CauseOf(app, error).c_str(), path.c_str());
   return kExitUsage;
 }
 
 int Run(int count, char** words) {
   const CommandList commands = AllCommands();
+  if (count > 2 && words[1] == kCompleteWord)
+    return PrintCompletions(commands, {words + 2, words + count});
   CLI::App app("Kronika: a replicated log broker that speaks Kafka's protocol", "kronika");
   app.set_version_flag("--version", DescribeBuild());
   app.require_subcommand(1);
@@ -115,7 +114,7 @@ int Run(int count, char** words) {
     if (!command.verb.empty()) {
       CLI::App*& noun = nouns[command.noun];
       if (noun == nullptr) {
-        noun = app.add_subcommand(std::string(command.noun), HelpOf(command.noun));
+        noun = app.add_subcommand(std::string(command.noun), HelpOfNoun(command.noun));
         noun->require_subcommand(1);
       }
       parent = noun;
@@ -132,7 +131,10 @@ int Run(int count, char** words) {
     return WrongUsage(app, error);
   }
   for (const auto& parsed : all) {
-    if (parsed.app->parsed()) return parsed.command->run(ArgumentsOf(parsed));
+    if (!parsed.app->parsed()) continue;
+    const auto arguments = ArgumentsOf(parsed);
+    if (arguments) return parsed.command->run(*arguments);
+    std::fprintf(stderr, "kronika: %s\n", arguments.error().Describe().c_str());
   }
   return kExitUsage;
 }

@@ -1,11 +1,14 @@
 // Tables and JSON; see output.h.
 #include "cmd/kronika/output.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 
 #include "base/check.h"
+#include "cmd/kronika/yaml_text.h"
 
 namespace kronika::cmd {
 namespace {
@@ -13,7 +16,7 @@ namespace {
 void AddCell(kafka::JsonText& json, CellKind kind, const std::string& cell) {
   if (kind == CellKind::kText) return json.Value(cell);
   if (kind == CellKind::kYesOrNo) return json.Value(cell == "yes");
-  if (kind == CellKind::kNumber) {
+  if (kind == CellKind::kNumber || kind == CellKind::kBytes) {
     if (cell.empty()) return json.Null();
     return json.Value(std::strtoll(cell.c_str(), nullptr, 10));
   }
@@ -28,44 +31,65 @@ void AddCell(kafka::JsonText& json, CellKind kind, const std::string& cell) {
   json.EndArray();
 }
 
-}  // namespace
-
-Result<Format> ParseFormat(std::string_view text) {
-  if (text == "table") return Format::kTable;
-  if (text == "json") return Format::kJson;
-  return Fail(ErrorCode::kInvalidArgument,
-              "'" + std::string(text) + "' is no format; there are table and json", "--format");
-}
-
-std::string Table::ToText() const {
-  std::vector<std::size_t> widths;
-  for (std::size_t i = 0; i < columns_.size(); ++i) {
-    std::size_t width = columns_[i].title.size();
-    for (const auto& row : rows_) width = std::max(width, row[i].size());
-    widths.push_back(width);
-  }
-  std::string out;
-  auto add = [&](std::size_t column, std::string_view cell) {
-    out += cell;
-    const bool last = column + 1 == columns_.size();
-    out += last ? "\n" : std::string(widths[column] - cell.size() + 2, ' ');
-  };
-  for (std::size_t i = 0; i < columns_.size(); ++i) add(i, columns_[i].title);
-  for (const auto& row : rows_) {
-    KRONIKA_CHECK(row.size() == columns_.size(), "a cell for each column");
-    for (std::size_t i = 0; i < row.size(); ++i) add(i, row[i].empty() ? "-" : row[i]);
+// "512B", "1.5MiB".
+std::string WithUnit(const std::string& bytes) {
+  std::string out = bytes + "B";
+  double size = std::strtod(bytes.c_str(), nullptr);
+  for (const char* unit : {"KiB", "MiB", "GiB", "TiB"}) {
+    size /= 1024;
+    if (size >= 1) out = fmt::format("{:.1f}{}", size, unit);
   }
   return out;
 }
 
+std::string TextOf(const std::string& cell, CellKind kind, Format format) {
+  if (cell.empty()) return "-";
+  return kind == CellKind::kBytes && format == Format::kTable ? WithUnit(cell) : cell;
+}
+
+}  // namespace
+
+Result<Format> ParseFormat(std::string_view text) {
+  if (text == "table") return Format::kTable;
+  if (text == "wide") return Format::kWide;
+  if (text == "json") return Format::kJson;
+  if (text == "yaml") return Format::kYaml;
+  return Fail(ErrorCode::kInvalidArgument,
+              "'" + std::string(text) + "' is no format; there are table, wide, json and yaml",
+              "--format");
+}
+
+std::string Table::ToText(Format format) const {
+  for (const auto& row : rows_)
+    KRONIKA_CHECK(row.size() == columns_.size(), "a cell for each column");
+  std::vector<std::string> lines(rows_.size() + 1);
+  std::size_t start = 0;  // of the next column
+  for (std::size_t i = 0; i < columns_.size(); ++i) {
+    const Column& column = columns_[i];
+    if (column.shown == ShownIn::kWide && format != Format::kWide) continue;
+    for (auto& line : lines) line.resize(start, ' ');
+    lines.front() += column.title;
+    for (std::size_t row = 0; row < rows_.size(); ++row)
+      lines[row + 1] += TextOf(rows_[row][i], column.kind, format);
+    for (const auto& line : lines) start = std::max(start, line.size() + 2);
+  }
+  std::string out;
+  for (const auto& line : lines) out += line + "\n";
+  return out;
+}
+
+void Table::AddFields(kafka::JsonText& json, std::size_t row) const {
+  for (std::size_t i = 0; i < rows_[row].size(); ++i) {
+    json.Key(columns_[i].key);
+    AddCell(json, columns_[i].kind, rows_[row][i]);
+  }
+}
+
 void Table::ToJson(kafka::JsonText& json) const {
   json.BeginArray();
-  for (const auto& row : rows_) {
+  for (std::size_t row = 0; row < rows_.size(); ++row) {
     json.BeginObject();
-    for (std::size_t i = 0; i < row.size(); ++i) {
-      json.Key(columns_[i].key);
-      AddCell(json, columns_[i].kind, row[i]);
-    }
+    AddFields(json, row);
     json.EndObject();
   }
   json.EndArray();
@@ -78,13 +102,23 @@ std::string JoinNumbers(const std::vector<std::int32_t>& numbers) {
 }
 
 void Print(Format format, const Table& table) {
-  if (format == Format::kTable) {
-    std::fputs(table.ToText().c_str(), stdout);
+  if (ForPeople(format)) {
+    std::fputs(table.ToText(format).c_str(), stdout);
     return;
   }
   kafka::JsonText json;
   table.ToJson(json);
-  PrintLine(json.Take());
+  PrintDocument(format, json.Take());
+}
+
+void PrintDocument(Format format, std::string_view json) {
+  if (format != Format::kYaml) return PrintLine(json);
+  PrintLine("---\n" + JsonToYaml(json));
+}
+
+void PrintOutcome(Format format, std::string_view sentence, const Table& table) {
+  if (ForPeople(format)) return PrintLine(sentence);
+  Print(format, table);
 }
 
 void PrintLine(std::string_view text) {

@@ -1,4 +1,4 @@
-// What a command prints: a table for people or JSON for programs, from the same rows.
+// What a command prints: a table for people, or JSON or YAML for programs, from the same rows.
 //
 // Main thread. JSON numbers are written as they stand in the row, so a row's cell of such a column
 // is a number or empty (null).
@@ -13,16 +13,23 @@
 
 namespace kronika::cmd {
 
-enum class Format { kTable, kJson };
+enum class Format { kTable, kWide, kJson, kYaml };
 Result<Format> ParseFormat(std::string_view text);
+inline bool ForPeople(Format format) {
+  return format == Format::kTable || format == Format::kWide;
+}
 
-// kNumbers: "1,2,3", in JSON an array; kYesOrNo: "yes" or "no", in JSON true or false.
-enum class CellKind { kText, kNumber, kNumbers, kYesOrNo };
+// kNumbers: "1,2,3", in JSON an array; kYesOrNo: "yes" or "no", in JSON true or false;
+// kBytes: a number, which Format::kTable rounds to a unit.
+enum class CellKind { kText, kNumber, kNumbers, kYesOrNo, kBytes };
+// kWide: every format has the column but Format::kTable.
+enum class ShownIn { kAll, kWide };
 
 struct Column {
   std::string_view title;  // "LEADER"
   std::string_view key;    // "leader"
   CellKind kind = CellKind::kText;
+  ShownIn shown = ShownIn::kAll;
 };
 
 class Table {
@@ -32,9 +39,11 @@ class Table {
   void Add(std::vector<std::string> row) { rows_.push_back(std::move(row)); }
   bool empty() const { return rows_.empty(); }
   // Aligned, one line a row, titles first.
-  std::string ToText() const;
+  std::string ToText(Format format = Format::kTable) const;
   // An array of objects.
   void ToJson(kafka::JsonText& json) const;
+  // The keys and values of one row, into an object that is open.
+  void AddFields(kafka::JsonText& json, std::size_t row) const;
 
  private:
   std::vector<Column> columns_;
@@ -45,6 +54,10 @@ class Table {
 std::string JoinNumbers(const std::vector<std::int32_t>& numbers);
 // `table` on the standard output in `format`.
 void Print(Format format, const Table& table);
+// A JSON text as a line, or with Format::kYaml as a YAML document.
+void PrintDocument(Format format, std::string_view json);
+// What a command did: `sentence` for people, `table` for programs.
+void PrintOutcome(Format format, std::string_view sentence, const Table& table);
 // `text` and a line end on the standard output.
 void PrintLine(std::string_view text);
 

@@ -220,7 +220,7 @@ int ListCommand(const Arguments& arguments) {
   Cluster cluster(setup->options);
   const auto moves = client::ListMoves(cluster);
   if (!moves) return OperationError(moves.error());
-  if (moves->empty() && setup->format == Format::kTable) {
+  if (moves->empty() && ForPeople(setup->format)) {
     PrintLine("no partition is moving");
     return kExitOk;
   }
@@ -254,7 +254,7 @@ CommandList PartitionCommands() {
                          "topic the partitions take turns"},
                 {.name = "--cancel", .help = "Back to where they were"},
                 {.name = "--wait", .help = "Until they are there"},
-                {.name = "--dry-run", .help = "Only say what would be done"}}),
+                kDryRunOption}),
            .run = &MoveCommand},
           {.noun = "partition",
            .verb = "moves",

@@ -21,7 +21,7 @@ void AddText(kafka::JsonText& json, const std::string& name, const std::optional
   json.Value(absl::Base64Escape(absl::string_view(text.data(), text.size())));
 }
 
-void PrintJson(std::int32_t partition, const wal::RecordView& record) {
+void PrintForPrograms(Format format, std::int32_t partition, const wal::RecordView& record) {
   kafka::JsonText json;
   json.BeginObject();
   json.Key("partition");
@@ -43,13 +43,13 @@ void PrintJson(std::int32_t partition, const wal::RecordView& record) {
   }
   json.EndArray();
   json.EndObject();
-  PrintLine(json.Take());
+  PrintDocument(format, json.Take());
 }
 
 }  // namespace
 
 void RecordPrinter::Print(std::int32_t partition, const wal::RecordView& record) const {
-  if (format == Format::kJson) return PrintJson(partition, record);
+  if (!ForPeople(format)) return PrintForPrograms(format, partition, record);
   std::string line;
   if (!key_separator.empty()) {
     if (record.key) line += AsText(*record.key);

@@ -123,7 +123,7 @@ int Describe(const Arguments& arguments) {
   Table config_table({{"KEY", "key"}, {"VALUE", "value"}, {"SOURCE", "source"}});
   for (const auto& each : *configs) config_table.Add({each.name, each.value, each.source});
   const Table partitions = PartitionTable(cluster, *topic);
-  if (setup->format == Format::kTable) {
+  if (ForPeople(setup->format)) {
     PrintLine("topic " + topic->name + (topic->id.IsZero() ? "" : ", id " + topic->id.ToString()) +
               "\n");
     PrintLine(config_table.ToText());
@@ -141,7 +141,7 @@ int Describe(const Arguments& arguments) {
   json.Key("partitions");
   partitions.ToJson(json);
   json.EndObject();
-  PrintLine(json.Take());
+  PrintDocument(setup->format, json.Take());
   return kExitOk;
 }
 

@@ -166,7 +166,7 @@ CommandList TopicTrimCommands() {
                  .help = "The first offset that stays; or a time, as 2026-11-21T17:05 (UTC), whose "
                          "first record stays; or 'end', and nothing does",
                  .required = true},
-                {.name = "--dry-run", .help = "Only say what would be done"}}),
+                kDryRunOption}),
            .run = &Trim}};
 }
 

@@ -172,7 +172,7 @@ void PrintFindings(const verify::Findings& findings, Format format) {
                each.offset < 0 ? "" : std::to_string(each.offset), std::to_string(each.broker),
                each.text});
   }
-  if (format == Format::kJson || !table.empty()) Print(format, table);
+  if (!ForPeople(format) || !table.empty()) Print(format, table);
 }
 
 Result<bool> CheckRecords(const ClientSetup& setup, const std::string& path,
@@ -204,7 +204,7 @@ Result<bool> CheckRecords(const ClientSetup& setup, const std::string& path,
     summary += ", " + std::to_string(count) + " " + std::string(Name(kind));
   }
   summary += findings.empty() ? ": right" : ": WRONG";
-  std::fprintf(setup.format == Format::kJson ? stderr : stdout, "%s\n", summary.c_str());
+  std::fprintf(!ForPeople(setup.format) ? stderr : stdout, "%s\n", summary.c_str());
   return findings.empty();
 }
 

@@ -1,0 +1,115 @@
+// `kronika profile`: sets, lists, chooses and deletes the profiles of profiles.h.
+//
+// Main thread.
+#include <cstdio>
+#include <cstdlib>
+
+#include "cmd/kronika/client_arguments.h"
+#include "cmd/kronika/profiles.h"
+
+namespace kronika::cmd {
+namespace {
+
+int Failed(const Error& error) {
+  return error.code == ErrorCode::kInvalidArgument ? UsageError(error) : OperationError(error);
+}
+
+int Set(const Arguments& arguments) {
+  if (!arguments.Has("--brokers") && !arguments.Has("--admin"))
+    return UsageError({ErrorCode::kInvalidArgument, "give --brokers, --admin or both"});
+  const std::string& name = arguments.Text("PROFILE");
+  const auto before = ReadProfile(name);
+  if (!before && before.error().code != ErrorCode::kNotFound) return Failed(before.error());
+  Profile profile = before.value_or(Profile{});
+  if (arguments.Has("--brokers")) profile.brokers = arguments.Text("--brokers");
+  if (arguments.Has("--admin")) profile.admin = arguments.Text("--admin");
+  if (const Status written = WriteProfile(name, profile); !written) return Failed(written.error());
+  PrintLine("profile " + name +
+            (before ? " is changed"
+                    : " is made; `kronika profile use " + name + "` makes it the default"));
+  return kExitOk;
+}
+
+int Use(const Arguments& arguments) {
+  const bool none = arguments.Has("--none");
+  if (none == arguments.Has("PROFILE"))
+    return UsageError({ErrorCode::kInvalidArgument, "give either a profile's name or --none"});
+  const std::string& name = arguments.Text("PROFILE");
+  if (!none) {
+    if (const auto profile = ReadProfile(name); !profile) return Failed(profile.error());
+  }
+  if (const Status used = UseProfile(name); !used) return Failed(used.error());
+  PrintLine(none ? "no profile is in use" : "profile " + name + " is in use");
+  for (const char* variable : {"KRONIKA_BROKERS", "KRONIKA_ADMIN"}) {
+    const char* value = std::getenv(variable);
+    if (none || value == nullptr || *value == '\0') continue;
+    std::fprintf(stderr, "kronika: note: %s is set and goes before the profile in use\n", variable);
+  }
+  return kExitOk;
+}
+
+int List(const Arguments& arguments) {
+  const auto format = ParseFormat(arguments.Text("--format"));
+  if (!format) return UsageError(format.error());
+  const auto in_use = ProfileInUse();
+  if (!in_use) return OperationError(in_use.error());
+  Table table({{"NAME", "name"},
+               {"IN-USE", "in_use", CellKind::kYesOrNo},
+               {"BROKERS", "brokers"},
+               {"ADMIN", "admin"}});
+  int code = kExitOk;
+  for (const auto& name : ProfileNames()) {
+    if (const auto profile = ReadProfile(name)) {
+      table.Add({name, name == *in_use ? "yes" : "no", profile->brokers, profile->admin});
+    } else {
+      code = OperationError(profile.error());
+    }
+  }
+  Print(*format, table);
+  return code;
+}
+
+int Delete(const Arguments& arguments) {
+  const std::string& name = arguments.Text("PROFILE");
+  const bool was_in_use = ProfileInUse().value_or("") == name;
+  if (const Status deleted = DeleteProfile(name); !deleted) return Failed(deleted.error());
+  PrintLine("profile " + name + " is deleted" + (was_in_use ? "; no profile is in use" : ""));
+  return kExitOk;
+}
+
+constexpr Option kName{.name = "PROFILE", .help = "The profile's name", .required = true};
+
+}  // namespace
+
+CommandList ProfileCommands() {
+  return {{.noun = "profile",
+           .verb = "set",
+           .help = "Make a profile, or change its addresses",
+           .options = {kName,
+                       {.name = "--brokers",
+                        .short_name = "-b",
+                        .value = "HOST:PORT,...",
+                        .help = "Where to ask for the cluster"},
+                       {.name = "--admin",
+                        .value = "HOST:PORT",
+                        .help = "The admin port of one of its brokers"}},
+           .run = &Set},
+          {.noun = "profile",
+           .verb = "use",
+           .help = "Choose the profile of commands that name no cluster",
+           .options = {{.name = kName.name, .help = kName.help},
+                       {.name = "--none", .help = "Use no profile"}},
+           .run = &Use},
+          {.noun = "profile",
+           .verb = "list",
+           .help = "List the profiles",
+           .options = {kFormatOption},
+           .run = &List},
+          {.noun = "profile",
+           .verb = "delete",
+           .help = "Delete a profile",
+           .options = {kName},
+           .run = &Delete}};
+}
+
+}  // namespace kronika::cmd
