@@ -11,18 +11,20 @@ add_custom_target(kronika_build_info BYPRODUCTS ${build_info}
 
 # What commands share: reading arguments, printing results.
 kronika_library(kronika_command_line SOURCES arguments.cc output.cc client_arguments.cc health.cc time_text.cc wait_notice.cc
-  descriptors.cc yaml_text.cc
+  descriptors.cc yaml_text.cc progress.cc
   DEPS kronika_client)
 target_link_libraries(kronika_command_line PRIVATE yaml-cpp fmt::fmt)
 # The commands that speak to a cluster as clients do, or read what it left on disk.
 kronika_library(kronika_client_commands
   SOURCES topic.cc topic_change.cc config_edits.cc live_config.cc topic_trim.cc topic_records.cc topic_consume.cc topic_consume_group.cc record_printer.cc interrupt.cc
-  admin_port.cc founding.cc input_lines.cc
-  group.cc group_offsets.cc group_report.cc broker.cc broker_target.cc broker_members.cc partition.cc cluster.cc cluster_upgrade.cc health_view.cc verify.cc bench.cc dump.cc progress.cc broker_leave.cc
+  admin_port.cc founding.cc input_lines.cc topic_describe.cc name_filter.cc watch.cc
+  group.cc group_offsets.cc group_report.cc broker.cc broker_target.cc broker_members.cc partition.cc cluster.cc cluster_upgrade.cc health_view.cc verify.cc bench.cc dump.cc broker_leave.cc
   DEPS kronika_command_line kronika_verify kronika_journal kronika_partition_log fmt::fmt)
 
 pkg_check_modules(ABSL_STRINGS REQUIRED IMPORTED_TARGET absl_strings)
-target_link_libraries(kronika_client_commands PRIVATE PkgConfig::ABSL_STRINGS)
+# Without RE2's compile flags: -pthread does not go with the precompiled header.
+pkg_check_modules(RE2 REQUIRED re2)
+target_link_libraries(kronika_client_commands PRIVATE PkgConfig::ABSL_STRINGS ${RE2_LINK_LIBRARIES})
 
 add_executable(kronika
   main.cc commands.cc node_file.cc peer_addresses.cc signals.cc

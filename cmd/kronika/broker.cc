@@ -6,6 +6,7 @@
 
 #include <cstdio>
 
+#include "cmd/kronika/broker_members.h"
 #include "cmd/kronika/broker_target.h"
 #include "cmd/kronika/client_arguments.h"
 
@@ -19,6 +20,8 @@ int Replace(const Arguments& arguments) {
   if (!directory) return UsageError(directory.error());
   const auto losses = ReadNumber(arguments, "--accept-loss", {.last = UINT32_MAX});
   if (!losses) return UsageError(losses.error());
+  if (arguments.Has("--dry-run"))
+    return PreviewChange(*target, "get empty replicas in directory " + directory->ToString());
   const auto told =
       Post(*target, fmt::format("replace?uuid={}{}", directory->ToString(),
                                 *losses > 0 ? fmt::format("&accept_loss={}", *losses) : ""));
@@ -49,7 +52,8 @@ CommandList BrokerCommands() {
                  .value = "N",
                  .help = "So many partitions may end with the old directory: those that the "
                          "refusal of this command named",
-                 .default_value = "0"}}),
+                 .default_value = "0"},
+                kDryRunOption}),
            .run = &Replace}};
 }
 

@@ -9,6 +9,7 @@
 #include <cstdio>
 
 #include "cmd/kronika/admin_port.h"
+#include "cmd/kronika/broker_members.h"
 #include "cmd/kronika/broker_target.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/progress.h"
@@ -60,10 +61,34 @@ Result<Rest> AskRest(const Target& target) {
               .reasons = answer->body.substr(static_cast<std::size_t>(read))};
 }
 
+// A drain moves leaders; a decommission moves replicas, whose bytes take the time.
+class RestPace {
+ public:
+  std::vector<Fact> FactsOf(const Rest& rest) {
+    const bool copies = rest.state == "leaving" || rest.state == "gone";
+    bytes_.Note(rest.bytes, client::Now());
+    steps_.Note(copies ? rest.replicas : rest.leads - rest.alone, client::Now());
+    std::vector<Fact> out{{"led", std::to_string(rest.leads)},
+                          {"replicas", std::to_string(rest.replicas)},
+                          {"bytes", std::to_string(rest.bytes)}};
+    if (copies) {
+      out.emplace_back("bytes_moved", std::to_string(bytes_.done()));
+      out.emplace_back("mb_per_second", Decimal(bytes_.PerSecond() / 1e6));
+    }
+    (copies && rest.bytes > 0 ? bytes_ : steps_).AddTimeLeft(out);
+    return out;
+  }
+
+ private:
+  Pace bytes_;
+  Pace steps_;
+};
+
 // Looks again and again what is left, until `done` says that it is over.
 template <class Done>
 Result<Rest> Await(const Target& target, Done&& done) {
   Progress progress;
+  RestPace pace;
   WaitNotice notice;
   client::Moment heard = client::Now();
   for (;;) {
@@ -71,11 +96,8 @@ Result<Rest> Await(const Target& target, Done&& done) {
     if (rest) {
       heard = client::Now();
       const bool over = done(*rest);
-      if (progress.due() || over) {
-        progress.Show({{"led", std::to_string(rest->leads)},
-                       {"replicas", std::to_string(rest->replicas)},
-                       {"bytes", std::to_string(rest->bytes)}});
-      }
+      const auto facts = pace.FactsOf(*rest);
+      if (progress.due() || over) progress.Show(facts);
       if (over) {
         progress.Finish();
         return rest;
@@ -134,6 +156,7 @@ int Drain(const Arguments& arguments) {
   if (!target) return UsageError(target.error());
   const auto offline = ReadNumber(arguments, "--accept-offline", {.last = UINT32_MAX});
   if (!offline) return UsageError(offline.error());
+  if (arguments.Has("--dry-run")) return PreviewChange(*target, "hand over what it leads");
   const std::string accepted = *offline > 0 ? fmt::format("?accept_offline={}", *offline) : "";
   if (const auto told = Post(*target, "drain" + accepted); !told) return told.error();
   if (arguments.Has("--no-wait")) {
@@ -148,12 +171,19 @@ int Drain(const Arguments& arguments) {
 int Undrain(const Arguments& arguments) {
   const auto target = ReadTarget(arguments);
   if (!target) return UsageError(target.error());
+  if (arguments.Has("--dry-run"))
+    return PreviewChange(*target, "stay in the cluster and may lead again");
   const auto before = AskRest(*target);
   if (const auto told = Post(*target, "undrain"); !told) return told.error();
-  std::printf(
-      "broker %s serves again; leaders return to it by themselves, or at once with `kronika "
-      "cluster elect-leaders`\n",
-      target->broker.c_str());
+  if (IsKnownDead(*target)) {
+    std::printf("broker %s may lead again, but it is not alive: start it\n",
+                target->broker.c_str());
+  } else {
+    std::printf(
+        "broker %s serves again; leaders return to it by themselves, or at once with `kronika "
+        "cluster elect-leaders`\n",
+        target->broker.c_str());
+  }
   if (before && before->state == "leaving") {
     std::printf(
         "what is on its way to other brokers goes on, and what has left comes back with `kronika "
@@ -165,6 +195,8 @@ int Undrain(const Arguments& arguments) {
 int Decommission(const Arguments& arguments) {
   const auto target = ReadTarget(arguments);
   if (!target) return UsageError(target.error());
+  if (arguments.Has("--dry-run"))
+    return PreviewChange(*target, "give its replicas to others and leave for good");
   const auto told = Post(*target, "decommission");
   if (!told) return told.error();
   const char* broker = target->broker.c_str();
@@ -190,6 +222,7 @@ int Decommission(const Arguments& arguments) {
 
 std::vector<Option> WithTarget(std::vector<Option> options) {
   options.insert(options.begin(), {.name = "BROKER", .help = "The broker's id", .required = true});
+  options.push_back(kDryRunOption);
   return WithAdminOptions(std::move(options));
 }
 

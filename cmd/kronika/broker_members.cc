@@ -2,8 +2,11 @@
 //
 // Main thread. A broker that was let in joins by itself, also when the command has ended. The same
 // command again is a success.
+#include "cmd/kronika/broker_members.h"
+
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <sstream>
 
@@ -11,6 +14,7 @@
 #include "cmd/kronika/broker_target.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/wait_notice.h"
+#include "cmd/kronika/watch.h"
 
 namespace kronika::cmd {
 namespace {
@@ -22,6 +26,10 @@ constexpr Milliseconds kLook{250};
 constexpr Milliseconds kAwayMax{60'000};
 // The broker that is asked may be stopped, or be started again.
 constexpr Milliseconds kSilenceMax{30'000};
+
+constexpr std::string_view kOnlyPreview =
+    "nothing was changed; the cluster decides only on the command without --dry-run, and may "
+    "refuse it";
 
 // As broker/admin/broker_routes.h tells it; "-" is empty.
 struct Member {
@@ -52,12 +60,17 @@ Result<std::vector<Member>> AskMembers(const HostPort& admin) {
   return out;
 }
 
-int List(const Arguments& arguments) {
-  const auto admin = ReadAdmin(arguments);
-  if (!admin) return UsageError(admin.error());
-  const auto format = ParseFormat(arguments.Text("--format"));
-  if (!format) return UsageError(format.error());
-  const auto members = AskMembers(*admin);
+Result<Member> AskMember(const Target& target) {
+  const auto members = AskMembers(target.admin);
+  if (!members) return std::unexpected(members.error());
+  const auto found = std::ranges::find(*members, target.broker, &Member::id);
+  if (found != members->end()) return *found;
+  return Fail(ErrorCode::kNotFound,
+              "there is no broker " + target.broker + "; `kronika broker list` names them");
+}
+
+int ShowMembers(const HostPort& admin, Format format) {
+  const auto members = AskMembers(admin);
   if (!members) return OperationError(members.error());
   Table table({{"BROKER", "broker", CellKind::kNumber},
                {"ADDRESS", "address"},
@@ -72,8 +85,16 @@ int List(const Arguments& arguments) {
     table.Add({each.id, each.address, each.state, each.rack, each.alive, each.votes, each.replicas,
                each.leads, each.directory});
   }
-  Print(*format, table);
+  Print(format, table);
   return kExitOk;
+}
+
+int List(const Arguments& arguments) {
+  const auto admin = ReadAdmin(arguments);
+  if (!admin) return UsageError(admin.error());
+  const auto format = ParseFormat(arguments.Text("--format"));
+  if (!format) return UsageError(format.error());
+  return OnceOrWatch(arguments, *format, [&] { return ShowMembers(*admin, *format); });
 }
 
 // What a new broker is waited for.
@@ -112,6 +133,16 @@ Status AwaitMember(const HostPort& admin, const std::string& broker) {
   }
 }
 
+int PreviewAddition(const Target& target) {
+  const auto known = AskMember(target);
+  if (!known && known.error().code != ErrorCode::kNotFound) return OperationError(known.error());
+  PrintLine(fmt::format(
+      "broker {} {}\n{}", target.broker,
+      known ? "is known to the cluster already, as " + known->state : "is new, and would be let in",
+      kOnlyPreview));
+  return kExitOk;
+}
+
 int Add(const Arguments& arguments) {
   const auto target = ReadTarget(arguments);
   if (!target) return UsageError(target.error());
@@ -121,6 +152,7 @@ int Add(const Arguments& arguments) {
     if (!directory) return UsageError(directory.error());
     query = "?uuid=" + directory->ToString();
   }
+  if (arguments.Has("--dry-run")) return PreviewAddition(*target);
   const auto told = Post(*target, "add" + query);
   if (!told) return told.error();
   const std::string& broker = target->broker;
@@ -140,6 +172,20 @@ int Add(const Arguments& arguments) {
 
 }  // namespace
 
+bool IsKnownDead(const Target& target) {
+  const auto member = AskMember(target);
+  return member && member->alive == "no";
+}
+
+int PreviewChange(const Target& target, std::string_view act) {
+  const auto member = AskMember(target);
+  if (!member) return OperationError(member.error());
+  PrintLine(fmt::format("broker {} ({}, {}) has {} replicas and leads {}; it would {}\n{}",
+                        member->id, member->state, member->alive == "yes" ? "alive" : "not alive",
+                        member->replicas, member->leads, act, kOnlyPreview));
+  return kExitOk;
+}
+
 CommandList BrokerMemberCommands() {
   return {{.noun = "broker",
            .verb = "add",
@@ -150,12 +196,13 @@ CommandList BrokerMemberCommands() {
                  .value = "UUID",
                  .help = "Its directory, as `kronika format` printed it; by default the one "
                          "that asks to join"},
-                {.name = "--no-wait", .help = "Do not wait until it has joined"}}),
+                {.name = "--no-wait", .help = "Do not wait until it has joined"},
+                kDryRunOption}),
            .run = &Add},
           {.noun = "broker",
            .verb = "list",
            .help = "Show the brokers, their state, and what is on them",
-           .options = WithAdminOptions({kFormatOption}),
+           .options = WithAdminOptions({kFormatOption, kWatchOption}),
            .run = &List}};
 }
 

@@ -8,6 +8,7 @@
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/cluster_upgrade.h"
 #include "cmd/kronika/health_view.h"
+#include "cmd/kronika/watch.h"
 
 namespace kronika::cmd {
 namespace {
@@ -21,19 +22,22 @@ Table BrokerTable(const ClusterInfo& info) {
                {"RACK", "rack"},
                {"ROLE", "role"},
                {"LEADS", "leads", CellKind::kNumber},
-               {"REPLICAS", "replicas", CellKind::kNumber}});
+               {"REPLICAS", "replicas", CellKind::kNumber},
+               {"PREFERRED", "preferred", CellKind::kNumber, ShownIn::kWide}});
   for (const auto& broker : info.brokers) {
     std::size_t leads = 0;
     std::size_t replicas = 0;
+    std::size_t preferred = 0;
     for (const auto& topic : info.topics) {
       for (const auto& partition : topic.partitions) {
         leads += partition.leader == broker.id ? 1 : 0;
+        if (!partition.replicas.empty() && partition.replicas.front() == broker.id) ++preferred;
         replicas += std::ranges::count(partition.replicas, broker.id);
       }
     }
     table.Add({std::to_string(broker.id), broker.address.Describe(), broker.rack,
                broker.id == info.controller ? "controller" : "", std::to_string(leads),
-               std::to_string(replicas)});
+               std::to_string(replicas), std::to_string(preferred)});
   }
   return table;
 }
@@ -72,22 +76,19 @@ void PrintStatusJson(Format format, const ClusterInfo& info, const Health& healt
   PrintDocument(format, json.Take());
 }
 
-int ShowStatus(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
-  Cluster cluster(setup->options);
+int ShowStatus(const Arguments&, Cluster& cluster, Format format) {
   auto info = cluster.Describe(std::nullopt);
   if (!info) return OperationError(info.error());
   const Health health = Judge(LookAt(cluster, *info, 0));
-  if (!ForPeople(setup->format)) {
-    PrintStatusJson(setup->format, *info, health);
+  if (!ForPeople(format)) {
+    PrintStatusJson(format, *info, health);
     return kExitOk;
   }
   PrintLine("cluster " + info->cluster_id + ": " + std::to_string(info->brokers.size()) +
             " brokers, " + std::to_string(info->topics.size()) + " topics, " +
             std::to_string(PartitionCount(*info)) + " partitions, " +
             std::to_string(health.partitions.size()) + " of them with a problem\n");
-  std::fputs(BrokerTable(*info).ToText().c_str(), stdout);
+  Print(format, BrokerTable(*info));
   return kExitOk;
 }
 
@@ -118,18 +119,17 @@ void PrintHealthJson(Format format, const ClusterInfo& info, const Health& healt
 
 // --expect-brokers is for clusters that do not tell of brokers which are away and hold nothing, as
 // Kafka before 4.0, and for such that were never there.
-int ShowHealth(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
+int ShowHealth(const Arguments& arguments, Cluster& cluster, Format format) {
   auto expected = ReadNumber(arguments, "--expect-brokers", {.last = 10'000});
   if (!expected) return UsageError(expected.error());
-  setup->options.metadata_timeout = std::min(setup->options.metadata_timeout, kAnswerMax);
-  Cluster cluster(setup->options);
+  client::ClientOptions impatient = cluster.options();
+  impatient.metadata_timeout = std::min(impatient.metadata_timeout, kAnswerMax);
+  cluster = Cluster(std::move(impatient));
   auto info = cluster.Describe(std::nullopt);
   if (!info) return OperationError(info.error());
   const Health health = Judge(LookAt(cluster, *info, static_cast<std::size_t>(*expected)));
-  if (!ForPeople(setup->format)) {
-    PrintHealthJson(setup->format, *info, health);
+  if (!ForPeople(format)) {
+    PrintHealthJson(format, *info, health);
   } else {
     PrintLine(health.reasons.empty() ? "healthy" : "unhealthy");
     for (const auto& reason : health.reasons) PrintLine("  " + reason);
@@ -138,21 +138,44 @@ int ShowHealth(const Arguments& arguments) {
   return health.reasons.empty() ? kExitOk : kExitUnhealthy;
 }
 
+// The election's outcome as far as the metadata tells it. An empty `only` means all topics.
+Result<std::vector<client::ElectedPartition>> WouldElect(Cluster& cluster,
+                                                         const std::string& only) {
+  if (!only.empty()) KRONIKA_TRY(cluster.DescribeTopic(only));
+  const auto info =
+      cluster.Describe(only.empty() ? std::nullopt : std::optional(std::vector{only}));
+  if (!info) return std::unexpected(info.error());
+  std::vector<client::ElectedPartition> out;
+  for (const auto& topic : info->topics) {
+    for (const auto& each : topic.partitions) {
+      if (each.replicas.empty() || each.replicas.front() == each.leader) continue;
+      const std::int32_t first = each.replicas.front();
+      const bool able =
+          cluster.brokers().contains(first) && std::ranges::count(each.in_sync, first) > 0;
+      out.push_back({topic.name, each.index,
+                     able ? "" : "broker " + std::to_string(first) + " is away or not in sync"});
+    }
+  }
+  return out;
+}
+
 int ElectLeaders(const Arguments& arguments) {
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
   Cluster cluster(setup->options);
   const std::string& topic = arguments.Text("--topic");
-  auto elected =
-      client::ElectPreferredLeaders(cluster, topic.empty() ? std::nullopt : std::optional(topic));
+  const bool dry_run = arguments.Has("--dry-run");
+  const std::string well = dry_run ? "would be elected" : "elected";
+  auto elected = dry_run ? WouldElect(cluster, topic)
+                         : client::ElectPreferredLeaders(
+                               cluster, topic.empty() ? std::nullopt : std::optional(topic));
   if (!elected) return OperationError(elected.error());
   Table table(
       {{"TOPIC", "topic"}, {"PARTITION", "partition", CellKind::kNumber}, {"RESULT", "result"}});
   bool all = true;
   for (const auto& each : *elected) {
     all = all && each.error.empty();
-    table.Add(
-        {each.topic, std::to_string(each.partition), each.error.empty() ? "elected" : each.error});
+    table.Add({each.topic, std::to_string(each.partition), each.error.empty() ? well : each.error});
   }
   if (table.empty() && ForPeople(setup->format)) {
     PrintLine("every partition is led by its preferred replica");
@@ -169,21 +192,22 @@ CommandList ClusterCommands() {
       {.noun = "cluster",
        .verb = "status",
        .help = "Show the brokers, the controller and who leads how much",
-       .options = WithClientOptions({}),
-       .run = &ShowStatus},
+       .options = WithClientOptions({kWatchOption}),
+       .run = &Watched<ShowStatus>},
       {.noun = "cluster",
        .verb = "health",
        .help = "Name what is wrong; exit code 10 if anything is",
        .options = WithClientOptions({{.name = "--expect-brokers",
                                       .value = "N",
                                       .help = "Fewer brokers than this are a problem",
-                                      .default_value = "0"}}),
-       .run = &ShowHealth},
+                                      .default_value = "0"},
+                                     kWatchOption}),
+       .run = &Watched<ShowHealth>},
       {.noun = "cluster",
        .verb = "elect-leaders",
        .help = "Let preferred replicas, the first ones, lead their partitions",
-       .options =
-           WithClientOptions({{.name = "--topic", .value = "TOPIC", .help = "Only of this topic"}}),
+       .options = WithClientOptions(
+           {{.name = "--topic", .value = "TOPIC", .help = "Only of this topic"}, kDryRunOption}),
        .run = &ElectLeaders},
       {.noun = "cluster",
        .verb = "upgrade",

@@ -36,7 +36,10 @@ std::optional<int> ApplyConfigEdits(client::Cluster& cluster, const Arguments& a
   if (auto altered = client::AlterConfigs(cluster, owner, edits, dry_run); !altered)
     return OperationError(altered.error());
   if (!dry_run) return std::nullopt;
-  PrintLine("the cluster would take this; nothing was changed");
+  Table table({{"OF", "of"}, {"KEY", "key"}, {"RESULT", "result"}});
+  for (const auto& edit : edits) table.Add({owner.Name(), edit.name, "not changed"});
+  PrintOutcome(ParseFormat(arguments.Text("--format")).value_or(Format::kTable),
+               "the cluster would take this; nothing was changed", table);
   return kExitOk;
 }
 

@@ -1,14 +1,12 @@
 // `kronika group`: lists, describes and deletes consumer groups. Their offsets: group_offsets.cc.
 //
 // Main thread.
-#include <unistd.h>
-
-#include <cstdio>
-
 #include "cmd/client/consumer_groups.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/group_offsets.h"
 #include "cmd/kronika/group_report.h"
+#include "cmd/kronika/name_filter.h"
+#include "cmd/kronika/watch.h"
 
 namespace kronika::cmd {
 namespace {
@@ -16,60 +14,33 @@ namespace {
 using client::Cluster;
 using client::Coordinator;
 
-constexpr client::Milliseconds kWatchEvery{1'000};
-
-// Runs `show` once, or with --watch until the process is ended: an error is then printed and does
-// not end it.
-template <class Show>
-int OnceOrWatch(const Arguments& arguments, Format format, Show show) {
-  const bool watch = arguments.Has("--watch");
-  const bool terminal = ForPeople(format) && isatty(STDOUT_FILENO) == 1;
-  for (;;) {
-    if (watch && terminal) std::fputs("\033[H\033[2J", stdout);
-    Status shown = show();
-    if (!watch) return shown ? kExitOk : OperationError(shown.error());
-    if (!shown) OperationError(shown.error());
-    if (ForPeople(format)) PrintLine("");
-    std::fflush(stdout);
-    if (std::ferror(stdout) != 0) return kExitOk;
-    client::Pause(kWatchEvery);
-  }
-}
-
-int List(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
+int List(const Arguments& arguments, Cluster& cluster, Format format) {
+  const auto named = ReadNameFilter(arguments, "GROUP");
+  if (!named) return UsageError(named.error());
   const client::GroupFilter filter{.states = arguments.List("--state"),
                                    .types = arguments.List("--type")};
-  Cluster cluster(setup->options);
-  return OnceOrWatch(arguments, setup->format, [&]() -> Status {
-    auto groups = client::ListGroups(cluster, filter);
-    if (!groups) return std::unexpected(std::move(groups).error());
-    Table table({{"GROUP", "group"},
-                 {"STATE", "state"},
-                 {"TYPE", "type"},
-                 {"PROTOCOL-TYPE", "protocol_type"},
-                 {"COORDINATOR", "coordinator", CellKind::kNumber}});
-    for (const auto& each : *groups) {
-      table.Add({each.group, each.state, each.type, each.protocol_type,
-                 std::to_string(each.coordinator)});
-    }
-    Print(setup->format, table);
-    return {};
-  });
+  auto groups = client::ListGroups(cluster, filter);
+  if (!groups) return OperationError(groups.error());
+  Table table({{"GROUP", "group"},
+               {"STATE", "state"},
+               {"TYPE", "type"},
+               {"PROTOCOL-TYPE", "protocol_type"},
+               {"COORDINATOR", "coordinator", CellKind::kNumber}});
+  for (const auto& each : *groups) {
+    if (!(*named)(each.group)) continue;
+    table.Add(
+        {each.group, each.state, each.type, each.protocol_type, std::to_string(each.coordinator)});
+  }
+  Print(format, table);
+  return kExitOk;
 }
 
-int Describe(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
-  Cluster cluster(setup->options);
+int Describe(const Arguments& arguments, Cluster& cluster, Format format) {
   Coordinator coordinator(cluster, arguments.Text("GROUP"));
-  return OnceOrWatch(arguments, setup->format, [&]() -> Status {
-    auto report = ReportGroup(coordinator, client::Now() + setup->options.request_timeout);
-    if (!report) return std::unexpected(std::move(report).error());
-    Print(setup->format, *report);
-    return {};
-  });
+  auto report = ReportGroup(coordinator, client::Now() + cluster.options().request_timeout);
+  if (!report) return OperationError(report.error());
+  Print(format, *report);
+  return kExitOk;
 }
 
 // What speaks against deleting the group, without deleting it.
@@ -84,14 +55,31 @@ Status WouldDelete(Coordinator& coordinator, client::Moment deadline) {
   return std::unexpected(client::FromKafka(kafka::KafkaError::kNonEmptyGroup, where));
 }
 
+Result<std::vector<std::string>> GroupsToDelete(const Arguments& arguments, Cluster& cluster,
+                                                const NameFilter& named) {
+  if (!arguments.Has("--regex")) return arguments.List("GROUP");
+  const auto groups = client::ListGroups(cluster, {});
+  if (!groups) return std::unexpected(groups.error());
+  std::vector<std::string> out;
+  for (const auto& each : *groups) {
+    if (named(each.group)) out.push_back(each.group);
+  }
+  if (!out.empty()) return out;
+  return Fail(ErrorCode::kNotFound, "no group's whole id matches; `kronika group list` names them");
+}
+
 int Delete(const Arguments& arguments) {
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
   const bool dry_run = arguments.Has("--dry-run");
+  const auto named = ReadNameFilter(arguments, "GROUP");
+  if (!named) return UsageError(named.error());
   Cluster cluster(setup->options);
+  const auto groups = GroupsToDelete(arguments, cluster, *named);
+  if (!groups) return OperationError(groups.error());
   Table table({{"GROUP", "group"}, {"RESULT", "result"}});
   bool good = true;
-  for (const auto& group : arguments.List("GROUP")) {
+  for (const auto& group : *groups) {
     Coordinator coordinator(cluster, group);
     const auto deadline = client::Now() + setup->options.request_timeout;
     const Status done =
@@ -104,9 +92,6 @@ int Delete(const Arguments& arguments) {
 }
 
 constexpr Option kGroup{.name = "GROUP", .help = "The group's id", .required = true};
-constexpr Option kWatch{.name = "--watch",
-                        .short_name = "-w",
-                        .help = "Again every second; with --format json a line each time"};
 
 }  // namespace
 
@@ -114,21 +99,24 @@ CommandList GroupCommands() {
   return {{.noun = "group",
            .verb = "list",
            .help = "List consumer groups",
-           .options = WithClientOptions({{.name = "--state",
-                                          .value = "STATE",
-                                          .help = "Only groups in this state; may be given again",
-                                          .repeated = true},
-                                         {.name = "--type",
-                                          .value = "TYPE",
-                                          .help = "Only groups of this type; may be given again",
-                                          .repeated = true},
-                                         kWatch}),
-           .run = &List},
+           .options =
+               WithClientOptions({{.name = "GROUP", .help = "Only these groups", .repeated = true},
+                                  kRegexOption,
+                                  {.name = "--state",
+                                   .value = "STATE",
+                                   .help = "Only groups in this state; may be given again",
+                                   .repeated = true},
+                                  {.name = "--type",
+                                   .value = "TYPE",
+                                   .help = "Only groups of this type; may be given again",
+                                   .repeated = true},
+                                  kWatchOption}),
+           .run = &Watched<List>},
           {.noun = "group",
            .verb = "describe",
            .help = "Show a group's state, its members, and the lag of each partition",
-           .options = WithClientOptions({kGroup, kWatch}),
-           .run = &Describe},
+           .options = WithClientOptions({kGroup, kWatchOption}),
+           .run = &Watched<Describe>},
           {.noun = "group",
            .verb = "reset-offsets",
            .help = "Move the committed offsets of a group without members",
@@ -139,6 +127,7 @@ CommandList GroupCommands() {
            .help = "Delete groups that have no members, and their offsets",
            .options = WithClientOptions(
                {{.name = "GROUP", .help = "The groups' ids", .required = true, .repeated = true},
+                kRegexOption,
                 kDryRunOption}),
            .run = &Delete},
           {.noun = "group",

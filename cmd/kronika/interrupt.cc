@@ -1,10 +1,33 @@
 // Waiting signals, looked at between two steps; see interrupt.h.
 #include "cmd/kronika/interrupt.h"
 
+#include <cstdio>
+#include <cstdlib>
 #include <ctime>
 #include <initializer_list>
 
+#include "cmd/client/clock.h"
+#include "cmd/kronika/command.h"
+
 namespace kronika::cmd {
+namespace {
+
+constexpr client::Milliseconds kLook{50};
+constexpr client::Milliseconds kStopMax{3'000};
+
+void WatchStop(const std::stop_token& ended, Interrupt* interrupt, const std::string& last_words) {
+  for (auto left = kStopMax; !ended.stop_requested(); client::Pause(kLook)) {
+    if (interrupt->Raised()) left -= kLook;
+    if (left.count() > 0) continue;
+    std::fprintf(stderr, "kronika: %s\n", last_words.c_str());
+    std::_Exit(kExitError);
+  }
+}
+
+}  // namespace
+
+StopDeadline::StopDeadline(Interrupt& interrupt, std::string last_words)
+    : watcher_(&WatchStop, &interrupt, std::move(last_words)) {}
 
 Interrupt::Interrupt() {
   sigemptyset(&watched_);

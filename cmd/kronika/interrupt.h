@@ -8,6 +8,8 @@
 #include <signal.h>
 
 #include <atomic>
+#include <string>
+#include <thread>
 
 namespace kronika::cmd {
 
@@ -24,6 +26,16 @@ class Interrupt {
   sigset_t watched_{};
   sigset_t before_{};
   std::atomic<bool> raised_ = false;
+};
+
+// Bounds the end in order. If it still lives three seconds after the signal, the process prints
+// `last_words` and exits with code 1, whichever call its main thread waits in.
+class StopDeadline {
+ public:
+  StopDeadline(Interrupt& interrupt, std::string last_words);
+
+ private:
+  std::jthread watcher_;
 };
 
 }  // namespace kronika::cmd

@@ -9,6 +9,7 @@
 #include "cmd/client/configs.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/config_edits.h"
+#include "cmd/kronika/watch.h"
 
 namespace kronika::cmd {
 namespace {
@@ -62,58 +63,54 @@ Result<std::vector<OwnedConfig>> Describe(Cluster& cluster,
 }
 
 Table MakeTable(const std::vector<OwnedConfig>& configs) {
-  Table table({{"OF", "of"}, {"KEY", "key"}, {"VALUE", "value"}, {"SOURCE", "source"}});
+  Table table({{"OF", "of"},
+               {"KEY", "key"},
+               {"VALUE", "value"},
+               {"SOURCE", "source"},
+               {"READ-ONLY", "read_only", CellKind::kYesOrNo, ShownIn::kWide}});
   for (const auto& [owner, config] : configs)
-    table.Add({owner, config.name, config.value, config.source});
+    table.Add({owner, config.name, config.value, config.source, config.read_only ? "yes" : "no"});
   return table;
 }
 
-struct Shown {
-  Format format = Format::kTable;
-  std::vector<OwnedConfig> configs;
-};
-
 // What the user asked for, all of it; or the exit code of the error that was printed.
-std::expected<Shown, int> Ask(const Arguments& arguments) {
-  const auto setup = ReadClientSetup(arguments);
-  if (!setup) return std::unexpected(UsageError(setup.error()));
+std::expected<std::vector<OwnedConfig>, int> Ask(const Arguments& arguments, Cluster& cluster) {
   const auto owner = ReadOwner(arguments);
   if (!owner) return std::unexpected(UsageError(owner.error()));
-  Cluster cluster(setup->options);
   auto configs = Describe(cluster, *owner);
   if (!configs) return std::unexpected(OperationError(configs.error()));
-  return Shown{setup->format, std::move(*configs)};
+  return std::move(*configs);
 }
 
-int Get(const Arguments& arguments) {
-  auto shown = Ask(arguments);
+int Get(const Arguments& arguments, Cluster& cluster, Format format) {
+  auto shown = Ask(arguments, cluster);
   if (!shown) return shown.error();
   const auto& names = arguments.List("KEY");
   for (const auto& name : names) {
     const bool known = std::ranges::any_of(
-        shown->configs, [&](const OwnedConfig& each) { return each.config.name == name; });
+        *shown, [&](const OwnedConfig& each) { return each.config.name == name; });
     if (known) continue;
     return OperationError({ErrorCode::kNotFound,
                            "there is no config '" + name +
                                "'; `kronika config list --all` names them, with --topic those of "
                                "topics"});
   }
-  std::erase_if(shown->configs, [&](const OwnedConfig& each) {
+  std::erase_if(*shown, [&](const OwnedConfig& each) {
     return std::ranges::find(names, each.config.name) == names.end();
   });
-  Print(shown->format, MakeTable(shown->configs));
+  Print(format, MakeTable(*shown));
   return kExitOk;
 }
 
-int List(const Arguments& arguments) {
-  auto shown = Ask(arguments);
+int List(const Arguments& arguments, Cluster& cluster, Format format) {
+  auto shown = Ask(arguments, cluster);
   if (!shown) return shown.error();
   std::size_t left_out = 0;
   if (!arguments.Has("--all")) {
-    left_out = std::erase_if(shown->configs,
-                             [](const OwnedConfig& each) { return each.config.is_default(); });
+    left_out =
+        std::erase_if(*shown, [](const OwnedConfig& each) { return each.config.is_default(); });
   }
-  Print(shown->format, MakeTable(shown->configs));
+  Print(format, MakeTable(*shown));
   if (left_out > 0) {
     std::fprintf(stderr, "kronika: %zu defaults are not listed; --all lists them, too\n", left_out);
   }
@@ -151,18 +148,20 @@ CommandList LiveConfigCommands() {
   return {{.noun = "config",
            .verb = "list",
            .help = "List the configs that brokers or a topic go by",
-           .options = WithOwner({{.name = "--all", .help = "Those that have their default, too"}},
-                                kOrEvery),
-           .run = &List},
+           .options = WithOwner(
+               {{.name = "--all", .help = "Those that have their default, too"}, kWatchOption},
+               kOrEvery),
+           .run = &Watched<List>},
           {.noun = "config",
            .verb = "get",
            .help = "Show single configs of brokers or a topic",
            .options = WithOwner({{.name = "KEY",
                                   .help = "Kafka's names of the configs",
                                   .required = true,
-                                  .repeated = true}},
+                                  .repeated = true},
+                                 kWatchOption},
                                 kOrEvery),
-           .run = &Get},
+           .run = &Watched<Get>},
           {.noun = "config",
            .verb = "set",
            .help = "Change configs while the cluster runs; they count at once",

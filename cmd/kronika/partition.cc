@@ -7,11 +7,14 @@
 #include <algorithm>
 #include <cstdio>
 #include <set>
+#include <utility>
 
 #include "cmd/client/moves.h"
+#include "cmd/client/replica_survey.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/progress.h"
 #include "cmd/kronika/wait_notice.h"
+#include "cmd/kronika/watch.h"
 
 namespace kronika::cmd {
 namespace {
@@ -94,52 +97,112 @@ int PrintOutcomes(Format format, const Plan& plan, const Outcomes& refused, std:
   return refused.empty() ? kExitOk : kExitError;
 }
 
-// A move waits for as long as its partition has no leader: that may be for good.
-void TellLeaderless(Cluster& cluster, const std::vector<PartitionName>& moving,
-                    WaitNotice& notice) {
+using MovesUnderWay = std::map<PartitionName, client::MoveUnderWay>;
+
+// The topics of `moves`, with the moving partitions alone; none if nobody tells.
+std::vector<client::TopicInfo> DescribeMoving(Cluster& cluster, const MovesUnderWay& moves) {
   std::set<std::string> names;
-  for (const auto& [topic, index] : moving) names.insert(topic);
-  const auto info = cluster.Describe(std::vector<std::string>(names.begin(), names.end()));
-  if (!info) return;
-  for (const auto& [name, index] : moving) {
-    const auto topic = std::ranges::find(info->topics, name, &client::TopicInfo::name);
-    const auto* partition = topic == info->topics.end() ? nullptr : topic->Find(index);
-    if (!partition || partition->leader >= 0) continue;
-    return notice({ErrorCode::kUnavailable,
-                   "it has no leader, and moves when it has one: `kronika cluster health` says why",
-                   fmt::format("{}-{}", name, index)});
+  for (const auto& [name, move] : moves) names.insert(name.first);
+  auto info = cluster.Describe(std::vector<std::string>(names.begin(), names.end()));
+  if (!info) return {};
+  for (auto& topic : info->topics) {
+    std::erase_if(topic.partitions,
+                  [&](const auto& each) { return !moves.contains({topic.name, each.index}); });
   }
+  return std::move(info->topics);
 }
 
-// Until none of the moves is under way. The error is that of a cluster that does not answer.
-Status AwaitMoves(Cluster& cluster, const Plan& plan, const Outcomes& refused) {
-  Progress progress;
-  WaitNotice silent, leaderless;
-  client::Moment give_up = client::Now() + PatienceOf(cluster.options());
-  for (;;) {
-    const auto under_way = client::ListMoves(cluster);
-    if (!under_way && client::Now() >= give_up) return std::unexpected(under_way.error());
-    if (!under_way) {
-      silent(under_way.error());
-    } else {
-      give_up = client::Now() + PatienceOf(cluster.options());
-      std::vector<PartitionName> left;
-      for (const Move& move : plan.moves) {
-        if (!refused.contains(move.partition) && under_way->contains(move.partition))
-          left.push_back(move.partition);
-      }
-      if (progress.due() || left.empty()) {
-        progress.Show(
-            {{"to move", std::to_string(left.size())},
-             {"moved", std::to_string(plan.moves.size() - refused.size() - left.size())}});
-      }
-      if (left.empty()) break;
-      TellLeaderless(cluster, left, leaderless);
-    }
-    client::Pause(kLook);
+// What the new replicas have less than the largest; none: no former replica tells its size.
+std::optional<std::int64_t> BytesLeft(const client::MoveUnderWay& move,
+                                      const client::PartitionSurvey& sizes) {
+  std::int64_t whole = -1;
+  for (const auto& [broker, bytes] : sizes.bytes) {
+    if (std::ranges::count(move.adding, broker) == 0) whole = std::max(whole, bytes);
   }
-  progress.Finish();
-  return {};
+  if (whole < 0) return std::nullopt;
+  std::int64_t out = 0;
+  for (const auto broker : move.adding) {
+    const auto has = sizes.bytes.find(broker);
+    out += has == sizes.bytes.end() ? whole : std::max<std::int64_t>(0, whole - has->second);
+  }
+  return out;
+}
+
+class MoveProgress {
+ public:
+  MoveProgress(Cluster& cluster, std::size_t moves) : cluster_(cluster), moves_(moves) {}
+  ~MoveProgress() { progress_.Finish(); }
+
+  void Update(const MovesUnderWay& left) {
+    // The first look is the start of the pace.
+    const bool shows = progress_.due() || left.empty();
+    if (std::exchange(measured_, true) && !shows) return;
+    Measure(left);
+    if (!shows) return;
+    std::vector<Fact> facts{{"to move", std::to_string(left.size())},
+                            {"moved", std::to_string(moves_ - left.size())},
+                            {"bytes_moved", std::to_string(bytes_.done())},
+                            {"bytes_left", std::to_string(bytes_left_)},
+                            {"mb_per_second", Decimal(bytes_.PerSecond() / 1e6)}};
+    (bytes_left_ > 0 ? bytes_ : partitions_).AddTimeLeft(facts);
+    progress_.Show(facts);
+  }
+
+ private:
+  void Measure(const MovesUnderWay& left) {
+    const auto topics = DescribeMoving(cluster_, left);
+    TellLeaderless(topics);
+    auto sizes = client::SurveySizes(cluster_, topics);
+    bytes_left_ = 0;
+    for (const auto& [name, move] : left) {
+      std::int64_t& last = last_told_[name];
+      last = BytesLeft(move, sizes[name]).value_or(last);
+      bytes_left_ += last;
+    }
+    bytes_.Note(bytes_left_, client::Now());
+    partitions_.Note(std::ssize(left), client::Now());
+  }
+
+  // A move waits for as long as its partition has no leader: that may be for good.
+  void TellLeaderless(const std::vector<client::TopicInfo>& topics) {
+    for (const auto& topic : topics) {
+      const auto found = std::ranges::find(topic.partitions, -1, &client::PartitionInfo::leader);
+      if (found == topic.partitions.end()) continue;
+      return leaderless_(
+          {ErrorCode::kUnavailable,
+           "it has no leader, and moves when it has one: `kronika cluster health` says why",
+           fmt::format("{}-{}", topic.name, found->index)});
+    }
+  }
+
+  Cluster& cluster_;
+  const std::size_t moves_;
+  Progress progress_;
+  WaitNotice leaderless_;
+  Pace bytes_;
+  Pace partitions_;
+  std::map<PartitionName, std::int64_t> last_told_;  // bytes left
+  std::int64_t bytes_left_ = 0;
+  bool measured_ = false;
+};
+
+// Until none of `awaited` is under way. The error is that of a cluster that does not answer.
+Status AwaitMoves(Cluster& cluster, const std::set<PartitionName>& awaited) {
+  MoveProgress progress(cluster, awaited.size());
+  WaitNotice silent;
+  client::Moment give_up = client::Now() + PatienceOf(cluster.options());
+  for (;; client::Pause(kLook)) {
+    auto left = client::ListMoves(cluster);
+    if (!left && client::Now() >= give_up) return std::unexpected(left.error());
+    if (!left) {
+      silent(left.error());
+      continue;
+    }
+    std::erase_if(*left, [&](const auto& each) { return !awaited.contains(each.first); });
+    progress.Update(*left);
+    if (left->empty()) return {};
+    give_up = client::Now() + PatienceOf(cluster.options());
+  }
 }
 
 // Another move, or a cancellation, may have come in between.
@@ -184,8 +247,11 @@ int RunMoves(Cluster& cluster, const Arguments& arguments, Format format, const 
   const bool back = arguments.Has("--cancel");
   if (!arguments.Has("--wait"))
     return PrintOutcomes(format, plan, *refused, back ? "going back" : "moving");
-  if (auto waited = AwaitMoves(cluster, plan, *refused); !waited)
-    return OperationError(waited.error());
+  std::set<PartitionName> started;
+  for (const auto& move : plan.moves) {
+    if (!refused->contains(move.partition)) started.insert(move.partition);
+  }
+  if (auto waited = AwaitMoves(cluster, started); !waited) return OperationError(waited.error());
   if (auto checked = CheckPlaces(cluster, plan, *refused); !checked)
     return OperationError(checked.error());
   return PrintOutcomes(format, plan, *refused, back ? "back" : "moved");
@@ -214,13 +280,16 @@ int MoveCommand(const Arguments& arguments) {
   return RunMoves(cluster, arguments, setup->format, *plan);
 }
 
-int ListCommand(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
-  Cluster cluster(setup->options);
-  const auto moves = client::ListMoves(cluster);
+int ListCommand(const Arguments& arguments, Cluster& cluster, Format format) {
+  auto moves = client::ListMoves(cluster);
+  while (arguments.Has("--wait") && moves && !moves->empty()) {
+    std::set<PartitionName> names;
+    for (const auto& [name, move] : *moves) names.insert(name);
+    if (auto waited = AwaitMoves(cluster, names); !waited) return OperationError(waited.error());
+    moves = client::ListMoves(cluster);
+  }
   if (!moves) return OperationError(moves.error());
-  if (moves->empty() && ForPeople(setup->format)) {
+  if (moves->empty() && ForPeople(format)) {
     PrintLine("no partition is moving");
     return kExitOk;
   }
@@ -228,12 +297,16 @@ int ListCommand(const Arguments& arguments) {
                {"PARTITION", "partition", CellKind::kNumber},
                {"REPLICAS", "replicas", CellKind::kNumbers},
                {"ADDING", "adding", CellKind::kNumbers},
-               {"REMOVING", "removing", CellKind::kNumbers}});
+               {"REMOVING", "removing", CellKind::kNumbers},
+               {"LEFT", "bytes_left", CellKind::kBytes}});
+  auto sizes = client::SurveySizes(cluster, DescribeMoving(cluster, *moves));
   for (const auto& [name, move] : *moves) {
+    const auto left = BytesLeft(move, sizes[name]);
     table.Add({name.first, std::to_string(name.second), JoinNumbers(move.replicas),
-               JoinNumbers(move.adding), JoinNumbers(move.removing)});
+               JoinNumbers(move.adding), JoinNumbers(move.removing),
+               left ? std::to_string(*left) : ""});
   }
-  Print(setup->format, table);
+  Print(format, table);
   return kExitOk;
 }
 
@@ -253,14 +326,16 @@ CommandList PartitionCommands() {
                  .help = "Where they shall be. The first one is the preferred leader; for a whole "
                          "topic the partitions take turns"},
                 {.name = "--cancel", .help = "Back to where they were"},
-                {.name = "--wait", .help = "Until they are there"},
+                {.name = "--wait", .help = "Until they are there, with progress and time left"},
                 kDryRunOption}),
            .run = &MoveCommand},
           {.noun = "partition",
            .verb = "moves",
            .help = "Show the partitions that are moving",
-           .options = WithClientOptions({}),
-           .run = &ListCommand}};
+           .options = WithClientOptions(
+               {{.name = "--wait", .help = "Until none is, with progress and time left"},
+                kWatchOption}),
+           .run = &Watched<ListCommand>}};
 }
 
 }  // namespace kronika::cmd

@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 #include <unistd.h>
 
+#include <cmath>
 #include <cstdio>
 
 namespace kronika::cmd {
@@ -30,6 +31,26 @@ void Progress::Show(const std::vector<Fact>& facts) {
   std::fputs(line.c_str(), stderr);
   std::fflush(stderr);
   shown_ = true;
+}
+
+void Pace::Note(std::int64_t left, client::Moment now) {
+  if (left > most_) {
+    most_ = left;
+    since_ = now;
+  }
+  left_ = left;
+  now_ = now;
+}
+
+double Pace::PerSecond() const {
+  const std::chrono::duration<double> spent = now_ - since_;
+  return spent.count() > 0 ? static_cast<double>(done()) / spent.count() : 0;
+}
+
+void Pace::AddTimeLeft(std::vector<Fact>& facts) const {
+  if (PerSecond() <= 0) return;
+  facts.emplace_back("seconds_left",
+                     fmt::format("{:.0f}", std::ceil(static_cast<double>(left_) / PerSecond())));
 }
 
 void Progress::Finish() {

@@ -32,6 +32,22 @@ class Progress {
   client::Moment next_;
 };
 
+// How fast an amount of work shrinks, on average since it was largest.
+class Pace {
+ public:
+  void Note(std::int64_t left, client::Moment now);
+  std::int64_t done() const { return most_ - left_; }
+  double PerSecond() const;
+  // Adds "seconds_left", once work was seen to be done.
+  void AddTimeLeft(std::vector<Fact>& facts) const;
+
+ private:
+  std::int64_t most_ = 0;
+  std::int64_t left_ = 0;
+  client::Moment since_{};
+  client::Moment now_{};
+};
+
 // "12.3".
 std::string Decimal(double value);
 

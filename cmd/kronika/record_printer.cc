@@ -51,6 +51,10 @@ void PrintForPrograms(Format format, std::int32_t partition, const wal::RecordVi
 void RecordPrinter::Print(std::int32_t partition, const wal::RecordView& record) const {
   if (!ForPeople(format)) return PrintForPrograms(format, partition, record);
   std::string line;
+  if (format == Format::kWide) {
+    for (const std::int64_t number : {std::int64_t{partition}, record.offset, record.timestamp})
+      line += std::to_string(number) + "\t";
+  }
   if (!key_separator.empty()) {
     if (record.key) line += AsText(*record.key);
     line += key_separator;

@@ -1,18 +1,59 @@
-// `kronika topic`: makes, lists, describes and deletes topics. Records: topic_records.cc.
+// `kronika topic`: makes, lists and deletes topics. Records: topic_records.cc.
 //
 // Main thread.
 #include <algorithm>
 #include <cstdio>
+#include <set>
 
 #include "cmd/client/admin.h"
-#include "cmd/client/configs.h"
+#include "cmd/client/features.h"
 #include "cmd/kronika/client_arguments.h"
+#include "cmd/kronika/name_filter.h"
+#include "cmd/kronika/topic_describe.h"
 #include "cmd/kronika/topic_records.h"
+#include "cmd/kronika/watch.h"
 
 namespace kronika::cmd {
 namespace {
 
 using client::Cluster;
+
+Table ResultTable() {
+  return Table({{"NAME", "name"}, {"RESULT", "result"}});
+}
+
+// Kafka goes on with one replica of two; a Raft group does not.
+void TellOfTwoReplicas(Cluster& cluster) {
+  const auto versions = client::DescribeVersions(cluster);
+  const auto ours = [](const client::BrokerVersion& each) { return each.known > 0; };
+  if (versions && std::ranges::none_of(*versions, ours)) return;
+  std::fputs(
+      "kronika: note: on Kronika two replicas survive no loss of a broker, as a partition needs a "
+      "majority of them; three survive one\n",
+      stderr);
+}
+
+int MakeTopic(Cluster& cluster, const client::NewTopic& topic, bool may_exist, Format format) {
+  const Status made = client::CreateTopic(cluster, topic);
+  if (!made && (made.error().code != ErrorCode::kAlreadyExists || !may_exist))
+    return OperationError(made.error());
+  const std::string result = !made ? "exists" : topic.dry_run ? "would be made" : "made";
+  std::string sentence = result + "; nothing was changed";
+  std::int64_t replicas = topic.replication_factor;
+  if (!topic.dry_run) {
+    const auto info =
+        cluster.AwaitLeaders(topic.name, client::Now() + cluster.options().request_timeout);
+    if (!info) return OperationError(info.error());
+    replicas = std::ssize(info->partitions.front().replicas);
+    sentence = "has " + std::to_string(info->partitions.size()) + " partitions on " +
+               std::to_string(replicas) + " brokers each";
+  }
+  Table table = ResultTable();
+  table.Add({topic.name, result});
+  PrintOutcome(format, "topic " + topic.name + " " + sentence, table);
+  if (made && replicas == 2) TellOfTwoReplicas(cluster);
+  return kExitOk;
+}
 
 int Create(const Arguments& arguments) {
   auto setup = ReadClientSetup(arguments);
@@ -29,7 +70,8 @@ int Create(const Arguments& arguments) {
   }
   client::NewTopic topic{.name = arguments.Text("TOPIC"),
                          .partitions = static_cast<std::int32_t>(*partitions),
-                         .replication_factor = static_cast<std::int16_t>(*replicas)};
+                         .replication_factor = static_cast<std::int16_t>(*replicas),
+                         .dry_run = arguments.Has("--dry-run")};
   for (const auto& config : arguments.List("--config")) {
     auto pair = SplitPair(config, '=');
     if (!pair) return UsageError(pair.error());
@@ -42,41 +84,37 @@ int Create(const Arguments& arguments) {
   }
   setup->options.missing_patience = setup->options.request_timeout;  // it is there by then
   Cluster cluster(setup->options);
-  if (auto made = client::CreateTopic(cluster, topic); !made) {
-    if (made.error().code != ErrorCode::kAlreadyExists || !arguments.Has("--if-not-exists")) {
-      return OperationError(made.error());
-    }
-  }
-  auto info = cluster.AwaitLeaders(topic.name, client::Now() + setup->options.request_timeout);
-  if (!info) return OperationError(info.error());
-  PrintLine("topic " + topic.name + " has " + std::to_string(info->partitions.size()) +
-            " partitions on " + std::to_string(info->partitions.front().replicas.size()) +
-            " brokers each");
-  return kExitOk;
+  return MakeTopic(cluster, topic, arguments.Has("--if-not-exists"), setup->format);
 }
 
-int List(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
-  Cluster cluster(setup->options);
+int List(const Arguments& arguments, Cluster& cluster, Format format) {
+  const auto named = ReadNameFilter(arguments, "TOPIC");
+  if (!named) return UsageError(named.error());
   auto info = cluster.Describe(std::nullopt);
   if (!info) return OperationError(info.error());
   Table table({{"NAME", "name"},
                {"PARTITIONS", "partitions", CellKind::kNumber},
                {"REPLICAS", "replicas", CellKind::kNumber},
-               {"ID", "id"}});
+               {"ID", "id"},
+               {"INTERNAL", "internal", CellKind::kYesOrNo, ShownIn::kWide},
+               {"BROKERS", "brokers", CellKind::kNumbers, ShownIn::kWide}});
   std::size_t hidden = 0;
   for (const auto& topic : info->topics) {
+    if (!(*named)(topic.name)) continue;
     if (topic.internal && !arguments.Has("--internal")) {
       ++hidden;
       continue;
     }
     const std::size_t replicas =
         topic.partitions.empty() ? 0 : topic.partitions.front().replicas.size();
+    std::set<std::int32_t> brokers;
+    for (const auto& each : topic.partitions)
+      brokers.insert(each.replicas.begin(), each.replicas.end());
     table.Add({topic.name, std::to_string(topic.partitions.size()), std::to_string(replicas),
-               topic.id.IsZero() ? "" : topic.id.ToString()});
+               topic.id.IsZero() ? "" : topic.id.ToString(), topic.internal ? "yes" : "no",
+               JoinNumbers({brokers.begin(), brokers.end()})});
   }
-  Print(setup->format, table);
+  Print(format, table);
   if (hidden > 0) {
     std::fprintf(stderr, "kronika: %zu internal topic%s not listed; --internal lists all\n", hidden,
                  hidden == 1 ? " is" : "s are");
@@ -84,77 +122,50 @@ int List(const Arguments& arguments) {
   return kExitOk;
 }
 
-std::string OffsetText(const client::KnownOffsets& known, std::int32_t partition) {
-  const auto found = known.offsets.find(partition);
-  return found == known.offsets.end() ? "" : std::to_string(found->second);
+// An expression never means an internal topic.
+Result<std::vector<std::string>> TopicsToDelete(const Arguments& arguments, Cluster& cluster,
+                                                const NameFilter& named) {
+  if (!arguments.Has("--regex")) return arguments.List("TOPIC");
+  const auto info = cluster.Describe(std::nullopt);
+  if (!info) return std::unexpected(info.error());
+  std::vector<std::string> out;
+  for (const auto& topic : info->topics) {
+    if (!topic.internal && named(topic.name)) out.push_back(topic.name);
+  }
+  if (!out.empty()) return out;
+  return Fail(ErrorCode::kNotFound,
+              "no topic's whole name matches; `kronika topic list` names them");
 }
 
-Table PartitionTable(Cluster& cluster, const client::TopicInfo& topic) {
-  // A partition without a leader has no offsets to tell; the table then lacks them and the rest
-  // stands.
-  const auto deadline = client::Now() + client::Milliseconds(500);
-  const auto starts = client::ListKnownOffsets(cluster, topic.name, client::kStartOfLog, deadline);
-  const auto ends = client::ListKnownOffsets(cluster, topic.name, client::kEndOfLog, deadline);
-  Table table({{"PARTITION", "partition", CellKind::kNumber},
-               {"LEADER", "leader", CellKind::kNumber},
-               {"EPOCH", "leader_epoch", CellKind::kNumber},
-               {"REPLICAS", "replicas", CellKind::kNumbers},
-               {"ISR", "isr", CellKind::kNumbers},
-               {"OFFLINE", "offline", CellKind::kNumbers},
-               {"LOG-START", "log_start_offset", CellKind::kNumber},
-               {"END", "end_offset", CellKind::kNumber}});
-  for (const auto& each : topic.partitions) {
-    table.Add({std::to_string(each.index), std::to_string(each.leader),
-               std::to_string(each.leader_epoch), JoinNumbers(each.replicas),
-               JoinNumbers(each.in_sync), JoinNumbers(each.offline), OffsetText(starts, each.index),
-               OffsetText(ends, each.index)});
-  }
-  return table;
-}
-
-int Describe(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
-  Cluster cluster(setup->options);
-  auto topic = cluster.DescribeTopic(arguments.Text("TOPIC"));
-  if (!topic) return OperationError(topic.error());
-  auto configs = client::DescribeConfigs(cluster, client::ConfigOwner::Topic(topic->name));
-  if (!configs) return OperationError(configs.error());
-  Table config_table({{"KEY", "key"}, {"VALUE", "value"}, {"SOURCE", "source"}});
-  for (const auto& each : *configs) config_table.Add({each.name, each.value, each.source});
-  const Table partitions = PartitionTable(cluster, *topic);
-  if (ForPeople(setup->format)) {
-    PrintLine("topic " + topic->name + (topic->id.IsZero() ? "" : ", id " + topic->id.ToString()) +
-              "\n");
-    PrintLine(config_table.ToText());
-    std::fputs(partitions.ToText().c_str(), stdout);
-    return kExitOk;
-  }
-  kafka::JsonText json;
-  json.BeginObject();
-  json.Key("name");
-  json.Value(topic->name);
-  json.Key("id");
-  json.Value(topic->id);
-  json.Key("configs");
-  config_table.ToJson(json);
-  json.Key("partitions");
-  partitions.ToJson(json);
-  json.EndObject();
-  PrintDocument(setup->format, json.Take());
-  return kExitOk;
+Status WouldDelete(Cluster& cluster, const std::string& name) {
+  const auto topic = cluster.DescribeTopic(name);
+  if (topic) return {};
+  if (topic.error().code != ErrorCode::kNotFound) return std::unexpected(topic.error());
+  return Fail(ErrorCode::kNotFound, "there is no such topic", "topic " + name);
 }
 
 int Delete(const Arguments& arguments) {
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
+  const auto named = ReadNameFilter(arguments, "TOPIC");
+  if (!named) return UsageError(named.error());
   Cluster cluster(setup->options);
-  const std::string& topic = arguments.Text("TOPIC");
-  if (auto deleted = client::DeleteTopic(cluster, topic); !deleted) {
-    return OperationError(deleted.error());
+  const auto topics = TopicsToDelete(arguments, cluster, *named);
+  if (!topics) return OperationError(topics.error());
+  const bool dry_run = arguments.Has("--dry-run");
+  Table table = ResultTable();
+  int code = kExitOk;
+  for (const auto& topic : *topics) {
+    const Status done = dry_run ? WouldDelete(cluster, topic) : client::DeleteTopic(cluster, topic);
+    table.Add({topic, !done ? done.error().text : dry_run ? "would be deleted" : "deleted"});
+    if (!done) {
+      code = OperationError(done.error());
+    } else if (ForPeople(setup->format)) {
+      PrintLine("topic " + topic + (dry_run ? " would be deleted" : " is deleted"));
+    }
   }
-  PrintLine("topic " + topic + " is deleted");
-  return kExitOk;
+  if (!ForPeople(setup->format)) Print(setup->format, table);
+  return code;
 }
 
 constexpr Option kTopic{.name = "TOPIC", .help = "The topic's name", .required = true};
@@ -182,22 +193,26 @@ CommandList TopicCommands() {
                  .value = "KEY=VALUE",
                  .help = "A config of the topic; may be given again",
                  .repeated = true},
-                {.name = "--if-not-exists", .help = "An existing topic is no error"}}),
+                {.name = "--if-not-exists", .help = "An existing topic is no error"},
+                kDryRunOption}),
            .run = &Create},
           {.noun = "topic",
            .verb = "list",
            .help = "List topics",
-           .options = WithClientOptions({{.name = "--internal", .help = "Internal ones, too"}}),
-           .run = &List},
-          {.noun = "topic",
-           .verb = "describe",
-           .help = "Show a topic's configs and partitions",
-           .options = WithClientOptions({kTopic}),
-           .run = &Describe},
+           .options =
+               WithClientOptions({{.name = "TOPIC", .help = "Only these topics", .repeated = true},
+                                  kRegexOption,
+                                  {.name = "--internal", .help = "Internal ones, too"},
+                                  kWatchOption}),
+           .run = &Watched<List>},
+          TopicDescribeCommand(),
           {.noun = "topic",
            .verb = "delete",
-           .help = "Delete a topic and its records",
-           .options = WithClientOptions({kTopic}),
+           .help = "Delete topics and their records",
+           .options = WithClientOptions(
+               {{.name = "TOPIC", .help = "The topics' names", .required = true, .repeated = true},
+                kRegexOption,
+                kDryRunOption}),
            .run = &Delete},
           {.noun = "topic",
            .verb = "produce",

@@ -45,11 +45,15 @@ int AddPartitions(const Arguments& arguments) {
   const auto added =
       client::AddPartitions(cluster, topic, static_cast<std::int32_t>(*partitions), dry_run);
   if (!added) return OperationError(added.error());
+  const std::string count = std::to_string(*partitions);
+  Table table(
+      {{"NAME", "name"}, {"PARTITIONS", "partitions", CellKind::kNumber}, {"RESULT", "result"}});
+  table.Add({topic, count, dry_run ? "not changed" : "changed"});
   if (dry_run) {
-    PrintLine("the cluster would take this; nothing was changed");
+    PrintOutcome(setup->format, "the cluster would take this; nothing was changed", table);
     return kExitOk;
   }
-  PrintLine("topic " + topic + " has " + std::to_string(*partitions) + " partitions");
+  PrintOutcome(setup->format, "topic " + topic + " has " + count + " partitions", table);
   std::fprintf(stderr,
                "kronika: note: records of one key may go to another partition from now on; what is "
                "there stays where it is\n");

@@ -4,7 +4,7 @@
 // 1. Only what was printed is committed, so that after a crash records may come again and none is
 //    missing.
 // 2. Whatever ends the command, what was printed is committed and the group is left, once it was
-//    joined.
+//    joined. After a signal that is tried for three seconds.
 // 3. Without -f it ends at the end offsets that its partitions had when it got them.
 #include <algorithm>
 #include <cstdio>
@@ -246,6 +246,9 @@ int RunTopicConsumeAsMember(const Arguments& arguments) {
   Cluster cluster(setup->options);
   if (auto topic = cluster.DescribeTopic(member->topic); !topic) return failed(topic.error());
   Interrupt interrupt;
+  const StopDeadline deadline(interrupt, "consumer group " + member->group +
+                                             " could not be left in time; records that were "
+                                             "printed since the last commit will come again");
   if (auto read = MemberReader(cluster, *member, interrupt).Run(); !read) {
     return failed(read.error());
   }

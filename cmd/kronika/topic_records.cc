@@ -195,6 +195,12 @@ int RunTopicProduce(const Arguments& arguments) {
   std::fprintf(stderr, "%llu records acknowledged, %llu not\n",
                static_cast<unsigned long long>(acknowledged),
                static_cast<unsigned long long>(failed));
+  if (!ForPeople(setup->format)) {
+    Table table({{"ACKNOWLEDGED", "acknowledged", CellKind::kNumber},
+                 {"FAILED", "failed", CellKind::kNumber}});
+    table.Add({std::to_string(acknowledged), std::to_string(failed)});
+    Print(setup->format, table);
+  }
   if (!sent) return TopicError(setup->options, produce->topic, sent.error());
   if (!last_failure) return kExitOk;
   last_failure->text = "not every record was acknowledged; last: " + last_failure->text;

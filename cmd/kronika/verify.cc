@@ -2,6 +2,7 @@
 // is wrong.
 //
 // Main thread; the producers have their own (client::Crew). Exit code 1 when anything is wrong.
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 
@@ -11,6 +12,7 @@
 #include "cmd/client/crew.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/progress.h"
+#include "cmd/kronika/wait_notice.h"
 #include "cmd/verify/replica_scan.h"
 #include "cmd/verify/writer.h"
 
@@ -19,6 +21,8 @@ namespace {
 
 using client::Cluster;
 
+constexpr char kNothingAcknowledged[] = "no record was acknowledged, so nothing is verified";
+
 struct WriteSetup {
   verify::WriteOptions writer;
   std::size_t producers = 1;
@@ -26,6 +30,8 @@ struct WriteSetup {
   std::int64_t seconds = 0;
   std::int32_t partitions = 0;
   std::string history_path;
+  Format format = Format::kTable;
+  bool check_follows = false;  // whose result is the one that programs read
 };
 
 // The numbers of `names` in order, each 0 or more.
@@ -56,7 +62,8 @@ Result<WriteSetup> ReadWriteSetup(const Arguments& arguments, const ClientSetup&
                    .plain_producers = static_cast<std::size_t>(given[1]),
                    .seconds = given[3],
                    .partitions = static_cast<std::int32_t>(given[7]),
-                   .history_path = arguments.Text("--history")};
+                   .history_path = arguments.Text("--history"),
+                   .format = client.format};
   auto& writer = setup.writer;
   writer.client = client.options;
   writer.client.missing_patience = client.options.request_timeout;  // it may have to be made
@@ -119,6 +126,42 @@ void ShowWriting(Progress& progress, const verify::WriteCounters& counters, std:
   before = bytes;
 }
 
+void PrintWritten(const WriteSetup& setup, const verify::WriteCounters& counters) {
+  const std::string acknowledged = std::to_string(counters.acknowledged);
+  const std::string unknown = std::to_string(counters.unknown);
+  const std::string ended = std::to_string(counters.ended_producers);
+  const std::string sentence = acknowledged + " records acknowledged, " + unknown +
+                               " without an answer to rely on, " + ended +
+                               " producers ended early; history in " + setup.history_path;
+  if (setup.check_follows && !ForPeople(setup.format)) {
+    std::fprintf(stderr, "%s\n", sentence.c_str());
+    return;
+  }
+  Table table({{"ACKNOWLEDGED", "acknowledged", CellKind::kNumber},
+               {"UNKNOWN", "unknown", CellKind::kNumber},
+               {"ENDED", "producers_ended", CellKind::kNumber},
+               {"HISTORY", "history"}});
+  table.Add({acknowledged, unknown, ended, setup.history_path});
+  PrintOutcome(setup.format, sentence, table);
+}
+
+// Batches may fail while brokers are killed on purpose. A run in which all did proves nothing.
+Status TellFailure(const std::vector<std::optional<Error>>& errors, bool any_acknowledged) {
+  const auto first =
+      std::ranges::find_if(errors, [](const auto& each) { return each.has_value(); });
+  if (first == errors.end())
+    return any_acknowledged ? Status{} : Fail(ErrorCode::kUnavailable, kNothingAcknowledged);
+  const Error& why = **first;
+  if (any_acknowledged) {
+    std::fprintf(stderr, "kronika: note: a producer failed with: %s\n", why.Describe().c_str());
+    return {};
+  }
+  std::string text = std::string(kNothingAcknowledged) + ": " + why.text;
+  if (why.text.contains("TOO_LARGE"))
+    text += "; lower --value-bytes or --batch-records, or raise the topic's max.message.bytes";
+  return Fail(why.code, text, why.where);
+}
+
 Status WriteRecords(WriteSetup setup) {
   Cluster cluster(setup.writer.client);
   auto head = PrepareTopic(cluster, setup);
@@ -134,6 +177,7 @@ Status WriteRecords(WriteSetup setup) {
   verify::WriteCounters counters;
   const std::size_t count = setup.producers + setup.plain_producers;
   counters.writers_left = count;
+  std::vector<std::optional<Error>> errors(count);  // by writer
   {
     const client::Crew crew(count, [&](std::size_t i) {
       verify::WriteOptions options = setup.writer;
@@ -141,7 +185,9 @@ Status WriteRecords(WriteSetup setup) {
         options.producer.idempotent = false;
         options.producer.repeat = false;
       }
-      verify::Writer(std::move(options), **history, counters).Run();
+      verify::Writer writer(std::move(options), **history, counters);
+      writer.Run();
+      errors[i] = writer.first_error();
     });
     Progress progress;
     std::uint64_t before = 0;
@@ -154,11 +200,8 @@ Status WriteRecords(WriteSetup setup) {
   if ((*history)->failed()) {
     return Fail(ErrorCode::kIo, "the history could not be written whole", setup.history_path);
   }
-  PrintLine(std::to_string(counters.acknowledged) + " records acknowledged, " +
-            std::to_string(counters.unknown) + " without an answer to rely on, " +
-            std::to_string(counters.ended_producers) + " producers ended early; history in " +
-            setup.history_path);
-  return {};
+  PrintWritten(setup, counters);
+  return TellFailure(errors, counters.acknowledged > 0);
 }
 
 void PrintFindings(const verify::Findings& findings, Format format) {
@@ -179,7 +222,9 @@ Result<bool> CheckRecords(const ClientSetup& setup, const std::string& path,
                           const verify::ScanOptions& options) {
   const auto history = verify::ReadHistoryFile(path);
   if (!history) return std::unexpected(history.error());
-  Cluster cluster(setup.options);
+  client::ClientOptions telling = setup.options;
+  telling.waits = WaitNotice();
+  Cluster cluster(telling);
   verify::Checker checker(*history);
   Progress progress;
   if (options.leaders_only) {
@@ -195,6 +240,8 @@ Result<bool> CheckRecords(const ClientSetup& setup, const std::string& path,
   progress.Finish();
   if (!scanned) return std::unexpected(std::move(scanned).error());
   const auto findings = checker.Finish();
+  if (findings.empty() && checker.acknowledged() == 0)
+    return Fail(ErrorCode::kInvalidArgument, kNothingAcknowledged, path);
   PrintFindings(findings, setup.format);
   std::string summary = "verify: topic " + history->topic + ": " +
                         std::to_string(checker.acknowledged()) + " acknowledged, " +
@@ -229,17 +276,22 @@ int RunCheck(const Arguments& arguments) {
   return Check(arguments, *setup, arguments.Text("HISTORY"));
 }
 
-int RunWrite(const Arguments& arguments) {
+int Write(const Arguments& arguments, bool check_follows) {
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
   auto write = ReadWriteSetup(arguments, *setup);
   if (!write) return UsageError(write.error());
+  write->check_follows = check_follows;
   if (auto written = WriteRecords(*write); !written) return OperationError(written.error());
   return kExitOk;
 }
 
+int RunWrite(const Arguments& arguments) {
+  return Write(arguments, false);
+}
+
 int RunBoth(const Arguments& arguments) {
-  if (const int code = RunWrite(arguments); code != kExitOk) return code;
+  if (const int code = Write(arguments, true); code != kExitOk) return code;
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
   return Check(arguments, *setup, arguments.Text("--history"));

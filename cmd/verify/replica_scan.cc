@@ -1,6 +1,9 @@
 // Reading replicas; see replica_scan.h.
 #include "cmd/verify/replica_scan.h"
 
+#include <map>
+#include <optional>
+
 #include "base/bytes.h"
 #include "base/crc32c.h"
 #include "cmd/client/admin.h"
@@ -45,7 +48,8 @@ class ReplicaScan {
               Checker& checker)
       : cluster_(cluster), topic_(topic), replica_(replica), checker_(checker) {}
 
-  void Run(client::Milliseconds settle, const OnProgress& on_progress) {
+  // Gives the reason if the broker itself did not answer in the end.
+  std::optional<std::string> Run(client::Milliseconds settle, const OnProgress& on_progress) {
     checker_.BeginReplica(replica_.partition, replica_.broker);
     position_ = replica_.from;
     client::Moment deadline = client::Now() + settle;
@@ -60,10 +64,15 @@ class ReplicaScan {
           ReportStuck();
           break;
         }
+        cluster_.TellWaiting({ErrorCode::kUnavailable,
+                              last_error_.empty() ? "its replica is behind" : last_error_,
+                              "broker " + std::to_string(replica_.broker) + ", partition " +
+                                  std::to_string(replica_.partition)});
         client::Pause(client::Milliseconds(50));
       }
     }
     checker_.EndReplica(position_);
+    return silent_ ? std::optional(last_error_) : std::nullopt;
   }
 
  private:
@@ -88,10 +97,12 @@ class ReplicaScan {
 
   void NotRead(Error error, bool connected) {
     if (connected) cluster_.Drop(replica_.broker);
-    last_error_ = error.Describe();
+    silent_ = true;
+    last_error_ = "broker " + std::to_string(replica_.broker) + " does not answer: " + error.text;
   }
 
   void Take(const client::Fetched& fetched) {
+    silent_ = false;
     last_error_.clear();
     if (fetched.error != KafkaError::kNone) {
       // A follower whose log ends before this offset says so; it may come.
@@ -140,6 +151,7 @@ class ReplicaScan {
   std::int64_t position_ = 0;
   std::int64_t high_watermark_ = -1;
   std::string last_error_;
+  bool silent_ = false;
   bool damaged_ = false;
 };
 
@@ -162,6 +174,7 @@ Status ScanReplicas(client::Cluster& cluster, const History& history, const Scan
   // With or without a leader: a partition's replicas are read all the same.
   auto topic = cluster.DescribeTopic(history.topic);
   if (!topic) return std::unexpected(std::move(topic).error());
+  std::map<std::int32_t, std::string> given_up;  // brokers, with the reason
   for (const auto& partition : topic->partitions) {
     const auto start = history.starts.find(partition.index);
     if (start == history.starts.end()) continue;
@@ -175,12 +188,21 @@ Status ScanReplicas(client::Cluster& cluster, const History& history, const Scan
     }
     for (const auto broker : partition.replicas) {
       if (options.leaders_only && broker != partition.leader) continue;
+      if (const auto why = given_up.find(broker); why != given_up.end()) {
+        checker.Report({.kind = FindingKind::kUnreadable,
+                        .broker = broker,
+                        .partition = partition.index,
+                        .offset = start->second,
+                        .text = why->second});
+        continue;
+      }
       const Replica replica{
           .partition = partition.index,
           .broker = broker,
           .from = start->second,
           .to = has_end ? end->second : AcknowledgedEnd(history, partition.index)};
-      ReplicaScan(cluster, *topic, replica, checker).Run(options.settle, on_progress);
+      ReplicaScan scan(cluster, *topic, replica, checker);
+      if (auto why = scan.Run(options.settle, on_progress)) given_up[broker] = std::move(*why);
     }
   }
   return {};

@@ -2,6 +2,7 @@
 //
 // One thread. A follower answers a Fetch of version 11 or later with committed records up to its
 // high watermark (KIP-392). What cannot be read is repeated until `settle` is over, then reported.
+// A broker that does not answer is waited for once, not for each of its replicas.
 #pragma once
 
 #include <cstdint>

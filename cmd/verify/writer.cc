@@ -72,6 +72,7 @@ bool Writer::RunProducer(client::Cluster& cluster) {
                             .offset = delivery.base_offset}));
     if (delivery.attempts > 1) counters_.repeated += delivery.attempts - 1;
     if (delivery.error) {
+      if (!first_error_) first_error_ = delivery.error;
       counters_.unknown += delivery.records;
       return;
     }
@@ -80,7 +81,11 @@ bool Writer::RunProducer(client::Cluster& cluster) {
   };
   client::Producer producer(cluster, options_.topic, options_.producer, on_delivery);
   // Without a leader for each partition there is nothing to start with; the next round asks again.
-  if (!producer.Start(client::Now() + options_.client.request_timeout)) return true;
+  if (const Status started = producer.Start(client::Now() + options_.client.request_timeout);
+      !started) {
+    if (!first_error_) first_error_ = started.error();
+    return true;
+  }
   history_.Add(ProducerLine(number_, options_.producer.idempotent));
   const auto& partitions = producer.topic().partitions;
   // Each begins elsewhere, so that few producers touch many partitions.

@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "cmd/client/histogram.h"
@@ -43,6 +44,8 @@ class Writer {
       : options_(std::move(options)), history_(history), counters_(counters) {}
   // Until the end of its time; then until everything is acknowledged or given up.
   void Run();
+  // Why the first batch failed, or the first producer did not start.
+  const std::optional<Error>& first_error() const { return first_error_; }
 
  private:
   // One producer's life. False: nothing more is to be done.
@@ -57,6 +60,7 @@ class Writer {
   std::map<std::int32_t, std::int64_t> next_sequence_;  // by partition
   double records_sent_ = 0;
   client::Moment began_{};
+  std::optional<Error> first_error_;
 };
 
 }  // namespace kronika::verify
