@@ -14,6 +14,7 @@ kronika_library(kronika_command_line SOURCES arguments.cc output.cc client_argum
   descriptors.cc yaml_text.cc progress.cc
   DEPS kronika_client)
 target_link_libraries(kronika_command_line PRIVATE yaml-cpp fmt::fmt)
+kronika_library(kronika_profiles SOURCES profiles.cc small_files.cc DEPS kronika_command_line kronika_config fmt::fmt)
 # The commands that speak to a cluster as clients do, or read what it left on disk.
 kronika_library(kronika_client_commands
   SOURCES topic.cc topic_change.cc config_edits.cc live_config.cc topic_trim.cc topic_records.cc topic_consume.cc topic_consume_group.cc record_printer.cc interrupt.cc
@@ -28,12 +29,12 @@ target_link_libraries(kronika_client_commands PRIVATE PkgConfig::ABSL_STRINGS ${
 
 add_executable(kronika
   main.cc commands.cc node_file.cc peer_addresses.cc signals.cc
-  dev.cc dev_folder.cc child_process.cc profile_commands.cc profiles.cc small_files.cc completion.cc
+  dev.cc dev_folder.cc child_process.cc profile_commands.cc completion.cc
   daemon.cc data_directory.cc format.cc start.cc config.cc version.cc links.cc ${build_info})
 add_dependencies(kronika kronika_build_info)
 target_link_libraries(kronika PRIVATE kronika_flags kronika_client_commands kronika_kafka_tools kronika_config kronika_broker
   kronika_asio_loop kronika_files kronika_rocks_kv kronika_peer_transport
-  kronika_spdlog_log CLI11::CLI11 fmt::fmt)
+  kronika_profiles kronika_spdlog_log CLI11::CLI11 fmt::fmt)
 set_target_properties(kronika PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 if(KRONIKA_JEMALLOC)
   pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)

@@ -1,6 +1,7 @@
 """What `kronika` says on the command line of a cluster that is not well, and of wishes that cannot be met."""
 
 import json
+import signal
 import subprocess
 import sys
 import tempfile
@@ -10,7 +11,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import results
 from cluster import BINARY, SMALL_JOURNAL, ClusterTest
-from process import run, wait_for
+from process import Process, run, wait_for
 
 OK, ERROR, USAGE, UNHEALTHY = 0, 1, 2, 10
 
@@ -20,6 +21,12 @@ class CommandLine(ClusterTest):
 
     def kronika(self, *words, stdin=None):
         return self.cluster.command(*words, check=False, stdin=stdin)
+
+    def addresses(self):
+        return {"KRONIKA_BROKERS": self.cluster.bootstrap, "KRONIKA_ADMIN": f"127.0.0.1:{self.cluster.port(0) + 552}"}
+
+    def broker(self, *words):
+        return run([BINARY, "broker", *words], environment=self.addresses()).stdout
 
     def health(self):
         done = self.kronika("cluster", "health", "--format", "json")
@@ -154,13 +161,14 @@ class CommandLine(ClusterTest):
         for words, told in ((["topic", "create"], "kronika: 'kronika topic create': TOPIC is required"),
                             (["bench", "consume"], "kronika: 'kronika bench consume': --topic is required"),
                             (["topic", "list", "--frob"], "kronika: 'kronika topic list': "),
+                            (["topic", "create", "t", "--rf", "3"], "kronika: 'kronika topic create': there is no option '--rf'"),
                             (["topic", "create", "t", "-p", "0"], "kronika: invalid argument (--partitions): "),
                             (["topic", "create", "t", "-r", "0"], "kronika: invalid argument (--replication-factor): "),
                             (["topic", "create", "t", "-p", "abc"], "kronika: invalid argument (--partitions): "),
                             (["broker", "replace", "three", "--uuid", uuid], "kronika: invalid argument (BROKER): "),
                             (["broker", "replace", "3", "--uuid", "foo"], "kronika: invalid argument (--uuid): 'foo'"),
                             (["broker", "replace", "3", "--uuid", uuid, "--admin", "x"], "kronika: invalid argument (--admin): ")):
-            done = run([BINARY, *words], check=False)
+            done = run([BINARY, *words], check=False, environment=self.addresses())
             self.assertEqual((USAGE, ""), (done.returncode, done.stdout), words)
             self.assertTrue(done.stderr.startswith(told), done.stderr)
 
@@ -180,6 +188,47 @@ class CommandLine(ClusterTest):
         words = ["verify", "write", "--topic", topic, "--seconds", "1", "--history", str(self.folder / "history")]
         self.assertNotIn("is written anew", self.kronika(*words).stderr)
         self.assertIn("is written anew", self.kronika(*words).stderr)
+
+    def test_verify_without_an_acknowledged_record_fails(self):
+        topic, _ = self.create("small", "-c", "max.message.bytes=1000")
+        history = self.folder / "refused.history"
+        done = self.kronika("verify", "run", "--topic", topic, "--seconds", "1", "--history", history)
+        self.assertEqual(ERROR, done.returncode)
+        self.assertRegex(done.stderr, "nothing is verified: MESSAGE_TOO_LARGE.*--batch-records")
+        self.assertEqual(ERROR, self.kronika("verify", "check", history).returncode)
+
+    def test_a_dead_broker_is_named_by_verify_and_undrain(self):
+        history = self.folder / "dead.history"
+        done = self.kronika("verify", "run", "--topic", self.topic(), "--partitions", "12", "--seconds", "1", "--history", history,
+                            "--format", "json")
+        self.assertEqual((OK, []), (done.returncode, json.loads(done.stdout)))
+        self.broker("drain", "3")
+        self.cluster.kill(2)
+        self.addCleanup(self.cluster.start)
+        begin = time.monotonic()
+        done = self.kronika("verify", "check", history, "--settle-seconds", "4", "--format", "json")
+        self.assertLess(time.monotonic() - begin, 24, "it waits once, not for each of 12 partitions")
+        self.assertEqual({("unreadable", 3)}, {(each["finding"], each["broker"]) for each in json.loads(done.stdout)})
+        self.assertRegex(done.stderr, "waiting for .*broker 3 does not answer")
+        wait_for(lambda: "(drained, not alive)" in self.broker("undrain", "3", "--dry-run"), 30, "the cluster misses it")
+        self.assertIn("it is not alive: start it", self.broker("undrain", "3"))
+
+    def test_dry_runs_leave_brokers_as_they_are(self):
+        for words in (["drain", "2"], ["decommission", "2"], ["add", "4"], ["replace", "2", "--uuid", "qZ3s8mTqQ1uV3bJ0wX2y5A"]):
+            self.assertRegex(self.broker(*words, "--dry-run"), f"^broker {words[1]} .* would .*\nnothing was changed")
+        self.assertEqual(["serving"] * 3, [each["state"] for each in json.loads(self.broker("list", "--format", "json"))])
+
+    def test_a_member_ends_on_a_signal_though_no_broker_answers(self):
+        topic, _ = self.create("unheard")
+        self.kronika("topic", "produce", topic, stdin="first\n")
+        member = self.enterContext(Process([BINARY, "topic", "consume", topic, "-f", "-g", topic], self.folder / topic, self.addresses()))
+        wait_for(lambda: "first" in member.output(), 30, "the member reads")
+        self.addCleanup(self.cluster.start)
+        for broker in range(self.BROKERS):
+            self.cluster.kill(broker)
+        member.signal(signal.SIGTERM)
+        self.assertEqual(ERROR, member.wait(8))
+        self.assertIn("could not be left in time", member.output())
 
     def test_what_was_formatted_is_told_to_programs_too(self):
         node = self.folder / "node.yaml"
@@ -218,6 +267,10 @@ class CommandLine(ClusterTest):
         done = run([BINARY, "config", "check", wrong], check=False)
         self.assertEqual(USAGE, done.returncode)
         self.assertIn("journal_files", done.stderr)
+        for host, code in (("127.0.0.1", USAGE), ("0.0.0.0", USAGE), ("127.0.0.2", OK)):
+            done = run([BINARY, "config", "check", config, "--set", "allow_insecure=true",
+                        "--set", f"peer_listener={host}:{self.cluster.port(0)}"], check=False)
+            self.assertEqual((code, code == USAGE), (done.returncode, "is also that of listeners" in done.stderr), done.stderr)
         self.assertEqual(USAGE, run([BINARY, "config", "check"], check=False).returncode)
 
 
