@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "broker/api/lookup.h"
 #include "broker/api/serve.h"
 
 namespace kronika::broker {
@@ -60,10 +61,28 @@ void Finish(Call call, std::vector<ElectionOutcome> outcomes) {
   call.reply(call.response);
 }
 
+// A broker that died stays the last known leader until another one is elected.
+bool IsLed(const Services& services, const PartitionId& partition) {
+  const BrokerId leader = services.leadership->Find(partition.topic, partition.number).leader;
+  return leader != kNoBroker && IsLive(services, leader);
+}
+
+// Why the preferred replica of a partition without a leader is not worth waiting for, or nothing.
+std::string WhyNotElected(const Services& services, const metadata::Topic& topic,
+                          std::int32_t number) {
+  if (IsLed(services, {topic.id, number})) return {};
+  const auto& voters = topic.partitions[static_cast<std::size_t>(number)]->members.voters;
+  const auto is_live = [&](const auto& voter) { return IsLive(services, voter.broker); };
+  if (!is_live(voters.front())) return "The preferred leader was not available.";
+  if (2 * std::ranges::count_if(voters, is_live) > std::ssize(voters)) return {};
+  return "The preferred leader was not available: it needs a majority of the partition's replicas. "
+         "Start their brokers.";
+}
+
 // A partition that is led needs no unclean election, and one that is not can have none.
 KafkaError AnswerUnclean(const Services& services, const PartitionId& partition) {
-  const bool led = services.leadership->Find(partition.topic, partition.number).leader != kNoBroker;
-  return led ? KafkaError::kElectionNotNeeded : KafkaError::kEligibleLeadersNotAvailable;
+  return IsLed(services, partition) ? KafkaError::kElectionNotNeeded
+                                    : KafkaError::kEligibleLeadersNotAvailable;
 }
 
 void Add(const Services& services, const metadata::Topic* topic, std::int32_t number,
@@ -80,6 +99,8 @@ void Add(const Services& services, const metadata::Topic* topic, std::int32_t nu
   } else if (type == kUnclean) {
     const KafkaError error = AnswerUnclean(services, {topic->id, number});
     Set(out, error, std::string(kafka::Text(error)));
+  } else if (std::string why = WhyNotElected(services, *topic, number); !why.empty()) {
+    Set(out, KafkaError::kPreferredLeaderNotAvailable, std::move(why));
   } else {
     call.partitions.push_back({topic->id, number});
     call.places.push_back({results.size() - 1, partitions.size() - 1});

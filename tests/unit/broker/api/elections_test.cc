@@ -82,6 +82,38 @@ TEST(ElectLeaders, NothingIsElectedUncleanly) {
   EXPECT_EQ(results[1].error_message, kafka::Text(KafkaError::kEligibleLeadersNotAvailable));
 }
 
+// The result of an election of one partition, whose replicas are on the brokers 1, 2 and 3.
+kafka::ElectLeadersResponse::Partition ElectOne(FakeCluster& cluster, std::int8_t type) {
+  ElectLeadersRequest request;
+  request.election_type = type;
+  Add(request, "t", {0});
+  return cluster.Call(request, 2).replica_election_results.at(0).partition_result.at(0);
+}
+
+TEST(ElectLeaders, ALeaderThatIsDownIsNoLeader) {
+  FakeCluster cluster;
+  cluster.AddTopic("t", 1);
+  cluster.services.broker = BrokerId{2};
+  cluster.dispatcher = std::make_unique<Dispatcher>(cluster.services);
+  cluster.down = {BrokerId{1}};
+  EXPECT_EQ(ElectOne(cluster, 0).error_code, KafkaError::kPreferredLeaderNotAvailable);
+  EXPECT_EQ(ElectOne(cluster, 1).error_code, KafkaError::kEligibleLeadersNotAvailable);
+  EXPECT_TRUE(cluster.elected.empty());
+}
+
+TEST(ElectLeaders, APartitionWithoutALeaderIsWaitedForOnlyWithAMajority) {
+  FakeCluster cluster;
+  cluster.led[{cluster.AddTopic("t", 1), 0}].leader = BrokerId{2};
+  cluster.down = {BrokerId{2}, BrokerId{3}};
+  const auto refused = ElectOne(cluster, 0);
+  EXPECT_EQ(refused.error_code, KafkaError::kPreferredLeaderNotAvailable);
+  EXPECT_TRUE(refused.error_message.value_or("").contains("majority"));
+  EXPECT_TRUE(cluster.elected.empty());
+  cluster.down = {BrokerId{2}};
+  EXPECT_EQ(ElectOne(cluster, 0).error_code, KafkaError::kNone);
+  EXPECT_EQ(cluster.elected.size(), 1u);
+}
+
 TEST(ElectLeaders, AnElectionOfAnUnknownTypeIsRefusedAsAWhole) {
   FakeCluster cluster;
   cluster.AddTopic("t", 1);
