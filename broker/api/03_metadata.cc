@@ -76,7 +76,8 @@ class MetadataAnswer {
   }
 
   void AddAsked(const MetadataRequest::Topic& asked) {
-    const bool by_id = !asked.name.has_value();
+    // Beside an id, Java's client sends an empty name and others send null.
+    const bool by_id = !asked.name || (asked.name->empty() && asked.topic_id != Uuid{});
     if (by_id && context_.version < kAskedByIdFirst) {
       return AddError({}, asked.topic_id, KafkaError::kInvalidRequest);
     }

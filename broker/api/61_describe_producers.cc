@@ -1,10 +1,13 @@
 // DescribeProducers (key 61), version 0: the idempotent producers that this broker's replicas
 // remember. Tools ask the leader, or the broker that they are told to.
 //
+// An answer is full at kProducersMax producers. A partition is described whole or not at all: those
+// after the one that fills the answer are INVALID_REQUEST, with a text that says what to do.
 // Source: Kafka protocol guide; KIP-664.
 #include "proto/kafka/describe_producers.h"
 
 #include <set>
+#include <string>
 
 #include "broker/api/lookup.h"
 #include "broker/api/serve.h"
@@ -16,12 +19,22 @@ namespace {
 using kafka::DescribeProducersRequest;
 using kafka::DescribeProducersResponse;
 
-void Describe(const FoundReplica& replica, DescribeProducersResponse::Partition& out) {
+constexpr std::size_t kProducersMax = 500'000;  // 37 bytes each
+
+// `told`: the producers that the answer has so far.
+void Describe(const FoundReplica& replica, std::size_t told,
+              DescribeProducersResponse::Partition& out) {
   out.error_code = replica.error;
   if (replica.partition != nullptr && !replica.partition->Status().readable)
     out.error_code = KafkaError::kNotLeaderOrFollower;
   if (out.error_code != KafkaError::kNone) {
     out.error_message = kafka::Text(out.error_code);
+    return;
+  }
+  if (told >= kProducersMax) {
+    out.error_code = KafkaError::kInvalidRequest;
+    out.error_message = "the answer is full at " + std::to_string(kProducersMax) +
+                        " producers: ask for fewer partitions at a time";
     return;
   }
   for (const ActiveProducer& known : replica.partition->Producers()) {
@@ -48,6 +61,7 @@ void Answer(const Services& services, const RequestContext&, DescribeProducersRe
   DropRepeats(request.topics, [](const auto& topic) { return topic.name; });
   DescribeProducersResponse response;
   const auto image = services.metadata->Image();
+  std::size_t told = 0;
   for (const auto& asked : request.topics) {
     auto& topic = response.topics.emplace_back();
     topic.name = asked.name;
@@ -55,7 +69,8 @@ void Answer(const Services& services, const RequestContext&, DescribeProducersRe
          std::set(asked.partition_indexes.begin(), asked.partition_indexes.end())) {
       auto& out = topic.partitions.emplace_back();
       out.partition_index = partition;
-      Describe(Find(services, *image, asked.name, partition), out);
+      Describe(Find(services, *image, asked.name, partition), told, out);
+      told += out.active_producers.size();
     }
   }
   reply(response);

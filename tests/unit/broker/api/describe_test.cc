@@ -1,5 +1,5 @@
 // DescribeCluster, DescribeConfigs, DescribeLogDirs, DescribeProducers, DescribeQuorum and
-// ListConfigResources.
+// ListConfigResources; and Metadata as admin clients use it to describe topics.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
@@ -9,6 +9,7 @@
 #include "proto/kafka/describe_producers.h"
 #include "proto/kafka/describe_quorum.h"
 #include "proto/kafka/list_config_resources.h"
+#include "proto/kafka/metadata.h"
 #include "tests/unit/broker/api/fake_cluster.h"
 
 namespace kronika::broker {
@@ -168,6 +169,22 @@ TEST(DescribeLogDirs, LeavesOutWhatIsNotHereAndTellsRepeatsOnce) {
   EXPECT_TRUE(none.results.at(0).topics.empty()) << "only null asks for all";
 }
 
+TEST(Metadata, AnIdBesideAnEmptyNameAsksById) {
+  FakeCluster cluster;
+  Uuid unknown;
+  unknown.bytes[3] = 1;
+  kafka::MetadataRequest request;
+  request.topics.emplace();
+  for (const Uuid& id : {cluster.AddTopic("t", 1), unknown, Uuid{}})
+    request.topics->push_back({.topic_id = id, .name = ""});
+  const auto response = cluster.Call(request, 12);
+  ASSERT_EQ(response.topics.size(), 3U);
+  EXPECT_EQ(response.topics[0].name, "t");
+  EXPECT_EQ(response.topics[0].partitions.size(), 1U);
+  EXPECT_EQ(response.topics[1].error_code, KafkaError::kUnknownTopicId);
+  EXPECT_EQ(response.topics[2].error_code, KafkaError::kInvalidTopicException);
+}
+
 TEST(DescribeProducers, TellsWhatAReplicaHereRemembers) {
   FakeCluster cluster;
   const Uuid topic = cluster.AddTopic("a", 3);
@@ -196,6 +213,30 @@ TEST(DescribeProducers, TellsWhatAReplicaHereRemembers) {
   EXPECT_EQ(known[1].current_txn_start_offset, -1);
   EXPECT_EQ(response.topics[1].partitions[0].error_code, KafkaError::kUnknownTopicOrPartition);
   EXPECT_EQ(response.topics[2].partitions[0].error_code, KafkaError::kInvalidTopicException);
+}
+
+TEST(DescribeProducers, AFullAnswerRefusesTheOtherPartitions) {
+  FakeCluster cluster;
+  const Uuid first = cluster.AddTopic("a", 2);
+  cluster.At(first, 0).producers.resize(499'999);
+  cluster.At(first, 1).producers.resize(2);
+  cluster.At(cluster.AddTopic("b", 1), 0).producers.resize(1);
+  kafka::DescribeProducersRequest request;
+  for (const auto* name : {"a", "b"}) {
+    auto& asked = request.topics.emplace_back();
+    asked.name = name;
+    asked.partition_indexes = {0, 1};
+  }
+  const auto response = cluster.Call(request, 0);
+  EXPECT_EQ(response.topics.at(0).partitions.at(1).active_producers.size(), 2U) << "never a part";
+  const auto& rest = response.topics.at(1).partitions;
+  EXPECT_EQ(rest.at(0).error_code, KafkaError::kInvalidRequest);
+  EXPECT_TRUE(rest.at(0).error_message.value_or("").contains("ask for fewer partitions"));
+  EXPECT_TRUE(rest.at(0).active_producers.empty());
+  EXPECT_EQ(rest.at(1).error_code, KafkaError::kUnknownTopicOrPartition);
+
+  request.topics.erase(request.topics.begin());
+  EXPECT_EQ(cluster.Call(request, 0).topics.at(0).partitions.at(0).active_producers.size(), 1U);
 }
 
 TEST(DescribeQuorum, TellsTheCopiesOfTheMetadataLog) {
