@@ -1,7 +1,12 @@
-"""Kafka's MirrorMaker 2 copies a topic from one cluster to another: its records, its configs and what groups have read of it."""
+"""Kafka's MirrorMaker 2 copies a topic from one cluster to another: its records, its configs and what groups have read of it.
+
+The short form copies between two clusters of Kronika, with short intervals. The long form also copies from Apache Kafka and to it,
+with MirrorMaker's defaults.
+"""
 
 import json
 import sys
+import unittest
 from pathlib import Path
 from typing import ClassVar
 
@@ -9,11 +14,13 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import members
 import results
-from cluster import BINARY, CLUSTER, ClusterTest
+import wire
+from cluster import BINARY, CLUSTER, LONG_FORM, ClusterTest, Kafka
 from process import ROOT, Process, run, wait_for
 
 MIRROR_MAKER = "org.apache.kafka.connect.mirror.MirrorMaker"
 PARTITIONS = 3
+CONFIGS = {"retention.ms": "86400000", "cleanup.policy": "compact,delete", "max.message.bytes": "500000"}
 SETTINGS = """
 clusters = source, target
 source.bootstrap.servers = {source}
@@ -46,34 +53,39 @@ offset.storage.replication.factor = 3
 status.storage.replication.factor = 3
 offset-syncs.topic.replication.factor = 1
 """
+DEFAULTS = """
+clusters = kafka, kronika
+kafka.bootstrap.servers = {kafka}
+kronika.bootstrap.servers = {kronika}
+kafka->kronika.enabled = true
+kronika->kafka.enabled = true
+"""
 
 
 @clients.needs("java", "kcat")
 @clients.needs_kafka_python()
-class MirrorMaker(ClusterTest):
-    """`cluster` is the target."""
-
+class Mirroring(ClusterTest):
     SETTINGS: ClassVar = {"broker_defaults": "{group.initial.rebalance.delay.ms: 200}"}
+    SECONDS = 40
 
-    @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
-        source = CLUSTER(1, cls.SETTINGS, cls.folder / "source")
-        cls.addClassCleanup(source.stop)
-        source.start()
-        cls.source, cls.target = f"127.0.0.1:{source.port(0)}", cls.cluster.bootstrap
-
-    def mirror(self, topic, group):
+    def start_mirror(self, text):
         settings = self.folder / "mirror.properties"
-        settings.write_text(SETTINGS.format(source=self.source, target=self.target, topic=topic, group=group))
-        mirror = Process([ROOT / "bench" / "peer" / "kafka.sh", "tool", MIRROR_MAKER, settings], self.folder / "mirror.log")
-        self.addCleanup(mirror.stop)
-        return mirror
+        settings.write_text(text)
+        self.mirror = Process([ROOT / "bench" / "peer" / "kafka.sh", "tool", MIRROR_MAKER, settings], self.folder / "mirror.log")
+        self.addCleanup(self.mirror.stop)
 
-    def fill(self, topic, numbers):
+    def wait(self, condition, what):
+        try:
+            found = wait_for(lambda: condition() or not self.mirror.running(), self.SECONDS, what, self.SECONDS / 200)
+            self.assertTrue(self.mirror.running(), "MirrorMaker ended")
+            return found
+        except AssertionError as error:
+            raise AssertionError(f"{self.mirror.output()}{error}") from None
+
+    def fill(self, bootstrap, topic, numbers):
         """One record of each number to each partition."""
         for partition in range(PARTITIONS):
-            clients.kcat(self.source, "-P", "-t", topic, "-p", str(partition), "-K", ":",
+            clients.kcat(bootstrap, "-P", "-t", topic, "-p", str(partition), "-K", ":",
                          stdin="".join(f"key {i % 7}:{partition} {i}\n" for i in numbers))
 
     def records(self, bootstrap, *words):
@@ -91,40 +103,100 @@ class MirrorMaker(ClusterTest):
         told = json.loads(self.kronika("describe", topic, "--format", "json", "-b", bootstrap))
         return {one["key"]: one["value"] for one in told["configs"]}
 
+    def prepare(self, bootstrap, topic, group):
+        """A topic with configs of its own, and 200 records in each partition, which the group has read."""
+        # Kafka's tool comes first because it fetches the jars, or skips.
+        clients.java("topics", "--bootstrap-server", bootstrap, "--create", "--topic", topic, "--partitions", str(PARTITIONS),
+                     *(word for key, value in CONFIGS.items() for word in ("--config", f"{key}={value}")))
+        self.fill(bootstrap, topic, range(200))
+        self.records(bootstrap, "-X", "auto.offset.reset=earliest", "-G", group, topic)
+        self.assertEqual({(topic, partition): 200 for partition in range(PARTITIONS)}, members.committed(bootstrap, group))
+
+    def assert_configs(self, bootstrap, copy):
+        self.assertEqual(CONFIGS, {key: value for key, value in self.configs(bootstrap, copy).items() if key in CONFIGS})
+
+    def copy_more(self, source, topic, target, copy):
+        """Writes 100 records more to each partition and waits for their copies. Returns all records."""
+        self.fill(source, topic, range(200, 300))
+        written = self.records(source, "-C", "-t", topic)
+        self.assertEqual([300] * PARTITIONS, [len(each) for each in written.values()])
+        self.wait(lambda: self.records(target, "-C", "-t", copy) == written, f"all records are in {copy}, in order")
+        return written
+
+
+class MirrorMaker(Mirroring):
+    """`cluster` is the target."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        source = CLUSTER(1, cls.SETTINGS, cls.folder / "source")
+        cls.addClassCleanup(source.stop)
+        source.start()
+        cls.source, cls.target = f"127.0.0.1:{source.port(0)}", cls.cluster.bootstrap
+
     def test_records_configs_and_groups_arrive(self):
         topic, group = self.topic("orders"), "billing"
         copy = f"source.{topic}"
-        # Kafka's tool comes first because it fetches the jars, or skips.
-        clients.java("topics", "--bootstrap-server", self.source, "--create", "--topic", topic, "--partitions", str(PARTITIONS),
-                     "--config", "retention.ms=86400000", "--config", "cleanup.policy=compact,delete",
-                     "--config", "max.message.bytes=500000")
-        self.fill(topic, range(200))
-        self.records(self.source, "-X", "auto.offset.reset=earliest", "-G", group, topic)
-        self.assertEqual({(topic, partition): 200 for partition in range(PARTITIONS)}, members.committed(self.source, group))
-        mirror = self.mirror(topic, group)
-
-        def wait(condition, what):
-            try:
-                wait_for(lambda: condition() or not mirror.running(), 40, what, 0.2)
-                self.assertTrue(mirror.running(), "MirrorMaker ended")
-            except AssertionError as error:
-                raise AssertionError(f"{mirror.output()}{error}") from None
-
+        self.prepare(self.source, topic, group)
+        self.start_mirror(SETTINGS.format(source=self.source, target=self.target, topic=topic, group=group))
         there = {(copy, partition): 200 for partition in range(PARTITIONS)}
-        wait(lambda: members.committed(self.target, group) == there, "the group's offsets are in the target")
-        configs = self.configs(self.target, copy)
-        self.assertEqual(("86400000", "compact,delete", "500000"),
-                         tuple(configs[key] for key in ("retention.ms", "cleanup.policy", "max.message.bytes")))
+        self.wait(lambda: members.committed(self.target, group) == there, "the group's offsets are in the target")
+        self.assert_configs(self.target, copy)
 
         self.kronika("alter", topic, "-c", "retention.ms=7200000", "--reset", "max.message.bytes", "-b", self.source)
-        self.fill(topic, range(200, 300))
-        wait(lambda: self.configs(self.target, copy) == self.configs(self.source, topic), "the changed configs are in the target")
-        written = self.records(self.source, "-C", "-t", topic)
-        self.assertEqual([300] * PARTITIONS, [len(each) for each in written.values()])
-        wait(lambda: self.records(self.target, "-C", "-t", copy) == written, "all records are in the target, in order")
+        self.wait(lambda: self.configs(self.target, copy) == self.configs(self.source, topic), "the changed configs are in the target")
+        written = self.copy_more(self.source, topic, self.target, copy)
         unread = {partition: each[200:] for partition, each in written.items()}
         self.assertEqual(unread, self.records(self.target, "-G", group, copy), "the group goes on where it was in the source")
-        self.assertNotIn("ERROR org.apache.kafka.connect.mirror", mirror.output())
+        self.assertNotIn("ERROR org.apache.kafka.connect.mirror", self.mirror.output())
+
+
+@unittest.skipUnless(LONG_FORM, "three brokers of Apache Kafka, and a checkpoint a minute: in the long form")
+class BothWaysWithKafka(Mirroring):
+    SECONDS = 600
+
+    def start_kafka(self):
+        """Three brokers, since MirrorMaker's own topics have three replicas."""
+        clients.java("topics", "--version")  # fetches the jars, or skips
+        kafka = Kafka(3, {}, self.folder / "peer")
+        # Otherwise kafka.sh makes its archive of classes again.
+        (kafka.dir / "classes.jsa").symlink_to((kafka.dir / "libs").resolve().parent / "classes.jsa")
+        self.addCleanup(kafka.stop)
+        kafka.start()
+        return ",".join(f"127.0.0.1:{kafka.port(broker)}" for broker in range(kafka.brokers))
+
+    def checkpoints(self, bootstrap, source):
+        """{(group, topic, partition): (offset in the source, offset here)}"""
+        import kafka
+        topic, found = f"{source}.checkpoints.internal", {}
+        if topic in self.kronika("list", "-b", bootstrap).split():
+            consumer = kafka.KafkaConsumer(topic, bootstrap_servers=bootstrap, auto_offset_reset="earliest", consumer_timeout_ms=3000)
+            for record in consumer:
+                key = wire.Reader(record.key)
+                found[key.string(), key.string(), key.take("i")] = wire.Reader(record.value).take("hqq")[1:]
+            consumer.close()
+        return found
+
+    def test_with_its_defaults(self):
+        at = {"kafka": self.start_kafka(), "kronika": self.cluster.bootstrap}
+        for name, bootstrap in at.items():
+            self.prepare(bootstrap, "orders", f"billing-{name}")
+        self.start_mirror(DEFAULTS.format(**at))
+        self.look_at_copy(at, "kafka", "kronika")
+        self.look_at_copy(at, "kronika", "kafka")
+        self.assertNotIn("ERROR org.apache.kafka.connect.mirror", self.mirror.output())
+
+    def look_at_copy(self, at, source, target):
+        copy = f"{source}.orders"
+        wanted = {(f"billing-{source}", copy, partition) for partition in range(PARTITIONS)}
+        found = self.wait(lambda: set(told := self.checkpoints(at[target], source)) == wanted and told, f"{target} has the checkpoints")
+        for there, here in found.values():
+            self.assertEqual(200, there)
+            self.assertIn(here, range(1, 201), "a group that changes over may read records again, and skips none")
+        self.assert_configs(at[target], copy)
+        self.copy_more(at[source], "orders", at[target], copy)
+        self.assertTrue(clients.kcat(at[target], "-C", "-t", "heartbeats", "-c", "1", "-q", "-f", "%o"))
 
 
 if __name__ == "__main__":
