@@ -43,16 +43,27 @@ python_packages || { rm -rf "$clients/python"; echo "fetch: no clients for Pytho
 
 # The newest version where Go is new enough for it, else the last one that Debian 12's builds.
 go_program() {  # folder
-  local pins=go.mod have wanted
+  local pins=go.mod tags=newest have wanted
   have=$(go env GOVERSION 2>/dev/null) || return
   wanted=$(sed -n 's/^go //p' "$matrix/$1/go.mod")
-  [[ $(printf '%s\n' "$wanted" "${have#go}" | sort -V | head -n 1) == "$wanted" ]] || pins=go1.19.mod
-  local made_from=("$matrix/$1/main.go" "$matrix/$1/$pins" "$matrix/$1/${pins%mod}sum")
+  [[ $(printf '%s\n' "$wanted" "${have#go}" | sort -V | head -n 1) == "$wanted" ]] || pins=go1.19.mod tags=""
+  local made_from=("$matrix/$1"/*.go "$matrix/$1/$pins" "$matrix/$1/${pins%mod}sum")
   [[ -x $clients/go/$1 ]] && fresh "$clients/go/$1.made-from" "${made_from[@]}" && return
-  (cd "$matrix/$1" && GOTOOLCHAIN=local GOFLAGS="-mod=readonly -buildvcs=false" go build -modfile="$pins" -o "$clients/go/$1" .) &&
+  (cd "$matrix/$1" && GOTOOLCHAIN=local GOFLAGS="-mod=readonly -buildvcs=false" \
+    go build -modfile="$pins" -tags="$tags" -o "$clients/go/$1" .) &&
     sums "${made_from[@]}" >"$clients/go/$1.made-from"
 }
 for program in franz_go sarama; do
   go_program "$program" || { rm -f "$clients/go/$program"; echo "fetch: no $program; its rows of the matrix skip"; }
 done
+
+# By the compiler's module, which the distributions' runtimes have also without a JDK.
+java_classes() {
+  local made_from=("$matrix"/java/*.java "$root/bench/peer/pom.xml")
+  fresh "$clients/java/made-from" "${made_from[@]}" && return
+  [[ -e $cache/libs/complete ]] && java -XX:TieredStopAtLevel=1 -m jdk.compiler/com.sun.tools.javac.Main -proc:none \
+    -cp "$(printf '%s:' "$cache"/libs/*.jar)" -d "$clients/java" "$matrix"/java/*.java &&
+    sums "${made_from[@]}" >"$clients/java/made-from"
+}
+java_classes || { rm -rf "$clients/java"; echo "fetch: no driver of Java's admin client and consumer; its tests skip"; }
 exit 0

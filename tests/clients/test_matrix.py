@@ -1,15 +1,13 @@
 """The matrix of clients: each is driven through the features that it has, and docs/compatibility.md says what came of it.
 
     /usr/bin/python3 tests/clients/test_matrix.py              compares with the page
-    REWRITE=1 /usr/bin/python3 tests/clients/test_matrix.py    writes the page
+    REWRITE=1 /usr/bin/python3 tests/clients/test_matrix.py    writes the page's grid
     /usr/bin/python3 tests/clients/test_matrix.py Matrix.test_sarama    one client, without the page
 
 A client that cannot be driven here is a skip with its reason. The planted bug that was seen to be caught, as static membership
 that fails: member-kept-twice.
 """
 
-import os
-import re
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -24,12 +22,8 @@ import results
 from cluster import ClusterTest
 from scenario import FEATURES, Scenario
 
-REWRITE = os.environ.get("REWRITE") == "1"
+GRID = page.Grid("Clients", drivers.DRIVERS, FEATURES)
 AT_ONCE = 3  # they mostly wait
-
-
-def case_of(driver):
-    return "test_" + re.sub(r"\W+", "_", driver.name).strip("_").lower()
 
 
 @clients.needs_kafka_python()
@@ -41,7 +35,7 @@ class Matrix(ClusterTest):
         super().setUpClass()
         cls.pool = ThreadPoolExecutor(AT_ONCE)
         cls.addClassCleanup(cls.pool.shutdown, cancel_futures=True)
-        cls.under_way, cls.rows = {}, {}
+        cls.under_way = {}
 
     @classmethod
     def begin(cls, driver):
@@ -66,11 +60,10 @@ class Matrix(ClusterTest):
         version, found, details = self.begin(driver).result(600)
         if version is None:
             self.skipTest(found)
-        type(self).rows[driver.name] = page.Rows(version, found)
         self.assertEqual(set(FEATURES), set(found))
         failed = [f"{feature}: {result}" for feature, result in found.items() if result.startswith("failed")]
         print("\n".join(details), flush=True)
-        if not REWRITE:
+        if not page.REWRITE:
             self.assertEqual([], failed)
 
     def test_page(self):
@@ -79,14 +72,12 @@ class Matrix(ClusterTest):
         for driver in drivers.DRIVERS:
             version, rows, _ = self.begin(driver).result(600)
             if version is not None:
-                found[driver] = page.Rows(version, rows)
-        if REWRITE:
-            page.write(drivers.DRIVERS, found)
-        self.assertEqual([], page.differences(drivers.DRIVERS, found))
+                found[driver.name] = {"version": version} | rows
+        self.assertEqual([], GRID.differences(found))
 
 
 for one in drivers.DRIVERS:
-    setattr(Matrix, case_of(one), lambda self, driver=one: self.look_at(driver))
+    setattr(Matrix, one.case, lambda self, driver=one: self.look_at(driver))
 # Named on the command line, a client runs alone.
 Matrix.everybody = not any(word.startswith("Matrix.") for word in sys.argv[1:])
 

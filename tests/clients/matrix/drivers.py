@@ -17,7 +17,7 @@ from process import ROOT, Process, run  # noqa: E402
 HERE = Path(__file__).resolve().parent
 INSTALLED = Path.home() / ".cache" / "kronika-clients"
 TOOL = ROOT / "bench" / "peer" / "kafka.sh"
-ABSENT = "not in client"
+ABSENT = "-"  # in a grid: the client does not have it
 
 
 def values_of(codec, count):
@@ -55,6 +55,7 @@ class Driver:
 
     def __init__(self, name, command, needs, absent=(), pins=None):
         self.name, self.command, self.needs = name, [str(word) for word in command], needs
+        self.case = "test_" + re.sub(r"\W+", "_", name).strip("_").lower()  # its name in a test
         self.absent = set(absent)  # features that the client does not have
         self.pins = pins  # the versions that may be tried; None: whatever the distribution has
 
@@ -96,7 +97,7 @@ class JavaMember(Member):
 
 
 class Java(Driver):
-    """Kafka's own client, through the programs that come with it: there is no compiler where only a JRE is."""
+    """Kafka's own client, through the programs that come with it."""
 
     def __init__(self):
         super().__init__("Java client", [TOOL, "tool"], lambda: lacking("java") or absent_jars(),

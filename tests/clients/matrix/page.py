@@ -1,63 +1,66 @@
-"""docs/compatibility.md: written from a run of the matrix, and compared with one."""
+"""The tables of docs/compatibility.md that tests compare, and write with REWRITE=1. The text around them is written by hand."""
 
-from dataclasses import dataclass
+import os
+import re
 
 from drivers import ROOT
-from scenario import FEATURES
 
 PAGE = ROOT / "docs" / "compatibility.md"
-HEAD = """# Clients
-
-What stock clients do against three brokers of Kronika, as `tests/clients/test_matrix.py` saw it; `REWRITE=1` before its command
-writes this page, and every run of the layer `clients` compares it. "not in client": the client does not have the feature, or
-not on this machine's toolchain. What a row stands for is in `tests/clients/matrix/README.md`.
-
-"""
+REWRITE = os.environ.get("REWRITE") == "1"
 
 
-@dataclass(frozen=True)
-class Rows:
-    version: str
-    results: dict  # {feature: result}
+def find_table(heading, text):
+    found = re.search(rf"(?m)^## {heading}\n(?:(?![|#]).*\n)*((?:\|.*\n)+)", text)
+    assert found, f"{PAGE.name} has no table under '{heading}'"
+    return found
 
 
-def write(drivers, found):
-    """A client that could not be driven keeps the rows that it has."""
-    rows = read()
-    for driver in drivers:
-        if driver in found:
-            for feature in FEATURES:
-                rows[driver.name, feature] = (found[driver].version, found[driver].results[feature])
-    lines = ["| client | version | feature | result |", "|---|---|---|---|"]
-    lines += [f"| {driver.name} | {rows[driver.name, feature][0]} | {feature} | {rows[driver.name, feature][1]} |"
-              for driver in drivers for feature in FEATURES if (driver.name, feature) in rows]
-    PAGE.write_text(HEAD + "\n".join(lines) + "\n")
+def read_table(heading):
+    """The rows of the first table under a heading, its head among them."""
+    head, _, *rows = find_table(heading, PAGE.read_text())[1].splitlines()
+    return [[cell.strip() for cell in line[1:-1].split("|")] for line in (head, *rows)]
 
 
-def read():
-    """{(client, feature): (version, result)}"""
-    if not PAGE.exists():
-        return {}
-    cells = [[cell.strip() for cell in line.strip("|\n").split("|")] for line in PAGE.read_text().splitlines()
-             if line.startswith("| ") and not line.startswith("| client ")]
-    return {(client, feature): (version, result) for client, version, feature, result in cells}
+def write_table(heading, rows):
+    text = PAGE.read_text()
+    start, end = find_table(heading, text).span(1)
+    head, *lines = [f"| {' | '.join(row)} |\n" for row in rows]
+    PAGE.write_text(text[:start] + head + "|---" * len(rows[0]) + "|\n" + "".join(lines) + text[end:])
 
 
-def differences(drivers, found):
-    """What is wrong with the page, in words: rows too many or too few, versions that are not tried, and results that are not
-    those of the run, where it had the same version."""
-    rows = read()
-    wanted = {(driver.name, feature) for driver in drivers for feature in FEATURES}
-    out = [f"the page has no row for {row}" for row in sorted(wanted - set(rows))]
-    out += [f"the page has a row for {row}, the matrix has not" for row in sorted(set(rows) - wanted)]
-    for driver in drivers:
-        told = {feature: rows[driver.name, feature] for feature in FEATURES if (driver.name, feature) in rows}
-        for version in sorted({version for version, _ in told.values()}):
-            if driver.pins is not None and version.split(",")[0] not in driver.pins:
-                out.append(f"{driver.name}: the page says version {version}, tried are {sorted(driver.pins)}")
-        if driver in found:
-            run = found[driver]
-            out += [f"{driver.name}, {feature}: the page says '{result}', the run '{run.results[feature]}'"
-                    for feature, (version, result) in told.items()
-                    if version == run.version and result != run.results[feature]]
-    return out
+class Grid:
+    """Clients against what they were tried with. A client is a row, or with `turned` a column."""
+
+    def __init__(self, heading, drivers, items, turned=False):
+        self.heading, self.drivers, self.items, self.turned = heading, drivers, ["version", *items], turned
+
+    def _turn(self, rows):
+        return list(zip(*rows, strict=True)) if self.turned else rows
+
+    def read(self):
+        """{client: {item: result}}; the version is an item."""
+        head, *rows = self._turn(read_table(self.heading))
+        return {row[0]: dict(zip(head[1:], row[1:], strict=True)) for row in rows}
+
+    def write(self, found):
+        """A client that was not run keeps what the page says."""
+        known = self.read() | found
+        rows = [[driver.name, *(known.get(driver.name, {}).get(item, "not tried") for item in self.items)] for driver in self.drivers]
+        write_table(self.heading, self._turn([["client", *self.items], *rows]))
+
+    def differences(self, found):
+        """What is wrong with the page, in words. Results are compared only of clients that were run in the page's version."""
+        if REWRITE:
+            self.write(found)
+        page, names = self.read(), [driver.name for driver in self.drivers]
+        if list(page) != names or any(list(told) != self.items for told in page.values()):
+            return [f"the grid '{self.heading}' has to have the clients {names} and the items {self.items}"]
+        out = []
+        for driver in self.drivers:
+            told, run = page[driver.name], found.get(driver.name, {})
+            if driver.pins is not None and told["version"].split(",")[0] not in driver.pins:
+                out.append(f"{driver.name}: the page says version {told['version']}, tried are {sorted(driver.pins)}")
+            if told["version"] == run.get("version"):
+                out += [f"{driver.name}, {item}: the page says '{told[item]}', the run '{run[item]}'"
+                        for item in self.items if told[item] != run[item]]
+        return out

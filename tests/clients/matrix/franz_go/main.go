@@ -126,6 +126,8 @@ func main() {
 		produce(words[0], words[1], words[2], words[3])
 	case "member":
 		member(words[0], words[1], words[2], words[3:]...)
+	case "calls":
+		serve()
 	case "admin":
 		admin(words[0], words[1], words[2])
 	}

@@ -4,6 +4,7 @@ import json
 import signal
 import sys
 import threading
+from types import SimpleNamespace
 
 PARTITIONS = 6
 ended = threading.Event()
@@ -22,3 +23,23 @@ def main(acts):
     """Runs acts[argv[1]] with the other arguments; SIGTERM sets `ended`."""
     signal.signal(signal.SIGTERM, lambda *_: ended.set())
     acts[sys.argv[1]](*sys.argv[2:])
+
+
+def only(results):
+    """The one value of a dictionary."""
+    result, = results.values()
+    return result
+
+
+def serve(connect, code_of):
+    """Makes the calls that come on standard input. `connect(bootstrap)` gives them by name, `code_of(error)` Kafka's error code."""
+    calls = {}
+    for line in sys.stdin:
+        asked = SimpleNamespace(**json.loads(line))
+        try:
+            if asked.call == "connect":
+                calls = connect(asked.bootstrap)
+            result = list(calls) if asked.call == "connect" else calls[asked.call](asked)
+            print(json.dumps({"result": result}, default=repr, skipkeys=True), flush=True)
+        except Exception as error:
+            tell(error=code_of(error), text=repr(error))

@@ -1,0 +1,95 @@
+"""The calls of librdkafka's admin API, through confluent-kafka; see ../README.md."""
+
+from confluent_kafka import (ConsumerGroupState, ConsumerGroupTopicPartitions, ElectionType, KafkaException, TopicCollection,
+                             TopicPartition)
+from confluent_kafka.admin import (AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AdminClient, AlterConfigOpType,
+                                   ConfigEntry, ConfigResource, NewPartitions, NewTopic, OffsetSpec, ResourcePatternType, ResourceType)
+from driver import only, serve
+
+RIGHT = ResourceType.TOPIC, "t", ResourcePatternType.LITERAL, "User:somebody", "*", AclOperation.READ, AclPermissionType.ALLOW
+NAMED_TIMES = {-1: OffsetSpec.latest(), -2: OffsetSpec.earliest(), -3: OffsetSpec.max_timestamp()}
+
+
+def done(futures):
+    return only(futures).result()
+
+
+def check(error):
+    if error is not None:
+        raise error if isinstance(error, KafkaException) else KafkaException(error)
+
+
+def cluster(admin):
+    def describe(_):
+        told = admin.describe_cluster().result()
+        return told.cluster_id, told.controller.id, [(node.id, node.port) for node in told.nodes]
+
+    def by_metadata(_):
+        told = admin.list_topics(timeout=30)
+        return admin.cluster_id(30), told.controller_id, [(node.id, node.port) for node in told.brokers.values()]
+    return {"describe_cluster": describe, "describe_cluster:by metadata": by_metadata,
+            "create_acls": lambda a: done(admin.create_acls([AclBinding(*RIGHT)])),
+            "describe_acls": lambda a: admin.describe_acls(AclBindingFilter(*RIGHT)).result(),
+            "delete_acls": lambda a: done(admin.delete_acls([AclBindingFilter(*RIGHT)]))}
+
+
+def topics(admin):
+    def offset(a):
+        spec = NAMED_TIMES[a.time] if a.time < 0 else OffsetSpec.for_timestamp(a.time)
+        return done(admin.list_offsets({TopicPartition(a.topic, 0): spec})).offset
+    return {"create_topic": lambda a: done(admin.create_topics([NewTopic(a.topic, a.count, 3, config={a.key: a.value})],
+                                                               validate_only=a.validate)),
+            "list_topics": lambda a: list(admin.list_topics(timeout=30).topics),
+            "describe_topic": lambda a: [(p.id, p.leader.id, [node.id for node in p.replicas], [node.id for node in p.isr])
+                                         for p in done(admin.describe_topics(TopicCollection([a.topic]))).partitions],
+            "create_partitions": lambda a: done(admin.create_partitions([NewPartitions(a.topic, a.count)], validate_only=a.validate)),
+            "delete_topic": lambda a: done(admin.delete_topics([a.topic])),
+            "list_offsets": offset, "find_largest_timestamp": offset,
+            "delete_records": lambda a: done(admin.delete_records([TopicPartition(a.topic, 0, a.offset)])),
+            "elect_leader": lambda a: check(only(admin.elect_leaders(ElectionType.PREFERRED, [TopicPartition(a.topic, 0)]).result()))}
+
+
+def configs(admin):
+    def alter(operation):
+        def call(a):
+            resource = ConfigResource(a.kind, a.name, incremental_configs=[ConfigEntry(a.key, a.value, incremental_operation=operation)])
+            done(admin.incremental_alter_configs([resource], validate_only=a.validate))
+        return call
+    return {"describe_config": lambda a: done(admin.describe_configs([ConfigResource(a.kind, a.name)]))[a.key].value,
+            "set_config": alter(AlterConfigOpType.SET), "reset_config": alter(AlterConfigOpType.DELETE),
+            "append_to_config": alter(AlterConfigOpType.APPEND), "subtract_from_config": alter(AlterConfigOpType.SUBTRACT),
+            "replace_configs": lambda a: done(admin.alter_configs([ConfigResource(a.kind, a.name, {a.key: a.value})],
+                                                                  validate_only=a.validate))}
+
+
+def groups(admin):
+    def listed(**filters):
+        told = admin.list_consumer_groups(**filters).result()
+        for error in told.errors:
+            check(error)
+        return [group.group_id for group in told.valid]
+
+    def describe(a):
+        told = done(admin.describe_consumer_groups([a.group]))
+        members = [(m.member_id, m.client_id, [each.partition for each in m.assignment.topic_partitions]) for m in told.members]
+        return told.state.name.title(), told.partition_assignor, members
+
+    def offset(call, *asked):
+        partition, = done(call([ConsumerGroupTopicPartitions(*asked)])).topic_partitions
+        check(partition.error)
+        return partition.offset
+    return {"list_groups": lambda a: listed(),
+            "list_groups:with members": lambda a: [group.id for group in admin.list_groups(timeout=30)],
+            "list_stable_groups": lambda a: listed(states={ConsumerGroupState.STABLE}),
+            "describe_group": describe,
+            "delete_group": lambda a: done(admin.delete_consumer_groups([a.group])),
+            "list_group_offsets": lambda a: offset(admin.list_consumer_group_offsets, a.group),
+            "set_group_offsets": lambda a: offset(admin.alter_consumer_group_offsets, a.group, [TopicPartition(a.topic, 0, a.offset)])}
+
+
+def connect(bootstrap):
+    admin = AdminClient({"bootstrap.servers": bootstrap})
+    return cluster(admin) | topics(admin) | configs(admin) | groups(admin)
+
+
+serve(connect, lambda error: error.args[0].code() if isinstance(error, KafkaException) else -1)

@@ -1,0 +1,79 @@
+"""The admin calls of five clients, from each broker; docs/compatibility.md says what came of them.
+
+    /usr/bin/python3 tests/clients/test_admin_clients.py                          compares with the page; REWRITE=1 writes its grid
+    /usr/bin/python3 tests/clients/test_admin_clients.py Admins.test_franz_go     one client
+
+matrix/admin_checks.py has how each call is judged. A client that cannot be started here is a skip with its reason.
+"""
+
+import sys
+import traceback
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+from pathlib import Path
+from typing import ClassVar
+
+HERE = Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE.parent / "support"), str(HERE / "matrix")]
+import page
+import results
+from admin_checks import CHECKS, Checks
+from callers import CALLERS, KAFKAJS, Conversation
+from cluster import LONG_FORM, ClusterTest
+from drivers import ABSENT
+from witness import ABSENT_BROKER, LIVE, Witness, until
+
+ROWS = {name: name.replace("_", " ").replace("acls", "ACLs").replace("api", "API") for name in CHECKS}
+GRID = page.Grid("Admin calls", [caller.driver for caller in CALLERS], ROWS.values(), turned=True)
+OTHER_CALLS = {"connect", "assign", "unassign", "poll"}
+# For these kafkajs runs a consumer that rests for five seconds: the short form makes them from one broker.
+SLOW = {(KAFKAJS, "set_group_offsets"), (KAFKAJS, "reset_group_offsets")}
+
+
+class Admins(ClusterTest):
+    SETTINGS: ClassVar = {"broker_defaults": "{group.initial.rebalance.delay.ms: 0, offsets.topic.num.partitions: 6}"}
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        witness = Witness(cls.cluster)
+        cls.cluster.grow()
+        cls.cluster.kill(ABSENT_BROKER - 1)
+        until([*LIVE], witness.live)
+        cls.checks = Checks(witness)
+        pool = ThreadPoolExecutor(len(CALLERS))
+        cls.addClassCleanup(pool.shutdown)
+        named = [caller for caller in CALLERS if f"Admins.{caller.driver.case}" in sys.argv]
+        cls.runs = {caller: pool.submit(cls.drive, caller) for caller in named or CALLERS if not caller.missing()}
+
+    @classmethod
+    def drive(cls, caller):
+        """(the client's column of the grid, what failed)"""
+        column, failed = {"version": caller.driver.version()} | dict.fromkeys(ROWS.values(), ABSENT), []
+        with Conversation(caller, cls.folder / f"{caller.driver.case}.log") as client:
+            for broker in LIVE:
+                for call in sorted(set(client.call("connect", bootstrap=f"127.0.0.1:{cls.cluster.port(broker - 1)}")) - OTHER_CALLS):
+                    name = call.partition(":")[0]
+                    if (caller, name) in SLOW and broker != LIVE[0] and not LONG_FORM:
+                        continue
+                    try:
+                        column[ROWS[name]] = CHECKS[name](cls.checks, partial(client.call, call), broker) or "yes"
+                    except AssertionError as error:
+                        traceback.print_exc()
+                        failed.append(f"{call} from broker {broker}: {error}")
+        return column, failed
+
+    def look_at(self, caller):
+        if caller.missing():
+            self.skipTest(caller.missing())
+        column, failed = self.runs[caller].result()
+        if failed:
+            self.fail("\n".join(failed))
+        self.assertEqual([], GRID.differences({caller.name: column}))
+
+
+for one in CALLERS:
+    setattr(Admins, one.driver.case, lambda self, caller=one: self.look_at(caller))
+
+if __name__ == "__main__":
+    results.main()
