@@ -1,5 +1,9 @@
 """Each key that the brokers advertise does something: one side changes state through it or another key, the other side,
-another API or client, sees the change. What they advertise is what proto/kafka says."""
+another API or client, sees the change. What they advertise is what proto/kafka says and docs/compatibility.md
+lists (REWRITE=1 writes that table).
+
+A key's case has the name of its API. The cases run through a relay, as they do in test_empty_successes.py, which shows that they can fail.
+"""
 
 import json
 import re
@@ -8,14 +12,19 @@ import sys
 import time
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+HERE = Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE.parent / "support"), str(HERE / "matrix")]
 import clients
 import descriptions
+import page
 import results
 import rights
 import wire
 from cluster import BINARY, ClusterTest
-from process import ROOT, run, wait_for
+from process import run, wait_for
+from relay import Relay
+from schemas import APIS
+from speaker import Speaker
 
 ILLEGAL_SEQUENCE = 45
 ELECTION_NOT_NEEDED, OFFSETS_PARTITIONS = 84, 50
@@ -25,29 +34,7 @@ ELECT_LEADERS, OFFSET_DELETE = 43, 47
 INCREMENTAL_ALTER_CONFIGS = 44
 UPDATE_FEATURES = 57
 INVALID_UPDATE_VERSION = 95
-TESTS = {wire.PRODUCE: "produce", wire.FETCH: "fetch", wire.LIST_OFFSETS: "list_offsets", wire.METADATA: "metadata",
-         wire.FIND_COORDINATOR: "find_coordinator", wire.CREATE_TOPICS: "create_topics", wire.DELETE_TOPICS: "delete_topics",
-         wire.INIT_PRODUCER_ID: "init_producer_id", wire.DESCRIBE_CONFIGS: "describe_configs",
-         wire.DESCRIBE_CLUSTER: "describe_cluster", 8: "offset_commit", 9: "offset_fetch", 11: "join_group", 12: "heartbeat",
-         13: "leave_group", 14: "sync_group", DELETE_RECORDS: "delete_records",
-         OFFSET_FOR_LEADER_EPOCH: "offset_for_leader_epoch", 15: "describe_groups", 16: "list_groups", 42: "delete_groups",
-         ELECT_LEADERS: "elect_leaders", OFFSET_DELETE: "offset_delete",
-         29: "describe_acls", 30: "create_acls", 31: "delete_acls", 33: "alter_configs", 37: "create_partitions",
-         44: "incremental_alter_configs", 45: "alter_partition_reassignments", 46: "list_partition_reassignments",
-         57: "update_features", **descriptions.TESTS}
-
-
-def advertised_by_schema():
-    """{key: (lowest, highest)} of proto/kafka/*.kmsg."""
-    found = {}
-    for path in (ROOT / "proto" / "kafka").glob("*.kmsg"):
-        key = None
-        for line in path.read_text().splitlines():
-            if one := re.match(r"api (\d+) ", line):
-                key = int(one[1])
-            elif one := re.match(r"  advertise (\d+)\.\.(\d+)", line):
-                found[key] = (int(one[1]), int(one[2]))
-    return found
+TESTS = {name: "test" + re.sub("[A-Z]", r"_\g<0>", name).lower() for name in APIS}
 
 
 def java_hash(text):
@@ -61,6 +48,12 @@ def java_hash(text):
 @clients.needs_kafka_python()
 class EveryKey(rights.WithoutRights, descriptions.Descriptions, ClusterTest):
     SETTINGS = {"broker_defaults": "{group.initial.rebalance.delay.ms: 100}"}  # noqa: RUF012
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.cluster = Relay(cls.cluster)
+        cls.addClassCleanup(cls.cluster.close)
 
     def connect(self, broker=0):
         connection = wire.Connection(self.cluster.port(broker))
@@ -92,14 +85,22 @@ class EveryKey(rights.WithoutRights, descriptions.Descriptions, ClusterTest):
         return clients.lines(clients.kcat(self.cluster.bootstrap, "-C", "-t", topic, "-p", "0", "-o", "beginning", "-e",
                                           "-q"))
 
-    def test_what_is_advertised(self):
-        schema = advertised_by_schema()
-        self.assertGreater(len(schema), 10)
+    def test_each_key_has_a_case(self):
+        self.assertEqual([], [case for case in TESTS.values() if not hasattr(self, case)])
+
+    def test_the_page_lists_each_key(self):
+        head, *rows = page.read_table("APIs")
+        notes = {name: note for _, name, _, note in rows}
+        wanted = [[str(api.key), name, "-".join(map(str, sorted({api.advertised[0], api.advertised[-1]}))), notes.get(name, "")]
+                  for name, api in APIS.items()]
+        if page.REWRITE:
+            page.write_table("APIs", [head, *wanted])
+        self.assertEqual(wanted, page.read_table("APIs")[1:])
+
+    def test_api_versions(self):
+        schema = {api.key: (api.advertised[0], api.advertised[-1]) for api in APIS.values()}
         for broker in range(self.BROKERS):
             self.assertEqual(schema, self.connect(broker).api_versions())
-        self.assertEqual(set(schema) - {wire.API_VERSIONS}, set(TESTS), "a key without a test here")
-        for name in TESTS.values():
-            self.assertTrue(callable(getattr(self, f"test_{name}")))
 
     def test_produce(self):
         topic = self.create("produce")
@@ -125,9 +126,9 @@ class EveryKey(rights.WithoutRights, descriptions.Descriptions, ClusterTest):
 
     def test_metadata(self):
         name = self.topic("metadata")
-        self.assertNotIn(name, self.listed(2))
-        from kafka.admin import NewTopic
-        self.admin(1).create_topics([NewTopic(name, 3, self.BROKERS)])
+        self.assertNotIn(name, [each["name"] for each in APIS["Metadata"].ask(self.connect(2), topics=None)["topics"]])
+        APIS["CreateTopics"].ask(self.connect(1), topics=[{"name": name, "num_partitions": 3, "replication_factor": self.BROKERS}])
+        self.assertEqual([0, 1, 2], sorted(self.connect(1).leader_epochs(name)))
         for broker in range(self.BROKERS):
             seen = wait_for(lambda b=broker: self.listed(b).get(name), 5, f"broker {broker} lists the topic")
             self.assertEqual([0, 1, 2], sorted(seen))
@@ -138,6 +139,7 @@ class EveryKey(rights.WithoutRights, descriptions.Descriptions, ClusterTest):
         error, node = wait_for(lambda: next((found for found in [self.connect(1).find_coordinator(group)] if found[0] == 0), None),
                                20, "a coordinator is named")
         self.assertEqual(0, error)
+        self.assertIn(node - 1, range(self.BROKERS))
         partition = (java_hash(group) & 0x7FFFFFFF) % OFFSETS_PARTITIONS
         for broker in range(self.BROKERS):
             offsets = self.listed(broker)["__consumer_offsets"]
@@ -253,34 +255,35 @@ class EveryKey(rights.WithoutRights, descriptions.Descriptions, ClusterTest):
         values = wait_for(lambda: [r.value for rs in consumer.poll(200).values() for r in rs], 20, "the rest is read")
         self.assertEqual([b"b", b"c"], values)
 
-    def test_join_group(self):
-        topic = self.create("join", 2)
-        self.member(topic, "join")
-        described = self.described("join")
-        self.assertEqual(("Stable", 1), (described.state, len(described.members)))
+    def standing(self, speaker):
+        """The state of a speaker's group, and the id and assignment of each member."""
+        told, = APIS["DescribeGroups"].ask(speaker.connection, 5, groups=[speaker.group])["groups"]
+        return told["group_state"], [(each["member_id"], each["member_assignment"]) for each in told["members"]]
 
-    test_describe_groups = test_join_group
+    def test_join_group(self):
+        speaker = Speaker(self, "join")
+        self.assertEqual(0, speaker.join())
+        self.assertEqual(("CompletingRebalance", [(speaker.member, b"")]), self.standing(speaker))
 
     def test_sync_group(self):
-        topic = self.create("sync", 4)
-        consumer = self.member(topic, "sync")
+        speaker = Speaker(self, "sync").settle(self)
+        self.assertEqual(("Stable", [(speaker.member, b"all")]), self.standing(speaker))
+
+    def test_describe_groups(self):
+        topic = self.create("described", 4)
+        consumer = self.member(topic, "described")
         self.assertEqual(set(range(4)), {where.partition for where in consumer.assignment()})
-        assigned = self.described("sync").members[0].member_assignment.assignment
-        self.assertEqual([(topic, [0, 1, 2, 3])], assigned)
+        described = self.described("described")
+        self.assertEqual("Stable", described.state)
+        self.assertEqual([[(topic, [0, 1, 2, 3])]], [each.member_assignment.assignment for each in described.members])
 
     def test_heartbeat(self):
-        """A member that polls outlives its session timeout; one that is silent does not."""
-        import threading
-        topic = self.create("heartbeat")
-        consumer = self.member(topic, "heartbeat")
-        end = threading.Event()
-        poller = threading.Thread(target=lambda: [consumer.poll(100) for _ in iter(end.is_set, True)])
-        poller.start()
-        began = time.monotonic()
-        wait_for(lambda: time.monotonic() - began > 8, 20, "longer than the session timeout")
-        self.assertEqual("Stable", self.described("heartbeat").state)
-        end.set()
-        poller.join()
+        """A member that sends heartbeats outlives a silent one that came later, with a longer session."""
+        beating, silent = Speaker(self, "heartbeat"), Speaker(self, "no-heartbeat")
+        for speaker, session_ms in ((beating, 6_000), (silent, 8_000)):
+            self.assertEqual((0, 0), (speaker.join(session_ms=session_ms), speaker.sync()[0]))
+        wait_for(lambda: beating.heartbeat() != 0 or not self.standing(silent)[1], 30, "the silent member is gone", 0.2)
+        self.assertEqual(("Stable", [(beating.member, b"all")]), self.standing(beating))
 
     def test_leave_group(self):
         consumer = self.member(self.create("leave"), "leave")
@@ -289,7 +292,8 @@ class EveryKey(rights.WithoutRights, descriptions.Descriptions, ClusterTest):
         self.assertEqual(("Empty", []), (self.described("leave").state, self.described("leave").members))
 
     def test_list_groups(self):
-        listed = lambda: {group for group, _ in self.admin(2).list_consumer_groups()}
+        def listed():
+            return {group for group, _ in self.admin(2).list_consumer_groups()}
         self.assertNotIn("listed", listed())
         self.commit(self.create("listed"), "listed", 1)
         self.assertIn("listed", listed())
@@ -391,7 +395,7 @@ class EveryKey(rights.WithoutRights, descriptions.Descriptions, ClusterTest):
         self.assertEqual([1, 2], [r["id"] for r in self.placed(topic, 0)[0]["replicas"]])
 
     def test_update_features(self):
-        """A new cluster runs the newest version; no broker knows a later one."""
+        """A new cluster runs the newest version; no broker knows a later one. tests/chaos/test_upgrade.py raises an older one."""
         self.assertIn("the newest that its brokers know", self.kronika("cluster", "upgrade").stdout)
         feature = wire.compact_string("kronika.metadata.version") + struct.pack(">h", 99) + b"\x01\0"
         body = struct.pack(">i", 10_000) + wire.compact_array([feature]) + b"\0\0"
