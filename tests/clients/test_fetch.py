@@ -1,4 +1,5 @@
 """Fetch sessions, reading from the consumer's rack, and compression by the topic, each with a stock client and on the wire.
+The stock clients of sessions are in test_fetch_sessions.py.
 
 Seen to fail: with RackAwareReplicaSelector taken out of the settings the follower serves no fetch; with compression.type left as it is
 the stored codec is the producer's.
@@ -14,7 +15,7 @@ import clients
 import results
 import wire
 from cluster import ClusterTest
-from process import ROOT, Process, wait_for
+from process import wait_for
 
 NOT_FOUND, WRONG_EPOCH = 70, 71
 MOST_BYTES = 200  # of an idle fetch, each way
@@ -78,19 +79,6 @@ class Sessions(ClusterTest):
             session.connection, session.id, session.epoch = other, 1, 4
             self.assertEqual((NOT_FOUND, {}), session.fetch(topic))
         wait_for(lambda: self.cluster.metric(0, "kronika_fetch_sessions") == 0, 10, "the session ends with its connection")
-
-    @clients.needs("java")
-    def test_java(self):
-        topic = self.topic("java")
-        self.cluster.command("topic", "create", topic, "-p", "20")
-        words = ["--bootstrap-server", self.cluster.bootstrap, "--topic", topic, "--from-beginning", "--max-messages", "40"]
-        with Process([ROOT / "bench" / "peer" / "kafka.sh", "tool", "console-consumer", *words], self.folder / "consumer.log") as consumer:
-            wait_for(lambda: self.cluster.metric(0, "kronika_fetch_session_partitions") == 20, 60, "the consumer has a session")
-            for partition in range(20):
-                clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, "-p", str(partition), stdin=f"a{partition}\nb{partition}\n")
-            wait_for(lambda: not consumer.running(), 30, "it has read all records")
-            read = sorted(line for line in consumer.output().splitlines() if line[:1] in "ab" and line[1:].isdigit())
-        self.assertEqual(sorted(f"{letter}{number}" for letter in "ab" for number in range(20)), read)
 
 
 class Racks(ClusterTest):
