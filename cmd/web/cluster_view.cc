@@ -25,11 +25,14 @@ void AddBrokers(const LocalFacts& local, const cmd::Health& health, Inquiry& inq
     out.Set("id", id);
     out.Set("address", broker.address);
     out.Set("rack", broker.rack);
-    out.Set("state", broker.state);
-    out.Set("alive", broker.alive && std::ranges::count(health.missing, id) == 0);
+    out.Set("state", broker.id == local.self && !local.ready ? "not ready" : broker.state);
+    const bool alive =
+        broker.id == local.self || (broker.alive && std::ranges::count(health.missing, id) == 0);
+    out.Set("alive", alive);
     out.Set("votes", broker.votes);
-    out.Set("replicas", broker.replicas);
-    out.Set("leads", broker.leads);
+    // A broker that is not ready may know only old metadata.
+    if (local.ready) out.Set("replicas", broker.replicas);
+    if (local.ready && alive) out.Set("leads", broker.leads);
     if (inquiry.cluster().brokers().contains(id)) AddDisk(id, inquiry, out);
   });
 }

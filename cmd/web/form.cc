@@ -2,7 +2,6 @@
 #include "cmd/web/form.h"
 
 #include <absl/strings/ascii.h>
-#include <absl/strings/escaping.h>
 #include <fmt/format.h>
 
 #include <charconv>
@@ -38,7 +37,7 @@ std::string Unescape(std::string_view text) {
   while (!text.empty()) {
     if (text.size() >= 3 && text[0] == '%' && absl::ascii_isxdigit(text[1]) &&
         absl::ascii_isxdigit(text[2])) {
-      out += absl::HexStringToBytes({&text[1], 2});
+      out += static_cast<char>(std::stoi(std::string(text.substr(1, 2)), nullptr, 16));
       text.remove_prefix(3);
     } else {
       out += text[0] == '+' ? ' ' : text[0];

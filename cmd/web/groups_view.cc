@@ -18,10 +18,14 @@ struct Group {
 
 Result<Group> ReadGroup(Inquiry& inquiry, const std::string& id) {
   client::Coordinator coordinator(inquiry.cluster(), id);
+  const auto silent = [](const Error& why) {
+    return Fail(why.code, "The group's coordinator did not describe it (" + Sentence(why) +
+                              "). The Cluster view shows whether brokers are down.");
+  };
   auto info = client::DescribeGroup(coordinator, inquiry.CallDeadline());
-  if (!info) return std::unexpected(info.error());
+  if (!info) return silent(info.error());
   const auto committed = client::FetchCommitted(coordinator, {}, inquiry.CallDeadline());
-  if (!committed) return std::unexpected(committed.error());
+  if (!committed) return silent(committed.error());
   Group out{.info = std::move(*info)};
   for (const auto& [where, each] : *committed) {
     out.committed[where] = each.offset;

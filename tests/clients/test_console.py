@@ -247,7 +247,7 @@ class BrokersDown(BrowserTest):
         self.expect_rows([("3", "–")], "Partitions", "Replicas", "End offset")
         self.cluster.kill(1)
         self.open("cluster")
-        self.expect_rows(["serving", "down", "down"], "Brokers", "State")
+        self.until(lambda: self.rows("Brokers", "State", "Leads")[1:] == [("down", "–")] * 2, "two brokers are down")
         self.expect_text("2 partitions cannot be written", "[aria-label=Health]")
         self.screenshot("down")
         self.cluster.kill(0)
@@ -255,6 +255,7 @@ class BrokersDown(BrowserTest):
         self.cluster.restart(0)
         self.until(lambda: not self.text("[role=alert]"), "the page finds its broker again")
         self.expect_text("broker 1 is not ready", "[aria-label=Health]")
+        self.assertNotIn("serving", self.rows("Brokers", "State"))
         self.screenshot("alone")
 
 

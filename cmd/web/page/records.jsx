@@ -10,7 +10,7 @@ const ROWS_MAX = 500;
 const TAIL_MS = 1000;
 const STARTS = { newest: "Newest first", oldest: "Oldest first", offset: "From an offset", time: "From a time (UTC)" };
 
-const keyOf = (record) => `${record.partition}:${record.offset}`;
+const keyOf = (record) => `${record.partition}:${record.offset}:${record.timestamp}`;
 
 const withPage = (old, data) => ({
   ...data,
