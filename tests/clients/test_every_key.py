@@ -5,7 +5,6 @@ lists (REWRITE=1 writes that table).
 A key's case has the name of its API. The cases run through a relay, as they do in test_empty_successes.py, which shows that they can fail.
 """
 
-import json
 import re
 import struct
 import sys
@@ -20,8 +19,8 @@ import page
 import results
 import rights
 import wire
-from cluster import BINARY, ClusterTest
-from process import run, wait_for
+from cluster import ClusterTest
+from process import wait_for
 from relay import Relay
 from schemas import APIS
 from speaker import Speaker
@@ -388,9 +387,10 @@ class EveryKey(rights.WithoutRights, descriptions.Descriptions, ClusterTest):
         self.cluster.pause(2)
         self.addCleanup(self.cluster.resume, 2)
         self.kronika("partition", "move", f"{topic}:0", "--to", "1,3")
-        moves = json.loads(run([BINARY, "partition", "moves", "--format", "json", "-b",
-                                f"127.0.0.1:{self.cluster.port(1)}"], 60).stdout)
-        self.assertEqual([{"topic": topic, "partition": 0, "replicas": [1, 3, 2], "adding": [3], "removing": [2]}], moves)
+        move = {"partition_index": 0, "replicas": [1, 3, 2], "adding_replicas": [3], "removing_replicas": [2]}
+        for connection in (self.connect(0), self.connect(1)):
+            wait_for(lambda c=connection: APIS["ListPartitionReassignments"].ask(c)["topics"] == [{"name": topic, "partitions": [move]}],
+                     10, "the move is listed")
         self.kronika("partition", "move", f"{topic}:0", "--cancel", "--wait")
         self.assertEqual([1, 2], [r["id"] for r in self.placed(topic, 0)[0]["replicas"]])
 
