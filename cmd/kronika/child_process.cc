@@ -85,9 +85,13 @@ bool ChildProcess::Running() {
   return !status_;
 }
 
+bool ChildProcess::EndedWith(int exit_code) const {
+  return status_ && WIFEXITED(*status_) && WEXITSTATUS(*status_) == exit_code;
+}
+
 bool ChildProcess::Wait() {
   Collect(0);
-  return status_ == 0;
+  return EndedWith(0);
 }
 
 void ChildProcess::AskToStop() {

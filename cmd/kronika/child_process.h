@@ -28,6 +28,7 @@ class ChildProcess {
   pid_t id() const { return id_; }
   // Does not wait.
   bool Running();
+  bool EndedWith(int exit_code) const;
   // Waits for its end. True: exit code 0.
   bool Wait();
   // SIGTERM, also to one that is paused.

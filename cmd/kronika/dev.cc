@@ -1,6 +1,6 @@
 // `kronika dev`: a cluster on 127.0.0.1 to try things on, whose brokers are child processes.
 //
-// Main thread. A broker that ends before all are ready ends the command. Later the others go on,
+// Main thread. A broker that ends before all are ready ends the command, unless no new start would help it. Later the others go on,
 // since killing one is how people try a failure.
 #include <fmt/format.h>
 #include <netinet/in.h>
@@ -144,34 +144,51 @@ class DevCluster {
     return {};
   }
 
-  // Forgets one broker that has ended, and gives the sentence about it.
-  std::optional<std::string> TakeEnded() {
-    const auto ended =
+  struct Ended {
+    int broker = 0;
+    bool for_good = false;  // decommissioned or replaced, or its disk has failed
+    std::string sentence;
+  };
+
+  // Forgets one broker that has ended.
+  std::optional<Ended> TakeEnded() {
+    const auto found =
         std::ranges::find_if(children_, [](const auto& each) { return !each.second->Running(); });
-    if (ended == children_.end()) return std::nullopt;
-    std::string told = fmt::format("broker {} {}", ended->first, ended->second->DescribeEnd());
-    children_.erase(ended);
-    return told;
+    if (found == children_.end()) return std::nullopt;
+    Ended ended{
+        .broker = found->first,
+        .for_good = found->second->EndedWith(kExitFatal),
+        .sentence = fmt::format("broker {} {}", found->first, found->second->DescribeEnd())};
+    children_.erase(found);
+    return ended;
+  }
+
+  Status CheckAllReady() const {
+    for (const auto& broker : brokers_) KRONIKA_TRY(CheckReady(broker, brokers_));
+    return {};
   }
 
   Status AwaitReady() {
     WaitNotice notice;
     const client::Moment deadline = client::Now() + kReadyWaitMax;
-    for (const auto& broker : brokers_) {
-      for (;; client::Pause(kLookOften)) {
-        const Status ready = CheckReady(broker, brokers_);
-        if (interrupt_.Raised()) return {};
-        if (const auto ended = TakeEnded()) return Fail(ErrorCode::kUnavailable, *ended);
-        if (ready) break;
-        if (client::Now() > deadline) {
-          return Fail(ErrorCode::kTimedOut,
-                      ready.error().text + "; its log is " + folder_.LogOf(broker),
-                      ready.error().where);
-        }
+    for (; !interrupt_.Raised(); client::Pause(kLookOften)) {
+      const Status ready = CheckAllReady();
+      if (const auto ended = TakeEnded()) {
+        if (!ended->for_good || children_.empty())
+          return Fail(ErrorCode::kUnavailable, ended->sentence);
+        std::fprintf(stderr, "kronika: %s; the others start without it\n", ended->sentence.c_str());
+        std::erase_if(brokers_, [&](const DevBroker& each) { return each.id == ended->broker; });
+      } else if (ready) {
+        PrintReady();
+        break;
+      } else if (client::Now() > deadline) {
+        return Fail(ErrorCode::kTimedOut,
+                    ready.error().text + "; the logs are in " + folder_.path(),
+                    ready.error().where);
+      } else {
         notice(ready.error());
       }
     }
-    PrintReady();
     return {};
   }
 
@@ -193,12 +210,13 @@ class DevCluster {
     for (; !interrupt_.Raised(); client::Pause(kLookSeldom)) {
       const auto ended = TakeEnded();
       if (!ended) continue;
-      if (children_.empty()) return Fail(ErrorCode::kUnavailable, *ended + "; no broker is left");
+      if (children_.empty())
+        return Fail(ErrorCode::kUnavailable, ended->sentence + "; no broker is left");
       const bool majority = 2 * children_.size() > brokers_.size();
       std::fprintf(stderr,
                    "kronika: %s\nkronika: %zu of %zu brokers go on%s; Ctrl-C and the same command "
                    "start all again\n",
-                   ended->c_str(), children_.size(), brokers_.size(),
+                   ended->sentence.c_str(), children_.size(), brokers_.size(),
                    majority ? "" : ", which is no majority");
     }
     return {};
@@ -216,7 +234,7 @@ class DevCluster {
   }
 
   const DevFolder& folder_;
-  const std::vector<DevBroker> brokers_;
+  std::vector<DevBroker> brokers_;
   Interrupt interrupt_;
   std::map<int, std::unique_ptr<ChildProcess>> children_;  // by broker
 };

@@ -101,6 +101,14 @@ class Dev(unittest.TestCase):
         self.kronika("topic", "produce", "t", stdin="two\n")
         self.assertEqual("one\ntwo\n", self.kronika("topic", "consume", "t"))
 
+    def test_a_decommissioned_broker_does_not_hold_up_the_next_start(self):
+        dev, _ = self.start("--nodes", "4")
+        self.kronika("broker", "decommission", "4")
+        dev.stop(30)
+        dev, brokers = self.start()
+        self.assertEqual(3, len(brokers))
+        self.assertRegex(dev.output(), "broker 4 ended with exit code 3.*the others start without it")
+
     def test_a_closed_terminal_stops_the_brokers(self):
         ours, theirs = pty.openpty()
         with self.log.open("w") as out:
