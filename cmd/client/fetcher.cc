@@ -132,6 +132,8 @@ Status TopicReader::Round(const OnPartitionRecord& on_record) {
       LoseLeader(leader, sent.error());
     }
   }
+  // Every answer is received, also after an error: the next request would find it in its own place.
+  Status taken;
   for (const auto leader : asked) {
     auto connection = cluster_.To(leader);
     if (!connection) continue;
@@ -140,8 +142,11 @@ Status TopicReader::Round(const OnPartitionRecord& on_record) {
       LoseLeader(leader, answer.error());
       continue;
     }
-    for (const auto& fetched : *answer) KRONIKA_TRY(Take(fetched, on_record));
+    for (const auto& fetched : *answer) {
+      if (taken) taken = Take(fetched, on_record);
+    }
   }
+  if (!taken) return taken;
   if (asked.empty()) stale_ = true;
   EndRound();
   return {};
