@@ -20,13 +20,15 @@ here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
 home="${KAFKA_HOME_DIR:-$HOME/.cache/kronika-kafka}"
 brokers="${KAFKA_BROKERS:-3}" port="${KAFKA_PORT:-29092}" heap="${KAFKA_HEAP:-1g}"
 advertised="${KAFKA_ADVERTISED_PORT:-$port}"
-libs="$home/libs" settings_of_tools="$home/log-tools.xml" settings_of_server="$home/log-server.xml"
+# Clusters of tests have a link in the place of the jars, and so share the archive below, too.
+libs="$(realpath -m "$home/libs")"
+settings_of_tools="$home/log-tools.xml" settings_of_server="$home/log-server.xml"
 # The classes that every tool loads, as the virtual machine keeps them between runs: half of a tool's time is their loading.
-archive="$home/classes.jsa"
+archive="${libs%/*}/classes.jsa"
 # Any id of 16 bytes in Kafka's spelling will do; a fixed one keeps the runs alike.
 cluster_id="S3JvbmlrYS1CZW5jaC0xMg"
 
-tool_options=(-Xmx256m -XX:TieredStopAtLevel=1 "-Dlog4j2.configurationFile=$settings_of_tools" -cp "$libs/*")
+tool_options=(-Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC "-Dlog4j2.configurationFile=$settings_of_tools" -cp "$libs/*")
 
 fail() { echo "kafka.sh: $1" >&2; exit "${2:-1}"; }
 numbers() { seq 0 $((brokers - 1)); }
