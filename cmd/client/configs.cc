@@ -44,8 +44,9 @@ std::string ResourceName(const ConfigOwner& owner) {
 }
 
 // A broker's configs are told by itself alone.
-Result<kafka::DescribeConfigsResponse> Ask(Cluster& cluster, const ConfigOwner& owner,
-                                           const kafka::DescribeConfigsRequest& request) {
+template <class Request>
+Result<typename Request::Response> Ask(Cluster& cluster, const ConfigOwner& owner,
+                                       const Request& request) {
   const auto patience = cluster.options().request_timeout;
   if (owner.kind != ConfigOwner::Kind::kBroker) return cluster.CallAny(request, patience);
   auto connection = cluster.To(owner.broker);
@@ -66,6 +67,7 @@ Result<std::vector<ConfigInfo>> DescribeConfigs(Cluster& cluster, const ConfigOw
   SetOwner(request.resources.emplace_back(), owner, name);
   request.resources.back().configuration_keys = std::nullopt;
   request.include_documentation = true;
+  request.include_synonyms = true;
   auto answer = Ask(cluster, owner, request);
   if (!answer) return std::unexpected(std::move(answer).error());
   std::vector<ConfigInfo> out;
@@ -79,7 +81,13 @@ Result<std::vector<ConfigInfo>> DescribeConfigs(Cluster& cluster, const ConfigOw
                      .value = std::string(each.value.value_or("")),
                      .source = SourceName(each.config_source),
                      .documentation = std::string(each.documentation.value_or("")),
-                     .read_only = each.read_only});
+                     .read_only = each.read_only,
+                     .sensitive = each.is_sensitive,
+                     .is_null = !each.value});
+      for (const auto& synonym : each.synonyms) {
+        out.back().synonyms.push_back(
+            {.name = synonym.name, .value = synonym.value, .source = SourceName(synonym.source)});
+      }
     }
   }
   std::ranges::sort(out, {}, &ConfigInfo::name);
@@ -99,7 +107,9 @@ Status AlterConfigs(Cluster& cluster, const ConfigOwner& owner,
     config.config_operation = edit.value ? kSet : kDelete;
     config.value = edit.value ? std::optional<std::string_view>(*edit.value) : std::nullopt;
   }
-  auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  // Apache Kafka lets each broker check its own configs; Kronika takes them anywhere.
+  const bool reached = owner.kind == ConfigOwner::Kind::kBroker && cluster.To(owner.broker);
+  auto answer = Ask(cluster, reached ? owner : ConfigOwner{}, request);
   if (!answer) return std::unexpected(std::move(answer).error());
   for (const auto& each : answer->responses) {
     if (each.error_code == KafkaError::kNone) continue;

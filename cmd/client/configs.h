@@ -26,12 +26,21 @@ struct ConfigOwner {
   std::string Name() const;  // "topic orders", "broker 2", "all brokers"
 };
 
+// A place that has a value for a config; the first one counts.
+struct ConfigSynonym {
+  std::string name;
+  std::optional<std::string> value;
+  std::string source;
+};
 struct ConfigInfo {
   std::string name;
   std::string value;
   std::string source;  // Kafka's word: DEFAULT_CONFIG, DYNAMIC_TOPIC_CONFIG, ...
   std::string documentation;
   bool read_only = false;
+  bool sensitive = false;
+  bool is_null = false;  // `value` is empty then
+  std::vector<ConfigSynonym> synonyms = {};
   bool is_default() const { return source == "DEFAULT_CONFIG"; }
 };
 // By name.

@@ -41,6 +41,8 @@ class GroupMember {
   GroupMember(Coordinator& coordinator, MemberOptions options, Stop stop)
       : coordinator_(coordinator), options_(std::move(options)), stop_(std::move(stop)) {}
 
+  // Counts from the next Join().
+  void Subscribe(std::vector<std::string> topics) { options_.topics = std::move(topics); }
   // Through as many rebalances as it takes. kShutdown; kFenced: another member has the instance id;
   // when options.patience is over, what the last attempt failed with.
   Status Join();
@@ -74,7 +76,7 @@ class GroupMember {
   void ForgetPlace();
 
   Coordinator& coordinator_;
-  const MemberOptions options_;
+  MemberOptions options_;
   const Stop stop_;
   std::string member_id_;
   std::int32_t generation_ = -1;

@@ -16,9 +16,11 @@ std::int32_t PatienceOfBroker(const Cluster& cluster) {
 }  // namespace
 
 Result<std::map<PartitionName, std::string>> MovePartitions(Cluster& cluster,
-                                                            const std::vector<Move>& moves) {
+                                                            const std::vector<Move>& moves,
+                                                            bool keep_factor) {
   kafka::AlterPartitionReassignmentsRequest request;
   request.timeout_ms = PatienceOfBroker(cluster);
+  request.allow_replication_factor_change = !keep_factor;
   for (const auto& move : moves) {
     const auto& [topic, partition] = move.partition;
     if (request.topics.empty() || request.topics.back().name != topic)

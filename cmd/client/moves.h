@@ -20,9 +20,11 @@ struct Move {
   std::optional<std::vector<std::int32_t>> replicas;  // none: what is under way is taken back
 };
 
-// What the cluster says of each that it refused; the others are on their way.
+// What the cluster says of each that it refused; the others are on their way. With `keep_factor` it
+// refuses a move that changes the number of replicas.
 Result<std::map<PartitionName, std::string>> MovePartitions(Cluster& cluster,
-                                                            const std::vector<Move>& moves);
+                                                            const std::vector<Move>& moves,
+                                                            bool keep_factor = false);
 
 struct MoveUnderWay {
   std::vector<std::int32_t> replicas;  // those that leave, too

@@ -312,7 +312,7 @@ void Producer::Failed(const BatchPtr& batch, Error error, bool may_heal) {
   batch->failed = true;
   batch->not_before = Now() + cluster_.options().retry_pause;
   batch->last_error = error;
-  if (may_heal && options_.repeat) return;
+  if (may_heal && options_.repeat && batch->attempts < options_.attempts_max) return;
   if (options_.idempotent && !fatal_) fatal_ = error;
   Deliver(batch, -1, std::move(error));
 }

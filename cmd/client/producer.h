@@ -44,6 +44,7 @@ struct ProducerOptions {
   std::size_t in_flight_max = 5;  // requests to one broker without an answer
   std::size_t request_bytes_max = 1 << 20;
   Milliseconds delivery_timeout{120'000};
+  std::size_t attempts_max = SIZE_MAX;  // of one batch
 };
 
 struct Delivery {
@@ -64,6 +65,8 @@ class Producer {
   // The topic's partitions and, for idempotence, an identity. Before anything else.
   Status Start(Moment deadline);
   const TopicInfo& topic() const { return info_; }
+  // The next Poll() asks for the topic's partitions again.
+  void RefreshTopic() { stale_ = true; }
 
   // Queues one batch; the records are copied. Not after a failed Poll().
   void Send(std::int32_t partition, std::span<const wal::NewRecord> records, std::uint64_t tag);

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -37,6 +38,12 @@ void ArrangeAsJava(std::vector<Item>& items, std::size_t capacity, HashOf hash_o
   }
   items.clear();
   for (auto& [bucket, item] : by_bucket) items.push_back(std::move(item));
+}
+
+// `names` in the order of a HashSet.
+inline std::vector<std::string> InJavaOrder(std::vector<std::string> names) {
+  ArrangeAsJava(names, kJavaCapacity, [](const std::string& name) { return JavaHashOf(name); });
+  return names;
 }
 
 }  // namespace kronika::cmd

@@ -5,10 +5,10 @@
 #include <set>
 
 #include "cmd/kafka_tools/java_order.h"
+#include "cmd/kafka_tools/log_dirs.h"
 #include "cmd/kafka_tools/tool.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/output.h"
-#include "proto/kafka/describe_log_dirs.h"
 #include "proto/kafka/json.h"
 
 namespace kronika::cmd {
@@ -65,18 +65,6 @@ void Write(kafka::JsonText& json, const Directory& directory, const std::set<std
   json.EndObject();
 }
 
-Result<std::vector<Directory>> Ask(client::Cluster& cluster, std::int32_t broker) {
-  auto connection = cluster.To(broker);
-  if (!connection) return std::unexpected(std::move(connection).error());
-  kafka::DescribeLogDirsRequest request;
-  request.topics = std::nullopt;
-  auto answer = (*connection)->Call(request, client::Now() + cluster.options().request_timeout);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  if (answer->error_code != kafka::KafkaError::kNone)
-    return std::unexpected(client::FromKafka(answer->error_code, "log directories"));
-  return std::move(answer->results);
-}
-
 ToolEnd Run(const Arguments& arguments) {
   if (auto missing = Require(arguments, {"--bootstrap-server", "--describe"}); !missing)
     return std::unexpected(missing.error());
@@ -108,7 +96,7 @@ ToolEnd Run(const Arguments& arguments) {
   json.Key("brokers");
   json.BeginArray();
   for (const std::int32_t broker : asked) {
-    const auto directories = Ask(cluster, broker);
+    const auto directories = AskForLogDirs(cluster, broker);
     if (!directories) return FailTool(directories.error().Describe());
     json.BeginObject();
     json.Key("broker");
@@ -129,6 +117,18 @@ ToolEnd Run(const Arguments& arguments) {
 }
 
 }  // namespace
+
+Result<std::vector<Directory>> AskForLogDirs(client::Cluster& cluster, std::int32_t broker) {
+  auto connection = cluster.To(broker);
+  if (!connection) return std::unexpected(std::move(connection).error());
+  kafka::DescribeLogDirsRequest request;
+  request.topics = std::nullopt;
+  auto answer = (*connection)->Call(request, client::Now() + cluster.options().request_timeout);
+  if (!answer) return std::unexpected(std::move(answer).error());
+  if (answer->error_code != kafka::KafkaError::kNone)
+    return std::unexpected(client::FromKafka(answer->error_code, "log directories"));
+  return std::move(answer->results);
+}
 
 Tool LogDirsTool() {
   return {

@@ -2,23 +2,32 @@
 #include "cmd/kafka_tools/tool.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdio>
 
 #include "cmd/kafka_tools/tool_words.h"
 #include "cmd/kronika/build_info.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/output.h"
-#include "config/properties.h"
 
 namespace kronika::cmd {
 namespace {
 
-const std::array<Tool, 5>& Tools() {
-  static const std::array<Tool, 5> kTools = {DeleteRecordsTool(), GetOffsetsTool(),
-                                             LeaderElectionTool(), LogDirsTool(), TopicsTool()};
+const std::vector<Tool>& Tools() {
+  static const std::vector<Tool> kTools = {BrokerApiVersionsTool(),
+                                           ConfigsTool(),
+                                           ConsoleConsumerTool(),
+                                           ConsoleProducerTool(),
+                                           ConsumerGroupsTool(),
+                                           DeleteRecordsTool(),
+                                           GetOffsetsTool(),
+                                           LeaderElectionTool(),
+                                           LogDirsTool(),
+                                           MetadataQuorumTool(),
+                                           ReassignPartitionsTool(),
+                                           TopicsTool()};
   return kTools;
 }
 
@@ -26,10 +35,12 @@ void PrintUsage(const Tool& tool, std::string_view text) {
   std::string out = fmt::format("{}\n", text);
   std::size_t width = 0;
   const auto left = [](const Option& option) {
+    if (HasOptionalValue(option)) return fmt::format("{} {}", option.name, option.value);
     return option.value.empty() ? std::string(option.name)
                                 : fmt::format("{} <{}>", option.name, option.value);
   };
   for (const auto& option : tool.options) width = std::max(width, left(option).size());
+  out += fmt::format("{0:<{2}}  Description\n{1:<{2}}  -----------\n", "Option", "------", width);
   for (const auto& option : tool.options) {
     out += fmt::format("{:<{}}  {}\n", left(option), width, option.help);
   }
@@ -37,13 +48,10 @@ void PrintUsage(const Tool& tool, std::string_view text) {
 }
 
 // The client's properties that Kafka's tools are given, as far as there is something to set.
-Status TakeProperties(const std::string& path, client::ClientOptions& options) {
-  auto properties = config::ReadProperties(path);
-  if (!properties) return std::unexpected(std::move(properties).error());
-  for (const auto& [name, value] : *properties) {
+Status TakeProperties(const config::Properties& properties, client::ClientOptions& options) {
+  for (const auto& [name, value] : properties) {
     if (name == "security.protocol" && value != "PLAINTEXT") {
-      return Fail(ErrorCode::kUnsupported, "only PLAINTEXT is spoken yet, not " + value,
-                  path + ": " + name);
+      return Fail(ErrorCode::kUnsupported, "only PLAINTEXT is spoken yet, not " + value, name);
     }
     if (name != "request.timeout.ms") continue;
     const int ms = std::atoi(value.c_str());
@@ -69,7 +77,9 @@ std::vector<std::string> ToolNames() {
 }
 
 int RunTool(const Tool& tool, const std::vector<std::string_view>& words) {
-  const auto arguments = ReadToolWords(tool.options, words);
+  std::vector<Option> known = tool.options;
+  known.insert(known.end(), tool.refused.begin(), tool.refused.end());
+  const auto arguments = ReadToolWords(known, words);
   if (!arguments) return FailTool(arguments.error());
   if (words.empty() || arguments->Has("--help")) {
     PrintUsage(tool, tool.about);
@@ -78,6 +88,10 @@ int RunTool(const Tool& tool, const std::vector<std::string_view>& words) {
   if (arguments->Has("--version")) {
     PrintLine(DescribeBuild());
     return kExitOk;
+  }
+  for (const Option& option : tool.refused) {
+    if (arguments->Has(option.name))
+      return FailTool(fmt::format("{} is not supported: {}", option.name, option.help));
   }
   const ToolEnd end = tool.run(*arguments);
   if (end) return *end;
@@ -96,12 +110,46 @@ std::vector<Option> WithServerOptions(std::vector<Option> more) {
 }
 
 Result<client::ClientOptions> ReadServerOptions(const Arguments& arguments) {
+  const std::string& path = arguments.Text("--command-config");
+  if (path.empty()) return ReadServerOptions(arguments, {});
+  const auto properties = config::ReadProperties(path);
+  if (!properties) return std::unexpected(properties.error());
+  return ReadServerOptions(arguments, *properties);
+}
+
+Result<client::ClientOptions> ReadServerOptions(const Arguments& arguments,
+                                                const config::Properties& properties) {
   auto brokers = ParseBrokers(arguments.Text("--bootstrap-server"), "--bootstrap-server");
   if (!brokers) return std::unexpected(std::move(brokers).error());
   client::ClientOptions out{.brokers = std::move(*brokers)};
-  const std::string& path = arguments.Text("--command-config");
-  if (!path.empty()) KRONIKA_TRY(TakeProperties(path, out));
+  KRONIKA_TRY(TakeProperties(properties, out));
   return out;
+}
+
+Status TakeTimeoutOption(const Arguments& arguments, client::ClientOptions& options) {
+  if (!arguments.Has("--timeout")) return {};
+  const auto ms = ReadNumber(arguments, "--timeout", {.first = 1, .last = INT32_MAX});
+  if (!ms) return BadInput("--timeout: " + ms.error().text);
+  options.request_timeout = client::Milliseconds(*ms);
+  return {};
+}
+
+Result<std::int64_t> OptionalNumber(const Arguments& arguments, std::string_view option,
+                                    std::int64_t otherwise) {
+  if (!arguments.Has(option)) return otherwise;
+  std::string_view text = arguments.Text(option);
+  if (text.starts_with('+')) text.remove_prefix(1);
+  if (const auto number = ParseWhole<std::int64_t>(text)) return *number;
+  return BadInput(fmt::format("Cannot parse argument '{}' of option {}", arguments.Text(option),
+                              option.substr(2)));
+}
+
+UseCheck RequireOneAction(const Arguments& arguments,
+                          const std::vector<std::string_view>& actions) {
+  if (std::ranges::count_if(actions, [&](auto action) { return arguments.Has(action); }) == 1)
+    return {};
+  return Misuse(
+      fmt::format("Command must include exactly one action: {}", fmt::join(actions, ", ")));
 }
 
 std::expected<void, WrongUse> Require(const Arguments& arguments,
@@ -131,8 +179,17 @@ std::string TextOf(const Error& error) {
   return error.code == ErrorCode::kInvalidArgument ? error.text : error.Describe();
 }
 
-int FailTool(std::string_view text) {
+void PrintErrorLine(std::string_view text) {
+  std::fflush(stdout);  // keeps the order where both go to one file
   std::fprintf(stderr, "%.*s\n", static_cast<int>(text.size()), text.data());
+}
+
+void PrintToolWarning(std::string_view text) {
+  PrintErrorLine(fmt::format("WARN kronika: {}", text));
+}
+
+int FailTool(std::string_view text) {
+  PrintErrorLine(text);
   return kExitError;
 }
 

@@ -1,8 +1,8 @@
 // Tool: one of Apache Kafka's command line tools under its own name. This program takes the tool's
 // flags and prints its text when it is started through a link like `kafka-topics.sh`.
 //
-// Main thread. What is printed is compared with Kafka's tools by tests/clients/test_kafka_names.py,
-// which also lists the differences.
+// Main thread. What is printed is compared with Kafka's tools by tests/clients/test_kafka_names.py
+// and test_tool_output.py; docs/kafka-tools.md lists the differences.
 #pragma once
 
 #include <expected>
@@ -12,6 +12,7 @@
 
 #include "cmd/client/cluster.h"
 #include "cmd/kronika/command.h"
+#include "config/properties.h"
 
 namespace kronika::cmd {
 
@@ -20,19 +21,41 @@ struct WrongUse {
   std::string text;
 };
 using ToolEnd = std::expected<int, WrongUse>;  // the exit code
+using UseCheck = std::expected<void, WrongUse>;
+inline std::unexpected<WrongUse> Misuse(std::string text) {
+  return std::unexpected(WrongUse{std::move(text)});
+}
+// An error in what the user gave; TextOf() gives `text` back.
+inline std::unexpected<Error> BadInput(std::string text) {
+  return Fail(ErrorCode::kInvalidArgument, std::move(text));
+}
+
+inline constexpr int kExitInterrupted = 130;  // as a JVM ends after Ctrl-C
 
 struct Tool {
   std::string_view name;  // "kafka-topics"
   std::string_view about;
   std::vector<Option> options;  // beside --help and --version
   ToolEnd (*run)(const Arguments& arguments);
+  std::vector<Option> refused = {};  // options of Kafka's tool that cannot apply; `help` says why
 };
+
+inline constexpr Option kBootstrapController{
+    .name = "--bootstrap-controller",
+    .help = "the controller has no listener of its own; use --bootstrap-server"};
 
 Tool TopicsTool();
 Tool GetOffsetsTool();
 Tool LogDirsTool();
 Tool DeleteRecordsTool();
 Tool LeaderElectionTool();
+Tool ConfigsTool();
+Tool ConsumerGroupsTool();
+Tool ConsoleProducerTool();
+Tool ConsoleConsumerTool();
+Tool ReassignPartitionsTool();
+Tool BrokerApiVersionsTool();
+Tool MetadataQuorumTool();
 
 // Of the program's own name, with any folder before it and with or without ".sh"; null: none.
 const Tool* FindTool(std::string_view program);
@@ -43,6 +66,14 @@ int RunTool(const Tool& tool, const std::vector<std::string_view>& words);
 // --bootstrap-server and --command-config, as most tools have them.
 std::vector<Option> WithServerOptions(std::vector<Option> more);
 Result<client::ClientOptions> ReadServerOptions(const Arguments& arguments);
+// The same with `properties` in the place of --command-config.
+Result<client::ClientOptions> ReadServerOptions(const Arguments& arguments,
+                                                const config::Properties& properties);
+// --timeout, if it is given, becomes the limit of each request.
+Status TakeTimeoutOption(const Arguments& arguments, client::ClientOptions& options);
+// The number given for `option`, or `otherwise`.
+Result<std::int64_t> OptionalNumber(const Arguments& arguments, std::string_view option,
+                                    std::int64_t otherwise);
 
 // What was given of `options`, and the first that is missing as WrongUse.
 std::expected<void, WrongUse> Require(const Arguments& arguments,
@@ -51,6 +82,13 @@ std::expected<void, WrongUse> Require(const Arguments& arguments,
 std::expected<void, WrongUse> Exclude(const Arguments& arguments, std::string_view option,
                                       const std::vector<std::string_view>& others);
 
+// Exactly one of `actions` was given.
+UseCheck RequireOneAction(const Arguments& arguments, const std::vector<std::string_view>& actions);
+
+// A line on the standard error.
+void PrintErrorLine(std::string_view text);
+// The same for what Kafka's tools leave to their logging library.
+void PrintToolWarning(std::string_view text);
 // On the standard error; exit code 1.
 int FailTool(std::string_view text);
 // What is wrong with the user's words stands alone; other errors name what they are about.

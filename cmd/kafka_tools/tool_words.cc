@@ -15,15 +15,12 @@ constexpr Option kVersion{.name = "--version"};
 const Option* Find(const std::vector<Option>& options, std::string_view name) {
   std::vector<const Option*> all = {&kHelp, &kVersion};
   for (const Option& option : options) all.push_back(&option);
-  const Option* only = nullptr;
+  std::erase_if(all,
+                [&](const Option* option) { return !option->name.substr(2).starts_with(name); });
   for (const Option* option : all) {
-    const std::string_view whole = option->name.substr(2);
-    if (whole == name) return option;
-    if (!whole.starts_with(name)) continue;
-    if (only != nullptr) return nullptr;
-    only = option;
+    if (option->name.substr(2) == name) return option;
   }
-  return only;
+  return all.size() == 1 ? all.front() : nullptr;
 }
 
 }  // namespace
@@ -31,9 +28,13 @@ const Option* Find(const std::vector<Option>& options, std::string_view name) {
 std::expected<Arguments, std::string> ReadToolWords(const std::vector<Option>& options,
                                                     const std::vector<std::string_view>& words) {
   Arguments out;
+  for (const std::string_view word : words) out.Add(kAllWords, std::string(word));
   for (std::size_t i = 0; i < words.size(); ++i) {
     std::string_view word = words[i];
-    if (!word.starts_with('-') || word == "-") continue;  // Kafka's tools ignore it, too
+    if (!word.starts_with('-') || word == "-") {
+      out.Add(kPlainWords, std::string(word));
+      continue;
+    }
     if (word == "--") break;
     word.remove_prefix(word.starts_with("--") ? 2 : 1);
     const auto equals = word.find('=');
@@ -47,7 +48,10 @@ std::expected<Arguments, std::string> ReadToolWords(const std::vector<Option>& o
     }
     std::optional<std::string_view> value;
     if (equals != std::string_view::npos) value = word.substr(equals + 1);
-    if (!value && i + 1 < words.size() && !words[i + 1].starts_with("--")) value = words[++i];
+    const bool optional = HasOptionalValue(*option);
+    if (!value && i + 1 < words.size() && !words[i + 1].starts_with(optional ? "-" : "--"))
+      value = words[++i];
+    if (!value && optional) value = "";
     const std::string_view whole = option->name.substr(2);
     if (!value) return std::unexpected(fmt::format("Option {} requires an argument", whole));
     if (out.Has(option->name) && !option->repeated) {

@@ -13,6 +13,15 @@
 
 namespace kronika::cmd {
 
+// Lists that ReadToolWords() adds to the options: all words, and those that belong to no option.
+inline constexpr std::string_view kAllWords = "WORDS";
+inline constexpr std::string_view kPlainWords = "PLAIN";
+
+// The name of a value that may be left out stands in brackets: "[states]".
+inline bool HasOptionalValue(const Option& option) {
+  return option.value.starts_with('[');
+}
+
 // The error is a sentence for the user. --help and --version are known to all.
 std::expected<Arguments, std::string> ReadToolWords(const std::vector<Option>& options,
                                                     const std::vector<std::string_view>& words);

@@ -1,4 +1,7 @@
-"""What Kafka's own tools print about consumer groups, line by line, beside what they print against Apache Kafka (scenes.py)."""
+"""What the tools for records and consumer groups print, beside what Kafka's own print against Apache Kafka (scenes.py).
+
+The links to `kronika` run the scenes; in the long form Kafka's own tools do, too.
+"""
 
 import datetime
 import sys
@@ -10,12 +13,15 @@ import members
 import results
 from cluster import ClusterTest
 from process import Process, wait_for
-from scenes import EPOCHS, MEASURES, TOOL, Scene
+from scenes import EPOCHS, MEASURES, TOOL, Scene, with_java, with_links
 
 
-@clients.needs("java")
+def each(option, *values):
+    return [word for value in values for word in (option, value)]
+
+
 @clients.needs_kafka_python()
-class ToolOutput(ClusterTest):
+class GroupScenes:
     SETTINGS = {"broker_defaults": "{group.initial.rebalance.delay.ms: 200}"}
 
     def create(self, topic, partitions, values):
@@ -31,6 +37,7 @@ class ToolOutput(ClusterTest):
         return member
 
     def test_groups(self):
+        self.forget_groups()
         self.create("orders", 3, [f"order {i}" for i in range(9)])
         self.create("more", 1, ["one", "two"])
         scene = Scene(self)
@@ -155,6 +162,7 @@ class ToolOutput(ClusterTest):
         drop("--list")
         scene.compare("reset")
 
+    @clients.needs("java")
     def test_live_group(self):
         self.create("lived", 3, [f"order {i}" for i in range(9)])
         member = self.live_member("lived", "live")
@@ -177,8 +185,125 @@ class ToolOutput(ClusterTest):
         groups("--delete", "--group", "live")
         scene.compare("live_group")
 
+    def test_group_options(self):
+        self.create("wide", 12, [f"order {i}" for i in range(24)])
+        self.commit("a, b", {"wide": [1, 2]})
+        scene = Scene(self)
+        plan = self.folder / "quoted.csv"
+
+        def groups(words, *more):
+            return scene.tool("consumer-groups", *words.split(), *more)
+        groups("--reset-offsets --topic wide --to-current --dry-run --timeout 20000 --group", "a, b")
+        told = groups("--reset-offsets --topic wide:0 --to-latest --dry-run --export --group c --group", "a, b")
+        plan.write_text(told.strip() + "\n")
+        groups("--reset-offsets --execute --from-file", plan, "--group", "a, b", "--group", "d")
+        groups("--describe --state --verbose --group", "a, b")
+        groups("--delete --group nobody --group", "a, b")
+        groups("--reset-offsets --group c --topic wide:3 --shift-by 1 --execute")
+        groups("--reset-offsets --group c --topic wide:99 --to-latest --execute")
+        groups("--reset-offsets --group c --to-latest --execute")
+        groups("--reset-offsets --group c --all-topics --to-latest --to-earliest --execute")
+        groups("--reset-offsets --group c --all-topics --to-latest --execute --dry-run")
+        groups("--describe --group c --members --state")
+        groups("--delete --group c --topic wide")
+        groups("--group c")
+        groups("--validate-regex orders-.*")
+        groups("--validate-regex orders-[")
+        scene.compare("group_options")
+
+    def test_console_producer(self):
+        scene = Scene(self)
+        file = self.folder / "producer.properties"
+
+        def produce(text, words, *more):
+            scene.tool("console-producer", *words.split(), *more, stdin=text)
+
+        def consume(topic, count, *shown, **options):
+            scene.tool("console-consumer", "--topic", topic, "--from-beginning", "--max-messages", str(count), "--timeout-ms", "30000",
+                       *each("--formatter-property", *(f"print.{name}=true" for name in shown)), **options)
+        self.create("keyed", 7, [])
+        produce("".join(f"{'schlüssel-ß'[:n]}:{n}\n" for n in range(12)), "--topic keyed",
+                *each("--reader-property", "parse.key=true", "key.separator=:"))
+        consume("keyed", 12, "partition", "key", in_any_order=True)
+        self.create("typed", 1, [])
+        produce("one\r\n\ntwo\rthree", "--topic typed --sync --compression-codec")
+        produce("tuned\n", "--topic typed --compression-codec zstd --batch-size 100 --timeout 5 --request-required-acks 1 "
+                "--request-timeout-ms 20000 --message-send-max-retries 5 --retry-backoff-ms 50 --metadata-expiry-ms 1000 "
+                "--max-block-ms 30000 --max-memory-bytes 1000000")
+        produce("a:1,b:NIL\tk\tv\nNIL\tNIL\tNIL\n", "--topic typed --producer-property acks=all --max-partition-memory-bytes 1000",
+                *each("--property", "parse.key=true", "parse.headers=true", "null.marker=NIL"))
+        file.write_text("parse.headers=true\nheaders.delimiter=;\nheaders.separator=[|]\nheaders.key.separator==\nignore.error=true\n")
+        produce("a=1|b;with\nwithout\n", "--topic typed --line-reader org.apache.kafka.tools.LineMessageReader --reader-config", file)
+        produce("k\tbefore\nno key\nk\tbehind\n", "--topic typed --reader-property parse.key=true")
+        file.write_text("acks=1\n")
+        produce("configured\n", "--topic typed --command-property linger.ms=0 --command-config", file)
+        produce("last\n", "--topic typed --producer.config", file)
+        consume("typed", 12, "offset", "headers", "key")
+        produce("first\n", "--topic unheard-of")
+        consume("unheard-of", 1)
+        produce("a\tv\n", "--topic typed --reader-property parse.headers=true")
+        produce("", "--topic typed --reader-property headers.separator=:")
+        produce("", "--topic typed --reader-property a=1 --property a=1")
+        produce("", "--sync")
+        scene.compare("console_producer")
+
+    def test_console_consumer(self):
+        self.dated("years")
+        self.create("in-a", 2, ["a", "four", "aa"])
+        self.create("in-b", 1, ["b", "8 digits"])
+        scene = Scene(self)
+        file = self.folder / "consumer.properties"
+        classes = "org.apache.kafka.common.serialization."
+
+        def consume(words, *more, **options):
+            scene.tool("console-consumer", *words.split(), *more, **options)
+        years = "--topic years --partition 0"
+        consume(f"{years} --offset 1 --max-messages 2 --isolation-level read_committed --enable-systest-events",
+                *each("--formatter-property", "print.timestamp=true", "print.epoch=true", "print.delivery=true"))
+        consume(f"{years} --offset earliest --max-messages 3",
+                *each("--property", "print.key=true", "key.separator=-", "line.separator=;", "null.literal=none"))
+        file.write_text("print.offset=true\nprint.value=false\n")
+        consume(f"{years} --from-beginning --max-messages 2 --formatter-config", file)
+        consume(f"{years} --from-beginning --max-messages 1 --formatter org.apache.kafka.tools.consumer.NoOpMessageFormatter")
+        consume(f"{years} --from-beginning --max-messages 1 --value-deserializer {classes}IntegerDeserializer "
+                f"--key-deserializer {classes}StringDeserializer")
+        consume(f"--topic in-b --partition 0 --offset 0 --max-messages 2 --value-deserializer {classes}LongDeserializer "
+                "--skip-message-on-error")
+        consume(f"{years} --offset 99 --max-messages 1 --consumer-property auto.offset.reset=earliest")
+        consume(f"{years} --timeout-ms 500")
+        consume("--include in-.{1,2} --from-beginning --max-messages 5", in_any_order=True)
+        file.write_text("group.id=filed\nauto.offset.reset=earliest\n")
+        consume("--topic years --max-messages 1 --command-property enable.auto.commit=false --command-config", file)
+        consume("--topic years --max-messages 2 --consumer.config", file)
+        consume("--include years|in-b --max-messages 3 --command-config", file, in_any_order=True)
+        scene.tool("consumer-groups", "--describe", "--group", "filed")
+        consume("--topic years --group other --command-config", file)
+        consume("--topic years --from-beginning --command-property auto.offset.reset=latest")
+        consume("--topic years --include years")
+        consume("--topic years --offset 1")
+        consume(f"{years} --offset soon")
+        consume(f"{years} --group filed")
+        scene.compare("console_consumer")
+
+
+@with_links
+class GroupLinks(GroupScenes, ClusterTest):
+    pass
+
+
+@with_java
+class GroupJava(GroupScenes, ClusterTest):
+    pass
+
+
+@clients.needs("java")
+@clients.needs_kafka_python()
+class ToolsWithoutLinks(ClusterTest):
+    SETTINGS = GroupScenes.SETTINGS
+
     def test_programs_that_check_and_measure(self):
-        self.create("checked", 1, ["first"])
+        members.create(self.cluster.bootstrap, "checked", 1)
+        members.fill(self.cluster.bootstrap, "checked", 1, ["first"])
         scene = Scene(self)
         scene.tool("verifiable-producer", "--topic", "checked", "--max-messages", "5", "--acks", "-1",
                    more=((r'"avg_throughput":[\d.]+', '"avg_throughput":<n>'),))

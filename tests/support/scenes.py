@@ -10,9 +10,10 @@ file has what was given to the tools, too, so that the difference can be read.
 import difflib
 import os
 import re
+import time
 import unittest
 
-from cluster import PEER_IS_KAFKA
+from cluster import BINARY, LONG_FORM, PEER_IS_KAFKA
 from process import ROOT, run
 
 RECORDED = ROOT / "tests" / "clients" / "tool_output"
@@ -34,6 +35,31 @@ EPOCHS = ((r"^(\S+ \S+ \d+) \d+( \d+ \d+ \d+ - - -)$", r"\1 <epoch>\2"),)
 MEASURES = ((r"\d+(\.\d+)?", "<n>"),)
 # Lines of the logging library, and where in the tool's own program an error came up.
 LOG_LINE = re.compile(r"^(WARN|INFO|ERROR|DEBUG) [\w.$]+: |^SLF4J|^Picked up |^\s+at |^\s+\.\.\. \d+ more")
+# The list of options behind a complaint: the links have their own help texts.
+OPTION_LIST = re.compile(r"^Option +Description.*", re.MULTILINE | re.DOTALL)
+# Recorded lines that the links do not print: the rest of a stack trace, a stack trace about a CSV file that is in order, and an
+# advertisement for a protocol that Kronika does not have.
+JAVA_ONLY = re.compile(r"^! (Caused by: |com\.fasterxml\.|The consumer rebalance protocol \(KIP-848\))")
+SECONDS = {}  # of each invocation, by (scene, whether links ran it)
+
+
+def with_links(cls):
+    """Decorates a test class: the links to `kronika` run its scenes."""
+    cls.LINKS = True
+    return unittest.skipIf(PEER_IS_KAFKA, "the links ask sooner than Kafka's brokers learn of a change")(cls)
+
+
+def with_java(cls):
+    """Decorates a test class: Kafka's own tools run its scenes, in the long form and against Apache Kafka."""
+    return unittest.skipUnless(LONG_FORM or PEER_IS_KAFKA, "each invocation starts a JVM: KRONIKA_TEST_FORM=long")(cls)
+
+
+def link(folder, name):
+    """The path of a link `kafka-NAME.sh` to `kronika`."""
+    path = folder / f"kafka-{name}.sh"
+    if not path.exists():
+        path.symlink_to(BINARY)
+    return path
 
 
 def masked(text, more=()):
@@ -45,26 +71,29 @@ def masked(text, more=()):
 class Scene:
     """The text of a scene, as it grows."""
 
-    ERRORS = None  # lines of the standard error that are compared; None: all
+    def __init__(self, test, errors=None):
+        """`errors`: how many lines of the standard error are compared; None: all."""
+        self.test, self.errors, self.lines, self.seconds = test, errors, [], []
+        self.links = getattr(test, "LINKS", False)
 
-    def __init__(self, test):
-        self.test, self.lines = test, []
-
-    def run(self, name, *words):
-        """Kafka's own tool."""
-        done = run([TOOL, "tool", name, *words], 120, False)
+    def run(self, name, *words, stdin=None):
+        """Runs the tool against the test's cluster, and adds nothing to the scene."""
+        program = [link(self.test.folder, name)] if self.links else [TOOL, "tool", name]
+        done = run([*program, "--bootstrap-server", self.test.cluster.bootstrap, *words], 120, False, stdin=stdin)
         if done.returncode == 77:
             raise unittest.SkipTest(done.stderr.strip().splitlines()[-1])
         return done
 
-    def tool(self, name, *words, in_any_order=False, more=(), only=None):
+    def tool(self, name, *words, in_any_order=False, more=(), only=None, stdin=None):
         """`only`: of what is listed beside what other scenes left, the lines with this word."""
-        done = self.run(name, "--bootstrap-server", self.test.cluster.bootstrap, *words)
+        begin = time.monotonic()
+        done = self.run(name, *words, stdin=stdin)
+        self.seconds.append(time.monotonic() - begin)
         given = " ".join([name, *map(str, words)]).replace(str(self.test.folder), "<folder>")
         self.lines.append("$ " + " ".join(masked(given)))
         self.add("".join(line for line in done.stdout.splitlines(True) if not only or only in line), in_any_order, more)
-        errors = [line for line in done.stderr.splitlines() if not LOG_LINE.match(line)]
-        self.lines += ["! " + line for line in masked("\n".join(errors), more)[:self.ERRORS]]
+        errors = [line for line in OPTION_LIST.sub("", done.stderr).splitlines() if not LOG_LINE.match(line)]
+        self.lines += ["! " + line for line in masked("\n".join(errors), more)[:self.errors]]
         self.lines.append(f"= {done.returncode}")
         return done.stdout
 
@@ -72,7 +101,14 @@ class Scene:
         found = masked(text, more)
         self.lines += ["  " + line for line in (sorted(found) if in_any_order else found)]
 
-    def compare(self, name):
+    def print_times(self, name):
+        SECONDS[name, self.links] = self.seconds
+        if (name, not self.links) in SECONDS:
+            fast = sum(ours <= java / 10 for ours, java in zip(SECONDS[name, True], SECONDS[name, False], strict=True))
+            print(f"{name}: {len(self.seconds)} invocations; the links ran {fast} in a tenth of Java's time or less", flush=True)
+
+    def compare(self, name, kafka_only=()):
+        """`kafka_only`: words of recorded lines that only Apache Kafka's brokers give."""
         file = RECORDED / f"{name}.txt"
         text = "\n".join(self.lines) + "\n"
         if REWRITE:
@@ -80,5 +116,8 @@ class Scene:
             file.parent.mkdir(exist_ok=True)
             file.write_text(text)
             return
-        difference = list(difflib.unified_diff(file.read_text().splitlines(), text.splitlines(), "recorded", "now", lineterm=""))
+        self.print_times(name)
+        recorded = [line for line in file.read_text().splitlines() if not (self.links and JAVA_ONLY.match(line))]
+        recorded = [line for line in recorded if PEER_IS_KAFKA or not any(word in line for word in kafka_only)]
+        difference = list(difflib.unified_diff(recorded, text.splitlines(), "recorded", "now", lineterm=""))
         self.test.assertEqual([], difference, "\n" + "\n".join(difference))

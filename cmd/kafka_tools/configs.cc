@@ -1,0 +1,269 @@
+// kafka-configs.sh: describes and alters the configs of topics and brokers.
+#include "cmd/client/configs.h"
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include "cmd/kafka_tools/java_order.h"
+#include "cmd/kafka_tools/java_text.h"
+#include "cmd/kafka_tools/tool.h"
+#include "cmd/kafka_tools/tool_words.h"
+#include "cmd/kronika/client_arguments.h"
+#include "cmd/kronika/output.h"
+
+namespace kronika::cmd {
+namespace {
+
+using client::ConfigOwner;
+
+constexpr std::string_view kNoQuotas = "there are no users and no quotas";
+constexpr std::string_view kNoLoggers = "the log level is set in the node file";
+constexpr std::string_view kNoClientMetrics = "brokers do not collect the metrics of clients";
+constexpr std::string_view kNoGroupConfigs = "groups of the classic protocol have no configs";
+constexpr auto kRefusedTypes = std::to_array<std::pair<std::string_view, std::string_view>>(
+    {{"clients", kNoQuotas},
+     {"users", kNoQuotas},
+     {"ips", kNoQuotas},
+     {"broker-loggers", kNoLoggers},
+     {"client-metrics", kNoClientMetrics},
+     {"groups", kNoGroupConfigs}});
+
+struct Entity {
+  bool is_topic = false;
+  std::optional<std::string> name;  // none: every one; empty: the default of all brokers
+
+  std::string_view noun() const { return is_topic ? "topic" : "broker"; }
+  ConfigOwner Owner(const std::string& named) const {
+    if (is_topic) return ConfigOwner::Topic(named);
+    const auto id = ParseWhole<std::int32_t>(named);
+    return id ? ConfigOwner::Broker(*id) : ConfigOwner{};
+  }
+};
+
+Status CheckTypes(const std::vector<std::string>& types) {
+  for (const std::string& type : types) {
+    for (const auto& [refused, why] : kRefusedTypes) {
+      if (type == refused)
+        return BadInput(fmt::format("--entity-type {} is not supported: {}", type, why));
+    }
+    if (type == "topics" || type == "brokers") continue;
+    return BadInput(
+        fmt::format("Invalid entity type {}, the entity type must be one of topics, clients, "
+                    "users, brokers, ips, client-metrics, groups, broker-loggers with a "
+                    "--bootstrap-server or --bootstrap-controller argument",
+                    type));
+  }
+  if (types.empty()) return BadInput("At least one entity type must be specified");
+  if (types.size() == 1) return {};
+  if (types[0] == types[1]) return BadInput("Duplicate entity type(s) specified: " + types[0]);
+  return BadInput("Only 'users' and 'clients' entity types may be specified together");
+}
+
+Result<Entity> ReadEntity(const Arguments& arguments) {
+  std::vector<std::string> types = arguments.List("--entity-type");
+  std::vector<std::string> names = arguments.List("--entity-name");
+  if (arguments.Has("--entity-default")) names.emplace_back();
+  for (const std::string_view flag : {"--topic", "--broker", "--broker-defaults"}) {
+    if (!arguments.Has(flag)) continue;
+    types.emplace_back(flag == "--topic" ? "topics" : "brokers");
+    names.push_back(arguments.Text(flag));
+  }
+  KRONIKA_TRY(CheckTypes(types));
+  if (names.size() > 1)
+    return BadInput("Exactly one entity name must be specified for every entity type");
+  Entity out{.is_topic = types.front() == "topics"};
+  if (!names.empty()) out.name = names.front();
+  const bool named = out.name && !out.name->empty();
+  if (!out.is_topic && named && !ParseWhole<std::int32_t>(*out.name))
+    return BadInput("The entity name for brokers must be a valid integer broker id, but it is: " +
+                    *out.name);
+  if (arguments.Has("--describe")) {
+    if (out.is_topic && out.name && !named)
+      return BadInput("--entity-default must not be specified with --describe of topics");
+    return out;
+  }
+  if (out.is_topic && !named)
+    return BadInput("An entity name must be specified with --alter of topics");
+  if (!out.name)
+    return BadInput(
+        "An entity-name or default entity must be specified with --alter of users, clients, "
+        "brokers or ips");
+  return out;
+}
+
+// "a=1,b=[x,y]": commas and equals signs in brackets belong to the value.
+Result<config::Properties> ParsePairs(std::string_view text) {
+  while (text.ends_with(',')) text.remove_suffix(1);
+  std::vector<std::vector<std::string>> pairs = {{""}};
+  bool in_brackets = false;
+  for (const char letter : text) {
+    if (letter == '[' || letter == ']') {
+      in_brackets = letter == '[';
+    } else if (letter == ',' && !in_brackets) {
+      pairs.emplace_back(1);
+    } else if (letter == '=' && !in_brackets) {
+      pairs.back().emplace_back();
+    } else {
+      pairs.back().back() += letter;
+    }
+  }
+  config::Properties out;
+  for (const auto& pair : pairs) {
+    if (pair.size() != 2 || in_brackets) {
+      return BadInput(
+          "requirement failed: Invalid entity config: all configs to be added must be in the "
+          "format \"key=val\" or  \"key=[val1,val2]\" to group values which contain commas.");
+    }
+    out[std::string(JavaTrim(pair[0]))] = JavaTrim(pair[1]);
+  }
+  return out;
+}
+
+Result<std::vector<client::ConfigEdit>> ReadEdits(const Arguments& arguments) {
+  const bool pairs = arguments.Has("--add-config"), file = arguments.Has("--add-config-file");
+  if (pairs && file)
+    return BadInput("Only one of --add-config or --add-config-file must be specified");
+  if (!pairs && !file && !arguments.Has("--delete-config"))
+    return BadInput(
+        "At least one of --add-config, --add-config-file, or --delete-config must be specified "
+        "with --alter");
+  Result<config::Properties> added;
+  if (pairs) added = ParsePairs(arguments.Text("--add-config"));
+  if (file) added = config::ReadProperties(arguments.Text("--add-config-file"));
+  if (!added) return std::unexpected(added.error());
+  std::vector<client::ConfigEdit> out;
+  for (const std::string& list : arguments.List("--delete-config")) {
+    for (const std::string_view name : SplitAtCommas(list))
+      out.push_back({.name = std::string(JavaTrim(name))});
+  }
+  const auto allowed = [](char letter) {
+    return std::isalnum(static_cast<unsigned char>(letter)) != 0 ||
+           std::string_view("$._-").contains(letter);
+  };
+  for (const auto& [name, value] : *added) {
+    if (!std::ranges::all_of(name, allowed))
+      return BadInput("Invalid character found for config key: " + name);
+    out.push_back({.name = name, .value = value});
+  }
+  return out;
+}
+
+Status Alter(client::Cluster& cluster, const Entity& entity, const Arguments& arguments) {
+  const auto edits = ReadEdits(arguments);
+  if (!edits) return std::unexpected(edits.error());
+  KRONIKA_TRY(cluster.Describe(std::vector<std::string>{}));
+  KRONIKA_TRY(client::AlterConfigs(cluster, entity.Owner(*entity.name), *edits, false));
+  PrintLine(entity.name->empty()
+                ? "Completed updating default config for brokers in the cluster."
+                : fmt::format("Completed updating config for {} {}.", entity.noun(), *entity.name));
+  return {};
+}
+
+Status DescribeOne(client::Cluster& cluster, const Entity& entity, const std::string& name,
+                   bool all) {
+  PrintLine(name.empty() ? "Default configs for brokers in the cluster are:"
+                         : fmt::format("{} configs for {} {} are:", all ? "All" : "Dynamic",
+                                       entity.noun(), name));
+  const auto configs = client::DescribeConfigs(cluster, entity.Owner(name));
+  if (!configs) return std::unexpected(configs.error());
+  std::string_view own = name.empty() ? "DYNAMIC_DEFAULT_BROKER_CONFIG" : "DYNAMIC_BROKER_CONFIG";
+  if (entity.is_topic) own = "DYNAMIC_TOPIC_CONFIG";
+  for (const client::ConfigInfo& config : *configs) {
+    if (!all && config.source != own) continue;
+    std::vector<std::string> synonyms;
+    for (const auto& each : config.synonyms)
+      synonyms.push_back(
+          fmt::format("{}:{}={}", each.source, each.name, each.value.value_or("null")));
+    PrintLine(fmt::format("  {}={} sensitive={} synonyms={{{}}}", config.name,
+                          config.is_null ? "null" : config.value, config.sensitive,
+                          fmt::join(synonyms, ", ")));
+  }
+  return {};
+}
+
+Status Describe(client::Cluster& cluster, const Entity& entity, bool all) {
+  const auto info = entity.is_topic ? cluster.Describe(std::nullopt)
+                                    : cluster.Describe(std::vector<std::string>{});
+  if (!info) return std::unexpected(info.error());
+  std::vector<std::string> names;
+  if (entity.is_topic) {
+    for (const auto& topic : info->topics) names.push_back(topic.name);
+    names = InJavaOrder(names);
+  } else {
+    for (const auto& broker : info->brokers) names.push_back(std::to_string(broker.id));
+    names.emplace_back();
+  }
+  if (entity.name && !all && std::ranges::count(names, *entity.name) == 0) {
+    PrintLine(fmt::format("The {} '{}' doesn't exist and doesn't have dynamic config.",
+                          entity.noun(), *entity.name));
+    return {};
+  }
+  if (entity.name) names = {*entity.name};
+  for (const std::string& name : names) KRONIKA_TRY(DescribeOne(cluster, entity, name, all));
+  return {};
+}
+
+ToolEnd Run(const Arguments& arguments) {
+  KRONIKA_TRY(RequireOneAction(arguments, {"--describe", "--alter"}));
+  KRONIKA_TRY(Exclude(arguments, "--describe", {"--add-config", "--delete-config"}));
+  if (!arguments.Has("--bootstrap-server"))
+    return FailTool("Either --bootstrap-server or --bootstrap-controller must be specified.");
+  const auto entity = ReadEntity(arguments);
+  if (!entity) return FailTool(entity.error().text);
+  const auto options = ReadServerOptions(arguments);
+  if (!options) return FailTool(options.error().Describe());
+  client::Cluster cluster(*options);
+  const Status done = arguments.Has("--alter") ? Alter(cluster, *entity, arguments)
+                                               : Describe(cluster, *entity, arguments.Has("--all"));
+  if (done) return kExitOk;
+  const auto exception = ExceptionOf(done.error());
+  if (!exception) return FailTool(TextOf(done.error()));
+  return FailTool(
+      fmt::format("Error while executing config command with args '{}'\n"
+                  "java.util.concurrent.ExecutionException: {}",
+                  fmt::join(arguments.List(kAllWords), " "), exception->Describe()));
+}
+
+}  // namespace
+
+Tool ConfigsTool() {
+  return {
+      .name = "kafka-configs",
+      .about = "This tool helps to manipulate and describe entity config for a topic or broker.",
+      .options = WithServerOptions({
+          {.name = "--describe", .help = "List the configs that were set"},
+          {.name = "--all", .help = "With --describe: the defaults, too"},
+          {.name = "--alter", .help = "Set or delete configs"},
+          {.name = "--entity-type", .value = "type", .help = "topics or brokers", .repeated = true},
+          {.name = "--entity-name",
+           .value = "name",
+           .help = "A topic or a broker's id",
+           .repeated = true},
+          {.name = "--entity-default", .help = "What is set for all brokers"},
+          {.name = "--topic", .value = "name", .help = "Short for type and name of a topic"},
+          {.name = "--broker", .value = "id", .help = "Short for type and name of a broker"},
+          {.name = "--broker-defaults", .help = "Short for --entity-type brokers --entity-default"},
+          {.name = "--add-config", .value = "k1=v1,k2=[v2,v3]", .help = "Configs to set"},
+          {.name = "--add-config-file", .value = "file", .help = "The same from a properties file"},
+          {.name = "--delete-config",
+           .value = "k1,k2",
+           .help = "Configs that go back to their defaults",
+           .repeated = true},
+      }),
+      .run = &Run,
+      .refused = {
+          kBootstrapController,
+          {.name = "--client", .help = kNoQuotas},
+          {.name = "--client-defaults", .help = kNoQuotas},
+          {.name = "--user", .help = kNoQuotas},
+          {.name = "--user-defaults", .help = kNoQuotas},
+          {.name = "--ip", .help = kNoQuotas},
+          {.name = "--ip-defaults", .help = kNoQuotas},
+          {.name = "--broker-logger", .help = kNoLoggers},
+          {.name = "--client-metrics", .help = kNoClientMetrics},
+          {.name = "--group", .help = kNoGroupConfigs},
+      }};
+}
+
+}  // namespace kronika::cmd

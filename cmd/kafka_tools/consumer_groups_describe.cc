@@ -1,0 +1,161 @@
+// kafka-consumer-groups.sh --describe: offsets, members or state.
+//
+// The columns for groups of KIP-848 have "-", as they have in Kafka for classic groups.
+#include <fmt/format.h>
+#include <algorithm>
+#include <map>
+#include "cmd/client/admin.h"
+#include "cmd/kafka_tools/consumer_groups.h"
+#include "cmd/kafka_tools/java_text.h"
+#include "cmd/kronika/output.h"
+
+namespace kronika::cmd {
+namespace {
+
+using client::GroupInfo;
+using LogEnds =
+    std::map<std::string, std::map<std::int32_t, std::int64_t>>;  // by topic and partition
+
+std::string NumberOrDash(std::int64_t number) {
+  return number < 0 ? "-" : std::to_string(number);
+}
+
+// -1: the partition has no leader that answers. Each topic is asked for once.
+std::int64_t LogEnd(client::Cluster& cluster, LogEnds& known, const client::TopicPartition& where) {
+  const auto [topic, is_new] = known.try_emplace(where.topic);
+  if (is_new) {
+    const client::Moment deadline = client::Now() + cluster.options().metadata_timeout;
+    topic->second =
+        client::ListKnownOffsets(cluster, where.topic, client::kEndOfLog, deadline).offsets;
+  }
+  const auto found = topic->second.find(where.partition);
+  return found == topic->second.end() ? -1 : found->second;
+}
+
+Status PrintOffsets(client::Cluster& cluster, const GroupInfo& group, bool verbose) {
+  client::Coordinator coordinator(cluster, group.group);
+  auto committed = client::FetchCommitted(coordinator, {}, RequestDeadline(cluster));
+  if (!committed) return std::unexpected(committed.error());
+  // Members with the most partitions come first, and partitions without a member last.
+  std::multimap<std::size_t, client::GroupMemberInfo, std::greater<>> readers;
+  client::CommittedOffsets unassigned = *committed;
+  for (const auto& member : group.members) {
+    readers.emplace(member.assigned.size(), member);
+    for (const auto& where : member.assigned) unassigned.erase(where);
+  }
+  client::GroupMemberInfo nobody{.member_id = "-", .client_id = "-", .host = "-"};
+  for (const auto& [where, offset] : unassigned) nobody.assigned.push_back(where);
+  readers.emplace(0, nobody);
+  LogEnds ends;
+  PaddedRows rows;
+  for (const auto& [count, member] : readers) {
+    for (const auto& where : member.assigned) {
+      const client::CommittedOffset& at = (*committed)[where];
+      const std::int64_t end = LogEnd(cluster, ends, where);
+      rows.push_back({group.group, where.topic, std::to_string(where.partition),
+                      NumberOrDash(at.leader_epoch), NumberOrDash(at.offset), NumberOrDash(end),
+                      at.offset < 0 || end < 0 ? "-" : std::to_string(end - at.offset),
+                      member.member_id, member.host, member.client_id});
+    }
+  }
+  if (rows.empty()) return {};
+  PrintLine("");
+  PrintPadded({{"GROUP", 15, true},
+               {"TOPIC", 15, true},
+               {"PARTITION", 10},
+               {.title = "LEADER-EPOCH", .width = 15, .shown = verbose},
+               {"CURRENT-OFFSET", 15},
+               {"LOG-END-OFFSET", 15},
+               {"LAG", 15},
+               {"CONSUMER-ID", 15, true},
+               {"HOST", 15, true},
+               {"CLIENT-ID"}},
+              rows);
+  return {};
+}
+
+// "a:0,1;b:2"
+std::string AssignmentText(const std::vector<client::TopicPartition>& assigned) {
+  std::map<std::string, std::vector<std::int32_t>> topics;
+  for (const auto& each : assigned) topics[each.topic + ":"].push_back(each.partition);
+  std::string out;
+  for (const auto& [topic, partitions] : topics)
+    out += (out.empty() ? "" : ";") + topic + JoinNumbers(partitions);
+  return out.empty() ? "-" : out;
+}
+
+void PrintMembers(const GroupInfo& group, bool verbose) {
+  PaddedRows rows;
+  bool any_static = false;
+  for (const auto& member : group.members) {
+    any_static = any_static || member.instance_id;
+    rows.push_back({group.group, member.member_id, member.instance_id.value_or(""), member.host,
+                    member.client_id, std::to_string(member.assigned.size()), "-",
+                    AssignmentText(member.assigned), "-", "-"});
+  }
+  PrintLine("");
+  PrintPadded({{"GROUP", 15, true},
+               {"CONSUMER-ID", 15, true},
+               {.title = "GROUP-INSTANCE-ID", .grows = true, .shown = any_static},
+               {"HOST", 15, true},
+               {"CLIENT-ID", 15, true},
+               {"#PARTITIONS", 15},
+               {.title = "CURRENT-EPOCH", .width = 15, .shown = verbose},
+               {.title = "CURRENT-ASSIGNMENT", .width = 20, .grows = true, .shown = verbose},
+               {.title = "TARGET-EPOCH", .width = 15, .shown = verbose},
+               {.title = "TARGET-ASSIGNMENT", .width = 20, .shown = verbose}},
+              rows, " ", verbose ? "\n" : " \n");
+}
+
+void PrintState(const client::Cluster& cluster, const GroupInfo& group, bool verbose) {
+  const auto broker = cluster.brokers().find(group.coordinator);
+  const std::string address =
+      broker == cluster.brokers().end() ? "-" : broker->second.address.Describe();
+  PrintLine("");
+  PrintPadded({{"GROUP", 15, true},
+               {"COORDINATOR (ID)", 25, true},
+               {"ASSIGNMENT-STRATEGY", 20},
+               {"STATE", 20},
+               {.title = "GROUP-EPOCH", .width = 15, .shown = verbose},
+               {.title = "TARGET-ASSIGNMENT-EPOCH", .width = 25, .shown = verbose},
+               {"#MEMBERS"}},
+              {{group.group, fmt::format("{}  ({})", address, group.coordinator),
+                group.protocol.empty() ? "-" : group.protocol, group.state, "-", "-",
+                std::to_string(group.members.size())}});
+}
+
+}  // namespace
+
+Status DescribeChosenGroups(client::Cluster& cluster, const Arguments& arguments) {
+  const auto names = ChosenGroups(cluster, arguments);
+  if (!names) return std::unexpected(names.error());
+  std::vector<GroupInfo> groups;
+  for (const std::string& name : *names) {
+    client::Coordinator coordinator(cluster, name);
+    auto group = client::DescribeGroup(coordinator, RequestDeadline(cluster));
+    if (!group) return std::unexpected(group.error());
+    if (group->state == "Dead")
+      return std::unexpected(client::FromKafka(kafka::KafkaError::kGroupIdNotFound,
+                                               "consumer group " + name,
+                                               fmt::format("Group {} not found.", name)));
+    groups.push_back(std::move(*group));
+  }
+  const bool verbose = arguments.Has("--verbose");
+  for (const GroupInfo& group : groups) {
+    if (group.state == "Empty") {
+      PrintErrorLine(fmt::format("\nConsumer group '{}' has no active members.", group.group));
+    } else if (group.state != "Stable") {
+      PrintErrorLine(fmt::format("\nWarning: Consumer group '{}' is rebalancing.", group.group));
+    }
+    if (arguments.Has("--members")) {
+      PrintMembers(group, verbose);
+    } else if (arguments.Has("--state")) {
+      PrintState(cluster, group, verbose);
+    } else {
+      KRONIKA_TRY(PrintOffsets(cluster, group, verbose));
+    }
+  }
+  return {};
+}
+
+}  // namespace kronika::cmd

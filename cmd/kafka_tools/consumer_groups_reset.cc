@@ -1,0 +1,260 @@
+// kafka-consumer-groups.sh --reset-offsets.
+//
+// The new offsets of all groups are worked out before the first is committed.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <algorithm>
+#include <array>
+#include <set>
+#include "cmd/client/admin.h"
+#include "cmd/kafka_tools/consumer_groups.h"
+#include "cmd/kafka_tools/java_order.h"
+#include "cmd/kafka_tools/java_text.h"
+#include "cmd/kafka_tools/offsets_csv.h"
+#include "cmd/kronika/output.h"
+#include "cmd/kronika/time_text.h"
+
+namespace kronika::cmd {
+namespace {
+
+using client::CommittedOffsets;
+using client::TopicPartition;
+using kafka::KafkaError;
+
+constexpr auto kScenarios = std::to_array<std::string_view>(
+    {"--to-offset", "--to-datetime", "--by-duration", "--to-earliest", "--to-latest",
+     "--to-current", "--shift-by", "--from-file"});
+
+// Where the offsets go.
+struct Scenario {
+  std::string_view option;
+  std::int64_t number = 0;  // an offset, a shift, or a timestamp for ListOffsets
+  OffsetsByGroup file = {};
+};
+
+Result<std::int64_t> ReadScenarioNumber(const Arguments& arguments, std::string_view option) {
+  if (option == "--to-earliest") return client::kStartOfLog;
+  if (option == "--to-latest" || option == "--to-current") return client::kEndOfLog;
+  if (option == "--to-offset" || option == "--shift-by")
+    return OptionalNumber(arguments, option, 0);
+  const bool ago = option == "--by-duration";
+  const auto ms =
+      ago ? ParseDuration(arguments.Text(option)) : ParseDateTime(arguments.Text(option));
+  if (!ms) return ms;
+  // Negative timestamps mean the ends of the log.
+  return std::max<std::int64_t>(0, ago ? client::WallMilliseconds() - *ms : *ms);
+}
+
+Result<Scenario> ReadScenario(const Arguments& arguments) {
+  const auto given =
+      std::ranges::find_if(kScenarios, [&](std::string_view each) { return arguments.Has(each); });
+  if (given == kScenarios.end())
+    return BadInput(
+        fmt::format("Option '[reset-offsets]' requires one of the following scenarios: {}",
+                    fmt::join(kScenarios, ", ")));
+  if (*given == "--from-file") {
+    const auto& groups = arguments.List("--group");
+    const auto file = ReadOffsetsCsv(
+        arguments.Text(*given), groups.size() == 1 ? std::optional(groups.front()) : std::nullopt);
+    if (!file) return std::unexpected(file.error());
+    return Scenario{.option = *given, .file = *file};
+  }
+  const auto number = ReadScenarioNumber(arguments, *given);
+  if (!number) return std::unexpected(number.error());
+  return Scenario{.option = *given, .number = *number};
+}
+
+std::vector<TopicPartition> PartitionsInJavaOrder(const CommittedOffsets& offsets) {
+  std::vector<TopicPartition> out;
+  for (const auto& [where, offset] : offsets) out.push_back(where);
+  ArrangeAsJava(out, kJavaCapacity,
+                [](const auto& each) { return JavaHashOf(each.topic, each.partition); });
+  return out;
+}
+
+Status CheckExistence(client::Cluster& cluster, const CommittedOffsets& offsets) {
+  std::set<std::string> names;
+  for (const auto& [where, offset] : offsets) names.insert(where.topic);
+  const auto info = cluster.Describe(std::vector(names.begin(), names.end()));
+  if (!info) return std::unexpected(info.error());
+  std::vector<std::string> missing;
+  for (const auto& [where, offset] : offsets) {
+    if (where.partition < 0)
+      return std::unexpected(
+          client::FromKafka(KafkaError::kUnknownTopicOrPartition, "topic " + where.topic));
+    const auto topic = std::ranges::find(info->topics, where.topic, &client::TopicInfo::name);
+    if (topic == info->topics.end() || topic->Find(where.partition) == nullptr)
+      missing.push_back(where.Describe());
+  }
+  if (missing.empty()) return {};
+  return std::unexpected(client::FromKafka(
+      KafkaError::kUnknownTopicOrPartition, "the reset",
+      fmt::format("The partitions \"{}\" do not exist", fmt::join(missing, ","))));
+}
+
+class Planner {
+ public:
+  Planner(client::Cluster& cluster, const Arguments& arguments, Scenario scenario)
+      : cluster_(cluster), arguments_(arguments), scenario_(std::move(scenario)) {}
+
+  // The new offsets of `group`; none, and a printed reason, for one that cannot be reset.
+  Result<CommittedOffsets> Plan(const std::string& group) {
+    client::Coordinator coordinator(cluster_, group);
+    const auto info = client::DescribeGroup(coordinator, RequestDeadline(cluster_));
+    if (!info) return std::unexpected(info.error());
+    if (info->state != "Empty" && info->state != "Dead") {
+      PrintLine(
+          fmt::format("\nError: Assignments can only be reset if the group '{}' is inactive, but "
+                      "the current state is {}.",
+                      group, info->state));
+      return {};
+    }
+    auto offsets = Scope(coordinator);
+    if (!offsets) return offsets;
+    KRONIKA_TRY(CheckExistence(cluster_, *offsets));
+    for (const TopicPartition& where : PartitionsInJavaOrder(*offsets)) {
+      const auto offset = NewOffset(where, (*offsets)[where].offset);
+      if (!offset) return std::unexpected(offset.error());
+      (*offsets)[where] = {.offset = *offset};
+    }
+    return offsets;
+  }
+
+ private:
+  // The partitions to reset, each with the file's offset, the committed one, or -1.
+  Result<CommittedOffsets> Scope(client::Coordinator& coordinator) {
+    if (scenario_.option == "--from-file") {
+      const CommittedOffsets& listed = scenario_.file[coordinator.group()];
+      if (listed.empty())
+        PrintLine(fmt::format("\nError: No reset plan for group {} found", coordinator.group()));
+      return listed;
+    }
+    auto committed = client::FetchCommitted(coordinator, {}, RequestDeadline(cluster_));
+    if (!committed || arguments_.Has("--all-topics")) return committed;
+    const auto chosen = ChosenPartitions(cluster_, arguments_);
+    if (!chosen) return std::unexpected(chosen.error());
+    CommittedOffsets out;
+    for (const TopicPartition& where : *chosen) out[where] = (*committed)[where];
+    return out;
+  }
+
+  Result<std::int64_t> NewOffset(const TopicPartition& where, std::int64_t old) {
+    const std::string_view option = scenario_.option;
+    if (option == "--from-file") return WithinLog(where, old);
+    if (option == "--to-offset") return WithinLog(where, scenario_.number);
+    if (option == "--to-current" && old >= 0) return old;
+    if (option == "--shift-by") {
+      if (old >= 0) return WithinLog(where, old + std::min(scenario_.number, INT64_MAX - old));
+      return BadInput(fmt::format(
+          "Cannot shift offset for partition {} since there is no current committed offset",
+          where.Describe()));
+    }
+    const auto offset = OffsetAt(where, scenario_.number);
+    if (!offset || *offset >= 0) return offset;
+    PrintLine(fmt::format(
+        "\nWarn: Partition {} from topic {} is empty. Falling back to latest known offset.",
+        where.partition, where.topic));
+    return OffsetAt(where, client::kEndOfLog);
+  }
+
+  Result<std::int64_t> WithinLog(const TopicPartition& where, std::int64_t wanted) {
+    const auto start = OffsetAt(where, client::kStartOfLog);
+    if (!start) return start;
+    const auto end = OffsetAt(where, client::kEndOfLog);
+    if (!end) return end;
+    const std::int64_t offset = std::min(std::max(wanted, *start), *end);
+    if (offset != wanted) {
+      PrintToolWarning(fmt::format(
+          "New offset ({}) is {} offset for topic partition {}. Value will be set to {}", wanted,
+          wanted > offset ? "higher than latest" : "lower than earliest", where.Describe(),
+          offset));
+    }
+    return offset;
+  }
+
+  Result<std::int64_t> OffsetAt(const TopicPartition& where, std::int64_t timestamp) {
+    const auto [entry, is_new] = listed_.try_emplace({where.topic, timestamp});
+    client::KnownOffsets& known = entry->second;
+    if (is_new)
+      known = client::ListKnownOffsets(cluster_, where.topic, timestamp, RequestDeadline(cluster_));
+    if (known.offsets.contains(where.partition)) return known.offsets[where.partition];
+    return std::unexpected(
+        known.error.value_or(client::FromKafka(KafkaError::kLeaderNotAvailable, where.Describe())));
+  }
+
+  client::Cluster& cluster_;
+  const Arguments& arguments_;
+  Scenario scenario_;
+  std::map<std::pair<std::string, std::int64_t>, client::KnownOffsets>
+      listed_;  // by topic and timestamp
+};
+
+Status Commit(client::Cluster& cluster, const OffsetsByGroup& plans) {
+  for (const auto& [group, offsets] : plans) {
+    if (offsets.empty()) continue;
+    client::Coordinator coordinator(cluster, group);
+    const auto refused = client::CommitOffsets(coordinator, {}, offsets, RequestDeadline(cluster));
+    if (!refused) return std::unexpected(refused.error());
+    if (refused->empty()) continue;
+    const auto& [where, error] = *refused->begin();
+    return std::unexpected(
+        client::FromKafka(error, fmt::format("consumer group {}, {}", group, where.Describe())));
+  }
+  return {};
+}
+
+void PrintNewOffsets(const Arguments& arguments, const PaddedRows& rows) {
+  if (!arguments.Has("--export")) {
+    PrintLine("");
+    PrintPadded({{"GROUP", 15, true}, {"TOPIC", 15, true}, {"PARTITION", 10}, {"NEW-OFFSET"}},
+                rows);
+    return;
+  }
+  const bool one_group = arguments.List("--group").size() == 1;
+  for (const auto& row : rows)
+    PrintLine(fmt::format("{}{},{},{}", one_group ? "" : OffsetsCsvField(row[0]) + ",",
+                          OffsetsCsvField(row[1]), row[2], row[3]));
+  PrintLine("");
+}
+
+}  // namespace
+
+UseCheck CheckResetUse(const Arguments& arguments) {
+  if (arguments.Has("--dry-run") && arguments.Has("--execute"))
+    return Misuse("Option [reset-offsets] only accepts one of [execute] and [dry-run]");
+  if (!arguments.Has("--dry-run") && !arguments.Has("--execute")) {
+    PrintErrorLine(
+        "WARN: No action will be performed as the --execute option is missing. In version 5.0, "
+        "this command will require either --dry-run or --execute to be specified. You should add "
+        "the --dry-run option explicitly if you are scripting this command and want to keep the "
+        "current default behavior without prompting.");
+  }
+  for (auto each = kScenarios.begin(); each != kScenarios.end(); ++each)
+    KRONIKA_TRY(Exclude(arguments, *each, std::vector(each + 1, kScenarios.end())));
+  if (arguments.Has("--all-topics") || arguments.Has("--topic") || arguments.Has("--from-file"))
+    return {};
+  return Misuse("One of the reset scopes should be defined: --all-topics, --topic.");
+}
+
+Status ResetChosenGroups(client::Cluster& cluster, const Arguments& arguments) {
+  const auto scenario = ReadScenario(arguments);
+  if (!scenario) return std::unexpected(scenario.error());
+  const auto groups = ChosenGroups(cluster, arguments);
+  if (!groups) return std::unexpected(groups.error());
+  Planner planner(cluster, arguments, *scenario);
+  OffsetsByGroup plans;
+  PaddedRows rows;
+  for (const std::string& group : InJavaOrder(*groups)) {
+    auto plan = planner.Plan(group);
+    if (!plan) return std::unexpected(plan.error());
+    for (const TopicPartition& where : PartitionsInJavaOrder(*plan))
+      rows.push_back({group, where.topic, std::to_string(where.partition),
+                      std::to_string((*plan)[where].offset)});
+    plans[group] = std::move(*plan);
+  }
+  if (arguments.Has("--execute")) KRONIKA_TRY(Commit(cluster, plans));
+  PrintNewOffsets(arguments, rows);
+  return {};
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,98 @@
+// See java_text.h.
+#include "cmd/kafka_tools/java_text.h"
+#include <fmt/format.h>
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <cstdio>
+#include <utility>
+
+namespace kronika::cmd {
+namespace {
+
+using kafka::KafkaError;
+
+struct KnownException {
+  KafkaError error;
+  std::string_view name;
+  std::string_view message = {};  // where brokers send none, and scripts look for Java's
+};
+
+constexpr auto kExceptions = std::to_array<KnownException>({
+    {KafkaError::kUnknownTopicOrPartition, "UnknownTopicOrPartition",
+     "This server does not host this topic-partition."},
+    {KafkaError::kGroupIdNotFound, "GroupIdNotFound", "The group id does not exist."},
+    {KafkaError::kNonEmptyGroup, "GroupNotEmpty", "The group is not empty."},
+    {KafkaError::kGroupSubscribedToTopic, "GroupSubscribedToTopic",
+     "Deleting offsets of a topic is forbidden while the consumer group is actively subscribed to "
+     "it."},
+    {KafkaError::kInvalidGroupId, "InvalidGroupId"},
+    {KafkaError::kInvalidConfig, "InvalidConfiguration"},
+    {KafkaError::kInvalidRequest, "InvalidRequest"},
+    {KafkaError::kMessageTooLarge, "RecordTooLarge"},
+});
+
+}  // namespace
+
+std::string_view JavaTrim(std::string_view text) {
+  const auto blank = [](unsigned char letter) { return letter <= ' '; };
+  while (!text.empty() && blank(text.front())) text.remove_prefix(1);
+  while (!text.empty() && blank(text.back())) text.remove_suffix(1);
+  return text;
+}
+
+std::string JavaLowerCase(std::string_view text) {
+  std::string out;
+  for (const unsigned char letter : text) out += static_cast<char>(std::tolower(letter));
+  return out;
+}
+
+void PrintPadded(std::vector<PaddedColumn> columns, PaddedRows rows, std::string_view gap,
+                 std::string_view line_end) {
+  rows.emplace(rows.begin());
+  for (std::size_t i = 0; i < columns.size(); ++i) {
+    rows.front().emplace_back(columns[i].title);
+    if (!columns[i].grows) continue;
+    for (const auto& row : rows) columns[i].width = std::max(columns[i].width, row[i].size());
+  }
+  std::string out;
+  for (const auto& row : rows) {
+    std::string_view before;
+    for (std::size_t i = 0; i < columns.size(); ++i) {
+      if (columns[i].shown)
+        out += fmt::format("{}{:<{}}", std::exchange(before, gap), row[i], columns[i].width);
+    }
+    out += line_end;
+  }
+  std::fwrite(out.data(), 1, out.size(), stdout);
+}
+
+std::string JavaException::Describe() const {
+  const auto known = std::ranges::find(kExceptions, error, &KnownException::error);
+  if (known == kExceptions.end()) return fmt::format("{}: {}", kafka::Name(error), message);
+  return fmt::format("org.apache.kafka.common.errors.{}Exception: {}", known->name, message);
+}
+
+JavaException ExceptionOf(KafkaError error) {
+  const auto known = std::ranges::find(kExceptions, error, &KnownException::error);
+  const bool worded = known != kExceptions.end() && !known->message.empty();
+  return {error, std::string(worded ? known->message : kafka::Text(error))};
+}
+
+std::optional<JavaException> ExceptionOf(const Error& error) {
+  for (const KnownException& known : kExceptions) {
+    const std::string name = fmt::format("{}: ", kafka::Name(known.error));
+    if (!error.text.starts_with(name)) continue;
+    const std::string message = error.text.substr(name.size());
+    return message == kafka::Text(known.error) ? ExceptionOf(known.error)
+                                               : JavaException{known.error, message};
+  }
+  return std::nullopt;
+}
+
+std::string DescribeAsJava(const Error& error) {
+  const auto exception = ExceptionOf(error);
+  return exception ? exception->Describe() : error.Describe();
+}
+
+}  // namespace kronika::cmd

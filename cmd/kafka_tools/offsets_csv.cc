@@ -1,0 +1,67 @@
+// See offsets_csv.h.
+#include "cmd/kafka_tools/offsets_csv.h"
+#include <algorithm>
+#include <fstream>
+#include "cmd/kafka_tools/java_text.h"
+#include "cmd/kronika/client_arguments.h"
+#include "cmd/kronika/input_lines.h"
+
+namespace kronika::cmd {
+namespace {
+
+constexpr std::size_t kUnquotedBytesMax = 24;  // Kafka's CSV library quotes all longer fields
+
+std::vector<std::string> SplitFields(std::string_view line) {
+  std::vector<std::string> out(1);
+  bool quoted = false;
+  for (std::size_t i = 0; i < line.size(); ++i) {
+    if (quoted && line.substr(i).starts_with("\"\"")) {
+      out.back() += line[i++];
+    } else if (line[i] == '"') {
+      quoted = !quoted;
+    } else if (line[i] == ',' && !quoted) {
+      out.emplace_back();
+    } else {
+      out.back() += line[i];
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string OffsetsCsvField(std::string_view text) {
+  const bool plain = std::ranges::all_of(text, [](unsigned char letter) { return letter > ','; });
+  if (plain && text.size() <= kUnquotedBytesMax) return std::string(text);
+  std::string out = "\"";
+  for (const char letter : text) out.append(letter == '"' ? 2 : 1, letter);
+  return out + '"';
+}
+
+Result<OffsetsByGroup> ReadOffsetsCsv(const std::string& path,
+                                      const std::optional<std::string>& only_group) {
+  std::ifstream file(path);
+  if (!file) return Fail(ErrorCode::kIo, "the file cannot be read", path);
+  InputLines lines(file, [](std::string_view) {});
+  OffsetsByGroup out;
+  std::string line;
+  for (int number = 1;; ++number) {
+    const auto more = lines.Next(line);
+    if (!more) return std::unexpected(more.error());
+    if (!*more) return out;
+    if (JavaTrim(line).empty()) continue;
+    auto fields = SplitFields(line);
+    if (fields.size() == 3 && only_group) fields.insert(fields.begin(), *only_group);
+    const bool four = fields.size() == 4;
+    const auto partition = ParseWhole<std::int32_t>(four ? JavaTrim(fields[2]) : "");
+    const auto offset = ParseWhole<std::int64_t>(four ? JavaTrim(fields[3]) : "");
+    if (!partition || !offset || *partition < 0 || *offset < 0) {
+      return Fail(ErrorCode::kInvalidArgument,
+                  "expected GROUP,TOPIC,PARTITION,OFFSET; GROUP may be left out with one --group",
+                  path + " line " + std::to_string(number));
+    }
+    out[fields[0]][{fields[1], *partition}].offset = *offset;
+  }
+}
+
+}  // namespace kronika::cmd

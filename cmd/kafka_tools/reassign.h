@@ -1,0 +1,46 @@
+// The parts of kafka-reassign-partitions.sh: plans (reassign_plan.cc) and throttles
+// (reassign_throttles.cc).
+//
+// Blocking, through a Cluster that the caller owns and that knows its brokers. kInvalidArgument has
+// the text of Kafka's tool.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+#include "cmd/client/moves.h"
+#include "cmd/kafka_tools/partition_list.h"
+#include "cmd/kronika/command.h"
+
+namespace kronika::cmd {
+
+using ReplicaPlan = std::map<client::PartitionName, PlannedReplicas>;
+using MovesUnderWay = std::map<client::PartitionName, client::MoveUnderWay>;
+
+inline std::string DashedName(const client::PartitionName& partition) {
+  return partition.first + "-" + std::to_string(partition.second);
+}
+inline const char* PluralEnding(std::size_t count) {
+  return count == 1 ? "" : "s";
+}
+
+// Of --reassignment-json-file.
+Result<ReplicaPlan> ReadPlanOption(const Arguments& arguments);
+std::vector<std::string> TopicsOfPlan(const ReplicaPlan& plan);
+// Where the partitions of `topics` are now. Without `must_exist` a missing topic is left out.
+Result<ReplicaPlan> CurrentReplicas(client::Cluster& cluster,
+                                    const std::vector<std::string>& topics, bool must_exist);
+// Sets the log directories of `plan` to where its replicas are, as far as their brokers answer.
+void FillLogDirs(client::Cluster& cluster, ReplicaPlan& plan);
+// A plan may name a log directory, as those for a rollback do, if the replica gets there by itself.
+Status CheckLogDirs(client::Cluster& cluster, const ReplicaPlan& plan);
+std::string PlanAsJson(const ReplicaPlan& plan);
+// --generate
+Status ProposePlan(client::Cluster& cluster, const Arguments& arguments);
+
+// Limits the moves from `current` to `plan` and those `under_way` to `rate` bytes a second.
+Status SetThrottles(client::Cluster& cluster, const ReplicaPlan& current, const ReplicaPlan& plan,
+                    const MovesUnderWay& under_way, std::int64_t rate);
+Status ClearThrottles(client::Cluster& cluster, const ReplicaPlan& plan);
+
+}  // namespace kronika::cmd

@@ -1,0 +1,209 @@
+// Reading, printing and proposing plans; see reassign.h.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <algorithm>
+#include <set>
+#include "cmd/kafka_tools/log_dirs.h"
+#include "cmd/kafka_tools/reassign.h"
+#include "cmd/kafka_tools/tool.h"
+#include "cmd/kronika/client_arguments.h"
+#include "cmd/kronika/output.h"
+#include "metadata/placement.h"
+#include "proto/kafka/json.h"
+
+namespace kronika::cmd {
+namespace {
+
+template <class Item>
+std::set<Item> Repeated(const std::vector<Item>& items) {
+  std::set<Item> seen, out;
+  for (const Item& item : items) {
+    if (!seen.insert(item).second) out.insert(item);
+  }
+  return out;
+}
+
+void NoteLogDir(ReplicaPlan& plan, std::int32_t broker,
+                const kafka::DescribeLogDirsResponse::Directory& directory) {
+  for (const auto& topic : directory.topics) {
+    for (const auto& partition : topic.partitions) {
+      const auto found = plan.find({topic.name, partition.partition_index});
+      if (found == plan.end() || partition.is_future_key) continue;
+      PlannedReplicas& each = found->second;
+      for (std::size_t i = 0; i < each.replicas.size(); ++i) {
+        if (each.replicas[i] == broker) each.log_dirs[i] = directory.log_dir;
+      }
+    }
+  }
+}
+
+Result<std::vector<metadata::PlacementBroker>> ChosenBrokers(const client::Cluster& cluster,
+                                                             const Arguments& arguments) {
+  const auto ids = ParseNumbers(arguments.Text("--broker-list"));
+  if (!ids) return BadInput("--broker-list: " + ids.error().text);
+  if (const auto twice = Repeated(*ids); !twice.empty())
+    return BadInput(
+        fmt::format("Broker list contains duplicate entries: [{}]", fmt::join(twice, ", ")));
+  std::vector<metadata::PlacementBroker> out;
+  std::size_t in_racks = 0;
+  for (const std::int32_t id : *ids) {
+    const auto known = cluster.brokers().find(id);
+    if (known == cluster.brokers().end()) {
+      PrintToolWarning(fmt::format("broker {} is left out: the cluster does not list it", id));
+      continue;
+    }
+    out.push_back({.id = BrokerId{id},
+                   .rack = arguments.Has("--disable-rack-aware") ? "" : known->second.rack,
+                   .live = true});
+    if (!out.back().rack.empty()) ++in_racks;
+  }
+  if (in_racks == 0 || in_racks == out.size()) return out;
+  return BadInput(
+      "Not all brokers have rack information. Add --disable-rack-aware in command line to make "
+      "replica assignment without rack information.");
+}
+
+}  // namespace
+
+Result<ReplicaPlan> ReadPlanOption(const Arguments& arguments) {
+  const auto listed = ReadReplicaPlan(arguments.Text("--reassignment-json-file"));
+  if (!listed) return std::unexpected(listed.error());
+  ReplicaPlan out;
+  for (const PlannedReplicas& each : *listed) {
+    const client::PartitionName name{each.topic, each.partition};
+    if (!out.emplace(name, each).second)
+      return BadInput("Partition reassignment contains duplicate topic partitions: " +
+                      DashedName(name));
+    if (const auto twice = Repeated(each.replicas); !twice.empty()) {
+      return BadInput(
+          fmt::format("Partition replica lists may not contain duplicate entries: {} contains "
+                      "multiple entries for {}",
+                      DashedName(name), fmt::join(twice, ",")));
+    }
+  }
+  return out;
+}
+
+std::vector<std::string> TopicsOfPlan(const ReplicaPlan& plan) {
+  std::vector<std::string> out;
+  for (const auto& [name, each] : plan) {
+    if (out.empty() || out.back() != each.topic) out.push_back(each.topic);
+  }
+  return out;
+}
+
+Result<ReplicaPlan> CurrentReplicas(client::Cluster& cluster,
+                                    const std::vector<std::string>& topics, bool must_exist) {
+  const auto info = cluster.Describe(topics);
+  if (!info) return std::unexpected(info.error());
+  ReplicaPlan out;
+  for (const client::TopicInfo& topic : info->topics) {
+    if (topic.partitions.empty() && must_exist)
+      return std::unexpected(client::FromKafka(topic.error, topic.name,
+                                               fmt::format("Topic {} not found.", topic.name)));
+    for (const auto& each : topic.partitions) {
+      out[{topic.name, each.index}] = {
+          .topic = topic.name,
+          .partition = each.index,
+          .replicas = each.replicas,
+          .log_dirs = std::vector(each.replicas.size(), std::string(kAnyLogDir))};
+    }
+  }
+  return out;
+}
+
+void FillLogDirs(client::Cluster& cluster, ReplicaPlan& plan) {
+  std::set<std::int32_t> brokers;
+  for (auto& [name, each] : plan) {
+    brokers.insert(each.replicas.begin(), each.replicas.end());
+    std::ranges::fill(each.log_dirs, std::string(kAnyLogDir));
+  }
+  for (const std::int32_t broker : brokers) {
+    const auto directories = AskForLogDirs(cluster, broker);
+    if (!directories) {
+      cluster.Drop(broker);
+      continue;
+    }
+    for (const auto& directory : *directories) NoteLogDir(plan, broker, directory);
+  }
+}
+
+Status CheckLogDirs(client::Cluster& cluster, const ReplicaPlan& plan) {
+  std::set<std::pair<std::int32_t, std::string>> named;
+  for (const auto& [name, each] : plan) {
+    for (std::size_t i = 0; i < each.replicas.size(); ++i) {
+      if (each.log_dirs[i] != kAnyLogDir) named.emplace(each.replicas[i], each.log_dirs[i]);
+    }
+  }
+  for (const auto& [broker, path] : named) {
+    const auto directories = AskForLogDirs(cluster, broker);
+    if (!directories) return std::unexpected(directories.error());
+    if (directories->size() == 1 && directories->front().log_dir == path) continue;
+    return BadInput(
+        fmt::format("Moves between log directories are not supported, and {} is not the only one "
+                    "of broker {}; write \"any\" in its place",
+                    path, broker));
+  }
+  return {};
+}
+
+std::string PlanAsJson(const ReplicaPlan& plan) {
+  kafka::JsonText json;
+  const auto list = [&json](std::string_view key, const auto& items) {
+    json.Key(key);
+    json.BeginArray();
+    for (const auto& item : items) json.Value(item);
+    json.EndArray();
+  };
+  json.BeginArray();
+  for (const auto& [name, each] : plan) {
+    json.BeginObject();
+    json.Key("topic");
+    json.Value(each.topic);
+    json.Key("partition");
+    json.Value(each.partition);
+    list("replicas", each.replicas);
+    list("log_dirs", each.log_dirs);
+    json.EndObject();
+  }
+  json.EndArray();
+  return fmt::format(R"({{"version":1,"partitions":{}}})", json.Take());
+}
+
+Status ProposePlan(client::Cluster& cluster, const Arguments& arguments) {
+  const auto brokers = ChosenBrokers(cluster, arguments);
+  if (!brokers) return std::unexpected(brokers.error());
+  const auto topics = ReadTopicList(arguments.Text("--topics-to-move-json-file"));
+  if (!topics) return std::unexpected(topics.error());
+  if (const auto twice = Repeated(*topics); !twice.empty())
+    return BadInput(fmt::format("List of topics to reassign contains duplicate entries: [{}]",
+                                fmt::join(twice, ", ")));
+  auto current = CurrentReplicas(cluster, *topics, true);
+  if (!current) return std::unexpected(current.error());
+  ReplicaPlan proposed = *current;
+  metadata::PlacementLoad load;
+  for (const std::string& topic : TopicsOfPlan(proposed)) {
+    auto next = proposed.lower_bound({topic, INT32_MIN});
+    const auto count = std::distance(next, proposed.upper_bound({topic, INT32_MAX}));
+    const std::size_t factor = std::max<std::size_t>(1, next->second.replicas.size());
+    if (factor > brokers->size()) {
+      return BadInput(
+          fmt::format("The target replication factor of {} cannot be reached because only {} "
+                      "broker(s) are registered.",
+                      factor, brokers->size()));
+    }
+    for (const auto& placed : metadata::Place(*brokers, static_cast<std::int32_t>(count),
+                                              static_cast<std::int32_t>(factor), load)) {
+      PlannedReplicas& each = (next++)->second;
+      each.replicas.clear();
+      for (const BrokerId broker : placed) each.replicas.push_back(broker.value);
+      each.log_dirs.assign(factor, std::string(kAnyLogDir));
+    }
+  }
+  FillLogDirs(cluster, *current);
+  PrintLine(fmt::format("Current partition replica assignment\n{}\n", PlanAsJson(*current)));
+  PrintLine("Proposed partition reassignment configuration\n" + PlanAsJson(proposed));
+  return {};
+}
+
+}  // namespace kronika::cmd
