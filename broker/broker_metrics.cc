@@ -2,6 +2,9 @@
 #include <map>
 
 #include "broker/broker_source.h"
+#include "broker/metrics/cluster_metrics.h"
+#include "broker/metrics/topic_metrics.h"
+#include "metadata/live_configs.h"
 
 namespace kronika::broker {
 namespace {
@@ -9,6 +12,11 @@ namespace {
 using admin::MetricFamily;
 using admin::MetricType;
 
+constexpr MetricFamily kBuild{"kronika_build_info", MetricType::kGauge,
+                              "Always 1; the labels say which program runs."};
+constexpr MetricFamily kId{"kronika_broker_id", MetricType::kGauge, "This broker's node_id."};
+constexpr MetricFamily kIsController{"kronika_is_controller", MetricType::kGauge,
+                                     "1 while this broker leads the metadata group."};
 constexpr MetricFamily kReady{"kronika_ready", MetricType::kGauge, "1 while clients are served."};
 constexpr MetricFamily kController{"kronika_controller_id", MetricType::kGauge,
                                    "The broker that leads the metadata group; -1: unknown here."};
@@ -206,14 +214,48 @@ void CollectCompaction(admin::MetricsText& out, const CompactionCounters& counte
   out.Single(kRecordsRemoved, static_cast<double>(counters.records_removed));
 }
 
+// The controller says who is alive. Without one its last word grows old, and this broker goes by
+// whom it hears itself.
+std::map<BrokerId, raft::DiskRoom> AliveBrokers(Broker& broker) {
+  // A broker that leads anything speaks to all others every 5 s.
+  constexpr Duration kSilenceMax = std::chrono::seconds(8);
+  const bool has_controller = broker.ControllerId() != kNoBroker;
+  const raft::GroupManager& groups = broker.groups();
+  std::map<BrokerId, raft::DiskRoom> out{{broker.config().self.broker, broker.disk().room()}};
+  for (const auto& peer : groups.Peers()) {
+    const bool alive = has_controller ? broker.leadership().IsLive(peer.id)
+                                      : groups.HeardWithin(peer.id, kSilenceMax);
+    if (alive) out.emplace(peer.id, groups.RoomOf(peer.id));
+  }
+  return out;
+}
+
+void CollectPartitions(admin::MetricsText& out, Broker& broker) {
+  const metadata::ImagePtr image = broker.Image();
+  const BrokerId self = broker.config().self.broker;
+  CollectCluster(out, {.self = self,
+                       .image = *image,
+                       .leadership = broker.leadership(),
+                       .replicas = broker.replicas(),
+                       .alive = AliveBrokers(broker),
+                       .topic_defaults = metadata::TopicDefaultsInForce(
+                           *image, self, broker.config().topic_defaults)});
+  CollectTopicSizes(out, broker.replicas(), *image);
+}
+
 }  // namespace
 
 void BrokerSource::Collect(admin::MetricsText& out) const {
+  out.Family(kBuild);
+  out.Sample({{"version", version_}, {"commit", commit_}}, 1);
+  out.Single(kId, id_.value);
   if (server_ != nullptr) server_->Collect(out);
   out.Single(kReady, Ready().ready ? 1 : 0);
   if (!running()) return;
   const admin::BrokerStatus status = Describe({});
   out.Single(kController, status.controller.value);
+  out.Single(kIsController, status.controller == id_ ? 1 : 0);
+  CollectPartitions(out, *broker_);
   out.Single(kBrokers, static_cast<double>(status.brokers.size()));
   CollectJournal(out, broker_->journal().status());
   out.Single(kCheckpoints, static_cast<double>(status.checkpoints.completed));

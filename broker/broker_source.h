@@ -15,7 +15,8 @@ namespace kronika::broker {
 class BrokerSource final : public admin::Source {
  public:
   // What is known before the broker exists.
-  BrokerSource(BrokerId id, std::string version) : id_(id), version_(std::move(version)) {}
+  BrokerSource(BrokerId id, std::string version, std::string commit = "unknown")
+      : id_(id), version_(std::move(version)), commit_(std::move(commit)) {}
 
   // Each outlives this object's use, and may be missing.
   void Attach(const Server* server) { server_ = server; }
@@ -44,6 +45,7 @@ class BrokerSource final : public admin::Source {
 
   const BrokerId id_;
   const std::string version_;
+  const std::string commit_;
   std::string journal_io_;
   const Server* server_ = nullptr;
   Broker* broker_ = nullptr;

@@ -40,8 +40,10 @@ void Dispatcher::Handle(const net::Peer& peer, Slice frame, net::Completion done
   kafka::Reader front(frame);
   const auto key = front.Int<std::int16_t>();
   const auto version = front.Int<std::int16_t>();
-  ReplyPath path{
-      .done = std::move(done), .version = version, .correlation_id = front.Int<std::int32_t>()};
+  ReplyPath path{.done = std::move(done),
+                 .version = version,
+                 .correlation_id = front.Int<std::int32_t>(),
+                 .errors = errors_};
   if (!front.ok()) return CloseMalformed(peer, "a request without a whole header", path);
   const kafka::ApiInfo* api = kafka::FindApi(key);
   const Serve serve = FindServe(key);
@@ -59,7 +61,8 @@ void Dispatcher::Handle(const net::Peer& peer, Slice frame, net::Completion done
       .version = version,
       .correlation_id = path.correlation_id,
       .request_bytes = frame_bytes,
-      .connection = &connections_[peer.id]};
+      .connection = &connections_[peer.id],
+      .traffic = &traffic_};
   const auto served = serve(services_, context, std::move(request->body), path);
   if (!served) CloseMalformed(peer, served.error().Describe(), path);
 }

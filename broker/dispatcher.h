@@ -20,6 +20,7 @@
 #include <string>
 #include <tuple>
 
+#include "broker/metrics/topic_traffic.h"
 #include "broker/net/request_sink.h"
 #include "broker/request.h"
 #include "broker/services.h"
@@ -45,6 +46,9 @@ class Dispatcher final : public net::RequestSink {
 
   const DispatcherStats& stats() const { return stats_; }
   const FetchSessionTotals& fetch_sessions() const { return *services_.fetch_sessions; }
+  const ErrorCounts& errors() const { return *errors_; }
+  TopicTraffic& traffic() { return traffic_; }
+  const Services& services() const { return services_; }
 
  private:
   void Refuse(const net::Peer& peer, std::int16_t key, ReplyPath path);
@@ -54,6 +58,8 @@ class Dispatcher final : public net::RequestSink {
   std::map<std::uint64_t, ConnectionState> connections_;
   std::set<std::tuple<std::string, std::int16_t, std::int16_t>> refusals_logged_;
   DispatcherStats stats_;
+  const std::shared_ptr<ErrorCounts> errors_ = std::make_shared<ErrorCounts>();
+  TopicTraffic traffic_;
 };
 
 }  // namespace kronika::broker

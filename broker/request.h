@@ -13,12 +13,15 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "broker/metrics/error_counts.h"
 #include "broker/net/request_sink.h"
 #include "broker/partition/wait_list.h"
+#include "proto/kafka/response_errors.h"
 
 namespace kronika::broker {
 
 class FetchSession;
+class TopicTraffic;
 
 // What is kept per connection.
 struct ConnectionState {
@@ -39,6 +42,7 @@ struct RequestContext {
   std::int32_t correlation_id = 0;
   std::size_t request_bytes = 0;
   ConnectionState* connection = nullptr;  // good until `waiting` is woken with OnChanged
+  TopicTraffic* traffic = nullptr;        // good as long as the Services
 };
 
 // Where the answer to one request goes, with what its encoding needs.
@@ -46,6 +50,7 @@ struct ReplyPath {
   net::Completion done;
   std::int16_t version = 0;
   std::int32_t correlation_id = 0;
+  std::shared_ptr<ErrorCounts> errors = nullptr;  // shared: a reply may outlive the dispatcher
 };
 
 // The response header: the correlation id, and an empty tag section in version 1.
@@ -79,6 +84,7 @@ class Reply {
     if (response.EncodedSize(version) > kAnswerBytesMax) {
       return Close("an answer of more than 128 MiB; ask for less at once");
     }
+    CountErrors(response, version);
     const ResponseHeader header(Response::HeaderVersion(version), path_.correlation_id);
     std::exchange(path_.done, {})(net::Outcome::Reply(response.Encode(version, header.bytes())));
   }
@@ -87,8 +93,18 @@ class Reply {
   void Close(std::string reason) {
     std::exchange(path_.done, {})(net::Outcome::Close(std::move(reason)));
   }
+  // Produce with acks=0 that failed: `unsent` says how.
+  void Close(std::string reason, const Response& unsent) {
+    CountErrors(unsent, path_.version);
+    Close(std::move(reason));
+  }
 
  private:
+  void CountErrors(const Response& response, std::int16_t version) {
+    for (const kafka::KafkaError error : kafka::ErrorsOf(response, version))
+      ++(*path_.errors)[{Response::kApiKey, error}];
+  }
+
   ReplyPath path_;
 };
 

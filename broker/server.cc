@@ -1,6 +1,10 @@
 // Opening, stopping and counting; see server.h.
 #include "broker/server.h"
 
+#include "base/precise_clock.h"
+#include "broker/metrics/process_metrics.h"
+#include "broker/metrics/request_metrics.h"
+#include "broker/metrics/topic_metrics.h"
 #include "proto/kafka/api_table.h"
 
 namespace kronika::broker {
@@ -45,6 +49,12 @@ constexpr MetricFamily kMalformed{"kronika_requests_malformed_total", MetricType
 
 }  // namespace
 
+Server::Server(Place place, ServerOptions options)
+    : place_(place),
+      options_(std::move(options)),
+      started_ms_(place.loop->WallNowMs()),
+      times_(&PreciseNow) {}
+
 Result<std::unique_ptr<Server>> Server::Open(Place place, ServerOptions options) {
   std::unique_ptr<Server> server(new Server(place, std::move(options)));
   auto http = admin::HttpServer::Open({.io = &place.loop->context(), .loop = place.loop},
@@ -64,7 +74,8 @@ Result<std::unique_ptr<Server>> Server::Open(Place place, ServerOptions options)
                                          .writers = place.writers,
                                          .log = place.log,
                                          .memory = server->memory_,
-                                         .descriptors = descriptors},
+                                         .descriptors = descriptors,
+                                         .times = &server->times_},
                                         options);
     if (!listener) return std::unexpected(std::move(listener).error());
     server->listeners_.push_back(std::move(*listener));
@@ -121,6 +132,11 @@ void Server::Collect(admin::MetricsText& out) const {
   out.Single(kFetchSessionPartitions, static_cast<double>(sessions.partitions));
   out.Single(kUnsupported, static_cast<double>(stats.refused));
   out.Single(kMalformed, static_cast<double>(stats.malformed));
+  CollectProcess(out, started_ms_);
+  if (dispatcher_ == nullptr) return;
+  CollectRequestTimes(out, times_);
+  CollectRequestErrors(out, dispatcher_->errors());
+  CollectTopicTraffic(out, dispatcher_->traffic(), *dispatcher_->services().metadata->Image());
 }
 
 }  // namespace kronika::broker

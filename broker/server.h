@@ -57,10 +57,12 @@ class Server {
   void Collect(admin::MetricsText& out) const;
 
  private:
-  Server(Place place, ServerOptions options) : place_(place), options_(std::move(options)) {}
+  Server(Place place, ServerOptions options);
 
   const Place place_;
   const ServerOptions options_;
+  const std::int64_t started_ms_;  // since 1970
+  net::RequestTimes times_;
   std::unique_ptr<admin::HttpServer> http_;
   std::unique_ptr<Dispatcher> dispatcher_;
   std::shared_ptr<net::RequestMemory> memory_;

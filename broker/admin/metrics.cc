@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 
 #include <iterator>
+#include <utility>
+#include <vector>
 
 namespace kronika::broker::admin {
 namespace {
@@ -19,16 +21,48 @@ void AppendEscaped(std::string& out, std::string_view text) {
   }
 }
 
+std::string_view Name(MetricType type) {
+  switch (type) {
+    case MetricType::kCounter:
+      return "counter";
+    case MetricType::kGauge:
+      return "gauge";
+    case MetricType::kHistogram:
+      return "histogram";
+  }
+  std::unreachable();
+}
+
 }  // namespace
 
 void MetricsText::Family(const MetricFamily& family) {
   name_ = family.name;
   fmt::format_to(std::back_inserter(out_), "# HELP {} {}\n# TYPE {} {}\n", family.name, family.help,
-                 family.name, family.type == MetricType::kCounter ? "counter" : "gauge");
+                 family.name, Name(family.type));
 }
 
 void MetricsText::Sample(std::initializer_list<MetricLabel> labels, double value) {
+  Line("", labels, value);
+}
+
+void MetricsText::Histogram(std::initializer_list<MetricLabel> labels,
+                            const HistogramValue& value) {
+  std::vector<MetricLabel> with_bound(labels);
+  with_bound.push_back({.name = "le"});
+  std::uint64_t count = 0;
+  for (std::size_t i = 0; i < value.counts.size(); ++i) {
+    const std::string bound = i < value.bounds.size() ? fmt::to_string(value.bounds[i]) : "+Inf";
+    with_bound.back().value = bound;
+    count += value.counts[i];
+    Line("_bucket", with_bound, static_cast<double>(count));
+  }
+  Line("_sum", labels, value.sum);
+  Line("_count", labels, static_cast<double>(count));
+}
+
+void MetricsText::Line(std::string_view suffix, std::span<const MetricLabel> labels, double value) {
   out_ += name_;
+  out_ += suffix;
   char before = '{';
   for (const auto& label : labels) {
     out_ += before;

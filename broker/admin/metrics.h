@@ -7,12 +7,13 @@
 
 #include <cstdint>
 #include <initializer_list>
+#include <span>
 #include <string>
 #include <string_view>
 
 namespace kronika::broker::admin {
 
-enum class MetricType { kCounter, kGauge };
+enum class MetricType { kCounter, kGauge, kHistogram };
 
 struct MetricFamily {
   std::string_view name;  // "kronika_..."; counters end in _total
@@ -25,17 +26,26 @@ struct MetricLabel {
   std::string_view value;
 };
 
+struct HistogramValue {
+  std::span<const double> bounds;         // the upper ends of the buckets, rising
+  std::span<const std::uint64_t> counts;  // of each bucket alone, then of all above the last
+  double sum = 0;
+};
+
 class MetricsText {
  public:
   void Family(const MetricFamily& family);
   void Sample(std::initializer_list<MetricLabel> labels, double value);
   void Sample(double value) { Sample({}, value); }
+  void Histogram(std::initializer_list<MetricLabel> labels, const HistogramValue& value);
   // A family with one sample.
   void Single(const MetricFamily& family, double value);
 
   std::string Take() { return std::move(out_); }
 
  private:
+  void Line(std::string_view suffix, std::span<const MetricLabel> labels, double value);
+
   std::string name_;
   std::string out_;
 };

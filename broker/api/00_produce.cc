@@ -20,6 +20,8 @@
 
 #include "broker/api/lookup.h"
 #include "broker/api/serve.h"
+#include "broker/metrics/topic_traffic.h"
+#include "wal/record_batch.h"
 
 namespace kronika::broker {
 namespace {
@@ -30,6 +32,14 @@ using Appended = ProduceResponse::Partition;
 
 constexpr std::int16_t kHintsFirstVersion = 10;
 constexpr std::string_view kAdminClientId = "__admin_client";
+
+// What is kept of a batch while its partition has it.
+struct SentBatch {
+  Uuid topic;
+  std::int32_t partition = 0;
+  std::int32_t records = 0;  // as its header says; true if the partition takes it
+  std::size_t bytes = 0;
+};
 
 // A request under way. Held by the completions of its appends, and by its timer.
 class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
@@ -84,12 +94,17 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     }
     ++waiting_;
     At(place).error_code = KafkaError::kRequestTimedOut;  // until it is answered
+    Slice batch = data.records.value_or(Slice{});
+    const auto header = wal::ParseBatchHeader(batch.bytes());
+    const SentBatch sent{.topic = topic->id,
+                         .partition = data.index,
+                         .records = header ? header->record_count : 0,
+                         .bytes = batch.size()};
     replica.partition->Append(
-        {.batch = data.records.value_or(Slice{}),
-         .acks = acks_,
-         .produce_version = context_.version},
-        [self = shared_from_this(), place, id = topic->id, index = data.index](
-            AppendResult result) { self->OnAppended(place, id, index, std::move(result)); });
+        {.batch = std::move(batch), .acks = acks_, .produce_version = context_.version},
+        [self = shared_from_this(), place, sent](AppendResult result) {
+          self->OnAppended(place, sent, std::move(result));
+        });
   }
 
   // What can be seen without the partition; the batch is the partition's to check.
@@ -107,14 +122,18 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     failed_ = true;
   }
 
-  void OnAppended(Place place, const Uuid& topic, std::int32_t partition, AppendResult result) {
+  void OnAppended(Place place, const SentBatch& sent, AppendResult result) {
     if (finished_) return;
     Appended& out = At(place);
     out.error_code = result.error;
     out.base_offset = result.base_offset;
     out.log_append_time_ms = result.log_append_time_ms;
     out.log_start_offset = result.log_start_offset;
-    if (result.error != KafkaError::kNone) {
+    if (result.error == KafkaError::kNone) {
+      TopicTraffic::Counts& counts = context_.traffic->Of(sent.topic);
+      counts.produced_bytes += sent.bytes;
+      counts.produced_records += static_cast<std::uint64_t>(sent.records);
+    } else {
       failed_ = true;
       out.error_message =
           result.text.empty() ? std::string(kafka::Text(result.error)) : result.text;
@@ -123,7 +142,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
         refused.batch_index = record.index;
         refused.batch_index_error_message = std::move(record.text);
       }
-      if (result.error == KafkaError::kNotLeaderOrFollower) AddHint(place, topic, partition);
+      if (result.error == KafkaError::kNotLeaderOrFollower)
+        AddHint(place, sent.topic, sent.partition);
     }
     --waiting_;
     if (waiting_ == 0 && all_started_) Finish();
@@ -156,7 +176,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     finished_ = true;
     services_.loop->Cancel(timer_);
     if (acks_ != Acks::kNone) return reply_(response_);
-    if (failed_) return reply_.Close("a batch with acks=0 was refused");
+    if (failed_) return reply_.Close("a batch with acks=0 was refused", response_);
     reply_.Nothing();
   }
 

@@ -6,6 +6,7 @@
 
 #include "base/planted.h"
 #include "broker/api/lookup.h"
+#include "broker/metrics/topic_traffic.h"
 
 namespace kronika::broker {
 namespace {
@@ -221,6 +222,10 @@ void FetchCall::Finish() {
   services_.loop->Cancel(timer_);
   places_.clear();
   connection_place_.Leave();
+  for (const Target& target : targets_) {
+    const std::size_t bytes = target.out->records ? TotalSize(*target.out->records) : 0;
+    if (bytes > 0) context_.traffic->Of(target.topic).fetched_bytes += bytes;
+  }
   done_(response_);
 }
 

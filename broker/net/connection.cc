@@ -60,6 +60,7 @@ void Connection::Start() {
 void Connection::OnReceived(std::size_t count) {
   if (closed_) return;
   receiving_ = false;
+  last_read_ = Now();
   account_->Received(count);
   reader_.Commit(count);
   starved_ = false;
@@ -68,12 +69,17 @@ void Connection::OnReceived(std::size_t count) {
 
 void Connection::OnSent() {
   if (closed_) return;
-  for (; sending_ > 0; --sending_) {
-    bytes_in_flight_ -= slots_.front().request_bytes + slots_.front().reply_bytes;
-    slots_.pop_front();
-  }
+  const Instant now = Now();
+  for (; sending_ > 0; --sending_) FinishOldest(now);
   pieces_.clear();
   Pump();
+}
+
+void Connection::FinishOldest(Instant now) {
+  const Slot& slot = slots_.front();
+  bytes_in_flight_ -= slot.request_bytes + slot.reply_bytes;
+  if (times_ != nullptr) times_->Add(slot.api_key, slot.moments, now);
+  slots_.pop_front();
 }
 
 void Connection::OnLost() {
@@ -131,6 +137,10 @@ void Connection::StartRequests() {
 void Connection::StartRequest(Slice frame) {
   const std::uint64_t number = next_number_++;
   slots_.push_back({.number = number, .request_bytes = frame.size()});
+  Slot& slot = slots_.back();  // stays while the sink is called: this runs inside Pump()
+  if (frame.size() >= sizeof slot.api_key)
+    slot.api_key = LoadBe<std::int16_t>(frame.bytes().data());
+  slot.moments = {.read = last_read_, .started = Now()};
   bytes_in_flight_ += frame.size();
   unanswered_bytes_ += frame.size();
   account_->RequestIsWhole();
@@ -138,6 +148,7 @@ void Connection::StartRequest(Slice frame) {
     ticket.Finish(std::move(outcome));
   };
   sink_->Handle(peer_, std::move(frame), std::move(done));
+  slot.moments.handled = Now();
 }
 
 void Connection::Complete(std::uint64_t number, Outcome outcome) {
@@ -156,6 +167,7 @@ void Connection::Complete(std::uint64_t number, Outcome outcome) {
   }
   if (outcome.kind == Outcome::Kind::kClose) refused_ = true;
   slot.outcome = std::move(outcome);
+  slot.moments.answered = Now();
   Pump();
 }
 
@@ -166,7 +178,7 @@ bool Connection::SendDue() {
   bool made_room = false;
   std::size_t bytes = 0;
   while (sending_ < slots_.size()) {
-    const Slot& slot = slots_[sending_];
+    Slot& slot = slots_[sending_];
     if (!slot.outcome.has_value()) break;
     const bool is_reply = slot.outcome->kind == Outcome::Kind::kReply;
     if (!is_reply && sending_ > 0) break;
@@ -174,10 +186,10 @@ bool Connection::SendDue() {
       Close(slot.outcome->reason);
       return false;
     }
+    slot.moments.due = Now();
     if (!is_reply) {
       made_room = true;
-      bytes_in_flight_ -= slot.request_bytes;
-      slots_.pop_front();
+      FinishOldest(slot.moments.due);
       continue;
     }
     if (sending_ > 0 &&

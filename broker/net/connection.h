@@ -12,8 +12,8 @@
 //    after it. A reply that fits into no frame does the same.
 // 4. Nothing is read without room in the memory that all connections share (request_memory.h). A
 //    request's bytes are charged there as they arrive, until it is answered.
-// 5. Pure protocol logic: one loop, no clock, no socket; at most one Receive and one Send are
-//    outstanding.
+// 5. Pure protocol logic: one loop, no socket, and a clock only to measure; at most one Receive and
+//    one Send are outstanding.
 //
 // Source: Kafka protocol guide ("Network"); order and pipelining as KAFKA-internal muting gives it
 // to clients.
@@ -34,6 +34,7 @@
 #include "base/frame_reader.h"
 #include "broker/net/request_memory.h"
 #include "broker/net/request_sink.h"
+#include "broker/net/request_times.h"
 
 namespace kronika::broker::net {
 
@@ -52,6 +53,8 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
              std::shared_ptr<RequestMemory> memory);
   ~Connection();
 
+  // Before Start(); `times` lives as long as the sink. Without it no clock is read.
+  void MeasureInto(RequestTimes* times) { times_ = times; }
   void Start();
   void OnReceived(std::size_t count);
   void OnSent();
@@ -74,17 +77,21 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
     std::size_t reply_bytes = 0;
     std::optional<Outcome> outcome = {};
     std::array<std::byte, 4> size_field = {};
+    std::int16_t api_key = 0;
+    RequestMoments moments = {};
   };
 
   // Answers for a completion that the sink dropped.
   class Ticket;
 
+  Instant Now() const { return times_ != nullptr ? times_->Now() : Instant{}; }
   void Pump();
   void StartRequests();
   bool MayStart(std::size_t frame_bytes) const;
   void StartRequest(Slice frame);
   void Complete(std::uint64_t number, Outcome outcome);
   bool SendDue();
+  void FinishOldest(Instant now);
   void SettleMemory();
   void ReceiveMore();
   void Close(std::string reason);
@@ -94,6 +101,8 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   const Peer peer_;
   ByteStream* const stream_;
   RequestSink* const sink_;
+  RequestTimes* times_ = nullptr;
+  Instant last_read_;  // nothing is read while a whole frame waits
   FrameReader reader_;
   const std::shared_ptr<RequestAccount> account_;
   std::deque<Slot> slots_;  // requests under way, oldest first; the first `sending_` are being sent

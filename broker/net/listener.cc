@@ -38,10 +38,9 @@ class Session final : public ByteStream, public std::enable_shared_from_this<Ses
                  .sent = [this](std::size_t count) { OnSent(count); },
                  .lost = [this] { Abandon(); }}) {}
 
-  void Start(Peer peer, ConnectionLimits limits, RequestSink* sink,
-             std::shared_ptr<RequestMemory> memory) {
-    connection_ =
-        std::make_shared<Connection>(limits, std::move(peer), this, sink, std::move(memory));
+  void Start(Peer peer, ConnectionLimits limits, RequestSink* sink, const ListenerPlace& shared) {
+    connection_ = std::make_shared<Connection>(limits, std::move(peer), this, sink, shared.memory);
+    connection_->MeasureInto(shared.times);
     connection_->Start();
   }
 
@@ -198,7 +197,7 @@ void TcpListener::Admit(tcp::socket socket) {
                   .address = host + ":" + std::to_string(remote.port()),
                   .host = host,
                   .listener = options_.name},
-                 options_.limits, sink_, place_.memory);
+                 options_.limits, sink_, place_);
   if (sessions_.size() == 1) ArmIdleTimer();
 }
 

@@ -62,6 +62,7 @@ struct ListenerPlace {
   Log* log = nullptr;
   std::shared_ptr<RequestMemory> memory;  // of all listeners
   std::shared_ptr<ClientDescriptors> descriptors = std::make_shared<ClientDescriptors>();
+  RequestTimes* times = nullptr;  // of all listeners; none: nothing is measured
 };
 
 class Listener {

@@ -27,6 +27,10 @@ std::string EmitTableHeader(const std::vector<Schema>& schemas);
 std::string EmitTableSource(const std::vector<Schema>& schemas);
 std::string EmitAdvertised(const std::vector<Schema>& schemas);
 
+// response_errors.h and response_errors.cc.
+std::string EmitResponseErrorsHeader(const std::vector<Schema>& schemas);
+std::string EmitResponseErrorsSource(const std::vector<Schema>& schemas);
+
 // errors.h and errors.cc.
 std::string EmitErrorsHeader(const std::vector<ErrorEntry>& errors);
 std::string EmitErrorsSource(const std::vector<ErrorEntry>& errors);

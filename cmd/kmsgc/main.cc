@@ -1,7 +1,7 @@
 // kmsgc: turns schema texts into C++.
 //
 //   kmsgc message FILE.kmsg OUT_DIR         writes <file>.h and <file>.cc
-//   kmsgc table   OUT_DIR FILE.kmsg...      writes api_table.h, api_table.cc and advertised.h
+//   kmsgc table   OUT_DIR FILE.kmsg...      writes api_table.*, response_errors.* and advertised.h
 //   kmsgc layout  OUT_DIR FILE.kmsg...      writes layouts.cc
 //   kmsgc errors  errors.list OUT_DIR       writes errors.h and errors.cc
 //   kmsgc describe FILE.kmsg...             prints every field as it was understood
@@ -78,6 +78,8 @@ bool RunTable(const std::string& out_dir, const std::vector<std::string>& files)
   const auto schemas = LoadAll(files);
   return schemas && WriteFile(out_dir + "/api_table.h", EmitTableHeader(*schemas)) &&
          WriteFile(out_dir + "/api_table.cc", EmitTableSource(*schemas)) &&
+         WriteFile(out_dir + "/response_errors.h", EmitResponseErrorsHeader(*schemas)) &&
+         WriteFile(out_dir + "/response_errors.cc", EmitResponseErrorsSource(*schemas)) &&
          WriteFile(out_dir + "/advertised.h", EmitAdvertised(*schemas));
 }
 

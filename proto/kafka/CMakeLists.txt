@@ -3,7 +3,7 @@ set(generated ${CMAKE_BINARY_DIR}/generated/proto/kafka)
 file(MAKE_DIRECTORY ${generated})
 file(GLOB schemas CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.kmsg)
 
-set(sources ${generated}/errors.cc ${generated}/api_table.cc)
+set(sources ${generated}/errors.cc ${generated}/api_table.cc ${generated}/response_errors.cc)
 foreach(schema ${schemas})
   get_filename_component(name ${schema} NAME_WE)
   add_custom_command(OUTPUT ${generated}/${name}.h ${generated}/${name}.cc
@@ -16,6 +16,7 @@ add_custom_command(OUTPUT ${generated}/errors.h ${generated}/errors.cc
   COMMAND kmsgc errors ${CMAKE_CURRENT_SOURCE_DIR}/errors.list ${generated}
   DEPENDS kmsgc errors.list)
 add_custom_command(OUTPUT ${generated}/api_table.h ${generated}/api_table.cc ${generated}/advertised.h
+    ${generated}/response_errors.h ${generated}/response_errors.cc
   COMMAND kmsgc table ${generated} ${schemas}
   DEPENDS kmsgc ${schemas})
 add_custom_command(OUTPUT ${generated}/layouts.cc

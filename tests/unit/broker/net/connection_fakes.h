@@ -48,6 +48,7 @@ struct FakeStream final : ByteStream {
 struct FakeSink final : RequestSink {
   void Handle(const Peer&, Slice frame, Completion done) override {
     requests.emplace_back(frame.text());
+    if (while_handling) while_handling();
     if (answer_at_once) {
       done(Outcome::Reply({frame}));
     } else {
@@ -64,6 +65,7 @@ struct FakeSink final : RequestSink {
 
   std::vector<std::string> requests;
   std::map<std::size_t, Completion> waiting;
+  std::function<void()> while_handling;
   bool answer_at_once = false;
   int closes = 0;
   int hurries = 0;

@@ -18,9 +18,19 @@ class ConnectionTest : public testing::Test {
  protected:
   void Open(ConnectionLimits limits = {}) {
     connection = std::make_shared<Connection>(limits, Peer{.id = 1}, &stream, &sink, memory);
+    connection->MeasureInto(&times);
     connection->Start();
   }
   std::size_t Give(std::string_view bytes) { return Feed(*connection, stream, bytes); }
+  void Pass(int seconds) { now = now + std::chrono::seconds(seconds); }
+  // The parts and then the total, of the requests whose first two bytes are `letter`.
+  std::vector<double> SecondsOf(char letter) const {
+    const ApiTimes& api = times.by_api().at(static_cast<std::int16_t>(letter * 0x101));
+    std::vector<double> out;
+    for (const auto& part : api.parts) out.push_back(part.sum_seconds);
+    out.push_back(api.total.sum_seconds);
+    return out;
+  }
   void FinishSend() {
     ASSERT_TRUE(stream.sending);
     stream.sending = false;
@@ -32,6 +42,8 @@ class ConnectionTest : public testing::Test {
   SimLoop loop{scheduler};
   std::shared_ptr<RequestMemory> memory =
       std::make_shared<RequestMemory>(&loop, &NullLog(), RequestMemoryOptions{});
+  Instant now;
+  RequestTimes times{[this] { return now; }};
   FakeStream stream;
   FakeSink sink;
   std::shared_ptr<Connection> connection;
@@ -193,6 +205,31 @@ TEST_F(ConnectionTest, LargeRepliesAreSentOneByOne) {
   EXPECT_EQ(stream.sent.size(), large.size() + 4);
   FinishSend();
   EXPECT_EQ(stream.sends, 2);
+}
+
+TEST_F(ConnectionTest, ARequestsTimeIsSplitIntoItsParts) {
+  Open();
+  sink.while_handling = [this] { Pass(1); };
+  Pass(100);
+  Give(Framed("aa") + Framed("bb"));
+  Pass(2);
+  sink.Reply(1, "B");
+  Pass(4);
+  sink.Reply(0, "A");
+  Pass(8);
+  FinishSend();
+  EXPECT_EQ(SecondsOf('a'), (std::vector<double>{0, 1, 7, 0, 8, 16}));
+  EXPECT_EQ(SecondsOf('b'), (std::vector<double>{1, 1, 2, 4, 8, 16}));
+}
+
+TEST_F(ConnectionTest, ARequestWithoutAReplyIsTimedAndARefusedOneIsNot) {
+  Open();
+  Give(Framed("aa") + Framed("bb"));
+  Pass(3);
+  sink.waiting.at(0)(Outcome::NoReply());
+  sink.waiting.at(1)(Outcome::Close("an unknown key"));
+  EXPECT_EQ(SecondsOf('a'), (std::vector<double>{0, 0, 3, 0, 0, 3}));
+  EXPECT_EQ(times.by_api().size(), 1u);
 }
 
 }  // namespace

@@ -1,0 +1,35 @@
+// The metrics of the whole cluster as one broker sees it: brokers, topics, and the partitions that
+// are not well.
+//
+// Called on the broker's loop, at a scrape; it wakes no group and sends nothing. Invariants:
+// 1. Every broker counts all partitions. If only leaders or the controller counted, as in Kafka,
+//    nobody would count once a majority is gone.
+// 2. A leader's last word outlives it, so it is believed only while the leader and a majority of
+//    the voters are alive.
+// 3. A partition without a leader has no in-sync replicas: it is under-replicated, under its
+//    minimum and unwritable, too.
+#pragma once
+
+#include <map>
+
+#include "broker/admin/metrics.h"
+#include "broker/leadership_view.h"
+#include "broker/partition/partition.h"
+#include "metadata/config_definition.h"
+#include "metadata/image.h"
+#include "raft/disk_room.h"
+
+namespace kronika::broker {
+
+struct ClusterView {
+  BrokerId self;
+  const metadata::Image& image;
+  const LeadershipView& leadership;
+  Partitions& replicas;
+  std::map<BrokerId, raft::DiskRoom> alive;  // brokers, with the room on their disks
+  metadata::ConfigMap topic_defaults = {};   // in force
+};
+
+void CollectCluster(admin::MetricsText& out, const ClusterView& view);
+
+}  // namespace kronika::broker
