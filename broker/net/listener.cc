@@ -104,7 +104,6 @@ class TcpListener final : public Listener {
   ListenerStats stats_;
   Rarely refusals_told_;
   Rarely failures_told_;
-  std::uint64_t last_connection_id_ = 0;
   TimerId idle_timer_;
   TimerId accept_timer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
@@ -193,7 +192,7 @@ void TcpListener::Admit(tcp::socket socket) {
       this, SocketPlace{*place_.io, *place_.loop, place_.writers}, std::move(connected));
   session->last_move = place_.loop->Now();
   session->place = sessions_.insert(sessions_.end(), session);
-  session->Start({.id = ++last_connection_id_,
+  session->Start({.id = ++place_.descriptors->last_connection_id,
                   .address = host + ":" + std::to_string(remote.port()),
                   .host = host,
                   .listener = options_.name},

@@ -52,6 +52,7 @@ struct ListenerStats {
 struct ClientDescriptors {
   std::size_t connections_max = SIZE_MAX;
   std::size_t open = 0;
+  std::uint64_t last_connection_id = 0;  // the sink tells all listeners' connections apart by it
 };
 
 // What a listener runs on; all of it outlives the listener. `io` is the loop's own.

@@ -18,11 +18,13 @@ constexpr Duration kLimit = std::chrono::seconds(5);
 struct EchoSink final : RequestSink {
   void Handle(const Peer& peer, Slice frame, Completion done) override {
     host = peer.host;
+    ids.push_back(peer.id);
     done(Outcome::Reply({std::move(frame)}));
   }
   void OnClosed(const Peer&) override { ++closes; }
   void OnHurry(const Peer&) override {}
   std::string host;
+  std::vector<std::uint64_t> ids;
   int closes = 0;
 };
 
@@ -68,6 +70,18 @@ TEST_F(ListenerTest, CarriesFramesBothWays) {
   EXPECT_EQ(sink.host, "127.0.0.1");
   EXPECT_EQ(listener->stats().bytes_in, sent.size());
   EXPECT_TRUE(Until([&] { return listener->stats().bytes_out == sent.size(); }));
+}
+
+TEST_F(ListenerTest, ConnectionsOfTwoListenersHaveDifferentIds) {
+  Open();
+  std::unique_ptr<Listener> other;
+  Open({}, other);
+  ASSERT_TRUE(other->Serve(sink));
+  SocketClient first(listener->port()), second(other->port());
+  first.Send(Framed("a"));
+  second.Send(Framed("b"));
+  ASSERT_TRUE(Until([&] { return sink.ids.size() == 2; }));
+  EXPECT_NE(sink.ids[0], sink.ids[1]);
 }
 
 TEST_F(ListenerTest, ClosesAMalformedConnectionAndKeepsTheOthers) {
