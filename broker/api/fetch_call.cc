@@ -25,6 +25,7 @@ std::size_t NotNegative(std::int32_t value) {
 void FetchCall::Start(const Services& services, const RequestContext& context,
                       const kafka::FetchRequest& request, FetchDone done) {
   const auto call = std::make_shared<FetchCall>(services, context, request, std::move(done));
+  context.connection->waiting.Join(call->connection_place_);
   call->AddTargets(request);
   call->ReadAll();
 }
@@ -178,7 +179,9 @@ void FetchCall::SendElsewhere(Target& target, BrokerId nearer, const PartitionSt
 void FetchCall::OnAllRead() {
   if (must_answer_ || bytes_read_ >= bytes_min_) return Finish();
   if (changed_ || bytes_read_ + bytes_grown_ >= bytes_min_) return ReadAgainSoon();
+  if (!connection_place_.waiting()) return Drop();  // the connection ended during a read
   is_parked_ = true;
+  has_waited_ = true;
   context_.connection->waiting.Join(connection_place_);
   if (timer_.value == 0) {
     timer_ = services_.loop->RunAt(deadline_, [self = shared_from_this()] { self->OnTimeOver(); });

@@ -55,11 +55,16 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
    private:
     FetchCall* const call_;
   };
+  // Until the fetch first waits, the place only shows whether the connection is still there.
   class ConnectionPlace final : public Waiter {
    public:
     explicit ConnectionPlace(FetchCall* call) : call_(call) {}
-    void OnAppended(std::uint64_t) override { call_->Hurry(); }
-    void OnChanged() override { call_->Drop(); }
+    void OnAppended(std::uint64_t) override {
+      if (call_->has_waited_) call_->Hurry();
+    }
+    void OnChanged() override {
+      if (call_->has_waited_) call_->Drop();
+    }
 
    private:
     FetchCall* const call_;
@@ -113,6 +118,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   bool must_answer_ = false;       // this round is the last: an error, a change, or no time left
   bool changed_ = false;           // a partition said so; the next round is the last
   bool is_parked_ = false;
+  bool has_waited_ = false;
   bool read_is_posted_ = false;
   bool finished_ = false;
 };

@@ -271,6 +271,17 @@ TEST_F(FetchTest, EndsWithItsConnection) {
   EXPECT_FALSE(IsAnswered(position));
 }
 
+TEST_F(FetchTest, DoesNotWaitOnAConnectionThatEndedDuringTheRead) {
+  FakePartition& partition = cluster.At(topic, 0);
+  partition.hold_reads = true;
+  cluster.Send(MakeRequest({{"t", 0}}, {.wait_ms = 1'000'000}), 11);
+  cluster.dispatcher->OnClosed(cluster.peer);
+  const auto pending = cluster.scheduler.pending();
+  partition.held_reads.front().second({.high_watermark = 0});
+  EXPECT_TRUE(partition.waiters().empty());
+  EXPECT_EQ(cluster.scheduler.pending(), pending);
+}
+
 // Fails with the planted bug fetch-waits-on-memory: its bytes are held until its time is over.
 TEST_F(FetchTest, AnswersWhatThereIsWhenMemoryIsShort) {
   Fill(0, 1);
