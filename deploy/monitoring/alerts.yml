@@ -1,0 +1,153 @@
+# Prometheus' alert rules for Kronika; docs/alerts.md says what to do at each. The label `job` names the cluster.
+# After a change: promtool test rules alerts_test.yml
+groups:
+  - name: kronika
+    rules:
+      - alert: KronikaBrokerDown
+        expr: up{job=~"kronika.*"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Broker {{ $labels.instance }} does not answer"
+          runbook: docs/alerts.md#kronikabrokerdown
+
+      - alert: KronikaBrokerNotReady
+        expr: kronika_ready == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.instance }} runs but is not ready"
+          runbook: docs/alerts.md#kronikabrokernotready
+
+      - alert: KronikaBrokerRestarting
+        expr: changes(process_start_time_seconds{job=~"kronika.*"}[30m]) >= 3
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.instance }} restarted {{ $value }} times in 30 minutes"
+          runbook: docs/alerts.md#kronikabrokerrestarting
+
+      - alert: KronikaPeerDisconnected
+        expr: kronika_peer_connected == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.instance }} has no connection to broker {{ $labels.peer }}"
+          runbook: docs/alerts.md#kronikapeerdisconnected
+
+      - alert: KronikaNoController
+        expr: max by (job) (kronika_controller_id) < 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No broker of {{ $labels.job }} knows a controller"
+          runbook: docs/alerts.md#kronikanocontroller
+
+      # Every broker counts the partitions of the whole cluster. A broker that is cut off sees them all fail,
+      # so brokers that are not ready are believed only when no broker is ready.
+      - alert: KronikaPartitionsLeaderless
+        expr: |
+          (max by (job) (kronika_cluster_partitions_leaderless and kronika_ready == 1)
+           or max by (job) (kronika_cluster_partitions_leaderless)) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions of {{ $labels.job }} have no leader"
+          runbook: docs/alerts.md#kronikapartitionsleaderless
+
+      - alert: KronikaPartitionsUnwritable
+        expr: |
+          (max by (job) (kronika_cluster_partitions_unwritable and kronika_ready == 1)
+           or max by (job) (kronika_cluster_partitions_unwritable)) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions of {{ $labels.job }} take no records with acks=all"
+          runbook: docs/alerts.md#kronikapartitionsunwritable
+
+      - alert: KronikaPartitionsUnderMinIsr
+        expr: |
+          (max by (job) (kronika_cluster_partitions_under_min_isr and kronika_ready == 1)
+           or max by (job) (kronika_cluster_partitions_under_min_isr)) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} partitions of {{ $labels.job }} have fewer in-sync replicas than min.insync.replicas"
+          runbook: docs/alerts.md#kronikapartitionsunderminisr
+
+      - alert: KronikaPartitionsUnderReplicated
+        expr: |
+          (max by (job) (kronika_cluster_partitions_under_replicated and kronika_ready == 1)
+           or max by (job) (kronika_cluster_partitions_under_replicated)) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} partitions of {{ $labels.job }} have a replica that is not in sync"
+          runbook: docs/alerts.md#kronikapartitionsunderreplicated
+
+      - alert: KronikaDiskFilling
+        expr: kronika_disk_free_bytes / kronika_disk_total_bytes < 0.15
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Less than 15% of the disk of broker {{ $labels.instance }} is free"
+          runbook: docs/alerts.md#kronikadiskfilling
+
+      - alert: KronikaDiskLow
+        expr: kronika_disk_low == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Broker {{ $labels.instance }} refuses records because its disk is nearly full"
+          runbook: docs/alerts.md#kronikadisklow
+
+      - alert: KronikaReplicaDamaged
+        expr: kronika_replicas_fenced > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} replicas on broker {{ $labels.instance }} are damaged and not repaired"
+          runbook: docs/alerts.md#kronikareplicadamaged
+
+      - alert: KronikaProduceErrors
+        expr: sum by (job, error) (rate(kronika_request_errors_total{api="Produce", error!="NOT_LEADER_OR_FOLLOWER"}[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Producers of {{ $labels.job }} keep getting {{ $labels.error }}"
+          runbook: docs/alerts.md#kronikaproduceerrors
+
+      - alert: KronikaProduceSlow
+        expr: histogram_quantile(0.99, rate(kronika_request_duration_seconds_bucket{api="Produce"}[5m])) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over 1% of the Produce requests at broker {{ $labels.instance }} take more than a second"
+          runbook: docs/alerts.md#kronikaproduceslow
+
+      - alert: KronikaConnectionsRefused
+        expr: rate(kronika_connections_refused_total[2m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.instance }} refuses client connections"
+          runbook: docs/alerts.md#kronikaconnectionsrefused
+
+      - alert: KronikaRequestMemoryFull
+        expr: kronika_request_memory_waiting > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} connections of broker {{ $labels.instance }} wait for request memory"
+          runbook: docs/alerts.md#kronikarequestmemoryfull
+
+      - alert: KronikaConsumerGroupFallsBehind
+        expr: |
+          max by (job, group) (
+            kronika_consumer_group_lag > 10000
+            and deriv(kronika_consumer_group_lag[10m]) > 0
+            and kronika_consumer_group_members > 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The lag of consumer group {{ $labels.group }} keeps growing"
+          runbook: docs/alerts.md#kronikaconsumergroupfallsbehind

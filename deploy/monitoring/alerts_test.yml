@@ -1,0 +1,280 @@
+# Tests of alerts.yml: each alert is silent a minute before its time, then fires for the sick series alone.
+#   promtool test rules alerts_test.yml
+rule_files:
+  - alerts.yml
+evaluation_interval: 1m
+
+tests:
+  # Targets of other jobs are no brokers.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="kronika", instance="a"}', values: '0x30'}
+      - {series: 'up{job="kronika", instance="b"}', values: '1x30'}
+      - {series: 'up{job="other", instance="c"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: KronikaBrokerDown, eval_time: 0m, exp_alerts: []}
+      - alertname: KronikaBrokerDown
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika, instance: a}
+            exp_annotations:
+              summary: Broker a does not answer
+              runbook: docs/alerts.md#kronikabrokerdown
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_ready{job="kronika", instance="a"}', values: '0x30'}
+      - {series: 'kronika_ready{job="kronika", instance="b"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: KronikaBrokerNotReady, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaBrokerNotReady
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a}
+            exp_annotations:
+              summary: Broker a runs but is not ready
+              runbook: docs/alerts.md#kronikabrokernotready
+
+  - interval: 1m
+    input_series:
+      - {series: 'process_start_time_seconds{job="kronika", instance="a"}', values: '1 2 3 4'}
+      - {series: 'process_start_time_seconds{job="kronika", instance="b"}', values: '1 1 2 2'}
+    alert_rule_test:
+      - {alertname: KronikaBrokerRestarting, eval_time: 2m, exp_alerts: []}
+      - alertname: KronikaBrokerRestarting
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a}
+            exp_annotations:
+              summary: Broker a restarted 3 times in 30 minutes
+              runbook: docs/alerts.md#kronikabrokerrestarting
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_peer_connected{job="kronika", instance="a", peer="3"}', values: '0x30'}
+      - {series: 'kronika_peer_connected{job="kronika", instance="b", peer="3"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: KronikaPeerDisconnected, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaPeerDisconnected
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a, peer: "3"}
+            exp_annotations:
+              summary: Broker a has no connection to broker 3
+              runbook: docs/alerts.md#kronikapeerdisconnected
+
+  # One broker that knows a controller is enough, also one with the id 0.
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_controller_id{job="kronika", instance="a"}', values: '-1x30'}
+      - {series: 'kronika_controller_id{job="kronika", instance="b"}', values: '0x4 -1x30'}
+    alert_rule_test:
+      - {alertname: KronikaNoController, eval_time: 5m, exp_alerts: []}
+      - alertname: KronikaNoController
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika}
+            exp_annotations:
+              summary: No broker of kronika knows a controller
+              runbook: docs/alerts.md#kronikanocontroller
+
+  # A cluster without a ready broker is believed; a broker that is cut off from ready ones is not.
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_cluster_partitions_leaderless{job="kronika", instance="a"}', values: '4x30'}
+      - {series: 'kronika_ready{job="kronika", instance="a"}', values: '0x30'}
+      - {series: 'kronika_cluster_partitions_leaderless{job="kronika-2", instance="b"}', values: '9x30'}
+      - {series: 'kronika_ready{job="kronika-2", instance="b"}', values: '0x30'}
+      - {series: 'kronika_cluster_partitions_leaderless{job="kronika-2", instance="c"}', values: '0x30'}
+      - {series: 'kronika_ready{job="kronika-2", instance="c"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: KronikaPartitionsLeaderless, eval_time: 0m, exp_alerts: []}
+      - alertname: KronikaPartitionsLeaderless
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika}
+            exp_annotations:
+              summary: 4 partitions of kronika have no leader
+              runbook: docs/alerts.md#kronikapartitionsleaderless
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_cluster_partitions_unwritable{job="kronika", instance="a"}', values: '4x30'}
+      - {series: 'kronika_ready{job="kronika", instance="a"}', values: '0x30'}
+      - {series: 'kronika_cluster_partitions_unwritable{job="kronika-2", instance="b"}', values: '9x30'}
+      - {series: 'kronika_ready{job="kronika-2", instance="b"}', values: '0x30'}
+      - {series: 'kronika_cluster_partitions_unwritable{job="kronika-2", instance="c"}', values: '0x30'}
+      - {series: 'kronika_ready{job="kronika-2", instance="c"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: KronikaPartitionsUnwritable, eval_time: 0m, exp_alerts: []}
+      - alertname: KronikaPartitionsUnwritable
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika}
+            exp_annotations:
+              summary: 4 partitions of kronika take no records with acks=all
+              runbook: docs/alerts.md#kronikapartitionsunwritable
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_cluster_partitions_under_min_isr{job="kronika", instance="a"}', values: '4x30'}
+      - {series: 'kronika_ready{job="kronika", instance="a"}', values: '0x30'}
+      - {series: 'kronika_cluster_partitions_under_min_isr{job="kronika-2", instance="b"}', values: '9x30'}
+      - {series: 'kronika_ready{job="kronika-2", instance="b"}', values: '0x30'}
+      - {series: 'kronika_cluster_partitions_under_min_isr{job="kronika-2", instance="c"}', values: '0x30'}
+      - {series: 'kronika_ready{job="kronika-2", instance="c"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: KronikaPartitionsUnderMinIsr, eval_time: 0m, exp_alerts: []}
+      - alertname: KronikaPartitionsUnderMinIsr
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika}
+            exp_annotations:
+              summary: 4 partitions of kronika have fewer in-sync replicas than min.insync.replicas
+              runbook: docs/alerts.md#kronikapartitionsunderminisr
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_cluster_partitions_under_replicated{job="kronika", instance="a"}', values: '4x30'}
+      - {series: 'kronika_ready{job="kronika", instance="a"}', values: '0x30'}
+      - {series: 'kronika_cluster_partitions_under_replicated{job="kronika-2", instance="b"}', values: '9x30'}
+      - {series: 'kronika_ready{job="kronika-2", instance="b"}', values: '0x30'}
+      - {series: 'kronika_cluster_partitions_under_replicated{job="kronika-2", instance="c"}', values: '0x30'}
+      - {series: 'kronika_ready{job="kronika-2", instance="c"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: KronikaPartitionsUnderReplicated, eval_time: 9m, exp_alerts: []}
+      - alertname: KronikaPartitionsUnderReplicated
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika}
+            exp_annotations:
+              summary: 4 partitions of kronika have a replica that is not in sync
+              runbook: docs/alerts.md#kronikapartitionsunderreplicated
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_disk_free_bytes{job="kronika", instance="a"}', values: '14x30'}
+      - {series: 'kronika_disk_free_bytes{job="kronika", instance="b"}', values: '16x30'}
+      - {series: 'kronika_disk_total_bytes{job="kronika", instance="a"}', values: '100x30'}
+      - {series: 'kronika_disk_total_bytes{job="kronika", instance="b"}', values: '100x30'}
+    alert_rule_test:
+      - {alertname: KronikaDiskFilling, eval_time: 9m, exp_alerts: []}
+      - alertname: KronikaDiskFilling
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a}
+            exp_annotations:
+              summary: Less than 15% of the disk of broker a is free
+              runbook: docs/alerts.md#kronikadiskfilling
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_disk_low{job="kronika", instance="a"}', values: '1x30'}
+      - {series: 'kronika_disk_low{job="kronika", instance="b"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: KronikaDiskLow, eval_time: 0m, exp_alerts: []}
+      - alertname: KronikaDiskLow
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika, instance: a}
+            exp_annotations:
+              summary: Broker a refuses records because its disk is nearly full
+              runbook: docs/alerts.md#kronikadisklow
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_replicas_fenced{job="kronika", instance="a"}', values: '2x30'}
+      - {series: 'kronika_replicas_fenced{job="kronika", instance="b"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: KronikaReplicaDamaged, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaReplicaDamaged
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika, instance: a}
+            exp_annotations:
+              summary: 2 replicas on broker a are damaged and not repaired
+              runbook: docs/alerts.md#kronikareplicadamaged
+
+  # Leaders that move, a single burst and other APIs raise nothing.
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_request_errors_total{job="kronika", instance="a", api="Produce", error="MESSAGE_TOO_LARGE"}', values: '1+1x30'}
+      - {series: 'kronika_request_errors_total{job="kronika", instance="a", api="Produce", error="NOT_LEADER_OR_FOLLOWER"}', values: '1+1x30'}
+      - {series: 'kronika_request_errors_total{job="kronika", instance="a", api="Produce", error="REQUEST_TIMED_OUT"}', values: '1 900x30'}
+      - {series: 'kronika_request_errors_total{job="kronika", instance="a", api="Fetch", error="OFFSET_OUT_OF_RANGE"}', values: '1+1x30'}
+    alert_rule_test:
+      - {alertname: KronikaProduceErrors, eval_time: 10m, exp_alerts: []}
+      - alertname: KronikaProduceErrors
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, error: MESSAGE_TOO_LARGE}
+            exp_annotations:
+              summary: Producers of kronika keep getting MESSAGE_TOO_LARGE
+              runbook: docs/alerts.md#kronikaproduceerrors
+
+  # 2% are slow at a, and 0.5% at b.
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_request_duration_seconds_bucket{job="kronika", instance="a", api="Produce", le="1"}', values: '0+980x30'}
+      - {series: 'kronika_request_duration_seconds_bucket{job="kronika", instance="a", api="Produce", le="2.5"}', values: '0+1000x30'}
+      - {series: 'kronika_request_duration_seconds_bucket{job="kronika", instance="a", api="Produce", le="+Inf"}', values: '0+1000x30'}
+      - {series: 'kronika_request_duration_seconds_bucket{job="kronika", instance="b", api="Produce", le="1"}', values: '0+995x30'}
+      - {series: 'kronika_request_duration_seconds_bucket{job="kronika", instance="b", api="Produce", le="2.5"}', values: '0+1000x30'}
+      - {series: 'kronika_request_duration_seconds_bucket{job="kronika", instance="b", api="Produce", le="+Inf"}', values: '0+1000x30'}
+    alert_rule_test:
+      - {alertname: KronikaProduceSlow, eval_time: 10m, exp_alerts: []}
+      - alertname: KronikaProduceSlow
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a, api: Produce}
+            exp_annotations:
+              summary: Over 1% of the Produce requests at broker a take more than a second
+              runbook: docs/alerts.md#kronikaproduceslow
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_connections_refused_total{job="kronika", instance="a"}', values: '0+5x30'}
+      - {series: 'kronika_connections_refused_total{job="kronika", instance="b"}', values: '70x30'}
+    alert_rule_test:
+      - {alertname: KronikaConnectionsRefused, eval_time: 5m, exp_alerts: []}
+      - alertname: KronikaConnectionsRefused
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a}
+            exp_annotations:
+              summary: Broker a refuses client connections
+              runbook: docs/alerts.md#kronikaconnectionsrefused
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_request_memory_waiting{job="kronika", instance="a"}', values: '7x30'}
+      - {series: 'kronika_request_memory_waiting{job="kronika", instance="b"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: KronikaRequestMemoryFull, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaRequestMemoryFull
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a}
+            exp_annotations:
+              summary: 7 connections of broker a wait for request memory
+              runbook: docs/alerts.md#kronikarequestmemoryfull
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_consumer_group_lag{job="kronika", instance="a", group="slow"}', values: '20000+100x30'}
+      - {series: 'kronika_consumer_group_members{job="kronika", instance="a", group="slow"}', values: '1x30'}
+      - {series: 'kronika_consumer_group_lag{job="kronika", instance="a", group="catching-up"}', values: '90000-100x30'}
+      - {series: 'kronika_consumer_group_members{job="kronika", instance="a", group="catching-up"}', values: '1x30'}
+      - {series: 'kronika_consumer_group_lag{job="kronika", instance="a", group="close"}', values: '0+10x30'}
+      - {series: 'kronika_consumer_group_members{job="kronika", instance="a", group="close"}', values: '1x30'}
+      - {series: 'kronika_consumer_group_lag{job="kronika", instance="a", group="abandoned"}', values: '20000+100x30'}
+      - {series: 'kronika_consumer_group_members{job="kronika", instance="a", group="abandoned"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: KronikaConsumerGroupFallsBehind, eval_time: 15m, exp_alerts: []}
+      - alertname: KronikaConsumerGroupFallsBehind
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, group: slow}
+            exp_annotations:
+              summary: The lag of consumer group slow keeps growing
+              runbook: docs/alerts.md#kronikaconsumergroupfallsbehind

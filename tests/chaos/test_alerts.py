@@ -1,0 +1,202 @@
+"""The rules of deploy/monitoring/alerts.yml: promtool tests each, and each one's condition is brought about on real brokers.
+
+A real Prometheus evaluates the rules as they are shipped. Every case begins without any alert. An alert that is pending counts here;
+how long it waits until it fires is promtool's to test.
+"""
+
+import re
+import shutil
+import struct
+import sys
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+import results
+import wire
+from cluster import BINARY, LONG_FORM, SMALL_JOURNAL
+from process import ROOT, run, wait_for
+from prometheus import MONITORING, MonitoredTest, needs_prometheus, promtool
+from speaker import Speaker
+
+MIB = 2**20
+REQUEST_TIMED_OUT = 7
+long_form = unittest.skipUnless(LONG_FORM, "only in the long form (KRONIKA_TEST_FORM=long)")
+
+
+class Rules(unittest.TestCase):
+    @needs_prometheus
+    def test_promtool_passes_them(self):
+        promtool("check", "config", MONITORING / "prometheus.yml")
+        promtool("test", "rules", MONITORING / "alerts_test.yml")
+
+    def test_each_has_its_advice_and_its_two_tests(self):
+        def names(pattern, file):
+            return set(re.findall(pattern, file.read_text()))
+        rules = names(r"- alert: (\w+)", MONITORING / "alerts.yml")
+        self.assertEqual(rules, names(r"- alertname: (\w+)", MONITORING / "alerts_test.yml"))
+        self.assertEqual(rules, names(r"\n## (Kronika\w+)", ROOT / "docs" / "alerts.md"))
+        self.assertEqual(rules, names(r'self\.expect\("(\w+)"', Path(__file__)))
+
+
+class AlertTest(MonitoredTest):
+    IGNORED = frozenset({"KronikaDiskFilling"})  # the machine's own disk may be
+
+    def setUp(self):
+        self.cluster.start()
+
+        def quiet():
+            self.prometheus.forget()  # some rules look back at earlier cases
+            wait_for(lambda: self.prometheus.query("sum(kronika_ready)") == [self.BROKERS], 60, "all brokers are scraped")
+            return set(self.prometheus.alerts()) <= self.IGNORED
+        wait_for(quiet, 60, "a healthy cluster has no alerts")
+
+    def create(self, *words, partitions=1):
+        topic = super().create(*words, partitions=partitions)
+        self.addCleanup(self.cluster.command, "topic", "delete", topic)
+        self.addCleanup(self.cluster.start)
+        return topic
+
+    def expect(self, alert, value=None, meanwhile=lambda: None):
+        def raised():
+            meanwhile()
+            alerts = self.prometheus.alerts()
+            return alert in alerts and value in (None, alerts[alert])
+        wait_for(raised, 60, f"{alert} is raised" + (f" with the value {value}" if value else ""), 0.2)
+
+    def expect_none(self, alert):
+        wait_for(lambda: alert not in self.prometheus.alerts(), 60, f"{alert} is not raised", 0.2)
+
+    def pause(self, broker):
+        self.cluster.pause(broker)
+        self.addCleanup(self.cluster.resume, broker)
+
+
+class ThreeBrokers(AlertTest):
+    SETTINGS = SMALL_JOURNAL
+
+    def expect_no_majority(self, partitions):
+        self.expect("KronikaNoController")
+        self.expect("KronikaBrokerNotReady")
+        self.expect("KronikaPartitionsLeaderless", partitions)
+        self.expect("KronikaPartitionsUnwritable", partitions)
+        self.expect("KronikaPartitionsUnderMinIsr", partitions)
+        self.expect("KronikaPartitionsUnderReplicated", partitions)
+
+    def test_one_broker_is_killed_and_then_another(self):
+        self.create(partitions=6)
+        self.create("-c", "min.insync.replicas=3", partitions=3)
+        self.cluster.kill(0)
+        self.expect("KronikaBrokerDown")
+        self.expect("KronikaPeerDisconnected")
+        self.expect("KronikaPartitionsUnderReplicated", 9)
+        self.expect("KronikaPartitionsUnderMinIsr", 3)
+        self.expect("KronikaPartitionsUnwritable", 3)
+        self.expect_none("KronikaPartitionsLeaderless")
+        self.cluster.kill(1)
+        self.expect_no_majority(9)
+        self.cluster.start()
+        self.expect_none("KronikaPartitionsUnderReplicated")
+
+    @long_form
+    def test_two_brokers_freeze_with_their_connections_open(self):
+        self.create(partitions=6)
+        controller = self.cluster.status(0)["controller"] - 1
+        self.pause(controller)
+        self.pause((controller + 1) % self.BROKERS)
+        self.expect_no_majority(6)
+
+    def test_producers_wait_for_a_frozen_follower(self):
+        topic = self.create("-c", "min.insync.replicas=3")
+        leader = self.leader_of(topic)
+        producer = self.connect(leader)
+        batch = wire.batch([b"x"])
+        self.assertEqual(0, producer.produce(topic, batch)[0])
+        scraped = f'kronika_topic_produced_records_total{{topic="{topic}"}}'
+        wait_for(lambda: self.prometheus.query(scraped), 60, "the fast request is scraped")
+        self.pause((leader + 1) % self.BROKERS)
+        self.assertEqual(REQUEST_TIMED_OUT, producer.produce(topic, batch, timeout_ms=1500)[0])
+        self.expect("KronikaProduceSlow")
+        self.expect("KronikaProduceErrors", meanwhile=lambda: producer.produce(topic, batch, timeout_ms=10))
+
+
+@long_form
+class OneBroker(AlertTest):
+    BROKERS = 1
+    SETTINGS = SMALL_JOURNAL | {"broker_defaults": f"{{queued.max.request.bytes: {MIB}, offsets.topic.num.partitions: 1, "
+                                                   "group.initial.rebalance.delay.ms: 0}"}
+
+    def test_it_restarts_three_times(self):
+        for restarts in (1, 2, 3):
+            self.cluster.restart(0)
+            wait_for(lambda count=restarts: self.prometheus.query("changes(process_start_time_seconds[30m])") == [count], 60,
+                     "the new life is scraped")
+        self.expect("KronikaBrokerRestarting", 3)
+
+    def test_the_only_replica_loses_its_folder(self):
+        topic = self.create()
+        self.cluster.command("topic", "produce", topic, stdin="x\n")
+        self.cluster.stop()
+        shutil.rmtree(self.cluster.data(0) / "topics" / f"{topic}-0")
+        self.cluster.start()
+        self.expect("KronikaReplicaDamaged", 1)
+        self.expect("KronikaPartitionsLeaderless", 1)
+
+    def test_more_clients_come_than_it_has_descriptors_for(self):
+        limited = self.folder / "kronika"
+        limited.write_text(f'#!/bin/bash\nulimit -n 256\nexec "{BINARY}" "$@"\n')
+        limited.chmod(0o755)
+        self.cluster.restart(0, {"KRONIKA_BIN": str(limited)})
+        self.addCleanup(self.cluster.stop)
+        self.cluster.start()
+        self.expect("KronikaConnectionsRefused", meanwhile=lambda: [self.connect(0) for _ in range(5)])
+
+    def test_unfinished_requests_take_all_request_memory(self):
+        def begin_request():
+            self.connect(0).socket.send(struct.pack(">i", 2 * MIB) + bytes(MIB))
+        self.expect("KronikaRequestMemoryFull", meanwhile=begin_request)
+
+    def test_a_member_does_not_read(self):
+        topic = self.create()
+        member = Speaker(self, "idle")
+        member.settle(self)
+        self.assertEqual([0], member.commit((topic, 0, 0, "")))
+
+        def produce():
+            self.assertEqual(0, member.heartbeat())
+            self.cluster.command("topic", "produce", topic, stdin="x\n" * 4000)
+        self.expect("KronikaConsumerGroupFallsBehind", meanwhile=produce)
+        member.leave()
+        self.expect_none("KronikaConsumerGroupFallsBehind")
+
+
+@long_form
+class SmallDisk(AlertTest):
+    BROKERS = 1
+    SETTINGS = SMALL_JOURNAL | {"journal_io": "thread", "disk_reserve_bytes": "24MiB"}
+    IGNORED = frozenset()
+
+    @classmethod
+    def before_start(cls):
+        cls.cluster.data(0).mkdir(parents=True)
+        done = run(["mount", "-t", "tmpfs", "-o", "size=320m", "tmpfs", cls.cluster.data(0)], check=False)
+        if done.returncode != 0:
+            raise unittest.SkipTest(f"tmpfs cannot be mounted here: {done.stderr.strip()}")
+        cls.addClassCleanup(run, ["umount", "-l", cls.cluster.data(0)])
+
+    def leave_free(self, size):
+        data = self.cluster.data(0)
+        run(["fallocate", "-l", str(shutil.disk_usage(data).free - size), data / f"filler-{size}"])
+
+    def test_it_fills_up(self):
+        self.create(partitions=2)
+        self.leave_free(40 * MIB)
+        self.expect("KronikaDiskFilling")
+        self.expect_none("KronikaDiskLow")
+        self.leave_free(18 * MIB)
+        self.expect("KronikaDiskLow")
+        self.expect("KronikaPartitionsUnwritable", 2)
+
+
+if __name__ == "__main__":
+    results.main()
