@@ -108,7 +108,7 @@ Daemon::Daemon(const config::Options& options, const DescriptorShares& descripto
       writers_("writer", options.workers - 1),
       rng_(SystemEntropy()),
       process_nonce_(metadata::DrawNonce(rng_)),
-      source_(options.node_id, std::string(ThisBuild().version)),
+      source_(options.node_id, std::string(ThisBuild().version), std::string(ThisBuild().commit)),
       console_(console) {
   console_.Attach(loop_, source_);
 }
