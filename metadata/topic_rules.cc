@@ -9,8 +9,6 @@
 namespace kronika::metadata {
 namespace {
 
-constexpr std::size_t kNameBytesMax = 249;
-
 bool NameCharacter(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
          c == '_' || c == '-';
@@ -36,9 +34,9 @@ std::optional<Refusal> CheckTopicName(const Image& image, std::string_view name)
   if (name.empty()) return Refuse(code, "Topic name is invalid: the empty string is not allowed");
   if (name == "." || name == "..")
     return Refuse(code, "Topic name is invalid: it cannot be '.' or '..'");
-  if (name.size() > kNameBytesMax) {
-    return Refuse(
-        code, fmt::format("Topic name is invalid: it is longer than {} characters", kNameBytesMax));
+  if (name.size() > kTopicNameBytesMax) {
+    return Refuse(code, fmt::format("Topic name is invalid: it is longer than {} characters",
+                                    kTopicNameBytesMax));
   }
   if (!std::ranges::all_of(name, NameCharacter)) {
     return Refuse(

@@ -16,6 +16,8 @@
 
 namespace kronika::metadata {
 
+inline constexpr std::size_t kTopicNameBytesMax = 249;
+
 // None = fine. Also refuses names that collide with an existing topic's.
 std::optional<Refusal> CheckTopicName(const Image& image, std::string_view name);
 

@@ -1,10 +1,12 @@
 // Changes, turns and news; see fetch_session.h.
 #include "broker/api/fetch_session.h"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
 #include "base/planted.h"
+#include "metadata/topic_rules.h"
 
 namespace kronika::broker {
 namespace {
@@ -21,6 +23,15 @@ std::size_t CountPartitions(const kafka::FetchRequest& request) {
   return out;
 }
 
+// A session keeps the name with each partition, so only bounded names bound its memory.
+bool HasOverlongName(const kafka::FetchRequest& request) {
+  const auto overlong = [](const auto& topic) {
+    return topic.topic.size() > metadata::kTopicNameBytesMax;
+  };
+  return std::ranges::any_of(request.topics, overlong) ||
+         std::ranges::any_of(request.forgotten_topics_data, overlong);
+}
+
 }  // namespace
 
 FetchSession::FetchSession(std::shared_ptr<FetchSessionTotals> totals, bool by_id)
@@ -35,6 +46,7 @@ FetchSession::~FetchSession() {
 
 std::shared_ptr<FetchSession> FetchSession::Open(std::shared_ptr<FetchSessionTotals> totals,
                                                  const kafka::FetchRequest& request, bool by_id) {
+  if (HasOverlongName(request)) return nullptr;
   const std::size_t count = CountPartitions(request);
   if (count == 0 || totals->partitions + count > kPartitionsMax) return nullptr;
   std::shared_ptr<FetchSession> out(new FetchSession(std::move(totals), by_id));
@@ -59,9 +71,14 @@ FetchSession::Key FetchSession::MakeKey(const Topic& topic, std::int32_t partiti
 KafkaError FetchSession::Change(const kafka::FetchRequest& request, bool by_id) {
   if (request.session_epoch != epoch_) return KafkaError::kInvalidFetchSessionEpoch;
   if (by_id != by_id_) return KafkaError::kFetchSessionTopicIdError;
-  if (totals_->partitions + CountPartitions(request) > kPartitionsMax) {
-    return KafkaError::kFetchSessionIdNotFound;
+  if (HasOverlongName(request)) return KafkaError::kFetchSessionIdNotFound;
+  std::size_t added = 0;
+  for (const auto& topic : request.topics) {
+    for (const auto& asked : topic.partitions) {
+      if (!partitions_.contains(MakeKey(topic, asked.partition))) ++added;
+    }
   }
+  if (totals_->partitions + added > kPartitionsMax) return KafkaError::kFetchSessionIdNotFound;
   epoch_ = After(epoch_);
   const std::size_t before = partitions_.size();
   for (const auto& topic : request.topics) {

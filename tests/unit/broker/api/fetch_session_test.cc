@@ -159,8 +159,20 @@ TEST_F(FetchSessionTest, NoneIsOpenedForDoubledPartitionsOrBeyondTheBound) {
   EXPECT_EQ(cluster.Call(Ask({0, 1, 2}), 12).session_id, 0);
   const std::int32_t id = cluster.Call(Ask({0, 1}), 12).session_id;
   EXPECT_GT(id, 0);
-  EXPECT_EQ(cluster.Call(Ask({2}, id, 1), 12).error_code, KafkaError::kFetchSessionIdNotFound);
+  EXPECT_EQ(cluster.Call(Ask({1}, id, 1), 12).error_code, KafkaError::kNone) << "it has that one";
+  EXPECT_EQ(cluster.Call(Ask({2}, id, 2), 12).error_code, KafkaError::kFetchSessionIdNotFound);
   EXPECT_EQ(totals.partitions, FetchSession::kPartitionsMax - 2) << "its room is free again";
+}
+
+TEST_F(FetchSessionTest, NoneKeepsANameThatIsTooLongForATopic) {
+  const std::string name(250, 'n');
+  auto request = Ask({0});
+  request.topics[0].topic = name;
+  EXPECT_EQ(cluster.Call(request, 12).session_id, 0);
+  request.session_id = cluster.Call(Ask({0}), 12).session_id;
+  request.session_epoch = 1;
+  EXPECT_EQ(cluster.Call(request, 12).error_code, KafkaError::kFetchSessionIdNotFound);
+  EXPECT_EQ(cluster.services.fetch_sessions->partitions, 0u);
 }
 
 }  // namespace
