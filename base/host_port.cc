@@ -31,7 +31,8 @@ Result<HostPort> HostPort::Parse(std::string_view text) {
 }
 
 bool HostPort::loopback() const {
-  return host == "localhost" || host == "::1" || host.starts_with("127.");
+  const bool numeric = host.find_first_not_of("0123456789.") == std::string::npos;
+  return host == "localhost" || host == "::1" || (numeric && host.starts_with("127."));
 }
 
 bool HostPort::wildcard() const {

@@ -193,6 +193,7 @@ TEST(HostPort, ParsesAndRefuses) {
   for (const auto* bad : {"a", "a:", ":1", "a:65536", "a:-1", "a:1x", "::1:9092"})
     EXPECT_FALSE(HostPort::Parse(bad)) << bad;
   EXPECT_TRUE(HostPort::Parse("127.8.0.1:1")->loopback());
+  EXPECT_FALSE(HostPort::Parse("127.example.org:1")->loopback());
   EXPECT_FALSE(HostPort::Parse("128.0.0.1:1")->loopback());
   EXPECT_TRUE(HostPort::Parse("[::]:1")->wildcard());
 }
