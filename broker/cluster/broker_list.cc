@@ -45,7 +45,7 @@ std::vector<admin::BrokerEntry> ListBrokers(const metadata::Image& image,
          .alive = leadership.IsLive(id),
          .votes = std::ranges::find(voters, id, &raft::ReplicaId::broker) != voters.end(),
          .replicas = has.replicas,
-         .leads = has.leads,
+         .leads = leadership.IsLive(id) ? has.leads : 0,
          .directory = broker.directory,
          .rack = broker.rack});
   });
