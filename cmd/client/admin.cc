@@ -186,7 +186,10 @@ std::optional<std::int64_t> UsableBytes(Cluster& cluster, std::int32_t broker, M
   request.topics.emplace();  // of no topic
   const auto answer = (*connection)->Call(request, deadline);
   std::optional<std::int64_t> out;
-  if (!answer) return out;
+  if (!answer) {
+    cluster.Drop(broker);  // a late answer would be taken for the next request's
+    return out;
+  }
   for (const auto& directory : answer->results) {
     if (directory.error_code != KafkaError::kNone || directory.usable_bytes < 0) continue;
     out = std::min(out.value_or(directory.usable_bytes), directory.usable_bytes);

@@ -1,6 +1,6 @@
 // Asks a cluster what health.h judges, and tells people why something of it does not serve.
 //
-// Main thread.
+// Any thread (the console calls it, too).
 #pragma once
 
 #include <string>
