@@ -18,19 +18,22 @@ build_needs="
   libboost1.81-dev|libboost-dev
   libgrpc++-dev libabsl-dev libprotobuf-dev protobuf-compiler=protoc protobuf-compiler-grpc
   librocksdb-dev liburing-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libcli11-dev nlohmann-json3-dev
-  libisal-dev libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev libssl-dev prometheus-cpp-dev libjemalloc-dev
+  libisal-dev libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev libssl-dev libre2-dev libjemalloc-dev
 "
 test_needs="
   libgtest-dev librapidcheck-dev libbenchmark-dev librdkafka-dev
   clang-19=clang++-19 libclang-rt-19-dev clang-tidy-19=clang-tidy-19 clang-format-19=clang-format-19 llvm-19
 "
+# The console's page is built with these; without them the program has no page.
+page_needs="nodejs=node npm=npm"
 client_needs="kcat|kafkacat=kcat"
 # Tests that miss one of these skip, and say so.
 optional_needs="
   $client_needs python3-kafka openjdk-21-jre-headless|openjdk-17-jre-headless|default-jre-headless=java
-  maven=mvn nodejs=node npm=npm strace=strace curl=curl jq=jq binutils=strings
+  maven=mvn strace=strace curl=curl jq=jq binutils=strings
   iproute2=ip nftables=nft vde-switch|vde2=vde_switch vde-wirefilter|vde2=wirefilter
   python3-snappy python3-lz4 python3-zstandard python3-venv golang-go=go
+  chromium=chromium chromium-driver=chromedriver python3-selenium python3-yaml zsh=zsh fish=fish
 "
 
 say() { echo "setup: $*"; }
@@ -67,6 +70,7 @@ collect() {
   for need in $1; do is_there "$need" || missing+=("$2:$need"); done
 }
 collect "$build_needs" required
+collect "$page_needs" optional
 if $with_client && ! $with_tests; then collect "$client_needs" optional; fi
 if $with_tests; then
   collect "$test_needs" required

@@ -32,14 +32,16 @@ node_modules() {  # folder with the pins
 node_modules "$root/tests/clients/kafkajs" || echo "fetch: no kafkajs; its tests skip"
 node_modules "$matrix/node" || echo "fetch: no clients for Node.js; their rows of the matrix skip"
 
-python_packages() {
-  local pins="$matrix/python/requirements.txt"
-  fresh "$clients/python/made-from" "$pins" && return
-  rm -rf "$clients/python"
-  /usr/bin/python3 -m venv "$clients/python" && "$clients/python/bin/pip" install -q --no-deps --only-binary :all: -r "$pins" &&
-    sums "$pins" >"$clients/python/made-from"
+python_packages() {  # folder, pins
+  fresh "$1/made-from" "$2" && return
+  /usr/bin/python3 -m venv --clear "$1" && "$1/bin/pip" install -q --no-deps --only-binary :all: -r "$2" &&
+    sums "$2" >"$1/made-from" && return
+  rm -rf "$1"
+  return 1
 }
-python_packages || { rm -rf "$clients/python"; echo "fetch: no clients for Python; their rows of the matrix skip"; }
+python_packages "$clients/python" "$matrix/python/requirements.txt" ||
+  echo "fetch: no clients for Python; their rows of the matrix skip"
+python_packages "$clients/linters" "$root/tests/tidy/requirements.txt" || echo "fetch: no ruff and mypy; Python is not linted"
 
 # The newest version where Go is new enough for it, else the last one that Debian 12's builds.
 go_program() {  # folder

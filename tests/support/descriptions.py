@@ -7,8 +7,6 @@ import wire
 from process import wait_for
 
 DESCRIBE_LOG_DIRS, DESCRIBE_QUORUM, DESCRIBE_PRODUCERS, LIST_CONFIG_RESOURCES, DESCRIBE_TOPIC_PARTITIONS = 35, 55, 61, 74, 75
-TESTS = {DESCRIBE_LOG_DIRS: "describe_log_dirs", DESCRIBE_QUORUM: "describe_quorum", DESCRIBE_PRODUCERS: "describe_producers",
-         LIST_CONFIG_RESOURCES: "list_config_resources", DESCRIBE_TOPIC_PARTITIONS: "describe_topic_partitions"}
 
 
 class Descriptions:

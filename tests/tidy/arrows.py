@@ -45,13 +45,12 @@ HEAVY = {
                        "tests/unit/raft_group/older_brokers_test.cc")),
     "RocksDB": (r"rocksdb/", ("wal/rocks_kv.cc",)),
     "spdlog": (r"spdlog/", ("base/spdlog_log.cc",)),
-    "yaml-cpp": (r"yaml-cpp/", ("config/yaml.cc",)),
+    "yaml-cpp": (r"yaml-cpp/", ("config/yaml.cc", "cmd/kronika/yaml_text.cc")),
     "Asio and Beast": (r"boost/(asio|beast)", ("base/asio_loop.cc", "base/socket_stream.cc",
                                                "broker/net/acceptor.h", "broker/net/listener.cc",
                                                "broker/admin/http.cc")),
     "CLI11": (r"CLI/", ("cmd/kronika/main.cc", "cmd/kronika_sim/main.cc", "cmd/kmsgc/main.cc")),
     "nlohmann-json": (r"nlohmann/", ("broker/admin/status.cc", "cmd/kmsgc/parse.cc", "cmd/kronika/output.cc", "cmd/kafka_tools/partition_list.cc")),
-    "prometheus-cpp": (r"prometheus/", ("broker/admin/metrics.cc",)),
     "liburing": (r"liburing", ("base/uring.h",)),
 }
 HEAVY_REASON = "its headers cost seconds in every file that includes them; include our wrapper instead"

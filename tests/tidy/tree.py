@@ -5,7 +5,7 @@ import subprocess
 from pathlib import Path
 
 CODE = (".h", ".cc")
-TEXT = CODE + (".py", ".sh", ".md", ".cmake", ".txt", ".yaml", ".yml", ".json", ".kmsg", ".proto", ".js", ".xml")
+TEXT = CODE + (".py", ".sh", ".md", ".cmake", ".txt", ".yaml", ".yml", ".json", ".kmsg", ".proto", ".js", ".jsx", ".css", ".xml")
 
 
 class Tree:
