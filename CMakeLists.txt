@@ -108,7 +108,7 @@ endif()
 
 # Each folder is a room with its own list. A folder may only depend on those above it.
 # A room may list folders of its own; they are added here so that two rooms never edit one list.
-foreach(room base proto wal wal/journal wal/log raft/core raft metadata config broker/partition broker cmd bench tests)
+foreach(room base proto wal wal/journal wal/log raft/core raft metadata config broker/partition broker cmd deploy bench tests)
   if(EXISTS ${CMAKE_SOURCE_DIR}/${room}/CMakeLists.txt)
     add_subdirectory(${room})
   endif()

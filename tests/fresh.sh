@@ -48,12 +48,6 @@ chroot="$dir/root"
 # shellcheck source=/dev/null
 suite="$(. /etc/os-release && echo "$VERSION_CODENAME")"
 
-# Where this machine's apt gets the distribution itself from; nothing: debootstrap's own default.
-mirror() {
-  apt-get indextargets --format '$(CODENAME) $(COMPONENT) $(REPO_URI)' 'Created-By: Packages' 2>/dev/null |
-    awk -v suite="$suite" '$1 == suite && $2 == "main" && !found {print $3; found = 1}'
-}
-
 # What lets apt, Maven and npm reach their servers from here works in the chroot, too.
 copy_settings() {
   local path
@@ -65,11 +59,8 @@ copy_settings() {
 }
 
 make_chroot() {
-  local from
-  from="$(mirror)"
   say "the base system of $suite"
-  debootstrap --variant=minbase --include=ca-certificates "$suite" "$chroot" ${from:+"$from"} >"$dir/debootstrap.log" 2>&1 ||
-    { tail -n 15 "$dir/debootstrap.log" >&2; say "debootstrap failed"; exit 1; }
+  "$root/tests/support/base_system.sh" "$suite" "$chroot" ca-certificates || { say "debootstrap failed"; exit 1; }
   copy_settings
   git clone -q --no-hardlinks "$root" "$chroot/kronika"
   # The root of a mount, as on a machine: the test of power cuts makes mounts of its own from there.

@@ -17,6 +17,7 @@
 #include "base/thread_files.h"
 #include "cmd/kronika/command.h"
 #include "cmd/kronika/data_directory.h"
+#include "cmd/kronika/folder_owner.h"
 #include "cmd/kronika/founding.h"
 #include "cmd/kronika/node_file.h"
 #include "cmd/kronika/output.h"
@@ -148,7 +149,10 @@ Result<Uuid> FormatFrom(const config::Options& options, const std::string& from,
   std::error_code ignored;
   const bool formatted_before = std::filesystem::exists(
       std::filesystem::path(options.data_dir) / metadata::kIdentityFile, ignored);
-  if (!formatted_before) KRONIKA_TRY(CheckNodeFile(options, *text, *identity, purpose));
+  if (!formatted_before) {
+    KRONIKA_TRY(CheckNodeFile(options, *text, *identity, purpose));
+    KRONIKA_TRY(BecomeOwnerOf(options.data_dir));
+  }
   AsioLoop loop;
   auto files = ThreadFiles::Make({.root = options.data_dir}, loop);
   if (!files) return std::unexpected(std::move(files).error());

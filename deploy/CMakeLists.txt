@@ -1,0 +1,22 @@
+# What `cmake --install` puts in place. package.sh adds the private libraries and the service.
+# The program looks into lib/kronika beside its own folder first. The older kind of that path, DT_RPATH, also counts for the
+# libraries' own libraries.
+set_target_properties(kronika PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/kronika")
+target_link_options(kronika PRIVATE LINKER:--disable-new-dtags)
+
+install(TARGETS kronika RUNTIME DESTINATION bin)
+install(FILES ../README.md ../LICENSE DESTINATION share/doc/kronika)
+install(FILES ${CMAKE_BINARY_DIR}/cmd/web/node_modules/preact/LICENSE DESTINATION share/doc/kronika/licences RENAME preact OPTIONAL)
+install(DIRECTORY ../docs DESTINATION share/doc/kronika)
+install(FILES ../config/kronika.yaml DESTINATION share/kronika)
+install(DIRECTORY monitoring DESTINATION share/kronika)
+
+function(kronika_install_completion shell folder name)
+  set(script ${CMAKE_CURRENT_BINARY_DIR}/completion.${shell})
+  install(CODE "execute_process(COMMAND \"$<TARGET_FILE:kronika>\" completion ${shell} OUTPUT_FILE \"${script}\"
+                                COMMAND_ERROR_IS_FATAL ANY)")
+  install(FILES ${script} DESTINATION ${folder} RENAME ${name})
+endfunction()
+kronika_install_completion(bash share/bash-completion/completions kronika)
+kronika_install_completion(zsh share/zsh/vendor-completions _kronika)
+kronika_install_completion(fish share/fish/vendor_completions.d kronika.fish)

@@ -1,0 +1,96 @@
+#!/usr/bin/env bash
+# Makes a Debian package and a tarball that runs from any folder, and prints their paths. Both bring their libraries, and need a
+# glibc that is as new as this machine's: 2.36 on Debian 12.
+#
+#   package.sh [--out DIR] [--from BUILD]
+#
+# --out: where the two files go (build/packages). --from: a build tree that is taken as it is; without it, missing packages are
+# installed and build/release is brought up to date. Exit codes: 0 done, 1 failed, 2 usage.
+set -euo pipefail
+umask 022
+root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
+parts="$root/deploy/package" out="$root/build/packages" build=""
+
+# glibc belongs to the machine, with its loader.
+glibc='^(ld-linux.*|lib(c|m|dl|rt|pthread|resolv))\.so'
+# The .deb takes these from the distribution, too, and so gets their security updates. `control` names their packages.
+distribution='^lib(ssl|crypto|z|stdc\+\+|gcc_s)\.so'
+
+say() { echo "package: $*" >&2; }
+die() { say "$@"; exit 1; }
+help() { sed -n '2,8s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
+usage() { say "$@"; help >&2; exit 2; }
+
+while (($#)); do
+  case $1 in
+    -h | --help) help; exit 0 ;;
+    --out) [[ -n ${2:-} ]] || usage "--out needs a folder"; out=$2; shift 2 ;;
+    --from) [[ -n ${2:-} ]] || usage "--from needs a folder"; build=$2; shift 2 ;;
+    *) usage "unknown word '$1'" ;;
+  esac
+done
+
+# The project's version and the time of the commit, so that apt takes a later commit for an upgrade.
+version_of_source() {
+  local release commit=""
+  release="$("$build/kronika" version | awk 'NR == 1 {print $2}')"
+  [[ ! -e $root/.git ]] || commit="$(TZ=UTC git -C "$root" log -1 --date=format-local:%Y%m%d%H%M%S --format=+git%cd.%h)"
+  echo "$release$commit"
+}
+
+# install_into PREFIX LEFT_OUT: the program with each library whose name does not match, and that library's licence.
+install_into() {
+  local prefix=$1 left_out=$2 name path patterns=() packages package
+  cmake --install "$build" --strip --prefix "$prefix" >/dev/null
+  while read -r name _ path _; do
+    [[ ! $name =~ $left_out ]] || continue
+    install -D -m 644 "$path" "$prefix/lib/kronika/$name"
+    patterns+=("*/$name")
+  done < <(ldd "$build/kronika" | grep ' => ')
+  packages="$(dpkg-query --search "${patterns[@]}" | sed -e '/^diversion /d' -e 's/[:,].*//' | sort -u)" ||
+    die "the library above belongs to no package of the distribution, so its licence is unknown"
+  for package in $packages; do
+    install -D -m 644 "/usr/share/doc/$package/copyright" "$prefix/share/doc/kronika/licences/$package"
+  done
+}
+
+make_tarball() {
+  local name="kronika-$version"
+  install_into "$stage/$name" "$glibc"
+  install -m 644 "$parts/kronika.service" "$stage/$name/share/kronika/"
+  tar -C "$stage" --owner=0 --group=0 --sort=name -czf "$stage/$name-linux-$(uname -m).tar.gz" "$name"
+}
+
+make_deb() {
+  local tree="$stage/deb"
+  install_into "$tree/usr" "$glibc|$distribution"
+  install -D -m 644 -t "$tree/usr/lib/systemd/system" "$parts/kronika.service"
+  install -D -m 644 -t "$tree/etc/kronika" "$parts/kronika.yaml"
+  install -D -m 644 "$parts/logrotate" "$tree/etc/logrotate.d/kronika"
+  install -m 644 "$parts/copyright" "$tree/usr/share/doc/kronika/"
+  install -D -m 755 -t "$tree/DEBIAN" "$parts"/{postinst,prerm,postrm}
+  (cd "$tree" && find etc -type f -printf '/%p\n' >DEBIAN/conffiles && find usr -type f -exec md5sum {} + >DEBIAN/md5sums)
+  sed -e "s/@VERSION@/$version/" -e "s/@ARCHITECTURE@/$(dpkg --print-architecture)/" -e "s/@KIB@/$(du -sk "$tree" | cut -f 1)/" \
+    -e "s/@GLIBC@/$(getconf GNU_LIBC_VERSION | cut -d ' ' -f 2)/" -e "s/@GCC@/$(g++ -dumpversion)/" \
+    "$parts/control" >"$tree/DEBIAN/control"
+  dpkg-deb --root-owner-group -Zzstd --build "$tree" "$stage" >/dev/null
+}
+
+mkdir -p "$out" || die "the folder $out cannot be made"
+if [[ -z $build ]]; then
+  build="$root/build/release"
+  "$root/deploy/setup.sh" >&2
+  (cd "$root" && cmake --preset release >/dev/null && cmake --build --preset release --target kronika >&2)
+fi
+[[ -x $build/kronika ]] || die "$build has no program kronika; leave --from out to build it"
+[[ -e $build/cmd/web/node_modules/preact ]] || say "this build lacks the console's page; docs/console.md says how to get it"
+version="$(version_of_source)"
+stage="$(mktemp -d)"
+trap 'rm -rf "$stage"' EXIT
+say "packing kronika $version"
+make_deb
+make_tarball
+for file in "$stage"/*.deb "$stage"/*.tar.gz; do
+  mv "$file" "$out/"
+  echo "$out/${file##*/}"
+done
