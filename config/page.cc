@@ -11,8 +11,27 @@ namespace {
 using metadata::ConfigDefinition;
 using metadata::ConfigEffect;
 
-constexpr std::string_view kBeginning =
-    R"(# Configs with Kafka's names
+constexpr std::string_view kNodeFile = R"(# Configure
+
+## The node file
+
+A broker reads its node file, in YAML, when it starts. `KRONIKA_<KEY>` in the environment and
+`--set KEY=VALUE` win over the file.
+
+```sh
+kronika config example >kronika.yaml
+kronika config check kronika.yaml
+```
+
+A `server.properties` of Apache Kafka serves as a node file, too: the start lists what it ignores,
+with the reason. Keys that Kafka does not have are written there as `kronika.KEY=VALUE`.
+
+| key | default | values | what it does |
+|---|---|---|---|
+)";
+
+constexpr std::string_view kTopics = R"(
+## Configs with Kafka's names
 
 Every config that can be set, what it does here, and what is refused. The tables behind this page
 also give the help, the example node file and the answers of DescribeConfigs. A value of the wrong
@@ -67,8 +86,9 @@ std::string_view Word(const ConfigDefinition& config) {
   return "";
 }
 
-std::string Default(const ConfigDefinition& config) {
-  return config.default_value.empty() ? "(empty)" : fmt::format("`{}`", config.default_value);
+std::string Default(const auto& definition) {
+  const std::string_view value = definition.default_value;
+  return value.empty() ? "(empty)" : fmt::format("`{}`", value);
 }
 
 std::string What(const ConfigDefinition& config) {
@@ -80,7 +100,12 @@ std::string What(const ConfigDefinition& config) {
 }  // namespace
 
 std::string ConfigPage() {
-  std::string out(kBeginning);
+  std::string out(kNodeFile);
+  for (const auto& key : OptionTable()) {
+    out += fmt::format("| `{}` | {} | {}: {} | {} |\n", key.name, Default(key), key.type,
+                       Cell(key.range), Cell(key.documentation));
+  }
+  out += kTopics;
   for (const auto& config : metadata::TopicConfigs()) {
     out += fmt::format("| `{}` | {} | {} | {} | `{}` |\n", config.name, Default(config),
                        Word(config), What(config), config.synonym);

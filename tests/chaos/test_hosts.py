@@ -1,4 +1,4 @@
-"""Brokers on hosts of their own, set up by the README's words alone, with 100 ms of delay each way between them.
+"""Brokers on hosts of their own, set up by docs/operate.md alone, with 100 ms of delay each way between them.
 
 Three, four and five of them are ready within 10 s of their start. After a cut that nobody is told of (60 s in the long form) all
 is well 5 s after its end. A broker that comes back on another host and another port finds the others, and is found.
@@ -22,20 +22,15 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import bounds
 import hosts
+import manual
 import results
 from cluster import BINARY, LONG_FORM
-from process import ROOT, run, wait_for
+from process import run, wait_for
 
 DELAY_MS = 100
 READY_WITHIN_S = 10
 CUT_S = 60 if LONG_FORM else 8
 WELL_WITHIN_S = 5
-
-
-def readme_blocks():
-    """The node file, the founding and what is run on every host, as the README has them."""
-    section = (ROOT / "README.md").read_text().split("### Each broker on its own host")[1].split("\n### ")[0]
-    return re.findall(r"```\n(.*?)```", section, re.DOTALL)
 
 
 class Hosts(unittest.TestCase):
@@ -54,7 +49,7 @@ class Hosts(unittest.TestCase):
         self.network = hosts.Network([*names, f"host{count + 1}"], DELAY_MS)
         self.addCleanup(self.network.close)
         self.addCleanup(self.stop)
-        node_file, founding, self.on_every_host = readme_blocks()
+        node_file, founding, self.on_every_host = manual.under("operate.md", "Each broker on its own host")
         all_of_them = ",".join(f"{number}@{name}:9192" for number, name in enumerate(names, 1))
         run(["bash", "-ec", f"cd {self.folder}; " + re.sub(r"(--brokers) \S+", rf"\1 {all_of_them}", founding)],
             environment=self.environment(1))
@@ -66,13 +61,14 @@ class Hosts(unittest.TestCase):
             shutil.copy(self.folder / "founding", home)
 
     def environment(self, number):
-        """What differs from the README: where the data is, as all share one disk, and how much room it takes."""
+        """What differs from the manual: where the data is, as all share one disk, and how much room it takes."""
         return {"PATH": f"{self.folder}/bin:/usr/sbin:/usr/bin:/bin", "KRONIKA_DATA_DIR": str(self.folder / str(number) / "data"),
                 "KRONIKA_JOURNAL_FILES": "4", "KRONIKA_JOURNAL_FILE_BYTES": "16MiB", "KRONIKA_DISK_RESERVE_BYTES": "0"}
 
     def start(self, number, host=None):
         home = self.folder / str(number)
-        script = f"cd {home}; {self.on_every_host}".replace("kronika start", "exec kronika start")
+        script = f"cd {home}; {self.on_every_host}".replace("/etc/kronika/", "")
+        script = re.sub("systemctl .*", "exec kronika start --config kronika.yaml", script)
         broker = self.network.run(host or f"host{number}", ["bash", "-ec", script], home / "log", self.environment(number))
         self.brokers[number] = (host or f"host{number}", broker)
 

@@ -1,0 +1,190 @@
+"""Every shell block and example of the operators' pages (docs/*.md) runs, with the test's ports in place of the usual ones.
+
+A page's blocks run in order against three new brokers. Three pages need more: start.md and operate.md have classes here, and
+install.md is run by test_package.py.
+"""
+
+import os
+import re
+import shutil
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+import clients
+import manual
+import ports
+import results
+from cluster import BINARY, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest, Kronika
+from process import ROOT, Process, run, wait_for
+
+PAGES = sorted(page.name for page in manual.DOCS.glob("*.md"))
+STAGED = ("start.md", "operate.md", "install.md")
+_, PEER_OFFSET, ADMIN_OFFSET = ports.OFFSETS
+
+
+def setUpModule():
+    if reason := "the manual is Kronika's" if PEER_IS_KAFKA else Kronika.missing():
+        raise unittest.SkipTest(reason)
+
+
+class Terminal:
+    """A reader's shell in an empty folder, beside brokers whose first port is `port`."""
+
+    def __init__(self, folder, port):
+        self.folder, self.port = Path(folder) / "reader", port
+        self.folder.mkdir()
+        self.environment = {"PATH": f"{BINARY.resolve().parent}:{clients.NEW_PYTHON.parent}:{os.environ['PATH']}",
+                            "HOME": str(self.folder), "XDG_CONFIG_HOME": str(self.folder / ".config"),
+                            "KRONIKA_BROKERS": self.here("127.0.0.1:9092"), "KRONIKA_ADMIN": self.here("127.0.0.1:9644")}
+
+    def here(self, text):
+        return re.sub(r"(?:127\.0\.0\.1|localhost):(909[2-4]|964[4-6])\b",
+                      lambda found: f"127.0.0.1:{int(found[1]) - 9092 + self.port}", text)
+
+    def command(self, script):
+        return ["env", "-C", self.folder, "bash", "-ec", self.here(script)]
+
+    def type(self, script, **environment):
+        return run(self.command(script), 240, environment=self.environment | environment).stdout
+
+
+class Pages(unittest.TestCase):
+    def test_no_shell_block_hides_under_another_name(self):
+        for page in PAGES:
+            for block in manual.blocks(page):
+                self.assertNotIn(block.language, ("", "bash", "shell", "console"), f"{page}, {block.heading}: fence it as sh or text")
+
+    @clients.needs("curl", "kcat", "jq")
+    def test_shell_blocks(self):
+        for page in PAGES:
+            script = "".join(block.text for block in manual.blocks(page) if block.language == "sh")
+            if page in STAGED or not script:
+                continue
+            with self.subTest(page), tempfile.TemporaryDirectory(prefix="kronika-test-") as folder:
+                cluster = Kronika(3, SMALL_JOURNAL, folder)
+                try:
+                    cluster.start()
+                    Terminal(folder, cluster.port(0)).type(f"set -x\n{script}")
+                finally:
+                    cluster.stop()
+
+
+class Start(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
+        port = ports.base_port()
+        cls.terminal = Terminal(folder, port)
+        (line,) = manual.under("start.md", "A cluster in this folder")
+        line = f"exec {line.strip()} --port {port} --peer-port {port + PEER_OFFSET} --admin-port {port + ADMIN_OFFSET}"
+        dev = cls.enterClassContext(Process(cls.terminal.command(line), folder / "dev.log", cls.terminal.environment))
+        wait_for(lambda: re.search("^ready", dev.output(), re.MULTILINE) or not dev.running(), 60, "kronika dev is ready")
+        assert dev.running(), dev.output()
+        cls.first = cls.terminal.type(*manual.under("start.md", "The first record"))
+
+    def example(self, heading, file=None, **environment):
+        *source, script = manual.under("start.md", heading)
+        if file:
+            (self.terminal.folder / file).write_text(self.terminal.here(*source))
+        self.assertIn(f"hello from {heading}", self.terminal.type(script, **environment).splitlines())
+        self.assertIn(f"hello from {heading}", self.terminal.type("kronika topic consume greetings").splitlines())
+
+    def test_each_section_has_a_case(self):
+        self.assertEqual(["A cluster in this folder", "The first record", "kcat", "Python", "Node.js", "Java", "Go", "C++"],
+                         manual.headings("start.md"))
+
+    def test_the_first_record(self):
+        self.assertIn("hello from kronika", self.first.splitlines())
+
+    @clients.needs("kcat")
+    def test_kcat(self):
+        self.example("kcat")
+
+    @clients.needs(str(clients.NEW_PYTHON))
+    def test_python(self):
+        self.example("Python", "hello.py")
+
+    def test_node(self):
+        clients.needs_kafkajs()
+        (self.terminal.folder / "node_modules").symlink_to(clients.KAFKAJS / "node_modules")
+        self.example("Node.js", "hello.mjs")
+
+    @clients.needs("java")
+    def test_java(self):
+        jars = Path.home() / ".cache" / "kronika-kafka" / "libs"
+        if not list(jars.glob("kafka-clients-*.jar")):
+            self.skipTest("not installed: Kafka's jars (tests/fetch.sh says why)")
+        (self.terminal.folder / "libs").symlink_to(jars)
+        self.example("Java", "Hello.java")
+
+    @clients.needs("go")
+    def test_go(self):
+        """With the versions that tests/fetch.sh got for this machine's Go."""
+        built = Path.home() / ".cache" / "kronika-clients" / "go" / "franz_go"
+        if not built.exists():
+            self.skipTest("not installed: franz-go (tests/fetch.sh says why)")
+        version = re.search(r"/franz-go\s(\S+)", run(["go", "version", "-m", built]).stdout)[1]
+        pins = next(file for file in (ROOT / "tests/clients/matrix/franz_go").glob("*.mod") if f"/franz-go {version}" in file.read_text())
+        shutil.copy(pins, self.terminal.folder / "go.mod")
+        shutil.copy(pins.with_suffix(".sum"), self.terminal.folder / "go.sum")
+        self.example("Go", "hello.go", HOME=str(Path.home()), GOTOOLCHAIN="local", GOPROXY="off")
+
+    @clients.needs("g++")
+    def test_cpp(self):
+        self.example("C++", "hello.cc")
+
+
+class Operate(ClusterTest):
+    """The test starts the broker where the page calls systemctl; test_package.py has the real service."""
+
+    SETTINGS = SMALL_JOURNAL
+
+    def follow(self, heading, node_file=None, start=None):
+        self.followed.append(heading)
+        told = ""
+        for line in "".join(manual.under("operate.md", heading)).splitlines():
+            if line.startswith("systemctl"):
+                start()
+                continue
+            if "--uuid UUID" in line:
+                line = line.replace("UUID", re.search(r"^directory (\S+)", told, re.MULTILINE)[1])
+            told = self.terminal.type(line.replace("/etc/kronika/kronika.yaml", str(node_file)))
+        return told
+
+    def fourth_node_file(self):
+        port, file = self.cluster.port(3), self.folder / "fourth.yaml"
+        keys = {"node_id": 4, "data_dir": self.folder / "fourth", "listeners": f"PLAINTEXT://127.0.0.1:{port}",
+                "peer_listener": f"127.0.0.1:{port + PEER_OFFSET}", "admin_listener": f"127.0.0.1:{port + ADMIN_OFFSET}"}
+        file.write_text("".join(f"{key}: {value}\n" for key, value in (keys | self.SETTINGS).items()))
+        return file
+
+    def wait_until_healthy(self, brokers):
+        wait_for(lambda: self.cluster.command("cluster", "health", "--expect-brokers", str(brokers), check=False).returncode == 0,
+                 90, f"{brokers} brokers are healthy", 0.2)
+
+    def test_the_page_from_top_to_bottom(self):
+        self.terminal = Terminal(self.folder, self.cluster.port(0))
+        self.followed = ["Each broker on its own host"]  # by tests/chaos/test_hosts.py
+        self.terminal.type("kronika topic create kept -p 4 -r 3; seq 100 | kronika topic produce kept")
+        self.wait_until_healthy(3)
+        self.follow("A rolling restart", start=lambda: self.cluster.restart(0))
+        self.follow("An upgrade")
+        fourth = self.fourth_node_file()
+        self.follow("One broker more", fourth,
+                    lambda: self.enterContext(Process([BINARY, "start", "--config", fourth], self.folder / "fourth.log")))
+        self.wait_until_healthy(4)
+        self.cluster.kill(2)
+        shutil.rmtree(self.cluster.data(2))
+        self.follow("A lost disk", self.cluster.config(2), lambda: self.cluster.restart(2))
+        self.wait_until_healthy(4)
+        self.follow("A broker that is stopped for a while, or leaves")
+        self.assertRegex(self.cluster.get(0, "/v1/brokers"), r"(?m)^4\s.*\bgone\b")
+        self.assertEqual(list(range(1, 101)), sorted(map(int, self.terminal.type("kronika topic consume kept").split())))
+        self.assertEqual(manual.headings("operate.md"), self.followed)
+
+
+if __name__ == "__main__":
+    results.main()
