@@ -73,7 +73,7 @@ make_deb() {
   sed -e "s/@VERSION@/$version/" -e "s/@ARCHITECTURE@/$(dpkg --print-architecture)/" -e "s/@KIB@/$(du -sk "$tree" | cut -f 1)/" \
     -e "s/@GLIBC@/$(getconf GNU_LIBC_VERSION | cut -d ' ' -f 2)/" -e "s/@GCC@/$(g++ -dumpversion)/" \
     "$parts/control" >"$tree/DEBIAN/control"
-  dpkg-deb --root-owner-group -Zzstd --build "$tree" "$stage" >/dev/null
+  dpkg-deb --root-owner-group -Zzstd -z9 --build "$tree" "$stage" >/dev/null
 }
 
 mkdir -p "$out" || die "the folder $out cannot be made"
