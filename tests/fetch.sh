@@ -8,6 +8,7 @@ root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 cache="$HOME/.cache/kronika-kafka"
 
 "$root/bench/peer/kafka.sh" fetch || echo "fetch: no Apache Kafka; the tests of its tools skip"
+"$root/tests/fetch_prometheus.sh" || echo "fetch: no Prometheus; the tests of metrics and alerts skip"
 
 have() { compgen -G "$cache/schemas/$1-[0-9]*.jar" >/dev/null; }
 if ! have kafka-clients || ! have kafka-group-coordinator; then

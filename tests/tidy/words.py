@@ -43,7 +43,7 @@ def check(tree):
     for name in tree.files(TEXT):
         if name in EXEMPT:
             continue
-        text = tree.text(name)
+        text = tree.text(name).replace("GROUP-EPOCH", "")  # a column of Kafka's tool
         rules = [rule for rule in refused if rule[0].search(text)]
         rules += synonym if any_synonym.search(text) else []
         for number, line in enumerate(text.splitlines() if rules else (), 1):
