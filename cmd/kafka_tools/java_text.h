@@ -22,7 +22,8 @@ struct PaddedColumn {
   bool shown = true;
 };
 using PaddedRows = std::vector<std::vector<std::string>>;  // a cell for each column, shown or not
-// The titles and the rows, on the standard output. `gap` stands between two cells, `line_end` behind each line.
+// The titles and the rows, on the standard output. `gap` stands between two cells, `line_end`
+// behind each line.
 void PrintPadded(std::vector<PaddedColumn> columns, PaddedRows rows, std::string_view gap = " ",
                  std::string_view line_end = "\n");
 

@@ -1,7 +1,7 @@
 // `kronika dev`: a cluster on 127.0.0.1 to try things on, whose brokers are child processes.
 //
-// Main thread. A broker that ends before all are ready ends the command, unless no new start would help it. Later the others go on,
-// since killing one is how people try a failure.
+// Main thread. A broker that ends before all are ready ends the command, unless no new start would
+// help it. Later the others go on, since killing one is how people try a failure.
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/socket.h>

@@ -1,4 +1,4 @@
-// Console: the read-only web page of the admin port (docs/console.md, decision 0023).
+// Console: the read-only web page of the admin port (docs/console.md, decision 0021).
 //
 //   /, /console           lead to /console/
 //   /console/FILE         page_files.h

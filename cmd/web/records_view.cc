@@ -141,7 +141,8 @@ Ranges StillIn(const Ranges& logs, Ranges ranges) {
   return ranges;
 }
 
-// What the logs have behind `seen`. A log that is shorter now belongs to a topic that was made anew.
+// What the logs have behind `seen`. A log that is shorter now belongs to a topic that was made
+// anew.
 Ranges NewIn(Ranges logs, const Ranges& seen) {
   for (auto& [partition, log] : logs) {
     const auto before = ValueAt(seen, partition);
