@@ -5,7 +5,12 @@ set_target_properties(kronika PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/kronika")
 target_link_options(kronika PRIVATE LINKER:--disable-new-dtags)
 
 install(TARGETS kronika RUNTIME DESTINATION bin)
-install(FILES ../README.md ../LICENSE DESTINATION share/doc/kronika)
+install(FILES ../README.md ../CONTRIBUTING.md ../LICENSE DESTINATION share/doc/kronika)
+# The manual links to these.
+foreach(folder bench broker metadata raft wal wal/log tests/clients/matrix)
+  install(FILES ../${folder}/README.md DESTINATION share/doc/kronika/${folder})
+endforeach()
+install(DIRECTORY monitoring DESTINATION share/doc/kronika/deploy)
 install(FILES ${CMAKE_BINARY_DIR}/cmd/web/node_modules/preact/LICENSE DESTINATION share/doc/kronika/licences RENAME preact OPTIONAL)
 install(DIRECTORY ../docs DESTINATION share/doc/kronika)
 install(FILES ../config/kronika.yaml DESTINATION share/kronika)

@@ -89,6 +89,8 @@ int ShowStatus(const Arguments&, Cluster& cluster, Format format) {
             std::to_string(PartitionCount(*info)) + " partitions, " +
             std::to_string(health.partitions.size()) + " of them with a problem\n");
   Print(format, BrokerTable(*info));
+  if (!health.reasons.empty())
+    std::fputs("kronika: the cluster is not healthy; `kronika cluster health` says why\n", stderr);
   return kExitOk;
 }
 

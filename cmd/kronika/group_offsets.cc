@@ -266,7 +266,10 @@ int RunGroupReset(const Arguments& arguments) {
   if (!logs) return OperationError(logs.error());
   auto moves = PlanMoves(cluster, *logs, reset->target, *committed, deadline);
   if (!moves) return OperationError(moves.error());
-  if (dry_run) return PrintResults(setup->format, *moves, {});
+  if (dry_run) {
+    std::fputs("kronika: a dry run: these offsets would be set\n", stderr);
+    return PrintResults(setup->format, *moves, {});
+  }
   auto errors = Execute(coordinator, *moves, deadline);
   if (!errors) return OperationError(errors.error());
   return PrintResults(setup->format, *moves, *errors);
@@ -298,7 +301,9 @@ int RunGroupDeleteOffsets(const Arguments& arguments) {
                            "consumer group " + coordinator.group()});
   }
   client::PartitionErrors errors;
-  if (!arguments.Has("--dry-run")) {
+  if (arguments.Has("--dry-run")) {
+    std::fputs("kronika: a dry run: these offsets would be deleted\n", stderr);
+  } else {
     auto deleted = client::DeleteOffsets(coordinator, doomed, deadline);
     if (!deleted) return OperationError(deleted.error());
     errors = std::move(*deleted);

@@ -27,6 +27,13 @@ TEST_F(ReplicaTest, ARetryWaitsForMinInsyncReplicasAsItsBatchDoes) {
   EXPECT_EQ((*retry)->base_offset, 0);
 }
 
+TEST_F(ReplicaTest, OneReplicaTooFewInSyncRefusesABatchBeforeItsAppend) {
+  Lead(4);  // of three
+  const auto refused = Produce();
+  ASSERT_TRUE(refused->has_value());
+  EXPECT_EQ((*refused)->error, KafkaError::kNotEnoughReplicas);
+}
+
 TEST_F(ReplicaTest, ARetryOfAnAnsweredBatchIsAnsweredAtOnce) {
   Lead(2);
   const auto first = Produce();
