@@ -174,7 +174,11 @@ BrokerId Broker::ControllerId() const {
 std::string Broker::UnreachedPeers() const {
   std::string out;
   if (!started_ || decommissioned_) return out;
-  for (const auto& peer : groups_->Peers()) {
+  constexpr std::int64_t kSilenceMsMax = 10'000;
+  for (auto& peer : groups_->Peers()) {
+    // The kernel of a frozen broker keeps its connections up.
+    if (peer.connected && peer.last_beat_ms > kSilenceMsMax)
+      peer.reach.problem = "it is connected, but says nothing: its process or its disk hangs";
     if (peer.reach.problem.empty()) continue;
     out += fmt::format("{}broker {} cannot be reached: {}", out.empty() ? "" : "; ", peer.id.value,
                        peer.reach.problem);

@@ -83,6 +83,9 @@ Result<Entity> ReadEntity(const Arguments& arguments) {
       return BadInput("--entity-default must not be specified with --describe of topics");
     return out;
   }
+  if (out.name && !named && !arguments.Has("--entity-default") &&
+      !arguments.Has("--broker-defaults"))
+    return BadInput("The entity name is empty. --entity-default alters the default of all brokers");
   if (out.is_topic && !named)
     return BadInput("An entity name must be specified with --alter of topics");
   if (!out.name)

@@ -21,6 +21,10 @@ bool IsInt32(const Json& json) {
   return json.is_number_integer() && json.get<double>() >= INT32_MIN &&
          json.get<double>() <= INT32_MAX;
 }
+bool IsInt64(const Json& json) {
+  return json.is_number_unsigned() ? json.get<std::uint64_t>() <= INT64_MAX
+                                   : json.is_number_integer();
+}
 bool Has(const Json& json, const char* key, bool (*fits)(const Json&)) {
   return json.contains(key) && fits(json[key]);
 }
@@ -58,10 +62,11 @@ Result<std::vector<ListedPartition>> ReadPartitionList(const std::string& path, 
   std::vector<ListedPartition> out;
   std::set<std::pair<std::string, std::int32_t>> seen;
   for (const auto& each : *listed) {
-    const bool whole =
-        Has(each, "topic", IsText) && Has(each, "partition", IsInt32) &&
-        (!with_offsets || (each.contains("offset") && each["offset"].is_number_integer()));
+    const bool whole = Has(each, "topic", IsText) && Has(each, "partition", IsInt32) &&
+                       (!with_offsets || each.contains("offset"));
     if (!whole) return refuse(each.dump() + " lacks a topic, a partition or an offset");
+    if (with_offsets && !IsInt64(each["offset"]))
+      return refuse(each.dump() + ": the offset has to be a number below 2^63, without quotes");
     auto& added =
         out.emplace_back(each["topic"].get<std::string>(), each["partition"].get<std::int32_t>());
     if (with_offsets) added.offset = each["offset"].get<std::int64_t>();

@@ -22,7 +22,8 @@ Result<std::string> Exchange(const HostPort& admin, const std::string& request) 
   std::byte next{};
   for (;;) {
     auto read = socket->Read(MutableBytes(&next, 1), deadline);
-    if (!read && read.error().code == ErrorCode::kTimedOut) return std::unexpected(read.error());
+    if (!read && read.error().code == ErrorCode::kTimedOut)
+      return Fail(ErrorCode::kTimedOut, read.error().text, admin.Describe());
     if (!read || answer.size() == kAnswerBytesMax) return answer;
     answer.push_back(static_cast<char>(next));
   }

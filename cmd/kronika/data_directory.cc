@@ -2,7 +2,10 @@
 #include "cmd/kronika/data_directory.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
+#include <cctype>
+#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 
@@ -67,6 +70,37 @@ Status CheckFolders(const std::string& root, const metadata::Identity& identity)
   return {};
 }
 
+// A restore or a start by root leaves files that the broker's user cannot use. Partitions open
+// theirs only when they need them, so the broker would look healthy and fail its readers.
+Status CheckRights(const std::string& root) {
+  namespace fs = std::filesystem;
+  if (::geteuid() == 0) return {};
+  const auto check = [&](const fs::path& path) -> Status {
+    if (::access(path.c_str(), R_OK | W_OK) == 0 || errno != EACCES) return {};
+    return Fail(ErrorCode::kIo,
+                fmt::format("the broker's user may not read and write this; as root: `chown -R {0} "
+                            "{1} && chmod -R u+rwX {1}`",
+                            ::geteuid(), root),
+                path);
+  };
+  KRONIKA_TRY(check(fs::path(root) / metadata::kIdentityFile));
+  for (const std::string_view part : {"journal", "store", "topics"}) {
+    KRONIKA_TRY(check(fs::path(root) / part));
+    std::error_code error;  // told by whoever opens the folder
+    fs::recursive_directory_iterator at(fs::path(root) / part, error);
+    for (; !error && at != end(at); at.increment(error)) {
+      const std::string name = at->path().filename();
+      const bool numbered = std::isdigit(static_cast<unsigned char>(name.back())) != 0;
+      if (name == "lost+found" || (part == "topics" && at.depth() == 0 && !numbered)) {
+        at.disable_recursion_pending();  // not a partition's folder
+        continue;
+      }
+      KRONIKA_TRY(check(at->path()));
+    }
+  }
+  return {};
+}
+
 #if KRONIKA_TEST_BUILD
 // Test builds only: KRONIKA_FAULTS makes the journal's disk slow or fail. Its `while_exists` is
 // relative to the data directory.
@@ -106,6 +140,7 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
   KRONIKA_TRY(CheckFormatted(root, options.node_id));
   auto lock = LockFile::Acquire(fmt::format("{}/{}", root, metadata::kDirectoryLock));
   if (!lock) return std::unexpected(std::move(lock).error());
+  KRONIKA_TRY(CheckRights(root));
   GiveBallastBack(root, log);
   auto journal = MakeFiles(IoOf(options.journal_io), {.root = root, .log = &log}, loop);
   if (!journal) return std::unexpected(std::move(journal).error());

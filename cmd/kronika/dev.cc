@@ -96,20 +96,24 @@ Status CheckPorts(const std::vector<DevBroker>& brokers) {
   return Fail(ErrorCode::kBusy, problems);
 }
 
-// A broker is ready when it tells clients of all: a topic that is made next gets all its replicas.
-Status CheckReady(const DevBroker& broker, const std::vector<DevBroker>& all) {
+Status CheckReady(const DevBroker& broker) {
   const std::string name = fmt::format("broker {}", broker.id);
   const auto answer = AskAdminPort(broker.admin, "GET /readyz");
   if (!answer) return Fail(ErrorCode::kUnavailable, "it is starting", name);
   if (answer->status != 200)
     return Fail(ErrorCode::kUnavailable, answer->body.substr(0, answer->body.find('\n')), name);
+  return {};
+}
+
+// Only when each broker tells clients of all does the next topic get all its replicas.
+Status CheckListsAll(const DevBroker& broker, const std::vector<DevBroker>& all) {
   const auto info =
       client::Cluster({.brokers = {broker.kafka}}).Describe(std::vector<std::string>{});
   if (!info) return std::unexpected(info.error());
   for (const auto& other : all) {
     if (std::ranges::count(info->brokers, other.kafka, &client::BrokerInfo::address) == 0)
       return Fail(ErrorCode::kUnavailable, fmt::format("it does not list broker {} yet", other.id),
-                  name);
+                  fmt::format("broker {}", broker.id));
   }
   return {};
 }
@@ -164,7 +168,8 @@ class DevCluster {
   }
 
   Status CheckAllReady() const {
-    for (const auto& broker : brokers_) KRONIKA_TRY(CheckReady(broker, brokers_));
+    for (const auto& broker : brokers_) KRONIKA_TRY(CheckReady(broker));
+    for (const auto& broker : brokers_) KRONIKA_TRY(CheckListsAll(broker, brokers_));
     return {};
   }
 

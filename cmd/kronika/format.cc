@@ -166,6 +166,8 @@ Result<Uuid> FormatFrom(const config::Options& options, const std::string& from,
   // A directory that is somebody else's stays as it was.
   if (!formatted && !was_locked_before) std::filesystem::remove(lock_path);
   if (!formatted) return std::unexpected(formatted.error());
+  if (formatted_before)
+    std::fputs("kronika: note: it was formatted from this text before; its data stays\n", stderr);
   return identity->directory;
 }
 

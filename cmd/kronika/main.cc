@@ -1,5 +1,6 @@
 // `kronika`: reads the command line and runs one command. The one file of the program that includes
 // CLI11, whose exceptions end here.
+#include <unistd.h>
 #include <CLI/CLI.hpp>
 
 #include <cstdio>
@@ -77,6 +78,8 @@ int MissingSubcommand(const CLI::App& app, const CLI::App& at) {
 
 // CLI11 takes the value of an unknown option for an argument, and complains of that first.
 std::string CauseOf(const CLI::App& app, const CLI::ParseError& error) {
+  if (const auto early = app.remaining(); !early.empty() && early.front().starts_with('-'))
+    return "'" + early.front() + "' stands before the command, and options belong behind it";
   for (const auto& word : app.remaining(true)) {
     if (word == "--") break;
     if (word.size() > 1 && word.starts_with('-'))
@@ -139,18 +142,46 @@ int Run(int count, char** words) {
   return kExitUsage;
 }
 
+// Web pages and editors make one dash of two hyphens. A `--dry-run` that is pasted from there would
+// be taken for a name, and the command carried out.
+const char* FindPastedDash(int count, char** words) {
+  for (int i = 1; i < count && std::string_view(words[i]) != "--"; ++i) {
+    const std::string_view word = words[i];
+    for (const std::string_view dash : {"\u2013", "\u2014", "\u2212"}) {
+      if (word.starts_with(dash) && word != dash) return words[i];
+    }
+  }
+  return nullptr;
+}
+
+int RunByName(int count, char** words) {
+  const std::string_view program = count > 0 ? words[0] : "";
+  const Tool* tool = FindTool(program);
+  if (const char* word = FindPastedDash(count, words)) {
+    std::fprintf(stderr,
+                 "kronika: '%s' begins with a typographic dash; type hyphens for an option. Write "
+                 "such a value as --option=VALUE, and such a name behind --\n",
+                 word);
+    return tool != nullptr ? kExitError : kExitUsage;
+  }
+  if (tool != nullptr) return RunTool(*tool, {words + 1, words + count});
+  if (program.substr(program.rfind('/') + 1).starts_with("kafka-")) {
+    std::fprintf(stderr, "kronika: there is no tool of this name; there are");
+    for (const auto& name : ToolNames()) std::fprintf(stderr, " %s.sh", name.c_str());
+    std::fprintf(stderr, "\n");
+    return kExitUsage;
+  }
+  return Run(count, words);
+}
+
 }  // namespace
 }  // namespace kronika::cmd
 
 int main(int count, char** words) {
-  const std::string_view program = count > 0 ? words[0] : "";
-  if (const auto* tool = kronika::cmd::FindTool(program))
-    return kronika::cmd::RunTool(*tool, {words + 1, words + count});
-  if (program.substr(program.rfind('/') + 1).starts_with("kafka-")) {
-    std::fprintf(stderr, "kronika: there is no tool of this name; there are");
-    for (const auto& name : kronika::cmd::ToolNames()) std::fprintf(stderr, " %s.sh", name.c_str());
-    std::fprintf(stderr, "\n");
-    return kronika::cmd::kExitUsage;
-  }
-  return kronika::cmd::Run(count, words);
+  // The reader of a pipe or terminal may go away; a file has to take everything.
+  const bool to_a_file = ::lseek(STDOUT_FILENO, 0, SEEK_CUR) >= 0;
+  const int code = kronika::cmd::RunByName(count, words);
+  if (!to_a_file || (std::fflush(stdout) == 0 && std::ferror(stdout) == 0)) return code;
+  std::fputs("kronika: the output could not be written whole; is its disk full?\n", stderr);
+  return kronika::cmd::kExitError;
 }

@@ -65,6 +65,8 @@ class InSync(ChaosTest):
             self.cluster.pause(follower)
             try:
                 self.wait_for_both(topic, others, {p: sorted(i + 1 for i in others) for p in everybody}, LEAVES_SECONDS)
+                named = f"broker {follower + 1} cannot be reached"
+                wait_for(lambda named=named, asked=others[0]: named in self.cluster.get(asked, "/readyz"), 30, f"/readyz says: {named}")
             finally:
                 self.cluster.resume(follower)
             self.wait_for_both(topic, range(self.BROKERS), everybody, 30)

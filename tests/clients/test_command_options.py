@@ -48,6 +48,15 @@ class CommandOptions(ClusterTest):
         process = self.enterContext(Process(command, self.folder / self.topic("watch")))
         return lambda: documents(process.output())
 
+    def test_slips_are_refused(self):
+        self.create("slipped")
+        self.assertIn("typographic dash", self.kronika("topic", "delete", "slipped", "\u2013dry-run", code=2).stderr)
+        self.assertIn("belong behind", self.kronika("--dry-run", "topic", "delete", "slipped", code=2).stderr)
+        self.assertEqual(1, len(self.partitions("slipped")))
+        full = run(["sh", "-c", '"$0" topic list -b "$1" >/dev/full', BINARY, self.cluster.bootstrap], check=False)
+        self.assertEqual(1, full.returncode)
+        self.assertIn("could not be written", full.stderr)
+
     def test_describe_tells_offsets_sizes_and_lag(self):
         self.create("sized", "-c", "retention.ms=7200000", "-c", "min.insync.replicas=2", partitions=2)
         written = self.json("topic", "produce", "sized", "--partition", "1", stdin=("x" * 1000 + "\n") * 100)

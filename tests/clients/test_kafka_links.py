@@ -45,6 +45,8 @@ class LinksAtWork(ClusterTest):
 
     def test_what_cannot_apply_is_refused_with_the_reason(self):
         for words, reason in (
+                ("configs --alter --entity-type brokers --entity-name= --add-config log.retention.ms=1", "name is empty"),
+                ("topics --delete --topic t \u2013if-exists", "typographic dash"),
                 ("configs --describe --user alice", "no users"),
                 ("configs --describe --entity-type clients", "no quotas"),
                 ("configs --describe --bootstrap-controller host:1", "use --bootstrap-server"),
@@ -82,6 +84,7 @@ class LinksAtWork(ClusterTest):
         done = self.tool(f"console-producer --topic {topic}", stdin=f"before\n{'x' * 2_000_000}\nbehind\n", check=False)
         self.assertEqual(1, done.returncode)
         self.assertIn("line 2 is left out", done.stderr)
+        self.assertEqual(1, done.returncode)
         self.assertEqual(["before", "behind"], self.read(topic, 2))
         for acks in ("all", "1"):
             done = self.tool(f"console-producer --topic {topic} --request-required-acks {acks}", stdin="x" * 30_000, check=False)
@@ -106,6 +109,13 @@ class LinksAtWork(ClusterTest):
                                   stderr=subprocess.PIPE, text=True, timeout=60, check=False)
         self.assertIn("Unable to write to standard out", done.stderr)
         self.assertEqual(["kept"], self.read(topic, 1, "--group full"))
+
+    def test_an_offset_beyond_63_bits_deletes_nothing(self):
+        topic, file = self.create(), self.folder / "huge.json"
+        self.tool(f"console-producer --topic {topic}", stdin="kept\n")
+        file.write_text(f'{{"partitions": [{{"topic": "{topic}", "partition": 0, "offset": {2**64 - 1}}}]}}')
+        self.assertIn("below 2^63", self.tool(f"delete-records --offset-json-file {file}", check=False).stderr)
+        self.assertEqual(["kept"], self.read(topic, 1))
 
     def test_a_pattern_finds_topics_that_come_later(self):
         consumers = [self.follow(f"--include late-.* {group}") for group in ("", "--group late")]

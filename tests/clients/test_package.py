@@ -79,7 +79,7 @@ class Package(unittest.TestCase):
         self.assertLessEqual(float(re.search(r"exposure level for \S+ ([\d.]+)", told)[1]), 2.0)
 
     @unittest.skipUnless(os.geteuid() == 0, "only root can write as another user")
-    def test_root_formats_as_the_owner_of_the_data_directory(self):
+    def test_the_files_of_a_data_directory_belong_to_its_owner(self):
         data, node_file, founding = self.folder / "data", self.folder / "kronika.yaml", self.folder / "founding"
         self.folder.chmod(0o755)
         data.mkdir()
@@ -89,6 +89,15 @@ class Package(unittest.TestCase):
         founding.chmod(0o600)
         run([BINARY, "format", "--config", node_file, "--from", founding])
         self.assertEqual({(NOBODY, NOBODY)}, {(file.stat().st_uid, file.stat().st_gid) for file in data.iterdir()})
+
+        # A partition that root restored keeps the broker from starting, with the cure.
+        (data / "topics" / "restored-0").mkdir(parents=True)
+        os.chown(data / "topics", NOBODY, NOBODY)
+        as_owner = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups", shutil.copy(BINARY, self.folder)]
+        addresses = [f"--set={key}127.0.0.1:{ports.free_port()}" for key in ("listeners=PLAINTEXT://", "peer_listener=", "admin_listener=")]
+        refused = run([*as_owner, "start", "--config", node_file, *addresses], check=False)
+        self.assertEqual(1, refused.returncode, refused.stderr)
+        self.assertRegex(refused.stderr, f"topics/restored-0.*chown -R {NOBODY} {data}")
 
     def test_each_section_of_the_page_is_followed(self):
         self.assertEqual(["The tarball", "The Debian package", "The service", "Removal"], manual.headings("install.md"))
