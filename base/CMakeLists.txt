@@ -1,9 +1,11 @@
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(URING REQUIRED IMPORTED_TARGET liburing)
 find_package(fmt REQUIRED)
+find_package(OpenSSL 3 REQUIRED)
 kronika_library(kronika_base
   SOURCES error.cc check.cc host_port.cc ids.cc utf8.cc buffer.cc frame_reader.cc kept_block.cc rng.cc log.cc crc32c.cc siphash.cc lock_file.cc planted.cc files.cc
-  DEPS PkgConfig::ISAL fmt::fmt Threads::Threads)
+    base64.cc scram.cc secret.cc
+  DEPS PkgConfig::ISAL fmt::fmt OpenSSL::Crypto Threads::Threads)
 
 # Deterministic stand-ins for the loop, the disk and the store; for tests and the simulator, never in the daemon.
 kronika_library(kronika_fakes

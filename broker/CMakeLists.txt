@@ -1,7 +1,7 @@
 # The Kafka server. broker/partition is a room of its own and is added by the top list.
 kronika_library(kronika_broker_types
   SOURCES kafka_error.cc api/java_hash.cc
-  DEPS kronika_base kronika_kafka_proto)
+  DEPS kronika_audit_log kronika_base kronika_kafka_proto)
 kronika_library(kronika_broker_api
   SOURCES dispatcher.cc topic_creator.cc api/lookup.cc api/node_configs.cc api/fetch_call.cc api/fetch_session.cc
     api/00_produce.cc api/01_fetch.cc api/02_list_offsets.cc api/03_metadata.cc api/10_find_coordinator.cc
@@ -13,6 +13,7 @@ kronika_library(kronika_broker_api
     api/55_describe_quorum.cc api/61_describe_producers.cc api/74_list_config_resources.cc api/75_describe_topic_partitions.cc
   DEPS kronika_broker_types kronika_broker_net kronika_broker_partition kronika_group kronika_metadata kronika_kafka_proto)
 add_subdirectory(group)
+add_subdirectory(login)
 add_subdirectory(net)
 add_subdirectory(admin)
 add_subdirectory(cluster)

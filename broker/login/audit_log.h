@@ -1,0 +1,80 @@
+// AuditLog: who logged in, who was refused and who changed what, as lines of the broker's log.
+//
+//   audit event=denied principal="User:bob" address="10.0.0.7" operation="Write" topic="orders"
+//
+// One loop.
+// 1. Every event is counted. Each kind has its own allowance of lines, so a flood of failed logins
+//    hides no change. What is left out is counted, and told in one line a second later.
+// 2. A value is quoted, cut at kValueBytesMax and escaped to printable ASCII: a client's text can
+//    forge neither a line nor a field.
+// 3. Nothing here waits: Log drops lines while its file or pipe takes none.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <initializer_list>
+#include <string_view>
+
+#include "base/log.h"
+#include "base/loop.h"
+
+namespace kronika::broker {
+
+enum class AuditEvent {
+  kLogin,
+  kLoginFailed,
+  kSessionEnded,  // by the broker: expired or revoked
+  kDenied,
+  kWouldDeny,  // let through, since rights are only reported
+  kChange,     // by an administrator
+};
+inline constexpr std::array kAuditEvents = {AuditEvent::kLogin,        AuditEvent::kLoginFailed,
+                                            AuditEvent::kSessionEnded, AuditEvent::kDenied,
+                                            AuditEvent::kWouldDeny,    AuditEvent::kChange};
+
+std::string_view Name(AuditEvent event);
+
+struct AuditField {
+  std::string_view name;   // ours
+  std::string_view value;  // anybody's; the field is left out if it is empty
+};
+
+struct AuditCounts {
+  std::uint64_t events = 0;
+  std::uint64_t left_out = 0;  // over the allowance
+};
+
+class AuditLog {
+ public:
+  static constexpr std::size_t kValueBytesMax = 512;
+  // The allowance of each kind.
+  static constexpr std::int64_t kLinesAtOnce = 1000;
+  static constexpr std::int64_t kLinesPerSecond = 20;
+
+  // Both outlive it.
+  AuditLog(Loop* loop, Log* log) : loop_(loop), log_(log) {}
+  ~AuditLog();
+  AuditLog(const AuditLog&) = delete;
+  AuditLog& operator=(const AuditLog&) = delete;
+
+  // By custom `principal` and `address` come first.
+  void Write(AuditEvent event, std::initializer_list<AuditField> fields);
+  AuditCounts counts(AuditEvent event) const;
+
+ private:
+  struct Kind {
+    AuditCounts counts;
+    std::uint64_t untold = 0;
+    Instant whole_at;  // when the allowance is whole again
+  };
+
+  bool TakeLine(Kind& kind);
+  void TellLeftOut();
+
+  Loop* const loop_;
+  Log* const log_;
+  std::array<Kind, kAuditEvents.size()> kinds_;
+  TimerId timer_;
+};
+
+}  // namespace kronika::broker
