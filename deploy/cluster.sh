@@ -2,6 +2,7 @@
 # A Kronika cluster on this machine: brokers 0..N-1 (node ids 1..N) on 127.0.0.1.
 #
 #   cluster.sh start                 found the cluster if it is new, start what does not run, wait until all is ready
+#   cluster.sh found                 only found it: the node files can be edited before the first start
 #   cluster.sh stop                  end the brokers: TERM (leaders are handed over), wait, KILL; the data stays
 #   cluster.sh grow                  one broker more joins the cluster, which runs; wait until it is ready
 #   cluster.sh status                one line a broker; exit code 10 unless every broker is ready
@@ -25,7 +26,7 @@ brokers="" base_port="" timeout_seconds=60 settings=()
 
 say() { echo "cluster: $*"; }
 die() { echo "cluster: $*" >&2; exit 1; }
-help() { sed -n '2,20s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
+help() { sed -n '2,21s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
 usage() { echo "cluster: $*" >&2; help >&2; exit 2; }
 # Whether $1 is a number from $2 to $3; 08 is 8.
 is_number() { [[ $1 =~ ^[0-9]{1,5}$ ]] && ((10#$1 >= $2 && 10#$1 <= $3)); }
@@ -158,9 +159,14 @@ end_and_wait() {
 
 # --- what a broker says ---------------------------------------------------------------------------------------
 
-# Prints the answer to an HTTP GET of path $2 at the admin port of broker $1; needs no other program.
+# Prints the answer to an HTTP GET of path $2 at the admin port of broker $1; needs curl for admin_tls, else no other program.
 get() {
   local line
+  if grep -qsiE '^admin_tls: *true' "$(node "$1")/kronika.yaml"; then
+    # The certificate is not checked: the broker is on this machine, and no secret is sent.
+    curl --silent --include --insecure --http1.0 --noproxy '*' --max-time 5 "https://127.0.0.1:$(admin_port "$1")$2" | tr -d '\r'
+    return
+  fi
   {
     exec 3<>"/dev/tcp/127.0.0.1/$(admin_port "$1")"
     printf 'GET %s HTTP/1.0\r\nHost: localhost\r\n\r\n' "$2" >&3
@@ -168,19 +174,23 @@ get() {
     exec 3>&-
   } 2>/dev/null
 }
-answers() { [[ $( (get "$1" "$2" || true) | head -1) == HTTP/1.?" 200"* ]]; }
+answers() { [[ $( (get "$1" "$2" || true) | head -1) == HTTP/1.?" ${3:-200}"* ]]; }
 # The node ids that broker $1 lists, as 1,2,3. All that it says may be megabytes, which bash reads byte by byte.
 listed() { (get "$1" "/v1/status?only=brokers" || true) | tr -d ' \n' | sed -n 's/.*"brokers":\[\([0-9,]*\)\].*/\1/p' | tr ',' '\n' | sort -n | paste -sd,; }
 # Whether broker $1 lists all that belong to the cluster; others may have been added by hand.
 lists_all() {
   local i ids
   ids=,$(listed "$1"),
+  # An admin port that asks for a login tells only /readyz.
+  if [[ $ids == ,, ]] && answers "$1" "/v1/status?only=brokers" 401; then return 0; fi
   for ((i = 0; i < brokers; i++)); do
     [[ $ids == *",$((i + 1)),"* ]] || look_whether_left "$i"
     left "$i" || [[ $ids == *",$((i + 1)),"* ]] || return 1
   done
 }
-accepts() { (exec 3<>"/dev/tcp/127.0.0.1/$(kafka_port "$1")") 2>/dev/null; }
+# The port of broker $1's first listener, as its node file has it now.
+client_port() { sed -n 's/^listeners:[^,]*:\([0-9][0-9]*\).*/\1/p' "$(node "$1")/kronika.yaml" 2>/dev/null | grep -m1 . || kafka_port "$1"; }
+accepts() { (exec 3<>"/dev/tcp/127.0.0.1/$(client_port "$1")") 2>/dev/null; }
 ready() { answers "$1" /readyz && accepts "$1" && lists_all "$1"; }
 
 # Why broker $1 ended: its own sentence about that, which log lines may follow, else its last line.
@@ -276,7 +286,7 @@ start() {
   say "$(each bootstrap_of | wc -l) brokers ready; bootstrap: $(each bootstrap_of | paste -sd,)"
 }
 bootstrap_of() { left "$1" || address_of "$1"; }
-address_of() { echo "127.0.0.1:$(kafka_port "$1")"; }
+address_of() { echo "127.0.0.1:$(client_port "$1")"; }
 
 # The state file comes last: what was cut short is done again, and every step of it may be.
 grow() {
@@ -343,7 +353,7 @@ log_of() { echo "== $(node "$1")/kronika.log"; tail -n 40 "$(node "$1")/kronika.
 
 index=${words[1]:-}
 case $command in
-  start | stop | grow | status) ((${#words[@]} == 1)) || usage "$command takes no broker" ;;
+  start | found | stop | grow | status) ((${#words[@]} == 1)) || usage "$command takes no broker" ;;
   kill | pause | resume | restart) ((${#words[@]} == 2)) || usage "$command needs the number of one broker" ;;&
   kill | pause | resume | restart | logs)
     ((${#words[@]} <= 2)) || usage "one broker at a time"
@@ -354,6 +364,7 @@ case $command in
 esac
 case $command in
   start) start ;;
+  found) has_program; locked; found ;;
   stop) stop ;;
   grow) exists; grow ;;
   status) exists; healthy=true; each look_whether_left; each status_of; $healthy || exit 10 ;;

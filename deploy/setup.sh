@@ -22,7 +22,7 @@ build_needs="
 "
 test_needs="
   libgtest-dev librapidcheck-dev libbenchmark-dev librdkafka-dev
-  clang-19=clang++-19 libclang-rt-19-dev clang-tidy-19=clang-tidy-19 clang-format-19=clang-format-19 llvm-19
+  clang-19=clang++-19 libclang-rt-19-dev clang-tidy-19=clang-tidy-19 clang-format-19=clang-format-19 llvm-19 python3-cryptography
 "
 # The console's page is built with these; without them the program has no page.
 page_needs="nodejs=node npm=npm"

@@ -36,12 +36,13 @@ class Kronika:
     """Brokers 0..N-1 with node ids 1..N; `environment` is what they are started with beside the test's own."""
 
     MORE = 2  # may join: their ports are free
+    OFFSETS = ports.OFFSETS
 
     def __init__(self, brokers, settings, folder, environment=None):
         self.brokers = brokers
         self.environment = environment or {}
         self.dir = Path(folder) / "cluster"
-        self.base_port = ports.base_port(brokers + self.MORE)
+        self.base_port = ports.base_port(brokers + self.MORE, self.OFFSETS)
         self._new = ["-n", str(brokers), "--base-port", str(self.base_port)]
         for key, value in (({"workers": WORKERS} if WORKERS else {}) | settings).items():
             self._new += ["--set", f"{key}={value}"]
@@ -58,6 +59,17 @@ class Kronika:
         """`kronika` with these words and these brokers."""
         bootstrap = ",".join(f"127.0.0.1:{self.port(i)}" for i in range(self.brokers))
         return run([BINARY, *words, "-b", bootstrap], seconds, check, stdin=stdin)
+
+    def found(self):
+        """Node files and data directories, without a start."""
+        self._script("found", *self._new)
+        self._new = []
+
+    def configure(self, broker, **keys):
+        """Sets keys of a node file for the next start; None removes one."""
+        lines = {line.partition(":")[0]: line for line in self.config(broker).read_text().splitlines()}
+        lines |= {key: None if value is None else f"{key}: {value}" for key, value in keys.items()}
+        self.config(broker).write_text("".join(f"{line}\n" for line in lines.values() if line))
 
     def start(self):
         self._script("start", *self._new)
@@ -108,9 +120,12 @@ class Kronika:
     def port(self, broker):
         return self.base_port + broker
 
+    def admin_port(self, broker):
+        return self.base_port + ports.OFFSETS[2] + broker
+
     def get(self, broker, path):
         """The body of an admin HTTP answer."""
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.base_port + 552 + broker}{path}", timeout=5) as answer:
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.admin_port(broker)}{path}", timeout=5) as answer:
             return answer.read().decode()
 
     def status(self, broker):
@@ -194,13 +209,13 @@ class ClusterTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        reason = CLUSTER.missing()
+        reason = cls.missing()
         if reason:
             raise unittest.SkipTest(reason)
         folder = tempfile.TemporaryDirectory(prefix="kronika-test-")
         cls.addClassCleanup(folder.cleanup)
         cls.folder = Path(folder.name)
-        cls.cluster = CLUSTER(cls.BROKERS, cls.SETTINGS, cls.folder, cls.ENVIRONMENT)
+        cls.cluster = cls.new_cluster()
         cls.before_start()
         cls.addClassCleanup(cls.cluster.stop)
         try:
@@ -210,6 +225,14 @@ class ClusterTest(unittest.TestCase):
             raise
         cls.cluster.bootstrap = ",".join(f"127.0.0.1:{cls.cluster.port(i)}" for i in range(cls.BROKERS))
         cls._names = 0
+
+    @classmethod
+    def missing(cls):
+        return CLUSTER.missing()
+
+    @classmethod
+    def new_cluster(cls):
+        return CLUSTER(cls.BROKERS, cls.SETTINGS, cls.folder, cls.ENVIRONMENT)
 
     @classmethod
     def before_start(cls):

@@ -16,13 +16,16 @@ SERVER_ERROR = -1
 class Speaker:
     """A member of a group, or somebody who says so."""
 
-    def __init__(self, test, group, client="wire"):
+    def __init__(self, test, group, client="wire", connect=None):
+        """`connect(broker)` makes its connections, if they are not plain ones."""
+        self.connect = connect or (lambda broker: wire.Connection(test.cluster.port(broker), 20, client))
+
         def found():
-            with wire.Connection(test.cluster.port(0)) as connection:
+            with self.connect(0) as connection:
                 error, node = connection.find_coordinator(group)
             return error == OK and node
         node = wait_for(found, 30, "the group has a coordinator")
-        self.connection = wire.Connection(test.cluster.port(node - 1), 20, client)
+        self.connection = self.connect(node - 1)
         test.addCleanup(self.connection.socket.close)
         self.group, self.member, self.instance, self.generation = group, "", None, -1
         self.settled = False
@@ -86,6 +89,6 @@ class Speaker:
 
     def like(self, test):
         """Somebody who says the same of himself."""
-        other = Speaker(test, self.group)
+        other = Speaker(test, self.group, connect=self.connect)
         other.member, other.instance, other.generation = self.member, self.instance, self.generation
         return other

@@ -6,8 +6,11 @@ Old, non-flexible versions where there are any; written from the protocol guide,
 import socket
 import struct
 
+import sasl
+
 PRODUCE, FETCH, LIST_OFFSETS, METADATA, FIND_COORDINATOR, API_VERSIONS = 0, 1, 2, 3, 10, 18
 CREATE_TOPICS, DELETE_TOPICS, INIT_PRODUCER_ID, DESCRIBE_CONFIGS, DESCRIBE_CLUSTER = 19, 20, 22, 32, 60
+SASL_HANDSHAKE, SASL_AUTHENTICATE = 17, 36
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 
 
@@ -91,11 +94,21 @@ class Reader:
         return [read(self) for _ in range(max(0, self.take("i")))]
 
 
+class LoginFailed(Exception):
+    def __init__(self, code, message):
+        super().__init__(f"error {code}: {message}")
+        self.code, self.message = code, message
+
+
 class Connection:
     """One connection; `request` sends a frame and waits for its answer's body."""
 
-    def __init__(self, port, seconds=10, client="wire"):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=seconds)
+    def __init__(self, port, seconds=10, client="wire", tls=None, source=None):
+        """`tls` is an ssl.SSLContext, `source` the loopback address to come from."""
+        self.socket = socket.create_connection(("127.0.0.1", port), timeout=seconds, source_address=source and (source, 0))
+        if tls:
+            self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            self.socket = tls.wrap_socket(self.socket, server_hostname="127.0.0.1")
         self._client = client
         self._correlation = 0
 
@@ -133,6 +146,41 @@ class Connection:
         if flexible:
             reader.tags()
         return reader
+
+    def handshake(self, mechanism, version=1):
+        """(error, the broker's mechanisms) from SaslHandshake."""
+        reader = self.request(SASL_HANDSHAKE, version, string(mechanism))
+        return reader.take("h"), reader.array(Reader.string)
+
+    def authenticate(self, message):
+        """(error, its text, the broker's message, the session's lifetime in ms) from SaslAuthenticate version 1."""
+        reader = self.request(SASL_AUTHENTICATE, 1, blob(message))
+        return reader.take("h"), reader.string(), reader.bytes(reader.take("i")), reader.take("q")
+
+    def log_in(self, user, secret, mechanism="SCRAM-SHA-256", version=1):
+        """The session's lifetime in ms. After a handshake of `version` 0 a refusal is a ConnectionError."""
+        def say(message):
+            if version == 0:
+                self.socket.sendall(blob(message))
+                return self.exactly(struct.unpack(">i", self.exactly(4))[0]), 0
+            error, text, answer, lifetime = self.authenticate(message)
+            if error:
+                raise LoginFailed(error, text)
+            return answer, lifetime
+
+        error, offered = self.handshake(mechanism, version)
+        if error:
+            raise LoginFailed(error, f"the broker offers {offered}")
+        if mechanism in sasl.HASHES:
+            scram = sasl.Scram(user, secret, mechanism)
+            answer, lifetime = say(scram.final(say(scram.first())[0]))
+            assert answer == scram.server_final, "the broker's signature is wrong"
+            return lifetime
+        complaint, lifetime = say(sasl.plain(user, secret) if mechanism == "PLAIN" else sasl.bearer(secret))
+        if complaint:
+            say(b"\1")
+            raise AssertionError(f"the broker took a login of which it said {complaint}")
+        return lifetime
 
     def api_versions(self):
         """{key: (lowest, highest)} from version 0."""
