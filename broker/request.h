@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -17,6 +18,10 @@
 #include "broker/net/request_sink.h"
 #include "broker/partition/wait_list.h"
 #include "proto/kafka/response_errors.h"
+
+namespace kronika::metadata {
+struct Caller;
+}
 
 namespace kronika::broker {
 
@@ -31,7 +36,8 @@ struct ConnectionState {
   // The requests that wait for something. Woken with OnChanged when the connection is gone: they
   // give up then; with OnAppended when memory for requests is short: they wait no longer.
   WaitList waiting;
-  std::shared_ptr<FetchSession> fetch_session;  // null: none was opened
+  std::shared_ptr<FetchSession> fetch_session;     // null: none was opened
+  std::shared_ptr<const metadata::Caller> caller;  // null: not known yet
 };
 
 struct RequestContext {
@@ -43,6 +49,8 @@ struct RequestContext {
   std::size_t request_bytes = 0;
   ConnectionState* connection = nullptr;  // good until `waiting` is woken with OnChanged
   TopicTraffic* traffic = nullptr;        // good as long as the Services
+  std::shared_ptr<const metadata::Caller> caller = nullptr;  // never null for a handler
+  bool encrypted = false;                                    // the connection has TLS
 };
 
 // Where the answer to one request goes, with what its encoding needs.
@@ -78,7 +86,22 @@ class Reply {
 
   std::int16_t version() const { return path_.version; }
 
-  void operator()(const Response& response) { Send(response, path_.version); }
+  // For the gate: `change(Response&)` runs before the answer leaves, and before earlier changes.
+  template <class Change>
+  void Amend(Change change) {
+    amended_ = [outer = std::move(amended_),
+                change = std::move(change)](const Response& made) mutable {
+      Response response = made;
+      change(response);
+      if (outer) return outer(response);
+      return response;
+    };
+  }
+
+  void operator()(const Response& response) {
+    if (amended_) return Send(amended_(response), path_.version);
+    Send(response, path_.version);
+  }
   // In a version other than the request's; for ApiVersions alone.
   void Send(const Response& response, std::int16_t version) {
     if (response.EncodedSize(version) > kAnswerBytesMax) {
@@ -88,14 +111,17 @@ class Reply {
     const ResponseHeader header(Response::HeaderVersion(version), path_.correlation_id);
     std::exchange(path_.done, {})(net::Outcome::Reply(response.Encode(version, header.bytes())));
   }
-  // Produce with acks=0.
-  void Nothing() { std::exchange(path_.done, {})(net::Outcome::NoReply()); }
+  // Produce with acks=0. It has failed if the gate refused a part of it.
+  void Nothing() {
+    if (amended_) return Close("a batch with acks=0 was not allowed", Response());
+    std::exchange(path_.done, {})(net::Outcome::NoReply());
+  }
   void Close(std::string reason) {
     std::exchange(path_.done, {})(net::Outcome::Close(std::move(reason)));
   }
   // Produce with acks=0 that failed: `unsent` says how.
   void Close(std::string reason, const Response& unsent) {
-    CountErrors(unsent, path_.version);
+    CountErrors(amended_ ? amended_(unsent) : unsent, path_.version);
     Close(std::move(reason));
   }
 
@@ -106,6 +132,7 @@ class Reply {
   }
 
   ReplyPath path_;
+  std::move_only_function<Response(const Response&)> amended_;
 };
 
 }  // namespace kronika::broker

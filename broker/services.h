@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/ids.h"
@@ -35,6 +36,7 @@ struct DataDirectoryRoom {
   std::int64_t usable_bytes = -1;  // until producers are refused; 0: they are
 };
 
+class AuditLog;
 class TopicCreator;
 class GroupCoordinator;
 
@@ -61,6 +63,10 @@ struct Services {
   metadata::ConfigMap topic_defaults = {};
   metadata::ConfigMap broker_configs = {};
   metadata::ConfigMap node_configs = {};  // see api/node_configs.h
+  AuditLog* audit = nullptr;
+  // How long ago the image was last known to be level with the metadata leader's; nothing: never
+  // since this broker started.
+  std::function<std::optional<Duration>()> metadata_age = nullptr;
 };
 
 }  // namespace kronika::broker
