@@ -30,6 +30,8 @@ std::string_view Name(ErrorCode code) {
       return "fenced";
     case ErrorCode::kShutdown:
       return "shutting down";
+    case ErrorCode::kDenied:
+      return "denied";
   }
   std::unreachable();
 }

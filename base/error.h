@@ -23,6 +23,7 @@ enum class ErrorCode {
   kUnsupported,      // the platform or version does not do this
   kFenced,           // identity or data is refused for good
   kShutdown,         // the component is stopping
+  kDenied,           // a login or a right is refused; trying again does not help
 };
 
 std::string_view Name(ErrorCode code);

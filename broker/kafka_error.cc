@@ -31,6 +31,8 @@ KafkaError FromError(const Error& error) {
       return KafkaError::kKafkaStorageError;
     case ErrorCode::kShutdown:
       return KafkaError::kNotLeaderOrFollower;
+    case ErrorCode::kDenied:
+      return KafkaError::kClusterAuthorizationFailed;
   }
   return KafkaError::kUnknownServerError;
 }

@@ -2,6 +2,9 @@
 //
 // A frame goes in, an outcome comes back: neither side knows sockets or Kafka's messages of the
 // other.
+//
+// On a SASL listener the connection hands over one frame at a time until an outcome says
+// `logged_in`. Later, no frame follows a SaslHandshake or SaslAuthenticate that has no outcome yet.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +12,7 @@
 #include <string>
 
 #include "base/buffer.h"
+#include "base/security_protocol.h"
 
 namespace kronika::broker::net {
 
@@ -16,8 +20,14 @@ namespace kronika::broker::net {
 struct Peer {
   std::uint64_t id = 0;      // of the connection, unique in this process
   std::string address = {};  // numeric, with the port; for log lines
-  std::string host = {};     // numeric, without the port
+  std::string host = {};     // numeric, without the port; never ::ffff:1.2.3.4
   std::string listener = {};
+  SecurityProtocol protocol = SecurityProtocol::kPlaintext;
+  // "User:NAME" by the principal rules, if the protocol is SSL and the client showed a certificate.
+  std::string certificate_principal = {};
+  // Ends the connection now and drops what is under way; OnClosed is called from inside. A copy
+  // may be kept: after the connection's end it does nothing.
+  std::function<void(std::string reason)> close = {};
 };
 
 // What becomes of one request.
@@ -29,9 +39,15 @@ struct Outcome {
   };
   Kind kind = Kind::kNoReply;
   Slices bytes = {};        // without the size field
-  std::string reason = {};  // of kClose, for people
+  std::string reason = {};  // of kClose and `last`, for people
+  bool last = false;       // the connection ends behind this reply; no further frame is handed over
+  bool logged_in = false;  // this request completed a login: the limits before login end
 
   static Outcome Reply(Slices bytes) { return {.kind = Kind::kReply, .bytes = std::move(bytes)}; }
+  static Outcome LastReply(Slices bytes, std::string reason) {
+    return {
+        .kind = Kind::kReply, .bytes = std::move(bytes), .reason = std::move(reason), .last = true};
+  }
   static Outcome NoReply() { return {}; }
   static Outcome Close(std::string reason) {
     return {.kind = Kind::kClose, .reason = std::move(reason)};

@@ -37,6 +37,7 @@ inline LogFailure JudgeLogFailure(const Error& error) {
     case ErrorCode::kTimedOut:
     case ErrorCode::kUnsupported:
     case ErrorCode::kFenced:
+    case ErrorCode::kDenied:
       break;
   }
   return KRONIKA_PLANTED("failed-segments-ignored") ? LogFailure::kWaits : LogFailure::kFinal;
