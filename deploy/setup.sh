@@ -18,7 +18,7 @@ build_needs="
   libboost1.81-dev|libboost-dev
   libgrpc++-dev libabsl-dev libprotobuf-dev protobuf-compiler=protoc protobuf-compiler-grpc
   librocksdb-dev liburing-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libcli11-dev nlohmann-json3-dev
-  libisal-dev libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev libssl-dev libre2-dev libjemalloc-dev
+  libisal-dev libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev libssl-dev libjose-dev libjansson-dev libre2-dev libjemalloc-dev
 "
 test_needs="
   libgtest-dev librapidcheck-dev libbenchmark-dev librdkafka-dev

@@ -22,6 +22,13 @@ std::string Quoted(std::string_view value) {
   return text + (value.size() > AuditLog::kValueBytesMax ? "...\"" : "\"");
 }
 
+std::size_t HashOf(AuditEvent event, std::initializer_list<AuditField> fields) {
+  auto hash = static_cast<std::size_t>(event);
+  for (const AuditField& field : fields)
+    hash = hash * 1'000'003 + std::hash<std::string_view>()(field.value);
+  return hash;
+}
+
 }  // namespace
 
 std::string_view Name(AuditEvent event) {
@@ -51,7 +58,18 @@ AuditLog::~AuditLog() {
 void AuditLog::Write(AuditEvent event, std::initializer_list<AuditField> fields) {
   Kind& kind = kinds_[static_cast<std::size_t>(event)];
   ++kind.counts.events;
-  if (!log_->Enabled(LogLevel::kInfo) || !TakeLine(kind)) return;
+  if (!log_->Enabled(LogLevel::kInfo)) return;
+  if (event == AuditEvent::kDenied || event == AuditEvent::kWouldDeny) {
+    if (loop_->Now() - denials_since_ >= std::chrono::minutes(1)) {
+      denials_.clear();
+      denials_since_ = loop_->Now();
+    }
+    const std::size_t hash = HashOf(event, fields);
+    if (denials_.contains(hash) || !TakeLine(kind)) return;
+    denials_.insert(hash);
+  } else if (!TakeLine(kind)) {
+    return;
+  }
   std::string line = fmt::format("audit event={}", Name(event));
   for (const AuditField& field : fields) {
     if (!field.value.empty()) line += fmt::format(" {}={}", field.name, Quoted(field.value));

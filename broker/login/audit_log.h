@@ -7,12 +7,14 @@
 //    hides no change. What is left out is counted, and told in one line a second later.
 // 2. A value is quoted, cut at kValueBytesMax and escaped to printable ASCII: a client's text can
 //    forge neither a line nor a field.
-// 3. Nothing here waits: Log drops lines while its file or pipe takes none.
+// 3. Of equal denials one a minute is written, so that a busy client hides no other.
+// 4. Nothing here waits: Log drops lines while its file or pipe takes none.
 #pragma once
 
 #include <array>
 #include <cstdint>
 #include <initializer_list>
+#include <set>
 #include <string_view>
 
 #include "base/log.h"
@@ -74,6 +76,8 @@ class AuditLog {
   Loop* const loop_;
   Log* const log_;
   std::array<Kind, kAuditEvents.size()> kinds_;
+  std::set<std::size_t> denials_;  // hashes of this minute's lines; the allowance bounds them
+  Instant denials_since_;
   TimerId timer_;
 };
 

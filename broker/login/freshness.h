@@ -1,0 +1,17 @@
+// Whether a broker knows users and rights well enough to let somebody in (safety rule C12).
+#pragma once
+
+#include <optional>
+
+#include "base/loop.h"
+
+namespace kronika::broker {
+
+inline constexpr std::chrono::seconds kMetadataAgeMax{30};
+
+// `age` is Broker::MetadataAge(): nothing until the image has caught up once since the start.
+inline bool IsFreshEnough(std::optional<Duration> age) {
+  return age.has_value() && *age <= kMetadataAgeMax;
+}
+
+}  // namespace kronika::broker
