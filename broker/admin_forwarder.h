@@ -1,5 +1,6 @@
 // AdminForwarder: changes of the cluster that a client asks for. The client may ask any broker;
-// that broker sends the changes to the controller, which commits them.
+// that broker sends the changes to the controller, which checks the caller's rights once more on
+// its own image and commits them.
 //
 // Called on the broker's loop; completions run there, never inside the call, and give one result
 // for each change, in the order in which they were asked for. Source: Kafka's CreateTopics,
@@ -19,6 +20,7 @@
 #include "broker/kafka_error.h"
 #include "broker/partition_id.h"
 #include "broker/quorum.h"
+#include "metadata/access_changes.h"
 #include "metadata/alter_configs.h"
 #include "metadata/moves.h"
 
@@ -37,6 +39,7 @@ struct CreateTopicsCall {
   std::vector<TopicSpec> topics;
   bool validate_only = false;
   Instant deadline = {};
+  metadata::Caller caller = {};
 };
 
 struct TopicOutcome {
@@ -63,24 +66,39 @@ struct VersionCall {
   std::int32_t version = 0;
   bool validate_only = false;
   Instant deadline = {};
+  metadata::Caller caller = {};
 };
 
 struct MovesCall {
   std::vector<metadata::MoveRequest> moves;
   bool factor_may_change = true;
   Instant deadline = {};
+  metadata::Caller caller = {};
 };
 
 struct ConfigsCall {
   std::vector<metadata::AlterRequest> changes;
   bool validate_only = false;
   Instant deadline = {};
+  metadata::Caller caller = {};
 };
 
 // Of one partition that moves, or one topic or broker whose configs change.
 struct ChangeOutcome {
   KafkaError error = KafkaError::kNone;
   std::string text = {};  // for people, with an error
+};
+
+struct AccessCall {
+  std::vector<metadata::AccessChange> changes;
+  Instant deadline = {};
+  metadata::Caller caller = {};
+};
+
+struct AccessOutcome {
+  KafkaError error = KafkaError::kNone;
+  std::string text = {};                    // for people, with an error
+  std::vector<metadata::Acl> removed = {};  // by a filter
 };
 
 struct ProducerIdentity {
@@ -100,6 +118,7 @@ class AdminForwarder {
   virtual void CreatePartitions(CreateTopicsCall call,
                                 std::move_only_function<void(std::vector<TopicOutcome>)> done) = 0;
   virtual void DeleteTopics(std::vector<TopicRef> topics, Instant deadline,
+                            const metadata::Caller& caller,
                             std::move_only_function<void(std::vector<TopicOutcome>)> done) = 0;
   // Lets the first replica of each partition's assignment lead it. Completes when all do as far as
   // this broker knows, or cannot; at the deadline with kRequestTimedOut for those that do not yet.
@@ -115,8 +134,12 @@ class AdminForwarder {
   // Changes configs, or asks whether that can be done. Completes when they are applied here.
   virtual void AlterConfigs(ConfigsCall call,
                             std::move_only_function<void(std::vector<ChangeOutcome>)> done) = 0;
+  // Changes users or ACLs. Completes when that is applied here.
+  virtual void ChangeAccess(AccessCall call,
+                            std::move_only_function<void(std::vector<AccessOutcome>)> done) = 0;
   // Asks the controller how far the copies of the metadata log are.
-  virtual void DescribeQuorum(Instant deadline, Done<Quorum> done) = 0;
+  virtual void DescribeQuorum(Instant deadline, const metadata::Caller& caller,
+                              Done<Quorum> done) = 0;
   // A fresh producer id with epoch 0, from a block of this broker's.
   virtual void AllocateProducerId(std::move_only_function<void(ProducerIdentity)> done) = 0;
 };

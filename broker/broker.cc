@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "broker/cluster/freshness.h"
+#include "broker/login/audit_log.h"
 #include "metadata/additions.h"
 #include "metadata/broker_states.h"
 #include "metadata/moves.h"
@@ -21,6 +23,7 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
       config_(std::move(config)),
       hooks_(std::move(hooks)),
       settings_(metadata::ResolveBrokerSettings(config_.broker_defaults)),
+      audit_(std::make_unique<AuditLog>(&seams_.loop, &seams_.log)),
       lives_(seams_.journal_files, config_.identity),
       peer_memory_(seams_.loop, seams_.kv, seams_.log),
       guard_(
@@ -75,6 +78,7 @@ void Broker::Stop(Done<void> done) {
         repairs_->Stop();
         hand_over_.reset();
         admission_.reset();
+        freshness_.reset();
         returns_->Stop();
         relief_->Stop();
         transfers_->Stop();
@@ -164,6 +168,15 @@ void Broker::OnDecommissioned(const std::string& why) {
   membership_->Stop();
   replicas_->RemoveAll();
   if (hooks_.on_decommissioned) hooks_.on_decommissioned();
+}
+
+std::optional<Duration> Broker::MetadataAge() const {
+  return freshness_ ? freshness_->Age() : std::nullopt;
+}
+
+bool Broker::MetadataIsFresh() const {
+  const auto age = MetadataAge();
+  return age && *age < Freshness::kAgeMax;
 }
 
 BrokerId Broker::ControllerId() const {
@@ -294,7 +307,9 @@ Services Broker::MakeServices() {
           .settings = settings_,
           .topic_defaults = config_.topic_defaults,
           .broker_configs = config_.broker_defaults,
-          .node_configs = config_.node_configs};
+          .node_configs = config_.node_configs,
+          .audit = audit_.get(),
+          .metadata_age = [this] { return MetadataAge(); }};
 }
 
 }  // namespace kronika::broker

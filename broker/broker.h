@@ -53,6 +53,9 @@
 
 namespace kronika::broker {
 
+class AuditLog;
+class Freshness;
+
 struct BrokerSeams {
   Loop& loop;
   Files& journal_files;
@@ -80,6 +83,7 @@ struct BrokerConfig {
   std::uint64_t ballast_bytes = 0;       // broker/partition/ballast.h
   std::size_t segment_descriptors = SIZE_MAX;
   std::string data_directory = {};  // absolute; as clients are told
+  bool watches_freshness = true;    // false in simulations, where nobody logs in
 };
 
 class Broker {
@@ -121,6 +125,12 @@ class Broker {
   // Whether a broker that says hello is who the image knows. One that is not is remembered: it may
   // be there to replace that broker.
   Status CheckPeer(const metadata::DirectoryClaim& claim);
+
+  // Safety rule C12 (cluster/freshness.h): how old the image may be, if that is known, and whether
+  // it is new enough to let somebody log in.
+  std::optional<Duration> MetadataAge() const;
+  bool MetadataIsFresh() const;
+  AuditLog& audit() { return *audit_; }
 
   // After Start.
   Services MakeServices();
@@ -168,6 +178,7 @@ class Broker {
   void SetMoveRates(const metadata::Image& image);
   void MakeRepairs();
   void MakeJoiner();
+  void WatchFreshness();
   metadata::BrokerAbilities Abilities() const;
   std::vector<Coordinated> CoordinatedHere() const;
   DataDirectoryRoom RoomToTell() const;
@@ -177,6 +188,7 @@ class Broker {
   BrokerConfig config_;
   Hooks hooks_;
   metadata::BrokerSettings settings_;
+  std::unique_ptr<AuditLog> audit_;
   metadata::LifeBook lives_;
   PeerMemory peer_memory_;
   PeerGuard guard_;
@@ -209,6 +221,7 @@ class Broker {
   std::unique_ptr<Admin> admin_;
   std::unique_ptr<TopicCreator> creator_;
   std::unique_ptr<ClusterMembership> membership_;
+  std::unique_ptr<Freshness> freshness_;
   std::unique_ptr<Joiner> joiner_;
   std::unique_ptr<Admission> admission_;  // until it may vote
   Exclusion exclusion_{

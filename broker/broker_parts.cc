@@ -2,9 +2,12 @@
 #include <utility>
 
 #include "broker/broker.h"
+#include "broker/cluster/change_trace.h"
+#include "broker/cluster/freshness.h"
 #include "metadata/additions.h"
 #include "metadata/broker_states.h"
 #include "metadata/codec.h"
+#include "metadata/format_version.h"
 #include "metadata/live_configs.h"
 
 namespace kronika::broker {
@@ -16,9 +19,10 @@ constexpr Duration kSilence = std::chrono::seconds(2);
 }  // namespace
 
 void Broker::MakeController() {
-  service_ = std::make_unique<ControllerService>(ControllerEnvironment{
-      seams_.loop, seams_.log, *machine_, settings_, config_.cluster, config_.founders,
-      config_.journal.SmallEntryBytesMax(), config_.groups.tick});
+  service_ = std::make_unique<ControllerService>(
+      ControllerEnvironment{seams_.loop, seams_.log, *machine_, settings_, config_.cluster,
+                            config_.founders, config_.journal.SmallEntryBytesMax(),
+                            config_.groups.tick, metadata::RecordsOf(config_.identity.access)});
   machine_->SetStatusHandler([this](const raft::NodeStatus& status) {
     service_->OnStatus(status);
     if (admin_) admin_->OnNews();
@@ -26,6 +30,10 @@ void Broker::MakeController() {
   machine_->SetOutcomeHandler([this](const raft::Entry& entry, const Status& outcome) {
     service_->OnOutcome(entry, outcome);
   });
+  machine_->SetRecordsHandler(
+      [this](const metadata::Image& before, const metadata::Records& records) {
+        TraceChange(before, records, *audit_);
+      });
   machine_->SetFailureHandler([this](const Error& error) { Fatal(error); });
 }
 
@@ -34,15 +42,14 @@ void Broker::MakeClusterParts() {
       groups_->leader_states(), [this] { return machine_->image(); },
       [this] { return ControllerId(); });
   MakeControllerCalls();
-  controller_link_ = std::make_unique<ControllerLink>(
-      ControllerLink::Environment{seams_.loop, groups_->calls(),
-                                  [this](CallKind kind, const Slice& payload, Done<Slice> done) {
-                                    if (kind == CallKind::kAddBroker)
-                                      return additions_->Handle(payload, std::move(done));
-                                    controller_calls_->Handle(kind, payload, std::move(done));
-                                  },
-                                  config_.self.broker, [this] { return ControllerId(); },
-                                  [this](BrokerId peer) { return groups_->IsLive(peer); }});
+  controller_link_ = std::make_unique<ControllerLink>(ControllerLink::Environment{
+      seams_.loop, groups_->calls(),
+      [this](CallKind kind, const Slice& payload, Done<Slice> done) {
+        controller_calls_->Handle(kind, payload, std::move(done));
+      },
+      config_.self.broker, [this] { return ControllerId(); },
+      [this](BrokerId peer) { return groups_->IsLive(peer); },
+      [this] { return Image()->format_version >= metadata::kVersionOfRights; }});
   MakeLeaderParts();
   admin_ = std::make_unique<Admin>(Admin::Environment{seams_.loop, *controller_link_, *leadership_,
                                                       groups_->leader_states(), config_.self.broker,
@@ -118,6 +125,23 @@ void Broker::MakeJoiner() {
       [this](raft::ReplicaId replica) { JoinAs(replica); }});
 }
 
+void Broker::WatchFreshness() {
+  auto ask = [this](Instant deadline, Done<Index> done) {
+    controller_link_->Ask(
+        CallKind::kConfirmedIndex, Slice(), deadline,
+        [done = std::move(done)](Result<Slice> answer) mutable {
+          done(answer ? DecodeIndex(answer->bytes()) : std::unexpected(answer.error()));
+        });
+  };
+  freshness_ = std::make_unique<Freshness>(
+      Freshness::Environment{.loop = seams_.loop,
+                             .image = [this] { return machine_->image(); },
+                             .registered = [this] { return membership_->registered(); },
+                             .knows_controller = [this] { return ControllerId() != kNoBroker; },
+                             .ask = ask});
+  freshness_->Start();
+}
+
 void Broker::MakeRepairs() {
   auto fenced = [this] {
     std::vector<GroupId> out;
@@ -137,7 +161,6 @@ void Broker::MakeControllerCalls() {
   inquiry_->Serve();
   additions_ = std::make_unique<Additions>(
       Additions::Environment{*service_, *inquiry_, [this] { return machine_->image(); }});
-  additions_->Serve(groups_->calls());
   controller_calls_ = std::make_unique<ControllerCalls>(
       *service_, seams_.rng, [this](const ReplacementRequest& request, Done<void> done) {
         inquiry_->Ask(request, std::move(done));
@@ -148,6 +171,10 @@ void Broker::MakeControllerCalls() {
   controller_calls_->SetStateCheck([this](const StateRequest& request, Done<void> done) {
     absence_inquiry_->Ask(request, std::move(done));
   });
+  controller_calls_->SetAdditions(
+      [this](const Requester& who, const Slice& payload, Done<Slice> done) {
+        additions_->Handle(who, payload, std::move(done));
+      });
   controller_calls_->SetLives([this](const metadata::BrokerRegistered& hello) {
     return hello.broker == config_.self.broker
                ? config_.self.lives

@@ -98,7 +98,7 @@ admin::HttpAnswer BrokerSource::ChangeState(const StateRequest& request) const {
   admin::HttpAnswer out;
   out.later = [this, request](std::function<void(admin::HttpAnswer)> tell) {
     broker_->admin().ChangeState(
-        request, broker_->loop().Now() + kPatience,
+        request, broker_->loop().Now() + kPatience, {},
         [this, request, tell = std::move(tell)](Status done) {
           if (!done) return tell(Refusal(done.error()));
           tell({.body = "ok\n" + AdviceAfter(request.change, *broker_->Image())});

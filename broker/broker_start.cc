@@ -37,6 +37,19 @@ struct Broker::Loaded {
   }
 };
 
+namespace {
+
+// Until the founding is applied, the rights mode is the founding text's.
+metadata::ImagePtr WithFoundingRights(const metadata::ImagePtr& image,
+                                      const metadata::Identity& identity) {
+  if (image->format_version != 0) return image;
+  auto out = std::make_shared<metadata::Image>(*image);
+  out->rights = identity.access.rights;
+  return out;
+}
+
+}  // namespace
+
 // Hands each image to those who act on it, replicas first: what the rest tells clients is then true
 // here.
 class Broker::ImageObserver final : public metadata::Observer {
@@ -170,6 +183,9 @@ void Broker::TakeJournal(std::shared_ptr<Loaded> loaded, wal::OpenedJournal open
   const bool joins = config_.founders.empty() && !KRONIKA_PLANTED("joiner-skips-founding");
   auto initial = joins ? std::make_shared<const metadata::Image>()
                        : metadata::FoundingImage(config_.cluster, config_.founders);
+  initial = WithFoundingRights(initial, config_.identity);
+  if (loaded->image)
+    loaded->image->image = WithFoundingRights(loaded->image->image, config_.identity);
   auto machine = std::make_unique<metadata::StateMachine>(
       metadata::StateMachine::Environment{seams_.loop, seams_.kv, seams_.log}, loaded->image,
       std::move(initial));
@@ -258,6 +274,7 @@ void Broker::Assemble(Loaded& loaded, std::unique_ptr<metadata::StateMachine> ma
   for (BrokerId peer : config_.first_contacts) groups_->AddPeer(peer);
   groups_->Start([this](const Error& error) { Fatal(error); });
   membership_->Start(image);
+  if (config_.watches_freshness) WatchFreshness();
   if (waiting_machine_ && !founding_) {
     joiner_->Start();
   } else {

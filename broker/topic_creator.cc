@@ -33,11 +33,13 @@ TopicSpec TopicCreator::SpecOf(std::string_view name, std::size_t registered) co
   return spec;
 }
 
-void TopicCreator::Want(std::string_view name, std::size_t registered) {
+void TopicCreator::Want(std::string_view name, std::size_t registered,
+                        const metadata::Caller& caller) {
   if (pending_.size() >= kPendingMax || pending_.contains(name)) return;
   pending_.emplace(name);
   CreateTopicsCall call{.topics = {SpecOf(name, registered)},
-                        .deadline = loop_.Now() + kCreationTimeMax};
+                        .deadline = loop_.Now() + kCreationTimeMax,
+                        .caller = name == kOffsetsTopic ? metadata::TheCluster() : caller};
   admin_.CreateTopics(std::move(call), [this, name = std::string(name)](auto outcomes) {
     pending_.erase(name);
     KRONIKA_CHECK(outcomes.size() == 1);

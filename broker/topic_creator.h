@@ -32,8 +32,9 @@ class TopicCreator {
       : loop_(loop), log_(log), admin_(admin), settings_(settings) {}
 
   // Starts the creation of `name` unless it is under way; an internal topic gets its own settings.
-  // `registered` is the number of brokers that replicas can be placed on.
-  void Want(std::string_view name, std::size_t registered);
+  // `registered` is the number of brokers that replicas can be placed on. An internal topic is
+  // made with the cluster's rights, any other with the caller's.
+  void Want(std::string_view name, std::size_t registered, const metadata::Caller& caller);
   std::size_t pending() const { return pending_.size(); }
 
  private:

@@ -10,11 +10,13 @@
 #include <ranges>
 #include <set>
 
+#include "metadata/access_changes.h"
 #include "metadata/batch_limits.h"
 #include "metadata/broker_configs.h"
 #include "metadata/live_configs.h"
 #include "metadata/moves.h"
 #include "metadata/refused_configs.h"
+#include "metadata/rights.h"
 #include "metadata/topic_rules.h"
 
 namespace kronika::metadata {
@@ -38,6 +40,7 @@ Refusal RefuseUnknown(std::span<const ConfigDefinition> table, const std::string
 std::vector<ConfigDefinition> AllOfBroker() {
   std::vector<ConfigDefinition> out(BrokerConfigs().begin(), BrokerConfigs().end());
   for (const auto& config : TopicConfigs()) out.push_back({.name = config.synonym});
+  out.push_back({.name = kRightsConfig});
   return out;
 }
 
@@ -179,6 +182,8 @@ class BrokerPlanner {
     }
     if (request_.replaces_all) {
       view_.image.broker_configs.ForEach([&](const auto& key, const std::string&) {
+        // A tool that does not know the rights mode must not switch it off by leaving it out.
+        if (key.second == kRightsConfig) return;
         if (key.first == request_.subject && !named_.contains(key.second))
           Set(key.second, std::nullopt);
       });
@@ -225,6 +230,9 @@ class BrokerPlanner {
     const std::string_view current = now ? std::string_view(*now) : known->default_value;
     if (auto wrong = Change(*known, change, current, value)) return wrong;
     if (auto wrong = CheckBrokerValue(view_, *known, value)) return wrong;
+    if (change.name == kRightsConfig) {
+      if (auto wrong = CheckRightsMode(view_, request_.subject, value)) return wrong;
+    }
     if (known->effect != ConfigEffect::kNoOp) Set(change.name, std::move(value));
     return std::nullopt;
   }
@@ -240,7 +248,15 @@ class BrokerPlanner {
 AlterPlan AlterConfigs(const ControllerView& view, std::span<const AlterRequest> requests) {
   AlterPlan plan;
   for (const auto& request : requests) {
-    if (request.scope == ConfigScope::kBroker) {
+    const bool of_broker = request.scope == ConfigScope::kBroker;
+    const Resource resource =
+        of_broker ? kClusterResource : Resource{ResourceType::kTopic, request.subject};
+    if (!IsAllowed(view.image, view.caller, Operation::kAlterConfigs, resource)) {
+      plan.refusals.emplace_back(
+          Denial(of_broker ? RefusalCode::kClusterDenied : RefusalCode::kTopicDenied));
+      continue;
+    }
+    if (of_broker) {
       plan.refusals.push_back(BrokerPlanner(view, request).Plan(plan.records));
       continue;
     }

@@ -41,10 +41,16 @@ class Applier {
   Status operator()(const ProducerIdsAllocated& record);
   Status operator()(const BrokerAdded& record);
   Status operator()(const BrokerStateSet& record);
+  Status operator()(const AskedBy&) const { return CheckVersionOfRights(); }
+  Status operator()(const VerifierSet& record);
+  Status operator()(const VerifierRemoved& record);
+  Status operator()(const AclAdded& record);
+  Status operator()(const AclRemoved& record);
 
   // The finished image; the object is used up.
   ImagePtr Finish() {
     for (auto& [id, topic] : open_topics_) next_->topics.Set(id, std::move(topic));
+    next_->rights = next_->ConfiguredRights();
     return std::move(next_);
   }
 
@@ -58,6 +64,7 @@ class Applier {
     return (open_topics_[id] = std::make_shared<Topic>(**topic)).get();
   }
 
+  Status CheckVersionOfRights() const;
   Status CheckPlaced(const std::vector<PartitionPlaced>& partitions) const;
   void AddPartitions(Topic& topic, const std::vector<PartitionPlaced>& partitions);
   bool DirectoryTaken(BrokerId broker, Uuid directory) const;
@@ -341,6 +348,35 @@ Status Applier::operator()(const ProducerIdsAllocated& record) {
   if (record.first != next_->next_producer_id || record.count <= 0)
     return Void("producer ids are not the next ones");
   next_->next_producer_id += record.count;
+  return {};
+}
+
+Status Applier::CheckVersionOfRights() const {
+  if (next_->format_version < kVersionOfRights) return Void("a record of a later metadata version");
+  return {};
+}
+
+Status Applier::operator()(const VerifierSet& record) {
+  KRONIKA_TRY(CheckVersionOfRights());
+  next_->users.Set({record.user, record.verifier.mechanism},
+                   std::make_shared<const ScramVerifier>(record.verifier));
+  return {};
+}
+
+Status Applier::operator()(const VerifierRemoved& record) {
+  if (!next_->users.Erase(std::pair(record.user, record.mechanism)))
+    return Void("removes an unknown password");
+  return {};
+}
+
+Status Applier::operator()(const AclAdded& record) {
+  KRONIKA_TRY(CheckVersionOfRights());
+  if (!next_->acls.Add(record.acl)) return Void("adds an ACL that is there");
+  return {};
+}
+
+Status Applier::operator()(const AclRemoved& record) {
+  if (!next_->acls.Remove(record.acl)) return Void("removes an unknown ACL");
   return {};
 }
 

@@ -47,6 +47,12 @@ struct BrokerSettings {
   std::int64_t retention_check_interval_ms = 300'000;
   std::int64_t move_bytes_sent_per_second = 9'223'372'036'854'775'807;
   std::int64_t move_bytes_received_per_second = 9'223'372'036'854'775'807;
+  std::int32_t connections_max = 20'000;  // these three: of one listener
+  std::int32_t connections_per_address_max = 20'000;
+  std::int32_t connection_rate_max = 2'147'483'647;
+  std::int32_t login_bytes_max = 65'536;
+  std::int64_t reauth_ms_max = 0;  // 0 = no limit
+  std::int32_t failed_login_delay_ms = 100;
   bool operator==(const BrokerSettings&) const = default;
 };
 

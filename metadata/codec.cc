@@ -168,6 +168,14 @@ bool Take(const wire::BrokerStateSet& in, BrokerStateSet& record) {
   return Take(in.state(), record.state);
 }
 
+bool Take(const wire::Acl& in, AclAdded& record) {
+  return Take(in, record.acl);
+}
+
+bool Take(const wire::Acl& in, AclRemoved& record) {
+  return Take(in, record.acl);
+}
+
 struct RecordEncoder {
   wire::Record& out;
   void operator()(const ClusterFounded& record) { Put(*out.mutable_cluster_founded(), record); }
@@ -187,6 +195,11 @@ struct RecordEncoder {
   void operator()(const BrokerAdded& record) { Put(*out.mutable_broker_added(), record); }
   void operator()(const BrokerStateSet& record) { Put(*out.mutable_broker_state_set(), record); }
   void operator()(const PartitionsAdded& record) { Put(*out.mutable_partitions_added(), record); }
+  void operator()(const AskedBy& record) { Put(*out.mutable_asked_by(), record); }
+  void operator()(const VerifierSet& record) { Put(*out.mutable_verifier_set(), record); }
+  void operator()(const VerifierRemoved& record) { Put(*out.mutable_verifier_removed(), record); }
+  void operator()(const AclAdded& record) { Put(*out.mutable_acl_added(), record.acl); }
+  void operator()(const AclRemoved& record) { Put(*out.mutable_acl_removed(), record.acl); }
 };
 
 template <class Fact, class Wire>
@@ -235,6 +248,21 @@ Status TakeRecord(const wire::Record& in, Records& out) {
       break;
     case wire::Record::kPartitionsAdded:
       taken = TakeAs<PartitionsAdded>(in.partitions_added(), out);
+      break;
+    case wire::Record::kAskedBy:
+      taken = TakeAs<AskedBy>(in.asked_by(), out);
+      break;
+    case wire::Record::kVerifierSet:
+      taken = TakeAs<VerifierSet>(in.verifier_set(), out);
+      break;
+    case wire::Record::kVerifierRemoved:
+      taken = TakeAs<VerifierRemoved>(in.verifier_removed(), out);
+      break;
+    case wire::Record::kAclAdded:
+      taken = TakeAs<AclAdded>(in.acl_added(), out);
+      break;
+    case wire::Record::kAclRemoved:
+      taken = TakeAs<AclRemoved>(in.acl_removed(), out);
       break;
     case wire::Record::KIND_NOT_SET:
       return Fail(ErrorCode::kUnsupported,

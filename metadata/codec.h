@@ -49,4 +49,10 @@ struct DecodedPartition {
 };
 Result<DecodedPartition> DecodePartition(Bytes bytes);
 
+std::string EncodeVerifier(const VerifierSet& record);
+Result<VerifierSet> DecodeVerifier(Bytes bytes);
+
+std::string EncodeAcl(const Acl& acl);
+Result<Acl> DecodeAcl(Bytes bytes);
+
 }  // namespace kronika::metadata

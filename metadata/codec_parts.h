@@ -32,6 +32,16 @@ void Put(wire::BrokerRegistered& out, const BrokerRegistered& record);
 bool Take(const wire::BrokerRegistered& in, BrokerRegistered& record);
 bool Take(std::uint32_t in, BrokerState& state);
 
+// In access_codec.cc.
+void Put(wire::AskedBy& out, const AskedBy& record);
+bool Take(const wire::AskedBy& in, AskedBy& record);
+void Put(wire::VerifierSet& out, const VerifierSet& record);
+bool Take(const wire::VerifierSet& in, VerifierSet& record);
+void Put(wire::VerifierRemoved& out, const VerifierRemoved& record);
+bool Take(const wire::VerifierRemoved& in, VerifierRemoved& record);
+void Put(wire::Acl& out, const Acl& acl);
+bool Take(const wire::Acl& in, Acl& acl);
+
 template <class Message>
 bool Parse(Message& message, Bytes bytes) {
   return bytes.size() <= std::numeric_limits<int>::max() &&

@@ -22,7 +22,7 @@
 
 namespace kronika::metadata {
 
-// Why a topic was refused. Each is one error code of Kafka's.
+// Why a change was refused. Each is one error code of Kafka's.
 enum class RefusalCode : std::uint8_t {
   kInvalidTopicName,
   kTopicExists,
@@ -36,12 +36,23 @@ enum class RefusalCode : std::uint8_t {
   kPolicyViolation,  // more than one entry of the metadata log takes
   kNoReassignment,
   kUnsupportedVersion,  // the cluster's metadata version is too old for it
+  // From metadata version 3 on:
+  kTopicDenied,
+  kClusterDenied,
+  kUnknownUser,
+  kUnknownMechanism,
+  kUnacceptableCredential,
 };
 
 struct Refusal {
   RefusalCode code = RefusalCode::kInvalidRequest;
   std::string text;  // for the client
 };
+
+// For want of a right; it says no more than Kafka's.
+inline Refusal Denial(RefusalCode code) {
+  return {.code = code, .text = "Authorization failed."};
+}
 
 // Batch size of a broker that does not tell its own: earlier programs take that with a journal of
 // the default size.
@@ -63,6 +74,7 @@ struct ControllerView {
   // The largest batch that a broker's journal takes, as it said last (batch_limits.h).
   std::map<BrokerId, std::uint64_t> batch_bytes_max = {};
   std::vector<BrokerId> away = {};  // not heard of for so long that nobody should wait for them
+  Caller caller = {};               // who asks for the decision
 };
 
 // --- topics
@@ -103,7 +115,8 @@ struct DeleteRequest {
   Term highest_leader_epoch;
 };
 
-TopicPlan DeleteTopics(const Image& image, std::span<const DeleteRequest> requests);
+TopicPlan DeleteTopics(const Image& image, std::span<const DeleteRequest> requests,
+                       const Caller& caller = {});
 
 inline constexpr std::int32_t kProducerIdBlock = 1000;
 Records AllocateProducerIds(const Image& image, BrokerId broker);

@@ -11,6 +11,7 @@
 #include "metadata/format_version.h"
 #include "metadata/moves.h"
 #include "metadata/placement.h"
+#include "metadata/rights.h"
 
 namespace kronika::metadata {
 namespace {
@@ -39,6 +40,9 @@ class PartitionPlanner {
     const TopicPtr topic = view_.image.FindTopic(request.name);
     if (!named_.insert(request.name).second) {
       result.refusal = Refuse(RefusalCode::kInvalidRequest, "Duplicate topic name.");
+    } else if (!IsAllowed(view_.image, view_.caller, Operation::kAlter,
+                          {ResourceType::kTopic, request.name})) {
+      result.refusal = Denial(RefusalCode::kTopicDenied);
     } else if (!topic) {
       result.refusal = Refuse(RefusalCode::kUnknownTopic, "This server does not host this topic.");
     } else {

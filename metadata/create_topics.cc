@@ -11,6 +11,7 @@
 #include "metadata/controller.h"
 #include "metadata/moves.h"
 #include "metadata/placement.h"
+#include "metadata/rights.h"
 #include "metadata/topic_rules.h"
 
 namespace kronika::metadata {
@@ -158,6 +159,12 @@ class TopicPlanner {
   std::size_t bytes_ = 0;
 };
 
+// The right on the cluster counts for every topic.
+bool MayDo(const Image& image, const Caller& caller, Operation operation, std::string_view topic) {
+  return IsAllowed(image, caller, operation, kClusterResource) ||
+         IsAllowed(image, caller, operation, {ResourceType::kTopic, topic});
+}
+
 TopicResult DuplicateResult(const std::string& name) {
   return {
       .name = name,
@@ -173,20 +180,34 @@ TopicPlan CreateTopics(const ControllerView& view, std::span<const TopicRequest>
   TopicPlanner planner(view);
   TopicPlan plan;
   for (const auto& request : requests) {
+    if (!MayDo(view.image, view.caller, Operation::kCreate, request.name)) {
+      plan.results.push_back(
+          {.name = request.name, .id = {}, .refusal = Denial(RefusalCode::kTopicDenied)});
+      continue;
+    }
     plan.results.push_back(mentions[request.name] > 1 ? DuplicateResult(request.name)
                                                       : planner.Plan(request, plan.records));
   }
   return plan;
 }
 
-TopicPlan DeleteTopics(const Image& image, std::span<const DeleteRequest> requests) {
+TopicPlan DeleteTopics(const Image& image, std::span<const DeleteRequest> requests,
+                       const Caller& caller) {
   TopicPlan plan;
   std::set<Uuid> deleted;
   for (const auto& request : requests) {
     const bool by_name = !request.name.empty();
     const TopicPtr topic = by_name ? image.FindTopic(request.name) : image.FindTopic(request.id);
     TopicResult result{.name = request.name, .id = request.id};
-    if (!topic) {
+    // Only who may see a name learns that there is no such topic.
+    const bool allowed = topic
+                             ? MayDo(image, caller, Operation::kDelete, topic->name)
+                             : !by_name || MayDo(image, caller, Operation::kDelete, request.name) ||
+                                   IsAllowed(image, caller, Operation::kDescribe,
+                                             {ResourceType::kTopic, request.name});
+    if (!allowed) {
+      result.refusal = Denial(RefusalCode::kTopicDenied);
+    } else if (!topic) {
       result.refusal =
           Refusal{.code = by_name ? RefusalCode::kUnknownTopic : RefusalCode::kUnknownTopicId,
                   .text = "This server does not host this topic."};

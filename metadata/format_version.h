@@ -27,6 +27,9 @@ inline constexpr std::uint32_t kVersionOfLogStarts = 2;
 // Topics can get more partitions.
 inline constexpr std::uint32_t kVersionOfPartitions = 2;
 
+// There are users, ACLs and a rights mode; forwarded calls and batches name who asked.
+inline constexpr std::uint32_t kVersionOfRights = 3;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 

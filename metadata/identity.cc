@@ -17,7 +17,9 @@ namespace {
 constexpr std::string_view kHeading = "kronika identity ";
 constexpr std::string_view kChecksum = "checksum ";
 constexpr std::uint32_t kIdentityVersion = 1;
-constexpr std::uint32_t kIdentityVersionRead = 2;  // the same without '#' before a line
+// Version 2, the first without '#' before a line, is only read. Version 3 keeps out programs that
+// would found the cluster without its administrator and its rights.
+constexpr std::uint32_t kIdentityVersionOfAccess = 3;
 // A broker that never hears from the cluster adds a line at each start. Of more than these the
 // ones in the middle go: a peer that asks for one finds a gap, which proves nothing against the
 // directory (directory_claim.h).
@@ -80,6 +82,12 @@ int EachLine(std::string_view text, Take&& take) {
     if (!take(word, line)) return number;
   }
   return 0;
+}
+
+bool ParseAccess(std::string_view word, std::string_view rest, FoundingAccess& access) {
+  std::vector<std::string_view> words;
+  for (; !word.empty(); word = TakeWord(rest)) words.push_back(word);
+  return ParseAccessLine(words, access);
 }
 
 bool ParseLife(std::string_view line, raft::Life& life) {
@@ -180,6 +188,8 @@ std::string PrintFoundingText(const FoundingText& text) {
       "# The founding text of a Kronika cluster. Every broker of it is formatted from the same "
       "text.\n";
   out += fmt::format("cluster {}\n", text.cluster.ToString());
+  // Before the voters: a text that was cut short must not found an open cluster.
+  out += AccessLines(text.access);
   for (const auto& voter : text.voters) out += BrokerLine("voter", voter);
   for (const auto& broker : text.others) out += BrokerLine("joiner", broker);
   for (const BrokerId broker : text.used) out += fmt::format("used {}\n", broker.value);
@@ -189,7 +199,7 @@ std::string PrintFoundingText(const FoundingText& text) {
 Result<FoundingText> ParseFoundingText(std::string_view text) {
   FoundingText out;
   const int bad_line = EachLine(text, [&](std::string_view word, std::string_view rest) {
-    if (word.starts_with('#')) return true;
+    if (word.starts_with('#') || ParseAccess(word, rest, out.access)) return true;
     if (word == "cluster") return ParseUuid(TakeWord(rest), out.cluster) && TakeWord(rest).empty();
     if (word == "joiner") return ParseVoter(rest, out.others.emplace_back());
     if (word == "used")
@@ -199,7 +209,8 @@ Result<FoundingText> ParseFoundingText(std::string_view text) {
   if (bad_line != 0) {
     return Fail(ErrorCode::kInvalidArgument,
                 fmt::format("line {} is none of 'cluster UUID', 'voter ID HOST:PORT UUID', 'joiner "
-                            "ID HOST:PORT UUID', 'used ID'",
+                            "ID HOST:PORT UUID', 'used ID', 'rights MODE', 'administrator NAME "
+                            "MECHANISM ITERATIONS SALT KEY KEY'",
                             bad_line),
                 "founding text");
   }
@@ -216,7 +227,8 @@ Result<Identity> IdentityFrom(const FoundingText& text, BrokerId broker) {
                  .broker = broker,
                  .directory = voter.directory,
                  .voters = text.voters,
-                 .contacts = {}};
+                 .contacts = {},
+                 .access = text.access};
     for (const auto& other : text.others)
       out.contacts.push_back({.broker = other.broker, .peer = other.peer});
     return out;
@@ -235,7 +247,8 @@ Identity JoinerIdentity(const FoundingText& text, BrokerId broker, Uuid director
                .broker = broker,
                .directory = directory,
                .voters = {},
-               .contacts = {}};
+               .contacts = {},
+               .access = {.rights = text.access.rights}};
   for (const auto* list : {&text.voters, &text.others}) {
     for (const auto& other : *list)
       out.contacts.push_back({.broker = other.broker, .peer = other.peer});
@@ -244,10 +257,12 @@ Identity JoinerIdentity(const FoundingText& text, BrokerId broker, Uuid director
 }
 
 std::string EncodeIdentity(const Identity& identity) {
+  const std::string access = AccessLines(identity.access);
   std::string out = fmt::format(
       "{}{}\ncluster {}\nbroker {}\ndirectory {}\nformat_nonce {:016x}\nboot_epoch {}\n", kHeading,
-      kIdentityVersion, identity.cluster.ToString(), identity.broker.value,
-      identity.directory.ToString(), identity.format_nonce, identity.boot_epoch);
+      access.empty() ? kIdentityVersion : kIdentityVersionOfAccess, identity.cluster.ToString(),
+      identity.broker.value, identity.directory.ToString(), identity.format_nonce,
+      identity.boot_epoch);
   if (identity.journal_begun) out += "#journal begun\n";
   for (const raft::Life& life : identity.lives) {
     out += fmt::format("#life {} {:016x}", life.boot_epoch, life.process_nonce);
@@ -258,6 +273,7 @@ std::string EncodeIdentity(const Identity& identity) {
     if (KRONIKA_PLANTED("joiner-forgets-contacts")) break;
     out += fmt::format("contact {} {}\n", contact.broker.value, contact.peer.Describe());
   }
+  out += access;
   return out + fmt::format("{}{:08x}\n", kChecksum, crc32c::Value(AsBytes(out)));
 }
 
@@ -269,7 +285,7 @@ Result<Identity> DecodeIdentity(std::string_view text) {
   std::uint32_t version = 0;
   if (!ParseNumber(rest.substr(0, rest.find('\n')), version))
     return CorruptIdentity("its version does not decode");
-  if (version > kIdentityVersionRead) {
+  if (version > kIdentityVersionOfAccess) {
     return Fail(ErrorCode::kUnsupported,
                 fmt::format("format version {} is of a later release", version), "identity file");
   }
@@ -278,6 +294,7 @@ Result<Identity> DecodeIdentity(std::string_view text) {
   const int bad_line = EachLine(rest, [&](std::string_view word, std::string_view line) {
     if (word == "voter") return ParseVoter(line, out.voters.emplace_back());
     if (word == "contact") return ParseContact(line, out.contacts.emplace_back());
+    if (ParseAccess(word, line, out.access)) return true;
     const bool may_be_unknown = word.starts_with('#');
     if (may_be_unknown) word.remove_prefix(1);
     if (word == "life") return ParseLife(line, out.lives.emplace_back());

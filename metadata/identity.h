@@ -16,6 +16,8 @@
 //                                                it joins, for each one of the founding text)
 //   checksum <CRC-32C of all lines before, hex>
 //
+// Both may have the lines of founding_access.h; an identity file with them is of version 3.
+//
 // Pure; any thread. Source: safety rules A12 (founding is an act) and D-8 (identity of a
 // directory).
 // 1. Only a directory whose own (broker, directory) is among its voters founds; every other one
@@ -34,6 +36,7 @@
 
 #include "base/result.h"
 #include "base/rng.h"
+#include "metadata/founding_access.h"
 #include "metadata/records.h"
 
 namespace kronika::metadata {
@@ -45,6 +48,7 @@ struct FoundingText {
   std::vector<FoundingVoter> voters;  // of the metadata group, by broker id
   std::vector<FoundingVoter> others;  // brokers beyond kMetadataVotersMax: they join
   std::vector<BrokerId> used{};       // ids of brokers that nobody can dial: gone, or not there yet
+  FoundingAccess access{};
   bool operator==(const FoundingText&) const = default;
 };
 
@@ -64,6 +68,7 @@ struct Identity {
   raft::Lives lives{};         // the present one last
   std::vector<FoundingVoter> voters;
   std::vector<FoundingBroker> contacts;  // whom it speaks to beside the voters
+  FoundingAccess access{};               // the administrator only where it founds
   bool operator==(const Identity&) const = default;
   bool founds() const { return !voters.empty(); }
 };

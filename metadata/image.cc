@@ -69,6 +69,17 @@ const std::string* Topic::Config(std::string_view config) const {
   return found == configs.end() ? nullptr : &found->value;
 }
 
+RightsMode Image::ConfiguredRights() const {
+  const auto* value = broker_configs.Find(std::pair(std::string(), std::string(kRightsConfig)));
+  // A value that is not understood must not let everybody in.
+  return value ? ParseRightsMode(*value).value_or(RightsMode::kEnforce) : RightsMode::kOff;
+}
+
+const ScramVerifier* Image::FindVerifier(std::string_view user, ScramMechanism mechanism) const {
+  const auto* found = users.Find(std::pair(std::string(user), mechanism));
+  return found ? found->get() : nullptr;
+}
+
 TopicPtr Image::FindTopic(std::string_view name) const {
   const Uuid* id = topic_names.Find(name);
   return id ? FindTopic(*id) : nullptr;
@@ -121,7 +132,8 @@ bool Image::SameContent(const Image& other) const {
          epoch_floor == other.epoch_floor && next_producer_id == other.next_producer_id &&
          next_group == other.next_group && metadata_group == other.metadata_group &&
          brokers == other.brokers && topics == other.topics && topic_names == other.topic_names &&
-         groups == other.groups && broker_configs == other.broker_configs;
+         groups == other.groups && broker_configs == other.broker_configs && users == other.users &&
+         acls == other.acls && rights == other.rights;
 }
 
 ImagePtr WithApplied(const Image& image, Index index) {

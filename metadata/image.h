@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "metadata/acl_store.h"
 #include "metadata/persistent_map.h"
 #include "metadata/records.h"
 #include "raft/core/types.h"
@@ -143,6 +144,14 @@ class Image {
   PersistentMap<GroupId, GroupPlace> groups;
   // Broker configs: (broker id in decimal, or empty for all brokers; name) → value.
   PersistentMap<std::pair<std::string, std::string>, std::string> broker_configs;
+  PersistentMap<std::pair<std::string, ScramMechanism>, std::shared_ptr<const ScramVerifier>> users;
+  AclStore acls;
+  RightsMode rights = RightsMode::kOff;  // ConfiguredRights(), at hand for every request
+
+  // The mode that broker_configs holds.
+  RightsMode ConfiguredRights() const;
+  // Null: the user has no password for the mechanism. Valid as long as the image.
+  const ScramVerifier* FindVerifier(std::string_view user, ScramMechanism mechanism) const;
 
   TopicPtr FindTopic(std::string_view name) const;  // null = unknown
   TopicPtr FindTopic(Uuid id) const;

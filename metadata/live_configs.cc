@@ -15,6 +15,14 @@ constexpr std::array kDynamic = {std::string_view("follower.replication.throttle
                                  std::string_view("log.cleaner.io.max.bytes.per.second"),
                                  std::string_view("producer.id.expiration.ms")};
 
+// In no table, since no node file may set it.
+constexpr ConfigDefinition kRights = {
+    .name = kRightsConfig,
+    .type = ConfigType::kString,
+    .default_value = "off",
+    .one_of = "off,report,enforce",
+    .documentation = "Whether the ACLs are ignored, only reported on in the log, or enforced."};
+
 const ConfigDefinition* FindTopicDefault(std::string_view name) {
   const auto found = std::ranges::find(TopicConfigs(), name, &ConfigDefinition::synonym);
   return found == TopicConfigs().end() ? nullptr : &*found;
@@ -23,6 +31,7 @@ const ConfigDefinition* FindTopicDefault(std::string_view name) {
 }  // namespace
 
 std::optional<ConfigDefinition> FindBrokerConfig(std::string_view name) {
+  if (name == kRightsConfig) return kRights;
   if (const auto* own = FindConfig(BrokerConfigs(), name)) return *own;
   const ConfigDefinition* of_topics = FindTopicDefault(name);
   if (!of_topics) return std::nullopt;
@@ -32,7 +41,8 @@ std::optional<ConfigDefinition> FindBrokerConfig(std::string_view name) {
 }
 
 bool IsDynamicBrokerConfig(std::string_view name) {
-  return std::ranges::find(kDynamic, name) != kDynamic.end() || FindTopicDefault(name) != nullptr;
+  return name == kRightsConfig || std::ranges::find(kDynamic, name) != kDynamic.end() ||
+         FindTopicDefault(name) != nullptr;
 }
 
 std::optional<DynamicValue> DynamicBrokerConfig(const Image& image, BrokerId broker,

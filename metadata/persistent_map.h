@@ -45,6 +45,14 @@ class PersistentMap {
     return &(*(*root_)[at.chunk])[at.entry].second;
   }
 
+  // The pair with the greatest key that is not above `key`, or null.
+  template <class LookupKey>
+  const Pair* Floor(const LookupKey& key) const {
+    const Position at = Locate(key);
+    if (!at.found && at.entry == 0) return nullptr;
+    return &(*(*root_)[at.chunk])[at.found ? at.entry : at.entry - 1];
+  }
+
   // Adds `key` or replaces its value.
   void Set(const Key& key, Value value) {
     const Position at = Locate(key);

@@ -17,6 +17,13 @@ std::string Join(const std::vector<raft::ReplicaId>& replicas) {
   return out;
 }
 
+// The names come last, since a trace cuts what is too long.
+std::string Words(const Acl& acl) {
+  return fmt::format("{} {} from {} for {} on {} {} {}", NameOf(acl.permission),
+                     NameOf(acl.operation), acl.host, acl.principal, NameOf(acl.pattern),
+                     NameOf(acl.type), acl.name);
+}
+
 struct Describer {
   std::string operator()(const ClusterFounded& record) const {
     return fmt::format("cluster founded {} with {} voters", record.cluster.ToString(),
@@ -75,6 +82,19 @@ struct Describer {
   }
   std::string operator()(const BrokerStateSet& record) const {
     return fmt::format("broker {} is {}", record.broker.value, NameOf(record.state));
+  }
+  std::string operator()(const AskedBy& record) const {
+    return fmt::format("asked by {} from {}", record.principal, record.address);
+  }
+  std::string operator()(const VerifierSet& record) const {
+    return fmt::format("{} password set for user {}", Name(record.verifier.mechanism), record.user);
+  }
+  std::string operator()(const VerifierRemoved& record) const {
+    return fmt::format("{} password removed for user {}", Name(record.mechanism), record.user);
+  }
+  std::string operator()(const AclAdded& record) const { return "ACL added: " + Words(record.acl); }
+  std::string operator()(const AclRemoved& record) const {
+    return "ACL removed: " + Words(record.acl);
   }
 };
 

@@ -20,6 +20,8 @@
 
 #include "base/host_port.h"
 #include "base/ids.h"
+#include "base/scram.h"
+#include "metadata/acl.h"
 #include "raft/core/types.h"
 #include "raft/life.h"
 
@@ -31,7 +33,7 @@ inline constexpr Incarnation kPlacedHere{std::numeric_limits<std::uint64_t>::max
 // The highest metadata version that this program knows: it covers all that is written to a
 // metadata log, and how that is applied. A record of a version above the image's own may not be
 // written (format_version.h); decision 0013 says what each version brought.
-inline constexpr std::uint32_t kFormatVersion = 2;
+inline constexpr std::uint32_t kFormatVersion = 3;
 
 // One Kafka listener as clients are told to reach it.
 struct Listener {
@@ -181,15 +183,47 @@ struct ProducerIdsAllocated {
   bool operator==(const ProducerIdsAllocated&) const = default;
 };
 
+// The first record of a batch that somebody asked for, so that a change and its author commit
+// together. It leaves the image as it is.
+struct AskedBy {
+  std::string principal;
+  std::string address;
+  bool operator==(const AskedBy&) const = default;
+};
+
+// A user's password for one mechanism, as far as a broker needs it. A user exists while it has one.
+struct VerifierSet {
+  std::string user;  // without "User:"
+  ScramVerifier verifier;
+  bool operator==(const VerifierSet&) const = default;
+};
+
+struct VerifierRemoved {
+  std::string user;
+  ScramMechanism mechanism = ScramMechanism::kSha256;
+  bool operator==(const VerifierRemoved&) const = default;
+};
+
+struct AclAdded {
+  Acl acl;
+  bool operator==(const AclAdded&) const = default;
+};
+
+struct AclRemoved {
+  Acl acl;
+  bool operator==(const AclRemoved&) const = default;
+};
+
 using Record = std::variant<ClusterFounded, FormatVersionSet, BrokerRegistered, BrokerReplaced,
                             TopicCreated, TopicDeleted, ConfigSet, MembershipWished, MembershipDone,
-                            ProducerIdsAllocated, BrokerAdded, BrokerStateSet, PartitionsAdded>;
+                            ProducerIdsAllocated, BrokerAdded, BrokerStateSet, PartitionsAdded,
+                            AskedBy, VerifierSet, VerifierRemoved, AclAdded, AclRemoved>;
 using Records = std::vector<Record>;
 
 // "serving", "drained", "leaving", "gone".
 std::string_view NameOf(BrokerState state);
 
-// One line for logs and `kronika dump`.
+// One line for logs and traces. It holds neither salts nor keys.
 std::string Describe(const Record& record);
 
 }  // namespace kronika::metadata

@@ -10,17 +10,14 @@ constexpr std::string_view kListeners =
     "listeners are in the node file (listeners, advertised_listeners): change it and restart the "
     "broker";
 constexpr std::string_view kThreads = "the broker has no such threads to count";
-constexpr std::string_view kConnections =
-    "connections are bounded by the process's file descriptors (docs/host.md)";
 constexpr std::string_view kBuffer =
     "compaction has no such buffer: log.cleaner.dedupe.buffer.size "
     "bounds its memory";
-constexpr std::string_view kNoRights = "connections are neither encrypted nor authenticated yet";
 
 constexpr RefusedConfig kTable[] = {
     {"advertised.listeners", kListeners},
     {"background.threads", kThreads},
-    {"listener.security.protocol.map", kNoRights},
+    {"listener.security.protocol.map", "set listener_protocols in the node file"},
     {"listeners", kListeners},
     {"log.cleaner.io.buffer.load.factor", kBuffer},
     {"log.cleaner.io.buffer.size", kBuffer},
@@ -28,10 +25,7 @@ constexpr RefusedConfig kTable[] = {
     {"log.retention.hours", "set log.retention.ms"},
     {"log.retention.minutes", "set log.retention.ms"},
     {"log.roll.hours", "set log.roll.ms"},
-    {"max.connection.creation.rate", kConnections},
-    {"max.connections", kConnections},
-    {"max.connections.per.ip", kConnections},
-    {"max.connections.per.ip.overrides", kConnections},
+    {"max.connections.per.ip.overrides", "max.connections.per.ip holds for all addresses alike"},
     {"max.incremental.fetch.session.cache.slots",
      "every client connection may have a fetch session; none is evicted"},
     {"metric.reporters", "metrics are read from /metrics at the admin port"},
@@ -39,10 +33,10 @@ constexpr RefusedConfig kTable[] = {
     {"num.network.threads", kThreads},
     {"num.recovery.threads.per.data.dir", kThreads},
     {"num.replica.fetchers", kThreads},
-    {"principal.builder.class", kNoRights},
+    {"principal.builder.class", "set tls_principal_rules in the node file"},
     {"remote.log.*", "there is no tiered storage"},
-    {"sasl.*", kNoRights},
-    {"ssl.*", kNoRights},
+    {"sasl.*", "logins are set up in the node file (docs/login.md)"},
+    {"ssl.*", "TLS is set up in the node file (docs/encryption.md)"},
     {"transaction.partition.verification.enable", "there are no transactions yet"},
 };
 

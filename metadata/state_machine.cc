@@ -62,6 +62,7 @@ void StateMachine::ApplyRecords(const raft::Entry& entry) {
   }
   Status outcome;
   if (next) {
+    if (on_records_) on_records_(*image_, *records);
     Publish(*next);
   } else {
     log_.Warn("metadata: entry {} is void: {}", entry.index.value, next.error().Describe());

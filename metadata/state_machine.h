@@ -45,6 +45,8 @@ class StateMachine final : public raft::StateMachine {
  public:
   // The outcome of an applied entry, for its proposer: the error says why it is void.
   using OutcomeHandler = std::function<void(const raft::Entry& entry, const Status& outcome)>;
+  // An entry's records, which are not void, with the image that they were applied to.
+  using RecordsHandler = std::function<void(const Image& before, const Records& records)>;
   using StatusHandler = std::function<void(const raft::NodeStatus& status)>;
   using FailureHandler = std::function<void(const Error& error)>;
 
@@ -72,6 +74,7 @@ class StateMachine final : public raft::StateMachine {
   void AddObserver(Observer* observer) { observers_.push_back(observer); }
   void RemoveObserver(Observer* observer) { std::erase(observers_, observer); }
   void SetOutcomeHandler(OutcomeHandler handler) { on_outcome_ = std::move(handler); }
+  void SetRecordsHandler(RecordsHandler handler) { on_records_ = std::move(handler); }
   void SetStatusHandler(StatusHandler handler) { on_status_ = std::move(handler); }
   void SetFailureHandler(FailureHandler handler) { on_failure_ = std::move(handler); }
 
@@ -115,6 +118,7 @@ class StateMachine final : public raft::StateMachine {
   std::optional<Staged> staged_;
   std::vector<Observer*> observers_;
   OutcomeHandler on_outcome_;
+  RecordsHandler on_records_;
   StatusHandler on_status_;
   FailureHandler on_failure_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

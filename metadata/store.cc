@@ -18,6 +18,10 @@ constexpr std::string_view kBroker = "broker/";
 constexpr std::string_view kTopic = "topic/";
 constexpr std::string_view kPartition = "partition/";
 constexpr std::string_view kConfig = "config/";
+// These sort behind the state: an earlier program meets the metadata version first, and asks for
+// its upgrade instead of reporting damage.
+constexpr std::string_view kUser = "user/";
+constexpr std::string_view kAcl = "user-acl/";
 
 std::unexpected<Error> Corrupt(std::string text) {
   return Fail(ErrorCode::kCorruption, std::move(text), "metadata store");
@@ -47,6 +51,29 @@ std::string ConfigKey(const std::pair<std::string, std::string>& config) {
   return Key(kConfig, config.first + "/" + config.second);  // a broker id has no slash
 }
 
+std::string UserKey(const std::string& user, ScramMechanism mechanism) {
+  return Key(kUser, fmt::format("{}/{}", Name(mechanism), user));
+}
+
+// Not the ACL's message: protobuf does not promise the same bytes for the same values.
+std::string AclKey(const Acl& acl) {
+  LeWriter out;
+  out.Int(static_cast<std::uint8_t>(acl.type)).Int(static_cast<std::uint8_t>(acl.pattern));
+  out.Int(static_cast<std::uint8_t>(acl.operation)).Int(static_cast<std::uint8_t>(acl.permission));
+  return Key(kAcl, out.Blob(acl.name).Blob(acl.principal).Blob(acl.host).Take());
+}
+
+void AddAccessChanges(const Image& before, const Image& after, KvBatch& batch) {
+  decltype(after.users)::Diff(
+      before.users, after.users, [&](const auto& user, const auto*, const auto* verifier) {
+        const std::string key = UserKey(user.first, user.second);
+        verifier ? batch.Put(key, EncodeVerifier({user.first, **verifier})) : batch.Delete(key);
+      });
+  AclStore::Diff(before.acls, after.acls, [&](const Acl& acl, bool added) {
+    added ? batch.Put(AclKey(acl), EncodeAcl(acl)) : batch.Delete(AclKey(acl));
+  });
+}
+
 // Gathers the parts of an image until they can be put together.
 class Loader {
  public:
@@ -63,6 +90,8 @@ class Loader {
     if (key.starts_with(kTopic)) return TakeTopic(key.substr(kTopic.size()), bytes);
     if (key.starts_with(kPartition)) return TakePartition(key.substr(kPartition.size()), bytes);
     if (key.starts_with(kConfig)) return TakeConfig(key.substr(kConfig.size()), value);
+    if (key.starts_with(kUser)) return TakeUser(bytes);
+    if (key.starts_with(kAcl)) return TakeAcl(bytes);
     return Corrupt(fmt::format("an unknown key of {} bytes", key.size()));
   }
 
@@ -79,6 +108,7 @@ class Loader {
       image_->topic_names.Set(topic->name, id);
       image_->topics.Set(id, std::move(topic));
     }
+    image_->rights = image_->ConfiguredRights();
     return ImagePtr(std::move(image_));
   }
 
@@ -142,6 +172,21 @@ class Loader {
     return {};
   }
 
+  Status TakeUser(Bytes bytes) {
+    const auto stored = DecodeVerifier(bytes);
+    if (!stored) return std::unexpected(stored.error());
+    image_->users.Set({stored->user, stored->verifier.mechanism},
+                      std::make_shared<const ScramVerifier>(stored->verifier));
+    return {};
+  }
+
+  Status TakeAcl(Bytes bytes) {
+    const auto acl = DecodeAcl(bytes);
+    if (!acl) return std::unexpected(acl.error());
+    if (!image_->acls.Add(*acl)) return Corrupt("an ACL is there twice");
+    return {};
+  }
+
   static constexpr std::size_t kPartitionsMax = 1'000'000;
   std::shared_ptr<Image> image_ = std::make_shared<Image>();
   std::map<Uuid, std::shared_ptr<Topic>> topics_;
@@ -185,6 +230,7 @@ void AddChanges(const Image& before, const Image& after, KvBatch& batch) {
     const std::string* value = after.broker_configs.Find(config);
     value ? batch.Put(ConfigKey(config), *value) : batch.Delete(ConfigKey(config));
   }
+  AddAccessChanges(before, after, batch);
 }
 
 std::string EncodePairs(const Pairs& pairs) {

@@ -88,7 +88,7 @@ class MetadataAnswer {
       return AddError(*asked.name, {}, KafkaError::kInvalidTopicException);
     }
     if (request_.allow_auto_topic_creation && services_.settings.auto_create_topics) {
-      services_.creator->Want(*asked.name, image_->RegisteredBrokers().size());
+      services_.creator->Want(*asked.name, image_->RegisteredBrokers().size(), {});
     }
     AddError(*asked.name, {}, KafkaError::kUnknownTopicOrPartition);
   }

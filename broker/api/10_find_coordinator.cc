@@ -39,7 +39,8 @@ Coordinator FindOne(const Services& services, const RequestContext& context,
   const auto image = services.metadata->Image();
   const auto topic = image->FindTopic(kOffsetsTopic);
   if (topic == nullptr || topic->partitions.empty()) {
-    services.creator->Want(kOffsetsTopic, image->RegisteredBrokers().size());
+    services.creator->Want(kOffsetsTopic, image->RegisteredBrokers().size(),
+                           metadata::TheCluster());
     return Failed(KafkaError::kCoordinatorNotAvailable, "the offsets topic is being made");
   }
   const std::int32_t partition =

@@ -87,7 +87,7 @@ void Answer(const Services& services, const RequestContext& context, DeleteTopic
       services.loop->Now() + std::chrono::milliseconds(std::max(request.timeout_ms, 0));
   auto forwarded = call.topics;
   services.admin->DeleteTopics(
-      std::move(forwarded), deadline,
+      std::move(forwarded), deadline, {},
       [call = std::move(call)](std::vector<TopicOutcome> outcomes) mutable {
         Finish(std::move(call), outcomes);
       });

@@ -97,7 +97,7 @@ void Answer(const Services& services, const RequestContext& context, DescribeQuo
   for (auto& topic : request.topics)
     DropRepeats(topic.partitions, [](const auto& partition) { return partition.partition_index; });
   services.admin->DescribeQuorum(
-      services.loop->Now() + kPatience,
+      services.loop->Now() + kPatience, {},
       [&services, listener = context.listener, request = std::move(request),
        reply = std::move(reply)](const Result<Quorum>& quorum) mutable {
         if (quorum) return reply(Description(services, listener, *quorum).Make(request));

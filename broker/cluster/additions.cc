@@ -9,15 +9,8 @@
 
 namespace kronika::broker {
 
-void Additions::Serve(raft::Calls& calls) {
-  calls.SetHandler(std::to_underlying(CallKind::kAddBroker),
-                   [this](BrokerId, const raft::Call& call, Done<Slice> answer) {
-                     Handle(call.payload, std::move(answer));
-                   });
-}
-
 // What the metadata alone refuses is told without a look at the other brokers.
-void Additions::Handle(const Slice& payload, Done<Slice> done) {
+void Additions::Handle(const Requester& who, const Slice& payload, Done<Slice> done) {
   const auto asked = DecodeAddition(payload.bytes());
   if (!asked) return done(std::unexpected(asked.error()));
   auto look = [request =
@@ -31,7 +24,8 @@ void Additions::Handle(const Slice& payload, Done<Slice> done) {
     return metadata::Records{};
   };
   environment_.service.Submit(
-      look, [this, request = *asked, done = std::move(done)](Result<Index> may) mutable {
+      who.Needs(metadata::Operation::kAlter, look),
+      [this, who, request = *asked, done = std::move(done)](Result<Index> may) mutable {
         if (!may) return done(std::unexpected(may.error()));
         auto found = std::make_shared<AdditionRequest>(request);
         environment_.inquiry.Ask(
@@ -40,21 +34,21 @@ void Additions::Handle(const Slice& payload, Done<Slice> done) {
               *found = request;
               return ObjectionTo(*found, *environment_.image(), witnesses);
             },
-            [this, found, done = std::move(done)](Status checked) mutable {
+            [this, who, found, done = std::move(done)](Status checked) mutable {
               if (!checked) return done(std::unexpected(checked.error()));
-              Decide(*found, std::move(done));
+              Decide(who, *found, std::move(done));
             });
       });
 }
 
-void Additions::Decide(const AdditionRequest& request, Done<Slice> done) {
+void Additions::Decide(const Requester& who, const AdditionRequest& request, Done<Slice> done) {
   auto outcome = std::make_shared<AdditionOutcome>(AdditionOutcome{.directory = request.directory});
   auto decide = [request, outcome](const metadata::ControllerView& view) {
     auto records = metadata::AddBroker(view, request.broker, request.directory);
     outcome->was_there = records && records->empty();
     return records;
   };
-  environment_.service.Submit(std::move(decide),
+  environment_.service.Submit(who.Needs(metadata::Operation::kAlter, std::move(decide)),
                               [outcome, done = std::move(done)](Result<Index> index) mutable {
                                 if (!index) return done(std::unexpected(index.error()));
                                 done(Slice::CopyOf(EncodeAdditionOutcome(*outcome)));

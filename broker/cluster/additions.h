@@ -5,7 +5,7 @@
 #include "broker/addition_request.h"
 #include "broker/cluster/controller_service.h"
 #include "broker/cluster/replacement_inquiry.h"
-#include "raft/calls.h"
+#include "broker/cluster/requester.h"
 
 namespace kronika::broker {
 
@@ -19,14 +19,12 @@ class Additions {
 
   explicit Additions(Environment environment) : environment_(std::move(environment)) {}
 
-  // Lets other brokers ask.
-  void Serve(raft::Calls& calls);
   // CallKind::kAddBroker, where this broker is the controller; `done` once. kNotLeader: it is not;
   // kInvalidArgument and kUnsupported with one line for people: nothing was done.
-  void Handle(const Slice& payload, Done<Slice> done);
+  void Handle(const Requester& who, const Slice& payload, Done<Slice> done);
 
  private:
-  void Decide(const AdditionRequest& request, Done<Slice> done);
+  void Decide(const Requester& who, const AdditionRequest& request, Done<Slice> done);
 
   Environment environment_;
 };

@@ -50,8 +50,8 @@ void Admin::MakePartitions(CallKind kind, CreateTopicsCall call, Outcomes done) 
                               .assignment = std::move(topic.assignment),
                               .configs = std::move(topic.configs)});
   }
-  environment_.controller.Ask(
-      kind, Slice::CopyOf(EncodeCreateTopics(payload)), call.deadline,
+  environment_.controller.AskFor(
+      call.caller, kind, Slice::CopyOf(EncodeCreateTopics(payload)), call.deadline,
       [this, alive = std::weak_ptr(alive_), asked = std::move(asked), deadline = call.deadline,
        wait = !call.validate_only, done = std::move(done)](Result<Slice> answer) mutable {
         if (alive.lock()) TopicsAnswered(std::move(answer), asked, deadline, wait, std::move(done));
@@ -72,15 +72,16 @@ metadata::DeleteRequest Admin::ToRequest(const TopicRef& topic) const {
   return out;
 }
 
-void Admin::DeleteTopics(std::vector<TopicRef> topics, Instant deadline, Outcomes done) {
+void Admin::DeleteTopics(std::vector<TopicRef> topics, Instant deadline,
+                         const metadata::Caller& caller, Outcomes done) {
   std::vector<metadata::DeleteRequest> requests;
   std::vector<TopicOutcome> asked;
   for (const auto& topic : topics) {
     requests.push_back(ToRequest(topic));
     asked.push_back({.name = topic.name, .id = topic.id});
   }
-  environment_.controller.Ask(
-      CallKind::kDeleteTopics, Slice::CopyOf(EncodeDeleteTopics(requests)), deadline,
+  environment_.controller.AskFor(
+      caller, CallKind::kDeleteTopics, Slice::CopyOf(EncodeDeleteTopics(requests)), deadline,
       [this, alive = std::weak_ptr(alive_), asked = std::move(asked), deadline,
        done = std::move(done)](Result<Slice> answer) mutable {
         if (alive.lock())

@@ -42,7 +42,7 @@ class Admin final : public AdminForwarder {
                     std::move_only_function<void(std::vector<TopicOutcome>)> done) override;
   void CreatePartitions(CreateTopicsCall call,
                         std::move_only_function<void(std::vector<TopicOutcome>)> done) override;
-  void DeleteTopics(std::vector<TopicRef> topics, Instant deadline,
+  void DeleteTopics(std::vector<TopicRef> topics, Instant deadline, const metadata::Caller& caller,
                     std::move_only_function<void(std::vector<TopicOutcome>)> done) override;
   void ElectPreferred(std::vector<PartitionId> partitions, Instant deadline,
                       std::move_only_function<void(std::vector<ElectionOutcome>)> done) override {
@@ -53,9 +53,12 @@ class Admin final : public AdminForwarder {
                       std::move_only_function<void(std::vector<ChangeOutcome>)> done) override;
   void AlterConfigs(ConfigsCall call,
                     std::move_only_function<void(std::vector<ChangeOutcome>)> done) override;
-  void DescribeQuorum(Instant deadline, Done<Quorum> done) override;
+  void ChangeAccess(AccessCall call,
+                    std::move_only_function<void(std::vector<AccessOutcome>)> done) override;
+  void DescribeQuorum(Instant deadline, const metadata::Caller& caller, Done<Quorum> done) override;
   // Drains a broker, takes it out, or takes that back.
-  void ChangeState(const StateRequest& request, Instant deadline, Done<void> done);
+  void ChangeState(const StateRequest& request, Instant deadline, const metadata::Caller& caller,
+                   Done<void> done);
   void AllocateProducerId(std::move_only_function<void(ProducerIdentity)> done) override;
 
   // A new image, or news of a leader: requests that wait for it are looked at again.
@@ -66,6 +69,7 @@ class Admin final : public AdminForwarder {
     CallKind kind;
     Slice payload;
     Instant deadline;
+    metadata::Caller caller;
   };
   void Change(Question question, Done<Slice> done);
   using Outcomes = std::move_only_function<void(std::vector<TopicOutcome>)>;

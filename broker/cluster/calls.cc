@@ -56,7 +56,7 @@ void PutRefusal(LeWriter& out, const std::optional<metadata::Refusal>& refusal) 
 std::optional<metadata::Refusal> GetRefusal(LeReader& in, bool& known) {
   if (in.Int<std::uint8_t>() == 0) return std::nullopt;
   const auto code = in.Int<std::uint8_t>();
-  known = known && code <= std::to_underlying(metadata::RefusalCode::kUnsupportedVersion);
+  known = known && code <= std::to_underlying(metadata::RefusalCode::kUnacceptableCredential);
   return metadata::Refusal{static_cast<metadata::RefusalCode>(code), GetText(in)};
 }
 

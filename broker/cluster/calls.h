@@ -9,9 +9,11 @@
 #include <string>
 #include <vector>
 
+#include "base/buffer.h"
 #include "base/result.h"
 #include "broker/partition_id.h"
 #include "broker/quorum.h"
+#include "metadata/access_changes.h"
 #include "metadata/alter_configs.h"
 #include "metadata/controller.h"
 #include "metadata/moves.h"
@@ -53,6 +55,11 @@ enum class CallKind : std::uint32_t {
   // Brokers → the groups led there whose other voters are a live majority; any broker answers.
   kLedWithout = 25,
   kDescribeQuorum = 26,  // nothing → Quorum
+  // From metadata version 3 on:
+  kForCaller = 27,     // ForCaller → the answer to the call inside
+  kChangeAccess = 28,  // AccessChanges → the index at which they are applied, an AccessResult each
+  kConfirmedIndex = 29,  // nothing → an index that holds all that was committed before the call
+  kConsoleRequest = 40,  // a Kafka request of the console's visitor; any broker answers
 };
 
 // What a leader's broker says of handing a partition over.
@@ -91,6 +98,13 @@ struct AlterConfigsPayload {
 };
 using Refusals = std::vector<std::optional<metadata::Refusal>>;
 
+// A call that a broker makes for one of its clients.
+struct ForCaller {
+  metadata::Caller caller;
+  CallKind kind = CallKind::kForCaller;  // as it came: the receiver checks it
+  Slice payload;
+};
+
 struct LiveBrokers {
   Term term;
   std::vector<BrokerId> brokers;
@@ -113,6 +127,12 @@ std::string EncodeMovePartitions(const MovePartitionsPayload& payload);
 Result<MovePartitionsPayload> DecodeMovePartitions(Bytes bytes);
 std::string EncodeAlterConfigs(const AlterConfigsPayload& payload);
 Result<AlterConfigsPayload> DecodeAlterConfigs(Bytes bytes);
+std::string EncodeForCaller(const ForCaller& call);
+Result<ForCaller> DecodeForCaller(Bytes bytes);
+std::string EncodeAccessChanges(const std::vector<metadata::AccessChange>& changes);
+Result<std::vector<metadata::AccessChange>> DecodeAccessChanges(Bytes bytes);
+std::string EncodeAccessResults(const std::vector<metadata::AccessResult>& results);
+Result<std::vector<metadata::AccessResult>> DecodeAccessResults(Bytes bytes);
 std::string EncodeRefusals(const Refusals& refusals);
 Result<Refusals> DecodeRefusals(Bytes bytes);
 std::string EncodeAbilities(const metadata::BrokerAbilities& abilities);

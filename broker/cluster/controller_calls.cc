@@ -13,6 +13,8 @@
 namespace kronika::broker {
 namespace {
 
+constexpr metadata::Operation kAlter = metadata::Operation::kAlter;
+
 void Refuse(Done<Slice> done, const Error& error) {
   done(std::unexpected(error));
 }
@@ -21,6 +23,13 @@ Done<Index> NothingBack(Done<Slice> done) {
   return [done = std::move(done)](Result<Index> index) mutable {
     if (!index) return done(std::unexpected(index.error()));
     done(Slice());
+  };
+}
+
+Done<Index> IndexBack(Done<Slice> done) {
+  return [done = std::move(done)](Result<Index> index) mutable {
+    if (!index) return done(std::unexpected(index.error()));
+    done(Slice::CopyOf(EncodeIndex(*index)));
   };
 }
 
@@ -33,7 +42,7 @@ Done<Index> RefusalsBack(const std::shared_ptr<Refusals>& refusals, Done<Slice> 
 }
 
 // Decides on topics and answers with their results, refused ones included.
-void Plan(ControllerService& service,
+void Plan(ControllerService& service, const Requester& who,
           std::function<metadata::TopicPlan(const metadata::ControllerView&)> plan, bool propose,
           Done<Slice> done) {
   auto results = std::make_shared<std::vector<metadata::TopicResult>>();
@@ -43,10 +52,11 @@ void Plan(ControllerService& service,
     *results = std::move(planned.results);
     return propose ? std::move(planned.records) : metadata::Records{};
   };
-  service.Submit(std::move(decide), [results, done = std::move(done)](Result<Index> index) mutable {
-    if (!index) return done(std::unexpected(index.error()));
-    done(Slice::CopyOf(EncodeTopicResults({*index, std::move(*results)})));
-  });
+  service.Submit(who.Asks(std::move(decide)),
+                 [results, done = std::move(done)](Result<Index> index) mutable {
+                   if (!index) return done(std::unexpected(index.error()));
+                   done(Slice::CopyOf(EncodeTopicResults({*index, std::move(*results)})));
+                 });
 }
 
 }  // namespace
@@ -57,7 +67,8 @@ void ControllerCalls::Serve(raft::Calls& calls) {
         CallKind::kAllocateProducerIds, CallKind::kReplaceBroker, CallKind::kReportMembership,
         CallKind::kReplaceReplica, CallKind::kRaiseVersion, CallKind::kMovePartitions,
         CallKind::kAlterConfigs, CallKind::kReplaceLostBroker, CallKind::kChangeState,
-        CallKind::kCreatePartitions, CallKind::kDescribeQuorum}) {
+        CallKind::kCreatePartitions, CallKind::kDescribeQuorum, CallKind::kAddBroker,
+        CallKind::kForCaller, CallKind::kConfirmedIndex}) {
     calls.SetHandler(std::to_underlying(kind),
                      [this, kind](BrokerId, const raft::Call& call, Done<Slice> answer) {
                        Handle(kind, call.payload, std::move(answer));
@@ -66,46 +77,58 @@ void ControllerCalls::Serve(raft::Calls& calls) {
 }
 
 void ControllerCalls::Handle(CallKind kind, const Slice& payload, Done<Slice> done) {
+  if (kind != CallKind::kForCaller) return Route(Requester(), kind, payload, std::move(done));
+  const auto call = DecodeForCaller(payload.bytes());
+  if (!call) return Refuse(std::move(done), call.error());
+  Route(Requester(call->caller), call->kind, call->payload, std::move(done));
+}
+
+void ControllerCalls::Route(const Requester& who, CallKind kind, const Slice& payload,
+                            Done<Slice> done) {
   switch (kind) {
     case CallKind::kRegister:
     case CallKind::kReplaceBroker:
     case CallKind::kReportMembership:
       return TakeRecord(payload, std::move(done));
     case CallKind::kCreateTopics:
-      return CreateTopics(payload, std::move(done));
+      return CreateTopics(who, payload, std::move(done));
     case CallKind::kCreatePartitions:
-      return CreatePartitions(payload, std::move(done));
+      return CreatePartitions(who, payload, std::move(done));
     case CallKind::kDeleteTopics:
-      return DeleteTopics(payload, std::move(done));
+      return DeleteTopics(who, payload, std::move(done));
     case CallKind::kAllocateProducerIds:
       return AllocateProducerIds(payload, std::move(done));
     case CallKind::kReplaceReplica:
       return ReplaceReplica(payload, std::move(done));
     case CallKind::kRaiseVersion:
-      return RaiseVersion(payload, std::move(done));
+      return RaiseVersion(who, payload, std::move(done));
     case CallKind::kMovePartitions:
-      return MovePartitions(payload, std::move(done));
+      return MovePartitions(who, payload, std::move(done));
     case CallKind::kAlterConfigs:
-      return AlterConfigs(payload, std::move(done));
+      return AlterConfigs(who, payload, std::move(done));
     case CallKind::kReplaceLostBroker: {
       const auto request = DecodeReplacement(payload.bytes());
       if (!request) return Refuse(std::move(done), request.error());
-      return ReplaceBroker(*request, std::move(done));
+      return ReplaceBroker(who, *request, std::move(done));
     }
     case CallKind::kChangeState: {
       const auto request = DecodeStateRequest(payload.bytes());
       if (!request) return Refuse(std::move(done), request.error());
-      return ChangeState(*request, std::move(done));
+      return ChangeState(who, *request, std::move(done));
     }
-    case CallKind::kDescribeQuorum: {
-      auto quorum = service_.DescribeQuorum();
-      if (!quorum) return Refuse(std::move(done), quorum.error());
-      return done(Slice::CopyOf(EncodeQuorum(*quorum)));
-    }
+    case CallKind::kDescribeQuorum:
+      return DescribeQuorum(who, std::move(done));
+    case CallKind::kAddBroker:
+      return add_broker_(who, payload, std::move(done));
+    case CallKind::kChangeAccess:
+      return ChangeAccess(who, payload, std::move(done));
+    case CallKind::kConfirmedIndex:
+      return service_.ConfirmIndex(IndexBack(std::move(done)));
     case CallKind::kLedWithout:
     case CallKind::kTestify:
     case CallKind::kIntroduce:
-    case CallKind::kAddBroker:
+    case CallKind::kForCaller:
+    case CallKind::kConsoleRequest:
     case CallKind::kLiveBrokers:
     case CallKind::kWhoAmI:
     case CallKind::kHighWatermarks:
@@ -128,7 +151,7 @@ void ControllerCalls::TakeRecord(const Slice& payload, Done<Slice> done) {
     service_.Can(hello->broker, statement->abilities);
   }
   if (auto* replaced = std::get_if<metadata::BrokerReplaced>(&statement->records.front()))
-    return ReplaceBroker({replaced->broker, replaced->directory}, std::move(done));
+    return ReplaceBroker(Requester(), {replaced->broker, replaced->directory}, std::move(done));
   auto decide = [record = statement->records.front(),
                  known = statement->abilities.metadata_version](
                     const metadata::ControllerView& view) -> Result<metadata::Records> {
@@ -147,7 +170,7 @@ void ControllerCalls::TakeRecord(const Slice& payload, Done<Slice> done) {
 
 // A topic's id is drawn with each decision: a question that comes twice must not bring back the id
 // of a topic that was deleted in between (SAFETY A4).
-void ControllerCalls::CreateTopics(const Slice& payload, Done<Slice> done) {
+void ControllerCalls::CreateTopics(const Requester& who, const Slice& payload, Done<Slice> done) {
   auto asked = DecodeCreateTopics(payload.bytes());
   if (!asked) return Refuse(std::move(done), asked.error());
   bool propose = !asked->validate_only;
@@ -157,25 +180,26 @@ void ControllerCalls::CreateTopics(const Slice& payload, Done<Slice> done) {
   auto plan = [topics = std::move(asked->topics)](const metadata::ControllerView& view) {
     return metadata::CreateTopics(view, topics);
   };
-  Plan(service_, std::move(plan), propose, std::move(done));
+  Plan(service_, who, std::move(plan), propose, std::move(done));
 }
 
-void ControllerCalls::CreatePartitions(const Slice& payload, Done<Slice> done) {
+void ControllerCalls::CreatePartitions(const Requester& who, const Slice& payload,
+                                       Done<Slice> done) {
   auto asked = DecodeCreateTopics(payload.bytes());
   if (!asked) return Refuse(std::move(done), asked.error());
   auto plan = [topics = std::move(asked->topics)](const metadata::ControllerView& view) {
     return metadata::CreatePartitions(view, topics);
   };
-  Plan(service_, std::move(plan), !asked->validate_only, std::move(done));
+  Plan(service_, who, std::move(plan), !asked->validate_only, std::move(done));
 }
 
-void ControllerCalls::DeleteTopics(const Slice& payload, Done<Slice> done) {
+void ControllerCalls::DeleteTopics(const Requester& who, const Slice& payload, Done<Slice> done) {
   auto asked = DecodeDeleteTopics(payload.bytes());
   if (!asked) return Refuse(std::move(done), asked.error());
   auto plan = [requests = std::move(*asked)](const metadata::ControllerView& view) {
-    return metadata::DeleteTopics(view.image, requests);
+    return metadata::DeleteTopics(view.image, requests, view.caller);
   };
-  Plan(service_, std::move(plan), true, std::move(done));
+  Plan(service_, who, std::move(plan), true, std::move(done));
 }
 
 void ControllerCalls::AllocateProducerIds(const Slice& payload, Done<Slice> done) {
@@ -198,10 +222,11 @@ void ControllerCalls::AllocateProducerIds(const Slice& payload, Done<Slice> done
 }
 
 // What the metadata alone refuses is told without a look at the other brokers.
-void ControllerCalls::ReplaceBroker(const ReplacementRequest& request, Done<Slice> done) {
-  auto decide = [request](const metadata::ControllerView& view) {
+void ControllerCalls::ReplaceBroker(const Requester& who, const ReplacementRequest& request,
+                                    Done<Slice> done) {
+  auto decide = who.Needs(kAlter, [request](const metadata::ControllerView& view) {
     return metadata::ReplaceBroker(view.image, request.broker, request.directory);
-  };
+  });
   auto look = [decide](const metadata::ControllerView& view) -> Result<metadata::Records> {
     const auto records = decide(view);
     const bool repeated = !records && records.error().code == ErrorCode::kAlreadyExists;
@@ -219,7 +244,8 @@ void ControllerCalls::ReplaceBroker(const ReplacementRequest& request, Done<Slic
 
 // What is so already needs no look at the other brokers. Of two that are drained at the same moment
 // each was looked at as if the other one stayed.
-void ControllerCalls::ChangeState(const StateRequest& request, Done<Slice> done) {
+void ControllerCalls::ChangeState(const Requester& who, const StateRequest& request,
+                                  Done<Slice> done) {
   using States = std::map<BrokerId, metadata::BrokerState>;
   auto seen = std::make_shared<std::optional<States>>();
   auto look = [request, seen](const metadata::ControllerView& view) -> Result<metadata::Records> {
@@ -235,12 +261,9 @@ void ControllerCalls::ChangeState(const StateRequest& request, Done<Slice> done)
     }
     return metadata::ChangeBrokerState(view, request.broker, request.change);
   };
-  auto index_back = [done = std::move(done)](Result<Index> index) mutable {
-    if (!index) return done(std::unexpected(index.error()));
-    done(Slice::CopyOf(EncodeIndex(*index)));
-  };
   service_.Submit(
-      look, [this, request, decide, seen, done = std::move(index_back)](Result<Index> may) mutable {
+      who.Needs(kAlter, look), [this, request, decide = who.Needs(kAlter, decide), seen,
+                                done = IndexBack(std::move(done))](Result<Index> may) mutable {
         if (!may || !*seen) return done(std::move(may));
         check_state_(request, [this, decide, done = std::move(done)](Status checked) mutable {
           if (!checked) return done(std::unexpected(checked.error()));
@@ -262,7 +285,7 @@ void ControllerCalls::ReplaceReplica(const Slice& payload, Done<Slice> done) {
   service_.Submit(std::move(decide), NothingBack(std::move(done)));
 }
 
-void ControllerCalls::RaiseVersion(const Slice& payload, Done<Slice> done) {
+void ControllerCalls::RaiseVersion(const Requester& who, const Slice& payload, Done<Slice> done) {
   auto asked = DecodeRaiseVersion(payload.bytes());
   if (!asked) return Refuse(std::move(done), asked.error());
   auto decide = [asked = *asked](const metadata::ControllerView& view) {
@@ -270,13 +293,10 @@ void ControllerCalls::RaiseVersion(const Slice& payload, Done<Slice> done) {
     if (records && asked.validate_only) records->clear();
     return records;
   };
-  service_.Submit(std::move(decide), [done = std::move(done)](Result<Index> index) mutable {
-    if (!index) return done(std::unexpected(index.error()));
-    done(Slice::CopyOf(EncodeIndex(*index)));
-  });
+  service_.Submit(who.Needs(kAlter, decide), IndexBack(std::move(done)));
 }
 
-void ControllerCalls::MovePartitions(const Slice& payload, Done<Slice> done) {
+void ControllerCalls::MovePartitions(const Requester& who, const Slice& payload, Done<Slice> done) {
   auto asked = DecodeMovePartitions(payload.bytes());
   if (!asked) return Refuse(std::move(done), asked.error());
   auto refusals = std::make_shared<Refusals>();
@@ -286,10 +306,10 @@ void ControllerCalls::MovePartitions(const Slice& payload, Done<Slice> done) {
     *refusals = std::move(plan.refusals);
     return std::move(plan.records);
   };
-  service_.Submit(std::move(decide), RefusalsBack(refusals, std::move(done)));
+  service_.Submit(who.Needs(kAlter, std::move(decide)), RefusalsBack(refusals, std::move(done)));
 }
 
-void ControllerCalls::AlterConfigs(const Slice& payload, Done<Slice> done) {
+void ControllerCalls::AlterConfigs(const Requester& who, const Slice& payload, Done<Slice> done) {
   auto asked = DecodeAlterConfigs(payload.bytes());
   if (!asked) return Refuse(std::move(done), asked.error());
   auto refusals = std::make_shared<Refusals>();
@@ -299,7 +319,35 @@ void ControllerCalls::AlterConfigs(const Slice& payload, Done<Slice> done) {
     *refusals = std::move(plan.refusals);
     return asked.validate_only ? metadata::Records{} : std::move(plan.records);
   };
-  service_.Submit(std::move(decide), RefusalsBack(refusals, std::move(done)));
+  service_.Submit(who.Asks(std::move(decide)), RefusalsBack(refusals, std::move(done)));
+}
+
+void ControllerCalls::ChangeAccess(const Requester& who, const Slice& payload, Done<Slice> done) {
+  auto asked = DecodeAccessChanges(payload.bytes());
+  if (!asked) return Refuse(std::move(done), asked.error());
+  auto results = std::make_shared<std::string>();
+  auto decide = [asked = std::move(*asked),
+                 results](const metadata::ControllerView& view) -> Result<metadata::Records> {
+    auto plan = metadata::ChangeAccess(view, asked);
+    if (!plan) return std::unexpected(plan.error());
+    *results = EncodeAccessResults(plan->results);
+    return std::move(plan->records);
+  };
+  service_.Submit(who.Needs(kAlter, std::move(decide)),
+                  [results, done = std::move(done)](Result<Index> index) mutable {
+                    if (!index) return done(std::unexpected(index.error()));
+                    done(Slice::CopyOf(EncodeIndex(*index) + *results));
+                  });
+}
+
+// It does not wait behind decisions: people ask it when those hang.
+void ControllerCalls::DescribeQuorum(const Requester& who, Done<Slice> done) {
+  const auto quorum = service_.DescribeQuorum();
+  if (!quorum) return Refuse(std::move(done), quorum.error());
+  const auto nothing = [](const metadata::ControllerView&) { return metadata::Records{}; };
+  const auto allowed = who.Needs(metadata::Operation::kDescribe, nothing)(service_.View());
+  if (!allowed) return Refuse(std::move(done), allowed.error());
+  done(Slice::CopyOf(EncodeQuorum(*quorum)));
 }
 
 }  // namespace kronika::broker

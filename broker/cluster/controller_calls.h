@@ -10,6 +10,7 @@
 #include "broker/cluster/calls.h"
 #include "broker/cluster/controller_service.h"
 #include "broker/cluster/replacement_check.h"
+#include "broker/cluster/requester.h"
 #include "raft/calls.h"
 
 namespace kronika::broker {
@@ -30,6 +31,9 @@ class ControllerCalls {
   // Fails with one line for people if a broker may not be drained or taken out.
   using CheckState = std::function<void(const StateRequest&, Done<void>)>;
   void SetStateCheck(CheckState check) { check_state_ = std::move(check); }
+  // Who answers CallKind::kAddBroker.
+  using AddBroker = std::function<void(const Requester&, const Slice&, Done<Slice>)>;
+  void SetAdditions(AddBroker add) { add_broker_ = std::move(add); }
   // Lets other brokers ask.
   void Serve(raft::Calls& calls);
   // `done` once, perhaps inside the call. kNotLeader: nothing was done; kUnavailable: the outcome
@@ -37,22 +41,26 @@ class ControllerCalls {
   void Handle(CallKind kind, const Slice& payload, Done<Slice> done);
 
  private:
+  void Route(const Requester& who, CallKind kind, const Slice& payload, Done<Slice> done);
+  void ChangeAccess(const Requester& who, const Slice& payload, Done<Slice> done);
+  void DescribeQuorum(const Requester& who, Done<Slice> done);
   void TakeRecord(const Slice& payload, Done<Slice> done);
-  void CreateTopics(const Slice& payload, Done<Slice> done);
-  void CreatePartitions(const Slice& payload, Done<Slice> done);
-  void DeleteTopics(const Slice& payload, Done<Slice> done);
+  void CreateTopics(const Requester& who, const Slice& payload, Done<Slice> done);
+  void CreatePartitions(const Requester& who, const Slice& payload, Done<Slice> done);
+  void DeleteTopics(const Requester& who, const Slice& payload, Done<Slice> done);
   void AllocateProducerIds(const Slice& payload, Done<Slice> done);
   void ReplaceReplica(const Slice& payload, Done<Slice> done);
-  void RaiseVersion(const Slice& payload, Done<Slice> done);
-  void MovePartitions(const Slice& payload, Done<Slice> done);
-  void AlterConfigs(const Slice& payload, Done<Slice> done);
-  void ReplaceBroker(const ReplacementRequest& request, Done<Slice> done);
-  void ChangeState(const StateRequest& request, Done<Slice> done);
+  void RaiseVersion(const Requester& who, const Slice& payload, Done<Slice> done);
+  void MovePartitions(const Requester& who, const Slice& payload, Done<Slice> done);
+  void AlterConfigs(const Requester& who, const Slice& payload, Done<Slice> done);
+  void ReplaceBroker(const Requester& who, const ReplacementRequest& request, Done<Slice> done);
+  void ChangeState(const Requester& who, const StateRequest& request, Done<Slice> done);
 
   ControllerService& service_;
   Rng& rng_;
   CheckReplacement check_replacement_;
   CheckState check_state_;
+  AddBroker add_broker_;
   std::function<raft::Lives(const metadata::BrokerRegistered&)> lives_;
 };
 

@@ -25,6 +25,7 @@ bool MayRepeat(CallKind kind) {
     case CallKind::kAddBroker:
     case CallKind::kChangeState:
     case CallKind::kDescribeQuorum:
+    case CallKind::kConfirmedIndex:
       return true;
     case CallKind::kCreateTopics:
     case CallKind::kDeleteTopics:
@@ -38,6 +39,9 @@ bool MayRepeat(CallKind kind) {
     case CallKind::kTestify:
     case CallKind::kIntroduce:
     case CallKind::kLedWithout:
+    case CallKind::kForCaller:
+    case CallKind::kChangeAccess:
+    case CallKind::kConsoleRequest:
       return false;
   }
   std::unreachable();
@@ -50,11 +54,18 @@ struct ControllerLink::Question {
   Slice payload;
   Instant deadline;
   Done<Slice> done;
+  std::optional<metadata::Caller> caller = {};
   std::uint64_t attempts = 0;  // what an earlier one brings counts no more
 };
 
 void ControllerLink::Ask(CallKind kind, Slice payload, Instant deadline, Done<Slice> done) {
   Try(std::make_shared<Question>(Question{kind, std::move(payload), deadline, std::move(done)}));
+}
+
+void ControllerLink::AskFor(const metadata::Caller& caller, CallKind kind, Slice payload,
+                            Instant deadline, Done<Slice> done) {
+  Try(std::make_shared<Question>(
+      Question{kind, std::move(payload), deadline, std::move(done), caller}));
 }
 
 void ControllerLink::Try(const std::shared_ptr<Question>& question) {
@@ -63,8 +74,14 @@ void ControllerLink::Try(const std::shared_ptr<Question>& question) {
                    number = attempt.number](Result<Slice> answer) {
     if (alive.lock() && question->attempts == number) OnAnswer(question, std::move(answer));
   };
-  if (attempt.controller == environment_.self)
-    return environment_.local(question->kind, question->payload, answered);
+  CallKind kind = question->kind;
+  Slice payload = question->payload;
+  // Decided at each attempt: the metadata version may have risen since the last one.
+  if (question->caller && environment_.names_callers()) {
+    payload = Slice::CopyOf(EncodeForCaller({*question->caller, kind, payload}));
+    kind = CallKind::kForCaller;
+  }
+  if (attempt.controller == environment_.self) return environment_.local(kind, payload, answered);
   if (attempt.controller == kNoBroker || !environment_.connected(attempt.controller)) {
     return TryLater(question, {ErrorCode::kNotLeader,
                                "no controller can be reached: the metadata group has no leader, or "
@@ -72,8 +89,7 @@ void ControllerLink::Try(const std::shared_ptr<Question>& question) {
   }
   Duration left = std::max(question->deadline - environment_.loop.Now(),
                            Duration(std::chrono::milliseconds(1)));
-  environment_.calls.Start(attempt.controller, std::to_underlying(question->kind),
-                           question->payload, left, answered);
+  environment_.calls.Start(attempt.controller, std::to_underlying(kind), payload, left, answered);
   if (MayRepeat(question->kind)) Watch(question, attempt);
 }
 

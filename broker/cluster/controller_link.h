@@ -26,11 +26,16 @@ class ControllerLink {
     // The metadata leader as far as this broker knows; kNoBroker.
     std::function<BrokerId()> controller;
     std::function<bool(BrokerId)> connected;
+    // Whether every broker understands CallKind::kForCaller.
+    std::function<bool()> names_callers = [] { return false; };
   };
 
   explicit ControllerLink(Environment environment) : environment_(std::move(environment)) {}
 
   void Ask(CallKind kind, Slice payload, Instant deadline, Done<Slice> done);
+  // The same for a client, whose rights the controller checks. kDenied: they do not suffice.
+  void AskFor(const metadata::Caller& caller, CallKind kind, Slice payload, Instant deadline,
+              Done<Slice> done);
 
  private:
   struct Question;

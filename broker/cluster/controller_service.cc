@@ -71,8 +71,11 @@ void ControllerService::Next() {
       job.done(Fail(again ? ErrorCode::kNotLeader : index.error().code, index.error().text));
       continue;
     }
-    for (const auto& record : *records)
-      environment_.log.Debug("controller: {}", metadata::Describe(record));
+    // A client's change holds a client's text: the audit log tells it, and escapes it.
+    if (!std::holds_alternative<metadata::AskedBy>(records->front())) {
+      for (const auto& record : *records)
+        environment_.log.Debug("controller: {}", metadata::Describe(record));
+    }
     in_flight_ = std::move(job.done);
     in_flight_index_ = *index;
   }
@@ -109,6 +112,11 @@ Result<Quorum> ControllerService::DescribeQuorum() const {
   return out;
 }
 
+void ControllerService::ConfirmIndex(Done<Index> done) {
+  if (!leads()) return done(Fail(ErrorCode::kNotLeader, "this broker is not the controller"));
+  group_->ReadIndex(std::move(done));
+}
+
 void ControllerService::OnStatus(const raft::NodeStatus& status) {
   if (status.serving && status.term != led_term_) {
     led_term_ = status.term;
@@ -139,7 +147,11 @@ void ControllerService::OnImage() {
 // The most urgent decision that no request asks for; nothing if none is due.
 metadata::Records ControllerService::NextStep(const metadata::ControllerView& view) const {
   auto founding = metadata::FoundCluster(view.image, environment_.cluster, environment_.founders);
-  if (!founding.empty()) return founding;
+  if (!founding.empty()) {
+    const metadata::Records& first = environment_.first_records;
+    founding.insert(founding.end(), first.begin(), first.end());
+    return founding;
+  }
   if (auto members = metadata::NextMetadataMembers(view)) return {std::move(*members)};
   auto replacements = metadata::PlanReplacements(view.image, kReplacementsPerDecision);
   if (!replacements.empty()) return replacements;

@@ -36,6 +36,7 @@ struct ControllerEnvironment {
   std::vector<metadata::FoundingVoter> founders;
   std::uint64_t entry_bytes_max = 2 << 20;
   Duration tick = std::chrono::milliseconds(50);  // of the metadata group
+  metadata::Records first_records = {};           // committed together with the founding
 };
 
 class ControllerService {
@@ -55,6 +56,11 @@ class ControllerService {
 
   // kNotLeader: another broker knows.
   Result<Quorum> DescribeQuorum() const;
+  // An index that holds all that was committed before the call, once a quorum has confirmed that
+  // this broker leads; else kNotLeader.
+  void ConfirmIndex(Done<Index> done);
+  // Good until the next image.
+  metadata::ControllerView View() const;
 
   // From the state machine.
   void OnStatus(const raft::NodeStatus& status);
@@ -78,7 +84,6 @@ class ControllerService {
     Done<Index> done;
   };
   void Next();
-  metadata::ControllerView View() const;
   metadata::Records NextStep(const metadata::ControllerView& view) const;
   void FailAll(const Error& error);
 

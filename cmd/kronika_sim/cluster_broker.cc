@@ -82,6 +82,7 @@ broker::BrokerConfig SimBroker::ConfigOf(const metadata::Identity& identity) {
   std::memcpy(&config.journal.directory_id, identity.directory.bytes.data(),
               sizeof config.journal.directory_id);
   for (const auto& contact : identity.contacts) config.first_contacts.push_back(contact.broker);
+  config.watches_freshness = false;
   config.groups.raft.tail_bytes_max = 64 << 10;
   return config;
 }

@@ -111,7 +111,7 @@ void FakeCluster::CreateTopics(CreateTopicsCall call,
   loop.Post([out = std::move(out), done = std::move(done)]() mutable { done(std::move(out)); });
 }
 
-void FakeCluster::DeleteTopics(std::vector<TopicRef> topics, Instant,
+void FakeCluster::DeleteTopics(std::vector<TopicRef> topics, Instant, const metadata::Caller&,
                                std::move_only_function<void(std::vector<TopicOutcome>)> done) {
   std::vector<TopicOutcome> out;
   for (const auto& topic : topics) {

@@ -152,7 +152,7 @@ class FakeCluster final : public MetadataView,
     enlarged.push_back(std::move(call));
     loop.Post([outcomes, done = std::move(done)]() mutable { done(std::move(outcomes)); });
   }
-  void DeleteTopics(std::vector<TopicRef> topics, Instant deadline,
+  void DeleteTopics(std::vector<TopicRef> topics, Instant deadline, const metadata::Caller& caller,
                     std::move_only_function<void(std::vector<TopicOutcome>)> done) override;
   void ElectPreferred(std::vector<PartitionId> partitions, Instant deadline,
                       std::move_only_function<void(std::vector<ElectionOutcome>)> done) override;
@@ -179,8 +179,14 @@ class FakeCluster final : public MetadataView,
     }
     loop.Post([outcomes, done = std::move(done)]() mutable { done(std::move(outcomes)); });
   }
+  void ChangeAccess(AccessCall call,
+                    std::move_only_function<void(std::vector<AccessOutcome>)> done) override {
+    std::vector<AccessOutcome> outcomes(call.changes.size());
+    access_calls.push_back(std::move(call));
+    loop.Post([outcomes, done = std::move(done)]() mutable { done(std::move(outcomes)); });
+  }
   void AllocateProducerId(std::move_only_function<void(ProducerIdentity)> done) override;
-  void DescribeQuorum(Instant, Done<Quorum> done) override {
+  void DescribeQuorum(Instant, const metadata::Caller&, Done<Quorum> done) override {
     loop.Post([this, done = std::move(done)]() mutable { done(quorum); });
   }
 
@@ -228,6 +234,7 @@ class FakeCluster final : public MetadataView,
   std::vector<VersionCall> raised;
   Status raise_result;
   std::vector<MovesCall> moved;
+  std::vector<AccessCall> access_calls;
   Result<Quorum> quorum = Quorum{};
   ChangeOutcome move_result;  // of the last partition of each call
 
