@@ -1,9 +1,11 @@
 """Every shell block and example of the operators' pages (docs/*.md) runs, with the test's ports in place of the usual ones.
 
-A page's blocks run in order against three new brokers. Three pages need more: start.md and operate.md have classes here, and
-install.md is run by test_package.py.
+A page's blocks run in order against three new brokers. The pages in SECURED, and elsewhere the blocks that name admin.properties, get
+one secured broker (SecuredTerminal). The pages in STAGED have classes here or tests of their own, as install.md has test_package.py.
+KRONIKA_PAGE=login.md runs the blocks of one page.
 """
 
+import itertools
 import os
 import re
 import shutil
@@ -19,9 +21,11 @@ import ports
 import results
 from cluster import BINARY, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest, Kronika
 from process import ROOT, Process, run, wait_for
+from secured import ROOT_USER, Secured
 
-PAGES = sorted(page.name for page in manual.DOCS.glob("*.md"))
-STAGED = ("start.md", "operate.md", "install.md")
+PAGES = sorted(page.name for page in manual.DOCS.glob(os.environ.get("KRONIKA_PAGE", "*.md")))
+STAGED = ("start.md", "operate.md", "install.md", "security.md")
+SECURED = ("encryption.md", "login.md", "rights.md")
 _, PEER_OFFSET, ADMIN_OFFSET = ports.OFFSETS
 
 
@@ -51,6 +55,26 @@ class Terminal:
         return run(self.command(script), 240, environment=self.environment | environment).stdout
 
 
+class SecuredTerminal(Terminal):
+    """Beside one broker with PLAINTEXT at 9092, SSL at 9093 and SASL_SSL at 9094, a super user, and the user `app`."""
+
+    def __init__(self, folder, cluster):
+        self.cluster = cluster
+        super().__init__(folder, cluster.port(0))
+        for user in (ROOT_USER, "app"):
+            cluster.add_user(user)
+        files = {"ca.pem": cluster.authority.certificate, "app.pem": cluster.client("app").certificate, "app.key": cluster.client("app").key,
+                 "admin.properties": cluster.properties(), "client.properties": cluster.properties(user="app")}
+        for name, file in files.items():
+            shutil.copy(file, self.folder / name)
+        self.environment["PASSWORD"] = cluster.password("app")
+
+    def here(self, text):
+        for port, protocol in ((9093, "SSL"), (9094, "SASL_SSL")):
+            text = re.sub(rf"(?:127\.0\.0\.1|localhost):{port}\b", self.cluster.addresses(protocol), text)
+        return super().here(text)
+
+
 class Pages(unittest.TestCase):
     def test_no_shell_block_hides_under_another_name(self):
         for page in PAGES:
@@ -59,15 +83,17 @@ class Pages(unittest.TestCase):
 
     @clients.needs("curl", "kcat", "jq")
     def test_shell_blocks(self):
-        for page in PAGES:
-            script = "".join(block.text for block in manual.blocks(page) if block.language == "sh")
+        for page, secured in itertools.product(PAGES, (False, True)):
+            script = "".join(block.text for block in manual.blocks(page)
+                             if block.language == "sh" and secured == (page in SECURED or "admin.properties" in block.text))
             if page in STAGED or not script:
                 continue
-            with self.subTest(page), tempfile.TemporaryDirectory(prefix="kronika-test-") as folder:
-                cluster = Kronika(3, SMALL_JOURNAL, folder)
+            with self.subTest(page, secured=secured), tempfile.TemporaryDirectory(prefix="kronika-test-") as folder:
+                cluster = Secured(1, {}, folder) if secured else Kronika(3, SMALL_JOURNAL, folder)
                 try:
                     cluster.start()
-                    Terminal(folder, cluster.port(0)).type(f"set -x\n{script}")
+                    terminal = SecuredTerminal(folder, cluster) if secured else Terminal(folder, cluster.port(0))
+                    terminal.type(f"set -x\n{script}")
                 finally:
                     cluster.stop()
 
