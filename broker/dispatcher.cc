@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/api/handlers.h"
+#include "metadata/caller.h"
 #include "proto/kafka/advertised.h"
 #include "proto/kafka/frame.h"
 #include "proto/kafka/wire.h"
@@ -35,6 +36,17 @@ Serve FindServe(std::int16_t key) {
 }  // namespace
 
 void Dispatcher::Handle(const net::Peer& peer, Slice frame, net::Completion done) {
+  if (UsesSasl(peer.protocol)) return done(net::Outcome::Close("a request without a login"));
+  auto& caller = connections_[peer.id].caller;
+  if (caller == nullptr) {
+    caller = std::make_shared<const metadata::Caller>(
+        metadata::Caller{.address = metadata::NormalAddress(peer.host)});
+  }
+  HandleAs(caller, peer, std::move(frame), std::move(done));
+}
+
+void Dispatcher::HandleAs(std::shared_ptr<const metadata::Caller> caller, const net::Peer& peer,
+                          Slice frame, net::Completion done) {
   // The front of the header is the same in all versions; the rest may only be read in one that is
   // known.
   kafka::Reader front(frame);
@@ -62,7 +74,9 @@ void Dispatcher::Handle(const net::Peer& peer, Slice frame, net::Completion done
       .correlation_id = path.correlation_id,
       .request_bytes = frame_bytes,
       .connection = &connections_[peer.id],
-      .traffic = &traffic_};
+      .traffic = &traffic_,
+      .caller = std::move(caller),
+      .encrypted = UsesTls(peer.protocol)};
   const auto served = serve(services_, context, std::move(request->body), path);
   if (!served) CloseMalformed(peer, served.error().Describe(), path);
 }
@@ -82,7 +96,8 @@ void Dispatcher::Refuse(const net::Peer& peer, std::int16_t key, ReplyPath path)
   ++stats_.refused;
   const std::int16_t version = path.version;
   const ConnectionState& state = connections_[peer.id];
-  const std::string client = state.software_name + " " + state.software_version;
+  // Anybody gets this far, also before a login.
+  const std::string client = (state.software_name + " " + state.software_version).substr(0, 200);
   if (refusals_logged_.size() < kRefusalsLoggedMax &&
       refusals_logged_.emplace(client, key, version).second) {
     services_.log->Info("API key {} in version {} is not served; asked for by {} ({})", key,

@@ -40,9 +40,17 @@ class Dispatcher final : public net::RequestSink {
 
   explicit Dispatcher(const Services& services) : services_(services) {}
 
+  // As User:ANONYMOUS, for the simulator. Listeners go through login/logins.h.
   void Handle(const net::Peer& peer, Slice frame, net::Completion done) override;
+  // `caller` is never null; whoever passes it has checked it.
+  void HandleAs(std::shared_ptr<const metadata::Caller> caller, const net::Peer& peer, Slice frame,
+                net::Completion done);
   void OnClosed(const net::Peer& peer) override { connections_.erase(peer.id); }
   void OnHurry(const net::Peer& peer) override;
+
+  // For SASL's requests, which are answered in front of the dispatcher.
+  void CountRequest(kafka::ApiKey api) { ++stats_.requests.at(static_cast<std::size_t>(api)); }
+  void CountError(kafka::ApiKey api, kafka::KafkaError error) { ++(*errors_)[{api, error}]; }
 
   const DispatcherStats& stats() const { return stats_; }
   const FetchSessionTotals& fetch_sessions() const { return *services_.fetch_sessions; }
