@@ -262,12 +262,12 @@ void GroupManager::OnTick() {
   const std::uint64_t aged = gap >= 2 * options_.tick ? 2 : 1;
   LookAtClocks();
   const std::uint64_t ticks = StepDownWhileDiskHangs() ? 0 : aged;
-  if (long_gap) WakeAll();
-  WakeForSilence(ticks);
-  for (auto& [id, group] : awake_) {
-    if (long_gap) group->AwakeNode().ResetLeases();
-    for (std::uint64_t i = 1; i <= ticks; ++i) group->Tick(ticks_ + i);
+  if (long_gap) {
+    WakeAll();
+    for (auto& [id, group] : awake_) group->AwakeNode().ResetLeases();
   }
+  WakeForSilence(ticks);
+  TickAwake(ticks);
   ticks_ += ticks;
   TellAll(ticks);
   ScheduleTurnEnd();

@@ -42,6 +42,8 @@ struct ManagerOptions {
   Duration write_patience = std::chrono::seconds(2);
   // Of the directory, beyond which leaders here propose nothing; one entry is always taken.
   std::size_t uncommitted_bytes_max = 128 << 20;
+  // More groups that are awake share the ticks in shifts (group_manager_shifts.cc).
+  std::size_t ticked_groups_max = 4096;
 };
 
 // Leaderships that replicas here gained since the start.
@@ -152,8 +154,11 @@ class GroupManager final : public GroupHost {
   std::size_t asleep() const { return groups_.size() - awake_.size(); }
   // Groups led here that were let fall asleep since the start.
   std::uint64_t fallen_asleep() const { return fallen_asleep_; }
-  // Calls `visit` for every group that is awake, in order of id.
-  void ForEachAwake(const std::function<void(Group&)>& visit);
+  // How many ticks it takes until each group that is awake has had one.
+  std::size_t shifts() const;
+  // Calls `visit` for one shift of the groups that are awake, in order of id, and moves `from` to
+  // the next shift. True after the last one.
+  bool VisitShift(GroupId& from, const std::function<void(Group&)>& visit);
 
  private:
   void OnTick();
@@ -177,12 +182,16 @@ class GroupManager final : public GroupHost {
   void TakeBeats(PeerLink& link, const SuperFrame& frame);
   bool TakeBeat(PeerLink& link, const BeatGroup& beat, std::uint64_t sender_metadata_index);
   void ConfirmBeat(PeerLink& link, const BeatGroup& beat);
+  // group_manager_shifts.cc
+  void TickAwake(std::uint64_t ticks);
+  void TickShift(int missed);
   // group_manager_sleep.cc
   static bool HasReplicaOn(const Group& group, BrokerId broker);
   void WakeAll();
   void WakeWith(BrokerId peer);
   void WakeForSilence(std::uint64_t ticks);
   void LetSleep();
+  bool SleepIfRested(Group& group);
   bool MaySleep(const Group& group);
   void LeadAsleep(Group& group);
   void WakeAs(Group& group, bool told);
@@ -235,6 +244,8 @@ class GroupManager final : public GroupHost {
   Rarely too_large_told_;
   Duration stood_still_{};  // until the last tick
   std::uint64_t ticks_ = 0;
+  std::uint64_t rounds_ = 0;  // through all shifts
+  GroupId next_shift_;
   TimerId tick_timer_;
   TimerId flush_timer_;
   std::optional<Instant> flush_at_;  // when the timer fires

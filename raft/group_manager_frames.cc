@@ -20,7 +20,7 @@ constexpr Duration kDamageToldAfter = std::chrono::minutes(1);
 // What is due every so many ticks, `ticks` of which have just passed.
 void GroupManager::TellAll(std::uint64_t ticks) {
   const auto beat = static_cast<std::uint64_t>(options_.raft.heartbeat_ticks);
-  if ((ticks_ + 1) % beat < ticks) LetSleep();
+  if ((ticks_ + 1) % beat < ticks && shifts() == 1) LetSleep();
   for (auto& [id, link] : peers_) {
     if (ticks_ % kJournalTicks < ticks) link->TellJournal();
     if (ticks_ % beat < ticks) link->BeatForSleepers();

@@ -30,26 +30,22 @@ bool GroupManager::HasReplicaOn(const Group& group, BrokerId broker) {
          IsOn(members.learners, broker) || group.status().leader.broker == broker;
 }
 
-void GroupManager::ForEachAwake(const std::function<void(Group&)>& visit) {
-  for (auto& [id, group] : awake_) visit(*group);
-}
-
 // ---- Falling asleep.
 
 // Between two beats, when the answers to the last one are here.
 void GroupManager::LetSleep() {
   int fallen = 0;
   for (auto at = awake_.begin(); at != awake_.end() && fallen < kFallenPerTickMax;) {
-    Group& group = *at->second;
-    if (!MaySleep(group) || !group.Rested()) {
-      ++at;
-      continue;
-    }
-    at = awake_.erase(at);
-    LeadAsleep(group);
-    ++fallen;
+    if (SleepIfRested(*(at++)->second)) ++fallen;
   }
   if (fallen > 0) ScheduleTurnEnd();
+}
+
+bool GroupManager::SleepIfRested(Group& group) {
+  if (!MaySleep(group) || !group.Rested()) return false;
+  awake_.erase(group.id());
+  LeadAsleep(group);
+  return true;
 }
 
 // Clients wait for the metadata everywhere, and it is one group. Who is away is not waited for; its

@@ -184,7 +184,8 @@ void Replicas::PursueWish(const metadata::PartitionRef& place) {
 
 void Replicas::OnTimer() {
   timer_ = environment_.loop.RunAfter(kTimerPeriod, [this] { OnTimer(); });
-  environment_.groups.ForEachAwake([this](raft::Group& group) { due_.insert(group.id()); });
+  environment_.groups.VisitShift(next_shift_,
+                                 [this](raft::Group& group) { due_.insert(group.id()); });
   // Of all others a part: what a reader held, or a disk refused, is tried again some day.
   const std::size_t part = std::max(kSweptMin, partitions_.size() / kSweepPeriods);
   auto next = partitions_.upper_bound(swept_to_);

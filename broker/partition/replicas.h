@@ -164,6 +164,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   metadata::ConfigMap topic_defaults_;  // in force
   std::unique_ptr<Compactor> compactor_ = MakeCompactor();
   std::unique_ptr<Retention> retention_ = MakeRetention();
+  GroupId next_shift_;     // of the groups that are awake
   std::set<GroupId> due_;  // something may be to be done: the next timer looks
   GroupId swept_to_;
   TimerId timer_;

@@ -125,6 +125,8 @@ class Node {
   // So many ticks were left out since. `silence` tells how many ticks ago a broker last vouched for
   // its leadership of this group, or confirmed the one here.
   void Pass(std::int64_t ticks, const std::function<std::int64_t(BrokerId)>& silence);
+  // So many ticks were left out, and count only as silence of that broker. The next Tick() acts.
+  void Miss(BrokerId broker, int ticks);
   void Step(Message message);
   // Instead of Step, when an append of a leader cannot be taken now (memory, journal): its term,
   // its sign of life and its commit index count, its entries are refused with "busy" (SAFETY B6,

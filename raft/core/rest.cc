@@ -56,4 +56,19 @@ void Node::Pass(std::int64_t ticks, const std::function<std::int64_t(BrokerId)>&
   }
 }
 
+void Node::Miss(BrokerId broker, int ticks) {
+  Impl& node = *impl_;
+  if (!node.leading) {
+    if (node.leader.broker == broker)
+      node.elapsed_ticks = std::min(node.elapsed_ticks + ticks, node.timeout_ticks);
+    return;
+  }
+  for (auto& [id, peer] : node.leading->peers) {
+    if (id.broker != broker) continue;
+    peer.last_answer_tick -= ticks;
+    peer.caught_up_tick -= ticks;
+    peer.mark_tick -= ticks;
+  }
+}
+
 }  // namespace kronika::raft

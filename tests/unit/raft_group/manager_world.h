@@ -59,11 +59,12 @@ class Errors final : public Log {
 };
 
 struct Broker {
-  Broker(SimScheduler& scheduler, SimNetwork& network, Rng& rng, BrokerId self)
+  Broker(SimScheduler& scheduler, SimNetwork& network, Rng& rng, BrokerId self,
+         const ManagerOptions& options = {})
       : loop(scheduler),
         store(loop, disk),
         transport(network.Attach(self, loop, 1)),
-        manager({loop, *transport, store, rng, errors}, self, {}) {}
+        manager({loop, *transport, store, rng, errors}, self, options) {}
   Group& group() { return *manager.Find(kGroup); }
   bool leads() { return group().status().role == Role::kLeader; }
 
@@ -81,8 +82,8 @@ class ManagerTest : public testing::Test {
  protected:
   void SetUp() override {
     for (std::int32_t id = 1; id <= 3; ++id) {
-      auto& broker =
-          brokers_.emplace_back(std::make_unique<Broker>(scheduler_, network_, rng_, BrokerId{id}));
+      auto& broker = brokers_.emplace_back(
+          std::make_unique<Broker>(scheduler_, network_, rng_, BrokerId{id}, options_));
       for (std::int32_t peer = 1; peer <= 3; ++peer) broker->manager.AddPeer(BrokerId{peer});
       broker->manager.Start([](const Error& error) { ADD_FAILURE() << error.Describe(); });
       Found(kGroup, *broker, BrokerId{id});
@@ -98,6 +99,9 @@ class ManagerTest : public testing::Test {
     spec.recovered.start.membership = members;
     broker.manager.AddGroup(std::move(spec),
                             std::make_unique<KeepingMachine>(broker.applied, broker.chunks));
+  }
+  void FoundEverywhere(GroupId group) {
+    for (std::int32_t id = 1; id <= 3; ++id) Found(group, *brokers_[id - 1], BrokerId{id});
   }
   void TearDown() override {
     for (auto& broker : brokers_) broker->loop.Kill();
@@ -123,6 +127,7 @@ class ManagerTest : public testing::Test {
     return scheduler_.RunUntilTrue(condition, limit);
   }
 
+  ManagerOptions options_;
   SeededRng rng_{3};
   SimScheduler scheduler_{rng_};
   SimNetwork network_{scheduler_, rng_};

@@ -16,10 +16,7 @@ class SleepTest : public ManagerTest {
 
   void SetUp() override {
     ManagerTest::SetUp();
-    for (std::uint32_t i = 1; i < kGroups; ++i) {
-      for (std::int32_t id = 1; id <= 3; ++id)
-        Found(GroupId{kGroup.value + i}, *brokers_[id - 1], BrokerId{id});
-    }
+    for (std::uint32_t i = 1; i < kGroups; ++i) FoundEverywhere(GroupId{kGroup.value + i});
     ASSERT_TRUE(RunUntil([&] { return AllAsleep(); }, seconds(20)));
     elections_ = Elections();
   }
