@@ -315,7 +315,7 @@ Status GetCalls(const wire::SuperFrame& from, PayloadReader& payload, SuperFrame
     to.calls.push_back({call.correlation(), call.kind(), call.timeout_ms(), std::move(*bytes)});
   }
   for (const auto& answer : from.call_answers()) {
-    if (answer.code() > static_cast<std::uint32_t>(ErrorCode::kShutdown) + 1)
+    if (answer.code() > static_cast<std::uint32_t>(ErrorCode::kDenied) + 1)
       return Bad("call answer code");
     auto bytes = payload.Take(answer.code() == 0 ? answer.size() : 0);
     if (!bytes) return Bad("call answer payload");
