@@ -197,18 +197,18 @@ bool IsAcks(std::int16_t acks) {
   return acks >= -1 && acks <= 1;
 }
 
-void Answer(const Services& services, const RequestContext& context, ProduceRequest request,
-            Reply<ProduceResponse> reply) {
-  if (!IsAcks(request.acks)) {
-    return reply(MakeErrorResponse(request, KafkaError::kInvalidRequiredAcks,
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<ProduceRequest> request, Reply<ProduceResponse> reply) {
+  if (!IsAcks(request->acks)) {
+    return reply(MakeErrorResponse(*request, KafkaError::kInvalidRequiredAcks,
                                    kafka::Text(KafkaError::kInvalidRequiredAcks)));
   }
-  if (request.transactional_id.has_value()) {
-    if (request.acks == 0) return reply.Close("a transactional id with acks=0");
+  if (request->transactional_id.has_value()) {
+    if (request->acks == 0) return reply.Close("a transactional id with acks=0");
     return reply(
-        MakeErrorResponse(request, KafkaError::kInvalidRequest, "there are no transactions yet"));
+        MakeErrorResponse(*request, KafkaError::kInvalidRequest, "there are no transactions yet"));
   }
-  std::make_shared<ProduceCall>(services, context, request, std::move(reply))->Start(request);
+  std::make_shared<ProduceCall>(services, context, *request, std::move(reply))->Start(*request);
 }
 
 }  // namespace

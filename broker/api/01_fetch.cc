@@ -10,8 +10,8 @@
 //   v16        NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH come with the leader and its address
 //              (KIP-951)
 //
-// The waiting itself is in fetch_call.h. A replica id in the request is ignored: replicas do not
-// use this API.
+// The waiting itself is in fetch_call.h. A replica id in the request changes only the right that
+// it needs: replicas do not use this API.
 #include "proto/kafka/fetch.h"
 
 #include <memory>
@@ -56,18 +56,18 @@ void AnswerNews(const Services& services, const RequestContext& context,
 
 // Epochs above 0 continue a session. The others are whole requests: -1 ends the session that is
 // named, 0 wishes for a new one as well.
-void Answer(const Services& services, const RequestContext& context, FetchRequest request,
+void Answer(const Services& services, const RequestContext& context, Allowed<FetchRequest> request,
             Reply<FetchResponse> reply) {
-  if (request.session_epoch > 0) return AnswerNews(services, context, request, std::move(reply));
+  if (request->session_epoch > 0) return AnswerNews(services, context, *request, std::move(reply));
   std::shared_ptr<FetchSession>& kept = context.connection->fetch_session;
-  if (kept && kept->id() == request.session_id) kept.reset();
+  if (kept && kept->id() == request->session_id) kept.reset();
   std::shared_ptr<FetchSession> session;
-  if (request.session_epoch == 0) {
-    session = FetchSession::Open(services.fetch_sessions, request,
+  if (request->session_epoch == 0) {
+    session = FetchSession::Open(services.fetch_sessions, *request,
                                  context.version >= kTopicIdsFirstVersion);
     if (session) kept = session;
   }
-  FetchCall::Start(services, context, request,
+  FetchCall::Start(services, context, *request,
                    [session, reply = std::move(reply)](FetchResponse& response) mutable {
                      if (session) {
                        session->Note(response);

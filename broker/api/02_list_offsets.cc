@@ -81,16 +81,16 @@ Duration LimitOf(const ListOffsetsRequest& request, std::int16_t version) {
   return std::chrono::milliseconds(given ? request.timeout_ms : kTimeLimitMs);
 }
 
-void Answer(const Services& services, const RequestContext& context, ListOffsetsRequest request,
-            Reply<ListOffsetsResponse> reply) {
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<ListOffsetsRequest> request, Reply<ListOffsetsResponse> reply) {
   const auto image = services.metadata->Image();
   const Terms terms{.version = context.version,
-                    .isolation = request.isolation_level == 1 ? Isolation::kReadCommitted
-                                                              : Isolation::kReadUncommitted};
+                    .isolation = request->isolation_level == 1 ? Isolation::kReadCommitted
+                                                               : Isolation::kReadUncommitted};
   const auto gathered = std::make_shared<GatheredAnswer<ListOffsetsResponse>>(
-      *services.loop, std::move(reply), MakeErrorResponse(request, KafkaError::kRequestTimedOut));
-  for (std::size_t t = 0; t < request.topics.size(); ++t) {
-    const auto& asked = request.topics[t];
+      *services.loop, std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
+  for (std::size_t t = 0; t < request->topics.size(); ++t) {
+    const auto& asked = request->topics[t];
     const auto topic = image->FindTopic(asked.name);
     std::map<std::int32_t, int> times;
     for (const auto& partition : asked.partitions) ++times[partition.partition_index];
@@ -110,7 +110,7 @@ void Answer(const Services& services, const RequestContext& context, ListOffsets
       }
     }
   }
-  gathered->SendWithin(LimitOf(request, context.version));
+  gathered->SendWithin(LimitOf(*request, context.version));
 }
 
 }  // namespace

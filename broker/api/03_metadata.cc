@@ -4,7 +4,7 @@
 //   v0      replicas of brokers that are down are left out, and their partition says error 9
 //   v1-v5   a leader without this listener is LEADER_NOT_AVAILABLE, from v6 LISTENER_NOT_FOUND
 //   v4      says whether unknown topics are created; older versions mean yes
-//   v8-v10  may ask for the operations that are allowed; without an authoriser all of them
+//   v8-v10  may ask for the operations that are allowed; all here, and the gate clears bits
 //   v10     topic ids are told; from v12 topics are asked for by id
 //   v13     an error of the whole answer
 //
@@ -88,7 +88,7 @@ class MetadataAnswer {
       return AddError(*asked.name, {}, KafkaError::kInvalidTopicException);
     }
     if (request_.allow_auto_topic_creation && services_.settings.auto_create_topics) {
-      services_.creator->Want(*asked.name, image_->RegisteredBrokers().size(), {});
+      services_.creator->Want(*asked.name, image_->RegisteredBrokers().size(), *context_.caller);
     }
     AddError(*asked.name, {}, KafkaError::kUnknownTopicOrPartition);
   }
@@ -150,14 +150,14 @@ class MetadataAnswer {
   MetadataResponse response_;
 };
 
-void Answer(const Services& services, const RequestContext& context, MetadataRequest request,
-            Reply<MetadataResponse> reply) {
-  if (request.topics) {
-    DropRepeats(*request.topics, [](const MetadataRequest::Topic& asked) {
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<MetadataRequest> request, Reply<MetadataResponse> reply) {
+  if (request->topics) {
+    DropRepeats(*request->topics, [](const MetadataRequest::Topic& asked) {
       return std::pair(asked.name, asked.topic_id);
     });
   }
-  reply(MetadataAnswer(services, context, request).Make());
+  reply(MetadataAnswer(services, context, *request).Make());
 }
 
 }  // namespace

@@ -76,22 +76,22 @@ KafkaError Take(const Services& services, const metadata::Image& image,
   return KafkaError::kNone;
 }
 
-void Answer(const Services& services, const RequestContext&, OffsetCommitRequest request,
+void Answer(const Services& services, const RequestContext&, Allowed<OffsetCommitRequest> request,
             Reply<OffsetCommitResponse> reply) {
-  if (!IsUtf8(request.group_id))
-    return reply(MakeErrorResponse(request, KafkaError::kInvalidGroupId));
-  OffsetCommitResponse response = MakeErrorResponse(request, KafkaError::kNone);
-  CommitCall call{.from = ToMember(request, request.generation_id_or_member_epoch),
+  if (!IsUtf8(request->group_id))
+    return reply(MakeErrorResponse(*request, KafkaError::kInvalidGroupId));
+  OffsetCommitResponse response = MakeErrorResponse(*request, KafkaError::kNone);
+  CommitCall call{.from = ToMember(*request, request->generation_id_or_member_epoch),
                   .retention_ms = {},
                   .offsets = {}};
-  if (request.retention_time_ms != kRetentionOfTheBroker)
-    call.retention_ms = request.retention_time_ms;
+  if (request->retention_time_ms != kRetentionOfTheBroker)
+    call.retention_ms = request->retention_time_ms;
   const auto image = services.metadata->Image();
-  for (std::size_t t = 0; t < request.topics.size(); ++t) {
-    const auto topic = image->FindTopic(request.topics[t].name);
-    for (std::size_t p = 0; p < request.topics[t].partitions.size(); ++p) {
+  for (std::size_t t = 0; t < request->topics.size(); ++t) {
+    const auto topic = image->FindTopic(request->topics[t].name);
+    for (std::size_t p = 0; p < request->topics[t].partitions.size(); ++p) {
       response.topics[t].partitions[p].error_code =
-          Take(services, *image, topic.get(), request.topics[t].partitions[p], call);
+          Take(services, *image, topic.get(), request->topics[t].partitions[p], call);
     }
   }
   auto done = [response = std::move(response),
@@ -107,7 +107,7 @@ void Answer(const Services& services, const RequestContext&, OffsetCommitRequest
     reply(response);
   };
   services.groups->CallInTime(
-      request.group_id,
+      request->group_id,
       [call = std::move(call)](Coordinator& coordinator, Ticket ticket, GroupTime now) mutable {
         coordinator.Commit(ticket, std::move(call), now);
       },

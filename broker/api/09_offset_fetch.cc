@@ -173,12 +173,12 @@ void DropRepeatedPartitions(std::optional<Topics>& asked) {
   }
 }
 
-void Answer(const Services& services, const RequestContext&, OffsetFetchRequest request,
+void Answer(const Services& services, const RequestContext&, Allowed<OffsetFetchRequest> request,
             Reply<OffsetFetchResponse> reply) {
-  DropRepeats(request.groups, [](const auto& asked) { return asked.group_id; });
-  for (auto& group : request.groups) DropRepeatedPartitions(group.topics);
-  DropRepeatedPartitions(request.topics);
-  std::make_shared<FetchOffsets>(services, std::move(request), std::move(reply))->Start();
+  DropRepeats(request->groups, [](const auto& asked) { return asked.group_id; });
+  for (auto& group : request->groups) DropRepeatedPartitions(group.topics);
+  DropRepeatedPartitions(request->topics);
+  std::make_shared<FetchOffsets>(services, std::move(*request), std::move(reply))->Start();
 }
 
 }  // namespace

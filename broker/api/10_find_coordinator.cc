@@ -67,16 +67,16 @@ Coordinator FindFor(const Services& services, const RequestContext& context, std
   return out;
 }
 
-void Answer(const Services& services, const RequestContext& context, FindCoordinatorRequest request,
-            Reply<FindCoordinatorResponse> reply) {
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<FindCoordinatorRequest> request, Reply<FindCoordinatorResponse> reply) {
   FindCoordinatorResponse response;
   if (context.version >= kListFirstVersion) {
-    for (const auto key : request.coordinator_keys) {
-      response.coordinators.push_back(FindFor(services, context, request.key_type, key));
+    for (const auto key : request->coordinator_keys) {
+      response.coordinators.push_back(FindFor(services, context, request->key_type, key));
     }
     return reply(response);
   }
-  Coordinator found = FindFor(services, context, request.key_type, request.key);
+  Coordinator found = FindFor(services, context, request->key_type, request->key);
   response.error_code = found.error_code;
   response.error_message = std::move(found.error_message);
   response.node_id = found.node_id;

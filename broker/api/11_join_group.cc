@@ -69,22 +69,22 @@ KafkaError CheckNames(const JoinGroupRequest& request) {
                                                         : KafkaError::kInvalidRequest;
 }
 
-void Answer(const Services& services, const RequestContext& context, JoinGroupRequest request,
-            Reply<JoinGroupResponse> reply) {
-  if (const KafkaError error = CheckNames(request); error != KafkaError::kNone) {
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<JoinGroupRequest> request, Reply<JoinGroupResponse> reply) {
+  if (const KafkaError error = CheckNames(*request); error != KafkaError::kNone) {
     return reply(
-        ToResponse({.error = error, .member = std::string(request.member_id)}, context.version));
+        ToResponse({.error = error, .member = std::string(request->member_id)}, context.version));
   }
-  auto done = [member = std::string(request.member_id),
+  auto done = [member = std::string(request->member_id),
                reply = std::move(reply)](GroupAnswer answer) mutable {
     JoinAnswer joined = Unpack<JoinAnswer>(answer);
     if (joined.member.empty()) joined.member = member;
     reply(ToResponse(std::move(joined), reply.version()));
   };
   services.groups->Call(
-      request.group_id,
-      [call = ToCall(services, context, request)](Coordinator& coordinator, Ticket ticket,
-                                                  GroupTime now) mutable {
+      request->group_id,
+      [call = ToCall(services, context, *request)](Coordinator& coordinator, Ticket ticket,
+                                                   GroupTime now) mutable {
         coordinator.Join(ticket, std::move(call), now);
       },
       std::move(done));

@@ -11,14 +11,14 @@ namespace {
 using kafka::HeartbeatRequest;
 using kafka::HeartbeatResponse;
 
-void Answer(const Services& services, const RequestContext&, HeartbeatRequest request,
+void Answer(const Services& services, const RequestContext&, Allowed<HeartbeatRequest> request,
             Reply<HeartbeatResponse> reply) {
-  if (request.group_id.empty())
-    return reply(MakeErrorResponse(request, KafkaError::kInvalidGroupId));
+  if (request->group_id.empty())
+    return reply(MakeErrorResponse(*request, KafkaError::kInvalidGroupId));
   services.groups->Call(
-      request.group_id,
-      [from = ToMember(request, request.generation_id)](Coordinator& coordinator, Ticket ticket,
-                                                        GroupTime now) mutable {
+      request->group_id,
+      [from = ToMember(*request, request->generation_id)](Coordinator& coordinator, Ticket ticket,
+                                                          GroupTime now) mutable {
         coordinator.Heartbeat(ticket, std::move(from), now);
       },
       [reply = std::move(reply)](GroupAnswer answer) mutable {

@@ -15,17 +15,17 @@ using kafka::LeaveGroupResponse;
 
 constexpr std::int16_t kManyFirstVersion = 3;
 
-void Answer(const Services& services, const RequestContext& context, LeaveGroupRequest request,
-            Reply<LeaveGroupResponse> reply) {
-  if (request.group_id.empty())
-    return reply(MakeErrorResponse(request, KafkaError::kInvalidGroupId));
-  LeaveCall call{.group = std::string(request.group_id), .members = {}};
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<LeaveGroupRequest> request, Reply<LeaveGroupResponse> reply) {
+  if (request->group_id.empty())
+    return reply(MakeErrorResponse(*request, KafkaError::kInvalidGroupId));
+  LeaveCall call{.group = std::string(request->group_id), .members = {}};
   LeaveGroupResponse response;
   if (context.version < kManyFirstVersion) {
-    call.members.push_back({std::string(request.member_id), std::nullopt});
+    call.members.push_back({std::string(request->member_id), std::nullopt});
   } else {
-    response = MakeErrorResponse(request, KafkaError::kNone);
-    for (const auto& member : request.members)
+    response = MakeErrorResponse(*request, KafkaError::kNone);
+    for (const auto& member : request->members)
       call.members.push_back({std::string(member.member_id), Own(member.group_instance_id)});
   }
   auto done = [response = std::move(response),
@@ -40,7 +40,7 @@ void Answer(const Services& services, const RequestContext& context, LeaveGroupR
     reply(response);
   };
   services.groups->Call(
-      request.group_id,
+      request->group_id,
       [call = std::move(call)](Coordinator& coordinator, Ticket ticket, GroupTime now) mutable {
         coordinator.Leave(ticket, std::move(call), now);
       },

@@ -11,18 +11,18 @@ namespace {
 using kafka::SyncGroupRequest;
 using kafka::SyncGroupResponse;
 
-void Answer(const Services& services, const RequestContext&, SyncGroupRequest request,
+void Answer(const Services& services, const RequestContext&, Allowed<SyncGroupRequest> request,
             Reply<SyncGroupResponse> reply) {
-  if (request.group_id.empty())
-    return reply(MakeErrorResponse(request, KafkaError::kInvalidGroupId));
-  SyncCall call{.from = ToMember(request, request.generation_id),
-                .protocol_type = Own(request.protocol_type),
-                .protocol = Own(request.protocol_name),
+  if (request->group_id.empty())
+    return reply(MakeErrorResponse(*request, KafkaError::kInvalidGroupId));
+  SyncCall call{.from = ToMember(*request, request->generation_id),
+                .protocol_type = Own(request->protocol_type),
+                .protocol = Own(request->protocol_name),
                 .assignments = {}};
-  for (const auto& item : request.assignments)
+  for (const auto& item : request->assignments)
     call.assignments.emplace_back(item.member_id, item.assignment.text());
   services.groups->Call(
-      request.group_id,
+      request->group_id,
       [call = std::move(call)](Coordinator& coordinator, Ticket ticket, GroupTime now) mutable {
         coordinator.Sync(ticket, std::move(call), now);
       },

@@ -1,7 +1,7 @@
 // DescribeGroups (key 15), versions 0-6: states and members of groups.
 //
 //   v0-v5   an unknown group is "Dead", without an error
-//   v3      what the client may do with the group; without access control that is everything
+//   v3      what the client may do with the group; everything here, and the gate clears bits
 //   v6      an unknown group is GROUP_ID_NOT_FOUND
 //
 // A quorum confirms the coordinator first (safety rule C1).
@@ -24,8 +24,8 @@ using kafka::DescribeGroupsResponse;
 using Described = DescribeGroupsResponse::Group;
 
 constexpr std::int16_t kNotFoundFirstVersion = 6;
-// READ, DELETE, DESCRIBE, as bits of Kafka's numbers of operations.
-constexpr std::int32_t kAllOperations = 1 << 3 | 1 << 6 | 1 << 8;
+// READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS, as bits of Kafka's numbers of operations.
+constexpr std::int32_t kAllOperations = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
 
 void Fill(const DescribedGroup& group, Described& to) {
   to.group_state = Name(group.state);
@@ -87,10 +87,10 @@ class DescribeThem : public std::enable_shared_from_this<DescribeThem> {
   std::size_t waiting_;
 };
 
-void Answer(const Services& services, const RequestContext&, DescribeGroupsRequest request,
+void Answer(const Services& services, const RequestContext&, Allowed<DescribeGroupsRequest> request,
             Reply<DescribeGroupsResponse> reply) {
-  DropRepeats(request.groups, std::identity());
-  std::make_shared<DescribeThem>(std::move(request), std::move(reply))->Start(*services.groups);
+  DropRepeats(request->groups, std::identity());
+  std::make_shared<DescribeThem>(std::move(*request), std::move(reply))->Start(*services.groups);
 }
 
 }  // namespace

@@ -81,9 +81,9 @@ class ListThem : public std::enable_shared_from_this<ListThem> {
   std::size_t waiting_ = 0;
 };
 
-void Answer(const Services& services, const RequestContext&, ListGroupsRequest request,
+void Answer(const Services& services, const RequestContext&, Allowed<ListGroupsRequest> request,
             Reply<ListGroupsResponse> reply) {
-  std::make_shared<ListThem>(std::move(request), std::move(reply))->Start(*services.groups);
+  std::make_shared<ListThem>(std::move(*request), std::move(reply))->Start(*services.groups);
 }
 
 }  // namespace

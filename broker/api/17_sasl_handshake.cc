@@ -8,9 +8,9 @@
 namespace kronika::broker {
 namespace {
 
-void Answer(const Services&, const RequestContext&, kafka::SaslHandshakeRequest request,
+void Answer(const Services&, const RequestContext&, Allowed<kafka::SaslHandshakeRequest> request,
             Reply<kafka::SaslHandshakeResponse> reply) {
-  reply(MakeErrorResponse(request, KafkaError::kIllegalSaslState));
+  reply(MakeErrorResponse(*request, KafkaError::kIllegalSaslState));
 }
 
 }  // namespace

@@ -74,15 +74,15 @@ void AddFeatures(const metadata::Image& image, ApiVersionsResponse& response) {
   runs.max_version_level = static_cast<std::int16_t>(image.format_version);
 }
 
-void Answer(const Services& services, const RequestContext& context, ApiVersionsRequest request,
-            Reply<ApiVersionsResponse> reply) {
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<ApiVersionsRequest> request, Reply<ApiVersionsResponse> reply) {
   ApiVersionsResponse response;
-  response.error_code = Check(services, request, context.version);
+  response.error_code = Check(services, *request, context.version);
   if (response.error_code == KafkaError::kNone) {
     for (const auto& api : kafka::ApiTable()) AddRow(response, api);
     AddFeatures(*services.metadata->Image(), response);
-    context.connection->software_name = request.client_software_name;
-    context.connection->software_version = request.client_software_version;
+    context.connection->software_name = request->client_software_name;
+    context.connection->software_version = request->client_software_version;
   }
   reply(response);
 }

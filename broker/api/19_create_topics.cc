@@ -135,21 +135,22 @@ void Add(Call& call, const Asked& asked, bool is_duplicate) {
   call.specs.back().assignment = std::move(*assignment);
 }
 
-void Answer(const Services& services, const RequestContext&, CreateTopicsRequest request,
-            Reply<CreateTopicsResponse> reply) {
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<CreateTopicsRequest> request, Reply<CreateTopicsResponse> reply) {
   Call call{.services = services,
             .reply = std::move(reply),
             .response = {},
             .specs = {},
             .positions = {}};
   std::map<std::string_view, int> times;
-  for (const auto& asked : request.topics) ++times[asked.name];
-  for (const auto& asked : request.topics) Add(call, asked, times[asked.name] > 1);
+  for (const auto& asked : request->topics) ++times[asked.name];
+  for (const auto& asked : request->topics) Add(call, asked, times[asked.name] > 1);
   if (call.specs.empty()) return call.reply(call.response);
   CreateTopicsCall forwarded{.topics = call.specs,
-                             .validate_only = request.validate_only,
+                             .validate_only = request->validate_only,
                              .deadline = services.loop->Now() + std::chrono::milliseconds(std::max(
-                                                                    request.timeout_ms, 0))};
+                                                                    request->timeout_ms, 0)),
+                             .caller = *context.caller};
   services.admin->CreateTopics(
       std::move(forwarded), [call = std::move(call)](std::vector<TopicOutcome> outcomes) mutable {
         Finish(std::move(call), outcomes);

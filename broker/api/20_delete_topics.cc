@@ -75,19 +75,19 @@ void Add(Call& call, const TopicRef& topic, bool is_duplicate) {
   }
 }
 
-void Answer(const Services& services, const RequestContext& context, DeleteTopicsRequest request,
-            Reply<DeleteTopicsResponse> reply) {
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<DeleteTopicsRequest> request, Reply<DeleteTopicsResponse> reply) {
   Call call{.reply = std::move(reply), .response = {}, .topics = {}, .positions = {}};
-  const auto topics = ReadTopics(request, context.version);
+  const auto topics = ReadTopics(*request, context.version);
   std::map<std::pair<std::string, Uuid>, int> times;
   for (const auto& topic : topics) ++times[{topic.name, topic.id}];
   for (const auto& topic : topics) Add(call, topic, times[{topic.name, topic.id}] > 1);
   if (call.topics.empty()) return call.reply(call.response);
   const Instant deadline =
-      services.loop->Now() + std::chrono::milliseconds(std::max(request.timeout_ms, 0));
+      services.loop->Now() + std::chrono::milliseconds(std::max(request->timeout_ms, 0));
   auto forwarded = call.topics;
   services.admin->DeleteTopics(
-      std::move(forwarded), deadline, {},
+      std::move(forwarded), deadline, *context.caller,
       [call = std::move(call)](std::vector<TopicOutcome> outcomes) mutable {
         Finish(std::move(call), outcomes);
       });

@@ -40,15 +40,15 @@ void Delete(const Services& services, const metadata::Topic& topic, const Asked&
   replica.partition->DeleteRecords(asked.offset, std::move(done));
 }
 
-void Answer(const Services& services, const RequestContext&, DeleteRecordsRequest request,
+void Answer(const Services& services, const RequestContext&, Allowed<DeleteRecordsRequest> request,
             Reply<DeleteRecordsResponse> reply) {
   const auto image = services.metadata->Image();
   const auto gathered = std::make_shared<GatheredAnswer<DeleteRecordsResponse>>(
-      *services.loop, std::move(reply), MakeErrorResponse(request, KafkaError::kRequestTimedOut));
-  for (std::size_t t = 0; t < request.topics.size(); ++t) {
-    const auto topic = image->FindTopic(request.topics[t].name);
+      *services.loop, std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
+  for (std::size_t t = 0; t < request->topics.size(); ++t) {
+    const auto topic = image->FindTopic(request->topics[t].name);
     const KafkaError refused = CheckTopic(services, *image, topic.get());
-    for (std::size_t p = 0; p < request.topics[t].partitions.size(); ++p) {
+    for (std::size_t p = 0; p < request->topics[t].partitions.size(); ++p) {
       gathered->Expect();
       AppendDone done = [gathered, t, p](const AppendResult& result) {
         gathered->Take([&](DeleteRecordsResponse& response) {
@@ -60,11 +60,11 @@ void Answer(const Services& services, const RequestContext&, DeleteRecordsReques
       if (refused != KafkaError::kNone) {
         done({.error = refused});
       } else {
-        Delete(services, *topic, request.topics[t].partitions[p], std::move(done));
+        Delete(services, *topic, request->topics[t].partitions[p], std::move(done));
       }
     }
   }
-  gathered->SendWithin(std::chrono::milliseconds(std::max(request.timeout_ms, 0)));
+  gathered->SendWithin(std::chrono::milliseconds(std::max(request->timeout_ms, 0)));
 }
 
 }  // namespace

@@ -16,10 +16,10 @@ namespace {
 using kafka::InitProducerIdRequest;
 using kafka::InitProducerIdResponse;
 
-void Answer(const Services& services, const RequestContext&, InitProducerIdRequest request,
+void Answer(const Services& services, const RequestContext&, Allowed<InitProducerIdRequest> request,
             Reply<InitProducerIdResponse> reply) {
-  if (request.transactional_id.has_value()) {
-    return reply(MakeErrorResponse(request, KafkaError::kInvalidRequest));
+  if (request->transactional_id.has_value()) {
+    return reply(MakeErrorResponse(*request, KafkaError::kInvalidRequest));
   }
   services.admin->AllocateProducerId([reply = std::move(reply)](ProducerIdentity given) mutable {
     InitProducerIdResponse response;

@@ -32,16 +32,17 @@ void Ask(const Services& services, const metadata::Topic* topic, const Asked& as
       std::move(done));
 }
 
-void Answer(const Services& services, const RequestContext&, OffsetForLeaderEpochRequest request,
+void Answer(const Services& services, const RequestContext&,
+            Allowed<OffsetForLeaderEpochRequest> request,
             Reply<OffsetForLeaderEpochResponse> reply) {
   const auto image = services.metadata->Image();
   const auto gathered = std::make_shared<GatheredAnswer<OffsetForLeaderEpochResponse>>(
-      *services.loop, std::move(reply), MakeErrorResponse(request, KafkaError::kRequestTimedOut));
-  for (std::size_t t = 0; t < request.topics.size(); ++t) {
-    const auto topic = image->FindTopic(request.topics[t].topic);
-    for (std::size_t p = 0; p < request.topics[t].partitions.size(); ++p) {
+      *services.loop, std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
+  for (std::size_t t = 0; t < request->topics.size(); ++t) {
+    const auto topic = image->FindTopic(request->topics[t].topic);
+    for (std::size_t p = 0; p < request->topics[t].partitions.size(); ++p) {
       gathered->Expect();
-      Ask(services, topic.get(), request.topics[t].partitions[p],
+      Ask(services, topic.get(), request->topics[t].partitions[p],
           [gathered, t, p](const OffsetAnswer& answer) {
             gathered->Take([&](OffsetForLeaderEpochResponse& response) {
               auto& out = response.topics[t].partitions[p];

@@ -81,10 +81,10 @@ void Forward(const Services& services, const RequestContext& context,
                                std::move(done));
 }
 
-void AnswerDescribe(const Services& services, const RequestContext&, DescribeAclsRequest request,
-                    Reply<DescribeAclsResponse> reply) {
+void AnswerDescribe(const Services& services, const RequestContext&,
+                    Allowed<DescribeAclsRequest> request, Reply<DescribeAclsResponse> reply) {
   const auto image = services.metadata->Image();
-  const metadata::AclFilter filter = ReadFilter(request);
+  const metadata::AclFilter filter = ReadFilter(*request);
   DescribeAclsResponse response;
   TellError(CheckVersion(*image), response);
   if (const auto wrong = metadata::CheckAccessChange(filter))
@@ -101,9 +101,9 @@ void AnswerDescribe(const Services& services, const RequestContext&, DescribeAcl
 }
 
 void AnswerCreate(const Services& services, const RequestContext& context,
-                  CreateAclsRequest request, Reply<CreateAclsResponse> reply) {
+                  Allowed<CreateAclsRequest> request, Reply<CreateAclsResponse> reply) {
   std::vector<metadata::AccessChange> changes;
-  for (const auto& in : request.creations) {
+  for (const auto& in : request->creations) {
     const Acl acl{.type = metadata::ResourceType{in.resource_type},
                   .pattern = metadata::PatternType{in.resource_pattern_type},
                   .name = std::string(in.resource_name),
@@ -123,9 +123,9 @@ void AnswerCreate(const Services& services, const RequestContext& context,
 }
 
 void AnswerDelete(const Services& services, const RequestContext& context,
-                  DeleteAclsRequest request, Reply<DeleteAclsResponse> reply) {
+                  Allowed<DeleteAclsRequest> request, Reply<DeleteAclsResponse> reply) {
   std::vector<metadata::AccessChange> changes;
-  for (const auto& filter : request.filters) changes.emplace_back(ReadFilter(filter));
+  for (const auto& filter : request->filters) changes.emplace_back(ReadFilter(filter));
   Forward(services, context, std::move(changes),
           [reply = std::move(reply)](const std::vector<AccessOutcome>& outcomes) mutable {
             DeleteAclsResponse response;

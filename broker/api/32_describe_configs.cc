@@ -136,26 +136,26 @@ void Refuse(Described& out, std::string text) {
   out.error_message = std::move(text);
 }
 
-void Answer(const Services& services, const RequestContext&, DescribeConfigsRequest request,
-            Reply<DescribeConfigsResponse> reply) {
+void Answer(const Services& services, const RequestContext&,
+            Allowed<DescribeConfigsRequest> request, Reply<DescribeConfigsResponse> reply) {
   DescribeConfigsResponse response;
-  DropRepeats(request.resources, [](const Asked& asked) {
+  DropRepeats(request->resources, [](const Asked& asked) {
     return std::pair(asked.resource_type, asked.resource_name);
   });
-  for (const auto& asked : request.resources) {
+  for (const auto& asked : request->resources) {
     Described& out = response.results.emplace_back();
     out.resource_type = asked.resource_type;
     out.resource_name = asked.resource_name;
     out.error_message.reset();
     if (asked.resource_type == kTopicResource) {
-      DescribeTopic(services, request, asked, out);
+      DescribeTopic(services, *request, asked, out);
     } else if (asked.resource_type != kBrokerResource) {
       Refuse(out, "only topics and brokers have configs here");
     } else if (asked.resource_name == std::to_string(services.broker.value)) {
-      DescribeThisBroker(services, request, asked, out);
-      DescribeNode(services, request, asked, out);
+      DescribeThisBroker(services, *request, asked, out);
+      DescribeNode(services, *request, asked, out);
     } else if (asked.resource_name.empty()) {
-      DescribeAllBrokers(services, request, asked, out);
+      DescribeAllBrokers(services, *request, asked, out);
     } else {
       Refuse(out, "ask broker " + std::string(asked.resource_name) + " itself; this is broker " +
                       std::to_string(services.broker.value));

@@ -24,9 +24,9 @@ Result<metadata::AlterRequest> Read(const AlterConfigsRequest::Resource& resourc
   return out;
 }
 
-void Answer(const Services& services, const RequestContext&, AlterConfigsRequest request,
-            Reply<AlterConfigsResponse> reply) {
-  AnswerAltered(services, request, std::move(reply), &Read);
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<AlterConfigsRequest> request, Reply<AlterConfigsResponse> reply) {
+  AnswerAltered(services, context, *request, std::move(reply), &Read);
 }
 
 }  // namespace

@@ -52,8 +52,8 @@ class Listing {
   DescribeLogDirsResponse::Directory& out_;
 };
 
-void Answer(const Services& services, const RequestContext&, DescribeLogDirsRequest request,
-            Reply<DescribeLogDirsResponse> reply) {
+void Answer(const Services& services, const RequestContext&,
+            Allowed<DescribeLogDirsRequest> request, Reply<DescribeLogDirsResponse> reply) {
   DescribeLogDirsResponse response;
   auto& directory = response.results.emplace_back();
   const DataDirectoryRoom room = services.data_directory();
@@ -62,13 +62,13 @@ void Answer(const Services& services, const RequestContext&, DescribeLogDirsRequ
   directory.usable_bytes = room.usable_bytes;
   Listing listing(services, directory);
   const auto image = services.metadata->Image();
-  if (!request.topics) {
+  if (!request->topics) {
     image->topics.ForEach(
         [&](const Uuid&, const metadata::TopicPtr& topic) { listing.Add(*topic, nullptr); });
     return reply(response);
   }
   std::map<std::string_view, std::set<std::int32_t>> wanted;  // what is repeated is told once
-  for (const auto& topic : *request.topics)
+  for (const auto& topic : *request->topics)
     wanted[topic.topic].insert(topic.partitions.begin(), topic.partitions.end());
   for (const auto& [name, partitions] : wanted) {
     if (const auto topic = image->FindTopic(name)) listing.Add(*topic, &partitions);

@@ -8,9 +8,9 @@
 namespace kronika::broker {
 namespace {
 
-void Answer(const Services&, const RequestContext&, kafka::SaslAuthenticateRequest request,
+void Answer(const Services&, const RequestContext&, Allowed<kafka::SaslAuthenticateRequest> request,
             Reply<kafka::SaslAuthenticateResponse> reply) {
-  reply(MakeErrorResponse(request, KafkaError::kIllegalSaslState,
+  reply(MakeErrorResponse(*request, KafkaError::kIllegalSaslState,
                           "no login is under way on this connection"));
 }
 

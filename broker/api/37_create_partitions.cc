@@ -25,17 +25,18 @@ TopicSpec SpecOf(const CreatePartitionsRequest::Topic& asked) {
   return spec;
 }
 
-void Answer(const Services& services, const RequestContext&, CreatePartitionsRequest request,
-            Reply<CreatePartitionsResponse> reply) {
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<CreatePartitionsRequest> request, Reply<CreatePartitionsResponse> reply) {
   CreateTopicsCall call{.topics = {},
-                        .validate_only = request.validate_only,
+                        .validate_only = request->validate_only,
                         .deadline = services.loop->Now() +
-                                    std::chrono::milliseconds(std::max(request.timeout_ms, 0))};
-  for (const auto& asked : request.topics) call.topics.push_back(SpecOf(asked));
+                                    std::chrono::milliseconds(std::max(request->timeout_ms, 0)),
+                        .caller = *context.caller};
+  for (const auto& asked : request->topics) call.topics.push_back(SpecOf(asked));
   if (call.topics.empty()) return reply(CreatePartitionsResponse());
   services.admin->CreatePartitions(
       std::move(call),
-      [request, reply = std::move(reply)](std::vector<TopicOutcome> outcomes) mutable {
+      [request = *request, reply = std::move(reply)](std::vector<TopicOutcome> outcomes) mutable {
         KRONIKA_CHECK(outcomes.size() == request.topics.size());
         CreatePartitionsResponse response;
         for (std::size_t i = 0; i < outcomes.size(); ++i) {

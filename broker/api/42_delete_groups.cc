@@ -25,18 +25,18 @@ struct DeleteThem {
   }
 };
 
-void Answer(const Services& services, const RequestContext&, DeleteGroupsRequest request,
+void Answer(const Services& services, const RequestContext&, Allowed<DeleteGroupsRequest> request,
             Reply<DeleteGroupsResponse> reply) {
-  const std::size_t count = request.groups_names.size();
+  const std::size_t count = request->groups_names.size();
   auto call = std::make_shared<DeleteThem>(std::move(reply));
   call->response.results.resize(count);
   call->waiting = count;
   if (count == 0) return call->reply(call->response);
   for (std::size_t i = 0; i < count; ++i) {
-    std::string group(request.groups_names[i]);
+    std::string group(request->groups_names[i]);
     call->response.results[i].group_id = group;
     services.groups->CallInTime(
-        request.groups_names[i],
+        request->groups_names[i],
         [group = std::move(group)](Coordinator& coordinator, Ticket ticket, GroupTime now) {
           coordinator.DeleteGroup(ticket, group, now);
         },

@@ -115,28 +115,28 @@ void AddAll(const Services& services, const metadata::Image& image, std::int8_t 
   });
 }
 
-void Answer(const Services& services, const RequestContext&, ElectLeadersRequest request,
+void Answer(const Services& services, const RequestContext&, Allowed<ElectLeadersRequest> request,
             Reply<ElectLeadersResponse> reply) {
-  if (request.election_type != kPreferred && request.election_type != kUnclean)
+  if (request->election_type != kPreferred && request->election_type != kUnclean)
     return reply(
-        MakeErrorResponse(request, KafkaError::kInvalidRequest,
-                          "Unknown election type " + std::to_string(request.election_type)));
+        MakeErrorResponse(*request, KafkaError::kInvalidRequest,
+                          "Unknown election type " + std::to_string(request->election_type)));
   Call call{.reply = std::move(reply), .response = {}, .partitions = {}, .places = {}};
   const auto image = services.metadata->Image();
-  call.all = !request.topic_partitions.has_value();
+  call.all = !request->topic_partitions.has_value();
   if (call.all) {
-    AddAll(services, *image, request.election_type, call);
+    AddAll(services, *image, request->election_type, call);
   } else {
-    for (const auto& topic : *request.topic_partitions) {
+    for (const auto& topic : *request->topic_partitions) {
       const auto known = image->FindTopic(topic.topic);
       call.response.replica_election_results.emplace_back().topic = topic.topic;
       for (const auto number : topic.partitions)
-        Add(services, known.get(), number, request.election_type, call);
+        Add(services, known.get(), number, request->election_type, call);
     }
   }
   if (call.partitions.empty()) return Finish(std::move(call), {});
   const Instant deadline =
-      services.loop->Now() + std::chrono::milliseconds(std::max(request.timeout_ms, 0));
+      services.loop->Now() + std::chrono::milliseconds(std::max(request->timeout_ms, 0));
   auto partitions = call.partitions;
   services.admin->ElectPreferred(
       std::move(partitions), deadline,

@@ -26,9 +26,10 @@ Result<metadata::AlterRequest> Read(const IncrementalAlterConfigsRequest::Resour
   return out;
 }
 
-void Answer(const Services& services, const RequestContext&, IncrementalAlterConfigsRequest request,
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<IncrementalAlterConfigsRequest> request,
             Reply<IncrementalAlterConfigsResponse> reply) {
-  AnswerAltered(services, request, std::move(reply), &Read);
+  AnswerAltered(services, context, *request, std::move(reply), &Read);
 }
 
 }  // namespace

@@ -32,17 +32,18 @@ void Finish(AlterPartitionReassignmentsResponse& response, std::vector<ChangeOut
   }
 }
 
-void Answer(const Services& services, const RequestContext&,
-            AlterPartitionReassignmentsRequest request,
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<AlterPartitionReassignmentsRequest> request,
             Reply<AlterPartitionReassignmentsResponse> reply) {
   MovesCall call{.moves = {},
-                 .factor_may_change = request.allow_replication_factor_change,
+                 .factor_may_change = request->allow_replication_factor_change,
                  .deadline = services.loop->Now() +
-                             std::chrono::milliseconds(std::max(request.timeout_ms, 0))};
+                             std::chrono::milliseconds(std::max(request->timeout_ms, 0)),
+                 .caller = *context.caller};
   AlterPartitionReassignmentsResponse response;
   response.error_message.reset();
-  response.allow_replication_factor_change = request.allow_replication_factor_change;
-  for (const auto& topic : request.topics) {
+  response.allow_replication_factor_change = request->allow_replication_factor_change;
+  for (const auto& topic : request->topics) {
     auto& answered = response.responses.emplace_back();
     answered.name = topic.name;
     for (const auto& partition : topic.partitions) {

@@ -35,18 +35,18 @@ void Add(const metadata::Topic& topic, const metadata::Partition& partition,
 }
 
 void Answer(const Services& services, const RequestContext&,
-            ListPartitionReassignmentsRequest request,
+            Allowed<ListPartitionReassignmentsRequest> request,
             Reply<ListPartitionReassignmentsResponse> reply) {
   ListPartitionReassignmentsResponse response;
   response.error_message.reset();
   const auto image = services.metadata->Image();
-  if (!request.topics) {
+  if (!request->topics) {
     image->topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
       for (const auto& partition : topic->partitions) Add(*topic, *partition, response);
     });
     return reply(response);
   }
-  for (const auto& asked : *request.topics) {
+  for (const auto& asked : *request->topics) {
     const auto topic = image->FindTopic(asked.name);
     if (!topic) continue;
     for (const auto& partition : topic->partitions) {

@@ -14,19 +14,19 @@ namespace {
 using kafka::OffsetDeleteRequest;
 using kafka::OffsetDeleteResponse;
 
-void Answer(const Services& services, const RequestContext&, OffsetDeleteRequest request,
+void Answer(const Services& services, const RequestContext&, Allowed<OffsetDeleteRequest> request,
             Reply<OffsetDeleteResponse> reply) {
-  OffsetDeleteResponse response = MakeErrorResponse(request, KafkaError::kNone);
-  DeleteOffsetsCall call{.group = std::string(request.group_id), .partitions = {}};
+  OffsetDeleteResponse response = MakeErrorResponse(*request, KafkaError::kNone);
+  DeleteOffsetsCall call{.group = std::string(request->group_id), .partitions = {}};
   const auto image = services.metadata->Image();
-  for (std::size_t t = 0; t < request.topics.size(); ++t) {
-    const auto topic = image->FindTopic(request.topics[t].name);
-    for (std::size_t p = 0; p < request.topics[t].partitions.size(); ++p) {
-      const std::int32_t number = request.topics[t].partitions[p].partition_index;
+  for (std::size_t t = 0; t < request->topics.size(); ++t) {
+    const auto topic = image->FindTopic(request->topics[t].name);
+    for (std::size_t p = 0; p < request->topics[t].partitions.size(); ++p) {
+      const std::int32_t number = request->topics[t].partitions[p].partition_index;
       const bool known =
           topic && number >= 0 && static_cast<std::size_t>(number) < topic->partitions.size();
       if (known) {
-        call.partitions.emplace_back(request.topics[t].name, number);
+        call.partitions.emplace_back(request->topics[t].name, number);
       } else {
         response.topics[t].partitions[p].error_code = KafkaError::kUnknownTopicOrPartition;
       }
@@ -47,7 +47,7 @@ void Answer(const Services& services, const RequestContext&, OffsetDeleteRequest
     reply(response);
   };
   services.groups->CallInTime(
-      request.group_id,
+      request->group_id,
       [call = std::move(call)](Coordinator& coordinator, Ticket ticket, GroupTime now) mutable {
         coordinator.DeleteOffsets(ticket, std::move(call), now);
       },

@@ -44,12 +44,12 @@ void DescribeUser(const metadata::Image& image, std::string_view user, DescribeR
   out.error_message = "Attempt to describe a user credential that does not exist";
 }
 
-void AnswerDescribe(const Services& services, const RequestContext&, DescribeRequest request,
-                    Reply<DescribeResponse> reply) {
+void AnswerDescribe(const Services& services, const RequestContext&,
+                    Allowed<DescribeRequest> request, Reply<DescribeResponse> reply) {
   const auto image = services.metadata->Image();
   std::map<std::string_view, int> mentions;
-  if (request.users) {
-    for (const auto& user : *request.users) ++mentions[user.name];
+  if (request->users) {
+    for (const auto& user : *request->users) ++mentions[user.name];
   }
   if (mentions.empty())
     image->users.ForEach([&](const auto& key, const auto&) { mentions[key.first] = 1; });
@@ -95,11 +95,11 @@ AccessOutcome CheckRequest(const metadata::Image& image, bool encrypted, std::si
   return {};
 }
 
-void AnswerAlter(const Services& services, const RequestContext& context, AlterRequest request,
-                 Reply<AlterResponse> reply) {
+void AnswerAlter(const Services& services, const RequestContext& context,
+                 Allowed<AlterRequest> request, Reply<AlterResponse> reply) {
   std::map<std::string_view, int> mentions;
-  for (const auto& deletion : request.deletions) ++mentions[deletion.name];
-  for (const auto& upsertion : request.upsertions) ++mentions[upsertion.name];
+  for (const auto& deletion : request->deletions) ++mentions[deletion.name];
+  for (const auto& upsertion : request->upsertions) ++mentions[upsertion.name];
   AlterResponse response;
   const AccessOutcome whole =
       CheckRequest(*services.metadata->Image(), context.encrypted, mentions.size());
@@ -116,13 +116,13 @@ void AnswerAlter(const Services& services, const RequestContext& context, AlterR
   AccessCall call{
       .changes = {}, .deadline = services.loop->Now() + kPatience, .caller = *context.caller};
   std::vector<std::string> users;  // of the call's changes
-  for (const auto& deletion : request.deletions) {
+  for (const auto& deletion : request->deletions) {
     if (mentions[deletion.name] > 1) continue;
     users.emplace_back(deletion.name);
     call.changes.emplace_back(
         metadata::VerifierRemoved{users.back(), ScramMechanism{deletion.mechanism}});
   }
-  for (const auto& upsertion : request.upsertions) {
+  for (const auto& upsertion : request->upsertions) {
     if (mentions[upsertion.name] > 1) continue;
     users.emplace_back(upsertion.name);
     call.changes.emplace_back(ReadUpsertion(upsertion));

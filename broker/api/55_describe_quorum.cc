@@ -91,14 +91,14 @@ class Description {
   const metadata::ImagePtr image_;
 };
 
-void Answer(const Services& services, const RequestContext& context, DescribeQuorumRequest request,
-            Reply<DescribeQuorumResponse> reply) {
-  DropRepeats(request.topics, [](const auto& topic) { return topic.topic_name; });
-  for (auto& topic : request.topics)
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<DescribeQuorumRequest> request, Reply<DescribeQuorumResponse> reply) {
+  DropRepeats(request->topics, [](const auto& topic) { return topic.topic_name; });
+  for (auto& topic : request->topics)
     DropRepeats(topic.partitions, [](const auto& partition) { return partition.partition_index; });
   services.admin->DescribeQuorum(
-      services.loop->Now() + kPatience, {},
-      [&services, listener = context.listener, request = std::move(request),
+      services.loop->Now() + kPatience, *context.caller,
+      [&services, listener = context.listener, request = std::move(*request),
        reply = std::move(reply)](const Result<Quorum>& quorum) mutable {
         if (quorum) return reply(Description(services, listener, *quorum).Make(request));
         auto refused = MakeErrorResponse(request, FromError(quorum.error()));

@@ -48,10 +48,10 @@ KafkaError ToKafka(const Error& error) {
   return refused ? KafkaError::kInvalidUpdateVersion : FromError(error);
 }
 
-void Answer(const Services& services, const RequestContext& context, UpdateFeaturesRequest request,
-            Reply<UpdateFeaturesResponse> reply) {
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<UpdateFeaturesRequest> request, Reply<UpdateFeaturesResponse> reply) {
   std::vector<std::string> features;
-  for (const auto& update : request.feature_updates) features.emplace_back(update.feature);
+  for (const auto& update : request->feature_updates) features.emplace_back(update.feature);
   const auto refuse = [&](KafkaError error, const std::string& text) {
     reply(Tell(features, context.version, error, text));
   };
@@ -62,10 +62,11 @@ void Answer(const Services& services, const RequestContext& context, UpdateFeatu
                   "there is no feature " + features.front() + " here; there is " +
                       std::string(kafka::kMetadataVersionFeature));
   }
-  VersionCall call{.version = request.feature_updates.front().max_version_level,
-                   .validate_only = request.validate_only,
+  VersionCall call{.version = request->feature_updates.front().max_version_level,
+                   .validate_only = request->validate_only,
                    .deadline = services.loop->Now() +
-                               std::chrono::milliseconds(std::max(request.timeout_ms, 0))};
+                               std::chrono::milliseconds(std::max(request->timeout_ms, 0)),
+                   .caller = *context.caller};
   if (call.version < 1)
     return refuse(KafkaError::kInvalidUpdateVersion, "the metadata version is never lowered");
   services.admin->RaiseVersion(

@@ -26,26 +26,26 @@ void AddBroker(DescribeClusterResponse& response, const metadata::Broker& known,
   broker.is_fenced = is_fenced;
 }
 
-void Answer(const Services& services, const RequestContext& context, DescribeClusterRequest request,
-            Reply<DescribeClusterResponse> reply) {
-  if (request.endpoint_type != kBrokerEndpoints) {
-    return reply(MakeErrorResponse(request, request.endpoint_type == kControllerEndpoints
-                                                ? KafkaError::kMismatchedEndpointType
-                                                : KafkaError::kUnsupportedEndpointType));
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<DescribeClusterRequest> request, Reply<DescribeClusterResponse> reply) {
+  if (request->endpoint_type != kBrokerEndpoints) {
+    return reply(MakeErrorResponse(*request, request->endpoint_type == kControllerEndpoints
+                                                 ? KafkaError::kMismatchedEndpointType
+                                                 : KafkaError::kUnsupportedEndpointType));
   }
   const auto image = services.metadata->Image();
   DescribeClusterResponse response;
-  response.endpoint_type = request.endpoint_type;
+  response.endpoint_type = request->endpoint_type;
   response.cluster_id = image->cluster.ToString();
   response.controller_id = services.leadership->Controller().value;
-  if (request.include_cluster_authorized_operations) {
+  if (request->include_cluster_authorized_operations) {
     response.cluster_authorized_operations = kClusterOperations;
   }
   image->brokers.ForEach([&](BrokerId id, const metadata::Broker& known) {
     const metadata::Listener* listener = FindListener(*image, id, context.listener);
     if (listener == nullptr) return;
     const bool is_fenced = !IsLive(services, id);
-    if (!is_fenced || request.include_fenced_brokers)
+    if (!is_fenced || request->include_fenced_brokers)
       AddBroker(response, known, *listener, is_fenced);
   });
   reply(response);

@@ -56,13 +56,13 @@ FoundReplica Find(const Services& services, const metadata::Image& image, std::s
   return FindReplica(services, *topic, partition);
 }
 
-void Answer(const Services& services, const RequestContext&, DescribeProducersRequest request,
-            Reply<DescribeProducersResponse> reply) {
-  DropRepeats(request.topics, [](const auto& topic) { return topic.name; });
+void Answer(const Services& services, const RequestContext&,
+            Allowed<DescribeProducersRequest> request, Reply<DescribeProducersResponse> reply) {
+  DropRepeats(request->topics, [](const auto& topic) { return topic.name; });
   DescribeProducersResponse response;
   const auto image = services.metadata->Image();
   std::size_t told = 0;
-  for (const auto& asked : request.topics) {
+  for (const auto& asked : request->topics) {
     auto& topic = response.topics.emplace_back();
     topic.name = asked.name;
     for (const std::int32_t partition :

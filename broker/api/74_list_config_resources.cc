@@ -22,13 +22,13 @@ using kafka::ListConfigResourcesResponse;
 constexpr std::int8_t kKnownTypes[] = {kTopicResource, kBrokerResource, 8, 16, 32};
 
 void Answer(const Services& services, const RequestContext& context,
-            ListConfigResourcesRequest request, Reply<ListConfigResourcesResponse> reply) {
-  const auto& types = request.resource_types;
+            Allowed<ListConfigResourcesRequest> request, Reply<ListConfigResourcesResponse> reply) {
+  const auto& types = request->resource_types;
   const auto is_known = [](std::int8_t type) {
     return std::ranges::find(kKnownTypes, type) != std::end(kKnownTypes);
   };
   if (!std::ranges::all_of(types, is_known))
-    return reply(MakeErrorResponse(request, KafkaError::kUnsupportedVersion));
+    return reply(MakeErrorResponse(*request, KafkaError::kUnsupportedVersion));
   const auto wants = [&](std::int8_t type) {
     return context.version > 0 && (types.empty() || std::ranges::find(types, type) != types.end());
   };

@@ -124,9 +124,10 @@ bool IsValid(const DescribeTopicPartitionsRequest& request) {
 }
 
 void Answer(const Services& services, const RequestContext& context,
-            DescribeTopicPartitionsRequest request, Reply<DescribeTopicPartitionsResponse> reply) {
-  if (!IsValid(request)) return reply(MakeErrorResponse(request, KafkaError::kInvalidRequest));
-  reply(Page(services, context, request).Make());
+            Allowed<DescribeTopicPartitionsRequest> request,
+            Reply<DescribeTopicPartitionsResponse> reply) {
+  if (!IsValid(*request)) return reply(MakeErrorResponse(*request, KafkaError::kInvalidRequest));
+  reply(Page(services, context, *request).Make());
 }
 
 }  // namespace

@@ -14,12 +14,13 @@ namespace kronika::broker {
 
 // `read` makes the change of a resource, or says in one sentence why it cannot be understood.
 template <class Request, class Response, class Read>
-void AnswerAltered(const Services& services, const Request& request, Reply<Response> reply,
-                   Read read) {
+void AnswerAltered(const Services& services, const RequestContext& context, const Request& request,
+                   Reply<Response> reply, Read read) {
   constexpr Duration kPatience = std::chrono::seconds(20);  // the request has no limit of its own
   ConfigsCall call{.changes = {},
                    .validate_only = request.validate_only,
-                   .deadline = services.loop->Now() + kPatience};
+                   .deadline = services.loop->Now() + kPatience,
+                   .caller = *context.caller};
   Response response;
   std::vector<std::size_t> positions;
   for (const auto& resource : request.resources) {

@@ -7,6 +7,7 @@
 #include "base/planted.h"
 #include "broker/api/lookup.h"
 #include "broker/metrics/topic_traffic.h"
+#include "broker/rights/needs.h"
 
 namespace kronika::broker {
 namespace {
@@ -18,6 +19,12 @@ constexpr std::int16_t kHintsFirstVersion = 16;
 
 std::size_t NotNegative(std::int32_t value) {
   return static_cast<std::size_t>(std::max(value, 0));
+}
+
+// A client that calls itself a replica needs a broker's right (CVE-2018-1288).
+const rights::Right& RightOf(const kafka::FetchRequest& request) {
+  const bool as_replica = request.replica_id >= 0 || request.replica_state.replica_id >= 0;
+  return as_replica ? rights::FetchNeeds::kReplica : rights::FetchNeeds::kConsumer;
 }
 
 }  // namespace
@@ -42,17 +49,23 @@ FetchCall::FetchCall(const Services& services, const RequestContext& context,
       bytes_max_(
           std::min(NotNegative(request.max_bytes), NotNegative(services.settings.fetch_bytes_max))),
       bytes_min_(std::min(NotNegative(request.min_bytes), bytes_max_)),
-      deadline_(services.loop->Now() +
-                std::chrono::milliseconds(std::max(request.max_wait_ms, 0))) {}
+      deadline_(services.loop->Now() + std::chrono::milliseconds(std::max(request.max_wait_ms, 0))),
+      right_(RightOf(request)) {}
 
 void FetchCall::AddTargets(const kafka::FetchRequest& request) {
-  const auto image = services_.metadata->Image();
+  const rights::Access access(services_, context_, kafka::FetchRequest::kApiKey);
+  const metadata::Image& image = access.image();
+  checked_at_ = image.applied;
   const bool by_id = context_.version >= kTopicIdsFirstVersion;
   for (std::size_t t = 0; t < request.topics.size(); ++t) {
     const auto& asked = request.topics[t];
-    const auto topic = by_id ? image->FindTopic(asked.topic_id) : image->FindTopic(asked.topic);
+    const auto topic = by_id ? image.FindTopic(asked.topic_id) : image.FindTopic(asked.topic);
     KafkaError error = KafkaError::kNone;
-    if (topic == nullptr) {
+    // An unknown id has no name that an ACL could match.
+    const bool can_be_judged = topic || !by_id || right_.type != metadata::ResourceType::kTopic;
+    if (can_be_judged && !access.Allows(right_, topic ? topic->name : asked.topic)) {
+      error = KafkaError::kTopicAuthorizationFailed;
+    } else if (topic == nullptr) {
       error = by_id ? KafkaError::kUnknownTopicId : KafkaError::kUnknownTopicOrPartition;
     }
     for (std::size_t p = 0; p < asked.partitions.size(); ++p) {
@@ -60,7 +73,7 @@ void FetchCall::AddTargets(const kafka::FetchRequest& request) {
       Target& target = targets_.emplace_back();
       target.topic = topic != nullptr ? topic->id : Uuid{};
       target.error = error;
-      if (topic && !HasPartition(*topic, partition.partition))
+      if (error == KafkaError::kNone && !HasPartition(*topic, partition.partition))
         target.error = KafkaError::kUnknownTopicOrPartition;
       target.partition = partition.partition;
       target.leader_epoch = partition.current_leader_epoch;
@@ -220,7 +233,24 @@ void FetchCall::OnTimeOver() {
   ReadAgainSoon();
 }
 
+// What was read of a topic is dropped if the right to it ended while the fetch waited.
+void FetchCall::CheckRightsAgain() {
+  const rights::Access access(services_, context_, kafka::FetchRequest::kApiKey);
+  if (!access.is_enforced() || access.image().applied == checked_at_) return;
+  for (const Target& target : targets_) {
+    if (target.error != KafkaError::kNone) continue;
+    const auto topic = access.image().FindTopic(target.topic);
+    if (topic && access.Allows(right_, topic->name)) continue;
+    *target.out = {.partition_index = target.partition,
+                   .error_code = topic ? KafkaError::kTopicAuthorizationFailed
+                                       : KafkaError::kUnknownTopicOrPartition,
+                   .high_watermark = -1,
+                   .records = Slices{}};
+  }
+}
+
 void FetchCall::Finish() {
+  if (!KRONIKA_PLANTED("parked-fetch-keeps-its-right")) CheckRightsAgain();
   finished_ = true;
   services_.loop->Cancel(timer_);
   places_.clear();

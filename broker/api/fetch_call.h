@@ -13,6 +13,7 @@
 //    given whole.
 // 4. It ends with its connection, and answers what there is when memory for requests is short.
 // 5. A follower that has not heard yet of the offset asked for is given the time to hear of it.
+// 6. A topic is read only with the right to it, and answered only if that right still holds.
 //
 // Source: Kafka's fetch semantics (limits, minimum bytes, order of partitions as the client gave
 // it).
@@ -27,6 +28,7 @@
 
 #include "broker/partition/wait_list.h"
 #include "broker/request.h"
+#include "broker/rights/access.h"
 #include "broker/services.h"
 #include "proto/kafka/fetch.h"
 
@@ -93,6 +95,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   void Hurry();
   void ReadAgainSoon();
   void OnTimeOver();
+  void CheckRightsAgain();
   void Finish();
   void Drop();
 
@@ -105,6 +108,8 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   const std::size_t bytes_max_;
   const std::size_t bytes_min_;
   const Instant deadline_;
+  const rights::Right& right_;
+  Index checked_at_;  // the image by which the targets were allowed
   std::vector<Target> targets_;
   std::deque<Place> places_;  // at the targets that can be waited for
   ConnectionPlace connection_place_{this};

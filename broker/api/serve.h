@@ -7,6 +7,7 @@
 #include "base/result.h"
 #include "broker/api/handlers.h"
 #include "broker/kafka_error.h"
+#include "broker/rights/gate.h"
 
 namespace kronika::broker {
 
@@ -14,14 +15,19 @@ namespace kronika::broker {
 inline constexpr std::int8_t kTopicResource = 2;
 inline constexpr std::int8_t kBrokerResource = 4;
 
-// Decodes `body` and calls handle(services, context, request, reply).
-template <class Request, class Handle>
+template <class Request>
+using Handle = void (*)(const Services&, const RequestContext&, Allowed<Request>,
+                        Reply<typename Request::Response>);
+
+// Decodes `body`, and gives `handle` what the gate lets through.
+template <class Request>
 Status ServeDecoded(const Services& services, const RequestContext& context, Slice body,
-                    ReplyPath& path, Handle handle) {
+                    ReplyPath& path, Handle<Request> handle) {
   auto request = Request::Decode(std::move(body), context.version);
   if (!request) return std::unexpected(std::move(request).error());
-  handle(services, context, std::move(*request),
-         Reply<typename Request::Response>(std::move(path)));
+  Reply<typename Request::Response> reply(std::move(path));
+  auto allowed = Gate::Pass(services, context, std::move(*request), reply);
+  if (allowed) handle(services, context, std::move(*allowed), std::move(reply));
   return {};
 }
 

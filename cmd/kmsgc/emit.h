@@ -31,6 +31,11 @@ std::string EmitAdvertised(const std::vector<Schema>& schemas);
 std::string EmitResponseErrorsHeader(const std::vector<Schema>& schemas);
 std::string EmitResponseErrorsSource(const std::vector<Schema>& schemas);
 
+// admit.h, needs.h and needs.cc of broker/rights: the gate's check of each API.
+std::string EmitAdmitHeader(const std::vector<Schema>& schemas);
+std::string EmitNeedsHeader(const std::vector<Schema>& schemas);
+std::string EmitNeedsSource(const std::vector<Schema>& schemas);
+
 // errors.h and errors.cc.
 std::string EmitErrorsHeader(const std::vector<ErrorEntry>& errors);
 std::string EmitErrorsSource(const std::vector<ErrorEntry>& errors);

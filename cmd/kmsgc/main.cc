@@ -3,6 +3,7 @@
 //   kmsgc message FILE.kmsg OUT_DIR         writes <file>.h and <file>.cc
 //   kmsgc table   OUT_DIR FILE.kmsg...      writes api_table.*, response_errors.* and advertised.h
 //   kmsgc layout  OUT_DIR FILE.kmsg...      writes layouts.cc
+//   kmsgc needs   OUT_DIR FILE.kmsg...      writes admit.h, needs.h and needs.cc
 //   kmsgc errors  errors.list OUT_DIR       writes errors.h and errors.cc
 //   kmsgc describe FILE.kmsg...             prints every field as it was understood
 //
@@ -88,6 +89,13 @@ bool RunLayout(const std::string& out_dir, const std::vector<std::string>& files
   return schemas && WriteFile(out_dir + "/layouts.cc", EmitLayouts(*schemas));
 }
 
+bool RunNeeds(const std::string& out_dir, const std::vector<std::string>& files) {
+  const auto schemas = LoadAll(files);
+  return schemas && WriteFile(out_dir + "/admit.h", EmitAdmitHeader(*schemas)) &&
+         WriteFile(out_dir + "/needs.h", EmitNeedsHeader(*schemas)) &&
+         WriteFile(out_dir + "/needs.cc", EmitNeedsSource(*schemas));
+}
+
 bool RunErrors(const std::string& file, const std::string& out_dir) {
   const auto text = ReadFile(file);
   const auto errors = ParseErrors(file, text.value_or(""));
@@ -115,11 +123,13 @@ int Main(const std::vector<std::string>& arguments) {
   } else if (arguments.size() > 2 && (arguments[0] == "table" || arguments[0] == "layout")) {
     const std::vector<std::string> files(arguments.begin() + 2, arguments.end());
     done = arguments[0] == "table" ? RunTable(arguments[1], files) : RunLayout(arguments[1], files);
+  } else if (arguments.size() > 2 && arguments[0] == "needs") {
+    done = RunNeeds(arguments[1], {arguments.begin() + 2, arguments.end()});
   } else if (arguments.size() > 1 && arguments[0] == "describe") {
     done = RunDescribe({arguments.begin() + 1, arguments.end()});
   } else {
     std::cerr << "usage: kmsgc message FILE.kmsg OUT_DIR | table OUT_DIR FILE... | layout OUT_DIR "
-                 "FILE... | errors LIST OUT_DIR | describe FILE...\n";
+                 "FILE... | needs OUT_DIR FILE... | errors LIST OUT_DIR | describe FILE...\n";
     return 2;
   }
   return done ? 0 : 1;

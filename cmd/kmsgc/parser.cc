@@ -5,6 +5,7 @@
 #include <map>
 
 #include "cmd/kmsgc/lines.h"
+#include "cmd/kmsgc/needs.h"
 #include "cmd/kmsgc/validate.h"
 
 namespace kronika::kmsgc {
@@ -62,6 +63,7 @@ class Parser {
     ParseHead();
     while (error_.empty() && at_ < lines_.size()) ParseSection();
     if (error_.empty()) error_ = Validate(path_, schema_);
+    if (error_.empty()) error_ = ValidateNeeds(path_, schema_);
     if (!error_.empty()) return error_;
     return std::move(schema_);
   }
@@ -92,6 +94,10 @@ class Parser {
   }
 
   void ParseProperty(const Line& line) {
+    if (line.words[0] == "needs" && schema_.key) {
+      if (const std::string fault = ParseNeed(line, schema_); !fault.empty()) Fail(line, fault);
+      return;
+    }
     if (line.words.size() != 2) return Fail(line, "expected 'property value'");
     const std::string& name = line.words[0];
     const std::string& value = line.words[1];
@@ -108,6 +114,10 @@ class Parser {
       schema_.record_type = ToInt(value);
     } else if (name == "response_header" && ToInt(value)) {
       schema_.response_header = ToInt(value);
+    } else if (name == "refusal" && value == "bare") {
+      schema_.bare_refusal = true;
+    } else if (name == "trace" && value == "changes") {
+      schema_.traced = true;
     } else {
       Fail(line, "unknown property or bad value: " + name + " " + value);
     }

@@ -96,6 +96,17 @@ struct Message {
   }
 };
 
+// A right that an API needs; see "Rights" in the README.
+struct Need {
+  int line = 0;
+  std::string operation;          // READ
+  std::string resource;           // topic
+  std::string cluster_operation;  // that will do instead; empty: none
+  std::string field;              // of the request: the resource's name, or a list of resources
+  std::string element_field;      // the name in an element of that list
+  std::string name;  // by which a rule in broker/rights knows it; then there is no field
+};
+
 // One .kmsg file.
 struct Schema {
   std::string file;                // its name without folder and ending
@@ -106,9 +117,12 @@ struct Schema {
   Versions serve;
   std::optional<Versions> advertise;
   std::optional<int> flexible_first;
-  std::optional<int> trailing_first;   // requests from here on may have bytes behind them
-  std::optional<int> response_header;  // a fixed version of the response header
-  std::vector<Message> messages;       // request and response, or the one plain message
+  std::optional<int> trailing_first;       // requests from here on may have bytes behind them
+  std::optional<int> response_header;      // a fixed version of the response header
+  std::vector<Message> messages;           // request and response, or the one plain message
+  std::optional<std::vector<Need>> needs;  // absent: the text does not say
+  bool bare_refusal = false;               // a request that is denied as a whole is not echoed
+  bool traced = false;                     // what it changes is written to the audit log
 
   const Message* Find(Side side) const {
     for (const Message& message : messages) {

@@ -44,6 +44,7 @@ FakeCluster::FakeCluster() : creator(loop, NullLog(), *this, metadata::BrokerSet
       loop, NullLog(), rng, [this] { return image; },
       [this](const Uuid& topic, std::int32_t partition) { return Find(topic, partition); },
       [] { return Duration::zero(); }, services.settings});
+  services.audit = &audit;
   services.groups = groups.get();
   dispatcher = std::make_unique<Dispatcher>(services);
 }

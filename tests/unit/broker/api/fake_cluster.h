@@ -19,8 +19,10 @@
 #include "base/sim_loop.h"
 #include "broker/dispatcher.h"
 #include "broker/group/group_coordinator.h"
+#include "broker/login/audit_log.h"
 #include "broker/topic_creator.h"
 #include "proto/kafka/frame.h"
+#include "tests/support/log_lines.h"
 
 namespace kronika::broker {
 
@@ -238,6 +240,8 @@ class FakeCluster final : public MetadataView,
   Result<Quorum> quorum = Quorum{};
   ChangeOutcome move_result;  // of the last partition of each call
 
+  LogLines audit_lines{LogLevel::kInfo};
+  AuditLog audit{&loop, &audit_lines};
   TopicCreator creator;
   std::unique_ptr<GroupCoordinator> groups;
   Services services;

@@ -1,0 +1,48 @@
+// The rules of the APIs that write and read records.
+//
+// The broker's loop. Source: Kafka's KafkaApis; KIP-98, KIP-679.
+#include <algorithm>
+
+#include "base/planted.h"
+#include "broker/rights/needs.h"
+#include "proto/kafka/init_producer_id.h"
+#include "proto/kafka/produce.h"
+#include "wal/record_batch.h"
+
+namespace kronika::broker::rights {
+namespace {
+
+// A partition takes one batch, so the first header is the only one.
+bool IsTransactional(const kafka::ProduceRequest::Partition& data) {
+  if (!data.records) return false;
+  const auto header = wal::ParseBatchHeader(data.records->bytes());
+  return header && header->transactional();
+}
+
+}  // namespace
+
+// The batches decide, not the request's transactional id (CVE-2018-17196). An idempotent batch
+// needs no more than any other.
+void ApplyRule(Check<kafka::ProduceRequest>& check) {
+  const auto& request = check.request();
+  const bool transactional = std::ranges::any_of(request.topic_data, [](const auto& topic) {
+    return std::ranges::any_of(topic.partition_data, IsTransactional);
+  });
+  if (!transactional || KRONIKA_PLANTED("transactional-batch-unchecked")) return;
+  if (request.transactional_id)
+    return check.Demand(ProduceNeeds::kTransaction, *request.transactional_id);
+  if (check.access().is_enforced()) check.Refuse(DenialOf(ProduceNeeds::kTransaction));
+}
+
+// A denied topic has to stay in the request, and so in its session: api/fetch_call.cc asks for each
+// topic before it reads, and again before it answers.
+void ApplyRule(Check<kafka::FetchRequest>&) {}
+
+void ApplyRule(Check<kafka::InitProducerIdRequest>& check) {
+  if (const auto id = check.request().transactional_id)
+    return check.Demand(InitProducerIdNeeds::kTransaction, *id);
+  if (!check.access().AllowsAny(InitProducerIdNeeds::kAnyTopic))
+    check.Refuse(KafkaError::kClusterAuthorizationFailed);
+}
+
+}  // namespace kronika::broker::rights
