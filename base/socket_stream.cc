@@ -6,12 +6,14 @@
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 #include <cerrno>
 #include <climits>
 #include <utility>
 #include <vector>
 
+#include "base/tls_records.h"
 #include "base/worker_pool.h"
 
 namespace kronika {
@@ -20,9 +22,12 @@ namespace {
 namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
+using Step = TlsRecords::Step;
 
 // About 20 us of copying and of the network's own work on the sender's thread.
 constexpr std::size_t kLargeBytes = 64 << 10;
+// Of 256 KiB each. Nothing is read from a TLS connection while a writer has it.
+constexpr int kBatchesPerTurnOfWriter = 4;
 
 struct Written {
   std::size_t bytes = 0;
@@ -52,6 +57,7 @@ struct SocketStream::Impl : std::enable_shared_from_this<Impl> {
 
   void Close() {
     if (!std::exchange(open, false)) return;
+    if (tls != nullptr && !with_writer) tls->SayGoodbye();
     error_code ignored;
     (void)socket.shutdown(tcp::socket::shutdown_both, ignored);
     // While a writer has it, its number must not become another file's.
@@ -90,12 +96,14 @@ struct SocketStream::Impl : std::enable_shared_from_this<Impl> {
     });
   }
 
-  void OnWritten(Written written, Owner owner) {
+  void TakeBackFromWriter() {
     with_writer = false;
-    if (!open) {
-      error_code ignored;
-      (void)socket.close(ignored);
-    }
+    error_code ignored;
+    if (!open) (void)socket.close(ignored);
+  }
+
+  void OnWritten(Written written, Owner owner) {
+    TakeBackFromWriter();
     if (!Goes(written.error)) return;
     Pass(written.bytes);
     if (sent == sending.size()) return events.sent(sending_bytes);
@@ -112,11 +120,63 @@ struct SocketStream::Impl : std::enable_shared_from_this<Impl> {
     if (bytes > 0) sending[sent] += bytes;
   }
 
+  bool IsForWriter() const { return place.writers != nullptr && sending_bytes >= kLargeBytes; }
+
+  // Calls `next` in a turn of its own: after kWait, when the socket is ready.
+  template <class Next>
+  void After(Step step, tcp::socket::wait_type ready, Next next) {
+    auto go_on = [self = shared_from_this(), step,
+                  next = std::move(next)](error_code error = {}) mutable {
+      if (self->Goes(step == Step::kEnded ? asio::error::eof : error)) next();
+    };
+    if (step == Step::kWait) return socket.async_wait(ready, std::move(go_on));
+    asio::post(place.io, std::move(go_on));
+  }
+
+  void ReceiveRecords(MutableBytes into) {
+    if (with_writer) {
+      postponed = into;
+      return;
+    }
+    std::size_t count = 0;
+    const Step step = open ? tls->Read(into, count) : Step::kEnded;
+    After(step, tcp::socket::wait_read, [this, into, count] {
+      if (count == 0) return ReceiveRecords(into);
+      events.received(count);
+    });
+  }
+
+  void SendRecords(Owner owner) {
+    if (!IsForWriter()) return OnRecordsWritten(tls->Write(), std::move(owner));
+    with_writer = true;
+    place.writers->Submit([self = shared_from_this(), owner = std::move(owner)]() mutable {
+      Step step = Step::kAgain;
+      for (int i = 0; i < kBatchesPerTurnOfWriter && step == Step::kAgain; ++i)
+        step = self->tls->Write();
+      Loop& loop = self->place.loop;
+      loop.Post([self = std::move(self), owner = std::move(owner), step]() mutable {
+        self->TakeBackFromWriter();
+        if (!self->open) return;
+        if (!self->postponed.empty()) self->ReceiveRecords(std::exchange(self->postponed, {}));
+        self->OnRecordsWritten(step, std::move(owner));
+      });
+    });
+  }
+
+  void OnRecordsWritten(Step step, Owner owner) {
+    After(step, tcp::socket::wait_write, [this, step, owner = std::move(owner)]() mutable {
+      if (step != Step::kDone) return SendRecords(std::move(owner));
+      events.sent(sending_bytes);
+    });
+  }
+
   const SocketPlace place;
   tcp::socket socket;
   const Events events;
   bool open = true;
+  MutableBytes postponed;    // a Receive that waits for the writer to give `tls` back
   bool with_writer = false;  // it alone reads what follows
+  std::unique_ptr<TlsRecords> tls;
   std::vector<asio::const_buffer> sending;
   std::size_t sent = 0;  // of `sending`, from the front
   std::size_t sending_bytes = 0;
@@ -125,7 +185,19 @@ struct SocketStream::Impl : std::enable_shared_from_this<Impl> {
 SocketStream::SocketStream(SocketPlace place, Descriptor connected, Events events)
     : impl_(std::make_shared<Impl>(place, std::move(connected), std::move(events))) {}
 
+SocketStream::SocketStream(SocketPlace place, Descriptor connected, TlsSession session,
+                           Events events)
+    : SocketStream(place, std::move(connected), std::move(events)) {
+  if (session)
+    impl_->tls = std::make_unique<TlsRecords>(impl_->socket.native_handle(), std::move(session));
+}
+
+std::string SocketStream::TlsFailure() const {
+  return impl_->tls != nullptr && !impl_->with_writer ? impl_->tls->failure() : "";
+}
+
 void SocketStream::Receive(MutableBytes into) {
+  if (impl_->tls != nullptr) return impl_->ReceiveRecords(into);
   impl_->socket.async_read_some(asio::buffer(into.data(), into.size()),
                                 [self = impl_](error_code error, std::size_t count) {
                                   if (self->Goes(error)) self->events.received(count);
@@ -133,12 +205,16 @@ void SocketStream::Receive(MutableBytes into) {
 }
 
 void SocketStream::Send(std::span<const Bytes> pieces, Owner owner) {
+  if (impl_->tls != nullptr) {
+    if (!impl_->open) return;
+    impl_->sending_bytes = impl_->tls->BeginWrite(pieces);
+    return impl_->SendRecords(std::move(owner));
+  }
   impl_->sending.clear();
   for (Bytes piece : pieces) impl_->sending.emplace_back(piece.data(), piece.size());
   impl_->sent = 0;
   impl_->sending_bytes = asio::buffer_size(impl_->sending);
-  if (impl_->place.writers != nullptr && impl_->sending_bytes >= kLargeBytes)
-    return impl_->SendByWriter(std::move(owner));
+  if (impl_->IsForWriter()) return impl_->SendByWriter(std::move(owner));
   impl_->SendHere(std::move(owner));
 }
 

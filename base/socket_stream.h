@@ -5,11 +5,14 @@
 //    than a small write (docs/decisions/0018).
 // 3. After Close() nobody is told anything, and no memory that was lent is written to. What is
 //    being sent may be read until its owner is let go of, which happens on the loop.
+// 4. With TLS, records are as full as the bytes allow, and many go into one system call. Writers
+//    also encrypt what they write. Counts are of the bytes before encryption.
 #pragma once
 
 #include <functional>
 #include <memory>
 #include <span>
+#include <string>
 
 #include "base/buffer.h"
 #include "base/descriptor.h"
@@ -21,6 +24,7 @@ class io_context;
 
 namespace kronika {
 
+class TlsSession;
 class WorkerPool;
 
 // All of it outlives the stream, and the loop the writers.
@@ -43,6 +47,8 @@ class SocketStream {
 
   // `connected` does not block.
   SocketStream(SocketPlace place, Descriptor connected, Events events);
+  // `session` has ended its handshake (tls_handshake.h). An empty one means no TLS.
+  SocketStream(SocketPlace place, Descriptor connected, TlsSession session, Events events);
   ~SocketStream() { Close(); }
   SocketStream(const SocketStream&) = delete;
   SocketStream& operator=(const SocketStream&) = delete;
@@ -51,6 +57,10 @@ class SocketStream {
   void Receive(MutableBytes into);
   void Send(std::span<const Bytes> pieces, Owner owner);
   void Close();
+
+  // After `lost`: what TLS found wrong, if anything. In TLS 1.3 the end that dialled learns only
+  // here that its certificate was refused.
+  std::string TlsFailure() const;
 
  private:
   struct Impl;

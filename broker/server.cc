@@ -1,9 +1,11 @@
 // Opening, stopping and counting; see server.h.
 #include "broker/server.h"
 
+#include "base/crypto_pool.h"
 #include "base/precise_clock.h"
 #include "broker/metrics/process_metrics.h"
 #include "broker/metrics/request_metrics.h"
+#include "broker/metrics/tls_metrics.h"
 #include "broker/metrics/topic_metrics.h"
 #include "proto/kafka/api_table.h"
 
@@ -17,7 +19,7 @@ constexpr MetricFamily kOpen{"kronika_connections", MetricType::kGauge, "Open cl
 constexpr MetricFamily kAccepted{"kronika_connections_accepted_total", MetricType::kCounter,
                                  "Client connections accepted."};
 constexpr MetricFamily kRefused{"kronika_connections_refused_total", MetricType::kCounter,
-                                "Client connections refused because too many were open."};
+                                "Client connections refused because too many were open or new."};
 constexpr MetricFamily kClosed{
     "kronika_connections_closed_total", MetricType::kCounter,
     "Client connections closed by the broker: malformed, unsupported, idle."};
@@ -46,6 +48,20 @@ constexpr MetricFamily kUnsupported{"kronika_requests_unsupported_total", Metric
                                     "Requests of an API or version that is not served."};
 constexpr MetricFamily kMalformed{"kronika_requests_malformed_total", MetricType::kCounter,
                                   "Requests that did not decode."};
+constexpr MetricFamily kHandshakes{"kronika_tls_handshakes_total", MetricType::kCounter,
+                                   "TLS handshakes of clients, by listener and result."};
+constexpr MetricFamily kNewcomers{
+    "kronika_connections_before_login", MetricType::kGauge,
+    "Client connections that have not finished TLS handshake and login."};
+constexpr MetricFamily kNewcomersClosed{
+    "kronika_connections_closed_before_login_total", MetricType::kCounter,
+    "Client connections closed because their login took too long, or to make room."};
+constexpr MetricFamily kCryptoWaiting{
+    "kronika_crypto_jobs_waiting", MetricType::kGauge,
+    "Steps of clients' handshakes and logins that wait for a thread."};
+constexpr MetricFamily kCryptoRefused{
+    "kronika_crypto_jobs_refused_total", MetricType::kCounter,
+    "Handshakes and logins given up because too many waited for a thread."};
 
 }  // namespace
 
@@ -53,7 +69,10 @@ Server::Server(Place place, ServerOptions options)
     : place_(place),
       options_(std::move(options)),
       started_ms_(place.loop->WallNowMs()),
-      times_(&PreciseNow) {}
+      times_(&PreciseNow),
+      newcomers_(place.loop, options_.newcomers) {
+  if (place.tls != nullptr) ReportOn(*place.tls);
+}
 
 Result<std::unique_ptr<Server>> Server::Open(Place place, ServerOptions options) {
   std::unique_ptr<Server> server(new Server(place, std::move(options)));
@@ -75,7 +94,10 @@ Result<std::unique_ptr<Server>> Server::Open(Place place, ServerOptions options)
                                          .log = place.log,
                                          .memory = server->memory_,
                                          .descriptors = descriptors,
-                                         .times = &server->times_},
+                                         .times = &server->times_,
+                                         .newcomers = &server->newcomers_,
+                                         .crypto = place.crypto,
+                                         .tls = place.tls},
                                         options);
     if (!listener) return std::unexpected(std::move(listener).error());
     server->listeners_.push_back(std::move(*listener));
@@ -96,6 +118,28 @@ void Server::StopServing() {
 void Server::Stop() {
   StopServing();
   if (http_ != nullptr) http_->Stop();
+}
+
+void Server::CollectSecurity(admin::MetricsText& out) const {
+  CollectCertificates(out, certificates_);
+  out.Family(kHandshakes);
+  for (std::size_t i = 0; i < listeners_.size(); ++i) {
+    const net::ListenerOptions& listener = options_.listeners[i];
+    if (!UsesTls(listener.protocol)) continue;
+    const net::ListenerStats stats = listeners_[i]->stats();
+    out.Sample({{"listener", listener.name}, {"result", "ok"}},
+               static_cast<double>(stats.handshakes));
+    out.Sample({{"listener", listener.name}, {"result", "failed"}},
+               static_cast<double>(stats.handshakes_failed));
+  }
+  const net::NewcomerStats& newcomers = newcomers_.stats();
+  out.Single(kNewcomers, static_cast<double>(newcomers.open));
+  out.Family(kNewcomersClosed);
+  out.Sample({{"reason", "timeout"}}, static_cast<double>(newcomers.timed_out));
+  out.Sample({{"reason", "displaced"}}, static_cast<double>(newcomers.displaced));
+  if (place_.crypto == nullptr) return;
+  out.Single(kCryptoWaiting, static_cast<double>(place_.crypto->waiting()));
+  out.Single(kCryptoRefused, static_cast<double>(place_.crypto->refused()));
 }
 
 void Server::Collect(admin::MetricsText& out) const {
@@ -132,6 +176,8 @@ void Server::Collect(admin::MetricsText& out) const {
   out.Single(kFetchSessionPartitions, static_cast<double>(sessions.partitions));
   out.Single(kUnsupported, static_cast<double>(stats.refused));
   out.Single(kMalformed, static_cast<double>(stats.malformed));
+  CollectSecurity(out);
+  for (const auto& collect : collectors_) collect(out);
   CollectProcess(out, started_ms_);
   if (dispatcher_ == nullptr) return;
   CollectRequestTimes(out, times_);

@@ -25,6 +25,7 @@ struct ServerOptions {
   net::RequestMemoryOptions memory;        // of all listeners
   std::size_t connections_max = SIZE_MAX;  // of all listeners: what descriptors are left for
   admin::HttpServerOptions admin;
+  net::NewcomerLimits newcomers = {};
 };
 
 class Server {
@@ -35,6 +36,8 @@ class Server {
     WorkerPool* writers = nullptr;  // of large answers; none: the loop itself
     Log* log = nullptr;
     const admin::Source* source = nullptr;
+    CryptoPool* crypto = nullptr;      // needed with TLS or login
+    const TlsReloader* tls = nullptr;  // of listeners and admin port; none: neither has TLS
   };
 
   // Opens the admin port and takes the listeners' ports. kAlreadyExists: a port is in use;
@@ -54,15 +57,27 @@ class Server {
   std::uint16_t admin_port() const { return http_->port(); }
   // By position in ServerOptions.
   std::uint16_t port(std::size_t listener) const { return listeners_.at(listener)->port(); }
+  // None before Serve().
+  Dispatcher* dispatcher() { return dispatcher_.get(); }
+
   void Collect(admin::MetricsText& out) const;
+  // Adds to what Collect() says. Both arguments stay usable as long as the server lives.
+  void ReportOn(const TlsReloader& certificates) { certificates_.push_back(&certificates); }
+  void AlsoCollect(std::function<void(admin::MetricsText&)> collect) {
+    collectors_.push_back(std::move(collect));
+  }
 
  private:
   Server(Place place, ServerOptions options);
+  void CollectSecurity(admin::MetricsText& out) const;
 
   const Place place_;
   const ServerOptions options_;
   const std::int64_t started_ms_;  // since 1970
   net::RequestTimes times_;
+  net::Newcomers newcomers_;
+  std::vector<const TlsReloader*> certificates_;
+  std::vector<std::function<void(admin::MetricsText&)>> collectors_;
   std::unique_ptr<admin::HttpServer> http_;
   std::unique_ptr<Dispatcher> dispatcher_;
   std::shared_ptr<net::RequestMemory> memory_;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "config/options.h"
+#include "config/security.h"
 #include "config/server_properties.h"
 #include "config/yaml.h"
 #include "metadata/broker_configs.h"
@@ -129,22 +130,6 @@ Status CheckAdvertised(Options& options) {
   return {};
 }
 
-Status CheckExposure(const Options& options) {
-  if (options.allow_insecure) return {};
-  auto check = [](std::string_view key, const HostPort& address) -> Status {
-    if (address.loopback()) return {};
-    return Refuse(
-        key,
-        fmt::format("{} is reachable from other machines, without encryption or login; say "
-                    "'allow_insecure: true' if that is meant",
-                    address.Describe()),
-        "");
-  };
-  for (const auto& listener : options.listeners) KRONIKA_TRY(check("listeners", listener.address));
-  KRONIKA_TRY(check("peer_listener", options.peer_listener));
-  return check("admin_listener", options.admin_listener);
-}
-
 bool Collide(const HostPort& one, const HostPort& other) {
   if (one.port != other.port) return false;
   const auto host = [](const HostPort& address) {
@@ -177,7 +162,7 @@ Status CheckTogether(Options& options) {
   if (options.node_id == kNoBroker) return Refuse("node_id", "is required", "");
   if (options.data_dir.empty()) return Refuse("data_dir", "is required", "");
   KRONIKA_TRY(CheckAdvertised(options));
-  KRONIKA_TRY(CheckExposure(options));
+  KRONIKA_TRY(CheckSecurity(options));
   KRONIKA_TRY(CheckPorts(options));
   const auto found = options.topic_defaults.find("max.message.bytes");
   if (found == options.topic_defaults.end()) return {};

@@ -8,6 +8,7 @@
 #include "base/utf8.h"
 #include "config/options.h"
 #include "config/parts.h"
+#include "config/security.h"
 #include "metadata/broker_configs.h"
 #include "metadata/topic_configs.h"
 
@@ -110,15 +111,17 @@ Status EachPart(std::string_view text, Take&& take) {
   return {};
 }
 
-Status CheckListenerName(std::string_view name) {
-  const bool shape = !name.empty() && std::ranges::all_of(name, [](char c) {
-    return (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
-  });
-  if (!shape)
-    return Refuse(fmt::format("a listener's name has capital letters, digits and _: '{}'", name));
-  if (name == "SSL" || name.starts_with("SASL")) {
-    return Refuse(fmt::format("{} listeners are not offered yet; use PLAINTEXT", name));
-  }
+// A file of certificates or keys. A key that was pasted in its place is not repeated in the error.
+template <std::string Options::* kField>
+Status SetKeyFile(Options& options, std::string_view text) {
+  if (text.contains("-----") || text.contains('\n') || text.contains("://"))
+    return Refuse("the path of a file is expected, not its content or a URL");
+  return SetPath(options.*kField, text);
+}
+
+template <std::string Options::* kField>
+Status SetText(Options& options, std::string_view text) {
+  options.*kField = text;
   return {};
 }
 
@@ -223,7 +226,7 @@ constexpr OptionDefinition kTable[] = {
      "Where /livez, /readyz, /metrics, /v1/status and /console/ are.",
      [](Options& o, std::string_view text) { return SetAddress(o.admin_listener, text); }},
     {"console", "choice", "local", "local, open, off",
-     "Who may see the web console, which shows records and has no login: this machine (local), "
+     "Who may see the web console, which shows records: this machine (local), "
      "everybody who reaches admin_listener (open), or nobody (off).",
      [](Options& o, std::string_view text) {
        return SetChoice(o.console, text,
@@ -280,11 +283,89 @@ constexpr OptionDefinition kTable[] = {
      "Threads that serve clients and other brokers. One decides; the others write large answers, "
      "which pays where consumers read more than a GB/s.",
      [](Options& o, std::string_view text) { return SetCount(o.workers, text, {1, 64}); }},
-    {"allow_insecure", "boolean", "false", "true, false",
-     "Listeners have neither encryption nor login yet. Listening beyond this machine must be "
-     "allowed here.",
+    {"allow_insecure", "list", "false", "true, false, or names of listeners, peer, admin",
+     "The ports that may listen beyond this machine although they lack encryption or login.",
+     &SetAllowInsecure},
+    {"listener_protocols", "list", "", "NAME:PROTOCOL",
+     "What each listener speaks: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. A listener with one "
+     "of these names needs no entry; any other without an entry speaks PLAINTEXT.",
+     &SetListenerProtocols},
+    {"tls_certificate", "text", "", "a PEM file",
+     "The certificate that clients see, followed by its intermediates. All files of certificates "
+     "and keys are read again when they change.",
+     &SetKeyFile<&Options::tls_certificate>},
+    {"tls_key", "text", "", "a PEM file", "The private key of tls_certificate, without a password.",
+     &SetKeyFile<&Options::tls_key>},
+    {"tls_client_authority", "text", "", "a PEM file",
+     "The authorities that issue clients' certificates.",
+     &SetKeyFile<&Options::tls_client_authority>},
+    {"tls_client_auth", "list", "none", "none, requested, required, also as NAME:VALUE",
+     "Whether clients show a certificate. A value without a listener's name holds for all SSL "
+     "listeners, not for SASL_SSL.",
+     &SetClientAuth},
+    {"tls_principal_rules", "list", "DEFAULT", "DEFAULT, RULE:PATTERN/REPLACEMENT/[L|U]",
+     "How a certificate's subject becomes a user's name, as Kafka's ssl.principal.mapping.rules.",
+     &SetPrincipalRules},
+    {"peer_tls", "choice", "off", "off, accept, dial, require",
+     "TLS between brokers. A running cluster takes the values in this order, with a rolling "
+     "restart for each; only require keeps strangers out.",
      [](Options& o, std::string_view text) {
-       return SetChoice(o.allow_insecure, text, {{"true", true}, {"false", false}});
+       return SetChoice(o.peer_tls, text,
+                        {{"off", PeerTls::kOff},
+                         {"accept", PeerTls::kAccept},
+                         {"dial", PeerTls::kDial},
+                         {"require", PeerTls::kRequire}});
+     }},
+    {"peer_tls_certificate", "text", "", "a PEM file",
+     "The certificate that other brokers see. It names the cluster and this broker.",
+     &SetKeyFile<&Options::peer_tls_certificate>},
+    {"peer_tls_key", "text", "", "a PEM file",
+     "The private key of peer_tls_certificate, without a password.",
+     &SetKeyFile<&Options::peer_tls_key>},
+    {"peer_tls_authority", "text", "", "a PEM file",
+     "The authorities that issue brokers' certificates, and no others.",
+     &SetKeyFile<&Options::peer_tls_authority>},
+    {"admin_tls", "boolean", "false", "true, false",
+     "Whether admin_listener speaks HTTPS, with tls_certificate.",
+     [](Options& o, std::string_view text) {
+       return SetChoice(o.admin_tls, text, {{"true", true}, {"false", false}});
+     }},
+    {"admin_login", "choice", "auto", "auto, required",
+     "When admin_listener demands a login: while rights are enforced (auto), or always.",
+     [](Options& o, std::string_view text) {
+       return SetChoice(o.admin_login, text,
+                        {{"auto", AdminLogin::kAuto}, {"required", AdminLogin::kRequired}});
+     }},
+    {"sasl_mechanisms", "list", "", "SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER",
+     "How clients may log in; PLAIN and OAUTHBEARER over TLS only. Empty: the first three, and "
+     "OAUTHBEARER if oauth_keys is set.",
+     &SetSaslMechanisms},
+    {"oauth_keys", "text", "", "a JWKS file", "The public keys with which tokens are checked.",
+     &SetKeyFile<&Options::oauth_keys>},
+    {"oauth_issuer", "text", "", "any text", "What a token's iss claim must be.",
+     &SetText<&Options::oauth_issuer>},
+    {"oauth_audience", "text", "", "any text", "What a token's aud claim must name.",
+     &SetText<&Options::oauth_audience>},
+    {"oauth_algorithms", "list", "", "RS, PS or ES with 256, 384 or 512",
+     "The signatures that a token may have, such as RS256.", &SetOauthAlgorithms},
+    {"oauth_principal_claim", "text", "sub", "any text",
+     "The claim of a token that holds the user's name.", &SetText<&Options::oauth_principal_claim>},
+    {"super_users", "list", "", "User:NAME",
+     "The principals that have every right on this broker, whatever the ACLs say.", &SetSuperUsers},
+    {"login_timeout_seconds", "integer", "30", "1 to 3600",
+     "A connection that has not finished its TLS handshake and login in this time is closed.",
+     [](Options& o, std::string_view text) {
+       return SetCount(o.login_timeout_seconds, text, {1, 3600});
+     }},
+    {"logins_per_address", "integer", "1000", "1 to 10000",
+     "Most connections from one address that have not finished handshake and login.",
+     [](Options& o, std::string_view text) {
+       return SetCount(o.logins_per_address, text, {1, 10'000});
+     }},
+    {"login_rate_per_address", "integer", "1000", "1 to 1000000",
+     "Most new connections a second from one address to listeners with TLS or login.",
+     [](Options& o, std::string_view text) {
+       return SetCount(o.login_rate_per_address, text, {1, 1'000'000});
      }},
     {"log_file", "text", "", "a file",
      "Where log lines are added. SIGHUP opens it again, for who rotates it. Empty: standard error.",
@@ -316,7 +397,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 23);
+static_assert(std::size(kTable) == 45);
 
 struct Unit {
   std::string_view name;

@@ -22,7 +22,9 @@
 #include "base/host_port.h"
 #include "base/ids.h"
 #include "base/log.h"
+#include "base/principal_rules.h"
 #include "base/result.h"
+#include "base/security_protocol.h"
 #include "metadata/config_definition.h"
 #include "metadata/records.h"
 
@@ -31,6 +33,9 @@ namespace kronika::config {
 enum class JournalIo : std::uint8_t { kAuto, kUring, kThread };
 enum class LogFormat : std::uint8_t { kText, kJson };
 enum class ConsoleMode : std::uint8_t { kLocal, kOpen, kOff };
+// In the order in which a running cluster goes through them.
+enum class PeerTls : std::uint8_t { kOff, kAccept, kDial, kRequire };
+enum class AdminLogin : std::uint8_t { kAuto, kRequired };
 
 struct Peer {
   BrokerId broker = kNoBroker;
@@ -57,13 +62,41 @@ struct Options {
   std::uint64_t tail_cache_bytes = 0;
   std::uint64_t disk_reserve_bytes = 0;
   std::uint32_t workers = 0;
-  bool allow_insecure = false;
+  bool allow_insecure = false;                 // on every port
+  std::vector<std::string> allow_insecure_on;  // names of listeners, "peer", "admin"
+  std::map<std::string, SecurityProtocol, std::less<>> listener_protocols;  // see ProtocolOf()
+  std::string tls_certificate;  // paths; of the client listeners and the admin port
+  std::string tls_key;
+  std::string tls_client_authority;
+  std::map<std::string, ClientAuth, std::less<>> tls_client_auth;  // see ClientAuthOf()
+  PrincipalRules tls_principal_rules;
+  PeerTls peer_tls = PeerTls::kOff;
+  std::string peer_tls_certificate;
+  std::string peer_tls_key;
+  std::string peer_tls_authority;
+  bool admin_tls = false;
+  AdminLogin admin_login = AdminLogin::kAuto;
+  std::vector<std::string> sasl_mechanisms;  // Kafka's names; complete after Load()
+  std::string oauth_keys;                    // path of a JWKS file
+  std::string oauth_issuer;
+  std::string oauth_audience;
+  std::vector<std::string> oauth_algorithms;
+  std::string oauth_principal_claim;
+  std::vector<std::string> super_users;  // "User:NAME"
+  std::uint32_t login_timeout_seconds = 0;
+  std::uint32_t logins_per_address = 0;
+  std::uint32_t login_rate_per_address = 0;
   std::string log_file;  // empty: standard error
   LogLevel log_level = LogLevel::kInfo;
   LogFormat log_format = LogFormat::kText;
   metadata::ConfigMap topic_defaults;
   metadata::ConfigMap broker_defaults;
 
+  SecurityProtocol ProtocolOf(std::string_view listener) const;
+  // The listener's own entry, else for the protocol SSL the entry "".
+  ClientAuth ClientAuthOf(std::string_view listener) const;
+  // Whether any port has TLS or a login, or there are super users.
+  bool HasSecurity() const;
   // How other brokers reach this one: its own entry in cluster_peers, else peer_listener.
   HostPort PeerAddress() const;
   // The largest entry that the journal takes (safety rule B11).

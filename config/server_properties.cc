@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "config/parts.h"
+#include "config/security_properties.h"
 #include "metadata/broker_configs.h"
 #include "metadata/refused_configs.h"
 #include "metadata/topic_configs.h"
@@ -35,21 +36,24 @@ constexpr Unit kUnits[] = {{"log.retention.hours", "retention.ms", 3'600'000},
                            {"log.retention.minutes", "retention.ms", 60'000},
                            {"log.roll.hours", "segment.ms", 3'600'000}};
 
-constexpr std::string_view kNoRights = "there is no login and there are no rights yet";
+constexpr std::string_view kUnused = "no listener uses it, or Kronika has no such setting";
 constexpr std::string_view kOneKind = "every broker can vote on the metadata";
 constexpr std::string_view kPeers = "brokers speak with each other at peer_listener";
 constexpr std::string_view kClassic = "only consumer groups of the classic protocol are served yet";
 constexpr std::string_view kSockets = "the system sizes the buffers of sockets";
 // A name, or the beginning of many.
 constexpr std::pair<std::string_view, std::string_view> kReasons[] = {
-    {"allow.everyone.if.no.acl.found", kNoRights},
-    {"authorizer.class.name", kNoRights},
+    {"allow.everyone.if.no.acl.found", "while rights are enforced, what no ACL allows is denied"},
+    {"authorizer.class.name",
+     "rights are a setting of the cluster, and are NOT checked before `kronika rights enforce`"},
     {"controller.", kOneKind},
     {"group.consumer.", kClassic},
     {"group.coordinator.", kClassic},
     {"group.share.", kClassic},
     {"group.streams.", kClassic},
     {"inter.broker.listener.name", kPeers},
+    {"listener.name.",
+     "only ssl.client.auth is set by listener; users are made with `kronika user`"},
     {"metadata.log.", "the metadata lies in the data directory, in a log of its own"},
     {"process.roles", kOneKind},
     {"quota.", "there are no quotas yet"},
@@ -58,7 +62,7 @@ constexpr std::pair<std::string_view, std::string_view> kReasons[] = {
     {"share.coordinator.", kClassic},
     {"socket.receive.buffer.bytes", kSockets},
     {"socket.send.buffer.bytes", kSockets},
-    {"super.users", kNoRights},
+    {"super.users", "no listener has TLS or a login"},
     {"transaction", "there are no transactions yet"},
     {"zookeeper.", "there is no ZooKeeper"}};
 
@@ -77,13 +81,18 @@ class Translation {
   explicit Translation(const Properties& properties) : properties_(properties) {}
 
   Result<ServerProperties> Run() {
-    for (const auto& [name, value] : properties_) {
+    const auto protocols = ProtocolsOfClients();
+    if (!protocols) return std::unexpected(protocols.error());
+    const auto left = TakeSecurityProperties(properties_, *protocols, out_);
+    if (!left) return std::unexpected(left.error());
+    for (const auto& [name, value] : *left) {
       if (name == "listeners" || name == "advertised.listeners") {
-        KRONIKA_TRY(TakeListeners(name, value));
+        TakeListeners(name, value);
       } else {
         Take(name, value);
       }
     }
+    std::ranges::sort(out_.ignored, {}, &IgnoredProperty::name);
     return std::move(out_);
   }
 
@@ -144,6 +153,7 @@ class Translation {
   }
 
   static std::string_view WhyNot(std::string_view name) {
+    if (name.starts_with("ssl.") || name.starts_with("sasl.")) return kUnused;
     if (const auto* refused = metadata::FindRefusedConfig(name)) return refused->why;
     for (const auto& [begin, why] : kReasons) {
       if (name.starts_with(begin)) return why;
@@ -161,26 +171,44 @@ class Translation {
     return std::string(listener);
   }
 
-  Status TakeListeners(const std::string& key, std::string_view value) {
-    const auto of_controllers = Split(ValueOf(properties_, "controller.listener.names"));
+  bool IsOfControllers(std::string_view listener) const {
+    return std::ranges::count(PartsOf(ValueOf(properties_, "controller.listener.names")),
+                              listener) > 0;
+  }
+
+  Result<ListenerProtocols> ProtocolsOfClients() const {
+    ListenerProtocols out;
+    for (const std::string key : {"listeners", "advertised.listeners"}) {
+      for (const std::string& each : Split(ValueOf(properties_, key))) {
+        const std::string name = each.substr(0, each.find("://"));
+        if (IsOfControllers(name)) continue;
+        const auto protocol = ParseSecurityProtocol(ProtocolOf(name));
+        if (!protocol) {
+          return Fail(ErrorCode::kUnsupported,
+                      fmt::format("listener {} needs one of PLAINTEXT, SSL, SASL_PLAINTEXT, "
+                                  "SASL_SSL in listener.security.protocol.map",
+                                  name),
+                      key);
+        }
+        out[name] = *protocol;
+      }
+    }
+    return out;
+  }
+
+  void TakeListeners(const std::string& key, std::string_view value) {
     std::string clients;
     for (std::string each : Split(value)) {
       const std::string name = each.substr(0, each.find("://"));
       if (const auto any = each.find("://:"); any != std::string::npos)
         each.insert(any + 3, "0.0.0.0");
-      if (std::ranges::find(of_controllers, name) != of_controllers.end()) {
+      if (IsOfControllers(name)) {
         if (key == "listeners") out_.options.values["peer_listener"] = each.substr(name.size() + 3);
         continue;
-      }
-      if (const std::string protocol = ProtocolOf(name); protocol != "PLAINTEXT") {
-        return Fail(ErrorCode::kUnsupported,
-                    fmt::format("listener {} is {}; only PLAINTEXT is spoken yet", name, protocol),
-                    key);
       }
       clients += (clients.empty() ? "" : ",") + each;
     }
     out_.options.values[key == "listeners" ? "listeners" : "advertised_listeners"] = clients;
-    return {};
   }
 
   const Properties& properties_;

@@ -26,7 +26,7 @@ struct ServerProperties {
 
 // By its name's end.
 bool IsPropertiesFile(std::string_view path);
-// kUnsupported: a listener is encrypted.
+// kUnsupported: a listener or a setting for its security cannot be translated.
 Result<ServerProperties> FromServerProperties(const Properties& properties);
 
 }  // namespace kronika::config

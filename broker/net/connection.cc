@@ -1,6 +1,8 @@
 // Slots, back-pressure and the order of replies; see connection.h.
 #include "broker/net/connection.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "base/bytes.h"
@@ -12,6 +14,10 @@ namespace {
 // One gathered write takes no more than this; a reply larger than it goes alone.
 constexpr std::size_t kSendBytesMax = 1024 * 1024;
 constexpr std::size_t kSendPiecesMax = 256;
+constexpr std::int16_t kSaslHandshakeKey = 17;
+constexpr std::int16_t kSaslAuthenticateKey = 36;
+// A handshake record's type and major version, where the upper half of a frame's size belongs.
+constexpr std::int64_t kTlsHelloBegin = 0x1603;
 }  // namespace
 
 // Held by the completion: completes its request once, at the latest when it is destroyed.
@@ -54,6 +60,9 @@ Connection::~Connection() {
 }
 
 void Connection::Start() {
+  peer_.close = [weak = weak_from_this()](std::string reason) {
+    if (const auto self = weak.lock()) self->Close(std::move(reason));
+  };
   Pump();
 }
 
@@ -69,6 +78,8 @@ void Connection::OnReceived(std::size_t count) {
 
 void Connection::OnSent() {
   if (closed_) return;
+  if (sending_ > 0 && slots_[sending_ - 1].outcome->last)
+    return Close(slots_[sending_ - 1].outcome->reason);
   const Instant now = Now();
   for (; sending_ > 0; --sending_) FinishOldest(now);
   pieces_.clear();
@@ -119,9 +130,9 @@ bool Connection::MayStart(std::size_t frame_bytes) const {
 }
 
 void Connection::StartRequests() {
-  while (!closed_ && !refused_ && !starved_) {
+  while (!closed_ && !refused_ && !starved_ && !login_step_) {
     if (!MayStart(static_cast<std::size_t>(reader_.DeclaredSize().value_or(0)))) return;
-    auto frame = reader_.Next();
+    auto frame = NextFrame();
     if (!frame) {
       // The error takes its place in the queue, so that the replies before it still leave.
       slots_.push_back({.number = next_number_++, .outcome = Outcome::Close(frame.error().text)});
@@ -134,12 +145,29 @@ void Connection::StartRequests() {
   }
 }
 
+Result<std::optional<Slice>> Connection::NextFrame() {
+  if (next_number_ > 0 && !before_login_) return reader_.Next();
+  const std::int64_t declared = reader_.DeclaredSize().value_or(0);
+  if (next_number_ == 0 && declared >> 16 == kTlsHelloBegin && !UsesTls(peer_.protocol))
+    return Fail(ErrorCode::kUnsupported, std::string(kUnexpectedTls));
+  if (before_login_ && std::cmp_greater(declared, limits_.login_bytes_max)) {
+    return Fail(ErrorCode::kInvalidArgument,
+                fmt::format("a request before login has {} bytes, and {} are allowed "
+                            "(sasl.server.max.receive.size)",
+                            declared, limits_.login_bytes_max));
+  }
+  return reader_.Next();
+}
+
 void Connection::StartRequest(Slice frame) {
   const std::uint64_t number = next_number_++;
   slots_.push_back({.number = number, .request_bytes = frame.size()});
   Slot& slot = slots_.back();  // stays while the sink is called: this runs inside Pump()
   if (frame.size() >= sizeof slot.api_key)
     slot.api_key = LoadBe<std::int16_t>(frame.bytes().data());
+  const bool of_sasl = slot.api_key == kSaslHandshakeKey || slot.api_key == kSaslAuthenticateKey;
+  if ((before_login_ || of_sasl) && !KRONIKA_PLANTED("request-overtakes-login"))
+    login_step_ = number;
   slot.moments = {.read = last_read_, .started = Now()};
   bytes_in_flight_ += frame.size();
   unanswered_bytes_ += frame.size();
@@ -165,7 +193,10 @@ void Connection::Complete(std::uint64_t number, Outcome outcome) {
     StoreBe(slot.size_field.data(), static_cast<std::int32_t>(slot.reply_bytes));
     bytes_in_flight_ += slot.reply_bytes;
   }
-  if (outcome.kind == Outcome::Kind::kClose) refused_ = true;
+  if (outcome.kind == Outcome::Kind::kClose || outcome.last) refused_ = true;
+  if (outcome.bare) slot.api_key = kSaslAuthenticateKey;
+  if (login_step_ == number) login_step_.reset();
+  if (outcome.logged_in && std::exchange(before_login_, false) && on_login_) on_login_();
   slot.outcome = std::move(outcome);
   slot.moments.answered = Now();
   Pump();
@@ -202,6 +233,7 @@ bool Connection::SendDue() {
     }
     bytes += slot.reply_bytes;
     ++sending_;
+    if (slot.outcome->last) break;
   }
   if (sending_ > 0) stream_->Send(pieces_);
   return made_room;

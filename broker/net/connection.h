@@ -14,6 +14,8 @@
 //    request's bytes are charged there as they arrive, until it is answered.
 // 5. Pure protocol logic: one loop, no socket, and a clock only to measure; at most one Receive and
 //    one Send are outstanding.
+// 6. With SASL, a frame before login has at most `login_bytes_max` bytes. No frame starts while a
+//    step of a login has no outcome, and before login every request counts as such a step.
 //
 // Source: Kafka protocol guide ("Network"); order and pipelining as KAFKA-internal muting gives it
 // to clients.
@@ -43,7 +45,12 @@ struct ConnectionLimits {
   std::size_t requests_in_flight_max = 64;
   std::size_t bytes_in_flight_max = 16 * 1024 * 1024;
   std::size_t reply_bytes_max = INT32_MAX;  // of the frame's size field
+  std::size_t login_bytes_max = 64 * 1024;  // sasl.server.max.receive.size
 };
+
+// The reason that the stream is closed with, so that the listener can tell its operator.
+inline constexpr std::string_view kUnexpectedTls =
+    "the client speaks TLS, and this listener does not";
 
 class Connection final : public RequestHolder, public std::enable_shared_from_this<Connection> {
  public:
@@ -55,6 +62,8 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
 
   // Before Start(); `times` lives as long as the sink. Without it no clock is read.
   void MeasureInto(RequestTimes* times) { times_ = times; }
+  // Before Start(); called once, when an outcome says `logged_in`.
+  void OnLogin(std::function<void()> call) { on_login_ = std::move(call); }
   void Start();
   void OnReceived(std::size_t count);
   void OnSent();
@@ -88,6 +97,7 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   void Pump();
   void StartRequests();
   bool MayStart(std::size_t frame_bytes) const;
+  Result<std::optional<Slice>> NextFrame();
   void StartRequest(Slice frame);
   void Complete(std::uint64_t number, Outcome outcome);
   bool SendDue();
@@ -98,7 +108,7 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   void End();
 
   const ConnectionLimits limits_;
-  const Peer peer_;
+  Peer peer_;
   ByteStream* const stream_;
   RequestSink* const sink_;
   RequestTimes* times_ = nullptr;
@@ -111,6 +121,9 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   std::size_t bytes_in_flight_ = 0;   // requests and unsent replies
   std::size_t unanswered_bytes_ = 0;  // requests that have no outcome yet
   std::size_t sending_ = 0;
+  std::function<void()> on_login_;
+  std::optional<std::uint64_t> login_step_;  // the request whose outcome the next one waits for
+  bool before_login_ = UsesSasl(peer_.protocol);
   bool receiving_ = false;  // or waiting for room to read into
   bool starved_ = true;     // the reader needs more bytes before it can give a frame
   bool refused_ = false;    // a malformed frame was seen; nothing after it is read

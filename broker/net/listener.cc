@@ -14,6 +14,8 @@
 #include "base/planted.h"
 #include "base/rarely.h"
 #include "base/socket_stream.h"
+#include "base/tls_handshake.h"
+#include "base/tls_reloader.h"
 #include "broker/net/acceptor.h"
 
 namespace kronika::broker::net {
@@ -26,41 +28,53 @@ using boost::system::error_code;
 constexpr Duration kAcceptPause = std::chrono::milliseconds(100);
 constexpr auto kWhat = "the port";
 
+// Why a client did not get in. Each is told at its own pace, so that one cannot hide another.
+enum class Trouble : std::uint8_t {
+  kWrongProtocol,
+  kHandshake,
+  kNoPrincipal,
+  kLimit,
+  kBeforeLogin
+};
+
+// An IPv4 client of a port that takes both families is the same client as at an IPv4 port.
+std::string HostOf(const asio::ip::address& address) {
+  if (!address.is_v6() || !address.to_v6().is_v4_mapped()) return address.to_string();
+  return asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6()).to_string();
+}
+
 class TcpListener;
 
 // One socket and its connection. Alive while it is in the listener's list or one of its calls runs.
 class Session final : public ByteStream, public std::enable_shared_from_this<Session> {
  public:
-  Session(TcpListener* listener, SocketPlace place, Descriptor socket)
-      : listener_(listener),
-        socket_(place, std::move(socket),
-                {.received = [this](std::size_t count) { OnReceived(count); },
-                 .sent = [this](std::size_t count) { OnSent(count); },
-                 .lost = [this] { Abandon(); }}) {}
+  Session(TcpListener* listener, Peer peer) : listener_(listener), peer_(std::move(peer)) {}
 
-  void Start(Peer peer, ConnectionLimits limits, RequestSink* sink, const ListenerPlace& shared) {
-    connection_ = std::make_shared<Connection>(limits, std::move(peer), this, sink, shared.memory);
-    connection_->MeasureInto(shared.times);
-    connection_->Start();
-  }
-
-  void Receive(MutableBytes into) override { socket_.Receive(into); }
-  void Send(std::span<const Bytes> pieces) override { socket_.Send(pieces, connection_); }
+  void Start(Descriptor socket);
+  void Receive(MutableBytes into) override { socket_->Receive(into); }
+  void Send(std::span<const Bytes> pieces) override { socket_->Send(pieces, connection_); }
   void Close(std::string reason) override;
   // The client is gone, the listener stops, or nothing moved for too long.
   void Abandon();
 
-  const Peer& peer() const { return connection_->peer(); }
+  const Peer& peer() const { return peer_; }
   Instant last_move;
   std::list<std::shared_ptr<Session>>::iterator place;
 
  private:
+  void OnHandshake(Result<TlsConnection> result);
+  Status TakePrincipal(const std::optional<Certificate>& certificate);
+  void Serve(Descriptor socket, TlsSession tls);
+  void EndLogin();
   void Shut();
   void OnReceived(std::size_t count);
   void OnSent(std::size_t count);
 
   TcpListener* listener_;  // null after the end
-  SocketStream socket_;
+  Peer peer_;
+  bool newcomer_ = false;
+  std::optional<TlsHandshake> handshake_;
+  std::optional<SocketStream> socket_;  // this and the connection come after the handshake
   std::shared_ptr<Connection> connection_;
 };
 
@@ -80,16 +94,22 @@ class TcpListener final : public Listener {
     return out;
   }
 
+  const ListenerPlace& place() const { return place_; }
+  const ListenerOptions& options() const { return options_; }
+  RequestSink* sink() const { return sink_; }
   void Moved(Session& session, std::uint64_t bytes_in, std::uint64_t bytes_out);
   void Remove(Session& session);
   void NoteClosed(const Session& session, const std::string& reason);
+  void NoteTrouble(const Session& session, Trouble trouble, std::string_view why);
+  void NoteHandshake(const Session& session, const Status& outcome);
 
  private:
   void Accept();
   void OnAccepted(error_code error, tcp::socket socket);
   void Admit(tcp::socket socket);
   // Why one more connection from `host` is refused; empty: it is not.
-  std::string RefusalOf(const std::string& host) const;
+  // May close a newcomer to make room.
+  std::string RefusalOf(const std::string& host);
   void NoteRefused(std::string_view host, std::string_view why);
   void ArmIdleTimer();
   void CloseIdle();
@@ -104,10 +124,69 @@ class TcpListener final : public Listener {
   ListenerStats stats_;
   Rarely refusals_told_;
   Rarely failures_told_;
+  std::map<Trouble, Rarely> troubles_told_;
+  Instant second_ends_;
+  std::size_t accepted_this_second_ = 0;
   TimerId idle_timer_;
   TimerId accept_timer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
+
+void Session::Start(Descriptor socket) {
+  const ListenerPlace& shared = listener_->place();
+  newcomer_ = peer_.protocol != SecurityProtocol::kPlaintext;
+  if (newcomer_) {
+    shared.newcomers->Add(peer_, [this](const std::string& why) {
+      listener_->NoteClosed(*this, why);
+      listener_->NoteTrouble(*this, Trouble::kLimit, why);
+      Abandon();
+    });
+  }
+  if (!UsesTls(peer_.protocol)) return Serve(std::move(socket), {});
+  handshake_.emplace(*shared.io, *shared.crypto, std::move(socket),
+                     TlsHandshakeOptions{.context = shared.tls->current(),
+                                         .role = {.client_auth = listener_->options().client_auth},
+                                         .source = peer_.host},
+                     [this](Result<TlsConnection> result) { OnHandshake(std::move(result)); });
+}
+
+void Session::OnHandshake(Result<TlsConnection> result) {
+  const auto keep_alive = shared_from_this();
+  handshake_.reset();
+  const Status outcome =
+      result ? TakePrincipal(result->certificate) : std::unexpected(result.error());
+  listener_->NoteHandshake(*this, outcome);
+  if (!outcome) return Abandon();
+  if (!UsesSasl(peer_.protocol)) EndLogin();
+  Serve(std::move(result->socket), std::move(result->session));
+}
+
+// With SASL the login names the principal, as in Kafka.
+Status Session::TakePrincipal(const std::optional<Certificate>& certificate) {
+  if (!certificate || UsesSasl(peer_.protocol)) return {};
+  auto principal = listener_->options().principal_rules.PrincipalOf(certificate->subject);
+  if (!principal) return std::unexpected(std::move(principal).error());
+  peer_.certificate_principal = std::move(*principal);
+  return {};
+}
+
+void Session::Serve(Descriptor socket, TlsSession tls) {
+  const ListenerPlace& shared = listener_->place();
+  socket_.emplace(SocketPlace{*shared.io, *shared.loop, shared.writers}, std::move(socket),
+                  std::move(tls),
+                  SocketStream::Events{.received = [this](std::size_t count) { OnReceived(count); },
+                                       .sent = [this](std::size_t count) { OnSent(count); },
+                                       .lost = [this] { Abandon(); }});
+  connection_ = std::make_shared<Connection>(listener_->options().limits, peer_, this,
+                                             listener_->sink(), shared.memory);
+  connection_->MeasureInto(shared.times);
+  connection_->OnLogin([this] { EndLogin(); });
+  connection_->Start();
+}
+
+void Session::EndLogin() {
+  if (std::exchange(newcomer_, false)) listener_->place().newcomers->Remove(peer_);
+}
 
 void Session::OnReceived(std::size_t count) {
   const auto keep_alive = shared_from_this();
@@ -124,19 +203,26 @@ void Session::OnSent(std::size_t count) {
 void Session::Close(std::string reason) {
   if (listener_ == nullptr) return;
   listener_->NoteClosed(*this, reason);
+  if (reason == kUnexpectedTls) {
+    listener_->NoteTrouble(*this, Trouble::kWrongProtocol, reason);
+  } else if (newcomer_) {
+    listener_->NoteTrouble(*this, Trouble::kBeforeLogin, reason);
+  }
   Shut();
 }
 
 void Session::Abandon() {
   if (listener_ == nullptr) return;
-  connection_->OnLost();
+  if (connection_ != nullptr) connection_->OnLost();
   Shut();
 }
 
 void Session::Shut() {
   const auto keep_alive = shared_from_this();
+  EndLogin();
   std::exchange(listener_, nullptr)->Remove(*this);
-  socket_.Close();
+  handshake_.reset();
+  if (socket_) socket_->Close();
 }
 
 Status TcpListener::Bind() {
@@ -171,49 +257,61 @@ void TcpListener::OnAccepted(error_code error, tcp::socket socket) {
     accept_timer_ = place_.loop->RunAfter(kAcceptPause, [this] { Accept(); });
     return;
   }
+  if (place_.loop->Now() >= second_ends_) {
+    second_ends_ = place_.loop->Now() + std::chrono::seconds(1);
+    accepted_this_second_ = 0;
+  }
   Admit(std::move(socket));
-  Accept();
+  if (accepted_this_second_ < options_.accept_rate_max) return Accept();
+  accept_timer_ = place_.loop->RunAt(second_ends_, [this] { Accept(); });
 }
 
 void TcpListener::Admit(tcp::socket socket) {
   error_code error;
   const tcp::endpoint remote = socket.remote_endpoint(error);
   if (error) return;  // gone before it was looked at
-  const std::string host = remote.address().to_string();
+  const std::string host = HostOf(remote.address());
   if (const std::string why = RefusalOf(host); !why.empty()) return NoteRefused(host, why);
   (void)socket.set_option(tcp::no_delay(true), error);
   (void)socket.set_option(asio::socket_base::keep_alive(true), error);
   Descriptor connected(socket.release(error));
   if (error) return;
   ++stats_.accepted;
+  ++accepted_this_second_;
   ++place_.descriptors->open;
   ++open_by_host_[host];
-  auto session = std::make_shared<Session>(
-      this, SocketPlace{*place_.io, *place_.loop, place_.writers}, std::move(connected));
+  auto session =
+      std::make_shared<Session>(this, Peer{.id = ++place_.descriptors->last_connection_id,
+                                           .address = host + ":" + std::to_string(remote.port()),
+                                           .host = host,
+                                           .listener = options_.name,
+                                           .protocol = options_.protocol});
   session->last_move = place_.loop->Now();
   session->place = sessions_.insert(sessions_.end(), session);
-  session->Start({.id = ++place_.descriptors->last_connection_id,
-                  .address = host + ":" + std::to_string(remote.port()),
-                  .host = host,
-                  .listener = options_.name},
-                 options_.limits, sink_, place_);
+  session->Start(std::move(connected));
   if (sessions_.size() == 1) ArmIdleTimer();
 }
 
-std::string TcpListener::RefusalOf(const std::string& host) const {
+std::string TcpListener::RefusalOf(const std::string& host) {
+  const auto open_here = open_by_host_.find(host);
+  if (open_here != open_by_host_.end() && open_here->second >= options_.connections_per_host_max)
+    return fmt::format("{} from there are open (max.connections.per.ip)", open_here->second);
+  if (options_.protocol != SecurityProtocol::kPlaintext) {
+    if (std::string why = place_.newcomers->Admit(host); !why.empty()) return why;
+  }
+  const auto make_room = [&](std::string_view listener) {
+    return place_.newcomers != nullptr && place_.newcomers->MakeRoom(host, listener);
+  };
+  if (sessions_.size() >= options_.connections_max && !make_room(options_.name))
+    return fmt::format("{} are open (max.connections)", sessions_.size());
   const ClientDescriptors& descriptors = *place_.descriptors;
-  if (descriptors.open >= descriptors.connections_max &&
+  if (descriptors.open >= descriptors.connections_max && !make_room({}) &&
       !KRONIKA_PLANTED("clients-take-every-descriptor")) {
     return fmt::format(
         "all {} that the limit of open files leaves for clients are open; raise its hard limit "
         "(ulimit -Hn, LimitNOFILE=)",
         descriptors.connections_max);
   }
-  if (sessions_.size() >= options_.connections_max)
-    return fmt::format("{} are open (max.connections)", sessions_.size());
-  const auto open_here = open_by_host_.find(host);
-  if (open_here != open_by_host_.end() && open_here->second >= options_.connections_per_host_max)
-    return fmt::format("{} from there are open (max.connections.per.ip)", open_here->second);
   return "";
 }
 
@@ -244,6 +342,34 @@ void TcpListener::NoteClosed(const Session& session, const std::string& reason) 
   ++stats_.closed_by_us;
   place_.log->Debug("connection {} from {} closed: {}", session.peer().id, session.peer().address,
                     reason);
+}
+
+void TcpListener::NoteTrouble(const Session& session, Trouble trouble, std::string_view why) {
+  const auto times = troubles_told_[trouble].Next(place_.loop->Now());
+  if (!times) return;
+  const std::string advice =
+      trouble != Trouble::kWrongProtocol
+          ? ""
+          : fmt::format("; at this port it needs security.protocol={}", Name(options_.protocol));
+  place_.log->Warn(
+      "listener {}: the connection from {} is closed, {} since this was last said: {}{}",
+      options_.name, session.peer().address, *times, why, advice);
+}
+
+void TcpListener::NoteHandshake(const Session& session, const Status& outcome) {
+  if (outcome) {
+    ++stats_.handshakes;
+    return;
+  }
+  const Error& error = outcome.error();
+  if (error.code == ErrorCode::kIo) return;  // port checks of load balancers end so
+  ++stats_.handshakes_failed;
+  NoteClosed(session, error.text);
+  if (error.code == ErrorCode::kUnsupported)
+    return NoteTrouble(session, Trouble::kWrongProtocol, "the client does not speak TLS");
+  if (error.code == ErrorCode::kNotFound)
+    return NoteTrouble(session, Trouble::kNoPrincipal, error.text);
+  NoteTrouble(session, Trouble::kHandshake, "the TLS handshake failed: " + error.text);
 }
 
 // One timer for all connections: due when the front of the list may have been idle for too long.

@@ -2,11 +2,14 @@
 //
 // One loop; Asio stays in listener.cc. Invariants:
 // 1. Above `connections_max`, or `connections_per_host_max` from one address, a new connection is
-//    closed at once and counted; those that are open are not touched. So it is above what the
+//    closed at once and counted; those that have logged in are not touched. So it is above what the
 //    process's descriptors leave for clients: files and other brokers keep theirs.
 // 2. A connection on which nothing moved for `idle_max` is closed.
 // 3. When there is no descriptor all the same, accepting pauses for 100 ms and goes on by itself.
 // 4. After Stop() no sink is called any more.
+// 5. With TLS, the sink hears of a connection only after its handshake. Until handshake and login
+//    are over, the bounds of newcomers.h hold.
+// 6. At most `accept_rate_max` connections are accepted a second; the others wait in the kernel.
 #pragma once
 
 #include <cstdint>
@@ -15,16 +18,20 @@
 
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/principal_rules.h"
 #include "base/result.h"
 #include "broker/net/connection.h"
+#include "broker/net/newcomers.h"
 #include "broker/net/request_sink.h"
 
 namespace boost::asio {
 class io_context;
 }
 namespace kronika {
+class CryptoPool;
+class TlsReloader;
 class WorkerPool;
-}
+}  // namespace kronika
 
 namespace kronika::broker::net {
 
@@ -36,6 +43,10 @@ struct ListenerOptions {
   std::size_t connections_max = 20'000;           // max.connections
   std::size_t connections_per_host_max = 20'000;  // max.connections.per.ip
   Duration idle_max = std::chrono::minutes(10);   // connections.max.idle.ms
+  std::size_t accept_rate_max = SIZE_MAX;         // max.connection.creation.rate
+  SecurityProtocol protocol = SecurityProtocol::kPlaintext;
+  ClientAuth client_auth = ClientAuth::kNone;
+  PrincipalRules principal_rules = {};
 };
 
 // Since the listener was opened.
@@ -45,6 +56,8 @@ struct ListenerStats {
   std::uint64_t closed_by_us = 0;  // malformed, unsupported or idle
   std::uint64_t bytes_in = 0;
   std::uint64_t bytes_out = 0;
+  std::uint64_t handshakes = 0;
+  std::uint64_t handshakes_failed = 0;
   std::size_t open = 0;
 };
 
@@ -63,7 +76,10 @@ struct ListenerPlace {
   Log* log = nullptr;
   std::shared_ptr<RequestMemory> memory;  // of all listeners
   std::shared_ptr<ClientDescriptors> descriptors = std::make_shared<ClientDescriptors>();
-  RequestTimes* times = nullptr;  // of all listeners; none: nothing is measured
+  RequestTimes* times = nullptr;     // of all listeners; none: nothing is measured
+  Newcomers* newcomers = nullptr;    // of all listeners; needed with TLS or SASL
+  CryptoPool* crypto = nullptr;      // needed with TLS
+  const TlsReloader* tls = nullptr;  // needed with TLS
 };
 
 class Listener {

@@ -42,6 +42,7 @@ struct Outcome {
   std::string reason = {};  // of kClose and `last`, for people
   bool last = false;       // the connection ends behind this reply; no further frame is handed over
   bool logged_in = false;  // this request completed a login: the limits before login end
+  bool bare = false;       // the frame was a SASL message without a header, and has no API key
 
   static Outcome Reply(Slices bytes) { return {.kind = Kind::kReply, .bytes = std::move(bytes)}; }
   static Outcome LastReply(Slices bytes, std::string reason) {

@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstring>
 #include <filesystem>
 #include <set>
@@ -28,14 +29,24 @@ broker::ServerOptions ServerOptionsOf(const config::Options& options,
       .memory = {.bytes_max = static_cast<std::size_t>(settings.request_memory_bytes_max)},
       .connections_max = connections_max,
       .admin = {.host = options.admin_listener.host, .port = options.admin_listener.port}};
+  out.newcomers = {.time_max = std::chrono::seconds(options.login_timeout_seconds),
+                   .per_host_max = options.logins_per_address,
+                   .rate_per_host_max = options.login_rate_per_address};
   out.admin.console = [&console](const auto& request) { return console.Answer(request); };
   for (const auto& listener : options.listeners) {
     out.listeners.push_back(
         {.name = listener.name,
          .host = listener.address.host,
          .port = listener.address.port,
-         .limits = {.frame_bytes_max = static_cast<std::size_t>(settings.request_bytes_max)},
-         .idle_max = std::chrono::milliseconds(settings.connection_idle_ms_max)});
+         .limits = {.frame_bytes_max = static_cast<std::size_t>(settings.request_bytes_max),
+                    .login_bytes_max = static_cast<std::size_t>(settings.login_bytes_max)},
+         .connections_max = static_cast<std::size_t>(settings.connections_max),
+         .connections_per_host_max = static_cast<std::size_t>(settings.connections_per_address_max),
+         .idle_max = std::chrono::milliseconds(settings.connection_idle_ms_max),
+         .accept_rate_max = static_cast<std::size_t>(settings.connection_rate_max),
+         .protocol = options.ProtocolOf(listener.name),
+         .client_auth = options.ClientAuthOf(listener.name),
+         .principal_rules = options.tls_principal_rules});
   }
   return out;
 }
@@ -137,12 +148,18 @@ int Daemon::Run(Signals& signals) {
 // The directory before the ports: a second process on both is told of the directory, which is the
 // cause.
 Status Daemon::Open() {
+  KRONIKA_TRY(OpenClientTls());
   auto directory = DataDirectory::Open(options_, process_nonce_, loop_, *log_);
   if (!directory) return std::unexpected(std::move(directory).error());
   directory_ = std::move(*directory);
-  auto server = broker::Server::Open(
-      {.loop = &loop_, .writers = Writers(), .log = log_.get(), .source = &source_},
-      ServerOptionsOf(options_, settings_, descriptors_.clients, console_));
+  auto server =
+      broker::Server::Open({.loop = &loop_,
+                            .writers = Writers(),
+                            .log = log_.get(),
+                            .source = &source_,
+                            .crypto = &crypto_,
+                            .tls = client_tls_.get()},
+                           ServerOptionsOf(options_, settings_, descriptors_.clients, console_));
   if (!server) return std::unexpected(std::move(server).error());
   server_ = std::move(*server);
   source_.Attach(server_.get());
@@ -151,6 +168,26 @@ Status Daemon::Open() {
   KRONIKA_TRY(OpenPeers());
   MakeBroker(*peer_address);
   broker_->Start([this](Status started) { OnStarted(std::move(started)); });
+  return {};
+}
+
+Status Daemon::OpenClientTls() {
+  const auto has_tls = [this](const auto& listener) {
+    return UsesTls(options_.ProtocolOf(listener.name));
+  };
+  if (!options_.admin_tls && std::ranges::none_of(options_.listeners, has_tls)) return {};
+  auto tls = TlsReloader::Open(loop_, *log_,
+                               {.name = "client",
+                                .files = {.certificate = options_.tls_certificate,
+                                          .key = options_.tls_key,
+                                          .authority = options_.tls_client_authority}});
+  if (!tls) return std::unexpected(std::move(tls).error());
+  client_tls_ = std::move(*tls);
+  for (const auto& listener : options_.advertised_listeners) {
+    if (!has_tls(listener) || client_tls_->current()->Names(listener.address.host)) continue;
+    log_->Warn("listener {} is advertised as {}, which {} does not name; clients will refuse it",
+               listener.name, listener.address.host, options_.tls_certificate);
+  }
   return {};
 }
 

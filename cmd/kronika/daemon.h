@@ -12,8 +12,10 @@
 #include <memory>
 
 #include "base/asio_loop.h"
+#include "base/crypto_pool.h"
 #include "base/rng.h"
 #include "base/spdlog_log.h"
+#include "base/tls_reloader.h"
 #include "base/worker_pool.h"
 #include "broker/broker.h"
 #include "broker/broker_source.h"
@@ -41,6 +43,7 @@ class Daemon {
 
  private:
   Status Open();
+  Status OpenClientTls();
   Status OpenPeers();
   void MakeBroker(const HostPort& peer_address);
   WorkerPool* Writers() { return options_.workers > 1 ? &writers_ : nullptr; }
@@ -59,6 +62,8 @@ class Daemon {
   std::unique_ptr<SpdlogLog> log_;
   AsioLoop loop_;
   WorkerPool writers_;  // the workers beside the loop
+  CryptoPool crypto_{loop_};
+  std::unique_ptr<TlsReloader> client_tls_;  // none: no listener has TLS, nor has the admin port
   SeededRng rng_;
   const std::uint64_t process_nonce_;
   broker::BrokerSource source_;

@@ -1,8 +1,10 @@
 // `kronika start`: reads the node file and runs the daemon until SIGTERM or SIGINT.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cstdlib>
 #include <memory>
+#include <utility>
 
 #include "cmd/kronika/build_info.h"
 #include "cmd/kronika/command.h"
@@ -15,6 +17,22 @@
 namespace kronika::cmd {
 namespace {
 
+std::string DescribeSecurity(const config::Options& options) {
+  std::string insecure = "this machine only";
+  if (options.allow_insecure) insecure = "on every address (allow_insecure)";
+  if (!options.allow_insecure_on.empty())
+    insecure = fmt::format("{} on every address (allow_insecure)",
+                           fmt::join(options.allow_insecure_on, " and "));
+  if (!options.HasSecurity()) return "none, " + insecure;
+  constexpr std::string_view kPeerTls[] = {"off", "accept", "dial", "require"};
+  std::string out;
+  for (const auto& listener : options.listeners)
+    out += fmt::format("{}:{}, ", listener.name, Name(options.ProtocolOf(listener.name)));
+  return out + fmt::format("peer_tls {}, admin_tls {}, insecure ports: {}",
+                           kPeerTls[std::to_underlying(options.peer_tls)], options.admin_tls,
+                           insecure);
+}
+
 void LogFirstLine(Log& log, const config::Options& options) {
   const BuildInfo& build = ThisBuild();
   log.Info(
@@ -22,9 +40,7 @@ void LogFirstLine(Log& log, const config::Options& options) {
       "security {}",
       build.version, build.commit, build.time, options.node_id.value,
       DescribeListeners(options.listeners), options.admin_listener.Describe(), options.data_dir,
-      options.durability,
-      options.allow_insecure ? "none, on every address (allow_insecure)"
-                             : "none, this machine only");
+      options.durability, DescribeSecurity(options));
 }
 
 constexpr std::size_t kDescriptorsUsual = 1024;

@@ -46,7 +46,7 @@ HEAVY = {
     "RocksDB": (r"rocksdb/", ("wal/rocks_kv.cc",)),
     "spdlog": (r"spdlog/", ("base/spdlog_log.cc",)),
     "yaml-cpp": (r"yaml-cpp/", ("config/yaml.cc", "cmd/kronika/yaml_text.cc")),
-    "Asio and Beast": (r"boost/(asio|beast)", ("base/asio_loop.cc", "base/socket_stream.cc",
+    "Asio and Beast": (r"boost/(asio|beast)", ("base/asio_loop.cc", "base/socket_stream.cc", "base/tls_handshake.cc",
                                                "broker/net/acceptor.h", "broker/net/listener.cc",
                                                "broker/admin/http.cc")),
     "CLI11": (r"CLI/", ("cmd/kronika/main.cc", "cmd/kronika_sim/main.cc", "cmd/kmsgc/main.cc")),

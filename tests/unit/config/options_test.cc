@@ -101,7 +101,7 @@ TEST(Options, EveryRefusalNamesTheKey) {
                 "journal_file_bytes: 8MiB is not between 16MiB and 1GiB");
   ExpectRefused("journal_file_bytes: 16777217\n", "not a whole number of MiB");
   ExpectRefused("journal_files: 3\n", "journal_files: ");
-  ExpectRefused("listeners: SASL_SSL://127.0.0.1:9092\n", "not offered yet");
+  ExpectRefused("listeners: SASL_SSL://127.0.0.1:9092\n", "tls_certificate: is required");
   ExpectRefused("listeners: 127.0.0.1:9092\n", "NAME://HOST:PORT");
   ExpectRefused("cluster_peers: 1@a:1,1@b:1\n", "broker 1 is there twice");
   ExpectRefused("rack: a\nrack: b\n", "rack is there twice");

@@ -99,7 +99,7 @@ TEST(ServerProperties, MistakesAreRefusedByName) {
     return options ? std::string("taken") : options.error().Describe();
   };
   EXPECT_NE(refusal("listeners=OUT://h:9092\nlistener.security.protocol.map=OUT:SASL_SSL")
-                .find("only PLAINTEXT"),
+                .find("tls_certificate: is required by listener OUT"),
             std::string::npos);
   EXPECT_NE(refusal("num.partitions=many").find("num.partitions"), std::string::npos);
   EXPECT_NE(refusal("kronika.journal_fils=3").find("journal_files"), std::string::npos);

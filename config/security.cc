@@ -1,0 +1,184 @@
+// The checks of TLS and login that see several keys; see security.h.
+#include "config/security.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace kronika::config {
+namespace {
+
+std::unexpected<Error> Refuse(std::string_view key, std::string_view why) {
+  return Fail(ErrorCode::kInvalidArgument, fmt::format("{}: {}", key, why));
+}
+
+bool Has(const std::vector<std::string>& names, std::string_view name) {
+  return std::ranges::count(names, name) > 0;
+}
+
+bool Speaks(const Options& options, SecurityProtocol protocol) {
+  return std::ranges::any_of(options.listeners, [&](const auto& listener) {
+    return options.ProtocolOf(listener.name) == protocol;
+  });
+}
+
+Status Need(std::string_view key, const auto& value, std::string_view by) {
+  if (!value.empty()) return {};
+  return Refuse(key, fmt::format("is required by {}", by));
+}
+
+Status NeedListener(const Options& options, std::string_view key, std::string_view name) {
+  if (std::ranges::count(options.listeners, name, &metadata::Listener::name) > 0) return {};
+  return Refuse(key, fmt::format("there is no listener {}", name));
+}
+
+// A mistyped name would leave a listener without the protection that was meant for it.
+Status CheckNames(const Options& options) {
+  for (const auto& [name, protocol] : options.listener_protocols) {
+    if (name != Name(protocol)) KRONIKA_TRY(NeedListener(options, "listener_protocols", name));
+  }
+  for (const auto& name : options.allow_insecure_on) {
+    if (name != "peer" && name != "admin")
+      KRONIKA_TRY(NeedListener(options, "allow_insecure", name));
+  }
+  for (const auto& listener : options.listeners) {
+    const std::string& name = listener.name;
+    if (name.starts_with("SASL") && !ParseSecurityProtocol(name) &&
+        !options.listener_protocols.contains(name))
+      return Refuse("listener_protocols",
+                    fmt::format("name the protocol of listener {0}, such as {0}:SASL_SSL", name));
+  }
+  for (const auto& [name, auth] : options.tls_client_auth) {
+    if (!name.empty()) {
+      KRONIKA_TRY(NeedListener(options, "tls_client_auth", name));
+      if (!UsesTls(options.ProtocolOf(name)))
+        return Refuse("tls_client_auth", fmt::format("listener {} has no TLS", name));
+    } else if (auth == ClientAuth::kRequired && !Speaks(options, SecurityProtocol::kSsl)) {
+      return Refuse("tls_client_auth",
+                    "'required' alone holds for SSL listeners, and there is none; for a SASL_SSL "
+                    "listener write NAME:required");
+    }
+  }
+  return {};
+}
+
+Status NeedPair(const Options& options, std::string_view by) {
+  KRONIKA_TRY(Need("tls_certificate", options.tls_certificate,
+                   fmt::format("{}; `kronika cert create` makes one", by)));
+  return Need("tls_key", options.tls_key, by);
+}
+
+Status CheckTls(const Options& options) {
+  for (const auto& listener : options.listeners) {
+    if (UsesTls(options.ProtocolOf(listener.name)))
+      KRONIKA_TRY(NeedPair(options, "listener " + listener.name));
+    if (options.ClientAuthOf(listener.name) != ClientAuth::kNone)
+      KRONIKA_TRY(Need("tls_client_authority", options.tls_client_authority, "tls_client_auth"));
+  }
+  if (options.admin_tls) KRONIKA_TRY(NeedPair(options, "admin_tls"));
+  if (options.peer_tls == PeerTls::kOff) return {};
+  KRONIKA_TRY(Need("peer_tls_certificate", options.peer_tls_certificate,
+                   "peer_tls; `kronika cert create` makes one"));
+  KRONIKA_TRY(Need("peer_tls_key", options.peer_tls_key, "peer_tls"));
+  return Need("peer_tls_authority", options.peer_tls_authority, "peer_tls");
+}
+
+Status CheckSasl(Options& options) {
+  auto& mechanisms = options.sasl_mechanisms;
+  if (mechanisms.empty()) {
+    mechanisms = {"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"};
+    if (!options.oauth_keys.empty()) mechanisms.emplace_back("OAUTHBEARER");
+  }
+  if (Speaks(options, SecurityProtocol::kSaslPlaintext) && !Has(mechanisms, "SCRAM-SHA-256") &&
+      !Has(mechanisms, "SCRAM-SHA-512"))
+    return Refuse(
+        "sasl_mechanisms",
+        "a SASL_PLAINTEXT listener needs SCRAM; PLAIN and OAUTHBEARER are offered over TLS only");
+  if (!Has(mechanisms, "OAUTHBEARER")) return {};
+  KRONIKA_TRY(Need("oauth_keys", options.oauth_keys, "OAUTHBEARER"));
+  KRONIKA_TRY(Need("oauth_issuer", options.oauth_issuer, "OAUTHBEARER"));
+  KRONIKA_TRY(Need("oauth_audience", options.oauth_audience, "OAUTHBEARER"));
+  KRONIKA_TRY(Need("oauth_algorithms", options.oauth_algorithms, "OAUTHBEARER"));
+  return Need("oauth_principal_claim", options.oauth_principal_claim, "OAUTHBEARER");
+}
+
+struct Port {
+  std::string_view key;
+  std::string_view name;  // in allow_insecure
+  HostPort address;
+  bool encrypted = false;
+  bool login = false;
+  std::string_view advice;
+};
+
+Status CheckExposure(const Options& options, const Port& port) {
+  if (port.address.loopback() || (port.encrypted && port.login)) return {};
+  if (options.allow_insecure || Has(options.allow_insecure_on, port.name)) return {};
+  std::string_view missing = port.encrypted ? "login" : "encryption";
+  if (!port.encrypted && !port.login) missing = "encryption or login";
+  return Refuse(
+      port.key,
+      fmt::format("{} is reachable from other machines, without {}; {}. If that is meant, add {} "
+                  "to allow_insecure, or say 'allow_insecure: true' for all ports",
+                  port.address.Describe(), missing, port.advice, port.name));
+}
+
+Status CheckExposure(const Options& options) {
+  for (const auto& listener : options.listeners) {
+    const SecurityProtocol protocol = options.ProtocolOf(listener.name);
+    const bool certified = options.ClientAuthOf(listener.name) == ClientAuth::kRequired;
+    KRONIKA_TRY(CheckExposure(
+        options, {.key = "listeners",
+                  .name = listener.name,
+                  .address = listener.address,
+                  .encrypted = UsesTls(protocol),
+                  .login = UsesSasl(protocol) || certified,
+                  .advice = "SASL_SSL has both, as has SSL with 'tls_client_auth: required'"}));
+  }
+  const bool peers = options.peer_tls == PeerTls::kRequire;
+  KRONIKA_TRY(CheckExposure(options, {.key = "peer_listener",
+                                      .name = "peer",
+                                      .address = options.peer_listener,
+                                      .encrypted = peers,
+                                      .login = peers,
+                                      .advice = "'peer_tls: require' gives both"}));
+  return CheckExposure(options,
+                       {.key = "admin_listener",
+                        .name = "admin",
+                        .address = options.admin_listener,
+                        .encrypted = options.admin_tls,
+                        .login = options.admin_login == AdminLogin::kRequired,
+                        .advice = "'admin_tls: true' with 'admin_login: required' gives both"});
+}
+
+}  // namespace
+
+Status CheckSecurity(Options& options) {
+  KRONIKA_TRY(CheckNames(options));
+  KRONIKA_TRY(CheckTls(options));
+  KRONIKA_TRY(CheckSasl(options));
+  return CheckExposure(options);
+}
+
+SecurityProtocol Options::ProtocolOf(std::string_view listener) const {
+  const auto given = listener_protocols.find(listener);
+  if (given != listener_protocols.end()) return given->second;
+  return ParseSecurityProtocol(listener).value_or(SecurityProtocol::kPlaintext);
+}
+
+// As in Kafka, a SASL_SSL listener asks for certificates only when it is named (KIP-684).
+ClientAuth Options::ClientAuthOf(std::string_view listener) const {
+  auto given = tls_client_auth.find(listener);
+  if (given == tls_client_auth.end() && ProtocolOf(listener) == SecurityProtocol::kSsl)
+    given = tls_client_auth.find("");
+  return given == tls_client_auth.end() ? ClientAuth::kNone : given->second;
+}
+
+bool Options::HasSecurity() const {
+  return peer_tls != PeerTls::kOff || admin_tls || admin_login == AdminLogin::kRequired ||
+         !super_users.empty() || std::ranges::any_of(listeners, [this](const auto& listener) {
+           return ProtocolOf(listener.name) != SecurityProtocol::kPlaintext;
+         });
+}
+
+}  // namespace kronika::config

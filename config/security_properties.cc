@@ -1,0 +1,126 @@
+// See security_properties.h.
+#include "config/security_properties.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "config/parts.h"
+
+namespace kronika::config {
+namespace {
+
+constexpr std::string_view kOfListener = "listener.name.";
+constexpr std::string_view kUsualBuilder = "DefaultKafkaPrincipalBuilder";
+
+constexpr std::pair<std::string_view, std::string_view> kOfSasl[] = {
+    {"sasl.enabled.mechanisms", "sasl_mechanisms"},
+    {"sasl.oauthbearer.expected.audience", "oauth_audience"},
+    {"sasl.oauthbearer.expected.issuer", "oauth_issuer"},
+    {"sasl.oauthbearer.sub.claim.name", "oauth_principal_claim"}};
+
+// They decide who gets in, and here they hold for all listeners.
+constexpr std::string_view kNotByListener[] = {
+    "principal.builder.class",     "sasl.enabled.mechanisms",
+    "sasl.oauthbearer.expected.",  "sasl.oauthbearer.jwks.endpoint.url",
+    "ssl.principal.mapping.rules", "ssl.truststore."};
+
+class Translation {
+ public:
+  Translation(Properties& properties, const ListenerProtocols& listeners, ServerProperties& out)
+      : left_(properties), listeners_(listeners), out_(out) {}
+
+  Status Run() {
+    if (!Any(UsesTls) && !Any(UsesSasl)) return {};
+    if (const auto builder = Take("principal.builder.class");
+        !builder.empty() && !builder.ends_with(kUsualBuilder)) {
+      return Fail(ErrorCode::kUnsupported,
+                  "Java classes are not loaded; use ssl.principal.mapping.rules",
+                  "principal.builder.class");
+    }
+    Add("super_users", Take("super.users"));
+    if (Any(UsesTls)) TakeTls();
+    if (Any(UsesSasl)) TakeSasl();
+    for (const auto& [name, protocol] : listeners_) {
+      if (protocol != SecurityProtocol::kPlaintext) KRONIKA_TRY(TakeListener(name, protocol));
+    }
+    return {};
+  }
+
+ private:
+  bool Any(bool (*holds)(SecurityProtocol)) const {
+    return std::ranges::any_of(listeners_, holds, &ListenerProtocols::value_type::second);
+  }
+
+  std::string Take(std::string_view name) {
+    const auto node = left_.extract(std::string(name));
+    return node ? std::string(Trimmed(node.mapped())) : "";
+  }
+
+  void Add(std::string_view key, std::string_view value) {
+    if (value.empty()) return;
+    std::string& list = out_.options.values[std::string(key)];
+    list.append(list.empty() ? "" : ",").append(value);
+  }
+
+  // The path of a store in PEM form; empty if there is none.
+  std::string TakeStore(const std::string& store) {
+    std::string path = Take(store + ".location");
+    if (Take(store + ".type") == "PEM" || path.empty()) return path;
+    out_.ignored.push_back(
+        {store + ".location",
+         "only the type PEM is read; docs/encryption.md shows how to convert a store"});
+    return "";
+  }
+
+  void TakeTls() {
+    const std::string pair = TakeStore("ssl.keystore");
+    Add("tls_certificate", pair);
+    Add("tls_key", pair);
+    Add("tls_client_authority", TakeStore("ssl.truststore"));
+    Add("tls_principal_rules", Take("ssl.principal.mapping.rules"));
+    if (Any([](SecurityProtocol protocol) { return protocol == SecurityProtocol::kSsl; }))
+      Add("tls_client_auth", Take("ssl.client.auth"));
+  }
+
+  void TakeSasl() {
+    for (const auto& [name, key] : kOfSasl) Add(key, Take(name));
+    const std::string name = "sasl.oauthbearer.jwks.endpoint.url";
+    const std::string url = Take(name);
+    if (url.starts_with("file:")) {
+      Add("oauth_keys", url.substr(url.starts_with("file://") ? 7 : 5));
+    } else if (!url.empty()) {
+      out_.ignored.push_back(
+          {name, "the broker fetches nothing; save the keys and name them as file:PATH"});
+    }
+  }
+
+  Status TakeListener(const std::string& listener, SecurityProtocol protocol) {
+    Add("listener_protocols", fmt::format("{}:{}", listener, Name(protocol)));
+    const std::string prefix = fmt::format("{}{}.", InCapitals(kOfListener), listener);
+    for (const auto& [name, value] : Properties(left_)) {
+      if (!InCapitals(name).starts_with(prefix)) continue;
+      const std::string setting = name.substr(prefix.size());
+      if (setting == "ssl.client.auth" && UsesTls(protocol))
+        Add("tls_client_auth", fmt::format("{}:{}", listener, Take(name)));
+      if (std::ranges::any_of(kNotByListener, [&](auto part) { return setting.contains(part); }))
+        return Fail(ErrorCode::kUnsupported,
+                    "all listeners share this setting; write it without the listener's name", name);
+    }
+    return {};
+  }
+
+  Properties& left_;
+  const ListenerProtocols& listeners_;
+  ServerProperties& out_;
+};
+
+}  // namespace
+
+Result<Properties> TakeSecurityProperties(Properties properties, const ListenerProtocols& listeners,
+                                          ServerProperties& out) {
+  KRONIKA_TRY(Translation(properties, listeners, out).Run());
+  return properties;
+}
+
+}  // namespace kronika::config
