@@ -3,6 +3,8 @@
 
 #include "base/crypto_pool.h"
 #include "base/precise_clock.h"
+#include "broker/login/logins.h"
+#include "broker/metrics/login_metrics.h"
 #include "broker/metrics/process_metrics.h"
 #include "broker/metrics/request_metrics.h"
 #include "broker/metrics/tls_metrics.h"
@@ -74,6 +76,10 @@ Server::Server(Place place, ServerOptions options)
   if (place.tls != nullptr) ReportOn(*place.tls);
 }
 
+Server::~Server() {
+  Stop();
+}
+
 Result<std::unique_ptr<Server>> Server::Open(Place place, ServerOptions options) {
   std::unique_ptr<Server> server(new Server(place, std::move(options)));
   auto http = admin::HttpServer::Open({.io = &place.loop->context(), .loop = place.loop},
@@ -107,7 +113,13 @@ Result<std::unique_ptr<Server>> Server::Open(Place place, ServerOptions options)
 
 Status Server::Serve(const Services& services) {
   dispatcher_ = std::make_unique<Dispatcher>(services);
-  for (auto& listener : listeners_) KRONIKA_TRY(listener->Serve(*dispatcher_));
+  logins_ = std::make_unique<Logins>(Realm{.services = dispatcher_->services(),
+                                           .threads = place_.crypto,
+                                           .key_file = place_.oauth_keys,
+                                           .mechanisms = options_.sasl_mechanisms,
+                                           .super_users = options_.super_users},
+                                     *dispatcher_);
+  for (auto& listener : listeners_) KRONIKA_TRY(listener->Serve(*logins_));
   return {};
 }
 
@@ -180,6 +192,7 @@ void Server::Collect(admin::MetricsText& out) const {
   for (const auto& collect : collectors_) collect(out);
   CollectProcess(out, started_ms_);
   if (dispatcher_ == nullptr) return;
+  CollectLogins(out, logins_->realm());
   CollectRequestTimes(out, times_);
   CollectRequestErrors(out, dispatcher_->errors());
   CollectTopicTraffic(out, dispatcher_->traffic(), *dispatcher_->services().metadata->Image());

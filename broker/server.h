@@ -20,12 +20,17 @@
 
 namespace kronika::broker {
 
+class KeyFile;
+class Logins;
+
 struct ServerOptions {
   std::vector<net::ListenerOptions> listeners;
   net::RequestMemoryOptions memory;        // of all listeners
   std::size_t connections_max = SIZE_MAX;  // of all listeners: what descriptors are left for
   admin::HttpServerOptions admin;
   net::NewcomerLimits newcomers = {};
+  std::vector<std::string> sasl_mechanisms = {};
+  std::vector<std::string> super_users = {};
 };
 
 class Server {
@@ -38,12 +43,13 @@ class Server {
     const admin::Source* source = nullptr;
     CryptoPool* crypto = nullptr;      // needed with TLS or login
     const TlsReloader* tls = nullptr;  // of listeners and admin port; none: neither has TLS
+    const KeyFile* oauth_keys = nullptr;
   };
 
   // Opens the admin port and takes the listeners' ports. kAlreadyExists: a port is in use;
   // kInvalidArgument; kIo.
   static Result<std::unique_ptr<Server>> Open(Place place, ServerOptions options);
-  ~Server() { Stop(); }
+  ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
@@ -80,6 +86,7 @@ class Server {
   std::vector<std::function<void(admin::MetricsText&)>> collectors_;
   std::unique_ptr<admin::HttpServer> http_;
   std::unique_ptr<Dispatcher> dispatcher_;
+  std::unique_ptr<Logins> logins_;
   std::shared_ptr<net::RequestMemory> memory_;
   std::vector<std::unique_ptr<net::Listener>> listeners_;
 };

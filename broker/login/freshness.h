@@ -3,15 +3,13 @@
 
 #include <optional>
 
-#include "base/loop.h"
+#include "broker/cluster/freshness.h"
 
 namespace kronika::broker {
 
-inline constexpr std::chrono::seconds kMetadataAgeMax{30};
-
 // `age` is Broker::MetadataAge(): nothing until the image has caught up once since the start.
 inline bool IsFreshEnough(std::optional<Duration> age) {
-  return age.has_value() && *age <= kMetadataAgeMax;
+  return age.has_value() && *age < Freshness::kAgeMax;
 }
 
 }  // namespace kronika::broker

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <set>
 
+#include "broker/login/key_file.h"
 #include "cmd/kronika/build_info.h"
 #include "cmd/kronika/command.h"
 #include "cmd/kronika/node_file.h"
@@ -22,6 +23,10 @@ constexpr Duration kHandOverMax = std::chrono::seconds(5);
 constexpr Duration kStopMax = std::chrono::seconds(5);
 constexpr Duration kReadyInterval = std::chrono::milliseconds(20);
 
+constexpr broker::admin::MetricFamily kLinesDropped{
+    "kronika_log_lines_dropped_total", broker::admin::MetricType::kCounter,
+    "Log lines dropped because the log's file or pipe was too slow."};
+
 broker::ServerOptions ServerOptionsOf(const config::Options& options,
                                       const metadata::BrokerSettings& settings,
                                       std::size_t connections_max, web::Console& console) {
@@ -29,6 +34,8 @@ broker::ServerOptions ServerOptionsOf(const config::Options& options,
       .memory = {.bytes_max = static_cast<std::size_t>(settings.request_memory_bytes_max)},
       .connections_max = connections_max,
       .admin = {.host = options.admin_listener.host, .port = options.admin_listener.port}};
+  out.sasl_mechanisms = options.sasl_mechanisms;
+  out.super_users = options.super_users;
   out.newcomers = {.time_max = std::chrono::seconds(options.login_timeout_seconds),
                    .per_host_max = options.logins_per_address,
                    .rate_per_host_max = options.login_rate_per_address};
@@ -149,6 +156,7 @@ int Daemon::Run(Signals& signals) {
 // cause.
 Status Daemon::Open() {
   KRONIKA_TRY(OpenClientTls());
+  KRONIKA_TRY(OpenOauthKeys());
   auto directory = DataDirectory::Open(options_, process_nonce_, loop_, *log_);
   if (!directory) return std::unexpected(std::move(directory).error());
   directory_ = std::move(*directory);
@@ -158,11 +166,14 @@ Status Daemon::Open() {
                             .log = log_.get(),
                             .source = &source_,
                             .crypto = &crypto_,
-                            .tls = client_tls_.get()},
+                            .tls = client_tls_.get(),
+                            .oauth_keys = oauth_keys_.get()},
                            ServerOptionsOf(options_, settings_, descriptors_.clients, console_));
   if (!server) return std::unexpected(std::move(server).error());
   server_ = std::move(*server);
   source_.Attach(server_.get());
+  server_->AlsoCollect(
+      [this](auto& out) { out.Single(kLinesDropped, static_cast<double>(log_->dropped())); });
   const auto peer_address = OwnPeerAddress(options_, directory_->identity);
   if (!peer_address) return std::unexpected(peer_address.error());
   KRONIKA_TRY(OpenPeers());
@@ -188,6 +199,18 @@ Status Daemon::OpenClientTls() {
     log_->Warn("listener {} is advertised as {}, which {} does not name; clients will refuse it",
                listener.name, listener.address.host, options_.tls_certificate);
   }
+  return {};
+}
+
+Status Daemon::OpenOauthKeys() {
+  if (options_.oauth_keys.empty()) return {};
+  auto keys = broker::KeyFile::Open(loop_, *log_, options_.oauth_keys,
+                                    {.issuer = options_.oauth_issuer,
+                                     .audience = options_.oauth_audience,
+                                     .algorithms = options_.oauth_algorithms,
+                                     .principal_claim = options_.oauth_principal_claim});
+  if (!keys) return std::unexpected(std::move(keys).error());
+  oauth_keys_ = std::move(*keys);
   return {};
 }
 
@@ -241,7 +264,9 @@ void Daemon::OnStarted(Status started) {
 // that believed it would fail records instead of asking another broker.
 void Daemon::ServeWhenReady() {
   if (stopping_) return;
-  if (!broker_->NotReadyReason().empty()) {
+  // Rights may have been switched on while this broker was away (safety rule C12).
+  const bool behind = options_.HasSecurity() && !broker_->MetadataIsFresh();
+  if (behind || !broker_->NotReadyReason().empty()) {
     loop_.RunAfter(kReadyInterval, [this] { ServeWhenReady(); });
     return;
   }

@@ -44,6 +44,7 @@ class Daemon {
  private:
   Status Open();
   Status OpenClientTls();
+  Status OpenOauthKeys();
   Status OpenPeers();
   void MakeBroker(const HostPort& peer_address);
   WorkerPool* Writers() { return options_.workers > 1 ? &writers_ : nullptr; }
@@ -63,6 +64,7 @@ class Daemon {
   AsioLoop loop_;
   WorkerPool writers_;  // the workers beside the loop
   CryptoPool crypto_{loop_};
+  std::shared_ptr<broker::KeyFile> oauth_keys_;
   std::unique_ptr<TlsReloader> client_tls_;  // none: no listener has TLS, nor has the admin port
   SeededRng rng_;
   const std::uint64_t process_nonce_;
