@@ -17,6 +17,7 @@ import lint_cpp  # noqa: E402
 import lint_python  # noqa: E402
 import look  # noqa: E402
 import planted  # noqa: E402
+import secrecy  # noqa: E402
 import sizes  # noqa: E402
 import switches  # noqa: E402
 import words  # noqa: E402
@@ -51,6 +52,21 @@ class Files(TreeTest):
         self.write("base/a.h", "")
         self.write("build/dev/b.h", "")
         self.assertEqual(["base/a.h"], Tree(self.root).names)
+
+
+class Secrecy(TreeTest):
+    def test_clean(self):
+        self.assertEqual([], self.problems(secrecy, broker__a_cc="if (proof == expected) { Send(key.Reveal()); }"))
+
+    def test_revealed_bytes_are_not_compared(self):
+        for code in ("a.Reveal() == b", "b != ToBase64(a.Reveal())", "std::memcmp(b,\n a.Reveal().data(), 32)"):
+            self.assert_one(self.problems(secrecy, broker__a_cc=code), "the time of this comparison")
+
+    def test_revealed_bytes_are_not_logged(self):
+        self.assert_one(self.problems(secrecy, broker__a_cc='log.Debug("got {}", a.Reveal());'), "a secret in a log line")
+
+    def test_equality_is_openssls(self):
+        self.assert_one(self.problems(secrecy, base__secret_cc="bool Secret::operator==(X o) { return a == o.a; }"), "CRYPTO_memcmp")
 
 
 class Arrows(TreeTest):

@@ -1,0 +1,106 @@
+// The pure parts of SASL. Signed tokens are in tests/clients/test_login_tokens.py.
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include "base/base64.h"
+#include "broker/login/scram_server.h"
+#include "broker/login/token_check.h"
+
+namespace kronika::broker {
+namespace {
+
+using namespace std::string_view_literals;
+
+template <class T>
+concept Streams = requires(std::ostream& out, T value) { out << value; };
+static_assert(!fmt::is_formattable<Secret>::value && !Streams<Secret>);
+static_assert(!std::is_constructible_v<std::string_view, Secret>);
+
+constexpr auto kSha256 = ScramMechanism::kSha256;
+
+TEST(Scram, TheExampleOfRfc7677) {
+  const std::string salt = FromBase64("W22ZaJ0SNY7soEsUEjb6gQ==").value();
+  const auto verifier =
+      MakeVerifier(kSha256, SaltPassword(kSha256, Secret("pencil"), salt, 4096), salt, 4096);
+  const std::string own = "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
+  const ScramServer server(ParseScramFirst("n,,n=user,r=rOprNGfwEbeRWgbNEkqO").value(), verifier,
+                           own);
+  const auto last = server.Finish("c=biws,r=rOprNGfwEbeRWgbNEkqO" + own +
+                                  ",p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=");
+  EXPECT_EQ(last.value_or(""), "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=");
+  EXPECT_TRUE(MatchesPassword(verifier, Secret("pencil")));
+  EXPECT_FALSE(MatchesPassword(verifier, Secret("pencils")));
+  EXPECT_FALSE(MatchesPassword(verifier, Secret()));
+}
+
+// CVE-2024-56128.
+TEST(Scram, ARightProofNeedsTheRightNonceAndHeader) {
+  const Secret salted("salted");
+  const ScramServer server(ParseScramFirst("n,,n=u,r=abc").value(),
+                           MakeVerifier(kSha256, salted, "salt", 4096), "OWN");
+  const auto passes = [&](const std::string& front) {
+    const auto proof =
+        ClientProof(kSha256, salted, "n=u,r=abc," + server.Challenge() + "," + front);
+    return server.Finish(front + ",p=" + ToBase64(proof.Reveal())).has_value();
+  };
+  for (const char* good : {"c=biws,r=abcOWN", "c=biws,r=abcabcOWN", "c=biws,r=abcOWN,x=1"})
+    EXPECT_TRUE(passes(good)) << good;
+  for (const char* bad : {"c=biws,r=abc", "c=biws,r=OWN", "c=biws,r=xabcOWN", "c=biws,r=abcOWNx",
+                          "c=eSws,r=abcOWN", "c=,r=abcOWN", "r=abcOWN", "c=biws,r=abcOWN,m=1"}) {
+    EXPECT_FALSE(passes(bad)) << bad;
+  }
+  EXPECT_FALSE(server.Finish("c=biws,r=abcOWN,p=AAAA"));
+}
+
+TEST(Scram, FirstMessages) {
+  const auto first = ParseScramFirst("y,a=b=3D,n=a=2C=3D2C,r=x=,other=1").value();
+  EXPECT_EQ(first.user, "a,=2C");
+  EXPECT_EQ(first.act_as, "b=");
+  EXPECT_EQ(first.nonce, "x=");
+  for (const auto bad :
+       {""sv, "n,"sv, "n,,"sv, "p=tls-unique,,n=u,r=x"sv, "n,a=,n=u,r=x"sv, "n,,m=1,n=u,r=x"sv,
+        "n,,n=,r=x"sv, "n,,n=u=,r=x"sv, "n,,n=u\0,r=x"sv, "n,,n=\xff,r=x"sv, "n,,n=u"sv,
+        "n,,n=u,r="sv, "n,,n=u,r=x y"sv, "n,,n=u,r=x,"sv, "n,,n=u,r=x,tokenauth=true"sv}) {
+    EXPECT_FALSE(ParseScramFirst(bad)) << bad;
+  }
+}
+
+TEST(Base64, HasOneSpelling) {
+  for (const auto bytes : {""sv, "a"sv, "a\0"sv, "\xff\xfe\0"sv})
+    EXPECT_EQ(FromBase64(ToBase64(bytes)), bytes);
+  for (const char* bad : {"YQ", "YR==", "====", "Y=Q=", "    YQ==", "YQ==YQ==", "-_-_"})
+    EXPECT_FALSE(FromBase64(bad)) << bad;
+}
+
+TEST(Plain, NeedsThreeParts) {
+  EXPECT_EQ(ParsePlain("\0u\0p"sv).value().password, Secret("p"));
+  for (const auto bad : {""sv, "u\0p"sv, "\0\0p"sv, "\0u\0"sv, "\0u\0p\0"sv, "\0\xff\0p"sv})
+    EXPECT_FALSE(ParsePlain(bad)) << bad;
+}
+
+TEST(Bearer, NeedsOneToken) {
+  EXPECT_EQ(ParseBearer("n,,\1host=h\1auth=bEARER  t\1\1").value().token, Secret("t"));
+  for (const char* bad :
+       {"\1", "n,,\1\1", "n,,\1\1\1", "n,,\1auth=Bearer \1\1", "n,,\1x=y\1\1",
+        "n,,\1auth=Basic t\1\1", "n,,\1auth=Bearer t\1", "n,,\1auth=Bearer t\1auth=Bearer u\1\1"}) {
+    EXPECT_FALSE(ParseBearer(bad)) << bad;
+  }
+}
+
+TEST(Claims, TimesAndNamesAtTheirBounds) {
+  const auto check = [](const std::string& more) {
+    return CheckClaims(R"({"iss":"i","aud":"a","sub":"s",)" + more + "}",
+                       {.issuer = "i", .audience = "a", .principal_claim = "azp"}, 100'000);
+  };
+  EXPECT_EQ(check(R"("azp":"u","exp":100.5,"nbf":130)").value().expires_ms, 100'500);
+  EXPECT_EQ(check(R"("azp":"u","exp":1e300)").value().user, "u");
+  for (const char* bad :
+       {R"("azp":"u","exp":100)", R"("azp":"u","exp":"200")", R"("azp":"u","exp":200,"nbf":131)",
+        R"("azp":"u","exp":200,"nbf":"0")", R"("azp":"u","exp":1,"exp":200)", R"("exp":200)",
+        R"("azp":"root\u0000x","exp":200)", R"("azp":["u"],"exp":200)"}) {
+    EXPECT_FALSE(check(bad)) << bad;
+  }
+}
+
+}  // namespace
+}  // namespace kronika::broker
