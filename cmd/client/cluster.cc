@@ -42,6 +42,18 @@ ClusterInfo InfoOf(const kafka::MetadataResponse& from) {
   return info;
 }
 
+bool LacksRight(KafkaError error) {
+  return error == KafkaError::kTopicAuthorizationFailed ||
+         error == KafkaError::kGroupAuthorizationFailed ||
+         error == KafkaError::kClusterAuthorizationFailed ||
+         error == KafkaError::kTransactionalIdAuthorizationFailed;
+}
+
+Result<Connection> Connect(const ClientOptions& options, const HostPort& address, Moment deadline) {
+  if (options.relay) return Connection::Through(options.relay, address, deadline);
+  return Connection::Open(address, deadline, options.security);
+}
+
 bool AllLed(const TopicInfo& topic) {
   return topic.error == KafkaError::kNone && !topic.partitions.empty() &&
          std::ranges::all_of(topic.partitions, [](const auto& each) { return each.leader >= 0; });
@@ -62,6 +74,11 @@ Error FromKafka(KafkaError error, std::string where, std::string_view detail) {
   if (error == KafkaError::kNotLeaderOrFollower) code = ErrorCode::kNotLeader;
   std::string text = std::string(kafka::Name(error)) + ": ";
   text += detail.empty() ? kafka::Text(error) : detail;
+  if (LacksRight(error)) {
+    code = ErrorCode::kDenied;
+    if (text.ends_with('.')) text.pop_back();
+    text += "; the broker's log names the missing right, and `kronika acl add` grants it";
+  }
   if (!kafka::IsKnown(static_cast<std::int16_t>(error))) {
     text += " (code " + std::to_string(static_cast<std::int16_t>(error)) + ")";
   }
@@ -112,7 +129,7 @@ Result<TopicInfo> Cluster::AwaitLeaders(const std::string& topic, Moment deadlin
   for (MissingTopic missing(options_.missing_patience);;) {
     auto info = DescribeTopic(topic);
     if (info && AllLed(*info)) return info;
-    if (!info && missing.Believed(info.error())) return info;
+    if (IsDenied(info) || (!info && missing.Believed(info.error()))) return info;
     Error why = info ? Error{ErrorCode::kTimedOut,
                              "not every partition has a leader; `kronika cluster health` names "
                              "them",
@@ -132,7 +149,7 @@ Result<Connection*> Cluster::To(std::int32_t broker) {
     return Fail(ErrorCode::kUnavailable, "the cluster does not name this broker at present",
                 "broker " + std::to_string(broker));
   }
-  auto made = Connection::Open(known->second.address, Now() + options_.metadata_timeout);
+  auto made = Connect(options_, known->second.address, Now() + options_.metadata_timeout);
   if (!made) return std::unexpected(std::move(made).error());
   auto& place = connections_[broker];
   place = std::make_unique<Connection>(std::move(*made));
@@ -161,7 +178,7 @@ std::vector<HostPort> Cluster::Candidates() const {
 Result<Connection*> Cluster::AnyAt(const HostPort& address, Moment deadline) {
   if (any_ && any_->address() == address) return &*any_;
   any_.reset();
-  auto made = Connection::Open(address, deadline);
+  auto made = Connect(options_, address, deadline);
   if (!made) return std::unexpected(std::move(made).error());
   any_.emplace(std::move(*made));
   std::erase(silent_, address);

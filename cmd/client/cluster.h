@@ -26,6 +26,8 @@ struct ClientOptions {
   Milliseconds missing_patience{1'000};  // until a topic that brokers do not name is believed gone
   // Told before each pause, and while answers are due, why a call still waits; may be empty.
   std::function<void(const Error&)> waits;
+  Security security = {};
+  Relay relay = {};  // if set, it carries every request
 };
 
 // Brokers learn of a new topic one after the other: that one does not name it is believed once it
@@ -76,8 +78,14 @@ struct ClusterInfo {
   std::vector<TopicInfo> topics;    // by name
 };
 
-// An error of the cluster as ours: code, Kafka's name, its meaning.
+// An error of the cluster as ours: code, Kafka's name, its meaning. kDenied for a missing right.
 Error FromKafka(kafka::KafkaError error, std::string where, std::string_view detail = {});
+
+// A login or a right is missing: asking again does not help.
+template <class T>
+bool IsDenied(const Result<T>& result) {
+  return !result && result.error().code == ErrorCode::kDenied;
+}
 
 class Cluster {
  public:
@@ -107,7 +115,7 @@ class Cluster {
   void Drop(std::int32_t broker) { connections_.erase(broker); }
   const std::map<std::int32_t, BrokerInfo>& brokers() const { return brokers_; }
 
-  // Asks brokers in turn until one answers.
+  // Asks brokers in turn until one answers. A refusal tells more than another broker's silence.
   template <class Request>
   Result<typename Request::Response> CallAny(const Request& request, Milliseconds timeout) {
     Error last{ErrorCode::kUnavailable, "no broker is known"};
@@ -119,7 +127,7 @@ class Cluster {
         if (answer) return answer;
         connection = std::unexpected(std::move(answer).error());
       }
-      last = std::move(connection).error();
+      if (last.code != ErrorCode::kDenied) last = std::move(connection).error();
       GiveUpOn(address);
     }
     return std::unexpected(std::move(last));

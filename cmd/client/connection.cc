@@ -14,10 +14,9 @@ std::string Describe(kafka::VersionRange range) {
 
 }  // namespace
 
-Result<Connection> Connection::Open(const HostPort& address, Moment deadline) {
-  auto socket = Socket::Connect(address, deadline);
-  if (!socket) return std::unexpected(std::move(socket).error());
-  Connection made(address, std::move(*socket));
+Result<Connection> Connection::Through(Relay relay, const HostPort& address, Moment deadline) {
+  Connection made(address, Socket(), {});
+  made.relay_ = std::move(relay);
   KRONIKA_TRY(made.AgreeOnVersions(deadline));
   return made;
 }
@@ -60,6 +59,14 @@ Result<std::int16_t> Connection::VersionOf(kafka::ApiKey key, kafka::VersionRang
 }
 
 Status Connection::SendFrame(Slices frame, Sent sent, Moment deadline, bool expects_answer) {
+  if (relay_) {
+    auto answer = relay_(address_, std::move(frame), deadline);
+    if (!answer) return std::unexpected(At(std::move(answer).error()));
+    sent.relayed_answer = std::move(*answer);
+    if (expects_answer) outstanding_.push_back(sent);
+    return {};
+  }
+  if (login_is_due() && outstanding_.empty()) KRONIKA_TRY(RenewSession(deadline));
   Slice size = Slice::Allocate(4);
   StoreBe(size.mutable_bytes().data(), static_cast<std::int32_t>(TotalSize(frame)));
   frame.insert(frame.begin(), std::move(size));
@@ -70,14 +77,10 @@ Status Connection::SendFrame(Slices frame, Sent sent, Moment deadline, bool expe
   return {};
 }
 
-Result<Slice> Connection::ReceiveBody(Moment deadline) {
-  if (outstanding_.empty()) {
-    return std::unexpected(At({ErrorCode::kInvalidArgument, "no answer is due"}));
-  }
-  const Sent sent = outstanding_.front();
+Result<Slice> Connection::ReadFrame(kafka::ApiKey api, Moment deadline) {
   Slice head = Slice::Allocate(4);
   if (auto status = socket_.Read(head.mutable_bytes(), deadline); !status) {
-    return std::unexpected(At(std::move(status).error()));
+    return std::unexpected(WhyBroken(std::move(status).error(), api, deadline));
   }
   const auto size = LoadBe<std::int32_t>(head.data());
   if (size < 4 || size > kResponseBytesMax) {
@@ -88,12 +91,23 @@ Result<Slice> Connection::ReceiveBody(Moment deadline) {
   if (auto status = socket_.Read(frame.mutable_bytes(), deadline); !status) {
     return std::unexpected(At(std::move(status).error()));
   }
-  auto split = kafka::SplitResponse(std::move(frame), kafka::GetApi(sent.api), sent.version);
+  return frame;
+}
+
+Result<Slice> Connection::ReceiveBody(Moment deadline) {
+  if (outstanding_.empty()) {
+    return std::unexpected(At({ErrorCode::kInvalidArgument, "no answer is due"}));
+  }
+  const Sent sent = outstanding_.front();
+  auto frame = relay_ ? Result<Slice>(sent.relayed_answer) : ReadFrame(sent.api, deadline);
+  if (!frame) return frame;
+  auto split = kafka::SplitResponse(std::move(*frame), kafka::GetApi(sent.api), sent.version);
   if (!split) return std::unexpected(At(std::move(split).error()));
   if (split->header.correlation_id != sent.correlation_id) {
     return std::unexpected(At({ErrorCode::kCorruption, "an answer to another request came"}));
   }
   outstanding_.pop_front();
+  if (sent.api != kafka::ApiKey::kApiVersions) admitted_ = true;
   return std::move(split->body);
 }
 

@@ -8,10 +8,12 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <string>
 
 #include "base/host_port.h"
+#include "cmd/client/security.h"
 #include "cmd/client/socket.h"
 #include "proto/kafka/api_versions.h"
 #include "proto/kafka/frame.h"
@@ -22,14 +24,27 @@ inline constexpr std::string_view kClientId = "kronika-cli";
 // A larger answer is not believed.
 inline constexpr std::int32_t kResponseBytesMax = 256 << 20;
 
+// Carries a request to a broker in the place of a socket, and waits for the answer. Both frames lack
+// their size field.
+using Relay = std::function<Result<Slice>(const HostPort& broker, Slices request, Moment deadline)>;
+
 class Connection {
  public:
-  // Connects and asks which versions the broker speaks.
-  static Result<Connection> Open(const HostPort& address, Moment deadline);
+  // Connects, asks which versions the broker speaks, and logs in. kDenied: `security` does not fit
+  // the listener, or is refused. A missing login shows only in the first answer.
+  static Result<Connection> Open(const HostPort& address, Moment deadline,
+                                 const Security& security = {});
+  // Without socket, TLS or login, and so without a descriptor.
+  static Result<Connection> Through(Relay relay, const HostPort& address, Moment deadline);
 
   const HostPort& address() const { return address_; }
   int descriptor() const { return socket_.descriptor(); }
   std::size_t outstanding() const { return outstanding_.size(); }
+  // An answer has begun that the descriptor does not show.
+  bool has_input() const { return socket_.has_input(); }
+  // The session ends soon. Send() renews it if no answer is due, so a caller that keeps several
+  // requests on their way lets them drain.
+  bool login_is_due() const { return login_again_at_ && Now() >= *login_again_at_; }
 
   // The highest version of `api` in `wanted` that both sides speak. kUnsupported names both ranges.
   Result<std::int16_t> VersionOf(kafka::ApiKey api, kafka::VersionRange wanted) const;
@@ -66,16 +81,28 @@ class Connection {
     kafka::ApiKey api{};
     std::int16_t version = 0;
     std::int32_t correlation_id = 0;
+    Slice relayed_answer = {};
   };
-  Connection(HostPort address, Socket socket)
-      : address_(std::move(address)), socket_(std::move(socket)) {}
+  Connection(HostPort address, Socket socket, Security security)
+      : address_(std::move(address)), socket_(std::move(socket)), security_(std::move(security)) {}
+  Status Greet(Moment deadline);
+  Status BeginSession(Moment deadline);
+  Status RenewSession(Moment deadline);
+  std::optional<Error> FindWrongEncryption(Moment deadline) const;
+  std::optional<Error> FindMissingLogin(Moment deadline) const;
+  Error WhyBroken(Error error, kafka::ApiKey api, Moment deadline) const;
   Status AgreeOnVersions(Moment deadline);
   Status SendFrame(Slices frame, Sent sent, Moment deadline, bool expects_answer);
+  Result<Slice> ReadFrame(kafka::ApiKey api, Moment deadline);
   Result<Slice> ReceiveBody(Moment deadline);
   Error At(Error error) const;
 
   HostPort address_;
   Socket socket_;
+  Relay relay_;
+  Security security_;
+  std::optional<Moment> login_again_at_;
+  bool admitted_ = false;  // a request other than ApiVersions was answered
   std::int32_t correlation_ = 0;
   std::deque<Sent> outstanding_;
   std::map<std::int16_t, kafka::VersionRange> versions_;

@@ -38,6 +38,7 @@ class Coordinator {
       if (!broken && !HealedByLookingAgain(error_of(*answer))) return answer;
       if (broken && answer.error().code == ErrorCode::kUnsupported) return answer;
       Forget(broken);
+      if (IsDenied(answer)) return answer;
       if (Left(deadline) == Milliseconds(0)) {
         if (broken) return answer;
         return std::unexpected(FromKafka(error_of(*answer), "consumer group " + group_));

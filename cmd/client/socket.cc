@@ -16,8 +16,14 @@
 #include <memory>
 #include <utility>
 
+#include "cmd/client/tls_client.h"
+
 namespace kronika::client {
 namespace {
+
+constexpr std::size_t kTlsRecordBytes = 16 << 10;
+// Encrypted at a time: it stays in the processor's cache until it is sent.
+constexpr std::size_t kTlsChunkBytes = 128 << 10;
 
 int TimeoutOf(Moment deadline) {
   return static_cast<int>(std::min<std::int64_t>(Left(deadline).count(), 3'600'000));
@@ -69,10 +75,16 @@ Result<Socket> Socket::Connect(const HostPort& address, Moment deadline) {
               std::string("no connection: ") + std::strerror(error), address.Describe());
 }
 
-Socket::Socket(Socket&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
+Socket::Socket() = default;
+
+Socket::Socket(int descriptor) : descriptor_(descriptor) {}
+
+Socket::Socket(Socket&& other) noexcept
+    : descriptor_(std::exchange(other.descriptor_, -1)), tls_(std::move(other.tls_)) {}
 
 Socket& Socket::operator=(Socket&& other) noexcept {
   std::swap(descriptor_, other.descriptor_);
+  std::swap(tls_, other.tls_);
   return *this;
 }
 
@@ -90,7 +102,60 @@ Status Socket::Await(short events, Moment deadline) const {
   }
 }
 
+Status Socket::StartTls(const TlsClient& tls, const std::string& host, Moment deadline) {
+  tls_ = std::make_unique<TlsChannel>(tls, host, descriptor_);
+  for (;;) {
+    const auto done = tls_->Handshake();
+    Status sent = WritePlain({tls_->TakeOutput()}, deadline);  // after a failure, the alert
+    if (!done) return std::unexpected(done.error());
+    if (*done || !sent) return sent;
+    KRONIKA_TRY(Await(POLLIN, deadline));
+  }
+}
+
+bool Socket::has_input() const {
+  return tls_ && tls_->has_input();
+}
+
 Status Socket::Write(const Slices& slices, Moment deadline) {
+  if (!tls_) return WritePlain(slices, deadline);
+  const bool one_record = TotalSize(slices) <= kTlsRecordBytes;
+  Status written = WriteEncrypted(one_record ? Slices{Flatten(slices)} : slices, deadline);
+  if (written) return written;
+  // A server that refused our certificate has said so before it closed.
+  std::byte next{};
+  const auto said = tls_->Read({&next, 1});
+  if (!said && said.error().code == ErrorCode::kDenied) return std::unexpected(said.error());
+  return written;
+}
+
+Status Socket::WriteEncrypted(const Slices& slices, Moment deadline) {
+  std::size_t room = kTlsChunkBytes;
+  for (const auto& slice : slices) {
+    for (Bytes left = slice.bytes(); !left.empty();) {
+      const std::size_t size = std::min(left.size(), room);
+      KRONIKA_TRY(tls_->Write(left.first(size)));
+      left = left.subspan(size);
+      room -= size;
+      if (room > 0) continue;
+      KRONIKA_TRY(WritePlain({tls_->TakeOutput()}, deadline));
+      room = kTlsChunkBytes;
+    }
+  }
+  return WritePlain({tls_->TakeOutput()}, deadline);
+}
+
+Status Socket::ReadEncrypted(MutableBytes to, Moment deadline) {
+  while (!to.empty()) {
+    const auto got = tls_->Read(to);
+    if (!got) return std::unexpected(got.error());
+    if (*got == 0) KRONIKA_TRY(Await(POLLIN, deadline));
+    to = to.subspan(*got);
+  }
+  return {};
+}
+
+Status Socket::WritePlain(const Slices& slices, Moment deadline) {
   std::vector<iovec> parts;
   for (const auto& slice : slices) {
     if (!slice.empty()) parts.push_back({const_cast<std::byte*>(slice.data()), slice.size()});
@@ -117,6 +182,7 @@ Status Socket::Write(const Slices& slices, Moment deadline) {
 }
 
 Status Socket::Read(MutableBytes to, Moment deadline) {
+  if (tls_) return ReadEncrypted(to, deadline);
   while (!to.empty()) {
     const ssize_t got = recv(descriptor_, to.data(), to.size(), 0);
     if (got > 0) {

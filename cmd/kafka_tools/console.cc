@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 #include <algorithm>
 #include "cmd/kafka_tools/java_text.h"
+#include "cmd/kronika/client_properties.h"
 #include "cmd/kronika/output.h"
 #include "cmd/kronika/wait_notice.h"
 #include "proto/kafka/metadata.h"
@@ -14,7 +15,7 @@ Result<ToolProperties> ToolProperties::Read(const Arguments& arguments, std::str
                                             std::string_view pairs) {
   ToolProperties out;
   if (arguments.Has(file)) {
-    auto read = config::ReadProperties(arguments.Text(file));
+    auto read = ReadClientProperties(arguments.Text(file));
     if (!read) return std::unexpected(read.error());
     out.left_ = std::move(*read);
   }
@@ -69,8 +70,7 @@ void ToolProperties::Refuse(std::string_view name, std::string_view why) {
 Result<client::ClientOptions> ToolProperties::TakeClientOptions(const Arguments& arguments) {
   auto options = ReadServerOptions(arguments, left_);
   if (!options) return options;
-  for (const char* name : {"bootstrap.servers", "security.protocol", "request.timeout.ms"})
-    left_.erase(name);
+  for (const char* name : {"bootstrap.servers", "request.timeout.ms"}) left_.erase(name);
   Refuse("interceptor.classes", kNoJavaClasses);
   options->retry_pause = TakeTime("retry.backoff.ms", options->retry_pause.count());
   options->waits = WaitNotice();

@@ -10,6 +10,7 @@
 #include "cmd/kafka_tools/tool_words.h"
 #include "cmd/kronika/build_info.h"
 #include "cmd/kronika/client_arguments.h"
+#include "cmd/kronika/client_properties.h"
 #include "cmd/kronika/output.h"
 
 namespace kronika::cmd {
@@ -48,11 +49,11 @@ void PrintUsage(const Tool& tool, std::string_view text) {
 }
 
 // The client's properties that Kafka's tools are given, as far as there is something to set.
-Status TakeProperties(const config::Properties& properties, client::ClientOptions& options) {
+Status TakeProperties(config::Properties& properties, client::ClientOptions& options) {
+  auto security = TakeSecurity(properties);
+  if (!security) return std::unexpected(std::move(security).error());
+  options.security = std::move(*security);
   for (const auto& [name, value] : properties) {
-    if (name == "security.protocol" && value != "PLAINTEXT") {
-      return Fail(ErrorCode::kUnsupported, "only PLAINTEXT is spoken yet, not " + value, name);
-    }
     if (name != "request.timeout.ms") continue;
     const int ms = std::atoi(value.c_str());
     if (ms < 1) return Fail(ErrorCode::kInvalidArgument, "'" + value + "' is no time", name);
@@ -104,21 +105,20 @@ std::vector<Option> WithServerOptions(std::vector<Option> more) {
       {.name = "--bootstrap-server", .value = "host:port,...", .help = "Where to ask; required"},
       {.name = "--command-config",
        .value = "file",
-       .help = "Properties of the client; request.timeout.ms and security.protocol count"}};
+       .help = "Properties of the client: TLS, login and request.timeout.ms"}};
   out.insert(out.end(), more.begin(), more.end());
   return out;
 }
 
 Result<client::ClientOptions> ReadServerOptions(const Arguments& arguments) {
   const std::string& path = arguments.Text("--command-config");
-  if (path.empty()) return ReadServerOptions(arguments, {});
-  const auto properties = config::ReadProperties(path);
+  auto properties = path.empty() ? Result<config::Properties>() : ReadClientProperties(path);
   if (!properties) return std::unexpected(properties.error());
   return ReadServerOptions(arguments, *properties);
 }
 
 Result<client::ClientOptions> ReadServerOptions(const Arguments& arguments,
-                                                const config::Properties& properties) {
+                                                config::Properties& properties) {
   auto brokers = ParseBrokers(arguments.Text("--bootstrap-server"), "--bootstrap-server");
   if (!brokers) return std::unexpected(std::move(brokers).error());
   client::ClientOptions out{.brokers = std::move(*brokers)};

@@ -44,6 +44,7 @@ inline constexpr Option kBootstrapController{
     .name = "--bootstrap-controller",
     .help = "the controller has no listener of its own; use --bootstrap-server"};
 
+Tool AclsTool();
 Tool TopicsTool();
 Tool GetOffsetsTool();
 Tool LogDirsTool();
@@ -66,9 +67,9 @@ int RunTool(const Tool& tool, const std::vector<std::string_view>& words);
 // --bootstrap-server and --command-config, as most tools have them.
 std::vector<Option> WithServerOptions(std::vector<Option> more);
 Result<client::ClientOptions> ReadServerOptions(const Arguments& arguments);
-// The same with `properties` in the place of --command-config.
+// The same with `properties` in the place of --command-config; those of security are removed.
 Result<client::ClientOptions> ReadServerOptions(const Arguments& arguments,
-                                                const config::Properties& properties);
+                                                config::Properties& properties);
 // --timeout, if it is given, becomes the limit of each request.
 Status TakeTimeoutOption(const Arguments& arguments, client::ClientOptions& options);
 // The number given for `option`, or `otherwise`.

@@ -2,6 +2,7 @@
 find_package(CLI11 REQUIRED)
 find_package(fmt REQUIRED)
 find_package(yaml-cpp REQUIRED)
+pkg_check_modules(ABSL_STRINGS REQUIRED IMPORTED_TARGET absl_strings)
 
 set(build_info ${CMAKE_CURRENT_BINARY_DIR}/build_info.cc)
 add_custom_target(kronika_build_info BYPRODUCTS ${build_info}
@@ -11,18 +12,17 @@ add_custom_target(kronika_build_info BYPRODUCTS ${build_info}
 
 # What commands share: reading arguments, printing results.
 kronika_library(kronika_command_line SOURCES arguments.cc output.cc client_arguments.cc health.cc time_text.cc wait_notice.cc
-  descriptors.cc yaml_text.cc progress.cc
+  descriptors.cc yaml_text.cc progress.cc small_files.cc client_properties.cc jaas.cc
   DEPS kronika_client)
-target_link_libraries(kronika_command_line PRIVATE yaml-cpp fmt::fmt)
-kronika_library(kronika_profiles SOURCES profiles.cc small_files.cc DEPS kronika_command_line kronika_config fmt::fmt)
+target_link_libraries(kronika_command_line PRIVATE kronika_config PkgConfig::ABSL_STRINGS yaml-cpp fmt::fmt)
+kronika_library(kronika_profiles SOURCES profiles.cc DEPS kronika_command_line kronika_config fmt::fmt)
 # The commands that speak to a cluster as clients do, or read what it left on disk.
 kronika_library(kronika_client_commands
   SOURCES topic.cc topic_change.cc config_edits.cc live_config.cc topic_trim.cc topic_records.cc topic_consume.cc topic_consume_group.cc record_printer.cc interrupt.cc
   admin_port.cc founding.cc input_lines.cc topic_describe.cc name_filter.cc watch.cc
   group.cc group_offsets.cc group_report.cc broker.cc broker_target.cc broker_members.cc partition.cc cluster.cc cluster_upgrade.cc health_view.cc verify.cc bench.cc dump.cc broker_leave.cc
-  DEPS kronika_command_line kronika_verify kronika_journal kronika_partition_log fmt::fmt)
+  DEPS kronika_command_line kronika_metadata kronika_verify kronika_journal kronika_partition_log fmt::fmt)
 
-pkg_check_modules(ABSL_STRINGS REQUIRED IMPORTED_TARGET absl_strings)
 # Without RE2's compile flags: -pthread does not go with the precompiled header.
 pkg_check_modules(RE2 REQUIRED re2)
 target_link_libraries(kronika_client_commands PRIVATE PkgConfig::ABSL_STRINGS ${RE2_LINK_LIBRARIES})

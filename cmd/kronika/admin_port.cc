@@ -31,7 +31,8 @@ Result<std::string> Exchange(const HostPort& admin, const std::string& request) 
 
 }  // namespace
 
-Result<AdminAnswer> AskAdminPort(const HostPort& admin, std::string_view request) {
+Result<AdminAnswer> AskAdminPort(const HostPort& admin, std::string_view request,
+                                 const client::Security& /*security*/) {
   const auto answer =
       Exchange(admin, fmt::format("{} HTTP/1.0\r\nHost: {}\r\nContent-Length: 0\r\n\r\n", request,
                                   admin.Describe()));

@@ -6,6 +6,7 @@
 
 #include "base/host_port.h"
 #include "base/result.h"
+#include "cmd/client/security.h"
 
 namespace kronika::cmd {
 
@@ -16,6 +17,7 @@ struct AdminAnswer {
 
 // `request`: method and target, as "GET /livez". kInvalidArgument: no broker's admin port answers
 // there.
-Result<AdminAnswer> AskAdminPort(const HostPort& admin, std::string_view request);
+Result<AdminAnswer> AskAdminPort(const HostPort& admin, std::string_view request,
+                                 const client::Security& security = {});
 
 }  // namespace kronika::cmd

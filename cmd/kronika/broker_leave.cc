@@ -39,7 +39,8 @@ struct Rest {
 
 Result<Rest> AskRest(const Target& target) {
   const auto answer =
-      AskAdminPort(target.admin, fmt::format("GET /v1/brokers/{}/state", target.broker));
+      AskAdminPort(target.admin.address, fmt::format("GET /v1/brokers/{}/state", target.broker),
+                   target.admin.security);
   if (!answer) return std::unexpected(answer.error());
   if (answer->status != 200) return Fail(ErrorCode::kUnavailable, answer->body);
   Rest out;
@@ -106,7 +107,7 @@ Result<Rest> Await(const Target& target, Done&& done) {
         notice({ErrorCode::kUnavailable, rest->reasons.substr(0, rest->reasons.find('\n')),
                 fmt::format("{} cannot go on", rest->stuck)});
       }
-    } else if (client::Now() - heard > kSilenceMax ||
+    } else if (client::Now() - heard > kSilenceMax || client::IsDenied(rest) ||
                rest.error().code == ErrorCode::kUnsupported) {
       progress.Finish();
       return rest;

@@ -38,12 +38,12 @@ struct Member {
   bool there() const { return !address.empty() && state != "joining" && alive == "yes"; }
 };
 
-Result<std::vector<Member>> AskMembers(const HostPort& admin) {
-  const auto answer = AskAdminPort(admin, "GET /v1/brokers");
+Result<std::vector<Member>> AskMembers(const AdminAccess& admin) {
+  const auto answer = AskAdminPort(admin.address, "GET /v1/brokers", admin.security);
   if (!answer) return std::unexpected(answer.error());
   if (answer->status == 404) {
     return Fail(ErrorCode::kUnsupported, "that broker's program does not tell it: upgrade it",
-                admin.Describe());
+                admin.address.Describe());
   }
   if (answer->status != 200)
     return Fail(ErrorCode::kUnavailable, answer->body.substr(0, answer->body.find('\n')));
@@ -69,7 +69,7 @@ Result<Member> AskMember(const Target& target) {
               "there is no broker " + target.broker + "; `kronika broker list` names them");
 }
 
-int ShowMembers(const HostPort& admin, Format format) {
+int ShowMembers(const AdminAccess& admin, Format format) {
   const auto members = AskMembers(admin);
   if (!members) return OperationError(members.error());
   Table table({{"BROKER", "broker", CellKind::kNumber},
@@ -107,12 +107,13 @@ Error WhyNotThere(const std::vector<Member>& members, const std::string& broker)
           fmt::format("broker {} was let in and is not heard of yet; it has to run", broker)};
 }
 
-Status AwaitMember(const HostPort& admin, const std::string& broker) {
+Status AwaitMember(const AdminAccess& admin, const std::string& broker) {
   WaitNotice notice;
   client::Moment answered = client::Now();
   client::Moment alive = answered;
   for (;;) {
     const auto members = AskMembers(admin);
+    if (client::IsDenied(members)) return std::unexpected(members.error());
     const client::Moment now = client::Now();
     if (members) {
       answered = now;

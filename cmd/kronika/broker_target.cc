@@ -13,19 +13,24 @@
 namespace kronika::cmd {
 
 std::vector<Option> WithAdminOptions(std::vector<Option> options) {
-  options.push_back({.name = "--admin",
-                     .value = "HOST:PORT",
-                     .help = "The admin port of any live broker, which takes changes only from its "
-                             "own machine; else KRONIKA_ADMIN, or the profile in use",
-                     .default_value = "127.0.0.1:9644"});
+  options.push_back(
+      {.name = "--admin",
+       .value = "HOST:PORT",
+       .help =
+           "The admin port of any live broker, which without a login takes changes only from its "
+           "own machine; else KRONIKA_ADMIN, or the profile in use",
+       .default_value = "127.0.0.1:9644"});
   options.push_back(kProfileOption);
+  options.push_back(kCommandConfigOption);
   return options;
 }
 
-Result<HostPort> ReadAdmin(const Arguments& arguments) {
+Result<AdminAccess> ReadAdmin(const Arguments& arguments) {
   auto admin = HostPort::Parse(arguments.Text("--admin"));
-  if (!admin) admin.error().where = "--admin";
-  return admin;
+  if (!admin) return Fail(admin.error().code, admin.error().text, "--admin");
+  auto security = ReadSecurity(arguments);
+  if (!security) return std::unexpected(std::move(security).error());
+  return AdminAccess{std::move(*admin), std::move(*security)};
 }
 
 Result<Target> ReadTarget(const Arguments& arguments) {
@@ -45,7 +50,8 @@ Result<Uuid> ReadDirectory(const Arguments& arguments) {
 
 std::expected<std::string, int> Post(const Target& target, std::string_view what) {
   auto answer =
-      AskAdminPort(target.admin, fmt::format("POST /v1/brokers/{}/{}", target.broker, what));
+      AskAdminPort(target.admin.address, fmt::format("POST /v1/brokers/{}/{}", target.broker, what),
+                   target.admin.security);
   if (!answer) return std::unexpected(OperationError(answer.error()));
   if (answer->status == 200) return std::move(answer->body);
   std::fprintf(stderr, "kronika: %s", answer->body.c_str());

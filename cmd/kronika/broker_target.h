@@ -9,20 +9,26 @@
 #include "base/host_port.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "cmd/client/security.h"
 #include "cmd/kronika/command.h"
 
 namespace kronika::cmd {
 
-struct Target {
-  std::string broker;
-  HostPort admin;
+struct AdminAccess {
+  HostPort address;
+  client::Security security;
 };
 
-// `options`, then --admin and --profile.
+struct Target {
+  std::string broker;
+  AdminAccess admin;
+};
+
+// `options`, then --admin, --profile and --command-config.
 std::vector<Option> WithAdminOptions(std::vector<Option> options);
 
-// --admin.
-Result<HostPort> ReadAdmin(const Arguments& arguments);
+// --admin and --command-config.
+Result<AdminAccess> ReadAdmin(const Arguments& arguments);
 // BROKER and --admin.
 Result<Target> ReadTarget(const Arguments& arguments);
 // --uuid.

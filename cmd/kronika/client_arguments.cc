@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "cmd/kronika/client_properties.h"
+
 namespace kronika::cmd {
 
 std::vector<std::string_view> SplitAtCommas(std::string_view text) {
@@ -35,6 +37,7 @@ std::vector<Option> WithClientOptions(std::vector<Option> more) {
        .help = "Where to ask for the cluster; else KRONIKA_BROKERS, or the profile in use",
        .default_value = "127.0.0.1:9092"},
       kProfileOption,
+      kCommandConfigOption,
       {.name = "--timeout-ms",
        .value = "MS",
        .help = "How long one request may take; `topic produce` and `topic consume` "
@@ -45,6 +48,16 @@ std::vector<Option> WithClientOptions(std::vector<Option> more) {
   return out;
 }
 
+Result<client::Security> ReadSecurity(const Arguments& arguments) {
+  const std::string& path = arguments.Text(kCommandConfigOption.name);
+  if (path.empty()) return client::Security{};
+  auto properties = ReadClientProperties(path);
+  if (!properties) return std::unexpected(properties.error());
+  auto security = TakeSecurity(*properties);
+  if (!security) security.error().where = path;
+  return security;
+}
+
 Result<ClientSetup> ReadClientSetup(const Arguments& arguments) {
   auto brokers = ParseBrokers(arguments.Text("--brokers"), "--brokers");
   if (!brokers) return std::unexpected(std::move(brokers).error());
@@ -52,7 +65,10 @@ Result<ClientSetup> ReadClientSetup(const Arguments& arguments) {
   if (!format) return std::unexpected(std::move(format).error());
   auto timeout = ReadNumber(arguments, "--timeout-ms", {.first = 1, .last = 3'600'000});
   if (!timeout) return std::unexpected(std::move(timeout).error());
-  ClientSetup setup{.options = {.brokers = std::move(*brokers)}, .format = *format};
+  auto security = ReadSecurity(arguments);
+  if (!security) return std::unexpected(std::move(security).error());
+  ClientSetup setup{.options = {.brokers = std::move(*brokers), .security = std::move(*security)},
+                    .format = *format};
   setup.options.request_timeout = client::Milliseconds(*timeout);
   setup.options.metadata_timeout =
       std::min(setup.options.metadata_timeout, setup.options.request_timeout);

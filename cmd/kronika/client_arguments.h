@@ -17,7 +17,7 @@
 
 namespace kronika::cmd {
 
-// --brokers, --profile, --timeout-ms and --format, before `more`.
+// --brokers, --profile, --command-config, --timeout-ms and --format, before `more`.
 std::vector<Option> WithClientOptions(std::vector<Option> more);
 
 // The parts of "a,b,c"; none of an empty text.
@@ -32,6 +32,9 @@ std::optional<Number> ParseWhole(std::string_view text) {
 }
 // "HOST:PORT,...", as given for `option`; at least one. kInvalidArgument.
 Result<std::vector<HostPort>> ParseBrokers(std::string_view text, std::string_view option);
+
+// What the file of --command-config says; without the option neither TLS nor a login.
+Result<client::Security> ReadSecurity(const Arguments& arguments);
 
 struct ClientSetup {
   client::ClientOptions options;

@@ -39,6 +39,11 @@ inline constexpr Option kFormatOption{.name = "--format",
 // A command with this option gets --brokers or --admin as profiles.h finds them.
 inline constexpr Option kProfileOption{
     .name = "--profile", .value = "PROFILE", .help = "Take the address from this profile"};
+inline constexpr Option kCommandConfigOption{.name = "--command-config",
+                                             .value = "FILE",
+                                             .help =
+                                                 "TLS and login, as Kafka's client.properties; "
+                                                 "else KRONIKA_COMMAND_CONFIG, or the profile's"};
 inline constexpr Option kDryRunOption{.name = "--dry-run", .help = "Only say what would be done"};
 
 // What the user gave, by the option's name.
@@ -85,6 +90,10 @@ CommandList BrokerCommands();
 CommandList BrokerMemberCommands();
 CommandList BrokerStateCommands();
 CommandList PartitionCommands();
+CommandList UserCommands();
+CommandList AclCommands();
+CommandList RightsCommands();
+CommandList CertCommands();
 CommandList VerifyCommands();
 CommandList BenchCommands();
 CommandList DumpCommands();

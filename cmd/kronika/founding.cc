@@ -16,7 +16,7 @@ namespace {
 int PrintFounding(const Arguments& arguments) {
   const auto admin = ReadAdmin(arguments);
   if (!admin) return UsageError(admin.error());
-  const auto text = AskFoundingText(*admin);
+  const auto text = AskFoundingText(admin->address, admin->security);
   if (!text) return OperationError(text.error());
   std::fputs(text->c_str(), stdout);
   return kExitOk;
@@ -24,8 +24,8 @@ int PrintFounding(const Arguments& arguments) {
 
 }  // namespace
 
-Result<std::string> AskFoundingText(const HostPort& admin) {
-  auto answer = AskAdminPort(admin, "GET /v1/founding");
+Result<std::string> AskFoundingText(const HostPort& admin, const client::Security& security) {
+  auto answer = AskAdminPort(admin, "GET /v1/founding", security);
   if (!answer) return std::unexpected(answer.error());
   if (answer->status == 404) {
     return Fail(ErrorCode::kUnsupported,

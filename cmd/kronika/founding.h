@@ -6,9 +6,10 @@
 
 #include "base/host_port.h"
 #include "base/result.h"
+#include "cmd/client/security.h"
 
 namespace kronika::cmd {
 
-Result<std::string> AskFoundingText(const HostPort& admin);
+Result<std::string> AskFoundingText(const HostPort& admin, const client::Security& security = {});
 
 }  // namespace kronika::cmd

@@ -3,6 +3,7 @@
 // Main thread.
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/profiles.h"
@@ -15,14 +16,22 @@ int Failed(const Error& error) {
 }
 
 int Set(const Arguments& arguments) {
-  if (!arguments.Has("--brokers") && !arguments.Has("--admin"))
-    return UsageError({ErrorCode::kInvalidArgument, "give --brokers, --admin or both"});
+  if (!arguments.Has("--brokers") && !arguments.Has("--admin") &&
+      !arguments.Has("--command-config"))
+    return UsageError({ErrorCode::kInvalidArgument, "give --brokers, --admin or --command-config"});
   const std::string& name = arguments.Text("PROFILE");
   const auto before = ReadProfile(name);
   if (!before && before.error().code != ErrorCode::kNotFound) return Failed(before.error());
   Profile profile = before.value_or(Profile{});
   if (arguments.Has("--brokers")) profile.brokers = arguments.Text("--brokers");
   if (arguments.Has("--admin")) profile.admin = arguments.Text("--admin");
+  if (arguments.Has("--command-config")) {
+    if (const auto security = ReadSecurity(arguments); !security)
+      return UsageError(security.error());
+    std::error_code empty_path;
+    profile.command_config =
+        std::filesystem::absolute(arguments.Text("--command-config"), empty_path);
+  }
   if (const Status written = WriteProfile(name, profile); !written) return Failed(written.error());
   PrintLine("profile " + name +
             (before ? " is changed"
@@ -40,7 +49,7 @@ int Use(const Arguments& arguments) {
   }
   if (const Status used = UseProfile(name); !used) return Failed(used.error());
   PrintLine(none ? "no profile is in use" : "profile " + name + " is in use");
-  for (const char* variable : {"KRONIKA_BROKERS", "KRONIKA_ADMIN"}) {
+  for (const char* variable : {"KRONIKA_BROKERS", "KRONIKA_ADMIN", "KRONIKA_COMMAND_CONFIG"}) {
     const char* value = std::getenv(variable);
     if (none || value == nullptr || *value == '\0') continue;
     std::fprintf(stderr, "kronika: note: %s is set and goes before the profile in use\n", variable);
@@ -56,11 +65,13 @@ int List(const Arguments& arguments) {
   Table table({{"NAME", "name"},
                {"IN-USE", "in_use", CellKind::kYesOrNo},
                {"BROKERS", "brokers"},
-               {"ADMIN", "admin"}});
+               {"ADMIN", "admin"},
+               {"COMMAND-CONFIG", "command_config", CellKind::kText, ShownIn::kWide}});
   int code = kExitOk;
   for (const auto& name : ProfileNames()) {
     if (const auto profile = ReadProfile(name)) {
-      table.Add({name, name == *in_use ? "yes" : "no", profile->brokers, profile->admin});
+      table.Add({name, name == *in_use ? "yes" : "no", profile->brokers, profile->admin,
+                 profile->command_config});
     } else {
       code = OperationError(profile.error());
     }
@@ -82,34 +93,38 @@ constexpr Option kName{.name = "PROFILE", .help = "The profile's name", .require
 }  // namespace
 
 CommandList ProfileCommands() {
-  return {{.noun = "profile",
-           .verb = "set",
-           .help = "Make a profile, or change its addresses",
-           .options = {kName,
-                       {.name = "--brokers",
-                        .short_name = "-b",
-                        .value = "HOST:PORT,...",
-                        .help = "Where to ask for the cluster"},
-                       {.name = "--admin",
-                        .value = "HOST:PORT",
-                        .help = "The admin port of one of its brokers"}},
-           .run = &Set},
-          {.noun = "profile",
-           .verb = "use",
-           .help = "Choose the profile of commands that name no cluster",
-           .options = {{.name = kName.name, .help = kName.help},
-                       {.name = "--none", .help = "Use no profile"}},
-           .run = &Use},
-          {.noun = "profile",
-           .verb = "list",
-           .help = "List the profiles",
-           .options = {kFormatOption},
-           .run = &List},
-          {.noun = "profile",
-           .verb = "delete",
-           .help = "Delete a profile",
-           .options = {kName},
-           .run = &Delete}};
+  return {
+      {.noun = "profile",
+       .verb = "set",
+       .help = "Make a profile, or change it",
+       .options = {kName,
+                   {.name = "--brokers",
+                    .short_name = "-b",
+                    .value = "HOST:PORT,...",
+                    .help = "Where to ask for the cluster"},
+                   {.name = "--admin",
+                    .value = "HOST:PORT",
+                    .help = "The admin port of one of its brokers"},
+                   {.name = kCommandConfigOption.name,
+                    .value = "FILE",
+                    .help = "Its client.properties, of which only the path is kept; '' for none"}},
+       .run = &Set},
+      {.noun = "profile",
+       .verb = "use",
+       .help = "Choose the profile of commands that name no cluster",
+       .options = {{.name = kName.name, .help = kName.help},
+                   {.name = "--none", .help = "Use no profile"}},
+       .run = &Use},
+      {.noun = "profile",
+       .verb = "list",
+       .help = "List the profiles",
+       .options = {kFormatOption},
+       .run = &List},
+      {.noun = "profile",
+       .verb = "delete",
+       .help = "Delete a profile",
+       .options = {kName},
+       .run = &Delete}};
 }
 
 }  // namespace kronika::cmd

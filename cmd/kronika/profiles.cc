@@ -88,6 +88,22 @@ Result<std::string> FindAddress(const AddressKind& kind, const Arguments& argume
               "profile " + *name);
 }
 
+Status AddCommandConfig(const AddressKind& kind, Arguments& arguments) {
+  if (arguments.Has(kCommandConfigOption.name)) return {};
+  std::string path = Variable("KRONIKA_COMMAND_CONFIG");
+  Result<std::string> name = arguments.Text("--profile");
+  const bool elsewhere = arguments.Has(kind.option) || !Variable(kind.variable).empty();
+  if (name->empty() && path.empty() && !elsewhere) name = ProfileInUse();
+  if (!name) return std::unexpected(name.error());
+  if (!name->empty()) {
+    const auto profile = ReadProfile(*name);
+    if (!profile) return std::unexpected(profile.error());
+    path = profile->command_config;
+  }
+  if (!path.empty()) arguments.Add(kCommandConfigOption.name, std::move(path));
+  return {};
+}
+
 }  // namespace
 
 std::vector<std::string> ProfileNames() {
@@ -114,10 +130,11 @@ Result<Profile> ReadProfile(const std::string& name) {
     if (auto found = read->values.extract(std::string(kind.key))) out.*kind.field = found.mapped();
     KRONIKA_TRY(CheckAddress(kind, out.*kind.field, *file));
   }
+  if (auto found = read->values.extract("command_config")) out.command_config = found.mapped();
   if (read->values.empty() && read->maps.empty()) return out;
   const auto& key = read->values.empty() ? read->maps.begin()->first : read->values.begin()->first;
   return Fail(ErrorCode::kInvalidArgument,
-              "'" + key + "' is not understood; a profile has the addresses brokers and admin",
+              "'" + key + "' is not understood; a profile has brokers, admin and command_config",
               *file);
 }
 
@@ -130,6 +147,10 @@ Status WriteProfile(const std::string& name, const Profile& profile) {
     KRONIKA_TRY(CheckAddress(kind, profile.*kind.field, std::string(kind.option)));
     json.Key(kind.key);
     json.Value(profile.*kind.field);
+  }
+  if (!profile.command_config.empty()) {
+    json.Key("command_config");
+    json.Value(profile.command_config);
   }
   json.EndObject();
   return WriteSmallFile(*file, JsonToYaml(json.Take()) + "\n");
@@ -162,7 +183,9 @@ Status AddAddresses(const Command& command, Arguments& arguments) {
     return std::ranges::count(command.options, name, &Option::name) > 0;
   };
   for (const auto& kind : kKinds) {
-    if (!takes(kProfileOption.name) || !takes(kind.option) || arguments.Has(kind.option)) continue;
+    if (!takes(kProfileOption.name) || !takes(kind.option)) continue;
+    KRONIKA_TRY(AddCommandConfig(kind, arguments));
+    if (arguments.Has(kind.option)) continue;
     auto address = FindAddress(kind, arguments);
     if (!address) return std::unexpected(address.error());
     if (!address->empty()) arguments.Add(kind.option, std::move(*address));

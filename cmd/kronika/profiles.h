@@ -1,6 +1,6 @@
 // Profiles: the addresses of clusters under names, and which address a command goes by.
 //
-//   $XDG_CONFIG_HOME/kronika/profiles/NAME.yaml   brokers, admin
+//   $XDG_CONFIG_HOME/kronika/profiles/NAME.yaml   brokers, admin, command_config
 //   $XDG_CONFIG_HOME/kronika/profile              the name of the profile in use
 //
 // Main thread. Invariant: a profile that is missing, unreadable or lacks the address is an error,
@@ -18,6 +18,7 @@ namespace kronika::cmd {
 struct Profile {
   std::string brokers;  // empty: not set
   std::string admin;
+  std::string command_config = {};  // the path of a client.properties
 };
 
 // Sorted.
@@ -33,7 +34,8 @@ Result<std::string> ProfileInUse();
 Status UseProfile(const std::string& name);
 
 // Adds --brokers or --admin where `command` takes it and the user left it out. The first source
-// counts: --profile, KRONIKA_BROKERS or KRONIKA_ADMIN, the profile in use.
+// counts: --profile, KRONIKA_BROKERS or KRONIKA_ADMIN, the profile in use. So with
+// --command-config, but that of the profile in use goes only to the profile's own address.
 Status AddAddresses(const Command& command, Arguments& arguments);
 
 }  // namespace kronika::cmd
