@@ -13,6 +13,7 @@
 #include "cmd/kronika/command.h"
 #include "cmd/kronika/node_file.h"
 #include "cmd/kronika/peer_addresses.h"
+#include "cmd/kronika/peer_security.h"
 #include "cmd/web/console.h"
 
 namespace kronika::cmd {
@@ -220,12 +221,15 @@ Status Daemon::OpenPeers() {
       loop_, *log_,
       {.listen_address = options_.peer_listener.Describe(),
        .self = options_.node_id,
-       .writers = Writers()},
+       .writers = Writers(),
+       .tls = PeerTlsOptionsOf(options_, identity.cluster)},
       {.hello = [this] { return broker_->Hello(); },
        .check = [this](const raft::PeerHello& peer) { return broker_->CheckHello(peer); },
        .refused = [this](BrokerId by, const std::string& why) { broker_->OnRefused(by, why); }});
   if (!transport) return std::unexpected(std::move(transport).error());
   transport_ = std::move(*transport);
+  if (const TlsReloader* files = transport_->tls_files()) server_->ReportOn(*files);
+  server_->AlsoCollect([this](auto& out) { CollectPeerTls(out, transport_->TlsState()); });
   for (const auto& known : PeerAddressesOf(options_, identity))
     transport_->SetPeerAddress(known.broker, known.address.Describe(), known.from);
   if (const auto why = WhyOutOfReach(options_, identity)) log_->Warn("{}", *why);

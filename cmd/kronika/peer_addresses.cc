@@ -64,7 +64,8 @@ std::optional<std::string> WhyOutOfReach(const config::Options& options,
   if (!meant_for_others || !options.peer_listener.loopback()) return std::nullopt;
   return fmt::format(
       "other brokers look for this one at {}, and it listens on {}, which only this machine "
-      "reaches: say 'peer_listener: 0.0.0.0:{}' and 'allow_insecure: true' in the node file",
+      "reaches: say 'peer_listener: 0.0.0.0:{}' in the node file, with 'peer_tls: require' or "
+      "'allow_insecure: true'",
       founding->Describe(), options.peer_listener.Describe(), founding->port);
 }
 

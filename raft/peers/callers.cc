@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <sys/socket.h>
 
+#include <algorithm>
+
 #include "base/host_port.h"
 #include "raft/peers/socket_peer_stream.h"
 
@@ -14,8 +16,9 @@ constexpr char kHttpBegins = 'P';  // "PRI * HTTP/2.0"
 }  // namespace
 
 Result<std::unique_ptr<Callers>> Callers::Listen(AsioLoop& loop, Log& log, std::string address,
-                                                 Takers takers) {
-  std::unique_ptr<Callers> callers(new Callers(loop, log, std::move(address), std::move(takers)));
+                                                 PeerTls* tls, Takers takers) {
+  std::unique_ptr<Callers> callers(
+      new Callers(loop, log, std::move(address), tls, std::move(takers)));
   const std::string& own = callers->address_;
   auto listener = PeerListener::Start(
       own, [self = callers.get(), alive = std::weak_ptr(callers->alive_)](Descriptor connected) {
@@ -39,14 +42,25 @@ Result<std::unique_ptr<Callers>> Callers::Listen(AsioLoop& loop, Log& log, std::
 }
 
 void Callers::OnConnected(Descriptor connected) {
+  if (tls_ != nullptr && callers_.size() >= kCallersMax) MakeRoom();
   const std::uint64_t number = ++last_number_;
   Caller& caller = callers_[number];
+  caller.host = CallerOf(connected);
   caller.connected = std::move(connected);
   caller.watch =
       loop_.WatchReadable(caller.connected.get(), [this, number] { OnFirstByte(number); });
   loop_.RunAfter(kCallerPatience, [this, alive = std::weak_ptr(alive_), number] {
     if (alive.lock()) callers_.erase(number);
   });
+}
+
+void Callers::MakeRoom() {
+  std::map<std::string_view, std::size_t> counts;
+  for (const auto& [number, caller] : callers_) ++counts[caller.host];
+  const auto oldest = std::ranges::max_element(
+      callers_, {}, [&](const auto& entry) { return counts[entry.second.host]; });
+  Refuse(crowds_told_, oldest->second.host, "too many connections wait for their handshake");
+  callers_.erase(oldest);
 }
 
 void Callers::OnFirstByte(std::uint64_t number) {
@@ -63,18 +77,48 @@ void Callers::HandOn(std::uint64_t number) {
   Caller& caller = found.mapped();
   char first = 0;
   if (recv(caller.connected.get(), &first, 1, MSG_PEEK | MSG_DONTWAIT) != 1) return;
-  if (first == kPeerPreface.front()) return takers_.socket(std::move(caller.connected));
-  if (first == kHttpBegins) return takers_.grpc(std::move(caller.connected));
-  TellStranger(caller.connected);
+  if (first == static_cast<char>(kTlsFirstByte)) {
+    if (tls_ == nullptr) {
+      return Refuse(steps_told_, caller.host,
+                    "it speaks TLS, and peer_tls is 'off' here; brokers at 'accept' try that until "
+                    "this one follows");
+    }
+    caller.handshake = tls_->Accept(std::move(caller.connected),
+                                    std::bind_front(&Callers::OnHandshake, this, number));
+    callers_.insert(std::move(found));
+    return;
+  }
+  if (first != kPeerPreface.front() && first != kHttpBegins) return TellStranger(caller.host);
+  if (tls_ != nullptr && tls_->step() == PeerTlsStep::kRequire) {
+    return Refuse(steps_told_, caller.host,
+                  "it speaks no TLS, and peer_tls is 'require' here; a broker needs 'dial' or "
+                  "'require' to call this one");
+  }
+  (first == kHttpBegins ? takers_.grpc : takers_.socket)({.socket = std::move(caller.connected)});
 }
 
-void Callers::TellStranger(const Descriptor& connected) {
+void Callers::OnHandshake(std::uint64_t number, Result<PeerConnection> made) {
+  const auto found = callers_.extract(number);
+  if (made) return takers_.socket(std::move(*made));
+  Refuse(handshakes_told_, found.mapped().host, "TLS: " + made.error().text);
+}
+
+void Callers::Refuse(Rarely& told, const std::string& host, std::string_view why) {
+  ++refused_;
+  if (const auto times = told.Next(loop_.Now())) {
+    log_.Warn("{} was refused at the peer port: {} ({} times since this was last said)", host, why,
+              *times);
+  }
+}
+
+void Callers::TellStranger(const std::string& host) {
+  ++refused_;
   const auto times = strangers_told_.Next(loop_.Now());
   if (!times) return;
   log_.Warn(
       "{} called at {}, which is for other brokers alone, and is none ({} times since this was "
       "last said); clients are served at `listeners`",
-      CallerOf(connected), address_, *times);
+      host, address_, *times);
 }
 
 }  // namespace kronika::raft

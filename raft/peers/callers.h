@@ -1,8 +1,10 @@
 // Callers: who connects to the port for brokers, sorted by how they speak. On the loop.
 //
-// 1. The first byte decides, and is left where it is. Whoever says nothing for kCallerPatience is
-//    hung up on.
+// 1. The first byte decides, and is left where it is. Whoever has said nothing, or not ended its
+//    handshake, after kCallerPatience is hung up on.
 // 2. A stranger, as a client of Kafka at the wrong port, is told of in the log.
+// 3. At PeerTlsStep::kRequire nobody is handed on without TLS.
+// 4. With TLS at most kCallersMax wait. The oldest of the address that has the most makes room.
 #pragma once
 
 #include <cstdint>
@@ -15,40 +17,60 @@
 #include "base/log.h"
 #include "base/rarely.h"
 #include "raft/peers/listener.h"
+#include "raft/peers/peer_tls.h"
 
 namespace kronika::raft {
 
 inline constexpr std::chrono::seconds kCallerPatience{10};
+inline constexpr std::size_t kCallersMax = 96;
 
 class Callers {
  public:
+  using Taker = std::function<void(PeerConnection)>;
   struct Takers {
-    std::function<void(Descriptor)> socket;  // today's brokers
-    std::function<void(Descriptor)> grpc;    // those of earlier releases
+    Taker socket;  // today's brokers
+    Taker grpc;    // those of earlier releases
   };
   // kAlreadyExists if the address is in use, kInvalidArgument if it is not of this machine.
+  // `tls` is null, or outlives the callers.
   static Result<std::unique_ptr<Callers>> Listen(AsioLoop& loop, Log& log, std::string address,
-                                                 Takers takers);
+                                                 PeerTls* tls, Takers takers);
+
+  std::uint64_t refused() const { return refused_; }
 
  private:
   struct Caller {
+    std::string host;
     Descriptor connected;
     std::shared_ptr<void> watch;  // until its first byte is here
+    std::unique_ptr<TlsHandshake> handshake;
   };
-  Callers(AsioLoop& loop, Log& log, std::string address, Takers takers)
-      : loop_(loop), log_(log), address_(std::move(address)), takers_(std::move(takers)) {}
+  Callers(AsioLoop& loop, Log& log, std::string address, PeerTls* tls, Takers takers)
+      : loop_(loop),
+        log_(log),
+        address_(std::move(address)),
+        tls_(tls),
+        takers_(std::move(takers)) {}
   void OnConnected(Descriptor connected);
   void OnFirstByte(std::uint64_t number);
   void HandOn(std::uint64_t number);
-  void TellStranger(const Descriptor& connected);
+  void MakeRoom();
+  void OnHandshake(std::uint64_t number, Result<PeerConnection> made);
+  void Refuse(Rarely& told, const std::string& host, std::string_view why);
+  void TellStranger(const std::string& host);
 
   AsioLoop& loop_;
   Log& log_;
   const std::string address_;
+  PeerTls* const tls_;
   const Takers takers_;
   std::map<std::uint64_t, Caller> callers_;
   std::uint64_t last_number_ = 0;
+  std::uint64_t refused_ = 0;
   Rarely strangers_told_;
+  Rarely steps_told_;
+  Rarely handshakes_told_;
+  Rarely crowds_told_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::unique_ptr<PeerListener> listener_;  // last, so that its thread ends first
 };

@@ -12,6 +12,10 @@
 #include "base/result.h"
 #include "raft/transport.h"
 
+namespace kronika {
+class TlsContext;
+}
+
 namespace kronika::raft {
 
 class PeerStream;
@@ -50,6 +54,9 @@ class PeerStream {
   std::uint64_t process_nonce = 0;  // of the peer
   std::string address;              // that was dialled
   Instant up_since;
+  std::shared_ptr<const TlsContext> checked_by;  // null: the stream has no TLS
+  BrokerId certified = kNoBroker;                // whom the other end's certificate names
+  std::string tls_failure;                       // why TLS ended the stream
 };
 
 }  // namespace kronika::raft

@@ -1,115 +1,49 @@
 // Who dials whom, whose stream stays, and what comes of it; see peer_transport.h.
 #include "raft/peers/peer_transport.h"
 
-#include <map>
-#include <set>
-
 #include "base/planted.h"
-#include "raft/peers/callers.h"
-#include "raft/peers/grpc_streams.h"
-#include "raft/peers/socket.h"
 #include "raft/peers/socket_peer_stream.h"
+#include "raft/peers/transport_impl.h"
 
 namespace kronika::raft {
 namespace {
 
 constexpr auto kRedialMin = std::chrono::milliseconds(100);
-// For the connection, and for the answer to the hello: each may have to be sent twice.
+// For the connection, the handshake, and the answer to the hello: each may have to be sent twice.
 constexpr auto kDialPatience = std::chrono::seconds(3);
 // Longer than two hellos may be under way at the same time.
 constexpr auto kCrossingMax = std::chrono::seconds(2);
 constexpr auto kRefusalReadWithin = std::chrono::seconds(1);
 
+std::string WhyUnanswered(const PeerStream& dialled) {
+  if (!dialled.tls_failure.empty()) return "TLS: " + dialled.tls_failure;
+  if (dialled.checked_by) return "the broker there takes no stream yet";
+  return "whoever answers there takes no stream: a broker that starts, one with 'peer_tls: "
+         "require', or no broker";
+}
+
 }  // namespace
-
-class PeerTransportImpl final : public PeerTransport {
- public:
-  PeerTransportImpl(AsioLoop& loop, Log& log, PeerTransportOptions options, Greeting greeting)
-      : loop_(loop), log_(log), options_(std::move(options)), greeting_(std::move(greeting)) {}
-  ~PeerTransportImpl() override;
-
-  Status Listen();
-  void SetHandlers(FrameHandler on_frame, PeerHandler on_peer) override;
-  bool Send(BrokerId to, Lane lane, Frame frame) override;
-  void Reset(BrokerId peer, Lane lane) override;
-  void SetPeerAddress(BrokerId peer, std::string address, AddressFrom from) override;
-  PeerReach Reach(BrokerId peer) const override;
-  void Forget(BrokerId peer) override { contacts_[peer] = {}; }
-
- private:
-  using Key = std::pair<BrokerId, Lane>;
-  using StreamPtr = PeerStreamPtr;
-  struct LaneState {
-    StreamPtr up;             // carries frames
-    StreamPtr dialling;       // said its hello and waits for the answer
-    bool connecting = false;  // before that
-    std::optional<TimerId> redial;
-    std::size_t attempts = 0;
-    Instant alone_since;         // while `up` is null
-    std::string untold_refusal;  // a dialler can say why it refused only in its next hello
-    bool by_grpc = false;        // the next attempt
-  };
-
-  // Of every stream.
-  PeerStreamEvents MakeEvents();
-  PeerStreamLimits Limits() const { return {options_.message_bytes_max, options_.queue_bytes_max}; }
-  StreamPtr OverSocket(Descriptor connected);
-  StreamPtr OverConnected(LaneState& lane, Descriptor connected);
-  GrpcStreams* WithGrpc();
-  void OnFrame(const StreamPtr& stream, Result<Frame> frame);
-  void OnHello(const StreamPtr& stream, Slice message);
-  void OnOwnHello(const StreamPtr& stream, Lane lane);
-  void OnEnd(const StreamPtr& stream);
-  void DialPeer(BrokerId peer);
-  void DialAfter(Key key, Duration pause);
-  void DialAgain(Key key);
-  void Dial(Key key);
-  void DialByGrpc(Key key);
-  void OnConnected(Key key, const std::string& address, Result<Descriptor> connected);
-  void DialFailed(Key key, const std::string& address, std::string why);
-  void GiveUp(const StreamPtr& dialled, std::string why);
-  void Refuse(const StreamPtr& stream, const DecodedHello& hello, const Error& why);
-  void LogRefusal(BrokerId peer, const std::string& why);
-  bool Crosses(const PeerStream& stream, const DecodedHello& hello) const;
-  void TakeUp(const StreamPtr& stream, const DecodedHello& hello);
-  StreamPtr TakeDown(LaneState& lane);
-
-  AsioLoop& loop_;
-  Log& log_;
-  const PeerTransportOptions options_;
-  const Greeting greeting_;
-  FrameHandler on_frame_;
-  PeerHandler on_peer_;
-  std::map<BrokerId, PeerContact> contacts_;
-  std::map<Key, LaneState> lanes_;
-  std::set<std::string> refusals_logged_;
-  std::uint64_t dials_ = 0;
-
-  std::set<StreamPtr> streams_;  // on sockets of the loop, until their end
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  std::unique_ptr<GrpcStreams> grpc_;
-  Dialler dialler_{loop_};
-  std::unique_ptr<Callers> callers_;
-};
 
 Result<std::unique_ptr<PeerTransport>> PeerTransport::Start(AsioLoop& loop, Log& log,
                                                             PeerTransportOptions options,
                                                             Greeting greeting) {
   auto transport =
       std::make_unique<PeerTransportImpl>(loop, log, std::move(options), std::move(greeting));
+  KRONIKA_TRY(transport->OpenTls());
   KRONIKA_TRY(transport->Listen());
   return transport;
 }
 
 Status PeerTransportImpl::Listen() {
-  std::function<void(Descriptor)> by_grpc = [this](Descriptor connected) {
-    if (GrpcStreams* grpc = WithGrpc()) grpc->Accept(std::move(connected));
+  Callers::Taker by_grpc = [this](PeerConnection connected) {
+    if (GrpcStreams* grpc = WithGrpc()) grpc->Accept(std::move(connected.socket));
   };
-  std::function<void(Descriptor)> by_socket = [this](Descriptor connected) {
+  Callers::Taker by_socket = [this](PeerConnection connected) {
+    if (next_step_ && connected.session) next_step_->OnHandshake(connected.certified);
     OverSocket(std::move(connected));
   };
   auto callers = Callers::Listen(
-      loop_, log_, options_.listen_address,
+      loop_, log_, options_.listen_address, tls_.get(),
       {.socket = options_.as_earlier_releases ? by_grpc : by_socket, .grpc = by_grpc});
   if (!callers) return std::unexpected(std::move(callers).error());
   callers_ = std::move(*callers);
@@ -144,10 +78,12 @@ PeerStreamEvents PeerTransportImpl::MakeEvents() {
               }};
 }
 
-PeerTransportImpl::StreamPtr PeerTransportImpl::OverSocket(Descriptor connected) {
+PeerTransportImpl::StreamPtr PeerTransportImpl::OverSocket(PeerConnection connected) {
   const SocketPlace place{loop_.context(), loop_, options_.writers};
-  auto stream =
-      std::make_shared<SocketPeerStream>(place, std::move(connected), MakeEvents(), Limits());
+  auto stream = std::make_shared<SocketPeerStream>(
+      place, std::move(connected.socket), std::move(connected.session), MakeEvents(), Limits());
+  stream->certified = connected.certified;
+  stream->checked_by = std::move(connected.checked_by);
   streams_.insert(stream);
   stream->Start();
   return stream;
@@ -219,20 +155,23 @@ void PeerTransportImpl::Dial(Key key) {
   lane.connecting = true;
   std::string address = contacts_[key.first].AddressFor(lane.attempts++);
   dialler_.Connect(address, kDialPatience, [this, key, address](Result<Descriptor> connected) {
-    OnConnected(key, address, std::move(connected));
+    auto done = std::bind_front(&PeerTransportImpl::OnConnected, this, key, address);
+    if (!connected) return done(std::unexpected(std::move(connected).error()));
+    if (!DialsTls()) return done(PeerConnection{.socket = std::move(*connected)});
+    tls_->Dial(std::move(*connected), key.first, kDialPatience, std::move(done));
   });
 }
 
 PeerTransportImpl::StreamPtr PeerTransportImpl::OverConnected(LaneState& lane,
-                                                              Descriptor connected) {
+                                                              PeerConnection connected) {
   if (!std::exchange(lane.by_grpc, false) && !options_.as_earlier_releases)
     return OverSocket(std::move(connected));
   GrpcStreams* grpc = WithGrpc();
-  return grpc ? grpc->Dial(std::move(connected)) : nullptr;
+  return grpc ? grpc->Dial(std::move(connected.socket)) : nullptr;
 }
 
 void PeerTransportImpl::OnConnected(Key key, const std::string& address,
-                                    Result<Descriptor> connected) {
+                                    Result<PeerConnection> connected) {
   LaneState& lane = lanes_[key];
   lane.connecting = false;
   if (lane.up) return;  // it was dialled meanwhile
@@ -341,6 +280,12 @@ void PeerTransportImpl::OnHello(const StreamPtr& stream, Slice message) {
   // Nobody takes frames yet, and the dialler tries again; or it was given up meanwhile.
   const bool waits = !stream->dialled || lanes_[{stream->peer, stream->lane}].dialling == stream;
   if (!on_frame_ || !waits) return stream->Close();
+  // Before anything of the hello is believed: a refusal in it can end this broker.
+  if (!MatchesCertificate(*stream, hello->peer)) {
+    const std::string why = "its hello names another broker or cluster than its certificate";
+    LogRefusal(stream->certified, why);
+    return stream->dialled ? GiveUp(stream, why) : stream->Close();
+  }
   const BrokerId peer = hello->peer.broker;
   if (peer == options_.self && hello->peer.process_nonce == greeting_.hello().process_nonce)
     return OnOwnHello(stream, hello->lane);
@@ -398,6 +343,7 @@ void PeerTransportImpl::TakeUp(const StreamPtr& stream, const DecodedHello& hell
     if (lane.dialling && options_.self > key.first) std::exchange(lane.dialling, nullptr)->Close();
   }
   lane.up = stream;
+  if (next_step_) next_step_->OnReconnected(key.first);
   PeerContact& contact = contacts_[key.first];
   contact.Reached(stream->address);
   if (contact.Recovered()) log_.Info("broker {} is reached again", key.first.value);
@@ -422,9 +368,8 @@ void PeerTransportImpl::OnEnd(const StreamPtr& stream) {
     TakeDown(lane);
     if (on_peer_) on_peer_({.peer = key.first, .lane = key.second, .up = false});
   }
-  if (lane.dialling == stream && stream->speaks_http) return DialByGrpc(key);
-  if (lane.dialling == stream)
-    GiveUp(stream, "whoever answers there takes no stream: a broker that starts, or no broker");
+  if (lane.dialling == stream && stream->speaks_http && !DialsTls()) return DialByGrpc(key);
+  if (lane.dialling == stream) GiveUp(stream, WhyUnanswered(*stream));
   DialAgain(key);
 }
 

@@ -12,6 +12,8 @@
 // 4. Nobody dials a lane that has a stream, so who is dialled over one has lost it or dialled at
 //    the same moment. Then the lower id's stream stays, as both sides know it by its dialler.
 // 5. A stream on which nothing arrives any more ends within kSilenceMax (socket.h).
+// 6. Over TLS, a hello counts only if it names the broker and cluster of the certificate. From
+//    PeerTlsStep::kDial on nothing is dialled without TLS, whatever the other end answers.
 #pragma once
 
 #include <cstdint>
@@ -23,11 +25,13 @@
 #include "base/log.h"
 #include "raft/peer_contact.h"
 #include "raft/peer_hello.h"
+#include "raft/peers/peer_tls_options.h"
 #include "raft/transport.h"
 
 namespace kronika {
+class TlsReloader;
 class WorkerPool;
-}
+}  // namespace kronika
 
 namespace kronika::raft {
 
@@ -39,11 +43,12 @@ struct PeerTransportOptions {
   Duration higher_id_waits = std::chrono::seconds(2);  // for a lower one to dial, before it does
   WorkerPool* writers = nullptr;                       // of large frames; none: the loop itself
   bool as_earlier_releases = false;                    // speaks gRPC alone; for tests
+  PeerTlsOptions tls = {};
 };
 
 class PeerTransport : public Transport {
  public:
-  // kAlreadyExists if the address is in use, kInvalidArgument if it is not of this machine.
+  // kAlreadyExists if the address is in use, kInvalidArgument if it is not of this machine, or if the files of TLS are not fit.
   static Result<std::unique_ptr<PeerTransport>> Start(AsioLoop& loop, Log& log,
                                                       PeerTransportOptions options,
                                                       Greeting greeting);
@@ -51,6 +56,9 @@ class PeerTransport : public Transport {
   // attempt on.
   virtual void SetPeerAddress(BrokerId peer, std::string address,
                               AddressFrom from = AddressFrom::kCluster) = 0;
+  virtual PeerTlsState TlsState() const = 0;
+  // Null without TLS.
+  virtual const TlsReloader* tls_files() const = 0;
 };
 
 }  // namespace kronika::raft

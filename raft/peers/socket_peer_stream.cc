@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
+#include "base/tls_context.h"
 #include "raft/frame_bytes.h"
 
 namespace kronika::raft {
@@ -26,15 +27,15 @@ std::string SizeField(std::size_t size) {
 
 }  // namespace
 
-SocketPeerStream::SocketPeerStream(SocketPlace place, Descriptor connected, PeerStreamEvents events,
-                                   PeerStreamLimits limits)
+SocketPeerStream::SocketPeerStream(SocketPlace place, Descriptor connected, TlsSession session,
+                                   PeerStreamEvents events, PeerStreamLimits limits)
     : loop_(place.loop),
       events_(std::move(events)),
       limits_(limits),
-      socket_(place, std::move(connected),
+      socket_(place, std::move(connected), std::move(session),
               {.received = [this](std::size_t count) { OnReceived(count); },
                .sent = [this](std::size_t) { OnSent(); },
-               .lost = [this] { Close(); }}),
+               .lost = [this] { OnLost(); }}),
       reader_(limits.message_bytes_max, kReadBytes) {}
 
 void SocketPeerStream::Start() {
@@ -46,6 +47,11 @@ void SocketPeerStream::Close() {
   if (std::exchange(closed_, true)) return;
   socket_.Close();
   loop_.Post([self = shared_from_this()] { self->events_.end(self); });
+}
+
+void SocketPeerStream::OnLost() {
+  tls_failure = socket_.TlsFailure();
+  Close();
 }
 
 // ---- Writing.

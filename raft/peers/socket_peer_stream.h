@@ -24,8 +24,9 @@ inline constexpr std::string_view kPeerPreface = "kronika\n";
 class SocketPeerStream final : public PeerStream,
                                public std::enable_shared_from_this<SocketPeerStream> {
  public:
-  SocketPeerStream(SocketPlace place, Descriptor connected, PeerStreamEvents events,
-                   PeerStreamLimits limits);
+  // An empty `session` means no TLS.
+  SocketPeerStream(SocketPlace place, Descriptor connected, TlsSession session,
+                   PeerStreamEvents events, PeerStreamLimits limits);
 
   // Says the preface and reads; once.
   void Start();
@@ -42,6 +43,7 @@ class SocketPeerStream final : public PeerStream,
   bool Enqueue(Outgoing message);
   void WriteMore();
   void OnSent();
+  void OnLost();
   void ReceiveMore();
   void OnReceived(std::size_t count);
   bool TakePreface(std::size_t count);

@@ -1,0 +1,94 @@
+// The inside of PeerTransport, for peer_transport.cc and transport_tls.cc. On the loop.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "raft/peers/callers.h"
+#include "raft/peers/grpc_streams.h"
+#include "raft/peers/next_step.h"
+#include "raft/peers/peer_transport.h"
+#include "raft/peers/socket.h"
+
+namespace kronika::raft {
+
+class PeerTransportImpl final : public PeerTransport {
+ public:
+  PeerTransportImpl(AsioLoop& loop, Log& log, PeerTransportOptions options, Greeting greeting)
+      : loop_(loop), log_(log), options_(std::move(options)), greeting_(std::move(greeting)) {}
+  ~PeerTransportImpl() override;
+
+  Status OpenTls();
+  Status Listen();
+  void SetHandlers(FrameHandler on_frame, PeerHandler on_peer) override;
+  bool Send(BrokerId to, Lane lane, Frame frame) override;
+  void Reset(BrokerId peer, Lane lane) override;
+  void SetPeerAddress(BrokerId peer, std::string address, AddressFrom from) override;
+  PeerReach Reach(BrokerId peer) const override;
+  void Forget(BrokerId peer) override { contacts_[peer] = {}; }
+  PeerTlsState TlsState() const override;
+  const TlsReloader* tls_files() const override { return tls_ ? &tls_->files() : nullptr; }
+
+ private:
+  using Key = std::pair<BrokerId, Lane>;
+  using StreamPtr = PeerStreamPtr;
+  struct LaneState {
+    StreamPtr up;             // carries frames
+    StreamPtr dialling;       // said its hello and waits for the answer
+    bool connecting = false;  // before that
+    std::optional<TimerId> redial;
+    std::size_t attempts = 0;
+    Instant alone_since;         // while `up` is null
+    std::string untold_refusal;  // a dialler can say why it refused only in its next hello
+    bool by_grpc = false;        // the next attempt
+  };
+
+  // Of every stream.
+  PeerStreamEvents MakeEvents();
+  PeerStreamLimits Limits() const { return {options_.message_bytes_max, options_.queue_bytes_max}; }
+  StreamPtr OverSocket(PeerConnection connected);
+  StreamPtr OverConnected(LaneState& lane, PeerConnection connected);
+  GrpcStreams* WithGrpc();
+  void OnFrame(const StreamPtr& stream, Result<Frame> frame);
+  void OnHello(const StreamPtr& stream, Slice message);
+  void OnOwnHello(const StreamPtr& stream, Lane lane);
+  void OnEnd(const StreamPtr& stream);
+  void DialPeer(BrokerId peer);
+  void DialAfter(Key key, Duration pause);
+  void DialAgain(Key key);
+  void Dial(Key key);
+  void DialByGrpc(Key key);
+  void OnConnected(Key key, const std::string& address, Result<PeerConnection> connected);
+  void DialFailed(Key key, const std::string& address, std::string why);
+  void GiveUp(const StreamPtr& dialled, std::string why);
+  void Refuse(const StreamPtr& stream, const DecodedHello& hello, const Error& why);
+  void LogRefusal(BrokerId peer, const std::string& why);
+  bool Crosses(const PeerStream& stream, const DecodedHello& hello) const;
+  void TakeUp(const StreamPtr& stream, const DecodedHello& hello);
+  StreamPtr TakeDown(LaneState& lane);
+  bool DialsTls() const { return options_.tls.step >= PeerTlsStep::kDial; }
+  void CloseDistrusted();
+  bool MatchesCertificate(const PeerStream& stream, const PeerHello& hello) const;
+  std::vector<PeerLanes> LanesByPeer() const;
+
+  AsioLoop& loop_;
+  Log& log_;
+  const PeerTransportOptions options_;
+  const Greeting greeting_;
+  FrameHandler on_frame_;
+  PeerHandler on_peer_;
+  std::map<BrokerId, PeerContact> contacts_;
+  std::map<Key, LaneState> lanes_;
+  std::set<std::string> refusals_logged_;
+  std::uint64_t dials_ = 0;
+
+  std::set<StreamPtr> streams_;  // on sockets of the loop, until their end
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  std::unique_ptr<GrpcStreams> grpc_;
+  std::unique_ptr<PeerTls> tls_;         // null at kOff
+  std::unique_ptr<NextStep> next_step_;  // null at kOff and kRequire
+  Dialler dialler_{loop_};
+  std::unique_ptr<Callers> callers_;
+};
+
+}  // namespace kronika::raft
