@@ -29,6 +29,7 @@ target_link_libraries(kronika_client_commands PRIVATE PkgConfig::ABSL_STRINGS ${
 
 add_executable(kronika
   main.cc commands.cc node_file.cc peer_addresses.cc peer_security.cc signals.cc
+  cert.cc cert_authority.cc cert_folder.cc
   dev.cc dev_folder.cc child_process.cc profile_commands.cc completion.cc
   daemon.cc data_directory.cc folder_owner.cc format.cc start.cc config.cc version.cc links.cc ${build_info})
 add_dependencies(kronika kronika_build_info)

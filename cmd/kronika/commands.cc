@@ -6,12 +6,12 @@ namespace kronika::cmd {
 CommandList AllCommands() {
   CommandList all;
   for (auto* list :
-       {&DevCommands,        &StartCommands,        &FormatCommands,      &ConfigCommands,
-        &LiveConfigCommands, &TopicCommands,        &TopicChangeCommands, &TopicTrimCommands,
-        &GroupCommands,      &ClusterCommands,      &FoundingCommands,    &PartitionCommands,
-        &BrokerCommands,     &BrokerMemberCommands, &BrokerStateCommands, &VerifyCommands,
-        &BenchCommands,      &DumpCommands,         &ProfileCommands,     &CompletionCommands,
-        &LinkCommands,       &VersionCommands}) {
+       {&DevCommands,        &StartCommands,      &FormatCommands,       &CertCommands,
+        &ConfigCommands,     &LiveConfigCommands, &TopicCommands,        &TopicChangeCommands,
+        &TopicTrimCommands,  &GroupCommands,      &ClusterCommands,      &FoundingCommands,
+        &PartitionCommands,  &BrokerCommands,     &BrokerMemberCommands, &BrokerStateCommands,
+        &VerifyCommands,     &BenchCommands,      &DumpCommands,         &ProfileCommands,
+        &CompletionCommands, &LinkCommands,       &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;
@@ -19,6 +19,7 @@ CommandList AllCommands() {
 
 std::string HelpOfNoun(std::string_view noun) {
   static constexpr std::pair<std::string_view, std::string_view> kNouns[] = {
+      {"cert", "Make and renew certificates of brokers and clients"},
       {"config", "Show and change configs of a running cluster; check node files"},
       {"topic", "Make, show, change and delete topics; write and read records"},
       {"group", "Show consumer groups and their lag; move their offsets; delete them"},
