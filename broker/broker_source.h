@@ -30,11 +30,14 @@ class BrokerSource final : public admin::Source {
   admin::BrokerStatus Describe(const admin::StatusQuery& query) const override;
   void Collect(admin::MetricsText& out) const override;
   admin::HttpAnswer FoundingText() const override;
-  admin::HttpAnswer ReplaceBroker(const ReplacementRequest& request) const override;
+  admin::HttpAnswer ReplaceBroker(const ReplacementRequest& request,
+                                  const metadata::Caller& caller) const override;
   Result<std::vector<admin::BrokerEntry>> Brokers() const override;
-  admin::HttpAnswer AddBroker(const AdditionRequest& request) const override;
+  admin::HttpAnswer AddBroker(const AdditionRequest& request,
+                              const metadata::Caller& caller) const override;
   std::optional<admin::StateSummary> StateOf(BrokerId broker) const override;
-  admin::HttpAnswer ChangeState(const StateRequest& request) const override;
+  admin::HttpAnswer ChangeState(const StateRequest& request,
+                                const metadata::Caller& caller) const override;
 
  private:
   // The groups that are asked for, by id, and the moves among them.

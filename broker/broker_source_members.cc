@@ -16,6 +16,7 @@ constexpr Duration kPatience = std::chrono::seconds(10);
 
 // 409: it is not to be done; 503: it may be asked again.
 admin::HttpAnswer Refusal(const Error& error) {
+  if (error.code == ErrorCode::kDenied) return {.status = 403, .body = error.text + "\n"};
   const bool refused = error.code == ErrorCode::kNotFound ||
                        error.code == ErrorCode::kInvalidArgument ||
                        error.code == ErrorCode::kUnsupported;
@@ -53,12 +54,13 @@ Result<std::vector<admin::BrokerEntry>> BrokerSource::Brokers() const {
   return brokers;
 }
 
-admin::HttpAnswer BrokerSource::AddBroker(const AdditionRequest& request) const {
+admin::HttpAnswer BrokerSource::AddBroker(const AdditionRequest& request,
+                                          const metadata::Caller& caller) const {
   if (!running()) return {.status = 503, .body = "not while starting\n"};
   admin::HttpAnswer out;
-  out.later = [this, request](std::function<void(admin::HttpAnswer)> tell) {
-    broker_->controller().Ask(
-        CallKind::kAddBroker, Slice::CopyOf(EncodeAddition(request)),
+  out.later = [this, request, caller](admin::Tell tell) {
+    broker_->controller().AskFor(
+        caller, CallKind::kAddBroker, Slice::CopyOf(EncodeAddition(request)),
         broker_->loop().Now() + kPatience, [tell = std::move(tell)](Result<Slice> answer) {
           const auto outcome = answer ? DecodeAdditionOutcome(answer->bytes())
                                       : Result<AdditionOutcome>(std::unexpected(answer.error()));
@@ -93,12 +95,13 @@ std::optional<admin::StateSummary> BrokerSource::StateOf(BrokerId broker) const 
   return states.empty() ? std::nullopt : std::optional(std::move(states.front()));
 }
 
-admin::HttpAnswer BrokerSource::ChangeState(const StateRequest& request) const {
+admin::HttpAnswer BrokerSource::ChangeState(const StateRequest& request,
+                                            const metadata::Caller& caller) const {
   if (!running()) return {.status = 503, .body = "not while starting\n"};
   admin::HttpAnswer out;
-  out.later = [this, request](std::function<void(admin::HttpAnswer)> tell) {
+  out.later = [this, request, caller](admin::Tell tell) {
     broker_->admin().ChangeState(
-        request, broker_->loop().Now() + kPatience, {},
+        request, broker_->loop().Now() + kPatience, caller,
         [this, request, tell = std::move(tell)](Status done) {
           if (!done) return tell(Refusal(done.error()));
           tell({.body = "ok\n" + AdviceAfter(request.change, *broker_->Image())});
@@ -107,12 +110,13 @@ admin::HttpAnswer BrokerSource::ChangeState(const StateRequest& request) const {
   return out;
 }
 
-admin::HttpAnswer BrokerSource::ReplaceBroker(const ReplacementRequest& request) const {
+admin::HttpAnswer BrokerSource::ReplaceBroker(const ReplacementRequest& request,
+                                              const metadata::Caller& caller) const {
   if (!running()) return {.status = 503, .body = "not while starting\n"};
   admin::HttpAnswer out;
-  out.later = [this, request](std::function<void(admin::HttpAnswer)> tell) {
-    broker_->controller().Ask(
-        CallKind::kReplaceLostBroker, Slice::CopyOf(EncodeReplacement(request)),
+  out.later = [this, request, caller](admin::Tell tell) {
+    broker_->controller().AskFor(
+        caller, CallKind::kReplaceLostBroker, Slice::CopyOf(EncodeReplacement(request)),
         broker_->loop().Now() + kPatience, [tell = std::move(tell)](Result<Slice> answer) {
           const bool repeated = !answer && answer.error().code == ErrorCode::kAlreadyExists;
           if (repeated) return tell({.body = "ok\nwas so before\n"});

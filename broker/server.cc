@@ -82,11 +82,12 @@ Server::~Server() {
 
 Result<std::unique_ptr<Server>> Server::Open(Place place, ServerOptions options) {
   std::unique_ptr<Server> server(new Server(place, std::move(options)));
-  auto http = admin::HttpServer::Open({.io = &place.loop->context(), .loop = place.loop},
-                                      server->options_.admin,
-                                      [source = place.source](const admin::HttpRequest& request) {
-                                        return Answer(request, *source);
-                                      });
+  auto http = admin::HttpServer::Open({.io = &place.loop->context(),
+                                       .loop = place.loop,
+                                       .crypto = place.crypto,
+                                       .tls = place.tls,
+                                       .handshake_failed = place.admin_handshake_failed},
+                                      server->options_.admin, place.answer_admin);
   if (!http) return std::unexpected(std::move(http).error());
   server->http_ = std::move(*http);
   server->memory_ =

@@ -40,7 +40,8 @@ class Server {
     AsioLoop* loop = nullptr;
     WorkerPool* writers = nullptr;  // of large answers; none: the loop itself
     Log* log = nullptr;
-    const admin::Source* source = nullptr;
+    admin::Handler answer_admin = {};
+    admin::HandshakeFailed admin_handshake_failed = {};
     CryptoPool* crypto = nullptr;      // needed with TLS or login
     const TlsReloader* tls = nullptr;  // of listeners and admin port; none: neither has TLS
     const KeyFile* oauth_keys = nullptr;

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 
 namespace kronika::broker::admin {
@@ -12,7 +11,7 @@ namespace {
 
 using metadata::StateChange;
 
-constexpr std::string_view kBrokers = "/v1/brokers";
+constexpr std::string_view kBrokers = "/v1/brokers/";
 
 template <class T>
 bool ParseWhole(std::string_view text, T& out) {
@@ -23,17 +22,16 @@ bool ParseWhole(std::string_view text, T& out) {
 // "N/verb?name=value&...", as it stands behind "/v1/brokers/".
 class Question {
  public:
-  explicit Question(std::string_view words) {
+  explicit Question(const HttpRequest& request) : caller_(request.caller) {
+    std::string_view words = request.target.substr(kBrokers.size());
     const std::size_t mark = std::min(words.find('?'), words.size());
     query_ = words.substr(std::min(mark + 1, words.size()));
     words = words.substr(0, mark);
-    const std::size_t slash = std::min(words.find('/'), words.size());
-    verb_ = words.substr(std::min(slash + 1, words.size()));
-    if (!ParseWhole(words.substr(0, slash), broker_.value) || broker_.value < 1)
+    if (!ParseWhole(words.substr(0, words.rfind('/')), broker_.value) || broker_.value < 1)
       broker_ = kNoBroker;
   }
 
-  std::string_view verb() const { return verb_; }
+  const metadata::Caller& caller() const { return caller_; }
   BrokerId broker() const { return broker_; }  // kNoBroker: no id was given
 
   std::optional<std::string_view> Value(std::string_view name) const {
@@ -53,7 +51,7 @@ class Question {
   }
 
  private:
-  std::string_view verb_;
+  const metadata::Caller& caller_;
   std::string_view query_;
   BrokerId broker_ = kNoBroker;
 };
@@ -73,15 +71,7 @@ std::string LineOf(const BrokerEntry& broker) {
                      broker.leads, broker.directory.ToString(), OrNone(broker.rack));
 }
 
-HttpAnswer List(const Source& source) {
-  const auto brokers = source.Brokers();
-  if (!brokers) return {.status = 503, .body = brokers.error().text + "\n"};
-  HttpAnswer out;
-  for (const auto& broker : *brokers) out.body += LineOf(broker);
-  return out;
-}
-
-HttpAnswer Tell(const Question& question, const Source& source) {
+HttpAnswer State(const Question& question, const Source& source) {
   const auto state = source.StateOf(question.broker());
   if (!state) {
     return {.status = 404, .body = fmt::format("there is no broker {}\n", question.broker().value)};
@@ -100,7 +90,7 @@ HttpAnswer Add(const Question& question, const Source& source) {
     if (!directory) return Refused("uuid: a directory's UUID is expected");
     wish.directory = *directory;
   }
-  return source.AddBroker(wish);
+  return source.AddBroker(wish, question.caller());
 }
 
 HttpAnswer Replace(const Question& question, const Source& source) {
@@ -109,7 +99,7 @@ HttpAnswer Replace(const Question& question, const Source& source) {
   ReplacementRequest wish{.broker = question.broker(), .directory = *directory};
   if (!question.ReadNumber("accept_loss", wish.losses_accepted))
     return Refused("accept_loss: a number of partitions is expected");
-  return source.ReplaceBroker(wish);
+  return source.ReplaceBroker(wish, question.caller());
 }
 
 template <StateChange kChange>
@@ -117,37 +107,48 @@ HttpAnswer Change(const Question& question, const Source& source) {
   StateRequest wish{.broker = question.broker(), .change = kChange};
   if (!question.ReadNumber("accept_offline", wish.offline_accepted))
     return Refused("accept_offline: a number of partitions is expected");
-  return source.ChangeState(wish);
+  return source.ChangeState(wish, question.caller());
 }
 
-struct Route {
-  std::string_view method;
-  std::string_view verb;
-  HttpAnswer (*answer)(const Question&, const Source&);
-};
-constexpr std::array kRoutes{Route{"GET", "state", &Tell},
-                             Route{"POST", "add", &Add},
-                             Route{"POST", "replace", &Replace},
-                             Route{"POST", "drain", &Change<StateChange::kDrain>},
-                             Route{"POST", "undrain", &Change<StateChange::kUndrain>},
-                             Route{"POST", "decommission", &Change<StateChange::kDecommission>}};
+HttpAnswer AboutOne(const HttpRequest& request, const Source& source,
+                    HttpAnswer (*answer)(const Question&, const Source&)) {
+  const Question question(request);
+  if (question.broker() == kNoBroker) return Refused("a broker's id is expected, from 1 on");
+  return answer(question, source);
+}
 
 }  // namespace
 
-std::optional<HttpAnswer> AnswerAboutBrokers(const HttpRequest& request, const Source& source) {
-  if (!request.target.starts_with(kBrokers)) return std::nullopt;
-  const std::string_view rest = request.target.substr(kBrokers.size());
-  if (rest.empty() && request.method == "GET") return List(source);
-  if (!rest.starts_with('/')) return std::nullopt;
-  const Question question(rest.substr(1));
-  const auto route = std::ranges::find_if(kRoutes, [&](const Route& known) {
-    return known.method == request.method && known.verb == question.verb();
-  });
-  if (route == kRoutes.end()) return std::nullopt;
-  if (request.method == "POST" && !request.from_this_machine)
-    return HttpAnswer{.status = 403, .body = "only from the broker's own machine\n"};
-  if (question.broker() == kNoBroker) return Refused("a broker's id is expected, from 1 on");
-  return route->answer(question, source);
+HttpAnswer AnswerBrokers(const HttpRequest&, const Source& source) {
+  const auto brokers = source.Brokers();
+  if (!brokers) return {.status = 503, .body = brokers.error().text + "\n"};
+  HttpAnswer out;
+  for (const auto& broker : *brokers) out.body += LineOf(broker);
+  return out;
+}
+
+HttpAnswer AnswerState(const HttpRequest& request, const Source& source) {
+  return AboutOne(request, source, &State);
+}
+
+HttpAnswer AnswerAdd(const HttpRequest& request, const Source& source) {
+  return AboutOne(request, source, &Add);
+}
+
+HttpAnswer AnswerReplace(const HttpRequest& request, const Source& source) {
+  return AboutOne(request, source, &Replace);
+}
+
+HttpAnswer AnswerDrain(const HttpRequest& request, const Source& source) {
+  return AboutOne(request, source, &Change<StateChange::kDrain>);
+}
+
+HttpAnswer AnswerUndrain(const HttpRequest& request, const Source& source) {
+  return AboutOne(request, source, &Change<StateChange::kUndrain>);
+}
+
+HttpAnswer AnswerDecommission(const HttpRequest& request, const Source& source) {
+  return AboutOne(request, source, &Change<StateChange::kDecommission>);
 }
 
 }  // namespace kronika::broker::admin

@@ -1,7 +1,7 @@
 // Routes of the admin port about the brokers of the cluster: what the `kronika broker` commands
 // ask. Knows no HTTP library.
 //
-// Called on the broker's loop. What changes something is taken from this machine only.
+// Called on the broker's loop. routes.cc says who may ask.
 //   GET  /v1/brokers               one line a broker, by id, with a word for each, "-" for none:
 //                                  id, address, state, alive (yes, no), votes (yes, no), replicas,
 //                                  leads, directory; the rack is the rest of the line
@@ -16,13 +16,16 @@
 //   POST /v1/brokers/N/decommission
 #pragma once
 
-#include <optional>
-
 #include "broker/admin/routes.h"
 
 namespace kronika::broker::admin {
 
-// None: it is about something else.
-std::optional<HttpAnswer> AnswerAboutBrokers(const HttpRequest& request, const Source& source);
+HttpAnswer AnswerBrokers(const HttpRequest& request, const Source& source);
+HttpAnswer AnswerState(const HttpRequest& request, const Source& source);
+HttpAnswer AnswerAdd(const HttpRequest& request, const Source& source);
+HttpAnswer AnswerReplace(const HttpRequest& request, const Source& source);
+HttpAnswer AnswerDrain(const HttpRequest& request, const Source& source);
+HttpAnswer AnswerUndrain(const HttpRequest& request, const Source& source);
+HttpAnswer AnswerDecommission(const HttpRequest& request, const Source& source);
 
 }  // namespace kronika::broker::admin

@@ -1,14 +1,19 @@
-// HTTP over Beast: the one file that includes it; see http.h.
+// HTTP with Beast's parser over a SocketStream: the one file that includes Beast; see http.h.
 #include "broker/admin/http.h"
 
+#include <algorithm>
+#include <array>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/beast/core.hpp>
 #include <boost/beast/http.hpp>
 #include <map>
 #include <optional>
+#include <sstream>
 #include <utility>
 
+#include "base/socket_stream.h"
+#include "base/tls_handshake.h"
+#include "base/tls_reloader.h"
 #include "broker/net/acceptor.h"
 
 namespace kronika::broker::admin {
@@ -23,137 +28,201 @@ using boost::system::error_code;
 constexpr std::uint32_t kHeaderBytesMax = 8 * 1024;
 // The console sends its offsets in every partition of a topic.
 constexpr std::uint64_t kBodyBytesMax = 1024 * 1024;
+constexpr std::size_t kReadBytes = 16 * 1024;
 constexpr Duration kAcceptPause = std::chrono::milliseconds(100);
 constexpr auto kWhat = "the admin port";
 
 class Server;
 
+struct Client {
+  std::string address;
+  bool on_this_machine = false;
+};
+
 class HttpSession : public std::enable_shared_from_this<HttpSession> {
  public:
-  HttpSession(Server* server, std::uint64_t id, tcp::socket socket)
-      : server_(server), id_(id), stream_(std::move(socket)) {}
-  void Read();
-  void Close();
+  HttpSession(Server* server, std::uint64_t id, Client client)
+      : server_(server), id_(id), client_(std::move(client)) {}
+  void Start(Descriptor socket);
+  void End();
+  const std::string& address() const { return client_.address; }
 
  private:
-  void OnRead(error_code error);
+  void OnHandshake(Result<TlsConnection> connection);
+  void Open(Descriptor socket, TlsSession tls);
+  void ReadRequest();
+  void Parse();
+  void OnRequest();
   void Respond(HttpAnswer answer);
-  void OnWritten(error_code error);
-  void End();
+  void SetDeadline();
 
   Server* server_;  // null after the end
   const std::uint64_t id_;
-  beast::tcp_stream stream_;
-  beast::flat_buffer buffer_;
+  const Client client_;
+  TimerId deadline_;
+  std::shared_ptr<const TlsContext> tls_;  // of the handshake
+  std::optional<TlsHandshake> handshake_;
+  std::optional<Certificate> certificate_;
+  std::shared_ptr<const Login> login_;
+  std::array<std::byte, kReadBytes> received_{};
+  std::string unparsed_;
   std::optional<http::request_parser<http::string_body>> parser_;
-  http::response<http::string_body> response_;
+  std::string head_;
+  std::string body_;
+  std::array<Bytes, 2> sending_;
+  std::optional<SocketStream> stream_;
 };
 
 class Server final : public HttpServer {
  public:
-  Server(asio::io_context& io, Loop& loop, HttpServerOptions options, Handler handler)
-      : loop_(loop), options_(std::move(options)), handler_(std::move(handler)), acceptor_(io) {}
+  Server(HttpServerPlace place, HttpServerOptions options, Handler handler)
+      : place_(std::move(place)),
+        options_(std::move(options)),
+        handler_(std::move(handler)),
+        acceptor_(*place_.io) {}
   ~Server() override { Stop(); }
 
   Status Bind();
   void Stop() override;
   std::uint16_t port() const override { return port_; }
-  HttpAnswer Handle(const HttpRequest& request) const {
-    auto answer = options_.console ? options_.console(request) : std::nullopt;
-    return answer ? std::move(*answer) : handler_(request);
-  }
-  Duration request_time_max() const { return options_.request_time_max; }
+  HttpAnswer Handle(const HttpRequest& request) const { return handler_(request); }
+  const HttpServerPlace& place() const { return place_; }
+  const HttpServerOptions& options() const { return options_; }
   void Remove(std::uint64_t session) { sessions_.erase(session); }
 
  private:
   void Accept();
   void OnAccepted(error_code error, tcp::socket socket);
+  void Admit(tcp::socket socket);
+  bool MakeRoomFor(const std::string& address);
 
-  Loop& loop_;
+  const HttpServerPlace place_;
   const HttpServerOptions options_;
   const Handler handler_;
   tcp::acceptor acceptor_;
   std::uint16_t port_ = 0;
-  std::map<std::uint64_t, std::shared_ptr<HttpSession>> sessions_;
+  std::map<std::uint64_t, std::shared_ptr<HttpSession>> sessions_;  // the oldest first
   std::uint64_t last_session_ = 0;
   TimerId accept_timer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-void HttpSession::Read() {
+void HttpSession::Start(Descriptor socket) {
+  if (!server_->options().encrypted) return Open(std::move(socket), {});
+  const HttpServerPlace& place = server_->place();
+  SetDeadline();
+  tls_ = place.tls->current();
+  handshake_.emplace(
+      *place.io, *place.crypto, std::move(socket),
+      TlsHandshakeOptions{.context = tls_,
+                          .role = {.client_auth = server_->options().client_auth},
+                          .source = client_.address},
+      [this](Result<TlsConnection> connection) { OnHandshake(std::move(connection)); });
+}
+
+void HttpSession::OnHandshake(Result<TlsConnection> connection) {
+  if (!connection) {
+    // Who only hangs up is a health check, or a browser that connected ahead of time.
+    if (connection.error().code != ErrorCode::kIo)
+      server_->place().handshake_failed(client_.address, connection.error());
+    return End();
+  }
+  certificate_ = std::move(connection->certificate);
+  Open(std::move(connection->socket), std::move(connection->session));
+}
+
+void HttpSession::Open(Descriptor socket, TlsSession tls) {
+  const auto received = [this](std::size_t count) {
+    unparsed_ += AsText(Bytes(received_).first(count));
+    Parse();
+  };
+  const auto sent = [this](std::size_t) {
+    if (!parser_->get().keep_alive()) return End();
+    ReadRequest();
+  };
+  stream_.emplace(
+      SocketPlace{.io = *server_->place().io, .loop = *server_->place().loop}, std::move(socket),
+      std::move(tls),
+      SocketStream::Events{.received = received, .sent = sent, .lost = [this] { End(); }});
+  ReadRequest();
+}
+
+void HttpSession::ReadRequest() {
   parser_.emplace();
   parser_->header_limit(kHeaderBytesMax);
   parser_->body_limit(kBodyBytesMax);
-  stream_.expires_after(server_->request_time_max());
-  http::async_read(
-      stream_, buffer_, *parser_,
-      [self = shared_from_this()](error_code error, std::size_t) { self->OnRead(error); });
+  SetDeadline();
+  Parse();
 }
 
-// An IPv4 address that came by way of an IPv6 listener is itself again.
-asio::ip::address Plain(const asio::ip::address& address) {
-  if (!address.is_v6() || !address.to_v6().is_v4_mapped()) return address;
-  return asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6());
+void HttpSession::Parse() {
+  asio::const_buffer rest = asio::buffer(unparsed_);
+  error_code error;
+  while (rest.size() > 0 && !error && !parser_->is_done()) rest += parser_->put(rest, error);
+  unparsed_.erase(0, unparsed_.size() - rest.size());
+  if (error && error != http::error::need_more) return End();
+  if (parser_->is_done()) return OnRequest();
+  // The parser has no limit of its own for the line before a chunk.
+  if (unparsed_.size() > kHeaderBytesMax) return End();
+  stream_->Receive(received_);
 }
 
-// Who connects to an address of its own machine has that address, too (ip-route(8), local routes).
-bool IsFromThisMachine(const tcp::socket& socket) {
-  error_code gone, ended;
-  const auto remote = Plain(socket.remote_endpoint(gone).address());
-  const auto local = Plain(socket.local_endpoint(ended).address());
-  return !gone && !ended && (remote.is_loopback() || remote == local);
-}
-
-void HttpSession::OnRead(error_code error) {
-  if (server_ == nullptr) return;
-  if (error) return End();
+void HttpSession::OnRequest() {
+  const HttpServerPlace& place = server_->place();
+  // HTTP clients connect again when a kept connection ends; the handshake then judges anew.
+  const bool answered_before = !head_.empty();
+  if (certificate_ && answered_before &&
+      (tls_ != place.tls->current() || certificate_->not_after_ms < place.loop->WallNowMs()))
+    return End();
+  place.loop->Cancel(deadline_);
   const auto& request = parser_->get();
   HttpRequest asked{.method = request.method_string(),
                     .target = request.target(),
-                    .from_this_machine = IsFromThisMachine(stream_.socket()),
-                    .body = request.body()};
+                    .from_this_machine = client_.on_this_machine,
+                    .body = request.body(),
+                    .address = client_.address,
+                    .encrypted = tls_ != nullptr,
+                    .login = &login_};
+  if (certificate_) asked.certificate_subject = certificate_->subject;
   for (const auto& field : request) asked.headers.push_back({field.name_string(), field.value()});
-  HttpAnswer answer = server_->Handle(asked);
-  if (!answer.later) return Respond(std::move(answer));
-  answer.later([self = shared_from_this()](HttpAnswer known) { self->Respond(std::move(known)); });
+  Respond(server_->Handle(asked));
 }
 
 void HttpSession::Respond(HttpAnswer answer) {
+  if (answer.later)
+    return answer.later(
+        [self = shared_from_this()](HttpAnswer known) { self->Respond(std::move(known)); });
   if (server_ == nullptr) return;
   const auto& request = parser_->get();
-  response_ = {};
-  response_.version(request.version());
-  response_.result(static_cast<unsigned>(answer.status));
-  response_.set(http::field::content_type,
-                beast::string_view(answer.content_type.data(), answer.content_type.size()));
-  response_.set(http::field::cache_control, "no-store");
-  for (const auto& header : answer.headers) response_.set(header.name, header.value);
-  response_.keep_alive(request.keep_alive());
-  response_.content_length(answer.body.size());
-  if (request.method() != http::verb::head) response_.body() = std::move(answer.body);
-  // The time for the request may have run out while its answer was made.
-  stream_.expires_after(server_->request_time_max());
-  http::async_write(
-      stream_, response_,
-      [self = shared_from_this()](error_code failed, std::size_t) { self->OnWritten(failed); });
+  http::response<http::empty_body> response;
+  response.version(request.version());
+  response.result(static_cast<unsigned>(answer.status));
+  response.set(http::field::content_type, answer.content_type);
+  response.set(http::field::cache_control, "no-store");
+  for (const auto& header : answer.headers) response.set(header.name, header.value);
+  response.keep_alive(request.keep_alive());
+  response.content_length(answer.body.size());
+  std::ostringstream head;
+  head << response.base();
+  head_ = std::move(head).str();
+  body_ = request.method() == http::verb::head ? std::string() : std::move(answer.body);
+  sending_ = {AsBytes(head_), AsBytes(body_)};
+  SetDeadline();
+  stream_->Send(sending_, shared_from_this());
 }
 
-void HttpSession::OnWritten(error_code error) {
-  if (server_ == nullptr) return;
-  if (error || response_.need_eof()) return End();
-  Read();
+void HttpSession::SetDeadline() {
+  Loop& loop = *server_->place().loop;
+  loop.Cancel(deadline_);
+  deadline_ = loop.RunAfter(server_->options().request_time_max, [this] { End(); });
 }
 
 void HttpSession::End() {
   const auto keep_alive = shared_from_this();
+  server_->place().loop->Cancel(deadline_);
   std::exchange(server_, nullptr)->Remove(id_);
-  error_code ignored;
-  stream_.socket().shutdown(tcp::socket::shutdown_both, ignored);
-  stream_.close();
-}
-
-void HttpSession::Close() {
-  if (server_ != nullptr) End();
+  handshake_.reset();
+  stream_.reset();
 }
 
 Status Server::Bind() {
@@ -177,34 +246,59 @@ void Server::OnAccepted(error_code error, tcp::socket socket) {
   if (!acceptor_.is_open()) return;
   if (error) {
     // Most likely out of descriptors; asking again at once would spin.
-    accept_timer_ = loop_.RunAfter(kAcceptPause, [this] { Accept(); });
+    accept_timer_ = place_.loop->RunAfter(kAcceptPause, [this] { Accept(); });
     return;
   }
-  if (sessions_.size() < options_.connections_max) {
-    const std::uint64_t id = ++last_session_;
-    auto session = std::make_shared<HttpSession>(this, id, std::move(socket));
-    sessions_.emplace(id, session);
-    session->Read();
-  }
+  Admit(std::move(socket));
   Accept();
+}
+
+// An IPv4 address that came by way of an IPv6 listener is itself again.
+asio::ip::address Plain(const asio::ip::address& address) {
+  if (!address.is_v6() || !address.to_v6().is_v4_mapped()) return address;
+  return asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6());
+}
+
+void Server::Admit(tcp::socket socket) {
+  error_code gone, error;
+  const auto remote = Plain(socket.remote_endpoint(gone).address());
+  const auto local = Plain(socket.local_endpoint(error).address());
+  // Who connects to an address of its own machine has that address, too (ip-route(8)).
+  Client client{remote.to_string(), remote.is_loopback() || remote == local};
+  if (gone || error || !MakeRoomFor(client.address)) return;
+  (void)socket.set_option(tcp::no_delay(true), error);
+  (void)socket.native_non_blocking(true, gone);
+  Descriptor connected(socket.release(error));
+  if (gone || error) return;
+  const std::uint64_t id = ++last_session_;
+  const auto session = std::make_shared<HttpSession>(this, id, std::move(client));
+  sessions_.emplace(id, session);
+  session->Start(std::move(connected));
+}
+
+bool Server::MakeRoomFor(const std::string& address) {
+  if (sessions_.size() < options_.connections_max) return true;
+  std::map<std::string_view, std::size_t> open;
+  for (const auto& [id, session] : sessions_) ++open[session->address()];
+  const auto greediest = std::ranges::max_element(
+      sessions_, {}, [&](const auto& each) { return open[each.second->address()]; });
+  if (open[greediest->second->address()] < open[address] + 2) return false;
+  greediest->second->End();
+  return true;
 }
 
 void Server::Stop() {
   error_code ignored;
   acceptor_.close(ignored);
-  loop_.Cancel(accept_timer_);
-  while (!sessions_.empty()) {
-    const auto session = sessions_.begin()->second;
-    session->Close();
-  }
+  place_.loop->Cancel(accept_timer_);
+  while (!sessions_.empty()) sessions_.begin()->second->End();
 }
 
 }  // namespace
 
 Result<std::unique_ptr<HttpServer>> HttpServer::Open(HttpServerPlace place,
                                                      HttpServerOptions options, Handler handler) {
-  auto server =
-      std::make_unique<Server>(*place.io, *place.loop, std::move(options), std::move(handler));
+  auto server = std::make_unique<Server>(std::move(place), std::move(options), std::move(handler));
   KRONIKA_TRY(server->Bind());
   return server;
 }

@@ -1,25 +1,33 @@
 // HttpServer: the admin port. Beast stays in http.cc.
 //
 // One loop. Invariants:
-// 1. At most `connections_max` connections; further ones are closed at once.
+// 1. At most `connections_max` connections; a further one is closed at once, unless another
+//    address holds at least two more than its own: that address then loses its oldest.
 // 2. A request's header is at most 8 KiB and its body 1 MiB, and each request arrives within
-//    `request_time_max`.
+//    `request_time_max`. So does a TLS handshake, which runs on the threads for cryptography.
 // 3. After Stop() the handler is not called any more.
+// 4. A connection with a client certificate is not used again after the certificate has
+//    expired or the TLS files were replaced.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "base/loop.h"
 #include "base/result.h"
+#include "base/security_protocol.h"
 #include "broker/admin/routes.h"
 
 namespace boost::asio {
 class io_context;
 }
+
+namespace kronika {
+class CryptoPool;
+class TlsReloader;
+}  // namespace kronika
 
 namespace kronika::broker::admin {
 
@@ -28,19 +36,24 @@ struct HttpServerOptions {
   std::uint16_t port = 9644;  // 0 = the system chooses
   std::size_t connections_max = 64;
   Duration request_time_max = std::chrono::seconds(30);
-  // Asked before the handler, which gets the requests that this does not answer. May be empty.
-  std::function<std::optional<HttpAnswer>(const HttpRequest&)> console = {};
+  bool encrypted = false;
+  ClientAuth client_auth = ClientAuth::kNone;
 };
+
+using HandshakeFailed = std::function<void(const std::string& address, const Error& why)>;
 
 // What the server runs on; outlives it. `io` is the loop's own.
 struct HttpServerPlace {
   boost::asio::io_context* io = nullptr;
   Loop* loop = nullptr;
+  // Needed if the port is encrypted.
+  CryptoPool* crypto = nullptr;
+  const TlsReloader* tls = nullptr;
+  HandshakeFailed handshake_failed = {};
 };
 
 class HttpServer {
  public:
-  using Handler = std::function<HttpAnswer(const HttpRequest&)>;
   // kInvalidArgument: the host is no address; kBusy: the port is in use; kIo.
   static Result<std::unique_ptr<HttpServer>> Open(HttpServerPlace place, HttpServerOptions options,
                                                   Handler handler);

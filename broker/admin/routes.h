@@ -1,4 +1,5 @@
-// Routes: which answer each path of the admin port gets. Knows no HTTP library.
+// Routes: which right each path of the admin port needs, and which answer it gets. Knows no HTTP
+// library.
 //
 // Called on the broker's loop.
 //   GET /livez         200 while the loop turns
@@ -11,7 +12,9 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +27,7 @@
 #include "broker/admin/status_query.h"
 #include "broker/replacement_request.h"
 #include "broker/state_request.h"
+#include "metadata/caller.h"
 
 namespace kronika::broker::admin {
 
@@ -37,12 +41,15 @@ struct HttpHeader {
   std::string_view value;
 };
 
+struct HttpAnswer;
+using Tell = std::function<void(HttpAnswer)>;
+
 struct HttpAnswer {
   int status = 200;
   std::string_view content_type = "text/plain; charset=utf-8";
   std::string body = {};
   // Set: the answer is not known yet; called once with whom to tell.
-  std::function<void(std::function<void(HttpAnswer)>)> later = {};
+  std::function<void(Tell)> later = {};
   std::vector<HttpHeader> headers = {};  // of texts that last as long as the program
 };
 
@@ -61,31 +68,66 @@ class Source {
   virtual Result<std::vector<BrokerEntry>> Brokers() const {
     return Fail(ErrorCode::kUnavailable, "not while starting");
   }
-  virtual HttpAnswer AddBroker(const AdditionRequest&) const {
+  virtual HttpAnswer AddBroker(const AdditionRequest&, const metadata::Caller&) const {
     return {.status = 503, .body = "not while starting\n"};
   }
   // None: there is no such broker, or this one is starting.
   virtual std::optional<StateSummary> StateOf(BrokerId) const { return std::nullopt; }
-  virtual HttpAnswer ChangeState(const StateRequest&) const {
+  virtual HttpAnswer ChangeState(const StateRequest&, const metadata::Caller&) const {
     return {.status = 503, .body = "not while starting\n"};
   }
   // The operator's word, passed on to the controller.
-  virtual HttpAnswer ReplaceBroker(const ReplacementRequest&) const {
+  virtual HttpAnswer ReplaceBroker(const ReplacementRequest&, const metadata::Caller&) const {
     return {.status = 503, .body = "not while starting\n"};
   }
 };
 
+struct Login;  // guard.h
+
+// What it points to lasts until the answer is known, as long as somebody holds the Tell.
 struct HttpRequest {
   std::string_view method;
   std::string_view target;  // path and query
   bool from_this_machine = false;
   std::vector<HttpHeader> headers = {};
   std::string_view body = {};
+  std::string_view address = {};  // the client's, numeric and without the port
+  bool encrypted = false;
+  std::string_view certificate_subject = {};      // of the client's verified certificate
+  std::shared_ptr<const Login>* login = nullptr;  // the connection's place for the guard
+  // Set by the guard.
+  metadata::Caller caller = {};
+  bool authorized = false;  // a login as a super user, or with a right that is enforced
 
+  std::string_view path() const { return target.substr(0, target.find('?')); }
   // The value of the first header with this name, in whatever case it was written.
   std::optional<std::string_view> Header(std::string_view name) const;
 };
 
-HttpAnswer Answer(const HttpRequest& request, const Source& source);
+using Handler = std::function<HttpAnswer(const HttpRequest&)>;
+
+bool SameButForCase(std::string_view one, std::string_view other);
+
+// The last two are a login with that right on the cluster.
+enum class Need { kNothing, kLogin, kDescribe, kAlter };
+
+struct Route {
+  using Function = HttpAnswer (*)(const HttpRequest&, const Source&);
+  // No aggregate, so that a row without its need does not compile.
+  constexpr Route(std::string_view method_in, std::string_view path_in, Need need_in,
+                  Function answer_in)
+      : method(method_in), path(path_in), need(need_in), answer(answer_in) {}
+
+  std::string_view method;
+  std::string_view path;  // one "*" stands for any text
+  Need need;
+  Function answer;  // null: the console answers
+};
+
+std::span<const Route> Routes();
+// A path without a route needs a login.
+Need NeedOf(const HttpRequest& request);
+// For a request that the guard has admitted.
+HttpAnswer Answer(const HttpRequest& request, const Source& source, const Handler& console = {});
 
 }  // namespace kronika::broker::admin

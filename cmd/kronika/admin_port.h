@@ -16,7 +16,8 @@ struct AdminAnswer {
 };
 
 // `request`: method and target, as "GET /livez". kInvalidArgument: no broker's admin port answers
-// there.
+// there; kDenied: it refuses the login, or the right is missing. A password leaves this machine
+// only over TLS.
 Result<AdminAnswer> AskAdminPort(const HostPort& admin, std::string_view request,
                                  const client::Security& security = {});
 

@@ -9,12 +9,12 @@
 #include <set>
 
 #include "broker/login/key_file.h"
+#include "cmd/kronika/admin_service.h"
 #include "cmd/kronika/build_info.h"
 #include "cmd/kronika/command.h"
 #include "cmd/kronika/node_file.h"
 #include "cmd/kronika/peer_addresses.h"
 #include "cmd/kronika/peer_security.h"
-#include "cmd/web/console.h"
 
 namespace kronika::cmd {
 namespace {
@@ -30,7 +30,7 @@ constexpr broker::admin::MetricFamily kLinesDropped{
 
 broker::ServerOptions ServerOptionsOf(const config::Options& options,
                                       const metadata::BrokerSettings& settings,
-                                      std::size_t connections_max, web::Console& console) {
+                                      std::size_t connections_max) {
   broker::ServerOptions out{
       .memory = {.bytes_max = static_cast<std::size_t>(settings.request_memory_bytes_max)},
       .connections_max = connections_max,
@@ -40,7 +40,8 @@ broker::ServerOptions ServerOptionsOf(const config::Options& options,
   out.newcomers = {.time_max = std::chrono::seconds(options.login_timeout_seconds),
                    .per_host_max = options.logins_per_address,
                    .rate_per_host_max = options.login_rate_per_address};
-  out.admin.console = [&console](const auto& request) { return console.Answer(request); };
+  out.admin.encrypted = options.admin_tls;
+  if (!options.tls_client_authority.empty()) out.admin.client_auth = ClientAuth::kRequested;
   for (const auto& listener : options.listeners) {
     out.listeners.push_back(
         {.name = listener.name,
@@ -128,12 +129,10 @@ Daemon::Daemon(const config::Options& options, const DescriptorShares& descripto
       rng_(SystemEntropy()),
       process_nonce_(metadata::DrawNonce(rng_)),
       source_(options.node_id, std::string(ThisBuild().version), std::string(ThisBuild().commit)),
-      console_(console) {
-  console_.Attach(loop_, source_);
-}
+      console_(console) {}
 
 Daemon::~Daemon() {
-  console_.Detach();
+  admin_.reset();
   // The broker goes before what it stands on, the server's handlers before the broker.
   server_.reset();
   broker_.reset();
@@ -161,15 +160,20 @@ Status Daemon::Open() {
   auto directory = DataDirectory::Open(options_, process_nonce_, loop_, *log_);
   if (!directory) return std::unexpected(std::move(directory).error());
   directory_ = std::move(*directory);
-  auto server =
-      broker::Server::Open({.loop = &loop_,
-                            .writers = Writers(),
-                            .log = log_.get(),
-                            .source = &source_,
-                            .crypto = &crypto_,
-                            .tls = client_tls_.get(),
-                            .oauth_keys = oauth_keys_.get()},
-                           ServerOptionsOf(options_, settings_, descriptors_.clients, console_));
+  // Neither is called before the loop runs.
+  const auto answer = [this](const auto& request) { return admin_->Answer(request); };
+  const auto failed = [this](const auto& from, const auto& why) {
+    admin_->OnHandshakeFailed(from, why);
+  };
+  auto server = broker::Server::Open({.loop = &loop_,
+                                      .writers = Writers(),
+                                      .log = log_.get(),
+                                      .answer_admin = answer,
+                                      .admin_handshake_failed = failed,
+                                      .crypto = &crypto_,
+                                      .tls = client_tls_.get(),
+                                      .oauth_keys = oauth_keys_.get()},
+                                     ServerOptionsOf(options_, settings_, descriptors_.clients));
   if (!server) return std::unexpected(std::move(server).error());
   server_ = std::move(*server);
   source_.Attach(server_.get());
@@ -179,6 +183,8 @@ Status Daemon::Open() {
   if (!peer_address) return std::unexpected(peer_address.error());
   KRONIKA_TRY(OpenPeers());
   MakeBroker(*peer_address);
+  admin_ = std::make_unique<AdminService>(AdminService::Parts{*broker_, source_, crypto_, console_},
+                                          options_);
   broker_->Start([this](Status started) { OnStarted(std::move(started)); });
   return {};
 }
@@ -253,7 +259,11 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
                                   transport_->SetPeerAddress(peer, address.Describe(),
                                                              raft::AddressFrom::kCluster);
                                 },
-                            .on_decommissioned = [this] { server_->StopServing(); }});
+                            .on_decommissioned =
+                                [this] {
+                                  server_->StopServing();
+                                  admin_->relay().ServeWith(nullptr);
+                                }});
   source_.Attach(broker_.get(), directory_->journal.why);
 }
 
@@ -261,6 +271,7 @@ void Daemon::OnStarted(Status started) {
   if (stopping_) return;
   if (!started) return GiveUp(started.error());
   log_->Info("recovered");
+  admin_->relay().ListenToPeers();
   ServeWhenReady();
 }
 
@@ -276,6 +287,7 @@ void Daemon::ServeWhenReady() {
   }
   if (const Status served = server_->Serve(broker_->MakeServices()); !served)
     return GiveUp(served.error());
+  admin_->relay().ServeWith(server_->dispatcher());
   log_->Info("clients are listened for");
 }
 
@@ -303,6 +315,7 @@ void Daemon::BeginStop() {
 
 void Daemon::EndService() {
   if (server_) server_->Stop();
+  if (admin_) admin_->Stop();
   if (!broker_ || !broker_->started()) return loop_.Stop();
   loop_.RunAfter(kStopMax, [this] {
     log_->Warn("the last checkpoint took too long; the next start replays the journal instead");

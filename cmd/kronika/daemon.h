@@ -31,6 +31,8 @@ class Console;
 
 namespace kronika::cmd {
 
+class AdminService;
+
 class Daemon {
  public:
   // `console` outlives the daemon.
@@ -74,6 +76,7 @@ class Daemon {
   std::unique_ptr<raft::PeerTransport> transport_;
   std::unique_ptr<broker::Broker> broker_;
   std::unique_ptr<broker::Server> server_;
+  std::unique_ptr<AdminService> admin_;
   bool stopping_ = false;
   int exit_code_ = 0;
 };

@@ -47,9 +47,9 @@ std::optional<std::string> WhyRefused(const broker::admin::HttpRequest& request,
     HostPort admin = options.admin_listener;
     if (admin.wildcard()) admin.host = "127.0.0.1";
     return fmt::format(
-        "The console shows records and has no login, so it answers only its own machine.\n"
+        "The console shows records, so it answers only its own machine.\n"
         "Run `ssh -L {0}:{1} HOST` and open http://localhost:{0}/console/,\n"
-        "or let everybody in with `console: open` in the node file.",
+        "or let other machines in with `console: open` in the node file.",
         admin.port, admin.Describe());
   }
   if (NamesThisBroker(HostOf(request.Header("Host").value_or("")), options)) return std::nullopt;

@@ -1,9 +1,12 @@
 // See console.h.
 #include "cmd/web/console.h"
 
+#include <future>
+
 #include "cmd/web/access.h"
 #include "cmd/web/page_files.h"
 #include "cmd/web/views.h"
+#include "metadata/rights.h"
 
 namespace kronika::web {
 namespace {
@@ -49,6 +52,7 @@ HttpAnswer Refusal(int status, std::string_view why) {
 
 HttpAnswer Refusal(const Error& error) {
   if (error.code == ErrorCode::kInvalidArgument) return Refusal(400, Sentence(error));
+  if (error.code == ErrorCode::kDenied) return Refusal(403, Sentence(error));
   return Refusal(error.code == ErrorCode::kNotFound ? 404 : 503, Sentence(error));
 }
 
@@ -67,8 +71,9 @@ HttpAnswer AnswerFile(std::string_view name) {
 }
 
 // This broker first; the others are for when it does not serve clients.
-std::vector<HostPort> WhomToAsk(const config::Options& options, const LocalFacts& local) {
-  HostPort own = options.listeners.front().address;
+std::vector<HostPort> WhomToAsk(const config::Options& options, const LocalFacts& local,
+                                bool relayed) {
+  HostPort own = (relayed ? options.advertised_listeners : options.listeners).front().address;
   if (own.wildcard()) own.host = own.host == "::" ? "::1" : "127.0.0.1";
   std::vector<HostPort> out{own};
   for (const auto& broker : local.brokers) {
@@ -84,13 +89,14 @@ struct Job {
   std::string form;
   LocalFacts local;
   std::vector<HostPort> brokers;
+  Visitor visitor;
   client::Moment deadline = client::Now() + kRequestTimeMax;
 
   HttpAnswer operator()() const {
     if (client::Now() >= deadline) return TooBusy();
     auto parsed = ParseForm(form);
     if (!parsed) return Refusal(parsed.error());
-    Inquiry inquiry(brokers, deadline);
+    Inquiry inquiry(brokers, deadline, visitor);
     Json out;
     const Status shown = view({.form = std::move(*parsed), .local = local}, inquiry, out);
     if (!shown) return Refusal(shown.error());
@@ -101,7 +107,8 @@ struct Job {
 
 }  // namespace
 
-void Console::Attach(Loop& loop, const broker::admin::Source& source) {
+void Console::Attach(Loop& loop, const broker::admin::Source& source, broker::ConsoleRelay& relay) {
+  relay_ = &relay;
   source_ = &source;
   const std::lock_guard lock(mutex_);
   loop_ = &loop;
@@ -109,30 +116,31 @@ void Console::Attach(Loop& loop, const broker::admin::Source& source) {
 
 void Console::Detach() {
   source_ = nullptr;
+  relay_ = nullptr;
   waiting_.clear();
   const std::lock_guard lock(mutex_);
   loop_ = nullptr;
 }
 
-std::optional<HttpAnswer> Console::Answer(const HttpRequest& request) {
-  std::string_view path = request.target.substr(0, request.target.find('?'));
+HttpAnswer Console::Answer(const HttpRequest& request, const metadata::Image* image) {
+  std::string_view path = request.path();
   const bool reads = request.method == "GET" || request.method == "HEAD";
-  if (reads && (path == "/" || path == "/console")) {
+  if (!path.starts_with(kRoot)) {
     // Relative, like every address of the page, so that a proxy can put a path in front.
     return HttpAnswer{.status = 302,
                       .body = "try /console/, /livez, /readyz, /v1/status or /metrics\n",
                       .headers = {{"Location", "console/"}}};
   }
-  if (!path.starts_with(kRoot)) return std::nullopt;
   path.remove_prefix(kRoot.size());
   if (const auto why = WhyRefused(request, options_)) return Refusal(403, *why);
   if (!WhyNoPage().empty()) return Refusal(501, WhyNoPage());
-  if (path.starts_with(kApi)) return AnswerView(path.substr(kApi.size()), request);
+  if (path.starts_with(kApi))
+    return AnswerView(path.substr(kApi.size()), request, VisitorOf(request.caller, image));
   if (!reads) return Refusal(405, "Only GET is answered here.");
   return AnswerFile(path.empty() ? "index.html" : path);
 }
 
-HttpAnswer Console::AnswerView(std::string_view name, const HttpRequest& request) {
+HttpAnswer Console::AnswerView(std::string_view name, const HttpRequest& request, Visitor visitor) {
   const auto* route = std::ranges::find(kRoutes, name, &Route::name);
   if (route == std::end(kRoutes))
     return Refusal(404, "There is no such view. Load the page again.");
@@ -152,10 +160,47 @@ HttpAnswer Console::AnswerView(std::string_view name, const HttpRequest& request
   Job job{.view = route->view,
           .form = std::string(request.body),
           .local = local,
-          .brokers = WhomToAsk(options_, local)};
+          .brokers = WhomToAsk(options_, local, visitor.relay != nullptr),
+          .visitor = visitor};
   return {.later = [this, job = std::move(job)](Tell tell) mutable {
     Start(std::move(job), std::move(tell));
   }};
+}
+
+Visitor Console::VisitorOf(const metadata::Caller& caller, const metadata::Image* image) {
+  const std::string& listener = options_.listeners.front().name;
+  // Brokers of earlier releases have no relay, and may be in such a cluster.
+  if (options_.ProtocolOf(listener) == SecurityProtocol::kPlaintext &&
+      (image == nullptr || image->rights == metadata::RightsMode::kOff))
+    return {};
+  const auto sees = [&](metadata::Resource resource) {
+    return image == nullptr || IsAllowed(*image, caller, metadata::Operation::kDescribe, resource);
+  };
+  const auto relay = [this, caller, listener](const HostPort& to, const Slices& frame,
+                                              client::Moment deadline) {
+    return Relay(to, {.caller = caller, .listener = listener, .frame = Flatten(frame)}, deadline);
+  };
+  return {.relay = relay,
+          .sees_cluster = sees(metadata::kClusterResource),
+          .sees_offsets_topic = sees({metadata::ResourceType::kTopic, kOffsetsTopic})};
+}
+
+Result<Slice> Console::Relay(const HostPort& to, broker::RelayedRequest request,
+                             client::Moment deadline) {
+  // Held here, too: a promise that the loop drops would make the future throw.
+  const auto promise = std::make_shared<std::promise<Result<Slice>>>();
+  auto answer = promise->get_future();
+  {
+    const std::lock_guard lock(mutex_);
+    if (loop_ == nullptr) return Fail(ErrorCode::kShutdown, "the broker is stopping");
+    loop_->Post([this, to, request = std::move(request), deadline, promise]() mutable {
+      if (relay_ == nullptr) return;
+      relay_->Ask(to, std::move(request), client::Left(deadline),
+                  [promise](Result<Slice> frame) { promise->set_value(std::move(frame)); });
+    });
+  }
+  if (answer.wait_until(deadline) == std::future_status::ready) return answer.get();
+  return Fail(ErrorCode::kTimedOut, "no answer in time");
 }
 
 void Console::Start(std::function<HttpAnswer()> work, Tell tell) {

@@ -8,6 +8,7 @@
 // 1. Views run on threads of the console, which start with the first request for one.
 // 2. The requests that run or wait are bounded; one more is answered with 503.
 // 3. After Detach() nothing of the broker is touched, so the broker never waits for a view.
+// 4. Unless rights are off, a view asks the brokers in its visitor's name.
 #pragma once
 
 #include <atomic>
@@ -19,9 +20,17 @@
 
 #include "base/worker_pool.h"
 #include "broker/admin/routes.h"
+#include "broker/console_relay.h"
+#include "cmd/client/clock.h"
 #include "config/options.h"
 
+namespace kronika::metadata {
+class Image;
+}
+
 namespace kronika::web {
+
+struct Visitor;
 
 class Console {
  public:
@@ -32,22 +41,27 @@ class Console {
   Console(const config::Options& options, std::string_view version)
       : options_(options), version_(version) {}
 
-  void Attach(Loop& loop, const broker::admin::Source& source);
+  void Attach(Loop& loop, const broker::admin::Source& source, broker::ConsoleRelay& relay);
   // Drops the requests that have no answer yet.
   void Detach();
-  // None: the path is not the console's. Only between Attach() and Detach().
-  std::optional<HttpAnswer> Answer(const HttpRequest& request);
+  // For the console's rows of admin::Routes(). `image` is null while the broker starts. Only
+  // between Attach() and Detach().
+  HttpAnswer Answer(const HttpRequest& request, const metadata::Image* image);
   // Whether the destructor would wait for a view.
   bool busy() const { return unfinished_ > 0; }
 
  private:
-  using Tell = std::function<void(HttpAnswer)>;
-  HttpAnswer AnswerView(std::string_view name, const HttpRequest& request);
+  using Tell = broker::admin::Tell;
+  HttpAnswer AnswerView(std::string_view name, const HttpRequest& request, Visitor visitor);
+  Visitor VisitorOf(const metadata::Caller& caller, const metadata::Image* image);
+  // Called by a thread of the console; blocks.
+  Result<Slice> Relay(const HostPort& to, broker::RelayedRequest request, client::Moment deadline);
   void Start(std::function<HttpAnswer()> work, Tell tell);
 
   const config::Options& options_;
   const std::string_view version_;
   const broker::admin::Source* source_ = nullptr;
+  broker::ConsoleRelay* relay_ = nullptr;
   std::map<std::uint64_t, Tell> waiting_;  // these own sockets of the loop, and stay on it
   std::uint64_t last_request_ = 0;
   std::atomic<std::size_t> unfinished_ = 0;

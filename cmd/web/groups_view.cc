@@ -6,7 +6,6 @@
 namespace kronika::web {
 namespace {
 
-constexpr auto kOffsetsTopic = "__consumer_offsets";
 constexpr std::size_t kAssignedShownMax = 20;
 
 struct Group {
@@ -19,6 +18,7 @@ struct Group {
 Result<Group> ReadGroup(Inquiry& inquiry, const std::string& id) {
   client::Coordinator coordinator(inquiry.cluster(), id);
   const auto silent = [](const Error& why) {
+    if (why.code == ErrorCode::kDenied) return std::unexpected(why);
     return Fail(why.code, "The group's coordinator did not describe it (" + Sentence(why) +
                               "). The Cluster view shows whether brokers are down.");
   };
@@ -37,15 +37,10 @@ Result<Group> ReadGroup(Inquiry& inquiry, const std::string& id) {
   return out;
 }
 
-Result<Group> FindGroup(Inquiry& inquiry, const std::string& id) {
-  const auto missing = Fail(ErrorCode::kNotFound, "there is no such consumer group");
-  // Asking for a coordinator would make the offsets topic, and the console changes nothing.
-  if (const Status described = inquiry.DescribeTopic(kOffsetsTopic); !described)
-    return described.error().code == ErrorCode::kNotFound ? missing
-                                                          : std::unexpected(described.error());
-  auto group = ReadGroup(inquiry, id);
-  if (group && group->info.state == "Dead" && group->committed.empty()) return missing;
-  return group;
+Status DescribeCoordinators(Inquiry& inquiry) {
+  std::vector<std::string> topics;
+  if (inquiry.visitor().sees_offsets_topic) topics.emplace_back(kOffsetsTopic);
+  return inquiry.Describe(topics);
 }
 
 // Unlike client::ListGroups, this goes on without the brokers that do not answer.
@@ -66,6 +61,24 @@ std::vector<std::string> GroupIds(Inquiry& inquiry, const Filter& filter) {
     }
   }
   return {ids.begin(), ids.end()};
+}
+
+Result<Group> FindGroup(Inquiry& inquiry, const std::string& id) {
+  const auto missing = Fail(ErrorCode::kNotFound, "there is no such consumer group");
+  // Asking for a coordinator would make the offsets topic, and the console changes nothing.
+  if (!inquiry.visitor().sees_offsets_topic) {
+    KRONIKA_TRY(DescribeCoordinators(inquiry));
+    if (std::ranges::count(GroupIds(inquiry, Filter(id)), id) == 0) {
+      if (!inquiry.notes().empty()) return Fail(ErrorCode::kUnavailable, inquiry.notes().front());
+      return Fail(ErrorCode::kNotFound, "there is no such consumer group that you may describe");
+    }
+  } else if (const Status described = inquiry.DescribeTopic(kOffsetsTopic); !described) {
+    return described.error().code == ErrorCode::kNotFound ? missing
+                                                          : std::unexpected(described.error());
+  }
+  auto group = ReadGroup(inquiry, id);
+  if (group && group->info.state == "Dead" && group->committed.empty()) return missing;
+  return group;
 }
 
 ByPartition EndsOf(Inquiry& inquiry, std::span<const Group> groups) {
@@ -113,7 +126,7 @@ void AddSummary(const Group& group, const ByPartition& ends, Json& out) {
 }  // namespace
 
 Status ShowGroups(const Question& question, Inquiry& inquiry, Json& out) {
-  KRONIKA_TRY(inquiry.Describe(std::vector<std::string>{kOffsetsTopic}));
+  KRONIKA_TRY(DescribeCoordinators(inquiry));
   const auto ids = GroupIds(inquiry, Filter(question.form.filter));
   std::vector<Group> groups;
   for (const auto& id : out.Page(ids, question.form.page)) {

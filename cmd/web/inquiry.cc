@@ -25,8 +25,11 @@ std::string Sentence(const Error& error) {
   return error.where.empty() ? error.text : error.where + ": " + error.text;
 }
 
-Inquiry::Inquiry(std::vector<HostPort> brokers, client::Moment deadline)
-    : cluster_({.brokers = std::move(brokers), .request_timeout = kCallMax}), deadline_(deadline) {}
+Inquiry::Inquiry(std::vector<HostPort> brokers, client::Moment deadline, Visitor visitor)
+    : visitor_(std::move(visitor)),
+      cluster_(
+          {.brokers = std::move(brokers), .request_timeout = kCallMax, .relay = visitor_.relay}),
+      deadline_(deadline) {}
 
 Status Inquiry::Describe(const std::optional<std::vector<std::string>>& topics) {
   auto info = cluster_.Describe(topics);
@@ -53,6 +56,7 @@ std::int32_t Inquiry::LeaderOf(const TopicPartition& where) const {
 }
 
 cmd::Health Inquiry::Health() {
+  if (!visitor_.sees_cluster) return cmd::Judge({.info = info_});
   const cmd::HealthView view = cmd::LookAt(cluster_, info_, 0);
   for (const auto& broker : info_.brokers) {
     if (view.silent.contains(broker.id))
@@ -91,6 +95,7 @@ ByPartition Inquiry::Offsets(const std::set<TopicPartition>& partitions, std::in
 }
 
 ByPartition Inquiry::Sizes(std::span<const client::TopicInfo> topics) {
+  if (!visitor_.sees_cluster) return {};
   kafka::DescribeLogDirsRequest request;
   auto& asked = request.topics.emplace();
   for (const auto& topic : topics) {

@@ -20,6 +20,8 @@ namespace kronika::web {
 using client::TopicPartition;
 using ByPartition = std::map<TopicPartition, std::int64_t>;
 
+inline constexpr auto kOffsetsTopic = "__consumer_offsets";
+
 template <class Map>
 std::optional<typename Map::mapped_type> ValueAt(const Map& map,
                                                  const typename Map::key_type& key) {
@@ -30,9 +32,17 @@ std::optional<typename Map::mapped_type> ValueAt(const Map& map,
 // "where: text", for people.
 std::string Sentence(const Error& error);
 
+// The visitor of a secured broker. The brokers check its rights; the two flags only spare the
+// audit log a denial at each refresh of the page.
+struct Visitor {
+  client::Relay relay = {};  // empty: an anonymous client of the first listener
+  bool sees_cluster = true;
+  bool sees_offsets_topic = true;
+};
+
 class Inquiry {
  public:
-  Inquiry(std::vector<HostPort> brokers, client::Moment deadline);
+  Inquiry(std::vector<HostPort> brokers, client::Moment deadline, Visitor visitor);
 
   // Asks for the brokers and for these topics (none: all), which info() has from then on.
   Status Describe(const std::optional<std::vector<std::string>>& topics);
@@ -65,6 +75,7 @@ class Inquiry {
     });
   }
 
+  const Visitor& visitor() const { return visitor_; }
   client::Cluster& cluster() { return cluster_; }
   client::Moment CallDeadline() const;
   bool OutOfTime();
@@ -75,6 +86,7 @@ class Inquiry {
  private:
   void GiveUpOn(std::int32_t broker, const Error& why);
 
+  const Visitor visitor_;
   client::Cluster cluster_;
   const client::Moment deadline_;
   client::ClusterInfo info_;

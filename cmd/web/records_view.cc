@@ -19,6 +19,8 @@ namespace {
 
 constexpr std::size_t kPartitionsMax = 20'000;  // their ranges fit into the body of a request
 constexpr std::size_t kFetchPartitionsMax = 128;
+// A relayed answer shares a stream with replication, where at most 16 MiB may wait.
+constexpr std::int32_t kRelayedFetchDivisor = 4;
 constexpr std::size_t kScanBytesMax = 64 << 20;
 constexpr client::Milliseconds kScanTimeMax{2000};
 constexpr ExcerptLimits kOneRecord{.bytes_max = 256 << 10, .headers_max = 100};
@@ -38,13 +40,14 @@ class Reader {
 
   // False: it stopped at its bound of bytes or time.
   bool Run() {
-    while (!waiting_.empty()) {
+    while (!waiting_.empty() && allowed_) {
       if (bytes_ >= kScanBytesMax || client::Now() >= deadline_) return false;
       for (auto& [leader, partitions] : waiting_) Fetch(leader, partitions);
       std::erase_if(waiting_, [](const auto& each) { return each.second.empty(); });
     }
     return true;
   }
+  Status allowed() const { return allowed_; }
   const RecordScan& scan() const { return scan_; }
 
  private:
@@ -55,7 +58,12 @@ class Reader {
 
   void Fetch(std::int32_t leader, std::deque<std::int32_t>& waiting) {
     client::FetchCall call{.topic = topic_.name, .topic_id = topic_.id};
-    for (; !waiting.empty() && call.partitions.size() < kFetchPartitionsMax; waiting.pop_front()) {
+    std::size_t partitions_max = kFetchPartitionsMax;
+    if (inquiry_.visitor().relay) {
+      call.bytes_max /= kRelayedFetchDivisor;
+      partitions_max /= kRelayedFetchDivisor;
+    }
+    for (; !waiting.empty() && call.partitions.size() < partitions_max; waiting.pop_front()) {
       if (const auto offset = scan_.Next(waiting.front()))
         call.partitions.push_back({.partition = waiting.front(), .offset = *offset});
     }
@@ -76,7 +84,9 @@ class Reader {
       const bool late = !std::exchange(first, false) && client::Now() >= deadline_;
       bytes_ += each.records.size();
       const auto taken = late ? false : Take(each, call);
-      if (!taken) {
+      if (client::IsDenied(taken)) {
+        allowed_ = Fail(ErrorCode::kDenied, "you lack the right READ", "topic " + topic_.name);
+      } else if (!taken) {
         inquiry_.Note(fmt::format("Partition {}: {}", each.partition, Sentence(taken.error())));
       } else if (*taken) {
         waiting.push_back(each.partition);
@@ -99,6 +109,7 @@ class Reader {
   RecordScan scan_;
   std::map<std::int32_t, std::deque<std::int32_t>> waiting_;  // partitions by their leader
   std::size_t bytes_ = 0;
+  Status allowed_;
 };
 
 Result<std::set<TopicPartition>> ChosenPartitions(const Form& form, Inquiry& inquiry) {
@@ -174,6 +185,7 @@ Status ShowRecords(const Question& question, Inquiry& inquiry, Json& out) {
   Reader reader(inquiry, ranges,
                 {.newest_first = tail || form.from == "newest", .filter = Filter(form.filter)});
   out.Set("stopped_early", !reader.Run());
+  KRONIKA_TRY(reader.allowed());
   out.Objects("records", reader.scan().Records(), [&](const auto& each) { AddRecord(each, out); });
   const Ranges rest = reader.scan().Rest();
   out.Set("rest", ToText(rest));
@@ -192,6 +204,7 @@ Status ShowRecord(const Question& question, Inquiry& inquiry, Json& out) {
   const Ranges wanted{{static_cast<std::int32_t>(*form.partition), {*form.at, *form.at + 1}}};
   Reader reader(inquiry, StillIn(*logs, wanted), {.newest_first = false, .limits = kOneRecord});
   const bool finished = reader.Run();
+  KRONIKA_TRY(reader.allowed());
   if (const auto records = reader.scan().Records(); !records.empty()) {
     AddRecord(records.front(), out);
     return {};

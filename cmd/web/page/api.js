@@ -8,7 +8,8 @@ const TIMEOUT_MS = 30000;
 // Gives { data } or { error }, a sentence.
 export async function ask(view, params) {
   try {
-    const answer = await fetch(`api/${view}`, {
+    // fetch() refuses a relative address if the page was opened with a login in its own.
+    const answer = await fetch(new URL(`api/${view}`, location.origin + location.pathname), {
       method: "POST",
       headers: { "X-Kronika-Console": "1" },
       body: formOf(params),

@@ -24,6 +24,11 @@ class HttpTest : public testing::Test {
         {.io = &loop.context(), .loop = &loop}, options, [this](const HttpRequest& request) {
           last = std::string(request.method) + " " + std::string(request.target);
           from_this_machine = request.from_this_machine;
+          if (request.target == "/echo") {
+            return HttpAnswer{
+                .body = std::string(request.Header("Host").value_or("")).append(request.body),
+                .headers = {{"Location", "there"}}};
+          }
           return HttpAnswer{.status = 503, .body = "not yet\n"};
         });
     ASSERT_TRUE(opened.has_value()) << opened.error().Describe();
@@ -84,19 +89,15 @@ TEST_F(HttpTest, AnswersAndKeepsTheConnection) {
   EXPECT_FALSE(client.Closed());
 }
 
-TEST_F(HttpTest, TheConsoleIsAskedFirstWithHeadersAndBody) {
-  Open({.console = [](const HttpRequest& request) -> std::optional<HttpAnswer> {
-    if (request.target != "/mine") return std::nullopt;
-    return HttpAnswer{.body = std::string(request.Header("Host").value_or("")).append(request.body),
-                      .headers = {{"Location", "there"}}};
-  }});
+TEST_F(HttpTest, PassesOnHeadersAndBodiesOfRequestsThatComeTogether) {
+  Open();
   net::SocketClient client(server->port());
-  client.Send("POST /mine HTTP/1.1\r\nhOST: name\r\nContent-Length: 3\r\n\r\na=b");
-  ASSERT_TRUE(Until([&] { return client.Receive().ends_with("namea=b"); }));
-  EXPECT_NE(client.Receive().find("Location: there\r\n"), std::string::npos);
-  EXPECT_EQ(last, "");
-  client.Send("GET /other HTTP/1.1\r\n\r\n");
-  EXPECT_TRUE(Until([&] { return last == "GET /other"; }));
+  const std::string large(40'000, 'x');
+  client.Send("POST /echo HTTP/1.1\r\nhOST: name\r\nContent-Length: 40000\r\n\r\n" + large +
+              "POST /echo HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n3\r\na=b\r\n0\r\n\r\n");
+  ASSERT_TRUE(Until([&] { return client.Receive().ends_with("\r\n\r\na=b"); }));
+  EXPECT_TRUE(client.Receive().contains("name" + large + "HTTP/1.1 200"));
+  EXPECT_TRUE(client.Receive().contains("Location: there\r\n"));
 }
 
 TEST_F(HttpTest, EndsWhatIsNotHttpOrTooLong) {
@@ -107,6 +108,12 @@ TEST_F(HttpTest, EndsWhatIsNotHttpOrTooLong) {
   net::SocketClient large(server->port());
   large.Send("GET / HTTP/1.1\r\nX: " + std::string(20'000, 'x'));
   EXPECT_TRUE(Until([&] { return large.Closed(); }));
+  net::SocketClient chunk(server->port());
+  chunk.Send("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1;" + std::string(20'000, 'x'));
+  EXPECT_TRUE(Until([&] { return chunk.Closed(); }));
+  net::SocketClient body(server->port());
+  body.Send("POST / HTTP/1.1\r\nContent-Length: 2000000\r\n\r\nx");
+  EXPECT_TRUE(Until([&] { return body.Closed(); }));
   EXPECT_EQ(last, "");
 }
 

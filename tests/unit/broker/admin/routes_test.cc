@@ -140,7 +140,8 @@ TEST(AdminRoutes, MetricsAreInPrometheusFormat) {
 
 TEST(AdminRoutes, ALossThatIsAcceptedIsPassedOn) {
   struct Taking final : FakeSource {
-    HttpAnswer ReplaceBroker(const ReplacementRequest& request) const override {
+    HttpAnswer ReplaceBroker(const ReplacementRequest& request,
+                             const metadata::Caller&) const override {
       return {.body = std::to_string(request.broker.value) + " " + request.directory.ToString() +
                       " " + std::to_string(request.losses_accepted)};
     }
@@ -174,7 +175,7 @@ TEST(AdminRoutes, BrokersAreToldInAFixedOrder) {
 
 TEST(AdminRoutes, ABrokerThatIsAddedIsPassedOn) {
   struct Taking final : FakeSource {
-    HttpAnswer AddBroker(const AdditionRequest& request) const override {
+    HttpAnswer AddBroker(const AdditionRequest& request, const metadata::Caller&) const override {
       return {.body = std::to_string(request.broker.value) + " " + request.directory.ToString()};
     }
   } source;
@@ -182,6 +183,7 @@ TEST(AdminRoutes, ABrokerThatIsAddedIsPassedOn) {
   const std::string named = "/v1/brokers/4/add?uuid=AgEAAAAAAAAAAAAAAAAAAA";
   EXPECT_EQ(Answer({"POST", named, true}, source).body, "4 AgEAAAAAAAAAAAAAAAAAAA");
   EXPECT_EQ(Answer({"POST", named}, source).status, 403) << "from another machine";
+  EXPECT_EQ(Answer({.method = "POST", .target = named, .authorized = true}, source).status, 200);
   for (const char* wrong : {"/v1/brokers/0/add", "/v1/brokers/x/add", "/v1/brokers//add",
                             "/v1/brokers/4/add?uuid=short"})
     EXPECT_EQ(Answer({"POST", wrong, true}, source).status, 400) << wrong;
@@ -194,7 +196,7 @@ TEST(AdminRoutes, ABrokersStateIsToldAndChanged) {
       if (broker != BrokerId{4}) return std::nullopt;
       return StateSummary{.id = broker, .state = "leaving", .replicas = 2, .reasons = {"a", "b"}};
     }
-    HttpAnswer ChangeState(const StateRequest& request) const override {
+    HttpAnswer ChangeState(const StateRequest& request, const metadata::Caller&) const override {
       return {.body = std::to_string(request.broker.value) + " " +
                       std::to_string(std::to_underlying(request.change)) + " " +
                       std::to_string(request.offline_accepted)};

@@ -1,0 +1,92 @@
+// Guard: the login and the rights of the admin port (docs/status.md, decision 0028).
+//
+// Called on the broker's loop. Invariants:
+// 1. A login is demanded if the node file says so, if rights are enforced, or while a broker with
+//    security settings does not know the rights mode. Otherwise nobody is refused.
+// 2. A super user's certificate gets in whatever the broker knows.
+// 3. A password is taken only over TLS or from this machine, and is hashed once a connection. The
+//    user and the route's right are checked at each request, against the newest metadata.
+// 4. A broker whose metadata is not fresh admits no other login (safety rule C12).
+// Source: RFC 7617.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/crypto_pool.h"
+#include "base/loop.h"
+#include "base/principal_rules.h"
+#include "base/scram.h"
+#include "broker/admin/routes.h"
+#include "broker/login/audit_log.h"
+#include "metadata/image.h"
+
+namespace kronika::broker::admin {
+
+struct GuardOptions {
+  bool has_security = false;  // the node file has a security setting
+  bool login_required = false;
+  std::vector<std::string> super_users = {};
+  PrincipalRules principal_rules = {};
+  Duration failure_delay = {};  // before a wrong password is answered
+};
+
+// What this broker knows of users and rights.
+struct KnownRights {
+  metadata::ImagePtr image = nullptr;  // null while the broker starts
+  bool caught_up = false;              // at some time since the start
+  bool fresh = false;
+};
+
+// Kept with a connection after its login.
+struct Login {
+  std::string principal;
+  // Empty after a login by certificate.
+  Secret authorization = {};
+  std::string user = {};
+  ScramVerifier verifier = {};
+};
+
+class Guard {
+ public:
+  struct Environment {
+    Loop& loop;
+    CryptoPool& crypto;
+    AuditLog& audit;
+    std::function<KnownRights()> known;
+    Handler admitted;  // gets the requests that pass, with their caller
+  };
+
+  // It lives as long as the loop turns.
+  Guard(Environment environment, GuardOptions options)
+      : environment_(std::move(environment)), options_(std::move(options)) {}
+
+  HttpAnswer Answer(const HttpRequest& request);
+  // Of one that failed.
+  void TraceHandshake(std::string_view address, const Error& why) const;
+
+ private:
+  struct Failure;
+
+  HttpAnswer ByCertificate(const HttpRequest& request, const std::string& principal);
+  HttpAnswer ByPassword(const HttpRequest& request, std::string_view authorization);
+  HttpAnswer OnChecked(const HttpRequest& request, Login login, Result<ScramVerifier> matched);
+  HttpAnswer Accept(const HttpRequest& request, Login login);
+  HttpAnswer Reject(const HttpRequest& request, const Login& tried, const Failure& failure);
+  HttpAnswer WithoutLogin(const HttpRequest& request);
+  HttpAnswer CheckRight(HttpRequest request, const std::string& principal);
+  HttpAnswer Pass(HttpRequest request, std::string_view principal) const;
+
+  bool DemandsLogin() const;
+  metadata::RightsMode Mode() const;
+  bool HasVerifier(const Login& login) const;
+  metadata::Caller CallerOf(const HttpRequest& request, std::string_view principal) const;
+  void TraceDenial(AuditEvent event, const HttpRequest& request, std::string_view principal) const;
+
+  const Environment environment_;
+  const GuardOptions options_;
+};
+
+}  // namespace kronika::broker::admin
