@@ -1,0 +1,108 @@
+// The keys for TLS and login, in a node file and in Kafka's server.properties.
+#include <gtest/gtest.h>
+
+#include "config/options.h"
+
+namespace kronika::config {
+namespace {
+
+using Names = std::vector<std::string>;
+
+Result<Options> Bare(const std::string& more) {
+  return Load({.yaml = "node_id: 1\ndata_dir: /d\n" + more});
+}
+Result<Options> WithFiles(const std::string& more) {
+  return Bare(
+      "tls_certificate: c\ntls_key: k\ntls_client_authority: a\npeer_tls_certificate: "
+      "pc\npeer_tls_key: pk\npeer_tls_authority: pa\n" +
+      more);
+}
+Result<Options> Kafkas(const std::string& more) {
+  return Load({.yaml = "node.id=1\nlog.dirs=/d\n" + more, .yaml_name = "server.properties"});
+}
+void Expect(const Result<Options>& loaded, std::string_view part) {
+  const std::string text = loaded ? "taken" : loaded.error().Describe();
+  EXPECT_TRUE(text.contains(part)) << part << " is not in: " << text;
+}
+
+TEST(Security, APortBeyondThisMachineNeedsEncryptionAndLogin) {
+  Expect(WithFiles("listeners: SASL_SSL://h:1"), "taken");
+  Expect(WithFiles("listeners: SSL://h:1\ntls_client_auth: required"), "taken");
+  Expect(WithFiles("listeners: SSL://h:1\ntls_client_auth: requested"), "without login");
+  Expect(WithFiles("listeners: SSL://h:1\ntls_client_auth: required,SSL:none"), "without login");
+  Expect(WithFiles("listeners: SASL_PLAINTEXT://h:1"), "without encryption;");
+  Expect(WithFiles("listeners: A://h:1,B://h:2\nallow_insecure: [A, peer]"), "add B to");
+  Expect(WithFiles("listeners: A://h:1\npeer_listener: h:2\nallow_insecure: [A, peer]"), "taken");
+  Expect(WithFiles("peer_listener: h:1\npeer_tls: dial"), "add peer to");
+  Expect(WithFiles("peer_listener: h:1\npeer_tls: require"), "taken");
+  Expect(WithFiles("admin_listener: h:1\nadmin_tls: true"), "without login");
+  Expect(WithFiles("admin_listener: h:1\nadmin_login: required"), "without encryption;");
+  Expect(WithFiles("admin_listener: h:1\nadmin_tls: true\nadmin_login: required"), "taken");
+}
+
+TEST(Security, MistakesAreRefusedByName) {
+  Expect(Bare("allow_insecure: yes"), "'yes' is none of");
+  Expect(Bare("allow_insecure: OUT"), "no listener OUT");
+  Expect(Bare("listener_protocols: OUT:SSL"), "no listener OUT");
+  Expect(Bare("listener_protocols: SSL"), "NAME:PROTOCOL");
+  Expect(Bare("listener_protocols: SSL:PLAINTEXT"), "speaks SSL");
+  Expect(Bare("listeners: SASL_TLS://localhost:1"), "name the protocol");
+  Expect(Bare("tls_client_auth: PLAINTEXT:required"), "has no TLS");
+  Expect(WithFiles("listeners: SASL_SSL://h:1\ntls_client_auth: required"), "NAME:required");
+  Expect(Bare("listeners: SSL://h:1\ntls_certificate: c\ntls_key: k\ntls_client_auth: required"),
+         "tls_client_authority: is required");
+  Expect(Bare("admin_tls: true\ntls_certificate: c"), "tls_key: is required");
+  Expect(Bare("peer_tls: accept"), "peer_tls_certificate: is required");
+  Expect(Bare("tls_key: '-----BEGIN'"), "the path of a file");
+  Expect(Bare("tls_principal_rules: RULE:a"), "tls_principal_rules");
+  Expect(Bare("sasl_mechanisms: GSSAPI"), "none of SCRAM");
+  Expect(Bare("listeners: SASL_PLAINTEXT://localhost:1\nsasl_mechanisms: PLAIN"), "over TLS only");
+  Expect(Bare("oauth_keys: k"), "oauth_issuer: is required");
+  Expect(Bare("oauth_keys: k\noauth_issuer: i"), "oauth_audience: is required");
+  Expect(Bare("oauth_keys: k\noauth_issuer: i\noauth_audience: a"),
+         "oauth_algorithms: is required");
+  Expect(Bare("oauth_algorithms: none"), "none of RS256");
+  for (const std::string users : {"alice", "['User:a', b]", "'User:*'", "'User:'"})
+    Expect(Bare("super_users: " + users), "not one principal");
+}
+
+TEST(Security, ASuperUsersSubjectKeepsItsCommas) {
+  EXPECT_EQ(
+      Bare(R"(super_users: ['User:CN=a\,User:b,O=c\;d', 'User:e; User:f'])").value().super_users,
+      (Names{R"(User:CN=a\,User:b,O=c\;d)", "User:e", "User:f"}));
+}
+
+TEST(Security, KafkasNamesAreTranslated) {
+  const std::string stores =
+      "ssl.keystore.type=PEM\nssl.keystore.location=/"
+      "k\nssl.truststore.type=PEM\nssl.truststore.location=/"
+      "t\nssl.client.auth=required\nsuper.users=User:a;User:CN=b,O=c\n";
+  EXPECT_FALSE(Kafkas(stores + "sasl.enabled.mechanisms=GSSAPI").value().HasSecurity());
+  const std::string file = stores + R"(listeners=SSL://h:1,IN://h:2,OUT://h:3
+listener.security.protocol.map=SSL:SSL,IN:SASL_SSL,OUT:SASL_SSL,UNUSED:SSL
+listener.name.out.ssl.client.auth=requested
+ssl.principal.mapping.rules=RULE:^CN=(.*)$/$1/
+sasl.enabled.mechanisms=PLAIN,OAUTHBEARER
+sasl.oauthbearer.jwks.endpoint.url=file:///keys
+sasl.oauthbearer.expected.issuer=i
+sasl.oauthbearer.expected.audience=a
+kronika.oauth_algorithms=RS256
+)";
+  const Options options = Kafkas(file).value();
+  EXPECT_EQ(options.ProtocolOf("IN"), SecurityProtocol::kSaslSsl);
+  EXPECT_EQ(options.ClientAuthOf("SSL"), ClientAuth::kRequired);
+  EXPECT_EQ(options.ClientAuthOf("IN"), ClientAuth::kNone);
+  EXPECT_EQ(options.ClientAuthOf("OUT"), ClientAuth::kRequested);
+  EXPECT_EQ((Names{options.tls_certificate, options.tls_key, options.tls_client_authority,
+                   options.oauth_keys}),
+            (Names{"/k", "/k", "/t", "/keys"}));
+  EXPECT_EQ(options.tls_principal_rules.PrincipalOf("CN=x").value(), "User:x");
+  EXPECT_EQ(options.super_users, (Names{"User:a", "User:CN=b,O=c"}));
+  EXPECT_EQ(options.sasl_mechanisms, (Names{"PLAIN", "OAUTHBEARER"}));
+  Expect(Kafkas(file + "listener.name.ssl.ssl.truststore.location=/few"), "all listeners share");
+  Expect(Kafkas(file + "principal.builder.class=Own"), "Java classes");
+  Expect(Kafkas(file + "ssl.keystore.type=JKS"), "tls_certificate: is required");
+}
+
+}  // namespace
+}  // namespace kronika::config
