@@ -85,6 +85,7 @@ Status CheckReachable(const FoundingText& text, const PeerAddresses& node, bool 
 
 Result<FoundingText> FoundingTextOf(const Image& image) {
   FoundingText out{.cluster = image.cluster, .voters = {}, .others = {}};
+  out.access.rights = image.rights;
   const auto& voters = image.metadata_group.voters;
   image.brokers.ForEach([&](BrokerId id, const Broker& broker) {
     if (broker.state == BrokerState::kGone || broker.peer.host.empty())

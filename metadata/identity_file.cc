@@ -80,6 +80,14 @@ void FormatIfEmpty(Files& files, Identity identity, Done<void> done) {
 Status SameIdentity(const Identity& found, const Identity& wanted) {
   const bool same = found.cluster == wanted.cluster && found.broker == wanted.broker &&
                     found.directory == wanted.directory;
+  // Success would let the operator believe in rights that the founding does not bring.
+  if (same && found.boot_epoch == 0 && found.access.rights != wanted.access.rights) {
+    return Fail(ErrorCode::kAlreadyExists,
+                fmt::format("it was formatted with rights {}: start it and use `kronika rights`; "
+                            "nothing was changed",
+                            NameOf(found.access.rights)),
+                "data directory");
+  }
   if (same) return {};
   return Fail(
       ErrorCode::kAlreadyExists,

@@ -15,8 +15,10 @@
 #include "base/lock_file.h"
 #include "base/rng.h"
 #include "base/thread_files.h"
+#include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/command.h"
 #include "cmd/kronika/data_directory.h"
+#include "cmd/kronika/first_administrator.h"
 #include "cmd/kronika/folder_owner.h"
 #include "cmd/kronika/founding.h"
 #include "cmd/kronika/node_file.h"
@@ -30,6 +32,7 @@ namespace kronika::cmd {
 namespace {
 
 constexpr std::string_view kUrl = "http://";
+constexpr std::string_view kTlsUrl = "https://";
 
 // What becomes of the directory: a founder's, or one that joins under a UUID that nobody knows yet.
 enum class Purpose { kFounds, kReplaces, kAdds };
@@ -51,12 +54,17 @@ Result<std::vector<metadata::FoundingBroker>> ParseBrokers(const std::string& te
   return out;
 }
 
-int PrintText(const std::string& brokers) {
-  auto parsed = ParseBrokers(brokers);
+int PrintText(const Arguments& arguments) {
+  auto parsed = ParseBrokers(arguments.Text("--brokers"));
   if (!parsed) return UsageError("--brokers: " + parsed.error().Describe());
   SeededRng rng(SystemEntropy());
-  const auto text = metadata::Found(std::move(*parsed), rng);
+  auto text = metadata::Found(std::move(*parsed), rng);
   if (!text) return UsageError("--brokers: " + text.error().Describe());
+  const auto access = MakeFirstAdministrator(arguments);
+  if (!access && access.error().code == ErrorCode::kInvalidArgument)
+    return UsageError(access.error().text);
+  if (!access) return PrintError(access.error());
+  text->access = *access;
   std::fputs(metadata::PrintFoundingText(*text).c_str(), stdout);
   for (const auto& advice : metadata::AdviceOn(*text))
     std::fprintf(stderr, "kronika: note: %s\n", advice.c_str());
@@ -64,11 +72,16 @@ int PrintText(const std::string& brokers) {
 }
 
 // URL: the admin port of a broker that is alive.
-Result<std::string> AskForText(std::string_view url) {
-  url.remove_prefix(kUrl.size());
+Result<std::string> AskForText(std::string_view url, const Arguments& arguments) {
+  const auto security = ReadSecurity(arguments);
+  if (!security) return std::unexpected(security.error());
+  const bool tls = url.starts_with(kTlsUrl);
+  if (tls && !security->tls)
+    return Fail(ErrorCode::kInvalidArgument, "https:// needs a --command-config with TLS");
+  url.remove_prefix((tls ? kTlsUrl : kUrl).size());
   const auto admin = HostPort::Parse(url.substr(0, url.find('/')));
   if (!admin) return std::unexpected(admin.error());
-  return AskFoundingText(*admin);
+  return AskFoundingText(*admin, *security);
 }
 
 Result<std::string> ReadFile(const std::string& path) {
@@ -80,12 +93,14 @@ Result<std::string> ReadFile(const std::string& path) {
   return text.str();
 }
 
-Result<metadata::FoundingText> ReadText(const std::string& from) {
+Result<metadata::FoundingText> ReadText(const Arguments& arguments) {
+  const std::string& from = arguments.Text("--from");
   Result<std::string> text;
   if (from == "-") {
     text = std::string(std::istreambuf_iterator(std::cin), {});
   } else {
-    text = from.starts_with(kUrl) ? AskForText(from) : ReadFile(from);
+    const bool is_url = from.starts_with(kUrl) || from.starts_with(kTlsUrl);
+    text = is_url ? AskForText(from, arguments) : ReadFile(from);
   }
   if (!text) return std::unexpected(text.error());
   return metadata::ParseFoundingText(*text);
@@ -141,8 +156,9 @@ Result<Uuid> AddedBefore(Files& files, const metadata::Identity& wanted, AsioLoo
 }
 
 // The directory's UUID.
-Result<Uuid> FormatFrom(const config::Options& options, const std::string& from, Purpose purpose) {
-  const auto text = ReadText(from);
+Result<Uuid> FormatFrom(const config::Options& options, const Arguments& arguments,
+                        Purpose purpose) {
+  const auto text = ReadText(arguments);
   if (!text) return std::unexpected(text.error());
   auto identity = NewIdentity(*text, options, purpose);
   if (!identity) return std::unexpected(identity.error());
@@ -216,7 +232,12 @@ int RunFormat(const Arguments& arguments) {
   }
   const auto format = ParseFormat(arguments.Text("--format"));
   if (!format) return UsageError(format.error().Describe());
-  if (founds) return PrintText(arguments.Text("--brokers"));
+  if (founds) return PrintText(arguments);
+  for (const Option& option : FirstAdministratorOptions()) {
+    if (arguments.Has(option.name))
+      return UsageError(
+          fmt::format("{} goes with --brokers, which makes the founding text", option.name));
+  }
   const auto options = LoadNodeFile(arguments);
   if (!options) {
     PrintError(options.error());
@@ -224,7 +245,7 @@ int RunFormat(const Arguments& arguments) {
   }
   const auto purpose = ReadPurpose(arguments, options->node_id);
   if (!purpose) return UsageError(purpose.error().text);
-  const auto formatted = FormatFrom(*options, arguments.Text("--from"), *purpose);
+  const auto formatted = FormatFrom(*options, arguments, *purpose);
   if (!formatted) return PrintError(formatted.error());
   if (!ForPeople(*format)) {
     PrintForPrograms(*format, *options, *formatted);
@@ -241,6 +262,7 @@ std::vector<Option> FormatOptions() {
                  .value = "ID@HOST:PORT,...",
                  .help = "Print the founding text of a new cluster of these brokers, by their peer "
                          "listeners"});
+  for (const Option& option : FirstAdministratorOptions()) out.push_back(option);
   out.push_back({.name = "--from",
                  .value = "FILE",
                  .help = "Format the data directory of --config from this founding text; - reads "
@@ -253,6 +275,7 @@ std::vector<Option> FormatOptions() {
                  .value = "ID",
                  .help = "The broker lost its disk: format an empty directory that takes its place "
                          "once `kronika broker replace` was run"});
+  out.push_back(kCommandConfigOption);
   out.push_back(kFormatOption);
   return out;
 }

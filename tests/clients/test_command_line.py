@@ -243,13 +243,13 @@ class CommandLine(ClusterTest):
         told = run([BINARY, "cluster", "founding", "--admin", f"127.0.0.1:{self.cluster.port(1) + 552}"]).stdout
         lines = [line for line in told.splitlines() if not line.startswith("#")]
         founding = (self.cluster.dir / "founding").read_text().splitlines()
-        self.assertEqual([line for line in founding if not line.startswith("#")], lines)
+        self.assertEqual([line for line in founding if not line.startswith(("#", "administrator "))], lines)
 
     def test_what_a_founding_brings_is_told_before_it_is_done(self):
         for brokers, told in ((2, "one lost disk ends the majority"), (3, ""), (6, "does not vote")):
             done = run([BINARY, "format", "--brokers", ",".join(f"{i}@h{i}:9192" for i in range(1, brokers + 1))])
             self.assertIn(told, done.stderr)
-            self.assertEqual(told == "", done.stderr == "", done.stderr)
+            self.assertEqual(told == "", "note:" not in done.stderr, done.stderr)
         founding, node = self.folder / "founding-elsewhere", self.folder / "unreachable.yaml"
         founding.write_text(done.stdout)
         node.write_text(f"node_id: 2\ndata_dir: {self.folder}/unreachable\n")
