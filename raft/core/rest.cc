@@ -59,8 +59,11 @@ void Node::Pass(std::int64_t ticks, const std::function<std::int64_t(BrokerId)>&
 void Node::Miss(BrokerId broker, int ticks) {
   Impl& node = *impl_;
   if (!node.leading) {
-    if (node.leader.broker == broker)
-      node.elapsed_ticks = std::min(node.elapsed_ticks + ticks, node.timeout_ticks);
+    // The wait for voters of a better rank is not shortened: that would split the votes.
+    const int most =
+        node.timeout_ticks - node.election_rank * (node.options.election_timeout_ticks / 2);
+    if (node.leader.broker == broker && node.elapsed_ticks < most)
+      node.elapsed_ticks = std::min(node.elapsed_ticks + ticks, most);
     return;
   }
   for (auto& [id, peer] : node.leading->peers) {
