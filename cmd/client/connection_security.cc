@@ -65,7 +65,7 @@ std::optional<Error> Connection::FindWrongEncryption(Moment deadline) const {
                  "listener, or change security.protocol"};
   }
   // Any certificate answers the question, so the system's authorities need not be loaded.
-  const auto tls = TlsClient::Make({.trusted_folder = "/dev/null"});
+  const auto tls = TlsClient::Make({.trust_system = false});
   if (!tls) return std::nullopt;
   const Status started = socket->StartTls(**tls, address_.host, deadline);
   if (!started && started.error().code != ErrorCode::kDenied) return std::nullopt;

@@ -7,8 +7,12 @@
 
 #include <cctype>
 
+#include "base/openssl.h"
+
 namespace kronika::client {
 namespace {
+
+using openssl::Owned;
 
 constexpr std::string_view kBegin = "-----BEGIN ", kEnd = "-----END ", kDashes = "-----";
 constexpr std::string_view kJksMagic = "\xFE\xED\xFE\xED", kJceksMagic = "\xCE\xCE\xCE\xCE";
@@ -16,10 +20,6 @@ constexpr std::size_t kPemColumns = 64;
 
 std::unexpected<Error> Unusable(const KeyStore& store, const std::string& why) {
   return Fail(ErrorCode::kInvalidArgument, store.name + ": " + why);
-}
-
-std::shared_ptr<BIO> ReaderOf(const std::string& text) {
-  return {BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), &BIO_free};
 }
 
 // PEM inside a properties file has lost its line ends, which OpenSSL needs.
@@ -36,10 +36,9 @@ std::string PemBlock(const std::string& label, std::string body) {
   return out + "-----END " + label + "-----\n";
 }
 
-Result<StoreContent> OpenPem(const KeyStore& store, bool with_key) {
-  StoreContent out;
+Result<std::string> MendPem(const KeyStore& store) {
+  std::string out;
   const std::string& text = store.content;
-  std::string password = store.password;  // given even if empty, or OpenSSL would prompt
   for (auto at = text.find(kBegin); at != std::string::npos; at = text.find(kBegin, at)) {
     at += kBegin.size();
     const auto dashes = text.find(kDashes, at);
@@ -50,26 +49,12 @@ Result<StoreContent> OpenPem(const KeyStore& store, bool with_key) {
                       "the PEM text has no END line; in a properties file, each of its lines but "
                       "the last ends with a backslash");
     }
-    const std::string label = text.substr(at, dashes - at);
-    const std::string block = PemBlock(label, text.substr(body, end - body));
-    if (label.ends_with("CERTIFICATE")) {
-      X509* read = PEM_read_bio_X509_AUX(ReaderOf(block).get(), nullptr, nullptr, password.data());
-      if (read == nullptr) return Unusable(store, "a certificate in it is damaged");
-      out.certificates.emplace_back(read, &X509_free);
-    } else if (with_key && label.ends_with("PRIVATE KEY")) {
-      out.key.reset(
-          PEM_read_bio_PrivateKey(ReaderOf(block).get(), nullptr, nullptr, password.data()),
-          &EVP_PKEY_free);
-      if (out.key) continue;
-      return Unusable(store, block.contains("ENCRYPTED")
-                                 ? "the key is encrypted, and ssl.key.password is missing or wrong"
-                                 : "the key is damaged");
-    }
+    out += PemBlock(text.substr(at, dashes - at), text.substr(body, end - body));
   }
   return out;
 }
 
-Result<StoreContent> OpenPkcs12(const KeyStore& store, PKCS12* bundle) {
+Result<std::string> OpenPkcs12(const KeyStore& store, PKCS12* bundle) {
   EVP_PKEY* key = nullptr;
   X509* own = nullptr;
   STACK_OF(X509)* others = nullptr;
@@ -78,25 +63,33 @@ Result<StoreContent> OpenPkcs12(const KeyStore& store, PKCS12* bundle) {
   };
   if (!parse()) {
     // Java 8 and OpenSSL 1 encrypt their stores with RC2.
-    const std::unique_ptr<OSSL_PROVIDER, decltype(&OSSL_PROVIDER_unload)> legacy(
-        OSSL_PROVIDER_try_load(nullptr, "legacy", 1), &OSSL_PROVIDER_unload);
+    const Owned<OSSL_PROVIDER, OSSL_PROVIDER_unload> legacy(
+        OSSL_PROVIDER_try_load(nullptr, "legacy", 1));
     if (!parse()) {
       return Unusable(store,
                       "the password of this PKCS12 store is missing or wrong "
                       "(ssl.truststore.password, ssl.keystore.password)");
     }
   }
-  StoreContent out;
-  out.key.reset(key, &EVP_PKEY_free);
-  if (own != nullptr) out.certificates.emplace_back(own, &X509_free);
-  while (X509* next = sk_X509_shift(others)) out.certificates.emplace_back(next, &X509_free);
-  sk_X509_free(others);
+  const Owned<BIO, BIO_free> pem(BIO_new(BIO_s_mem()));
+  if (key != nullptr)
+    PEM_write_bio_PrivateKey(pem.get(), key, nullptr, nullptr, 0, nullptr, nullptr);
+  if (own != nullptr) PEM_write_bio_X509(pem.get(), own);
+  for (int i = 0; i < sk_X509_num(others); ++i)
+    PEM_write_bio_X509(pem.get(), sk_X509_value(others, i));
+  EVP_PKEY_free(key);
+  X509_free(own);
+  sk_X509_pop_free(others, X509_free);
+  std::string out(BIO_ctrl_pending(pem.get()), '\0');
+  if (BIO_read(pem.get(), out.data(), static_cast<int>(out.size())) <= 0)
+    return Unusable(store, "the store is empty");
   return out;
 }
 
 }  // namespace
 
-Result<StoreContent> OpenStore(const KeyStore& store, bool with_key) {
+Result<std::string> PemOf(const KeyStore& store) {
+  if (store.content.empty()) return std::string();
   if (store.content.starts_with(kJksMagic) || store.content.starts_with(kJceksMagic)) {
     return Unusable(
         store,
@@ -104,9 +97,10 @@ Result<StoreContent> OpenStore(const KeyStore& store, bool with_key) {
             store.name + "' -destkeystore '" + store.name +
             ".p12' -deststoretype PKCS12` and name the new file");
   }
-  if (store.content.contains(kBegin)) return OpenPem(store, with_key);
-  const std::shared_ptr<PKCS12> bundle(d2i_PKCS12_bio(ReaderOf(store.content).get(), nullptr),
-                                       &PKCS12_free);
+  if (store.content.contains(kBegin)) return MendPem(store);
+  const auto* bytes = reinterpret_cast<const unsigned char*>(store.content.data());
+  const Owned<PKCS12, PKCS12_free> bundle(
+      d2i_PKCS12(nullptr, &bytes, static_cast<long>(store.content.size())));
   if (bundle) return OpenPkcs12(store, bundle.get());
   return Unusable(store, "this is neither PEM nor PKCS12");
 }

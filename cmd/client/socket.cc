@@ -103,7 +103,9 @@ Status Socket::Await(short events, Moment deadline) const {
 }
 
 Status Socket::StartTls(const TlsClient& tls, const std::string& host, Moment deadline) {
-  tls_ = std::make_unique<TlsChannel>(tls, host, descriptor_);
+  auto session = tls.NewSession(host);
+  if (!session) return std::unexpected(std::move(session).error());
+  tls_ = std::make_unique<TlsChannel>(std::move(*session), host, descriptor_);
   for (;;) {
     const auto done = tls_->Handshake();
     Status sent = WritePlain({tls_->TakeOutput()}, deadline);  // after a failure, the alert

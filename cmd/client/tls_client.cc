@@ -1,76 +1,13 @@
 // See tls_client.h.
 #include "cmd/client/tls_client.h"
 
-#include <openssl/err.h>
 #include <openssl/ssl.h>
-#include <openssl/x509v3.h>
 
-#include <algorithm>
-
-#include "base/check.h"
+#include "base/openssl.h"
 #include "cmd/client/key_store.h"
 
 namespace kronika::client {
 namespace {
-
-std::string LastReason() {
-  const char* reason = ERR_reason_error_string(ERR_peek_error());
-  return reason == nullptr ? "unknown cause" : reason;
-}
-
-std::unexpected<Error> Unusable(const std::string& name, const std::string& why) {
-  return Fail(ErrorCode::kInvalidArgument, name + ": " + why);
-}
-
-Status Trust(SSL_CTX* context, const TlsSettings& settings) {
-  if (!settings.trusted_folder.empty()) {
-    if (SSL_CTX_load_verify_dir(context, settings.trusted_folder.c_str()) == 1) return {};
-    return Unusable(settings.trusted_folder, LastReason());
-  }
-  if (settings.trusted.content.empty()) {
-    SSL_CTX_set_default_verify_paths(context);
-    return {};
-  }
-  const auto store = OpenStore(settings.trusted, /*with_key=*/false);
-  if (!store) return std::unexpected(store.error());
-  if (store->certificates.empty())
-    return Unusable(settings.trusted.name, "it holds no certificate");
-  for (const auto& each : store->certificates)
-    X509_STORE_add_cert(SSL_CTX_get_cert_store(context), each.get());
-  // As in Java, every certificate of the store is trusted, not only roots.
-  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
-  return {};
-}
-
-Status UseCertificate(SSL_CTX* context, const TlsSettings& settings) {
-  const bool key_apart = !settings.key.content.empty();
-  if (settings.certificate.content.empty()) {
-    if (!key_apart) return {};
-    return Unusable(settings.key.name, "no certificate is named for this key");
-  }
-  const std::string& name = settings.certificate.name;
-  const auto chain = OpenStore(settings.certificate, !key_apart);
-  if (!chain) return std::unexpected(chain.error());
-  const auto keys = key_apart ? OpenStore(settings.key, /*with_key=*/true) : chain;
-  if (!keys) return std::unexpected(keys.error());
-  if (!keys->key) {
-    return Unusable(key_apart ? settings.key.name : name,
-                    "it holds no private key; ssl.key.location names a key in a file of its own");
-  }
-  const auto own = std::ranges::find_if(chain->certificates, [&](const auto& each) {
-    return X509_check_private_key(each.get(), keys->key.get()) == 1;
-  });
-  if (own == chain->certificates.end())
-    return Unusable(name, "no certificate in it belongs to the key");
-  ERR_clear_error();
-  if (SSL_CTX_use_cert_and_key(context, own->get(), keys->key.get(), nullptr, 1) != 1)
-    return Unusable(name, LastReason());
-  for (const auto& each : chain->certificates) {
-    if (each != *own && SSL_CTX_add1_chain_cert(context, each.get()) != 1)
-      return Unusable(name, LastReason());
-  }
-  return {};
-}
 
 std::string WhyNotTrusted(long result, const std::string& host) {
   const std::string cause = X509_verify_cert_error_string(result);
@@ -89,7 +26,7 @@ std::string WhyNotTrusted(long result, const std::string& host) {
 }
 
 std::string WhyRefused(int alert, bool has_certificate) {
-  const std::string cause = " (" + LastReason() + "); ";
+  const std::string cause = " (" + openssl::TakeError() + "); ";
   if (alert == SSL_AD_PROTOCOL_VERSION)
     return "the broker speaks other versions of TLS" + cause + "check ssl.enabled.protocols";
   if (has_certificate) {
@@ -104,36 +41,45 @@ std::string WhyRefused(int alert, bool has_certificate) {
 }  // namespace
 
 Result<std::shared_ptr<const TlsClient>> TlsClient::Make(const TlsSettings& settings) {
+  const KeyStore& key_store = settings.key.content.empty() ? settings.certificate : settings.key;
+  const auto trusted = PemOf(settings.trusted), chain = PemOf(settings.certificate),
+             key = PemOf(key_store);
+  for (const auto* each : {&trusted, &chain, &key}) KRONIKA_TRY(*each);
+  if (chain->empty() && !key->empty())
+    return Fail(ErrorCode::kInvalidArgument,
+                key_store.name + ": no certificate is named for this key");
+  if (key->contains("ENCRYPTED") && key_store.password.empty())
+    return Fail(ErrorCode::kInvalidArgument,
+                key_store.name + ": the key is encrypted; set ssl.key.password");
+  const auto context =
+      TlsContext::Make({.certificate = *chain,
+                        .key = *key,
+                        .authority = *trusted,
+                        .key_password = key_store.password,
+                        .system_authorities = trusted->empty() && settings.trust_system},
+                       {.certificate = settings.certificate.name,
+                        .key = key_store.name,
+                        .authority = settings.trusted.name});
+  if (!context) return Fail(ErrorCode::kInvalidArgument, context.error().Describe());
   auto made = std::make_shared<TlsClient>();
-  SSL_CTX* context = SSL_CTX_new(TLS_client_method());
-  if (context == nullptr) return Unusable("OpenSSL", LastReason());
-  made->context_.reset(context, &SSL_CTX_free);
+  made->context_ = *context;
   made->verify_host_name_ = settings.verify_host_name;
-  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
-  SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
-  SSL_CTX_set_min_proto_version(context, settings.allow_tls12 ? TLS1_2_VERSION : TLS1_3_VERSION);
-  SSL_CTX_set_max_proto_version(context, settings.allow_tls13 ? TLS1_3_VERSION : TLS1_2_VERSION);
-  KRONIKA_TRY(Trust(context, settings));
-  KRONIKA_TRY(UseCertificate(context, settings));
+  if (!settings.allow_tls12) made->forbidden_versions_ |= SSL_OP_NO_TLSv1_2;
+  if (!settings.allow_tls13) made->forbidden_versions_ |= SSL_OP_NO_TLSv1_3;
   return made;
 }
 
-TlsChannel::TlsChannel(const TlsClient& client, const std::string& host, int descriptor)
-    : ssl_(SSL_new(client.context_.get()), &SSL_free), host_(host) {
-  SSL* ssl = ssl_.get();
-  KRONIKA_CHECK(ssl != nullptr);
+Result<TlsSession> TlsClient::NewSession(const std::string& host) const {
+  auto session =
+      context_->NewSession({.dials = true, .host = host, .check_host = verify_host_name_});
+  if (session) SSL_set_options(session->get(), forbidden_versions_ | SSL_OP_IGNORE_UNEXPECTED_EOF);
+  return session;
+}
+
+TlsChannel::TlsChannel(TlsSession session, std::string host, int descriptor)
+    : ssl_(std::move(session)), host_(std::move(host)) {
   // Output goes through memory: OpenSSL's own write() raises SIGPIPE when the broker is gone.
-  SSL_set_bio(ssl, BIO_new_socket(descriptor, BIO_NOCLOSE), BIO_new(BIO_s_mem()));
-  SSL_set_connect_state(ssl);
-  const std::shared_ptr<ASN1_OCTET_STRING> address(a2i_IPADDRESS(host.c_str()),
-                                                   &ASN1_OCTET_STRING_free);
-  if (!address)
-    SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host_.data());
-  if (!client.verify_host_name_) return;
-  SSL_set_hostflags(ssl, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-  // An empty name would switch the check off.
-  const int named = SSL_set1_host(ssl, *host.c_str() == '\0' ? "invalid" : host.c_str());
-  KRONIKA_CHECK(named == 1);
+  SSL_set_bio(ssl_.get(), BIO_new_socket(descriptor, BIO_NOCLOSE), BIO_new(BIO_s_mem()));
 }
 
 Status TlsChannel::Outcome(int result) const {
@@ -147,7 +93,7 @@ Status TlsChannel::Outcome(int result) const {
   const bool refused = (alert >= SSL_AD_HANDSHAKE_FAILURE &&
                         alert <= SSL_AD_INSUFFICIENT_SECURITY && alert != SSL_AD_DECODE_ERROR) ||
                        alert == SSL_AD_CERTIFICATE_REQUIRED;
-  if (!refused) return Fail(ErrorCode::kIo, "TLS failed: " + LastReason());
+  if (!refused) return Fail(ErrorCode::kIo, "TLS failed: " + openssl::TakeError());
   return Fail(ErrorCode::kDenied, WhyRefused(alert, SSL_get_certificate(ssl_.get()) != nullptr));
 }
 

@@ -8,9 +8,7 @@
 
 #include "base/buffer.h"
 #include "base/result.h"
-
-struct ssl_ctx_st;
-struct ssl_st;
+#include "base/tls_context.h"
 
 namespace kronika::client {
 
@@ -22,10 +20,10 @@ struct KeyStore {
 };
 
 struct TlsSettings {
-  KeyStore trusted = {};            // none, and no folder: the authorities of the system
-  std::string trusted_folder = {};  // as `openssl rehash` leaves it
-  KeyStore certificate = {};        // with its chain
-  KeyStore key = {};                // none: it is in `certificate`
+  KeyStore trusted = {};      // none: the authorities of the system
+  bool trust_system = true;   // false: without `trusted`, nobody is trusted
+  KeyStore certificate = {};  // with its chain
+  KeyStore key = {};          // none: it is in `certificate`
   bool verify_host_name = true;
   bool allow_tls12 = true;
   bool allow_tls13 = true;
@@ -35,18 +33,19 @@ class TlsClient {
  public:
   // kInvalidArgument names the store and what is wrong with it.
   static Result<std::shared_ptr<const TlsClient>> Make(const TlsSettings& settings);
+  Result<TlsSession> NewSession(const std::string& host) const;
 
  private:
-  friend class TlsChannel;
-  std::shared_ptr<ssl_ctx_st> context_;
+  std::shared_ptr<const TlsContext> context_;
   bool verify_host_name_ = true;
+  std::uint64_t forbidden_versions_ = 0;  // as OpenSSL's options
 };
 
 // Reads from a non-blocking socket by itself. What it has to send, the owner takes and sends.
 // Errors: kDenied, one side refuses the other; kIo, the connection ended or does not carry TLS.
 class TlsChannel {
  public:
-  TlsChannel(const TlsClient& client, const std::string& host, int descriptor);
+  TlsChannel(TlsSession session, std::string host, int descriptor);
 
   // False: call again when the socket can be read.
   Result<bool> Handshake();
@@ -58,7 +57,7 @@ class TlsChannel {
 
  private:
   Status Outcome(int result) const;
-  std::shared_ptr<ssl_st> ssl_;
+  TlsSession ssl_;
   std::string host_;
 };
 

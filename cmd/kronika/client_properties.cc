@@ -48,6 +48,22 @@ std::string InsteadOf(const std::string& value) {
                                                                               : ", not " + value;
 }
 
+// librdkafka also takes a folder of certificates.
+Result<std::string> ReadStore(const std::string& path) {
+  std::error_code error;
+  if (!fs::is_directory(path, error)) return ReadSmallFile(path);
+  std::string out;
+  for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
+    // As in OpenSSL, only the names that `openssl rehash` makes count.
+    const std::string suffix = at->path().extension();
+    if (suffix.size() == 2 && absl::ascii_isdigit(suffix[1]))
+      out += ReadSmallFile(at->path()).value_or("");
+  }
+  if (out.empty())
+    return Invalid(path + " is a folder; name the file, or run `openssl rehash` on it");
+  return out;
+}
+
 // The first of `names` that is set: a file if the name ends in "location", otherwise PEM text.
 Status TakeStore(Properties& properties, Names names, client::KeyStore& store) {
   for (const char* name : names) {
@@ -57,7 +73,7 @@ Status TakeStore(Properties& properties, Names names, client::KeyStore& store) {
       store = {.content = value, .name = name};
       continue;
     }
-    const auto content = ReadSmallFile(value);
+    const auto content = ReadStore(value);
     if (!content) return Invalid(fmt::format("{}: {}", name, content.error().Describe()));
     if (content->empty()) return Invalid(fmt::format("{}: {} is empty", name, value));
     store = {.content = *content, .name = value};
@@ -66,12 +82,9 @@ Status TakeStore(Properties& properties, Names names, client::KeyStore& store) {
 }
 
 Status TakeStores(Properties& properties, client::TlsSettings& out) {
-  std::error_code ignored;
-  if (const auto place = Take(properties, {"ssl.ca.location"}); fs::is_directory(place, ignored)) {
-    out.trusted_folder = place;
-  } else if (place != "probe") {  // librdkafka's word for the system's authorities
+  // "probe" is librdkafka's word for the system's authorities.
+  if (const auto place = Take(properties, {"ssl.ca.location"}); place != "probe")
     properties["ssl.ca.location"] = place;
-  }
   KRONIKA_TRY(TakeStore(
       properties,
       {"ssl.truststore.certificates", "ssl.ca.pem", "ssl.ca.location", "ssl.truststore.location"},
