@@ -1,10 +1,11 @@
-// kafka-configs.sh: describes and alters the configs of topics and brokers.
+// kafka-configs.sh: describes and alters the configs of topics, brokers and users.
 #include "cmd/client/configs.h"
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include "cmd/kafka_tools/configs_users.h"
 #include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/tool.h"
@@ -17,13 +18,12 @@ namespace {
 
 using client::ConfigOwner;
 
-constexpr std::string_view kNoQuotas = "there are no users and no quotas";
+constexpr std::string_view kNoQuotas = "there are no quotas";
 constexpr std::string_view kNoLoggers = "the log level is set in the node file";
 constexpr std::string_view kNoClientMetrics = "brokers do not collect the metrics of clients";
 constexpr std::string_view kNoGroupConfigs = "groups of the classic protocol have no configs";
 constexpr auto kRefusedTypes = std::to_array<std::pair<std::string_view, std::string_view>>(
     {{"clients", kNoQuotas},
-     {"users", kNoQuotas},
      {"ips", kNoQuotas},
      {"broker-loggers", kNoLoggers},
      {"client-metrics", kNoClientMetrics},
@@ -31,6 +31,7 @@ constexpr auto kRefusedTypes = std::to_array<std::pair<std::string_view, std::st
 
 struct Entity {
   bool is_topic = false;
+  bool is_user = false;
   std::optional<std::string> name;  // none: every one; empty: the default of all brokers
 
   std::string_view noun() const { return is_topic ? "topic" : "broker"; }
@@ -47,7 +48,7 @@ Status CheckTypes(const std::vector<std::string>& types) {
       if (type == refused)
         return BadInput(fmt::format("--entity-type {} is not supported: {}", type, why));
     }
-    if (type == "topics" || type == "brokers") continue;
+    if (type == "topics" || type == "brokers" || type == "users") continue;
     return BadInput(
         fmt::format("Invalid entity type {}, the entity type must be one of topics, clients, "
                     "users, brokers, ips, client-metrics, groups, broker-loggers with a "
@@ -69,13 +70,19 @@ Result<Entity> ReadEntity(const Arguments& arguments) {
     types.emplace_back(flag == "--topic" ? "topics" : "brokers");
     names.push_back(arguments.Text(flag));
   }
+  if (arguments.Has("--user")) {
+    types.emplace_back("users");
+    names.push_back(arguments.Text("--user"));
+  }
   KRONIKA_TRY(CheckTypes(types));
   if (names.size() > 1)
     return BadInput("Exactly one entity name must be specified for every entity type");
-  Entity out{.is_topic = types.front() == "topics"};
+  Entity out{.is_topic = types.front() == "topics", .is_user = types.front() == "users"};
   if (!names.empty()) out.name = names.front();
   const bool named = out.name && !out.name->empty();
-  if (!out.is_topic && named && !ParseWhole<std::int32_t>(*out.name))
+  if (out.is_user && out.name && !named)
+    return BadInput(fmt::format("The default of users is not supported: {}", kNoQuotas));
+  if (!out.is_topic && !out.is_user && named && !ParseWhole<std::int32_t>(*out.name))
     return BadInput("The entity name for brokers must be a valid integer broker id, but it is: " +
                     *out.name);
   if (arguments.Has("--describe")) {
@@ -123,7 +130,8 @@ Result<config::Properties> ParsePairs(std::string_view text) {
   return out;
 }
 
-Result<std::vector<client::ConfigEdit>> ReadEdits(const Arguments& arguments) {
+Result<std::vector<client::ConfigEdit>> ReadEdits(const Arguments& arguments,
+                                                  const Entity& entity) {
   const bool pairs = arguments.Has("--add-config"), file = arguments.Has("--add-config-file");
   if (pairs && file)
     return BadInput("Only one of --add-config or --add-config-file must be specified");
@@ -131,10 +139,15 @@ Result<std::vector<client::ConfigEdit>> ReadEdits(const Arguments& arguments) {
     return BadInput(
         "At least one of --add-config, --add-config-file, or --delete-config must be specified "
         "with --alter");
+  // Kafka's tool drops every bracket, and so would set another password than was typed.
+  const std::string& text = arguments.Text("--add-config");
+  const auto brackets = std::ranges::count(text, '[') + std::ranges::count(text, ']');
   Result<config::Properties> added;
-  if (pairs) added = ParsePairs(arguments.Text("--add-config"));
+  if (pairs) added = ParsePairs(text);
   if (file) added = config::ReadProperties(arguments.Text("--add-config-file"));
   if (!added) return std::unexpected(added.error());
+  if (entity.is_user && brackets > 2 * std::ssize(*added))
+    return BadInput("A password with brackets needs --add-config-file");
   std::vector<client::ConfigEdit> out;
   for (const std::string& list : arguments.List("--delete-config")) {
     for (const std::string_view name : SplitAtCommas(list))
@@ -145,7 +158,7 @@ Result<std::vector<client::ConfigEdit>> ReadEdits(const Arguments& arguments) {
            std::string_view("$._-").contains(letter);
   };
   for (const auto& [name, value] : *added) {
-    if (!std::ranges::all_of(name, allowed))
+    if (!entity.is_user && !std::ranges::all_of(name, allowed))
       return BadInput("Invalid character found for config key: " + name);
     out.push_back({.name = name, .value = value});
   }
@@ -153,8 +166,9 @@ Result<std::vector<client::ConfigEdit>> ReadEdits(const Arguments& arguments) {
 }
 
 Status Alter(client::Cluster& cluster, const Entity& entity, const Arguments& arguments) {
-  const auto edits = ReadEdits(arguments);
+  const auto edits = ReadEdits(arguments, entity);
   if (!edits) return std::unexpected(edits.error());
+  if (entity.is_user) return AlterUserConfigs(cluster, *entity.name, *edits);
   KRONIKA_TRY(cluster.Describe(std::vector<std::string>{}));
   KRONIKA_TRY(client::AlterConfigs(cluster, entity.Owner(*entity.name), *edits, false));
   PrintLine(entity.name->empty()
@@ -186,6 +200,7 @@ Status DescribeOne(client::Cluster& cluster, const Entity& entity, const std::st
 }
 
 Status Describe(client::Cluster& cluster, const Entity& entity, bool all) {
+  if (entity.is_user) return DescribeUserConfigs(cluster, entity.name);
   const auto info = entity.is_topic ? cluster.Describe(std::nullopt)
                                     : cluster.Describe(std::vector<std::string>{});
   if (!info) return std::unexpected(info.error());
@@ -198,6 +213,7 @@ Status Describe(client::Cluster& cluster, const Entity& entity, bool all) {
     names.emplace_back();
   }
   if (entity.name && !all && std::ranges::count(names, *entity.name) == 0) {
+    if (entity.is_topic) KRONIKA_TRY(cluster.Describe(std::vector{*entity.name}));  // or hidden?
     PrintLine(fmt::format("The {} '{}' doesn't exist and doesn't have dynamic config.",
                           entity.noun(), *entity.name));
     return {};
@@ -221,7 +237,11 @@ ToolEnd Run(const Arguments& arguments) {
                                                : Describe(cluster, *entity, arguments.Has("--all"));
   if (done) return kExitOk;
   const auto exception = ExceptionOf(done.error());
-  if (!exception) return FailTool(TextOf(done.error()));
+  // The arguments are not repeated where they may hold a password.
+  const std::string added = JavaLowerCase(arguments.Text("--add-config"));
+  const bool secret =
+      added.contains("password") || added.contains("ssl.") || added.contains("sasl.");
+  if (!exception || secret) return FailTool(TextOf(done.error()));
   return FailTool(
       fmt::format("Error while executing config command with args '{}'\n"
                   "java.util.concurrent.ExecutionException: {}",
@@ -233,18 +253,23 @@ ToolEnd Run(const Arguments& arguments) {
 Tool ConfigsTool() {
   return {
       .name = "kafka-configs",
-      .about = "This tool helps to manipulate and describe entity config for a topic or broker.",
+      .about =
+          "This tool helps to manipulate and describe entity config for a topic, broker or user.",
       .options = WithServerOptions({
           {.name = "--describe", .help = "List the configs that were set"},
           {.name = "--all", .help = "With --describe: the defaults, too"},
           {.name = "--alter", .help = "Set or delete configs"},
-          {.name = "--entity-type", .value = "type", .help = "topics or brokers", .repeated = true},
+          {.name = "--entity-type",
+           .value = "type",
+           .help = "topics, brokers or users",
+           .repeated = true},
           {.name = "--entity-name",
            .value = "name",
-           .help = "A topic or a broker's id",
+           .help = "A topic, a user or a broker's id",
            .repeated = true},
           {.name = "--entity-default", .help = "What is set for all brokers"},
           {.name = "--topic", .value = "name", .help = "Short for type and name of a topic"},
+          {.name = "--user", .value = "name", .help = "Short for type and name of a user"},
           {.name = "--broker", .value = "id", .help = "Short for type and name of a broker"},
           {.name = "--broker-defaults", .help = "Short for --entity-type brokers --entity-default"},
           {.name = "--add-config", .value = "k1=v1,k2=[v2,v3]", .help = "Configs to set"},
@@ -259,7 +284,6 @@ Tool ConfigsTool() {
           kBootstrapController,
           {.name = "--client", .help = kNoQuotas},
           {.name = "--client-defaults", .help = kNoQuotas},
-          {.name = "--user", .help = kNoQuotas},
           {.name = "--user-defaults", .help = kNoQuotas},
           {.name = "--ip", .help = kNoQuotas},
           {.name = "--ip-defaults", .help = kNoQuotas},

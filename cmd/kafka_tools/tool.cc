@@ -17,7 +17,8 @@ namespace kronika::cmd {
 namespace {
 
 const std::vector<Tool>& Tools() {
-  static const std::vector<Tool> kTools = {BrokerApiVersionsTool(),
+  static const std::vector<Tool> kTools = {AclsTool(),
+                                           BrokerApiVersionsTool(),
                                            ConfigsTool(),
                                            ConsoleConsumerTool(),
                                            ConsoleProducerTool(),

@@ -6,12 +6,13 @@ namespace kronika::cmd {
 CommandList AllCommands() {
   CommandList all;
   for (auto* list :
-       {&DevCommands,        &StartCommands,      &FormatCommands,       &CertCommands,
-        &ConfigCommands,     &LiveConfigCommands, &TopicCommands,        &TopicChangeCommands,
-        &TopicTrimCommands,  &GroupCommands,      &ClusterCommands,      &FoundingCommands,
-        &PartitionCommands,  &BrokerCommands,     &BrokerMemberCommands, &BrokerStateCommands,
-        &VerifyCommands,     &BenchCommands,      &DumpCommands,         &ProfileCommands,
-        &CompletionCommands, &LinkCommands,       &VersionCommands}) {
+       {&DevCommands,       &StartCommands,      &FormatCommands,       &CertCommands,
+        &ConfigCommands,    &LiveConfigCommands, &TopicCommands,        &TopicChangeCommands,
+        &TopicTrimCommands, &GroupCommands,      &ClusterCommands,      &FoundingCommands,
+        &PartitionCommands, &BrokerCommands,     &BrokerMemberCommands, &BrokerStateCommands,
+        &UserCommands,      &AclCommands,        &RightsCommands,       &VerifyCommands,
+        &BenchCommands,     &DumpCommands,       &ProfileCommands,      &CompletionCommands,
+        &LinkCommands,      &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;
@@ -26,6 +27,9 @@ std::string HelpOfNoun(std::string_view noun) {
       {"cluster", "Show the brokers; say whether all is well; upgrade; move leaders"},
       {"partition", "Move partitions to other brokers"},
       {"broker", "Add, replace, drain and decommission brokers"},
+      {"user", "Make, list and delete users; change their passwords"},
+      {"acl", "Say who may do what on topics, groups and the cluster"},
+      {"rights", "Switch the ACLs off, to reporting or to enforcing"},
       {"verify", "Write to a cluster, then prove from every replica that nothing was lost"},
       {"bench", "Measure how fast a cluster takes and gives records"},
       {"profile", "Keep the addresses of clusters under names"},

@@ -1,0 +1,178 @@
+// `kronika acl`: who may do what.
+//
+// Main thread. Adding what is there is a success. Removing nothing is not: a right that was meant to
+// end would go on.
+#include <algorithm>
+#include <cstdio>
+
+#include "cmd/client/access.h"
+#include "cmd/kronika/acl_choice.h"
+#include "cmd/kronika/client_arguments.h"
+#include "cmd/kronika/watch.h"
+
+namespace kronika::cmd {
+namespace {
+
+using client::Acls;
+using client::Cluster;
+using metadata::Acl;
+
+void PrintAcls(Format format, const Acls& acls, const std::string& result = {}) {
+  std::vector<Column> columns{{"PRINCIPAL", "principal"},   {"HOST", "host"},
+                              {"PERMISSION", "permission"}, {"OPERATION", "operation"},
+                              {"RESOURCE", "resource"},     {"NAME", "name"},
+                              {"PATTERN", "pattern"}};
+  if (!result.empty()) columns.push_back({"RESULT", "result"});
+  Table table(columns);
+  for (const Acl& acl : acls) {
+    std::vector<std::string> row{acl.principal,
+                                 acl.host,
+                                 AclWord(NameOf(acl.permission)),
+                                 AclWord(NameOf(acl.operation)),
+                                 AclWord(NameOf(acl.type)),
+                                 acl.name,
+                                 AclWord(NameOf(acl.pattern))};
+    if (!result.empty()) row.push_back(result);
+    table.Add(std::move(row));
+  }
+  Print(format, table);
+}
+
+void AwaitAcl(Cluster& cluster, const Acl& acl, bool present) {
+  client::AwaitBrokers(cluster, [&](Cluster& broker) {
+    const auto found = client::DescribeAcls(broker, client::FilterFor(acl));
+    return !found || found->empty() != present;
+  });
+}
+
+void TellIfNotEnforced(Cluster& cluster) {
+  const auto mode = client::DescribeRightsMode(cluster);
+  if (!mode || *mode == NameOf(metadata::RightsMode::kEnforce)) return;
+  std::fprintf(
+      stderr,
+      "kronika: note: rights are '%s', so ACLs refuse nobody until `kronika rights enforce`\n",
+      mode->c_str());
+}
+
+int Add(const Arguments& arguments) {
+  const auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  const auto choice = AclChoice::Read(arguments);
+  if (!choice) return UsageError(choice.error());
+  if (const Status usable = choice->CheckForAdding(); !usable) return UsageError(usable.error());
+  const Acls acls = choice->Combinations();
+  if (arguments.Has("--dry-run")) {
+    PrintAcls(setup->format, acls, "would be added");
+    return kExitOk;
+  }
+  Cluster cluster(setup->options);
+  if (const Status made = client::CreateAcls(cluster, acls); !made)
+    return OperationError(made.error());
+  AwaitAcl(cluster, *acls.rbegin(), /*present=*/true);
+  PrintAcls(setup->format, acls, "added");
+  TellIfNotEnforced(cluster);
+  return kExitOk;
+}
+
+int Remove(const Arguments& arguments) {
+  const auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  const auto choice = AclChoice::Read(arguments);
+  if (!choice) return UsageError(choice.error());
+  Cluster cluster(setup->options);
+  auto acls = client::DescribeAcls(cluster, {});
+  if (!acls) return OperationError(acls.error());
+  const Acls exact = choice->Combinations();
+  std::erase_if(*acls, [&](const Acl& acl) {
+    return choice->complete() ? !exact.contains(acl)
+                              : !choice->Takes(acl, AclChoice::Reach::kNamed);
+  });
+  if (acls->empty()) {
+    return OperationError(
+        {ErrorCode::kNotFound,
+         "there is no such ACL; `kronika acl list` with the same options shows those that apply"});
+  }
+  if (arguments.Has("--dry-run") || (!choice->complete() && !arguments.Has("--yes"))) {
+    PrintAcls(setup->format, *acls, "would be removed");
+    if (arguments.Has("--dry-run")) return kExitOk;
+    return UsageError({ErrorCode::kInvalidArgument,
+                       "nothing was removed: name user, resource and operations, or remove all of "
+                       "these with --yes"});
+  }
+  std::vector<metadata::AclFilter> filters;
+  for (const Acl& acl : *acls) filters.push_back(client::FilterFor(acl));
+  if (const Status gone = client::DeleteAcls(cluster, filters); !gone)
+    return OperationError(gone.error());
+  AwaitAcl(cluster, *acls->rbegin(), /*present=*/false);
+  PrintAcls(setup->format, *acls, "removed");
+  TellIfNotEnforced(cluster);
+  return kExitOk;
+}
+
+int List(const Arguments& arguments, Cluster& cluster, Format format) {
+  const auto choice = AclChoice::Read(arguments);
+  if (!choice) return UsageError(choice.error());
+  auto acls = client::DescribeAcls(cluster, {});
+  if (!acls) return OperationError(acls.error());
+  std::erase_if(*acls,
+                [&](const Acl& acl) { return !choice->Takes(acl, AclChoice::Reach::kApplying); });
+  PrintAcls(format, *acls);
+  return kExitOk;
+}
+
+std::vector<Option> WithAclOptions(const std::vector<Option>& more) {
+  std::vector<Option> out = {
+      {.name = "--user", .value = "USER", .help = "Who; '*' is everybody", .repeated = true},
+      {.name = "--principal",
+       .value = "User:NAME",
+       .help = "The same, as logs write it",
+       .repeated = true},
+      {.name = "--topic", .value = "TOPIC", .help = "On this topic; '*' is all", .repeated = true},
+      {.name = "--group", .value = "GROUP", .help = "On this group; '*' is all", .repeated = true},
+      {.name = "--transactional-id",
+       .value = "ID",
+       .help = "On this id; '*' is all",
+       .repeated = true},
+      {.name = "--cluster", .help = "On the cluster"},
+      {.name = "--prefix", .help = "The names given are beginnings of names"},
+      {.name = "--operation",
+       .value = "all|read|write|create|delete|alter|describe|describe-configs|"
+                "alter-configs|cluster-action|idempotent-write",
+       .help = "One, or several with commas",
+       .repeated = true},
+      {.name = "--producer",
+       .help = "Write, describe and create on topics; write and describe on transactional ids"},
+      {.name = "--consumer", .help = "Read and describe on topics; read on groups"},
+      {.name = "--deny", .help = "ACLs that forbid; they go before those that allow"},
+      {.name = "--host",
+       .value = "ADDRESS",
+       .help = "Only from this IP address",
+       .repeated = true}};
+  out.insert(out.end(), more.begin(), more.end());
+  return WithClientOptions(std::move(out));
+}
+
+}  // namespace
+
+CommandList AclCommands() {
+  return {{.noun = "acl",
+           .verb = "add",
+           .help = "Allow or deny operations on topics, groups or the cluster",
+           .options = WithAclOptions({kDryRunOption}),
+           .run = &Add},
+          {.noun = "acl",
+           .verb = "remove",
+           .help = "Remove the ACLs that `acl add` makes of the same options",
+           .options = WithAclOptions(
+               {{.name = "--yes",
+                 .help = "Where user, resource or operations are left out, remove all that match"},
+                kDryRunOption}),
+           .run = &Remove},
+          {.noun = "acl",
+           .verb = "list",
+           .help = "List all ACLs, or those that apply to what the options name",
+           .options = WithAclOptions({kWatchOption}),
+           .run = &Watched<List>}};
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,57 @@
+// See password_input.h.
+#include "cmd/kronika/password_input.h"
+
+#include <openssl/ui.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <iostream>
+#include <iterator>
+
+#include "cmd/kronika/small_files.h"
+
+namespace kronika::cmd {
+namespace {
+
+constexpr int kPasswordBytesMax = 1024;
+
+// What is refused here could not be written into every client's config.
+Result<Secret> Checked(std::string_view text) {
+  const auto refuse = [](const std::string& why) {
+    return Fail(ErrorCode::kInvalidArgument, "the password " + why);
+  };
+  if (text.empty()) return refuse("is empty");
+  if (std::ranges::any_of(text, [](unsigned char letter) { return letter < ' '; }))
+    return refuse("must be one line of UTF-8 without control characters");
+  if (text.starts_with(' ') || text.ends_with(' ')) return refuse("begins or ends with a space");
+  if (text.size() > kPasswordBytesMax)
+    return refuse("is longer than " + std::to_string(kPasswordBytesMax) + " bytes");
+  return Secret(text);
+}
+
+}  // namespace
+
+Result<Secret> ReadPassword(const std::string& path) {
+  if (path == "-" && isatty(STDIN_FILENO) == 1) return AskPassword();
+  const Result<std::string> read =
+      path == "-" ? std::string(std::istreambuf_iterator<char>(std::cin), {}) : ReadSmallFile(path);
+  // The path is not repeated: it may be the password, given by mistake.
+  if (!read) return Fail(read.error().code, read.error().text, "--password-file");
+  std::string_view text = *read;
+  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+  while (text.ends_with('\n') || text.ends_with('\r')) text.remove_suffix(1);
+  return Checked(text);
+}
+
+Result<Secret> AskPassword() {
+  if (isatty(STDIN_FILENO) != 1)
+    return Fail(ErrorCode::kInvalidArgument,
+                "there is no terminal to ask at; `--password-file -` reads a pipe");
+  char typed[kPasswordBytesMax + 2] = "";
+  if (UI_UTIL_read_pw_string(typed, kPasswordBytesMax + 1, "New password: ", /*verify=*/1) != 0)
+    return Fail(ErrorCode::kInvalidArgument,
+                "the same password was not typed twice; nothing was changed");
+  return Checked(typed);
+}
+
+}  // namespace kronika::cmd
