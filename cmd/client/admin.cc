@@ -73,7 +73,8 @@ Status AskLeaders(Cluster& cluster, const TopicInfo& topic, std::int64_t timesta
     }
     auto asked = AskLeader(**connection, request, Now() + cluster.options().request_timeout, out);
     if (asked) continue;
-    if (asked.error().code == ErrorCode::kIo || asked.error().code == ErrorCode::kTimedOut) {
+    if (IsDenied(asked) || asked.error().code == ErrorCode::kIo ||
+        asked.error().code == ErrorCode::kTimedOut) {
       cluster.Drop(leader);
     }
     status = std::move(asked);
@@ -168,6 +169,8 @@ Result<std::map<std::string, std::int32_t>> DescribeMinInSync(
   if (!answer) return std::unexpected(std::move(answer).error());
   std::map<std::string, std::int32_t> out;
   for (const auto& result : answer->results) {
+    if (result.error_code == KafkaError::kTopicAuthorizationFailed)
+      return std::unexpected(FromKafka(result.error_code, "topic " + result.resource_name));
     for (const auto& each : result.configs) {
       const std::string text(each.value.value_or(""));
       std::int32_t value = 0;
@@ -179,22 +182,25 @@ Result<std::map<std::string, std::int32_t>> DescribeMinInSync(
   return out;
 }
 
-std::optional<std::int64_t> UsableBytes(Cluster& cluster, std::int32_t broker, Moment deadline) {
+Result<std::int64_t> UsableBytes(Cluster& cluster, std::int32_t broker, Moment deadline) {
   auto connection = cluster.To(broker);
-  if (!connection) return std::nullopt;
+  if (!connection) return std::unexpected(std::move(connection).error());
   kafka::DescribeLogDirsRequest request;
   request.topics.emplace();  // of no topic
   const auto answer = (*connection)->Call(request, deadline);
   std::optional<std::int64_t> out;
   if (!answer) {
     cluster.Drop(broker);  // a late answer would be taken for the next request's
-    return out;
+    return std::unexpected(answer.error());
   }
+  if (answer->error_code != KafkaError::kNone)
+    return std::unexpected(FromKafka(answer->error_code, "log directories"));
   for (const auto& directory : answer->results) {
     if (directory.error_code != KafkaError::kNone || directory.usable_bytes < 0) continue;
     out = std::min(out.value_or(directory.usable_bytes), directory.usable_bytes);
   }
-  return out;
+  if (!out) return Fail(ErrorCode::kUnsupported, "the broker does not tell its free space");
+  return *out;
 }
 
 std::vector<std::int32_t> FencedBrokers(Cluster& cluster) {
@@ -225,7 +231,7 @@ KnownOffsets ListKnownOffsets(Cluster& cluster, const std::string& topic, std::i
     out.error = std::move(status).error();
     const bool final =
         out.error->code == ErrorCode::kInvalidArgument || (!info && missing.Believed(info.error()));
-    if (final || Left(deadline) == Milliseconds(0)) return out;
+    if (final || out.denied() || Left(deadline) == Milliseconds(0)) return out;
     cluster.PauseAfter(*out.error);
   }
 }
@@ -248,6 +254,7 @@ Result<ProducerIdentity> InitProducerId(Cluster& cluster, Moment deadline) {
     if (answer && answer->error_code == KafkaError::kNone) {
       return ProducerIdentity{.id = answer->producer_id, .epoch = answer->producer_epoch};
     }
+    if (IsDenied(answer)) return std::unexpected(std::move(answer).error());
     if (answer) told = WhyNoProducerId(answer->error_code);
     const bool final = answer ? !kafka::IsRetriable(answer->error_code)
                               : answer.error().code == ErrorCode::kUnsupported;

@@ -40,9 +40,9 @@ Result<std::vector<ElectedPartition>> ElectPreferredLeaders(
 Result<std::map<std::string, std::int32_t>> DescribeMinInSync(
     Cluster& cluster, const std::vector<std::string>& topics);
 
-// What may still be written to the broker's fullest log directory; none: it does not say. Of
+// What may still be written to the broker's fullest log directory, if it says so. Of
 // Kronika 0 means that it refuses records.
-std::optional<std::int64_t> UsableBytes(Cluster& cluster, std::int32_t broker, Moment deadline);
+Result<std::int64_t> UsableBytes(Cluster& cluster, std::int32_t broker, Moment deadline);
 
 // Brokers that belong to the cluster and are away; none where the cluster cannot tell.
 std::vector<std::int32_t> FencedBrokers(Cluster& cluster);
@@ -57,6 +57,7 @@ Result<std::map<std::int32_t, std::int64_t>> ListOffsets(Cluster& cluster, const
 struct KnownOffsets {
   std::map<std::int32_t, std::int64_t> offsets;
   std::optional<Error> error;  // none: of every partition
+  bool denied() const { return error && error->code == ErrorCode::kDenied; }
 };
 KnownOffsets ListKnownOffsets(Cluster& cluster, const std::string& topic, std::int64_t timestamp,
                               Moment deadline);

@@ -105,6 +105,10 @@ Result<ClusterInfo> Cluster::Describe(const std::optional<std::vector<std::strin
     if (known.address != broker.address) connections_.erase(broker.id);
     known = broker;
   }
+  for (const auto& topic : info.topics) {
+    if (LacksRight(topic.error))
+      return std::unexpected(FromKafka(topic.error, "topic " + topic.name));
+  }
   return info;
 }
 

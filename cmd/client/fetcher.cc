@@ -147,6 +147,7 @@ Status TopicReader::Round(const OnPartitionRecord& on_record) {
     }
   }
   if (!taken) return taken;
+  if (trouble_ && trouble_->code == ErrorCode::kDenied) return std::unexpected(*trouble_);
   if (asked.empty()) stale_ = true;
   EndRound();
   return {};
@@ -169,6 +170,7 @@ Status TopicReader::NobodyTells(Error why) {
 void TopicReader::LoseLeader(std::int32_t leader, const Error& why) {
   cluster_.Drop(leader);
   stale_ = true;
+  if (why.code == ErrorCode::kDenied) trouble_ = why;
   Trouble({why.code,
            "its leader, broker " + std::to_string(leader) + ", does not answer: " + why.Describe(),
            "topic " + topic_});

@@ -98,6 +98,7 @@ void Producer::RefreshLeaders() {
   if (!stale_ || now < refresh_at_) return;
   refresh_at_ = now + cluster_.options().retry_pause;
   auto info = cluster_.DescribeTopic(topic_);
+  if (IsDenied(info)) fatal_ = info.error();
   if (!info) return;
   info_ = std::move(*info);
   stale_ = std::ranges::any_of(info_.partitions, [](const auto& each) { return each.leader < 0; });
@@ -149,6 +150,10 @@ void Producer::Dispatch() {
   leaders.erase(std::ranges::unique(leaders).begin(), leaders.end());
   for (const auto broker : leaders) {
     while (requests_[broker].size() < options_.in_flight_max) {
+      if (!requests_[broker].empty()) {
+        const auto connection = cluster_.To(broker);
+        if (connection && (*connection)->login_is_due()) break;
+      }
       auto batches = CollectFor(broker, now);
       if (batches.empty() || !SendTo(broker, std::move(batches))) break;
     }
@@ -203,6 +208,7 @@ void Producer::Await(Moment deadline) {
     if (requests.empty()) continue;
     auto connection = cluster_.To(broker);
     if (!connection) continue;  // LoseBroker() has emptied its requests, or EndOverdue() will
+    if ((*connection)->has_input()) return Receive(broker);
     descriptors.push_back((*connection)->descriptor());
     brokers.push_back(broker);
     deadline = std::min(deadline, requests.front().deadline);
@@ -312,8 +318,9 @@ void Producer::Failed(const BatchPtr& batch, Error error, bool may_heal) {
   batch->failed = true;
   batch->not_before = Now() + cluster_.options().retry_pause;
   batch->last_error = error;
-  if (may_heal && options_.repeat && batch->attempts < options_.attempts_max) return;
-  if (options_.idempotent && !fatal_) fatal_ = error;
+  const bool denied = error.code == ErrorCode::kDenied;
+  if (may_heal && !denied && options_.repeat && batch->attempts < options_.attempts_max) return;
+  if ((options_.idempotent || denied) && !fatal_) fatal_ = error;
   Deliver(batch, -1, std::move(error));
 }
 

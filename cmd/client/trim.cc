@@ -21,6 +21,7 @@ std::string TextOf(KafkaError error) {
   // The connection agreed on a version: it is the cluster's metadata that is too old.
   if (error == KafkaError::kUnsupportedVersion)
     return "upgrade every broker's program, then run `kronika cluster upgrade`";
+  if (error == KafkaError::kTopicAuthorizationFailed) return FromKafka(error, "").text;
   return std::string(kafka::Text(error));
 }
 
@@ -41,13 +42,17 @@ void AskLeaders(Cluster& cluster, const TopicInfo& topic,
     if (!answer) {
       cluster.Drop(leader);
       for (const auto& each : request.topics.front().partitions)
-        out[each.partition_index] = {.error = answer.error().Describe()};
+        out[each.partition_index] = {.error = answer.error().Describe(),
+                                     .denied = IsDenied(answer)};
       continue;
     }
     for (const auto& answered : answer->topics) {
       for (const auto& each : answered.partitions) {
         const bool well = each.error_code == KafkaError::kNone;
-        out[each.partition_index] = {.start = each.low_watermark, .error = TextOf(each.error_code)};
+        out[each.partition_index] = {
+            .start = each.low_watermark,
+            .error = TextOf(each.error_code),
+            .denied = each.error_code == KafkaError::kTopicAuthorizationFailed};
         if (well || !kafka::IsRetriable(each.error_code)) left.erase(each.partition_index);
       }
     }
@@ -66,8 +71,10 @@ std::map<std::int32_t, Trimmed> TrimPartitions(Cluster& cluster, const std::stri
     if (info) {
       AskLeaders(cluster, *info, before, out);
     } else {
-      for (const auto& [partition, offset] : before) out[partition].error = info.error().text;
+      for (const auto& [partition, offset] : before)
+        out[partition] = {.error = info.error().text, .denied = IsDenied(info)};
     }
+    std::erase_if(before, [&](const auto& each) { return out[each.first].denied; });
     if (before.empty() || Left(deadline) == Milliseconds(0)) return out;
     cluster.PauseAfter(info
                            ? Error{ErrorCode::kUnavailable, out[before.begin()->first].error, topic}

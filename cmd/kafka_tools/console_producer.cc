@@ -197,8 +197,8 @@ class Sender {
         status =
             producer_.Start(std::min(deadline, client::Now() + setup_.client.metadata_timeout));
       if (status) break;
-      if (status.error().code == ErrorCode::kInvalidArgument || client::Now() >= deadline ||
-          interrupt_.Raised())
+      if (status.error().code == ErrorCode::kInvalidArgument || client::IsDenied(status) ||
+          client::Now() >= deadline || interrupt_.Raised())
         return status;
       cluster_.PauseAfter(status.error());
     }

@@ -93,7 +93,7 @@ class Reader {
     if (!assigned_) KRONIKA_TRY(Assign());
     Status status;
     for (auto& [topic, positions] : positions_) {
-      if (Finished()) break;
+      if (Finished() || client::IsDenied(status)) break;
       if (Status read = Read(topic, positions); !read) status = std::move(read);
     }
     return status;
@@ -172,10 +172,11 @@ class Reader {
   }
 
   // Turns the positions that name an end of the log into offsets, as far as leaders answer.
-  void LookUpEnds(const std::string& topic, Offsets& positions) {
+  Status LookUpEnds(const std::string& topic, Offsets& positions) {
     for (const std::int64_t end : {client::kStartOfLog, client::kEndOfLog}) {
       if (std::ranges::count(positions, end, &Offsets::value_type::second) == 0) continue;
       auto known = client::ListKnownOffsets(cluster_, topic, end, client::Now());
+      if (known.denied()) return std::unexpected(*known.error);
       if (known.error) cluster_.TellWaiting(*known.error);
       for (auto& [partition, position] : positions) {
         if (position != end || !known.offsets.contains(partition)) continue;
@@ -184,6 +185,7 @@ class Reader {
         readers_.erase(topic);
       }
     }
+    return {};
   }
 
   Status ResetPositionsOutsideLog(const std::string& topic, Offsets& positions) {
@@ -204,7 +206,7 @@ class Reader {
   }
 
   Status Read(const std::string& topic, Offsets& positions) {
-    LookUpEnds(topic, positions);
+    KRONIKA_TRY(LookUpEnds(topic, positions));
     Offsets known = positions;
     std::erase_if(known, [](const auto& each) { return each.second < 0; });
     client::TopicReader& reader = readers_.try_emplace(topic, cluster_, topic, known).first->second;

@@ -134,6 +134,10 @@ Status DeleteGroupOffsets(client::Cluster& cluster, const Arguments& arguments) 
   }
   PrintLine("");
   PrintPadded({{"TOPIC", 15, true}, {"PARTITION", 10}, {"STATUS", 15}}, rows);
+  for (const auto& [where, error] : errors) {
+    if (error == KafkaError::kTopicAuthorizationFailed)
+      return std::unexpected(client::FromKafka(error, where.Describe()));
+  }
   return {};
 }
 

@@ -33,13 +33,15 @@ ToolEnd Run(const Arguments& arguments) {
   PrintLine("Records delete operation completed:");
   ArrangeAsJava(*listed, kJavaCapacity,
                 [](const auto& each) { return JavaHashOf(each.topic, each.partition); });
+  bool denied = false;
   for (const auto& each : *listed) {
     const client::Trimmed& told = trimmed[each.topic][each.partition];
+    denied = denied || told.denied;
     const std::string name = fmt::format("partition: {}-{}", each.topic, each.partition);
     PrintLine(told.error.empty() ? fmt::format("{}\tlow_watermark: {}", name, told.start)
                                  : fmt::format("{}\terror: {}", name, told.error));
   }
-  return kExitOk;
+  return denied ? kExitError : kExitOk;
 }
 
 }  // namespace

@@ -143,6 +143,7 @@ ToolEnd Run(const Arguments& arguments) {
   for (const auto& [topic, partitions] : *chosen) {
     const auto known = client::ListKnownOffsets(cluster, topic, *time,
                                                 client::Now() + cluster.options().request_timeout);
+    if (known.denied()) return FailTool(known.error->Describe());
     for (const std::int32_t partition : partitions) {
       const std::string name = fmt::format("{}-{}", topic, partition);
       const auto found = known.offsets.find(partition);

@@ -13,13 +13,12 @@
 namespace kronika::cmd {
 
 std::vector<Option> WithAdminOptions(std::vector<Option> options) {
-  options.push_back(
-      {.name = "--admin",
-       .value = "HOST:PORT",
-       .help =
-           "The admin port of any live broker, which without a login takes changes only from its "
-           "own machine; else KRONIKA_ADMIN, or the profile in use",
-       .default_value = "127.0.0.1:9644"});
+  options.push_back({.name = "--admin",
+                     .value = "HOST:PORT",
+                     .help = "The admin port of any live broker, which without enforced rights "
+                             "takes changes only from its "
+                             "own machine; else KRONIKA_ADMIN, or the profile in use",
+                     .default_value = "127.0.0.1:9644"});
   options.push_back(kProfileOption);
   options.push_back(kCommandConfigOption);
   return options;

@@ -76,10 +76,24 @@ void PrintStatusJson(Format format, const ClusterInfo& info, const Health& healt
   PrintDocument(format, json.Take());
 }
 
+// Brokers leave the topics out that a client may not see, and do not say so. A name that no ACL
+// is written for shows whether one covers all topics.
+Result<Health> JudgeCluster(Cluster& cluster, const ClusterInfo& info,
+                            std::size_t brokers_expected) {
+  const auto any_topic = cluster.Describe(std::vector<std::string>{"-any-topic-"});
+  const HealthView view = LookAt(cluster, info, brokers_expected);
+  if (!view.denied && !client::IsDenied(any_topic)) return Judge(view);
+  const Error& why = view.denied ? *view.denied : any_topic.error();
+  return Fail(why.code, why.text + "; this command needs describe on --cluster and on --topic '*'",
+              view.denied ? why.where : "all topics");
+}
+
 int ShowStatus(const Arguments&, Cluster& cluster, Format format) {
   auto info = cluster.Describe(std::nullopt);
   if (!info) return OperationError(info.error());
-  const Health health = Judge(LookAt(cluster, *info, 0));
+  const auto judged = JudgeCluster(cluster, *info, 0);
+  if (!judged) return OperationError(judged.error());
+  const Health& health = *judged;
   if (!ForPeople(format)) {
     PrintStatusJson(format, *info, health);
     return kExitOk;
@@ -129,7 +143,9 @@ int ShowHealth(const Arguments& arguments, Cluster& cluster, Format format) {
   cluster = Cluster(std::move(impatient));
   auto info = cluster.Describe(std::nullopt);
   if (!info) return OperationError(info.error());
-  const Health health = Judge(LookAt(cluster, *info, static_cast<std::size_t>(*expected)));
+  const auto judged = JudgeCluster(cluster, *info, static_cast<std::size_t>(*expected));
+  if (!judged) return OperationError(judged.error());
+  const Health& health = *judged;
   if (!ForPeople(format)) {
     PrintHealthJson(format, *info, health);
   } else {

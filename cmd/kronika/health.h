@@ -20,6 +20,7 @@ struct HealthView {
   std::set<std::int32_t> short_of_disk;  // brokers that refuse records for want of room
   std::map<std::string, std::int32_t> min_in_sync;  // by topic, where it is known
   std::size_t brokers_expected = 0;
+  std::optional<Error> denied = {};  // a refusal that leaves the view incomplete
 };
 
 struct PartitionProblem {

@@ -60,11 +60,14 @@ HealthView LookAt(client::Cluster& cluster, client::ClusterInfo info,
   HealthView view{.info = std::move(info), .brokers_expected = brokers_expected};
   for (const auto broker : client::FencedBrokers(cluster)) view.away.insert(broker);
   for (const auto& broker : view.info.brokers) {
-    if (!cluster.To(broker.id)) {
+    if (const auto connection = cluster.To(broker.id); !connection) {
       view.silent.insert(broker.id);
-    } else if (client::UsableBytes(cluster, broker.id, client::Now() + kAnswerMax) == 0) {
-      view.short_of_disk.insert(broker.id);
+      if (client::IsDenied(connection)) view.denied = connection.error();
+      continue;
     }
+    const auto usable = client::UsableBytes(cluster, broker.id, client::Now() + kAnswerMax);
+    if (usable && *usable == 0) view.short_of_disk.insert(broker.id);
+    if (client::IsDenied(usable)) view.denied = usable.error();
   }
   auto topics = TopicsInDoubt(view);
   if (topics.empty()) return view;

@@ -193,7 +193,8 @@ Status AwaitMoves(Cluster& cluster, const std::set<PartitionName>& awaited) {
   client::Moment give_up = client::Now() + PatienceOf(cluster.options());
   for (;; client::Pause(kLook)) {
     auto left = client::ListMoves(cluster);
-    if (!left && client::Now() >= give_up) return std::unexpected(left.error());
+    if (client::IsDenied(left) || (!left && client::Now() >= give_up))
+      return std::unexpected(left.error());
     if (!left) {
       silent(left.error());
       continue;

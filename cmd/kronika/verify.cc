@@ -147,6 +147,9 @@ void PrintWritten(const WriteSetup& setup, const verify::WriteCounters& counters
 
 // Batches may fail while brokers are killed on purpose. A run in which all did proves nothing.
 Status TellFailure(const std::vector<std::optional<Error>>& errors, bool any_acknowledged) {
+  for (const auto& each : errors) {
+    if (each && each->code == ErrorCode::kDenied) return std::unexpected(*each);
+  }
   const auto first =
       std::ranges::find_if(errors, [](const auto& each) { return each.has_value(); });
   if (first == errors.end())

@@ -56,6 +56,7 @@ class ReplicaScan {
     while (position_ < replica_.to && !damaged_) {
       const auto before = position_;
       ReadSome();
+      if (!allowed_) break;
       if (position_ > before) {
         deadline = client::Now() + settle;
         on_progress({replica_.partition, replica_.broker, checker_.records_read()});
@@ -74,6 +75,9 @@ class ReplicaScan {
     checker_.EndReplica(position_);
     return silent_ ? std::optional(last_error_) : std::nullopt;
   }
+
+  // A missing right says nothing about the replica.
+  const Status& allowed() const { return allowed_; }
 
  private:
   void ReadSome() {
@@ -97,6 +101,7 @@ class ReplicaScan {
 
   void NotRead(Error error, bool connected) {
     if (connected) cluster_.Drop(replica_.broker);
+    if (error.code == ErrorCode::kDenied) allowed_ = std::unexpected(error);
     silent_ = true;
     last_error_ = "broker " + std::to_string(replica_.broker) + " does not answer: " + error.text;
   }
@@ -104,6 +109,8 @@ class ReplicaScan {
   void Take(const client::Fetched& fetched) {
     silent_ = false;
     last_error_.clear();
+    if (fetched.error == KafkaError::kTopicAuthorizationFailed)
+      allowed_ = std::unexpected(client::FromKafka(fetched.error, "topic " + topic_.name));
     if (fetched.error != KafkaError::kNone) {
       // A follower whose log ends before this offset says so; it may come.
       if (fetched.error != KafkaError::kOffsetNotAvailable &&
@@ -151,6 +158,7 @@ class ReplicaScan {
   std::int64_t position_ = 0;
   std::int64_t high_watermark_ = -1;
   std::string last_error_;
+  Status allowed_;
   bool silent_ = false;
   bool damaged_ = false;
 };
@@ -171,6 +179,7 @@ Status ScanReplicas(client::Cluster& cluster, const History& history, const Scan
                     Checker& checker, const OnProgress& on_progress) {
   const auto known = client::ListKnownOffsets(cluster, history.topic, client::kEndOfLog,
                                               client::Now() + options.settle);
+  if (known.denied()) return std::unexpected(*known.error);
   // With or without a leader: a partition's replicas are read all the same.
   auto topic = cluster.DescribeTopic(history.topic);
   if (!topic) return std::unexpected(std::move(topic).error());
@@ -203,6 +212,7 @@ Status ScanReplicas(client::Cluster& cluster, const History& history, const Scan
           .to = has_end ? end->second : AcknowledgedEnd(history, partition.index)};
       ReplicaScan scan(cluster, *topic, replica, checker);
       if (auto why = scan.Run(options.settle, on_progress)) given_up[broker] = std::move(*why);
+      KRONIKA_TRY(scan.allowed());
     }
   }
   return {};

@@ -83,8 +83,8 @@ bool Writer::RunProducer(client::Cluster& cluster) {
   // Without a leader for each partition there is nothing to start with; the next round asks again.
   if (const Status started = producer.Start(client::Now() + options_.client.request_timeout);
       !started) {
-    if (!first_error_) first_error_ = started.error();
-    return true;
+    if (!first_error_ || client::IsDenied(started)) first_error_ = started.error();
+    return !client::IsDenied(started);
   }
   history_.Add(ProducerLine(number_, options_.producer.idempotent));
   const auto& partitions = producer.topic().partitions;
@@ -103,7 +103,8 @@ bool Writer::RunProducer(client::Cluster& cluster) {
   }
   if (status) status = producer.Flush();
   if (!status) ++counters_.ended_producers;
-  return !status;
+  if (client::IsDenied(status)) first_error_ = status.error();
+  return !status && !client::IsDenied(status);
 }
 
 }  // namespace kronika::verify
