@@ -9,6 +9,7 @@
 #include "broker/cluster/calls.h"
 #include "broker/dispatcher.h"
 #include "broker/login/freshness.h"
+#include "proto/kafka/api_table.h"
 
 namespace kronika::broker {
 namespace {
