@@ -44,10 +44,11 @@ Status Connection::BeginSession(Moment deadline) {
   return {};
 }
 
-// KIP-368. Brokers may have closed a session that lay idle beyond its end.
+// KIP-368. Brokers may have closed a session that lay idle beyond its end, and they renew
+// none twice within a second; a new connection then decides.
 Status Connection::RenewSession(Moment deadline) {
   Status renewed = BeginSession(deadline);
-  if (renewed || renewed.error().code != ErrorCode::kIo) return renewed;
+  if (renewed || renewed.error().code == ErrorCode::kTimedOut) return renewed;
   auto fresh = Open(address_, deadline, security_);
   if (!fresh) return std::unexpected(std::move(fresh).error());
   *this = std::move(*fresh);
@@ -92,6 +93,8 @@ Error Connection::WhyBroken(Error error, kafka::ApiKey api, Moment deadline) con
       api != kafka::ApiKey::kApiVersions && api != kafka::ApiKey::kSaslHandshake;
   if (error.code == ErrorCode::kIo && needs_login && !admitted_ && !security_.login)
     return At(FindMissingLogin(deadline).value_or(error));
+  if (error.code == ErrorCode::kIo && !admitted_ && (security_.tls || security_.login))
+    error.text += "; its log says why: a broker that is cut off from the others admits no login";
   return At(std::move(error));
 }
 

@@ -150,7 +150,8 @@ bool AclChoice::Takes(const Acl& acl, Reach reach) const {
   };
   const Operations operations = OperationsOn(acl.type);
   if (names_operations() && operations.empty()) return false;
-  if (arguments_.Has("--deny") && acl.permission != Permission::kDeny) return false;
+  const bool denies = acl.permission == Permission::kDeny;
+  if (arguments_.Has("--deny") ? !denies : denies && !wide) return false;
   return among(principals_, acl.principal, metadata::kEveryUser) &&
          among(hosts_, acl.host, metadata::kWildcard) &&
          among(operations, acl.operation, metadata::Operation::kAll) &&

@@ -27,7 +27,8 @@ class AclChoice {
   // Refuses what would be stored and never do what was meant.
   Status CheckForAdding() const;
 
-  // kApplying also takes the wildcards and prefixes that cover what is named.
+  // kApplying also takes the wildcards and prefixes that cover what is named. kNamed takes
+  // denials only with --deny, so that taking rights away never grants one.
   enum class Reach { kNamed, kApplying };
   // A part that was left out takes everything.
   bool Takes(const metadata::Acl& acl, Reach reach) const;

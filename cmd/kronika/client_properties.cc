@@ -74,6 +74,8 @@ Status TakeStore(Properties& properties, Names names, client::KeyStore& store) {
       continue;
     }
     const auto content = ReadStore(value);
+    if (!content && value.contains('='))
+      return Invalid(fmt::format("{} names no file; each property needs a line of its own", name));
     if (!content) return Invalid(fmt::format("{}: {}", name, content.error().Describe()));
     if (content->empty()) return Invalid(fmt::format("{}: {} is empty", name, value));
     store = {.content = *content, .name = value};
@@ -136,6 +138,8 @@ Result<client::Login> TakeTokenLogin(Properties& properties) {
         "sasl.oauthbearer.token.endpoint.url=file:/PATH");
   }
   const std::string path = url.substr(url.starts_with("file://") ? 7 : 5);
+  if (std::error_code ignored; !fs::exists(path, ignored))
+    return Invalid("sasl.oauthbearer.token.endpoint.url names no file that exists");
   if (const auto token = client::ReadToken(path); !token) return Invalid(token.error().Describe());
   return client::Login{.mechanism = "OAUTHBEARER", .token_file = path};
 }

@@ -13,7 +13,7 @@
 namespace kronika::cmd {
 namespace {
 
-constexpr int kPasswordBytesMax = 1024;
+constexpr std::size_t kPasswordBytesMax = 1024;
 
 // What is refused here could not be written into every client's config.
 Result<Secret> Checked(std::string_view text) {
@@ -47,11 +47,15 @@ Result<Secret> AskPassword() {
   if (isatty(STDIN_FILENO) != 1)
     return Fail(ErrorCode::kInvalidArgument,
                 "there is no terminal to ask at; `--password-file -` reads a pipe");
-  char typed[kPasswordBytesMax + 2] = "";
-  if (UI_UTIL_read_pw_string(typed, kPasswordBytesMax + 1, "New password: ", /*verify=*/1) != 0)
-    return Fail(ErrorCode::kInvalidArgument,
-                "the same password was not typed twice; nothing was changed");
-  return Checked(typed);
+  const auto ask = [](const char* prompt) -> Result<Secret> {
+    char typed[kPasswordBytesMax + 2] = "";
+    if (UI_UTIL_read_pw_string(typed, sizeof typed - 1, prompt, /*verify=*/0) == 0)
+      return Checked(typed);
+    return Fail(ErrorCode::kInvalidArgument, "no password was typed; nothing was changed");
+  };
+  auto first = ask("New password: ");
+  if (!first || ask("Again: ").value_or(Secret()) == *first) return first;
+  return Fail(ErrorCode::kInvalidArgument, "the two passwords differ; nothing was changed");
 }
 
 }  // namespace kronika::cmd

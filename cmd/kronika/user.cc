@@ -170,7 +170,7 @@ Status DeleteOne(Cluster& cluster, const std::string& user, bool dry_run) {
       acls && !acls->empty()) {
     std::fprintf(stderr,
                  "kronika: note: the user's ACLs stay, and would hold for a new user of that name; "
-                 "`kronika acl remove --user '%s' --yes` removes them\n",
+                 "`kronika acl remove --user '%s' --yes` removes those that allow\n",
                  user.c_str());
   }
   AwaitChange(cluster, change);
