@@ -76,6 +76,7 @@ broker::BrokerConfig SimBroker::ConfigOf(const metadata::Identity& identity) {
       .cluster = identity.cluster,
       .founders = identity.voters,
       .journal = plan_.journal,
+      .groups = plan_.groups,
       .broker_defaults = plan_.broker_defaults,
       .tail_cache_bytes = 1 << 20,
       .disk_reserve_bytes = kSimDiskReserve};

@@ -30,6 +30,7 @@ struct ClusterPlan {
   Uuid cluster;
   std::vector<metadata::FoundingVoter> founders;
   wal::JournalOptions journal;
+  raft::ManagerOptions groups;
   metadata::ConfigMap broker_defaults;
   Log* log = nullptr;
   std::function<void(const std::string&)> violate;

@@ -24,6 +24,7 @@ ClusterWorld::ClusterWorld(std::uint64_t seed, SeedArguments::Log log)
       mover_{static_cast<std::int32_t>(1 + seed % kBrokersThatStay)},
       log_(std::make_unique<SimLog>(scheduler_, log)) {
   MakePlan();
+  if (seed % 9 == 8) plan_.groups.ticked_groups_max = 4;
   network_ = std::make_unique<raft::SimNetwork>(scheduler_, network_rng_);
   clients_ = std::make_unique<SimLoop>(scheduler_);
   for (std::size_t i = 0; i < founders_; ++i) {
