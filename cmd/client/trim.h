@@ -13,10 +13,10 @@
 namespace kronika::client {
 
 struct Trimmed {
-  std::int64_t start = -1;                   // where the partition begins now
-  std::string error = {bool denied = false;  // the error is a refused login or a missing right
-};  // why not; empty: it does
-};  // namespace kronika::client
+  std::int64_t start = -1;  // where the partition begins now
+  std::string error = {};   // why not; empty: it does
+  bool denied = false;      // the error is a refused login or a missing right
+};
 
 // By partition; `before` has the first offset that stays, by partition.
 std::map<std::int32_t, Trimmed> TrimPartitions(Cluster& cluster, const std::string& topic,
