@@ -68,7 +68,7 @@ void SaslSession::HandleWhileOpen(Slice frame, net::Completion done) {
     path_.done = std::move(done);
     return Handshake(std::move(frame));
   }
-  if (expires_ && Now() > *expires_) return EndSession("the session expired");
+  if (expires_ && Now() > *expires_) return done(net::Outcome::Close(End("the session expired")));
   dispatcher_.HandleAs(caller_, peer_, std::move(frame), std::move(done));
 }
 
@@ -237,16 +237,17 @@ void SaslSession::Review(bool changed) {
     why_revoked_ = realm_.WhyRevoked(credential_);
     revoked_ = Now();
   }
-  if (!why_revoked_.empty() && Now() - revoked_ >= kRevokedGrace) return EndSession(why_revoked_);
+  if (!why_revoked_.empty() && Now() - revoked_ >= kRevokedGrace)
+    return peer_.close(End(why_revoked_));
   // A parked Fetch must not bring records that were written long after the expiry.
   if (expires_ && Now() > *expires_) dispatcher_.OnHurry(peer_);
 }
 
-void SaslSession::EndSession(std::string_view reason) {
+std::string SaslSession::End(std::string_view reason) {
   state_ = State::kEnded;
   realm_.Trace(AuditEvent::kSessionEnded, peer_,
                {.principal = caller_->principal, .mechanism = mechanism_, .reason = reason});
-  peer_.close(std::string(reason));
+  return std::string(reason);
 }
 
 }  // namespace kronika::broker

@@ -57,7 +57,8 @@ class SaslSession : public std::enable_shared_from_this<SaslSession> {
   void HangUp(std::string_view reason);
   void EndAfterDelay(net::Outcome outcome);
   void Answer(State next, net::Outcome outcome);
-  void EndSession(std::string_view reason);
+  // Gives the reason back, for whoever closes the connection.
+  std::string End(std::string_view reason);
 
   const Realm& realm_;
   Dispatcher& dispatcher_;
