@@ -130,7 +130,7 @@ def empty_success(shape, request):
         for source, _, inner in (echo.partition(":") for echo in field.echoes):
             asked = request.get(source)
             if asked is not None and field.fields:
-                out[field.name] = [{inner: each} if inner else empty_success(field, each) for each in asked]
+                out.setdefault(field.name, []).extend({inner: each} if inner else empty_success(field, each) for each in asked)
             elif asked is not None:
                 out[field.name] = asked
     return out
