@@ -1,0 +1,85 @@
+"""The brokers' CPU for a small batch without rights and with many enforced ACLs; bench/acls.sh starts this.
+
+All ACLs are the producer's own, and their names begin like its topic's: those of other users would never be looked at. The listener is
+plain, so that no cost of TLS hides theirs. One cluster serves both settings in turns, and the rounds take them in alternating order.
+"""
+
+import argparse
+import dataclasses
+import statistics
+import sys
+import tempfile
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "support"))
+import measure
+import rows
+import secured
+import systems
+from schemas import APIS
+
+BAR_PERCENT = 3
+ACLS_PER_REQUEST = 1000
+TOPIC = "company.team-5000.orders"
+CREATION = ("resource_type", "resource_name", "resource_pattern_type", "principal", "host", "operation", "permission_type")
+FILTER = ("resource_type_filter", "resource_name_filter", "pattern_type_filter", "principal_filter", "host_filter", *CREATION[-2:])
+
+
+class Brokers(systems.Kronika):
+    cluster_class = secured.Secured
+
+    def __init__(self, folder: Path, acls: int) -> None:
+        super().__init__(folder)
+        self.cluster.settings |= dict.fromkeys(secured.SMALL_JOURNAL)  # the defaults
+        others = [(f"company.team-{i}.other", secured.PREFIXED if i % 2 else secured.LITERAL, secured.ALLOW if i % 5 else secured.DENY)
+                  for i in range(1, acls)]
+        self.acls = [(secured.RESOURCES.index("topic"), name, pattern, "User:ANONYMOUS", "*", secured.OPERATIONS.index("write"), permission)
+                     for name, pattern, permission in [("company.", secured.PREFIXED, secured.ALLOW), *others]]
+
+    def switch(self, mode: str) -> None:
+        if mode == self.cluster.rights:
+            return
+        api, asked, keys, told = (("DeleteAcls", "filters", FILTER, "filter_results") if mode == "off" else
+                                  ("CreateAcls", "creations", CREATION, "results"))
+        with self.cluster.as_root() as root:
+            for first in range(0, len(self.acls), ACLS_PER_REQUEST):
+                some = [dict(zip(keys, acl, strict=True)) for acl in self.acls[first:first + ACLS_PER_REQUEST]]
+                for result in APIS[api].ask(root, **{asked: some})[told]:
+                    if result["error_code"] != 0:
+                        sys.exit(f"{api}: {result['error_message']}")
+        self.cluster.set_rights(mode)
+
+
+def added_percent(brokers: Brokers, load: rows.Load, order: tuple[str, str]) -> float:
+    cost: dict[str, float] = {}
+    for mode in order:
+        brokers.switch(mode)
+        found = measure.run_load(brokers, load)
+        cost[mode] = found["budget"]["cpu_us_per_batch"]
+        print(f"{mode:8} {cost[mode]:7.1f} us a batch {found['cpu_s_per_gb']:7.1f} CPU s/GB {found['mb_per_s']:7.1f} MB/s"
+              f"   other load: {found['other_load_cores']:.2f} cores", flush=True)
+    return (cost["enforce"] / cost["off"] - 1) * 100
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="acls.sh", description=__doc__)
+    parser.add_argument("--acls", type=int, default=10_000)
+    parser.add_argument("--rounds", type=int, default=10, help="each has one run of both settings")
+    parser.add_argument("--seconds", type=float, default=4, help="of one run")
+    words = parser.parse_args()
+    if words.acls < 1 or words.rounds < 2 or words.seconds < 3:
+        parser.error("give at least 1 ACL, 2 rounds and 3 seconds")
+    load = dataclasses.replace(next(load for load in rows.LOADS if load.name == "small"), name=TOPIC, seconds=words.seconds)
+    with tempfile.TemporaryDirectory(prefix="kronika-bench-") as folder, Brokers(Path(folder), words.acls) as brokers:
+        brokers.create(TOPIC, load.partitions)
+        print(load.title, flush=True)
+        for _ in range(3):  # until the journal's files are used again
+            measure.run_load(brokers, load)
+        added = [added_percent(brokers, load, ("enforce", "off") if i % 2 else ("off", "enforce")) for i in range(words.rounds)]
+    error = statistics.stdev(added) / len(added) ** 0.5
+    print(f"{words.acls:,} ACLs add {statistics.mean(added):+.1f} % of CPU (standard error {error:.1f}, median "
+          f"{statistics.median(added):+.1f}); the bar is {BAR_PERCENT} %")
+
+
+if __name__ == "__main__":
+    main()
