@@ -25,7 +25,7 @@ from relay import Relay
 from schemas import APIS
 from speaker import Speaker
 
-ILLEGAL_SEQUENCE = 45
+ILLEGAL_SASL_STATE, ILLEGAL_SEQUENCE = 34, 45
 ELECTION_NOT_NEEDED, OFFSETS_PARTITIONS = 84, 50
 DELETE_RECORDS = 21
 OFFSET_FOR_LEADER_EPOCH = 23
@@ -100,6 +100,13 @@ class EveryKey(rights.WithoutRights, descriptions.Descriptions, ClusterTest):
         schema = {api.key: (api.advertised[0], api.advertised[-1]) for api in APIS.values()}
         for broker in range(self.BROKERS):
             self.assertEqual(schema, self.connect(broker).api_versions())
+
+    def test_sasl_handshake(self):
+        """A listener without SASL must not let a client believe that it has logged in. test_login.py has the logins."""
+        self.assertEqual(ILLEGAL_SASL_STATE, self.connect().handshake("SCRAM-SHA-256")[0])
+
+    def test_sasl_authenticate(self):
+        self.assertEqual(ILLEGAL_SASL_STATE, self.connect().authenticate(b"n,,n=alice,r=nonce")[0])
 
     def test_produce(self):
         topic = self.create("produce")
