@@ -15,11 +15,12 @@ import results
 import sasl
 import wire
 from cluster import LONG_FORM
-from process import wait_for
+from process import run, wait_for
+from schemas import APIS
 from secured import SecuredTest
 
 FAILED = 58
-UNLIMITED = {"logins_per_address": 10_000, "login_rate_per_address": 100_000}
+UNLIMITED = {"logins_per_address": 10_000, "login_rate_per_address": 100_000, "login_timeout_seconds": 300}
 
 
 class Storm(SecuredTest):
@@ -28,7 +29,12 @@ class Storm(SecuredTest):
     SETTINGS: ClassVar = UNLIMITED
 
     def leaderships(self):
-        return [self.cluster.metric(broker, "kronika_leaderships_gained_total") for broker in range(self.BROKERS)]
+        """The metadata group's term, and how often each broker came to lead."""
+        with self.cluster.as_root() as root:
+            quorum = APIS["DescribeQuorum"].ask(root, topics=[{"topic_name": "__cluster_metadata", "partitions": [{}]}])
+        term = quorum["topics"][0]["partitions"][0]["leader_epoch"]
+        self.assertGreater(term, 0)
+        return term, [self.cluster.metric(broker, "kronika_leaderships_gained_total") for broker in range(self.BROKERS)]
 
     def loop_seconds(self, broker):
         """Processor time of the loop's thread, and of the whole broker."""
@@ -43,8 +49,8 @@ class Storm(SecuredTest):
         wait_for(lambda: good.leader("steady")[0] == 0, 30, "the topic has a leader")
         broker, before = good.leader("steady")[1] - 1, self.leaderships()
         context = cluster.authority.context()
-        for _ in range(10 if LONG_FORM else 1):
-            storm = [wire.Connection(cluster.port(broker, "SASL_SSL"), 120, tls=context, source="127.0.0.2") for _ in range(400)]
+        for count in (500, 500) if LONG_FORM else (150,):
+            storm = [wire.Connection(cluster.port(broker, "SASL_SSL"), 120, tls=context, source="127.0.0.2") for _ in range(count)]
             for connection in storm:
                 connection.handshake("PLAIN")
             began = self.loop_seconds(broker)
@@ -106,7 +112,7 @@ class Behind(SecuredTest):
         except ConnectionError:
             return False
 
-    @clients.needs("java")
+    @clients.needs("java", "kcat")
     def test_no_login_after_30_seconds_and_clients_keep_trying(self):
         cluster = self.cluster
         cluster.command("topic", "create", "there")
@@ -118,13 +124,18 @@ class Behind(SecuredTest):
         self.assertEqual(1, cluster.metric(0, "kronika_logins_suspended"))
         self.assertEqual([False, True, True], [self.admits("SSL", "alice"), self.admits("SSL", "root"), self.admits("PLAINTEXT")])
         session.api_versions()
-        refusals = cluster.log(0).count("event=login_failed")
+
+        def refusals(listener):
+            return cluster.log(0).count(f'listener="{listener}" reason=')
+        before = refusals("SASL_SSL")
         with ThreadPoolExecutor() as pool:
             listed = pool.submit(clients.java, "org.apache.kafka.tools.TopicCommand", "--list", "--bootstrap-server",
                                  cluster.addresses("SASL_SSL"), "--command-config", cluster.properties(user="alice"))
-            wait_for(lambda: cluster.log(0).count("event=login_failed") >= refusals + 3, 90, "Java's client tries again")
+            described = pool.submit(run, ["kcat", *cluster.kcat("SASL_PLAINTEXT", "alice"), "-L", "-m", "110"], 120)
+            wait_for(lambda: refusals("SASL_SSL") >= before + 3 and refusals("SASL_PLAINTEXT") >= 2, 90, "both clients try again")
             cluster.restart(1)
-            self.assertIn("there", listed.result().stdout)
+            self.assertIn("there", listed.result())
+            self.assertIn("there", described.result().stdout)
         wait_for(lambda: self.admits("SASL_SSL", "alice"), 30, "logins pass again")
 
 

@@ -63,7 +63,8 @@ class Tokens(SecuredTest):
         symmetric = f"{tokens.encode({'alg': 'HS256', 'kid': self.issuer.key.id})}.{claims}"
         public = tokens.openssl("pkey", "-in", self.issuer.key.file, "-pubout")
         for token in (f"{header}.{self.issuer.token('root').split('.')[1]}.{signature}", f"{header}.{claims}.", f"{header}.{claims}",
-                      f"{tokens.encode({'alg': 'none'})}.{claims}.", f"{tokens.encode({'alg': 'ES256'})}.{claims}.{tokens.encode(bytes(64))}",
+                      f"{tokens.encode({'alg': 'none'})}.{claims}.",
+                      f"{tokens.encode({'alg': 'ES256'})}.{claims}.{tokens.encode(bytes(64))}",
                       f"{symmetric}.{tokens.encode(hmac.digest(public, symmetric.encode(), 'sha256'))}", ".."):
             self.assertFalse(self.passes(token), token)
 
@@ -132,9 +133,9 @@ class Renewals(SecuredTest):
     @clients.needs("java")
     def test_javas_producer_logs_in_again_on_its_connection(self):
         self.cluster.command("topic", "create", "steady")
-        sent = clients.java("org.apache.kafka.tools.ProducerPerformance", "--topic", "steady", "--num-records", "1000", "--throughput", "100",
-                            "--record-size", "100", "--bootstrap-server", self.cluster.addresses("SASL_SSL"),
-                            "--command-config", self.cluster.properties(user="alice", mechanism="PLAIN"), "--print-metrics").stdout
+        sent = clients.java("org.apache.kafka.tools.ProducerPerformance", "--topic", "steady", "--num-records", "1000",
+                            "--throughput", "100", "--record-size", "100", "--bootstrap-server", self.cluster.addresses("SASL_SSL"),
+                            "--command-config", self.cluster.properties(user="alice", mechanism="PLAIN"), "--print-metrics")
         self.assertIn("1000 records sent", sent)
         self.assertRegex(sent, r"successful-reauthentication-total\S*\s*: [1-9]")
         self.assertRegex(sent, r"failed-reauthentication-total\S*\s*: 0")
