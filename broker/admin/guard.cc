@@ -231,11 +231,14 @@ void Guard::TraceHandshake(std::string_view address, const Error& why) const {
 void Guard::TraceDenial(AuditEvent event, const HttpRequest& request,
                         std::string_view principal) const {
   const auto operation = OperationOf(NeedOf(request));
+  // Not the client's own path: equal denials share a line, and made-up paths would crowd out others.
+  const Route* route = RouteOf(request);
+  const std::string api = route != nullptr ? fmt::format("{} {}", route->method, route->path) : "";
   environment_.audit.Write(
       event, {{"principal", principal},
               {"address", request.address},
               {"listener", kListener},
-              {"api", fmt::format("{} {}", request.method, request.path())},
+              {"api", api},
               {"operation", operation ? NameOf(*operation) : ""},
               {"resource_type", operation ? NameOf(metadata::kClusterResource.type) : ""},
               {"resource", operation ? metadata::kClusterResource.name : ""}});

@@ -71,6 +71,8 @@ std::string_view MethodOf(const HttpRequest& request) {
   return request.method == "HEAD" ? "GET" : request.method;
 }
 
+}  // namespace
+
 const Route* RouteOf(const HttpRequest& request) {
   const auto* found = std::ranges::find_if(kRoutes, [&](const Route& route) {
     return (route.method == kAnyMethod || route.method == MethodOf(request)) &&
@@ -78,8 +80,6 @@ const Route* RouteOf(const HttpRequest& request) {
   });
   return found == std::end(kRoutes) ? nullptr : found;
 }
-
-}  // namespace
 
 bool SameButForCase(std::string_view one, std::string_view other) {
   const auto lower = [](unsigned char letter) { return std::tolower(letter); };

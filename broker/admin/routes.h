@@ -125,6 +125,8 @@ struct Route {
 };
 
 std::span<const Route> Routes();
+// Null: there is none.
+const Route* RouteOf(const HttpRequest& request);
 // A path without a route needs a login.
 Need NeedOf(const HttpRequest& request);
 // For a request that the guard has admitted.

@@ -63,6 +63,8 @@ Status ShowCluster(const Question& question, Inquiry& inquiry, Json& out) {
   } else if (!local.reason.empty()) {
     inquiry.Note(local.reason);
   }
+  if (!inquiry.visitor().sees_all_topics)
+    inquiry.Note("Health and totals cover only the topics that you may describe.");
   out.Set("self", local.self.value);
   out.Set("version", local.version);
   out.Set("reasons", health.reasons);

@@ -182,6 +182,7 @@ Visitor Console::VisitorOf(const metadata::Caller& caller, const metadata::Image
   };
   return {.relay = relay,
           .sees_cluster = sees(metadata::kClusterResource),
+          .sees_all_topics = sees({metadata::ResourceType::kTopic, metadata::kWildcard}),
           .sees_offsets_topic = sees({metadata::ResourceType::kTopic, kOffsetsTopic})};
 }
 

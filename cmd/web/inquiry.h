@@ -32,11 +32,12 @@ std::optional<typename Map::mapped_type> ValueAt(const Map& map,
 // "where: text", for people.
 std::string Sentence(const Error& error);
 
-// The visitor of a secured broker. The brokers check its rights; the two flags only spare the
-// audit log a denial at each refresh of the page.
+// The visitor of a secured broker. The brokers check its rights; the flags only spare the
+// audit log a denial at each refresh, and let the page say that something is left out.
 struct Visitor {
   client::Relay relay = {};  // empty: an anonymous client of the first listener
   bool sees_cluster = true;
+  bool sees_all_topics = true;
   bool sees_offsets_topic = true;
 };
 
