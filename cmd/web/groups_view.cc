@@ -90,7 +90,12 @@ ByPartition EndsOf(Inquiry& inquiry, std::span<const Group> groups) {
       topics.insert(where.topic);
     }
   }
-  const Status described = inquiry.Describe(std::vector(topics.begin(), topics.end()));
+  Status described = inquiry.Describe(std::vector(topics.begin(), topics.end()));
+  if (client::IsDenied(described)) {
+    // Members may read topics that the visitor may not describe; their lag stays unknown.
+    described = inquiry.Describe(std::nullopt);
+    std::erase_if(partitions, [&](const auto& each) { return inquiry.LeaderOf(each) < 0; });
+  }
   if (described) return inquiry.Offsets(partitions, client::kEndOfLog);
   inquiry.Note(Sentence(described.error()));
   return {};

@@ -33,6 +33,7 @@ Inquiry::Inquiry(std::vector<HostPort> brokers, client::Moment deadline, Visitor
 
 Status Inquiry::Describe(const std::optional<std::vector<std::string>>& topics) {
   auto info = cluster_.Describe(topics);
+  if (client::IsDenied(info)) return std::unexpected(info.error());
   if (!info)
     return Fail(ErrorCode::kUnavailable, Sentence(info.error()), "no broker describes the cluster");
   info_ = std::move(*info);
