@@ -151,3 +151,43 @@ groups:
         annotations:
           summary: "The lag of consumer group {{ $labels.group }} keeps growing"
           runbook: docs/alerts.md#kronikaconsumergroupfallsbehind
+
+      - alert: KronikaCertificateExpiring
+        expr: kronika_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.set }} certificate of broker {{ $labels.instance }} has less than 14 days left"
+          runbook: docs/alerts.md#kronikacertificateexpiring
+
+      - alert: KronikaAuthorityExpiring
+        expr: kronika_tls_authority_expiry_timestamp_seconds - time() < 30 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A {{ $labels.set }} authority of broker {{ $labels.instance }} has less than 30 days left"
+          runbook: docs/alerts.md#kronikaauthorityexpiring
+
+      - alert: KronikaTlsFilesRefused
+        expr: kronika_tls_files_refused == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.instance }} cannot use its new {{ $labels.set }} TLS files"
+          runbook: docs/alerts.md#kronikatlsfilesrefused
+
+      - alert: KronikaOauthKeysRefused
+        expr: kronika_oauth_keys_refused == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.instance }} cannot use its new OAuth keys"
+          runbook: docs/alerts.md#kronikaoauthkeysrefused
+
+      - alert: KronikaLoginsFailing
+        expr: sum by (job, instance) (rate(kronika_audit_events_total{event="login_failed"}[2m])) > 0.05
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Logins keep failing at broker {{ $labels.instance }}"
+          runbook: docs/alerts.md#kronikaloginsfailing

@@ -278,3 +278,73 @@ tests:
             exp_annotations:
               summary: The lag of consumer group slow keeps growing
               runbook: docs/alerts.md#kronikaconsumergroupfallsbehind
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_tls_certificate_expiry_timestamp_seconds{job="kronika", instance="a", set="peer"}', values: '1123200x30'}
+      - {series: 'kronika_tls_certificate_expiry_timestamp_seconds{job="kronika", instance="b", set="peer"}', values: '1296000x30'}
+    alert_rule_test:
+      - {alertname: KronikaCertificateExpiring, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaCertificateExpiring
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a, set: peer}
+            exp_annotations:
+              summary: The peer certificate of broker a has less than 14 days left
+              runbook: docs/alerts.md#kronikacertificateexpiring
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_tls_authority_expiry_timestamp_seconds{job="kronika", instance="a", set="peer"}', values: '2505600x30'}
+      - {series: 'kronika_tls_authority_expiry_timestamp_seconds{job="kronika", instance="b", set="peer"}', values: '2678400x30'}
+    alert_rule_test:
+      - {alertname: KronikaAuthorityExpiring, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaAuthorityExpiring
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a, set: peer}
+            exp_annotations:
+              summary: A peer authority of broker a has less than 30 days left
+              runbook: docs/alerts.md#kronikaauthorityexpiring
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_tls_files_refused{job="kronika", instance="a", set="peer"}', values: '1x30'}
+      - {series: 'kronika_tls_files_refused{job="kronika", instance="b", set="peer"}', values: '1 1 0x28'}
+    alert_rule_test:
+      - {alertname: KronikaTlsFilesRefused, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaTlsFilesRefused
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a, set: peer}
+            exp_annotations:
+              summary: Broker a cannot use its new peer TLS files
+              runbook: docs/alerts.md#kronikatlsfilesrefused
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_oauth_keys_refused{job="kronika", instance="a"}', values: '1x30'}
+      - {series: 'kronika_oauth_keys_refused{job="kronika", instance="b"}', values: '1 1 0x28'}
+    alert_rule_test:
+      - {alertname: KronikaOauthKeysRefused, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaOauthKeysRefused
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a}
+            exp_annotations:
+              summary: Broker a cannot use its new OAuth keys
+              runbook: docs/alerts.md#kronikaoauthkeysrefused
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_audit_events_total{job="kronika", instance="a", event="login_failed"}', values: '0+10x30'}
+      - {series: 'kronika_audit_events_total{job="kronika", instance="b", event="login_failed"}', values: '0+1x30'}
+    alert_rule_test:
+      - {alertname: KronikaLoginsFailing, eval_time: 5m, exp_alerts: []}
+      - alertname: KronikaLoginsFailing
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a}
+            exp_annotations:
+              summary: Logins keep failing at broker a
+              runbook: docs/alerts.md#kronikaloginsfailing

@@ -12,11 +12,15 @@ import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+import manual
 import results
+import tokens
 import wire
+from certificates import THIS_MACHINE, replace
 from cluster import BINARY, LONG_FORM, SMALL_JOURNAL
 from process import ROOT, run, wait_for
 from prometheus import MONITORING, MonitoredTest, needs_prometheus, promtool
+from secured import SecuredTest
 from speaker import Speaker
 
 MIB = 2**20
@@ -196,6 +200,46 @@ class SmallDisk(AlertTest):
         self.leave_free(18 * MIB)
         self.expect("KronikaDiskLow")
         self.expect("KronikaPartitionsUnwritable", 2)
+
+
+class WithLogin(AlertTest, SecuredTest):
+    """Prometheus logs in as docs/monitor.md says."""
+
+    SETTINGS = SMALL_JOURNAL | {"admin_tls": "true"}
+    RIGHTS = "enforce"
+
+    @classmethod
+    def before_start(cls):
+        cls.issuer = tokens.Issuer(cls.folder)
+        cls.cluster.settings |= cls.issuer.settings()
+
+    @classmethod
+    def prepare_login(cls):
+        script, job_keys = manual.under("monitor.md", "With a login")
+        shutil.copy(cls.cluster.authority.certificate, cls.folder)
+        shutil.copy(cls.cluster.properties(), cls.folder / "admin.properties")
+        script = script.replace("127.0.0.1:9094", cls.cluster.addresses("SASL_SSL")).replace("kronika ", f"'{BINARY.resolve()}' ")
+        run(["env", "-C", cls.folder, "bash", "-ec", script])
+        return job_keys
+
+    def test_bad_files_short_lives_and_wrong_passwords(self):
+        def wrong_password():
+            with self.cluster.connect() as connection, self.assertRaises(wire.LoginFailed):
+                connection.log_in("prometheus", "wrong")
+        authority = self.cluster.authority
+        pair = authority.issue("CN=broker", THIS_MACHINE, days=13)
+        replace(self.cluster.server.certificate, pair.certificate.read_bytes())
+        replace(self.issuer.file, b"{")
+        self.expect("KronikaLoginsFailing", meanwhile=wrong_password)
+        self.expect("KronikaOauthKeysRefused")
+        self.expect("KronikaTlsFilesRefused")
+        self.expect_none("KronikaCertificateExpiring")
+        pair.copy_to(self.cluster.server)
+        ending = tokens.openssl("req", "-x509", "-key", pair.key, "-subj", "/CN=ending", "-days", "29")
+        replace(authority.certificate, authority.certificate.read_bytes() + ending)
+        self.expect("KronikaCertificateExpiring")
+        self.expect("KronikaAuthorityExpiring")
+        self.expect_none("KronikaTlsFilesRefused")
 
 
 if __name__ == "__main__":

@@ -25,14 +25,14 @@ def promtool(*words, stdin=None):
 
 
 class Prometheus:
-    """Its configuration is the shipped one, with the cluster's ports and shorter intervals."""
+    """Its configuration is the shipped one, with the cluster's ports and shorter intervals. `job_keys` are added to its job."""
 
-    def __init__(self, cluster, folder):
+    def __init__(self, cluster, folder, job_keys=""):
         self._address = f"127.0.0.1:{ports.free_port()}"
         targets = [f"127.0.0.1:{cluster.port(broker) + ports.OFFSETS[2]}" for broker in range(cluster.brokers)]
         config, found = re.subn(r"targets: .*", f"targets: {json.dumps(targets)}", (MONITORING / "prometheus.yml").read_text())
         assert found == 1
-        (folder / "prometheus.yml").write_text(config.replace("15s", "500ms"))
+        (folder / "prometheus.yml").write_text(config.replace("15s", "500ms") + job_keys)
         shutil.copy(MONITORING / "alerts.yml", folder)
         self.process = Process([PROGRAMS / "prometheus", f"--config.file={folder}/prometheus.yml", f"--storage.tsdb.path={folder}/tsdb",
                                 f"--web.listen-address={self._address}", "--web.enable-admin-api"], folder / "prometheus.log")
@@ -65,9 +65,14 @@ class MonitoredTest(ClusterTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.prometheus = Prometheus(cls.cluster, cls.folder)
+        cls.prometheus = Prometheus(cls.cluster, cls.folder, cls.prepare_login())
         cls.addClassCleanup(cls.prometheus.process.stop)
         wait_for(cls.prometheus.ready, 60, "Prometheus is ready")
+
+    @classmethod
+    def prepare_login(cls):
+        """The keys with which Prometheus logs in."""
+        return ""
 
     def create(self, *words, partitions=1):
         """A topic with a replica on each broker, which every broker knows to be writable."""
