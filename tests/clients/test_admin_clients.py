@@ -17,15 +17,17 @@ HERE = Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / "support"), str(HERE / "matrix")]
 import page
 import results
+import wire
 from admin_checks import CHECKS, Checks
 from callers import CALLERS, KAFKAJS, Conversation
 from cluster import LONG_FORM, ClusterTest
 from drivers import ABSENT
+from secured import SecuredTest
 from witness import ABSENT_BROKER, LIVE, Witness, until
 
 ROWS = {name: name.replace("_", " ").replace("acls", "ACLs").replace("api", "API") for name in CHECKS}
 GRID = page.Grid("Admin calls", [caller.driver for caller in CALLERS], ROWS.values(), turned=True)
-OTHER_CALLS = {"connect", "assign", "unassign", "poll"}
+OTHER_CALLS = {"connect", "assign", "unassign", "poll", "set_user", "describe_user", "delete_user"}
 # For these kafkajs runs a consumer that rests for five seconds: the short form makes them from one broker.
 SLOW = {(KAFKAJS, "set_group_offsets"), (KAFKAJS, "reset_group_offsets")}
 
@@ -72,8 +74,27 @@ class Admins(ClusterTest):
         self.assertEqual([], GRID.differences({caller.name: column}))
 
 
+class Users(SecuredTest):
+    """Users are changed only over TLS. kafkajs has no calls for them."""
+
+    def look_at(self, caller):
+        if caller.missing():
+            self.skipTest(caller.missing())
+        user = self.topic("user")
+        with Conversation(caller, self.folder / f"{user}.log") as client:
+            client.call("connect", bootstrap=self.cluster.addresses("SSL"), authority=str(self.cluster.authority.certificate))
+            client.call("set_user", name=user, value=self.cluster.password(user), count=5000)
+            self.assertEqual([5000], client.call("describe_user", name=user))
+            self.enterContext(self.cluster.connect(user=user, mechanism="SCRAM-SHA-512"))
+            client.call("delete_user", name=user)
+        with self.assertRaises(wire.LoginFailed):
+            self.cluster.connect(user=user, mechanism="SCRAM-SHA-512")
+
+
 for one in CALLERS:
     setattr(Admins, one.driver.case, lambda self, caller=one: self.look_at(caller))
+    if one is not KAFKAJS:
+        setattr(Users, one.driver.case, lambda self, caller=one: self.look_at(caller))
 
 if __name__ == "__main__":
     results.main()

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from callers import Refused
 from schemas import APIS, ERRORS
-from witness import ABSENT_BROKER, BROKER, LIVE, TOPIC, new_name, until
+from witness import ABSENT_BROKER, BROKER, LIVE, MAY_READ, TOPIC, new_name, until
 
 FEATURE, INSTANCE = "kronika.metadata.version", "instance"
 RETENTION, DAY, WEEK = "retention.ms", "86400000", "604800000"
@@ -308,21 +308,21 @@ class Checks:
 
     @check
     def create_acls(self, call, _):
-        return refused("SECURITY_DISABLED", call)
+        topic = new_name()
+        call(topic=topic)
+        until([MAY_READ], self.witness.acls, topic)
 
     @check
     def describe_acls(self, call, _):
-        """librdkafka passes the error over. The page says which client does, and is compared."""
-        try:
-            same([], call())
-        except Refused as refusal:
-            same(ERRORS["SECURITY_DISABLED"], refusal.code)
-            return "refused"
-        return "empty"
+        topic = self.witness.create_acl()
+        same([topic], call(topic=topic))
+        same([], call(topic=new_name()))
 
     @check
     def delete_acls(self, call, _):
-        return refused("SECURITY_DISABLED", call)
+        topic = self.witness.create_acl()
+        same([topic], call(topic=topic))
+        until([], self.witness.acls, topic)
 
     @check
     def reach_transaction_coordinator(self, call, _):

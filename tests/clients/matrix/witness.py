@@ -11,6 +11,8 @@ from schemas import APIS
 
 LIVE, ABSENT_BROKER = (1, 2, 3), 4  # ids; a move to the absent broker does not end
 TOPIC, BROKER = 2, 4  # kinds of config resources
+MAY_READ = {"principal": "User:somebody", "host": "*", "operation": 3, "permission_type": 3}
+LITERAL, ANY = 3, 1  # in ACLs and their filters
 SECONDS = 30
 _numbers = itertools.count()
 
@@ -42,6 +44,18 @@ class Witness:
     def ask(self, broker, api, version=None, **request):
         with self.connect(broker) as connection:
             return APIS[api].ask(connection, version, **request)
+
+    def acls(self, broker, topic):
+        told = self.ask(broker, "DescribeAcls", resource_type_filter=TOPIC, resource_name_filter=topic, pattern_type_filter=LITERAL,
+                        principal_filter=None, host_filter=None, operation=ANY, permission_type=ANY)
+        return [{key: acl[key] for key in MAY_READ} for resource in told["resources"] for acl in resource["acls"]]
+
+    def create_acl(self):
+        """The name of a topic with the ACL MAY_READ."""
+        topic = new_name()
+        self.ask(1, "CreateAcls", creations=[{"resource_type": TOPIC, "resource_name": topic, "resource_pattern_type": LITERAL} | MAY_READ])
+        until([MAY_READ], self.acls, topic)
+        return topic
 
     def live(self, broker):
         return sorted(each["node_id"] for each in self.ask(broker, "Metadata")["brokers"])

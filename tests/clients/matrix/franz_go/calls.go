@@ -3,6 +3,8 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,6 +22,7 @@ const topicResource = 2
 // The arguments of a call; each call reads those that it needs.
 type asked struct {
 	Call, Bootstrap, Topic, ID, Group, Name, Key string
+	Authority                                    string
 	Value                                        *string
 	Broker, Count, Epoch                         int32
 	Kind                                         int8
@@ -67,8 +70,8 @@ func pick[T any](a asked, validate, act T) T {
 	return act
 }
 
-func right() *kadm.ACLBuilder {
-	return kadm.NewACLs().Topics("t").ResourcePatternType(kadm.ACLPatternLiteral).Allow("User:somebody").AllowHosts("*").
+func right(a asked) *kadm.ACLBuilder {
+	return kadm.NewACLs().Topics(a.Topic).ResourcePatternType(kadm.ACLPatternLiteral).Allow("User:somebody").AllowHosts("*").
 		Operations(kadm.OpRead)
 }
 
@@ -131,9 +134,26 @@ var calls = map[string]func(asked) any{
 	"describe_log_dirs":        func(a asked) any { return sizes(a, must(adm.DescribeBrokerLogDirs(ctx, a.Broker, a.first()))) },
 	"describe_log_dirs:of all": func(a asked) any { return sizes(a, must(adm.DescribeAllLogDirs(ctx, nil))[a.Broker]) },
 
-	"create_acls":   func(asked) any { return done(must(adm.CreateACLs(ctx, right()))[0].Err) },
-	"describe_acls": func(asked) any { return done(must(adm.DescribeACLs(ctx, right()))[0].Err) },
-	"delete_acls":   func(asked) any { return done(must(adm.DeleteACLs(ctx, right()))[0].Err) },
+	"create_acls": func(a asked) any { return done(must(adm.CreateACLs(ctx, right(a)))[0].Err) },
+	"describe_acls": func(a asked) any {
+		told := must(adm.DescribeACLs(ctx, right(a)))[0]
+		return each(must(told.Described, told.Err), func(acl kadm.DescribedACL) any { return acl.Name })
+	},
+	"delete_acls": func(a asked) any {
+		told := must(adm.DeleteACLs(ctx, right(a)))[0]
+		return each(must(told.Deleted, told.Err), func(acl kadm.DeletedACL) any { return acl.Name })
+	},
+	"set_user": func(a asked) any {
+		user := kadm.UpsertSCRAM{User: a.Name, Mechanism: kadm.ScramSha512, Iterations: a.Count, Password: *a.Value}
+		return done(must(adm.AlterUserSCRAMs(ctx, nil, []kadm.UpsertSCRAM{user})).Error())
+	},
+	"describe_user": func(a asked) any {
+		told := must(adm.DescribeUserSCRAMs(ctx, a.Name))[a.Name]
+		return each(must(told.CredInfos, told.Err), func(info kadm.CredInfo) any { return info.Iterations })
+	},
+	"delete_user": func(a asked) any {
+		return done(must(adm.AlterUserSCRAMs(ctx, []kadm.DeleteSCRAM{{User: a.Name, Mechanism: kadm.ScramSha512}}, nil)).Error())
+	},
 
 	"reach_transaction_coordinator": func(a asked) any { return done(adm.FindTxnCoordinators(ctx, a.Name).Error()) },
 
@@ -259,7 +279,13 @@ func serve() {
 		if adm != nil {
 			adm.Close()
 		}
-		seed, adm = a.Bootstrap, kadm.NewClient(connect(a.Bootstrap))
+		options := []kgo.Opt{}
+		if a.Authority != "" {
+			trusted := x509.NewCertPool()
+			trusted.AppendCertsFromPEM(must(os.ReadFile(a.Authority)))
+			options = append(options, kgo.DialTLSConfig(&tls.Config{RootCAs: trusted}))
+		}
+		seed, adm = a.Bootstrap, kadm.NewClient(connect(a.Bootstrap, options...))
 		names := []string{}
 		for name := range calls {
 			names = append(names, name)

@@ -19,7 +19,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 public class Calls {
   /** The arguments of a call; each call reads those that it needs. */
   public static class Asked {
-    public String call, bootstrap, topic, id, group, name, key, value;
+    public String call, bootstrap, authority, topic, id, group, name, key, value;
     public int broker, count;
     public byte kind;
     public short level;
@@ -60,13 +60,25 @@ public class Calls {
         dir -> List.of(dir.getKey(), dir.getValue().replicaInfos().get(a.first()).size())));
     calls.put("describe_replica_log_dir", a ->
         only(admin.describeReplicaLogDirs(List.of(new TopicPartitionReplica(a.topic, 0, a.broker))).all()).getCurrentReplicaLogDir());
-    var right = new AclBinding(new ResourcePattern(ResourceType.TOPIC, "t", PatternType.LITERAL),
-        new AccessControlEntry("User:somebody", "*", AclOperation.READ, AclPermissionType.ALLOW));
-    calls.put("create_acls", a -> admin.createAcls(List.of(right)).all().get());
-    calls.put("describe_acls", a -> admin.describeAcls(right.toFilter()).values().get());
-    calls.put("delete_acls", a -> admin.deleteAcls(List.of(right.toFilter())).all().get());
     calls.put("reach_transaction_coordinator:fence", a -> admin.fenceProducers(List.of(a.name)).all().get());
     calls.put("reach_transaction_coordinator:terminate", a -> admin.forceTerminateTransaction(a.name).result().get());
+  }
+
+  static AclBinding right(Asked a) {
+    return new AclBinding(new ResourcePattern(ResourceType.TOPIC, a.topic, PatternType.LITERAL),
+        new AccessControlEntry("User:somebody", "*", AclOperation.READ, AclPermissionType.ALLOW));
+  }
+
+  static void security() {
+    calls.put("create_acls", a -> admin.createAcls(List.of(right(a))).all().get());
+    calls.put("describe_acls", a -> each(admin.describeAcls(right(a).toFilter()).values().get(), acl -> acl.pattern().name()));
+    calls.put("delete_acls", a -> each(admin.deleteAcls(List.of(right(a).toFilter())).all().get(), acl -> acl.pattern().name()));
+    calls.put("set_user", a -> admin.alterUserScramCredentials(List.of(
+        new UserScramCredentialUpsertion(a.name, new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, a.count), a.value))).all().get());
+    calls.put("describe_user", a ->
+        each(only(admin.describeUserScramCredentials(List.of(a.name)).all()).credentialInfos(), ScramCredentialInfo::iterations));
+    calls.put("delete_user", a ->
+        admin.alterUserScramCredentials(List.of(new UserScramCredentialDeletion(a.name, ScramMechanism.SCRAM_SHA_512))).all().get());
   }
 
   static Object partitionsOf(TopicDescription topic) {
@@ -175,6 +187,7 @@ public class Calls {
 
   public static void main(String[] words) throws Exception {
     cluster();
+    security();
     topics();
     configs();
     partitions();
@@ -183,7 +196,10 @@ public class Calls {
     calls.put("connect", a -> {
       if (admin != null) admin.close();
       bootstrap = a.bootstrap;
-      admin = Admin.create(Map.of("bootstrap.servers", bootstrap));
+      var config = new HashMap<String, Object>(Map.of("bootstrap.servers", bootstrap));
+      if (a.authority != null)
+        config.putAll(Map.of("security.protocol", "SSL", "ssl.truststore.type", "PEM", "ssl.truststore.location", a.authority));
+      admin = Admin.create(config);
       return calls.keySet();
     });
     var json = new ObjectMapper();

@@ -4,10 +4,10 @@ const kafkajs = require('kafkajs')
 const { tell } = require('./driver')
 
 const TOPIC_ALREADY_EXISTS = 36
-const right = {
-  resourceType: kafkajs.AclResourceTypes.TOPIC, resourceName: 't', resourcePatternType: kafkajs.ResourcePatternTypes.LITERAL,
+const right = (topic) => ({
+  resourceType: kafkajs.AclResourceTypes.TOPIC, resourceName: topic, resourcePatternType: kafkajs.ResourcePatternTypes.LITERAL,
   principal: 'User:somebody', host: '*', operation: kafkajs.AclOperationTypes.READ, permissionType: kafkajs.AclPermissionTypes.ALLOW,
-}
+})
 let admin
 
 const first = (partitions) => partitions.find(({ partition }) => partition === 0)
@@ -24,9 +24,10 @@ const calls = {
     const { clusterId, controller, brokers } = await admin.describeCluster()
     return [clusterId, controller, brokers.map(({ nodeId, port }) => [nodeId, port])]
   },
-  create_acls: () => admin.createAcls({ acl: [right] }),
-  describe_acls: () => admin.describeAcls(right),
-  delete_acls: () => admin.deleteAcls({ filters: [right] }),
+  create_acls: ({ topic }) => admin.createAcls({ acl: [right(topic)] }),
+  describe_acls: async ({ topic }) => (await admin.describeAcls(right(topic))).resources.map((acl) => acl.resourceName),
+  delete_acls: async ({ topic }) =>
+    (await admin.deleteAcls({ filters: [right(topic)] })).filterResponses[0].matchingAcls.map((acl) => acl.resourceName),
 
   create_topic: async ({ topic, count, key, value, validate }) => {
     const topics = [{ topic, numPartitions: count, replicationFactor: 3, configEntries: [{ name: key, value }] }]

@@ -3,10 +3,10 @@
 from confluent_kafka import (ConsumerGroupState, ConsumerGroupTopicPartitions, ElectionType, KafkaException, TopicCollection,
                              TopicPartition)
 from confluent_kafka.admin import (AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AdminClient, AlterConfigOpType,
-                                   ConfigEntry, ConfigResource, NewPartitions, NewTopic, OffsetSpec, ResourcePatternType, ResourceType)
+                                   ConfigEntry, ConfigResource, NewPartitions, NewTopic, OffsetSpec, ResourcePatternType, ResourceType,
+                                   ScramCredentialInfo, ScramMechanism, UserScramCredentialDeletion, UserScramCredentialUpsertion)
 from driver import only, serve
 
-RIGHT = ResourceType.TOPIC, "t", ResourcePatternType.LITERAL, "User:somebody", "*", AclOperation.READ, AclPermissionType.ALLOW
 NAMED_TIMES = {-1: OffsetSpec.latest(), -2: OffsetSpec.earliest(), -3: OffsetSpec.max_timestamp()}
 
 
@@ -27,10 +27,23 @@ def cluster(admin):
     def by_metadata(_):
         told = admin.list_topics(timeout=30)
         return admin.cluster_id(30), told.controller_id, [(node.id, node.port) for node in told.brokers.values()]
-    return {"describe_cluster": describe, "describe_cluster:by metadata": by_metadata,
-            "create_acls": lambda a: done(admin.create_acls([AclBinding(*RIGHT)])),
-            "describe_acls": lambda a: admin.describe_acls(AclBindingFilter(*RIGHT)).result(),
-            "delete_acls": lambda a: done(admin.delete_acls([AclBindingFilter(*RIGHT)]))}
+    return {"describe_cluster": describe, "describe_cluster:by metadata": by_metadata}
+
+
+def security(admin):
+    def right(a):
+        return ResourceType.TOPIC, a.topic, ResourcePatternType.LITERAL, "User:somebody", "*", AclOperation.READ, AclPermissionType.ALLOW
+
+    def alter(change):
+        return done(admin.alter_user_scram_credentials([change]))
+    sha512 = ScramMechanism.SCRAM_SHA_512
+    return {"create_acls": lambda a: done(admin.create_acls([AclBinding(*right(a))])),
+            "describe_acls": lambda a: [acl.name for acl in admin.describe_acls(AclBindingFilter(*right(a))).result()],
+            "delete_acls": lambda a: [acl.name for acl in done(admin.delete_acls([AclBindingFilter(*right(a))]))],
+            "set_user": lambda a: alter(UserScramCredentialUpsertion(a.name, ScramCredentialInfo(sha512, a.count), a.value.encode())),
+            "describe_user": lambda a: [info.iterations
+                                        for info in done(admin.describe_user_scram_credentials([a.name])).scram_credential_infos],
+            "delete_user": lambda a: alter(UserScramCredentialDeletion(a.name, sha512))}
 
 
 def topics(admin):
@@ -87,9 +100,10 @@ def groups(admin):
             "set_group_offsets": lambda a: offset(admin.alter_consumer_group_offsets, a.group, [TopicPartition(a.topic, 0, a.offset)])}
 
 
-def connect(bootstrap):
-    admin = AdminClient({"bootstrap.servers": bootstrap})
-    return cluster(admin) | topics(admin) | configs(admin) | groups(admin)
+def connect(bootstrap, authority):
+    tls = {"security.protocol": "SSL", "ssl.ca.location": authority} if authority else {}
+    admin = AdminClient({"bootstrap.servers": bootstrap} | tls)
+    return cluster(admin) | security(admin) | topics(admin) | configs(admin) | groups(admin)
 
 
 serve(connect, lambda error: error.args[0].code() if isinstance(error, KafkaException) else -1)

@@ -7,9 +7,7 @@ import uuid
 from driver import only, serve
 from kafka import KafkaAdminClient, OffsetAndMetadata, TopicPartition, errors
 from kafka.admin import (ACL, ACLOperation, ACLPermissionType, ConfigResource, ConfigResourceType, MemberToRemove, OffsetSpec,
-                         ResourcePattern, ResourceType)
-
-RIGHT = ACL("User:somebody", "*", ACLOperation.READ, ACLPermissionType.ALLOW, ResourcePattern(ResourceType.TOPIC, "t"))
+                         ResourcePattern, ResourceType, UserScramCredentialDeletion, UserScramCredentialUpsertion)
 
 
 def check(outcome):
@@ -41,10 +39,22 @@ def cluster(admin):
             "describe_features": lambda a: admin.describe_features()[a.name]["finalized"][1],
             "update_features": lambda a: check(only(admin.update_features({a.name: a.level}))),
             "describe_log_dirs": lambda a: [(each["log_dir"], each["topics"][0]["partitions"][0]["partition_size"])
-                                            for each in admin.describe_log_dirs({a.topic: [0]}, [a.broker])[0]["log_dirs"]],
-            "create_acls": lambda a: [check(each) for each in admin.create_acls([RIGHT])["failed"]],
-            "describe_acls": lambda a: admin.describe_acls(RIGHT)[0],
-            "delete_acls": lambda a: check(admin.delete_acls([RIGHT])[0][2])}
+                                            for each in admin.describe_log_dirs({a.topic: [0]}, [a.broker])[0]["log_dirs"]]}
+
+
+def security(admin):
+    def right(a):
+        return ACL("User:somebody", "*", ACLOperation.READ, ACLPermissionType.ALLOW, ResourcePattern(ResourceType.TOPIC, a.topic))
+
+    def alter(change):
+        return check(only(admin.alter_user_scram_credentials([change])))
+    return {"create_acls": lambda a: [check(each) for each in admin.create_acls([right(a)])["failed"]],
+            "describe_acls": lambda a: [acl.resource_pattern.resource_name for acl in admin.describe_acls(right(a))[0]],
+            "delete_acls": lambda a: [acl.resource_pattern.resource_name for acl in admin.delete_acls([right(a)])[0][1]],
+            "set_user": lambda a: alter(UserScramCredentialUpsertion(a.name, "SCRAM-SHA-512", a.value, a.count)),
+            "describe_user": lambda a: [info["iterations"]
+                                        for info in only(admin.describe_user_scram_credentials([a.name]))["credential_infos"]],
+            "delete_user": lambda a: alter(UserScramCredentialDeletion(a.name, "SCRAM-SHA-512"))}
 
 
 def topics(admin):
@@ -119,9 +129,9 @@ def groups(admin):
             "delete_group_offsets": lambda a: check(only(admin.delete_group_offsets(a.group, [first(a)])))}
 
 
-def connect(bootstrap):
-    admin = KafkaAdminClient(bootstrap_servers=bootstrap)
-    return cluster(admin) | topics(admin) | configs(admin) | partitions(admin) | groups(admin)
+def connect(bootstrap, authority):
+    admin = KafkaAdminClient(bootstrap_servers=bootstrap, security_protocol="SSL" if authority else "PLAINTEXT", ssl_cafile=authority)
+    return cluster(admin) | security(admin) | topics(admin) | configs(admin) | partitions(admin) | groups(admin)
 
 
 serve(connect, lambda error: getattr(error, "errno", -1))

@@ -32,13 +32,13 @@ def only(results):
 
 
 def serve(connect, code_of):
-    """Makes the calls that come on standard input. `connect(bootstrap)` gives them by name, `code_of(error)` Kafka's error code."""
+    """Makes the calls that come on standard input. `connect` gives them by name, `code_of(error)` Kafka's error code."""
     calls = {}
     for line in sys.stdin:
         asked = SimpleNamespace(**json.loads(line))
         try:
             if asked.call == "connect":
-                calls = connect(asked.bootstrap)
+                calls = connect(asked.bootstrap, getattr(asked, "authority", None))
             result = list(calls) if asked.call == "connect" else calls[asked.call](asked)
             print(json.dumps({"result": result}, default=repr, skipkeys=True), flush=True)
         except Exception as error:
