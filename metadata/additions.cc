@@ -89,7 +89,8 @@ Status CheckNewcomer(const FoundingText& text, BrokerId broker, const HostPort& 
   if (all_here || !told.loopback()) return {};
   return Refused(
       fmt::format("brokers on other machines cannot reach broker {0} at {1}: say "
-                  "'peer_listener: 0.0.0.0:{2}' and 'allow_insecure: true', or add "
+                  "'peer_listener: 0.0.0.0:{2}' and either 'peer_tls: require' or 'allow_insecure: "
+                  "true', or add "
                   "{0}@HOST:PORT to cluster_peers",
                   broker.value, told.Describe(), told.port));
 }

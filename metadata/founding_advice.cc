@@ -69,7 +69,8 @@ Status CheckReachable(const FoundingText& text, const PeerAddresses& node, bool 
     return Fail(
         ErrorCode::kInvalidArgument,
         fmt::format("other brokers dial broker {} at {}, and it listens at {}, which only "
-                    "this machine reaches: say 'peer_listener: {}' and 'allow_insecure: true'",
+                    "this machine reaches: say 'peer_listener: {}' and either 'peer_tls: require' "
+                    "or 'allow_insecure: true'",
                     id, self->peer.Describe(), node.listens.Describe(), self->peer.Describe()),
         "node file");
   }

@@ -8,6 +8,7 @@ namespace kronika::broker {
 namespace {
 
 constexpr Duration kPeriod = std::chrono::seconds(1);
+constexpr Duration kPeriodWhileOld = std::chrono::milliseconds(50);  // logins are refused then
 constexpr Duration kPatience = std::chrono::seconds(5);
 
 }  // namespace
@@ -27,7 +28,8 @@ std::optional<Duration> Freshness::Age() const {
 }
 
 void Freshness::OnTimer() {
-  timer_ = environment_.loop.RunAfter(kPeriod, [this] { OnTimer(); });
+  const bool old = Age().value_or(kAgeMax) >= kAgeMax;
+  timer_ = environment_.loop.RunAfter(old ? kPeriodWhileOld : kPeriod, [this] { OnTimer(); });
   const Instant now = environment_.loop.Now();
   if (environment_.image()->format_version < metadata::kVersionOfRights) {
     if (environment_.registered() && environment_.knows_controller()) confirmed_ = now;
