@@ -19,6 +19,7 @@ from cluster import BINARY, SMALL_JOURNAL
 from process import run, wait_for
 
 EARLIER = os.environ.get("KRONIKA_EARLIER", "")
+NEWEST = 3  # metadata version
 
 
 @clients.needs("kcat")
@@ -51,19 +52,23 @@ class Upgrade(ChaosTest):
         for program in (EARLIER, BINARY):  # the way back is open, and forth again
             self.start_with(0, program)
             self.wait_in_sync(topic)
+        earlier = self.cluster.status(0)["metadata_version"]
+        self.assertLess(earlier, NEWEST)
         told = self.refused("cluster", "upgrade")
         for broker in (2, 3):
             self.assertIn(f"broker {broker} at", told)
         self.create("meanwhile", 1)
         for broker in (1, 2):
-            self.assertEqual(1, self.cluster.status(0)["metadata_version"])
+            self.assertEqual(earlier, self.cluster.status(0)["metadata_version"])
             self.start_with(broker, BINARY)
             self.wait_in_sync(topic)
-        self.assertIn("kronika cluster upgrade", self.refused("partition", "move", f"{topic}:0", "--to", "3,1"))
-        self.assertIn("can be raised to 2", self.kronika("cluster", "upgrade", "--dry-run").stdout)
+        self.assertIn("kronika cluster upgrade", self.refused("rights", "report"))
+        if earlier == 1:
+            self.assertIn("kronika cluster upgrade", self.refused("partition", "move", f"{topic}:0", "--to", "3,1"))
+        self.assertIn(f"can be raised to {NEWEST}", self.kronika("cluster", "upgrade", "--dry-run").stdout)
         self.kronika("cluster", "upgrade")
         for broker in range(self.BROKERS):
-            wait_for(lambda b=broker: self.cluster.status(b)["metadata_version"] == 2, 10, "every broker runs version 2")
+            wait_for(lambda b=broker: self.cluster.status(b)["metadata_version"] == NEWEST, 10, "every broker runs the newest")
         self.kronika("partition", "move", f"{topic}:0", "--to", "3,1", "--wait")
         self.kronika("partition", "move", f"{topic}:0", "--to", "1,2,3", "--wait")
         load.finish()
@@ -76,7 +81,7 @@ class Upgrade(ChaosTest):
         self.cluster.kill(broker)
         self.cluster.restart(broker, {"KRONIKA_BIN": EARLIER}, check=False)
         wait_for(lambda: self.cluster.exit_code(broker) is not None, 20, "the earlier program ends")
-        self.assertRegex(self.cluster.log(broker), "metadata (layout|version) 2")
+        self.assertRegex(self.cluster.log(broker), f"metadata (layout 2|version {NEWEST})")
         self.cluster.restart(broker, {"KRONIKA_BIN": str(BINARY)})
         self.wait_until_ready(broker)
 

@@ -15,7 +15,7 @@ import test_every_key
 from cluster import LONG_FORM
 from schemas import APIS, empty_success
 
-SLOW = {"AlterConfigs", "AlterPartitionReassignments", "CreatePartitions", "CreateTopics", "DeleteTopics", "DescribeAcls", "ElectLeaders",
+SLOW = {"AlterConfigs", "AlterPartitionReassignments", "CreatePartitions", "CreateTopics", "DeleteTopics", "ElectLeaders",
         "Heartbeat", "IncrementalAlterConfigs", "ListConfigResources", "ListPartitionReassignments", "OffsetForLeaderEpoch"}
 
 

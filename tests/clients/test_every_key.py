@@ -45,7 +45,7 @@ def java_hash(text):
 
 @clients.needs("kcat")
 @clients.needs_kafka_python()
-class EveryKey(rights.WithoutRights, descriptions.Descriptions, ClusterTest):
+class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, ClusterTest):
     SETTINGS = {"broker_defaults": "{group.initial.rebalance.delay.ms: 100}"}  # noqa: RUF012
 
     @classmethod

@@ -162,5 +162,79 @@ TEST_F(ControllerCallsTest, TheVersionThatIsThereNeedsNoDecision) {
   EXPECT_NE(beyond.error().text.find("broker 1 knows up to"), std::string::npos);
 }
 
+// The broker that forwarded these calls let them pass, as one does that has not heard of a change.
+class EnforcingControllerTest : public ControllerCallsTest {
+ protected:
+  void SetUp() override {
+    ControllerCallsTest::SetUp();
+    topic_ = OnTopic(CallKind::kCreateTopics, EncodeCreateTopics({.topics = {{.name = "t"}}})).id;
+    const metadata::AlterRequest enforce{
+        .scope = metadata::ConfigScope::kBroker,
+        .changes = {{.name = "kronika.rights", .value = "enforce"}}};
+    ASSERT_TRUE(
+        AskAs(metadata::TheCluster(), CallKind::kAlterConfigs, EncodeAlterConfigs({{enforce}})));
+  }
+  Result<Slice> AskAs(const metadata::Caller& caller, CallKind kind, std::string_view payload) {
+    return Ask(CallKind::kForCaller, EncodeForCaller({caller, kind, Slice::CopyOf(payload)}));
+  }
+  metadata::TopicResult OnTopicAs(const metadata::Caller& caller, CallKind kind,
+                                  std::string_view payload) {
+    return OnTopic(CallKind::kForCaller, EncodeForCaller({caller, kind, Slice::CopyOf(payload)}));
+  }
+
+  const metadata::Caller alice_{"User:alice", "10.0.0.1"};
+  Uuid topic_;
+};
+
+TEST_F(EnforcingControllerTest, CallsAboutTheClusterNeedACallerWithTheRight) {
+  const std::pair<CallKind, std::string> calls[] = {
+      {CallKind::kRaiseVersion, EncodeRaiseVersion({.version = metadata::kFormatVersion})},
+      {CallKind::kMovePartitions, EncodeMovePartitions({})},
+      {CallKind::kChangeAccess, EncodeAccessChanges({metadata::AclFilter{}})},
+      {CallKind::kChangeState, EncodeStateRequest({.broker = {9}})},
+      {CallKind::kReplaceLostBroker, EncodeReplacement({{9}, metadata::TestUuid(9)})},
+      {CallKind::kDescribeQuorum, ""}};
+  const auto code = [](const Result<Slice>& answer) {
+    return answer ? std::nullopt : std::optional(answer.error().code);
+  };
+  for (const auto& [kind, payload] : calls) {
+    SCOPED_TRACE(std::to_underlying(kind));
+    EXPECT_EQ(code(AskAs(alice_, kind, payload)), ErrorCode::kDenied);
+    EXPECT_EQ(code(Ask(kind, payload)), ErrorCode::kNotLeader);
+    EXPECT_NE(code(AskAs(metadata::TheCluster(), kind, payload)), ErrorCode::kDenied);
+  }
+}
+
+TEST_F(EnforcingControllerTest, CallsAboutTopicsChangeNothingAndTellNothing) {
+  const Index before = machine_->image()->applied;
+  const std::pair<CallKind, std::string> calls[] = {
+      {CallKind::kCreateTopics, EncodeCreateTopics({.topics = {{.name = "t"}}})},
+      {CallKind::kCreatePartitions,
+       EncodeCreateTopics({.topics = {{.name = "t", .partitions = 2}}})},
+      {CallKind::kDeleteTopics, EncodeDeleteTopics({{.name = "t"}})},
+      {CallKind::kDeleteTopics, EncodeDeleteTopics({{.name = "absent"}})}};
+  for (const auto& [kind, payload] : calls)
+    EXPECT_EQ(OnTopicAs(alice_, kind, payload).refusal.value().code,
+              metadata::RefusalCode::kTopicDenied);
+  EXPECT_EQ(OnTopicAs(alice_, CallKind::kDeleteTopics, EncodeDeleteTopics({{.id = topic_}})).name,
+            "");
+  const metadata::AlterRequest alter{.subject = "t",
+                                     .changes = {{.name = "retention.ms", .value = "1"}}};
+  EXPECT_TRUE(AskAs(alice_, CallKind::kAlterConfigs, EncodeAlterConfigs({{alter}})));
+  EXPECT_EQ(machine_->image()->applied, before);
+}
+
+TEST_F(EnforcingControllerTest, TheAddressCountsAndTheBatchNamesItsAuthor) {
+  const metadata::AclAdded acl{{.name = "t", .principal = "User:alice", .host = "10.0.0.1"}};
+  ASSERT_TRUE(AskAs(metadata::TheCluster(), CallKind::kChangeAccess, EncodeAccessChanges({acl})));
+  metadata::Records batch;
+  machine_->SetRecordsHandler([&](const auto&, const auto& records) { batch = records; });
+  const std::string payload = EncodeDeleteTopics({{.name = "t"}});
+  EXPECT_TRUE(OnTopicAs({"User:alice", "10.0.0.2"}, CallKind::kDeleteTopics, payload).refusal);
+  EXPECT_FALSE(OnTopicAs(alice_, CallKind::kDeleteTopics, payload).refusal);
+  ASSERT_EQ(batch.size(), 2u);
+  EXPECT_EQ(batch[0], metadata::Record(metadata::AskedBy{"User:alice", "10.0.0.1"}));
+}
+
 }  // namespace
 }  // namespace kronika::broker

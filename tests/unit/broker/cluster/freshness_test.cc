@@ -1,0 +1,77 @@
+// Freshness: how old an image is said to be when the controller is away, or ahead (safety rule C12).
+#include "broker/cluster/freshness.h"
+
+#include <gtest/gtest.h>
+
+#include "base/sim_loop.h"
+
+namespace kronika::broker {
+namespace {
+
+using std::chrono::seconds;
+
+class FreshnessTest : public testing::Test {
+ protected:
+  FreshnessTest() { image_->format_version = 3; }
+
+  void Ask(Done<Index> done) {
+    ++questions_;
+    loop_.RunAfter(delay_,
+                   [answer = committed_, done = std::move(done)]() mutable { done(answer); });
+  }
+  Duration AgeAfter(int time) {
+    scheduler_.RunFor(seconds(time));
+    return freshness_.Age().value_or(Duration::max());
+  }
+
+  SeededRng rng_{1};
+  SimScheduler scheduler_{rng_};
+  SimLoop loop_{scheduler_};
+  std::shared_ptr<metadata::Image> image_ = std::make_shared<metadata::Image>();
+  Result<Index> committed_ = Index{};
+  Duration delay_{};
+  bool registered_ = false;
+  int questions_ = 0;
+  Freshness freshness_{{loop_, [this] { return image_; }, [this] { return registered_; },
+                        [this] { return committed_.has_value(); },
+                        [this](Instant, Done<Index> done) { Ask(std::move(done)); }}};
+};
+
+TEST_F(FreshnessTest, AnImageAgesWithoutAController) {
+  freshness_.Start();
+  EXPECT_LE(AgeAfter(100), seconds(2));
+  committed_ = Fail(ErrorCode::kTimedOut, "no controller");
+  EXPECT_GE(AgeAfter(30), Freshness::kAgeMax);
+  committed_ = Index{};
+  EXPECT_LE(AgeAfter(2), seconds(2));
+}
+
+TEST_F(FreshnessTest, HearingTheControllerIsNotEnough) {
+  committed_ = Index{7};
+  freshness_.Start();
+  EXPECT_EQ(AgeAfter(40), Duration::max()) << "the image from the disk";
+  image_->applied = {7};
+  committed_ = Index{8};
+  EXPECT_GE(AgeAfter(2), seconds(40));
+  image_->applied = {8};
+  EXPECT_LE(AgeAfter(2), seconds(2));
+}
+
+TEST_F(FreshnessTest, ALateAnswerIsAsOldAsItsQuestion) {
+  delay_ = seconds(40);
+  freshness_.Start();
+  EXPECT_GE(AgeAfter(41), seconds(41));
+  EXPECT_TRUE(freshness_.Age());
+}
+
+TEST_F(FreshnessTest, NobodyIsAskedBeforeVersion3) {
+  image_->format_version = 2;
+  freshness_.Start();
+  EXPECT_EQ(AgeAfter(5), Duration::max());
+  registered_ = true;
+  EXPECT_LE(AgeAfter(100), seconds(2));
+  EXPECT_EQ(questions_, 0);
+}
+
+}  // namespace
+}  // namespace kronika::broker

@@ -1,0 +1,201 @@
+// Users, ACLs and the rights mode: what the controller decides, and what is stored.
+#include <gtest/gtest.h>
+
+#include <fstream>
+
+#include "base/base64.h"
+#include "metadata/access_changes.h"
+#include "metadata/alter_configs.h"
+#include "metadata/codec.h"
+#include "metadata/founding_advice.h"
+#include "metadata/identity.h"
+#include "metadata/store.h"
+#include "tests/unit/metadata/world.h"
+
+namespace kronika::metadata {
+namespace {
+
+using enum RefusalCode;
+
+// Its keys are of no password.
+VerifierSet User(const std::string& name, ScramMechanism mechanism = ScramMechanism::kSha256) {
+  const auto key = [&](char letter) {
+    return Secret(std::string(ScramKeyBytes(mechanism), letter));
+  };
+  return {name, {mechanism, "pepper", 8192, key('x'), key('y')}};
+}
+
+AclAdded OnCluster(Operation operation) {
+  return {{.type = ResourceType::kCluster,
+           .name = "kafka-cluster",
+           .principal = "User:alice",
+           .operation = operation}};
+}
+
+class AccessTest : public testing::Test {
+ protected:
+  std::optional<RefusalCode> Change(const AccessChange& change) {
+    const AccessPlan plan = ChangeAccess(world_.View(), {&change, 1}).value();
+    world_.Must(plan.records);
+    return Code(plan.results[0].refusal);
+  }
+
+  std::optional<RefusalCode> Alter(const AlterRequest& request) {
+    ControllerView view = world_.View();
+    view.caller = caller_;
+    const AlterPlan plan = AlterConfigs(view, {&request, 1});
+    world_.Must(plan.records);
+    return Code(plan.refusals[0]);
+  }
+
+  std::optional<RefusalCode> SetMode(const std::optional<std::string>& mode,
+                                     const std::string& broker = "") {
+    const auto operation = mode ? ConfigOperation::kSet : ConfigOperation::kDelete;
+    return Alter({ConfigScope::kBroker, broker, {{"kronika.rights", operation, mode}}});
+  }
+
+  static std::optional<RefusalCode> Code(const std::optional<Refusal>& refusal) {
+    return refusal ? std::optional(refusal->code) : std::nullopt;
+  }
+
+  World world_ = World::Registered(1);
+  Caller caller_{"User:alice", "10.0.0.1"};
+};
+
+TEST_F(AccessTest, NothingOfItIsDecidedBeforeVersion3) {
+  world_ = World::Registered(1, 2);
+  const auto refused = ChangeAccess(world_.View(), std::vector<AccessChange>{User("alice")});
+  ASSERT_FALSE(refused);
+  EXPECT_TRUE(refused.error().text.contains("`kronika cluster upgrade`"));
+  EXPECT_EQ(SetMode("report"), kUnsupportedVersion);
+}
+
+TEST_F(AccessTest, AclsThatCouldMatchNobodyAreRefused) {
+  for (const Acl& acl :
+       {Acl{.name = "", .principal = "User:a"}, Acl{.name = "\xff", .principal = "User:a"},
+        Acl{.name = "t", .principal = "a"},
+        Acl{.name = "t", .principal = "User:a", .host = "10.0.0.0/8"},
+        Acl{.name = "t", .principal = "User:a", .host = ""},
+        Acl{.name = "t", .principal = "User:a", .operation = Operation::kAny},
+        Acl{.pattern = PatternType::kMatch, .name = "t", .principal = "User:a"},
+        Acl{.type = ResourceType::kCluster, .name = "mine", .principal = "User:a"}})
+    EXPECT_EQ(Change(AclAdded{acl}), kInvalidRequest) << Describe(AclAdded{acl});
+  EXPECT_EQ(Change(AclFilter{.type = ResourceType{-3}}), kInvalidRequest);
+  EXPECT_EQ(world_.image->acls.size(), 0u);
+}
+
+TEST_F(AccessTest, WhatARequestSaysTwiceIsOneRecord) {
+  const AclAdded acl = OnCluster(Operation::kAlter);
+  world_.Must(ChangeAccess(world_.View(), std::vector<AccessChange>(2, acl))->records);
+  EXPECT_FALSE(Change(acl));
+  const auto plan = ChangeAccess(world_.View(), std::vector<AccessChange>(2, AclFilter{}));
+  world_.Must(plan->records);
+  EXPECT_EQ(plan->results[1].removed, std::vector{acl.acl});
+  EXPECT_EQ(world_.image->acls.size(), 0u);
+}
+
+TEST_F(AccessTest, ARequestThatIsTooLargeIsRefusedWhole) {
+  ControllerView view = world_.View();
+  view.entry_bytes_max = 150;
+  EXPECT_TRUE(ChangeAccess(view, std::vector<AccessChange>{User("a")}));
+  EXPECT_FALSE(ChangeAccess(view, std::vector<AccessChange>{User("a"), User("b")}));
+}
+
+TEST_F(AccessTest, EachMechanismOfAUserComesAndGoesAlone) {
+  for (const auto mechanism : kScramMechanisms) EXPECT_FALSE(Change(User("alice", mechanism)));
+  EXPECT_FALSE(Change(VerifierRemoved{"alice", ScramMechanism::kSha256}));
+  EXPECT_EQ(Change(VerifierRemoved{"alice", ScramMechanism::kSha256}), kUnknownUser);
+  EXPECT_TRUE(world_.image->FindVerifier("alice", ScramMechanism::kSha512));
+  EXPECT_EQ(Describe(User("alice")), "SCRAM-SHA-256 password set for user alice");
+}
+
+TEST_F(AccessTest, OnlyWhoCouldTakeItBackMayEnforce) {
+  EXPECT_FALSE(SetMode("report"));
+  EXPECT_EQ(SetMode("Enforced"), kInvalidConfig);
+  EXPECT_EQ(SetMode("report", "1"), kInvalidRequest);
+  Change(OnCluster(Operation::kAlter));
+  EXPECT_EQ(SetMode(" enforce "), kInvalidConfig);
+  EXPECT_EQ(world_.image->rights, RightsMode::kReport);
+  Change(OnCluster(Operation::kAlterConfigs));
+  EXPECT_FALSE(SetMode("enforce"));
+  EXPECT_EQ(world_.image->rights, RightsMode::kEnforce);
+  EXPECT_FALSE(SetMode(std::nullopt));
+  EXPECT_EQ(world_.image->rights, RightsMode::kOff);
+}
+
+TEST_F(AccessTest, TheRightToChangeConfigsDoesNotSwitchRightsOff) {
+  caller_.super_user = true;
+  EXPECT_FALSE(SetMode("enforce"));
+  caller_.super_user = false;
+  Change(OnCluster(Operation::kAlterConfigs));
+  EXPECT_EQ(SetMode("off"), kClusterDenied);
+  EXPECT_EQ(SetMode(std::nullopt), kClusterDenied);
+  EXPECT_FALSE(Alter({.scope = ConfigScope::kBroker, .replaces_all = true}));
+  EXPECT_EQ(world_.image->rights, RightsMode::kEnforce);
+}
+
+TEST_F(AccessTest, ACheckpointHoldsRemovalsToo) {
+  world_.Must({User("a"), User("a/b"), OnCluster(Operation::kAlter), OnCluster(Operation::kAll)});
+  const ImagePtr before = world_.image;
+  world_.Must({VerifierRemoved{"a"}, AclRemoved{OnCluster(Operation::kAll).acl}, User("c")});
+  SetMode("report");
+  KvBatch batch;
+  AddChanges(Image{}, *before, batch);
+  AddChanges(*before, *world_.image, batch);
+  std::map<std::string, std::string> store;
+  for (const auto& op : batch.ops) {
+    store.erase(op.key);
+    if (op.value) store[op.key] = *op.value;
+  }
+  EXPECT_TRUE(LoadImage({store.begin(), store.end()}).value()->SameContent(*world_.image));
+}
+
+FoundingText TextWithAdministrator() {
+  return {.cluster = TestUuid(200),
+          .voters = World(1).voters,
+          .access = {{User("admin")}, RightsMode::kEnforce}};
+}
+
+TEST_F(AccessTest, OnlyFoundersGetTheFirstAdministrator) {
+  const FoundingText text = TextWithAdministrator();
+  const FoundingAccess mode_alone{.rights = RightsMode::kEnforce};
+  EXPECT_EQ(IdentityFrom(text, {1})->access, text.access);
+  EXPECT_EQ(JoinerIdentity(text, {2}, TestUuid(2)).access, mode_alone);
+  world_.Must(RecordsOf(text.access));
+  EXPECT_EQ(FoundingTextOf(*world_.image)->access, mode_alone);
+  for (const char* line :
+       {"rights on", "rights", "administrator a SCRAM-SHA-256 4096 YQ== YQ== YQ=="})
+    EXPECT_FALSE(ParseFoundingText(PrintFoundingText(text) + line)) << line;
+}
+
+// The sample's lines, in Base64: an entry, the image after it, a founding text, an identity file.
+TEST(Version3, TheStoredSampleIsRead) {
+  const FoundingText text = TextWithAdministrator();
+  const Acl deny{ResourceType::kGroup, PatternType::kPrefixed, "g", "User:*", "::1",
+                 Operation::kRead,     Permission::kDeny};
+  const Records records{AskedBy{"User:admin", "10.0.0.1"},
+                        User("a"),
+                        User("a", ScramMechanism::kSha512),
+                        VerifierRemoved{"a"},
+                        AclAdded{deny},
+                        OnCluster(Operation::kAll),
+                        AclRemoved{OnCluster(Operation::kAll).acl},
+                        ConfigSet{ConfigScope::kBroker, "", "kronika.rights", "enforce"}};
+  World world(1, 3);
+  world.Must(records);
+  std::ifstream sample(KRONIKA_RELEASED "/metadata-3.txt");
+  std::vector<std::string> parts;
+  for (std::string line; std::getline(sample, line);) parts.push_back(FromBase64(line).value());
+  ASSERT_EQ(parts.size(), 4u);
+  EXPECT_EQ(DecodeRecords(AsBytes(parts[0])).value(), records);
+  const Pairs pairs = DecodePairs(AsBytes(parts[1])).value();
+  EXPECT_TRUE(LoadImage(pairs).value()->SameContent(*world.image));
+  EXPECT_TRUE(std::ranges::equal(pairs, Dump(*world.image), {}, &Pairs::value_type::first,
+                                 &Pairs::value_type::first))
+      << "a removal has to find the stored key";
+  EXPECT_EQ(ParseFoundingText(parts[2]).value(), text);
+  EXPECT_EQ(DecodeIdentity(parts[3]).value(), IdentityFrom(text, {1}).value());
+}
+
+}  // namespace
+}  // namespace kronika::metadata
