@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "base/utf8.h"
@@ -88,6 +89,7 @@ class Planner {
   Planner(const Image& image, Records& records) : image_(image), records_(records) {}
 
   AccessResult operator()(const AclAdded& change) {
+    searched_ += Neighbours(change.acl)++;
     if (!image_.acls.Contains(change.acl) && acls_.insert(change.acl).second)
       records_.emplace_back(change);
     return {};
@@ -96,7 +98,9 @@ class Planner {
   AccessResult operator()(const AclFilter& filter) {
     AccessResult result{.removed = image_.acls.Find(filter)};
     matched_ += result.removed.size();
-    searched_ += filter.IsNarrow() ? 0 : image_.acls.size();
+    searched_ += filter.IsNarrow()
+                     ? Neighbours({filter.type, filter.pattern, *filter.name, *filter.principal})
+                     : image_.acls.size();
     for (const Acl& acl : result.removed) {
       if (acls_.insert(acl).second) records_.emplace_back(AclRemoved{acl});
     }
@@ -123,10 +127,20 @@ class Planner {
   }
 
  private:
+  // How many ACLs have this principal and resource: each change of one goes through them all.
+  std::size_t& Neighbours(const Acl& acl) {
+    const auto [place, is_new] =
+        neighbours_.try_emplace({acl.type, acl.pattern, acl.name, acl.principal});
+    if (is_new)
+      place->second = image_.acls.Find({acl.type, acl.pattern, acl.name, acl.principal}).size();
+    return place->second;
+  }
+
   const Image& image_;
   Records& records_;
   std::set<Acl> acls_;  // that have a record
   std::set<std::pair<std::string, ScramMechanism>> removed_users_;
+  std::map<Acl, std::size_t> neighbours_;
   std::size_t matched_ = 0;
   std::size_t searched_ = 0;
 };

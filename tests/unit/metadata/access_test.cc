@@ -101,6 +101,16 @@ TEST_F(AccessTest, ARequestThatIsTooLargeIsRefusedWhole) {
   EXPECT_FALSE(ChangeAccess(view, std::vector<AccessChange>{User("a"), User("b")}));
 }
 
+TEST_F(AccessTest, ThousandsOfHostsForOneResourceNeedSeveralRequests) {
+  std::vector<AccessChange> changes;
+  for (int i = 1; i <= 3000; ++i)
+    changes.emplace_back(
+        AclAdded{{.name = "t", .principal = "User:a", .host = "1::" + std::to_string(i)}});
+  EXPECT_FALSE(ChangeAccess(world_.View(), changes));
+  EXPECT_EQ(ChangeAccess(world_.View(), std::span(changes).first(1000)).value().records.size(),
+            1000u);
+}
+
 TEST_F(AccessTest, EachMechanismOfAUserComesAndGoesAlone) {
   for (const auto mechanism : kScramMechanisms) EXPECT_FALSE(Change(User("alice", mechanism)));
   EXPECT_FALSE(Change(VerifierRemoved{"alice", ScramMechanism::kSha256}));
