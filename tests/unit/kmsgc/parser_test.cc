@@ -117,6 +117,28 @@ TEST(Cpp, SpellsConditions) {
   EXPECT_EQ(Constant("NOT_LEADER_OR_FOLLOWER"), "kNotLeaderOrFollower");
 }
 
+TEST(Parser, RefusesAnApiWhoseRightsCannotBeChecked) {
+  const FaultCase cases[] = {
+      {"", "a.kmsg: an advertised API must say which rights it 'needs'"},
+      {"needs READ topic", "a.kmsg:4: say with 'of' which field names the topic"},
+      {"needs READ topic of topics.name too", "a.kmsg:4: expected 'needs nothing' or"},
+      {"needs READ topic of none", "a.kmsg:4: the request has no field none"},
+      {"needs READ topic of topics", "a.kmsg:4: 'of' does not lead to a string"},
+      {"needs READ topic of topics.old", "a.kmsg:4: the field can be null or absent"},
+      {"needs READ group of groups", "a.kmsg:4: the field can be null or absent"},
+      {"needs READ topic of topics.name", "a.kmsg:4: no list of the response echoes topics"},
+  };
+  for (const FaultCase& one : cases) {
+    const auto result =
+        Parse("a.kmsg", Cat("api 1 A\n  serve 1..2\n  advertise 1..2\n  ", one.fields,
+                            "\nrequest\n  groups []string?\n  topics []Topic\n"
+                            "    name string\n    old string v ..1\nresponse\n"));
+    const auto* fault = std::get_if<std::string>(&result);
+    ASSERT_NE(fault, nullptr) << one.fields;
+    EXPECT_TRUE(fault->starts_with(one.expected)) << *fault;
+  }
+}
+
 TEST(Describe, PrintsEveryFieldAsItWasUnderstood) {
   const Schema schema = Good("  cluster_id  string? = null  v 3..  tag 0\n");
   EXPECT_EQ(EmitDescription({schema}),
