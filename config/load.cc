@@ -85,7 +85,12 @@ Status FromEnvironment(Options& options, const Sources& sources) {
                            [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; });
     // Other programs' variables may share the prefix: only what looks like a mistyped key is an
     // error.
-    if (NearestKey(name).empty()) continue;
+    const std::string_view nearest = NearestKey(name);
+    if (nearest.empty()) continue;
+    // Any three letters are near enough to "tls", but KRONIKA_ADMIN_URL is no slip.
+    if (nearest.ends_with("_tls") &&
+        name.find_first_not_of("tls", name.size() - 3) != std::string::npos)
+      continue;
     KRONIKA_TRY(SetKey(options, name, value, variable));
   }
   return {};

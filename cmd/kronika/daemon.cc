@@ -194,18 +194,22 @@ Status Daemon::OpenClientTls() {
     return UsesTls(options_.ProtocolOf(listener.name));
   };
   if (!options_.admin_tls && std::ranges::none_of(options_.listeners, has_tls)) return {};
+  const auto check_names = [this, has_tls] {
+    for (const auto& listener : options_.advertised_listeners) {
+      if (!has_tls(listener) || client_tls_->current()->Names(listener.address.host)) continue;
+      log_->Warn("listener {} is advertised as {}, which {} does not name; clients will refuse it",
+                 listener.name, listener.address.host, options_.tls_certificate);
+    }
+  };
   auto tls = TlsReloader::Open(loop_, *log_,
                                {.name = "client",
                                 .files = {.certificate = options_.tls_certificate,
                                           .key = options_.tls_key,
-                                          .authority = options_.tls_client_authority}});
+                                          .authority = options_.tls_client_authority},
+                                .replaced = check_names});
   if (!tls) return std::unexpected(std::move(tls).error());
   client_tls_ = std::move(*tls);
-  for (const auto& listener : options_.advertised_listeners) {
-    if (!has_tls(listener) || client_tls_->current()->Names(listener.address.host)) continue;
-    log_->Warn("listener {} is advertised as {}, which {} does not name; clients will refuse it",
-               listener.name, listener.address.host, options_.tls_certificate);
-  }
+  check_names();
   return {};
 }
 

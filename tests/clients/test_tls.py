@@ -153,6 +153,8 @@ class Replacing(TlsTest):
         wait_for(lambda: self.metric("reloads_total") > reloads, 30, "the first authority is dropped")
         self.assert_refused(self.client)
         self.served(newer)
+        second.issue("CN=broker", ("elsewhere",)).copy_to(self.cluster.server)
+        self.told("is advertised as 127.0.0.1, which")
         print(f"{len(seen)} changes, {sum(count for count, _ in seen)} connections; "
               f"an old serial was last seen {max(stale for _, stale in seen):.1f} s after a change")
 

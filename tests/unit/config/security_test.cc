@@ -66,6 +66,15 @@ TEST(Security, MistakesAreRefusedByName) {
     Expect(Bare("super_users: " + users), "not one principal");
 }
 
+TEST(Security, OtherProgramsVariablesAreNoMistypedKeys) {
+  const auto with = [](const std::string& variable) {
+    return Load({.yaml = "node_id: 1\ndata_dir: /d", .environment = {{variable, "true"}}});
+  };
+  Expect(with("KRONIKA_ADMIN_URL"), "taken");
+  Expect(with("KRONIKA_ADMIN_SSL"), "did you mean 'admin_tls'");
+  Expect(with("KRONIKA_ADMIN_TLS"), "required by admin_tls");
+}
+
 TEST(Security, ASuperUsersSubjectKeepsItsCommas) {
   EXPECT_EQ(
       Bare(R"(super_users: ['User:CN=a\,User:b,O=c\;d', 'User:e; User:f'])").value().super_users,
