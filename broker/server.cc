@@ -3,6 +3,7 @@
 
 #include "base/crypto_pool.h"
 #include "base/precise_clock.h"
+#include "broker/login/audit_log.h"
 #include "broker/login/logins.h"
 #include "broker/metrics/login_metrics.h"
 #include "broker/metrics/process_metrics.h"
@@ -94,6 +95,14 @@ Result<std::unique_ptr<Server>> Server::Open(Place place, ServerOptions options)
       std::make_shared<net::RequestMemory>(place.loop, place.log, server->options_.memory);
   const auto descriptors = std::make_shared<net::ClientDescriptors>();
   descriptors->connections_max = server->options_.connections_max;
+  // No client is accepted before Serve() has made the dispatcher.
+  const auto login_failed = [self = server.get()](const net::Peer& peer, const std::string& why) {
+    self->dispatcher_->services().audit->Write(AuditEvent::kLoginFailed,
+                                               {{"address", peer.host},
+                                                {"listener", peer.listener},
+                                                {"mechanism", "certificate"},
+                                                {"reason", why}});
+  };
   for (const auto& options : server->options_.listeners) {
     auto listener = net::Listener::Open({.io = &place.loop->context(),
                                          .loop = place.loop,
@@ -104,7 +113,8 @@ Result<std::unique_ptr<Server>> Server::Open(Place place, ServerOptions options)
                                          .times = &server->times_,
                                          .newcomers = &server->newcomers_,
                                          .crypto = place.crypto,
-                                         .tls = place.tls},
+                                         .tls = place.tls,
+                                         .login_failed = login_failed},
                                         options);
     if (!listener) return std::unexpected(std::move(listener).error());
     server->listeners_.push_back(std::move(*listener));

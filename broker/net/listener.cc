@@ -367,6 +367,8 @@ void TcpListener::NoteHandshake(const Session& session, const Status& outcome) {
   NoteClosed(session, error.text);
   if (error.code == ErrorCode::kUnsupported)
     return NoteTrouble(session, Trouble::kWrongProtocol, "the client does not speak TLS");
+  if (options_.client_auth != ClientAuth::kNone && place_.login_failed)
+    place_.login_failed(session.peer(), error.text);
   if (error.code == ErrorCode::kNotFound)
     return NoteTrouble(session, Trouble::kNoPrincipal, error.text);
   NoteTrouble(session, Trouble::kHandshake, "the TLS handshake failed: " + error.text);

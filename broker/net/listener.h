@@ -13,6 +13,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -80,6 +81,8 @@ struct ListenerPlace {
   Newcomers* newcomers = nullptr;    // of all listeners; needed with TLS or SASL
   CryptoPool* crypto = nullptr;      // needed with TLS
   const TlsReloader* tls = nullptr;  // needed with TLS
+  // A handshake failed on a listener that asks for certificates, or the rules named nobody.
+  std::function<void(const Peer& peer, const std::string& why)> login_failed = {};
 };
 
 class Listener {

@@ -73,6 +73,8 @@ class Listeners(TlsTest):
             for pair in bad:
                 self.assert_refused(self.context(pair, version))
         self.told("the TLS handshake failed")
+        self.told("certificate has expired")
+        self.assertRegex(self.cluster.log(0), "login_failed.*certificate has expired")
 
     def test_no_session_can_be_resumed(self):
         for version in VERSIONS:
