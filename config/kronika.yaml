@@ -25,8 +25,8 @@ data_dir: /var/lib/kronika
 # Where /livez, /readyz, /metrics, /v1/status and /console/ are. (address; HOST:PORT)
 # admin_listener: 127.0.0.1:9644
 
-# Who may see the web console, which shows records and has no login: this machine (local), everybody
-# who reaches admin_listener (open), or nobody (off). (choice; local, open, off)
+# Who may see the web console, which shows records: this machine (local), everybody who reaches
+# admin_listener (open), or nobody (off). (choice; local, open, off)
 # console: local
 
 # More host names under which browsers may open the console, such as that of a proxy. (list; HOST)
@@ -62,9 +62,85 @@ data_dir: /var/lib/kronika
 # pays where consumers read more than a GB/s. (integer; 1 to 64)
 # workers: 1
 
-# Listeners have neither encryption nor login yet. Listening beyond this machine must be allowed
-# here. (boolean; true, false)
+# The ports that may listen beyond this machine although they lack encryption or login. (list; true,
+# false, or names of listeners, peer, admin)
 # allow_insecure: false
+
+# What each listener speaks: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. A listener with one of
+# these names needs no entry; any other without an entry speaks PLAINTEXT. (list; NAME:PROTOCOL)
+# listener_protocols:
+
+# The certificate that clients see, followed by its intermediates. All files of certificates and
+# keys are read again when they change. (text; a PEM file)
+# tls_certificate:
+
+# The private key of tls_certificate, without a password. (text; a PEM file)
+# tls_key:
+
+# The authorities that issue clients' certificates. (text; a PEM file)
+# tls_client_authority:
+
+# Whether clients show a certificate. A value without a listener's name holds for all SSL listeners,
+# not for SASL_SSL. (list; none, requested, required, also as NAME:VALUE)
+# tls_client_auth: none
+
+# How a certificate's subject becomes a user's name, as Kafka's ssl.principal.mapping.rules. (list;
+# DEFAULT, RULE:PATTERN/REPLACEMENT/[L|U])
+# tls_principal_rules: DEFAULT
+
+# TLS between brokers. A running cluster takes the values in this order, with a rolling restart for
+# each; only require keeps strangers out. (choice; off, accept, dial, require)
+# peer_tls: off
+
+# The certificate that other brokers see. It names the cluster and this broker. (text; a PEM file)
+# peer_tls_certificate:
+
+# The private key of peer_tls_certificate, without a password. (text; a PEM file)
+# peer_tls_key:
+
+# The authorities that issue brokers' certificates, and no others. (text; a PEM file)
+# peer_tls_authority:
+
+# Whether admin_listener speaks HTTPS, with tls_certificate. (boolean; true, false)
+# admin_tls: false
+
+# When admin_listener demands a login: while rights are enforced (auto), or always. (choice; auto,
+# required)
+# admin_login: auto
+
+# How clients may log in; PLAIN and OAUTHBEARER over TLS only. Empty: the first three, and
+# OAUTHBEARER if oauth_keys is set. (list; SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER)
+# sasl_mechanisms:
+
+# The public keys with which tokens are checked. (text; a JWKS file)
+# oauth_keys:
+
+# What a token's iss claim must be. (text; any text)
+# oauth_issuer:
+
+# What a token's aud claim must name. (text; any text)
+# oauth_audience:
+
+# The signatures that a token may have, such as RS256. (list; RS, PS or ES with 256, 384 or 512)
+# oauth_algorithms:
+
+# The claim of a token that holds the user's name. (text; any text)
+# oauth_principal_claim: sub
+
+# The principals that have every right on this broker, whatever the ACLs say. (list; User:NAME)
+# super_users:
+
+# A connection that has not finished its TLS handshake and login in this time is closed. (integer; 1
+# to 3600)
+# login_timeout_seconds: 30
+
+# Most connections from one address that have not finished handshake and login. (integer; 1 to
+# 10000)
+# logins_per_address: 1000
+
+# Most new connections a second from one address to listeners with TLS or login. (integer; 1 to
+# 1000000)
+# login_rate_per_address: 1000
 
 # Where log lines are added. SIGHUP opens it again, for who rotates it. Empty: standard error.
 # (text; a file)
@@ -133,8 +209,12 @@ data_dir: /var/lib/kronika
 #   auto.create.topics.enable: true
 #   # Whether leaders return to their preferred replicas, the first ones, by themselves.
 #   auto.leader.rebalance.enable: true
+#   # How long the answer to a failed login is held back.
+#   connection.failed.authentication.delay.ms: 100
 #   # A client connection without requests is closed after this time.
 #   connections.max.idle.ms: 600000
+#   # A client has to log in again on its connection within this time; 0 means never.
+#   connections.max.reauth.ms: 0
 #   # Replicas of a topic created without a count; 0 means three, or all registered brokers if there
 #   # are fewer.
 #   default.replication.factor: 0
@@ -168,6 +248,12 @@ data_dir: /var/lib/kronika
 #   log.cleaner.io.max.bytes.per.second: 33554432
 #   # How often leaders look for what retention.ms and retention.bytes let go.
 #   log.retention.check.interval.ms: 300000
+#   # New connections a second that a listener accepts; the others wait.
+#   max.connection.creation.rate: 2147483647
+#   # Most connections of one listener.
+#   max.connections: 20000
+#   # Most connections of one listener from one address.
+#   max.connections.per.ip: 20000
 #   # Partitions of a topic created without a count.
 #   num.partitions: 1
 #   # Most letters of the text that a consumer stores with an offset.
@@ -195,5 +281,7 @@ data_dir: /var/lib/kronika
 #   # With RackAwareReplicaSelector, consumers that set client.rack read from a replica in that rack
 #   # while it is level with its leader.
 #   replica.selector.class: org.apache.kafka.common.replica.LeaderSelector
+#   # Largest request before login.
+#   sasl.server.max.receive.size: 65536
 #   # Largest request that a client may send.
 #   socket.request.max.bytes: 104857600
