@@ -29,6 +29,70 @@ void DiscardUnread(int socket) {
   (void)::recv(socket, ignored, sizeof ignored, MSG_DONTWAIT);
 }
 
+// OpenSSL allocates what a ClientHello declares, up to 128 KiB and a third more, before the bytes
+// have come. This follows the headers of records and messages, and fails the read that brings a
+// length which no client needs (RFC 8446, 4 and 5.1).
+class HelloWatch {
+ public:
+  void Attach(SSL* ssl) {
+    ssl_ = ssl;
+    BIO_set_callback_arg(SSL_get_rbio(ssl), reinterpret_cast<char*>(this));
+    BIO_set_callback_ex(SSL_get_rbio(ssl),
+                        [](BIO* bio, int event, const char* bytes, std::size_t, int, long,
+                           int result, std::size_t* count) -> long {
+                          if (event != (BIO_CB_READ | BIO_CB_RETURN) || result <= 0) return result;
+                          auto* const self =
+                              reinterpret_cast<HelloWatch*>(BIO_get_callback_arg(bio));
+                          return self->Allows({bytes, *count}) ? result : -1;
+                        });
+  }
+  static void Detach(SSL* ssl) { BIO_set_callback_ex(SSL_get_rbio(ssl), nullptr); }
+  bool exceeded() const { return message_.left > kHelloBytesMax; }
+
+ private:
+  static constexpr std::size_t kHelloBytesMax = 16 << 10;
+
+  // A header that ends in the length of the body behind it.
+  struct Framing {
+    // Whether `byte` is of a body.
+    bool Take(unsigned char byte) {
+      if (left > 0) {
+        --left;
+        return true;
+      }
+      if (position == 0) type = byte;
+      recent = recent << 8 | byte;
+      position = (position + 1) % header_bytes;
+      if (position == 0) left = recent & length_mask;
+      return false;
+    }
+
+    int header_bytes;
+    std::size_t length_mask;
+    int position = 0;
+    unsigned char type = 0;
+    std::size_t recent = 0;
+    std::size_t left = 0;
+  };
+
+  bool Allows(std::string_view bytes) {
+    // In the last of these states OpenSSL awaits the second hello that it has asked for.
+    const auto state = SSL_get_state(ssl_);
+    if (state != TLS_ST_BEFORE && state != TLS_ST_SR_CLNT_HELLO && state != TLS_ST_EARLY_DATA)
+      return true;
+    for (const char each : bytes) {
+      const auto byte = static_cast<unsigned char>(each);
+      if (record_.Take(byte) && record_.type == kTlsFirstByte) message_.Take(byte);
+      if (exceeded()) return false;
+    }
+    return true;
+  }
+
+  const SSL* ssl_ = nullptr;
+  Framing record_{.header_bytes = 5, .length_mask = 0xffff};
+  Framing message_{.header_bytes = 4, .length_mask = 0xffffff};
+};
+
 }  // namespace
 
 struct TlsHandshake::Impl : std::enable_shared_from_this<Impl> {
@@ -85,11 +149,13 @@ struct TlsHandshake::Impl : std::enable_shared_from_this<Impl> {
       if (!made) return std::unexpected(std::move(made).error());
       session = std::move(*made);
       SSL_set_fd(session.get(), socket.native_handle());
+      if (!options.role.dials) hello.Attach(session.get());
     }
     ERR_clear_error();
     const int outcome = SSL_get_error(session.get(), SSL_do_handshake(session.get()));
     if (outcome == SSL_ERROR_NONE) {
       awaited.reset();
+      HelloWatch::Detach(session.get());
       certificate = session.PeerCertificate();
     } else if (outcome == SSL_ERROR_WANT_READ || outcome == SSL_ERROR_WANT_WRITE) {
       awaited = outcome == SSL_ERROR_WANT_READ ? Socket::wait_read : Socket::wait_write;
@@ -100,6 +166,8 @@ struct TlsHandshake::Impl : std::enable_shared_from_this<Impl> {
   }
 
   Status Failure(int outcome) {
+    if (hello.exceeded())
+      return Fail(ErrorCode::kInvalidArgument, "the other end's hello has more than 16 KiB");
     const int reason = ERR_GET_REASON(ERR_peek_error());
     ErrorCode code = ErrorCode::kInvalidArgument;
     if (outcome != SSL_ERROR_SSL || reason == SSL_R_UNEXPECTED_EOF_WHILE_READING)
@@ -143,6 +211,7 @@ struct TlsHandshake::Impl : std::enable_shared_from_this<Impl> {
   // Who sets it has the socket and what follows: a step until OnStepped(), or Close() for good.
   std::atomic<bool> taken = false;
   std::optional<Socket::wait_type> awaited;  // nothing: the handshake is complete
+  HelloWatch hello;
   TlsSession session;
   Status stepped;
   std::optional<Certificate> certificate;

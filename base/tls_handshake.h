@@ -4,7 +4,7 @@
 //
 // Called on the loop. Invariants:
 // 1. A silent peer holds no thread, and before its first byte no memory of OpenSSL.
-// 2. No byte behind the handshake is read.
+// 2. No byte behind the handshake is read. A ClientHello has at most 16 KiB.
 // 3. The owner sets the time limit: destroying the handshake closes the socket, and `done` is not
 //    called any more. `done` may destroy it.
 #pragma once

@@ -92,6 +92,10 @@ class Listeners(TlsTest):
                 client.wait(30)
                 self.assertIn(alert, client.stderr.read().decode())
 
+    def test_a_client_is_asked_for_a_second_hello_with_a_group_that_is_served(self):
+        shown = run(["openssl", "s_client", "-brief", "-connect", self.cluster.addresses("SSL"), "-groups", "ffdhe2048:X25519"], stdin="")
+        self.assertIn("X25519", shown.stderr)
+
     def test_the_wrong_protocol_is_told_once(self):
         for protocol, context in (("SSL", None), ("PLAINTEXT", self.context()), ("SASL_PLAINTEXT", self.context())):
             for _ in range(5):

@@ -150,6 +150,20 @@ TEST_F(TlsTest, AStalledHandshakeHoldsNoThreadAndEndsWithItsOwner) {
   EXPECT_EQ(0, ::read(sockets[1].get(), &byte, 1));
 }
 
+TEST_F(TlsTest, AHugeHelloIsRefusedByItsDeclaredLength) {
+  const std::string whole{22, 3, 1, 0, 4, 1, 2, 0, 0};
+  const std::string in_two_records{22, 3, 1, 0, 2, 1, 2, 22, 3, 1, 0, 2, 0, 0};
+  for (const std::string& header : {whole, in_two_records}) {
+    auto sockets = SocketPair();
+    ASSERT_EQ(std::ssize(header), ::write(sockets[1].get(), header.data(), header.size()));
+    server = {};
+    const TlsHandshake accepts(loop.context(), pool, std::move(sockets[0]), {.context = context},
+                               [&](auto result) { server = std::move(result); });
+    ASSERT_TRUE(Until([&] { return !server; }));
+    EXPECT_TRUE(server.error().text.contains("16 KiB")) << server.error().text;
+  }
+}
+
 TEST_F(TlsTest, BothDirectionsArriveWholeAndInOrder) {
   for (const bool with_writers : {false, true}) {
     Shake(pem);
