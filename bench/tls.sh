@@ -29,7 +29,7 @@ busy() {
 # A fresh cluster with peer_tls $1, and an SSL listener ten ports above the plain one.
 start() {
   local i own
-  cluster -n 3 --base-port "$port" --set "workers=${WORKERS:-1}" found
+  cluster -n 3 --base-port "$port" --set "workers=${WORKERS:-1}" found 2>"$dir/said" || { cat "$dir/said" >&2; exit 1; }
   "$KRONIKA_BIN" cert create --dir "$certs" --founding "$dir/cluster/founding" >/dev/null
   for i in 0 1 2; do
     own=$certs/broker-$((i + 1))
