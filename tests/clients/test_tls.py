@@ -84,7 +84,8 @@ class Listeners(TlsTest):
 
     def test_old_versions_weak_ciphers_and_renegotiation_are_refused(self):
         for flags, alert in ((["-tls1_1", "-cipher", "ALL:@SECLEVEL=0"], "alert protocol version"),
-                             (["-tls1_2", "-cipher", "ALL:!AESGCM:!CHACHA20"], "alert handshake failure"), (["-tls1_2"], "no renegotiation")):
+                             (["-tls1_2", "-cipher", "ALL:!AESGCM:!CHACHA20"], "alert handshake failure"),
+                             (["-tls1_2"], "no renegotiation")):
             with subprocess.Popen(["openssl", "s_client", "-brief", "-connect", self.cluster.addresses("SSL"), *flags], bufsize=0,
                                   stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as client:
                 if alert == "no renegotiation":
