@@ -239,8 +239,8 @@ ToolEnd Run(const Arguments& arguments) {
   const auto exception = ExceptionOf(done.error());
   // The arguments are not repeated where they may hold a password.
   const std::string added = JavaLowerCase(arguments.Text("--add-config"));
-  const bool secret =
-      added.contains("password") || added.contains("ssl.") || added.contains("sasl.");
+  const bool secret = added.contains("password") || added.contains("scram-") ||
+                      added.contains("ssl.") || added.contains("sasl.");
   if (!exception || secret) return FailTool(TextOf(done.error()));
   return FailTool(
       fmt::format("Error while executing config command with args '{}'\n"

@@ -250,6 +250,7 @@ ToolEnd Run(const Arguments& arguments) {
 }  // namespace
 
 TopicFailure FailureOf(KafkaError error, const std::optional<std::string>& told) {
+  if (error == KafkaError::kTopicAuthorizationFailed) return client::FromKafka(error, "").text;
   return told && !told->empty() ? *told : std::string(kafka::Text(error));
 }
 

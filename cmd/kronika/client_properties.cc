@@ -44,6 +44,7 @@ std::string TakeUpperCase(Properties& properties, Names names) {
 
 // A wrong value is quoted only if it is one word: a lost line end may have put a secret into it.
 std::string InsteadOf(const std::string& value) {
+  if (value.starts_with('"')) return ", without quotes";
   return value.empty() || value.find_first_of(" \t=:\"") != std::string::npos ? ""
                                                                               : ", not " + value;
 }

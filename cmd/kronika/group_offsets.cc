@@ -285,6 +285,11 @@ int RunGroupDeleteOffsets(const Arguments& arguments) {
   const auto deadline = client::Now() + setup->options.request_timeout;
   auto committed = client::FetchCommitted(coordinator, {}, deadline);
   if (!committed) return OperationError(committed.error());
+  // The answer leaves out the topics that the user may not see.
+  for (const auto& choice : *choices) {
+    if (const auto topic = cluster.DescribeTopic(choice.topic); client::IsDenied(topic))
+      return OperationError(topic.error());
+  }
   std::vector<TopicPartition> doomed;
   for (const auto& [where, offset] : *committed) {
     for (const auto& choice : *choices) {

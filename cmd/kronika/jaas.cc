@@ -59,7 +59,8 @@ std::optional<std::string> TakeWord(std::string_view& text) {
 std::unexpected<Error> Malformed() {
   return Fail(ErrorCode::kInvalidArgument,
               "sasl.jaas.config must read `MODULE required username=\"...\" password=\"...\";`, "
-              "with straight quotes, and with a backslash at the end of each line but the last");
+              "with straight quotes and plain spaces, and with a backslash at the end of each line "
+              "but the last");
 }
 
 }  // namespace

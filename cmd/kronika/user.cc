@@ -169,8 +169,8 @@ Status DeleteOne(Cluster& cluster, const std::string& user, bool dry_run) {
   if (const auto acls = client::DescribeAcls(cluster, {.principal = "User:" + user});
       acls && !acls->empty()) {
     std::fprintf(stderr,
-                 "kronika: note: the user's ACLs stay, and would hold for a new user of that name; "
-                 "`kronika acl remove --user '%s' --yes` removes those that allow\n",
+                 "kronika: note: the ACLs of %s stay, and would hold for a new user of that name; "
+                 "`kronika acl remove` removes them\n",
                  user.c_str());
   }
   AwaitChange(cluster, change);
