@@ -92,6 +92,7 @@ class_of() {
     *.*) echo "$1" ;;
     topics) echo org.apache.kafka.tools.TopicCommand ;;
     configs) echo kafka.admin.ConfigCommand ;;
+    acls) echo org.apache.kafka.tools.AclCommand ;;
     console-producer) echo org.apache.kafka.tools.ConsoleProducer ;;
     console-consumer) echo org.apache.kafka.tools.consumer.ConsoleConsumer ;;
     get-offsets) echo org.apache.kafka.tools.GetOffsetShell ;;
