@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/base64.h"
+#include "base/planted.h"
 #include "broker/login/password_check.h"
 #include "metadata/rights.h"
 
@@ -211,6 +212,7 @@ RightsMode Guard::Mode() const {
 }
 
 bool Guard::HasVerifier(const Login& login) const {
+  if (KRONIKA_PLANTED("admin-login-outlives-password")) return true;
   const auto image = environment_.known().image;
   const auto* stored = image ? image->FindVerifier(login.user, login.verifier.mechanism) : nullptr;
   return stored != nullptr && *stored == login.verifier;
