@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cerrno>
 
 #include "base/host_port.h"
 #include "raft/peers/socket_peer_stream.h"
@@ -64,6 +65,10 @@ void Callers::MakeRoom() {
 }
 
 void Callers::OnFirstByte(std::uint64_t number) {
+  // The loop may report a socket as readable that has nothing yet; the watch then goes on.
+  char first = 0;
+  const int socket = callers_.at(number).connected.get();
+  if (recv(socket, &first, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN) return;
   // The watch lets go of the socket when this turn is over.
   callers_.at(number).watch.reset();
   loop_.Post([this, alive = std::weak_ptr(alive_), number] {
