@@ -2,11 +2,17 @@
 node_id: 1
 data_dir: /var/lib/kronika
 
-# The broker listens on this machine only. A cluster of several hosts needs these lines, with the host's own name:
-# listeners: PLAINTEXT://0.0.0.0:9092
-# advertised_listeners: PLAINTEXT://host1:9092
+# The broker listens on this machine only. A cluster of several hosts needs these lines, with the host's own name.
+# /usr/share/doc/kronika/docs/security.md makes the certificates; operate.md beside it has a cluster without them.
+# listeners: SASL_SSL://0.0.0.0:9094
+# advertised_listeners: SASL_SSL://host1:9094
 # peer_listener: 0.0.0.0:9192
-# allow_insecure: true
+# tls_certificate: /etc/kronika/tls/server.pem
+# tls_key: /etc/kronika/tls/server.key
+# peer_tls_certificate: /etc/kronika/tls/peer.pem
+# peer_tls_key: /etc/kronika/tls/peer.key
+# peer_tls_authority: /etc/kronika/tls/peer-ca.pem
+# peer_tls: require
 
 # The log goes to systemd's journal. This file is rotated by /etc/logrotate.d/kronika:
 # log_file: /var/log/kronika/kronika.log

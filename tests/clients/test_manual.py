@@ -63,7 +63,8 @@ class SecuredTerminal(Terminal):
         super().__init__(folder, cluster.port(0))
         for user in (ROOT_USER, "app"):
             cluster.add_user(user)
-        files = {"ca.pem": cluster.authority.certificate, "app.pem": cluster.client("app").certificate, "app.key": cluster.client("app").key,
+        files = {"ca.pem": cluster.authority.certificate, "app.pem": cluster.client("app").certificate,
+                 "app.key": cluster.client("app").key,
                  "admin.properties": cluster.properties(), "client.properties": cluster.properties(user="app")}
         for name, file in files.items():
             shutil.copy(file, self.folder / name)
