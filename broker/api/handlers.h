@@ -66,6 +66,7 @@ KRONIKA_HANDLES(IncrementalAlterConfigs);
 KRONIKA_HANDLES(AlterPartitionReassignments);
 KRONIKA_HANDLES(ListPartitionReassignments);
 KRONIKA_HANDLES(OffsetDelete);
+KRONIKA_HANDLES(DescribeClientQuotas);
 KRONIKA_HANDLES(DescribeUserScramCredentials);
 KRONIKA_HANDLES(AlterUserScramCredentials);
 KRONIKA_HANDLES(UpdateFeatures);

@@ -22,7 +22,7 @@ import wire
 from cluster import ClusterTest
 from process import wait_for
 from relay import Relay
-from schemas import APIS
+from schemas import APIS, ERRORS
 from speaker import Speaker
 
 ILLEGAL_SASL_STATE, ILLEGAL_SEQUENCE = 34, 45
@@ -107,6 +107,13 @@ class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, ClusterTest):
 
     def test_sasl_authenticate(self):
         self.assertEqual(ILLEGAL_SASL_STATE, self.connect().authenticate(b"n,,n=alice,r=nonce")[0])
+
+    def test_describe_client_quotas(self):
+        """There are none, but Kafka's tool asks for them before it describes users."""
+        told = APIS["DescribeClientQuotas"].ask(self.connect(), components=[{"entity_type": "planet"}])
+        self.assertEqual(ERRORS["UNSUPPORTED_VERSION"], told["error_code"])
+        users = clients.java("configs", "--bootstrap-server", self.cluster.bootstrap, "--describe", "--entity-type", "users")
+        self.assertIn("SCRAM credential configs for user-principal 'admin'", users)
 
     def test_produce(self):
         topic = self.create("produce")

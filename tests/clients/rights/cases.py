@@ -168,6 +168,7 @@ CLUSTER = [
     Case("DeleteAcls", (3,), lambda s: {"filters": [Stage.acl_filter(s.mine)]}, prepare=Stage.make_acl, state=Stage.acls),
     Case("DescribeUserScramCredentials", (0,), lambda s: {"users": [{"name": s.mine}]}, prepare=Stage.make_user),
     Case("AlterUserScramCredentials", (0,), lambda s: {"upsertions": [Stage.credential(s.mine)]}, prepare=nothing, state=Stage.user),
+    Case("DescribeClientQuotas", (1,), lambda _: {"components": [{"entity_type": "user", "match": "bob"}]}),
 ]
 
 CASES = RECORDS + TOPICS + GROUPS + CONFIGS + CLUSTER
