@@ -26,8 +26,8 @@ using metadata::RightsMode;
 constexpr std::string_view kBasic = "Basic ";
 constexpr std::string_view kListener = "admin";
 constexpr std::string_view kNoLogin =
-    "the admin port needs a login: a user's name and password, or with `admin_tls` a client "
-    "certificate";
+    "the admin port needs a login: a user's name and password, or with `admin_tls` and "
+    "`tls_client_authority` a client certificate";
 constexpr std::string_view kNeedsTls =
     "the admin port needs a login, and takes passwords from other machines only over TLS: set "
     "`admin_tls: true` in the node file";
@@ -233,7 +233,7 @@ void Guard::TraceHandshake(std::string_view address, const Error& why) const {
 void Guard::TraceDenial(AuditEvent event, const HttpRequest& request,
                         std::string_view principal) const {
   const auto operation = OperationOf(NeedOf(request));
-  // Not the client's own path: equal denials share a line, and made-up paths would crowd out others.
+  // Not the client's own path: equal denials share a line, and made-up paths would flood the log.
   const Route* route = RouteOf(request);
   const std::string api = route != nullptr ? fmt::format("{} {}", route->method, route->path) : "";
   environment_.audit.Write(

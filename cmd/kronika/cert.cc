@@ -150,8 +150,9 @@ void PrintNextSteps(const CertFolder& folder, const Order& order, const Setup& s
   if (order.holders.front().broker != kNoBroker) PrintLine(kNodeFileLines);
   if (const CertHolder& last = order.holders.back(); last.broker == kNoBroker) {
     PrintLine(
-        fmt::format("\nA client shows its certificate with --command-config {}.\n"
-                    "For an administrator, the node files name it: super_users: [\"User:CN={}\"]",
+        fmt::format("\nA client shows its certificate with --command-config {0}.\n"
+                    "Its rights come from: kronika acl add --user CN={1} ...\n"
+                    "For an administrator, the node files name it: super_users: [\"User:CN={1}\"]",
                     (setup.to / last.FolderName() / "client.properties").string(), last.client));
   }
   if (folder.is_new()) {
@@ -193,7 +194,8 @@ int RunRenew(const Arguments& arguments) {
   if (const Status made = IssueAndPrint(*folder, holders, *setup); !made)
     return PrintError(made.error());
   if (ForPeople(setup->format))
-    PrintLine("\nCopy the files over those in use. A broker takes them without a restart.");
+    PrintLine(
+        "\nCopy the .pem and .key files over those in use. A broker takes them without a restart.");
   return kExitOk;
 }
 
