@@ -97,12 +97,12 @@ class StuckLog(FullLog):
         os.close(cls.pipe)
 
 
-@unittest.skipUnless(LONG_FORM, "waits 30 s: only in the long form; tests/unit/broker/login has the rule on a simulated clock")
 class Behind(SecuredTest):
     """Safety rule C12."""
 
     BROKERS = 3
     USERS = ("alice",)
+    SETTINGS: ClassVar = {"admin_tls": "true"}  # without a quorum only a certificate may read the status
 
     def admits(self, protocol, user=None):
         """A refusal with an error code, on which clients give up, is not caught."""
@@ -112,6 +112,20 @@ class Behind(SecuredTest):
         except ConnectionError:
             return False
 
+    def test_a_broker_that_restarts_without_a_quorum_admits_nobody(self):
+        """The users on its disk may have been deleted while it was away."""
+        cluster = self.cluster
+        self.addCleanup(cluster.start)
+        ways = [(protocol, user) for protocol in ("SASL_SSL", "SASL_PLAINTEXT", "SSL") for user in ("alice", "root")]
+        for broker in range(self.BROKERS):
+            cluster.kill(broker)
+        cluster.restart(0)
+        wait_for(lambda: cluster.status(0)["broker"]["state"] == "running", 60, "the broker has read its disk")
+        self.assertEqual([], [way for way in ways if self.admits(*way)])
+        cluster.restart(1)
+        wait_for(lambda: all(self.admits(*way) for way in ways), 60, "logins pass with a quorum")
+
+    @unittest.skipUnless(LONG_FORM, "waits 30 s: only in the long form; tests/unit/broker/login has the rule on a simulated clock")
     @clients.needs("java", "kcat")
     def test_no_login_after_30_seconds_and_clients_keep_trying(self):
         cluster = self.cluster

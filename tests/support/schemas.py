@@ -28,6 +28,7 @@ class Field:
         self.name, kind, *words = line.split()
         self.type, self.is_array, self.may_be_null = kind.strip("[]?"), kind.startswith("[]"), kind.endswith("?")
         self.versions = range(0) if "tag" in words else versions("v", line, range(32768))
+        self.null_versions = versions("null", line)
         self.echoes = [word.partition("=")[2] or self.name for word in words if word.startswith("echo")]
         self.default = [] if self.is_array else EMPTY.get(self.type, 0)
         if "=" in words:
@@ -106,6 +107,7 @@ class Api:
         head, request, response = re.split(r"(?m)^(?:request|response) *$", text)
         _, key, self.name = head.split()[:3]
         self.key = int(key)
+        self.served = versions("serve", head)
         self.advertised, self.flexible = versions("advertise", head), versions("flexible", head)
         self.request, self.response = self._shape(request), self._shape(response)
 

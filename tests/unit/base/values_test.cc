@@ -13,6 +13,10 @@
 #include "base/rng.h"
 #include "tests/unit/base/files_world.h"
 
+// Null unless the program is linked with ASan, whose name this is.
+// NOLINTNEXTLINE(bugprone-reserved-identifier,readability-identifier-naming)
+extern "C" [[gnu::weak]] int __asan_address_is_poisoned(const volatile void* address);
+
 namespace kronika {
 namespace {
 
@@ -146,6 +150,16 @@ TEST(Slice, CopiesShareTheBlockAndSubCountsAllOfIt) {
   EXPECT_EQ(reinterpret_cast<std::uintptr_t>(aligned.data()) % 4096, 0U);
   EXPECT_EQ(Flatten({part, Slice(), Slice::CopyOf("!")}).text(), "world!");
   EXPECT_EQ(Flatten({}).size(), 0U);
+}
+
+// CVE-2026-35554. A free list below Slice would hide a late reader from ASan.
+TEST(Slice, ABlockIsPoisonedWhenItsLastSliceGoes) {
+  if (__asan_address_is_poisoned == nullptr) GTEST_SKIP() << "needs ASan: the preset asan";
+  Slice part = Slice::CopyOf("hello world").Sub(6, 5);
+  const std::byte* const at = part.data();
+  EXPECT_EQ(__asan_address_is_poisoned(at), 0);
+  part = Slice();
+  EXPECT_EQ(__asan_address_is_poisoned(at), 1);
 }
 
 TEST(KeptBlock, IsUsedAgainOnceNobodyRefersToIt) {
