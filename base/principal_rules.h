@@ -3,7 +3,7 @@
 //   RULE:^CN=(.*?),OU=Apps.*$/$1/L,DEFAULT      CN=Shop,OU=Apps,O=Example  ──▶  User:shop
 //
 // A value that any thread may use. The first rule whose pattern matches the whole subject decides.
-// Source: Kafka's ssl.principal.mapping.rules (KIP-371). Patterns are RE2's, which take linear time.
+// Source: Kafka's ssl.principal.mapping.rules (KIP-371). Patterns are RE2's, for linear time.
 #pragma once
 
 #include <memory>

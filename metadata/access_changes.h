@@ -30,7 +30,7 @@ struct AccessPlan {
 std::optional<Refusal> CheckAccessChange(const AccessChange& change);
 std::optional<Refusal> CheckUser(const std::string& user, ScramMechanism mechanism);
 
-// Every change is judged by the image as it is, and all that pass are one batch. An error means that
+// Each change is judged by the image as it is, and all that pass are one batch. An error means that
 // nothing is done. kUnsupported: the metadata version; kInvalidArgument: too much at once.
 Result<AccessPlan> ChangeAccess(const ControllerView& view, std::span<const AccessChange> changes);
 

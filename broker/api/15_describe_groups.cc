@@ -24,7 +24,7 @@ using kafka::DescribeGroupsResponse;
 using Described = DescribeGroupsResponse::Group;
 
 constexpr std::int16_t kNotFoundFirstVersion = 6;
-// READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS, as bits of Kafka's numbers of operations.
+// READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS, as bits of Kafka's operation numbers.
 constexpr std::int32_t kAllOperations = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
 
 void Fill(const DescribedGroup& group, Described& to) {

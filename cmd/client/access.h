@@ -39,7 +39,7 @@ metadata::AclFilter FilterFor(const metadata::Acl& acl);
 // "off", "report" or "enforce". kUnsupported: the cluster is not Kronika.
 Result<std::string> DescribeRightsMode(Cluster& cluster);
 
-// Brokers learn of a change one after the other. Waits, for a moment at most, until `knows` holds of
+// Brokers learn of a change one after the other. Waits a moment at most until `knows` holds of
 // each, so that a script's next line finds the change everywhere.
 void AwaitBrokers(Cluster& cluster, const std::function<bool(Cluster& one_broker)>& knows);
 

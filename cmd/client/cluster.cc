@@ -77,7 +77,9 @@ Error FromKafka(KafkaError error, std::string where, std::string_view detail) {
   if (LacksRight(error)) {
     code = ErrorCode::kDenied;
     if (text.ends_with('.')) text.pop_back();
-    text += "; the broker's log names the missing right, and `kronika acl add` grants it";
+    text +=
+        "; the broker's log names the missing right, and `kronika acl add` grants it "
+        "unless an ACL denies it";
   }
   if (!kafka::IsKnown(static_cast<std::int16_t>(error))) {
     text += " (code " + std::to_string(static_cast<std::int16_t>(error)) + ")";

@@ -24,7 +24,7 @@ inline constexpr std::string_view kClientId = "kronika-cli";
 // A larger answer is not believed.
 inline constexpr std::int32_t kResponseBytesMax = 256 << 20;
 
-// Carries a request to a broker in the place of a socket, and waits for the answer. Both frames lack
+// Carries a request to a broker in place of a socket, and waits for the answer. Both frames lack
 // their size field.
 using Relay = std::function<Result<Slice>(const HostPort& broker, Slices request, Moment deadline)>;
 

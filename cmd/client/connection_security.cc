@@ -1,7 +1,7 @@
 // The part of Connection that encrypts and logs in; see connection.h.
 //
 // A broker closes a connection that speaks the wrong protocol, just as a broker that stops does.
-// A second connection, which carries no secret and none of the caller's requests, tells which it was.
+// A second connection, with no secret and none of the caller's requests, tells which it was.
 #include <algorithm>
 
 #include "cmd/client/connection.h"

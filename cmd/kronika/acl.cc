@@ -1,7 +1,7 @@
 // `kronika acl`: who may do what.
 //
-// Main thread. Adding what is there is a success. Removing nothing is not: a right that was meant to
-// end would go on.
+// Main thread. Adding what is there is a success. Removing nothing is not: a right that was meant
+// to end would go on.
 #include <algorithm>
 #include <cstdio>
 
@@ -54,6 +54,31 @@ void TellIfNotEnforced(Cluster& cluster) {
       mode->c_str());
 }
 
+// A mistyped name in a denial or a removal leaves a right that was meant to end.
+void TellOfUnknownDenied(Cluster& cluster, const Acls& denials) {
+  const auto all = client::DescribeAcls(cluster, {});
+  if (!all) return;
+  std::set<std::string> unknown;
+  for (const Acl& acl : denials) unknown.insert(acl.principal);
+  unknown.erase("User:*");
+  for (const Acl& acl : *all) {
+    if (acl.permission == metadata::Permission::kAllow) unknown.erase(acl.principal);
+  }
+  for (const std::string& principal : unknown) {
+    std::fprintf(stderr, "kronika: note: no ACL allows '%s' anything by name; check its spelling\n",
+                 principal.c_str());
+  }
+}
+
+void TellOfMissing(const Acls& named, const Acls& found) {
+  for (const Acl& acl : named) {
+    if (found.contains(acl)) continue;
+    std::fprintf(stderr, "kronika: note: there is no ACL for '%s' to %s %s '%s'\n",
+                 acl.principal.c_str(), AclWord(NameOf(acl.operation)).c_str(),
+                 AclWord(NameOf(acl.type)).c_str(), acl.name.c_str());
+  }
+}
+
 int Add(const Arguments& arguments) {
   const auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
@@ -70,6 +95,7 @@ int Add(const Arguments& arguments) {
     return OperationError(made.error());
   AwaitAcl(cluster, *acls.rbegin(), /*present=*/true);
   PrintAcls(setup->format, acls, "added");
+  if (arguments.Has("--deny")) TellOfUnknownDenied(cluster, acls);
   TellIfNotEnforced(cluster);
   return kExitOk;
 }
@@ -90,8 +116,10 @@ int Remove(const Arguments& arguments) {
   if (acls->empty()) {
     return OperationError(
         {ErrorCode::kNotFound,
-         "there is no such ACL; `kronika acl list` with the same options shows those that apply"});
+         "there is no such ACL; `kronika acl list` with the same options shows those that apply, "
+         "and denials are removed with --deny"});
   }
+  if (choice->complete()) TellOfMissing(exact, *acls);
   if (arguments.Has("--dry-run") || (!choice->complete() && !arguments.Has("--yes"))) {
     PrintAcls(setup->format, *acls, "would be removed");
     if (arguments.Has("--dry-run")) return kExitOk;

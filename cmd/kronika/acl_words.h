@@ -1,4 +1,4 @@
-// What `kronika acl` and kafka-acls.sh share: the names of operations, and which go with what. Pure.
+// What `kronika acl` and kafka-acls.sh share: names of operations, and which go with what. Pure.
 #pragma once
 
 #include <optional>

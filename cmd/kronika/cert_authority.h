@@ -1,4 +1,4 @@
-// CertAuthority: signs new keys with OpenSSL, for `kronika cert`. Texts are PEM; no file is touched.
+// CertAuthority: signs new keys with OpenSSL, for `kronika cert`. Texts are PEM; no file is used.
 //
 // Main thread. Source: RFC 5280. Keys are ECDSA P-256 in PKCS#8, without a password.
 #pragma once

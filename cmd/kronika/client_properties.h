@@ -1,6 +1,6 @@
 // Kafka's client.properties: TLS and login, under Java's names or librdkafka's.
 //
-// Main thread; reads the files that the properties name. No error quotes a value that may be secret.
+// Main thread; reads files that the properties name. No error quotes a value that may be secret.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace kronika::cmd {
 
-// A relative path in it means the file beside it, if there is one. kNotFound, kIo, kInvalidArgument.
+// A relative path in it means the file beside it, if one exists. kNotFound, kIo, kInvalidArgument.
 Result<config::Properties> ReadClientProperties(const std::string& path);
 // Removes the properties that it understood. kInvalidArgument.
 Result<client::Security> TakeSecurity(config::Properties& properties);

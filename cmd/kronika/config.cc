@@ -1,11 +1,36 @@
 // `kronika config`: looks at a node file without starting anything.
 #include <cstdio>
 
+#include "base/tls_context.h"
 #include "cmd/kronika/command.h"
 #include "cmd/kronika/node_file.h"
 
 namespace kronika::cmd {
 namespace {
+
+// A node file may be checked on another machine, or by a user who may not read keys.
+Status CheckTlsFiles(const TlsFiles& files) {
+  if (files.certificate.empty()) return {};
+  const auto pem = ReadTlsFiles(files);
+  if (!pem) {
+    std::fprintf(stderr, "kronika: note: certificates are not checked: %s\n",
+                 pem.error().Describe().c_str());
+    return {};
+  }
+  const auto context = TlsContext::Make(*pem, files);
+  return context ? Status() : std::unexpected(context.error());
+}
+
+Status CheckNodeFile(const Arguments& arguments, std::string_view given) {
+  const auto options = LoadNodeFile(arguments, given);
+  if (!options) return std::unexpected(options.error());
+  KRONIKA_TRY(CheckTlsFiles({.certificate = options->tls_certificate,
+                             .key = options->tls_key,
+                             .authority = options->tls_client_authority}));
+  return CheckTlsFiles({.certificate = options->peer_tls_certificate,
+                        .key = options->peer_tls_key,
+                        .authority = options->peer_tls_authority});
+}
 
 int Check(const Arguments& arguments) {
   const std::string_view given = arguments.Has("FILE") ? "FILE" : "--config";
@@ -13,9 +38,8 @@ int Check(const Arguments& arguments) {
     PrintError({ErrorCode::kInvalidArgument, "needs one node file: kronika config check FILE"});
     return kExitUsage;
   }
-  const auto options = LoadNodeFile(arguments, given);
-  if (!options) {
-    PrintError(options.error());
+  if (const Status checked = CheckNodeFile(arguments, given); !checked) {
+    PrintError(checked.error());
     return kExitUsage;
   }
   std::puts("the node file is right");

@@ -1,4 +1,4 @@
-// The first administrator of a new cluster, for `kronika format --brokers`: its options, and the one
+// The first administrator of a new cluster, for `kronika format --brokers`: its options and the one
 // time that its password is told.
 //
 // Main thread. The password never goes to the standard output, which is the founding text's.

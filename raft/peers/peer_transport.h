@@ -48,7 +48,7 @@ struct PeerTransportOptions {
 
 class PeerTransport : public Transport {
  public:
-  // kAlreadyExists if the address is in use, kInvalidArgument if it is not of this machine, or if the files of TLS are not fit.
+  // kAlreadyExists: the address is in use. kInvalidArgument: not this machine's, or bad TLS files.
   static Result<std::unique_ptr<PeerTransport>> Start(AsioLoop& loop, Log& log,
                                                       PeerTransportOptions options,
                                                       Greeting greeting);

@@ -12,7 +12,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import results
 from cluster import LONG_FORM
-from process import wait_for
+from process import run, wait_for
 from secured_commands import CommandTest
 
 BOTH = ("SCRAM-SHA-256", "SCRAM-SHA-512")
@@ -130,6 +130,14 @@ class OneBroker(CommandTest):
                 ("--user u --topic t --producer --deny", "--deny takes")):
             self.assertIn(cause, self.call(f"acl add {words}", code=2))
         self.assertEqual(before, self.json("acl list"))
+
+    def test_a_mistyped_revocation_is_told(self):
+        def notes(line):
+            return run(self.words(line)).stderr
+        self.call("acl add --user typist --consumer --topic orders --group g")
+        self.assertIn("'User:typist' to read topic 'order'", notes("acl remove --user typist --consumer --topic order --group g"))
+        self.assertIn("check its spelling", notes("acl add --user typsit --deny --operation all --topic orders"))
+        self.assertNotIn("check its spelling", notes("acl add --user typist --deny --operation all --topic orders"))
 
     def test_the_link_removes_only_what_was_confirmed(self):
         self.call("kafka-acls --add --allow-principal User:asked --topic asked")

@@ -108,6 +108,9 @@ class Listeners(TlsTest):
         started = run([BINARY, "start", "--config", self.cluster.config(0), "--set", f"tls_key={key}"], check=False)
         self.assertEqual(1, started.returncode)
         self.assertIn(f"({key}): the key does not belong", started.stderr)
+        checked = run([BINARY, "config", "check", self.cluster.config(0), "--set", f"tls_key={key}"], check=False)
+        self.assertEqual(2, checked.returncode)
+        self.assertIn(f"({key}): the key does not belong", checked.stderr)
 
 
 class Replacing(TlsTest):

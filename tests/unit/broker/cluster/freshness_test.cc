@@ -1,4 +1,4 @@
-// Freshness: how old an image is said to be when the controller is away, or ahead (safety rule C12).
+// Freshness: how old an image is said to be when the controller is away or ahead (safety rule C12).
 #include "broker/cluster/freshness.h"
 
 #include <gtest/gtest.h>
