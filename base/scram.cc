@@ -87,10 +87,10 @@ Secret ScramHmac(ScramMechanism mechanism, const Secret& key, std::string_view t
 Secret SaltPassword(ScramMechanism mechanism, const Secret& password, std::string_view salt,
                     std::int32_t iterations) {
   Block out;
-  const int done =
-      PKCS5_PBKDF2_HMAC(password.Reveal().data(), static_cast<int>(password.size()), Raw(salt),
-                        static_cast<int>(salt.size()), iterations, Digest(mechanism),
-                        static_cast<int>(ScramKeyBytes(mechanism)), out.data());
+  const std::string_view text = password.Reveal();
+  const int done = PKCS5_PBKDF2_HMAC(text.data(), static_cast<int>(text.size()), Raw(salt),
+                                     static_cast<int>(salt.size()), iterations, Digest(mechanism),
+                                     static_cast<int>(ScramKeyBytes(mechanism)), out.data());
   KRONIKA_CHECK(done == 1);
   return TakeKey(mechanism, out);
 }

@@ -69,8 +69,9 @@ class SecureMove(unittest.TestCase):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
         with tarfile.open(SAMPLE) as sample:
             sample.extractall(self.folder)
-        self.hold_former_ports()
-        self.cluster = cluster = Operator(self.folder)
+        former = self.former_ports()
+        # The program of 046486f finds its peers only at the ports of the founding.
+        self.cluster = cluster = Operator(self.folder, former[0] - ports.OFFSETS[1] if EARLIER else None)
         cluster.edit(manual.under("operate.md", "Each broker on its own host")[0])
         for broker in range(BROKERS):
             cluster.configure(broker, cluster_peers=cluster.here("1@host1:9192,2@host2:9192,3@host3:9192"),
@@ -81,11 +82,14 @@ class SecureMove(unittest.TestCase):
         cluster.environment = {}
         self.shops = []
 
-    def hold_former_ports(self):
+    def former_ports(self):
         """The sample's brokers also dial the ports that they were founded with: nobody else may listen there."""
-        for port in re.findall(r"127\.0\.0\.1:(\d+)", (self.folder / "cluster" / "founding").read_text()):
-            wait_for(lambda p=int(port): ports.is_free(p), 300, f"another run lets go of port {port}")
-            self.enterContext(socket.socket()).bind(("127.0.0.1", int(port)))
+        found = [int(port) for port in re.findall(r"127\.0\.0\.1:(\d+)", (self.folder / "cluster" / "founding").read_text())]
+        for port in found:
+            wait_for(lambda p=port: ports.is_free(p), 300, f"another run lets go of port {port}")
+            if not EARLIER:
+                self.enterContext(socket.socket()).bind(("127.0.0.1", port))
+        return found
 
     def old_content(self):
         """But for the topics that expire or are compacted."""
