@@ -6,7 +6,7 @@ clang-tidy takes seconds a file. When the layer `lint` nears its budget, move SI
 import re
 import subprocess
 
-SINCE = "de6e363"
+SINCE = "9bbdffe"
 HUNK = re.compile(r"@@ \S+ \+(\d+)(?:,(\d+))? @@")
 
 
