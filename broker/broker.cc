@@ -6,6 +6,7 @@
 #include "base/planted.h"
 #include "broker/cluster/freshness.h"
 #include "broker/login/audit_log.h"
+#include "broker/rights/recent_rights.h"
 #include "metadata/additions.h"
 #include "metadata/broker_states.h"
 #include "metadata/moves.h"
@@ -24,6 +25,7 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
       hooks_(std::move(hooks)),
       settings_(metadata::ResolveBrokerSettings(config_.broker_defaults)),
       audit_(std::make_unique<AuditLog>(&seams_.loop, &seams_.log)),
+      recent_rights_(std::make_unique<RecentRights>()),
       lives_(seams_.journal_files, config_.identity),
       peer_memory_(seams_.loop, seams_.kv, seams_.log),
       guard_(
@@ -309,6 +311,7 @@ Services Broker::MakeServices() {
           .broker_configs = config_.broker_defaults,
           .node_configs = config_.node_configs,
           .audit = audit_.get(),
+          .recent_rights = recent_rights_.get(),
           .metadata_age = [this] { return MetadataAge(); }};
 }
 

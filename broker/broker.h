@@ -54,6 +54,7 @@
 namespace kronika::broker {
 
 class AuditLog;
+class RecentRights;
 class Freshness;
 
 struct BrokerSeams {
@@ -189,6 +190,7 @@ class Broker {
   Hooks hooks_;
   metadata::BrokerSettings settings_;
   std::unique_ptr<AuditLog> audit_;
+  std::unique_ptr<RecentRights> recent_rights_;
   metadata::LifeBook lives_;
   PeerMemory peer_memory_;
   PeerGuard guard_;

@@ -37,6 +37,7 @@ struct DataDirectoryRoom {
 };
 
 class AuditLog;
+class RecentRights;
 class TopicCreator;
 class GroupCoordinator;
 
@@ -64,6 +65,7 @@ struct Services {
   metadata::ConfigMap broker_configs = {};
   metadata::ConfigMap node_configs = {};  // see api/node_configs.h
   AuditLog* audit = nullptr;
+  RecentRights* recent_rights = nullptr;
   // How long ago the image was last known to be level with the metadata leader's; nothing: never
   // since this broker started.
   std::function<std::optional<Duration>()> metadata_age = nullptr;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/login/audit_log.h"
+#include "broker/rights/recent_rights.h"
 #include "metadata/rights.h"
 #include "proto/kafka/api_table.h"
 
@@ -68,7 +69,7 @@ void Access::KeepAllowed(std::int32_t& operations, metadata::Resource resource) 
 }
 
 bool Access::Has(const Right& right, std::string_view name) const {
-  return HasRight(*image_, *caller_, right.operation, ResourceOf(right, name)) ||
+  return recent_->HasRight(image_, caller_, right.operation, ResourceOf(right, name)) ||
          HasOnCluster(right);
 }
 

@@ -33,6 +33,7 @@ class Access {
       : image_(services.metadata->Image()),
         caller_(context.caller),
         audit_(services.audit),
+        recent_(services.recent_rights),
         api_(api) {}
 
   const metadata::Image& image() const { return *image_; }
@@ -64,6 +65,7 @@ class Access {
   metadata::ImagePtr image_;
   std::shared_ptr<const metadata::Caller> caller_;
   AuditLog* audit_;
+  RecentRights* recent_;
   kafka::ApiKey api_;
 };
 

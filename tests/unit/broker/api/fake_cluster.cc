@@ -45,6 +45,7 @@ FakeCluster::FakeCluster() : creator(loop, NullLog(), *this, metadata::BrokerSet
       [this](const Uuid& topic, std::int32_t partition) { return Find(topic, partition); },
       [] { return Duration::zero(); }, services.settings});
   services.audit = &audit;
+  services.recent_rights = &recent_rights;
   services.groups = groups.get();
   dispatcher = std::make_unique<Dispatcher>(services);
 }

@@ -20,6 +20,7 @@
 #include "broker/dispatcher.h"
 #include "broker/group/group_coordinator.h"
 #include "broker/login/audit_log.h"
+#include "broker/rights/recent_rights.h"
 #include "broker/topic_creator.h"
 #include "proto/kafka/frame.h"
 #include "tests/support/log_lines.h"
@@ -242,6 +243,7 @@ class FakeCluster final : public MetadataView,
 
   LogLines audit_lines{LogLevel::kInfo};
   AuditLog audit{&loop, &audit_lines};
+  RecentRights recent_rights;
   TopicCreator creator;
   std::unique_ptr<GroupCoordinator> groups;
   Services services;

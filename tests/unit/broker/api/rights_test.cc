@@ -118,6 +118,29 @@ TEST_F(RightsTest, OffIsSilentReportTellsAndEnforceRefuses) {
   EXPECT_EQ(cluster.audit.counts(AuditEvent::kWouldDeny).events, 1u);
 }
 
+// Thousands of other names and callers are asked for, so some get the place of the allowed one.
+TEST_F(RightsTest, ARememberedAnswerCountsOnlyForItsOwnQuestion) {
+  const auto acl = Allow(Operation::kWrite, "a");
+  const auto has = [&](const auto& caller, Operation operation, metadata::Resource resource) {
+    return cluster.recent_rights.HasRight(cluster.Image(), caller, operation, resource);
+  };
+  const auto owner = std::make_shared<const metadata::Caller>();
+  const metadata::Resource topic{metadata::ResourceType::kTopic, "a"};
+  const auto refused = [&](const auto& caller, Operation operation, metadata::Resource resource) {
+    return has(owner, Operation::kWrite, topic) && !has(caller, operation, resource);
+  };
+  std::vector<std::shared_ptr<const metadata::Caller>> others;
+  for (int i = 0; i < 10'000; ++i) {
+    others.push_back(std::make_shared<const metadata::Caller>(metadata::Caller{"User:other"}));
+    ASSERT_TRUE(refused(others.back(), Operation::kWrite, topic));
+    ASSERT_TRUE(refused(owner, Operation::kWrite, {topic.type, std::to_string(i)}));
+  }
+  EXPECT_TRUE(refused(owner, Operation::kWrite, {metadata::ResourceType::kGroup, "a"}));
+  EXPECT_TRUE(refused(owner, Operation::kRead, topic));
+  cluster.ApplyRecord(metadata::AclRemoved{acl});
+  EXPECT_FALSE(has(owner, Operation::kWrite, topic));
+}
+
 TEST_F(RightsTest, WhatAListLeavesOutIsNotTraced) {
   Allow(Operation::kRead, "b");
   EXPECT_EQ(cluster.Call(kafka::MetadataRequest{.topics = std::nullopt}, 12).topics.size(), 1u);
