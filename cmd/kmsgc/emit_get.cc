@@ -53,7 +53,8 @@ void EmitRead(Code& out, const Schema& schema, const Message& message, const Fie
     out.Line(Cat(target, " = in.NullableText(", shape, ");"));
   } else if (field.nullable) {
     out.Line(Cat(target, ".reset();"));
-    out.Line(Cat("if (in.Present()) Get(in, ", target, ".emplace(), version);"));
+    out.Line(Cat("if (", field.tag ? "in.Bool()" : "in.Present()", ") Get(in, ", target,
+                 ".emplace(), version);"));
   } else {
     out.Line(ReadElement(message, field, "in", target));
   }

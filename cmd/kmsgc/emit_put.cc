@@ -53,7 +53,8 @@ void EmitWrite(Code& out, const Schema& schema, const Message& message, const Fi
   } else if (field.nullable && field.base == Base::kString) {
     out.Line(Cat(writer, ".NullableText(", value, ", ", shape, ");"));
   } else if (field.nullable) {
-    out.Line(Cat(writer, ".Present(", value, ".has_value());"));
+    // Inside a tag Kafka writes a null struct as 0, elsewhere as -1.
+    out.Line(Cat(writer, field.tag ? ".Bool(" : ".Present(", value, ".has_value());"));
     out.Line(Cat("if (", value, ") Put(", writer, ", *", value, ", version);"));
   } else {
     out.Line(WriteElement(message, field, writer, value));

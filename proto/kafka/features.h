@@ -11,4 +11,9 @@ namespace kronika::kafka {
 // other things.
 inline constexpr std::string_view kMetadataVersionFeature = "kronika.metadata.version";
 
+// Kafka's features, by which clients choose their protocols: the second version of transactions
+// (KIP-890), and consumer groups (KIP-848). Their levels follow from the metadata version.
+inline constexpr std::string_view kTransactionVersionFeature = "transaction.version";
+inline constexpr std::string_view kGroupVersionFeature = "group.version";
+
 }  // namespace kronika::kafka
