@@ -10,6 +10,7 @@
 #include "proto/kafka/describe_groups.h"
 #include "proto/kafka/find_coordinator.h"
 #include "proto/kafka/list_groups.h"
+#include "proto/kafka/offset_commit.h"
 #include "proto/kafka/offset_fetch.h"
 
 namespace kronika::broker::rights {
@@ -19,23 +20,43 @@ using kafka::OffsetFetchRequest;
 using kafka::OffsetFetchResponse;
 
 constexpr std::int8_t kTransactionKey = 1;
+constexpr std::int8_t kShareKey = 2;
+constexpr std::int16_t kShareKeyFirstVersion = 6;    // of FindCoordinator
 constexpr std::int16_t kManyKeysFirstVersion = 4;    // of FindCoordinator
 constexpr std::int16_t kTopErrorFirstVersion = 2;    // of OffsetFetch
 constexpr std::int16_t kManyGroupsFirstVersion = 8;  // of OffsetFetch
+constexpr std::int16_t kTopicIdsFirstVersion = 10;   // of OffsetFetch and OffsetCommit
+
+// An id that names no topic has no rights to ask for, and never reaches the handler.
+template <class Request, class Topic>
+KafkaError JudgeTopic(const Check<Request>& check, const Right& right, const Topic& topic) {
+  std::string_view name = topic.name;
+  if constexpr (requires { topic.topic_id; }) {
+    if (check.version() >= kTopicIdsFirstVersion) {
+      const auto known = check.access().image().FindTopic(topic.topic_id);
+      if (known == nullptr) return KafkaError::kUnknownTopicId;
+      name = known->name;
+    }
+  }
+  return check.access().Allows(right, name) ? KafkaError::kNone : DenialOf(right);
+}
 
 template <class Answer, class Asked>
-RefusedParts<Answer> TakeOutTopics(const Access& access, std::optional<std::vector<Asked>>& asked) {
+RefusedParts<Answer> TakeOutTopics(const Check<OffsetFetchRequest>& check,
+                                   std::optional<std::vector<Asked>>& asked) {
   RefusedParts<Answer> refused;
   if (!asked) return refused;
   refused.TakeOut(*asked, [&](const Asked& topic) -> std::optional<Answer> {
-    if (access.Allows(OffsetFetchNeeds::kTopic, topic.name)) return std::nullopt;
+    const KafkaError error = JudgeTopic(check, OffsetFetchNeeds::kTopic, topic);
+    if (error == KafkaError::kNone) return std::nullopt;
     Answer out;
     out.name = topic.name;
+    if constexpr (requires { out.topic_id; }) out.topic_id = topic.topic_id;
     for (const std::int32_t number : topic.partition_indexes) {
       auto& partition = out.partitions.emplace_back();
       partition.partition_index = number;
       partition.committed_offset = -1;
-      partition.error_code = KafkaError::kTopicAuthorizationFailed;
+      partition.error_code = error;
     }
     return out;
   });
@@ -55,7 +76,7 @@ void CheckOneGroup(Check<OffsetFetchRequest>& check) {
   check.Demand(OffsetFetchNeeds::kGroup, check.request().group_id,
                check.version() >= kTopErrorFirstVersion ? Refusal::kBare : Refusal::kEchoed);
   if (check.is_answered()) return;
-  auto refused = TakeOutTopics<OffsetFetchResponse::Topic>(check.access(), check.request().topics);
+  auto refused = TakeOutTopics<OffsetFetchResponse::Topic>(check, check.request().topics);
   check.Amend([access = check.access(), refused = std::move(refused)](auto& response) mutable {
     AmendTopics(access, refused, response);
   });
@@ -69,7 +90,7 @@ void CheckManyGroups(Check<OffsetFetchRequest>& check) {
                      &OffsetFetchResponse::groups, name_of);
   std::map<std::string, RefusedParts<Answer>> refused;
   for (auto& group : check.request().groups)
-    refused.emplace(group.group_id, TakeOutTopics<Answer>(check.access(), group.topics));
+    refused.emplace(group.group_id, TakeOutTopics<Answer>(check, group.topics));
   check.Amend([access = check.access(), refused = std::move(refused)](auto& response) mutable {
     for (auto& group : response.groups) AmendTopics(access, refused[group.group_id], group);
   });
@@ -77,12 +98,23 @@ void CheckManyGroups(Check<OffsetFetchRequest>& check) {
 
 }  // namespace
 
+void ApplyRule(Check<kafka::OffsetCommitRequest>& check) {
+  check.Demand(OffsetCommitNeeds::kGroup, check.request().group_id);
+  check.RefuseEach(
+      &kafka::OffsetCommitRequest::topics, &kafka::OffsetCommitResponse::topics,
+      [&](const auto& topic) { return JudgeTopic(check, OffsetCommitNeeds::kTopic, topic); });
+}
+
 void ApplyRule(Check<OffsetFetchRequest>& check) {
   if (check.version() < kManyGroupsFirstVersion) return CheckOneGroup(check);
   CheckManyGroups(check);
 }
 
 void ApplyRule(Check<kafka::FindCoordinatorRequest>& check) {
+  if (check.request().key_type == kShareKey) {
+    if (check.version() >= kShareKeyFirstVersion) check.Demand(FindCoordinatorNeeds::kShare, {});
+    return;
+  }
   const Right& right = check.request().key_type == kTransactionKey
                            ? FindCoordinatorNeeds::kTransaction
                            : FindCoordinatorNeeds::kGroup;

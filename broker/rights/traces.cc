@@ -12,6 +12,7 @@
 #include "proto/kafka/delete_records.h"
 #include "proto/kafka/elect_leaders.h"
 #include "proto/kafka/offset_delete.h"
+#include "proto/kafka/write_txn_markers.h"
 
 namespace kronika::broker::rights {
 namespace {
@@ -85,6 +86,20 @@ void TraceChanges(Check<kafka::ElectLeadersRequest>& check) {
       TracePartitions(access, {ResourceType::kTopic, topic.topic},
                       "elect the preferred leader of partition", topic.partition_result,
                       [](const auto& partition) { return std::to_string(partition.partition_id); });
+    }
+  });
+}
+
+void TraceChanges(Check<kafka::WriteTxnMarkersRequest>& check) {
+  check.Amend([access = check.access()](const kafka::WriteTxnMarkersResponse& response) {
+    const auto describe = [](const auto& each) { return std::to_string(each.partition_index); };
+    for (const auto& marker : response.markers) {
+      const std::string what =
+          fmt::format("end the transaction of producer {} in partition", marker.producer_id);
+      for (const auto& topic : marker.topics) {
+        TracePartitions(access, {ResourceType::kTopic, topic.name}, what, topic.partitions,
+                        describe);
+      }
     }
   });
 }
