@@ -39,7 +39,8 @@ constexpr Unit kUnits[] = {{"log.retention.hours", "retention.ms", 3'600'000},
 constexpr std::string_view kUnused = "no listener uses it, or Kronika has no such setting";
 constexpr std::string_view kOneKind = "every broker can vote on the metadata";
 constexpr std::string_view kPeers = "brokers speak with each other at peer_listener";
-constexpr std::string_view kClassic = "only consumer groups of the classic protocol are served yet";
+constexpr std::string_view kOtherGroups = "there are no share groups and no streams groups";
+constexpr std::string_view kCoordinator = "the coordinator has no such setting";
 constexpr std::string_view kSockets = "the system sizes the buffers of sockets";
 // A name, or the beginning of many.
 constexpr std::pair<std::string_view, std::string_view> kReasons[] = {
@@ -47,10 +48,10 @@ constexpr std::pair<std::string_view, std::string_view> kReasons[] = {
     {"authorizer.class.name",
      "rights are a setting of the cluster, and are NOT checked before `kronika rights enforce`"},
     {"controller.", kOneKind},
-    {"group.consumer.", kClassic},
-    {"group.coordinator.", kClassic},
-    {"group.share.", kClassic},
-    {"group.streams.", kClassic},
+    {"group.consumer.", kCoordinator},
+    {"group.coordinator.", kCoordinator},
+    {"group.share.", kOtherGroups},
+    {"group.streams.", kOtherGroups},
     {"inter.broker.listener.name", kPeers},
     {"listener.name.",
      "only ssl.client.auth is set by listener; users are made with `kronika user`"},
@@ -59,11 +60,12 @@ constexpr std::pair<std::string_view, std::string_view> kReasons[] = {
     {"quota.", "there are no quotas yet"},
     {"replica.fetch.", "leaders send to their replicas unasked"},
     {"security.inter.broker.protocol", kPeers},
-    {"share.coordinator.", kClassic},
+    {"share.coordinator.", kOtherGroups},
     {"socket.receive.buffer.bytes", kSockets},
     {"socket.send.buffer.bytes", kSockets},
     {"super.users", "no listener has TLS or a login"},
-    {"transaction", "there are no transactions yet"},
+    {"transaction.state.log.min.isr", "a transaction's state always waits for a majority"},
+    {"transaction", kCoordinator},
     {"zookeeper.", "there is no ZooKeeper"}};
 
 std::vector<std::string> Split(std::string_view text) {

@@ -1,6 +1,7 @@
 #include "metadata/broker_configs.h"
 
 #include <limits>
+#include <ranges>
 
 #include "base/check.h"
 
@@ -64,6 +65,37 @@ constexpr ConfigDefinition kTable[] = {
          "Most bytes that each other broker sends in a second to replicas that are being added on "
          "this one; in the node file, that this broker sends to each other one. Can be changed "
          "while the cluster runs."},
+    {.name = "group.consumer.assignors",
+     .type = ConfigType::kList,
+     .default_value = "uniform,range",
+     .one_of = "uniform,range",
+     .documentation =
+         "The assignors that members may name in group.remote.assignor; the first is the default."},
+    {.name = "group.consumer.heartbeat.interval.ms",
+     .type = ConfigType::kInt,
+     .default_value = "5000",
+     .min = 1,
+     .max = kIntMax,
+     .documentation = "Time between the heartbeats of a member with group.protocol=consumer."},
+    {.name = "group.consumer.max.size",
+     .type = ConfigType::kInt,
+     .default_value = "2147483647",
+     .min = 1,
+     .max = kIntMax,
+     .documentation = "Most members of one group with group.protocol=consumer."},
+    {.name = "group.consumer.migration.policy",
+     .type = ConfigType::kString,
+     .default_value = "bidirectional",
+     .one_of = "bidirectional,upgrade,downgrade,disabled",
+     .documentation = "Whether a group with members may change from the classic protocol to the "
+                      "new one (upgrade), and back (downgrade)."},
+    {.name = "group.consumer.session.timeout.ms",
+     .type = ConfigType::kInt,
+     .default_value = "45000",
+     .min = 1,
+     .max = kIntMax,
+     .documentation =
+         "A member with group.protocol=consumer is removed after this time without a heartbeat."},
     {.name = "group.initial.rebalance.delay.ms",
      .type = ConfigType::kInt,
      .default_value = "3000",
@@ -81,7 +113,7 @@ constexpr ConfigDefinition kTable[] = {
      .default_value = "2147483647",
      .min = 1,
      .max = kIntMax,
-     .documentation = "Most members of one group."},
+     .documentation = "Most members of one classic group."},
     {.name = "group.min.session.timeout.ms",
      .type = ConfigType::kInt,
      .default_value = "6000",
@@ -234,6 +266,44 @@ constexpr ConfigDefinition kTable[] = {
      .min = 1024,
      .max = kIntMax,
      .documentation = "Largest request that a client may send."},
+    {.name = "transaction.abort.timed.out.transaction.cleanup.interval.ms",
+     .type = ConfigType::kInt,
+     .default_value = "10000",
+     .min = 1,
+     .max = kIntMax,
+     .documentation =
+         "How often a coordinator looks for transactions whose time is up, and aborts them."},
+    {.name = "transaction.max.timeout.ms",
+     .type = ConfigType::kInt,
+     .default_value = "900000",
+     .min = 1,
+     .max = kIntMax,
+     .documentation = "Longest transaction.timeout.ms that a producer may ask for."},
+    {.name = "transaction.remove.expired.transaction.cleanup.interval.ms",
+     .type = ConfigType::kInt,
+     .default_value = "3600000",
+     .min = 1,
+     .max = kIntMax,
+     .documentation = "How often a coordinator looks for transactional ids that expired."},
+    {.name = "transaction.state.log.num.partitions",
+     .type = ConfigType::kInt,
+     .default_value = "50",
+     .min = 1,
+     .max = 10'000,
+     .documentation = "Partitions of __transaction_state; fixed once the topic exists."},
+    {.name = "transaction.state.log.replication.factor",
+     .type = ConfigType::kInt,
+     .default_value = "3",
+     .min = 1,
+     .max = 100,
+     .documentation =
+         "Replicas of __transaction_state; all registered brokers if there are fewer."},
+    {.name = "transactional.id.expiration.ms",
+     .type = ConfigType::kInt,
+     .default_value = "604800000",
+     .min = 1,
+     .max = kIntMax,
+     .documentation = "A transactional id without a transaction is forgotten after this time."},
 };
 
 std::string_view ValueInForce(std::string_view name, const ConfigMap& configs) {
@@ -241,6 +311,13 @@ std::string_view ValueInForce(std::string_view name, const ConfigMap& configs) {
   const ConfigDefinition* definition = FindConfig(kTable, name);
   KRONIKA_CHECK(definition != nullptr);
   return definition->default_value;
+}
+
+// An empty list means the default.
+std::vector<std::string> AssignorsOf(std::string_view list) {
+  std::vector<std::string> names;
+  for (const auto name : std::views::split(list, ',')) names.emplace_back(name.begin(), name.end());
+  return names.empty() ? BrokerSettings().consumer_assignors : names;
 }
 
 }  // namespace
@@ -252,6 +329,7 @@ std::span<const ConfigDefinition> BrokerConfigs() {
 BrokerSettings ResolveBrokerSettings(const ConfigMap& configs) {
   auto number = [&](std::string_view name) { return ConfigAsInt(ValueInForce(name, configs)); };
   auto small = [&](std::string_view name) { return static_cast<std::int32_t>(number(name)); };
+  const std::string_view migration = ValueInForce("group.consumer.migration.policy", configs);
   return {.auto_create_topics = ConfigAsBool(ValueInForce("auto.create.topics.enable", configs)),
           .leader_rebalance = ConfigAsBool(ValueInForce("auto.leader.rebalance.enable", configs)),
           .leader_check_interval_s = small("leader.imbalance.check.interval.seconds"),
@@ -285,7 +363,21 @@ BrokerSettings ResolveBrokerSettings(const ConfigMap& configs) {
           .connection_rate_max = small("max.connection.creation.rate"),
           .login_bytes_max = small("sasl.server.max.receive.size"),
           .reauth_ms_max = number("connections.max.reauth.ms"),
-          .failed_login_delay_ms = small("connection.failed.authentication.delay.ms")};
+          .failed_login_delay_ms = small("connection.failed.authentication.delay.ms"),
+          .transaction_partitions = small("transaction.state.log.num.partitions"),
+          .transaction_replication_factor = small("transaction.state.log.replication.factor"),
+          .transaction_timeout_max_ms = small("transaction.max.timeout.ms"),
+          .transaction_abort_interval_ms =
+              small("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
+          .transactional_id_expiration_ms = small("transactional.id.expiration.ms"),
+          .transactional_id_check_interval_ms =
+              small("transaction.remove.expired.transaction.cleanup.interval.ms"),
+          .consumer_session_timeout_ms = small("group.consumer.session.timeout.ms"),
+          .consumer_heartbeat_interval_ms = small("group.consumer.heartbeat.interval.ms"),
+          .consumer_members_max = small("group.consumer.max.size"),
+          .consumer_assignors = AssignorsOf(ValueInForce("group.consumer.assignors", configs)),
+          .consumer_upgrade = migration == "bidirectional" || migration == "upgrade",
+          .consumer_downgrade = migration == "bidirectional" || migration == "downgrade"};
 }
 
 std::vector<DescribedBrokerConfig> DescribeBrokerConfigs(const ConfigMap& configs) {

@@ -6,6 +6,8 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
+#include <vector>
 
 #include "metadata/config_definition.h"
 
@@ -53,6 +55,18 @@ struct BrokerSettings {
   std::int32_t login_bytes_max = 65'536;
   std::int64_t reauth_ms_max = 0;  // 0 = no limit
   std::int32_t failed_login_delay_ms = 100;
+  std::int32_t transaction_partitions = 50;
+  std::int32_t transaction_replication_factor = 3;
+  std::int32_t transaction_timeout_max_ms = 900'000;
+  std::int32_t transaction_abort_interval_ms = 10'000;
+  std::int32_t transactional_id_expiration_ms = 604'800'000;
+  std::int32_t transactional_id_check_interval_ms = 3'600'000;
+  std::int32_t consumer_session_timeout_ms = 45'000;
+  std::int32_t consumer_heartbeat_interval_ms = 5'000;
+  std::int32_t consumer_members_max = 2'147'483'647;
+  std::vector<std::string> consumer_assignors = {"uniform", "range"};  // never empty
+  bool consumer_upgrade = true;    // a classic group with members may become a consumer group
+  bool consumer_downgrade = true;  // and the reverse
   bool operator==(const BrokerSettings&) const = default;
 };
 

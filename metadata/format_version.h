@@ -30,6 +30,11 @@ inline constexpr std::uint32_t kVersionOfPartitions = 2;
 // There are users, ACLs and a rights mode; forwarded calls and batches name who asked.
 inline constexpr std::uint32_t kVersionOfRights = 3;
 
+// Logs hold transactional batches and markers, and manifests the transactions of their partitions.
+inline constexpr std::uint32_t kVersionOfTransactions = 4;
+// __consumer_offsets holds the records of consumer groups (KIP-848).
+inline constexpr std::uint32_t kVersionOfConsumerGroups = 4;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 

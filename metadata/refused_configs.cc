@@ -37,7 +37,8 @@ constexpr RefusedConfig kTable[] = {
     {"remote.log.*", "there is no tiered storage"},
     {"sasl.*", "logins are set up in the node file (docs/login.md)"},
     {"ssl.*", "TLS is set up in the node file (docs/encryption.md)"},
-    {"transaction.partition.verification.enable", "there are no transactions yet"},
+    {"transaction.partition.verification.enable",
+     "leaders always ask the coordinator before they open a transaction"},
 };
 
 bool Means(std::string_view pattern, std::string_view name) {

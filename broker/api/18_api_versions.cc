@@ -3,7 +3,7 @@
 //   v0-v2  the table; v1 adds throttle time
 //   v3     flexible; the client says its software's name and version, which are checked (KIP-511)
 //   v3     features: which metadata versions this broker knows, and which one the cluster runs
-//   v4     features with a minimum of 0 may be named; none are
+//   v4     features with a minimum of 0 may be named: those of features.h
 //   v5     the client says which cluster and broker it means; a client that means another one is
 //          told to bootstrap again (KIP-1242)
 //
@@ -23,6 +23,7 @@ using kafka::ApiVersionsRequest;
 using kafka::ApiVersionsResponse;
 
 constexpr std::int16_t kSoftwareFirstVersion = 3;
+constexpr std::int16_t kLevelZeroFirstVersion = 4;
 constexpr std::int16_t kIdentityFirstVersion = 5;
 
 bool IsAlphanumeric(char c) {
@@ -60,18 +61,39 @@ void AddRow(ApiVersionsResponse& response, const kafka::ApiInfo& api) {
   row.max_version = api.advertise->last;
 }
 
-// A cluster that was not founded yet runs none.
-void AddFeatures(const metadata::Image& image, ApiVersionsResponse& response) {
-  auto& known = response.supported_features.emplace_back();
-  known.name = kafka::kMetadataVersionFeature;
-  known.min_version = 1;
-  known.max_version = static_cast<std::int16_t>(metadata::kFormatVersion);
+void AddApis(const metadata::Image& image, ApiVersionsResponse& response) {
+  for (const auto& api : kafka::ApiTable()) {
+    const auto feature = FeatureOf(api.key);
+    if (!feature || HasFeature(image, *feature)) AddRow(response, api);
+  }
+}
+
+void AddSupportedFeatures(std::int16_t version, ApiVersionsResponse& response) {
+  const auto add = [&](std::string_view name, kafka::VersionRange levels) {
+    auto& known = response.supported_features.emplace_back();
+    known.name = name;
+    known.min_version = levels.first;
+    known.max_version = levels.last;
+  };
+  add(kafka::kMetadataVersionFeature, {1, metadata::kFormatVersion});
+  if (version < kLevelZeroFirstVersion) return;
+  for (const FeatureLevel& feature : FeatureLevels()) add(feature.name, {0, feature.level});
+}
+
+// A cluster that was not founded yet runs none. Clients believe the broker with the highest epoch.
+void AddFinalizedFeatures(const metadata::Image& image, ApiVersionsResponse& response) {
   if (image.format_version == 0) return;
   response.finalized_features_epoch = static_cast<std::int64_t>(image.applied.value);
-  auto& runs = response.finalized_features.emplace_back();
-  runs.name = kafka::kMetadataVersionFeature;
-  runs.min_version_level = static_cast<std::int16_t>(image.format_version);
-  runs.max_version_level = static_cast<std::int16_t>(image.format_version);
+  const auto add = [&](std::string_view name, std::int16_t level) {
+    auto& runs = response.finalized_features.emplace_back();
+    runs.name = name;
+    runs.min_version_level = level;
+    runs.max_version_level = level;
+  };
+  add(kafka::kMetadataVersionFeature, static_cast<std::int16_t>(image.format_version));
+  for (const FeatureLevel& feature : FeatureLevels()) {
+    if (image.format_version >= feature.metadata_version) add(feature.name, feature.level);
+  }
 }
 
 void Answer(const Services& services, const RequestContext& context,
@@ -79,8 +101,10 @@ void Answer(const Services& services, const RequestContext& context,
   ApiVersionsResponse response;
   response.error_code = Check(services, *request, context.version);
   if (response.error_code == KafkaError::kNone) {
-    for (const auto& api : kafka::ApiTable()) AddRow(response, api);
-    AddFeatures(*services.metadata->Image(), response);
+    const auto image = services.metadata->Image();
+    AddApis(*image, response);
+    AddSupportedFeatures(context.version, response);
+    AddFinalizedFeatures(*image, response);
     context.connection->software_name = request->client_software_name;
     context.connection->software_version = request->client_software_version;
   }

@@ -10,7 +10,6 @@
 #include "broker/api/gathered_answer.h"
 #include "broker/api/lookup.h"
 #include "broker/api/serve.h"
-#include "broker/topic_creator.h"
 #include "metadata/format_version.h"
 #include "metadata/live_configs.h"
 
@@ -25,7 +24,7 @@ using Asked = DeleteRecordsRequest::Partition;
 KafkaError CheckTopic(const Services& services, const metadata::Image& image,
                       const metadata::Topic* topic) {
   if (!topic) return KafkaError::kUnknownTopicOrPartition;
-  if (topic->name == kOffsetsTopic) return KafkaError::kInvalidTopicException;
+  if (topic->internal()) return KafkaError::kInvalidTopicException;
   const auto defaults =
       metadata::TopicDefaultsInForce(image, services.broker, services.topic_defaults);
   if (!metadata::ResolveSettings(*topic, defaults).deletes) return KafkaError::kPolicyViolation;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "broker/api/features.h"
 #include "broker/api/handlers.h"
 #include "broker/kafka_error.h"
 #include "broker/rights/gate.h"
@@ -19,13 +20,19 @@ template <class Request>
 using Handle = void (*)(const Services&, const RequestContext&, Allowed<Request>,
                         Reply<typename Request::Response>);
 
-// Decodes `body`, and gives `handle` what the gate lets through.
+// Decodes `body`, and gives `handle` what the gate lets through, if the cluster has the feature.
 template <class Request>
 Status ServeDecoded(const Services& services, const RequestContext& context, Slice body,
                     ReplyPath& path, Handle<Request> handle) {
   auto request = Request::Decode(std::move(body), context.version);
   if (!request) return std::unexpected(std::move(request).error());
   Reply<typename Request::Response> reply(std::move(path));
+  if constexpr (constexpr auto feature = FeatureOf(Request::kApiKey); feature.has_value()) {
+    if (const auto missing = MissingFeature(services, *feature)) {
+      reply(MakeErrorResponse(*request, missing->error, missing->text));
+      return {};
+    }
+  }
   auto allowed = Gate::Pass(services, context, std::move(*request), reply);
   if (allowed) handle(services, context, std::move(*allowed), std::move(reply));
   return {};
