@@ -113,9 +113,11 @@ class Api:
 
     def _shape(self, text):
         parents = [Field(f"{self.name} Message")]
+        structs = {}  # the fields of each, which are written down only where it is first used
         for line in filter(str.strip, text.splitlines()):
             depth = (len(line) - len(line.lstrip())) // 2
             parents[depth:] = [Field(line)]
+            parents[depth].fields = structs.setdefault(parents[depth].type, [])
             parents[depth - 1].fields.append(parents[depth])
         return parents[0]
 
