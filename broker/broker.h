@@ -45,6 +45,7 @@
 #include "broker/peer_guard.h"
 #include "broker/topic_creator.h"
 #include "metadata/directory_claim.h"
+#include "metadata/format_version.h"
 #include "metadata/life_book.h"
 #include "metadata/state_machine.h"
 #include "raft/group_manager.h"
@@ -85,6 +86,7 @@ struct BrokerConfig {
   std::size_t segment_descriptors = SIZE_MAX;
   std::string data_directory = {};  // absolute; as clients are told
   bool watches_freshness = true;    // false in simulations, where nobody logs in
+  std::uint32_t founding_version = metadata::kFormatVersion;  // lower in simulated upgrades
 };
 
 class Broker {

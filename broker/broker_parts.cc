@@ -19,10 +19,10 @@ constexpr Duration kSilence = std::chrono::seconds(2);
 }  // namespace
 
 void Broker::MakeController() {
-  service_ = std::make_unique<ControllerService>(
-      ControllerEnvironment{seams_.loop, seams_.log, *machine_, settings_, config_.cluster,
-                            config_.founders, config_.journal.SmallEntryBytesMax(),
-                            config_.groups.tick, metadata::RecordsOf(config_.identity.access)});
+  service_ = std::make_unique<ControllerService>(ControllerEnvironment{
+      seams_.loop, seams_.log, *machine_, settings_, config_.cluster, config_.founders,
+      config_.journal.SmallEntryBytesMax(), config_.groups.tick,
+      metadata::RecordsOf(config_.identity.access), config_.founding_version});
   machine_->SetStatusHandler([this](const raft::NodeStatus& status) {
     service_->OnStatus(status);
     if (admin_) admin_->OnNews();

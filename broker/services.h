@@ -40,6 +40,8 @@ class AuditLog;
 class RecentRights;
 class TopicCreator;
 class GroupCoordinator;
+class TransactionConfirmer;
+class Transactions;
 
 // What all sessions of Fetch hold together (api/fetch_session.h).
 struct FetchSessionTotals {
@@ -58,6 +60,8 @@ struct Services {
   AdminForwarder* admin = nullptr;
   TopicCreator* creator = nullptr;
   GroupCoordinator* groups = nullptr;
+  Transactions* transactions = nullptr;
+  TransactionConfirmer* confirmer = nullptr;
   std::shared_ptr<FetchSessionTotals> fetch_sessions = std::make_shared<FetchSessionTotals>();
   std::function<DataDirectoryRoom()> data_directory = nullptr;
   metadata::BrokerSettings settings = {};

@@ -20,6 +20,7 @@
 namespace kronika::broker {
 
 inline constexpr std::string_view kOffsetsTopic = "__consumer_offsets";
+inline constexpr std::string_view kTransactionTopic = "__transaction_state";
 
 // Kafka's rule for topic names: 1 to 249 of letters, digits, '.', '_' and '-', but not "." or "..".
 bool IsValidTopicName(std::string_view name);

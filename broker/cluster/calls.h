@@ -60,6 +60,9 @@ enum class CallKind : std::uint32_t {
   kChangeAccess = 28,  // AccessChanges → the index at which they are applied, an AccessResult each
   kConfirmedIndex = 29,  // nothing → an index that holds all that was committed before the call
   kConsoleRequest = 40,  // a Kafka request of the console's visitor; any broker answers
+  // From metadata version 4 on; the payloads are in transaction/peer_payloads.h.
+  kConfirmTransactions = 41,  // from a partition's leader to the transactions' coordinator
+  kWriteMarkers = 42,         // from the coordinator to the partitions' leader
 };
 
 // What a leader's broker says of handing a partition over.

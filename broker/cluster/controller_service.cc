@@ -148,6 +148,7 @@ void ControllerService::OnImage() {
 metadata::Records ControllerService::NextStep(const metadata::ControllerView& view) const {
   auto founding = metadata::FoundCluster(view.image, environment_.cluster, environment_.founders);
   if (!founding.empty()) {
+    std::get<metadata::FormatVersionSet>(founding.back()).version = environment_.founding_version;
     const metadata::Records& first = environment_.first_records;
     founding.insert(founding.end(), first.begin(), first.end());
     return founding;

@@ -21,6 +21,7 @@
 #include "base/loop.h"
 #include "broker/quorum.h"
 #include "metadata/controller.h"
+#include "metadata/format_version.h"
 #include "metadata/liveness.h"
 #include "metadata/state_machine.h"
 #include "raft/group.h"
@@ -37,6 +38,7 @@ struct ControllerEnvironment {
   std::uint64_t entry_bytes_max = 2 << 20;
   Duration tick = std::chrono::milliseconds(50);  // of the metadata group
   metadata::Records first_records = {};           // committed together with the founding
+  std::uint32_t founding_version = metadata::kFormatVersion;
 };
 
 class ControllerService {
