@@ -22,8 +22,8 @@ constexpr FeatureLevel kLevels[] = {{.name = kafka::kTransactionVersionFeature,
                                      .metadata_version = metadata::kVersionOfConsumerGroups,
                                      .words = "groups with group.protocol=consumer"}};
 
-// A broker that reaches its controller has its image confirmed more often (cluster/freshness.h).
-constexpr Duration kImageAgeMax = std::chrono::seconds(10);
+// A broker that reaches its controller has its image confirmed every second (cluster/freshness.h).
+constexpr Duration kImageAgeMax = std::chrono::seconds(3);
 
 bool IsBehind(const Services& services) {
   if (!services.metadata_age) return false;
@@ -55,6 +55,14 @@ std::optional<FeatureRefusal> MissingFeature(const Services& services, Feature f
       .text = fmt::format("{} need metadata version {}, the cluster runs {}: upgrade every "
                           "broker's program, then `kronika cluster upgrade`",
                           needed.words, needed.metadata_version, image->format_version)};
+}
+
+KafkaError ErrorOfFindCoordinator(const FeatureRefusal& refusal, std::string_view software) {
+  const bool is_librdkafka =
+      software.contains("rdkafka") || software.starts_with("confluent-kafka");
+  return is_librdkafka && !kafka::IsRetriable(refusal.error)
+             ? KafkaError::kClusterAuthorizationFailed
+             : refusal.error;
 }
 
 }  // namespace kronika::broker

@@ -50,4 +50,8 @@ struct FeatureRefusal {
 // to tell. Otherwise an error at which clients give up.
 std::optional<FeatureRefusal> MissingFeature(const Services& services, Feature feature);
 
+// The code with which FindCoordinator tells `refusal` to the client of that software name.
+// librdkafka asks again without a word after every error but a missing right.
+KafkaError ErrorOfFindCoordinator(const FeatureRefusal& refusal, std::string_view software);
+
 }  // namespace kronika::broker

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "cmd/client/clock.h"
 #include "cmd/client/features.h"
 #include "cmd/kronika/client_arguments.h"
 
@@ -31,6 +32,20 @@ bool TellTooOld(const std::vector<BrokerVersion>& versions, std::int16_t newest)
         stderr);
   }
   return any;
+}
+
+// Clients keep what a broker told them for as long as their connection lasts, so one that starts
+// after this command must not meet the earlier version. The raise stands whatever happens here.
+void WaitUntilAllRun(client::Cluster& cluster, std::int16_t version) {
+  const client::Moment deadline = client::Now() + cluster.options().request_timeout;
+  const auto runs_it = [&](const BrokerVersion& each) { return each.runs >= version; };
+  while (client::Now() < deadline) {
+    const auto versions = client::DescribeVersions(cluster);
+    if (versions && std::ranges::all_of(*versions, runs_it)) return;
+    client::Pause(client::Milliseconds(20));
+  }
+  std::fputs("kronika: not every broker shows the new version yet; see `kronika cluster health`\n",
+             stderr);
 }
 
 void PrintVersions(Format format, std::int16_t runs, std::int16_t newest, std::string_view text) {
@@ -76,6 +91,7 @@ int UpgradeCluster(const Arguments& arguments) {
     PrintVersions(setup->format, runs, newest,
                   change + fmt::format("can be raised to {}; nothing was changed", newest));
   } else {
+    WaitUntilAllRun(cluster, newest);
     PrintVersions(
         setup->format, newest, newest,
         change +

@@ -19,6 +19,7 @@ kafka::ApiVersionsRequest Request(std::string_view name = "librdkafka",
 
 TEST(ApiVersions, TellsTheTableInEveryVersion) {
   FakeCluster cluster;
+  cluster.SetMetadataVersion(metadata::kFormatVersion);
   for (std::int16_t version = 0; version <= 5; ++version) {
     const auto response = cluster.Call(Request(), version);
     EXPECT_EQ(response.error_code, KafkaError::kNone) << version;
