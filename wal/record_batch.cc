@@ -70,7 +70,7 @@ std::string_view Name(BatchVerdict verdict) {
     case BatchVerdict::kControl:
       return "control batch from a client";
     case BatchVerdict::kSequence:
-      return "producer id without a base sequence";
+      return "producer id without a base sequence, or transaction without a producer id";
     case BatchVerdict::kCodec:
       return "unknown compression codec";
     case BatchVerdict::kLargerThanSegment:
@@ -155,9 +155,11 @@ BatchVerdict CheckBatch(Bytes bytes, const BatchLimits& limits) {
   if (header->record_count <= 0) return BatchVerdict::kCount;
   if (header->last_offset_delta != header->record_count - 1) return BatchVerdict::kCount;
   if (header->control()) return BatchVerdict::kControl;
-  if (header->has_producer_id() && (header->base_sequence < 0 || header->producer_epoch < 0)) {
+  const bool lacks_sequence = limits.sequence_required && header->base_sequence < 0;
+  if (header->has_producer_id() && (lacks_sequence || header->producer_epoch < 0)) {
     return BatchVerdict::kSequence;
   }
+  if (header->transactional() && header->producer_id < 0) return BatchVerdict::kSequence;
   if (!header->has_known_codec()) return BatchVerdict::kCodec;
   if (header->timestamp_type() == TimestampType::kLogAppendTime)
     return BatchVerdict::kLogAppendTime;

@@ -91,7 +91,7 @@ enum class BatchVerdict : std::uint8_t {
   kCrc,                // CORRUPT_MESSAGE
   kCount,              // INVALID_RECORD: no records, or last offset delta + 1 is not their number
   kControl,            // INVALID_RECORD: control batches are the broker's
-  kSequence,           // INVALID_RECORD: a producer id without a base sequence, or the reverse
+  kSequence,           // INVALID_RECORD: producer id, epoch or base sequence is missing
   kCodec,              // UNSUPPORTED_COMPRESSION_TYPE: codec 5 to 7
   kLargerThanSegment,  // RECORD_LIST_TOO_LARGE: more than segment.bytes
   kLogAppendTime,      // INVALID_TIMESTAMP: the bit is the broker's
@@ -107,6 +107,7 @@ std::string_view Name(BatchVerdict verdict);
 struct BatchLimits {
   std::size_t message_bytes_max = 1048588;
   std::size_t segment_bytes = 1073741824;
+  bool sequence_required = true;  // of a batch with a producer id
 };
 
 // The checks on one partition's bytes of a Produce request that need only the header and the CRC,

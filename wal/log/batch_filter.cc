@@ -15,6 +15,12 @@
 namespace kronika::wal {
 namespace {
 
+BatchHeader HeaderAt(const Slice& run, std::size_t at) {
+  const auto header = ParseBatchHeader(run.bytes().subspan(at));
+  KRONIKA_CHECK(header && header->total_bytes <= run.size() - at, "runs hold whole batches");
+  return *header;
+}
+
 // The record as it stands in a batch whose times count from `base_timestamp`.
 void AppendRecord(std::string& out, std::string& body, const RecordView& record,
                   std::int64_t base_timestamp) {
@@ -41,6 +47,34 @@ Slice WithoutRecords(BatchHeader header) {
   return MakeBatch(header, {});
 }
 
+// The aborted transactions that reach into one run of batches.
+class AbortedOfRun {
+ public:
+  AbortedOfRun(const Slice& run, const AbortedIndex& index) {
+    if (index.empty()) return;
+    std::int64_t from = INT64_MAX, to = 0;
+    for (std::size_t at = 0; at < run.size();) {
+      const BatchHeader header = HeaderAt(run, at);
+      from = std::min(from, header.base_offset);
+      to = header.next_offset();
+      at += header.total_bytes;
+    }
+    for (const auto& aborted : index.Overlapping(from, to))
+      first_offsets_[{aborted.producer_id, aborted.marker_offset}] = aborted.first_offset;
+  }
+
+  bool Holds(const BatchHeader& header) const {
+    if (!header.transactional() || header.control()) return false;
+    const auto next = first_offsets_.lower_bound({header.producer_id, header.base_offset});
+    return next != first_offsets_.end() && next->first.first == header.producer_id &&
+           next->second <= header.base_offset;
+  }
+
+ private:
+  // By producer id and marker offset.
+  std::map<std::pair<std::int64_t, std::int64_t>, std::int64_t> first_offsets_;
+};
+
 class BatchRun {
  public:
   BatchRun(const Slice& batch, const BatchHeader& header, const FilterRules& rules)
@@ -55,7 +89,7 @@ class BatchRun {
       ++seen_;
       if (!Keeps(**record, out)) continue;
       ++kept_;
-      tombstones_ = tombstones_ || !(*record)->value;
+      tombstones_ = tombstones_ || !(*record)->value || header_.control();
       max_timestamp_ =
           kept_ == 1 ? (*record)->timestamp : std::max(max_timestamp_, (*record)->timestamp);
     }
@@ -85,7 +119,6 @@ class BatchRun {
   }
 
   bool unchanged() const { return kept_ == seen_ && !NotesTime(); }
-  std::uint64_t seen() const { return seen_; }
   std::uint64_t kept() const { return kept_; }
 
  private:
@@ -97,11 +130,15 @@ class BatchRun {
   bool Keeps(const RecordView& record, Filtered& out) const {
     const bool too_early = KRONIKA_PLANTED("tombstone-dropped-too-early") && !record.value;
     if (record.offset >= rules_.map_end && !too_early) return true;
-    if (!record.key || rules_.map.Find(*record.key) > record.offset) return false;
-    if (record.value) return true;
+    if (!header_.control()) {
+      if (!record.key || rules_.map.Find(*record.key) > record.offset) return false;
+      if (record.value) return true;
+    }
     const bool time_is_up =
         header_.has_delete_horizon() && rules_.now_ms >= header_.delete_horizon_ms();
     if (!time_is_up && !too_early) return true;
+    if (header_.control()) out.markers_removed.push_back(record.offset);
+    if (header_.control() && KRONIKA_PLANTED("install-misses-dropped-marker")) return false;
     out.tombstone_removed = std::max(out.tombstone_removed, record.offset);
     return false;
   }
@@ -115,15 +152,24 @@ class BatchRun {
   std::int64_t max_timestamp_ = kNoTimestamp;
 };
 
+// Whether it is a marker that follows batches of its transaction (invariant 4).
+bool EndsBatchesSeen(const BatchHeader& header, std::set<std::int64_t>& before_marker) {
+  if (header.control()) return before_marker.erase(header.producer_id) > 0;
+  if (header.transactional() && !KRONIKA_PLANTED("marker-dropped-before-data"))
+    before_marker.insert(header.producer_id);
+  return false;
+}
+
 Status FilterOne(const Slice& batch, const BatchHeader& header, const FilterRules& rules,
-                 Filtered& out) {
-  if (header.control() || (header.record_count == 0 && header.base_offset >= rules.map_end)) {
+                 const AbortedOfRun& aborted, Filtered& out) {
+  if (EndsBatchesSeen(header, out.before_marker) ||
+      (header.record_count == 0 && header.base_offset >= rules.map_end)) {
     out.batches.push_back(batch);
     return {};
   }
   BatchRun run(batch, header, rules);
-  KRONIKA_TRY(run.Choose(out));
-  out.records_seen += run.seen();
+  if (!aborted.Holds(header)) KRONIKA_TRY(run.Choose(out));
+  out.records_seen += static_cast<std::uint64_t>(header.record_count);
   out.records_kept += run.kept();
   if (run.kept() > 0 && run.unchanged()) {
     out.batches.push_back(batch);
@@ -161,26 +207,28 @@ void LetGoOf(const Slice& run, std::size_t first, Slices& batches) {
 
 Status FilterBatches(const Slice& run, const FilterRules& rules, Filtered& out) {
   const std::size_t first = out.batches.size();
+  const AbortedOfRun aborted(run, rules.aborted);
   for (std::size_t at = 0; at < run.size();) {
-    const auto header = ParseBatchHeader(run.bytes().subspan(at));
-    KRONIKA_CHECK(header && header->total_bytes <= run.size() - at, "runs hold whole batches");
-    const Slice batch = run.Sub(at, header->total_bytes);
-    KRONIKA_TRY(FilterOne(batch, *header, rules, out));
-    at += header->total_bytes;
+    const BatchHeader header = HeaderAt(run, at);
+    const Slice batch = run.Sub(at, header.total_bytes);
+    KRONIKA_TRY(FilterOne(batch, header, rules, aborted, out));
+    at += header.total_bytes;
   }
   LetGoOf(run, first, out.batches);
   return {};
 }
 
-Result<bool> MapKeys(const Slice& run, std::int64_t& next, OffsetMap& map) {
+Result<bool> MapKeys(const Slice& run, std::int64_t& next, OffsetMap& map,
+                     const AbortedIndex& aborted) {
+  const AbortedOfRun ignored(run, aborted);
   for (std::size_t at = 0; at < run.size();) {
-    const auto header = ParseBatchHeader(run.bytes().subspan(at));
-    KRONIKA_CHECK(header && header->total_bytes <= run.size() - at, "runs hold whole batches");
-    const Bytes batch = run.bytes().subspan(at, header->total_bytes);
-    at += header->total_bytes;
-    if (header->next_offset() <= next) continue;
-    if (!header->control()) {
-      RecordReader reader(batch, *header);
+    const BatchHeader header = HeaderAt(run, at);
+    const Bytes batch = run.bytes().subspan(at, header.total_bytes);
+    at += header.total_bytes;
+    if (header.next_offset() <= next) continue;
+    if (!header.control() &&
+        (!ignored.Holds(header) || KRONIKA_PLANTED("aborted-records-compact"))) {
+      RecordReader reader(batch, header);
       while (true) {
         auto record = reader.Next();
         if (!record) return std::unexpected(std::move(record).error());
@@ -190,7 +238,7 @@ Result<bool> MapKeys(const Slice& run, std::int64_t& next, OffsetMap& map) {
         next = (*record)->offset + 1;
       }
     }
-    next = header->next_offset();
+    next = header.next_offset();
   }
   return true;
 }

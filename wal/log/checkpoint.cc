@@ -90,6 +90,8 @@ void LogCore::SyncCheckpoint() {
     manifest.removal_horizon = self->identity.removal_horizon;
     manifest.cleaned_to = self->identity.cleaned_to;
     manifest.compactions = self->identity.compactions;
+    manifest.aborted = self->identity.aborted;
+    manifest.aborted.KeepMarkersIn(manifest.log_start_offset, manifest.end_offset);
     self->FinishCheckpoint(std::move(manifest));
     self->Idle();
   };

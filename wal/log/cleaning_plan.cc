@@ -20,7 +20,7 @@ CleaningPlan PlanCleaning(const std::vector<SegmentFacts>& segments, std::int64_
       out.clean_bytes += segment.bytes;
       continue;
     }
-    if (i + 1 == segments.size()) break;
+    if (i + 1 == segments.size() || segment.end_offset > rules.last_stable_offset) break;
     if (now_ms - segments[i + 1].first_append_time_ms < rules.lag_min_ms) break;
     if (out.dirty_bytes == 0) too_old = now_ms - segment.first_append_time_ms >= rules.lag_max_ms;
     out.dirty_bytes += segment.bytes;

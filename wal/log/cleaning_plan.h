@@ -1,8 +1,8 @@
 // Which part of a log compaction may take now, and whether it should: the decision alone.
 //
 // Pure. A log is, from its start: clean (compacted before, up to `cleaned_to`), dirty (may be
-// compacted now), and what may not be touched yet: the segment that is written to, and what is
-// younger than min.compaction.lag.ms.
+// compacted now), and what may not be touched yet: the segment that is written to, what is
+// younger than min.compaction.lag.ms, and every segment from that of the first open transaction on.
 //
 //   log start          cleaned_to                 uncleanable_from      end
 //   |------ clean ------|--------- dirty ----------|---- not yet -------|
@@ -27,6 +27,7 @@ struct CompactionRules {
   double dirty_ratio_min = 0.5;
   std::int64_t lag_min_ms = 0;
   std::int64_t lag_max_ms = std::numeric_limits<std::int64_t>::max();
+  std::int64_t last_stable_offset = std::numeric_limits<std::int64_t>::max();
   bool operator==(const CompactionRules&) const = default;
 };
 

@@ -62,6 +62,7 @@ class CompactionRun : public std::enable_shared_from_this<CompactionRun> {
   CompactionOutcome outcome_;
 
   std::shared_ptr<OffsetMap> map_;
+  AbortedIndex aborted_;  // when the pass began: all transactions in its part had ended by then
   std::int64_t map_end_ = 0;
   std::int64_t chunk_end_ = 0;
   std::uint64_t chunk_bytes_ = 0;
@@ -92,6 +93,7 @@ void CompactionRun::Start() {
   const auto keys_max =
       static_cast<std::size_t>(task_.plan.uncleanable_from - task_.plan.dirty_from);
   map_ = std::make_shared<OffsetMap>(task_.seed, task_.map_bytes_max, keys_max);
+  aborted_ = core_->identity.aborted;
   map_end_ = task_.plan.dirty_from;
   MapNext();
 }
@@ -157,7 +159,7 @@ void CompactionRun::MapNext() {
 
 void CompactionRun::MapChunk(const std::shared_ptr<Segment>& segment) {
   auto work = [this, map = map_](const Slice& bytes) -> Status {
-    auto fits = MapKeys(bytes, map_end_, *map);
+    auto fits = MapKeys(bytes, map_end_, *map, aborted_);
     if (!fits) return std::unexpected(std::move(fits).error());
     outcome_.map_was_full = !*fits;
     return {};
@@ -189,7 +191,7 @@ void CompactionRun::Group() {
 void CompactionRun::NextRun() {
   if (runs_.empty()) return End({});
   old_ = chunk_ = 0;
-  filtered_ = {};
+  filtered_.before_marker = std::exchange(filtered_, {}).before_marker;
   NextChunk();
 }
 
@@ -205,8 +207,8 @@ void CompactionRun::NextChunk() {
       return self->NextChunk();
     }
     auto work = [run = self.get()](const Slice& bytes) {
-      const FilterRules rules{*run->map_, run->task_.last_batches, run->map_end_, run->task_.now_ms,
-                              run->task_.delete_retention_ms};
+      const FilterRules rules{*run->map_,        run->task_.last_batches,        run->map_end_,
+                              run->task_.now_ms, run->task_.delete_retention_ms, run->aborted_};
       return FilterBatches(bytes, rules, run->filtered_);
     };
     self->WithChunk(segment, self->chunk_, std::move(work), &CompactionRun::ChunkFiltered);
@@ -283,6 +285,8 @@ void CompactionRun::SwapIn() {
   if (!fresh_) ++core_->identity.compactions;
   Replaced run{std::move(runs_.front()), std::exchange(fresh_, nullptr)};
   runs_.pop_front();
+  if (KRONIKA_PLANTED("aborted-entry-outlives-marker")) filtered_.markers_removed.clear();
+  if (core_->identity.aborted.RemoveMarkers(filtered_.markers_removed)) ++core_->aborted_removals;
   core_->Swap(std::move(run), filtered_.tombstone_removed);
   if (runs_.empty()) core_->identity.cleaned_to = map_end_;
   task_.make_durable([self = shared_from_this(), last = core_->last_replaced](Status status) {

@@ -36,7 +36,7 @@ struct InstallReader::Run {
   std::size_t text_sent = 0;
   std::int64_t next_offset = 0;  // given so far, below
   std::int64_t last_given = 0;   // behind the last batch given
-  // The highest tombstone that compaction dropped since the stream began.
+  // The highest tombstone or marker that compaction dropped since the stream began.
   std::shared_ptr<std::int64_t> removed = std::make_shared<std::int64_t>(kNothingRemoved);
 
   void Next(std::shared_ptr<Run> self, Done<InstallPiece> done) {
@@ -58,8 +58,9 @@ struct InstallReader::Run {
       return kronika::Fail(ErrorCode::kUnavailable, "the log is compacted for the first time");
     }
     if (MayContinueAt(*removed, next_offset) || KRONIKA_PLANTED("horizon-ignored")) return {};
-    return kronika::Fail(ErrorCode::kUnavailable,
-                         "compaction dropped a deletion that the receiver is not told of");
+    return kronika::Fail(
+        ErrorCode::kUnavailable,
+        "compaction dropped a deletion or a marker that the receiver is not told of");
   }
 
   InstallPiece NextOfManifest() {
@@ -266,6 +267,7 @@ void InstallWriter::Finish(Done<Manifest> done) {
     manifest->cleaned_to = run->leader->cleaned_to;
     manifest->compactions = run->leader->compactions;
     manifest->epochs = run->leader->epochs;
+    manifest->aborted = run->leader->aborted;
     run->staged->Close(
         [run, manifest = std::move(*manifest), done = std::move(done)](Status status) mutable {
           if (!status) return done(std::unexpected(std::move(status).error()));

@@ -10,9 +10,9 @@
 //    one that is left. The manifest is written there last, and synced: a folder that has it is
 //    complete.
 // 3. The stream goes by offsets, and a pass of compaction that began before may go on under it.
-//    The stream stays right as long as the pass drops no tombstone at or behind the offset that
-//    the stream has reached (removal_horizon.h). Otherwise it ends with kUnavailable, and the
-//    install begins anew.
+//    The stream stays right as long as the pass drops no tombstone or marker at or behind the
+//    offset that the stream has reached (removal_horizon.h). Otherwise it ends with kUnavailable,
+//    and the install begins anew.
 // 4. Nothing of the old folder is touched before AdoptStaged.
 #pragma once
 

@@ -119,7 +119,8 @@ struct LogCore : std::enable_shared_from_this<LogCore> {
 
   LogEnvironment environment;
   LogOptions options;
-  Manifest identity;  // group, generation, incarnation, directory, and what compaction did
+  Manifest identity;  // group, generation, incarnation, directory, compaction's work, aborted index
+  std::uint32_t aborted_removals = 0;
   LeaderEpochs epochs;
   std::vector<EpochStart> epochs_on_disk;
   std::int64_t log_start_offset;

@@ -3,11 +3,13 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
+#include "base/planted.h"
 
 namespace kronika::wal {
 namespace {
 
-constexpr std::uint32_t kMagic = 0x324d504b;  // "KPM2"
+constexpr std::uint32_t kMagic = 0x324d504b;             // "KPM2"
+constexpr std::uint32_t kMagicWithAborted = 0x334d504b;  // "KPM3"
 // Smallest encodings, so that a declared count is believed only as far as bytes are there.
 constexpr std::size_t kEpochBytes = 12;
 constexpr std::size_t kSegmentBytes = 73;
@@ -102,8 +104,11 @@ std::string EncodeManifest(const Manifest& manifest) {
   body.Int(static_cast<std::uint32_t>(manifest.segments.size()));
   for (const auto& segment : manifest.segments) PutSegment(body, segment);
   body.Blob(manifest.replica).Blob(manifest.producers);
+  const bool with_aborted = !manifest.aborted.empty() && !KRONIKA_PLANTED("aborted-index-not-kept");
+  if (with_aborted) manifest.aborted.Encode(body);
   LeWriter out;
-  out.Int(kMagic).Int(crc32c::Value(AsBytes(body.out()))).Raw(AsBytes(body.out()));
+  out.Int(with_aborted ? kMagicWithAborted : kMagic);
+  out.Int(crc32c::Value(AsBytes(body.out()))).Raw(AsBytes(body.out()));
   return out.Take();
 }
 
@@ -112,7 +117,8 @@ Result<Manifest> DecodeManifest(Bytes bytes) {
   const auto magic = in.Int<std::uint32_t>();
   const auto crc = in.Int<std::uint32_t>();
   if (!in.ok()) return Corrupt("cut off");
-  if (magic != kMagic) return Fail(ErrorCode::kUnsupported, "unknown version", "manifest");
+  if (magic != kMagic && magic != kMagicWithAborted)
+    return Fail(ErrorCode::kUnsupported, "unknown version", "manifest");
   if (crc32c::Value(bytes.subspan(8)) != crc) return Corrupt("checksum does not match");
   Manifest out;
   out.group.value = in.Int<std::uint32_t>();
@@ -130,6 +136,11 @@ Result<Manifest> DecodeManifest(Bytes bytes) {
   if (auto lists = GetLists(in, out); !lists) return std::unexpected(lists.error());
   out.replica = AsText(in.Blob());
   out.producers = AsText(in.Blob());
+  if (magic == kMagicWithAborted) {
+    auto aborted = AbortedIndex::Decode(in, out.end_offset);
+    if (!aborted) return std::unexpected(aborted.error());
+    out.aborted = std::move(*aborted);
+  }
   if (!in.ok() || in.left() != 0) return Corrupt("fields do not fit");
   if (auto offsets = CheckOffsets(out); !offsets) return std::unexpected(offsets.error());
   return out;

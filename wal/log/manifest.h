@@ -7,6 +7,7 @@
 //   u32 'KPM2'   u32 CRC-32C of all that follows
 //   identity, log, lists and blobs, in the order of the struct
 //
+// A log with aborted transactions has 'KPM3', and their index at the end.
 // 1. Everything in it is of the same applied index: state, offsets, lengths.
 // 2. A segment's bytes beyond `bytes` do not exist for us; its side files likewise.
 #pragma once
@@ -17,6 +18,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "wal/log/aborted_index.h"
 #include "wal/log/epochs.h"
 #include "wal/record_batch.h"
 
@@ -56,7 +58,7 @@ struct Manifest {
   std::int64_t append_time_ms = 0;  // of the applied entry (SAFETY C11)
   std::int64_t log_start_offset = 0;
   std::int64_t end_offset = 0;
-  std::int64_t removal_horizon = -1;  // highest offset of a dropped tombstone (removal_horizon.h)
+  std::int64_t removal_horizon = -1;  // highest offset of a dropped tombstone or marker
   // Compacted before, below: of each key nothing is left but its last record below here.
   std::int64_t cleaned_to = 0;
   std::uint32_t compactions = 0;  // the number of the last one, the highest ever used
@@ -64,6 +66,7 @@ struct Manifest {
   std::vector<SegmentManifest> segments;  // ascending
   std::string replica;                    // hard state and membership, encoded by raft/
   std::string producers;                  // encoded by broker/partition
+  AbortedIndex aborted = {};
   bool operator==(const Manifest&) const = default;
 };
 

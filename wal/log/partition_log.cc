@@ -62,6 +62,10 @@ Status PartitionLog::Append(Slice batch, Index index, std::int64_t append_time_m
   return {};
 }
 
+void PartitionLog::AddAborted(const AbortedTransaction& aborted) {
+  core_->identity.aborted.Add(aborted);
+}
+
 void PartitionLog::SkipTo(std::int64_t offset) {
   LogCore& core = *core_;
   KRONIKA_CHECK(offset >= core.end_offset);
@@ -111,6 +115,12 @@ const LeaderEpochs& PartitionLog::epochs() const {
 }
 EpochEnd PartitionLog::EndOfEpoch(std::int32_t epoch) const {
   return core_->epochs.EndOf(epoch, core_->end_offset);
+}
+const AbortedIndex& PartitionLog::aborted() const {
+  return core_->identity.aborted;
+}
+std::uint32_t PartitionLog::aborted_removals() const {
+  return core_->aborted_removals;
 }
 const std::optional<Error>& PartitionLog::failure() const {
   return core_->failure;

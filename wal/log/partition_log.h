@@ -73,6 +73,8 @@ class PartitionLog {
 
   // The committed batch of entry `index`; its base offset is end_offset(). kCorruption: it is not.
   Status Append(Slice batch, Index index, std::int64_t append_time_ms);
+  // The batch appended last is the abort marker of this transaction.
+  void AddAborted(const AbortedTransaction& aborted);
   // Compaction left nothing up to `offset`; only where an install stages a compacted log.
   void SkipTo(std::int64_t offset);
   // A leader's first entry was applied: its epoch begins at end_offset().
@@ -94,6 +96,9 @@ class PartitionLog {
   std::int64_t written_offset() const;
   const LeaderEpochs& epochs() const;
   EpochEnd EndOfEpoch(std::int32_t epoch) const;
+  const AbortedIndex& aborted() const;
+  // Grows when entries leave aborted(). Batches that were read before then do not fit it any more.
+  std::uint32_t aborted_removals() const;
   const std::optional<Error>& failure() const;
   std::size_t pending_bytes() const;
   // Of all batches, those that are not in segments yet included.

@@ -12,6 +12,8 @@
 // So a log remembers the highest offset of a tombstone that it dropped. A replica may continue at
 // E only if that offset lies below E: then every deletion from E on is still there. Any other
 // replica gets the whole log.
+//
+// A dropped marker counts like a tombstone: the replica may hold its entry in the aborted index.
 #pragma once
 
 #include <cstdint>

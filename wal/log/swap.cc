@@ -72,6 +72,7 @@ bool LogCore::AllIsDeleted() const {
 // segments.
 void LogCore::TrimFront() {
   if (checkpoint || compacting || closed || close || failure || StreamsOpen()) return;
+  if (identity.aborted.KeepMarkersIn(log_start_offset, end_offset)) ++aborted_removals;
   Replaced run;
   for (std::size_t i = 0; i + 1 < segments.size(); ++i) {
     if (segments[i + 1]->base_offset() > log_start_offset) break;
