@@ -1,26 +1,30 @@
-// Produce (key 0), versions 3-11: appends record batches. Advertised from 0, see
+// Produce (key 0), versions 3-12: appends record batches. Advertised from 0, see
 // proto/kafka/produce.kmsg.
 //
 //   v5    the log start offset is told
 //   v7    zstd may be used; before, UNSUPPORTED_COMPRESSION_TYPE (which the partition says)
 //   v8    refused records and a message are told
 //   v10   NOT_LEADER_OR_FOLLOWER comes with the leader and its address (KIP-951)
+//   v11   TRANSACTION_ABORTABLE may be told; before, INVALID_TXN_STATE
+//   v12   a transactional batch adds its partition to the transaction (KIP-890); before, the
+//         coordinator only confirms that the producer did
 //
 // The batches of one request are handed to their partitions in the order in which they stand,
 // inside the call, so that appends happen in the order of arrival. acks=0 has no answer: an error
 // closes the connection. When the time of the request is over, what is not answered yet is
 // REQUEST_TIMED_OUT, though it may still be committed. A partition that stands twice in a request
-// is INVALID_REQUEST the second time. There are no transactions yet: a transactional id or batch is
-// INVALID_REQUEST.
+// is INVALID_REQUEST the second time.
 #include "proto/kafka/produce.h"
 
 #include <algorithm>
 #include <memory>
 #include <set>
 
+#include "broker/api/features.h"
 #include "broker/api/lookup.h"
 #include "broker/api/serve.h"
 #include "broker/metrics/topic_traffic.h"
+#include "broker/transaction/confirmer.h"
 #include "wal/record_batch.h"
 
 namespace kronika::broker {
@@ -31,6 +35,8 @@ using kafka::ProduceResponse;
 using Appended = ProduceResponse::Partition;
 
 constexpr std::int16_t kHintsFirstVersion = 10;
+constexpr std::int16_t kAbortableFirstVersion = 11;
+constexpr std::int16_t kAddsPartitionFirstVersion = 12;
 constexpr std::string_view kAdminClientId = "__admin_client";
 
 // What is kept of a batch while its partition has it.
@@ -40,6 +46,21 @@ struct SentBatch {
   std::int32_t records = 0;  // as its header says; true if the partition takes it
   std::size_t bytes = 0;
 };
+
+// Turns what a transaction's coordinator said into an error that producers of `version` act on.
+// They retry after NOT_ENOUGH_REPLICAS without looking for another leader.
+void TranslateForProducer(AppendResult& result, std::int16_t version) {
+  const bool is_ending =
+      result.error == KafkaError::kConcurrentTransactions && version < kAddsPartitionFirstVersion;
+  if (is_ending || result.error == KafkaError::kCoordinatorNotAvailable) {
+    result.text =
+        "the transaction could not be confirmed: " + std::string(kafka::Text(result.error));
+    result.error = KafkaError::kNotEnoughReplicas;
+  } else if (result.error == KafkaError::kTransactionAbortable) {
+    result.text = "the partition was not added to the transaction";
+    if (version < kAbortableFirstVersion) result.error = KafkaError::kInvalidTxnState;
+  }
+}
 
 // A request under way. Held by the completions of its appends, and by its timer.
 class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
@@ -60,7 +81,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
       for (std::size_t p = 0; p < data.partition_data.size(); ++p) {
         const auto& part = data.partition_data[p];
         if (named_.emplace(data.name, part.index).second || KRONIKA_PLANTED("repeats-answered")) {
-          StartAppend({t, p}, topic, part);
+          StartAppend({t, p}, topic, part, request.transactional_id);
         } else {
           Refuse({t, p}, KafkaError::kInvalidRequest);
         }
@@ -83,7 +104,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   }
 
   void StartAppend(Place place, const metadata::TopicPtr& topic,
-                   const ProduceRequest::Partition& data) {
+                   const ProduceRequest::Partition& data,
+                   std::optional<std::string_view> transactional_id) {
     if (const KafkaError error = Check(topic.get()); error != KafkaError::kNone) {
       return Refuse(place, error);
     }
@@ -100,11 +122,36 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
                          .partition = data.index,
                          .records = header ? header->record_count : 0,
                          .bytes = batch.size()};
-    replica.partition->Append(
-        {.batch = std::move(batch), .acks = acks_, .produce_version = context_.version},
-        [self = shared_from_this(), place, sent](AppendResult result) {
-          self->OnAppended(place, sent, std::move(result));
-        });
+    AppendRequest append{
+        .batch = std::move(batch), .acks = acks_, .produce_version = context_.version};
+    if (header && header->transactional()) {
+      if (auto refused = RefuseTransactional(transactional_id.has_value()))
+        return OnAppended(place, sent, std::move(*refused));
+      append.ask_coordinator = [&](ProducerAndEpoch producer, ConfirmationDone done) {
+        services_.confirmer->Confirm({.transactional_id = std::string(*transactional_id),
+                                      .producer = producer,
+                                      .topic = sent.topic,
+                                      .partition = sent.partition,
+                                      .add = context_.version >= kAddsPartitionFirstVersion},
+                                     std::move(done));
+      };
+    }
+    replica.partition->Append(std::move(append),
+                              [self = shared_from_this(), place, sent](AppendResult result) {
+                                self->OnAppended(place, sent, std::move(result));
+                              });
+  }
+
+  std::optional<AppendResult> RefuseTransactional(bool has_id) const {
+    if (!has_id) {
+      return AppendResult{.error = KafkaError::kTransactionalIdAuthorizationFailed,
+                          .text = "a transactional batch needs a transactional id in its request"};
+    }
+    // The producer got its epoch from a broker that has the feature, so this one soon has it, too.
+    if (auto missing = MissingFeature(services_, Feature::kTransactions))
+      return AppendResult{.error = KafkaError::kNotEnoughReplicas,
+                          .text = std::move(missing->text)};
+    return std::nullopt;
   }
 
   // What can be seen without the partition; the batch is the partition's to check.
@@ -124,6 +171,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
 
   void OnAppended(Place place, const SentBatch& sent, AppendResult result) {
     if (finished_) return;
+    TranslateForProducer(result, context_.version);
     Appended& out = At(place);
     out.error_code = result.error;
     out.base_offset = result.base_offset;
@@ -202,11 +250,6 @@ void Answer(const Services& services, const RequestContext& context,
   if (!IsAcks(request->acks)) {
     return reply(MakeErrorResponse(*request, KafkaError::kInvalidRequiredAcks,
                                    kafka::Text(KafkaError::kInvalidRequiredAcks)));
-  }
-  if (request->transactional_id.has_value()) {
-    if (request->acks == 0) return reply.Close("a transactional id with acks=0");
-    return reply(
-        MakeErrorResponse(*request, KafkaError::kInvalidRequest, "there are no transactions yet"));
   }
   std::make_shared<ProduceCall>(services, context, *request, std::move(reply))->Start(*request);
 }

@@ -10,6 +10,7 @@
 //   v16        NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH come with the leader and its address
 //              (KIP-951)
 //
+// read_committed ends at the last stable offset, and is told which transactions were aborted.
 // The waiting itself is in fetch_call.h. A replica id in the request changes only the right that
 // it needs: replicas do not use this API.
 #include "proto/kafka/fetch.h"

@@ -1,6 +1,6 @@
 // ListOffsets (key 2), versions 1-10: offsets by time.
 //
-//   timestamp   -1        the end
+//   timestamp   -1        the end; with read_committed the last stable offset
 //               -2        the start
 //               -3 (v7)   the record with the largest timestamp
 //               -4 (v8)   the local start, which is the start

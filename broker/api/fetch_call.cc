@@ -88,6 +88,7 @@ void FetchCall::ReadAll() {
   reading_ = 0;
   bytes_read_ = 0;
   bytes_grown_ = 0;
+  unstable_grown_ = false;
   is_parked_ = false;
   // What does not exist is told with the rest: a client that gets it at once asks again at once.
   const bool nothing_to_read = std::ranges::none_of(
@@ -154,7 +155,11 @@ void FetchCall::OnRead(Target& target, ReadResult result) {
   target.out->last_stable_offset = result.last_stable_offset;
   target.out->log_start_offset = result.log_start_offset;
   target.out->aborted_transactions.reset();
-  if (isolation_ == Isolation::kReadCommitted) target.out->aborted_transactions.emplace();
+  if (isolation_ == Isolation::kReadCommitted) {
+    auto& told = target.out->aborted_transactions.emplace();
+    for (const AbortedFrom& aborted : result.aborted)
+      told.push_back({.producer_id = aborted.producer_id, .first_offset = aborted.first_offset});
+  }
   if (in_read_on_) return;
   ++reading_;
   ReadOn();
@@ -182,7 +187,7 @@ void FetchCall::SendElsewhere(Target& target, BrokerId nearer, const PartitionSt
   target.out->error_code = KafkaError::kNone;
   target.out->preferred_read_replica = nearer.value;
   target.out->high_watermark = status.high_watermark;
-  target.out->last_stable_offset = status.high_watermark;
+  target.out->last_stable_offset = status.last_stable_offset;
   target.out->log_start_offset = status.log_start_offset;
   target.out->records = Slices{};
   must_answer_ = true;
@@ -207,6 +212,16 @@ void FetchCall::OnGrown(std::uint64_t bytes) {
   if (is_parked_ && bytes_read_ + bytes_grown_ >= bytes_min_) ReadAgainSoon();
 }
 
+void FetchCall::OnUnstableGrown(std::uint64_t bytes) {
+  if (isolation_ == Isolation::kReadUncommitted) return OnGrown(bytes);
+  unstable_grown_ = true;
+}
+
+// Only a read tells whether there is enough now.
+void FetchCall::OnStableMoved() {
+  if (isolation_ == Isolation::kReadCommitted) OnGrown(bytes_min_);
+}
+
 void FetchCall::OnChanged() {
   changed_ = true;
   if (is_parked_) ReadAgainSoon();
@@ -229,7 +244,7 @@ void FetchCall::ReadAgainSoon() {
 void FetchCall::OnTimeOver() {
   timer_ = {};
   if (finished_ || !is_parked_) return;
-  if (bytes_grown_ == 0) return Finish();
+  if (bytes_grown_ == 0 && !unstable_grown_) return Finish();
   ReadAgainSoon();
 }
 

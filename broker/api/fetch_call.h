@@ -52,6 +52,8 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
    public:
     explicit Place(FetchCall* call) : call_(call) {}
     void OnAppended(std::uint64_t bytes) override { call_->OnGrown(bytes); }
+    void OnUnstableAppended(std::uint64_t bytes) override { call_->OnUnstableGrown(bytes); }
+    void OnStableMoved() override { call_->OnStableMoved(); }
     void OnChanged() override { call_->OnChanged(); }
 
    private:
@@ -91,6 +93,8 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   void SendElsewhere(Target& target, BrokerId nearer, const PartitionStatus& status);
   void OnAllRead();
   void OnGrown(std::uint64_t bytes);
+  void OnUnstableGrown(std::uint64_t bytes);
+  void OnStableMoved();
   void OnChanged();
   void Hurry();
   void ReadAgainSoon();
@@ -120,6 +124,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   bool in_read_on_ = false;
   std::size_t bytes_read_ = 0;     // in this round
   std::uint64_t bytes_grown_ = 0;  // since this round began
+  bool unstable_grown_ = false;    // since then, behind what read_committed sees
   bool must_answer_ = false;       // this round is the last: an error, a change, or no time left
   bool changed_ = false;           // a partition said so; the next round is the last
   bool is_parked_ = false;

@@ -15,6 +15,12 @@ class FencedPartition final : public Partition {
   void Append(AppendRequest, AppendDone done) override {
     done({.error = KafkaError::kNotLeaderOrFollower, .text = "this replica is fenced"});
   }
+  void ConfirmTransaction(ProducerAndEpoch, const AskCoordinator&, AppendDone done) override {
+    done({.error = KafkaError::kNotLeaderOrFollower});
+  }
+  void AppendMarker(const TransactionMarker&, AppendDone done) override {
+    done({.error = KafkaError::kNotLeaderOrFollower});
+  }
   void Read(ReadRequest, ReadDone done) override {
     done({.error = KafkaError::kKafkaStorageError});
   }

@@ -3,6 +3,7 @@
 //
 //   Append ─▶ check ─▶ stamp ─▶ Group::Propose ─▶ unanswered ─▶ durable or committed: answered
 //                 │        └─ the journal has no room ─▶ waiting ─▶ stamp
+//                 ├─ it opens a transaction ─▶ the coordinator confirms that ─▶ stamp
 //                 └─ compression.type is another ─▶ compressed beside the loop ─▶ waiting ─▶ stamp
 //
 // On the worker's loop. Replica makes one for each term in which it serves.
@@ -34,6 +35,8 @@
 
 namespace kronika::broker {
 
+class Confirmations;
+
 // The parts of a replica that its leader works on.
 struct LedReplica {
   const PartitionEnvironment& environment;
@@ -62,13 +65,17 @@ class Leader {
   bool HasSettled() const;
 
   void Append(AppendRequest request, AppendDone done);
+  // As Partition's. The producer's first batch here may have no higher sequence than `sequence`.
+  void ConfirmTransaction(ProducerAndEpoch producer, std::int32_t sequence,
+                          const AskCoordinator& ask, AppendDone done);
+  void AppendMarker(const TransactionMarker& marker, AppendDone done);
   // As Partition's, by a leader that serves.
   void DeleteRecords(std::int64_t before, AppendDone done);
   // Answers whose batch is durable or committed.
   void Advance(const raft::NodeStatus& status);
   // What is appended is not this leader's to answer any more, for the reason `why`.
   void FailUnanswered(std::string_view why);
-  // What waits for room will not be appended by this leader.
+  // What waits for room or a confirmation will not be appended by this leader.
   void RefuseWaiting();
 
   const std::vector<BrokerId>& in_sync() const { return in_sync_; }
@@ -81,16 +88,21 @@ class Leader {
     bool is_there = false;
     Result<Slice> batch;
   };
-  // A producer's batch that was checked.
+  // A producer's batch that was checked, or a marker.
   struct Checked {
     Slice batch;
     wal::BatchHeader header;
     Acks acks = Acks::kAll;
     AppendDone done;
-    Instant until;                               // the latest moment to wait for room
-    std::shared_ptr<Recompressed> recompressed;  // null: it is ready
+    bool despite_low_disk = false;
+    std::optional<TransactionMarker> marker = std::nullopt;
+    Instant until = {};                                    // the latest moment to wait for room
+    std::shared_ptr<Recompressed> recompressed = nullptr;  // null: it is ready
   };
-  std::optional<AppendResult> Refuse(Acks acks) const;
+  std::optional<AppendResult> Refuse(Acks acks, bool despite_low_disk) const;
+  // The batch takes its place in the partition's order.
+  void Admit(Checked checked);
+  ProducerVerdict CheckProducer(const wal::BatchHeader& header) const;
   // False, and nothing has happened: there is no room now.
   bool TryAppend(Checked& checked);
   void AppendInOrder(Checked checked);
@@ -105,6 +117,16 @@ class Leader {
   void ConfirmRefusal(Checked checked);
   void AnswerDuplicate(const ProducerDuplicate& duplicate, Acks acks, AppendDone done);
 
+  // leader_transactions.cc
+  ProducerStanding StandingOf(std::int64_t producer_id) const;
+  void AppendWhenConfirmed(Checked checked, std::int16_t produce_version,
+                           const AskCoordinator& ask);
+  std::optional<AppendResult> RefuseTransactional(const Checked& checked) const;
+  // Whether an earlier batch of its producer has to open the transaction.
+  bool PassesFirstBatch(const wal::BatchHeader& header) const;
+  // It was proposed.
+  void NoteTransactional(const Checked& checked);
+
   const LedReplica replica_;
   const Term term_;
   std::int64_t appended_end_ = 0;
@@ -114,6 +136,7 @@ class Leader {
   Queue<Checked> waiting_;  // for room, or to be compressed; what comes later stays behind them
   std::size_t waiting_bytes_ = 0;
   TimerId room_timer_;
+  std::shared_ptr<Confirmations> confirmations_;  // from the first transaction on
   std::vector<BrokerId> in_sync_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

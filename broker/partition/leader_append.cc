@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "broker/partition/confirmations.h"
 #include "broker/partition/leader.h"
 #include "broker/partition/produced_batch.h"
 #include "wal/recompress.h"
@@ -32,9 +33,9 @@ constexpr std::string_view kNoRoom = "the leader's journal has no room for the b
 
 }  // namespace
 
-std::optional<AppendResult> Leader::Refuse(Acks acks) const {
+std::optional<AppendResult> Leader::Refuse(Acks acks, bool despite_low_disk) const {
   if (!Serves()) return NotLeading(replica_.group.status().lost_quorum, acks);
-  if (replica_.environment.disk && replica_.environment.disk->low()) {
+  if (replica_.environment.disk && replica_.environment.disk->low() && !despite_low_disk) {
     return Refused(KafkaError::kKafkaStorageError,
                    "less is free on the leader's disk than disk_reserve_bytes");
   }
@@ -47,18 +48,21 @@ std::optional<AppendResult> Leader::Refuse(Acks acks) const {
 }
 
 void Leader::Append(AppendRequest request, AppendDone done) {
-  if (auto refused = Refuse(request.acks)) return done(std::move(*refused));
-  auto header = CheckProducedBatch(request.batch.bytes(), request.produce_version,
-                                   replica_.settings, replica_.group.AgreedWallMs());
+  if (auto refused = Refuse(request.acks, request.despite_low_disk))
+    return done(std::move(*refused));
+  auto header = CheckProducedBatch(request, replica_.settings, replica_.group.AgreedWallMs());
   if (!header) return done(std::move(header).error());
-  Checked checked{std::move(request.batch),
-                  *header,
-                  request.acks,
-                  std::move(done),
-                  replica_.environment.loop.Now() + kWaitMax,
-                  nullptr};
+  Checked checked{std::move(request.batch), *header, request.acks, std::move(done),
+                  request.despite_low_disk};
+  if (!header->transactional() || !request.ask_coordinator) return Admit(std::move(checked));
+  AppendWhenConfirmed(std::move(checked), request.produce_version, request.ask_coordinator);
+}
+
+void Leader::Admit(Checked checked) {
+  checked.until = replica_.environment.loop.Now() + kWaitMax;
   const std::int8_t codec = replica_.settings.codec;
-  const bool as_it_is = codec < 0 || codec == static_cast<std::int8_t>(header->codec());
+  const bool as_it_is =
+      codec < 0 || checked.marker || codec == static_cast<std::int8_t>(checked.header.codec());
   return as_it_is ? AppendInOrder(std::move(checked)) : Recompress(std::move(checked));
 }
 
@@ -114,6 +118,7 @@ bool Leader::Wait(Checked checked) {
 
 void Leader::LookForRoomSoon() {
   if (waiting_.empty() || waiting_.front().recompressed) return;
+  replica_.environment.loop.Cancel(room_timer_);
   room_timer_ = replica_.environment.loop.RunAfter(kWaitLook, [this] { AppendWaiting(); });
 }
 
@@ -121,20 +126,22 @@ void Leader::AppendWaiting() {
   Loop& loop = replica_.environment.loop;
   loop.Cancel(room_timer_);
   while (!waiting_.empty()) {
-    Checked& first = waiting_.front();
-    if (first.recompressed && !first.recompressed->is_there) break;
+    if (waiting_.front().recompressed && !waiting_.front().recompressed->is_there) break;
+    // Its place stays taken. Whoever is answered may append more, which moves the queue.
+    Checked first = std::move(waiting_.front());
     auto refused = first.recompressed ? TakeRecompressed(first) : std::nullopt;
     const std::size_t bytes = first.batch.size();
-    if (!refused) refused = Refuse(first.acks);
+    if (!refused) refused = Refuse(first.acks, first.despite_low_disk);
     if (!refused && !TryAppend(first)) {
-      if (loop.Now() < first.until) break;
+      if (loop.Now() < first.until) {
+        waiting_.front() = std::move(first);
+        break;
+      }
       refused = Refused(KafkaError::kNotEnoughReplicas, kNoRoom);
     }
-    AppendDone done;
-    if (refused) done = std::move(first.done);
     waiting_.pop_front();
     waiting_bytes_ -= bytes;
-    if (refused) done(std::move(*refused));
+    if (refused) first.done(std::move(*refused));
   }
   LookForRoomSoon();
 }
@@ -144,13 +151,25 @@ void Leader::RefuseWaiting() {
   waiting_bytes_ = 0;
   for (Checked& waiting : std::exchange(waiting_, {}))
     waiting.done(NotLeading(replica_.group.status().lost_quorum, waiting.acks));
+  if (confirmations_)
+    confirmations_->RefuseWaiting(NotLeading(replica_.group.status().lost_quorum, Acks::kAll));
+}
+
+ProducerVerdict Leader::CheckProducer(const wal::BatchHeader& header) const {
+  if (header.transactional() && PassesFirstBatch(header))
+    return KafkaError::kOutOfOrderSequenceNumber;
+  return replica_.producers.Check(header, replica_.environment.producer_expiration_ms);
 }
 
 bool Leader::TryAppend(Checked& checked) {
   ProducerState& producers = replica_.producers;
   wal::BatchHeader& header = checked.header;
   Slice batch = checked.batch;
-  auto verdict = producers.Check(header, replica_.environment.producer_expiration_ms);
+  if (auto refused = header.transactional() ? RefuseTransactional(checked) : std::nullopt) {
+    checked.done(std::move(*refused));
+    return true;
+  }
+  auto verdict = CheckProducer(header);
   if (auto* duplicate = std::get_if<ProducerDuplicate>(&verdict)) {
     AnswerDuplicate(*duplicate, checked.acks, std::move(checked.done));
     return true;
@@ -178,13 +197,14 @@ bool Leader::TryAppend(Checked& checked) {
     checked.done(Refused(ToKafka(index.error().code), index.error().text));
     return true;
   }
-  producers.Append(*index, header);
+  producers.Append(*index, header, checked.marker ? checked.marker->coordinator_epoch : -1);
   appended_end_ = header.next_offset();
   if (checked.acks == Acks::kNone) {
     checked.done(std::move(success));
   } else {
     unanswered_.Add({*index, checked.acks, std::move(success), std::move(checked.done)});
   }
+  if (header.transactional()) NoteTransactional(checked);
   return true;
 }
 
@@ -198,11 +218,12 @@ void Leader::ConfirmRefusal(Checked checked) {
       return checked.done(
           Refused(KafkaError::kNotLeaderOrFollower, "leadership was not confirmed"));
     }
-    const auto verdict =
-        replica_.producers.Check(checked.header, replica_.environment.producer_expiration_ms);
+    const auto verdict = CheckProducer(checked.header);
     if (const auto* error = std::get_if<KafkaError>(&verdict)) {
-      return checked.done(
-          Refused(*error, "the producer's epoch or sequence does not follow its last batch here"));
+      return checked.done(Refused(
+          *error, *error == KafkaError::kInvalidTxnState
+                      ? "the producer has an open transaction here, and the batch is not part of it"
+                      : "the producer's epoch or sequence does not follow its last batch here"));
     }
     AppendInOrder(std::move(checked));
   });

@@ -8,6 +8,8 @@
 // 2. Read gives committed batches only, whole, the first one containing the offset asked for.
 // 3. Nothing here waits by polling: a parked fetch is woken through the partition's WaitList
 //    (wait_list.h).
+// 4. A transaction opens only on its coordinator's confirmation. Batches that wait for one keep
+//    their order, but other producers' batches and markers pass them.
 //
 // Source: SAFETY C1, C2, C3, C9; Kafka's produce, fetch and list-offsets semantics.
 #pragma once
@@ -22,6 +24,7 @@
 #include "base/ids.h"
 #include "broker/kafka_error.h"
 #include "broker/partition/active_producer.h"
+#include "broker/partition/transactional.h"
 #include "broker/partition/wait_list.h"
 
 namespace kronika::broker {
@@ -37,6 +40,13 @@ struct AppendRequest {
   Acks acks = Acks::kAll;
   // The version of the Produce request; zstd is refused below 7.
   std::int16_t produce_version = 0;
+  // The batch holds a transaction's offsets: it has a producer, but no sequence.
+  bool without_sequence = false;
+  // The batch lets a transaction end, so it is taken on a low disk as well.
+  bool despite_low_disk = false;
+  // Called inside Append, if the batch would open a transaction that is not confirmed yet. An error
+  // that it gives is the batch's. Without it such a batch is kInvalidTxnState.
+  AskCoordinator ask_coordinator = nullptr;
 };
 
 // A record that made its batch be refused.
@@ -72,6 +82,7 @@ struct ReadResult {
   std::int64_t last_stable_offset = -1;
   std::int64_t log_start_offset = -1;
   Slices records = {};
+  std::vector<AbortedFrom> aborted = {};  // with kReadCommitted: those that reach into `records`
 };
 using ReadDone = std::move_only_function<void(ReadResult)>;
 
@@ -108,6 +119,7 @@ struct PartitionStatus {
   std::int64_t log_start_offset = -1;
   std::int64_t high_watermark = -1;
   bool begins_to_lead = false;  // elected, and does not serve everything yet
+  std::int64_t last_stable_offset = -1;
 };
 
 class Partition {
@@ -124,6 +136,18 @@ class Partition {
   // Answers kNotLeaderOrFollower on a replica that does not lead. acks=0 completes when the batch
   // was taken or refused. The caller keeps the time limit.
   virtual void Append(AppendRequest request, AppendDone done) = 0;
+  // Gets the confirmation before the batch is made. `ask` is called inside this call, unless the
+  // transaction is open, confirmed or asked about. After kNone, Append takes the producer's batches
+  // until a marker ends the transaction. Errors: that of `ask`; kInvalidProducerEpoch or
+  // kInvalidTxnState (a marker came first); kNotLeaderOrFollower; kNotEnoughReplicas (try again);
+  // kPolicyViolation (the log holds too many aborted transactions).
+  virtual void ConfirmTransaction(ProducerAndEpoch producer, const AskCoordinator& ask,
+                                  AppendDone done) = 0;
+  // Done when the marker is as durable as a batch with acks=all; a low disk takes it. The caller
+  // keeps the time limit. A marker without an open transaction succeeds. Final errors:
+  // kInvalidProducerEpoch (the producer has gone on), kTransactionCoordinatorFenced (a later
+  // coordinator wrote here), kInvalidRequest (negative id or epoch). All others are worth a retry.
+  virtual void AppendMarker(const TransactionMarker& marker, AppendDone done) = 0;
   // On any replica that is readable. Does not wait for records; an offset between the high
   // watermark and the log's end is an empty read.
   virtual void Read(ReadRequest request, ReadDone done) = 0;

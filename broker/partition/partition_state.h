@@ -20,6 +20,7 @@
 
 #include "base/buffer.h"
 #include "base/ids.h"
+#include "base/result.h"
 #include "wal/record_batch.h"
 
 namespace kronika::broker {
@@ -32,6 +33,8 @@ class PartitionState {
   virtual void Load(std::string_view key, std::string_view value) = 0;
   // A committed batch, in order, each once.
   virtual void Apply(const Slice& batch, const wal::BatchHeader& header) = 0;
+  // An error: a pair or a record so far was unreadable. The replica is fenced for it.
+  virtual Status Soundness() const { return {}; }
   // An install: every batch of the new log follows.
   virtual void Clear() = 0;
   // This replica serves as the leader of that term, and everything is applied that was appended

@@ -59,18 +59,16 @@ wal::RecordRules RulesOf(const metadata::TopicSettings& settings, std::int64_t n
 }  // namespace
 
 std::expected<wal::BatchHeader, AppendResult> CheckProducedBatch(
-    Bytes batch, std::int16_t produce_version, const metadata::TopicSettings& settings,
-    std::int64_t now_ms) {
+    const AppendRequest& request, const metadata::TopicSettings& settings, std::int64_t now_ms) {
+  const Bytes batch = request.batch.bytes();
   const wal::BatchLimits limits{
       .message_bytes_max = static_cast<std::size_t>(settings.message_bytes_max),
-      .segment_bytes = static_cast<std::size_t>(settings.segment_bytes)};
+      .segment_bytes = static_cast<std::size_t>(settings.segment_bytes),
+      .sequence_required = !request.without_sequence};
   const auto verdict = wal::CheckBatch(batch, limits);
   if (verdict != wal::BatchVerdict::kOk) return Refused(ToKafka(verdict), wal::Name(verdict));
   wal::BatchHeader header = *wal::ParseBatchHeader(batch);
-  if (header.transactional()) {
-    return Refused(KafkaError::kInvalidRequest, "transactions are not supported by this version");
-  }
-  if (header.codec() == wal::Codec::kZstd && produce_version < kFirstVersionWithZstd) {
+  if (header.codec() == wal::Codec::kZstd && request.produce_version < kFirstVersionWithZstd) {
     return Refused(KafkaError::kUnsupportedCompressionType, "zstd needs Produce version 7");
   }
   if (wal::HasLinkedBlocks(batch, header)) {

@@ -16,9 +16,8 @@
 namespace kronika::broker {
 
 // The batch's header, with the largest timestamp that its records really have; or the refusal.
-// `produce_version` is the request's, `now_ms` the wall clock that most brokers agree on.
+// `now_ms` is the wall clock that most brokers agree on.
 std::expected<wal::BatchHeader, AppendResult> CheckProducedBatch(
-    Bytes batch, std::int16_t produce_version, const metadata::TopicSettings& settings,
-    std::int64_t now_ms);
+    const AppendRequest& request, const metadata::TopicSettings& settings, std::int64_t now_ms);
 
 }  // namespace kronika::broker

@@ -28,48 +28,92 @@ ProducerState::Batch ProducerState::ToBatch(const wal::BatchHeader& header) {
   return {header.base_sequence, header.last_sequence(), header.base_offset, header.max_timestamp};
 }
 
-ProducerVerdict ProducerState::Check(const wal::BatchHeader& batch,
-                                     std::int64_t expiration_ms) const {
-  if (!batch.has_producer_id()) return {};
-  const Batch wanted = ToBatch(batch);
-  const auto same = [&](const Batch& other) {
+KafkaError ProducerStanding::Check(const TransactionMarker& marker) const {
+  const bool next_has_begun =
+      in_transaction && !marker.Ends(epoch) && !KRONIKA_PLANTED("marker-ends-its-own-epoch");
+  if (marker.producer_epoch < epoch || next_has_begun) return KafkaError::kInvalidProducerEpoch;
+  if (marker.coordinator_epoch < coordinator_epoch)
+    return KafkaError::kTransactionCoordinatorFenced;
+  return KafkaError::kNone;
+}
+
+ProducerState::History ProducerState::HistoryOf(std::int64_t producer_id,
+                                                std::int64_t expiration_ms) const {
+  History out;
+  const auto known = applied_.find(producer_id);
+  if (known != applied_.end() && IsKnown(known->second, expiration_ms))
+    out.applied = &known->second;
+  const auto in_flight = appended_.find(producer_id);
+  if (in_flight != appended_.end()) out.appended = &in_flight->second;
+  return out;
+}
+
+ProducerStanding ProducerState::History::Standing() const {
+  ProducerStanding out;
+  if (applied) {
+    out.epoch = applied->epoch;
+    if (!applied->batches.empty()) out.last_sequence = applied->batches.back().last_sequence;
+    out.coordinator_epoch = applied->coordinator_epoch;
+    out.in_transaction = applied->in_transaction();
+  }
+  if (!appended) return out;
+  for (const Appended& next : *appended) {
+    if (next.epoch != out.epoch || next.batch.last_sequence != wal::kNoSequence)
+      out.last_sequence = next.batch.last_sequence;
+    out.epoch = next.epoch;
+    out.coordinator_epoch = std::max(out.coordinator_epoch, next.coordinator_epoch);
+    out.in_transaction = next.in_transaction;
+  }
+  return out;
+}
+
+std::optional<ProducerDuplicate> ProducerState::History::FindDuplicate(
+    const wal::BatchHeader& batch) const {
+  if (batch.base_sequence == wal::kNoSequence) return std::nullopt;
+  const auto same = [wanted = ToBatch(batch)](const Batch& other) {
     return other.first_sequence == wanted.first_sequence &&
            other.last_sequence == wanted.last_sequence;
   };
-  std::int16_t epoch = -1;
-  std::optional<std::int32_t> last;
-  if (auto known = applied_.find(batch.producer_id);
-      known != applied_.end() && IsKnown(known->second, expiration_ms)) {
-    const Producer& producer = known->second;
-    epoch = producer.epoch;
-    if (!producer.batches.empty()) last = producer.batches.back().last_sequence;
-    const auto first = std::ranges::find_if(producer.batches, same);
-    if (first != producer.batches.end() && epoch == batch.producer_epoch &&
-        !KRONIKA_PLANTED("duplicate-appended-twice")) {
+  if (applied && applied->epoch == batch.producer_epoch) {
+    const auto first = std::ranges::find_if(applied->batches, same);
+    if (first != applied->batches.end() && !KRONIKA_PLANTED("duplicate-appended-twice"))
       return ProducerDuplicate{first->base_offset, first->timestamp, std::nullopt};
-    }
   }
-  if (auto in_flight = appended_.find(batch.producer_id); in_flight != appended_.end()) {
-    for (const Appended& appended : in_flight->second) {
-      if (appended.epoch == batch.producer_epoch && same(appended.batch)) {
-        return ProducerDuplicate{appended.batch.base_offset, appended.batch.timestamp,
-                                 appended.index};
-      }
-    }
-    epoch = in_flight->second.back().epoch;
-    last = in_flight->second.back().batch.last_sequence;
+  if (!appended) return std::nullopt;
+  for (const Appended& first : *appended) {
+    if (first.epoch == batch.producer_epoch && same(first.batch))
+      return ProducerDuplicate{first.batch.base_offset, first.batch.timestamp, first.index};
   }
-  if (batch.producer_epoch < epoch) return KafkaError::kInvalidProducerEpoch;
-  if (!last) return {};
-  const bool in_order = batch.producer_epoch > epoch ? wanted.first_sequence == 0
-                                                     : Follows(wanted.first_sequence, *last);
+  return std::nullopt;
+}
+
+ProducerStanding ProducerState::StandingOf(std::int64_t producer_id,
+                                           std::int64_t expiration_ms) const {
+  return HistoryOf(producer_id, expiration_ms).Standing();
+}
+
+ProducerVerdict ProducerState::Check(const wal::BatchHeader& batch,
+                                     std::int64_t expiration_ms) const {
+  if (!batch.has_producer_id()) return {};
+  const History history = HistoryOf(batch.producer_id, expiration_ms);
+  if (const auto duplicate = history.FindDuplicate(batch)) return *duplicate;
+  const ProducerStanding standing = history.Standing();
+  if (batch.producer_epoch < standing.epoch) return KafkaError::kInvalidProducerEpoch;
+  if (!standing.known() || batch.base_sequence == wal::kNoSequence) return {};
+  const bool in_order = batch.producer_epoch > standing.epoch
+                            ? batch.base_sequence == 0
+                            : Follows(batch.base_sequence, standing.last_sequence);
   if (!in_order) return KafkaError::kOutOfOrderSequenceNumber;
+  if (standing.in_transaction && !batch.transactional()) return KafkaError::kInvalidTxnState;
   return {};
 }
 
-void ProducerState::Append(Index index, const wal::BatchHeader& batch) {
+void ProducerState::Append(Index index, const wal::BatchHeader& batch,
+                           std::int32_t coordinator_epoch) {
   if (!batch.has_producer_id()) return;
-  appended_[batch.producer_id].push_back({index, batch.producer_epoch, ToBatch(batch)});
+  const bool in_transaction = batch.transactional() && !batch.control();
+  appended_[batch.producer_id].push_back(
+      {index, batch.producer_epoch, in_transaction, coordinator_epoch, ToBatch(batch)});
 }
 
 void ProducerState::DropAppended() {
@@ -81,7 +125,7 @@ void ProducerState::Record(Producer& producer, const wal::BatchHeader& header) {
     producer.epoch = header.producer_epoch;
     producer.batches.clear();
   }
-  if (header.base_sequence == wal::kNoSequence) return;  // a marker
+  if (header.base_sequence == wal::kNoSequence) return;
   // The leader had forgotten the producer: what came before answers no retry any more.
   const bool follows = producer.batches.empty() ||
                        Follows(header.base_sequence, producer.batches.back().last_sequence);
@@ -90,9 +134,8 @@ void ProducerState::Record(Producer& producer, const wal::BatchHeader& header) {
   if (producer.batches.size() > kBatchesKept) producer.batches.erase(producer.batches.begin());
 }
 
-void ProducerState::Apply(Index index, const wal::BatchHeader& batch, std::int64_t append_time_ms) {
-  now_ms_ = std::max(now_ms_, append_time_ms);
-  if (!batch.has_producer_id()) return;
+ProducerState::Producer& ProducerState::ApplyToProducer(Index index, const wal::BatchHeader& batch,
+                                                        std::int64_t append_time_ms) {
   if (auto in_flight = appended_.find(batch.producer_id); in_flight != appended_.end()) {
     auto& queue = in_flight->second;
     while (!queue.empty() && queue.front().index <= index) queue.pop_front();
@@ -101,16 +144,55 @@ void ProducerState::Apply(Index index, const wal::BatchHeader& batch, std::int64
   Producer& producer = applied_[batch.producer_id];
   producer.last_append_time_ms = append_time_ms;
   Record(producer, batch);
-  if (applied_.size() > options_.producers_max) Shrink();
+  return producer;
+}
+
+void ProducerState::Apply(Index index, const wal::BatchHeader& batch, std::int64_t append_time_ms) {
+  now_ms_ = std::max(now_ms_, append_time_ms);
+  if (!batch.has_producer_id()) return;
+  Producer& producer = ApplyToProducer(index, batch, append_time_ms);
+  if (batch.transactional() && !producer.in_transaction()) {
+    producer.transaction_first_offset = batch.base_offset;
+    open_.push_back(batch.base_offset);
+  }
+  Shrink();
+}
+
+std::optional<std::int64_t> ProducerState::ApplyMarker(Index index, const wal::BatchHeader& marker,
+                                                       std::int32_t coordinator_epoch,
+                                                       std::int64_t append_time_ms) {
+  now_ms_ = std::max(now_ms_, append_time_ms);
+  Producer& producer = ApplyToProducer(index, marker, append_time_ms);
+  producer.coordinator_epoch = coordinator_epoch;
+  std::optional<std::int64_t> first_offset;
+  if (producer.in_transaction()) first_offset = producer.transaction_first_offset;
+  EndTransaction(producer);
+  Shrink();
+  return first_offset;
+}
+
+void ProducerState::EndTransaction(Producer& producer) {
+  if (!producer.in_transaction()) return;
+  open_.erase(std::ranges::find(open_, std::exchange(producer.transaction_first_offset, -1)));
 }
 
 void ProducerState::Shrink() {
+  // The bug also makes the table small enough for a simulation to fill it.
+  const bool forgets_open = KRONIKA_PLANTED("open-transaction-forgotten");
+  const std::size_t limit = std::min(options_.producers_max, forgets_open ? 64 : SIZE_MAX);
+  if (applied_.size() <= limit) return;
   std::vector<std::pair<std::int64_t, std::int64_t>> by_age;
-  for (const auto& [id, producer] : applied_) by_age.emplace_back(producer.last_append_time_ms, id);
+  for (const auto& [id, producer] : applied_) {
+    if (!producer.in_transaction() || forgets_open)
+      by_age.emplace_back(producer.last_append_time_ms, id);
+  }
   std::ranges::sort(by_age);
   // An eighth at once, so that the sort is rare.
-  const std::size_t drop = applied_.size() - options_.producers_max + options_.producers_max / 8;
-  for (std::size_t i = 0; i < drop && i + 1 < by_age.size(); ++i) applied_.erase(by_age[i].second);
+  const std::size_t drop = applied_.size() - limit + limit / 8;
+  for (std::size_t i = 0; i < drop && i + 1 < by_age.size(); ++i) {
+    if (forgets_open) EndTransaction(applied_.at(by_age[i].second));
+    applied_.erase(by_age[i].second);
+  }
 }
 
 std::string ProducerState::Encode() const {
@@ -166,8 +248,10 @@ Result<ProducerState> ProducerState::Decode(std::string_view bytes, ProducerStat
     if (!in.ok()) return corrupt("cut off");
     if (!out.applied_.empty() && id <= out.applied_.rbegin()->first)
       return corrupt("ids are not ascending");
+    if (producer.in_transaction()) out.open_.push_back(producer.transaction_first_offset);
     out.applied_.emplace(id, std::move(producer));
   }
+  std::ranges::sort(out.open_);
   if (in.left() != 0) return corrupt("bytes behind the last producer");
   return out;
 }
@@ -190,9 +274,11 @@ std::vector<ActiveProducer> ProducerState::Active(std::int64_t expiration_ms) co
     known.epoch = producer.epoch;
     known.coordinator_epoch = producer.coordinator_epoch;
     known.transaction_first_offset = producer.transaction_first_offset;
+    known.last_timestamp_ms = producer.last_append_time_ms;
     if (producer.batches.empty()) continue;
     known.last_sequence = producer.batches.back().last_sequence;
-    known.last_timestamp_ms = producer.batches.back().timestamp;
+    const bool marker_is_last = producer.coordinator_epoch >= 0 && !producer.in_transaction();
+    if (!marker_is_last) known.last_timestamp_ms = producer.batches.back().timestamp;
   }
   return out;
 }
@@ -204,6 +290,8 @@ std::string ProducerState::Describe() const {
     for (const Batch& batch : producer.batches) {
       out += fmt::format(" {}-{}@{}", batch.first_sequence, batch.last_sequence, batch.base_offset);
     }
+    if (producer.in_transaction())
+      out += fmt::format(", in a transaction from {}", producer.transaction_first_offset);
     out += '\n';
   }
   for (const auto& [id, queue] : appended_) {

@@ -12,6 +12,8 @@
 //    checks its next one: any sequence is accepted then, as Kafka does. That is the leader's own
 //    decision (brokers may be configured differently); the log tells it to the others, by a batch
 //    that does not follow the last one. The oldest beyond `producers_max` are forgotten by all.
+// 5. A producer with an open transaction is forgotten in neither way.
+// 6. Markers and a transaction's offsets have no sequence, and are nobody's duplicates.
 //
 // Source: Kafka's idempotent producer (KIP-98, KIP-360), its ProducerStateManager as described
 // there.
@@ -29,6 +31,7 @@
 #include "base/result.h"
 #include "broker/kafka_error.h"
 #include "broker/partition/active_producer.h"
+#include "broker/partition/transactional.h"
 #include "wal/record_batch.h"
 
 namespace kronika::broker {
@@ -47,8 +50,21 @@ struct ProducerDuplicate {
 };
 
 // Nothing: append it. kInvalidProducerEpoch: an older epoch; kOutOfOrderSequenceNumber: a gap, or a
-// new epoch that does not begin at 0.
+// new epoch that does not begin at 0; kInvalidTxnState: a batch outside of the open transaction.
 using ProducerVerdict = std::variant<std::monostate, ProducerDuplicate, KafkaError>;
+
+// One producer behind everything that is applied or appended.
+struct ProducerStanding {
+  std::int16_t epoch = -1;
+  std::int32_t last_sequence = wal::kNoSequence;  // in that epoch
+  std::int32_t coordinator_epoch = -1;            // of its last marker
+  bool in_transaction = false;
+
+  bool known() const { return epoch >= 0; }
+  bool HasOpen(std::int16_t of_epoch) const { return in_transaction && epoch == of_epoch; }
+  // kNone: append it; else kInvalidProducerEpoch or kTransactionCoordinatorFenced.
+  KafkaError Check(const TransactionMarker& marker) const;
+};
 
 class ProducerState {
  public:
@@ -57,13 +73,26 @@ class ProducerState {
   // Against the applied state and the overlay; a producer that was silent for longer than
   // `expiration_ms` of log time is unknown. Batches without a producer id are always accepted.
   ProducerVerdict Check(const wal::BatchHeader& batch, std::int64_t expiration_ms) const;
-  // The batch (its base offset stamped) was taken into the log as entry `index`.
-  void Append(Index index, const wal::BatchHeader& batch);
+  ProducerStanding StandingOf(std::int64_t producer_id, std::int64_t expiration_ms) const;
+  // The batch (its base offset stamped) was taken into the log as entry `index`. Only a marker has a
+  // `coordinator_epoch`.
+  void Append(Index index, const wal::BatchHeader& batch, std::int32_t coordinator_epoch = -1);
   // This replica leads no more, or begins to: what was only appended counts for nothing.
   void DropAppended();
 
   // Entry `index` holds this committed batch.
   void Apply(Index index, const wal::BatchHeader& batch, std::int64_t append_time_ms);
+  // The same for a marker. Gives the first offset of the transaction that it ends, if one was open.
+  std::optional<std::int64_t> ApplyMarker(Index index, const wal::BatchHeader& marker,
+                                          std::int32_t coordinator_epoch,
+                                          std::int64_t append_time_ms);
+
+  // Where the oldest open transaction begins.
+  std::optional<std::int64_t> first_unstable_offset() const {
+    return open_.empty() ? std::nullopt : std::optional(open_.front());
+  }
+  // Open transactions leave half of the table to producers that can be forgotten.
+  bool HasRoomForTransaction() const { return open_.size() < options_.producers_max / 2; }
 
   // The applied state; equal on replicas that applied the same entries.
   std::string Encode() const;
@@ -87,20 +116,33 @@ class ProducerState {
   struct Producer {
     std::int16_t epoch = -1;
     std::int64_t last_append_time_ms = 0;
-    std::int64_t transaction_first_offset =
-        -1;  // of an open transaction; none until transactions exist
+    std::int64_t transaction_first_offset = -1;  // of an open transaction
     std::int32_t coordinator_epoch = -1;
     std::vector<Batch> batches;  // the last kBatchesKept, ascending
+    bool in_transaction() const { return transaction_first_offset >= 0; }
   };
   struct Appended {
     Index index;
     std::int16_t epoch = -1;
+    bool in_transaction = false;  // behind this batch
+    std::int32_t coordinator_epoch = -1;
     Batch batch;
   };
-  // Not silent for longer than that.
+  // What is known of one producer; either may be null.
+  struct History {
+    const Producer* applied = nullptr;
+    const Queue<Appended>* appended = nullptr;
+    ProducerStanding Standing() const;
+    std::optional<ProducerDuplicate> FindDuplicate(const wal::BatchHeader& batch) const;
+  };
+  History HistoryOf(std::int64_t producer_id, std::int64_t expiration_ms) const;
   bool IsKnown(const Producer& producer, std::int64_t expiration_ms) const {
-    return now_ms_ - producer.last_append_time_ms <= expiration_ms;
+    return now_ms_ - producer.last_append_time_ms <= expiration_ms || producer.in_transaction();
   }
+  // What batches and markers have in common.
+  Producer& ApplyToProducer(Index index, const wal::BatchHeader& batch,
+                            std::int64_t append_time_ms);
+  void EndTransaction(Producer& producer);
   static Batch ToBatch(const wal::BatchHeader& header);
   static void Record(Producer& producer, const wal::BatchHeader& header);
   void Shrink();
@@ -109,6 +151,7 @@ class ProducerState {
   std::int64_t now_ms_ = 0;  // the largest append time applied
   std::map<std::int64_t, Producer> applied_;
   std::map<std::int64_t, Queue<Appended>> appended_;
+  std::vector<std::int64_t> open_;  // the first offsets of applied open transactions, ascending
 };
 
 }  // namespace kronika::broker

@@ -1,6 +1,6 @@
 // The replica as a state machine: what it applies, says of itself and makes durable. Opening its
 // log is in replica_open.cc, reading in replica_read.cc, installs in replica_install.cc, deleting
-// in replica_log_start.cc.
+// in replica_log_start.cc, transactions in replica_transactions.cc.
 #include "broker/partition/replica.h"
 
 #include <fmt/format.h>
@@ -27,18 +27,7 @@ Replica::Replica(PartitionEnvironment environment, wal::Manifest manifest,
     : environment_(environment),
       manifest_(std::move(manifest)),
       settings_(settings),
-      staged_(std::make_shared<StagedInstalls>(environment_.kv, manifest_.group)) {
-  if (manifest_.producers.empty() || KRONIKA_PLANTED("producers-not-kept")) return;
-  auto producers = ProducerState::Decode(manifest_.producers);
-  if (producers) {
-    producers_ = std::move(*producers);
-  } else {
-    // The manifest's checksum was right, so this is a bug of ours or a foreign version; records are
-    // safe either way.
-    environment_.log.Error("group {}: producer state is unreadable and starts empty: {}",
-                           manifest_.group.value, producers.error().Describe());
-  }
-}
+      staged_(std::make_shared<StagedInstalls>(environment_.kv, manifest_.group)) {}
 
 Replica::~Replica() {
   Close();
@@ -93,6 +82,7 @@ PartitionStatus Replica::Status() const {
   if (group_) out.leader_epoch = static_cast<std::int32_t>(group_->status().leader_epoch.value);
   out.log_start_offset = log_ ? log_->log_start_offset() : manifest_.log_start_offset;
   out.high_watermark = high_watermark();
+  out.last_stable_offset = last_stable_offset();
   out.begins_to_lead =
       group_ && group_->status().role == raft::Role::kLeader && (!out.leads || StateIsBehind());
   return out;
@@ -121,20 +111,33 @@ void Replica::ApplyBatch(const raft::Entry& entry) {
     return FenceDamaged(entry, {ErrorCode::kCorruption, "its batch has another leader epoch"});
   const kronika::Status appended = log_->Append(entry.payload, entry.index, entry.append_time_ms);
   if (!appended) return FenceDamaged(entry, appended.error());
+  if (header->control()) return ApplyMarker(entry, *header);
   producers_.Apply(entry.index, *header, entry.append_time_ms);
-  if (kept_state_) kept_state_->Apply(entry.payload, *header);
-  waiters_.NotifyAppended(entry.payload.size());
+  TellApplied(entry.payload, *header);
+}
+
+void Replica::TellApplied(const Slice& batch, const wal::BatchHeader& header) {
+  if (kept_state_) kept_state_->Apply(batch, header);
+  if (kept_state_ && !CheckState()) return;
+  if (producers_.first_unstable_offset()) return waiters_.NotifyUnstableAppended(batch.size());
+  waiters_.NotifyAppended(batch.size());
 }
 
 // The leader checked the batch and a majority committed it; these are other bytes. Going on would
 // make another log of this replica, and ending the process would end it at every start.
 void Replica::FenceDamaged(const raft::Entry& damaged, const Error& why) {
+  FenceUnreadable(
+      {ErrorCode::kCorruption, fmt::format("committed entry {} is not what its leader checked: {}",
+                                           damaged.index.value, why.Describe())});
+}
+
+void Replica::FenceUnreadable(const Error& why) {
   state_ = ReplicaState::kDamaged;
   if (leader_) leader_->FailUnanswered("this replica is damaged");
   TellState();
-  FenceIfCorrupt(
-      {ErrorCode::kCorruption, fmt::format("committed entry {} is not what its leader checked: {}",
-                                           damaged.index.value, why.Describe())});
+  Error damage = why;
+  damage.code = ErrorCode::kCorruption;  // also where it is of an unknown version
+  FenceIfCorrupt(damage);
 }
 
 void Replica::Append(AppendRequest request, AppendDone done) {

@@ -6,7 +6,7 @@
 //
 // On the worker's loop.
 // 1. What is applied depends on the entries alone: every replica has the same log, and the same
-//    knowledge of producers.
+//    knowledge of producers and transactions.
 // 2. The log may open later than the group: until then committed entries wait in order, and the
 //    replica does not serve (replica_state.h).
 // 3. Damage of this replica's own data fences it, and no other (SAFETY A11).
@@ -87,6 +87,9 @@ class Replica final : public Partition, public raft::StateMachine {
   }
   std::vector<BrokerId> LevelReplicas() const override;
   void Append(AppendRequest request, AppendDone done) override;
+  void ConfirmTransaction(ProducerAndEpoch producer, const AskCoordinator& ask,
+                          AppendDone done) override;
+  void AppendMarker(const TransactionMarker& marker, AppendDone done) override;
   void Read(ReadRequest request, ReadDone done) override;
   void FindOffset(OffsetQuery query, OffsetDone done) override;
   void DeleteRecords(std::int64_t before, AppendDone done) override;
@@ -106,11 +109,14 @@ class Replica final : public Partition, public raft::StateMachine {
   const std::string& directory() const { return manifest_.directory; }
   const std::shared_ptr<StagedInstalls>& staged() const { return staged_; }
   std::int64_t high_watermark() const;
+  // Every transaction that began below it has ended.
+  std::int64_t last_stable_offset() const;
 
  private:
   // replica_open.cc
   void SwapAndOpen();
-  void MakeLog();
+  // With the producers of the manifest. False: they are unreadable, and the replica is fenced.
+  bool MakeLog();
   // `done` runs when entries are applied to the log whose segments were installed.
   void OpenInstalled(Done<void> done);
   void ReadStateAgain(std::int64_t offset, Done<void> done);
@@ -121,18 +127,30 @@ class Replica final : public Partition, public raft::StateMachine {
   bool StateIsBehind() const;
 
   // replica_read.cc
+  void ReadSegments(const ReadRequest& request, const wal::ReadLimits& limits, ReadDone done);
+  ReadResult EmptyRead(KafkaError error) const;
+  ReadResult ResultOf(const ReadRequest& request, wal::BatchRange range) const;
+  std::int64_t ReadableEnd(Isolation isolation) const;
   void RefuseOffset(bool beyond_end, ReadResult out, ReadDone done);
   std::int32_t EpochOf(std::int64_t offset) const;
   void FindConfirmedOffset(OffsetQuery query, OffsetAnswer answer, OffsetDone done);
+
+  // replica_transactions.cc
+  void ApplyMarker(const raft::Entry& entry, const wal::BatchHeader& header);
+  std::vector<AbortedFrom> AbortedIn(std::int64_t from, std::int64_t to) const;
 
   // replica_compact.cc
   void MakeManifestDurable(int tries, Done<void> done);
   void NoteReplaced();
 
   void ApplyBatch(const raft::Entry& entry);
+  void TellApplied(const Slice& batch, const wal::BatchHeader& header);
   void ApplyControl(const raft::Entry& entry);
   void FreeWhatIsDeleted();
   void FenceDamaged(const raft::Entry& damaged, const Error& why);
+  void FenceUnreadable(const Error& why);
+  // False: the kept state is unreadable, and the replica is fenced.
+  bool CheckState();
   void PublishLeadership();
   bool leads() const { return leader_ && leader_->Serves(); }
   // As of the last news of the group's status.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/planted.h"
 #include "broker/partition/replica.h"
 
 namespace kronika::broker {
@@ -15,10 +16,13 @@ constexpr int kTriesMax = 500;
 }  // namespace
 
 std::optional<wal::CleaningPlan> Replica::PlanCompaction() const {
-  if (!settings_.compacts || !log_ || log_->failure() || log_->compacting()) return std::nullopt;
-  return log_->PlanCompaction(
-      {settings_.dirty_ratio_min, settings_.compaction_lag_min_ms, settings_.compaction_lag_max_ms},
-      environment_.loop.WallNowMs());
+  if (!settings_.compacts || state_ != ReplicaState::kOpen || log_->failure() || log_->compacting())
+    return std::nullopt;
+  const std::int64_t stable =
+      KRONIKA_PLANTED("compaction-passes-stable-offset") ? high_watermark() : last_stable_offset();
+  return log_->PlanCompaction({settings_.dirty_ratio_min, settings_.compaction_lag_min_ms,
+                               settings_.compaction_lag_max_ms, stable},
+                              environment_.loop.WallNowMs());
 }
 
 void Replica::Compact(const CompactionBudget& budget, wal::CleaningPlan plan,

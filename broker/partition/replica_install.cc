@@ -136,8 +136,6 @@ void Replica::AdoptInstall(raft::LogStart start, std::string record, Done<void> 
           staged_->ForgetAll(batch);
           environment_.kv.Apply(std::move(batch), Durability::kSynced, [](kronika::Status) {});
         }
-        if (auto producers = ProducerState::Decode(manifest_.producers))
-          producers_ = std::move(*producers);
         waiters_.NotifyChanged();
         return OpenInstalled(std::move(done));
       }

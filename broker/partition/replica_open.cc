@@ -30,8 +30,7 @@ std::vector<std::string> Replica::StateKeys() const {
 
 void Replica::OpenLog() {
   if (state_ == ReplicaState::kWaitsToSwap) return SwapAndOpen();
-  MakeLog();
-  BeginToApply();
+  if (MakeLog()) BeginToApply();
 }
 
 void Replica::SwapAndOpen() {
@@ -47,15 +46,25 @@ void Replica::SwapAndOpen() {
       });
 }
 
-void Replica::MakeLog() {
+bool Replica::MakeLog() {
+  const bool none = manifest_.producers.empty() || KRONIKA_PLANTED("producers-not-kept");
+  auto producers = none ? ProducerState() : ProducerState::Decode(manifest_.producers);
+  if (!producers) {
+    // Without them, records of open transactions would be read as committed.
+    FenceUnreadable(producers.error());
+    return false;
+  }
+  producers_ = std::move(*producers);
   log_ = std::make_unique<wal::PartitionLog>(
       wal::LogEnvironment{environment_.loop, environment_.files, environment_.open_files,
                           environment_.tail_cache},
       log_options(), manifest_);
+  manifest_.aborted = {};  // the log has them now
+  return true;
 }
 
 void Replica::OpenInstalled(Done<void> done) {
-  MakeLog();
+  if (!MakeLog()) return done({});  // an error would stop the whole broker
   if (!kept_state_ || KRONIKA_PLANTED("install-keeps-old-state")) {
     BeginToApply();
     return done({});
@@ -97,7 +106,14 @@ void Replica::ApplyToState(const Slice& batches) {
   }
 }
 
+bool Replica::CheckState() {
+  const kronika::Status sound = kept_state_->Soundness();
+  if (!sound) FenceUnreadable(sound.error());
+  return sound.has_value();
+}
+
 void Replica::BeginToApply() {
+  if (kept_state_ && !CheckState()) return;
   state_ = ReplicaState::kOpen;
   for (const auto& entry : std::exchange(committed_not_open_, {})) Apply(entry);
   if (group_) OnAdvance(group_->status());

@@ -7,45 +7,65 @@
 
 namespace kronika::broker {
 
+std::int64_t Replica::ReadableEnd(Isolation isolation) const {
+  return isolation == Isolation::kReadCommitted ? last_stable_offset() : high_watermark();
+}
+
+ReadResult Replica::EmptyRead(KafkaError error) const {
+  return {.error = error,
+          .high_watermark = high_watermark(),
+          .last_stable_offset = last_stable_offset(),
+          .log_start_offset = log_ ? log_->log_start_offset() : -1};
+}
+
+ReadResult Replica::ResultOf(const ReadRequest& request, wal::BatchRange range) const {
+  ReadResult out = EmptyRead(KafkaError::kNone);
+  if (request.isolation == Isolation::kReadCommitted && range.bytes > 0 && log_)
+    out.aborted = AbortedIn(request.offset, range.next_offset);
+  out.records = std::move(range.batches);
+  return out;
+}
+
 void Replica::Read(ReadRequest request, ReadDone done) {
-  ReadResult out{.high_watermark = high_watermark(), .last_stable_offset = high_watermark()};
-  if (!log_) {
-    out.error = KafkaError::kNotLeaderOrFollower;
-    return done(std::move(out));
-  }
-  out.log_start_offset = log_->log_start_offset();
+  if (!log_) return done(EmptyRead(KafkaError::kNotLeaderOrFollower));
   const std::int64_t end =
-      leads() ? std::max(leader_->appended_end(), out.high_watermark) : out.high_watermark;
-  if (request.offset < out.log_start_offset || request.offset > end) {
-    return RefuseOffset(request.offset > end, std::move(out), std::move(done));
-  }
-  if (request.offset >= out.high_watermark) return done(std::move(out));
+      leads() ? std::max(leader_->appended_end(), high_watermark()) : high_watermark();
+  if (request.offset < log_->log_start_offset() || request.offset > end)
+    return RefuseOffset(request.offset > end, EmptyRead(KafkaError::kOffsetOutOfRange),
+                        std::move(done));
+  if (request.offset >= ReadableEnd(request.isolation)) return done(EmptyRead(KafkaError::kNone));
   wal::ReadLimits limits{.bytes_max = request.bytes_max, .at_least_one = request.first_batch_whole};
+  if (request.isolation == Isolation::kReadCommitted) limits.offset_max = last_stable_offset();
   wal::BatchRange range{.next_offset = request.offset};
   log_->ReadFromMemory(limits, range);
-  if (range.bytes > 0) {
-    out.records = std::move(range.batches);
-    return done(std::move(out));
-  }
-  log_->Read(request.offset, limits,
-             [this, alive = std::weak_ptr(alive_), out = std::move(out),
-              done = std::move(done)](Result<wal::BatchRange> read) mutable {
-               // Without a log an install takes its place, and what is told of its end is older.
-               const bool open = alive.lock() && (log_ || KRONIKA_PLANTED("reads-during-a-swap"));
-               if (!open) {
-                 out.error = KafkaError::kNotLeaderOrFollower;
-               } else if (!read) {
-                 FenceIfCorrupt(read.error());
-                 out.error = read.error().code == ErrorCode::kInvalidArgument
-                                 ? KafkaError::kOffsetOutOfRange
-                                 : KafkaError::kKafkaStorageError;
-               } else {
-                 out.records = std::move(read->batches);
-                 // It may have moved meanwhile, and nothing is shown beyond what is told.
-                 out.high_watermark = out.last_stable_offset = high_watermark();
-               }
-               done(std::move(out));
-             });
+  if (range.bytes > 0) return done(ResultOf(request, std::move(range)));
+  ReadSegments(request, limits, std::move(done));
+}
+
+void Replica::ReadSegments(const ReadRequest& request, const wal::ReadLimits& limits,
+                           ReadDone done) {
+  auto on_read = [this, alive = std::weak_ptr(alive_), request, start = log_->log_start_offset(),
+                  removals = log_->aborted_removals(),
+                  done = std::move(done)](Result<wal::BatchRange> read) mutable {
+    // Without a log an install takes its place, and what is told of its end is older.
+    const bool open = alive.lock() && (log_ || KRONIKA_PLANTED("reads-during-a-swap"));
+    if (!open) return done({.error = KafkaError::kNotLeaderOrFollower});
+    if (!read) {
+      FenceIfCorrupt(read.error());
+      const bool deleted = read.error().code == ErrorCode::kInvalidArgument;
+      return done(
+          EmptyRead(deleted ? KafkaError::kOffsetOutOfRange : KafkaError::kKafkaStorageError));
+    }
+    // Retention or compaction took aborted transactions away whose batches may be among these.
+    const bool index_is_newer = request.isolation == Isolation::kReadCommitted && log_ &&
+                                log_->aborted_removals() != removals;
+    if (index_is_newer && !KRONIKA_PLANTED("aborted-list-newer-than-records"))
+      return Read(request, std::move(done));
+    ReadResult out = ResultOf(request, std::move(*read));
+    out.log_start_offset = start;  // no record of an answer lies below its log start
+    done(std::move(out));
+  };
+  log_->Read(request.offset, limits, std::move(on_read));
 }
 
 std::vector<BrokerId> Replica::LevelReplicas() const {
@@ -59,7 +79,6 @@ std::vector<BrokerId> Replica::LevelReplicas() const {
 // has to confirm it before it says that an offset lies beyond the end (SAFETY C1). Whoever
 // does not lead hears of what is committed a moment later, and after a restart only from a leader.
 void Replica::RefuseOffset(bool beyond_end, ReadResult out, ReadDone done) {
-  out.error = KafkaError::kOffsetOutOfRange;
   if (!beyond_end || KRONIKA_PLANTED("out-of-range-without-quorum")) return done(std::move(out));
   if (!leads()) {
     out.error = KafkaError::kOffsetNotAvailable;
@@ -103,46 +122,39 @@ std::int32_t Replica::EpochOf(std::int64_t offset) const {
 }
 
 void Replica::FindConfirmedOffset(OffsetQuery query, OffsetAnswer answer, OffsetDone done) {
-  const auto alive = std::weak_ptr(alive_);
+  // As in Kafka, a record that the client may not read yet is no answer to a search by time.
+  const std::int64_t end =
+      query.isolation == Isolation::kReadCommitted ? last_stable_offset() : INT64_MAX;
+  const auto tell_found = [&] {
+    return [this, alive = std::weak_ptr(alive_), answer, end,
+            done = std::move(done)](Result<std::optional<wal::OffsetAndTimestamp>> found) mutable {
+      if (!found) {
+        if (alive.lock()) FenceIfCorrupt(found.error());
+        answer.error = KafkaError::kKafkaStorageError;
+      } else if (*found && (*found)->offset < end) {
+        answer.offset = (*found)->offset;
+        answer.timestamp_ms = (*found)->timestamp;
+        if (alive.lock()) answer.leader_epoch = EpochOf(answer.offset);
+      }
+      done(answer);
+    };
+  };
   switch (query.kind) {
     case OffsetQuery::Kind::kEarliest:
     case OffsetQuery::Kind::kLatest:
-      answer.offset = high_watermark();
+      answer.offset = ReadableEnd(query.isolation);
       answer.leader_epoch = static_cast<std::int32_t>(leader_->term().value);
       return done(answer);
     case OffsetQuery::Kind::kEndOfEpoch: {
-      const wal::EpochEnd end = log_->EndOfEpoch(query.leader_epoch);
-      answer.offset = end.end_offset;
-      answer.leader_epoch = end.epoch;
+      const wal::EpochEnd found = log_->EndOfEpoch(query.leader_epoch);
+      answer.offset = found.end_offset;
+      answer.leader_epoch = found.epoch;
       return done(answer);
     }
     case OffsetQuery::Kind::kMaxTimestamp:
-      return log_->FindLargestTimestamp([this, alive, answer, done = std::move(done)](
-                                            Result<wal::OffsetAndTimestamp> found) mutable {
-        if (!found && alive.lock()) FenceIfCorrupt(found.error());
-        if (found) {
-          answer.offset = found->offset;
-          answer.timestamp_ms = found->timestamp;
-          if (alive.lock()) answer.leader_epoch = EpochOf(found->offset);
-        } else {
-          answer.error = KafkaError::kKafkaStorageError;
-        }
-        done(answer);
-      });
+      return log_->FindLargestTimestamp(tell_found());
     case OffsetQuery::Kind::kTimestamp:
-      return log_->FindTimestamp(query.timestamp_ms,
-                                 [this, alive, answer, done = std::move(done)](
-                                     Result<std::optional<wal::OffsetAndTimestamp>> found) mutable {
-                                   if (!found && alive.lock()) FenceIfCorrupt(found.error());
-                                   if (!found) {
-                                     answer.error = KafkaError::kKafkaStorageError;
-                                   } else if (*found) {
-                                     answer.offset = (*found)->offset;
-                                     answer.timestamp_ms = (*found)->timestamp;
-                                     if (alive.lock()) answer.leader_epoch = EpochOf(answer.offset);
-                                   }
-                                   done(answer);
-                                 });
+      return log_->FindTimestamp(query.timestamp_ms, tell_found());
   }
   std::unreachable();
 }

@@ -16,7 +16,7 @@ enum class ReplicaState : std::uint8_t {
   kSwapping,        // the segments of an install take the place of the old ones
   kReadingState,    // what the installed records add up to is made anew (partition_state.h)
   kOpen,
-  kDamaged,  // a committed entry was: nothing more is applied, served or checkpointed
+  kDamaged,  // an entry or the manifest was: nothing more is applied, served or checkpointed
 };
 
 }  // namespace kronika::broker

@@ -49,6 +49,14 @@ void WaitList::NotifyAppended(std::uint64_t bytes) {
   Wake([bytes](Waiter& waiter) { waiter.OnAppended(bytes); });
 }
 
+void WaitList::NotifyUnstableAppended(std::uint64_t bytes) {
+  Wake([bytes](Waiter& waiter) { waiter.OnUnstableAppended(bytes); });
+}
+
+void WaitList::NotifyStableMoved() {
+  Wake([](Waiter& waiter) { waiter.OnStableMoved(); });
+}
+
 void WaitList::NotifyChanged() {
   Wake([](Waiter& waiter) { waiter.OnChanged(); });
 }

@@ -23,6 +23,10 @@ class Waiter {
 
   // `bytes` more may be read than before.
   virtual void OnAppended(std::uint64_t bytes) = 0;
+  // The same behind an open transaction, where read_committed does not see them yet.
+  virtual void OnUnstableAppended(std::uint64_t bytes) { OnAppended(bytes); }
+  // The oldest open transaction ended: read_committed sees an unknown number of bytes more.
+  virtual void OnStableMoved() {}
   // Something else that the answer depends on is different: leadership, epoch, log start,
   // existence.
   virtual void OnChanged() = 0;
@@ -48,6 +52,8 @@ class WaitList {
   // `waiter` leaves the list it is in first.
   void Join(Waiter& waiter);
   void NotifyAppended(std::uint64_t bytes);
+  void NotifyUnstableAppended(std::uint64_t bytes);
+  void NotifyStableMoved();
   void NotifyChanged();
 
  private:

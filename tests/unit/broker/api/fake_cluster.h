@@ -24,6 +24,7 @@
 #include "broker/topic_creator.h"
 #include "proto/kafka/frame.h"
 #include "tests/support/log_lines.h"
+#include "wal/record_builder.h"
 
 namespace kronika::broker {
 
@@ -33,6 +34,7 @@ class FakePartition final : public Partition {
   PartitionStatus Status() const override {
     PartitionStatus out = status;
     out.high_watermark = static_cast<std::int64_t>(batches.size());
+    out.last_stable_offset = unstable_from.value_or(out.high_watermark);
     return out;
   }
   std::uint64_t LogBytes() const override {
@@ -43,6 +45,15 @@ class FakePartition final : public Partition {
   std::vector<ActiveProducer> Producers() const override { return producers; }
   std::vector<BrokerId> LevelReplicas() const override { return level; }
   void Append(AppendRequest request, AppendDone done) override {
+    if (const auto ask = std::exchange(request.ask_coordinator, nullptr)) {
+      const auto header = *wal::ParseBatchHeader(request.batch.bytes());
+      auto confirmed = [this, request, done = std::move(done)](AppendResult result) mutable {
+        if (result.error != KafkaError::kNone) return done(std::move(result));
+        Append(std::move(request), std::move(done));
+      };
+      return ConfirmTransaction({header.producer_id, header.producer_epoch}, ask,
+                                std::move(confirmed));
+    }
     appended.push_back(request);
     if (hold_appends) {
       held.push_back(std::move(done));
@@ -52,6 +63,18 @@ class FakePartition final : public Partition {
     const auto offset = static_cast<std::int64_t>(batches.size());
     Commit(request.batch);
     done({.base_offset = offset, .log_start_offset = 0});
+  }
+  // Asks every time.
+  void ConfirmTransaction(ProducerAndEpoch producer, const AskCoordinator& ask,
+                          AppendDone done) override {
+    ask(producer, [done = std::move(done)](KafkaError error) mutable { done({.error = error}); });
+  }
+  void AppendMarker(const TransactionMarker& marker, AppendDone done) override {
+    markers.push_back(marker);
+    Append({.batch = wal::BuildTransactionMarker(
+                {.producer_id = marker.producer_id, .producer_epoch = marker.producer_epoch}, 0,
+                marker.commit, marker.coordinator_epoch)},
+           std::move(done));
   }
   void Read(ReadRequest request, ReadDone done) override;
   void FindOffset(OffsetQuery query, OffsetDone done) override {
@@ -73,6 +96,7 @@ class FakePartition final : public Partition {
       if (auto header = wal::ParseBatchHeader(batch.bytes())) state->Apply(batch, *header);
     }
     batches.push_back(std::move(batch));
+    if (unstable_from) return waiters_.NotifyUnstableAppended(bytes);
     waiters_.NotifyAppended(bytes);
   }
 
@@ -82,6 +106,9 @@ class FakePartition final : public Partition {
   std::vector<ActiveProducer> producers;
   std::vector<BrokerId> level;
   std::vector<AppendRequest> appended;
+  std::vector<TransactionMarker> markers;
+  std::optional<std::int64_t> unstable_from;  // where an open transaction begins
+  std::vector<AbortedFrom> aborted;
   std::vector<ReadRequest> reads;
   std::vector<OffsetQuery> queries;
   OffsetAnswer answer{.offset = 7, .timestamp_ms = -1, .leader_epoch = 5};
@@ -107,13 +134,16 @@ inline void FakePartition::Read(ReadRequest request, ReadDone done) {
   const auto end = static_cast<std::int64_t>(batches.size());
   ReadResult out{.error = read_error,
                  .high_watermark = end,
-                 .last_stable_offset = end,
+                 .last_stable_offset = unstable_from.value_or(end),
                  .log_start_offset = status.log_start_offset};
   if (request.offset < status.log_start_offset || request.offset > end) {
     out.error = KafkaError::kOffsetOutOfRange;
   }
+  const bool committed = request.isolation == Isolation::kReadCommitted;
+  if (committed) out.aborted = aborted;
+  const std::int64_t readable = committed ? out.last_stable_offset : end;
   std::size_t bytes = 0;
-  for (auto i = request.offset; out.error == KafkaError::kNone && i < end; ++i) {
+  for (auto i = request.offset; out.error == KafkaError::kNone && i < readable; ++i) {
     const Slice& batch = batches[static_cast<std::size_t>(i)];
     const bool whole = request.first_batch_whole && out.records.empty();
     if (bytes + batch.size() > request.bytes_max && !whole) break;

@@ -15,6 +15,8 @@ class FakePartition final : public Partition {
   std::vector<ActiveProducer> Producers() const override { return {}; }
   std::vector<BrokerId> LevelReplicas() const override { return {}; }
   void Append(AppendRequest, AppendDone) override {}
+  void ConfirmTransaction(ProducerAndEpoch, const AskCoordinator&, AppendDone) override {}
+  void AppendMarker(const TransactionMarker&, AppendDone) override {}
   void Read(ReadRequest, ReadDone) override {}
   void FindOffset(OffsetQuery, OffsetDone) override {}
   void DeleteRecords(std::int64_t, AppendDone) override {}
