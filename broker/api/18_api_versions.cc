@@ -54,17 +54,27 @@ KafkaError Check(const Services& services, const ApiVersionsRequest& request,
 }
 
 void AddRow(ApiVersionsResponse& response, const kafka::ApiInfo& api) {
-  if (!api.advertise) return;
+  const kafka::VersionRange versions = api.advertise.value_or(api.serve);
   auto& row = response.api_keys.emplace_back();
   row.api_key = static_cast<std::int16_t>(api.key);
-  row.min_version = api.advertise->first;
-  row.max_version = api.advertise->last;
+  row.min_version = versions.first;
+  row.max_version = versions.last;
 }
 
-void AddApis(const metadata::Image& image, ApiVersionsResponse& response) {
+// librdkafka chooses a group's protocol by its config alone, and waits for ever without a word if
+// the heartbeat's key is missing. So it is shown the key, and ends at the answer (decision 0029).
+bool IsShownToBeRefused(kafka::ApiKey api, std::string_view software) {
+  return (api == kafka::ApiKey::kConsumerGroupHeartbeat ||
+          api == kafka::ApiKey::kShareGroupHeartbeat) &&
+         IsLibrdkafka(software);
+}
+
+void AddApis(const metadata::Image& image, std::string_view software,
+             ApiVersionsResponse& response) {
   for (const auto& api : kafka::ApiTable()) {
     const auto feature = FeatureOf(api.key);
-    if (!feature || HasFeature(image, *feature)) AddRow(response, api);
+    const bool is_served = api.advertise && (!feature || HasFeature(image, *feature));
+    if (is_served || IsShownToBeRefused(api.key, software)) AddRow(response, api);
   }
 }
 
@@ -102,7 +112,7 @@ void Answer(const Services& services, const RequestContext& context,
   response.error_code = Check(services, *request, context.version);
   if (response.error_code == KafkaError::kNone) {
     const auto image = services.metadata->Image();
-    AddApis(*image, response);
+    AddApis(*image, request->client_software_name, response);
     AddSupportedFeatures(context.version, response);
     AddFinalizedFeatures(*image, response);
     context.connection->software_name = request->client_software_name;

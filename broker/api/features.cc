@@ -57,10 +57,12 @@ std::optional<FeatureRefusal> MissingFeature(const Services& services, Feature f
                           needed.words, needed.metadata_version, image->format_version)};
 }
 
+bool IsLibrdkafka(std::string_view software) {
+  return software.contains("rdkafka") || software.starts_with("confluent-kafka");
+}
+
 KafkaError ErrorOfFindCoordinator(const FeatureRefusal& refusal, std::string_view software) {
-  const bool is_librdkafka =
-      software.contains("rdkafka") || software.starts_with("confluent-kafka");
-  return is_librdkafka && !kafka::IsRetriable(refusal.error)
+  return IsLibrdkafka(software) && !kafka::IsRetriable(refusal.error)
              ? KafkaError::kClusterAuthorizationFailed
              : refusal.error;
 }

@@ -50,6 +50,9 @@ struct FeatureRefusal {
 // to tell. Otherwise an error at which clients give up.
 std::optional<FeatureRefusal> MissingFeature(const Services& services, Feature feature);
 
+// Whether the software that a client named in ApiVersions is librdkafka, or a binding of it.
+bool IsLibrdkafka(std::string_view software);
+
 // The code with which FindCoordinator tells `refusal` to the client of that software name.
 // librdkafka asks again without a word after every error but a missing right.
 KafkaError ErrorOfFindCoordinator(const FeatureRefusal& refusal, std::string_view software);

@@ -21,7 +21,7 @@ TEST(ApiVersions, TellsTheTableInEveryVersion) {
   FakeCluster cluster;
   cluster.SetMetadataVersion(metadata::kFormatVersion);
   for (std::int16_t version = 0; version <= 5; ++version) {
-    const auto response = cluster.Call(Request(), version);
+    const auto response = cluster.Call(Request("kgo"), version);
     EXPECT_EQ(response.error_code, KafkaError::kNone) << version;
     std::size_t advertised = 0;
     for (const auto& api : kafka::ApiTable()) {
