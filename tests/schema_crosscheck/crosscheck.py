@@ -2,8 +2,9 @@
 
     KRONIKA_KAFKA_JAR=FOLDER crosscheck.py KMSGC FILE.kmsg...
 
-FOLDER has the jars kafka-clients (requests, responses, the consumer protocol) and kafka-group-coordinator (records of
-__consumer_offsets); each holds common/message/*.json. For every message and every version that we serve it compares, field by field
+FOLDER has the jars kafka-clients (requests, responses, the consumer protocol), kafka-group-coordinator and
+kafka-transaction-coordinator (records of the internal topics); each holds common/message/*.json.
+For every message and every version that we serve it compares, field by field
 in wire order: type, array, nullability, tag, default; and the first flexible version and that Kafka has the version.
 Fields are matched by place; their names must agree when written alike. Exit codes: 0 equal, 1 different, 77 skipped.
 
@@ -19,6 +20,7 @@ import zipfile
 from pathlib import Path
 
 OPEN = 32767
+RENAMED = {"generation_id": "generation_id_or_member_epoch"}  # in TxnOffsetCommit, after Kafka 4.3
 FIRST_OWN_TAG = 10000  # from here on tags are Kronika's: Kafka's readers pass over them
 
 
@@ -62,7 +64,7 @@ class Field:
 
     def normal_default(self):
         text = self.default
-        if text in (None, "", "0", "false", "-0"):
+        if text in (None, "", 0, "0", "false", "-0"):
             # Records are null when nobody sets them, on both sides.
             return "null" if self.type == "records" else ""
         if re.fullmatch(r"-?0x[0-9a-fA-F]+|-?\d+", str(text)):
@@ -88,13 +90,13 @@ def load_definitions(place):
 
 def kafka_field(raw, outer, structs):
     field = Field()
-    field.name = snake(raw["name"])
+    field.name = snake(raw["name"].replace("V3AndBelow", ""))  # of AddPartitionsToTxn, whose later versions are not served
     kind = raw["type"]
     array = kind.startswith("[]")
     element = kind[2:] if array else kind
     is_struct = element[0].isupper()
     field.type = ("[]" if array else "") + ("struct" if is_struct else element)
-    field.versions = versions_of(raw.get("versions"), outer)
+    field.versions = versions_of(raw.get("versions", raw.get("taggedVersions")), outer)
     field.nullable = versions_of(raw.get("nullableVersions"), field.versions)
     field.tag = raw.get("tag")
     field.tagged = versions_of(raw.get("taggedVersions"), field.versions)
@@ -177,7 +179,7 @@ def compare(where, ours, theirs, version, problems):
     count = 0
     for a, b in zip(mine, other):
         path = f"{where}.{a.name}"
-        if a.name != b.name:
+        if b.name not in (a.name, RENAMED.get(a.name)):
             problems.append(f"{path}: Kafka's field here is {b.name}")
         if a.shape(version) != b.shape(version):
             problems.append(

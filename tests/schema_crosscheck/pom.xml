@@ -17,5 +17,10 @@
       <artifactId>kafka-group-coordinator</artifactId>
       <version>4.4.0</version>
     </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-transaction-coordinator</artifactId>
+      <version>4.4.0</version>
+    </dependency>
   </dependencies>
 </project>
