@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What enforced ACLs cost: the brokers' CPU under the load of small batches, in turns without rights and with many ACLs.
+# What enforced ACLs cost: the brokers' CPU under the load of small batches, side by side without rights and with many ACLs.
 #
 #   acls.sh [--acls N] [--rounds N] [--seconds S]
 #

@@ -1,7 +1,8 @@
 """The brokers' CPU for a small batch without rights and with many enforced ACLs; bench/acls.sh starts this.
 
 All ACLs are the producer's own, and their names begin like its topic's: those of other users would never be looked at. The listener is
-plain, so that no cost of TLS hides theirs. One cluster serves both settings in turns, and the rounds take them in alternating order.
+plain, so that no cost of TLS hides theirs. Two clusters run at the same time, one with each setting, because a shared machine's speed
+changes from run to run by more than the ACLs cost. Each round swaps their settings once.
 """
 
 import argparse
@@ -9,6 +10,7 @@ import dataclasses
 import statistics
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "support"))
@@ -29,6 +31,7 @@ class Brokers(systems.Kronika):
     cluster_class = secured.Secured
 
     def __init__(self, folder: Path, acls: int) -> None:
+        folder.mkdir()
         super().__init__(folder)
         self.cluster.settings |= dict.fromkeys(secured.SMALL_JOURNAL)  # the defaults
         others = [(f"company.team-{i}.other", secured.PREFIXED if i % 2 else secured.LITERAL, secured.ALLOW if i % 5 else secured.DENY)
@@ -50,32 +53,38 @@ class Brokers(systems.Kronika):
         self.cluster.set_rights(mode)
 
 
-def added_percent(brokers: Brokers, load: rows.Load, order: tuple[str, str]) -> float:
-    cost: dict[str, float] = {}
-    for mode in order:
-        brokers.switch(mode)
-        found = measure.run_load(brokers, load)
-        cost[mode] = found["budget"]["cpu_us_per_batch"]
-        print(f"{mode:8} {cost[mode]:7.1f} us a batch {found['cpu_s_per_gb']:7.1f} CPU s/GB {found['mb_per_s']:7.1f} MB/s"
-              f"   other load: {found['other_load_cores']:.2f} cores", flush=True)
-    return (cost["enforce"] / cost["off"] - 1) * 100
+def cost_ratio(without: Brokers, enforcing: Brokers, load: rows.Load) -> float:
+    without.switch("off")
+    enforcing.switch("enforce")
+    with ThreadPoolExecutor(2) as pool:
+        runs = list(pool.map(lambda brokers: measure.run_load(brokers, load), (without, enforcing)))
+    costs: list[float] = [run["budget"]["cpu_us_per_batch"] for run in runs]
+    print("   ".join(f"{mode}: {cost:6.1f} us a batch, {run['mb_per_s']:5.1f} MB/s"
+                     for mode, cost, run in zip(("off", "enforce"), costs, runs, strict=True)), flush=True)
+    return costs[1] / costs[0]
+
+
+def added_percent(first: Brokers, second: Brokers, load: rows.Load) -> float:
+    return (statistics.geometric_mean([cost_ratio(first, second, load), cost_ratio(second, first, load)]) - 1) * 100
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="acls.sh", description=__doc__)
     parser.add_argument("--acls", type=int, default=10_000)
-    parser.add_argument("--rounds", type=int, default=10, help="each has one run of both settings")
+    parser.add_argument("--rounds", type=int, default=10, help="each has two runs")
     parser.add_argument("--seconds", type=float, default=4, help="of one run")
     words = parser.parse_args()
     if words.acls < 1 or words.rounds < 2 or words.seconds < 3:
         parser.error("give at least 1 ACL, 2 rounds and 3 seconds")
     load = dataclasses.replace(next(load for load in rows.LOADS if load.name == "small"), name=TOPIC, seconds=words.seconds)
-    with tempfile.TemporaryDirectory(prefix="kronika-bench-") as folder, Brokers(Path(folder), words.acls) as brokers:
-        brokers.create(TOPIC, load.partitions)
+    with (tempfile.TemporaryDirectory(prefix="kronika-bench-") as folder,
+          Brokers(Path(folder, "first"), words.acls) as first, Brokers(Path(folder, "second"), words.acls) as second):
         print(load.title, flush=True)
-        for _ in range(3):  # until the journal's files are used again
-            measure.run_load(brokers, load)
-        added = [added_percent(brokers, load, ("enforce", "off") if i % 2 else ("off", "enforce")) for i in range(words.rounds)]
+        for brokers in (first, second):
+            brokers.create(TOPIC, load.partitions)
+            for _ in range(3):  # until the journal's files are used again
+                measure.run_load(brokers, load)
+        added = [added_percent(first, second, load) for _ in range(words.rounds)]
     error = statistics.stdev(added) / len(added) ** 0.5
     print(f"{words.acls:,} ACLs add {statistics.mean(added):+.1f} % of CPU (standard error {error:.1f}, median "
           f"{statistics.median(added):+.1f}); the bar is {BAR_PERCENT} %")
