@@ -81,6 +81,9 @@ void Node::Impl::HandleAppend(Message message, bool refuse) {
   }
   // What is committed here is in every later leader's log (§5.4.3).
   const bool known = message.log_index <= log.commit();
+  KRONIKA_CHECK(
+      !known || log.TermAt(message.log_index).value_or(message.log_term) == message.log_term,
+      kCommittedEntryDiffers);
   if (!known && !log.Matches(message.log_index, message.log_term) &&
       !KRONIKA_PLANTED("append-without-match")) {
     return RejectAppend(message);

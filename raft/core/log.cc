@@ -80,7 +80,7 @@ Log::Taken Log::TakeFromLeader(std::vector<Entry> entries) {
 }
 
 void Log::CutFrom(Index index) {
-  KRONIKA_CHECK(index > commit_, "a committed entry would be taken back");
+  KRONIKA_CHECK(index > commit_, kCommittedEntryDiffers);
   while (last() >= index) entries_.pop_back();
   while (!configs_.empty() && configs_.back() >= index) configs_.pop_back();
 }

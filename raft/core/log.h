@@ -17,6 +17,11 @@
 
 namespace kronika::raft {
 
+inline constexpr const char* kCommittedEntryDiffers =
+    "the leader's log differs from a committed entry here. An older copy of a data directory that "
+    "was put back on another broker does that. Keep this data directory: it may be the only one "
+    "with acknowledged records";
+
 class Log {
  public:
   // `entries` follow `start` without a gap.

@@ -48,6 +48,25 @@ void Settle(std::vector<Node*> nodes) {
   }
 }
 
+// Only a voter that lost what it had acknowledged can help such a leader into office.
+TEST(Node, AFollowerStopsWhenItsLeaderNamesAnotherTermForACommittedEntry) {
+  SeededRng rng(1);
+  Node first(Replica(1), {}, Founding({1, 2, 3}), rng);
+  Node second(Replica(2), {}, Founding({1, 2, 3}), rng);
+  first.Campaign();
+  Settle({&first, &second});
+  ASSERT_EQ(first.status().commit, Index{1});
+  Message append{.type = MessageType::kAppend,
+                 .from = Replica(3),
+                 .to = Replica(1),
+                 .term = Term{3},
+                 .log_index = Index{1},
+                 .log_term = Term{1}};
+  first.Step(append);
+  append.log_term = Term{2};
+  EXPECT_DEATH(first.Step(append), "Keep this data directory");
+}
+
 TEST(Node, AloneItLeadsAndCommitsOnlyWhatIsDurable) {
   SeededRng rng(1);
   Node node(Replica(1), {}, Founding({1}), rng);
