@@ -18,15 +18,16 @@ find_program(CCACHE ccache)
 if(CCACHE)
   # The base directory lets a second clone of the repository hit the same cache.
   # Without the two kinds of sloppiness a file that uses a precompiled header is never cached.
-  set(launcher ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
-    CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+  # The trees dev and release differ in no flag but -Werror, so a file without test code is compiled once for both.
+  set(launcher ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=-Werror
+    CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_INODECACHE=1 ${CCACHE})
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
 endif()
 
 add_library(kronika_flags INTERFACE)
 target_include_directories(kronika_flags INTERFACE ${CMAKE_SOURCE_DIR})
-target_compile_options(kronika_flags INTERFACE -Wall -Wextra -Wno-missing-field-initializers)
+target_compile_options(kronika_flags INTERFACE -Wall -Wextra -Wundef -Wno-missing-field-initializers)
 if(KRONIKA_WERROR)
   target_compile_options(kronika_flags INTERFACE -Werror)
 endif()
@@ -36,9 +37,9 @@ if(KRONIKA_PRECOMPILE)
   target_compile_options(kronika_flags INTERFACE -Wno-array-bounds -Wno-stringop-overread
     -Wno-stringop-overflow -Wno-restrict -Wno-ignored-gch)
 endif()
-if(KRONIKA_TEST_BUILD)
-  target_compile_definitions(kronika_flags INTERFACE KRONIKA_TEST_BUILD=1)
-endif()
+# A header and not a flag: only the files that include it differ between the trees.
+file(CONFIGURE OUTPUT configured/base/test_build.h CONTENT "#pragma once\n#cmakedefine01 KRONIKA_TEST_BUILD\n")
+target_include_directories(kronika_flags INTERFACE ${CMAKE_BINARY_DIR}/configured)
 if(KRONIKA_SANITIZE)
   add_compile_options(-fsanitize=${KRONIKA_SANITIZE} -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${KRONIKA_SANITIZE})
@@ -54,7 +55,7 @@ function(kronika_wraps_uninstrumented target)
 endfunction()
 
 # kronika_precompile(TARGET KIND [header ...]): the standard headers that most files include are read once for all targets of
-# a kind (library, program, test), since a third of each compilation went into them. The release tree does without, so that a file
+# a kind (library, program, test), since a third of each compilation went into them. Clang's trees do without, so that a file
 # which forgets an include is found there.
 set(KRONIKA_STANDARD_HEADERS <algorithm> <charconv> <chrono> <cstdint> <deque> <functional> <map> <memory> <optional> <set> <span>
   <string> <string_view> <utility> <variant> <vector> <fmt/format.h>)
@@ -88,7 +89,14 @@ function(kronika_test name)
   cmake_parse_arguments(ARG "" "LAYER" "SOURCES;DEPS;ARGS" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE kronika_flags ${ARG_DEPS} GTest::gtest GTest::gtest_main)
-  kronika_precompile(${name} test <gtest/gtest.h>)
+  if(ARG_LAYER STREQUAL unit AND NOT KRONIKA_SANITIZE)
+    # Optimising a unit test takes longer than running it.
+    target_compile_options(${name} PRIVATE -O0)
+    kronika_precompile(${name} unit_test <gtest/gtest.h>)
+  else()
+    target_compile_options(${name} PRIVATE -O1)
+    kronika_precompile(${name} test <gtest/gtest.h>)
+  endif()
   add_test(NAME ${name} COMMAND ${name} ${ARG_ARGS} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES LABELS ${ARG_LAYER})
   # What a sanitizer finds fails the test. gRPC, protobuf and RocksDB are not built for ThreadSanitizer: what they do

@@ -10,6 +10,8 @@
 //    is condemned, as files.h rule 5 says.
 #pragma once
 
+#include "base/test_build.h"
+
 #if KRONIKA_TEST_BUILD
 
 #include <cstdint>

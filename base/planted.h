@@ -7,6 +7,8 @@
 // for it).
 #pragma once
 
+#include "base/test_build.h"
+
 #if KRONIKA_TEST_BUILD
 #include <string_view>
 

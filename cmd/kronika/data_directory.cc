@@ -9,13 +9,11 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "base/faulty_files.h"
 #include "base/thread_files.h"
 #include "broker/partition/ballast.h"
 #include "metadata/directory_claim.h"
 #include "metadata/identity_file.h"
-#if KRONIKA_TEST_BUILD
-#include "base/faulty_files.h"
-#endif
 
 namespace kronika::cmd {
 namespace {

@@ -3,7 +3,7 @@
 Reads how build/dev compiles each file and asks clang for its opinion alone (no code is made). Ninja runs it, so that a second
 time looks only at what changed. Tests are left to the sanitizers' trees, and so is what the short form builds there anyway.
 What many files include of the standard library is read once for all that have the same flags: half of the time goes there.
-That a file includes what it uses is for the release build to find, which reads each header every time.
+That a file includes what it uses is for the sanitizers' trees to find, which read each header every time.
 """
 
 import json
