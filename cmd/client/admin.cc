@@ -52,11 +52,12 @@ Status AskLeaders(Cluster& cluster, const TopicInfo& topic, std::int64_t timesta
     if (out.contains(each.index)) continue;
     auto& request = by_leader[each.leader];
     request.replica_id = -1;
+    request.isolation_level = timestamp == kStableEndOfLog ? 1 : 0;
     request.timeout_ms = PatienceOfBroker(cluster);
     if (request.topics.empty()) request.topics.emplace_back().name = topic.name;
     auto& partition = request.topics.front().partitions.emplace_back();
     partition.partition_index = each.index;
-    partition.timestamp = timestamp;
+    partition.timestamp = timestamp == kStableEndOfLog ? kEndOfLog : timestamp;
   }
   Status status;
   for (const auto& [leader, request] : by_leader) {

@@ -49,8 +49,13 @@ std::vector<std::int32_t> FencedBrokers(Cluster& cluster);
 
 inline constexpr std::int64_t kEndOfLog = -1;
 inline constexpr std::int64_t kStartOfLog = -2;
-// Offsets by partition: of the first record at or after `timestamp` (milliseconds), or of the two
-// ends. Asks each leader; repeats where a leader moved, until `deadline`.
+// The last stable offset, where the log ends for read_committed. Ours: it is sent as kEndOfLog.
+inline constexpr std::int64_t kStableEndOfLog = INT64_MIN;
+constexpr std::int64_t EndOfLog(bool committed_only) {
+  return committed_only ? kStableEndOfLog : kEndOfLog;
+}
+// Offsets by partition: of the first record at or after `timestamp` (milliseconds), or of one of
+// the ends. Asks each leader; repeats where a leader moved, until `deadline`.
 Result<std::map<std::int32_t, std::int64_t>> ListOffsets(Cluster& cluster, const std::string& topic,
                                                          std::int64_t timestamp, Moment deadline);
 // The same, and what is known by the deadline when some partitions have no leader.

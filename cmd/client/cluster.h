@@ -115,15 +115,26 @@ class Cluster {
   void Drop(std::int32_t broker) { connections_.erase(broker); }
   const std::map<std::int32_t, BrokerInfo>& brokers() const { return brokers_; }
 
+  // Asks a broker of the last Describe(), once.
+  template <class Request>
+  Result<typename Request::Response> CallAt(std::int32_t broker, const Request& request,
+                                            kafka::VersionRange wanted = {0, 127}) {
+    auto connection = To(broker);
+    if (!connection) return std::unexpected(std::move(connection).error());
+    auto answer = (*connection)->Call(request, Now() + options_.request_timeout, wanted);
+    if (!answer) Drop(broker);
+    return answer;
+  }
   // Asks brokers in turn until one answers. A refusal tells more than another broker's silence.
   template <class Request>
-  Result<typename Request::Response> CallAny(const Request& request, Milliseconds timeout) {
+  Result<typename Request::Response> CallAny(const Request& request, Milliseconds timeout,
+                                             kafka::VersionRange wanted = {0, 127}) {
     Error last{ErrorCode::kUnavailable, "no broker is known"};
     for (const auto& address : Candidates()) {
       const Moment deadline = Now() + timeout;
       auto connection = AnyAt(address, deadline);
       if (connection) {
-        auto answer = (*connection)->Call(request, deadline);
+        auto answer = (*connection)->Call(request, deadline, wanted);
         if (answer) return answer;
         connection = std::unexpected(std::move(answer).error());
       }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "proto/kafka/consumer_group_describe.h"
 #include "proto/kafka/consumer_protocol_assignment.h"
 #include "proto/kafka/delete_groups.h"
 #include "proto/kafka/describe_groups.h"
@@ -17,9 +18,8 @@ namespace {
 
 using kafka::KafkaError;
 
-std::string Where(const Coordinator& coordinator) {
-  return "consumer group " + coordinator.group();
-}
+// OffsetCommit and OffsetFetch 10 have topic ids in place of names.
+constexpr kafka::VersionRange kWithTopicNames{0, 9};
 
 // Of another protocol type than "consumer" nobody but its members can read the assignment.
 std::vector<TopicPartition> AssignedIn(const Slice& bytes) {
@@ -118,14 +118,8 @@ Result<std::vector<ListedGroup>> AskForGroups(Cluster& cluster, const GroupFilte
                                    127};
   std::vector<ListedGroup> out;
   for (const auto& broker : info->brokers) {
-    const auto deadline = Now() + cluster.options().request_timeout;
-    auto connection = cluster.To(broker.id);
-    if (!connection) return std::unexpected(std::move(connection).error());
-    auto answer = (*connection)->Call(request, deadline, wanted);
-    if (!answer) {
-      cluster.Drop(broker.id);
-      return std::unexpected(std::move(answer).error());
-    }
+    auto answer = cluster.CallAt(broker.id, request, wanted);
+    if (!answer) return std::unexpected(std::move(answer).error());
     if (answer->error_code != KafkaError::kNone) {
       return std::unexpected(FromKafka(answer->error_code, broker.address.Describe()));
     }
@@ -139,6 +133,55 @@ Result<std::vector<ListedGroup>> AskForGroups(Cluster& cluster, const GroupFilte
   }
   std::ranges::sort(out, {}, &ListedGroup::group);
   return out;
+}
+
+constexpr auto kErrorOfFirstGroup = [](const auto& answer) {
+  return answer.groups.empty() ? KafkaError::kNone : answer.groups.front().error_code;
+};
+
+template <class Assignment>
+std::vector<TopicPartition> PartitionsOf(const Assignment& assignment) {
+  std::vector<TopicPartition> out;
+  for (const auto& topic : assignment.topic_partitions) {
+    for (const auto partition : topic.partitions) out.push_back({topic.topic_name, partition});
+  }
+  return Sorted(std::move(out));
+}
+
+// `info` stays as it is unless the cluster has such a group of KIP-848.
+Status DescribeAsConsumerType(Coordinator& coordinator, Moment deadline, GroupInfo& info) {
+  kafka::ConsumerGroupDescribeRequest request;
+  request.group_ids = {coordinator.group()};
+  const auto answer = coordinator.Call(request, deadline, kErrorOfFirstGroup);
+  if (!answer && answer.error().code == ErrorCode::kUnsupported) return {};
+  if (!answer) return std::unexpected(answer.error());
+  if (answer->groups.empty())
+    return Fail(ErrorCode::kCorruption, "no answer about it", coordinator.Describe());
+  const auto& found = answer->groups.front();
+  if (found.error_code == KafkaError::kGroupIdNotFound ||
+      found.error_code == KafkaError::kUnsupportedVersion)
+    return {};
+  if (found.error_code != KafkaError::kNone) {
+    return std::unexpected(
+        FromKafka(found.error_code, coordinator.Describe(), found.error_message.value_or("")));
+  }
+  info.state = found.group_state;
+  info.protocol_type = "consumer";
+  info.protocol = found.assignor_name;
+  info.epoch = found.group_epoch;
+  info.target_epoch = found.assignment_epoch;
+  for (const auto& each : found.members) {
+    info.members.push_back({.member_id = each.member_id,
+                            .instance_id = each.instance_id,
+                            .client_id = each.client_id,
+                            .host = each.client_host,
+                            .assigned = PartitionsOf(each.assignment),
+                            .epoch = each.member_epoch,
+                            .target = PartitionsOf(each.target_assignment)});
+    if (each.member_type >= 0) info.members.back().upgraded = each.member_type == 1;
+  }
+  std::ranges::sort(info.members, {}, &GroupMemberInfo::member_id);
+  return {};
 }
 
 }  // namespace
@@ -158,25 +201,25 @@ Result<std::vector<ListedGroup>> ListGroups(Cluster& cluster, const GroupFilter&
 Result<GroupInfo> DescribeGroup(Coordinator& coordinator, Moment deadline) {
   kafka::DescribeGroupsRequest request;
   request.groups = {coordinator.group()};
-  auto answer = coordinator.Call(request, deadline, [](const auto& found) {
-    return found.groups.empty() ? KafkaError::kNone : found.groups.front().error_code;
-  });
+  auto answer = coordinator.Call(request, deadline, kErrorOfFirstGroup);
   if (!answer) return std::unexpected(std::move(answer).error());
   if (answer->groups.empty()) {
-    return Fail(ErrorCode::kCorruption, "no answer about it", Where(coordinator));
+    return Fail(ErrorCode::kCorruption, "no answer about it", coordinator.Describe());
   }
   const auto& found = answer->groups.front();
   auto broker = coordinator.Find(deadline);
   if (!broker) return std::unexpected(std::move(broker).error());
   GroupInfo info{.group = coordinator.group(), .coordinator = *broker};
-  // From version 6 on a group that does not exist is an error, before it was a state.
-  if (found.error_code == KafkaError::kGroupIdNotFound) {
+  // From version 6 on a group that is no classic one is an error, before it was a state.
+  if (found.error_code == KafkaError::kGroupIdNotFound ||
+      (found.error_code == KafkaError::kNone && found.group_state == "Dead")) {
     info.state = "Dead";
+    KRONIKA_TRY(DescribeAsConsumerType(coordinator, deadline, info));
     return info;
   }
   if (found.error_code != KafkaError::kNone) {
     return std::unexpected(
-        FromKafka(found.error_code, Where(coordinator), found.error_message.value_or("")));
+        FromKafka(found.error_code, coordinator.Describe(), found.error_message.value_or("")));
   }
   info.state = found.group_state;
   info.protocol_type = found.protocol_type;
@@ -206,10 +249,10 @@ Result<CommittedOffsets> FetchCommitted(Coordinator& coordinator, const OffsetQu
     ByTopic(sorted, request.topics.emplace(), add);
     ByTopic(sorted, group.topics.emplace(), add);
   }
-  auto answer = coordinator.Call(request, deadline, &ErrorOf);
+  auto answer = coordinator.Call(request, deadline, &ErrorOf, kWithTopicNames);
   if (!answer) return std::unexpected(std::move(answer).error());
   if (const auto error = ErrorOf(*answer); error != KafkaError::kNone) {
-    return std::unexpected(FromKafka(error, Where(coordinator)));
+    return std::unexpected(FromKafka(error, coordinator.Describe()));
   }
   CommittedOffsets out;
   KRONIKA_TRY(answer->groups.empty() ? TakeCommitted(answer->topics, out)
@@ -234,8 +277,9 @@ Result<PartitionErrors> CommitOffsets(Coordinator& coordinator, const Committer&
     partition.committed_leader_epoch = offset.leader_epoch;
     partition.committed_metadata = offset.metadata;
   }
-  auto answer = coordinator.Call(request, deadline,
-                                 [](const auto& found) { return FirstHealable(found.topics); });
+  auto answer = coordinator.Call(
+      request, deadline, [](const auto& found) { return FirstHealable(found.topics); },
+      kWithTopicNames);
   if (!answer) return std::unexpected(std::move(answer).error());
   return ErrorsIn(answer->topics);
 }
@@ -253,7 +297,7 @@ Result<PartitionErrors> DeleteOffsets(Coordinator& coordinator,
       coordinator.Call(request, deadline, [](const auto& found) { return found.error_code; });
   if (!answer) return std::unexpected(std::move(answer).error());
   if (answer->error_code != KafkaError::kNone) {
-    return std::unexpected(FromKafka(answer->error_code, Where(coordinator)));
+    return std::unexpected(FromKafka(answer->error_code, coordinator.Describe()));
   }
   return ErrorsIn(answer->topics);
 }
@@ -268,7 +312,7 @@ Status DeleteGroup(Coordinator& coordinator, Moment deadline) {
   for (const auto& each : answer->results) {
     if (each.error_code == KafkaError::kNone) continue;
     return std::unexpected(
-        FromKafka(each.error_code, Where(coordinator), each.error_message.value_or("")));
+        FromKafka(each.error_code, coordinator.Describe(), each.error_message.value_or("")));
   }
   return {};
 }

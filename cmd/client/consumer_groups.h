@@ -1,7 +1,7 @@
 // What the command line asks about consumer groups: which there are, who is in one, its offsets.
 //
 // Blocking, through a Cluster or a Coordinator that the caller owns. Errors carry Kafka's name of
-// the error and what it is about. Source: Kafka protocol guide; KIP-88, KIP-518, KIP-709.
+// the error and what it is about. Source: Kafka protocol guide; KIP-88, KIP-518, KIP-709, KIP-848.
 #pragma once
 
 #include <compare>
@@ -41,6 +41,10 @@ struct GroupMemberInfo {
   std::string client_id;
   std::string host;
   std::vector<TopicPartition> assigned;  // sorted
+  // Only in a group of the type "consumer":
+  std::optional<std::int32_t> epoch;
+  std::vector<TopicPartition> target;  // what it will have when the group is stable; sorted
+  std::optional<bool> upgraded;        // false: it still speaks the classic protocol
 };
 struct GroupInfo {
   std::string group;
@@ -49,6 +53,10 @@ struct GroupInfo {
   std::string protocol;
   std::int32_t coordinator = -1;
   std::vector<GroupMemberInfo> members;  // by member id
+  // Only of the type "consumer", whose `protocol` is the broker's assignor:
+  std::optional<std::int32_t> epoch;
+  std::optional<std::int32_t> target_epoch;
+  std::string type() const { return epoch ? "consumer" : "classic"; }
 };
 Result<GroupInfo> DescribeGroup(Coordinator& coordinator, Moment deadline);
 

@@ -1,4 +1,4 @@
-// Finding a consumer group's coordinator; see coordinator.h.
+// Finding a coordinator; see coordinator.h.
 #include "cmd/client/coordinator.h"
 
 #include "proto/kafka/find_coordinator.h"
@@ -7,8 +7,6 @@ namespace kronika::client {
 namespace {
 
 using kafka::KafkaError;
-
-constexpr std::int8_t kGroupKey = 0;
 
 struct Found {
   KafkaError error = KafkaError::kNone;
@@ -38,16 +36,20 @@ bool HealedByLookingAgain(KafkaError error) {
   }
 }
 
+std::string Coordinator::Describe() const {
+  return (kind_ == CoordinatorOf::kGroup ? "consumer group " : "transactional id ") + key_;
+}
+
 Result<std::int32_t> Coordinator::Ask() {
   kafka::FindCoordinatorRequest request;
-  request.key = group_;
-  request.key_type = kGroupKey;
-  request.coordinator_keys = {group_};
+  request.key = key_;
+  request.key_type = static_cast<std::int8_t>(kind_);
+  request.coordinator_keys = {key_};
   auto answer = cluster_.CallAny(request, cluster_.options().metadata_timeout);
   if (!answer) return std::unexpected(std::move(answer).error());
   const Found found = FoundIn(*answer);
   if (found.error != KafkaError::kNone) {
-    return std::unexpected(FromKafka(found.error, "consumer group " + group_, found.text));
+    return std::unexpected(FromKafka(found.error, Describe(), found.text));
   }
   return found.broker;
 }

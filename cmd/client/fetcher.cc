@@ -2,6 +2,7 @@
 #include "cmd/client/fetcher.h"
 
 #include "proto/kafka/fetch.h"
+#include "wal/marker.h"
 
 namespace kronika::client {
 namespace {
@@ -38,6 +39,7 @@ Status SendFetch(Connection& connection, const FetchCall& call, Moment deadline)
   request.max_wait_ms = static_cast<std::int32_t>(call.wait_max.count());
   request.min_bytes = call.bytes_min;
   request.max_bytes = call.bytes_max;
+  request.isolation_level = call.committed_only ? 1 : 0;
   auto& topic = request.topics.emplace_back();
   topic.topic = call.topic;
   topic.topic_id = call.topic_id;
@@ -64,6 +66,9 @@ Result<std::vector<Fetched>> ReceiveFetch(Connection& connection, Moment deadlin
                      .high_watermark = each.high_watermark,
                      .log_start_offset = each.log_start_offset,
                      .records = each.records ? Flatten(*each.records) : Slice()});
+      if (!each.aborted_transactions) continue;
+      for (const auto& aborted : *each.aborted_transactions)
+        out.back().aborted.emplace(aborted.first_offset, aborted.producer_id);
     }
   }
   return out;
@@ -93,6 +98,49 @@ Result<RecordsRead> ReadRecords(const Slice& records, std::int64_t from,
     left = left.subspan(header->total_bytes);
   }
   return out;
+}
+
+Result<std::vector<FetchedBatch>> BatchesOf(const Slice& records, std::int64_t to) {
+  std::vector<FetchedBatch> out;
+  for (std::size_t at = 0; at + wal::kBatchHeaderBytes <= records.size();) {
+    const auto header = wal::ParseBatchHeader(records.bytes().subspan(at));
+    if (!header) return std::unexpected(header.error());
+    if (at + header->total_bytes > records.size()) break;
+    out.push_back({*header, records.Sub(at, header->total_bytes)});
+    if (header->next_offset() >= to) break;
+    at += header->total_bytes;
+  }
+  return out;
+}
+
+Result<std::set<std::int64_t>> AbortedBatches(const Fetched& fetched) {
+  std::set<std::int64_t> out;
+  if (fetched.aborted.empty()) return out;
+  std::set<std::int64_t> producers;  // between the first offset of an aborted one and its marker
+  auto next = fetched.aborted.begin();
+  const auto batches = BatchesOf(fetched.records);
+  if (!batches) return std::unexpected(batches.error());
+  for (const auto& [header, batch] : *batches) {
+    for (; next != fetched.aborted.end() && next->first <= header.last_offset(); ++next)
+      producers.insert(next->second);
+    if (!header.transactional() || !producers.contains(header.producer_id)) continue;
+    if (!header.control()) {
+      out.insert(header.base_offset);
+    } else if (const auto marker = wal::ParseMarker(batch.bytes(), header);
+               marker && !marker->commit) {
+      producers.erase(header.producer_id);
+    }
+  }
+  return out;
+}
+
+Result<RecordsRead> ReadVisibleRecords(const Fetched& fetched, std::int64_t from,
+                                       const OnRecord& on_record) {
+  const auto aborted = AbortedBatches(fetched);
+  if (!aborted) return std::unexpected(aborted.error());
+  return ReadRecords(fetched.records, from, [&](const auto& batch, const auto& record) {
+    if (!batch.control() && !aborted->contains(batch.base_offset)) on_record(batch, record);
+  });
 }
 
 std::map<std::int32_t, FetchCall> TopicReader::ByLeader() const {
@@ -224,8 +272,8 @@ Status TopicReader::Take(const Fetched& fetched, const OnPartitionRecord& on_rec
   high_watermarks_[fetched.partition] = fetched.high_watermark;
   bytes_ += fetched.records.size();
   std::int64_t& position = positions_[fetched.partition];
-  auto read = ReadRecords(fetched.records, position, [&](const auto& header, const auto& record) {
-    if (!header.control()) on_record(fetched.partition, header, record);
+  auto read = ReadVisibleRecords(fetched, position, [&](const auto& header, const auto& record) {
+    on_record(fetched.partition, header, record);
   });
   if (!read) {
     Error error = std::move(read).error();

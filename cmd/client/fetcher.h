@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,7 @@ struct FetchCall {
   std::int32_t partition_bytes_max = 1 << 20;
   std::int32_t bytes_min = 1;
   Milliseconds wait_max{500};
+  bool committed_only = false;  // read_committed
 };
 
 struct Fetched {
@@ -38,6 +40,8 @@ struct Fetched {
   std::int64_t high_watermark = -1;
   std::int64_t log_start_offset = -1;
   Slice records;
+  // Only for read_committed: the producers of aborted transactions, by their first offsets.
+  std::multimap<std::int64_t, std::int64_t> aborted;
 };
 
 // Versions from 11 on, which followers answer.
@@ -52,6 +56,18 @@ struct RecordsRead {
 // Every record of `records` from offset `from` on; an incomplete batch at the end is left.
 // kCorruption: a batch's checksum or shape is wrong; `where` has its offset.
 Result<RecordsRead> ReadRecords(const Slice& records, std::int64_t from, const OnRecord& on_record);
+
+struct FetchedBatch {
+  wal::BatchHeader header;
+  Slice bytes;
+};
+// The whole batches of `records`, up to the first one that reaches the offset `to`; not checked.
+Result<std::vector<FetchedBatch>> BatchesOf(const Slice& records, std::int64_t to = INT64_MAX);
+// The base offsets of the batches that belong to aborted transactions. kCorruption.
+Result<std::set<std::int64_t>> AbortedBatches(const Fetched& fetched);
+// As ReadRecords, but `on_record` gets what a consumer gets: no markers and nothing aborted.
+Result<RecordsRead> ReadVisibleRecords(const Fetched& fetched, std::int64_t from,
+                                       const OnRecord& on_record);
 
 // Follows partitions of one topic through their leaders.
 class TopicReader {
@@ -72,7 +88,7 @@ class TopicReader {
   // Why some partition could not be read in any round of the last `patience`; none: all could.
   std::optional<Error> StuckFor(Milliseconds patience) const;
 
-  FetchCall limits;  // sizes and waiting; topic and partitions are set by Round()
+  FetchCall limits;  // sizes, waiting, isolation; topic and partitions are set by Round()
 
  private:
   Status Take(const Fetched& fetched, const OnPartitionRecord& on_record);

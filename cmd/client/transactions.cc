@@ -1,0 +1,172 @@
+// Requests about transactions; see transactions.h.
+#include "cmd/client/transactions.h"
+
+#include <algorithm>
+
+#include "proto/kafka/describe_producers.h"
+#include "proto/kafka/describe_transactions.h"
+#include "proto/kafka/features.h"
+#include "proto/kafka/init_producer_id.h"
+#include "proto/kafka/list_transactions.h"
+
+namespace kronika::client {
+namespace {
+
+using kafka::KafkaError;
+
+constexpr std::size_t kDescribedAtOnce = 1000;
+
+TransactionInfo InfoOf(const kafka::DescribeTransactionsResponse::Transaction& from,
+                       std::int32_t coordinator) {
+  TransactionInfo info{.id = from.transactional_id,
+                       .state = from.transaction_state,
+                       .producer = {.id = from.producer_id, .epoch = from.producer_epoch},
+                       .timeout = Milliseconds(from.transaction_timeout_ms),
+                       .coordinator = coordinator};
+  if ((info.state == "Ongoing" || info.state.starts_with("Prepare")) &&
+      from.transaction_start_time_ms >= 0)
+    info.open_since_ms = from.transaction_start_time_ms;
+  for (const auto& topic : from.topics) {
+    for (const auto partition : topic.partitions)
+      info.partitions.push_back({topic.topic, partition});
+  }
+  std::ranges::sort(info.partitions);
+  return info;
+}
+
+Status ListAt(Cluster& cluster, const BrokerInfo& broker, const std::vector<std::string>& states,
+              std::vector<TransactionInfo>& out) {
+  kafka::ListTransactionsRequest list;
+  list.state_filters.assign(states.begin(), states.end());
+  const auto listed = cluster.CallAt(broker.id, list);
+  if (!listed) return std::unexpected(listed.error());
+  if (listed->error_code != KafkaError::kNone)
+    return std::unexpected(FromKafka(listed->error_code, broker.address.Describe()));
+  const auto& all = listed->transaction_states;
+  for (std::size_t next = 0; next < all.size();) {
+    kafka::DescribeTransactionsRequest describe;
+    while (next < all.size() && describe.transactional_ids.size() < kDescribedAtOnce)
+      describe.transactional_ids.push_back(all[next++].transactional_id);
+    const auto described = cluster.CallAt(broker.id, describe);
+    if (!described) return std::unexpected(described.error());
+    for (const auto& each : described->transaction_states) {
+      if (each.error_code == KafkaError::kTransactionalIdNotFound) continue;  // expired meanwhile
+      if (each.error_code != KafkaError::kNone)
+        return std::unexpected(
+            FromKafka(each.error_code, "transactional id " + each.transactional_id));
+      if (states.empty() || std::ranges::count(states, each.transaction_state) > 0)
+        out.push_back(InfoOf(each, broker.id));
+    }
+  }
+  return {};
+}
+
+Result<std::vector<TransactionInfo>> ListAtAll(Cluster& cluster,
+                                               const std::vector<std::string>& states) {
+  const auto info = cluster.Describe(std::vector<std::string>{});
+  if (!info) return std::unexpected(info.error());
+  std::vector<TransactionInfo> out;
+  for (const auto& broker : info->brokers) KRONIKA_TRY(ListAt(cluster, broker, states, out));
+  std::ranges::sort(out, {}, &TransactionInfo::id);
+  return out;
+}
+
+}  // namespace
+
+Result<std::int16_t> TransactionVersion(Cluster& cluster) {
+  kafka::ApiVersionsRequest request;
+  request.client_software_name = kClientId;
+  request.client_software_version = "1";
+  const auto answer = cluster.CallAny(request, cluster.options().metadata_timeout, {3, 4});
+  if (!answer) return std::unexpected(answer.error());
+  for (const auto& feature : answer->finalized_features) {
+    if (feature.name == kafka::kTransactionVersionFeature && feature.max_version_level >= 2)
+      return std::int16_t{2};
+  }
+  for (const auto& api : answer->api_keys) {
+    if (api.api_key == static_cast<std::int16_t>(kafka::ApiKey::kEndTxn)) return std::int16_t{1};
+  }
+  return Fail(ErrorCode::kUnsupported,
+              "this cluster has no transactions yet; start this program on every broker, then run "
+              "`kronika cluster upgrade`");
+}
+
+Result<std::vector<TransactionInfo>> ListTransactions(Cluster& cluster,
+                                                      const std::vector<std::string>& states) {
+  const Moment deadline = Now() + cluster.options().request_timeout;
+  for (;;) {
+    auto listed = ListAtAll(cluster, states);
+    const bool may_heal = !listed && (listed.error().code == ErrorCode::kIo ||
+                                      listed.error().code == ErrorCode::kUnavailable);
+    if (!may_heal || Now() >= deadline) return listed;
+    cluster.PauseAfter(listed.error());
+  }
+}
+
+Result<TransactionInfo> DescribeTransaction(Coordinator& coordinator, Moment deadline) {
+  kafka::DescribeTransactionsRequest request;
+  request.transactional_ids = {coordinator.transactional_id()};
+  const auto error_of = [](const auto& answer) {
+    return answer.transaction_states.empty() ? KafkaError::kUnknownServerError
+                                             : answer.transaction_states.front().error_code;
+  };
+  const auto answer = coordinator.Call(request, deadline, error_of);
+  if (!answer) return std::unexpected(answer.error());
+  const KafkaError error = error_of(*answer);
+  if (error == KafkaError::kTransactionalIdNotFound) {
+    return Fail(ErrorCode::kNotFound, "there is no such id; `kronika txn list` names them",
+                coordinator.Describe());
+  }
+  if (error != KafkaError::kNone) return std::unexpected(FromKafka(error, coordinator.Describe()));
+  return InfoOf(answer->transaction_states.front(), coordinator.Find(deadline).value_or(-1));
+}
+
+std::map<TopicPartition, std::int64_t> FirstOffsets(Cluster& cluster,
+                                                    const TransactionInfo& transaction) {
+  std::map<std::int32_t, kafka::DescribeProducersRequest> by_leader;
+  TopicInfo known;
+  for (const auto& where : transaction.partitions) {
+    if (known.name != where.topic)
+      known = cluster.DescribeTopic(where.topic).value_or(TopicInfo{.name = where.topic});
+    const PartitionInfo* partition = known.Find(where.partition);
+    if (partition == nullptr) continue;
+    auto& topics = by_leader[partition->leader].topics;
+    if (topics.empty() || topics.back().name != where.topic)
+      topics.emplace_back().name = where.topic;
+    topics.back().partition_indexes.push_back(where.partition);
+  }
+  std::map<TopicPartition, std::int64_t> out;
+  for (const auto& [leader, request] : by_leader) {
+    const auto answer = cluster.CallAt(leader, request);
+    if (!answer) continue;
+    for (const auto& topic : answer->topics) {
+      for (const auto& partition : topic.partitions) {
+        for (const auto& each : partition.active_producers) {
+          if (each.producer_id == transaction.producer.id && each.current_txn_start_offset >= 0)
+            out[{topic.name, partition.partition_index}] = each.current_txn_start_offset;
+        }
+      }
+    }
+  }
+  return out;
+}
+
+Result<ProducerIdentity> TakeTransactionalId(Coordinator& coordinator, Milliseconds timeout,
+                                             Moment deadline) {
+  kafka::InitProducerIdRequest request;
+  request.transactional_id = coordinator.transactional_id();
+  request.transaction_timeout_ms = static_cast<std::int32_t>(timeout.count());
+  for (;;) {
+    const auto answer =
+        coordinator.Call(request, deadline, [](const auto& found) { return found.error_code; });
+    if (!answer) return std::unexpected(answer.error());
+    if (answer->error_code == KafkaError::kNone)
+      return ProducerIdentity{.id = answer->producer_id, .epoch = answer->producer_epoch};
+    const Error why = FromKafka(answer->error_code, coordinator.Describe());
+    if (!kafka::IsRetriable(answer->error_code)) return std::unexpected(why);
+    coordinator.cluster().PauseAfter(why);
+    if (Now() >= deadline) return std::unexpected(why);
+  }
+}
+
+}  // namespace kronika::client

@@ -1,0 +1,43 @@
+// What the command line asks about transactions: which there are, and where they began.
+//
+// Blocking, through a Cluster or a Coordinator that the caller owns. Source: KIP-98, KIP-664.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cmd/client/admin.h"
+#include "cmd/client/consumer_groups.h"
+
+namespace kronika::client {
+
+struct TransactionInfo {
+  std::string id;
+  std::string state;  // Kafka's word: "Ongoing", "PrepareCommit", "CompleteAbort", ...
+  ProducerIdentity producer;
+  Milliseconds timeout{};
+  std::optional<std::int64_t> open_since_ms;  // since 1970; none: no transaction is open
+  std::vector<TopicPartition> partitions;     // that wait for its marker; sorted
+  std::int32_t coordinator = -1;
+};
+
+// The protocol's version, 1 or 2 (KIP-890). kUnsupported: the cluster has no transactions.
+Result<std::int16_t> TransactionVersion(Cluster& cluster);
+
+// Of every broker, by id; without `states` in any state.
+Result<std::vector<TransactionInfo>> ListTransactions(Cluster& cluster,
+                                                      const std::vector<std::string>& states);
+// kNotFound: the coordinator does not know the id.
+Result<TransactionInfo> DescribeTransaction(Coordinator& coordinator, Moment deadline);
+// The offset of its first record in each partition that has one and whose leader tells it.
+std::map<TopicPartition, std::int64_t> FirstOffsets(Cluster& cluster,
+                                                    const TransactionInfo& transaction);
+
+// Takes the transactional id over. The coordinator fences its producer, finishes a transaction
+// that is decided, and aborts one that is not. `timeout` is for the transactions to come.
+Result<ProducerIdentity> TakeTransactionalId(Coordinator& coordinator, Milliseconds timeout,
+                                             Moment deadline);
+
+}  // namespace kronika::client
