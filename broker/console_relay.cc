@@ -18,10 +18,11 @@ using kafka::ApiKey;
 
 constexpr auto kCall = std::to_underlying(CallKind::kConsoleRequest);
 constexpr std::array kRelayed = {
-    ApiKey::kApiVersions,     ApiKey::kMetadata,        ApiKey::kDescribeCluster,
-    ApiKey::kDescribeConfigs, ApiKey::kDescribeLogDirs, ApiKey::kListPartitionReassignments,
-    ApiKey::kListOffsets,     ApiKey::kFetch,           ApiKey::kFindCoordinator,
-    ApiKey::kListGroups,      ApiKey::kDescribeGroups,  ApiKey::kOffsetFetch};
+    ApiKey::kApiVersions,          ApiKey::kMetadata,        ApiKey::kDescribeCluster,
+    ApiKey::kDescribeConfigs,      ApiKey::kDescribeLogDirs, ApiKey::kListPartitionReassignments,
+    ApiKey::kListOffsets,          ApiKey::kFetch,           ApiKey::kFindCoordinator,
+    ApiKey::kListGroups,           ApiKey::kDescribeGroups,  ApiKey::kOffsetFetch,
+    ApiKey::kConsumerGroupDescribe};
 
 bool IsRelayed(const Slice& frame) {
   return frame.size() >= sizeof(std::int16_t) &&

@@ -67,8 +67,9 @@ Status Set(Form& form, std::string_view name, const std::string& value) {
     form.*each.field = number;
     return {};
   }
-  if (name != "problems") return refuse("it is not known; load the page again");
-  form.only_problems = true;
+  if (name != "problems" && name != "committed")
+    return refuse("it is not known; load the page again");
+  (name == "problems" ? form.only_problems : form.only_committed) = true;
   return {};
 }
 

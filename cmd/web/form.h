@@ -36,6 +36,7 @@ struct Form {
   std::optional<std::int64_t> at;    // an offset, or milliseconds since 1970
   std::optional<std::int64_t> page;  // of a long list, from 0
   bool only_problems = false;
+  bool only_committed = false;  // records as read_committed gives them
 };
 
 // kInvalidArgument names the parameter that is unknown, too long or no number.

@@ -113,6 +113,8 @@ void AddSummary(const Group& group, const ByPartition& ends, Json& out) {
   out.Set("group", group.info.group);
   if (group.info.state.empty()) return;  // its coordinator did not answer
   out.Set("state", group.info.state);
+  out.Set("type", group.info.type());
+  out.Set("epoch", group.info.epoch);
   out.Set("protocol", group.info.protocol);
   out.Set("coordinator", group.info.coordinator);
   out.Set("member_count", group.info.members.size());
@@ -126,6 +128,14 @@ void AddSummary(const Group& group, const ByPartition& ends, Json& out) {
   }
   if (known > 0) out.Set("lag", sum);
   out.Set("lag_is_partial", known < group.partitions.size());
+}
+
+std::vector<std::string> FirstNames(const std::vector<TopicPartition>& partitions) {
+  std::vector<std::string> out;
+  for (const auto& where : partitions) {
+    if (out.size() < kAssignedShownMax) out.push_back(where.Describe());
+  }
+  return out;
 }
 
 }  // namespace
@@ -178,11 +188,12 @@ Status ShowMembers(const Question& question, Inquiry& inquiry, Json& out) {
     out.Set("client", each.client_id);
     out.Set("host", each.host);
     out.Set("partition_count", each.assigned.size());
-    std::vector<std::string> assigned;
-    for (const auto& where : each.assigned) {
-      if (assigned.size() < kAssignedShownMax) assigned.push_back(where.Describe());
-    }
-    out.Set("assigned", assigned);
+    out.Set("assigned", FirstNames(each.assigned));
+    if (!each.epoch) return;
+    out.Set("epoch", each.epoch);
+    out.Set("classic", !each.upgraded.value_or(true));
+    out.Set("target_count", each.target.size());
+    out.Set("target", FirstNames(each.target));
   });
   return {};
 }

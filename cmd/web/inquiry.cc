@@ -67,6 +67,8 @@ cmd::Health Inquiry::Health() {
 }
 
 ByPartition Inquiry::Offsets(const std::set<TopicPartition>& partitions, std::int64_t timestamp) {
+  const bool stable = timestamp == client::kStableEndOfLog;
+  if (stable) timestamp = client::kEndOfLog;
   std::map<std::int32_t, kafka::ListOffsetsRequest> by_leader;
   for (const auto& each : partitions) {
     auto& topics = by_leader[LeaderOf(each)].topics;
@@ -78,6 +80,7 @@ ByPartition Inquiry::Offsets(const std::set<TopicPartition>& partitions, std::in
   ByPartition out;
   for (auto& [leader, request] : by_leader) {
     request.replica_id = -1;
+    request.isolation_level = stable ? 1 : 0;
     request.timeout_ms = kOffsetsWaitMs;
     const auto answer = Ask(leader, request);
     if (!answer) continue;

@@ -15,28 +15,9 @@ constexpr std::int64_t kWindowGrowth = 8;
 constexpr std::int64_t kWindowMax = std::int64_t{1} << 40;
 constexpr std::int32_t kHeadersSearchedMax = 1000;
 
-struct Batch {
-  wal::BatchHeader header;
-  Slice bytes;
-};
-
-// The whole batches of `fetched`, up to the first one that reaches the offset `to`.
-Result<std::vector<Batch>> BatchesOf(const Slice& fetched, std::int64_t to) {
-  std::vector<Batch> out;
-  for (std::size_t at = 0; at + wal::kBatchHeaderBytes <= fetched.size();) {
-    const auto header = wal::ParseBatchHeader(fetched.bytes().subspan(at));
-    if (!header) return std::unexpected(header.error());
-    if (at + header->total_bytes > fetched.size()) break;
-    out.push_back({*header, fetched.Sub(at, header->total_bytes)});
-    if (header->next_offset() >= to) break;
-    at += header->total_bytes;
-  }
-  return out;
-}
-
 // The window after one that gave `batches`: it grows until it fills about half of a fetch.
-std::int64_t NextWindow(std::int64_t window, const std::vector<Batch>& batches, std::int64_t to,
-                        std::size_t bytes_max) {
+std::int64_t NextWindow(std::int64_t window, const std::vector<client::FetchedBatch>& batches,
+                        std::int64_t to, std::size_t bytes_max) {
   const std::int64_t first = batches.front().header.base_offset;
   const std::int64_t end = batches.back().header.next_offset();
   if (end < to) return std::max<std::int64_t>(1, std::min(window, end - first) / 2);
@@ -92,11 +73,12 @@ std::optional<std::int64_t> RecordScan::Next(std::int32_t partition) const {
   return std::max(state.unread.from, state.unread.to - state.window);
 }
 
-Result<bool> RecordScan::Take(std::int32_t partition, const Slice& fetched, std::size_t bytes_max) {
+Result<bool> RecordScan::Take(std::int32_t partition, const Slice& fetched, std::size_t bytes_max,
+                              const std::set<std::int64_t>& aborted) {
   const auto asked = Next(partition);
   if (!asked) return true;  // other partitions have filled the page meanwhile
   Partition& state = partitions_.at(partition);
-  auto batches = BatchesOf(fetched, state.unread.to);
+  auto batches = client::BatchesOf(fetched, state.unread.to);
   if (!batches) return std::unexpected(batches.error());
   if (batches->empty()) return false;
   if (options_.newest_first) {
@@ -105,7 +87,8 @@ Result<bool> RecordScan::Take(std::int32_t partition, const Slice& fetched, std:
     std::ranges::reverse(*batches);
   }
   for (const auto& batch : *batches) {
-    KRONIKA_TRY(TakeBatch(partition, batch.header, batch.bytes));
+    const bool hidden = batch.header.control() || aborted.contains(batch.header.base_offset);
+    KRONIKA_TRY(TakeBatch(partition, batch.header, batch.bytes, hidden));
     if (state.done || options_.out_of_time()) return true;
   }
   // No record lies between the offset that was asked for and the first batch.
@@ -114,13 +97,12 @@ Result<bool> RecordScan::Take(std::int32_t partition, const Slice& fetched, std:
 }
 
 Status RecordScan::TakeBatch(std::int32_t partition, const wal::BatchHeader& header,
-                             const Slice& batch) {
+                             const Slice& batch, bool hidden) {
   Partition& state = partitions_.at(partition);
   // One more than a page: the record that finds no room marks where the partition goes on.
   std::deque<RecordExcerpt> found;
   const auto keep = [&](const wal::BatchHeader&, const wal::RecordView& record) {
-    if (header.control() || record.offset >= state.unread.to || !Matches(options_.filter, record))
-      return;
+    if (record.offset >= state.unread.to || !Matches(options_.filter, record)) return;
     const bool full = found.size() > options_.records_max;
     if (options_.newest_first) {
       if (full) found.pop_back();
@@ -129,7 +111,7 @@ Status RecordScan::TakeBatch(std::int32_t partition, const wal::BatchHeader& hea
       found.push_back(ExcerptOf(partition, record, options_.limits));
     }
   };
-  KRONIKA_TRY(client::ReadRecords(batch, state.unread.from, keep));
+  if (!hidden) KRONIKA_TRY(client::ReadRecords(batch, state.unread.from, keep));
   if (options_.newest_first) {
     state.unread.to = std::min(state.unread.to, header.base_offset);
   } else {
@@ -138,6 +120,7 @@ Status RecordScan::TakeBatch(std::int32_t partition, const wal::BatchHeader& hea
   for (auto& record : found) {
     if (!state.done) Offer(std::move(record));
   }
+  if (header.control()) return {};  // its time is the broker's, not the producer's
   if (page_.size() == options_.records_max && RankOf(header.max_timestamp) >= page_.rbegin()->first)
     state.done = true;
   return {};

@@ -13,6 +13,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -47,8 +48,9 @@ class RecordScan {
   // Where to fetch this partition of the ranges; none: it has no more for this page.
   std::optional<std::int64_t> Next(std::int32_t partition) const;
   // The answer to a fetch of up to `bytes_max` at Next(). False: it has no whole batch.
-  // kCorruption: a batch cannot be read.
-  Result<bool> Take(std::int32_t partition, const Slice& fetched, std::size_t bytes_max);
+  // `aborted` has the base offsets of batches to pass over. kCorruption: a batch cannot be read.
+  Result<bool> Take(std::int32_t partition, const Slice& fetched, std::size_t bytes_max,
+                    const std::set<std::int64_t>& aborted = {});
 
   std::vector<RecordExcerpt> Records() const;
   Ranges Rest() const;
@@ -60,7 +62,8 @@ class RecordScan {
     std::int64_t rank = INT64_MIN;  // never falls, whatever the timestamps do
     bool done = false;
   };
-  Status TakeBatch(std::int32_t partition, const wal::BatchHeader& header, const Slice& batch);
+  Status TakeBatch(std::int32_t partition, const wal::BatchHeader& header, const Slice& batch,
+                   bool hidden);
   void Offer(RecordExcerpt record);
   std::int64_t RankOf(std::int64_t timestamp) const;
 

@@ -29,8 +29,9 @@ constexpr std::string_view kStarts[] = {"newest", "oldest", "offset", "time", "t
 // Fetches for a scan of the inquiry's one topic. Leaders take turns, and so do their partitions.
 class Reader {
  public:
-  Reader(Inquiry& inquiry, const Ranges& ranges, ScanOptions options)
+  Reader(Inquiry& inquiry, const Ranges& ranges, ScanOptions options, bool committed_only)
       : inquiry_(inquiry),
+        committed_only_(committed_only),
         topic_(inquiry.info().topics.front()),
         scan_(ranges, WithDeadline(std::move(options))) {
     for (const auto& [partition, range] : ranges)
@@ -57,7 +58,8 @@ class Reader {
   }
 
   void Fetch(std::int32_t leader, std::deque<std::int32_t>& waiting) {
-    client::FetchCall call{.topic = topic_.name, .topic_id = topic_.id};
+    client::FetchCall call{
+        .topic = topic_.name, .topic_id = topic_.id, .committed_only = committed_only_};
     std::size_t partitions_max = kFetchPartitionsMax;
     if (inquiry_.visitor().relay) {
       call.bytes_max /= kRelayedFetchDivisor;
@@ -99,11 +101,14 @@ class Reader {
   Result<bool> Take(const client::Fetched& fetched, const client::FetchCall& call) {
     if (fetched.error != kafka::KafkaError::kNone)
       return std::unexpected(client::FromKafka(fetched.error, ""));
+    const auto aborted = client::AbortedBatches(fetched);
+    if (!aborted) return std::unexpected(aborted.error());
     return scan_.Take(fetched.partition, fetched.records,
-                      static_cast<std::size_t>(call.partition_bytes_max));
+                      static_cast<std::size_t>(call.partition_bytes_max), *aborted);
   }
 
   Inquiry& inquiry_;
+  const bool committed_only_;
   const client::TopicInfo& topic_;
   const client::Moment deadline_ = client::Now() + kScanTimeMax;
   RecordScan scan_;
@@ -134,7 +139,8 @@ Result<Ranges> LogsOf(const Form& form, Inquiry& inquiry) {
   const std::int64_t at = form.at.value_or(0);
   const auto starts = inquiry.Offsets(*partitions, form.from == "time" ? at : client::kStartOfLog);
   Ranges out;
-  for (const auto& [where, end] : inquiry.Offsets(*partitions, client::kEndOfLog)) {
+  for (const auto& [where, end] :
+       inquiry.Offsets(*partitions, client::EndOfLog(form.only_committed))) {
     const auto start = ValueAt(starts, where);
     if (!start) continue;
     const std::int64_t from = *start < 0 ? end : *start;  // no record is as new as that time
@@ -183,7 +189,8 @@ Status ShowRecords(const Question& question, Inquiry& inquiry, Json& out) {
   const bool tail = form.from == "tail";
   const Ranges ranges = tail || given->empty() ? NewIn(*logs, *given) : StillIn(*logs, *given);
   Reader reader(inquiry, ranges,
-                {.newest_first = tail || form.from == "newest", .filter = Filter(form.filter)});
+                {.newest_first = tail || form.from == "newest", .filter = Filter(form.filter)},
+                form.only_committed);
   out.Set("stopped_early", !reader.Run());
   KRONIKA_TRY(reader.allowed());
   out.Objects("records", reader.scan().Records(), [&](const auto& each) { AddRecord(each, out); });
@@ -202,7 +209,8 @@ Status ShowRecord(const Question& question, Inquiry& inquiry, Json& out) {
   const auto logs = LogsOf(form, inquiry);
   if (!logs) return std::unexpected(logs.error());
   const Ranges wanted{{static_cast<std::int32_t>(*form.partition), {*form.at, *form.at + 1}}};
-  Reader reader(inquiry, StillIn(*logs, wanted), {.newest_first = false, .limits = kOneRecord});
+  Reader reader(inquiry, StillIn(*logs, wanted), {.newest_first = false, .limits = kOneRecord},
+                form.only_committed);
   const bool finished = reader.Run();
   KRONIKA_TRY(reader.allowed());
   if (const auto records = reader.scan().Records(); !records.empty()) {

@@ -66,6 +66,7 @@ export function Group({ group, problems, page }) {
               ["Lag", lag(data)],
               ["State", data.state],
               ["Members", count(data.member_count)],
+              ["Type", data.epoch == null ? data.type : `${data.type}, epoch ${data.epoch}`],
               ["Assignor", data.protocol || UNKNOWN],
               ["Coordinator", `Broker ${data.coordinator}`],
             ]}
@@ -101,13 +102,20 @@ const MEMBER_COLUMNS = [
   ["Partitions", assignment, "name"],
 ];
 
+// In a group of the type "consumer" each member moves towards its target by itself.
+const TARGET_COLUMNS = [
+  ["Target", (row) => assignment({ assigned: row.target, partition_count: row.target_count }), "name"],
+  ["Epoch", (row) => row.epoch, "number"],
+  ["Type", (row) => (row.classic ? "classic" : "consumer"), "short"],
+];
+
 export function Members({ group, page }) {
   return (
     <Answer of={useView("members", { group, page })}>
       {(data) => (
         <Table
           label="Members"
-          columns={MEMBER_COLUMNS}
+          columns={data.members[0]?.target ? [...MEMBER_COLUMNS, ...TARGET_COLUMNS] : MEMBER_COLUMNS}
           rows={data.members}
           paging={data.paging}
           empty="The group has no members."

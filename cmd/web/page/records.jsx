@@ -104,8 +104,9 @@ function RecordList({ query, live }) {
   );
 }
 
-export function Records({ topic, partition, filter, from = "newest", at, live }) {
-  const query = { topic, partition, filter, from, at: from === "time" && at ? Math.max(0, Date.parse(`${at}Z`)) : at };
+export function Records({ topic, partition, filter, from = "newest", at, live, committed }) {
+  const start = from === "time" && at ? Math.max(0, Date.parse(`${at}Z`)) : at;
+  const query = { topic, partition, filter, from, at: start, committed };
   return (
     <>
       <div class="bar">
@@ -126,6 +127,9 @@ export function Records({ topic, partition, filter, from = "newest", at, live })
             Live tail
           </Check>
         )}
+        <Check name="committed" value={committed}>
+          Only committed
+        </Check>
       </div>
       <RecordList key={String(formOf(query))} query={query} live={from === "newest" && Boolean(live)} />
     </>
