@@ -113,7 +113,7 @@ Result<Setup> ReadSetup(const Arguments& arguments) {
   out.start_patience = properties->TakeTime("max.block.ms", 60'000);
   out.metadata_age = properties->TakeTime("metadata.max.age.ms", 300'000);
   properties->Refuse("partitioner.class", kNoJavaClasses);
-  properties->Refuse("transactional.id", "there are no transactions");
+  properties->Refuse("transactional.id", "this program begins no transactions");
   KRONIKA_TRY(properties->Finish());
   return out;
 }

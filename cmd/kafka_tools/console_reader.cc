@@ -175,7 +175,8 @@ class Reader {
   Status LookUpEnds(const std::string& topic, Offsets& positions) {
     for (const std::int64_t end : {client::kStartOfLog, client::kEndOfLog}) {
       if (std::ranges::count(positions, end, &Offsets::value_type::second) == 0) continue;
-      auto known = client::ListKnownOffsets(cluster_, topic, end, client::Now());
+      const auto asked = end == client::kEndOfLog ? client::EndOfLog(reading_.committed_only) : end;
+      auto known = client::ListKnownOffsets(cluster_, topic, asked, client::Now());
       if (known.denied()) return std::unexpected(*known.error);
       if (known.error) cluster_.TellWaiting(*known.error);
       for (auto& [partition, position] : positions) {
@@ -211,6 +212,7 @@ class Reader {
     std::erase_if(known, [](const auto& each) { return each.second < 0; });
     client::TopicReader& reader = readers_.try_emplace(topic, cluster_, topic, known).first->second;
     reader.limits.wait_max = Milliseconds(0);
+    reader.limits.committed_only = reading_.committed_only;
     std::map<std::int32_t, client::CommittedOffset> printed;
     const Status read = reader.Round(
         [&](std::int32_t partition, const wal::BatchHeader& batch, const wal::RecordView& record) {
@@ -222,7 +224,12 @@ class Reader {
     output_gone_ = std::fflush(stdout) != 0 || std::ferror(stdout) != 0;
     if (output_gone_) return {};
     for (const auto& [partition, offset] : printed) uncommitted_[{topic, partition}] = offset;
-    for (const auto& [partition, position] : reader.positions()) positions[partition] = position;
+    for (const auto& [partition, position] : reader.positions()) {
+      // The commit passes markers and aborted records, which would count as lag for ever.
+      if (!Finished() && position > positions[partition])
+        uncommitted_[{topic, partition}].offset = position;
+      positions[partition] = position;
+    }
     if (!read && read.error().code == ErrorCode::kNotFound)
       return ResetPositionsOutsideLog(topic, positions);
     return read;
@@ -230,10 +237,6 @@ class Reader {
 
   Status Print(std::int32_t partition, const wal::BatchHeader& batch,
                const wal::RecordView& record) {
-    if (reading_.committed_only && batch.transactional())
-      return BadInput(
-          "read_committed is not supported for a topic with transactions: this program cannot tell "
-          "which were aborted");
     ++count_;
     const auto text = reading_.format.Render(partition, batch, record);
     if (text) {

@@ -1,6 +1,6 @@
 // kafka-consumer-groups.sh --describe: offsets, members or state.
 //
-// The columns for groups of KIP-848 have "-", as they have in Kafka for classic groups.
+// A classic group has "-" in the columns of epochs and targets, as in Kafka.
 #include <fmt/format.h>
 #include <algorithm>
 #include <map>
@@ -18,6 +18,10 @@ using LogEnds =
 
 std::string NumberOrDash(std::int64_t number) {
   return number < 0 ? "-" : std::to_string(number);
+}
+
+std::string EpochOrDash(std::optional<std::int32_t> epoch) {
+  return epoch ? std::to_string(*epoch) : "-";
 }
 
 // -1: the partition has no leader that answers. Each topic is asked for once.
@@ -87,11 +91,17 @@ std::string AssignmentText(const std::vector<client::TopicPartition>& assigned) 
 void PrintMembers(const GroupInfo& group, bool verbose) {
   PaddedRows rows;
   bool any_static = false;
+  const auto has = [&](bool upgraded) {
+    return std::ranges::any_of(group.members,
+                               [&](const auto& each) { return each.upgraded == upgraded; });
+  };
   for (const auto& member : group.members) {
     any_static = any_static || member.instance_id;
     rows.push_back({group.group, member.member_id, member.instance_id.value_or(""), member.host,
-                    member.client_id, std::to_string(member.assigned.size()), "-",
-                    AssignmentText(member.assigned), "-", "-"});
+                    member.client_id, std::to_string(member.assigned.size()),
+                    EpochOrDash(member.epoch), AssignmentText(member.assigned),
+                    EpochOrDash(group.target_epoch), AssignmentText(member.target),
+                    member.upgraded ? fmt::to_string(*member.upgraded) : "-"});
   }
   PrintLine("");
   PrintPadded({{"GROUP", 15, true},
@@ -103,7 +113,8 @@ void PrintMembers(const GroupInfo& group, bool verbose) {
                {.title = "CURRENT-EPOCH", .width = 15, .shown = verbose},
                {.title = "CURRENT-ASSIGNMENT", .width = 20, .grows = true, .shown = verbose},
                {.title = "TARGET-EPOCH", .width = 15, .shown = verbose},
-               {.title = "TARGET-ASSIGNMENT", .width = 20, .shown = verbose}},
+               {.title = "TARGET-ASSIGNMENT", .width = 20, .grows = true, .shown = verbose},
+               {.title = "UPGRADED", .shown = verbose && has(true) && has(false)}},
               rows, " ", verbose ? "\n" : " \n");
 }
 
@@ -112,16 +123,17 @@ void PrintState(const client::Cluster& cluster, const GroupInfo& group, bool ver
   const std::string address =
       broker == cluster.brokers().end() ? "-" : broker->second.address.Describe();
   PrintLine("");
-  PrintPadded({{"GROUP", 15, true},
-               {"COORDINATOR (ID)", 25, true},
-               {"ASSIGNMENT-STRATEGY", 20},
-               {"STATE", 20},
-               {.title = "GROUP-EPOCH", .width = 15, .shown = verbose},
-               {.title = "TARGET-ASSIGNMENT-EPOCH", .width = 25, .shown = verbose},
-               {"#MEMBERS"}},
-              {{group.group, fmt::format("{}  ({})", address, group.coordinator),
-                group.protocol.empty() ? "-" : group.protocol, group.state, "-", "-",
-                std::to_string(group.members.size())}});
+  PrintPadded(
+      {{"GROUP", 15, true},
+       {"COORDINATOR (ID)", 25, true},
+       {"ASSIGNMENT-STRATEGY", 20},
+       {"STATE", 20},
+       {.title = "GROUP-EPOCH", .width = 15, .shown = verbose},
+       {.title = "TARGET-ASSIGNMENT-EPOCH", .width = 25, .shown = verbose},
+       {"#MEMBERS"}},
+      {{group.group, fmt::format("{}  ({})", address, group.coordinator),
+        group.protocol.empty() ? "-" : group.protocol, group.state, EpochOrDash(group.epoch),
+        EpochOrDash(group.target_epoch), std::to_string(group.members.size())}});
 }
 
 }  // namespace
