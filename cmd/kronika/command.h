@@ -84,6 +84,7 @@ CommandList TopicCommands();
 CommandList TopicChangeCommands();
 CommandList TopicTrimCommands();
 CommandList GroupCommands();
+CommandList TxnCommands();
 CommandList ClusterCommands();
 CommandList FoundingCommands();
 CommandList BrokerCommands();

@@ -6,13 +6,13 @@ namespace kronika::cmd {
 CommandList AllCommands() {
   CommandList all;
   for (auto* list :
-       {&DevCommands,       &StartCommands,      &FormatCommands,       &CertCommands,
-        &ConfigCommands,    &LiveConfigCommands, &TopicCommands,        &TopicChangeCommands,
-        &TopicTrimCommands, &GroupCommands,      &ClusterCommands,      &FoundingCommands,
-        &PartitionCommands, &BrokerCommands,     &BrokerMemberCommands, &BrokerStateCommands,
-        &UserCommands,      &AclCommands,        &RightsCommands,       &VerifyCommands,
-        &BenchCommands,     &DumpCommands,       &ProfileCommands,      &CompletionCommands,
-        &LinkCommands,      &VersionCommands}) {
+       {&DevCommands,         &StartCommands,      &FormatCommands, &CertCommands,
+        &ConfigCommands,      &LiveConfigCommands, &TopicCommands,  &TopicChangeCommands,
+        &TopicTrimCommands,   &GroupCommands,      &TxnCommands,    &ClusterCommands,
+        &FoundingCommands,    &PartitionCommands,  &BrokerCommands, &BrokerMemberCommands,
+        &BrokerStateCommands, &UserCommands,       &AclCommands,    &RightsCommands,
+        &VerifyCommands,      &BenchCommands,      &DumpCommands,   &ProfileCommands,
+        &CompletionCommands,  &LinkCommands,       &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;
@@ -24,6 +24,7 @@ std::string HelpOfNoun(std::string_view noun) {
       {"config", "Show and change configs of a running cluster; check node files"},
       {"topic", "Make, show, change and delete topics; write and read records"},
       {"group", "Show consumer groups and their lag; move their offsets; delete them"},
+      {"txn", "Show transactions; abort one that holds up consumers"},
       {"cluster", "Show the brokers; say whether all is well; upgrade; move leaders"},
       {"partition", "Move partitions to other brokers"},
       {"broker", "Add, replace, drain and decommission brokers"},

@@ -61,20 +61,27 @@ Table PartitionTable(const GroupReport& report) {
   return table;
 }
 
+std::string Joined(const std::vector<TopicPartition>& partitions) {
+  std::string out;
+  for (const auto& each : partitions) out += (out.empty() ? "" : ",") + each.Describe();
+  return out;
+}
+
 Table MemberTable(const GroupInfo& info) {
+  const ShownIn shown = info.epoch ? ShownIn::kAll : ShownIn::kWide;
   Table table({{"MEMBER", "member"},
                {"INSTANCE", "instance"},
                {"CLIENT", "client"},
                {"HOST", "host"},
                {"PARTITIONS", "partitions", CellKind::kNumber},
-               {"ASSIGNED", "assigned"}});
+               {"ASSIGNED", "assigned"},
+               {"TARGET", "target", CellKind::kText, shown},
+               {"EPOCH", "epoch", CellKind::kNumber, shown},
+               {"TYPE", "type", CellKind::kText, shown}});
   for (const auto& each : info.members) {
-    std::string assigned;
-    for (const auto& partition : each.assigned) {
-      assigned += (assigned.empty() ? "" : ",") + partition.Describe();
-    }
     table.Add({each.member_id, each.instance_id.value_or(""), each.client_id, each.host,
-               std::to_string(each.assigned.size()), std::move(assigned)});
+               std::to_string(each.assigned.size()), Joined(each.assigned), Joined(each.target),
+               Text(each.epoch), each.upgraded.value_or(true) ? info.type() : "classic"});
   }
   return table;
 }
@@ -92,6 +99,10 @@ void PrintText(const GroupReport& report) {
             (uncommitted == 0
                  ? ""
                  : ", nothing is committed for " + std::to_string(uncommitted) + " partitions"));
+  if (info.epoch) {
+    PrintLine("type consumer, group epoch " + Text(info.epoch) + ", target assignment of epoch " +
+              Text(info.target_epoch));
+  }
   if (!report.partitions.empty()) {
     PrintLine("");
     std::fputs(PartitionTable(report).ToText().c_str(), stdout);
@@ -114,6 +125,10 @@ void PrintForPrograms(Format format, const GroupReport& report) {
     json.Key(key);
     json.Value(value);
   }
+  Table type(
+      {{"", "type"}, {"", "epoch", CellKind::kNumber}, {"", "target_epoch", CellKind::kNumber}});
+  type.Add({info.type(), Text(info.epoch), Text(info.target_epoch)});
+  type.AddFields(json, 0);
   json.Key("coordinator");
   json.Value(info.coordinator);
   json.Key("lag");

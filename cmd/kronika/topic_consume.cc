@@ -1,7 +1,8 @@
 // `kronika topic consume`; see topic_records.h.
 //
 // 1. Records of one partition are printed in their order; partitions take turns.
-// 2. Without -f it ends at the end offsets that it found when it began.
+// 2. Without -f it ends at the end offsets that it found when it began; with --read-committed
+//    these are the last stable offsets.
 // 3. A partition that nobody leads keeps the others from nothing: they are printed, and the exit
 //    code tells that something is missing.
 #include <cstdio>
@@ -27,6 +28,7 @@ struct ConsumeSetup {
   std::string from;  // "start", "end", a number, or "-N" records before the end
   std::uint64_t records_max = std::numeric_limits<std::uint64_t>::max();
   bool follow = false;
+  bool committed_only = false;
   RecordPrinter printer;
 };
 
@@ -35,6 +37,7 @@ Result<ConsumeSetup> ReadConsumeSetup(const Arguments& arguments, Format format)
       .topic = arguments.Text("TOPIC"),
       .from = arguments.Text("--offset"),
       .follow = arguments.Has("--follow"),
+      .committed_only = arguments.Has("--read-committed"),
       .printer = {.format = format, .key_separator = arguments.Text("--key-separator")}};
   if (arguments.Has("--partition")) {
     auto partition = ReadNumber(arguments, "--partition", {.last = INT32_MAX});
@@ -60,9 +63,10 @@ struct Extent {
   std::optional<Error> missing;  // why not of all
 };
 
-Extent FindExtent(Cluster& cluster, const std::string& topic, client::Moment deadline) {
-  auto starts = client::ListKnownOffsets(cluster, topic, client::kStartOfLog, deadline);
-  auto ends = client::ListKnownOffsets(cluster, topic, client::kEndOfLog, deadline);
+Extent FindExtent(Cluster& cluster, const ConsumeSetup& setup, client::Moment deadline) {
+  auto starts = client::ListKnownOffsets(cluster, setup.topic, client::kStartOfLog, deadline);
+  auto ends = client::ListKnownOffsets(cluster, setup.topic, client::EndOfLog(setup.committed_only),
+                                       deadline);
   std::erase_if(starts.offsets, [&](const auto& at) { return !ends.offsets.contains(at.first); });
   return {.starts = std::move(starts.offsets),
           .ends = std::move(ends.offsets),
@@ -124,7 +128,7 @@ int RunTopicConsume(const Arguments& arguments) {
   };
   Cluster cluster(setup->options);
   const auto deadline = client::Now() + setup->options.request_timeout;
-  auto extent = FindExtent(cluster, consume->topic, deadline);
+  auto extent = FindExtent(cluster, *consume, deadline);
   const bool is_there =
       consume->partition ? extent.starts.contains(*consume->partition) : !extent.starts.empty();
   if (extent.missing && !is_there) return failed(*extent.missing);
@@ -136,6 +140,7 @@ int RunTopicConsume(const Arguments& arguments) {
                  extent.missing->Describe().c_str());
   }
   client::TopicReader reader(cluster, consume->topic, std::move(*positions));
+  reader.limits.committed_only = consume->committed_only;
   if (auto read = Read(reader, *consume, extent.ends, PatienceOf(setup->options)); !read) {
     return failed(read.error());
   }
@@ -152,6 +157,8 @@ std::vector<Option> ConsumeOptions(const Option& topic) {
            .default_value = "start"},
           {.name = "--num", .short_name = "-n", .value = "N", .help = "End after N records"},
           {.name = "--follow", .short_name = "-f", .help = "Wait for new records at the end"},
+          {.name = "--read-committed",
+           .help = "Leave out aborted transactions, and stay before the first open one"},
           {.name = "--key-separator",
            .short_name = "-K",
            .value = "TEXT",

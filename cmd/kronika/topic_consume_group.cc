@@ -2,7 +2,7 @@
 //
 // Main thread.
 // 1. Only what was printed is committed, so that after a crash records may come again and none is
-//    missing.
+//    missing. Markers and aborted records that were passed count as printed.
 // 2. Whatever ends the command, what was printed is committed and the group is left, once it was
 //    joined. After a signal that is tried for three seconds.
 // 3. Without -f it ends at the end offsets that its partitions had when it got them.
@@ -36,6 +36,7 @@ struct MemberSetup {
   std::int64_t without_commit = client::kStartOfLog;
   std::uint64_t records_max = std::numeric_limits<std::uint64_t>::max();
   bool follow = false;
+  bool committed_only = false;
   RecordPrinter printer;
   client::MemberOptions member;
 };
@@ -45,6 +46,7 @@ Result<MemberSetup> ReadMemberSetup(const Arguments& arguments, Format format) {
       .topic = arguments.Text("TOPIC"),
       .group = arguments.Text("--group"),
       .follow = arguments.Has("--follow"),
+      .committed_only = arguments.Has("--read-committed"),
       .printer = {.format = format, .key_separator = arguments.Text("--key-separator")}};
   if (out.group.empty()) return Fail(ErrorCode::kInvalidArgument, "is empty", "--group");
   if (arguments.Has("--partition")) {
@@ -52,7 +54,7 @@ Result<MemberSetup> ReadMemberSetup(const Arguments& arguments, Format format) {
                 "--partition");
   }
   const std::string& from = arguments.Text("--offset");
-  if (from == "end") out.without_commit = client::kEndOfLog;
+  if (from == "end") out.without_commit = client::EndOfLog(out.committed_only);
   if (from != "start" && from != "end") {
     return Fail(ErrorCode::kInvalidArgument,
                 "with --group it is start or end; `kronika group reset-offsets` moves a group",
@@ -145,7 +147,8 @@ class MemberReader {
     if (!committed) return std::unexpected(std::move(committed).error());
     auto fresh = client::ListOffsets(cluster_, setup_.topic, setup_.without_commit, deadline);
     if (!fresh) return std::unexpected(std::move(fresh).error());
-    auto ends = client::ListOffsets(cluster_, setup_.topic, client::kEndOfLog, deadline);
+    auto ends = client::ListOffsets(cluster_, setup_.topic, client::EndOfLog(setup_.committed_only),
+                                    deadline);
     if (!ends) return std::unexpected(std::move(ends).error());
     ends_ = std::move(*ends);
     for (const auto& each : member_.assignment()) {
@@ -161,6 +164,7 @@ class MemberReader {
   void Open() {
     reader_.emplace(cluster_, setup_.topic, positions_);
     reader_->limits.wait_max = kRoundWait;
+    reader_->limits.committed_only = setup_.committed_only;
   }
 
   Status Round() {
@@ -179,7 +183,12 @@ class MemberReader {
     if (!read) return read;
     if (auto stuck = reader_->StuckFor(PatienceOf(cluster_.options())); stuck && !setup_.follow)
       return std::unexpected(std::move(*stuck));
-    if (printed_ < setup_.records_max) positions_ = reader_->positions();
+    if (printed_ >= setup_.records_max) return {};
+    for (const auto& [partition, position] : reader_->positions()) {
+      const auto passed = setup_.follow ? position : std::min(position, At(ends_, partition));
+      if (passed > At(positions_, partition)) done_[partition] = passed;
+    }
+    positions_ = reader_->positions();
     return {};
   }
 
@@ -190,11 +199,12 @@ class MemberReader {
     if (!starts) return std::unexpected(std::move(starts).error());
     auto ends = client::ListOffsets(cluster_, setup_.topic, client::kEndOfLog, deadline);
     if (!ends) return std::unexpected(std::move(ends).error());
-    const bool from_start = setup_.without_commit == client::kStartOfLog;
+    auto fresh = client::ListOffsets(cluster_, setup_.topic, setup_.without_commit, deadline);
+    if (!fresh) return std::unexpected(std::move(fresh).error());
     positions_ = reader_->positions();
     for (auto& [partition, position] : positions_) {
       if (position >= At(*starts, partition) && position <= At(*ends, partition)) continue;
-      position = At(from_start ? *starts : *ends, partition);
+      position = At(*fresh, partition);
     }
     Open();
     return {};

@@ -12,6 +12,7 @@
 #include "cmd/client/crew.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/progress.h"
+#include "cmd/kronika/verify_transactions.h"
 #include "cmd/kronika/wait_notice.h"
 #include "cmd/verify/replica_scan.h"
 #include "cmd/verify/writer.h"
@@ -174,7 +175,7 @@ Status WriteRecords(WriteSetup setup) {
     std::fprintf(stderr, "kronika: the history %s is written anew; what it held is gone\n",
                  setup.history_path.c_str());
   }
-  auto history = verify::HistoryFile::Create(setup.history_path, *head);
+  auto history = verify::HistoryFile::Create(setup.history_path, HeadLines(*head));
   if (!history) return std::unexpected(std::move(history).error());
   setup.writer.end = client::Now() + std::chrono::seconds(setup.seconds);
   verify::WriteCounters counters;
@@ -207,32 +208,35 @@ Status WriteRecords(WriteSetup setup) {
   return TellFailure(errors, counters.acknowledged > 0);
 }
 
-void PrintFindings(const verify::Findings& findings, Format format) {
+void PrintVerdict(const Verdict& verdict, Format format) {
+  const verify::Findings& findings = verdict.findings;
+  const bool with_topics = !findings.empty() && !findings.named.front().topic.empty();
   Table table({{"FINDING", "finding"},
+               {"TOPIC", "topic", CellKind::kText, with_topics ? ShownIn::kAll : ShownIn::kWide},
                {"PARTITION", "partition", CellKind::kNumber},
                {"OFFSET", "offset", CellKind::kNumber},
                {"BROKER", "broker", CellKind::kNumber},
                {"WHAT", "what"}});
   for (const auto& each : findings.named) {
-    table.Add({std::string(Name(each.kind)), std::to_string(each.partition),
+    table.Add({std::string(Name(each.kind)), each.topic, std::to_string(each.partition),
                each.offset < 0 ? "" : std::to_string(each.offset), std::to_string(each.broker),
                each.text});
   }
   if (!ForPeople(format) || !table.empty()) Print(format, table);
+  std::string summary = "verify: " + verdict.counts;
+  for (const auto& [kind, count] : findings.counts) {
+    summary += ", " + std::to_string(count) + " " + std::string(Name(kind));
+  }
+  summary += findings.empty() ? ": right" : ": WRONG";
+  std::fprintf(!ForPeople(format) ? stderr : stdout, "%s\n", summary.c_str());
 }
 
-Result<bool> CheckRecords(const ClientSetup& setup, const std::string& path,
-                          const verify::ScanOptions& options) {
+Result<Verdict> CheckRecords(Cluster& cluster, const std::string& path,
+                             const verify::ScanOptions& options) {
   const auto history = verify::ReadHistoryFile(path);
   if (!history) return std::unexpected(history.error());
-  client::ClientOptions telling = setup.options;
-  telling.waits = WaitNotice();
-  Cluster cluster(telling);
   verify::Checker checker(*history);
   Progress progress;
-  if (options.leaders_only) {
-    std::fputs("kronika: only leaders are read; what followers hold is not looked at\n", stderr);
-  }
   auto scanned = verify::ScanReplicas(
       cluster, *history, options, checker, [&](const verify::ScanProgress& at) {
         if (!progress.due()) return;
@@ -245,17 +249,11 @@ Result<bool> CheckRecords(const ClientSetup& setup, const std::string& path,
   const auto findings = checker.Finish();
   if (findings.empty() && checker.acknowledged() == 0)
     return Fail(ErrorCode::kInvalidArgument, kNothingAcknowledged, path);
-  PrintFindings(findings, setup.format);
-  std::string summary = "verify: topic " + history->topic + ": " +
-                        std::to_string(checker.acknowledged()) + " acknowledged, " +
-                        std::to_string(checker.unknown()) + " unacknowledged, " +
-                        std::to_string(checker.records_read()) + " read from all replicas";
-  for (const auto& [kind, count] : findings.counts) {
-    summary += ", " + std::to_string(count) + " " + std::string(Name(kind));
-  }
-  summary += findings.empty() ? ": right" : ": WRONG";
-  std::fprintf(!ForPeople(setup.format) ? stderr : stdout, "%s\n", summary.c_str());
-  return findings.empty();
+  return Verdict{.findings = findings,
+                 .counts = "topic " + history->topic + ": " +
+                           std::to_string(checker.acknowledged()) + " acknowledged, " +
+                           std::to_string(checker.unknown()) + " unacknowledged, " +
+                           std::to_string(checker.records_read()) + " read from all replicas"};
 }
 
 Result<verify::ScanOptions> ReadScanOptions(const Arguments& arguments) {
@@ -268,9 +266,18 @@ Result<verify::ScanOptions> ReadScanOptions(const Arguments& arguments) {
 int Check(const Arguments& arguments, const ClientSetup& setup, const std::string& path) {
   auto options = ReadScanOptions(arguments);
   if (!options) return UsageError(options.error());
-  auto right = CheckRecords(setup, path, *options);
-  if (!right) return OperationError(right.error());
-  return *right ? kExitOk : kExitError;
+  client::ClientOptions telling = setup.options;
+  telling.waits = WaitNotice();
+  Cluster cluster(telling);
+  if (options->leaders_only) {
+    std::fputs("kronika: only leaders are read; what followers hold is not looked at\n", stderr);
+  }
+  const auto verdict = verify::IsTransactionHistoryFile(path)
+                           ? CheckTransactionHistory(cluster, path, *options)
+                           : CheckRecords(cluster, path, *options);
+  if (!verdict) return OperationError(verdict.error());
+  PrintVerdict(*verdict, setup.format);
+  return verdict->findings.empty() ? kExitOk : kExitError;
 }
 
 int RunCheck(const Arguments& arguments) {
@@ -297,6 +304,14 @@ int RunBoth(const Arguments& arguments) {
   if (const int code = Write(arguments, true); code != kExitOk) return code;
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
+  return Check(arguments, *setup, arguments.Text("--history"));
+}
+
+int RunTransactionsAndCheck(const Arguments& arguments) {
+  auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  if (auto options = ReadScanOptions(arguments); !options) return UsageError(options.error());
+  if (const int code = RunTransactions(arguments, *setup); code != kExitOk) return code;
   return Check(arguments, *setup, arguments.Text("--history"));
 }
 
@@ -354,8 +369,9 @@ std::vector<Option> Both(std::vector<Option> first, const std::vector<Option>& s
 }  // namespace
 
 CommandList VerifyCommands() {
-  const Option history{
-      .name = "HISTORY", .help = "The file that `verify write` made", .required = true};
+  const Option history{.name = "HISTORY",
+                       .help = "The file that `verify write` or `verify transactions` made",
+                       .required = true};
   return {{.noun = "verify",
            .verb = "run",
            .help = "Write, then check",
@@ -366,6 +382,11 @@ CommandList VerifyCommands() {
            .help = "Write records and a history of what was acknowledged",
            .options = WithClientOptions(WriteOptionList()),
            .run = &RunWrite},
+          {.noun = "verify",
+           .verb = "transactions",
+           .help = "Read, transform and write in transactions, then check that it was exactly once",
+           .options = WithClientOptions(Both(TransactionOptionList(), CheckOptionList())),
+           .run = &RunTransactionsAndCheck},
           {.noun = "verify",
            .verb = "check",
            .help = "Read all replicas and hold them against a history; exit code 1 if wrong",

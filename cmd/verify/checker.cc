@@ -30,8 +30,22 @@ std::string_view Name(FindingKind kind) {
       return "behind";
     case FindingKind::kUnreadable:
       return "unreadable";
+    case FindingKind::kAborted:
+      return "aborted";
+    case FindingKind::kUncommitted:
+      return "uncommitted";
+    case FindingKind::kTorn:
+      return "torn";
+    case FindingKind::kOffsets:
+      return "offsets";
+    case FindingKind::kHanging:
+      return "hanging";
   }
   std::unreachable();
+}
+
+void Findings::Add(Finding finding) {
+  if (++counts[finding.kind] <= kNamedMax) named.push_back(std::move(finding));
 }
 
 Checker::Checker(const History& history) : run_(history.run) {
@@ -80,7 +94,7 @@ Finding Checker::At(FindingKind kind, std::int64_t offset, std::string text) con
 }
 
 void Checker::Report(Finding finding) {
-  if (++findings_.counts[finding.kind] <= kNamedMax) findings_.named.push_back(std::move(finding));
+  findings_.Add(std::move(finding));
 }
 
 void Checker::Add(const ReplicaRecord& record) {

@@ -32,6 +32,12 @@ enum class FindingKind {
   kDiverging,   // differs from the other replicas
   kBehind,      // the replica did not come up to the end
   kUnreadable,  // the replica could not be read
+  // Of transactions, as read_committed shows them:
+  kAborted,      // visible although it was aborted
+  kUncommitted,  // visible before its commit was asked for
+  kTorn,         // missing although another record of its transaction is visible
+  kOffsets,      // the group's offset disagrees with the committed records
+  kHanging,      // the transaction does not end
 };
 std::string_view Name(FindingKind kind);
 
@@ -41,12 +47,14 @@ struct Finding {
   std::int32_t partition = 0;
   std::int64_t offset = -1;  // -1: none
   std::string text;
+  std::string topic = {};  // only where a history has several
 };
 
 struct Findings {
   std::vector<Finding> named;  // at most kNamedMax of each kind
   std::map<FindingKind, std::uint64_t> counts;
   bool empty() const { return counts.empty(); }
+  void Add(Finding finding);
 };
 inline constexpr std::uint64_t kNamedMax = 20;
 

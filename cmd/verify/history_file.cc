@@ -3,24 +3,51 @@
 
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 
 namespace kronika::verify {
+namespace {
+
+template <class Parsed>
+Result<Parsed> ReadFile(const std::string& path, Result<Parsed> (*parse)(std::string_view)) {
+  std::ifstream file(path, std::ios::binary);
+  if (!file) return Fail(ErrorCode::kNotFound, "the history cannot be opened", path);
+  std::ostringstream text;
+  text << file.rdbuf();
+  auto history = parse(text.str());
+  if (!history) {
+    Error error = std::move(history).error();
+    error.where = path + (error.where.empty() ? "" : " " + error.where);
+    return std::unexpected(std::move(error));
+  }
+  return history;
+}
+
+}  // namespace
 
 Result<std::unique_ptr<HistoryFile>> HistoryFile::Create(const std::string& path,
-                                                         const History& head) {
-  Handle file(std::fopen(path.c_str(), "we"), &std::fclose);
-  if (!file) return Fail(ErrorCode::kIo, std::strerror(errno), path);
-  std::unique_ptr<HistoryFile> made(new HistoryFile(std::move(file)));
-  made->Add(HeadLines(head));
-  if (made->failed()) return Fail(ErrorCode::kIo, "the history cannot be written", path);
+                                                         const std::string& head) {
+  const Handle emptied(std::fopen(path.c_str(), "we"), &std::fclose);
+  if (!emptied) return Fail(ErrorCode::kIo, std::strerror(errno), path);
+  auto made = Resume(path);
+  if (!made) return made;
+  (*made)->Add(head);
+  if ((*made)->failed()) return Fail(ErrorCode::kIo, "the history cannot be written", path);
   return made;
+}
+
+Result<std::unique_ptr<HistoryFile>> HistoryFile::Resume(const std::string& path) {
+  Handle file(std::fopen(path.c_str(), "ae"), &std::fclose);
+  if (!file || std::setvbuf(file.get(), nullptr, _IONBF, 0) != 0)
+    return Fail(ErrorCode::kIo, std::strerror(errno), path);
+  return std::unique_ptr<HistoryFile>(new HistoryFile(std::move(file)));
 }
 
 void HistoryFile::Add(const std::string& line) {
   const std::lock_guard lock(mutex_);
-  if (std::fputs(line.c_str(), file_.get()) < 0 || std::fflush(file_.get()) != 0) failed_ = true;
+  if (std::fputs(line.c_str(), file_.get()) < 0) failed_ = true;
 }
 
 bool HistoryFile::failed() const {
@@ -29,17 +56,19 @@ bool HistoryFile::failed() const {
 }
 
 Result<History> ReadHistoryFile(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return Fail(ErrorCode::kNotFound, "the history cannot be opened", path);
-  std::ostringstream text;
-  text << file.rdbuf();
-  auto history = ParseHistory(text.str());
-  if (!history) {
-    Error error = std::move(history).error();
-    error.where = path + (error.where.empty() ? "" : " " + error.where);
-    return std::unexpected(std::move(error));
-  }
-  return history;
+  return ReadFile(path, &ParseHistory);
+}
+
+Result<TransactionHistory> ReadTransactionHistoryFile(const std::string& path) {
+  return ReadFile(path, &ParseTransactionHistory);
+}
+
+bool IsTransactionHistoryFile(const std::string& path) {
+  // A pipe can be read only once.
+  if (std::error_code ignored; !std::filesystem::is_regular_file(path, ignored)) return false;
+  std::string head(kTransactionHistoryMagic.size(), ' ');
+  std::ifstream(path, std::ios::binary).read(head.data(), std::ssize(head));
+  return head == kTransactionHistoryMagic;
 }
 
 }  // namespace kronika::verify

@@ -11,13 +11,17 @@
 
 #include "base/result.h"
 #include "cmd/verify/history.h"
+#include "cmd/verify/transaction_history.h"
 
 namespace kronika::verify {
 
 class HistoryFile {
  public:
   // kIo: the file cannot be made.
-  static Result<std::unique_ptr<HistoryFile>> Create(const std::string& path, const History& head);
+  static Result<std::unique_ptr<HistoryFile>> Create(const std::string& path,
+                                                     const std::string& head);
+  // Adds to a history, also beside other processes: each line is one write at the end.
+  static Result<std::unique_ptr<HistoryFile>> Resume(const std::string& path);
   void Add(const std::string& line);
   // Something could not be written.
   bool failed() const;
@@ -33,5 +37,7 @@ class HistoryFile {
 
 // kNotFound, kIo, kCorruption.
 Result<History> ReadHistoryFile(const std::string& path);
+Result<TransactionHistory> ReadTransactionHistoryFile(const std::string& path);
+bool IsTransactionHistoryFile(const std::string& path);
 
 }  // namespace kronika::verify

@@ -1,9 +1,9 @@
 kronika_test(verify_test LAYER unit
-  SOURCES verify_checker_test.cc verify_history_test.cc
+  SOURCES verify_checker_test.cc verify_history_test.cc verify_transactions_test.cc
   DEPS kronika_verify_core)
 kronika_test(command_line_test LAYER unit
   SOURCES output_test.cc histogram_test.cc health_test.cc assignors_test.cc time_text_test.cc descriptors_test.cc
-    profiles_test.cc progress_test.cc
+    profiles_test.cc progress_test.cc fetcher_test.cc
   DEPS kronika_command_line kronika_profiles)
 kronika_test(input_lines_test LAYER unit
   SOURCES input_lines_test.cc ${CMAKE_SOURCE_DIR}/cmd/kronika/input_lines.cc
