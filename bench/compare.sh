@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
-# Kronika beside Apache Kafka on this machine: the same librdkafka load on each in turn, medians and ratios, and where
+# Kronika beside Apache Kafka on this machine: the same load on each in turn, medians and ratios, and where
 # Kronika misses its bar, where its time goes. Kronika syncs before it acknowledges, Kafka does not.
 #
-#   compare.sh [--quick] [--rounds N] [--only ROW]... [--system kronika|kafka]... [--in-memory] [--profile] [--json FILE]
+#   compare.sh [--quick] [--rounds N] [--only ROW]... [--system kronika|kafka]... [--in-memory] [--tuned] [--profile] [--json FILE]
 #
-# ROW: saturated, small, one-in-flight, consume, groups, big-group, idle. --quick: one round with fewer bytes. --profile:
-# perf on Kronika's brokers in each row. --in-memory: data directories in memory, where no disk is shared. Nothing else
-# should run meanwhile; what did is printed beside each row.
-# Builds release if it is not built; Kafka needs Java and Maven. KRONIKA_BIN names another program.
+# ROW: saturated, small, one-in-flight, consume, groups, big-group, idle, transactions, leave. --quick: one round with fewer
+# bytes. --profile: perf on Kronika's brokers in each row. --in-memory: data directories in memory, where no disk is shared.
+# --tuned: equal, short heartbeat intervals, and Kafka's coordinators without their pauses. Nothing else should run meanwhile;
+# what did is printed beside each row.
+# Builds release if it is not built; Kafka needs Java and Maven, the last two rows Go. KRONIKA_BIN names another program.
 # Exit codes: 0 measured (whatever the figures), 1 failed, 2 usage.
 set -euo pipefail
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"

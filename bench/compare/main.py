@@ -12,11 +12,12 @@ import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
+import coordinators
 import measure
 import processes
 import report
 import systems
-from rows import GROUPS, LOADS, ROWS, WARM_UP
+from rows import COORDINATED, GROUPS, LOADS, ROWS, UNITS, WARM_UP, Coordinated
 
 QUICK_SCALE = 0.15
 MEMORY = "/dev/shm"
@@ -30,17 +31,22 @@ def parse(words):
     parser.add_argument("--only", action="append", choices=ROWS, help="only this row; may be given again")
     parser.add_argument("--system", action="append", choices=("kafka", "kronika"), help="only this one")
     parser.add_argument("--in-memory", action="store_true", help=f"data directories in {MEMORY}, fewer bytes")
+    parser.add_argument("--tuned", action="store_true", help="heartbeats every 500 ms on both; Kafka's coordinators do not pause")
     parser.add_argument("--profile", action="store_true", help="perf on Kronika's brokers in each row")
     parser.add_argument("--json", metavar="FILE", type=Path, help="all figures of all rounds")
     return parser.parse_args(words)
 
 
-def say(text):
+def say(text: str) -> None:
     print(text, flush=True)
 
 
 def new_folder(options):
     return tempfile.TemporaryDirectory(prefix="kronika-compare-", dir=MEMORY if options.in_memory else None)
+
+
+def coordinated_rows(options: argparse.Namespace) -> list[Coordinated]:
+    return [row for row in COORDINATED if {row.name, row.load} & set(options.only or ROWS)]
 
 
 def one_round(name, options, folder):
@@ -49,7 +55,7 @@ def one_round(name, options, folder):
     scale = QUICK_SCALE if options.quick or options.in_memory else 1.0
     wanted = [load for load in LOADS if load.name in rows or any(other.reads == load.name and other.name in rows for other in LOADS)]
     found, partitions = {"states": {}}, 0
-    with systems.of_name(name)(folder) as system:
+    with systems.of_name(name)(folder, options.tuned) as system:
         states = found["states"]
         states["start"] = system.start_seconds
         states["rss-fresh"] = processes.resident_mib(system.pids)
@@ -78,6 +84,13 @@ def one_round(name, options, folder):
             states["rss-loaded"] = processes.resident_mib(system.pids)
         if "idle" in rows:
             states["idle"] = measure.idle_percent(system, IDLE_SECONDS[options.quick], partitions)
+        # Last, because their many partitions would count in the figures above.
+        for coordinated, figures in coordinators.run_rows(system, coordinated_rows(options), scale):
+            said = ", ".join(f"{figures[metric]:.0f} {UNITS[metric]}" for metric in coordinated.metrics)
+            say(f"{name}: {coordinated.name}: {said}, brokers {figures['cpu_s']:.1f} CPU s, client "
+                f"{figures['client_cpu_s']:.1f}; other load {figures['other_load_cores']:.2f} cores")
+            if coordinated in COORDINATED:
+                found[coordinated.name] = figures
     return found
 
 
@@ -99,6 +112,8 @@ def main(words):
         missing = systems.of_name(name).cluster_class.missing()
         if missing:
             sys.exit(f"compare: {name}: {missing}")
+    if coordinated_rows(options) and (failure := coordinators.build()):
+        sys.exit(f"compare: the rows 'transactions' and 'leave' need Go 1.26; choose others with --only: {failure}")
     rounds = []
     for number in range(options.rounds or (1 if options.quick else 3)):
         rounds.append({})
@@ -110,6 +125,8 @@ def main(words):
             options.json.write_text(json.dumps(rounds, indent=1))
     profiled = profile_of_missed(rounds, options)
     print(f"\nMedians of {len(rounds)} round(s), replication 3, acks=all, min.insync.replicas=2; Kronika syncs, Kafka does not.")
+    if options.tuned:
+        print(f"Tuned: {systems.TUNED} on both, {systems.TUNED_KAFKA} on Kafka.")
     print(report.text(rounds, profiled))
 
 

@@ -2,7 +2,7 @@
 
 from statistics import median
 
-from rows import GROUPS, LOADS, STATES, UNITS
+from rows import COORDINATED, GROUPS, LOADS, STATES, UNITS
 
 # perf, this program and the kernel's own work stay below it.
 OTHER_LOAD_CORES_MAX = 0.2
@@ -43,7 +43,7 @@ def table(rounds):
     """(lines, names of the loads that missed a bar)"""
     lines = [f"{'':<46}{'':<12}{'Kafka':>10}{'Kronika':>10}{'ratio':>9}"]
     missed = []
-    for load in LOADS + GROUPS:
+    for load in LOADS + GROUPS + COORDINATED:
         title = load.title
         for metric in load.metrics:
             kafka, kronika = (medians(rounds, system, load, metric) for system in ("kafka", "kronika"))

@@ -3,7 +3,7 @@
 A load row is one call of bench_load on a topic of its own; every topic has replication 3 and min.insync.replicas=2.
 """
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 
 @dataclass(frozen=True)
@@ -69,6 +69,46 @@ GROUPS = (
 )
 WARM_UP = Load("warm-up", "warm-up", 6, ("--set", "batch.size=65536", "--set", "linger.ms=5"), mb=3000, seconds=90)
 
+
+@dataclass(frozen=True)
+class Coordinated:
+    """One call of bench_coordinators. `--only` takes its name or its load."""
+    name: str
+    title: str
+    load: str
+    partitions: int
+    words: tuple[str | int, ...]
+    metrics: tuple[str, ...]
+    bars: tuple[Bar, ...]
+    seconds: float = 0
+    leaves: int = 0  # of each group
+
+
+def transactions(records: int, producers: int) -> Coordinated:
+    return Coordinated(f"txn-{records}x{producers}", f"transactions of {records} KiB, {producers} at a time", "transactions", 6,
+                       ("--records", records, "--producers", producers), ("transactions_per_s",),
+                       (Bar("transactions_per_s", 1, True),), seconds=8)
+
+
+def leave(members: int, partitions: int, groups: int, leaves: int) -> Coordinated:
+    return Coordinated(f"leave-{members}", f"one of {members:,} members leaves, {partitions:,} partitions", "leave", partitions,
+                       ("--members", members, "--groups", groups), ("leave_ms", "leave_error_ms", "heartbeats_per_s"),
+                       (Bar("leave_ms", 1, False),), leaves=leaves)
+
+
+COORDINATED = (
+    *(transactions(records, producers) for producers in (1, 16) for records in (1, 10, 100)),
+    leave(10, partitions=30, groups=40, leaves=1),
+    leave(1000, partitions=1000, groups=1, leaves=8),
+)
+# With how often each system runs them: Kafka's code is compiled while it runs.
+COORDINATOR_WARM_UPS = (
+    (replace(transactions(10, 16), name="warm-up-txn", seconds=30), {"kafka": 6, "kronika": 1}),
+    (replace(leave(10, partitions=30, groups=100, leaves=1), name="warm-up-leave"), {"kafka": 1, "kronika": 1}),
+)
+# group.consumer.heartbeat.interval.ms: Kafka's default, and that of both systems with --tuned.
+HEARTBEAT_MS = {False: 5000, True: 500}
+
 # Counted beside the loads: (name, unit, title). Smaller is better in each.
 STATES = (
     ("start", "s", "start of three brokers, directories new, until all serve"),
@@ -77,6 +117,7 @@ STATES = (
     ("idle", "% of core", "idle CPU of the three at 150 partitions"),
 )
 IDLE_PARTITIONS = 150
-ROWS = tuple(row.name for row in LOADS + GROUPS) + ("idle",)
+ROWS = tuple(row.name for row in LOADS + GROUPS + COORDINATED) + ("transactions", "leave", "idle")
 UNITS = {"mb_per_s": "MB/s", "cpu_s_per_gb": "CPU s/GB", "p50_ms": "p50 ms", "p99_ms": "p99 ms", "stable_s": "s to stable",
-         "commits_per_s": "commits/s", "cpu_s": "CPU s"}
+         "commits_per_s": "commits/s", "cpu_s": "CPU s", "transactions_per_s": "commits/s", "leave_ms": "mean ms",
+         "leave_error_ms": "std. error", "heartbeats_per_s": "beats/s"}

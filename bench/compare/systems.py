@@ -3,24 +3,31 @@
 import sys
 import time
 from pathlib import Path
+from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "support"))
 import cluster
 import processes
 from process import run
+from rows import HEARTBEAT_MS
 
 BROKERS = 3
+# With --tuned both systems get the first, and Kafka loses the pauses that Kronika does not make.
+TUNED = {"group.consumer.heartbeat.interval.ms": HEARTBEAT_MS[True]}
+TUNED_KAFKA = {"group.consumer.min.heartbeat.interval.ms": HEARTBEAT_MS[True], "group.consumer.assignment.interval.ms": 0,
+               "add.partitions.to.txn.retry.backoff.ms": 1}
 
 
 class System:
     """One round's cluster, in `folder`; used with `with`."""
 
     name = ""
-    cluster_class = None
+    cluster_class: Any = None
 
-    def __init__(self, folder):
-        self.cluster = self.cluster_class(BROKERS, {}, folder)
+    def __init__(self, folder: Path, tuned: bool = False) -> None:
+        self.tuned = tuned
+        self.cluster = self.cluster_class(BROKERS, TUNED if tuned else {}, folder)
         self.bootstrap = ",".join(f"127.0.0.1:{self.cluster.port(i)}" for i in range(BROKERS))
 
     def __enter__(self):
@@ -81,7 +88,12 @@ class Kafka(System):
     name = "kafka"
     cluster_class = PeerKafka
 
+    def __init__(self, folder: Path, tuned: bool = False) -> None:
+        super().__init__(folder, tuned)
+        if tuned:
+            self.cluster.PROPERTIES = tuple(f"{key}={value}" for key, value in (TUNED | TUNED_KAFKA).items())
 
-def of_name(name):
+
+def of_name(name: str) -> type[System]:
     return {"kronika": Kronika, "kafka": Kafka}[name]
 

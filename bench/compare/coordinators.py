@@ -1,0 +1,51 @@
+"""The rows of transactions and of members that leave: builds bench/coordinators and runs it on one system."""
+
+import json
+import subprocess
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Any
+
+from rows import COORDINATOR_WARM_UPS, HEARTBEAT_MS, Coordinated
+from systems import ROOT
+
+PROGRAM = ROOT / "build" / "release" / "bench" / "bench_coordinators"
+Figures = dict[str, float]
+
+
+def build() -> str | None:
+    """Returns why it cannot be built, if it cannot."""
+    try:
+        done = subprocess.run(["go", "build", "-buildvcs=false", "-o", PROGRAM, "."], cwd=ROOT / "bench" / "coordinators",
+                              capture_output=True, text=True, check=False)
+    except FileNotFoundError:
+        return "Go is not installed"
+    return done.stderr if done.returncode else None
+
+
+def run_row(system: Any, row: Coordinated, scale: float) -> Figures:
+    """On a new topic; an error is told with what the program said."""
+    system.create(row.name, row.partitions)
+    words = (PROGRAM, row.load, "--bootstrap", system.bootstrap, "--topic", row.name, *row.words)
+    sizes = {"transactions": ("--duration", f"{row.seconds * scale}s"),
+             "leave": ("--partitions", row.partitions, "--leaves", max(1, round(row.leaves * scale)),
+                       "--heartbeat", f"{HEARTBEAT_MS[system.tuned]}ms")}[row.load]
+    before = system.counters()
+    done = subprocess.run([str(word) for word in (*words, *sizes)], capture_output=True, text=True, check=False)
+    after = system.counters()
+    if done.returncode != 0:
+        raise RuntimeError(f"{system.name}, {row.name}: {done.stdout}{done.stderr}")
+    found: Figures = json.loads(done.stdout)
+    found["cpu_s"] = after["cpu"] - before["cpu"]
+    others = after["machine"] - before["machine"] - found["cpu_s"] - found["client_cpu_s"]
+    found["other_load_cores"] = max(0.0, others / (after["at"] - before["at"]))
+    return found
+
+
+def run_rows(system: Any, rows: Sequence[Coordinated], scale: float) -> Iterator[tuple[Coordinated, Figures]]:
+    """Each load's warm-up comes before its rows. Its parts are yielded too: they show whether the system still gets faster."""
+    for warm_up, parts in COORDINATOR_WARM_UPS:
+        wanted = [row for row in rows if row.load == warm_up.load]
+        warming = [replace(warm_up, name=f"{warm_up.name}-{part + 1}") for part in range(parts[system.name] if wanted else 0)]
+        for row in warming + wanted:
+            yield row, run_row(system, row, scale)
