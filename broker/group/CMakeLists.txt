@@ -1,7 +1,7 @@
 # Group coordinators: the replicated map and the leader's state machine are pure; the rest gives them partitions.
 kronika_library(kronika_group_state
   SOURCES records.cc group_map.cc classic_group.cc coordinator.cc coordinator_join.cc coordinator_members.cc
-    coordinator_offsets.cc
+    coordinator_offsets.cc pending_offsets.cc assignor.cc
   DEPS kronika_base kronika_broker_types kronika_kafka_proto)
 kronika_library(kronika_group
   SOURCES offsets_partition.cc group_coordinator.cc report.cc

@@ -1,27 +1,12 @@
 // Committed offsets: storing, removing, expiring; and the end of groups.
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/planted.h"
 #include "broker/group/coordinator.h"
 
 namespace kronika::broker {
-
-KafkaError Coordinator::CheckCommit(ClassicGroup& group, const MemberRef& from,
-                                    GroupTime now) const {
-  const bool outside = from.member.empty() && !from.instance;
-  if (Absent(group)) return from.generation < 0 ? KafkaError::kNone : KafkaError::kGroupIdNotFound;
-  // A consumer that assigns partitions by hand may send an instance id all the same.
-  if (from.generation < 0 && group.members.empty()) return KafkaError::kNone;
-  if (from.generation < 0 && outside) return KafkaError::kUnknownMemberId;
-  if (const KafkaError error = CheckMember(group, from); error != KafkaError::kNone) return error;
-  if (from.generation != group.generation) return KafkaError::kIllegalGeneration;
-  if (group.state == GroupState::kCompleting) return KafkaError::kRebalanceInProgress;
-  GroupMember& member = *group.Find(from.member);
-  member.session_deadline_ms = now.steady_ms + member.stored.session_timeout_ms;
-  return KafkaError::kNone;
-}
-
 namespace {
 
 std::int64_t ExpireTimestamp(const CommitCall& call, GroupTime now) {
@@ -30,15 +15,79 @@ std::int64_t ExpireTimestamp(const CommitCall& call, GroupTime now) {
   return kept > INT64_MAX - now.wall_ms ? INT64_MAX : now.wall_ms + kept;
 }
 
+// The keys of the group's offsets, committed or pending, for whose values `holds` is always true.
+// A tombstone removes all values of its key.
+template <class Predicate>
+std::vector<OffsetKey> KeysWhere(const GroupMap& map, const std::string& group, Predicate holds) {
+  std::vector<OffsetKey> out;
+  for (const auto& [topic, partitions] : map.OffsetsOf(group)) {
+    for (const auto& [partition, offset] : partitions) {
+      if (holds(offset) && !map.pending().Has({group, topic, partition}))
+        out.push_back({group, topic, partition});
+    }
+  }
+  for (const auto& [key, by_producer] : map.pending().Of(group)) {
+    const StoredOffset* committed = map.FindOffset(key);
+    bool all = !committed || holds(*committed);
+    for (const auto& [producer, pending] : by_producer) all = all && holds(pending.offset);
+    if (all) out.push_back(key);
+  }
+  return out;
+}
+
+ForgetOffsets FindOfTopics(const GroupMap& map, const std::string& group,
+                           const std::set<Uuid>& topics) {
+  const auto is_of_them = [&](const StoredOffset& offset) { return topics.contains(offset.topic); };
+  return {.keys = KeysWhere(map, group, is_of_them)};
+}
+
+// Tombstones for at most `offsets_max` offsets. The group's own follow only the last of them.
+std::vector<GroupRecord> ToTombstones(const GroupMap& map, const std::string& group,
+                                      const ForgetOffsets& forget, std::size_t offsets_max) {
+  std::vector<GroupRecord> out;
+  for (const OffsetKey& key : forget.keys) {
+    if (out.size() == offsets_max) return out;
+    out.push_back({EncodeKey(key), std::nullopt});
+  }
+  if (!forget.group_too) return out;
+  if (map.FindGroup(group)) out.push_back({EncodeKey(GroupKey{group}), std::nullopt});
+  if (const auto* consumers = map.consumers().Find(group))
+    std::ranges::move(Tombstones(group, *consumers), std::back_inserter(out));
+  return out;
+}
+
 }  // namespace
 
+KafkaError Coordinator::CheckCommit(ClassicGroup& group, const CommitCall& call,
+                                    GroupTime now) const {
+  if (const auto* consumers = applied_.consumers().Find(group.name))
+    return CheckConsumerCommit(*consumers, call);
+  const MemberRef& from = call.from;
+  const bool outside = from.member.empty() && !from.instance;
+  if (Absent(group)) return from.generation < 0 ? KafkaError::kNone : KafkaError::kGroupIdNotFound;
+  // A consumer that assigns partitions by hand may send an instance id all the same.
+  if (from.generation < 0 && group.members.empty()) return KafkaError::kNone;
+  // Producers before KIP-447 do not say for which member they commit.
+  if (from.generation < 0 && outside)
+    return call.transaction ? KafkaError::kNone : KafkaError::kUnknownMemberId;
+  if (const KafkaError error = CheckMember(group, from); error != KafkaError::kNone) return error;
+  if (from.generation != group.generation) return KafkaError::kIllegalGeneration;
+  // A producer does not understand the next error, and its commit is no sign of the member's life.
+  if (call.transaction) return KafkaError::kNone;
+  if (group.state == GroupState::kCompleting) return KafkaError::kRebalanceInProgress;
+  GroupMember& member = *group.Find(from.member);
+  member.session_deadline_ms = now.steady_ms + member.stored.session_timeout_ms;
+  return KafkaError::kNone;
+}
+
+// The requests are all of one transaction, or all of none.
 void Coordinator::HandleCommits(ClassicGroup& group, std::vector<GroupRequest> requests,
                                 GroupTime now) {
   InFlight flight{.kind = InFlight::Kind::kOffsets, .next = {}, .answers = {}};
   std::vector<GroupRecord> records;
   for (auto& request : requests) {
     CommitCall& call = std::get<CommitCall>(request.call);
-    const KafkaError error = CheckCommit(group, call.from, now);
+    const KafkaError error = CheckCommit(group, call, now);
     if (error != KafkaError::kNone || call.offsets.empty()) {
       Answer({request.ticket, error});
       continue;
@@ -56,7 +105,9 @@ void Coordinator::HandleCommits(ClassicGroup& group, std::vector<GroupRequest> r
       flight.answers.push_back({request.ticket, KafkaError::kNone});
     }
   }
-  if (!records.empty()) Propose(group, std::move(flight), std::move(records));
+  if (records.empty()) return;
+  Propose(group, std::move(flight), std::move(records));
+  output_.proposals.back().transaction = std::get<CommitCall>(requests.front().call).transaction;
 }
 
 void Coordinator::HandleDeleteOffsets(ClassicGroup& group, Ticket ticket,
@@ -65,6 +116,8 @@ void Coordinator::HandleDeleteOffsets(ClassicGroup& group, Ticket ticket,
   std::optional<std::vector<std::string>> subscribed = std::vector<std::string>{};
   if (Absent(group)) {
     out.error = KafkaError::kGroupIdNotFound;
+  } else if (const auto* consumers = applied_.consumers().Find(group.name)) {
+    subscribed = SubscribedTopics(*consumers);
   } else if (!group.members.empty()) {
     subscribed = SubscribedTopics(group);
     if (group.protocol_type != kConsumerType) out.error = KafkaError::kNonEmptyGroup;
@@ -77,7 +130,8 @@ void Coordinator::HandleDeleteOffsets(ClassicGroup& group, Ticket ticket,
     const bool in_use = !subscribed || std::ranges::find(*subscribed, topic) != subscribed->end();
     out.each.push_back(in_use ? KafkaError::kGroupSubscribedToTopic : KafkaError::kNone);
     const OffsetKey key{group.name, topic, partition};
-    if (!in_use && applied_.FindOffset(key)) records.push_back({EncodeKey(key), std::nullopt});
+    const bool exists = applied_.FindOffset(key) || applied_.pending().Has(key);
+    if (!in_use && exists) records.push_back({EncodeKey(key), std::nullopt});
   }
   if (records.empty()) return Answer({ticket, std::move(out)});
   flight.answers.push_back({ticket, std::move(out)});
@@ -86,7 +140,9 @@ void Coordinator::HandleDeleteOffsets(ClassicGroup& group, Ticket ticket,
 
 void Coordinator::HandleDeleteGroup(ClassicGroup& group, Ticket ticket) {
   if (Absent(group)) return Answer({ticket, KafkaError::kGroupIdNotFound});
-  if (group.state != GroupState::kEmpty || !group.members.empty())
+  const auto* consumers = applied_.consumers().Find(group.name);
+  if (group.state != GroupState::kEmpty || !group.members.empty() ||
+      (consumers && !consumers->members.empty()))
     return Answer({ticket, KafkaError::kNonEmptyGroup});
   std::vector<GroupAnswer> answers;
   answers.push_back({ticket, KafkaError::kNone});
@@ -96,16 +152,9 @@ void Coordinator::HandleDeleteGroup(ClassicGroup& group, Ticket ticket) {
 // Offsets first, by parts that fit into one batch each; then the group itself.
 void Coordinator::GoOnDeleting(ClassicGroup& group, std::vector<GroupAnswer> answers) {
   InFlight flight{.kind = InFlight::Kind::kDeletion, .next = {}, .answers = std::move(answers)};
-  std::vector<GroupRecord> records;
-  bool all = true;
-  for (const auto& [topic, partitions] : applied_.OffsetsOf(group.name)) {
-    for (const auto& [partition, offset] : partitions) {
-      all = all && records.size() < options_.removals_per_proposal;
-      if (all) records.push_back({EncodeKey(OffsetKey{group.name, topic, partition}), {}});
-    }
-  }
-  if (all && applied_.FindGroup(group.name))
-    records.push_back({EncodeKey(GroupKey{group.name}), std::nullopt});
+  const ForgetOffsets all{.keys = KeysWhere(applied_, group.name, [](const auto&) { return true; }),
+                          .group_too = true};
+  auto records = ToTombstones(applied_, group.name, all, options_.removals_per_proposal);
   if (records.empty()) {  // it was only ever in this leader's memory
     for (auto& answer : flight.answers) Answer(std::move(answer));
     return;
@@ -115,64 +164,61 @@ void Coordinator::GoOnDeleting(ClassicGroup& group, std::vector<GroupAnswer> ans
 
 void Coordinator::ForgetTopics(const std::set<Uuid>& topics, GroupTime now) {
   if (KRONIKA_PLANTED("offsets-kept-by-name")) return;
-  std::vector<std::pair<std::string, ForgetOffsets>> found;
-  for (const auto& [name, by_topic] : applied_.offsets()) {
-    ForgetOffsets forget;
-    for (const auto& [topic, partitions] : by_topic) {
-      for (const auto& [partition, offset] : partitions) {
-        if (topics.contains(offset.topic)) forget.keys.push_back({name, topic, partition});
-      }
-    }
-    if (!forget.keys.empty()) found.emplace_back(name, std::move(forget));
+  std::set<std::string> names;
+  for (const auto& [name, offsets] : applied_.offsets()) names.insert(name);
+  for (const auto& [name, offsets] : applied_.pending().groups()) names.insert(name);
+  for (const auto& name : names) {
+    if (!FindOfTopics(applied_, name, topics).keys.empty())
+      Submit(name, {0, ForgetOffsets{.topics = topics}}, now);
   }
-  for (auto& [name, forget] : found) Submit(name, {0, std::move(forget)}, now);
 }
 
-void Coordinator::HandleForget(ClassicGroup& group, const ForgetOffsets& call) {
-  InFlight flight{.kind = InFlight::Kind::kOffsets, .next = {}, .answers = {}};
-  std::vector<GroupRecord> records;
-  for (const OffsetKey& key : call.keys) {
-    if (records.size() >= options_.removals_per_proposal) break;  // the rest expires later
-    if (applied_.FindOffset(key)) records.push_back({EncodeKey(key), std::nullopt});
-  }
-  std::size_t left = 0;
-  for (const auto& [topic, partitions] : applied_.OffsetsOf(group.name)) left += partitions.size();
-  const bool unused = group.state == GroupState::kEmpty && group.pending.empty();
-  if (call.group_too && unused && left == records.size() && applied_.FindGroup(group.name))
-    records.push_back({EncodeKey(GroupKey{group.name}), std::nullopt});
-  counters_.expired_offsets += records.size();
-  if (!records.empty()) Propose(group, std::move(flight), std::move(records));
+// The offsets are looked for again, because the call may have waited behind commits. What does not
+// fit into one batch expires later.
+void Coordinator::HandleForget(ClassicGroup& group, const ForgetOffsets& call, GroupTime now) {
+  const ForgetOffsets found = call.topics.empty() ? FindExpired(group.name, now)
+                                                  : FindOfTopics(applied_, group.name, call.topics);
+  auto records = ToTombstones(applied_, group.name, found, options_.removals_per_proposal);
+  counters_.expired_offsets += std::min(found.keys.size(), options_.removals_per_proposal);
+  if (!records.empty()) Propose(group, {.kind = InFlight::Kind::kOffsets}, std::move(records));
 }
 
 void Coordinator::ExpireOffsets(GroupTime now) {
   std::set<std::string> names;
   for (const auto& [name, group] : applied_.groups()) names.insert(name);
+  for (const auto& [name, group] : applied_.consumers().groups()) names.insert(name);
   for (const auto& [name, offsets] : applied_.offsets()) names.insert(name);
   for (const auto& name : names) {
-    ForgetOffsets expired = FindExpired(name, now);
-    if (!expired.keys.empty() || expired.group_too) Submit(name, {0, std::move(expired)}, now);
+    const ForgetOffsets expired = FindExpired(name, now);
+    if (!expired.keys.empty() || expired.group_too) Submit(name, {0, ForgetOffsets{}}, now);
   }
 }
 
 // Kafka's rules (KIP-211): of an empty group some time after its last member went, of a group that
 // never had members some time after the commit, and of a consumer group what it does not subscribe
-// to. A commit in an old version may name the time itself.
+// to. A commit in an old version may name the time itself. Under the consumer protocol the time
+// always counts from the commit. An offset that a transaction is about to replace stays.
 ForgetOffsets Coordinator::FindExpired(const std::string& name, GroupTime now) const {
   ForgetOffsets out;
   const StoredGroup* stored = applied_.FindGroup(name);
-  const auto soft = groups_.find(name);
-  const bool has_members = stored && !stored->members.empty();
-  const bool stable = soft != groups_.end() && soft->second.state == GroupState::kStable;
-  if (soft != groups_.end() && !stable) return out;
-  std::optional<std::vector<std::string>> subscribed;
-  if (has_members) {
-    if (!stable) return out;
-    subscribed = SubscribedTopics(soft->second);
-    if (!subscribed) return out;
+  const auto* consumers = applied_.consumers().Find(name);
+  const bool has_members =
+      consumers ? !consumers->members.empty() : stored && !stored->members.empty();
+  std::optional<std::vector<std::string>> subscribed = std::vector<std::string>{};
+  if (consumers) {
+    subscribed = SubscribedTopics(*consumers);
+  } else if (const auto soft = groups_.find(name); soft != groups_.end()) {
+    const ClassicGroup& group = soft->second;
+    const bool unused = group.state == GroupState::kEmpty && group.pending.empty();
+    if (has_members ? group.state != GroupState::kStable : !unused) return out;
+    if (has_members) subscribed = SubscribedTopics(group);
+  } else if (has_members) {
+    return out;
   }
+  if (!subscribed) return out;
   const bool was_group = stored && !stored->protocol_type.empty();
   for (const auto& [topic, partitions] : applied_.OffsetsOf(name)) {
-    if (subscribed && std::ranges::find(*subscribed, topic) != subscribed->end()) continue;
+    if (std::ranges::find(*subscribed, topic) != subscribed->end()) continue;
     for (const auto& [partition, offset] : partitions) {
       const std::int64_t since = was_group && !has_members && stored->state_timestamp_ms >= 0
                                      ? stored->state_timestamp_ms
@@ -180,10 +226,11 @@ ForgetOffsets Coordinator::FindExpired(const std::string& name, GroupTime now) c
       const bool over = offset.expire_timestamp_ms >= 0
                             ? now.wall_ms >= offset.expire_timestamp_ms
                             : now.wall_ms - since >= options_.offsets_retention_ms;
-      if (over) out.keys.push_back({name, topic, partition});
+      if (over && !applied_.pending().Has({name, topic, partition}))
+        out.keys.push_back({name, topic, partition});
     }
   }
-  out.group_too = stored && !has_members;
+  out.group_too = (stored || consumers) && !has_members && applied_.pending().Of(name).empty();
   std::size_t all = 0;
   for (const auto& [topic, partitions] : applied_.OffsetsOf(name)) all += partitions.size();
   out.group_too = out.group_too && all == out.keys.size();

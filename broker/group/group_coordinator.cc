@@ -20,6 +20,12 @@ GroupOptions ToGroupOptions(const metadata::BrokerSettings& settings) {
   out.members_max = settings.group_members_max;
   out.offsets_retention_ms = settings.offsets_retention_minutes * kMinuteMs;
   out.offsets_check_interval_ms = settings.offsets_check_interval_ms;
+  out.consumer_session_timeout_ms = settings.consumer_session_timeout_ms;
+  out.consumer_heartbeat_interval_ms = settings.consumer_heartbeat_interval_ms;
+  out.consumer_members_max = settings.consumer_members_max;
+  out.consumer_assignors = settings.consumer_assignors;
+  out.consumer_upgrade = settings.consumer_upgrade;
+  out.consumer_downgrade = settings.consumer_downgrade;
   return out;
 }
 
@@ -33,7 +39,8 @@ std::unique_ptr<PartitionState> GroupCoordinator::MakeState(const metadata::Part
           environment_.stood_still,
           [this, alive = std::weak_ptr(alive_)] {
             if (alive.lock()) LookAgainSoon();
-          }},
+          },
+          environment_.image},
       [this, alive = std::weak_ptr(alive_), where](OffsetsPartition* closed) {
         if (!alive.lock()) return;
         const auto found = partitions_.find(where);
@@ -48,9 +55,8 @@ void GroupCoordinator::OnImage(const metadata::Delta& delta) {
   for (const auto& change : delta.topics) {
     if (change.before && !change.after) gone.insert(change.before->id);
   }
-  if (gone.empty()) return;
   const auto partitions = partitions_;
-  for (const auto& [place, partition] : partitions) partition->ForgetTopics(gone);
+  for (const auto& [place, partition] : partitions) partition->OnImage(gone);
 }
 
 OffsetsPartition* GroupCoordinator::Find(std::string_view group, KafkaError& error) const {
@@ -77,6 +83,34 @@ void GroupCoordinator::CallInTime(std::string_view group, OffsetsPartition::Ask 
   partition->Call(std::move(ask),
                   std::chrono::milliseconds(environment_.settings.offsets_commit_timeout_ms),
                   std::move(done));
+}
+
+void GroupCoordinator::CommitInTransaction(CommitCall call, TransactionConfirmer& confirmer,
+                                           ConfirmRequest confirm, GroupDone done) {
+  KafkaError error = KafkaError::kNone;
+  OffsetsPartition* partition = Find(call.from.group, error);
+  if (!partition) return done({0, error});
+  const auto topic = environment_.image()->FindTopic(kOffsetsTopic);
+  confirm.producer = *call.transaction;
+  confirm.topic = topic->id;
+  confirm.partition =
+      PartitionOfText(call.from.group, static_cast<std::int32_t>(topic->partitions.size()));
+  auto ask = [&confirmer, confirm](ProducerAndEpoch, ConfirmationDone answered) {
+    confirmer.Confirm(confirm, std::move(answered));
+  };
+  auto confirmed = [this, alive = std::weak_ptr(alive_), call = std::move(call),
+                    done = std::move(done)](KafkaError refusal) mutable {
+    if (!alive.lock()) refusal = KafkaError::kNotCoordinator;
+    if (refusal != KafkaError::kNone) return done({0, refusal});
+    const std::string group = call.from.group;
+    CallInTime(
+        group,
+        [call = std::move(call)](Coordinator& coordinator, Ticket ticket, GroupTime now) mutable {
+          coordinator.Commit(ticket, std::move(call), now);
+        },
+        std::move(done));
+  };
+  partition->ConfirmTransaction(confirm.producer, ask, std::move(confirmed));
 }
 
 void GroupCoordinator::Confirmed(std::string_view group, OffsetsPartition::Read read) {

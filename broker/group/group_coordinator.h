@@ -14,6 +14,7 @@
 
 #include "base/rng.h"
 #include "broker/group/offsets_partition.h"
+#include "broker/transaction/confirmer.h"
 #include "metadata/broker_configs.h"
 #include "metadata/delta.h"
 
@@ -36,13 +37,16 @@ class GroupCoordinator {
 
   // What a replica of `place` keeps beside its log; null if it is of another topic.
   std::unique_ptr<PartitionState> MakeState(const metadata::PartitionRef& place);
-  // Offsets of topics that were deleted go.
+  // Subscriptions follow the image, and offsets of topics that were deleted go.
   void OnImage(const metadata::Delta& delta);
 
   // As OffsetsPartition's, for the group's partition.
   void Call(std::string_view group, OffsetsPartition::Ask ask, GroupDone done);
   // For commits and whatever else is only a record: with offsets.commit.timeout.ms.
   void CallInTime(std::string_view group, OffsetsPartition::Ask ask, GroupDone done);
+  // A commit that has `call.transaction`. Of `confirm` the caller sets the transactional id and `add`.
+  void CommitInTransaction(CommitCall call, TransactionConfirmer& confirmer, ConfirmRequest confirm,
+                           GroupDone done);
   void Confirmed(std::string_view group, OffsetsPartition::Read read);
   // Every partition that this broker coordinates.
   std::vector<OffsetsPartition*> Led() const;

@@ -4,48 +4,101 @@
 
 #include <utility>
 
+#include "base/planted.h"
+
 namespace kronika::broker {
+namespace {
+
+// A plain record is later than everything that is pending. A stored pair has overtaken already.
+constexpr std::int64_t kAfterAll = INT64_MAX;
+constexpr std::int64_t kBeforeAll = -1;
+
+}  // namespace
 
 void GroupMap::Apply(Bytes key, std::optional<Bytes> value) {
-  auto decoded = DecodeKey(key);
-  if (!decoded) {
-    ++skipped_;
-    return;
+  if (!ApplyRecord(key, value, kAfterAll)) ++skipped_;
+}
+
+Status GroupMap::Load(std::string_view key, std::string_view value) {
+  const bool read = PendingOffsets::IsStoreKey(key)
+                        ? KRONIKA_PLANTED("pending-offsets-not-loaded") || pending_.Load(key, value)
+                        : ApplyRecord(AsBytes(key), AsBytes(value), kBeforeAll);
+  changes_.clear();
+  if (!read) return Fail(ErrorCode::kCorruption, "a stored group or offset cannot be read");
+  return {};
+}
+
+Status GroupMap::ApplyPending(std::int64_t producer, std::int64_t record_offset, Bytes key,
+                              Bytes value) {
+  const auto decoded = DecodeKey(key);
+  auto offset = DecodeOffset(value);
+  if (!decoded || !std::holds_alternative<OffsetKey>(*decoded) || !offset) {
+    return Fail(ErrorCode::kCorruption,
+                fmt::format("record {} is part of a transaction, but no offset", record_offset));
   }
-  if (const auto* group = std::get_if<GroupKey>(&*decoded)) {
-    ApplyGroup(*group, value);
-  } else {
-    ApplyOffset(std::get<OffsetKey>(*decoded), value);
+  if (KRONIKA_PLANTED("offsets-before-marker")) {
+    Apply(key, value);
+    return {};
+  }
+  pending_.Add(producer, std::get<OffsetKey>(*decoded), {record_offset, std::move(*offset)},
+               changes_);
+  return {};
+}
+
+void GroupMap::ApplyMarker(std::int64_t producer, bool commit) {
+  for (auto& [key, pending] : pending_.End(producer, changes_)) {
+    const bool overtaken = pending.record_offset == PendingOffset::kOvertaken;
+    if (!commit || (overtaken && !KRONIKA_PLANTED("marker-order-wins"))) continue;
+    changes_[EncodeKey(key)] = EncodeValue(pending.offset);
+    SetOffset(key, std::move(pending.offset), pending.record_offset);
   }
 }
 
-void GroupMap::ApplyGroup(const GroupKey& key, const std::optional<Bytes>& value) {
+bool GroupMap::ApplyRecord(Bytes key, const std::optional<Bytes>& value,
+                           std::int64_t record_offset) {
+  if (ConsumerMap::Takes(key)) {
+    if (!consumers_.Apply(key, value)) return false;
+    changes_[std::string(AsText(key))] =
+        value ? std::optional<std::string>(AsText(*value)) : std::nullopt;
+    return true;
+  }
+  const auto decoded = DecodeKey(key);
+  if (!decoded) return false;
+  if (const auto* group = std::get_if<GroupKey>(&*decoded)) return ApplyGroup(*group, value);
+  if (value) return ApplyOffset(std::get<OffsetKey>(*decoded), *value, record_offset);
+  RemoveOffset(std::get<OffsetKey>(*decoded));
+  return true;
+}
+
+bool GroupMap::ApplyGroup(const GroupKey& key, const std::optional<Bytes>& value) {
   if (!value) {
     groups_.erase(key.group);
     changes_[EncodeKey(key)] = std::nullopt;
-    return;
+    return true;
   }
   auto group = DecodeGroup(*value);
-  if (!group) {
-    ++skipped_;
-    return;
-  }
+  if (!group) return false;
   groups_.insert_or_assign(key.group, std::move(*group));
   changes_[EncodeKey(key)] = std::string(AsText(*value));
+  return true;
 }
 
-void GroupMap::ApplyOffset(const OffsetKey& key, const std::optional<Bytes>& value) {
-  if (value) {
-    auto offset = DecodeOffset(*value);
-    if (!offset) {
-      ++skipped_;
-      return;
-    }
-    offsets_[key.group][key.topic].insert_or_assign(key.partition, std::move(*offset));
-    changes_[EncodeKey(key)] = std::string(AsText(*value));
-    return;
-  }
+bool GroupMap::ApplyOffset(const OffsetKey& key, Bytes value, std::int64_t record_offset) {
+  auto offset = DecodeOffset(value);
+  if (!offset) return false;
+  changes_[EncodeKey(key)] = std::string(AsText(value));
+  SetOffset(key, std::move(*offset), record_offset);
+  return true;
+}
+
+void GroupMap::SetOffset(const OffsetKey& key, StoredOffset offset, std::int64_t record_offset) {
+  offsets_[key.group][key.topic].insert_or_assign(key.partition, std::move(offset));
+  pending_.Overtake(key, record_offset, changes_);
+}
+
+void GroupMap::RemoveOffset(const OffsetKey& key) {
   changes_[EncodeKey(key)] = std::nullopt;
+  pending_.Remove(key, changes_);
   auto group = offsets_.find(key.group);
   if (group == offsets_.end()) return;
   auto topic = group->second.find(key.topic);
@@ -75,7 +128,8 @@ const StoredOffset* GroupMap::FindOffset(const OffsetKey& key) const {
 }
 
 bool GroupMap::Knows(std::string_view group) const {
-  return groups_.contains(group) || offsets_.contains(group);
+  return groups_.contains(group) || offsets_.contains(group) || consumers_.Find(group) ||
+         pending_.groups().contains(group);
 }
 
 GroupMap::Changes GroupMap::TakeChanges() {
@@ -90,6 +144,8 @@ void GroupMap::ChangesLost() {
 template <class Visit>
 void GroupMap::ForEachKey(Visit visit) const {
   for (const auto& [name, group] : groups_) visit(EncodeKey(GroupKey{name}));
+  for (auto& key : consumers_.Keys()) visit(std::move(key));
+  for (auto& key : pending_.StoreKeys()) visit(std::move(key));
   for (const auto& [name, topics] : offsets_) {
     for (const auto& [topic, partitions] : topics) {
       for (const auto& [partition, offset] : partitions)
@@ -104,6 +160,8 @@ void GroupMap::Clear() {
   for (const auto& [key, value] : taken_) changes_[key] = std::nullopt;
   groups_.clear();
   offsets_.clear();
+  consumers_ = {};
+  pending_ = {};
 }
 
 std::vector<std::string> GroupMap::Keys() const {
@@ -128,7 +186,7 @@ std::string GroupMap::Describe() const {
             fmt::format("offset {} {}-{}: {}\n", name, topic, partition, broker::Describe(offset));
     }
   }
-  return out;
+  return out + pending_.Describe() + consumers_.Describe();
 }
 
 }  // namespace kronika::broker

@@ -5,7 +5,10 @@
 // 1. It follows from the applied records alone: no clock, no chance (SAFETY C4).
 // 2. Its pairs in the Kv store are the records' own keys and values; a checkpoint's batch carries
 //    them together with the partition's manifest, and so with the applied index (C5).
-// 3. Records of other types, and what does not decode, change nothing and are counted.
+// 3. A transaction's offsets are pending until its marker. Of two offsets that count, the later
+//    record in the log wins, so a compacted log gives the same map.
+// 4. Plain records of other types, or that do not decode, change nothing and are counted. A stored
+//    pair or a transaction's record that does not decode is an error.
 #pragma once
 
 #include <cstdint>
@@ -15,6 +18,8 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/group/consumer_map.h"
+#include "broker/group/pending_offsets.h"
 #include "broker/group/records.h"
 
 namespace kronika::broker {
@@ -26,8 +31,14 @@ class GroupMap {
   using Groups = std::map<std::string, StoredGroup, std::less<>>;
   using AllOffsets = std::map<std::string, Offsets, std::less<>>;  // by group
 
-  // One record; also for each pair that the Kv store held.
+  // One record outside of a transaction.
   void Apply(Bytes key, std::optional<Bytes> value);
+  // One record of the producer's transaction. kCorruption: it is no offset.
+  Status ApplyPending(std::int64_t producer, std::int64_t record_offset, Bytes key, Bytes value);
+  // The marker that ends the producer's transaction; it may have no offsets here.
+  void ApplyMarker(std::int64_t producer, bool commit);
+  // A pair that the Kv store held, in any order, before anything is applied. kCorruption.
+  Status Load(std::string_view key, std::string_view value);
 
   // Null: there is no such group record; a group may have offsets all the same.
   const StoredGroup* FindGroup(std::string_view group) const;
@@ -35,6 +46,8 @@ class GroupMap {
   const StoredOffset* FindOffset(const OffsetKey& key) const;
   const Groups& groups() const { return groups_; }
   const AllOffsets& offsets() const { return offsets_; }
+  const ConsumerMap& consumers() const { return consumers_; }
+  const PendingOffsets& pending() const { return pending_; }
   // Whether anything is known of it.
   bool Knows(std::string_view group) const;
 
@@ -43,8 +56,6 @@ class GroupMap {
   Changes TakeChanges();
   // The changes that were taken last did not reach the store.
   void ChangesLost();
-  // The store holds what is here, as after loading.
-  void ForgetChanges() { changes_.clear(); }
   // An install: everything goes, and every record of the new log follows.
   void Clear();
   // The keys that the store may hold.
@@ -55,13 +66,20 @@ class GroupMap {
   std::string Describe() const;
 
  private:
-  void ApplyGroup(const GroupKey& key, const std::optional<Bytes>& value);
-  void ApplyOffset(const OffsetKey& key, const std::optional<Bytes>& value);
+  // These return false for what does not decode.
+  bool ApplyRecord(Bytes key, const std::optional<Bytes>& value, std::int64_t record_offset);
+  bool ApplyGroup(const GroupKey& key, const std::optional<Bytes>& value);
+  bool ApplyOffset(const OffsetKey& key, Bytes value, std::int64_t record_offset);
+  // The offset counts from now on, and overtakes pending ones before `record_offset`.
+  void SetOffset(const OffsetKey& key, StoredOffset offset, std::int64_t record_offset);
+  void RemoveOffset(const OffsetKey& key);
   template <class Visit>
   void ForEachKey(Visit visit) const;
 
   Groups groups_;
+  ConsumerMap consumers_;
   AllOffsets offsets_;
+  PendingOffsets pending_;
   Changes changes_;  // since the last TakeChanges
   Changes taken_;    // by the last one
   std::uint64_t skipped_ = 0;

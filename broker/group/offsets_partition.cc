@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "wal/marker.h"
 #include "wal/record_builder.h"
 #include "wal/record_reader.h"
 
@@ -20,7 +21,14 @@ constexpr Duration kUndecidedMax = std::chrono::seconds(2);
 KafkaError ToGroupError(KafkaError error) {
   switch (error) {
     case KafkaError::kNone:
-      return KafkaError::kNone;
+    case KafkaError::kConcurrentTransactions:
+    case KafkaError::kCoordinatorNotAvailable:
+    case KafkaError::kInvalidProducerEpoch:
+    case KafkaError::kInvalidProducerIdMapping:
+    case KafkaError::kInvalidTxnState:
+    case KafkaError::kPolicyViolation:
+    case KafkaError::kTransactionAbortable:
+      return error;
     case KafkaError::kNotLeaderOrFollower:
     case KafkaError::kKafkaStorageError:
       return KafkaError::kNotCoordinator;
@@ -45,14 +53,40 @@ Slice ToBatch(const GroupProposal& proposal, std::int64_t wall_ms) {
   std::size_t bytes = 0;
   for (const auto& record : proposal.records)
     bytes += record.key.size() + (record.value ? record.value->size() : 0);
+  const ProducerAndEpoch producer = proposal.transaction.value_or(ProducerAndEpoch{});
   wal::RecordBuilder builder(
-      {.codec = bytes >= kCompressFrom ? wal::Codec::kLz4 : wal::Codec::kNone});
+      {.codec = bytes >= kCompressFrom ? wal::Codec::kLz4 : wal::Codec::kNone,
+       .producer_id = producer.id,
+       .producer_epoch = producer.epoch,
+       .transactional = proposal.transaction.has_value()});
   for (const auto& record : proposal.records) {
     std::optional<std::string_view> value;
     if (record.value) value = *record.value;
     builder.Add({.timestamp = wall_ms, .key = record.key, .value = value, .headers = {}});
   }
   return builder.Build();
+}
+
+// A transaction's offsets, or its marker.
+Status ApplyTransactional(GroupMap& map, const Slice& batch, const wal::BatchHeader& header) {
+  if (header.record_count == 0) return {};  // compaction left only its header
+  if (header.control()) {
+    const auto marker = wal::ParseMarker(batch.bytes(), header);
+    if (!marker) return std::unexpected(marker.error());
+    map.ApplyMarker(header.producer_id, marker->commit);
+    return {};
+  }
+  if (!header.has_known_codec())
+    return Fail(ErrorCode::kCorruption, "a transaction's offsets have an unknown compression");
+  wal::RecordReader reader(batch.bytes(), header);
+  while (true) {
+    const auto next = reader.Next();
+    if (!next) return Fail(ErrorCode::kCorruption, "a transaction's offsets cannot be read");
+    const wal::RecordView* record = *next;
+    if (record == nullptr) return {};
+    KRONIKA_TRY(map.ApplyPending(header.producer_id, record->offset, record->key.value_or(Bytes()),
+                                 record->value.value_or(Bytes())));
+  }
 }
 
 }  // namespace
@@ -81,12 +115,20 @@ GroupTime OffsetsPartition::Now() const {
 }
 
 void OffsetsPartition::Load(std::string_view key, std::string_view value) {
-  map_.Apply(AsBytes(key), AsBytes(value));
-  map_.ForgetChanges();
+  if (soundness_) soundness_ = map_.Load(key, value);
+}
+
+void OffsetsPartition::Clear() {
+  map_.Clear();
+  soundness_ = {};
 }
 
 void OffsetsPartition::Apply(const Slice& batch, const wal::BatchHeader& header) {
-  if (header.control() || !header.has_known_codec()) return;
+  if (header.transactional() || header.control()) {
+    if (soundness_) soundness_ = ApplyTransactional(map_, batch, header);
+    return;
+  }
+  if (!header.has_known_codec()) return;
   wal::RecordReader reader(batch.bytes(), header);
   while (true) {
     auto record = reader.Next();
@@ -105,7 +147,8 @@ void OffsetsPartition::OnLeadership(std::optional<Term> term) {
   StepDown();
   term_ = *term;
   ++life_;
-  coordinator_ = std::make_unique<Coordinator>(map_, environment_.options, Now());
+  coordinator_ =
+      std::make_unique<Coordinator>(map_, environment_.options, Now(), environment_.image());
   Arm();
 }
 
@@ -145,9 +188,21 @@ void OffsetsPartition::Call(Ask ask, Duration limit, GroupDone done) {
   Pump();
 }
 
-void OffsetsPartition::ForgetTopics(const std::set<Uuid>& topics) {
+void OffsetsPartition::ConfirmTransaction(ProducerAndEpoch producer, const AskCoordinator& ask,
+                                          ConfirmationDone done) {
+  if (const KafkaError error = Availability(); error != KafkaError::kNone) return done(error);
+  Partition* partition = environment_.partition();
+  if (!partition) return done(KafkaError::kNotCoordinator);
+  partition->ConfirmTransaction(producer, ask,
+                                [done = std::move(done)](const AppendResult& result) mutable {
+                                  done(ToGroupError(result.error));
+                                });
+}
+
+void OffsetsPartition::OnImage(const std::set<Uuid>& deleted) {
   if (!coordinator_) return;
-  coordinator_->ForgetTopics(topics, Now());
+  coordinator_->OnImage(environment_.image(), Now());
+  if (!deleted.empty()) coordinator_->ForgetTopics(deleted, Now());
   Pump();
 }
 
@@ -156,7 +211,8 @@ void OffsetsPartition::Pump() {
   std::vector<GroupAnswer> unconfirmed;
   while (coordinator_) {
     GroupOutput output = coordinator_->Take();
-    if (output.proposals.empty() && output.answers.empty()) break;
+    if (output.proposals.empty() && output.answers.empty() && output.jobs.empty()) break;
+    for (auto& job : output.jobs) Run(std::move(job));
     for (auto& proposal : output.proposals) {
       if (coordinator_) Write(std::move(proposal));
     }
@@ -178,12 +234,30 @@ void OffsetsPartition::Write(GroupProposal proposal) {
   if (!partition) return coordinator_->OnRefused(proposal.id, KafkaError::kNotCoordinator, Now());
   partition->Append({.batch = ToBatch(proposal, environment_.loop.WallNowMs()),
                      .acks = Acks::kAll,
-                     .produce_version = kProduceVersion},
-                    [this, alive = std::weak_ptr(alive_), life = life_,
-                     id = proposal.id](const AppendResult& result) {
+                     .produce_version = kProduceVersion,
+                     .without_sequence = proposal.transaction.has_value()},
+                    [this, alive = std::weak_ptr(alive_), life = life_, id = proposal.id,
+                     group = std::move(proposal.group)](const AppendResult& result) {
                       if (!alive.lock() || life != life_ || !coordinator_) return;
+                      const bool too_large =
+                          ToGroupError(result.error) == KafkaError::kInvalidCommitOffsetSize;
+                      if (too_large && too_large_.Next(environment_.loop.Now())) {
+                        environment_.log.Warn(
+                            "the records of group {:?} do not fit into a batch: raise "
+                            "max.message.bytes of __consumer_offsets",
+                            group);
+                      }
                       OnWritten(id, result);
                     });
+}
+
+void OffsetsPartition::Run(GroupJob job) {
+  environment_.loop.Background(std::move(job.work),
+                               [this, alive = std::weak_ptr(alive_), life = life_, id = job.id] {
+                                 if (!alive.lock() || life != life_ || !coordinator_) return;
+                                 coordinator_->OnJobDone(id, Now());
+                                 Pump();
+                               });
 }
 
 void OffsetsPartition::OnWritten(std::uint64_t proposal, const AppendResult& result) {

@@ -21,6 +21,7 @@
 
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/rarely.h"
 #include "broker/group/coordinator.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/partition_state.h"
@@ -37,6 +38,7 @@ struct OffsetsEnvironment {
   std::function<Duration()> stood_still;
   // Availability() may be another one from the next turn on.
   std::function<void()> changed = [] {};
+  std::function<std::shared_ptr<const metadata::Image>()> image = [] { return nullptr; };
 };
 
 using GroupDone = std::move_only_function<void(GroupAnswer)>;
@@ -50,7 +52,8 @@ class OffsetsPartition final : public PartitionState {
   // PartitionState
   void Load(std::string_view key, std::string_view value) override;
   void Apply(const Slice& batch, const wal::BatchHeader& header) override;
-  void Clear() override { map_.Clear(); }
+  Status Soundness() const override { return soundness_; }
+  void Clear() override;
   void OnLeadership(std::optional<Term> term) override;
   Changes TakeChanges() override { return map_.TakeChanges(); }
   void ChangesLost() override { map_.ChangesLost(); }
@@ -67,7 +70,11 @@ class OffsetsPartition final : public PartitionState {
   // leader that begins, or is in doubt since its broker stood still, gets a moment to become sure.
   using Read = std::move_only_function<void(KafkaError, const GroupMap*, const Coordinator*)>;
   void Confirmed(Read read);
-  void ForgetTopics(const std::set<Uuid>& topics);
+  // Has the transaction's coordinator confirm this partition, which the producer's commits need.
+  void ConfirmTransaction(ProducerAndEpoch producer, const AskCoordinator& ask,
+                          ConfirmationDone done);
+  // There is a new image, which lacks the topics `deleted`.
+  void OnImage(const std::set<Uuid>& deleted);
 
   const GroupMap& map() const { return map_; }
   // Null while this broker does not coordinate.
@@ -85,6 +92,7 @@ class OffsetsPartition final : public PartitionState {
   GroupTime Now() const;
   void Pump();
   void Write(GroupProposal proposal);
+  void Run(GroupJob job);
   void OnWritten(std::uint64_t proposal, const AppendResult& result);
   void Confirm(std::vector<GroupAnswer> answers);
   void ConfirmedUntil(Instant until, Read read);
@@ -97,6 +105,7 @@ class OffsetsPartition final : public PartitionState {
   OffsetsEnvironment environment_;
   std::function<void(OffsetsPartition*)> closed_;
   GroupMap map_;
+  Status soundness_;  // the first pair or batch that the map could not take
   std::unique_ptr<Coordinator> coordinator_;
   CoordinatorCounters past_;  // of the coordinators before
   Term term_;                 // of the last coordinator
@@ -109,6 +118,7 @@ class OffsetsPartition final : public PartitionState {
   std::vector<Undecided> undecided_;  // wait until it is known who coordinates
   TimerId undecided_timer_;
   Ticket last_ticket_ = 0;
+  Rarely too_large_;
   bool pumping_ = false;
   TimerId timer_;
   std::int64_t timer_ms_ = INT64_MAX;  // by the coordinator's clock

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "base/check.h"
 #include "proto/kafka/consumer_protocol_subscription.h"
 #include "proto/kafka/versioned.h"
 
@@ -273,8 +274,7 @@ void GroupScript::Restart() {
     }
   }
   map_ = GroupMap();
-  for (const auto& [key, value] : store_) map_.Apply(AsBytes(key), AsBytes(value));
-  map_.ForgetChanges();
+  for (const auto& [key, value] : store_) KRONIKA_CHECK(map_.Load(key, value).has_value());
   TakeOver();
 }
 
