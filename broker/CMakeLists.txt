@@ -8,6 +8,7 @@ kronika_library(kronika_broker_api
     api/08_offset_commit.cc api/09_offset_fetch.cc api/11_join_group.cc api/12_heartbeat.cc api/13_leave_group.cc
     api/14_sync_group.cc api/15_describe_groups.cc api/16_list_groups.cc api/42_delete_groups.cc api/43_elect_leaders.cc 
     api/44_incremental_alter_configs.cc api/45_alter_partition_reassignments.cc api/46_list_partition_reassignments.cc api/47_offset_delete.cc
+    api/offsets_to_commit.cc api/28_txn_offset_commit.cc api/68_consumer_group_heartbeat.cc api/69_consumer_group_describe.cc
     api/17_sasl_handshake.cc api/36_sasl_authenticate.cc api/48_describe_client_quotas.cc
     api/18_api_versions.cc api/19_create_topics.cc api/20_delete_topics.cc api/21_delete_records.cc api/22_init_producer_id.cc api/23_offset_for_leader_epoch.cc
     api/32_describe_configs.cc api/29_acls.cc api/50_users.cc api/33_alter_configs.cc api/37_create_partitions.cc api/35_describe_log_dirs.cc api/57_update_features.cc api/60_describe_cluster.cc

@@ -1,9 +1,11 @@
-// OffsetFetch (key 9), versions 1-8: the offsets that groups have committed.
+// OffsetFetch (key 9), versions 1-10: the offsets that groups have committed.
 //
 //   v1      one group, and its topics by name
 //   v2      null topics: all that the group has; an error at the top
-//   v7      require_stable: nothing is ever pending while there are no transactions
+//   v7      require_stable: UNSTABLE_OFFSET_COMMIT where a transaction has an offset pending
 //   v8      many groups
+//   v9      a member of the new protocol names itself and its epoch
+//   v10     topics by id
 //
 // A partition without a committed offset has offset -1 and no error; so has one whose offset was
 // committed for an earlier topic of that name. A quorum confirms the coordinator first (safety
@@ -13,6 +15,7 @@
 #include "proto/kafka/offset_fetch.h"
 
 #include <memory>
+#include <tuple>
 
 #include "base/planted.h"
 #include "broker/api/group_answer.h"
@@ -27,58 +30,71 @@ using kafka::OffsetFetchResponse;
 
 constexpr std::int16_t kTopErrorFirstVersion = 2;
 constexpr std::int16_t kManyFirstVersion = 8;
-
-template <class Partition>
-Partition ToPartition(std::int32_t number, const StoredOffset* stored) {
-  Partition out;
-  out.partition_index = number;
-  out.committed_offset = stored ? stored->offset : -1;
-  out.committed_leader_epoch = stored ? stored->leader_epoch : -1;
-  out.metadata = stored ? stored->metadata : "";
-  return out;
-}
+constexpr std::int16_t kTopicIdsFirstVersion = 10;
 
 // What the map has, as far as this broker's image says whose it is.
 class Reader {
  public:
-  Reader(const GroupMap& map, const metadata::Image& image, std::string_view group)
-      : map_(map), image_(image), group_(group) {}
+  struct Options {
+    bool topics_by_id = false;
+    bool require_stable = false;
+  };
+  Reader(const GroupMap& map, const metadata::Image& image, std::string_view group, Options options)
+      : map_(map), image_(image), group_(group), options_(options) {}
 
   // Fills `to` with what was asked for; nothing in `asked` means everything. False: the image is
   // older than a commit, and cannot tell whether its topic still has the name.
   template <class Topics, class Asked>
   bool Fill(const std::optional<std::vector<Asked>>& asked, Topics& to) {
     if (!asked) return FillAll(to);
-    using Topic = typename Topics::value_type;
-    using Partition = typename decltype(Topic::partitions)::value_type;
     for (const auto& wanted : *asked) {
-      Topic& topic = to.emplace_back();
-      topic.name = wanted.name;
-      const auto known = image_.FindTopic(wanted.name);
+      auto& topic = to.emplace_back();
+      auto known = image_.FindTopic(wanted.name);
+      if constexpr (requires { wanted.topic_id; }) {
+        topic.topic_id = wanted.topic_id;
+        if (options_.topics_by_id) known = image_.FindTopic(wanted.topic_id);
+      }
+      topic.name = known ? std::string_view(known->name) : wanted.name;
       for (const std::int32_t number : wanted.partition_indexes) {
         const auto* stored = map_.FindOffset({group_, topic.name, number});
-        topic.partitions.push_back(ToPartition<Partition>(number, Live(known.get(), stored)));
+        AddPartition(topic, number, Live(known.get(), stored));
+        if (options_.topics_by_id && !known)
+          topic.partitions.back().error_code = KafkaError::kUnknownTopicId;
       }
     }
     return !behind_;
   }
 
  private:
+  // As in Kafka, a partition whose only offset is pending is not listed.
   template <class Topics>
   bool FillAll(Topics& to) {
-    using Topic = typename Topics::value_type;
-    using Partition = typename decltype(Topic::partitions)::value_type;
     for (const auto& [name, partitions] : map_.OffsetsOf(group_)) {
       const auto known = image_.FindTopic(name);
-      Topic topic;
+      typename Topics::value_type topic;
       topic.name = name;
       for (const auto& [number, stored] : partitions) {
-        if (const auto* live = Live(known.get(), &stored))
-          topic.partitions.push_back(ToPartition<Partition>(number, live));
+        if (const auto* live = Live(known.get(), &stored)) AddPartition(topic, number, live);
       }
-      if (!topic.partitions.empty()) to.push_back(std::move(topic));
+      if (topic.partitions.empty()) continue;
+      if constexpr (requires { topic.topic_id; }) topic.topic_id = known->id;
+      to.push_back(std::move(topic));
     }
     return !behind_;
+  }
+
+  template <class Topic>
+  void AddPartition(Topic& topic, std::int32_t number, const StoredOffset* stored) const {
+    auto& out = topic.partitions.emplace_back();
+    if (options_.require_stable && map_.pending().Has({group_, topic.name, number}) &&
+        !KRONIKA_PLANTED("pending-offset-is-stable")) {
+      out.error_code = KafkaError::kUnstableOffsetCommit;
+      stored = nullptr;
+    }
+    out.partition_index = number;
+    out.committed_offset = stored ? stored->offset : -1;
+    out.committed_leader_epoch = stored ? stored->leader_epoch : -1;
+    out.metadata = stored ? stored->metadata : "";
   }
 
   // Null: never committed, or for another topic of that name, or not to be told.
@@ -93,6 +109,7 @@ class Reader {
   const GroupMap& map_;
   const metadata::Image& image_;
   const std::string group_;
+  const Options options_;
   bool behind_ = false;
 };
 
@@ -129,7 +146,9 @@ class FetchOffsets : public std::enable_shared_from_this<FetchOffsets> {
   template <class Topics, class Asked>
   KafkaError Read(const GroupMap& map, std::string_view group,
                   const std::optional<std::vector<Asked>>& asked, Topics& to) const {
-    const bool known = Reader(map, *services_.metadata->Image(), group).Fill(asked, to);
+    const Reader::Options options{.topics_by_id = reply_.version() >= kTopicIdsFirstVersion,
+                                  .require_stable = request_.require_stable};
+    const bool known = Reader(map, *services_.metadata->Image(), group, options).Fill(asked, to);
     if (known || KRONIKA_PLANTED("old-image-answers")) return KafkaError::kNone;
     to.clear();
     return KafkaError::kCoordinatorLoadInProgress;
@@ -146,10 +165,12 @@ class FetchOffsets : public std::enable_shared_from_this<FetchOffsets> {
   }
 
   void SetGroup(std::size_t i, KafkaError error, const GroupMap* map) {
+    const auto& asked = request_.groups[i];
     auto& out = response_.groups[i];
-    out.group_id = request_.groups[i].group_id;
-    if (error == KafkaError::kNone)
-      error = Read(*map, request_.groups[i].group_id, request_.groups[i].topics, out.topics);
+    out.group_id = asked.group_id;
+    const auto* consumers = map ? map->consumers().Find(asked.group_id) : nullptr;
+    if (consumers) error = CheckConsumerFetch(*consumers, asked.member_id, asked.member_epoch);
+    if (error == KafkaError::kNone) error = Read(*map, asked.group_id, asked.topics, out.topics);
     out.error_code = error;
     if (--waiting_ == 0) reply_(response_);
   }
@@ -165,10 +186,12 @@ class FetchOffsets : public std::enable_shared_from_this<FetchOffsets> {
 template <class Topics>
 void DropRepeatedPartitions(std::optional<Topics>& asked) {
   if (!asked) return;
-  std::set<std::pair<std::string_view, std::int32_t>> seen;
+  std::set<std::tuple<std::string_view, Uuid, std::int32_t>> seen;
   for (auto& topic : *asked) {
+    Uuid id;
+    if constexpr (requires { topic.topic_id; }) id = topic.topic_id;
     std::erase_if(topic.partition_indexes, [&](std::int32_t number) {
-      return !seen.emplace(topic.name, number).second && !KRONIKA_PLANTED("repeats-answered");
+      return !seen.emplace(topic.name, id, number).second && !KRONIKA_PLANTED("repeats-answered");
     });
   }
 }

@@ -1,18 +1,17 @@
-// DescribeGroups (key 15), versions 0-6: states and members of groups.
+// DescribeGroups (key 15), versions 0-6: states and members of classic groups.
 //
 //   v0-v5   an unknown group is "Dead", without an error
 //   v3      what the client may do with the group; everything here, and the gate clears bits
 //   v6      an unknown group is GROUP_ID_NOT_FOUND
 //
-// A quorum confirms the coordinator first (safety rule C1).
+// A group of the consumer protocol counts as unknown here, as in Kafka: key 69 describes it.
 #include "proto/kafka/describe_groups.h"
 
 #include <fmt/core.h>
 
 #include <functional>
-#include <memory>
 
-#include "broker/api/group_answer.h"
+#include "broker/api/described_groups.h"
 #include "broker/api/lookup.h"
 #include "broker/api/serve.h"
 
@@ -24,8 +23,6 @@ using kafka::DescribeGroupsResponse;
 using Described = DescribeGroupsResponse::Group;
 
 constexpr std::int16_t kNotFoundFirstVersion = 6;
-// READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS, as bits of Kafka's operation numbers.
-constexpr std::int32_t kAllOperations = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
 
 void Fill(const DescribedGroup& group, Described& to) {
   to.group_state = Name(group.state);
@@ -42,55 +39,21 @@ void Fill(const DescribedGroup& group, Described& to) {
   }
 }
 
-class DescribeThem : public std::enable_shared_from_this<DescribeThem> {
- public:
-  DescribeThem(DescribeGroupsRequest request, Reply<DescribeGroupsResponse> reply)
-      : request_(std::move(request)), reply_(std::move(reply)), waiting_(request_.groups.size()) {
-    response_.groups.resize(waiting_);
-  }
-
-  void Start(GroupCoordinator& groups) {
-    if (waiting_ == 0) return reply_(response_);
-    for (std::size_t i = 0; i < request_.groups.size(); ++i) {
-      groups.Confirmed(request_.groups[i],
-                       [self = shared_from_this(), i](KafkaError error, const GroupMap*,
-                                                      const Coordinator* coordinator) {
-                         self->Set(i, error, coordinator);
-                       });
-    }
-  }
-
- private:
-  void Set(std::size_t i, KafkaError error, const Coordinator* coordinator) {
-    Described& out = response_.groups[i];
-    out.group_id = request_.groups[i];
-    out.error_code = error;
-    if (error == KafkaError::kNone) {
-      if (const auto group = coordinator->Describe(out.group_id)) {
-        Fill(*group, out);
-      } else {
-        out.group_state = "Dead";
-        if (reply_.version() >= kNotFoundFirstVersion) {
-          out.error_code = KafkaError::kGroupIdNotFound;
-          out.error_message = fmt::format("Group {} not found.", out.group_id);
-        }
-      }
-      if (request_.include_authorized_operations && out.error_code == KafkaError::kNone)
-        out.authorized_operations = kAllOperations;
-    }
-    if (--waiting_ == 0) reply_(response_);
-  }
-
-  const DescribeGroupsRequest request_;
-  Reply<DescribeGroupsResponse> reply_;
-  DescribeGroupsResponse response_;
-  std::size_t waiting_;
-};
-
 void Answer(const Services& services, const RequestContext&, Allowed<DescribeGroupsRequest> request,
             Reply<DescribeGroupsResponse> reply) {
   DropRepeats(request->groups, std::identity());
-  std::make_shared<DescribeThem>(std::move(*request), std::move(reply))->Start(*services.groups);
+  const auto fill = [version = reply.version()](const GroupMap&, const Coordinator& coordinator,
+                                                Described& out) {
+    const auto group = coordinator.Describe(out.group_id);
+    if (group && !group->consumer_state) return Fill(*group, out);
+    out.group_state = "Dead";
+    if (version < kNotFoundFirstVersion) return;
+    out.error_code = KafkaError::kGroupIdNotFound;
+    out.error_message =
+        fmt::format("Group {} {}.", out.group_id, group ? "is not a classic group" : "not found");
+  };
+  AnswerEachGroup(*services.groups, request->groups, request->include_authorized_operations,
+                  std::move(reply), fill);
 }
 
 }  // namespace

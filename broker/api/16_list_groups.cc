@@ -1,7 +1,7 @@
 // ListGroups (key 16), versions 0-5: the groups that this broker coordinates.
 //
 //   v4   only those in some states, by name in any case
-//   v5   only those of some types; all groups here are "classic"
+//   v5   only those of some types: "classic" or "consumer"
 //
 // Clients ask every broker, and some give up at the first error. So a partition whose leader begins
 // is waited for, and only one that is not ready in time is COORDINATOR_LOAD_IN_PROGRESS; each
@@ -21,7 +21,6 @@ namespace {
 using kafka::ListGroupsRequest;
 using kafka::ListGroupsResponse;
 
-constexpr std::string_view kClassicType = "classic";
 // An election takes less, and clients wait longer for an answer.
 constexpr Duration kPatience = std::chrono::seconds(5);
 
@@ -64,14 +63,15 @@ class ListThem : public std::enable_shared_from_this<ListThem> {
   }
 
   void Add(const Coordinator& coordinator) {
-    if (!Passes(request_.types_filter, kClassicType)) return;
     for (const auto& [name, group] : coordinator.List()) {
-      if (!Passes(request_.states_filter, Name(group.state))) continue;
+      const std::string_view type = group.consumer_state ? "consumer" : "classic";
+      if (!Passes(request_.types_filter, type)) continue;
+      if (!Passes(request_.states_filter, group.state_name())) continue;
       auto& out = response_.groups.emplace_back();
       out.group_id = name;
       out.protocol_type = group.protocol_type;
-      out.group_state = Name(group.state);
-      out.group_type = kClassicType;
+      out.group_state = group.state_name();
+      out.group_type = type;
     }
   }
 
