@@ -29,10 +29,13 @@ from stage import OTHER, Stage
 TYPES = ("topic", "group", "cluster", "transactional_id")
 SINGLE = [f"{kind}:{operation}" for kind in TYPES for operation in OPERATIONS[2:]]
 PAIRS = ["group:read+topic:read", "group:describe+topic:describe", "group:delete+topic:read", "topic:write+transactional_id:write",
-         "topic:describe+topic:create", "topic:describe+cluster:create", "topic:create+topic:describe_configs"]
+         "topic:describe+topic:create", "topic:describe+cluster:create", "topic:create+topic:describe_configs",
+         "group:read+topic:describe", "group:read+transactional_id:write", "group:read+topic:read+transactional_id:write",
+         "topic:describe+transactional_id:describe"]
 CALLERS = ["nothing", "everything", *SINGLE, *PAIRS, *(f"-{right}" for right in SINGLE)]
 RUNS = {f"{case.api} v{version}{case.note and ', '}{case.note}": (case, version) for case in CASES for version in case.versions}
-BROKER_DEFAULTS = {"group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 1, "auto.create.topics.enable": "true"}
+BROKER_DEFAULTS = {"group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 1, "auto.create.topics.enable": "true",
+                   "transaction.state.log.num.partitions": 1}
 
 
 def address_of(caller):
@@ -67,7 +70,7 @@ class KafkaWithRights(Kafka):
             "ssl.keystore.type": "PEM", "ssl.keystore.location": self.authority.issue("CN=broker", THIS_MACHINE).both,
             "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
             "super.users": "User:ANONYMOUS;User:CN=root",
-            "controller.quorum.append.linger.ms": 0, "transaction.state.log.num.partitions": 1}).items()]
+            "controller.quorum.append.linger.ms": 0}).items()]
 
     def port(self, broker, protocol=None):
         return super().port(broker) + (protocol == "SSL")
@@ -148,8 +151,19 @@ class Matrix(ClusterTest):
             self.cluster.set_rights(mode)
             told[mode] = {title: self.answers(*run, ["nothing"]) for title, run in runs.items()}
         self.assertEqual(told["off"], told["report"])
-        wanted = {case.api for case, _ in runs.values() if needs_of(case.api)} - {"ListGroups"}
+        wanted = {case.api for case, _ in runs.values() if needs_of(case.api)} - {"ListGroups", "ListTransactions"}
         wait_for(lambda: set(re.findall(r'event=would_deny .* api="(\w+)"', self.cluster.log(0))) == wanted, 30, "each API is reported")
+
+    def test_expression_matches_only_topics_that_the_member_may_describe(self):
+        self.cluster.set_rights("enforce")
+        for connection, wanted in ((self.connect("alice", address_of("everything")), ["mine"]), (self.stage.root, ["mine", OTHER])):
+            group = f"mine-{self.stage.number()}"
+            request = Stage.subscribing(group, subscribed_topic_regex=f"mine|{OTHER}")
+
+            def assigned(connection=connection, request=request, group=group):
+                self.assertEqual(0, APIS["ConsumerGroupHeartbeat"].ask(connection, **request)["error_code"])
+                return self.stage.assigned(group)
+            self.assertEqual(wanted, wait_for(assigned, 30, "the member has its topics"))
 
     def test_answers_and_changes_are_kafkas(self):
         self.cluster.set_rights("enforce")

@@ -8,9 +8,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 import wire
-from stage import BROKER, GROUP, OTHER, TOPIC, Stage
+from stage import BROKER, GROUP, OTHER, TOPIC, TRANSACTIONAL, Stage
 
-TRANSACTIONAL = 0x10
 NO_SUCH_ID = b"\7" * 16
 
 
@@ -34,8 +33,8 @@ def topics(stage, key="name", **rest):
     return [{key: name, **rest} for name in names(stage)]
 
 
-def ids(stage, **rest):
-    return [{"topic_id": each, **rest} for each in (stage.id_of(OTHER), stage.id_of(stage.mine), NO_SUCH_ID)]
+def ids(stage, mine=None, **rest):
+    return [{"topic_id": each, **rest} for each in (stage.id_of(OTHER), stage.id_of(mine or stage.mine), NO_SUCH_ID)]
 
 
 def produce(wanted, acks=-1, transactional_id=None, **batch):
@@ -57,15 +56,16 @@ def nothing(_stage, _name):
 
 
 FROM_START = [{"partition": 0, "partition_max_bytes": 100}]
+OFFSET = [{"committed_offset": 1}]
 FIRST = [{"partition_index": 0}]
 
 RECORDS = [
-    Case("Produce", (3, 11), lambda s: produce(names(s)), state=Stage.end),
+    Case("Produce", (3, 12), lambda s: produce(names(s)), state=Stage.end),
     Case("Produce", (11,), lambda s: produce([s.mine], acks=0), "acks=0", state=Stage.end, late=True),
     Case("Produce", (11,), lambda s: produce([OTHER, s.mine], acks=0), "acks=0, denied in part", state=Stage.end, late=True),
     Case("Produce", (11,), lambda s: produce(names(s), producer=(s.number(), 0, 0)), "idempotent", state=Stage.end),
-    Case("Produce", (11,), lambda s: produce([OTHER, s.mine], -1, "mine", producer=(1, 0, 0), attributes=TRANSACTIONAL), "transactional",
-         state=Stage.end, denials_only=True),
+    Case("Produce", (11,), lambda s: produce([OTHER, s.mine], -1, "mine", producer=(10**9, 0, 0), attributes=TRANSACTIONAL),
+         "transactional, of another producer", state=Stage.end),
     Case("Produce", (11,), lambda s: produce(names(s), producer=(1, 0, 0), attributes=TRANSACTIONAL), "transactional without an id",
          state=Stage.end),
     Case("Fetch", (4, 12), lambda s: {"topics": topics(s, "topic", partitions=FROM_START)}),
@@ -76,8 +76,6 @@ RECORDS = [
     Case("DeleteRecords", (2,), lambda s: {"topics": topics(s, partitions=[{"offset": 1}]), "timeout_ms": 30_000},
          prepare=Stage.make_topic, state=Stage.start),
     Case("InitProducerId", (0, 5), lambda _: {"transactional_id": None}),
-    Case("InitProducerId", (5,), lambda _: {"transactional_id": "mine", "transaction_timeout_ms": 1000}, "transactional",
-         denials_only=True),
     Case("OffsetForLeaderEpoch", (4,), lambda s: {"topics": topics(s, "topic", partitions=[{}])}),
     Case("DescribeProducers", (0,), lambda s: {"topics": topics(s, partition_indexes=[0])}),
 ]
@@ -106,17 +104,21 @@ TOPICS = [
 ]
 
 GROUPS = [
-    Case("FindCoordinator", (0, 5), lambda s: {"key": s.mine, "coordinator_keys": [OTHER, s.mine]}),
-    Case("FindCoordinator", (3, 5), lambda s: {"key_type": 1, "key": s.mine, "coordinator_keys": [OTHER, s.mine]}, "of a transaction",
-         denials_only=True),
-    Case("OffsetCommit", (2, 8), lambda s: {"group_id": s.mine, "topics": [{"name": name, "partitions": [{"committed_offset": 1}]}
+    Case("FindCoordinator", (0, 6), lambda s: {"key": s.mine, "coordinator_keys": [OTHER, s.mine]}),
+    Case("FindCoordinator", (3, 6), lambda s: {"key_type": 1, "key": s.mine, "coordinator_keys": [OTHER, s.mine]}, "of a transaction"),
+    Case("FindCoordinator", (5, 6), lambda s: {"key_type": 2, "coordinator_keys": [s.mine]}, "of a share group", denials_only=True),
+    Case("OffsetCommit", (2, 9), lambda s: {"group_id": s.mine, "topics": [{"name": name, "partitions": OFFSET}
                                                                            for name in (OTHER, "mine", "mine-absent")]},
+         prepare=nothing, state=Stage.offset_in),
+    Case("OffsetCommit", (10,), lambda s: {"group_id": s.mine, "topics": ids(s, "mine", partitions=OFFSET)},
          prepare=nothing, state=Stage.offset_in),
     Case("OffsetFetch", (1, 7), lambda s: {"group_id": s.mine, "topics": topics(s, partition_indexes=[0])}),
     Case("OffsetFetch", (7,), lambda s: {"group_id": s.mine, "topics": None}, "all"),
-    Case("OffsetFetch", (8,),
+    Case("OffsetFetch", (8, 9),
          lambda s: {"groups": [{"group_id": name, "topics": topics(s, partition_indexes=[0])} for name in (OTHER, s.mine)]}),
-    Case("OffsetFetch", (8,), lambda s: {"groups": topics(s, "group_id", topics=None)}, "all"),
+    Case("OffsetFetch", (10,),
+         lambda s: {"groups": [{"group_id": name, "topics": ids(s, partition_indexes=[0])} for name in (OTHER, s.mine)]}),
+    Case("OffsetFetch", (8, 10), lambda s: {"groups": topics(s, "group_id", topics=None)}, "all"),
     Case("OffsetDelete", (0,), lambda s: {"group_id": s.mine, "topics": [{"name": name, "partitions": FIRST} for name in (OTHER, "mine")]},
          prepare=Stage.commit, state=Stage.offset_in),
     Case("OffsetDelete", (0,), lambda s: {"group_id": "mine-absent", "topics": topics(s, partitions=FIRST)}, "no such group"),
@@ -128,6 +130,39 @@ GROUPS = [
     Case("DescribeGroups", (0, 6), lambda s: {"groups": names(s), "include_authorized_operations": True}),
     Case("ListGroups", (5,), lambda _: {}),
     Case("DeleteGroups", (2,), lambda s: {"groups_names": names(s)}, prepare=Stage.commit, state=Stage.group),
+    Case("ConsumerGroupHeartbeat", (0, 1), lambda s: Stage.subscribing(s.mine, subscribed_topic_names=["mine", "mine-absent"]),
+         prepare=nothing, state=Stage.consumers),
+    Case("ConsumerGroupHeartbeat", (1,), lambda s: Stage.subscribing(s.mine, subscribed_topic_names=["mine", "other-absent"]),
+         "denied in part", nothing, Stage.consumers),
+    Case("ConsumerGroupHeartbeat", (1,), lambda s: Stage.subscribing(s.mine, subscribed_topic_regex=OTHER),
+         "by expression", nothing, Stage.consumers),
+    Case("ConsumerGroupDescribe", (1,), lambda s: {"group_ids": names(s), "include_authorized_operations": True}, prepare=Stage.subscribe),
+]
+
+
+def adding(stage, *wanted):
+    return stage.producer | {"topics": [{"name": name, "partitions": [0]} for name in wanted]}
+
+
+def marker(stage):
+    return {"producer_id": stage.producer["producer_id"], "topics": [{"name": stage.mine, "partition_indexes": [0]}]}
+
+
+TRANSACTIONS = [
+    Case("InitProducerId", (5,), lambda s: {"transactional_id": s.mine, "transaction_timeout_ms": 1000}, "transactional",
+         nothing, Stage.transaction),
+    Case("Produce", (12,), lambda s: s.producing(names(s)), "transactional", Stage.make_producer_and_topic, Stage.end),
+    Case("AddPartitionsToTxn", (0, 3), lambda s: adding(s, "mine"), prepare=Stage.make_producer, state=Stage.transaction),
+    Case("AddPartitionsToTxn", (3,), lambda s: adding(s, OTHER, "mine", "mine-absent", "other-absent"), "denied in part",
+         Stage.make_producer, Stage.transaction),
+    Case("AddOffsetsToTxn", (4,), lambda s: s.producer | {"group_id": s.mine}, prepare=Stage.make_producer, state=Stage.transaction),
+    Case("TxnOffsetCommit", (0, 5), lambda s: s.producer | {"group_id": s.mine, "topics": [{"name": name, "partitions": OFFSET}
+                                                                                           for name in (OTHER, "mine", "mine-absent")]},
+         prepare=Stage.begin_with_group, state=Stage.offset_in),
+    Case("EndTxn", (0, 5), lambda s: s.producer, prepare=Stage.begin, state=Stage.transaction),
+    Case("WriteTxnMarkers", (1,), lambda s: {"markers": [marker(s)]}, prepare=Stage.begin_with_record, state=Stage.end),
+    Case("DescribeTransactions", (0,), lambda s: {"transactional_ids": names(s)}),
+    Case("ListTransactions", (2,), lambda _: {}),
 ]
 
 
@@ -171,4 +206,4 @@ CLUSTER = [
     Case("DescribeClientQuotas", (1,), lambda _: {"components": [{"entity_type": "user", "match": "bob"}]}),
 ]
 
-CASES = RECORDS + TOPICS + GROUPS + CONFIGS + CLUSTER
+CASES = RECORDS + TOPICS + GROUPS + TRANSACTIONS + CONFIGS + CLUSTER

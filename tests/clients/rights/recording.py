@@ -12,8 +12,8 @@ HEAD = """\
 # denied. A caller that is left out gets the answer of "nothing", or with a minus that of "everything".
 """
 ERROR_NAMES = {code: name for name, code in ERRORS.items()}
-NAMES = ("name", "topic", "topic_name", "group_id", "key", "resource_name", "user")
-TOLD_IF_ANY = ("records", "configs", "acls", "credential_infos", "host", "group_state", "log_dir", "active_producers")
+NAMES = ("name", "topic", "topic_name", "group_id", "key", "resource_name", "user", "transactional_id")
+TOLD_IF_ANY = ("records", "configs", "acls", "credential_infos", "host", "group_state", "log_dir", "active_producers", "transaction_state")
 TOLD_IF_NOT_NEGATIVE = ("base_offset", "high_watermark", "offset", "low_watermark", "committed_offset", "producer_id", "num_partitions")
 
 
@@ -31,8 +31,8 @@ def summary(part, stage, denials_only):
     if re.fullmatch(r"mine-\d+", name) and name != stage.mine:
         return ""
     words = [name]
-    if "error_code" in part:
-        error = ERROR_NAMES[part["error_code"]]
+    if (code := part.get("error_code", part.get("partition_error_code"))) is not None:
+        error = ERROR_NAMES[code]
         words.append("passes" if denials_only and "AUTHORIZATION" not in error else error)
     if not denials_only:
         words += facts(part, stage)

@@ -7,28 +7,35 @@ import time
 import wire
 from cluster import PEER_IS_KAFKA
 from process import wait_for
-from schemas import APIS
+from schemas import APIS, ERRORS
 
 OTHER = "other"
 TOPIC, BROKER, GROUP = 2, 4, 32  # as owners of configs
+TRANSACTIONAL = 0x10  # of a batch
 ANY, READ, ALLOW = 1, 3, 3
 
 
 class Stage:
-    """The topics "mine" and "other" have a record, and the groups of these names have an offset in both."""
+    """The topics "mine" and "other" have a record, and the groups of these names have an offset in both.
+
+    The transactional ids of these names have both in an open transaction.
+    """
 
     NOW_MS = int(time.time() * 1000)
 
     def __init__(self, root):
         self.root, self.mine, self.member = root, "mine", ""
         self.number = itertools.count(100).__next__
-        self.names_by_id = {}
+        self.names_by_id, self.producer = {}, {}
         for name in ("barrier", "mine", OTHER):
             self.make_topic(name)
         wait_for(lambda: root.find_coordinator("mine")[0] == 0 and self.group("mine"), 60, "groups have a coordinator")
         wait_for(lambda: root.init_producer_id()[0] == 0, 60, "producers get ids")
+        wait_for(lambda: self.ask("FindCoordinator", 3, key_type=1, key="mine")["error_code"] == 0
+                 and self.transaction("mine")["error_code"] == ERRORS["TRANSACTIONAL_ID_NOT_FOUND"], 60, "transactions have a coordinator")
         for name in ("mine", OTHER):
             self.commit(name)
+            self.begin(name, ("mine", OTHER))
 
     def ask(self, api, version=None, **request):
         return APIS[api].ask(self.root, version, **request)
@@ -46,7 +53,7 @@ class Stage:
         wait_for(lambda: self.root.produce(name, wire.batch([b"v"], self.NOW_MS))[0] == 0, 30, f"{name} takes a record", 0.01)
 
     def commit(self, group):
-        self.ask("OffsetCommit", group_id=group,
+        self.ask("OffsetCommit", 9, group_id=group,
                  topics=[{"name": name, "partitions": [{"committed_offset": 1}]} for name in ("mine", OTHER)])
 
     @staticmethod
@@ -60,6 +67,52 @@ class Stage:
     def join_and_sync(self, group):
         self.join(group)
         self.ask("SyncGroup", 4, group_id=group, generation_id=1, member_id=self.member)
+
+    @staticmethod
+    def subscribing(group, **subscription):
+        return {"group_id": group, "member_id": "member", "rebalance_timeout_ms": 600_000, "topic_partitions": [], **subscription}
+
+    def subscribe(self, group):
+        """A member of the new protocol gets the topic "mine"."""
+        request = self.subscribing(group, subscribed_topic_names=["mine"])
+        wait_for(lambda: self.ask("ConsumerGroupHeartbeat", **request) and self.assigned(group), 30, "the member has its topic")
+
+    def assigned(self, group):
+        """The topics that the members of a consumer group are to get."""
+        told, = self.ask("ConsumerGroupDescribe", group_ids=[group])["groups"]
+        return sorted(topic["topic_name"] for member in told["members"] for topic in member["target_assignment"]["topic_partitions"])
+
+    def consumers(self, group):
+        return len(self.ask("ConsumerGroupDescribe", group_ids=[group])["groups"][0]["members"])
+
+    def make_producer(self, name):
+        told = self.ask("InitProducerId", transactional_id=name, transaction_timeout_ms=900_000)
+        self.producer = {"transactional_id": name, "producer_id": told["producer_id"], "producer_epoch": told["producer_epoch"]}
+
+    def make_producer_and_topic(self, name):
+        self.make_producer(name)
+        self.make_topic(name)
+
+    def begin(self, name, topics=("barrier",)):
+        self.make_producer(name)
+        self.ask("AddPartitionsToTxn", **self.producer, topics=[{"name": topic, "partitions": [0]} for topic in topics])
+
+    def begin_with_group(self, name):
+        self.make_producer(name)
+        self.ask("AddOffsetsToTxn", **self.producer, group_id=name)
+
+    def begin_with_record(self, name):
+        self.make_producer_and_topic(name)
+        self.ask("Produce", **self.producing([name]))
+
+    def producing(self, topics):
+        """The first record of the transaction in each topic."""
+        batch = wire.batch([b"v"], self.NOW_MS, (self.producer["producer_id"], 0, 0), attributes=TRANSACTIONAL)
+        return {"transactional_id": self.producer["transactional_id"], "acks": -1, "timeout_ms": 30_000,
+                "topic_data": [{"name": name, "partition_data": [{"records": batch}]} for name in topics]}
+
+    def transaction(self, name):
+        return self.ask("DescribeTransactions", transactional_ids=[name])["transaction_states"][0]
 
     @staticmethod
     def acl(topic):
@@ -102,7 +155,7 @@ class Stage:
     def offset_in(self, name):
         """Of the group that is acted on: in the topic "other", or else in "mine"."""
         topic = OTHER if name == OTHER else "mine"
-        return self.ask("OffsetFetch", 7, group_id=self.mine, topics=[{"name": topic, "partition_indexes": [0]}])
+        return self.ask("OffsetFetch", 7, group_id=self.mine, topics=[{"name": topic, "partition_indexes": [0]}], require_stable=True)
 
     def group(self, name):
         return self.ask("DescribeGroups", 5, groups=[name])["groups"][0]["group_state"]
