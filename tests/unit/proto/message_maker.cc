@@ -45,7 +45,12 @@ class Maker {
  private:
   void Tags(std::vector<const FieldLayout*> tagged, MadeMessage& out) {
     std::ranges::sort(tagged, {}, &FieldLayout::tag);
-    std::erase_if(tagged, [&](const FieldLayout*) { return rng_.Chance(0.4); });
+    // A struct that may be null is written also when it is empty.
+    std::erase_if(tagged, [&](const FieldLayout* field) {
+      const bool stays =
+          field->kind == Kind::kStruct && !field->array && field->nullable.Contains(version_);
+      return !stays && rng_.Chance(0.4);
+    });
     const std::size_t unknown = options_.unknown_tags ? 2 : 0;
     Compact(tagged.size() + unknown, LengthField::Form::kTagCount, out);
     for (const FieldLayout* field : tagged) {

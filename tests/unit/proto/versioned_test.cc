@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "proto/kafka/consumer_group_member_metadata_value.h"
 #include "proto/kafka/consumer_protocol_assignment.h"
 #include "proto/kafka/consumer_protocol_subscription.h"
 #include "proto/kafka/group_metadata_key.h"
@@ -18,6 +19,16 @@ using namespace std::string_literals;
 
 std::string Text(const Slice& bytes) {
   return std::string(bytes.text());
+}
+
+// Kafka reads a member without the tag as one of the classic protocol.
+TEST(Versioned, ANullStructInATagIsAZero) {
+  const Slice bytes =
+      EncodeVersioned(ConsumerGroupMemberMetadataValue{.classic_member_metadata = std::nullopt}, 0);
+  EXPECT_TRUE(Text(bytes).ends_with("\1\0\1\0"s));
+  const auto read = DecodeVersioned<ConsumerGroupMemberMetadataValue>(bytes);
+  ASSERT_TRUE(read);
+  EXPECT_FALSE(read->classic_member_metadata);
 }
 
 TEST(Versioned, OffsetCommitIsByteForByte) {

@@ -42,10 +42,9 @@ class FeaturesTest : public testing::Test {
   }
 
   template <class Request>
-  void ExpectRefused(const Request& request) {
+  void ExpectRefused(const Request& request, KafkaError error = KafkaError::kUnsupportedVersion) {
     const std::int16_t version = Request::kVersionLast;
-    EXPECT_EQ(ErrorsOf(cluster.Call(request, version), version),
-              std::vector{KafkaError::kUnsupportedVersion})
+    EXPECT_EQ(ErrorsOf(cluster.Call(request, version), version), std::vector{error})
         << Request::kName;
   }
 
@@ -87,10 +86,12 @@ TEST_F(FeaturesTest, NothingThatWritesIsServedBeforeTheRaise) {
   wal::RecordBuilder builder(
       {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
   builder.Add({});
-  ExpectRefused(kafka::ProduceRequest{
-      .transactional_id = "id",
-      .acks = -1,
-      .topic_data = {{.name = "t", .partition_data = {{.records = builder.Build()}}}}});
+  ExpectRefused(
+      kafka::ProduceRequest{
+          .transactional_id = "id",
+          .acks = -1,
+          .topic_data = {{.name = "t", .partition_data = {{.records = builder.Build()}}}}},
+      KafkaError::kNotEnoughReplicas);
   ExpectRefused(
       kafka::InitProducerIdRequest{.transactional_id = "id", .transaction_timeout_ms = 1});
   ExpectRefused(kafka::WriteTxnMarkersRequest{
