@@ -7,6 +7,7 @@
 #include "broker/cluster/freshness.h"
 #include "broker/login/audit_log.h"
 #include "broker/rights/recent_rights.h"
+#include "broker/transaction/transaction_parts.h"
 #include "metadata/additions.h"
 #include "metadata/broker_states.h"
 #include "metadata/moves.h"
@@ -40,12 +41,17 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
 Broker::~Broker() {
   alive_.reset();
   checkpointer_.reset();
+  if (transaction_parts_) transaction_parts_->calls.Stop();
   if (replicas_) replicas_->Stop();
   if (groups_) groups_->Stop();
 }
 
 std::vector<admin::ConsumerGroupSummary> Broker::ConsumerGroups() const {
   return SummarizeGroups(CoordinatedHere(), *watermarks_, seams_.loop.Now());
+}
+
+const Transactions& Broker::transactions() const {
+  return transaction_parts_->transactions;
 }
 
 void Broker::Fatal(const Error& error) {
@@ -76,6 +82,7 @@ void Broker::Stop(Done<void> done) {
         if (!checkpointed)
           seams_.log.Info("stopping without a last checkpoint: {}",
                           checkpointed.error().Describe());
+        transaction_parts_->calls.Stop();
         watermarks_->Stop();
         repairs_->Stop();
         hand_over_.reset();
@@ -305,6 +312,8 @@ Services Broker::MakeServices() {
           .admin = admin_.get(),
           .creator = creator_.get(),
           .groups = group_coordinator_.get(),
+          .transactions = &transaction_parts_->transactions,
+          .confirmer = &transaction_parts_->confirmer,
           .data_directory = [this] { return RoomToTell(); },
           .settings = settings_,
           .topic_defaults = config_.topic_defaults,

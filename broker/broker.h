@@ -57,6 +57,8 @@ namespace kronika::broker {
 class AuditLog;
 class RecentRights;
 class Freshness;
+class Transactions;
+struct TransactionParts;
 
 struct BrokerSeams {
   Loop& loop;
@@ -140,6 +142,7 @@ class Broker {
   raft::GroupManager& groups() { return *groups_; }
   Replicas& replicas() { return *replicas_; }
   GroupCoordinator& group_coordinator() { return *group_coordinator_; }
+  const Transactions& transactions() const;
   std::vector<admin::ConsumerGroupSummary> ConsumerGroups() const;
   Loop& loop() { return seams_.loop; }
   ControllerLink& controller() { return *controller_link_; }
@@ -176,6 +179,7 @@ class Broker {
   void TellState(const metadata::Image& image);
   void OnDecommissioned(const std::string& why);
   void MakeClusterParts();
+  void MakeCoordinators();
   void MakeControllerCalls();
   void MakeLeaderParts();
   void SetMoveRates(const metadata::Image& image);
@@ -234,6 +238,7 @@ class Broker {
   Ballast ballast_;
   DiskReserve disk_;
   std::unique_ptr<GroupCoordinator> group_coordinator_;
+  std::unique_ptr<TransactionParts> transaction_parts_;
   std::unique_ptr<Replicas> replicas_;
   std::unique_ptr<ReplicaRepairs> repairs_;
   std::unique_ptr<Watermarks> watermarks_;

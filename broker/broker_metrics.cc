@@ -4,6 +4,7 @@
 #include "broker/broker_source.h"
 #include "broker/metrics/cluster_metrics.h"
 #include "broker/metrics/topic_metrics.h"
+#include "broker/transaction/transactions.h"
 #include "metadata/live_configs.h"
 
 namespace kronika::broker {
@@ -120,6 +121,36 @@ constexpr MetricFamily kMembersExpired{"kronika_consumer_group_members_expired_t
 constexpr MetricFamily kOffsetsExpired{"kronika_consumer_group_offsets_expired_total",
                                        MetricType::kCounter,
                                        "Committed offsets that nobody needed any more."};
+
+constexpr MetricFamily kTransactionalIds{"kronika_transactional_ids", MetricType::kGauge,
+                                         "Transactional ids that this broker coordinates."};
+constexpr MetricFamily kOpen{"kronika_transactions_open", MetricType::kGauge,
+                             "Their transactions that are ongoing or lack markers."};
+constexpr MetricFamily kOldest{"kronika_transaction_oldest_seconds", MetricType::kGauge,
+                               "Age of the oldest open transaction."};
+constexpr MetricFamily kOverdue{"kronika_transaction_overdue_seconds", MetricType::kGauge,
+                                "Longest time that one is open after its decision or timeout."};
+constexpr MetricFamily kMarkersPending{"kronika_transaction_markers_pending", MetricType::kGauge,
+                                       "Markers that their partitions have not acknowledged."};
+constexpr MetricFamily kDecisions{"kronika_transactions_total", MetricType::kCounter,
+                                  "Transactions that were decided here, by outcome."};
+constexpr MetricFamily kResumed{"kronika_transaction_decisions_resumed_total", MetricType::kCounter,
+                                "Decisions of earlier coordinators whose markers were sent again."};
+
+void CollectTransactions(admin::MetricsText& out, const Transactions& transactions) {
+  const TransactionGauges gauges = transactions.Gauges();
+  out.Single(kTransactionalIds, static_cast<double>(gauges.ids));
+  out.Single(kOpen, static_cast<double>(gauges.open));
+  out.Single(kOldest, static_cast<double>(gauges.oldest_ms) / 1000);
+  out.Single(kOverdue, static_cast<double>(gauges.overdue_ms) / 1000);
+  out.Single(kMarkersPending, static_cast<double>(gauges.markers_pending));
+  const TransactionCounters& counters = transactions.counters();
+  out.Family(kDecisions);
+  out.Sample({{"outcome", "commit"}}, static_cast<double>(counters.commits));
+  out.Sample({{"outcome", "abort"}}, static_cast<double>(counters.aborts - counters.timeouts));
+  out.Sample({{"outcome", "timeout"}}, static_cast<double>(counters.timeouts));
+  out.Single(kResumed, static_cast<double>(counters.resumed));
+}
 
 using ConsumerGroups = std::vector<admin::ConsumerGroupSummary>;
 
@@ -283,6 +314,7 @@ void BrokerSource::Collect(admin::MetricsText& out) const {
   out.Single(kInstallsReceived, static_cast<double>(installs.received));
   out.Single(kInstallsFailed, static_cast<double>(installs.failed));
   CollectConsumerGroups(out, status.consumer_groups, broker_->group_coordinator().counters());
+  CollectTransactions(out, broker_->transactions());
   CollectPeers(out, broker_->groups().Peers());
 }
 

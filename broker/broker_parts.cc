@@ -4,6 +4,7 @@
 #include "broker/broker.h"
 #include "broker/cluster/change_trace.h"
 #include "broker/cluster/freshness.h"
+#include "broker/transaction/transaction_parts.h"
 #include "metadata/additions.h"
 #include "metadata/broker_states.h"
 #include "metadata/codec.h"
@@ -69,14 +70,10 @@ void Broker::MakeClusterParts() {
                           Slice::CopyOf(metadata::EncodeRecords(statement)),
                           seams_.loop.Now() + std::chrono::milliseconds(200), [](Result<Slice>) {});
   };
-  group_coordinator_ = std::make_unique<GroupCoordinator>(GroupCoordinator::Environment{
-      seams_.loop, seams_.log, seams_.rng, [this] { return machine_->image(); },
-      [this](const Uuid& topic, std::int32_t partition) {
-        return replicas_->Find(topic, partition);
-      },
-      [this] { return groups_->StoodStill(); }, settings_});
+  MakeCoordinators();
   auto make_state = [this](const metadata::PartitionRef& place) {
-    return group_coordinator_->MakeState(place);
+    if (auto state = group_coordinator_->MakeState(place)) return state;
+    return transaction_parts_->transactions.MakeState(place);
   };
   replicas_ = std::make_unique<Replicas>(
       ReplicasEnvironment{.loop = seams_.loop,
@@ -99,6 +96,25 @@ void Broker::MakeClusterParts() {
       [this] { return CommittedPartitions(CoordinatedHere()); }});
   watermarks_->Start();
   MakeRepairs();
+}
+
+void Broker::MakeCoordinators() {
+  auto image = [this] { return machine_->image(); };
+  auto partition = [this](const Uuid& topic, std::int32_t number) {
+    return replicas_->Find(topic, number);
+  };
+  auto stood_still = [this] { return groups_->StoodStill(); };
+  group_coordinator_ = std::make_unique<GroupCoordinator>(GroupCoordinator::Environment{
+      seams_.loop, seams_.log, seams_.rng, image, partition, stood_still, settings_});
+  transaction_parts_ = std::make_unique<TransactionParts>(
+      TransactionParts::Environment{.replicas = {seams_.loop, image, partition, stood_still},
+                                    .log = seams_.log,
+                                    .peers = groups_->calls(),
+                                    .leadership = *leadership_,
+                                    .admin = *admin_,
+                                    .settings = settings_,
+                                    .self = config_.self.broker,
+                                    .process_nonce = config_.self.process_nonce});
 }
 
 metadata::BrokerAbilities Broker::Abilities() const {

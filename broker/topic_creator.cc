@@ -9,6 +9,10 @@ namespace kronika::broker {
 namespace {
 constexpr std::size_t kTopicNameBytesMax = 249;
 constexpr Duration kCreationTimeMax = std::chrono::seconds(30);
+bool IsInternal(std::string_view name) {
+  return name == kOffsetsTopic || name == kTransactionTopic;
+}
+
 }  // namespace
 
 bool IsValidTopicName(std::string_view name) {
@@ -21,13 +25,15 @@ bool IsValidTopicName(std::string_view name) {
 
 TopicSpec TopicCreator::SpecOf(std::string_view name, std::size_t registered) const {
   TopicSpec spec{.name = std::string(name)};
-  if (name == kOffsetsTopic) {
-    spec.partitions = settings_.offsets_partitions;
-    // Fewer brokers than the factor still make groups work; the controller adds replicas later
+  if (IsInternal(name)) {
+    const bool offsets = name == kOffsetsTopic;
+    spec.partitions = offsets ? settings_.offsets_partitions : settings_.transaction_partitions;
+    const std::int32_t factor =
+        offsets ? settings_.offsets_replication_factor : settings_.transaction_replication_factor;
+    // Fewer brokers than the factor still make coordinators work; the controller adds replicas later
     // (safety rule B15).
-    spec.replication_factor = static_cast<std::int16_t>(
-        std::min<std::size_t>(static_cast<std::size_t>(settings_.offsets_replication_factor),
-                              std::max<std::size_t>(registered, 1)));
+    spec.replication_factor = static_cast<std::int16_t>(std::min<std::size_t>(
+        static_cast<std::size_t>(factor), std::max<std::size_t>(registered, 1)));
     spec.configs = {{"cleanup.policy", "compact"}, {"segment.bytes", "104857600"}};
   }
   return spec;
@@ -39,7 +45,7 @@ void TopicCreator::Want(std::string_view name, std::size_t registered,
   pending_.emplace(name);
   CreateTopicsCall call{.topics = {SpecOf(name, registered)},
                         .deadline = loop_.Now() + kCreationTimeMax,
-                        .caller = name == kOffsetsTopic ? metadata::TheCluster() : caller};
+                        .caller = IsInternal(name) ? metadata::TheCluster() : caller};
   admin_.CreateTopics(std::move(call), [this, name = std::string(name)](auto outcomes) {
     pending_.erase(name);
     KRONIKA_CHECK(outcomes.size() == 1);

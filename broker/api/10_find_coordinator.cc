@@ -1,4 +1,4 @@
-// FindCoordinator (key 10), versions 0-5: which broker coordinates a group.
+// FindCoordinator (key 10), versions 0-5: which broker coordinates a group or transactional id.
 //
 //   v0      groups only
 //   v0-v3   one key, and the answer at the top
@@ -6,8 +6,8 @@
 //
 // A group belongs to a partition of __consumer_offsets, chosen by Java's hash of its id, and its
 // coordinator is that partition's leader. The topic is made at the first use; until it has leaders
-// the answer is COORDINATOR_NOT_AVAILABLE and the client asks again. Transactional ids are
-// INVALID_REQUEST until there are transactions.
+// the answer is COORDINATOR_NOT_AVAILABLE and the client asks again. The same goes for
+// transactional ids and __transaction_state.
 #include "proto/kafka/find_coordinator.h"
 
 #include "broker/api/java_hash.h"
@@ -23,6 +23,8 @@ using kafka::FindCoordinatorResponse;
 using Coordinator = FindCoordinatorResponse::Coordinator;
 
 constexpr std::int8_t kGroup = 0;
+constexpr std::int8_t kTransaction = 1;
+constexpr std::int8_t kShare = 2;
 constexpr std::int16_t kListFirstVersion = 4;
 
 Coordinator Failed(KafkaError error, std::string_view text) {
@@ -35,20 +37,20 @@ Coordinator Failed(KafkaError error, std::string_view text) {
 }
 
 Coordinator FindOne(const Services& services, const RequestContext& context,
-                    std::string_view group) {
+                    std::string_view topic_name, std::string_view key) {
   const auto image = services.metadata->Image();
-  const auto topic = image->FindTopic(kOffsetsTopic);
+  const auto topic = image->FindTopic(topic_name);
   if (topic == nullptr || topic->partitions.empty()) {
-    services.creator->Want(kOffsetsTopic, image->RegisteredBrokers().size(),
-                           metadata::TheCluster());
-    return Failed(KafkaError::kCoordinatorNotAvailable, "the offsets topic is being made");
+    services.creator->Want(topic_name, image->RegisteredBrokers().size(), metadata::TheCluster());
+    return Failed(KafkaError::kCoordinatorNotAvailable, "the coordinators' topic is being made");
   }
   const std::int32_t partition =
-      PartitionOfText(group, static_cast<std::int32_t>(topic->partitions.size()));
+      PartitionOfText(key, static_cast<std::int32_t>(topic->partitions.size()));
   const PartitionLeadership led = services.leadership->Find(topic->id, partition);
   const metadata::Listener* listener = FindListener(*image, led.leader, context.listener);
   if (listener == nullptr) {
-    return Failed(KafkaError::kCoordinatorNotAvailable, "the group's partition has no leader");
+    return Failed(KafkaError::kCoordinatorNotAvailable,
+                  "the coordinator's partition has no leader");
   }
   Coordinator out;
   out.node_id = led.leader.value;
@@ -60,11 +62,13 @@ Coordinator FindOne(const Services& services, const RequestContext& context,
 
 Coordinator FindFor(const Services& services, const RequestContext& context, std::int8_t type,
                     std::string_view key) {
-  Coordinator out = type == kGroup
-                        ? FindOne(services, context, key)
-                        : Failed(KafkaError::kInvalidRequest, "only groups have coordinators yet");
-  out.key = key;
-  return out;
+  if (type == kGroup) return FindOne(services, context, kOffsetsTopic, key);
+  if (type == kShare) return Failed(KafkaError::kInvalidRequest, "Kronika has no share groups");
+  if (type != kTransaction) return Failed(KafkaError::kInvalidRequest, "unknown type of key");
+  if (const auto missing = MissingFeature(services, Feature::kTransactions))
+    return Failed(ErrorOfFindCoordinator(*missing, context.connection->software_name),
+                  missing->text);
+  return FindOne(services, context, kTransactionTopic, key);
 }
 
 void Answer(const Services& services, const RequestContext& context,
@@ -73,6 +77,7 @@ void Answer(const Services& services, const RequestContext& context,
   if (context.version >= kListFirstVersion) {
     for (const auto key : request->coordinator_keys) {
       response.coordinators.push_back(FindFor(services, context, request->key_type, key));
+      response.coordinators.back().key = key;
     }
     return reply(response);
   }

@@ -1,37 +1,11 @@
 #include "broker/cluster/calls.h"
 
-#include <cstring>
-
-#include "base/bytes.h"
+#include "broker/cluster/payload_parts.h"
 
 namespace kronika::broker {
 namespace {
 
-std::unexpected<Error> Malformed(std::string_view what) {
-  return Fail(ErrorCode::kCorruption, "a malformed call: " + std::string(what));
-}
-
-void Put(LeWriter& out, const Uuid& id) {
-  out.Raw(std::as_bytes(std::span(id.bytes)));
-}
-
-Uuid GetUuid(LeReader& in) {
-  Uuid out;
-  Bytes bytes = in.Take(out.bytes.size());
-  if (bytes.size() == out.bytes.size()) std::memcpy(out.bytes.data(), bytes.data(), bytes.size());
-  return out;
-}
-
-std::string GetText(LeReader& in) {
-  return std::string(AsText(in.Blob()));
-}
-
-// Reads `count` items, one after the other, as long as there are bytes for them.
-template <class Item, class Read>
-void GetList(LeReader& in, std::vector<Item>& to, Read read) {
-  auto count = in.Int<std::uint32_t>();
-  for (std::uint32_t i = 0; i < count && in.ok(); ++i) to.push_back(read());
-}
+using namespace payload_parts;
 
 void PutConfig(LeWriter& out, const std::pair<std::string, std::optional<std::string>>& config) {
   out.Blob(config.first)
@@ -58,12 +32,6 @@ std::optional<metadata::Refusal> GetRefusal(LeReader& in, bool& known) {
   const auto code = in.Int<std::uint8_t>();
   known = known && code <= std::to_underlying(metadata::RefusalCode::kUnacceptableCredential);
   return metadata::Refusal{static_cast<metadata::RefusalCode>(code), GetText(in)};
-}
-
-template <class T>
-Result<T> Whole(const LeReader& in, T value, std::string_view what) {
-  if (!in.ok() || in.left() != 0) return Malformed(what);
-  return value;
 }
 
 }  // namespace

@@ -129,6 +129,8 @@ void ControllerCalls::Route(const Requester& who, CallKind kind, const Slice& pa
     case CallKind::kIntroduce:
     case CallKind::kForCaller:
     case CallKind::kConsoleRequest:
+    case CallKind::kConfirmTransactions:
+    case CallKind::kWriteMarkers:
     case CallKind::kLiveBrokers:
     case CallKind::kWhoAmI:
     case CallKind::kHighWatermarks:

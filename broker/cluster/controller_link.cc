@@ -42,6 +42,8 @@ bool MayRepeat(CallKind kind) {
     case CallKind::kForCaller:
     case CallKind::kChangeAccess:
     case CallKind::kConsoleRequest:
+    case CallKind::kConfirmTransactions:
+    case CallKind::kWriteMarkers:
       return false;
   }
   std::unreachable();

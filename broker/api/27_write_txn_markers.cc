@@ -1,0 +1,66 @@
+// WriteTxnMarkers (key 27), versions 1-2: an operator ends a transaction in single partitions, as
+// `kafka-transactions.sh abort` does. Its coordinator is not asked.
+//
+//   v2   a marker says which version of the protocol it follows
+//
+// Coordinators send their markers by calls between brokers (transaction/marker_calls.h).
+#include "proto/kafka/write_txn_markers.h"
+
+#include <memory>
+#include "broker/api/gathered_answer.h"
+#include "broker/api/lookup.h"
+#include "broker/api/serve.h"
+
+namespace kronika::broker {
+namespace {
+
+using kafka::WriteTxnMarkersRequest;
+using kafka::WriteTxnMarkersResponse;
+
+using Gathered = GatheredAnswer<WriteTxnMarkersResponse>;
+
+constexpr Duration kTimeMax = std::chrono::seconds(30);
+constexpr std::int8_t kSecondVersion = 2;
+
+void Write(const Services& services, const WriteTxnMarkersRequest::Marker& asked, std::size_t m,
+           const std::shared_ptr<Gathered>& gathered) {
+  const TransactionMarker marker{.producer_id = asked.producer_id,
+                                 .producer_epoch = asked.producer_epoch,
+                                 .coordinator_epoch = asked.coordinator_epoch,
+                                 .commit = asked.transaction_result,
+                                 .second_version = asked.transaction_version >= kSecondVersion};
+  for (std::size_t t = 0; t < asked.topics.size(); ++t) {
+    const auto topic = services.metadata->Image()->FindTopic(asked.topics[t].name);
+    const auto& numbers = asked.topics[t].partition_indexes;
+    for (std::size_t p = 0; p < numbers.size(); ++p) {
+      gathered->Expect();
+      auto done = [gathered, m, t, p](const AppendResult& result) {
+        gathered->Take([&](WriteTxnMarkersResponse& response) {
+          response.markers[m].topics[t].partitions[p].error_code = result.error;
+        });
+      };
+      const FoundReplica found = topic
+                                     ? FindReplica(services, *topic, numbers[p])
+                                     : FoundReplica{.error = KafkaError::kUnknownTopicOrPartition};
+      if (found.partition) {
+        found.partition->AppendMarker(marker, std::move(done));
+      } else {
+        done({.error = found.error});
+      }
+    }
+  }
+}
+
+void Answer(const Services& services, const RequestContext&,
+            Allowed<WriteTxnMarkersRequest> request, Reply<WriteTxnMarkersResponse> reply) {
+  const auto gathered = std::make_shared<Gathered>(
+      *services.loop, std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
+  for (std::size_t m = 0; m < request->markers.size(); ++m)
+    Write(services, request->markers[m], m, gathered);
+  gathered->SendWithin(kTimeMax);
+}
+
+}  // namespace
+}  // namespace kronika::broker
+
+KRONIKA_SERVE_WITH(WriteTxnMarkers, &broker::Answer)
