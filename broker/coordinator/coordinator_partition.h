@@ -83,8 +83,8 @@ class CoordinatorPartition : public PartitionState {
   virtual std::unique_ptr<Machine> MakeCoordinator(Term term) = 0;
   virtual void OnCoordinatorEnds(const Machine&) {}
   virtual AppendRequest ToAppend(const Proposal& proposal) const = 0;
-  // How the failure to write a record is told.
-  virtual KafkaError ToClientError(KafkaError error) const = 0;
+  // The partition did not take the proposal. Gives the error that clients are told.
+  virtual KafkaError OnRefusal(const Proposal& proposal, KafkaError error) = 0;
   // Starts what the output asks for beside proposals and answers; false if there is nothing.
   virtual bool StartWork(Output& output) = 0;
 
@@ -111,8 +111,8 @@ class CoordinatorPartition : public PartitionState {
   // The coordinator's steady clock leaves out what this is of the loop's.
   Duration StoodStill() const;
   void Pump();
-  void Write(const Proposal& proposal);
-  void OnWritten(std::uint64_t proposal, const AppendResult& result);
+  void Write(Proposal proposal);
+  void OnWritten(const Proposal& proposal, const AppendResult& result);
   void Confirm(std::vector<Answer> answers);
   void ConfirmedUntil(Instant until, Read read);
   void ReadAgainSoon();

@@ -88,8 +88,8 @@ void CoordinatorPartition<Machine, Map>::Pump() {
     const auto giver = life();
     const bool started = StartWork(output);
     if (!started && output.proposals.empty() && output.answers.empty()) break;
-    for (const auto& proposal : output.proposals) {
-      if (!giver.expired()) Write(proposal);
+    for (auto& proposal : output.proposals) {
+      if (!giver.expired()) Write(std::move(proposal));
     }
     for (auto& answer : output.answers) {
       if (answer.committed) {
@@ -105,26 +105,26 @@ void CoordinatorPartition<Machine, Map>::Pump() {
 }
 
 template <class Machine, class Map>
-void CoordinatorPartition<Machine, Map>::Write(const Proposal& proposal) {
+void CoordinatorPartition<Machine, Map>::Write(Proposal proposal) {
   Partition* partition = environment_.partition();
   if (!partition) return coordinator_->OnRefused(proposal.id, KafkaError::kNotCoordinator, Now());
   constexpr std::int16_t kProduceVersion = 11;  // as which the partition takes our batches
   AppendRequest request = ToAppend(proposal);
   request.acks = Acks::kAll;
   request.produce_version = kProduceVersion;
-  partition->Append(std::move(request),
-                    [this, asker = life(), id = proposal.id](const AppendResult& result) {
-                      if (!asker.expired()) OnWritten(id, result);
-                    });
+  partition->Append(std::move(request), [this, asker = life(), proposal = std::move(proposal)](
+                                            const AppendResult& result) {
+    if (!asker.expired()) OnWritten(proposal, result);
+  });
 }
 
 template <class Machine, class Map>
-void CoordinatorPartition<Machine, Map>::OnWritten(std::uint64_t proposal,
+void CoordinatorPartition<Machine, Map>::OnWritten(const Proposal& proposal,
                                                    const AppendResult& result) {
   if (result.error == KafkaError::kNone) {
-    coordinator_->OnApplied(proposal, Now());
+    coordinator_->OnApplied(proposal.id, Now());
   } else if (!result.may_be_in_log) {
-    coordinator_->OnRefused(proposal, ToClientError(result.error), Now());
+    coordinator_->OnRefused(proposal.id, OnRefusal(proposal, result.error), Now());
   } else {
     // It may be in the log of the next leader: this one knows nothing any more.
     return StepDown();

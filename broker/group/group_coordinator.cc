@@ -5,7 +5,6 @@
 #include <limits>
 
 #include "base/utf8.h"
-#include "broker/api/java_hash.h"
 #include "broker/topic_creator.h"
 #include "proto/kafka/wire.h"
 
@@ -29,25 +28,15 @@ GroupOptions ToGroupOptions(const metadata::BrokerSettings& settings) {
   return out;
 }
 
+GroupCoordinator::GroupCoordinator(Environment environment)
+    : CoordinatorPartitions(kOffsetsTopic, {environment.loop, environment.image,
+                                            environment.partition, environment.stood_still}),
+      environment_(std::move(environment)) {}
+
 std::unique_ptr<PartitionState> GroupCoordinator::MakeState(const metadata::PartitionRef& place) {
-  if (place.topic->name != kOffsetsTopic) return nullptr;
-  const Place where{place.topic->id, place.partition->number};
-  auto state = std::make_unique<OffsetsPartition>(
-      OffsetsEnvironment{
-          environment_.loop, environment_.log, ToGroupOptions(environment_.settings),
-          [this, where] { return environment_.partition(where.first, where.second); },
-          environment_.stood_still,
-          [this, alive = std::weak_ptr(alive_)] {
-            if (alive.lock()) LookAgainSoon();
-          },
-          environment_.image},
-      [this, alive = std::weak_ptr(alive_), where](OffsetsPartition* closed) {
-        if (!alive.lock()) return;
-        const auto found = partitions_.find(where);
-        if (found != partitions_.end() && found->second == closed) partitions_.erase(found);
-      });
-  partitions_[where] = state.get();
-  return state;
+  return CoordinatorPartitions::MakeState(
+      place,
+      OffsetsContext{environment_.log, ToGroupOptions(environment_.settings), environment_.image});
 }
 
 void GroupCoordinator::OnImage(const metadata::Delta& delta) {
@@ -55,46 +44,27 @@ void GroupCoordinator::OnImage(const metadata::Delta& delta) {
   for (const auto& change : delta.topics) {
     if (change.before && !change.after) gone.insert(change.before->id);
   }
-  const auto partitions = partitions_;
-  for (const auto& [place, partition] : partitions) partition->OnImage(gone);
-}
-
-OffsetsPartition* GroupCoordinator::Find(std::string_view group, KafkaError& error) const {
-  error = KafkaError::kNotCoordinator;
-  const auto topic = environment_.image()->FindTopic(kOffsetsTopic);
-  if (!topic || topic->partitions.empty()) return nullptr;
-  const auto found = partitions_.find(
-      {topic->id, PartitionOfText(group, static_cast<std::int32_t>(topic->partitions.size()))});
-  return found == partitions_.end() ? nullptr : found->second;
+  for (OffsetsPartition* partition : Led()) partition->OnImage(gone);
 }
 
 void GroupCoordinator::Call(std::string_view group, OffsetsPartition::Ask ask, GroupDone done) {
-  KafkaError error = KafkaError::kNone;
-  OffsetsPartition* partition = Find(group, error);
-  if (!partition) return done({0, error});
-  partition->Call(std::move(ask), Duration::zero(), std::move(done));
+  CoordinatorPartitions::Call(group, std::move(ask), Duration::zero(), std::move(done));
 }
 
 void GroupCoordinator::CallInTime(std::string_view group, OffsetsPartition::Ask ask,
                                   GroupDone done) {
-  KafkaError error = KafkaError::kNone;
-  OffsetsPartition* partition = Find(group, error);
-  if (!partition) return done({0, error});
-  partition->Call(std::move(ask),
-                  std::chrono::milliseconds(environment_.settings.offsets_commit_timeout_ms),
-                  std::move(done));
+  const std::chrono::milliseconds limit(environment_.settings.offsets_commit_timeout_ms);
+  CoordinatorPartitions::Call(group, std::move(ask), limit, std::move(done));
 }
 
 void GroupCoordinator::CommitInTransaction(CommitCall call, TransactionConfirmer& confirmer,
                                            ConfirmRequest confirm, GroupDone done) {
-  KafkaError error = KafkaError::kNone;
-  OffsetsPartition* partition = Find(call.from.group, error);
-  if (!partition) return done({0, error});
-  const auto topic = environment_.image()->FindTopic(kOffsetsTopic);
+  OffsetsPartition* partition = Find(call.from.group);
+  if (!partition) return done({0, KafkaError::kNotCoordinator});
+  const PartitionId place = *PlaceOf(call.from.group);
   confirm.producer = *call.transaction;
-  confirm.topic = topic->id;
-  confirm.partition =
-      PartitionOfText(call.from.group, static_cast<std::int32_t>(topic->partitions.size()));
+  confirm.topic = place.topic;
+  confirm.partition = place.number;
   auto ask = [&confirmer, confirm](ProducerAndEpoch, ConfirmationDone answered) {
     confirmer.Confirm(confirm, std::move(answered));
   };
@@ -113,58 +83,10 @@ void GroupCoordinator::CommitInTransaction(CommitCall call, TransactionConfirmer
   partition->ConfirmTransaction(confirm.producer, ask, std::move(confirmed));
 }
 
-void GroupCoordinator::Confirmed(std::string_view group, OffsetsPartition::Read read) {
-  KafkaError error = KafkaError::kNone;
-  OffsetsPartition* partition = Find(group, error);
-  if (!partition) return read(error, nullptr, nullptr);
-  partition->Confirmed(std::move(read));
-}
-
-std::vector<OffsetsPartition*> GroupCoordinator::Led() const {
-  std::vector<OffsetsPartition*> out;
-  for (const auto& [place, partition] : partitions_) {
-    if (partition->coordinator()) out.push_back(partition);
-  }
-  return out;
-}
-
 CoordinatorCounters GroupCoordinator::counters() const {
   CoordinatorCounters out;
-  for (const auto& [place, partition] : partitions_) out += partition->counters();
+  for (const auto& [place, partition] : all()) out += partition->counters();
   return out;
-}
-
-bool GroupCoordinator::Loading() const {
-  for (const auto& [place, partition] : partitions_) {
-    if (partition->Availability() == KafkaError::kCoordinatorLoadInProgress) return true;
-  }
-  return false;
-}
-
-void GroupCoordinator::WhenLoaded(Duration patience, Loaded done) {
-  if (!Loading()) return done(true);
-  const std::uint64_t number = ++last_waiting_;
-  const TimerId limit =
-      environment_.loop.RunAfter(patience, [this, alive = std::weak_ptr(alive_), number] {
-        if (!alive.lock()) return;
-        auto late = waiting_.extract(number);
-        if (!late.empty()) late.mapped().done(!Loading());
-      });
-  waiting_.emplace(number, Waiting{std::move(done), limit});
-}
-
-// Who is told of a change stands in the middle of it.
-void GroupCoordinator::LookAgainSoon() {
-  if (waiting_.empty() || std::exchange(looks_again_, true)) return;
-  environment_.loop.Post([this, alive = std::weak_ptr(alive_)] {
-    if (!alive.lock()) return;
-    looks_again_ = false;
-    if (Loading()) return;
-    for (auto& [number, waiting] : std::exchange(waiting_, {})) {
-      environment_.loop.Cancel(waiting.limit);
-      waiting.done(true);
-    }
-  });
 }
 
 std::string GroupCoordinator::NewMemberId(std::string_view prefix) {

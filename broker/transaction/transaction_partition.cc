@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/planted.h"
 #include "broker/coordinator/coordinator_partition_impl.h"
 #include "wal/record_builder.h"
 #include "wal/record_reader.h"
@@ -48,7 +49,7 @@ AppendRequest TransactionPartition::ToAppend(const TransactionProposal& proposal
   return {.batch = builder.Build(), .despite_low_disk = proposal.ends_transaction};
 }
 
-KafkaError TransactionPartition::ToClientError(KafkaError error) const {
+KafkaError TransactionPartition::OnRefusal(const TransactionProposal&, KafkaError error) {
   using enum KafkaError;
   if (error == kNotLeaderOrFollower || error == kKafkaStorageError) return kNotCoordinator;
   if (error == kMessageTooLarge || error == kRecordListTooLarge) return kPolicyViolation;

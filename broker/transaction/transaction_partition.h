@@ -44,7 +44,7 @@ class TransactionPartition final
  private:
   std::unique_ptr<TransactionCoordinator> MakeCoordinator(Term term) override;
   AppendRequest ToAppend(const TransactionProposal& proposal) const override;
-  KafkaError ToClientError(KafkaError error) const override;
+  KafkaError OnRefusal(const TransactionProposal& proposal, KafkaError error) override;
   bool StartWork(TransactionOutput& output) override;
   void WriteLogLines(const TransactionOutput& output);
 

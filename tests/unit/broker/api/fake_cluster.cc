@@ -2,6 +2,7 @@
 #include "tests/unit/broker/api/fake_cluster.h"
 
 #include "base/check.h"
+#include "broker/transaction/transaction_parts.h"
 
 namespace kronika::broker {
 namespace {
@@ -40,15 +41,23 @@ FakeCluster::FakeCluster() : creator(loop, NullLog(), *this, metadata::BrokerSet
               .admin = this,
               .creator = &creator,
               .data_directory = [this] { return room; }};
-  groups = std::make_unique<GroupCoordinator>(GroupCoordinator::Environment{
-      loop, NullLog(), rng, [this] { return image; },
+  const Transactions::Environment here{
+      loop, [this] { return image; },
       [this](const Uuid& topic, std::int32_t partition) { return Find(topic, partition); },
-      [] { return Duration::zero(); }, services.settings});
+      [] { return Duration::zero(); }};
+  groups = std::make_unique<GroupCoordinator>(GroupCoordinator::Environment{
+      loop, NullLog(), rng, here.image, here.partition, here.stood_still, services.settings});
+  transaction_parts = std::make_unique<TransactionParts>(TransactionParts::Environment{
+      here, NullLog(), peers, *this, *this, services.settings, services.broker});
+  services.transactions = &transaction_parts->transactions;
+  services.confirmer = &transaction_parts->confirmer;
   services.audit = &audit;
   services.recent_rights = &recent_rights;
   services.groups = groups.get();
   dispatcher = std::make_unique<Dispatcher>(services);
 }
+
+FakeCluster::~FakeCluster() = default;
 
 void FakeCluster::ApplyRecord(metadata::Record record) {
   auto next = metadata::Apply(*image, Index{++last_index_}, {std::move(record)});
@@ -78,10 +87,19 @@ Uuid FakeCluster::AddTopic(const std::string& name, std::int32_t partitions,
 }
 
 Uuid FakeCluster::AddOffsetsTopic(std::int32_t partitions) {
-  const Uuid id = AddTopic(std::string(kOffsetsTopic), partitions);
+  return AddCoordinated(kOffsetsTopic, partitions);
+}
+
+Uuid FakeCluster::AddTransactionTopic(std::int32_t partitions) {
+  return AddCoordinated(kTransactionTopic, partitions);
+}
+
+Uuid FakeCluster::AddCoordinated(std::string_view name, std::int32_t partitions) {
+  const Uuid id = AddTopic(std::string(name), partitions);
   const auto topic = image->FindTopic(id);
   for (const auto& partition : topic->partitions) {
     auto state = groups->MakeState({.topic = topic, .partition = partition});
+    if (!state) state = services.transactions->MakeState({.topic = topic, .partition = partition});
     state->OnLeadership(Term{5});
     At(id, partition->number).state = std::move(state);
   }

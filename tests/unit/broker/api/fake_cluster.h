@@ -23,10 +23,13 @@
 #include "broker/rights/recent_rights.h"
 #include "broker/topic_creator.h"
 #include "proto/kafka/frame.h"
+#include "raft/calls.h"
 #include "tests/support/log_lines.h"
 #include "wal/record_builder.h"
 
 namespace kronika::broker {
+
+struct TransactionParts;
 
 // Batches are opaque bytes here; each counts as one offset.
 class FakePartition final : public Partition {
@@ -101,7 +104,7 @@ class FakePartition final : public Partition {
   }
 
   PartitionStatus status{.leads = true, .readable = true, .leader_epoch = 5, .log_start_offset = 0};
-  std::unique_ptr<PartitionState> state;  // of a partition of __consumer_offsets
+  std::unique_ptr<PartitionState> state;  // of a partition of an internal topic
   std::vector<Slice> batches;
   std::vector<ActiveProducer> producers;
   std::vector<BrokerId> level;
@@ -159,6 +162,7 @@ class FakeCluster final : public MetadataView,
                           public AdminForwarder {
  public:
   FakeCluster();
+  ~FakeCluster() override;
 
   // Three brokers, 1 to 3; this is broker 1.
   Uuid AddTopic(const std::string& name, std::int32_t partitions,
@@ -234,6 +238,8 @@ class FakeCluster final : public MetadataView,
 
   // __consumer_offsets, coordinated here.
   Uuid AddOffsetsTopic(std::int32_t partitions);
+  // The same for __transaction_state.
+  Uuid AddTransactionTopic(std::int32_t partitions);
 
   // Sends one request through the dispatcher as a frame and waits for the answer.
   template <class Request>
@@ -276,6 +282,13 @@ class FakeCluster final : public MetadataView,
   RecentRights recent_rights;
   TopicCreator creator;
   std::unique_ptr<GroupCoordinator> groups;
+  // What is sent to other brokers; tests answer through `peers`.
+  std::vector<raft::Call> peer_calls;
+  raft::Calls peers{loop, 1, [this](BrokerId, auto call, auto) {
+                      if (call) peer_calls.push_back(*call);
+                      return true;
+                    }};
+  std::unique_ptr<TransactionParts> transaction_parts;
   Services services;
   std::unique_ptr<Dispatcher> dispatcher;
   net::Peer peer{.id = 1, .address = "127.0.0.1:5", .host = "127.0.0.1", .listener = "PLAINTEXT"};
@@ -283,6 +296,8 @@ class FakeCluster final : public MetadataView,
   std::string client_id = "tests";
 
  private:
+  Uuid AddCoordinated(std::string_view name, std::int32_t partitions);
+
   std::uint64_t last_index_ = 0;
   std::uint32_t last_group_ = 0;
   std::uint8_t last_topic_ = 0;

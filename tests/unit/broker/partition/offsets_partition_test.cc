@@ -18,9 +18,9 @@ class OffsetsPartitionTest : public ReplicaTest {
  protected:
   std::unique_ptr<OffsetsPartition> MakeOffsets() {
     auto out = std::make_unique<OffsetsPartition>(
-        OffsetsEnvironment{
-            loop_, NullLog(), {}, [this] { return partition_; }, [this] { return stood_still_; }},
-        [](OffsetsPartition*) {});
+        CoordinatorEnvironment{loop_, [this] { return partition_; },
+                               [this] { return stood_still_; }},
+        OffsetsContext{NullLog()});
     offsets_ = out.get();
     return out;
   }
