@@ -2,7 +2,12 @@
 kronika_library(kronika_group_state
   SOURCES records.cc group_map.cc classic_group.cc coordinator.cc coordinator_join.cc coordinator_members.cc
     coordinator_offsets.cc pending_offsets.cc assignor.cc
-  DEPS kronika_base kronika_broker_types kronika_kafka_proto)
+    coordinator_consumers.cc consumer_stored.cc consumer_map.cc consumer_draft.cc consumer_jobs.cc consumer_group.cc
+    consumer_members.cc consumer_classic.cc consumer_migration.cc
+  DEPS kronika_base kronika_broker_types kronika_kafka_proto kronika_metadata)
+# Without RE2's compile flags: -pthread does not go with the precompiled header.
+pkg_check_modules(RE2 REQUIRED re2)
+target_link_libraries(kronika_group_state PRIVATE ${RE2_LINK_LIBRARIES})
 kronika_library(kronika_group
   SOURCES offsets_partition.cc group_coordinator.cc report.cc
   DEPS kronika_broker_cluster kronika_group_state kronika_broker_partition kronika_record_batch kronika_metadata)

@@ -6,25 +6,22 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "base/ids.h"
+#include "broker/coordinator/ticket.h"
+#include "broker/group/consumer_calls.h"
 #include "broker/group/records.h"
 #include "broker/kafka_error.h"
+#include "broker/partition/transactional.h"
 
 namespace kronika::broker {
 
-using Ticket = std::uint64_t;
-
-// Both clocks of the leader: the first for time limits, without what its process stood still; the
-// second for what is written.
-struct GroupTime {
-  std::int64_t steady_ms = 0;
-  std::int64_t wall_ms = 0;
-};
+using GroupTime = CoordinatorTime;
 
 struct GroupProtocol {
   std::string name;
@@ -106,6 +103,8 @@ struct CommitCall {
   MemberRef from;
   std::optional<std::int64_t> retention_ms;  // nothing: as long as the option says
   std::vector<OffsetToCommit> offsets;       // none of it refused already
+  std::optional<ProducerAndEpoch> transaction = {};
+  bool knows_member_epochs = false;  // OffsetCommit from version 9
 };
 
 struct DeleteOffsetsCall {
@@ -122,7 +121,7 @@ struct ManyAnswer {
 // Of Heartbeat, Commit and DeleteGroup an error is the whole answer.
 struct GroupAnswer {
   Ticket ticket = 0;
-  std::variant<KafkaError, JoinAnswer, SyncAnswer, ManyAnswer> what;
+  std::variant<KafkaError, JoinAnswer, SyncAnswer, ManyAnswer, ConsumerHeartbeatAnswer> what;
   // It rests on a committed record. Others rest on what this replica believed: a quorum has to
   // confirm its leadership before they leave (safety rule C1).
   bool committed = false;
@@ -133,11 +132,19 @@ struct GroupProposal {
   std::uint64_t id = 0;
   std::string group;
   std::vector<GroupRecord> records;
+  std::optional<ProducerAndEpoch> transaction = {};
+};
+
+// Work that is too long for the loop. It owns all that it touches and may run on any thread.
+struct GroupJob {
+  std::uint64_t id = 0;
+  std::function<void()> work;
 };
 
 struct GroupOutput {
   std::vector<GroupProposal> proposals;
   std::vector<GroupAnswer> answers;
+  std::vector<GroupJob> jobs;
 };
 
 }  // namespace kronika::broker

@@ -13,7 +13,9 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -23,6 +25,8 @@
 #include "broker/group/stored.h"
 
 namespace kronika::broker {
+
+class ConsumerGroup;
 
 enum class GroupState : std::uint8_t { kEmpty, kPreparing, kCompleting, kStable };
 // As clients are told.
@@ -42,7 +46,8 @@ struct GroupMember {
 // Offsets that the coordinator removes by itself.
 struct ForgetOffsets {
   std::vector<OffsetKey> keys;
-  bool group_too = false;  // if nothing of it is left then
+  bool group_too = false;      // if nothing of it is left then
+  std::set<Uuid> topics = {};  // deleted ones, if the offsets go with their topics
 };
 struct DeleteGroupCall {
   std::string group;
@@ -51,7 +56,7 @@ struct DeleteGroupCall {
 struct GroupRequest {
   Ticket ticket = 0;  // 0: nobody waits
   std::variant<JoinCall, SyncCall, MemberRef, LeaveCall, CommitCall, DeleteOffsetsCall,
-               DeleteGroupCall, ForgetOffsets>
+               DeleteGroupCall, ForgetOffsets, ConsumerHeartbeatCall>
       call;
 };
 
@@ -64,6 +69,9 @@ struct InFlight {
     kReplacement,  // of a static member by its successor
     kOffsets,
     kDeletion,  // of the group
+    kConsumerStep,
+    kUpgrade,    // to the consumer protocol
+    kDowngrade,  // to the classic protocol
   };
   Kind kind = Kind::kOffsets;
   std::uint64_t proposal = 0;
@@ -73,7 +81,7 @@ struct InFlight {
   // kGeneration: who did not join again.
   std::map<std::string, GroupMember, std::less<>> left_out;
   std::string replaced, replacement;  // kReplacement: member ids
-  std::optional<JoinCall> join;       // kReplacement
+  std::optional<JoinCall> join;       // kReplacement; kDowngrade of an empty group
 };
 
 struct ClassicGroup {
@@ -96,6 +104,8 @@ struct ClassicGroup {
   std::optional<InFlight> in_flight;
   std::deque<GroupRequest> waiting;
   std::int64_t wake_ms = INT64_MAX;  // no deadline lies before it
+  // Set while the group has members under the consumer protocol. Only the name and the three fields above are in use then.
+  std::shared_ptr<ConsumerGroup> consumer;
 
   GroupMember* Find(std::string_view member) {
     const auto found = members.find(member);
@@ -109,7 +119,7 @@ struct ClassicGroup {
   // Nothing that a record or a new look at the map would not say.
   bool Idle() const {
     return state == GroupState::kEmpty && members.empty() && pending.empty() && !in_flight &&
-           waiting.empty();
+           waiting.empty() && !consumer;
   }
 };
 

@@ -26,9 +26,11 @@ std::size_t RecordBytes(const CommitCall& call) {
 
 }  // namespace
 
-Coordinator::Coordinator(const GroupMap& applied, const GroupOptions& options, GroupTime now)
+Coordinator::Coordinator(const GroupMap& applied, const GroupOptions& options, GroupTime now,
+                         std::shared_ptr<const metadata::Image> image)
     : applied_(applied),
       options_(options),
+      image_(std::move(image)),
       next_expiry_ms_(now.steady_ms + options.offsets_check_interval_ms) {
   for (const auto& [name, stored] : applied.groups()) {
     if (stored.members.empty()) continue;
@@ -36,6 +38,7 @@ Coordinator::Coordinator(const GroupMap& applied, const GroupOptions& options, G
         groups_.emplace(name, FromStored(name, stored, now.steady_ms)).first->second;
     Arm(group, EarliestDeadline(group));
   }
+  TakeOverConsumers(now);
 }
 
 ClassicGroup& Coordinator::Get(std::string_view name) {
@@ -95,7 +98,11 @@ void Coordinator::Submit(std::string_view name, GroupRequest request, GroupTime 
     group.waiting.push_back(std::move(request));
     return;
   }
-  Handle(group, std::move(request), now);
+  if (group.consumer) {
+    group.waiting.push_back(std::move(request));
+  } else {
+    Handle(group, std::move(request), now);
+  }
   Drain(group, now);
 }
 
@@ -106,29 +113,36 @@ void Coordinator::Handle(ClassicGroup& group, GroupRequest request, GroupTime no
     one.push_back(std::move(request));
     return HandleCommits(group, std::move(one), now);
   }
-  std::visit(Overloaded{
-                 [&](JoinCall& call) { HandleJoin(group, ticket, std::move(call), now); },
-                 [&](SyncCall& call) { HandleSync(group, ticket, std::move(call), now); },
-                 [&](MemberRef& from) { HandleHeartbeat(group, ticket, from, now); },
-                 [&](LeaveCall& call) { HandleLeave(group, ticket, call, now); },
-                 [&](CommitCall&) {},
-                 [&](DeleteOffsetsCall& call) { HandleDeleteOffsets(group, ticket, call); },
-                 [&](DeleteGroupCall&) { HandleDeleteGroup(group, ticket); },
-                 [&](ForgetOffsets& call) { HandleForget(group, call); },
-             },
-             request.call);
+  std::visit(
+      Overloaded{
+          [&](JoinCall& call) { HandleJoin(group, ticket, std::move(call), now); },
+          [&](SyncCall& call) { HandleSync(group, ticket, std::move(call), now); },
+          [&](MemberRef& from) { HandleHeartbeat(group, ticket, from, now); },
+          [&](LeaveCall& call) { HandleLeave(group, ticket, call, now); },
+          [&](CommitCall&) {},
+          [&](DeleteOffsetsCall& call) { HandleDeleteOffsets(group, ticket, call); },
+          [&](DeleteGroupCall&) { HandleDeleteGroup(group, ticket); },
+          [&](ForgetOffsets& call) { HandleForget(group, call, now); },
+          [&](ConsumerHeartbeatCall& call) { HandleFirstHeartbeat(group, ticket, call, now); },
+      },
+      request.call);
 }
 
 // Takes waiting requests in order, until a proposal is in flight again. Commits that wait side by
-// side become one.
+// side become one, unless they belong to different transactions.
 void Coordinator::Drain(ClassicGroup& group, GroupTime now) {
-  while (!group.in_flight && !group.waiting.empty()) {
+  while (!group.in_flight) {
+    if (StepConsumers(group, now)) continue;
+    if (group.waiting.empty()) break;
     std::vector<GroupRequest> commits;
     std::size_t offsets = 0;
     std::size_t bytes = 0;
     while (!group.waiting.empty() && offsets < options_.removals_per_proposal) {
       const auto* call = std::get_if<CommitCall>(&group.waiting.front().call);
       if (!call) break;
+      if (!commits.empty() &&
+          call->transaction != std::get<CommitCall>(commits.front().call).transaction)
+        break;
       bytes += RecordBytes(*call);
       if (!commits.empty() && bytes > options_.commit_bytes_per_proposal) break;
       offsets += call->offsets.size();
@@ -201,6 +215,11 @@ void Coordinator::Applied(ClassicGroup& group, InFlight done, GroupTime now) {
     case InFlight::Kind::kReplacement:
       Replaced(group, done, now);
       break;
+    case InFlight::Kind::kUpgrade:
+    case InFlight::Kind::kDowngrade:
+      StepApplied(group, done, now);
+      break;
+    case InFlight::Kind::kConsumerStep:
     case InFlight::Kind::kOffsets:
       break;
     case InFlight::Kind::kDeletion:
@@ -220,6 +239,11 @@ void Coordinator::OnRefused(std::uint64_t proposal, KafkaError error, GroupTime 
   proposals_.erase(found);
   InFlight refused = std::move(*group.in_flight);
   group.in_flight.reset();
+  if (refused.kind == InFlight::Kind::kConsumerStep || refused.kind == InFlight::Kind::kUpgrade ||
+      refused.kind == InFlight::Kind::kDowngrade) {
+    StepRefused(group, refused, error, now);
+    return Drain(group, now);
+  }
   // Members know that code of commits alone.
   if (error == KafkaError::kInvalidCommitOffsetSize && refused.kind != InFlight::Kind::kOffsets)
     error = KafkaError::kUnknownServerError;
@@ -307,6 +331,7 @@ std::int64_t Coordinator::EarliestDeadline(const ClassicGroup& group) const {
 
 void Coordinator::OnDeadline(ClassicGroup& group, GroupTime now) {
   if (group.in_flight) return Arm(group, now.steady_ms + options_.retry_ms / 10);
+  if (group.consumer) return Drain(group, now);
   std::erase_if(group.pending, [&](const auto& item) { return item.second <= now.steady_ms; });
   RemoveExpired(group, now);
   if (!group.in_flight) OnJoinDeadline(group, now);
@@ -318,6 +343,13 @@ void Coordinator::OnDeadline(ClassicGroup& group, GroupTime now) {
 
 // All but the members.
 std::optional<DescribedGroup> Coordinator::Facts(std::string_view name) const {
+  if (const StoredConsumerGroup* group = applied_.consumers().Find(name)) {
+    return DescribedGroup{.generation = group->epoch(),
+                          .protocol_type = std::string(kConsumerType),
+                          .protocol = AssignorOf(*group, options_.consumer_assignors),
+                          .member_count = group->members.size(),
+                          .consumer_state = StateOf(*group)};
+  }
   const auto soft = groups_.find(name);
   const StoredGroup* stored = applied_.FindGroup(name);
   if (soft == groups_.end() || Absent(soft->second)) {
@@ -339,7 +371,7 @@ std::optional<DescribedGroup> Coordinator::Facts(std::string_view name) const {
 
 std::optional<DescribedGroup> Coordinator::Describe(std::string_view name) const {
   auto out = Facts(name);
-  if (!out || out->member_count == 0) return out;
+  if (!out || out->member_count == 0 || out->consumer_state) return out;
   const bool stable = out->state == GroupState::kStable;
   for (const auto& [id, member] : groups_.find(name)->second.members) {
     out->members.push_back(member.stored);
@@ -353,6 +385,8 @@ std::vector<std::pair<std::string, DescribedGroup>> Coordinator::List() const {
   for (const auto& [name, group] : groups_) names.insert(name);
   for (const auto& [name, group] : applied_.groups()) names.insert(name);
   for (const auto& [name, offsets] : applied_.offsets()) names.insert(name);
+  for (const auto& [name, group] : applied_.consumers().groups()) names.insert(name);
+  for (const auto& [name, pending] : applied_.pending().groups()) names.insert(name);
   std::vector<std::pair<std::string, DescribedGroup>> out;
   for (const auto name : names) {
     if (auto group = Facts(name)) out.emplace_back(name, std::move(*group));

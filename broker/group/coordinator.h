@@ -1,7 +1,7 @@
 // Coordinator: the leader's side of one partition of __consumer_offsets: it decides on the answers
 // to members and on the records to write.
 //
-//   calls, time ─────────────▶ Coordinator ──▶ Take(): records to propose, answers
+//   calls, time ─────────────▶ Coordinator ──▶ Take(): records to propose, answers, jobs
 //   outcome of a proposal ───▶   (the applied map is read, never written; no I/O, clock or chance)
 //
 // The partition's loop. One object lives for one leadership; its owner drops it when that ends, and
@@ -14,8 +14,10 @@
 // 4. A generation number is written before any member hears of it, so that none is used twice.
 // 5. A refused proposal leaves the group as it was. A member that asked for it gets an error; a
 //    step that a timer asked for is tried again.
+// 6. A group has the records of one protocol at a time: a change of protocol is one proposal. Under
+//    the consumer protocol, the members' requests that wait become one step (consumer_group.h).
 //
-// Source: Kafka's group coordinator; KIP-62, KIP-134, KIP-345, KIP-394, KIP-496, KIP-211.
+// Source: Kafka's group coordinator; KIP-62, KIP-134, KIP-345, KIP-394, KIP-496, KIP-211, KIP-848.
 #pragma once
 
 #include <cstdint>
@@ -29,6 +31,10 @@
 #include "broker/group/classic_group.h"
 #include "broker/group/group_map.h"
 
+namespace kronika::metadata {
+class Image;
+}
+
 namespace kronika::broker {
 
 struct DescribedGroup {
@@ -38,6 +44,10 @@ struct DescribedGroup {
   std::string protocol;  // empty while none is agreed on
   std::vector<StoredMember> members;
   std::size_t member_count = 0;
+  // Of a group of the consumer protocol, in place of `state`. Its generation is then its epoch, its protocol its assignor, and its members are in the map.
+  std::optional<std::string_view> consumer_state = {};
+
+  std::string_view state_name() const { return consumer_state.value_or(Name(state)); }
 };
 
 // Since the start of the leadership.
@@ -61,22 +71,28 @@ class Coordinator {
   static constexpr std::size_t kWaitingMax = 10'000;  // requests of one group
 
   // `applied` outlives it and holds everything that earlier leaders wrote: the members of all
-  // groups are taken over, and their session timers begin at `now`.
-  Coordinator(const GroupMap& applied, const GroupOptions& options, GroupTime now);
+  // groups are taken over, and their session timers begin at `now`. No image: no topics.
+  Coordinator(const GroupMap& applied, const GroupOptions& options, GroupTime now,
+              std::shared_ptr<const metadata::Image> image = nullptr);
 
   void Join(Ticket ticket, JoinCall call, GroupTime now);
   void Sync(Ticket ticket, SyncCall call, GroupTime now);
   void Heartbeat(Ticket ticket, MemberRef from, GroupTime now);
   void Leave(Ticket ticket, LeaveCall call, GroupTime now);
+  void ConsumerHeartbeat(Ticket ticket, ConsumerHeartbeatCall call, GroupTime now);
   void Commit(Ticket ticket, CommitCall call, GroupTime now);
   void DeleteOffsets(Ticket ticket, DeleteOffsetsCall call, GroupTime now);
   void DeleteGroup(Ticket ticket, std::string group, GroupTime now);
   // Topics that were deleted: their offsets go.
   void ForgetTopics(const std::set<Uuid>& topics, GroupTime now);
+  // Every new image: subscriptions follow its topics and rights.
+  void OnImage(std::shared_ptr<const metadata::Image> image, GroupTime now);
 
   // A proposal is applied here (the map has it), or was refused and never will be.
   void OnApplied(std::uint64_t proposal, GroupTime now);
   void OnRefused(std::uint64_t proposal, KafkaError error, GroupTime now);
+  // The work of a GroupJob has run.
+  void OnJobDone(std::uint64_t job, GroupTime now);
   void Tick(GroupTime now);
   // When Tick has something to do next, on the steady clock.
   std::int64_t NextDeadline() const;
@@ -137,22 +153,37 @@ class Coordinator {
   void Drop(ClassicGroup& group, const std::string& member, KafkaError error);
   void RemoveExpired(ClassicGroup& group, GroupTime now);
 
+  // coordinator_consumers.cc
+  void TakeOverConsumers(GroupTime now);
+  // False if the group has nothing to do under the consumer protocol.
+  bool StepConsumers(ClassicGroup& group, GroupTime now);
+  void HandleFirstHeartbeat(ClassicGroup& group, Ticket ticket, const ConsumerHeartbeatCall& call,
+                            GroupTime now);
+  void EndStep(ClassicGroup& group, InFlight step);
+  void ProposeDowngrade(ClassicGroup& group, InFlight step);
+  void StepApplied(ClassicGroup& group, InFlight& done, GroupTime now);
+  void StepRefused(ClassicGroup& group, InFlight& refused, KafkaError error, GroupTime now);
+  void DowngradeEmpty(ClassicGroup& group, Ticket ticket, JoinCall call, GroupTime now);
+
   // coordinator_offsets.cc
   void HandleCommits(ClassicGroup& group, std::vector<GroupRequest> requests, GroupTime now);
-  KafkaError CheckCommit(ClassicGroup& group, const MemberRef& from, GroupTime now) const;
+  KafkaError CheckCommit(ClassicGroup& group, const CommitCall& call, GroupTime now) const;
   void HandleDeleteOffsets(ClassicGroup& group, Ticket ticket, const DeleteOffsetsCall& call);
   void HandleDeleteGroup(ClassicGroup& group, Ticket ticket);
-  void HandleForget(ClassicGroup& group, const ForgetOffsets& call);
+  void HandleForget(ClassicGroup& group, const ForgetOffsets& call, GroupTime now);
   void GoOnDeleting(ClassicGroup& group, std::vector<GroupAnswer> answers);
   void ExpireOffsets(GroupTime now);
   ForgetOffsets FindExpired(const std::string& name, GroupTime now) const;
 
   const GroupMap& applied_;
   const GroupOptions options_;
+  std::shared_ptr<const metadata::Image> image_;
   std::map<std::string, ClassicGroup, std::less<>> groups_;  // those with soft state
   std::set<std::pair<std::int64_t, std::string>> wakes_;
   std::map<std::uint64_t, std::string> proposals_;  // in flight, with their groups
   std::uint64_t last_proposal_ = 0;
+  std::map<std::uint64_t, std::string> jobs_;  // under way, with their groups
+  std::uint64_t last_job_ = 0;
   std::int64_t next_expiry_ms_ = 0;
   GroupOutput output_;
   CoordinatorCounters counters_;

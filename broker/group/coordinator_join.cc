@@ -37,6 +37,8 @@ void Coordinator::HandleJoin(ClassicGroup& group, Ticket ticket, JoinCall call, 
     return Refuse(ticket, call.member, KafkaError::kInconsistentGroupProtocol);
   if (known) {
     JoinKnown(group, ticket, std::move(call), now);
+  } else if (applied_.consumers().Find(group.name)) {
+    DowngradeEmpty(group, ticket, std::move(call), now);
   } else {
     JoinNew(group, ticket, std::move(call), now);
   }

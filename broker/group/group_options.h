@@ -3,6 +3,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
+#include <vector>
 
 namespace kronika::broker {
 
@@ -23,6 +25,14 @@ struct GroupOptions {
   // Of commits that waited and go together: half of what a batch may have, so that nobody's commit
   // is refused because of others'.
   std::size_t commit_bytes_per_proposal = 512 << 10;
+
+  // Groups of the consumer protocol: group.consumer.*.
+  std::int32_t consumer_session_timeout_ms = 45'000;
+  std::int32_t consumer_heartbeat_interval_ms = 5'000;
+  std::int32_t consumer_members_max = INT32_MAX;
+  std::vector<std::string> consumer_assignors = {"uniform", "range"};  // never empty
+  bool consumer_upgrade = true;  // of a classic group that has members
+  bool consumer_downgrade = true;
 };
 
 }  // namespace kronika::broker

@@ -49,7 +49,7 @@ std::vector<ConsumerGroupSummary> SummarizeGroups(const std::vector<Coordinated>
   for (const auto& each : all) {
     for (const auto& [name, group] : each.coordinator->List()) {
       ConsumerGroupSummary summary{.id = name,
-                                   .state = std::string(Name(group.state)),
+                                   .state = std::string(group.state_name()),
                                    .protocol_type = group.protocol_type,
                                    .protocol = group.protocol,
                                    .generation = group.generation,

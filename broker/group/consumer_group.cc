@@ -1,0 +1,201 @@
+// Steps, time limits and jobs of a consumer group; see consumer_group.h.
+#include "broker/group/consumer_group.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "base/planted.h"
+
+namespace kronika::broker {
+namespace {
+
+// A heartbeat that is due sooner will probably come before the targets that are computed now.
+constexpr std::int64_t kAssigningMs = 20;
+
+}  // namespace
+
+ConsumerGroup::ConsumerGroup(ConsumerDraft draft, const GroupOptions& options,
+                             metadata::ImagePtr image, GroupTime now)
+    : draft_(std::move(draft)), options_(options), image_(std::move(image)), now_(now) {
+  StartSessions();
+}
+
+// Makes the sessions agree with the records. Time limits that run already go on.
+void ConsumerGroup::StartSessions() {
+  std::erase_if(sessions_, [&](const auto& item) { return !stored().Find(item.first); });
+  for (const auto& [id, member] : stored().members) {
+    Session& session = sessions_.contains(id) ? sessions_.at(id) : Renew(id);
+    session.knows_assignment = false;
+    if (stored().ProgressOf(id).revoking.empty()) {
+      session.rebalance_deadline_ms = kNever;
+    } else {
+      StartRebalanceTimer(id);
+    }
+    earliest_deadline_ms_ = std::min(earliest_deadline_ms_, session.deadline_ms);
+  }
+}
+
+ConsumerGroup::Session& ConsumerGroup::Renew(const std::string& member) {
+  const auto& classic = stored().Find(member)->classic;
+  Session& session = sessions_[member];
+  session.deadline_ms = now_.steady_ms + (classic ? classic->session_timeout_ms
+                                                  : options_.consumer_session_timeout_ms);
+  earliest_deadline_ms_ = std::min(earliest_deadline_ms_, session.deadline_ms);
+  return session;
+}
+
+// A timer that runs already goes on.
+void ConsumerGroup::StartRebalanceTimer(const std::string& member) {
+  std::int64_t& deadline = sessions_.at(member).rebalance_deadline_ms;
+  deadline = std::min(deadline, now_.steady_ms + stored().Find(member)->rebalance_timeout_ms);
+  earliest_deadline_ms_ = std::min(earliest_deadline_ms_, deadline);
+}
+
+void ConsumerGroup::Remove(const std::string& member) {
+  draft_.Remove(member);
+  removed_.insert(sessions_.extract(member));
+  subscribers_changed_ = true;
+}
+
+std::size_t ConsumerGroup::RemoveExpired() {
+  if (now_.steady_ms < earliest_deadline_ms_) return 0;
+  earliest_deadline_ms_ = kNever;
+  std::vector<std::string> expired;
+  for (const auto& [id, session] : sessions_) {
+    const std::int64_t deadline = std::min(session.deadline_ms, session.rebalance_deadline_ms);
+    if (deadline <= now_.steady_ms) {
+      expired.push_back(id);
+    } else {
+      earliest_deadline_ms_ = std::min(earliest_deadline_ms_, deadline);
+    }
+  }
+  for (const auto& id : expired) Remove(id);
+  return expired.size();
+}
+
+bool ConsumerGroup::Begin(GroupTime now) {
+  now_ = now;
+  removed_.clear();
+  if (!job_ || !job_->done) return false;
+  const RunningJob job = *std::exchange(job_, std::nullopt);
+  if (job.outdated) return false;
+  if (job.match) {
+    for (auto& [pattern, matched] : job.match->matches) {
+      matched.timestamp_ms = now.wall_ms;
+      draft_.SetMatches(pattern, std::move(matched));
+    }
+    matched_for_ = std::move(job.match->subscribers);
+    return false;
+  }
+  if (job.assign->epoch != stored().epoch() && !KRONIKA_PLANTED("stale-targets-taken"))
+    return false;
+  for (auto& member : job.assign->members) draft_.SetTarget(member.id, std::move(member.target));
+  draft_.SealTargets(now.wall_ms);
+  return true;
+}
+
+std::size_t ConsumerGroup::End() {
+  const std::size_t expired = Pausing() ? 0 : RemoveExpired();
+  reviewed_ = !Pausing() && std::exchange(review_due_, false);
+  if (reviewed_ || draft_.epoch_raised()) {
+    std::set<std::string_view> names;
+    for (const auto& [name, count] : draft_.named_topics()) names.insert(name);
+    for (const auto& [pattern, matched] : stored().patterns)
+      names.insert(matched.topics.begin(), matched.topics.end());
+    draft_.SetTopicsHash(TopicsHash(names, *image_));
+  }
+  return expired;
+}
+
+bool ConsumerGroup::ShouldDowngrade() const {
+  if (!options_.consumer_downgrade || !draft_.AllClassic() || Pausing()) return false;
+  if (!draft_.changed() && !reviewed_) return false;
+  if (stored().members.empty() || std::ssize(stored().members) > options_.members_max) return false;
+  // A classic group has one generation. A member with another epoch would lose its partitions without a last commit.
+  return std::ranges::all_of(stored().progress, [&](const auto& item) {
+    return item.second.epoch == stored().target_epoch();
+  });
+}
+
+ByText<PatternSubscribers> ConsumerGroup::Subscribers() const {
+  ByText<PatternSubscribers> out;
+  if (draft_.named_patterns().empty()) return out;
+  for (const auto& [id, member] : stored().members) {
+    if (member->pattern.empty()) continue;
+    if (const auto& caller = sessions_.at(id).caller) {
+      out[member->pattern].callers.push_back(*caller);
+    } else {
+      out[member->pattern].all_known = false;
+    }
+  }
+  for (auto& [pattern, subscribers] : out) {
+    auto& callers = subscribers.callers;
+    std::ranges::sort(callers, {}, [](const metadata::Caller& caller) {
+      return std::tie(caller.principal, caller.address, caller.super_user);
+    });
+    callers.erase(std::ranges::unique(callers).begin(), callers.end());
+  }
+  return out;
+}
+
+std::shared_ptr<AssignJob> ConsumerGroup::MakeAssignJob() const {
+  auto job = std::make_shared<AssignJob>(
+      AssignJob{.image = image_,
+                .epoch = stored().epoch(),
+                .assignor = AssignorOf(stored(), options_.consumer_assignors),
+                .matches = stored().patterns});
+  job->members.reserve(stored().members.size());
+  for (const auto& [id, member] : stored().members) {
+    const std::int64_t in_ms = sessions_.at(id).next_heartbeat_ms - now_.steady_ms;
+    job->members.push_back(
+        {id, member, in_ms < kAssigningMs ? kNever : in_ms, stored().TargetOf(id)});
+  }
+  return job;
+}
+
+// New subscribers are matched before anything is assigned to them. New topics wait for an assignment that is due, so that a stream of them cannot hold it up.
+std::optional<GroupJob> ConsumerGroup::StartJob(std::uint64_t id) {
+  if (job_ || Pausing() || stored().members.empty()) return std::nullopt;
+  const bool assign_due = stored().epoch() > stored().target_epoch();
+  const bool subscribers_changed = std::exchange(subscribers_changed_, false);
+  const std::size_t patterns = draft_.named_patterns().size();
+  if (patterns > 0 && (patterns != stored().patterns.size() || (match_due_ && !assign_due) ||
+                       (subscribers_changed && Subscribers() != matched_for_))) {
+    match_due_ = false;
+    auto match = std::make_shared<MatchJob>(MatchJob{image_, Subscribers(), stored().patterns});
+    job_ = RunningJob{.id = id, .match = match};
+    return GroupJob{id, [match] { match->Run(); }};
+  }
+  if (!assign_due) return std::nullopt;
+  auto assign = MakeAssignJob();
+  job_ = RunningJob{.id = id, .assign = assign};
+  return GroupJob{id, [assign] { assign->Run(); }};
+}
+
+void ConsumerGroup::RollBack(const StoredConsumerGroup& applied, GroupTime now) {
+  now_ = now;
+  draft_ = ConsumerDraft(applied);
+  sessions_.merge(removed_);
+  StartSessions();
+  if (job_) job_->outdated = true;
+  matched_for_.clear();
+  review_due_ = subscribers_changed_ = true;
+  pause_until_ms_ = now.steady_ms + options_.retry_ms;
+}
+
+void ConsumerGroup::OnJobDone(std::uint64_t id) {
+  if (job_ && job_->id == id) job_->done = true;
+}
+
+void ConsumerGroup::OnImage(metadata::ImagePtr image) {
+  image_ = std::move(image);
+  review_due_ = match_due_ = true;
+}
+
+std::int64_t ConsumerGroup::NextStepMs() const {
+  if (review_due_ || (job_ && job_->done)) return pause_until_ms_;
+  return std::max(earliest_deadline_ms_, pause_until_ms_);
+}
+
+}  // namespace kronika::broker

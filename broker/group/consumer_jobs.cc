@@ -1,0 +1,96 @@
+// Matching and assigning; see consumer_jobs.h.
+#include "broker/group/consumer_jobs.h"
+
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <tuple>
+
+#include "base/siphash.h"
+#include "metadata/rights.h"
+
+namespace kronika::broker {
+namespace {
+
+RE2::Options PatternOptions() {
+  RE2::Options out(RE2::Quiet);
+  // The bound also keeps the check of a new pattern short, which runs on the loop.
+  out.set_max_mem(1 << 20);
+  out.set_never_capture(true);
+  return out;
+}
+
+bool AllMayDescribe(const PatternSubscribers& subscribers, std::string_view topic,
+                    const metadata::Image& image) {
+  return std::ranges::all_of(subscribers.callers, [&](const metadata::Caller& caller) {
+    return IsAllowed(image, caller, metadata::Operation::kDescribe,
+                     {metadata::ResourceType::kTopic, topic});
+  });
+}
+
+MatchedTopics Match(const std::string& pattern, const PatternSubscribers& subscribers,
+                    const MatchedTopics& earlier, const metadata::Image& image) {
+  MatchedTopics out{.metadata_index = image.applied};
+  const auto add = [&](const std::string& name) {
+    if (AllMayDescribe(subscribers, name, image)) out.topics.insert(name);
+  };
+  if (!subscribers.all_known && image.rights == metadata::RightsMode::kEnforce) {
+    std::ranges::for_each(earlier.topics, add);
+    return out;
+  }
+  const RE2 expression(pattern, PatternOptions());
+  image.topic_names.ForEach([&](const std::string& name, const Uuid&) {
+    if (RE2::FullMatch(name, expression)) add(name);
+  });
+  return out;
+}
+
+}  // namespace
+
+std::optional<std::string> PatternFault(const std::string& pattern) {
+  const RE2 expression(pattern, PatternOptions());
+  if (expression.ok()) return std::nullopt;
+  // What follows the colon repeats the pattern.
+  return expression.error().substr(0, expression.error().find(':'));
+}
+
+std::int64_t TopicsHash(const std::set<std::string_view>& names, const metadata::Image& image) {
+  std::uint64_t out = 0;
+  for (const auto name : names) {
+    if (const auto topic = image.FindTopic(name))
+      out +=
+          SipHash128({.first = topic->partitions.size()}, std::as_bytes(std::span(topic->id.bytes)))
+              .low;
+  }
+  return static_cast<std::int64_t>(out);
+}
+
+void MatchJob::Run() {
+  for (const auto& [pattern, its_subscribers] : subscribers)
+    matches[pattern] = Match(pattern, its_subscribers, matches[pattern], *image);
+}
+
+void AssignJob::Run() {
+  std::ranges::sort(members, {}, [](const Member& member) {
+    return std::tie(member.heartbeat_in_ms, member.id);
+  });
+  AssignorInput input;
+  for (Member& member : members) {
+    AssignorMember to{.id = member.id,
+                      .instance = member.details->instance,
+                      .previous = std::move(member.target)};
+    const auto subscribe = [&](const std::string& name) {
+      const auto topic = image->FindTopic(name);
+      if (!topic) return;
+      to.topics.insert(topic->id);
+      input.partition_counts[topic->id] = static_cast<std::int32_t>(topic->partitions.size());
+    };
+    std::ranges::for_each(member.details->topics, subscribe);
+    std::ranges::for_each(matches[member.details->pattern].topics, subscribe);
+    input.members.push_back(std::move(to));
+  }
+  auto targets = assignor == kRangeAssignor ? AssignRange(input) : AssignUniform(input);
+  for (std::size_t i = 0; i < members.size(); ++i) members[i].target = std::move(targets[i]);
+}
+
+}  // namespace kronika::broker
