@@ -36,6 +36,14 @@ class ReportTest(unittest.TestCase):
         self.assertIn("largest: thread main", text)
         self.assertRegex(text, r"syncs per batch +0\.25")
 
+    def test_more_transactions_and_a_shorter_wait_are_better(self):
+        def both(value):
+            return {"txn-10x16": {"transactions_per_s": value, "other_load_cores": 0},
+                    "leave-10": {"leave_ms": value, "leave_error_ms": 1, "heartbeats_per_s": 80, "other_load_cores": 0}}
+        text = report.text([{"kafka": both(100), "kronika": both(200)}])
+        self.assertRegex(text, r"commits/s +100 +200 +2\.00× +bar ≥ 1×: reached")
+        self.assertRegex(text, r"mean ms +100 +200 +2\.00× +bar ≤ 1×: MISSED")
+
     def test_other_load_spoils_a_comparison(self):
         self.assertIn("0.50 beside Kronika: TOO MUCH", report.text(rounds((60,), (50,), 0.5)))
 

@@ -32,7 +32,7 @@ TEST_F(CoordinatorDoubtTest, AReadOutlivesADoubtOfItsCoordinator) {
   Commit(7);
   kafka::OffsetFetchRequest request;
   request.groups.push_back({.group_id = "g"});
-  request.groups[0].topics->push_back({"t", {1}});
+  request.groups[0].topics->push_back({.name = "t", .partition_indexes = {1}});
   Coordinated().hold_queries = true;
   const std::size_t asked = cluster_.Send(request, 8);
   Coordinated().status.begins_to_lead = true;

@@ -79,7 +79,7 @@ class GroupsTest : public testing::Test {
     kafka::OffsetFetchRequest request;
     auto& group = request.groups.emplace_back();
     group.group_id = "g";
-    group.topics->push_back({topic, {1}});
+    group.topics->push_back({.name = topic, .partition_indexes = {1}});
     const auto response = cluster_.Call(request, 8);
     EXPECT_EQ(response.groups.at(0).error_code, KafkaError::kNone);
     return response.groups.at(0).topics.at(0).partitions.at(0).committed_offset;
@@ -273,7 +273,8 @@ TEST_F(GroupsTest, WhatIsAskedForTwiceIsAnsweredOnce) {
   EXPECT_EQ(Commit(CommitRequest("t", 7)), KafkaError::kNone);
   kafka::OffsetFetchRequest fetch;
   for (int i = 0; i < 3; ++i) fetch.groups.emplace_back().group_id = i == 1 ? "other" : "g";
-  for (const std::int32_t number : {1, 0}) fetch.groups[0].topics->push_back({"t", {1, number, 1}});
+  for (const std::int32_t number : {1, 0})
+    fetch.groups[0].topics->push_back({.name = "t", .partition_indexes = {1, number, 1}});
   const auto fetched = cluster_.Call(fetch, 8);
   ASSERT_EQ(fetched.groups.size(), 2U);
   ASSERT_EQ(fetched.groups[0].topics.size(), 2U);
@@ -293,7 +294,7 @@ TEST_F(GroupsTest, AnImageOlderThanACommitDoesNotDenyIt) {
   const auto after = std::exchange(cluster_.image, before);
   kafka::OffsetFetchRequest request;
   request.groups.push_back({.group_id = "g"});
-  request.groups[0].topics->push_back({"new", {1}});
+  request.groups[0].topics->push_back({.name = "new", .partition_indexes = {1}});
   const auto fetched = [&] {
     const auto response = cluster_.Call(request, 8);
     return std::pair(response.groups.at(0).error_code, response.groups.at(0).topics.size());
