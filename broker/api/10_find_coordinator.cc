@@ -1,4 +1,4 @@
-// FindCoordinator (key 10), versions 0-5: which broker coordinates a group or transactional id.
+// FindCoordinator (key 10), versions 0-6: which broker coordinates a group or transactional id.
 //
 //   v0      groups only
 //   v0-v3   one key, and the answer at the top

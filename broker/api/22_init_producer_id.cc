@@ -8,6 +8,7 @@
 // open transaction has its markers.
 #include "proto/kafka/init_producer_id.h"
 
+#include "base/utf8.h"
 #include "broker/api/serve.h"
 #include "broker/transaction/transactions.h"
 
@@ -30,7 +31,8 @@ InitProducerIdResponse ToResponse(KafkaError error, ProducerAndEpoch producer = 
 KafkaError CheckTransactional(const Services& services, const InitProducerIdRequest& request) {
   if (const auto missing = MissingFeature(services, Feature::kTransactions)) return missing->error;
   const bool half_named = (request.producer_id == -1) != (request.producer_epoch == -1);
-  if (half_named || request.transactional_id->empty()) return KafkaError::kInvalidRequest;
+  if (half_named || request.transactional_id->empty() || !IsUtf8(*request.transactional_id))
+    return KafkaError::kInvalidRequest;
   if (request.transaction_timeout_ms <= 0 ||
       request.transaction_timeout_ms > services.settings.transaction_timeout_max_ms)
     return KafkaError::kInvalidTransactionTimeout;

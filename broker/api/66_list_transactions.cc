@@ -20,7 +20,9 @@ using kafka::ListTransactionsRequest;
 using kafka::ListTransactionsResponse;
 
 constexpr Duration kPatience = std::chrono::seconds(5);
-constexpr std::int64_t kPatternBytesMax = 256 << 10;  // compiled; it bounds the time of a match
+// Of the compiled pattern; they bound the time that the loop spends on it, and on each id.
+constexpr std::int64_t kPatternBytesMax = 256 << 10;
+constexpr int kPatternStepsMax = 1000;
 
 class ListThem : public std::enable_shared_from_this<ListThem> {
  public:
@@ -32,7 +34,8 @@ class ListThem : public std::enable_shared_from_this<ListThem> {
     if (const auto text = request_.transactional_id_pattern.value_or(""); !text.empty()) {
       RE2::Options options(RE2::Quiet);
       options.set_max_mem(kPatternBytesMax);
-      if (!pattern_.emplace(std::string(text), options).ok())
+      pattern_.emplace(std::string(text), options);
+      if (!pattern_->ok() || pattern_->ProgramSize() > kPatternStepsMax)
         return Refuse(KafkaError::kInvalidRegularExpression);
     }
     for (const auto name : request_.state_filters) {

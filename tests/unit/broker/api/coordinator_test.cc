@@ -53,17 +53,6 @@ TEST(FindCoordinator, NamesTheLeaderOfTheGroupsPartition) {
             KafkaError::kCoordinatorNotAvailable);
 }
 
-TEST(FindCoordinator, ThereAreNoTransactionsYet) {
-  FakeCluster cluster;
-  FindCoordinatorRequest request;
-  request.key = "tx";
-  request.key_type = 1;
-  const auto response = cluster.Call(request, 2);
-  EXPECT_EQ(response.error_code, KafkaError::kInvalidRequest);
-  EXPECT_TRUE(response.error_message.has_value());
-  EXPECT_TRUE(cluster.created.empty());
-}
-
 TEST(InitProducerId, GivesFreshIdsWithEpochZero) {
   FakeCluster cluster;
   InitProducerIdRequest request;
@@ -74,15 +63,6 @@ TEST(InitProducerId, GivesFreshIdsWithEpochZero) {
     EXPECT_EQ(response.producer_id, 1000 + version);
     EXPECT_EQ(response.producer_epoch, 0);
   }
-}
-
-TEST(InitProducerId, ThereAreNoTransactionsYet) {
-  FakeCluster cluster;
-  InitProducerIdRequest request;
-  request.transactional_id = "tx";
-  const auto response = cluster.Call(request, 4);
-  EXPECT_EQ(response.error_code, KafkaError::kInvalidRequest);
-  EXPECT_EQ(response.producer_id, -1);
 }
 
 }  // namespace
