@@ -13,6 +13,9 @@ namespace kronika::broker {
 namespace {
 
 constexpr std::string_view kMalformed = "the embedded consumer protocol is malformed";
+// These need nothing from an assignment but its partitions. Some clients add user data all the same.
+constexpr std::string_view kStandardAssignors[] = {"range", "roundrobin", "sticky",
+                                                   "cooperative-sticky"};
 
 Assignment ByTopicId(const auto& by_name, const metadata::Image& image) {
   Assignment out;
@@ -33,11 +36,13 @@ HeldPartitions WithEpoch(const Assignment& assignment, std::int32_t epoch) {
 }
 
 std::expected<Assignment, std::string_view> ReadAssignment(std::string_view bytes,
+                                                           std::string_view protocol,
                                                            const metadata::Image& image) {
   const auto in =
       kafka::DecodeVersionedOrLater<kafka::ConsumerProtocolAssignment>(Slice::CopyOf(bytes));
   if (!in) return std::unexpected(kMalformed);
-  if (in->user_data && !in->user_data->empty()) {
+  if (in->user_data && !in->user_data->empty() &&
+      std::ranges::count(kStandardAssignors, protocol) == 0) {
     return std::unexpected(
         "an unsupported custom assignor is in use. Switch to a default assignor first, or stop all "
         "members");
@@ -58,7 +63,7 @@ std::expected<void, std::string_view> AddMember(StoredConsumerGroup& to, const G
   // A cooperative member reads on through a rebalance. It may still hold what it owned when it joined: all of it while no assignment is written, and afterwards until it joins again.
   Assignment assigned = subscription->owned;
   if (!stored.assignment.empty()) {
-    auto written = ReadAssignment(stored.assignment, image);
+    auto written = ReadAssignment(stored.assignment, protocol, image);
     if (!written) return std::unexpected(written.error());
     assigned = std::move(*written);
   }
