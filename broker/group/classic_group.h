@@ -102,9 +102,10 @@ struct ClassicGroup {
   // Completing and Stable: members that did not sync by then are removed.
   std::int64_t sync_deadline_ms = 0;
   std::optional<InFlight> in_flight;
+  std::vector<InFlight> beside;  // more commits in flight: each transaction has its own batch
   std::deque<GroupRequest> waiting;
   std::int64_t wake_ms = INT64_MAX;  // no deadline lies before it
-  // Set while the group has members under the consumer protocol. Only the name and the three fields above are in use then.
+  // Set while the group has members under the consumer protocol. Only the name and the four fields above are in use then.
   std::shared_ptr<ConsumerGroup> consumer;
 
   GroupMember* Find(std::string_view member) {

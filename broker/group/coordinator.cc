@@ -24,6 +24,18 @@ std::size_t RecordBytes(const CommitCall& call) {
   return out;
 }
 
+// The group stays busy until the last of its proposals has an outcome.
+InFlight TakeInFlight(ClassicGroup& group, std::uint64_t proposal) {
+  const auto other = std::ranges::find(group.beside, proposal, &InFlight::proposal);
+  if (other != group.beside.end()) std::swap(*other, *group.in_flight);
+  InFlight out = *std::exchange(group.in_flight, std::nullopt);
+  if (!group.beside.empty()) {
+    group.in_flight = std::move(group.beside.back());
+    group.beside.pop_back();
+  }
+  return out;
+}
+
 }  // namespace
 
 Coordinator::Coordinator(const GroupMap& applied, const GroupOptions& options, GroupTime now,
@@ -129,7 +141,7 @@ void Coordinator::Handle(ClassicGroup& group, GroupRequest request, GroupTime no
 }
 
 // Takes waiting requests in order, until a proposal is in flight again. Commits that wait side by
-// side become one, unless they belong to different transactions.
+// side go together.
 void Coordinator::Drain(ClassicGroup& group, GroupTime now) {
   while (!group.in_flight) {
     if (StepConsumers(group, now)) continue;
@@ -140,9 +152,6 @@ void Coordinator::Drain(ClassicGroup& group, GroupTime now) {
     while (!group.waiting.empty() && offsets < options_.removals_per_proposal) {
       const auto* call = std::get_if<CommitCall>(&group.waiting.front().call);
       if (!call) break;
-      if (!commits.empty() &&
-          call->transaction != std::get<CommitCall>(commits.front().call).transaction)
-        break;
       bytes += RecordBytes(*call);
       if (!commits.empty() && bytes > options_.commit_bytes_per_proposal) break;
       offsets += call->offsets.size();
@@ -195,8 +204,7 @@ void Coordinator::OnApplied(std::uint64_t proposal, GroupTime now) {
   if (found == proposals_.end()) return;
   ClassicGroup& group = Get(found->second);
   proposals_.erase(found);
-  InFlight done = std::move(*group.in_flight);
-  group.in_flight.reset();
+  InFlight done = TakeInFlight(group, proposal);
   Applied(group, std::move(done), now);
   Drain(group, now);
 }
@@ -237,8 +245,7 @@ void Coordinator::OnRefused(std::uint64_t proposal, KafkaError error, GroupTime 
   if (found == proposals_.end()) return;
   ClassicGroup& group = Get(found->second);
   proposals_.erase(found);
-  InFlight refused = std::move(*group.in_flight);
-  group.in_flight.reset();
+  InFlight refused = TakeInFlight(group, proposal);
   if (refused.kind == InFlight::Kind::kConsumerStep || refused.kind == InFlight::Kind::kUpgrade ||
       refused.kind == InFlight::Kind::kDowngrade) {
     StepRefused(group, refused, error, now);

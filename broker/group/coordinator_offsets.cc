@@ -80,11 +80,20 @@ KafkaError Coordinator::CheckCommit(ClassicGroup& group, const CommitCall& call,
   return KafkaError::kNone;
 }
 
-// The requests are all of one transaction, or all of none.
+// A batch has one producer, so a new one begins wherever the transaction changes. All are proposed
+// at once: the producers of a group do not wait for each other's syncs.
 void Coordinator::HandleCommits(ClassicGroup& group, std::vector<GroupRequest> requests,
                                 GroupTime now) {
   InFlight flight{.kind = InFlight::Kind::kOffsets, .next = {}, .answers = {}};
   std::vector<GroupRecord> records;
+  std::optional<ProducerAndEpoch> transaction;
+  const auto propose = [&] {
+    if (records.empty()) return;
+    if (group.in_flight) group.beside.push_back(*std::exchange(group.in_flight, std::nullopt));
+    Propose(group, std::exchange(flight, {.kind = InFlight::Kind::kOffsets}),
+            std::exchange(records, {}));
+    output_.proposals.back().transaction = transaction;
+  };
   for (auto& request : requests) {
     CommitCall& call = std::get<CommitCall>(request.call);
     const KafkaError error = CheckCommit(group, call, now);
@@ -92,6 +101,8 @@ void Coordinator::HandleCommits(ClassicGroup& group, std::vector<GroupRequest> r
       Answer({request.ticket, error});
       continue;
     }
+    if (call.transaction != transaction) propose();
+    transaction = call.transaction;
     ++counters_.commits;
     for (auto& item : call.offsets) {
       item.offset.commit_timestamp_ms = now.wall_ms;
@@ -105,9 +116,7 @@ void Coordinator::HandleCommits(ClassicGroup& group, std::vector<GroupRequest> r
       flight.answers.push_back({request.ticket, KafkaError::kNone});
     }
   }
-  if (records.empty()) return;
-  Propose(group, std::move(flight), std::move(records));
-  output_.proposals.back().transaction = std::get<CommitCall>(requests.front().call).transaction;
+  propose();
 }
 
 void Coordinator::HandleDeleteOffsets(ClassicGroup& group, Ticket ticket,

@@ -70,10 +70,16 @@ class TransactionalOffsets : public testing::Test, public TransactionConfirmer {
     request.protocols.push_back({"range", Slice::CopyOf(subscription)});
     return cluster_.Call(request, 3);
   }
-  void ReleaseHeldAppend() {
-    Coordinated().hold_appends = false;
-    Coordinated().Commit(Coordinated().appended.back().batch);
-    Coordinated().held.at(0)({});
+  // `number` counts the appends that were held.
+  void Release(std::size_t number) {
+    FakePartition& partition = Coordinated();
+    partition.Commit(
+        partition.appended.at(partition.appended.size() - partition.held.size() + number).batch);
+    partition.held.at(number)({});
+  }
+  KafkaError AnswerAt(std::size_t position) {
+    const auto answer = cluster_.Answer<kafka::TxnOffsetCommitRequest>(position, 5);
+    return answer.topics.at(0).partitions.at(0).error_code;
   }
   FakePartition& Coordinated() { return cluster_.At(offsets_, 0); }
   OffsetsPartition& State() { return static_cast<OffsetsPartition&>(*Coordinated().state); }
@@ -108,17 +114,27 @@ TEST_F(TransactionalOffsets, LoseToALaterPlainCommit) {
   EXPECT_EQ(Fetch(), 4);
 }
 
-TEST_F(TransactionalOffsets, ShareNoBatchWithOthersCommits) {
+TEST_F(TransactionalOffsets, AreWrittenSideBySideInBatchesOfTheirOwn) {
   Coordinated().hold_appends = true;
   cluster_.Send(Plain(1), 5);
   cluster_.Send(Plain(2), 5);
-  cluster_.Send(Offset(3), 5);
-  cluster_.Send(Offset(4, kProducer + 1), 5);
+  const std::size_t taken = cluster_.Send(Offset(3), 5);
+  const std::size_t fenced = cluster_.Send(Offset(4, kProducer + 1), 5);
   cluster_.scheduler.RunFor(std::chrono::seconds(1));
-  ReleaseHeldAppend();
+  Release(0);
+  ASSERT_EQ(Coordinated().held.size(), 4U);
+  cluster_.Send(Plain(5), 5);
+  Release(1);
+  Coordinated().held[3]({.error = kInvalidProducerEpoch});
+  EXPECT_EQ(Coordinated().held.size(), 4U) << "the next request waits for all three";
+  EXPECT_FALSE(cluster_.outcomes[taken]);
+  Release(2);
+  EXPECT_EQ(Coordinated().held.size(), 5U);
   EXPECT_EQ(Fetch(false), 2);
+  EXPECT_EQ(AnswerAt(taken), kNone);
+  EXPECT_EQ(AnswerAt(fenced), kInvalidProducerEpoch);
   End(true);
-  End(false, kProducer + 1);
+  Release(5);
   EXPECT_EQ(Fetch(), 3);
 }
 
@@ -154,8 +170,7 @@ TEST_F(TransactionalOffsets, AreRefusedIfTheGenerationEndsDuringTheConfirmation)
   const std::size_t late = cluster_.Send(request, 5);
   ASSERT_EQ(Join(joined.member_id, "two").generation_id, joined.generation_id + 1);
   cluster_.scheduler.RunFor(2 * confirm_after_);
-  const auto answer = cluster_.Answer<kafka::TxnOffsetCommitRequest>(late, 5);
-  EXPECT_EQ(answer.topics.at(0).partitions.at(0).error_code, kIllegalGeneration);
+  EXPECT_EQ(AnswerAt(late), kIllegalGeneration);
 }
 
 TEST_F(TransactionalOffsets, DoNotComeBackAfterADeletion) {
@@ -188,7 +203,8 @@ TEST_F(TransactionalOffsets, HoldOffExpiryAlsoWhileTheyAreWritten) {
   Coordinated().hold_appends = true;
   cluster_.Send(Offset(2), 5);
   cluster_.scheduler.RunFor(days(8));
-  ReleaseHeldAppend();
+  Coordinated().hold_appends = false;
+  Release(0);
   cluster_.scheduler.RunFor(days(1));
   EXPECT_EQ(Fetch(false), 1);
   End(true);
