@@ -105,7 +105,8 @@ struct ClassicGroup {
   std::vector<InFlight> beside;  // more commits in flight: each transaction has its own batch
   std::deque<GroupRequest> waiting;
   std::int64_t wake_ms = INT64_MAX;  // no deadline lies before it
-  // Set while the group has members under the consumer protocol. Only the name and the four fields above are in use then.
+  // Set while the group has members under the consumer protocol. Only the name and the four fields
+  // above are in use then.
   std::shared_ptr<ConsumerGroup> consumer;
 
   GroupMember* Find(std::string_view member) {

@@ -1,4 +1,6 @@
-// Classic members in a group of the consumer protocol. None of them leads. A join reports what the member owns and moves it towards its target, a sync fetches its assignment, and a heartbeat tells it when to join again. Its generation is its member epoch.
+// Classic members in a group of the consumer protocol. None of them leads. A join reports what the
+// member owns and moves it towards its target, a sync fetches its assignment, and a heartbeat tells
+// it when to join again. Its generation is its member epoch.
 #include <algorithm>
 #include <utility>
 
@@ -87,7 +89,8 @@ SyncAnswer ConsumerGroup::Sync(const SyncCall& call) {
           .assignment = WriteAssignment(progress.assigned, member, *image_)};
 }
 
-// A join costs an eager member all its partitions, so it waits until the whole rest of its target is free.
+// A join costs an eager member all its partitions, so it waits until the whole rest of its target
+// is free.
 bool ConsumerGroup::CanTakeMore(const std::string& member) const {
   const MemberProgress& progress = stored().ProgressOf(member);
   if (progress.state != MemberProgress::State::kWaiting) return false;

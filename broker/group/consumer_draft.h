@@ -1,4 +1,5 @@
-// ConsumerDraft: the leader's working copy of a consumer group's records, with the indexes that spare a heartbeat any walk over the members.
+// ConsumerDraft: the leader's working copy of a consumer group's records, with the indexes that
+// spare a heartbeat any walk over the members.
 //
 // Pure; owned by a ConsumerGroup.
 // 1. The group that it began with, plus the records taken from it, equals stored().

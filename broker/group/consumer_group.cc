@@ -112,7 +112,8 @@ bool ConsumerGroup::ShouldDowngrade() const {
   if (!options_.consumer_downgrade || !draft_.AllClassic() || Pausing()) return false;
   if (!draft_.changed() && !reviewed_) return false;
   if (stored().members.empty() || std::ssize(stored().members) > options_.members_max) return false;
-  // A classic group has one generation. A member with another epoch would lose its partitions without a last commit.
+  // A classic group has one generation. A member with another epoch would lose its partitions
+  // without a last commit.
   return std::ranges::all_of(stored().progress, [&](const auto& item) {
     return item.second.epoch == stored().target_epoch();
   });
@@ -154,7 +155,8 @@ std::shared_ptr<AssignJob> ConsumerGroup::MakeAssignJob() const {
   return job;
 }
 
-// New subscribers are matched before anything is assigned to them. New topics wait for an assignment that is due, so that a stream of them cannot hold it up.
+// New subscribers are matched before anything is assigned to them. New topics wait for an
+// assignment that is due, so that a stream of them cannot hold it up.
 std::optional<GroupJob> ConsumerGroup::StartJob(std::uint64_t id) {
   if (job_ || Pausing() || stored().members.empty()) return std::nullopt;
   const bool assign_due = stored().epoch() > stored().target_epoch();

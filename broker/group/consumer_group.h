@@ -4,8 +4,10 @@
 //   each member, by its heartbeats:  release ─▶ take the target's epoch ─▶ take what is free
 //
 // Pure; owned by a Coordinator, which drives it in steps: Begin, any number of requests, End. The
-// records of a step are one batch. Its answers leave, and the next step begins, when that is applied.
-// 1. A member gets a partition only when no other member holds it. A member holds a partition until it reports that it has released it, leaves or is removed.
+// records of a step are one batch. Its answers leave, and the next step begins, when that is
+// applied.
+// 1. A member gets a partition only when no other member holds it. A member holds a partition until
+//    it reports that it has released it, leaves or is removed.
 // 2. A heartbeat that is repeated after a lost answer gets that answer again.
 // 3. One job runs at a time. Targets that were computed for an older group epoch are dropped.
 // 4. A heartbeat that changes nothing writes nothing and looks at no other member.

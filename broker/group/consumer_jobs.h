@@ -1,6 +1,7 @@
 // The long computations of a consumer group: matching patterns against all topics, and assigning.
 //
-// Pure. A job is filled on the loop, runs on any thread, and is read on the loop afterwards. It shares only immutable values with the group.
+// Pure. A job is filled on the loop, runs on any thread, and is read on the loop afterwards. It
+// shares only immutable values with the group.
 #pragma once
 
 #include "broker/group/consumer_stored.h"
@@ -21,7 +22,8 @@ struct PatternSubscribers {
   bool operator==(const PatternSubscribers&) const = default;
 };
 
-// A pattern matches the topics that all its subscribers may describe. It gains no topic while one of them is not known.
+// A pattern matches the topics that all its subscribers may describe. It gains no topic while one
+// of them is not known.
 struct MatchJob {
   metadata::ImagePtr image;
   ByText<PatternSubscribers> subscribers;

@@ -12,7 +12,8 @@ namespace {
 
 using State = MemberProgress::State;
 
-// Members of a group that has not settled come back after this time, or after 1 ms for each member if that is more: such a group sends at most 1,000 heartbeats a second.
+// Members of a group that has not settled come back after this time, or after 1 ms for each member
+// if that is more: such a group sends at most 1,000 heartbeats a second.
 constexpr std::int64_t kUnsettledIntervalMs = 50;
 // 0.618 of 2^16: any number of such steps lie evenly around a circle.
 constexpr std::uint16_t kGoldenPhaseStep = 40503;
@@ -124,7 +125,8 @@ ConsumerHeartbeatAnswer ConsumerGroup::Heartbeat(const ConsumerHeartbeatCall& ca
     session.caller = call.caller;
     subscribers_changed_ = true;
   }
-  // A member that missed its epoch is not moved on: it could miss the next answer too, and what it reports is older than what it was given.
+  // A member that missed its epoch is not moved on: it could miss the next answer too, and what it
+  // reports is older than what it was given.
   const MemberProgress& progress = stored().ProgressOf(call.member);
   const bool repeated = !joins && call.epoch != progress.epoch;
   if (repeated) return AnswerTo(call, true);
@@ -281,7 +283,8 @@ bool ConsumerGroup::Reconcile(const std::string& member, const std::optional<Ass
   return reassigned;
 }
 
-// Hurried members have fallen into step with each other. One shortened interval spreads them out again, so that some member is always about to ask when partitions become free.
+// Hurried members have fallen into step with each other. One shortened interval spreads them out
+// again, so that some member is always about to ask when partitions become free.
 std::int32_t ConsumerGroup::NextIntervalMs(Session& session) {
   const std::int64_t full = options_.consumer_heartbeat_interval_ms;
   const bool was_hurried = std::exchange(session.hurried, !draft_.Settled());
@@ -295,7 +298,8 @@ std::int32_t ConsumerGroup::NextIntervalMs(Session& session) {
   return static_cast<std::int32_t>(std::min(out, full));
 }
 
-// An answer can be lost without a change of epoch, so the assignment is repeated until the member has reported it.
+// An answer can be lost without a change of epoch, so the assignment is repeated until the member
+// has reported it.
 ConsumerHeartbeatAnswer ConsumerGroup::AnswerTo(const ConsumerHeartbeatCall& call, bool news) {
   const MemberProgress& progress = stored().ProgressOf(call.member);
   Session& session = sessions_.at(call.member);

@@ -13,7 +13,8 @@ namespace kronika::broker {
 namespace {
 
 constexpr std::string_view kMalformed = "the embedded consumer protocol is malformed";
-// These need nothing from an assignment but its partitions. Some clients add user data all the same.
+// These need nothing from an assignment but its partitions. Some clients add user data all the
+// same.
 constexpr std::string_view kStandardAssignors[] = {"range", "roundrobin", "sticky",
                                                    "cooperative-sticky"};
 
@@ -60,7 +61,8 @@ std::expected<void, std::string_view> AddMember(StoredConsumerGroup& to, const G
   auto subscription =
       ReadSubscription(chosen.empty() ? member.protocols.front().metadata : chosen, image);
   if (!subscription) return std::unexpected(kMalformed);
-  // A cooperative member reads on through a rebalance. It may still hold what it owned when it joined: all of it while no assignment is written, and afterwards until it joins again.
+  // A cooperative member reads on through a rebalance. It may still hold what it owned when it
+  // joined: all of it while no assignment is written, and afterwards until it joins again.
   Assignment assigned = subscription->owned;
   if (!stored.assignment.empty()) {
     auto written = ReadAssignment(stored.assignment, protocol, image);
@@ -87,7 +89,8 @@ std::expected<void, std::string_view> AddMember(StoredConsumerGroup& to, const G
   return {};
 }
 
-// Whether the targets name as many partitions as the topics have. A classic leader may not have heard of new ones yet, or be half-way through moving some.
+// Whether the targets name as many partitions as the topics have. A classic leader may not have
+// heard of new ones yet, or be half-way through moving some.
 bool CoversTopics(const StoredConsumerGroup& group, const std::set<std::string_view>& names,
                   const metadata::Image& image) {
   std::size_t partitions = 0, assigned = 0;

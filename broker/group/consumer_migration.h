@@ -1,6 +1,8 @@
-// Translation between the classic and the consumer protocol: of members, assignments and whole groups.
+// Translation between the classic and the consumer protocol: of members, assignments and whole
+// groups.
 //
-// Pure. Classic members name topics, the consumer protocol has their ids; a topic that the image does not have is left out. Source: KIP-848, online migration.
+// Pure. Classic members name topics, the consumer protocol has their ids; a topic that the image
+// does not have is left out. Source: KIP-848, online migration.
 #pragma once
 
 #include <expected>
@@ -26,11 +28,13 @@ std::string WriteAssignment(const HeldPartitions& held, const MemberDetails& mem
 // Whether `member` is classic and offers the protocol.
 bool Offers(const MemberDetails& member, std::string_view protocol);
 
-// The members of `group` with all that they may still hold, and the generation as their epoch; or the reason why the group cannot change its protocol.
+// The members of `group` with all that they may still hold, and the generation as their epoch; or
+// the reason why the group cannot change its protocol.
 std::expected<ConsumerDraft, std::string_view> Upgrade(const ClassicGroup& group,
                                                        const GroupOptions& options,
                                                        const metadata::Image& image);
-// The reverse, for classic members that all have the target's epoch. They will have to join again, to elect a leader.
+// The reverse, for classic members that all have the target's epoch. They will have to join again,
+// to elect a leader.
 StoredGroup Downgrade(const StoredConsumerGroup& group, const metadata::Image& image);
 
 }  // namespace kronika::broker

@@ -44,7 +44,8 @@ struct DescribedGroup {
   std::string protocol;  // empty while none is agreed on
   std::vector<StoredMember> members;
   std::size_t member_count = 0;
-  // Of a group of the consumer protocol, in place of `state`. Its generation is then its epoch, its protocol its assignor, and its members are in the map.
+  // Of a group of the consumer protocol, in place of `state`. Its generation is then its epoch, its
+  // protocol its assignor, and its members are in the map.
   std::optional<std::string_view> consumer_state = {};
 
   std::string_view state_name() const { return consumer_state.value_or(Name(state)); }

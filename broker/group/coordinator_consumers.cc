@@ -1,4 +1,5 @@
-// Groups of the consumer protocol in the coordinator: which requests make a step, and how a group changes its protocol.
+// Groups of the consumer protocol in the coordinator: which requests make a step, and how a group
+// changes its protocol.
 #include <fmt/core.h>
 
 #include <utility>
@@ -38,7 +39,8 @@ GroupAnswer Serve(ConsumerGroup& group, const GroupRequest& request) {
   return {ticket, group.Heartbeat(std::get<MemberRef>(any))};
 }
 
-// Serves the members' requests at the front of the queue. Heartbeats also pass the commits of other members; otherwise a queue in which both alternate would cost a batch for each.
+// Serves the members' requests at the front of the queue. Heartbeats also pass the commits of other
+// members; otherwise a queue in which both alternate would cost a batch for each.
 std::vector<GroupAnswer> Gather(ConsumerGroup& group, std::deque<GroupRequest>& waiting,
                                 std::size_t bytes_max) {
   std::vector<GroupAnswer> answers;
@@ -143,7 +145,8 @@ bool Coordinator::StepConsumers(ClassicGroup& group, GroupTime now) {
   return true;
 }
 
-// The group has no members under the consumer protocol. Its classic state stays until the change is applied.
+// The group has no members under the consumer protocol. Its classic state stays until the change is
+// applied.
 void Coordinator::HandleFirstHeartbeat(ClassicGroup& group, Ticket ticket,
                                        const ConsumerHeartbeatCall& call, GroupTime now) {
   const StoredConsumerGroup* stored = applied_.consumers().Find(group.name);
@@ -151,7 +154,8 @@ void Coordinator::HandleFirstHeartbeat(ClassicGroup& group, Ticket ticket,
     auto refusal =
         NotFound(Absent(group) ? fmt::format("Consumer group {} not found.", group.name)
                                : fmt::format("Group {} is not a consumer group.", group.name));
-    // The member's own expiry may have made the group classic. Clients join again after this code, but give up after the other.
+    // The member's own expiry may have made the group classic. Clients join again after this code,
+    // but give up after the other.
     if (call.epoch > 0 && !group.members.empty()) refusal.error = KafkaError::kUnknownMemberId;
     return Answer({ticket, std::move(refusal)});
   }
