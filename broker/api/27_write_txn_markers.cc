@@ -6,6 +6,7 @@
 // Coordinators send their markers by calls between brokers (transaction/marker_calls.h).
 #include "proto/kafka/write_txn_markers.h"
 
+#include <algorithm>
 #include <memory>
 #include "broker/api/gathered_answer.h"
 #include "broker/api/lookup.h"
@@ -21,6 +22,16 @@ using Gathered = GatheredAnswer<WriteTxnMarkersResponse>;
 
 constexpr Duration kTimeMax = std::chrono::seconds(30);
 constexpr std::int8_t kSecondVersion = 2;
+
+// A mistyped epoch would fence the producer's real coordinator, whose transactions then never end.
+TransactionMarker WithoutRaisedEpoch(TransactionMarker marker, const Partition& partition) {
+  std::int32_t known = 0;
+  for (const ActiveProducer& producer : partition.Producers()) {
+    if (producer.id == marker.producer_id) known = std::max(known, producer.coordinator_epoch);
+  }
+  marker.coordinator_epoch = std::min(marker.coordinator_epoch, known);
+  return marker;
+}
 
 void Write(const Services& services, const WriteTxnMarkersRequest::Marker& asked, std::size_t m,
            const std::shared_ptr<Gathered>& gathered) {
@@ -43,7 +54,8 @@ void Write(const Services& services, const WriteTxnMarkersRequest::Marker& asked
                                      ? FindReplica(services, *topic, numbers[p])
                                      : FoundReplica{.error = KafkaError::kUnknownTopicOrPartition};
       if (found.partition) {
-        found.partition->AppendMarker(marker, std::move(done));
+        found.partition->AppendMarker(WithoutRaisedEpoch(marker, *found.partition),
+                                      std::move(done));
       } else {
         done({.error = found.error});
       }

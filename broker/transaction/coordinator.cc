@@ -33,7 +33,7 @@ TransactionCoordinator::TransactionCoordinator(const TransactionMap& applied,
   for (const auto& [id, stored] : applied_.ids()) {
     if (!stored.open()) continue;
     const std::int64_t since_ms = steady(stored.started_ms);
-    Open& open = busy_[id].open.emplace(Open{since_ms, since_ms + stored.timeout_ms});
+    Open& open = busy_[id].open.emplace(since_ms, since_ms + stored.timeout_ms);
     if (!stored.decided()) continue;
     ++counters_.resumed;
     open.due_ms = std::min(open.due_ms, steady(stored.updated_ms));
@@ -63,7 +63,7 @@ void TransactionCoordinator::Advance(const std::string& id, CoordinatorTime now)
   if (!busy.writing && !busy.awaits_producer_id) {
     const StoredTransaction& stored = applied_.Find(id);
     if (stored.open() && !busy.open)
-      busy.open = Open{now.steady_ms, now.steady_ms + stored.timeout_ms};
+      busy.open.emplace(now.steady_ms, now.steady_ms + stored.timeout_ms);
     if (stored.decided()) OrderMarkers(id, stored, *busy.open, now);
 
     Write write{.id = id, .completes = stored.decided() && busy.open->unmarked->empty()};

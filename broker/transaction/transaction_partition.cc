@@ -8,6 +8,26 @@
 #include "wal/record_reader.h"
 
 namespace kronika::broker {
+namespace {
+
+// Skipping a decision would tear its transaction, so what cannot be read is an error. A record with
+// another kind of key is no coordinator's: the topic may be older than the cluster's transactions.
+Status ApplyRecords(TransactionMap& map, const Slice& batch, const wal::BatchHeader& header) {
+  if (header.record_count == 0) return {};
+  if (!header.has_known_codec())
+    return Fail(ErrorCode::kCorruption, "a batch of transactions has an unknown compression");
+  wal::RecordReader reader(batch.bytes(), header);
+  while (true) {
+    const auto record = reader.Next();
+    if (!record) return Fail(ErrorCode::kCorruption, "a batch of transactions cannot be read");
+    if (*record == nullptr) return {};
+    const Bytes key = (*record)->key.value_or(Bytes());
+    Status applied = map.Apply(key, (*record)->value);
+    if (!applied && DecodeTransactionKey(key)) return applied;
+  }
+}
+
+}  // namespace
 
 template class CoordinatorPartition<TransactionCoordinator, TransactionMap>;
 
@@ -22,14 +42,7 @@ void TransactionPartition::Clear() {
 }
 
 void TransactionPartition::Apply(const Slice& batch, const wal::BatchHeader& header) {
-  if (header.control() || !header.has_known_codec()) return;
-  wal::RecordReader reader(batch.bytes(), header);
-  while (true) {
-    auto record = reader.Next();
-    if (!record || *record == nullptr) return;
-    IgnoreError(mutable_map().Apply((*record)->key.value_or(Bytes()), (*record)->value),
-                "no coordinator wrote this record, and every replica skips it alike");
-  }
+  if (soundness_ && !header.control()) soundness_ = ApplyRecords(mutable_map(), batch, header);
 }
 
 std::unique_ptr<TransactionCoordinator> TransactionPartition::MakeCoordinator(Term term) {

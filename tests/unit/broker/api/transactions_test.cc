@@ -224,12 +224,13 @@ TEST_F(TransactionsTest, ListsByEachFilter) {
   EXPECT_EQ(list({.state_filters = {"Ongoing"}, .duration_filter = 500}), "NONE a");
 }
 
-TEST_F(TransactionsTest, AnOperatorWritesMarkers) {
+TEST_F(TransactionsTest, AnOperatorsMarkerDoesNotFenceTheCoordinator) {
+  cluster_.At(topic_, 1).producers = {{.id = 5, .coordinator_epoch = 3}};
   const kafka::WriteTxnMarkersRequest request{
       .markers = {{.producer_id = 5,
                    .producer_epoch = 2,
                    .topics = {{.name = "t", .partition_indexes = {9, 1}}},
-                   .coordinator_epoch = 3}}};
+                   .coordinator_epoch = 33}}};
   const auto partitions = cluster_.Call(request, 1).markers.at(0).topics.at(0).partitions;
   EXPECT_EQ(partitions.at(0).error_code, kUnknownTopicOrPartition);
   EXPECT_EQ(partitions.at(1).error_code, kNone);
@@ -237,7 +238,15 @@ TEST_F(TransactionsTest, AnOperatorWritesMarkers) {
   EXPECT_TRUE(marker.Ends(2) && !marker.commit && marker.coordinator_epoch == 3);
 }
 
-TEST_F(TransactionsTest, AStoredPairThatCannotBeReadFencesTheReplica) {
+TEST_F(TransactionsTest, AnUnreadableRecordOrPairFencesTheReplica) {
+  for (const std::string& key : {std::string("foreign"), EncodeTransactionKey("b")}) {
+    EXPECT_TRUE(state_->state->Soundness());
+    wal::RecordBuilder builder({.codec = wal::Codec::kNone});
+    builder.Add({.key = key, .value = "damaged"});
+    state_->Commit(builder.Build());
+  }
+  EXPECT_FALSE(state_->state->Soundness());
+  state_->state->Clear();
   EXPECT_TRUE(state_->state->Soundness());
   state_->state->Load(EncodeTransactionKey("b"), "damaged");
   EXPECT_FALSE(state_->state->Soundness());
