@@ -26,7 +26,7 @@ void Answer(const Services& services, const RequestContext&, Allowed<SyncGroupRe
       [call = std::move(call)](Coordinator& coordinator, Ticket ticket, GroupTime now) mutable {
         coordinator.Sync(ticket, std::move(call), now);
       },
-      [reply = std::move(reply)](GroupAnswer answer) mutable {
+      [reply = std::move(reply)](GroupAnswer&& answer) mutable {
         SyncAnswer synced = Unpack<SyncAnswer>(answer);
         SyncGroupResponse response;
         response.error_code = synced.error;

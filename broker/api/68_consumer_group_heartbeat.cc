@@ -87,7 +87,7 @@ void Answer(const Services& services, const RequestContext& context, Allowed<Req
                                                    GroupTime now) mutable {
         coordinator.ConsumerHeartbeat(ticket, std::move(call), now);
       },
-      [reply = std::move(reply)](GroupAnswer answer) mutable {
+      [reply = std::move(reply)](GroupAnswer&& answer) mutable {
         reply(ToResponse(Unpack<ConsumerHeartbeatAnswer>(answer)));
       });
 }
