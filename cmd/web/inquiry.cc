@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "cmd/client/admin.h"
 #include "cmd/kronika/health_view.h"
 #include "proto/kafka/describe_log_dirs.h"
 #include "proto/kafka/list_offsets.h"
