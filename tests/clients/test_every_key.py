@@ -14,6 +14,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / "support"), str(HERE / "matrix")]
 import clients
+import coordinated
 import descriptions
 import page
 import results
@@ -45,8 +46,8 @@ def java_hash(text):
 
 @clients.needs("kcat")
 @clients.needs_kafka_python()
-class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, ClusterTest):
-    SETTINGS = {"broker_defaults": "{group.initial.rebalance.delay.ms: 100}"}  # noqa: RUF012
+class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, coordinated.Transactions, coordinated.ConsumerGroups, ClusterTest):
+    SETTINGS = {"broker_defaults": "{group.initial.rebalance.delay.ms: 100, transaction.state.log.num.partitions: 3}"}  # noqa: RUF012
 
     @classmethod
     def setUpClass(cls):
