@@ -1,25 +1,63 @@
 """A cluster of an earlier release is upgraded broker by broker under a load: old and new programs work together, the metadata
 version rises only when all know it, and then the earlier program is told that it is too old. Before that the way back is open.
 
+A classic group reads an idempotent producer's records all the while. After the raise the same group goes on with the protocol of KIP-848,
+and copies the rest in transactions. No offset goes back, and no record is lost or copied twice.
+
     KRONIKA_EARLIER=/path/to/kronika /usr/bin/python3 tests/chaos/test_upgrade.py
 
 Seen to fail: with version-raised-over-old-brokers (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) the earlier brokers end.
 """
 
 import os
+import re
+import signal
 import sys
 import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
+import members
 import results
 from chaos import ChaosTest
 from cluster import BINARY, SMALL_JOURNAL
-from process import run, wait_for
+from process import Process, run, wait_for
 
 EARLIER = os.environ.get("KRONIKA_EARLIER", "")
-NEWEST = 3  # metadata version
+NEWEST = 4  # metadata version
+GROUP = "readers"
+MEMBER = """
+    import signal, sys, threading
+    from confluent_kafka import Consumer, Producer
+    bootstrap, group, protocol, topic, copies = sys.argv[1:]
+    stopped = threading.Event()
+    signal.signal(signal.SIGTERM, lambda *_: stopped.set())
+    common = {"bootstrap.servers": bootstrap, "reconnect.backoff.max.ms": 200, "log_level": 0}
+    consumer = Consumer(common | {"group.id": group, "group.protocol": protocol, "auto.offset.reset": "earliest",
+                                  "enable.auto.commit": not copies, "auto.commit.interval.ms": 100})
+    consumer.subscribe([topic])
+    if copies:
+        producer = Producer(common | {"transactional.id": "copier"})
+        producer.init_transactions(30)
+    while not stopped.is_set():
+        lines = [f"read {each.partition()} {each.offset()}" for each in consumer.consume(500, 0.1) if not each.error()]
+        print(*lines, sep="\\n", flush=True)
+        if not (copies and lines):
+            continue
+        for end in (producer.abort_transaction, producer.commit_transaction):
+            producer.begin_transaction()
+            for line in lines:
+                producer.produce(copies, line)
+            producer.flush(30)
+            producer.send_offsets_to_transaction(consumer.position(consumer.assignment()), consumer.consumer_group_metadata(), 30)
+            end(30)
+    consumer.close()
+"""
+
+
+def places(text):
+    return [(int(partition), int(offset)) for partition, offset in re.findall(r"read (\d+) (\d+)\n", text)]
 
 
 @clients.needs("kcat")
@@ -34,7 +72,8 @@ class Upgrade(ChaosTest):
         return run([BINARY, *words, "-b", self.cluster.bootstrap], 60, check)
 
     def start_with(self, broker, program):
-        self.cluster.kill(broker)
+        if self.cluster.exit_code(broker) is None:
+            self.cluster.kill(broker)
         self.cluster.restart(broker, {"KRONIKA_BIN": str(program)})
         self.wait_until_ready(broker)
 
@@ -43,15 +82,57 @@ class Upgrade(ChaosTest):
         self.assertEqual(1, done.returncode, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
+    def member(self, protocol, topic, copies=""):
+        command = clients.python_command(MEMBER, self.cluster.bootstrap, GROUP, protocol, topic, copies)
+        return self.enterContext(Process(command, self.folder / f"{protocol}.log"))
+
+    def committed(self):
+        return {partition: offset for (_, partition), offset in members.committed(self.cluster.bootstrap, GROUP).items()}
+
+    def wait_for_group(self, load, member):
+        """Until it has committed all that is acknowledged now."""
+        ends = {ack.partition: ack.offset + 1 for ack in load.read().acks}
+
+        def caught_up():
+            self.assertTrue(member.running(), member.output()[-1000:])
+            committed = self.committed()
+            return all(committed.get(partition, 0) >= end for partition, end in ends.items())
+        wait_for(caught_up, 60, "the group has committed what was acknowledged", 0.2)
+
     def test_upgrade(self):
         topic = self.create("upgraded")
         load = self.load(topic, bytes_per_second=500_000)
+        classic = self.member("classic", topic)
         wait_for(lambda: len(load.read().acks) > 500, 30, "the load is acknowledged")
-        self.start_with(0, BINARY)
-        self.wait_in_sync(topic)
-        for program in (EARLIER, BINARY):  # the way back is open, and forth again
-            self.start_with(0, program)
-            self.wait_in_sync(topic)
+        self.wait_for_group(load, classic)
+        commits = members.CommitWatch(self.cluster.bootstrap, GROUP)
+        self.addCleanup(commits.stop)
+        self.replace_programs(load, classic)
+        self.raise_version(topic)
+        self.assertEqual(0, classic.stop(30))
+        handed_over, copies = self.committed(), self.create("copies")
+        copier = self.member("consumer", topic, copies)
+        self.kronika("partition", "move", f"{topic}:0", "--to", "3,1", "--wait")
+        self.wait_for_group(load, copier)
+        self.kronika("partition", "move", f"{topic}:0", "--to", "1,2,3", "--wait")
+        self.wait_for_group(load.finish(), copier)
+        self.assertEqual((0, []), (copier.stop(30), commits.stop()))
+        self.assert_load_is_well(load)
+        self.assert_everything_is_there(load, load.acks, range(self.BROKERS), "an upgrade")
+        self.go_back(2)
+        acknowledged = {(ack.partition, ack.offset) for ack in load.acks}
+        rest = {(partition, offset) for partition, offset in acknowledged if offset >= handed_over[partition]}
+        self.assertEqual(set(), acknowledged - rest - set(places(classic.output())), "the classic member missed these")
+        self.assertTrue(rest)
+        self.assertCountEqual(rest, places(clients.kcat(self.cluster.bootstrap, "-C", "-t", copies, "-e", "-q")))
+        print(f"{len(acknowledged)} records, the last {len(rest)} copied in transactions; the offsets were read {commits.rounds} times")
+
+    def replace_programs(self, load, member):
+        def replace(broker, program):
+            self.start_with(broker, program)
+            self.wait_in_sync(load.topic)
+            self.wait_for_group(load, member)
+        replace(0, BINARY)
         earlier = self.cluster.status(0)["metadata_version"]
         self.assertLess(earlier, NEWEST)
         told = self.refused("cluster", "upgrade")
@@ -59,22 +140,24 @@ class Upgrade(ChaosTest):
             self.assertIn(f"broker {broker} at", told)
         self.create("meanwhile", 1)
         for broker in (1, 2):
-            self.assertEqual(earlier, self.cluster.status(0)["metadata_version"])
-            self.start_with(broker, BINARY)
-            self.wait_in_sync(topic)
-        self.assertIn("kronika cluster upgrade", self.refused("rights", "report"))
-        if earlier == 1:
+            replace(broker, BINARY)
+        # The way back is open, also from the checkpoint of an orderly stop.
+        os.kill(self.cluster.pid(0), signal.SIGTERM)
+        wait_for(lambda: self.cluster.exit_code(0) == 0, 30, "the broker has stopped")
+        for program in (EARLIER, BINARY):
+            replace(0, program)
+        self.assertEqual(earlier, self.cluster.status(0)["metadata_version"])
+
+    def raise_version(self, topic):
+        self.assertIn("kronika cluster upgrade", run(["kcat", "-b", self.cluster.bootstrap, "-P", "-t", topic,
+                                                      "-X", "transactional.id=early"], check=False).stderr)
+        if self.cluster.status(0)["metadata_version"] == 1:
+            self.assertIn("kronika cluster upgrade", self.refused("rights", "report"))
             self.assertIn("kronika cluster upgrade", self.refused("partition", "move", f"{topic}:0", "--to", "3,1"))
         self.assertIn(f"can be raised to {NEWEST}", self.kronika("cluster", "upgrade", "--dry-run").stdout)
         self.kronika("cluster", "upgrade")
         for broker in range(self.BROKERS):
-            wait_for(lambda b=broker: self.cluster.status(b)["metadata_version"] == NEWEST, 10, "every broker runs the newest")
-        self.kronika("partition", "move", f"{topic}:0", "--to", "3,1", "--wait")
-        self.kronika("partition", "move", f"{topic}:0", "--to", "1,2,3", "--wait")
-        load.finish()
-        self.assert_load_is_well(load)
-        self.assert_everything_is_there(load, load.acks, range(self.BROKERS), "an upgrade")
-        self.go_back(2)
+            self.assertEqual(NEWEST, self.cluster.status(broker)["metadata_version"])
 
     def go_back(self, broker):
         """The earlier program says why it cannot take part, and does no harm."""
