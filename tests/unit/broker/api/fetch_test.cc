@@ -349,6 +349,31 @@ TEST_F(FetchTest, ReadCommittedTellsNoAbortedTransactions) {
   EXPECT_EQ(part.last_stable_offset, 1);
 }
 
+// The marker is smaller than the minimum; what it lets be read is not.
+TEST_F(FetchTest, ReadCommittedSleepsUntilTheTransactionEnds) {
+  FakePartition& partition = cluster.At(topic, 0);
+  auto request = MakeRequest({{"t", 0}}, {.bytes_min = 200});
+  const auto uncommitted = cluster.Send(request, 11);
+  request.isolation_level = 1;
+  const auto committed = cluster.Send(request, 11);
+  partition.unstable_from = 0;
+  Fill(0, 3);
+  Run(10);
+  EXPECT_TRUE(IsAnswered(uncommitted));
+  EXPECT_FALSE(IsAnswered(committed));
+  EXPECT_EQ(partition.reads.size(), 3u) << "only the other one read again";
+  partition.unstable_from.reset();
+  partition.aborted = {{.producer_id = 7, .first_offset = 1}};
+  Fill(0, 1, 10);
+  partition.waiters().NotifyStableMoved();
+  Run(10);
+  ASSERT_TRUE(IsAnswered(committed));
+  const auto part = cluster.Answer<FetchRequest>(committed, 11).responses[0].partitions[0];
+  EXPECT_EQ(BytesOf(part), 310u);
+  EXPECT_EQ(part.aborted_transactions.value().at(0).producer_id, 7);
+  EXPECT_EQ(part.aborted_transactions.value().at(0).first_offset, 1);
+}
+
 TEST_F(FetchTest, AnEmptyRequestIsAnsweredAtOnce) {
   EXPECT_TRUE(cluster.Call(MakeRequest({}), 11).responses.empty());
 }

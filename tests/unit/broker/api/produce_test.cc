@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/transaction/confirmer.h"
 #include "tests/unit/broker/api/fake_cluster.h"
 #include "wal/record_builder.h"
 
@@ -52,7 +53,7 @@ class ProduceTest : public testing::Test {
 };
 
 TEST_F(ProduceTest, AppendsInTheOrderOfArrivalAndAnswersOffsets) {
-  for (std::int16_t version = 3; version <= 11; ++version) {
+  for (std::int16_t version = 3; version <= 12; ++version) {
     const auto before = static_cast<std::int64_t>(cluster.At(topic, 0).batches.size());
     const auto response = cluster.Call(MakeRequest({{"t", 0}, {"t", 1}}), version);
     ASSERT_EQ(response.responses.size(), 1u);
@@ -172,13 +173,54 @@ TEST_F(ProduceTest, ThePartitionLearnsTheVersion) {
   EXPECT_EQ(cluster.At(topic, 0).appended.at(0).produce_version, 6);
 }
 
-TEST_F(ProduceTest, ThereAreNoTransactionsYet) {
-  auto request = MakeRequest({{"t", 0}});
-  request.transactional_id = "tx";
-  const auto part = cluster.Call(request, 9).responses[0].partition_responses[0];
-  EXPECT_EQ(part.error_code, KafkaError::kInvalidRequest);
-  EXPECT_TRUE(part.error_message.has_value());
-  EXPECT_TRUE(cluster.At(topic, 0).appended.empty());
+class TransactionalProduceTest : public ProduceTest, public TransactionConfirmer {
+ protected:
+  void Confirm(ConfirmRequest request, ConfirmationDone done) override {
+    asked.push_back(std::move(request));
+    cluster.loop.Post([this, done = std::move(done)]() mutable { done(answer); });
+  }
+  KafkaError Produce(std::int16_t version, std::optional<std::string_view> id = "tx") {
+    cluster.services.confirmer = this;
+    wal::RecordBuilder builder(
+        {.producer_id = 7, .producer_epoch = 3, .base_sequence = 0, .transactional = true});
+    auto request = MakeRequest({{"t", 2, builder.Add({.value = "x"}).Build()}});
+    request.transactional_id = id;
+    return cluster.Call(request, version).responses[0].partition_responses[0].error_code;
+  }
+  std::vector<ConfirmRequest> asked;
+  KafkaError answer = KafkaError::kNone;
+};
+
+TEST_F(TransactionalProduceTest, Version12AddsThePartition) {
+  cluster.SetMetadataVersion(metadata::kVersionOfTransactions);
+  EXPECT_EQ(Produce(11), KafkaError::kNone);
+  EXPECT_EQ(Produce(12), KafkaError::kNone);
+  EXPECT_EQ(Produce(12, std::nullopt), KafkaError::kTransactionalIdAuthorizationFailed);
+  ASSERT_EQ(asked.size(), 2u);
+  EXPECT_FALSE(asked[0].add);
+  EXPECT_TRUE(asked[1].add);
+  EXPECT_EQ(asked[1].transactional_id, "tx");
+  EXPECT_EQ(asked[1].producer, (ProducerAndEpoch{7, 3}));
+  EXPECT_EQ(asked[1].topic, topic);
+  EXPECT_EQ(asked[1].partition, 2);
+}
+
+TEST_F(TransactionalProduceTest, RefusalsAreToldInTheClientsVersion) {
+  cluster.SetMetadataVersion(metadata::kVersionOfTransactions);
+  answer = KafkaError::kTransactionAbortable;
+  EXPECT_EQ(Produce(10), KafkaError::kInvalidTxnState);
+  EXPECT_EQ(Produce(11), answer);
+  answer = KafkaError::kConcurrentTransactions;
+  EXPECT_EQ(Produce(11), KafkaError::kNotEnoughReplicas);
+  EXPECT_EQ(Produce(12), answer);
+  answer = KafkaError::kCoordinatorNotAvailable;
+  EXPECT_EQ(Produce(12), KafkaError::kNotEnoughReplicas);
+}
+
+TEST_F(TransactionalProduceTest, NothingIsWrittenBelowTheMetadataVersion) {
+  cluster.SetMetadataVersion(metadata::kVersionOfTransactions - 1);
+  EXPECT_EQ(Produce(12), KafkaError::kNotEnoughReplicas);
+  EXPECT_TRUE(cluster.At(topic, 2).appended.empty());
 }
 
 TEST_F(ProduceTest, InternalTopicsAreForAdminsOnly) {

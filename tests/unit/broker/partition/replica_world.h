@@ -48,6 +48,9 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
 
  protected:
   std::unique_ptr<Replica> Make(std::string directory, std::int32_t min_insync_replicas = 1) {
+    return Make({.group = kGroup, .directory = std::move(directory)}, min_insync_replicas);
+  }
+  std::unique_ptr<Replica> Make(wal::Manifest manifest, std::int32_t min_insync_replicas = 1) {
     const metadata::TopicSettings settings{.min_insync_replicas = min_insync_replicas,
                                            .message_bytes_max = 1 << 20,
                                            .codec = codec_,
@@ -65,8 +68,9 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
                              .counters = counters_,
                              .tick = std::chrono::milliseconds(50),
                              .fence = [this](GroupId, const Error& why) { fences_.push_back(why); },
-                             .segments_failed = nullptr},
-        wal::Manifest{.group = kGroup, .directory = std::move(directory)}, settings);
+                             .segments_failed = nullptr,
+                             .disk = &reserve_},
+        std::move(manifest), settings);
   }
 
   // A replica that knows these members and hears nobody.
@@ -130,6 +134,8 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
   SimLoop loop_{scheduler_};
   FakeDisk disk_{rng_};
   FakeFiles files_{disk_, loop_};
+  static constexpr std::uint64_t kReserveBytes = 1 << 20;
+  DiskReserve reserve_{loop_, files_, NullLog(), kReserveBytes};  // never low until it is started
   wal::TailCache tail_cache_{1 << 20};
   wal::OpenFiles open_files_{loop_, files_, 10};
   raft::LeaderStates leader_states_;

@@ -208,14 +208,11 @@ TEST_F(Filter, WhatTheMapDoesNotCoverStays) {
   EXPECT_FALSE(Run(old).changed);
 }
 
-TEST_F(Filter, RecordsWithoutAKeyGoAndControlBatchesStay) {
+TEST_F(Filter, RecordsWithoutAKeyGo) {
   RecordBuilder builder({.base_offset = 0});
   builder.Add({.timestamp = 1, .value = "no key"});
   rules_.map_end = 10;
   EXPECT_TRUE(Run(builder.Build()).batches.empty());
-  const Slice marker = BuildTransactionMarker({.base_offset = 1}, 5, true, 1);
-  EXPECT_FALSE(Run(marker).changed);
-  EXPECT_EQ(Run(marker).batches.size(), 1U);
 }
 
 TEST_F(Filter, AFullMapEndsWithinABatch) {

@@ -215,28 +215,6 @@ TEST(Compaction, WhatLiesBehindTheHorizonCompletesAnOlderCopy) {
 
 // ---- Installs of a compacted log, and of one that is compacted meanwhile.
 
-struct Staged {
-  Result<Manifest> manifest;
-  int pieces = 0;
-};
-
-// Streams the log's last checkpoint; `between` runs before each piece.
-Staged Stream(CompactionWorld& from, CompactionWorld& to, std::function<void()> between) {
-  auto reader = from.log().OpenInstall(from.manifest());
-  InstallWriter writer(to.environment(), to.options(), GroupId{7}, kDirectory);
-  for (int pieces = 0;; ++pieces) {
-    between();
-    auto piece = from.Wait<InstallPiece>([&](auto done) { reader->Next(std::move(done)); });
-    if (!piece) return {std::unexpected(piece.error()), pieces};
-    if (piece->header.empty()) {
-      return {to.Wait<Manifest>([&](auto done) { writer.Finish(std::move(done)); }), pieces};
-    }
-    auto status =
-        to.Wait<void>([&](auto done) { writer.Write(std::move(*piece), std::move(done)); });
-    if (!status) return {std::unexpected(status.error()), pieces};
-  }
-}
-
 void CheckInstalled(CompactionWorld& leader, CompactionWorld& follower, const Manifest& manifest) {
   ASSERT_TRUE(follower.Close());
   ASSERT_TRUE(follower.Wait<void>(

@@ -243,4 +243,26 @@ class CompactionWorld : public LogWorld {
   int values_ = 0;
 };
 
+struct Staged {
+  Result<Manifest> manifest;
+  int pieces = 0;
+};
+
+// Streams the log's last checkpoint; `between` runs before each piece.
+inline Staged Stream(CompactionWorld& from, CompactionWorld& to, std::function<void()> between) {
+  auto reader = from.log().OpenInstall(from.manifest());
+  InstallWriter writer(to.environment(), to.options(), GroupId{7}, kDirectory);
+  for (int pieces = 0;; ++pieces) {
+    between();
+    auto piece = from.Wait<InstallPiece>([&](auto done) { reader->Next(std::move(done)); });
+    if (!piece) return {std::unexpected(piece.error()), pieces};
+    if (piece->header.empty()) {
+      return {to.Wait<Manifest>([&](auto done) { writer.Finish(std::move(done)); }), pieces};
+    }
+    auto status =
+        to.Wait<void>([&](auto done) { writer.Write(std::move(*piece), std::move(done)); });
+    if (!status) return {std::unexpected(status.error()), pieces};
+  }
+}
+
 }  // namespace kronika::wal
