@@ -4,6 +4,9 @@ version, retention and restarts; only the topic with a limit of its own empties.
 tests/released/046486f.tar.xz: three brokers' directories as commit 046486f left them, with records of 2023 and defaults that
 would delete them; 046486f.json is what they hold. REWRITE=1 writes the latter, from what is read before anything is raised.
 Seen to fail: with the planted bug old-topics-expire (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) all old topics empty.
+
+tests/released/metadata-4.tar.xz: one broker's directory with committed, aborted and open transactions, their offsets, and a group of
+KIP-848. The test makes it only where the file is missing and REWRITE=1 is set.
 """
 
 import hashlib
@@ -19,40 +22,41 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import ports
 import results
-from cluster import BINARY, ROOT
+import stepped
+from cluster import BINARY, ROOT, SMALL_JOURNAL, Kronika
 from process import Process, run, wait_for
 
-SAMPLE = ROOT / "tests" / "released" / "046486f.tar.xz"
-BROKERS = 3
+SAMPLES = ROOT / "tests" / "released"
 LIMITED = "limited"
 COMPACTED = "keys"
 
 
-@clients.needs("kcat")
-class Released(unittest.TestCase):
+class SampleTest(unittest.TestCase):
+    """A subclass names its SAMPLE, the number of its BROKERS, and their DEFAULTS."""
+
     def setUp(self):
         folder = tempfile.TemporaryDirectory(prefix="kronika-test-")
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name)
-        self.port = ports.base_port(BROKERS)
+        self.port = ports.base_port(self.BROKERS)
         self.bootstrap = f"127.0.0.1:{self.port}"
         self.brokers = []
         self.addCleanup(self.stop)
-        with tarfile.open(SAMPLE) as sample:
+        with tarfile.open(self.SAMPLE) as sample:
             sample.extractall(self.folder)
         (self.founded,) = self.folder.iterdir()
 
     def start(self):
-        peers = ",".join(f"{i + 1}@127.0.0.1:{self.port + 100 + i}" for i in range(BROKERS))
-        for i in range(BROKERS):
+        peers = ",".join(f"{i + 1}@127.0.0.1:{self.port + 100 + i}" for i in range(self.BROKERS))
+        for i in range(self.BROKERS):
             file = self.founded / f"node{i}" / "kronika.yaml"
             file.write_text("\n".join((
                 f"node_id: {i + 1}", f"data_dir: {file.parent}/data", f"listeners: PLAINTEXT://127.0.0.1:{self.port + i}",
                 f"peer_listener: 127.0.0.1:{self.port + 100 + i}", f"admin_listener: 127.0.0.1:{self.port + 552 + i}",
                 f"cluster_peers: {peers}", "journal_files: 4", "journal_file_bytes: 16MiB",
-                "broker_defaults: {log.retention.check.interval.ms: 200}", "")))
+                f"broker_defaults: {self.DEFAULTS}", "")))
             self.brokers.append(Process([BINARY, "start", "--config", file], file.parent / "log"))
-        wait_for(lambda: all(self.ready(i) for i in range(BROKERS)), 30, "the brokers are ready")
+        wait_for(lambda: all(self.ready(i) for i in range(self.BROKERS)), 30, "the brokers are ready")
 
     def stop(self):
         for broker in self.brokers:
@@ -69,6 +73,13 @@ class Released(unittest.TestCase):
 
     def kronika(self, *words):
         return run([BINARY, *words, "-b", self.bootstrap]).stdout
+
+
+@clients.needs("kcat")
+class Released(SampleTest):
+    SAMPLE = SAMPLES / "046486f.tar.xz"
+    BROKERS = 3
+    DEFAULTS = "{log.retention.check.interval.ms: 200}"
 
     def records(self, topic):
         """Of all partitions, a line each: partition, key, offset, time, size, value."""
@@ -99,7 +110,7 @@ class Released(unittest.TestCase):
     def test_everything_is_there(self):
         self.start()
         found = self.content()
-        expected_file = SAMPLE.with_name("046486f.json")
+        expected_file = self.SAMPLE.with_name("046486f.json")
         if "REWRITE" in os.environ:
             expected_file.write_text(json.dumps(found, indent=1, sort_keys=True) + "\n")
         expected = json.loads(expected_file.read_text())
@@ -111,6 +122,48 @@ class Released(unittest.TestCase):
         self.stop()
         self.start()
         self.assertEqual(expected, self.content())
+
+
+class MetadataVersion4(SampleTest):
+    SAMPLE = SAMPLES / "metadata-4.tar.xz"
+    BROKERS = 1
+    DEFAULTS = "{offsets.topic.num.partitions: 1, transaction.state.log.num.partitions: 1, offsets.retention.minutes: 100000000}"
+
+    @classmethod
+    def setUpClass(cls):
+        if "REWRITE" not in os.environ or cls.SAMPLE.exists():
+            return
+        with tempfile.TemporaryDirectory(prefix="kronika-test-") as folder:
+            cluster = Kronika(1, SMALL_JOURNAL | {"broker_defaults": cls.DEFAULTS}, folder)
+            cluster.start()
+            try:
+                cls.fill(cluster)
+            finally:
+                cluster.stop()
+            run(["tar", "-cJf", cls.SAMPLE, "-C", folder, "--exclude=LOG*", "cluster/node0/data"])
+
+    @staticmethod
+    def fill(cluster):
+        cluster.command("topic", "create", "orders", "-p", "1", "-c", "retention.ms=-1")
+        at = [cluster.port(0)]
+        ended, left_open = stepped.Producer(at, "ended"), stepped.Producer(at, "open")
+        ended.write("orders", "k", "committed").offset("billing", "orders", 1).end(commit=True)
+        ended.write("orders", "k", "aborted").offset("billing", "orders", 2).end(commit=False)
+        left_open.write("orders", "k", "open").offset("billing", "orders", 3)
+        ended.write("orders", "k", "behind").end(commit=True)
+        stepped.ask(at, "ConsumerGroupHeartbeat", 1, group_id="readers", member_id="first", rebalance_timeout_ms=60_000,
+                    subscribed_topic_names=["orders"], topic_partitions=[])
+
+    def test_transactions_and_groups_are_there(self):
+        self.start()
+        at = [self.port]
+        group = stepped.ask(at, "ConsumerGroupDescribe", 0, group_ids=["readers"])
+        self.assertEqual([("first", ["orders"])], [(each["member_id"], each["subscribed_topic_names"]) for each in group["members"]])
+        # This aborts the open transaction, unless its timeout did.
+        self.assertEqual(2, stepped.Producer(at, "open").identity["producer_epoch"])
+        self.assertEqual(4, stepped.Producer(at, "ended").identity["producer_epoch"])
+        self.assertEqual(["committed", "behind"], stepped.values(self.port, "orders"))
+        self.assertEqual(1, stepped.stable_offset(at, "billing", "orders"))
 
 
 if __name__ == "__main__":
