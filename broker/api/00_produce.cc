@@ -24,6 +24,7 @@
 #include "broker/api/lookup.h"
 #include "broker/api/serve.h"
 #include "broker/metrics/topic_traffic.h"
+#include "broker/topic_creator.h"
 #include "broker/transaction/confirmer.h"
 #include "wal/record_batch.h"
 
@@ -106,7 +107,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   void StartAppend(Place place, const metadata::TopicPtr& topic,
                    const ProduceRequest::Partition& data,
                    std::optional<std::string_view> transactional_id) {
-    if (const KafkaError error = Check(topic.get()); error != KafkaError::kNone) {
+    if (const KafkaError error = Check(topic.get(), transactional_id.has_value());
+        error != KafkaError::kNone) {
       return Refuse(place, error);
     }
     const FoundReplica replica = FindReplica(services_, *topic, data.index);
@@ -155,12 +157,13 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   }
 
   // What can be seen without the partition; the batch is the partition's to check.
-  KafkaError Check(const metadata::Topic* topic) const {
+  KafkaError Check(const metadata::Topic* topic, bool in_transaction) const {
     if (topic == nullptr) return KafkaError::kUnknownTopicOrPartition;
-    if (topic->internal() && context_.client_id != kAdminClientId) {
-      return KafkaError::kInvalidTopicException;
-    }
-    return KafkaError::kNone;
+    if (!topic->internal()) return KafkaError::kNone;
+    // One unreadable record about a transaction would fence every replica (SAFETY T2).
+    const bool about_transactions = in_transaction || topic->name == kTransactionTopic;
+    const bool allowed = context_.client_id == kAdminClientId && !about_transactions;
+    return allowed ? KafkaError::kNone : KafkaError::kInvalidTopicException;
   }
 
   void Refuse(Place place, KafkaError error) {

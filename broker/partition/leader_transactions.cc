@@ -1,7 +1,7 @@
 // The leader's side of transactions: the confirmation before one opens, and the marker that ends it.
 //
 // Batches and markers are judged in the turn in which they are proposed. However long a batch
-// waited, it cannot open a transaction behind that transaction's marker.
+// waited, it cannot open a transaction behind that transaction's marker (SAFETY T5).
 #include <fmt/format.h>
 
 #include <utility>

@@ -1,5 +1,5 @@
 // What every replica knows of transactions: which are open, and which were aborted. Both follow
-// from the applied batches and markers, and both are in the manifest.
+// from the applied batches and markers, and both are in the manifest (SAFETY T2).
 #include <algorithm>
 #include <utility>
 

@@ -233,6 +233,18 @@ TEST_F(ProduceTest, InternalTopicsAreForAdminsOnly) {
             KafkaError::kNone);
 }
 
+TEST_F(ProduceTest, NotEvenAdminsWriteWhatCoordinatorsKnowOfTransactions) {
+  cluster.AddTopic("__consumer_offsets", 1);
+  cluster.AddTopic("__transaction_state", 1);
+  cluster.client_id = "__admin_client";
+  auto offsets = MakeRequest({{"__consumer_offsets", 0}});
+  offsets.transactional_id = "tx";
+  for (const auto& request : {offsets, MakeRequest({{"__transaction_state", 0}})}) {
+    EXPECT_EQ(cluster.Call(request, 12).responses[0].partition_responses[0].error_code,
+              KafkaError::kInvalidTopicException);
+  }
+}
+
 TEST_F(ProduceTest, AnEmptyRequestIsAnswered) {
   EXPECT_TRUE(cluster.Call(MakeRequest({}), 9).responses.empty());
 }
