@@ -11,7 +11,7 @@ cache="$HOME/.cache/kronika-kafka"
 "$root/tests/fetch_prometheus.sh" || echo "fetch: no Prometheus; the tests of metrics and alerts skip"
 
 have() { compgen -G "$cache/schemas/$1-[0-9]*.jar" >/dev/null; }
-if ! have kafka-clients || ! have kafka-group-coordinator; then
+if ! have kafka-clients || ! have kafka-group-coordinator || ! have kafka-transaction-coordinator; then
   mkdir -p "$cache/schemas"
   command -v mvn >/dev/null && mvn -q --batch-mode -Dstyle.color=never -f "$root/tests/schema_crosscheck/pom.xml" \
       dependency:copy-dependencies -DexcludeTransitive=true -DoutputDirectory="$cache/schemas" ||

@@ -28,7 +28,8 @@ AT_ONCE = 3  # they mostly wait
 
 @clients.needs_kafka_python()
 class Matrix(ClusterTest):
-    SETTINGS: ClassVar = {"broker_defaults": "{group.initial.rebalance.delay.ms: 200}", "workers": "2"}
+    SETTINGS: ClassVar = {"broker_defaults": "{group.initial.rebalance.delay.ms: 200, group.consumer.heartbeat.interval.ms: 200}",
+                          "workers": "2"}
 
     @classmethod
     def setUpClass(cls):

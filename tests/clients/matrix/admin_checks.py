@@ -8,6 +8,7 @@ import itertools
 import threading
 from pathlib import Path
 
+import by_hand
 from callers import Refused
 from schemas import APIS, ERRORS
 from witness import ABSENT_BROKER, BROKER, LIVE, MAY_READ, TOPIC, new_name, until
@@ -31,7 +32,7 @@ def refused(error, call, **arguments):
         result = call(**arguments)
     except Refused as refusal:
         assert refusal.code == ERRORS[error], f"expected {error}, found {refusal}"
-        return "refused"
+        return
     raise AssertionError(f"expected {error}, found the result {result}")
 
 
@@ -50,6 +51,10 @@ class Checks:
         self.moving = self.start_move(1)
         self.stable, self.empty = witness.group_at(self.topic, 1), witness.group_at(self.topic, 2)
         self.member = witness.join(self.stable, self.topic, INSTANCE)
+        self.new_group = new_name()
+        by_hand.Member(self.cluster, self.new_group, "member", self.trimmed).wait_assigned(1).heartbeat()
+        self.open, self.open_topic = self.open_transaction(1)
+        self.ended = self.open_transaction(2)[0].end(commit=True)
         self.level = self.cluster.status(0)["metadata_version"]
         self.broker_configs, self.values = threading.Lock(), itertools.count(20_000)
 
@@ -58,6 +63,13 @@ class Checks:
         self.witness.move(topic, [ABSENT_BROKER])
         until([ABSENT_BROKER, broker], self.witness.replicas, topic)
         return topic
+
+    def open_transaction(self, broker):
+        """A producer, and the new topic in which it has one record."""
+        topic = self.witness.create([broker])
+        producer = by_hand.Producer(self.cluster, new_name()).send(topic, "open")
+        same(0, self.witness.stable_offset(broker, topic))
+        return producer, topic
 
     def named(self, topic):
         return {"topic": topic, "id": self.witness.topic_id(topic)}
@@ -264,6 +276,14 @@ class Checks:
         same(["Empty", "", []], call(group=self.empty))
 
     @check
+    def list_new_groups(self, call, _):
+        same([self.new_group], call())
+
+    @check
+    def describe_new_group(self, call, _):
+        same(["Stable", "uniform", [["member", "wire", [0]]]], call(group=self.new_group))
+
+    @check
     def describe_lag(self, call, _):
         same(3, call(group=self.stable, topic=self.topic))
 
@@ -325,5 +345,24 @@ class Checks:
         until([], self.witness.acls, topic)
 
     @check
-    def reach_transaction_coordinator(self, call, _):
-        return refused("INVALID_REQUEST", call, name="payments")
+    def list_open_transactions(self, call, _):
+        same({self.open.name}, {self.open.name, self.ended.name} & set(call()))
+
+    @check
+    def describe_transaction(self, call, _):
+        same(["Ongoing", self.open.id, 0, [self.open_topic]], call(name=self.open.name))
+        same(["CompleteCommit", self.ended.id, 1, []], call(name=self.ended.name))
+        refused("TRANSACTIONAL_ID_NOT_FOUND", call, name=new_name())
+
+    @check
+    def abort_transaction(self, call, broker):
+        producer, topic = self.open_transaction(broker)
+        call(topic=topic, producer=producer.id, epoch=producer.epoch)
+        until(2, self.witness.stable_offset, topic)
+
+    @check
+    def fence_producer(self, call, broker):
+        producer, topic = self.open_transaction(broker)
+        call(name=producer.name)
+        same("Empty", producer.state())
+        until(2, self.witness.stable_offset, topic)

@@ -3,11 +3,9 @@
 import json
 import select
 import subprocess
-from pathlib import Path
 
-from drivers import DRIVERS, HERE, INSTALLED
+from drivers import DRIVERS, HERE, JVM
 
-KAFKA = Path.home() / ".cache" / "kronika-kafka"
 BY_NAME = {driver.name: driver for driver in DRIVERS}
 SECONDS = 90  # for one call; more than the clients wait by themselves
 
@@ -23,14 +21,13 @@ class Refused(AssertionError):
 class Caller:
     """How a client of the matrix is started for calls: `words` follow the first word of its driver's command, or `program`."""
 
-    def __init__(self, name, *words, program=None, built=None):
-        self.name, self.driver, self._built = name, BY_NAME[name], built
+    def __init__(self, name, *words, program=None):
+        self.name, self.driver = name, BY_NAME[name]
         self.command = [program or self.driver.command[0], *words]
 
     def missing(self):
         """Why it cannot be started here, or None."""
-        unbuilt = self._built and not self._built.exists()
-        return self.driver.missing() or ("it was not built (tests/fetch.sh says why)" if unbuilt else None)
+        return self.driver.missing()
 
 
 class Conversation:
@@ -59,9 +56,7 @@ class Conversation:
         return answer["result"]
 
 
-JAVA = Caller("Java client", "-Xlog:disable", "-Xmx256m", "-XX:TieredStopAtLevel=1", f"-XX:SharedArchiveFile={KAFKA}/classes.jsa",
-              f"-Dlog4j2.configurationFile={KAFKA}/log-tools.xml", "-cp", f"{KAFKA}/libs/*:{INSTALLED}/java", "Calls",
-              program="java", built=INSTALLED / "java" / "made-from")
+JAVA = Caller("Java client", *JVM[1:], "Calls", program=JVM[0])
 KAFKAJS = Caller("kafkajs", HERE / "node" / "calls_kafkajs.js")
 FRANZ_GO = Caller("franz-go", "calls")
 CONFLUENT = Caller("confluent-kafka-python", HERE / "python" / "calls_confluent.py")

@@ -17,6 +17,10 @@ from process import ROOT, Process, run  # noqa: E402
 HERE = Path(__file__).resolve().parent
 INSTALLED = Path.home() / ".cache" / "kronika-clients"
 TOOL = ROOT / "bench" / "peer" / "kafka.sh"
+KAFKA = Path.home() / ".cache" / "kronika-kafka"
+JVM = ["java", "-Xlog:disable", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", f"-XX:SharedArchiveFile={KAFKA}/classes.jsa",
+       f"-Dlog4j2.configurationFile={KAFKA}/log-tools.xml", "-cp", f"{KAFKA}/libs/*:{INSTALLED}/java"]
+NEW_GROUPS_SINCE = {"Java client": (4, 0), "confluent-kafka-python": (2, 12), "franz-go": (1, 22), "@platformatic/kafka": (2, 0)}
 ABSENT = "-"  # in a grid: the client does not have it
 
 
@@ -40,14 +44,14 @@ class Member:
         return [each["value"] for each in self.told() if "value" in each]
 
     def assignments(self):
-        """Each set of partitions that it was given or left with, in order."""
-        return [set(each["owned"]) for each in self.told() if "owned" in each]
+        """(time in ms or None, partitions) for each set of partitions that it was given or left with, in order."""
+        return [(each.get("time"), set(each["owned"])) for each in self.told() if "owned" in each]
 
     @property
     def owned(self):
         if not self.process.running():
             raise AssertionError(f"a member ended by itself: {self.process.output()[-500:]}")
-        return (self.assignments() or [set()])[-1]
+        return (self.assignments() or [(None, set())])[-1][1]
 
 
 class Driver:
@@ -77,8 +81,16 @@ class Driver:
             raise AssertionError(f"{delivered} of {count} records were acknowledged")
         return values_of(codec, count)
 
-    def member(self, log, bootstrap, topic, group, *instance):
-        return Member([*self.command, "member", bootstrap, topic, group, *instance], log)
+    def has_new_groups(self):
+        first = NEW_GROUPS_SINCE.get(self.name)
+        return first is not None and tuple(map(int, self.version().split(".")[:2])) >= first
+
+    def act(self, *words, protocol="classic"):
+        """The command line of an act."""
+        return ["env", f"GROUP_PROTOCOL={protocol}", *self.command, *words]
+
+    def member(self, log, *words, protocol="classic"):
+        return Member(self.act("member", *words, protocol=protocol), log)
 
     def admin(self, bootstrap, topic, group):
         return self._ask("admin", bootstrap, topic, group)
@@ -91,13 +103,16 @@ class JavaMember(Member):
         return [each["value"] for each in self.told() if each["name"] == "record_data"]
 
     def assignments(self):
-        moves = {"partitions_assigned": set(), "partitions_revoked": set()}
-        return [moves[each["name"]] or {where["partition"] for where in each["partitions"]} if each["name"] == "partitions_assigned"
-                else set() for each in self.told() if each["name"] in moves]
+        moves, owned, found = {"partitions_assigned": set.union, "partitions_revoked": set.difference}, set(), []
+        for each in self.told():
+            if each["name"] in moves:
+                owned = moves[each["name"]](owned, {where["partition"] for where in each["partitions"]})
+                found.append((each["timestamp"], owned))
+        return found
 
 
 class Java(Driver):
-    """Kafka's own client, through the programs that come with it."""
+    """Kafka's own client, through the programs that come with it and java/Transactions.java."""
 
     def __init__(self):
         super().__init__("Java client", [TOOL, "tool"], lambda: lacking("java") or absent_jars(),
@@ -107,7 +122,7 @@ class Java(Driver):
         return run([*self.command, name, "--bootstrap-server", bootstrap, *words], 60, stdin=stdin).stdout
 
     def version(self):
-        jar, = (Path.home() / ".cache" / "kronika-kafka" / "libs").glob("kafka-clients-[0-9].*[0-9].jar")
+        jar, = (KAFKA / "libs").glob("kafka-clients-[0-9].*[0-9].jar")
         return jar.stem.removeprefix("kafka-clients-")
 
     def produce(self, bootstrap, topic, codec, count):
@@ -116,8 +131,16 @@ class Java(Driver):
                    stdin="".join(f"{value}\n" for value in values))
         return values
 
-    def member(self, log, bootstrap, topic, group, *instance):
-        words = ["--topic", topic, "--group-id", group, "--reset-policy", "earliest", "--session-timeout", "10000", "--verbose"]
+    def act(self, *words, protocol="classic"):
+        return ["env", f"GROUP_PROTOCOL={protocol}", *JVM, "Transactions", *words]
+
+    def member(self, log, *words, protocol="classic"):
+        bootstrap, topic, group, *instance = words
+        settings = log.with_suffix(".properties")
+        classic = "session.timeout.ms=10000\nheartbeat.interval.ms=300\n"
+        settings.write_text("isolation.level=read_committed\n" + (classic if protocol == "classic" else ""))
+        words = ["--topic", topic, "--group-id", group, "--reset-policy", "earliest", "--verbose", "--group-protocol", protocol,
+                 "--command-config", settings]
         if instance:
             words += ["--group-instance-id", instance[0]]
         return JavaMember([*self.command, "verifiable-consumer", "--bootstrap-server", bootstrap, *words], log)
@@ -136,8 +159,7 @@ def lacking(*programs):
 
 
 def absent_jars():
-    jars = Path.home() / ".cache" / "kronika-kafka" / "libs" / "complete"
-    return None if jars.exists() else "Kafka's jars were not fetched"
+    return None if (INSTALLED / "java" / "made-from").exists() else "Kafka's jars or the driver are missing (tests/fetch.sh says why)"
 
 
 def pins(file, pattern):
@@ -180,7 +202,7 @@ DRIVERS = (
     Driver("librdkafka (of the distribution)", [LIBRDKAFKA], lambda: lacking(LIBRDKAFKA) and "not built: librdkafka-dev is missing"),
     python("confluent-kafka-python", "drive_confluent.py", "confluent-kafka"),
     Driver("kafka-python (of the distribution)", ["/usr/bin/python3", HERE / "python" / "drive_kafka_python.py"], debian_python,
-           absent=("static membership", "idempotent production")),
+           absent=("static membership", "idempotent production", "transactions")),
     python("kafka-python", "drive_kafka_python.py", "kafka-python"),
     python("aiokafka", "drive_aiokafka.py", "aiokafka"),
     node("kafkajs", "drive_kafkajs.js", absent=("static membership", *OTHER_CODECS)),

@@ -7,13 +7,15 @@ from pathlib import Path
 import kafka
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import by_hand
 import members  # noqa: E402
 import wire  # noqa: E402
 from drivers import ABSENT  # noqa: E402
-from process import wait_for  # noqa: E402
+from process import run, wait_for  # noqa: E402
 
 CODECS = ("gzip", "snappy", "lz4", "zstd")
-FEATURES = ("subscribe", "rebalance", "static membership", "commit and resume", "idempotent production",
+NEW_GROUPS = "KIP-848 groups"
+FEATURES = ("subscribe", "rebalance", "static membership", "commit and resume", "idempotent production", "transactions", NEW_GROUPS,
             *(f"compression {codec}" for codec in CODECS), "admin listing")
 PARTITIONS, COUNT, SECONDS = 6, 12, 40
 WORKS = "yes"
@@ -25,16 +27,18 @@ class Scenario:
         self.folder, self.number = Path(folder), number
         self.topic, self.group = f"matrix-{number}", f"matrix-{number}"
         self.results = {feature: ABSENT for feature in driver.absent}
+        if not driver.has_new_groups():
+            self.results[NEW_GROUPS] = ABSENT
         self.present = []
         self.started = 0
         self.written = {}  # what was produced → values
         self.first = None  # the member that reads
         self.details = []  # of what failed
 
-    def member(self, group, *instance, topic=None):
+    def member(self, group, *instance, topic=None, protocol="classic"):
         self.started += 1
         log = self.folder / f"client-{self.number}-{self.started}.log"
-        member = self.driver.member(log, self.bootstrap, topic or self.topic, group, *instance)
+        member = self.driver.member(log, self.bootstrap, topic or self.topic, group, *instance, protocol=protocol)
         self.present.append(member)
         return member
 
@@ -67,6 +71,8 @@ class Scenario:
             self.feature("rebalance", self.rebalance)
             self.feature("commit and resume", self.resume)
             self.feature("admin listing", self.admin)
+            self.feature("transactions", self.transactions)
+            self.feature(NEW_GROUPS, self.new_group)
             self.feature("static membership", self.static)
         finally:
             for member in self.present:
@@ -123,6 +129,26 @@ class Scenario:
         listed = {int(partition): offset for partition, offset in told["committed"].items()}
         committed = {where[1]: offset for where, offset in members.committed(self.bootstrap, self.group).items()}
         assert {partition: offset for partition, offset in listed.items() if offset >= 0} == committed, f"{listed} for {committed}"
+
+    def transactions(self):
+        before, known = len(self.first.values()), len(wire.stored_batches(self.cluster, self.topic))
+        run(self.driver.act("transact", self.bootstrap, self.topic))
+        wait_for(lambda: "last" in self.first.values(), SECONDS, "the last transaction is read")
+        assert self.first.values()[before:] == ["first", "last"], f"it read {self.first.values()[before:]}"
+        stored = len(wire.stored_batches(self.cluster, self.topic)) - known
+        assert stored == 6, f"{stored} batches for three records and their markers"
+
+    def new_group(self):
+        topic = group = f"{self.topic}-new"
+        members.create(self.bootstrap, topic, PARTITIONS)
+        both = [self.member(group, topic=topic, protocol="consumer") for _ in range(2)]
+        members.wait_shared_out(both, PARTITIONS, SECONDS)
+        told, = by_hand.ask(by_hand.coordinator(self.cluster, by_hand.GROUP, group), "ConsumerGroupDescribe", group_ids=[group])["groups"]
+        assert [each["member_type"] for each in told["members"]] == [1, 1], f"not two members of the new protocol: {told}"
+        self.leave(both.pop())
+        members.wait_shared_out(both, PARTITIONS, SECONDS)
+        members.fill(self.bootstrap, topic, PARTITIONS, ["value"] * COUNT)
+        wait_for(lambda: sum(members.committed(self.bootstrap, group).values()) == COUNT, SECONDS, "everything is committed")
 
     def static(self):
         topic, group = f"{self.topic}-static", f"{self.group}-static"

@@ -100,6 +100,11 @@ class Witness:
         told = self.ask(self.leader(1, topic), "ListOffsets", replica_id=-1, topics=[{"name": topic, "partitions": [{"timestamp": -2}]}])
         return told["topics"][0]["partitions"][0]["offset"]
 
+    def stable_offset(self, broker, topic):
+        told = self.ask(self.leader(broker, topic), "ListOffsets", replica_id=-1, isolation_level=1,
+                        topics=[{"name": topic, "partitions": [{"timestamp": -1}]}])
+        return told["topics"][0]["partitions"][0]["offset"]
+
     def size(self, broker, topic):
         told = self.ask(broker, "DescribeLogDirs", topics=[{"topic": topic, "partitions": [0]}])
         return told["results"][0]["topics"][0]["partitions"][0]["partition_size"]
@@ -126,7 +131,7 @@ class Witness:
         """A new group without members that has committed `offset`."""
         group = new_name()
         offsets = [{"name": topic, "partitions": [{"committed_offset": offset}]}]
-        self.ask(self.coordinator(group), "OffsetCommit", group_id=group, topics=offsets)
+        self.ask(self.coordinator(group), "OffsetCommit", 9, group_id=group, topics=offsets)
         assert self.committed(group, topic) == offset
         return group
 

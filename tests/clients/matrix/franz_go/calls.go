@@ -27,7 +27,7 @@ type asked struct {
 	Broker, Count, Epoch                         int32
 	Kind                                         int8
 	Level                                        int16
-	Offset, Time                                 int64
+	Offset, Time, Producer                       int64
 	Validate                                     bool
 	Replicas                                     []int32
 }
@@ -155,7 +155,15 @@ var calls = map[string]func(asked) any{
 		return done(must(adm.AlterUserSCRAMs(ctx, []kadm.DeleteSCRAM{{User: a.Name, Mechanism: kadm.ScramSha512}}, nil)).Error())
 	},
 
-	"reach_transaction_coordinator": func(a asked) any { return done(adm.FindTxnCoordinators(ctx, a.Name).Error()) },
+	"list_open_transactions": func(asked) any { return must(adm.ListTransactions(ctx, nil, []string{"Ongoing"})).TransactionalIDs() },
+	"describe_transaction": func(a asked) any {
+		told := must(adm.DescribeTransactions(ctx, a.Name))[a.Name]
+		return must([]any{told.State, told.ProducerID, told.ProducerEpoch, append([]string{}, told.Topics.Topics()...)}, told.Err)
+	},
+	"abort_transaction": func(a asked) any {
+		marker := kadm.TxnMarkers{ProducerID: a.Producer, ProducerEpoch: int16(a.Epoch), Topics: a.first()}
+		return done(must(adm.WriteTxnMarkers(ctx, marker))[a.Producer].Topics[a.Topic].Partitions[0].Err)
+	},
 
 	"create_topic": func(a asked) any {
 		create := pick(a, adm.ValidateCreateTopics, adm.CreateTopics)

@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 func (a asked) topicID() kadm.TopicID {
@@ -19,6 +20,14 @@ func resources(kind kadm.ConfigResourceType) any {
 }
 
 func init() {
+	newProtocol = kgo.ServerSideBalancer()
+	calls["describe_new_group"] = func(a asked) any {
+		told := must(adm.DescribeConsumerGroups(ctx, a.Group))[a.Group]
+		return []any{told.State, told.AssignorName, each(must(told.Members, told.Err), func(m kadm.ConsumerGroupMember) any {
+			return []any{m.MemberID, m.ClientID, m.Assignment.Sorted()[0].Partitions}
+		})}
+	}
+	calls["list_new_groups"] = func(asked) any { return must(adm.ListGroupsByType(ctx, []string{"consumer"})).Groups() }
 	calls["update_features"] = func(a asked) any {
 		return done(must(adm.UpdateFeatures(ctx, false, kadm.FeatureUpdate{Feature: a.Name, MaxVersionLevel: a.Level, UpgradeType: 1})).Error())
 	}

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
-	"sort"
 	"strconv"
 	"strings"
 	"sync"
@@ -42,8 +41,21 @@ func check(err error) {
 	}
 }
 
+func seeds(bootstrap string) kgo.Opt { return kgo.SeedBrokers(strings.Split(bootstrap, ",")...) }
+
+// Set by calls_newest.go: the version of go1.19.mod has only the classic protocol.
+var newProtocol kgo.Opt
+
+// The option for the new group protocol if that is asked for, otherwise `classic`.
+func protocolOr(classic kgo.Opt) kgo.Opt {
+	if os.Getenv("GROUP_PROTOCOL") == "consumer" {
+		return newProtocol
+	}
+	return classic
+}
+
 func connect(bootstrap string, more ...kgo.Opt) *kgo.Client {
-	client, err := kgo.NewClient(append(more, kgo.SeedBrokers(strings.Split(bootstrap, ",")...))...)
+	client, err := kgo.NewClient(append(more, seeds(bootstrap))...)
 	check(err)
 	return client
 }
@@ -64,17 +76,33 @@ func produce(bootstrap, topic, codec, count string) {
 }
 
 func member(bootstrap, topic, group string, instance ...string) {
-	assigned := func(_ context.Context, _ *kgo.Client, what map[string][]int32) {
-		owned := append([]int32{}, what[topic]...)
-		sort.Slice(owned, func(i, j int) bool { return owned[i] < owned[j] })
-		tell(map[string]any{"owned": owned})
+	var has [partitions]bool
+	note := func(changed []int32, now bool) {
+		for _, partition := range changed {
+			has[partition] = now
+		}
+		owned := []int{}
+		for partition := range has {
+			if has[partition] {
+				owned = append(owned, partition)
+			}
+		}
+		tell(map[string]any{"owned": owned, "time": time.Now().UnixMilli()})
 	}
-	revoked := func(context.Context, *kgo.Client, map[string][]int32) { tell(map[string]any{"owned": []int32{}}) }
+	assigned := func(_ context.Context, _ *kgo.Client, what map[string][]int32) { note(what[topic], true) }
+	lost := func(_ context.Context, _ *kgo.Client, what map[string][]int32) { note(what[topic], false) }
+	revoked := func(_ context.Context, client *kgo.Client, what map[string][]int32) {
+		if err := client.CommitUncommittedOffsets(ctx); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+		}
+		note(what[topic], false)
+	}
 	options := []kgo.Opt{
 		kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
-		kgo.Balancers(kgo.RangeBalancer()), kgo.AutoCommitInterval(200 * time.Millisecond),
+		protocolOr(kgo.Balancers(kgo.RangeBalancer())), kgo.AutoCommitInterval(200 * time.Millisecond),
 		kgo.HeartbeatInterval(300 * time.Millisecond), kgo.SessionTimeout(10 * time.Second),
-		kgo.OnPartitionsAssigned(assigned), kgo.OnPartitionsRevoked(revoked), kgo.OnPartitionsLost(revoked),
+		kgo.OnPartitionsAssigned(assigned), kgo.OnPartitionsRevoked(revoked), kgo.OnPartitionsLost(lost),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(500 * time.Millisecond),
 	}
 	if len(instance) > 0 {
 		options = append(options, kgo.InstanceID(instance[0]))
@@ -126,6 +154,10 @@ func main() {
 		produce(words[0], words[1], words[2], words[3])
 	case "member":
 		member(words[0], words[1], words[2], words[3:]...)
+	case "transact":
+		transact(words[0], words[1])
+	case "copy":
+		copyRecords(words[0], words[1], words[2], words[3])
 	case "calls":
 		serve()
 	case "admin":

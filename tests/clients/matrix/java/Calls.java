@@ -22,8 +22,8 @@ public class Calls {
     public String call, bootstrap, authority, topic, id, group, name, key, value;
     public int broker, count;
     public byte kind;
-    public short level;
-    public long offset, time;
+    public short level, epoch;
+    public long offset, time, producer;
     public boolean validate;
     public List<Integer> replicas;
 
@@ -60,8 +60,18 @@ public class Calls {
         dir -> List.of(dir.getKey(), dir.getValue().replicaInfos().get(a.first()).size())));
     calls.put("describe_replica_log_dir", a ->
         only(admin.describeReplicaLogDirs(List.of(new TopicPartitionReplica(a.topic, 0, a.broker))).all()).getCurrentReplicaLogDir());
-    calls.put("reach_transaction_coordinator:fence", a -> admin.fenceProducers(List.of(a.name)).all().get());
-    calls.put("reach_transaction_coordinator:terminate", a -> admin.forceTerminateTransaction(a.name).result().get());
+  }
+
+  static void transactions() {
+    calls.put("list_open_transactions", a -> each(admin.listTransactions(
+        new ListTransactionsOptions().filterStates(Set.of(TransactionState.ONGOING))).all().get(), t -> t.transactionalId()));
+    calls.put("describe_transaction", a -> {
+      var told = admin.describeTransactions(List.of(a.name)).description(a.name).get();
+      return List.of(told.state().toString(), told.producerId(), told.producerEpoch(), each(told.topicPartitions(), p -> p.topic()));
+    });
+    calls.put("abort_transaction", a -> admin.abortTransaction(new AbortTransactionSpec(a.first(), a.producer, a.epoch, 0)).all().get());
+    calls.put("fence_producer", a -> admin.fenceProducers(List.of(a.name)).all().get());
+    calls.put("fence_producer:terminate", a -> admin.forceTerminateTransaction(a.name).result().get());
   }
 
   static AclBinding right(Asked a) {
@@ -147,6 +157,9 @@ public class Calls {
       var told = only(admin.describeConsumerGroups(List.of(a.group)).all());
       return List.of(told.groupState().toString(), told.partitionAssignor(), membersOf(told.members()));
     });
+    calls.put("describe_new_group", calls.get("describe_group"));
+    calls.put("list_new_groups", a ->
+        each(admin.listGroups(new ListGroupsOptions().withTypes(Set.of(GroupType.CONSUMER))).all().get(), g -> g.groupId()));
     calls.put("describe_group:classic", a -> {
       var told = only(admin.describeClassicGroups(List.of(a.group)).all());
       return List.of(told.state().toString(), told.protocolData(), membersOf(told.members()));
@@ -192,6 +205,7 @@ public class Calls {
     configs();
     partitions();
     groups();
+    transactions();
     reading();
     calls.put("connect", a -> {
       if (admin != null) admin.close();

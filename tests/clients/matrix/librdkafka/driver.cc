@@ -26,6 +26,10 @@ void Check(rd_kafka_resp_err_t error) {
   std::exit(1);
 }
 
+void Check(const rd_kafka_error_t* error) {
+  Check(rd_kafka_error_code(error));
+}
+
 Client Connect(rd_kafka_type_t type, const Settings& settings,
                const std::function<void(rd_kafka_conf_t*)>& more = {}) {
   rd_kafka_conf_t* conf = rd_kafka_conf_new();
@@ -67,6 +71,21 @@ void Produce(const std::string& bootstrap, const std::string& topic, const std::
   }
   Check(rd_kafka_flush(producer.get(), kTimeoutMs));
   std::printf("{\"delivered\": %d}\n", delivered);
+}
+
+void Transact(const std::string& bootstrap, const std::string& topic) {
+  const Client producer =
+      Connect(RD_KAFKA_PRODUCER, {{"bootstrap.servers", bootstrap}, {"transactional.id", topic}});
+  Check(rd_kafka_init_transactions(producer.get(), kTimeoutMs));
+  for (std::string value : {"first", "aborted", "last"}) {
+    Check(rd_kafka_begin_transaction(producer.get()));
+    Check(rd_kafka_producev(producer.get(), RD_KAFKA_V_TOPIC(topic.c_str()),
+                            RD_KAFKA_V_PARTITION(0), RD_KAFKA_V_VALUE(value.data(), value.size()),
+                            RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY), RD_KAFKA_V_END));
+    Check(rd_kafka_flush(producer.get(), kTimeoutMs));
+    Check(value == "aborted" ? rd_kafka_abort_transaction(producer.get(), kTimeoutMs)
+                             : rd_kafka_commit_transaction(producer.get(), kTimeoutMs));
+  }
 }
 
 void OnRebalance(rd_kafka_t* client, rd_kafka_resp_err_t what,
@@ -152,6 +171,8 @@ int main(int argc, char** argv) {
     std::printf("{\"version\": \"%s\"}\n", rd_kafka_version_str());
   } else if (words.size() == 5 && words[0] == "produce") {
     Produce(words[1], words[2], words[3], std::atoi(words[4].c_str()));
+  } else if (words.size() == 3 && words[0] == "transact") {
+    Transact(words[1], words[2]);
   } else if (words.size() >= 4 && words[0] == "member") {
     Settings settings = {{"group.id", words[3]}};
     if (words.size() > 4) settings["group.instance.id"] = words[4];

@@ -13,6 +13,17 @@ const produce = async (bootstrap, topic, codec, count) => {
   tell({ delivered: Number(count) })
 }
 
+const transact = async (bootstrap, topic) => {
+  const producer = connect(bootstrap).producer({ transactionalId: topic, idempotent: true, maxInFlightRequests: 1 })
+  await producer.connect()
+  for (const value of ['first', 'aborted', 'last']) {
+    const transaction = await producer.transaction()
+    await transaction.send({ topic, messages: [{ partition: 0, value }] })
+    await (value === 'aborted' ? transaction.abort() : transaction.commit())
+  }
+  await producer.disconnect()
+}
+
 const member = async (bootstrap, topic, group) => {
   const consumer = connect(bootstrap).consumer({ groupId: group, sessionTimeout: 10000, heartbeatInterval: 300, maxWaitTimeInMs: 200 })
   consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => tell({ owned: payload.memberAssignment[topic] || [] }))
@@ -41,4 +52,4 @@ const admin = async (bootstrap, topic, group) => {
 
 const version = () => tell({ version: require('kafkajs/package.json').version })
 
-main({ version, produce, member, admin })
+main({ version, produce, member, admin, transact })

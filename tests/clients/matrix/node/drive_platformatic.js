@@ -4,6 +4,7 @@ const { join } = require('node:path')
 const { tell, valuesOf, main } = require('./driver')
 
 const name = '@platformatic/kafka'
+const newProtocol = process.env.GROUP_PROTOCOL === 'consumer'
 
 const settings = (bootstrap) => ({ clientId: 'kronika', bootstrapBrokers: bootstrap.split(','), retries: 20, retryDelay: 100 })
 
@@ -16,15 +17,24 @@ const produce = async (bootstrap, topic, codec, count) => {
   tell({ delivered: messages.length })
 }
 
+const transact = async (bootstrap, topic) => {
+  const { Producer, stringSerializers } = await import(name)
+  const producer = new Producer({ ...settings(bootstrap), serializers: stringSerializers, idempotent: true, transactionalId: topic })
+  for (const value of ['first', 'aborted', 'last']) {
+    const transaction = await producer.beginTransaction()
+    await transaction.send({ messages: [{ topic, partition: 0, value }] })
+    await (value === 'aborted' ? transaction.abort() : transaction.commit())
+  }
+  await producer.close()
+}
+
 const member = async (bootstrap, topic, group, instance) => {
   const { Consumer, stringDeserializers } = await import(name)
   const consumer = new Consumer({
     ...settings(bootstrap),
     groupId: group,
     groupInstanceId: instance,
-    sessionTimeout: 10000,
-    heartbeatInterval: 300,
-    rebalanceTimeout: 20000,
+    ...(newProtocol ? { groupProtocol: 'consumer' } : { sessionTimeout: 10000, heartbeatInterval: 300, rebalanceTimeout: 20000 }),
     maxWaitTime: 100,
     autocommit: 200,
     deserializers: stringDeserializers,
@@ -37,6 +47,7 @@ const member = async (bootstrap, topic, group, instance) => {
   const owned = () => (consumer.assignments || []).flatMap((each) => each.partitions).sort((a, b) => a - b)
   consumer.on('consumer:group:join', () => tellOwned(owned()))
   consumer.on('consumer:group:rebalance', () => tellOwned([]))
+  if (newProtocol) consumer.on('consumer:heartbeat:end', () => tellOwned(owned()))
   process.on('SIGTERM', async () => {
     await consumer.close(true)
     process.exit(0)
@@ -64,4 +75,4 @@ const version = () => {
   tell({ version: JSON.parse(readFileSync(file, 'utf8')).version })
 }
 
-main({ version, produce, member, admin })
+main({ version, produce, member, admin, transact })

@@ -1,7 +1,7 @@
 """The calls of librdkafka's admin API, through confluent-kafka; see ../README.md."""
 
-from confluent_kafka import (ConsumerGroupState, ConsumerGroupTopicPartitions, ElectionType, KafkaException, TopicCollection,
-                             TopicPartition)
+from confluent_kafka import (ConsumerGroupState, ConsumerGroupTopicPartitions, ConsumerGroupType, ElectionType, KafkaException,
+                             TopicCollection, TopicPartition)
 from confluent_kafka.admin import (AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AdminClient, AlterConfigOpType,
                                    ConfigEntry, ConfigResource, NewPartitions, NewTopic, OffsetSpec, ResourcePatternType, ResourceType,
                                    ScramCredentialInfo, ScramMechanism, UserScramCredentialDeletion, UserScramCredentialUpsertion)
@@ -94,7 +94,8 @@ def groups(admin):
     return {"list_groups": lambda a: listed(),
             "list_groups:with members": lambda a: [group.id for group in admin.list_groups(timeout=30)],
             "list_stable_groups": lambda a: listed(states={ConsumerGroupState.STABLE}),
-            "describe_group": describe,
+            "list_new_groups": lambda a: listed(types={ConsumerGroupType.CONSUMER}),
+            "describe_group": describe, "describe_new_group": describe,
             "delete_group": lambda a: done(admin.delete_consumer_groups([a.group])),
             "list_group_offsets": lambda a: offset(admin.list_consumer_group_offsets, a.group),
             "set_group_offsets": lambda a: offset(admin.alter_consumer_group_offsets, a.group, [TopicPartition(a.topic, 0, a.offset)])}

@@ -6,8 +6,8 @@ import uuid
 
 from driver import only, serve
 from kafka import KafkaAdminClient, OffsetAndMetadata, TopicPartition, errors
-from kafka.admin import (ACL, ACLOperation, ACLPermissionType, ConfigResource, ConfigResourceType, MemberToRemove, OffsetSpec,
-                         ResourcePattern, ResourceType, UserScramCredentialDeletion, UserScramCredentialUpsertion)
+from kafka.admin import (ACL, AbortTransactionSpec, ACLOperation, ACLPermissionType, ConfigResource, ConfigResourceType, MemberToRemove,
+                         OffsetSpec, ResourcePattern, ResourceType, UserScramCredentialDeletion, UserScramCredentialUpsertion)
 
 
 def check(outcome):
@@ -120,6 +120,7 @@ def groups(admin):
         return told["group_state"], told["protocol_data"], members
     return {"list_groups": lambda a: [group["group_id"] for group in admin.list_groups()],
             "list_stable_groups": lambda a: [group["group_id"] for group in admin.list_groups(states_filter=["Stable"])],
+            "list_new_groups": lambda a: [group["group_id"] for group in admin.list_groups(types_filter=["consumer"])],
             "describe_group": describe,
             "remove_member": lambda a: check(only(admin.remove_group_members(a.group, [MemberToRemove(group_instance_id=a.name)]))),
             "delete_group": lambda a: check(only(admin.delete_groups([a.group]))),
@@ -129,9 +130,19 @@ def groups(admin):
             "delete_group_offsets": lambda a: check(only(admin.delete_group_offsets(a.group, [first(a)])))}
 
 
+def transactions(admin):
+    def describe(a):
+        told = only(admin.describe_transactions([a.name]))
+        return told.state, told.producer_id, told.producer_epoch, [each.topic for each in told.topic_partitions]
+    return {"describe_transaction": describe,
+            "list_open_transactions": lambda a: [each.transactional_id for listed in
+                                                 admin.list_transactions(state_filters=["Ongoing"]).values() for each in listed],
+            "abort_transaction": lambda a: admin.abort_transaction(AbortTransactionSpec(first(a), a.producer, a.epoch))}
+
+
 def connect(bootstrap, authority):
     admin = KafkaAdminClient(bootstrap_servers=bootstrap, security_protocol="SSL" if authority else "PLAINTEXT", ssl_cafile=authority)
-    return cluster(admin) | security(admin) | topics(admin) | configs(admin) | partitions(admin) | groups(admin)
+    return cluster(admin) | security(admin) | topics(admin) | configs(admin) | partitions(admin) | groups(admin) | transactions(admin)
 
 
 serve(connect, lambda error: getattr(error, "errno", -1))

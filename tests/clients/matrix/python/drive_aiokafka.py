@@ -6,7 +6,7 @@ import aiokafka
 import aiokafka.admin
 from aiokafka.coordinator.assignors.range import RangePartitionAssignor
 
-from driver import ended, main, tell, values_of
+from driver import TRANSACTIONS, ended, main, tell, values_of
 
 
 async def produce(bootstrap, topic, codec, count):
@@ -20,6 +20,14 @@ async def produce(bootstrap, topic, codec, count):
     tell(delivered=len(sent))
 
 
+async def transact(bootstrap, topic):
+    async with aiokafka.AIOKafkaProducer(bootstrap_servers=bootstrap, transactional_id=topic) as producer:
+        for value, commit in TRANSACTIONS:
+            await producer.begin_transaction()
+            await producer.send_and_wait(topic, value, partition=0)
+            await (producer.commit_transaction if commit else producer.abort_transaction)()
+
+
 class Listener(aiokafka.ConsumerRebalanceListener):
     async def on_partitions_revoked(self, revoked):
         tell(owned=[])
@@ -31,7 +39,7 @@ class Listener(aiokafka.ConsumerRebalanceListener):
 async def member(bootstrap, topic, group, instance=None):
     consumer = aiokafka.AIOKafkaConsumer(bootstrap_servers=bootstrap, group_id=group, auto_offset_reset="earliest",
                                          auto_commit_interval_ms=200, heartbeat_interval_ms=300, session_timeout_ms=10_000,
-                                         group_instance_id=instance,
+                                         group_instance_id=instance, isolation_level="read_committed",
                                          partition_assignment_strategy=[RangePartitionAssignor])
     consumer.subscribe([topic], listener=Listener())
     await consumer.start()
@@ -58,4 +66,4 @@ def running(act):
 
 if __name__ == "__main__":
     main({"version": lambda: tell(version=aiokafka.__version__), "produce": running(produce), "member": running(member),
-          "admin": running(admin)})
+          "admin": running(admin), "transact": running(transact)})

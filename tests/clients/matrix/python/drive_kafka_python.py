@@ -2,7 +2,7 @@
 
 import kafka
 
-from driver import ended, main, tell, values_of
+from driver import TRANSACTIONS, ended, main, tell, values_of
 
 OLD = kafka.__version__.startswith("2.0")
 
@@ -23,6 +23,32 @@ def produce(bootstrap, topic, codec, count):
     tell(delivered=len(sent))
 
 
+def transact(bootstrap, topic):
+    producer = kafka.KafkaProducer(bootstrap_servers=bootstrap.split(","), transactional_id=topic)
+    producer.init_transactions()
+    for value, commit in TRANSACTIONS:
+        producer.begin_transaction()
+        producer.send(topic, value, partition=0).get(30)
+        (producer.commit_transaction if commit else producer.abort_transaction)()
+    producer.close()
+
+
+def copy(bootstrap, source, target, group):
+    producer = kafka.KafkaProducer(bootstrap_servers=bootstrap.split(","), transactional_id=group)
+    producer.init_transactions()
+    consumer = kafka.KafkaConsumer(source, bootstrap_servers=bootstrap.split(","), group_id=group, group_instance_id="only",
+                                   auto_offset_reset="earliest", enable_auto_commit=False, isolation_level="read_committed")
+    while not ended.is_set():
+        if polled := consumer.poll(timeout_ms=1000):
+            producer.begin_transaction()
+            for records in polled.values():
+                for record in records:
+                    producer.send(target, record.value, partition=record.partition)
+            ends = {where: kafka.OffsetAndMetadata(records[-1].offset + 1, "", -1) for where, records in polled.items()}
+            producer.send_offsets_to_transaction(ends, consumer.group_metadata())
+            producer.commit_transaction()
+
+
 def member(bootstrap, topic, group, instance=None):
     class Listener(kafka.ConsumerRebalanceListener):
         def on_partitions_revoked(self, revoked):
@@ -32,6 +58,7 @@ def member(bootstrap, topic, group, instance=None):
             tell(owned=sorted(each.partition for each in assigned))
 
     settings = {"group_instance_id": instance} if instance else {}
+    settings |= {} if OLD else {"isolation_level": "read_committed"}
     consumer = kafka.KafkaConsumer(bootstrap_servers=bootstrap.split(","), group_id=group, auto_offset_reset="earliest",
                                    auto_commit_interval_ms=200, heartbeat_interval_ms=300, session_timeout_ms=10_000,
                                    partition_assignment_strategy=[assignor()], **settings)
@@ -63,4 +90,4 @@ def admin(bootstrap, topic, group):
 
 
 if __name__ == "__main__":
-    main({"version": version, "produce": produce, "member": member, "admin": admin})
+    main({"version": version, "produce": produce, "member": member, "admin": admin, "transact": transact, "copy": copy})

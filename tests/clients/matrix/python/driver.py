@@ -1,12 +1,15 @@
 """What the drivers of Python clients share: the command line, and what they tell; see ../README.md."""
 
 import json
+import os
 import signal
 import sys
 import threading
 from types import SimpleNamespace
 
 PARTITIONS = 6
+TRANSACTIONS = ((b"first", True), (b"aborted", False), (b"last", True))  # a value, and whether it is committed
+NEW_PROTOCOL = os.environ.get("GROUP_PROTOCOL") == "consumer"
 ended = threading.Event()
 
 

@@ -52,6 +52,7 @@ func settings() *sarama.Config {
 	config.Consumer.Offsets.AutoCommit.Interval = 200 * time.Millisecond
 	config.Consumer.Group.Heartbeat.Interval = 300 * time.Millisecond
 	config.Consumer.Group.Session.Timeout = 10 * time.Second
+	config.Consumer.IsolationLevel = sarama.ReadCommitted
 	return config
 }
 
@@ -72,6 +73,25 @@ func produce(brokers []string, topic, codec, count string) {
 	check(producer.SendMessages(messages))
 	check(producer.Close())
 	tell(map[string]any{"delivered": number})
+}
+
+func transact(brokers []string, topic string) {
+	config := settings()
+	config.Producer.Idempotent = true
+	config.Net.MaxOpenRequests = 1
+	config.Producer.Transaction.ID = topic
+	producer, err := sarama.NewSyncProducer(brokers, config)
+	check(err)
+	for _, value := range []string{"first", "aborted", "last"} {
+		check(producer.BeginTxn())
+		check(producer.SendMessages([]*sarama.ProducerMessage{{Topic: topic, Value: sarama.StringEncoder(value)}}))
+		if value == "aborted" {
+			check(producer.AbortTxn())
+		} else {
+			check(producer.CommitTxn())
+		}
+	}
+	check(producer.Close())
 }
 
 // One generation after the other.
@@ -160,6 +180,8 @@ func main() {
 	switch os.Args[1] {
 	case "produce":
 		produce(brokers, words[0], words[1], words[2])
+	case "transact":
+		transact(brokers, words[0])
 	case "member":
 		member(brokers, words[0], words[1], words[2:]...)
 	case "admin":
