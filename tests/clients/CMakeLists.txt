@@ -9,7 +9,7 @@ if(KRONIKA_TEST_BUILD)
   endforeach()
   # Two tests run at a time; the long ones begin first.
   set_tests_properties(clients_matrix clients_tool_output clients_group_commands clients_groups_java clients_groups_kafkajs
-    clients_admin_clients clients_console clients_manual PROPERTIES COST 100)
+    clients_admin_clients clients_console clients_manual clients_exactly_once PROPERTIES COST 100)
 
   pkg_check_modules(RDKAFKA IMPORTED_TARGET rdkafka)
   if(RDKAFKA_FOUND)
