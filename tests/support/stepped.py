@@ -18,12 +18,19 @@ ELSEWHERE_OR_LATER = {ERRORS[name] for name in (
 UNSTABLE = ERRORS["UNSTABLE_OFFSET_COMMIT"]
 
 
+class Refused(AssertionError):
+    def __init__(self, api, told):
+        super().__init__(f"{api}: {told}")
+        self.told = told
+
+
 def innermost(answer):
     """The part of an answer that has an error, or else that of its only partition."""
-    for name in ("responses", "topics", "partition_responses", "partitions", "groups"):
+    for name in ("responses", "topics", "partition_responses", "partitions", "groups", "transaction_states", "results_by_topic",
+                 "results_by_partition"):
         if answer.get(name) and not answer.get("error_code"):
             return innermost(answer[name][0])
-    return answer
+    return {"error_code": answer.get("partition_error_code")} | answer
 
 
 def ask(ports, api, version, **request):
@@ -35,9 +42,10 @@ def ask(ports, api, version, **request):
                     told = innermost(APIS[api].ask(connection, version, **request))
             except ConnectionRefusedError:
                 continue
-            if told["error_code"] not in ELSEWHERE_OR_LATER:
-                assert told["error_code"] in (0, UNSTABLE), f"{api}: {told}"
+            if told["error_code"] in (0, UNSTABLE):
                 return told
+            if told["error_code"] not in ELSEWHERE_OR_LATER:
+                raise Refused(api, told)
         return None
     return wait_for(answered, 60, f"a broker answers {api}")
 
@@ -51,11 +59,12 @@ def keyed_batch(key, value, producer):
 
 class Producer:
     """In the second version of the protocol."""
+    PRODUCE = 12
 
-    def __init__(self, ports, name):
+    def __init__(self, ports, name, timeout_ms=900_000):
         self.ports, self.name = ports, name
         ask(ports, "FindCoordinator", 3, key=name, key_type=1)
-        self.begin(self.ask("InitProducerId", 5, transaction_timeout_ms=900_000))
+        self.begin(self.ask("InitProducerId", 5, transaction_timeout_ms=timeout_ms))
 
     def ask(self, api, version, **request):
         return ask(self.ports, api, version, transactional_id=self.name, **request)
@@ -64,10 +73,13 @@ class Producer:
         self.identity = {key: told[key] for key in ("producer_id", "producer_epoch")}
         self.sequences = {}
 
-    def write(self, topic, key, value):
+    def produce_request(self, topic, key, value):
         sequence = self.sequences[topic] = self.sequences.get(topic, -1) + 1
         batch = keyed_batch(key, value, (*self.identity.values(), sequence))
-        self.ask("Produce", 12, acks=-1, timeout_ms=20_000, topic_data=[{"name": topic, "partition_data": [{"records": batch}]}])
+        return {"acks": -1, "timeout_ms": 20_000, "topic_data": [{"name": topic, "partition_data": [{"records": batch}]}]}
+
+    def write(self, topic, key, value):
+        self.last_offset = self.ask("Produce", self.PRODUCE, **self.produce_request(topic, key, value))["base_offset"]
         return self
 
     def offset(self, group, topic, offset):
@@ -77,6 +89,26 @@ class Producer:
 
     def end(self, commit):
         self.begin(self.ask("EndTxn", 5, **self.identity, committed=commit))
+        return self
+
+
+class FirstVersionProducer(Producer):
+    """It adds its partitions itself, and keeps its epoch."""
+    PRODUCE = 10
+    added = frozenset()
+
+    def add(self, topic):
+        self.ask("AddPartitionsToTxn", 3, **self.identity, topics=[{"name": topic, "partitions": [0]}])
+        self.added |= {topic}
+
+    def write(self, topic, key, value):
+        if topic not in self.added:
+            self.add(topic)
+        return super().write(topic, key, value)
+
+    def end(self, commit):
+        self.ask("EndTxn", 3, **self.identity, committed=commit)
+        self.added = frozenset()
         return self
 
 
