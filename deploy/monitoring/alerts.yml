@@ -152,6 +152,15 @@ groups:
           summary: "The lag of consumer group {{ $labels.group }} keeps growing"
           runbook: docs/alerts.md#kronikaconsumergroupfallsbehind
 
+      # Timeouts are looked for every 10 s.
+      - alert: KronikaTransactionStuck
+        expr: kronika_transaction_overdue_seconds > 15
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Broker {{ $labels.instance }} cannot end a transaction"
+          runbook: docs/alerts.md#kronikatransactionstuck
+
       - alert: KronikaCertificateExpiring
         expr: kronika_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 5m

@@ -348,3 +348,17 @@ tests:
             exp_annotations:
               summary: Logins keep failing at broker a
               runbook: docs/alerts.md#kronikaloginsfailing
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_transaction_overdue_seconds{job="kronika", instance="a"}', values: '0+60x30'}
+      - {series: 'kronika_transaction_overdue_seconds{job="kronika", instance="b"}', values: '10x30'}
+    alert_rule_test:
+      - {alertname: KronikaTransactionStuck, eval_time: 2m, exp_alerts: []}
+      - alertname: KronikaTransactionStuck
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika, instance: a}
+            exp_annotations:
+              summary: Broker a cannot end a transaction
+              runbook: docs/alerts.md#kronikatransactionstuck

@@ -14,6 +14,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import manual
 import results
+import stepped
 import tokens
 import wire
 from certificates import THIS_MACHINE, replace
@@ -122,6 +123,20 @@ class ThreeBrokers(AlertTest):
         self.assertEqual(REQUEST_TIMED_OUT, producer.produce(topic, batch, timeout_ms=1500)[0])
         self.expect("KronikaProduceSlow")
         self.expect("KronikaProduceErrors", meanwhile=lambda: producer.produce(topic, batch, timeout_ms=10))
+
+
+@long_form
+class Transactions(AlertTest):
+    SETTINGS = SMALL_JOURNAL | {"broker_defaults": "{transaction.state.log.num.partitions: 1}"}
+
+    def test_a_marker_reaches_too_few_replicas(self):
+        topic = self.create("-c", "min.insync.replicas=3")
+        producer = stepped.Producer([self.cluster.port(i) for i in range(self.BROKERS)], "stuck").write(topic, "key", "value")
+        self.cluster.kill(0)
+        producer.end(commit=True)
+        self.expect("KronikaTransactionStuck")
+        self.cluster.start()
+        self.expect_none("KronikaTransactionStuck")
 
 
 @long_form
