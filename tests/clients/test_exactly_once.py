@@ -23,9 +23,9 @@ from relay import Relay
 from schemas import APIS
 from stage import Stage
 
-WRITTEN, FLUSHED, DECIDED, BROKERS_TOO = "after a write", "before the commit", "after the commit", "before the commit, with all brokers"
+WRITTEN, OPEN, DECIDED, BROKERS_TOO = "after a write", "before the commit", "after the commit", "before the commit, with all brokers"
 # With Apache Kafka, clients send a version of Produce that the relay cannot read.
-MOMENTS = (FLUSHED,) if not LONG_FORM else (FLUSHED, DECIDED) if PEER_IS_KAFKA else (FLUSHED, WRITTEN, DECIDED, BROKERS_TOO)
+MOMENTS = (OPEN,) if not LONG_FORM else (OPEN, DECIDED) if PEER_IS_KAFKA else (OPEN, WRITTEN, DECIDED, BROKERS_TOO)
 ROUND = 300  # records
 
 

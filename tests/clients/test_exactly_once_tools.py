@@ -94,7 +94,7 @@ class Dumps(Tools):
         Member(self.cluster, "readers", "stays", "paid").wait_assigned(2)
         Member(self.cluster, "left", "leaves", "paid").wait_assigned(2).leave()
         self.cluster.stop()
-        self.compare("dump_markers", self.dump("paid", "--print-data-log"), BATCHES)
+        self.compare("dump_markers", self.dump("paid", "--deep-iteration"), BATCHES)
         self.compare("dump_transaction_state", self.dump("__transaction_state", "--transaction-log-decoder"), DECODED)
         # Kronika assigns in a step of its own, behind the join: of a group's records the last of each key is compared.
         lines = self.dump("__consumer_offsets", "--offsets-decoder").splitlines()

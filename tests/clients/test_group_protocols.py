@@ -6,6 +6,7 @@ In the end no partition ever had two owners, and every record was read.
 
 import sys
 import threading
+import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -15,6 +16,7 @@ import by_hand
 import clients
 import members
 import results
+from cluster import LONG_FORM, PEER_IS_KAFKA
 from process import wait_for
 from programs import driver
 from stage import Stage
@@ -37,12 +39,16 @@ class OneGroup(Stage):
         self.addCleanup(self.enough.set)
 
     def write(self):
+        """Returns the end offsets of the partitions."""
         import kafka
-        producer = kafka.KafkaProducer(bootstrap_servers=self.cluster.bootstrap, acks="all", retries=20)
+        ends = {}
+        producer = kafka.KafkaProducer(bootstrap_servers=self.cluster.bootstrap, acks="all", retries=600)
         while not self.enough.wait(0.01):
-            producer.send(self.name, str(self.written).encode(), partition=self.written % PARTITIONS).get(SECONDS)
+            stored = producer.send(self.name, str(self.written).encode(), partition=self.written % PARTITIONS).get(SECONDS)
+            ends[self.name, stored.partition] = stored.offset + 1
             self.written += 1
         producer.close()
+        return ends
 
     def join(self, client, protocol):
         log = self.folder / f"{self.name}-{len(self.everybody)}.log"
@@ -87,8 +93,8 @@ class OneGroup(Stage):
     def finish(self):
         """Returns how many records were read again."""
         self.enough.set()
-        self.writing.result()
-        wait_for(lambda: sum(members.committed(self.cluster.bootstrap, self.name).values()) == self.written, SECONDS, "all is committed")
+        ends = self.writing.result()
+        wait_for(lambda: members.committed(self.cluster.bootstrap, self.name) == ends, SECONDS, "all is committed")
         self.assert_single_owners()
         read = [int(value) for member in self.everybody for value in member.values()]
         self.assertEqual(set(range(self.written)), set(read))
@@ -102,15 +108,29 @@ class OneGroup(Stage):
             self.leave(client, CONSUMER)
         self.assertEqual(0, self.finish())
 
-    def test_the_protocol_changes_both_ways(self):
+    def kill_coordinator(self):
+        broker = self.coordinator() - self.cluster.port(0)
+        self.cluster.kill(broker)
+        self.cluster.restart(broker)
+        wait_for(lambda: self.cluster.ready(broker), SECONDS, "the broker is back")
+
+    def change_both_ways(self, between_steps):
         for client in CLIENTS:
             self.join(client, CLASSIC)
         for old, new in ((CLASSIC, CONSUMER), (CONSUMER, CLASSIC)):
             for client in CLIENTS:
                 self.join(client, new)
                 self.leave(client, old)
+                between_steps()
         # A classic member's last commit may meet a rebalance and fail. Offsets that were lost would repeat far more.
         self.assertLess(self.finish(), self.written / 10)
+
+    def test_the_protocol_changes_both_ways(self):
+        self.change_both_ways(lambda: None)
+
+    @unittest.skipUnless(LONG_FORM and not PEER_IS_KAFKA, "six restarts among three brokers: KRONIKA_TEST_FORM=long")
+    def test_it_changes_while_coordinators_are_killed(self):
+        self.change_both_ways(self.kill_coordinator)
 
 
 if __name__ == "__main__":
