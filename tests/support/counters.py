@@ -5,12 +5,12 @@ WATCHED = {"recycled": "kronika_journal_files_recycled_total", "written": "kroni
 
 
 class Counters:
-    def __init__(self, cluster):
-        self._cluster = cluster
-        self._past = [dict.fromkeys(WATCHED, 0) for _ in range(cluster.brokers)]
+    def __init__(self, cluster, watched=WATCHED):
+        self._cluster, self._watched = cluster, watched
+        self._past = [dict.fromkeys(self._watched, 0) for _ in range(cluster.brokers)]
 
     def _now(self, broker):
-        return {name: int(self._cluster.metric(broker, metric)) for name, metric in WATCHED.items()}
+        return {name: int(self._cluster.metric(broker, metric)) for name, metric in self._watched.items()}
 
     def note(self, broker):
         """Call it right before a broker ends: what its life has counted stays."""
@@ -19,5 +19,5 @@ class Counters:
 
     def totals(self):
         """[{name: count since the first life}] of brokers that all run."""
-        return [{name: past[name] + now[name] for name in WATCHED}
+        return [{name: past[name] + now[name] for name in self._watched}
                 for past, now in ((self._past[broker], self._now(broker)) for broker in range(self._cluster.brokers))]
