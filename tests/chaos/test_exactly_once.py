@@ -3,6 +3,9 @@ and the client are killed and paused, and installs, compaction and retention are
 
 The long form runs for ten minutes, with a fault of a broker and one of the client every five seconds. The short form has an
 install, a decision that is cut off, and a client that is killed and one that is replaced while it is paused.
+
+Seen to fail (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...): with aborted-index-not-kept aborted records are visible, and with
+aborted-records-compact committed ones are lost.
 """
 
 import collections

@@ -175,6 +175,7 @@ class Configs(CommandTest):
                "partition moves",
                "group describe g", "group delete g", "user list", "user create x", "user delete root", "acl list", "acl remove --yes",
                "acl add --user alice --cluster --operation all", "rights show", "rights off", "topic create new",
+               "txn describe t", "txn abort t", f"verify transactions --seconds 600 --history {history}2",
                f"verify check {history} --settle-seconds 600"]
         links = ["acls --list", "log-dirs --describe", "metadata-quorum describe --status", "configs --describe --entity-type users",
                  "reassign-partitions --list", "consumer-groups --describe --group g", "consumer-groups --delete --group g",

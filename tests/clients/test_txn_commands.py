@@ -3,6 +3,7 @@ groups of the new protocol. Producers and members are frames of the test's own, 
 
 import json
 import sys
+import time
 from pathlib import Path
 from typing import ClassVar
 
@@ -18,6 +19,10 @@ from schemas import APIS, ERRORS
 TRANSACTIONAL = 0x10
 SETTINGS = {"broker_defaults": "{group.initial.rebalance.delay.ms: 0, offsets.topic.num.partitions: 1, "
                                "transaction.state.log.num.partitions: 1}"}
+
+
+def kronika(test, *words, **how):
+    return run([BINARY, *words, "-b", test.cluster.bootstrap], **how)
 
 
 def connect(test, key, key_type):
@@ -44,7 +49,7 @@ class Producer:
         self.producer, self.epoch = answer["producer_id"], answer["producer_epoch"]
 
     def send(self, value, partition=0):
-        batch = wire.batch([value.encode()], producer=(self.producer, self.epoch, 0), attributes=TRANSACTIONAL)
+        batch = wire.batch([value.encode()], time.time_ns() // 10**6, (self.producer, self.epoch, 0), attributes=TRANSACTIONAL)
         request = {"transactional_id": self.id, "acks": -1, "timeout_ms": 9000,
                    "topic_data": [{"name": self.topic, "partition_data": [{"index": partition, "records": batch}]}]}
         wait_for(lambda: APIS["Produce"].ask(self.connection, 12, **request)["responses"][0]["partition_responses"][0]["error_code"] == 0,
@@ -61,33 +66,32 @@ class Producer:
 def mixed_topic(test):
     """Partition 0 has: kept, a marker, dropped, a marker, open, plain. Gives the topic and the producer of them all but the last."""
     topic = test.topic()
-    test.cluster.command("topic", "create", topic, "-p", "2")
+    kronika(test, "topic", "create", topic, "-p", "2")
     producer = Producer(test, topic)
     producer.send("kept").end(True)
     producer.send("dropped").end(False)
     producer.send("open")
-    test.cluster.command("topic", "produce", topic, "--partition", "0", stdin="plain\n")
+    kronika(test, "topic", "produce", topic, "--partition", "0", stdin="plain\n")
     return topic, producer
 
 
 def reconciling_group(test):
     """Member a has both partitions of the topic, and has not released the one that is meant for b. Group and topic have one name."""
     name = test.topic("shared")
-    test.cluster.command("topic", "create", name, "-p", "2")
+    kronika(test, "topic", "create", name, "-p", "2")
     connection = connect(test, name, 0)
-    join = {"group_id": name, "rebalance_timeout_ms": 600_000, "subscribed_topic_names": [name], "topic_partitions": [],
-            "server_assignor": "range"}
-    beat = accepted("ConsumerGroupHeartbeat", connection, member_id="a", **join)
 
-    def members():
-        return APIS["ConsumerGroupDescribe"].ask(connection, group_ids=[name])["groups"][0]["members"]
+    def join(member, until):
+        beat = accepted("ConsumerGroupHeartbeat", connection, group_id=name, member_id=member, rebalance_timeout_ms=600_000,
+                        subscribed_topic_names=[name], topic_partitions=[], server_assignor="range")
 
-    def a_has_all():
-        beat.update(accepted("ConsumerGroupHeartbeat", connection, group_id=name, member_id="a", member_epoch=beat["member_epoch"]))
-        return members()[0]["assignment"]["topic_partitions"]
-    wait_for(a_has_all, SECONDS, "a has the partitions")
-    accepted("ConsumerGroupHeartbeat", connection, member_id="b", **join)
-    wait_for(lambda: all(each["target_assignment"]["topic_partitions"] for each in members()), SECONDS, "both have a target")
+        def all_have_it():
+            beat.update(accepted("ConsumerGroupHeartbeat", connection, group_id=name, member_id=member, member_epoch=beat["member_epoch"]))
+            members = APIS["ConsumerGroupDescribe"].ask(connection, group_ids=[name])["groups"][0]["members"]
+            return all(each[until]["topic_partitions"] for each in members)
+        wait_for(all_have_it, SECONDS, f"every member has its {until}")
+    join("a", until="assignment")
+    join("b", until="target_assignment")
     return name
 
 
@@ -96,16 +100,16 @@ class Commands(ClusterTest):
     SETTINGS: ClassVar = SETTINGS
 
     def json(self, *words):
-        return json.loads(self.cluster.command(*words, "--format", "json").stdout)
+        return json.loads(kronika(self, *words, "--format", "json").stdout)
 
     def consume(self, topic, *words):
-        return self.cluster.command("topic", "consume", topic, *words).stdout.split()
+        return kronika(self, "topic", "consume", topic, *words).stdout.split()
 
     def tool(self, name, *words):
         return [link(self.folder, name), "--bootstrap-server", self.cluster.bootstrap, *words]
 
     def assert_fails(self, code, text, *words):
-        done = self.cluster.command(*words, check=False)
+        done = kronika(self, *words, check=False)
         self.assertEqual(code, done.returncode, done)
         self.assertIn(text, done.stdout + done.stderr)
 
@@ -159,7 +163,7 @@ class Commands(ClusterTest):
                       "--command-property", "auto.commit.interval.ms=10"), self.folder / "consumer.log"))
 
         def has_committed(offset):
-            told = self.cluster.command("group", "describe", topic, "--format", "json", check=False).stdout
+            told = kronika(self, "group", "describe", topic, "--format", "json", check=False).stdout
             return f'"committed_offset":{offset},' in told
         wait_for(lambda: has_committed(4), SECONDS, "it begins at the last stable offset")
         producer.end(True)
@@ -182,11 +186,11 @@ class Commands(ClusterTest):
         with Process([BINARY, "verify", "transactions", "-b", self.cluster.bootstrap, "--history", history, "--partitions", 2,
                       "--seconds", SECONDS], self.folder / "verify.log"):
             wait_for(lambda: history.exists() and history.read_text().count("\ncommitted") > 10, SECONDS, "some commits")
-        self.assertIn(": right", self.cluster.command("verify", "transactions", "--resume", "--history", history, "--seconds", "1").stdout)
+        self.assertIn(": right", kronika(self, "verify", "transactions", "--resume", "--history", history, "--seconds", "1").stdout)
         group = self.json("group", "list", "-r", "verify-.*")[0]["group"]
-        self.cluster.command("group", "reset-offsets", group, "--topic", "verify-input", "--to-earliest")
+        kronika(self, "group", "reset-offsets", group, "--topic", "verify-input", "--to-earliest")
         Producer(self, "verify-output").send("never ended")
-        done = self.cluster.command("verify", "check", history, "--settle-seconds", "0", "--format", "json", check=False)
+        done = kronika(self, "verify", "check", history, "--settle-seconds", "0", "--format", "json", check=False)
         self.assertEqual((1, {("hanging", "verify-output"), ("offsets", "verify-input")}),
                          (done.returncode, {(each["finding"], each["topic"]) for each in json.loads(done.stdout)}))
 
