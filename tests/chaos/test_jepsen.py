@@ -66,7 +66,8 @@ class Findings(ClusterTest):
         return stepped.ask(self.ports, "DescribeTransactions", 0, transactional_ids=[producer.name])["transaction_state"]
 
     def end_offset(self, topic):
-        return stepped.ask(self.ports, "ListOffsets", 2, replica_id=-1, topics=[{"name": topic, "partitions": [{"timestamp": -1}]}])["offset"]
+        topics = [{"name": topic, "partitions": [{"timestamp": -1}]}]
+        return stepped.ask(self.ports, "ListOffsets", 2, replica_id=-1, topics=topics)["offset"]
 
     def assert_committed(self, topic, expected, ports=None):
         """No transaction stays open in the topic, and each replica gives these values to read_committed."""

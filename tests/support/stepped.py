@@ -84,7 +84,8 @@ class Producer:
 
     def offset(self, group, topic, offset):
         ask(self.ports, "FindCoordinator", 3, key=group)
-        self.ask("TxnOffsetCommit", 5, group_id=group, **self.identity, topics=[{"name": topic, "partitions": [{"committed_offset": offset}]}])
+        self.ask("TxnOffsetCommit", 5, group_id=group, **self.identity,
+                 topics=[{"name": topic, "partitions": [{"committed_offset": offset}]}])
         return self
 
     def end(self, commit):
@@ -128,7 +129,8 @@ def answers(port, topic):
         if not headers:
             return
         starts = [0, *(header["end"] for header in headers[:-1])]
-        yield told["aborted_transactions"], [(header, told["records"][start:header["end"]]) for start, header in zip(starts, headers, strict=True)]
+        yield told["aborted_transactions"], [(header, told["records"][start:header["end"]])
+                                             for start, header in zip(starts, headers, strict=True)]
         offset = headers[-1]["last_offset"] + 1
 
 
