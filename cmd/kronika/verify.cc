@@ -219,8 +219,8 @@ void PrintVerdict(const Verdict& verdict, Format format) {
                {"WHAT", "what"}});
   for (const auto& each : findings.named) {
     table.Add({std::string(Name(each.kind)), each.topic, std::to_string(each.partition),
-               each.offset < 0 ? "" : std::to_string(each.offset), std::to_string(each.broker),
-               each.text});
+               each.offset < 0 ? "" : std::to_string(each.offset),
+               with_topics && each.broker < 0 ? "" : std::to_string(each.broker), each.text});
   }
   if (!ForPeople(format) || !table.empty()) Print(format, table);
   std::string summary = "verify: " + verdict.counts;

@@ -6,7 +6,8 @@
 //   kv1 <run, 16 hex digits> <producer> <partition> <sequence> <padding> <CRC-32C of all before, 8
 //   hex digits>
 //
-// Sequences count from 0 for each producer and partition. A record of a transaction has the transaction's number as its run, and its place in the transaction as its sequence.
+// Sequences count from 0 for each producer and partition. A record of a transaction has the
+// transaction's number as its run, and its place in the transaction as its sequence.
 #pragma once
 
 #include <cstdint>
