@@ -105,6 +105,7 @@ std::size_t ConsumerGroup::End() {
       names.insert(matched.topics.begin(), matched.topics.end());
     draft_.SetTopicsHash(TopicsHash(names, *image_));
   }
+  if (draft_.changed()) changed_ms_ = now_.steady_ms;
   return expired;
 }
 

@@ -118,6 +118,7 @@ class ConsumerGroup {
   ByText<Session> removed_;                     // in this step, for RollBack
   std::int64_t earliest_deadline_ms_ = kNever;  // no member's lies before it
   std::int64_t pause_until_ms_ = 0;
+  std::int64_t changed_ms_ = now_.steady_ms;  // of the last step that had records
   std::uint16_t phase_ = 0;  // of the member that was last spread out, in 2^-16 intervals
   std::optional<RunningJob> job_;
   ByText<PatternSubscribers> matched_for_;

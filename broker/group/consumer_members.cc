@@ -15,6 +15,8 @@ using State = MemberProgress::State;
 // Members of a group that has not settled come back after this time, or after 1 ms for each member
 // if that is more: such a group sends at most 1,000 heartbeats a second.
 constexpr std::int64_t kUnsettledIntervalMs = 50;
+// A group may wait minutes for a slow or dead member. The interval grows to this part of the wait.
+constexpr std::int64_t kStalledDivisor = 8;
 // 0.618 of 2^16: any number of such steps lie evenly around a circle.
 constexpr std::uint16_t kGoldenPhaseStep = 40503;
 
@@ -290,7 +292,9 @@ std::int32_t ConsumerGroup::NextIntervalMs(Session& session) {
   const bool was_hurried = std::exchange(session.hurried, !draft_.Settled());
   std::int64_t out = full;
   if (session.hurried) {
-    out = std::max<std::int64_t>(kUnsettledIntervalMs, std::ssize(stored().members));
+    const std::int64_t stalled_ms = draft_.changed() ? 0 : now_.steady_ms - changed_ms_;
+    out = std::max<std::int64_t>(
+        {kUnsettledIntervalMs, std::ssize(stored().members), stalled_ms / kStalledDivisor});
   } else if (was_hurried) {
     phase_ += kGoldenPhaseStep;
     out = std::max(kUnsettledIntervalMs, (full * phase_) >> 16);

@@ -62,6 +62,14 @@ TEST_F(Consumers, AMemberIsAskedBackSoonUntilTheGroupHasSettled) {
   EXPECT_TRUE(store.empty());
 }
 
+TEST_F(Consumers, TheIntervalGrowsWhileNothingMoves) {
+  BeginHandOver();
+  EXPECT_EQ(Beat(b).interval_ms, 50);
+  Pass(8'000);
+  EXPECT_EQ(Beat(b).interval_ms, 1'000);
+  EXPECT_EQ(Beat(a).interval_ms, 50);
+}
+
 TEST_F(Consumers, APartitionIsNotGivenAwayBeforeItsOwnerReleasedIt) {
   BeginHandOver();
   for (const auto& owned : {std::optional<Assignment>(), std::optional(Of({0, 1, 2}))}) {
