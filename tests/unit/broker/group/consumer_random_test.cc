@@ -216,12 +216,10 @@ class World : public GroupRig {
   bool calm_ = false;
 };
 
-// For other seeds: --gtest_random_seed=N.
 TEST(RandomGroups, NeverShareAPartitionAndSettle) {
-  constexpr std::uint64_t kSeeds = 60;
-  const std::uint64_t first = kSeeds * static_cast<std::uint64_t>(GTEST_FLAG_GET(random_seed));
+  constexpr std::uint64_t kSeeds = 150;
   int changes_of_protocol = 0;
-  for (std::uint64_t seed = first; seed < first + kSeeds; ++seed) {
+  for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
     World world(seed);
     world.Run();
     ASSERT_FALSE(HasFailure()) << "seed " << seed;
