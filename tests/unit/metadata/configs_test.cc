@@ -100,6 +100,14 @@ TEST(TopicConfigs, DescriptionNamesSourceAndSynonyms) {
   EXPECT_EQ(find("message.downconversion.enable").value, "true") << "a no-op reports its default";
 }
 
+TEST(BrokerConfigs, AssignorsKeepTheirOrderAndAMigrationHasTwoDirections) {
+  const auto settings = ResolveBrokerSettings({{"group.consumer.assignors", "range,uniform"},
+                                               {"group.consumer.migration.policy", "upgrade"}});
+  EXPECT_EQ(settings.consumer_assignors, (std::vector<std::string>{"range", "uniform"}));
+  EXPECT_TRUE(settings.consumer_upgrade);
+  EXPECT_FALSE(settings.consumer_downgrade);
+}
+
 TEST(BrokerConfigs, ResolveTakesWhatIsSet) {
   EXPECT_EQ(ResolveBrokerSettings({}), BrokerSettings{}) << "the struct's defaults are the table's";
   const auto settings =
