@@ -224,11 +224,22 @@ data_dir: /var/lib/kronika
 #   # one; in the node file, that this broker sends to each other one. Can be changed while the
 #   # cluster runs.
 #   follower.replication.throttled.rate: 9223372036854775807
+#   # The assignors that members may name in group.remote.assignor; the first is the default.
+#   group.consumer.assignors: uniform,range
+#   # Time between the heartbeats of a member with group.protocol=consumer.
+#   group.consumer.heartbeat.interval.ms: 5000
+#   # Most members of one group with group.protocol=consumer.
+#   group.consumer.max.size: 2147483647
+#   # Whether a group with members may change from the classic protocol to the new one (upgrade),
+#   # and back (downgrade).
+#   group.consumer.migration.policy: bidirectional
+#   # A member with group.protocol=consumer is removed after this time without a heartbeat.
+#   group.consumer.session.timeout.ms: 45000
 #   # How long the first generation of an empty group waits for more members.
 #   group.initial.rebalance.delay.ms: 3000
 #   # Longest session timeout that a member of a group may ask for.
 #   group.max.session.timeout.ms: 1800000
-#   # Most members of one group.
+#   # Most members of one classic group.
 #   group.max.size: 2147483647
 #   # Shortest session timeout that a member of a group may ask for.
 #   group.min.session.timeout.ms: 6000
@@ -285,3 +296,15 @@ data_dir: /var/lib/kronika
 #   sasl.server.max.receive.size: 65536
 #   # Largest request that a client may send.
 #   socket.request.max.bytes: 104857600
+#   # How often a coordinator looks for transactions whose time is up, and aborts them.
+#   transaction.abort.timed.out.transaction.cleanup.interval.ms: 10000
+#   # Longest transaction.timeout.ms that a producer may ask for.
+#   transaction.max.timeout.ms: 900000
+#   # How often a coordinator looks for transactional ids that expired.
+#   transaction.remove.expired.transaction.cleanup.interval.ms: 3600000
+#   # Partitions of __transaction_state; fixed once the topic exists.
+#   transaction.state.log.num.partitions: 50
+#   # Replicas of __transaction_state; all registered brokers if there are fewer.
+#   transaction.state.log.replication.factor: 3
+#   # A transactional id without a transaction is forgotten after this time.
+#   transactional.id.expiration.ms: 604800000
