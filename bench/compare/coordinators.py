@@ -1,6 +1,7 @@
 """The rows of transactions and of members that leave: builds bench/coordinators and runs it on one system."""
 
 import json
+import math
 import subprocess
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -28,7 +29,7 @@ def run_row(system: Any, row: Coordinated, scale: float) -> Figures:
     system.create(row.name, row.partitions)
     words = (PROGRAM, row.load, "--bootstrap", system.bootstrap, "--topic", row.name, *row.words)
     sizes = {"transactions": ("--duration", f"{row.seconds * scale}s"),
-             "leave": ("--partitions", row.partitions, "--leaves", max(1, round(row.leaves * scale)),
+             "leave": ("--partitions", row.partitions, "--leaves", math.ceil(row.leaves * scale),
                        "--heartbeat", f"{HEARTBEAT_MS[system.tuned]}ms")}[row.load]
     before = system.counters()
     done = subprocess.run([str(word) for word in (*words, *sizes)], capture_output=True, text=True, check=False)

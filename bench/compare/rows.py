@@ -85,7 +85,7 @@ class Coordinated:
 
 
 def transactions(records: int, producers: int) -> Coordinated:
-    return Coordinated(f"txn-{records}x{producers}", f"transactions of {records} KiB, {producers} at a time", "transactions", 6,
+    return Coordinated(f"txn-{records}x{producers}", f"transactions of {records} x 1 KiB, {producers} at a time", "transactions", 6,
                        ("--records", records, "--producers", producers), ("transactions_per_s",),
                        (Bar("transactions_per_s", 1, True),), seconds=8)
 
