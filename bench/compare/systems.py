@@ -1,5 +1,6 @@
 """The two systems under the same roof: three brokers of each, started anew for a round, with its topics made alike."""
 
+import json
 import sys
 import time
 from pathlib import Path
@@ -27,7 +28,7 @@ class System:
 
     def __init__(self, folder: Path, tuned: bool = False) -> None:
         self.tuned = tuned
-        self.cluster = self.cluster_class(BROKERS, TUNED if tuned else {}, folder)
+        self.cluster = self.cluster_class(BROKERS, {"broker_defaults": json.dumps(TUNED)} if tuned else {}, folder)
         self.bootstrap = ",".join(f"127.0.0.1:{self.cluster.port(i)}" for i in range(BROKERS))
 
     def __enter__(self):
