@@ -1,4 +1,4 @@
-// OffsetsPartition: one partition of __consumer_offsets on this broker. It gives batches and markers
+// OffsetsPartition: one partition of __consumer_offsets on this broker. It gives its batches
 // to the map, turns its coordinator's proposals into batches, and runs its jobs off the loop.
 //
 // The broker's loop; coordinator_partition.h has the invariants.
