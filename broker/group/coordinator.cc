@@ -191,7 +191,11 @@ void Coordinator::AnswerError(const GroupRequest& request, KafkaError error) {
 
 void Coordinator::Propose(ClassicGroup& group, InFlight in_flight,
                           std::vector<GroupRecord> records) {
-  KRONIKA_CHECK(!group.in_flight || KRONIKA_PLANTED("group-proposals-overlap"));
+  KRONIKA_CHECK(!group.in_flight ||
+                (group.in_flight->kind == InFlight::Kind::kOffsets &&
+                 in_flight.kind == InFlight::Kind::kOffsets) ||
+                KRONIKA_PLANTED("group-proposals-overlap"));
+  if (group.in_flight) group.beside.push_back(std::move(*group.in_flight));
   in_flight.proposal = ++last_proposal_;
   for (auto& answer : in_flight.answers) answer.committed = true;
   proposals_.emplace(in_flight.proposal, group.name);

@@ -89,7 +89,6 @@ void Coordinator::HandleCommits(ClassicGroup& group, std::vector<GroupRequest> r
   std::optional<ProducerAndEpoch> transaction;
   const auto propose = [&] {
     if (records.empty()) return;
-    if (group.in_flight) group.beside.push_back(*std::exchange(group.in_flight, std::nullopt));
     Propose(group, std::exchange(flight, {.kind = InFlight::Kind::kOffsets}),
             std::exchange(records, {}));
     output_.proposals.back().transaction = transaction;
