@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/transaction/confirmer.h"
+#include "metadata/format_version.h"
 #include "tests/unit/broker/api/fake_cluster.h"
 #include "wal/record_builder.h"
 
