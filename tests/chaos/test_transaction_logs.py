@@ -109,7 +109,8 @@ class TransactionLogs(ChaosTest):
         self.assertEqual(expected, told())
 
     def assert_dump(self, broker):
-        files = [str(file) for topic in (self.plain, self.keyed) for file in sorted(self.cluster.data(broker).glob(f"topics/{topic}-0/*.log"))]
+        files = [str(file) for topic in (self.plain, self.keyed)
+                 for file in sorted(self.cluster.data(broker).glob(f"topics/{topic}-0/*.log"))]
         told = clients.java("dump-log", "--deep-iteration", "--files", ",".join(files))
         self.assertNotRegex(told, "isvalid: false|invalid|Exception")
         plain, _, keyed = told.partition(f"topics/{self.keyed}-0")
