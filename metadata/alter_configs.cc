@@ -89,7 +89,7 @@ std::optional<Refusal> CheckInternal(const Topic& topic, const TopicValues& valu
     return std::nullopt;
   return Refuse(RefusalCode::kInvalidConfig,
                 fmt::format("{} is an internal topic: its cleanup.policy stays compact, as the "
-                            "groups' offsets would be deleted",
+                            "coordinators' state would be deleted",
                             topic.name));
 }
 

@@ -9,6 +9,8 @@
 #include "metadata/candidates.h"
 #include "metadata/codec.h"
 #include "metadata/controller.h"
+#include "metadata/format_version.h"
+#include "metadata/losses.h"
 #include "metadata/moves.h"
 #include "metadata/placement.h"
 #include "metadata/rights.h"
@@ -172,6 +174,14 @@ TopicResult DuplicateResult(const std::string& name) {
       .refusal = Refusal{.code = RefusalCode::kInvalidRequest, .text = "Duplicate topic name."}};
 }
 
+// Without their coordinators' records open transactions never end, and decided ones are torn. A
+// topic with a lost partition has no other way out.
+bool HoldsTransactions(const Image& image, const Topic& topic) {
+  const auto is_lost = [&](const auto& partition) { return IsLost(image, partition->members); };
+  return topic.name == "__transaction_state" && image.format_version >= kVersionOfTransactions &&
+         std::ranges::none_of(topic.partitions, is_lost);
+}
+
 }  // namespace
 
 TopicPlan CreateTopics(const ControllerView& view, std::span<const TopicRequest> requests) {
@@ -211,6 +221,11 @@ TopicPlan DeleteTopics(const Image& image, std::span<const DeleteRequest> reques
       result.refusal =
           Refusal{.code = by_name ? RefusalCode::kUnknownTopic : RefusalCode::kUnknownTopicId,
                   .text = "This server does not host this topic."};
+    } else if (HoldsTransactions(image, *topic)) {
+      result.refusal = Refusal{.code = RefusalCode::kInvalidRequest,
+                               .text =
+                                   "The topic is not deleted, since open transactions would never "
+                                   "end without it. `kronika txn abort` ends one."};
     } else if (!deleted.insert(topic->id).second) {
       result.refusal =
           Refusal{.code = RefusalCode::kInvalidRequest, .text = "The topic is named twice."};

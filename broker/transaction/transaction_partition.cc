@@ -102,7 +102,8 @@ void TransactionPartition::WriteLogLines(const TransactionOutput& output) {
     context_.log.Warn("a transactional producer was refused with POLICY_VIOLATION: {}",
                       full ? "there are too many transactional ids; use them again, or lower "
                              "transactional.id.expiration.ms"
-                           : "its transaction has too many partitions for one record");
+                           : "its transaction has too many partitions for one record, or "
+                             "max.message.bytes of __transaction_state is too low");
   }
 }
 

@@ -7,6 +7,7 @@
 
 #include "cmd/client/admin.h"
 #include "cmd/client/features.h"
+#include "cmd/client/transactions.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/name_filter.h"
 #include "cmd/kronika/topic_describe.h"
@@ -139,6 +140,10 @@ Result<std::vector<std::string>> TopicsToDelete(const Arguments& arguments, Clus
 
 Status WouldDelete(Cluster& cluster, const std::string& name) {
   const auto topic = cluster.DescribeTopic(name);
+  if (topic && name == "__transaction_state" && client::TransactionVersion(cluster)) {
+    return Fail(ErrorCode::kInvalidArgument, "it is deleted only after it has lost a partition",
+                "topic " + name);
+  }
   if (topic) return {};
   if (topic.error().code != ErrorCode::kNotFound) return std::unexpected(topic.error());
   return Fail(ErrorCode::kNotFound, "there is no such topic", "topic " + name);

@@ -73,6 +73,10 @@ int List(const Arguments& arguments, Cluster& cluster, Format format) {
   if (!age) return UsageError({age.error().code, age.error().text, "--older-than"});
   if (const auto version = client::TransactionVersion(cluster); !version)
     return OperationError(version.error());
+  if (arguments.Has("--topic")) {
+    const auto topic = cluster.DescribeTopic(arguments.Text("--topic"));
+    if (!topic) return OperationError(topic.error());
+  }
   auto listed = client::ListTransactions(cluster, *states);
   if (!listed) return OperationError(listed.error());
   std::erase_if(*listed, [&](const TransactionInfo& each) {

@@ -124,6 +124,15 @@ class Commands(ClusterTest):
         self.assertEqual(("Ongoing", producer.producer, producer.epoch, [{"topic": topic, "partition": 0, "first_offset": 4}]),
                          (told["state"], told["producer_id"], told["producer_epoch"], told["partitions"]))
 
+    def test_the_coordinators_topic_is_not_deleted(self):
+        _, producer = mixed_topic(self)
+        for words, text in (((), "would never end"), (("--dry-run",), "lost a partition")):
+            self.assertIn(text, kronika(self, "topic", "delete", "__transaction_state", *words, check=False).stderr)
+        self.assertEqual("Ongoing", self.json("txn", "describe", producer.id)["state"])
+
+    def test_a_mistyped_topic_is_no_empty_list(self):
+        self.assertEqual(1, kronika(self, "txn", "list", "--topic", "no-such-topic", check=False).returncode)
+
     def test_an_abort_takes_the_whole_transaction_and_fences_its_producer(self):
         topic, producer = mixed_topic(self)
         self.assertFalse(self.json("txn", "abort", producer.id, "--dry-run")[0]["fenced"])
