@@ -163,12 +163,24 @@ Status CheckPorts(const Options& options) {
   return {};
 }
 
+Status CheckHeartbeats(const Options& options) {
+  const auto settings = metadata::ResolveBrokerSettings(options.broker_defaults);
+  if (settings.consumer_session_timeout_ms > settings.consumer_heartbeat_interval_ms) return {};
+  return Refuse(
+      "broker_defaults.group.consumer.session.timeout.ms",
+      fmt::format("{} ms would end sessions between two heartbeats; give more than "
+                  "group.consumer.heartbeat.interval.ms, {}",
+                  settings.consumer_session_timeout_ms, settings.consumer_heartbeat_interval_ms),
+      "");
+}
+
 Status CheckTogether(Options& options) {
   if (options.node_id == kNoBroker) return Refuse("node_id", "is required", "");
   if (options.data_dir.empty()) return Refuse("data_dir", "is required", "");
   KRONIKA_TRY(CheckAdvertised(options));
   KRONIKA_TRY(CheckSecurity(options));
   KRONIKA_TRY(CheckPorts(options));
+  KRONIKA_TRY(CheckHeartbeats(options));
   const auto found = options.topic_defaults.find("max.message.bytes");
   if (found == options.topic_defaults.end()) return {};
   if (static_cast<std::uint64_t>(metadata::ConfigAsInt(found->second)) <= options.EntryBytesMax())

@@ -82,6 +82,11 @@ TEST(Options, ListsMayBeSequencesOrText) {
   EXPECT_EQ(options->advertised_listeners[0].address.Describe(), "broker2:9092");
 }
 
+TEST(Options, ASessionOutlastsItsHeartbeatInterval) {
+  ExpectRefused("broker_defaults:\n  group.consumer.session.timeout.ms: 45\n",
+                "45 ms would end sessions");
+}
+
 TEST(Options, UnknownKeyNamesTheNearest) {
   ExpectRefused("jurnal_files: 8\n", "unknown key 'jurnal_files'; did you mean 'journal_files'?");
   ExpectRefused("topic_defaults:\n  retention.m: 5\n", "did you mean retention.ms?");
