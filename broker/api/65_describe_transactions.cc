@@ -1,6 +1,6 @@
-// DescribeTransactions (key 65), version 0: transactional ids as their coordinator knows them, after
-// a quorum confirmed it (safety rule C1). A decided transaction shows the partitions that still lack
-// their markers.
+// DescribeTransactions (key 65), version 0: transactional ids as their coordinator knows them,
+// after a quorum confirmed it (safety rule C1). A decided transaction shows the partitions that
+// still lack their markers.
 #include "proto/kafka/describe_transactions.h"
 
 #include <memory>

@@ -1,7 +1,7 @@
 // The records of groups of the consumer protocol, in Kafka's format, and ConsumerMap: what they add
 // up to. It is a part of GroupMap.
 //
-// Pure. Each record sets or removes one value and needs no other record, so a compacted log and the
+// Pure. Each record puts or removes one value and needs no other record, so a compacted log and the
 // pairs of the Kv store give the same map in any order.
 // Source: Kafka's schemas of the record types 3, 5 to 8 and 16.
 #pragma once

@@ -45,7 +45,7 @@ class GroupCoordinator : private CoordinatorPartitions<OffsetsPartition> {
   void Call(std::string_view group, OffsetsPartition::Ask ask, GroupDone done);
   // For commits and whatever else is only a record: with offsets.commit.timeout.ms.
   void CallInTime(std::string_view group, OffsetsPartition::Ask ask, GroupDone done);
-  // A commit that has `call.transaction`. Of `confirm` the caller sets the transactional id and `add`.
+  // A commit with `call.transaction`. The caller sets `confirm`'s transactional id and `add`.
   void CommitInTransaction(CommitCall call, TransactionConfirmer& confirmer, ConfirmRequest confirm,
                            GroupDone done);
 

@@ -1,4 +1,4 @@
-// The leader's side of transactions: the confirmation before one opens, and the marker that ends it.
+// The leader's side of transactions: the confirmation before one opens, and its marker.
 //
 // Batches and markers are judged in the turn in which they are proposed. However long a batch
 // waited, it cannot open a transaction behind that transaction's marker (SAFETY T5).

@@ -74,8 +74,8 @@ class ProducerState {
   // `expiration_ms` of log time is unknown. Batches without a producer id are always accepted.
   ProducerVerdict Check(const wal::BatchHeader& batch, std::int64_t expiration_ms) const;
   ProducerStanding StandingOf(std::int64_t producer_id, std::int64_t expiration_ms) const;
-  // The batch (its base offset stamped) was taken into the log as entry `index`. Only a marker has a
-  // `coordinator_epoch`.
+  // The batch (its base offset stamped) was taken into the log as entry `index`. Only a marker has
+  // a `coordinator_epoch`.
   void Append(Index index, const wal::BatchHeader& batch, std::int32_t coordinator_epoch = -1);
   // This replica leads no more, or begins to: what was only appended counts for nothing.
   void DropAppended();

@@ -1,4 +1,4 @@
-// What a transaction coordinator is asked about one transactional id, and what it gives out. Values.
+// What a transaction coordinator is asked about one id, and what it gives out. Values.
 #pragma once
 
 #include <functional>

@@ -15,8 +15,8 @@
 // 4. No pass begins while a full install is read from the log: it would take records of the
 //    install's part for later ones behind its end. One that is under way goes on (install.h).
 // 5. A pass that fails leaves the log as it is: readable, and to be compacted again.
-// 6. A marker and its entry in the aborted index go in one step, in a later pass than the last batch
-//    of their transaction.
+// 6. A marker and its entry in the aborted index go in one step, in a later pass than the last
+//    batch of their transaction.
 #pragma once
 
 #include <cstdint>
