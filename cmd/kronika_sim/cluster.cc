@@ -1,4 +1,4 @@
-// kronika-sim cluster: seeds of three whole brokers.
+// kronika-sim cluster and transactions: seeds of three whole brokers.
 #include "cmd/kronika_sim/cluster_world.h"
 #include "cmd/kronika_sim/run_seeds.h"
 
@@ -6,7 +6,13 @@ namespace kronika::sim {
 
 int RunCluster(const std::vector<std::string>& arguments) {
   return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
-    return ClusterWorld(seed, log).Run();
+    return ClusterWorld(seed, log, Workload::kPlain).Run();
+  });
+}
+
+int RunTransactions(const std::vector<std::string>& arguments) {
+  return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
+    return ClusterWorld(seed, log, Workload::kTransactions).Run();
   });
 }
 

@@ -77,12 +77,14 @@ broker::BrokerConfig SimBroker::ConfigOf(const metadata::Identity& identity) {
       .founders = identity.voters,
       .journal = plan_.journal,
       .groups = plan_.groups,
+      .topic_defaults = plan_.topic_defaults,
       .broker_defaults = plan_.broker_defaults,
       .tail_cache_bytes = 1 << 20,
       .disk_reserve_bytes = kSimDiskReserve};
   std::memcpy(&config.journal.directory_id, identity.directory.bytes.data(),
               sizeof config.journal.directory_id);
   for (const auto& contact : identity.contacts) config.first_contacts.push_back(contact.broker);
+  config.founding_version = plan_.founding_version;
   config.watches_freshness = false;
   config.groups.raft.tail_bytes_max = 64 << 10;
   return config;
@@ -151,6 +153,11 @@ void SimBroker::BeginStop() {
     StopListening();
     broker_->Stop([this](Status) { stopped_ = true; });
   });
+}
+
+broker::Partition* SimBroker::FindReplica(std::string_view topic, std::int32_t partition) {
+  const auto known = running() ? broker_->Image()->FindTopic(topic) : nullptr;
+  return known ? broker_->replicas().Find(known->id, partition) : nullptr;
 }
 
 std::uint64_t SimBroker::returned() const {

@@ -32,6 +32,8 @@ struct ClusterPlan {
   wal::JournalOptions journal;
   raft::ManagerOptions groups;
   metadata::ConfigMap broker_defaults;
+  metadata::ConfigMap topic_defaults;
+  std::uint32_t founding_version = metadata::kFormatVersion;
   Log* log = nullptr;
   std::function<void(const std::string&)> violate;
 };
@@ -83,6 +85,8 @@ class SimBroker {
   // As it was formatted last.
   const Uuid& directory() const { return directory_; }
   broker::Broker& broker() { return *broker_; }
+  // Null: it does not run, or has no such replica.
+  broker::Partition* FindReplica(std::string_view topic, std::int32_t partition);
   SimLoop& loop() { return *loop_; }
   FakeDisk& disk() { return disk_; }
   FakeKvStore& store() { return store_; }

@@ -42,7 +42,7 @@ std::string ClusterWorld::DescribeBrokers() {
                            status.readable ? "" : " (unreadable)");
     }
   }
-  return state + load_->Describe();
+  return state + load_->Describe() + TransactionsUnrest();
 }
 
 // All replicas of a log are level, and its readers have come to its end.
@@ -72,6 +72,7 @@ bool ClusterWorld::Converged() {
     if (!broker->broker().replicas().fenced().empty()) return false;
     if (!Whole(*broker->broker().Image())) return false;
   }
+  if (!TransactionsUnrest().empty()) return false;
   if (load_->keyed() && !LogConverged(load_->keyed()->log())) return false;
   return std::ranges::all_of(load_->Logs(), [this](const LogId& log) { return LogConverged(log); });
 }
@@ -149,6 +150,7 @@ void ClusterWorld::CheckEverything() {
     if (auto wrong = CheckKeyed(*broker); !wrong.empty())
       Violation(fmt::format("compacted topic on broker {}: {}", broker->id().value, wrong));
   }
+  if (load_->transactions()) CheckTransactions();
   if (!Failed()) CheckFolders();  // last: it may have to wait, and what is converged moves on
 }
 

@@ -12,6 +12,7 @@
 #include <memory>
 #include <string>
 
+#include "base/log.h"
 #include "cmd/kronika_sim/cluster_oracle.h"
 #include "cmd/kronika_sim/cluster_wire.h"
 #include "cmd/kronika_sim/run_seeds.h"
@@ -29,11 +30,20 @@ struct ClientWorld {
   SeedReport& report;
   std::size_t batch_bytes_max;  // that the brokers' journals take
   std::int32_t brokers = 3;
-  bool keyed = false;    // there is a compacted topic
-  bool trims = false;    // there is a topic whose oldest records are deleted
-  bool expires = false;  // there are topics with retention
-  bool grows = false;    // there is a topic that gets more partitions
+  bool keyed = false;         // there is a compacted topic
+  bool trims = false;         // there is a topic whose oldest records are deleted
+  bool expires = false;       // there are topics with retention
+  bool grows = false;         // there is a topic that gets more partitions
+  bool transactions = false;  // there are transactions, and consumer groups of KIP-848
+  bool before_upgrade =
+      false;  // the metadata version is too low for them, and no raise is asked for
+  Log* log = nullptr;
 
+  // Runs `next` after a pause in that range, by the seed.
+  void After(std::uint64_t least_ms, std::uint64_t most_ms, Thunk next) const {
+    const std::uint64_t pause_ms = least_ms + rng.Below(most_ms - least_ms + 1);
+    loop.RunAfter(std::chrono::milliseconds(pause_ms), std::move(next));
+  }
   void Count(const std::string& name) const { ++report.counts[name]; }
   void Violation(const std::string& what) const {
     if (report.violation.empty()) report.violation = what;

@@ -17,12 +17,6 @@ constexpr std::int64_t kHourMs = 3600 * 1000;
 
 }  // namespace
 
-// One class, by the seed; its name is counted when it really happened.
-struct ClusterWorld::FaultClass {
-  const char* name;
-  bool (ClusterWorld::*inject)(SimBroker& victim);
-};
-
 const std::vector<ClusterWorld::FaultClass>& ClusterWorld::FaultClasses() {
   static const std::vector<FaultClass> classes{
       {"kill", &ClusterWorld::KillOne},
@@ -106,7 +100,9 @@ std::vector<std::string> ClusterWorld::FaultNames() {
 
 void ClusterWorld::Fault() {
   SimBroker& victim = *brokers_[rng_.Below(brokers_.size())];
-  const auto& chosen = FaultClasses()[rng_.Below(FaultClasses().size())];
+  const bool aimed = load_->transactions() && rng_.Chance(0.25);
+  const auto& classes = aimed ? TransactionFaultClasses() : FaultClasses();
+  const auto& chosen = classes[rng_.Below(classes.size())];
   if ((this->*chosen.inject)(victim)) Count(chosen.name);
 }
 

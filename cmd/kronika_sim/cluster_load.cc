@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cmd/kronika_sim/transaction_load.h"
 #include "proto/kafka/create_topics.h"
 
 namespace kronika::sim {
@@ -20,10 +21,13 @@ constexpr double kCrowdChance = 0.2;
 
 ClusterLoad::ClusterLoad(ClientWorld world)
     : world_(world), admin_(world_, "admin"), recycler_(world_, "d"), mover_(world_) {
-  const auto partitions = static_cast<std::int32_t>(1 + world_.rng.Below(3));
+  // Beside transactions the plain load is there to fill journals, so that replicas need installs.
+  const auto partitions =
+      static_cast<std::int32_t>(world_.transactions ? 1 : 1 + world_.rng.Below(3));
   topics_.push_back({.plan = {.name = "t", .partitions = partitions}});
   if (world_.rng.Chance(0.3)) topics_[0].plan.min_insync = world_.rng.Chance(0.5) ? "1" : "3";
-  topics_.push_back({.plan = {.name = "s", .replicas = 1, .min_insync = "1"}});
+  if (!world_.transactions)
+    topics_.push_back({.plan = {.name = "s", .replicas = 1, .min_insync = "1"}});
   const std::pair<std::string, std::string> short_segments{"segment.ms", "300"};
   if (world_.trims)
     topics_.push_back({.plan = {.name = "x", .trimmed = true, .configs = {short_segments}}});
@@ -40,6 +44,11 @@ ClusterLoad::ClusterLoad(ClientWorld world)
         {.plan = {.name = "h", .configs = {short_segments, {"retention.ms", "3600000"}}}});
   }
   if (world_.keyed) keyed_ = std::make_unique<SimKeyed>(world_, "k");
+  if (world_.transactions) transactions_ = std::make_unique<TransactionLoad>(world_);
+}
+
+ClusterLoad::~ClusterLoad() {
+  Stop();
 }
 
 void ClusterLoad::CreateTopics() {
@@ -86,16 +95,18 @@ void ClusterLoad::AddProducers(const SimTopic& topic, std::int32_t partition) {
   // A batch has up to three records.
   const std::size_t large = std::min<std::size_t>(12'000, world_.batch_bytes_max / 4);
   auto add = [&](bool idempotent) {
-    ProducerPlan plan{.topic = topic.plan.name,
-                      .topic_id = topic.id,
-                      .partition = partition,
-                      .idempotent = idempotent,
-                      .promised = idempotent || topic.plan.replicas == 1,
-                      .value_bytes_max = world_.rng.Chance(0.3) ? large : 500u};
+    ProducerPlan plan{
+        .topic = topic.plan.name,
+        .topic_id = topic.id,
+        .partition = partition,
+        .idempotent = idempotent,
+        .promised = idempotent || topic.plan.replicas == 1,
+        .value_bytes_max = world_.transactions || world_.rng.Chance(0.3) ? large : 500u};
     producers_.push_back(
         std::make_unique<SimProducer>(world_, std::move(plan), producers_.size() + 1));
   };
   add(true);
+  if (world_.transactions) return;
   if (topic.plan.replicas > 1) add(true);
   add(false);
   if (partition != 0 || topic.plan.replicas == 1 || !world_.rng.Chance(kCrowdChance)) return;
@@ -160,6 +171,7 @@ void ClusterLoad::Start() {
   }
   recycler_.Start();
   mover_.Start();
+  if (transactions_) return transactions_->Start();
   groups_ = std::make_unique<SimGroups>(world_, topics_[0].plan.name, topics_[0].plan.partitions);
   groups_->Start();
   if (keyed_) keyed_->Start();
@@ -173,6 +185,7 @@ void ClusterLoad::Finish() {
   if (grower_) grower_->Stop();
   if (groups_) groups_->Finish();
   if (keyed_) keyed_->Finish();
+  if (transactions_) transactions_->Finish();
 }
 
 void ClusterLoad::Stop() {
@@ -190,7 +203,7 @@ void ClusterLoad::Stop() {
 
 bool ClusterLoad::settled() const {
   return recycler_.settled() && mover_.rests() && (!groups_ || groups_->settled()) &&
-         (!keyed_ || keyed_->settled()) &&
+         (!keyed_ || keyed_->settled()) && (!transactions_ || transactions_->settled()) &&
          std::ranges::all_of(producers_, [](const auto& producer) { return producer->settled(); });
 }
 
@@ -225,6 +238,7 @@ std::string ClusterLoad::Describe() const {
   for (const auto& reader : readers_) out += "\n  " + reader->Describe();
   if (groups_) out += groups_->Describe();
   if (keyed_) out += keyed_->Describe();
+  if (transactions_) out += transactions_->Describe();
   return out + mover_.Describe() + recycler_.Describe();
 }
 

@@ -22,6 +22,8 @@
 
 namespace kronika::sim {
 
+class TransactionLoad;
+
 struct TopicPlan {
   std::string name;
   std::int32_t partitions = 1;
@@ -42,7 +44,7 @@ struct SimTopic {
 class ClusterLoad {
  public:
   explicit ClusterLoad(ClientWorld world);
-  ~ClusterLoad() { Stop(); }
+  ~ClusterLoad();
 
   void CreateTopics();
   bool created() const;
@@ -69,6 +71,8 @@ class ClusterLoad {
   SimMover& mover() { return mover_; }
   // The compacted topic; none in some seeds.
   const SimKeyed* keyed() const { return keyed_.get(); }
+  // Null in the seeds of `kronika-sim cluster`.
+  TransactionLoad* transactions() { return transactions_.get(); }
   // Whose start is moved by requests; none in most seeds.
   std::optional<LogId> trimmed() const;
 
@@ -93,6 +97,7 @@ class ClusterLoad {
   std::unique_ptr<SimKeyed> keyed_;
   std::unique_ptr<SimTrimmer> trimmer_;
   std::unique_ptr<SimGrower> grower_;
+  std::unique_ptr<TransactionLoad> transactions_;
 };
 
 }  // namespace kronika::sim

@@ -5,25 +5,28 @@
 #include <algorithm>
 
 #include "cmd/kronika_sim/sim_log.h"
+#include "cmd/kronika_sim/transaction_load.h"
+#include "metadata/format_version.h"
 
 namespace kronika::sim {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-ClusterWorld::ClusterWorld(std::uint64_t seed, SeedArguments::Log log)
+ClusterWorld::ClusterWorld(std::uint64_t seed, SeedArguments::Log log, Workload workload)
     : rng_(seed),
       network_rng_(rng_.Next()),
       clients_rng_(rng_.Next()),
       scheduler_rng_(rng_.Next()),
       scheduler_(scheduler_rng_),
-      keyed_(seed % 5 < 2),
+      keyed_(workload == Workload::kPlain && seed % 5 < 2),
       expires_(seed % 5 == 3),
       newcomers_(seed % 4 == 0 ? 2 : 0),
       founders_(kBrokersThatStay + (seed % 4 == 3 ? 1 : 0)),
       mover_{static_cast<std::int32_t>(1 + seed % kBrokersThatStay)},
       log_(std::make_unique<SimLog>(scheduler_, log)) {
   MakePlan();
+  if (workload == Workload::kTransactions) PlanTransactions(seed);
   if (seed % 9 == 8) plan_.groups.ticked_groups_max = 4;
   network_ = std::make_unique<raft::SimNetwork>(scheduler_, network_rng_);
   clients_ = std::make_unique<SimLoop>(scheduler_);
@@ -32,18 +35,21 @@ ClusterWorld::ClusterWorld(std::uint64_t seed, SeedArguments::Log log)
   }
   wires_ = std::make_unique<SimWires>(*clients_, clients_rng_,
                                       [this](BrokerId id) { return PortOf(id); });
-  load_ =
-      std::make_unique<ClusterLoad>(ClientWorld{.loop = *clients_,
-                                                .rng = clients_rng_,
-                                                .wires = *wires_,
-                                                .oracle = oracle_,
-                                                .report = report_,
-                                                .batch_bytes_max = plan_.journal.EntryBytesMax(),
-                                                .brokers = static_cast<std::int32_t>(founders_),
-                                                .keyed = keyed_,
-                                                .trims = seed % 5 == 4,
-                                                .expires = expires_,
-                                                .grows = seed % 5 == 2});
+  load_ = std::make_unique<ClusterLoad>(
+      ClientWorld{.loop = *clients_,
+                  .rng = clients_rng_,
+                  .wires = *wires_,
+                  .oracle = oracle_,
+                  .report = report_,
+                  .batch_bytes_max = plan_.journal.EntryBytesMax(),
+                  .brokers = static_cast<std::int32_t>(founders_),
+                  .keyed = keyed_,
+                  .trims = seed % 5 == 4,
+                  .expires = expires_,
+                  .grows = seed % 5 == 2,
+                  .transactions = workload == Workload::kTransactions,
+                  .before_upgrade = plan_.founding_version < metadata::kVersionOfTransactions,
+                  .log = log_.get()});
 }
 
 ClusterWorld::~ClusterWorld() {
@@ -55,11 +61,12 @@ ClusterWorld::~ClusterWorld() {
 
 void ClusterWorld::MakePlan() {
   plan_.cluster.bytes[0] = 7;
-  plan_.broker_defaults = {{"group.initial.rebalance.delay.ms", "50"},
-                           {"group.min.session.timeout.ms", "500"},
-                           {"leader.imbalance.check.interval.seconds", "1"},
-                           {"log.retention.check.interval.ms", "200"},
-                           {"offsets.topic.num.partitions", "2"}};
+  plan_.broker_defaults = {
+      {"group.initial.rebalance.delay.ms", "50"},
+      {"group.min.session.timeout.ms", "500"},
+      {"leader.imbalance.check.interval.seconds", "1"},
+      {"log.retention.check.interval.ms", "200"},
+      {"offsets.topic.num.partitions", std::to_string(kCoordinatorPartitions)}};
   for (std::size_t i = 0; i < founders_; ++i) {
     Uuid directory;
     directory.bytes[0] = static_cast<std::uint8_t>(i + 1);
@@ -76,6 +83,24 @@ void ClusterWorld::MakePlan() {
   plan_.log = log_.get();
   plan_.violate = [this](const std::string& what) { Violation(what); };
   if (keyed_) plan_.broker_defaults["log.cleaner.backoff.ms"] = "150";
+}
+
+void ClusterWorld::PlanTransactions(std::uint64_t seed) {
+  plan_.broker_defaults.insert(
+      {{"group.consumer.heartbeat.interval.ms", "200"},
+       {"group.consumer.session.timeout.ms", std::to_string(kConsumerSessionMs)},
+       {"log.cleaner.backoff.ms", "150"},
+       {"transaction.abort.timed.out.transaction.cleanup.interval.ms", "200"},
+       {"transaction.state.log.num.partitions", std::to_string(kCoordinatorPartitions)}});
+  if (seed % 7 == 1) plan_.founding_version = metadata::kVersionOfTransactions - 1;
+  // The coordinators' own topics are compacted as well.
+  if (seed % 3 != 0) {
+    plan_.topic_defaults = {{"delete.retention.ms", "1000"},
+                            {"min.cleanable.dirty.ratio", "0.1"},
+                            {"segment.ms", "1500"}};
+  }
+  for (const auto& name : TransactionLoad::RequiredCounts()) report_.required.insert(name);
+  for (const auto& fault : TransactionFaultClasses()) report_.required.insert(fault.name);
 }
 
 void ClusterWorld::Violation(const std::string& what) {

@@ -24,19 +24,28 @@
 namespace kronika::sim {
 
 class SimLog;
+struct TransactionalLog;
+
+// Transactions come with the consumer groups of KIP-848, and with less of the plain load.
+enum class Workload { kPlain, kTransactions };
 
 class ClusterWorld {
  public:
-  ClusterWorld(std::uint64_t seed, SeedArguments::Log log);
+  ClusterWorld(std::uint64_t seed, SeedArguments::Log log, Workload workload);
   ~ClusterWorld();
   SeedReport Run();
 
  private:
   void MakePlan();
+  void PlanTransactions(std::uint64_t seed);
   bool StartAndCreateTopics();
   void Load();
   // cluster_faults.cc
-  struct FaultClass;
+  // One class, by the seed; its name is counted when it really happened.
+  struct FaultClass {
+    const char* name;
+    bool (ClusterWorld::*inject)(SimBroker& victim);
+  };
   static const std::vector<FaultClass>& FaultClasses();
   static std::vector<std::string> FaultNames();
   void Fault();
@@ -119,6 +128,24 @@ class ClusterWorld {
   void TakeIn();
   bool Grown();
   SimPort* PortOf(BrokerId id);
+  // transaction_schedules.cc
+  struct Stage;
+  static const std::vector<FaultClass>& TransactionFaultClasses();
+  std::optional<Stage> SetStage(bool second_version);
+  bool PlaceLog(Stage& stage, SimBroker& broker);
+  bool Write(Stage& stage, TransactionalLog& log);
+  void MoveCoordinators(SimBroker& to);
+  bool LoseDecision(SimBroker& victim);
+  bool CutOffMarkers(SimBroker& victim);
+  bool OvertakeConfirmation(SimBroker& victim);
+  bool RepeatMarker(SimBroker& victim);
+  bool EndWithOlderMetadata(SimBroker& victim);
+  bool EndOnLowDisks(SimBroker& victim);
+  bool CrowdOpenTransaction(SimBroker& victim);
+  // transaction_check.cc
+  std::string TransactionsUnrest();  // what keeps their logs from rest; empty: nothing
+  void CheckCommitted(SimBroker& broker, const TransactionalLog& log);
+  void CheckTransactions();
   // cluster_check.cc
   bool Converged();
   bool LogConverged(const LogId& log);
@@ -137,6 +164,7 @@ class ClusterWorld {
   SimBroker& BrokerOf(BrokerId id) { return *brokers_[static_cast<std::size_t>(id.value - 1)]; }
 
   static constexpr std::size_t kBrokersThatStay = 3;
+  static constexpr std::int32_t kCoordinatorPartitions = 2;  // of groups, and of transactions
 
   SeededRng rng_;
   SeededRng network_rng_;

@@ -16,6 +16,8 @@ constexpr Subcommand kSubcommands[] = {
     {"core", "one Raft group of cores: network, disks and crashes, no journal or transport",
      RunCore},
     {"cluster", "three brokers with journals, stores, transport, clients and faults", RunCluster},
+    {"transactions", "the same cluster with transactions and the consumer groups of KIP-848",
+     RunTransactions},
     {"operator", "brokers in the hands of somebody who mistypes and repeats", RunOperator},
 };
 
@@ -28,7 +30,7 @@ int Main(const std::vector<std::string>& arguments) {
   std::puts(
       "usage: kronika-sim SUBCOMMAND --seeds A..B | --seed N [--bug NAME] [--log short|full]");
   for (const Subcommand& subcommand : kSubcommands) {
-    std::printf("  %-10s%s\n", subcommand.name, subcommand.help);
+    std::printf("  %-14s%s\n", subcommand.name, subcommand.help);
   }
   return 2;
 }

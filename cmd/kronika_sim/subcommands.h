@@ -1,4 +1,4 @@
-// The subcommands of kronika-sim: one file each, listed in main.cc.
+// The subcommands of kronika-sim, listed in main.cc.
 #pragma once
 
 #include <string>
@@ -21,6 +21,7 @@ bool ParseSeedArguments(const std::vector<std::string>& arguments, SeedArguments
 // Exit codes: 0 nothing was found, 1 a seed found a violation, 2 the arguments cannot be used.
 int RunCore(const std::vector<std::string>& arguments);
 int RunCluster(const std::vector<std::string>& arguments);
+int RunTransactions(const std::vector<std::string>& arguments);
 int RunOperator(const std::vector<std::string>& arguments);
 
 }  // namespace kronika::sim
