@@ -285,7 +285,7 @@ void SimMember::Leave() {
   member.member_id = member_;
   if (plan_.is_static) member.group_instance_id = name_;
   client_.Ask<kafka::LeaveGroupRequest>(coordinator_, request, world_.Version(3, 5),
-                                        [this](Result<kafka::LeaveGroupResponse> answer) {
+                                        [this](const Result<kafka::LeaveGroupResponse>& answer) {
                                           if (!answer) return Lost(&SimMember::Join);
                                           if (!Passes(answer->error_code, &SimMember::Leave))
                                             return;
