@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "cmd/kronika_sim/cluster_world.h"
 
@@ -100,9 +101,10 @@ std::vector<std::string> ClusterWorld::FaultNames() {
 
 void ClusterWorld::Fault() {
   SimBroker& victim = *brokers_[rng_.Below(brokers_.size())];
-  const bool aimed = load_->transactions() && rng_.Chance(0.25);
+  const bool aimed = load_->transactions() && rng_.Chance(0.1);
   const auto& classes = aimed ? TransactionFaultClasses() : FaultClasses();
-  const auto& chosen = classes[rng_.Below(classes.size())];
+  const auto& chosen =
+      first_fault_ ? *std::exchange(first_fault_, nullptr) : classes[rng_.Below(classes.size())];
   if ((this->*chosen.inject)(victim)) Count(chosen.name);
 }
 

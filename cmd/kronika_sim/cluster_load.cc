@@ -101,7 +101,7 @@ void ClusterLoad::AddProducers(const SimTopic& topic, std::int32_t partition) {
         .partition = partition,
         .idempotent = idempotent,
         .promised = idempotent || topic.plan.replicas == 1,
-        .value_bytes_max = world_.transactions || world_.rng.Chance(0.3) ? large : 500u};
+        .value_bytes_max = world_.rng.Chance(world_.transactions ? 0.6 : 0.3) ? large : 500u};
     producers_.push_back(
         std::make_unique<SimProducer>(world_, std::move(plan), producers_.size() + 1));
   };
@@ -129,7 +129,7 @@ void ClusterLoad::AddReaders(const SimTopic& topic, std::int32_t partition) {
                   .trimmed = topic.plan.loses_records()};
   readers_.push_back(std::make_unique<SimReader>(world_, plan, readers_.size() + 1));
   probers_.push_back(std::make_unique<SimProber>(world_, plan, probers_.size() + 1));
-  if (topic.plan.replicas < world_.brokers) return;
+  if (topic.plan.replicas < world_.brokers || world_.transactions) return;
   plan.replica = world_.AnyBroker();
   readers_.push_back(std::make_unique<SimReader>(world_, plan, readers_.size() + 1));
 }
@@ -169,7 +169,7 @@ void ClusterLoad::Start() {
     trimmer_ = std::make_unique<SimTrimmer>(world_, "x", *log);
     trimmer_->Start();
   }
-  recycler_.Start();
+  if (!transactions_) recycler_.Start();
   mover_.Start();
   if (transactions_) return transactions_->Start();
   groups_ = std::make_unique<SimGroups>(world_, topics_[0].plan.name, topics_[0].plan.partitions);
@@ -202,8 +202,8 @@ void ClusterLoad::Stop() {
 }
 
 bool ClusterLoad::settled() const {
-  return recycler_.settled() && mover_.rests() && (!groups_ || groups_->settled()) &&
-         (!keyed_ || keyed_->settled()) && (!transactions_ || transactions_->settled()) &&
+  return (transactions_ ? transactions_->settled() : recycler_.settled()) && mover_.rests() &&
+         (!groups_ || groups_->settled()) && (!keyed_ || keyed_->settled()) &&
          std::ranges::all_of(producers_, [](const auto& producer) { return producer->settled(); });
 }
 

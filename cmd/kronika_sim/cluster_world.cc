@@ -45,8 +45,8 @@ ClusterWorld::ClusterWorld(std::uint64_t seed, SeedArguments::Log log, Workload 
                   .brokers = static_cast<std::int32_t>(founders_),
                   .keyed = keyed_,
                   .trims = seed % 5 == 4,
-                  .expires = expires_,
-                  .grows = seed % 5 == 2,
+                  .expires = expires_ && workload == Workload::kPlain,
+                  .grows = seed % 5 == 2 && workload == Workload::kPlain,
                   .transactions = workload == Workload::kTransactions,
                   .before_upgrade = plan_.founding_version < metadata::kVersionOfTransactions,
                   .log = log_.get()});
@@ -92,7 +92,10 @@ void ClusterWorld::PlanTransactions(std::uint64_t seed) {
        {"log.cleaner.backoff.ms", "150"},
        {"transaction.abort.timed.out.transaction.cleanup.interval.ms", "200"},
        {"transaction.state.log.num.partitions", std::to_string(kCoordinatorPartitions)}});
-  if (seed % 7 == 1) plan_.founding_version = metadata::kVersionOfTransactions - 1;
+  // The classes take turns, shifted each time round so that each meets every kind of cluster.
+  const std::size_t classes = TransactionFaultClasses().size();
+  first_fault_ = &TransactionFaultClasses()[(seed + seed / classes) % classes];
+  if (seed % 5 == 1) plan_.founding_version = metadata::kVersionOfTransactions - 1;
   // The coordinators' own topics are compacted as well.
   if (seed % 3 != 0) {
     plan_.topic_defaults = {{"delete.retention.ms", "1000"},
@@ -108,8 +111,10 @@ void ClusterWorld::Violation(const std::string& what) {
 }
 
 SeedReport ClusterWorld::Run() {
-  for (const auto& fault : FaultNames()) report_.required.insert(fault);
-  report_.required.insert("groups fallen asleep");
+  if (!load_->transactions()) {
+    for (const auto& fault : FaultNames()) report_.required.insert(fault);
+    report_.required.insert("groups fallen asleep");
+  }
   if (StartAndCreateTopics()) {
     load_->Start();
     Load();
@@ -160,7 +165,7 @@ bool ClusterWorld::StartAndCreateTopics() {
 }
 
 void ClusterWorld::Load() {
-  std::uint64_t rounds = 4 + rng_.Below(8);
+  std::uint64_t rounds = 4 + rng_.Below(load_->transactions() ? 4 : 8);
   for (std::uint64_t round = 0; round < rounds && !Failed(); ++round) {
     scheduler_.RunFor(milliseconds(200 + rng_.Below(1500)));
     CheckRunning();

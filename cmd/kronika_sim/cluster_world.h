@@ -142,6 +142,7 @@ class ClusterWorld {
   bool EndWithOlderMetadata(SimBroker& victim);
   bool EndOnLowDisks(SimBroker& victim);
   bool CrowdOpenTransaction(SimBroker& victim);
+  bool RestartUnderTransaction(SimBroker& victim);
   // transaction_check.cc
   std::string TransactionsUnrest();  // what keeps their logs from rest; empty: nothing
   void CheckCommitted(SimBroker& broker, const TransactionalLog& log);
@@ -187,6 +188,7 @@ class ClusterWorld {
   SeedReport report_;
   std::unique_ptr<SimWires> wires_;
   std::unique_ptr<ClusterLoad> load_;
+  const FaultClass* first_fault_ = nullptr;  // if it is not drawn, and has not happened yet
   int disks_lost_ = 0;
   std::set<BrokerId> restart_at_heal_;
   std::optional<BrokerId> drained_;

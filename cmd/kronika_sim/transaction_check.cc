@@ -80,7 +80,14 @@ void ClusterWorld::CheckCommitted(SimBroker& broker, const TransactionalLog& log
 
 void ClusterWorld::CheckTransactions() {
   for (const CommittedReader& reader : load_->transactions()->readers()) {
-    for (auto& broker : brokers_) CheckCommitted(*broker, reader.log());
+    const TransactionalLog& log = reader.log();
+    bool held = false;
+    for (auto& broker : brokers_) {
+      if (broker->FindReplica(log.topic, log.partition)) held = true;
+      CheckCommitted(*broker, log);
+    }
+    if (!held && log.kind != TransactionalLog::kRecreated)
+      Violation(fmt::format("no broker has {}-{}", log.topic, log.partition));
   }
 }
 

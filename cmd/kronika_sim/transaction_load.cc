@@ -46,6 +46,9 @@ std::vector<std::string> TransactionLoad::RequiredCounts() {
           "EndTxnRequest PRODUCER_FENCED",
           "reads over aborted transactions",
           "records compacted away",
+          "segments expired",
+          "installs",
+          "broker replaced",
           "topics deleted under transactions",
           "metadata version raised",
           "partitions released",
@@ -71,13 +74,12 @@ void TransactionLoad::StartWriters() {
   std::vector<TransactionalLog*> logs{&logs_.back()};  // the compacted one has a double share
   for (auto& log : logs_) logs.push_back(&log);
   const auto add = [&](const std::string& id, bool second_version, int writers) {
-    offsets_.push_back({.group = "offsets-" + id});
-    offset_readers_.emplace_back(world_, oracle_, offsets_.back()).Start();
+    OffsetHistory& offsets = NewOffsets(id);
     for (int i = 1; i <= writers; ++i) {
       WriterPlan plan{.producer = {fmt::format("writer-{}{}", id, i), id, second_version},
                       .shares_id = writers > 1,
                       .logs = logs,
-                      .offsets = &offsets_.back()};
+                      .offsets = &offsets};
       writers_.emplace_back(world_, oracle_, std::move(plan)).Start();
     }
   };
@@ -106,7 +108,7 @@ void TransactionLoad::Create(const TransactionalLog& log) {
     topic.configs = {{"segment.ms", "300"}, {"retention.ms", "1500"}};
   if (log.kind == TransactionalLog::kCompacted) {
     topic.configs = {{"cleanup.policy", "compact"},
-                     {"segment.ms", "100"},
+                     {"segment.ms", "250"},
                      {"min.cleanable.dirty.ratio", "0.01"},
                      {"delete.retention.ms", world_.rng.Chance(0.5) ? "0" : "1500"}};
   }
@@ -148,7 +150,13 @@ void TransactionLoad::RaiseVersion() {
 
 TransactionalProducer& TransactionLoad::NewProducer(bool second_version) {
   const auto id = fmt::format("scheduled-{}", scheduled_.size());
-  return scheduled_.emplace_back(world_, oracle_, TransactionalPlan{id, id, second_version, 4000});
+  return scheduled_.emplace_back(world_, oracle_, TransactionalPlan{id, id, second_version, 6000});
+}
+
+OffsetHistory& TransactionLoad::NewOffsets(const std::string& name) {
+  offsets_.push_back({.group = "offsets-" + name});
+  offset_readers_.emplace_back(world_, oracle_, offsets_.back()).Start();
+  return offsets_.back();
 }
 
 TransactionalLog& TransactionLoad::NewLog(BrokerId broker) {

@@ -33,6 +33,8 @@ class TransactionLoad {
 
   // For schedules: a producer with an id of its own.
   TransactionalProducer& NewProducer(bool second_version);
+  // A new group, whose offset is fetched from now on.
+  OffsetHistory& NewOffsets(const std::string& name);
   // Asks for a new topic whose only replica is on `broker`. Follow() it once it is there.
   TransactionalLog& NewLog(BrokerId broker);
   void Follow(const TransactionalLog& log);

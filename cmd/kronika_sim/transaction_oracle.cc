@@ -34,6 +34,14 @@ class AbortFilter {
   std::set<std::int64_t> producers_;
 };
 
+// `open` has the epoch of each producer whose records have had no marker yet.
+bool FollowsUnmarked(std::map<std::int64_t, std::int16_t>& open, const wal::BatchHeader& header) {
+  if (header.control()) open.erase(header.producer_id);
+  if (header.control() || !header.transactional() || header.record_count == 0) return false;
+  const auto known = open.emplace(header.producer_id, header.producer_epoch).first;
+  return known->second != header.producer_epoch;
+}
+
 bool MayBeCompacted(const TransactionalLog& log, std::int64_t offset,
                     const TransactionalWrite& write) {
   if (log.kind != TransactionalLog::kCompacted) return false;
@@ -133,6 +141,7 @@ std::int64_t TransactionOracle::Shown(const TransactionalLog& log, CommittedRead
   if (read.last_stable_offset > read.high_watermark)
     return wrong("the last stable offset is above the high watermark");
   AbortFilter filter(std::move(read.aborted));
+  std::map<std::int64_t, std::int16_t> open;
   const Slice bytes = Flatten(read.batches);
   std::int64_t judged = read.from, end = read.from;
   for (Bytes rest = bytes.bytes(); !rest.empty();) {
@@ -141,6 +150,7 @@ std::int64_t TransactionOracle::Shown(const TransactionalLog& log, CommittedRead
     if (header->next_offset() <= end) return wrong("the offsets go back");
     end = header->next_offset();
     if (end > read.last_stable_offset) return wrong("a batch lies beyond the last stable offset");
+    if (FollowsUnmarked(open, *header)) return wrong("a transaction has records and no marker");
     const Bytes batch = rest.first(header->total_bytes);
     rest = rest.subspan(batch.size());
     if (!header->transactional() || filter.Drops(batch, *header)) continue;

@@ -1,4 +1,4 @@
-// Faults that aim at one moment of a transaction. Each has a producer and a topic of its own; the
+// Faults that aim at one moment of a transaction. Each has a producer of its own. A schedule's own
 // topic has one replica, so that it commits a marker whatever happens to the other brokers.
 //
 // One thread. The oracle and the final check judge the outcome.
@@ -46,7 +46,8 @@ const std::vector<ClusterWorld::FaultClass>& ClusterWorld::TransactionFaultClass
       {"marker repeated in the next transaction", &ClusterWorld::RepeatMarker},
       {"coordinator with older metadata", &ClusterWorld::EndWithOlderMetadata},
       {"transaction ended on low disks", &ClusterWorld::EndOnLowDisks},
-      {"crowd behind an open transaction", &ClusterWorld::CrowdOpenTransaction}};
+      {"crowd behind an open transaction", &ClusterWorld::CrowdOpenTransaction},
+      {"all restarted under a transaction", &ClusterWorld::RestartUnderTransaction}};
   return classes;
 }
 
@@ -211,6 +212,21 @@ bool ClusterWorld::CrowdOpenTransaction(SimBroker&) {
   load_->transactions()->SendCrowd(*stage->log, kCrowd);
   scheduler_.RunFor(milliseconds(300));
   return Await(scheduler_, [&](const auto& then) { stage->producer.End(false, then); });
+}
+
+// Every broker comes back from a checkpoint that holds an open transaction and a pending offset.
+bool ClusterWorld::RestartUnderTransaction(SimBroker&) {
+  auto stage = SetStage(rng_.Chance(0.5));
+  if (!stage || !Write(*stage, load_->transactions()->main_log())) return false;
+  OffsetHistory& offsets = load_->transactions()->NewOffsets(stage->producer.plan().id);
+  if (!Await(scheduler_, [&](const auto& then) { stage->producer.SendOffset(offsets, then); }))
+    return false;
+  for (auto& broker : brokers_) {
+    if (!Stop(*broker)) return false;
+    broker->Start();
+    scheduler_.RunFor(milliseconds(600));
+  }
+  return Await(scheduler_, [&](const auto& then) { stage->producer.End(true, then); });
 }
 
 }  // namespace kronika::sim
