@@ -35,9 +35,6 @@ TopicSpec TopicCreator::SpecOf(std::string_view name, std::size_t registered) co
     spec.replication_factor = static_cast<std::int16_t>(std::min<std::size_t>(
         static_cast<std::size_t>(factor), std::max<std::size_t>(registered, 1)));
     spec.configs = {{"cleanup.policy", "compact"}, {"segment.bytes", "104857600"}};
-    // A coordinator whose clock is ahead of the others' must still end its transactions.
-    if (!offsets)
-      spec.configs.emplace_back("message.timestamp.after.max.ms", std::to_string(INT64_MAX));
   }
   return spec;
 }

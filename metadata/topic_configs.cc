@@ -45,8 +45,11 @@ TopicSettings ResolveSettings(const Topic& topic, const ConfigMap& defaults) {
   return {
       .min_insync_replicas = static_cast<std::int32_t>(number("min.insync.replicas")),
       .message_bytes_max = static_cast<std::int32_t>(number("max.message.bytes")),
-      .timestamp_before_max_ms = number("message.timestamp.before.max.ms"),
-      .timestamp_after_max_ms = number("message.timestamp.after.max.ms"),
+      // A coordinator has to write its records also when its clock is wrong.
+      .timestamp_before_max_ms =
+          topic.internal() ? INT64_MAX : number("message.timestamp.before.max.ms"),
+      .timestamp_after_max_ms =
+          topic.internal() ? INT64_MAX : number("message.timestamp.after.max.ms"),
       .log_append_time = ValueInForce("message.timestamp.type", topic, defaults) == "LogAppendTime",
       .codec = static_cast<std::int8_t>(codec == kCodecs.end() ? -1 : codec - kCodecs.begin()),
       .compression_level = level ? static_cast<std::int32_t>(number(level->name)) : 0,
