@@ -28,6 +28,17 @@ bool Await(SimScheduler& scheduler,
   return scheduler.RunUntilTrue([&] { return outcome->has_value(); }, seconds(3)) && **outcome;
 }
 
+// Runs the cluster until the log's first transaction has ended. Returns whether it did.
+bool AwaitMarker(SimScheduler& scheduler, const std::vector<std::unique_ptr<SimBroker>>& brokers,
+                 const TransactionalLog& log) {
+  const auto has_marker = [&](const auto& broker) {
+    const broker::Partition* replica = broker->FindReplica(log.topic, log.partition);
+    return replica && replica->Status().last_stable_offset > 0;
+  };
+  return scheduler.RunUntilTrue([&] { return std::ranges::any_of(brokers, has_marker); },
+                                seconds(20));
+}
+
 }  // namespace
 
 struct ClusterWorld::Stage {
@@ -177,9 +188,15 @@ bool ClusterWorld::EndWithOlderMetadata(SimBroker&) {
   MoveCoordinators(informed);
   if (!Write(*stage, *stage->log)) return false;
   MoveCoordinators(lagging);
-  return Await(scheduler_, [&](const auto& then) { stage->producer.End(true, then); }) &&
-         stage->producer.coordinator() == lagging.id() && lagging.running() &&
-         !lagging.broker().Image()->FindTopic(stage->log->topic);
+  const bool lagged =
+      Await(scheduler_, [&](const auto& then) { stage->producer.End(true, then); }) &&
+      stage->producer.coordinator() == lagging.id() && lagging.running() &&
+      !lagging.broker().Image()->FindTopic(stage->log->topic);
+  scheduler_.RunFor(milliseconds(500));
+  HealFaults();
+  if (!AwaitMarker(scheduler_, brokers_, *stage->log))
+    Violation(fmt::format("the transaction in the new topic {} hangs", stage->log->topic));
+  return lagged;
 }
 
 // No broker takes records any more, and yet the transaction has to end.
@@ -194,13 +211,7 @@ bool ClusterWorld::EndOnLowDisks(SimBroker&) {
   };
   if (!scheduler_.RunUntilTrue(low, seconds(3))) return false;
   if (rng_.Chance(0.7)) stage->producer.End(rng_.Chance(0.5), Unheeded);
-  const auto ended = [&] {
-    return std::ranges::any_of(brokers_, [&](const auto& broker) {
-      const broker::Partition* replica = broker->FindReplica(stage->log->topic, 0);
-      return replica && replica->Status().last_stable_offset > 0;
-    });
-  };
-  if (!scheduler_.RunUntilTrue(ended, seconds(20)))
+  if (!AwaitMarker(scheduler_, brokers_, *stage->log))
     Violation(fmt::format("a transaction in {} cannot end on low disks", stage->log->topic));
   return true;
 }

@@ -11,6 +11,11 @@ if(KRONIKA_TEST_BUILD)
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_cluster.sh ${CMAKE_BINARY_DIR} 120)
   add_test(NAME sim_cluster_repeatable
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} cluster 1 4)
+  add_test(NAME sim_transactions_seeds COMMAND kronika-sim transactions --seeds 1..15)
+  add_test(NAME sim_transactions_planted
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_transactions.sh ${CMAKE_BINARY_DIR} 60)
+  add_test(NAME sim_transactions_repeatable
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} transactions 1 2)
   add_test(NAME sim_operator_seeds COMMAND kronika-sim operator --seeds 1..100)
   # Each planted bug is looked for from the seed on that found it last.
   foreach(planted any-of-two-let-in=76 drained-brokers-count=119 gone-broker-let-in=5 living-broker-replaced=27
@@ -24,10 +29,12 @@ if(KRONIKA_TEST_BUILD)
   endforeach()
   add_test(NAME sim_cluster_seeds_long COMMAND kronika-sim cluster --seeds 1..1000)
   add_test(NAME sim_core_seeds_long COMMAND kronika-sim core --seeds 1..20000)
-  set_tests_properties(sim_core_seeds_long sim_cluster_seeds_long PROPERTIES
+  add_test(NAME sim_transactions_seeds_long COMMAND kronika-sim transactions --seeds 1..400)
+  set_tests_properties(sim_core_seeds_long sim_cluster_seeds_long sim_transactions_seeds_long PROPERTIES
     LABELS "sim;long" WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(sim_core_seeds sim_core_planted sim_core_repeatable sim_cluster_seeds
-    sim_operator_seeds sim_cluster_planted sim_cluster_repeatable PROPERTIES
+    sim_operator_seeds sim_cluster_planted sim_cluster_repeatable
+    sim_transactions_seeds sim_transactions_planted sim_transactions_repeatable PROPERTIES
     LABELS sim WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 endif()
 
@@ -35,6 +42,7 @@ endif()
 if(KRONIKA_TEST_BUILD AND KRONIKA_SANITIZE)
   add_test(NAME sim_sanitized_cluster COMMAND kronika-sim cluster --seeds 1..200)
   add_test(NAME sim_sanitized_core COMMAND kronika-sim core --seeds 1..300)
-  set_tests_properties(sim_sanitized_cluster sim_sanitized_core PROPERTIES LABELS sim_sanitized
+  add_test(NAME sim_sanitized_transactions COMMAND kronika-sim transactions --seeds 1..40)
+  set_tests_properties(sim_sanitized_cluster sim_sanitized_core sim_sanitized_transactions PROPERTIES LABELS sim_sanitized
     ENVIRONMENT "UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1")
 endif()
