@@ -115,7 +115,7 @@ class MemberReader {
     if (!joined) return joined;
     KRONIKA_TRY(Position());
     for (;;) {
-      if (interrupt_.Raised() || Ended()) return Finish();
+      if (interrupt_.Raised() || (Ended() && !AwaitsPartitions())) return Finish();
       KRONIKA_TRY(Round());
       if (RecordPrinter::OutputIsGone()) done_.clear();
       if (printed_ >= setup_.records_max || RecordPrinter::OutputIsGone()) return Finish();
@@ -214,6 +214,17 @@ class MemberReader {
     if (setup_.follow) return false;
     return std::ranges::all_of(
         positions_, [this](const auto& each) { return each.second >= At(ends_, each.first); });
+  }
+
+  // In a group of KIP-848 a member's first assignment lacks what others have yet to release.
+  bool AwaitsPartitions() {
+    const auto group =
+        client::DescribeGroup(coordinator_, client::Now() + cluster_.options().request_timeout);
+    if (!group || !group->epoch) return false;
+    return group->epoch != group->target_epoch ||
+           std::ranges::any_of(group->members, [this](const auto& each) {
+             return each.member_id == member_.member_id() && each.target.size() > positions_.size();
+           });
   }
 
   // False: too late, the group went on without this member.

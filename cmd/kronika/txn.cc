@@ -147,7 +147,7 @@ int Abort(const Arguments& arguments) {
   if (info->state != "Ongoing") {
     const char* why = info->state.starts_with("Prepare")
                           ? "its transaction is decided, and ends when all its partitions have "
-                            "leaders; `kronika txn describe` names them"
+                            "leaders and enough replicas in sync; `kronika txn describe` names them"
                           : "it has no open transaction";
     return OperationError({ErrorCode::kInvalidArgument,
                            fmt::format("nothing was done in the state {}: {}", info->state, why),

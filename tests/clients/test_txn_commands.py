@@ -190,6 +190,17 @@ class Commands(ClusterTest):
         self.assertEqual([str(told["members"][0]["epoch"]), f"{name}:0,1", str(told["target_epoch"]), f"{name}:0"], lines[2].split()[-4:])
         self.assert_fails(1, "members", "group", "reset-offsets", name, "--topic", name, "--to-earliest")
 
+    def test_consume_waits_for_a_partition_that_another_member_has_to_release(self):
+        name = reconciling_group(self)
+        connection = connect(self, name, 0)
+        kronika(self, "topic", "produce", name, stdin="only\n")
+        accepted("ConsumerGroupHeartbeat", connection, group_id=name, member_id="b", member_epoch=-1)
+        consumer = self.enterContext(Process([BINARY, "topic", "consume", name, "--group", name, "-b", self.cluster.bootstrap],
+                                             self.folder / "waiting.log"))
+        wait_for(lambda: sum(bool(each["target"]) for each in self.json("group", "describe", name)["members"]) == 2, SECONDS, "it joins")
+        accepted("ConsumerGroupHeartbeat", connection, group_id=name, member_id="a", member_epoch=-1)
+        wait_for(lambda: "only" in consumer.output(), SECONDS, "it reads what was released")
+
     def test_verify_finds_what_was_done_behind_its_back(self):
         history = self.folder / "history"
         with Process([BINARY, "verify", "transactions", "-b", self.cluster.bootstrap, "--history", history, "--partitions", 2,
