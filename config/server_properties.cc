@@ -117,11 +117,19 @@ class Translation {
     } else if (const auto* unit = std::ranges::find(kUnits, name, &Unit::name);
                unit != std::end(kUnits)) {
       TakeTime(*unit, value);
-    } else if (metadata::FindConfig(metadata::BrokerConfigs(), name) != nullptr) {
-      out_.options.maps["broker_defaults"][name] = value;
+    } else if (const auto* config = metadata::FindConfig(metadata::BrokerConfigs(), name)) {
+      TakeBrokerDefault(*config, value);
     } else if (!TakeTopicDefault(name, value)) {
       Ignore(name, WhyNot(name));
     }
+  }
+
+  // Kafka takes more words for group.consumer.*, such as Java's classes. They do not stop a start.
+  void TakeBrokerDefault(const metadata::ConfigDefinition& config, const std::string& value) {
+    const Status valid = metadata::CheckConfig(config, metadata::NormalConfigValue(config, value));
+    if (!valid && config.name.starts_with("group.consumer."))
+      return Ignore(config.name, valid.error().text);
+    out_.options.maps["broker_defaults"][std::string(config.name)] = value;
   }
 
   void TakeFolder(std::string_view name, std::string_view value) {

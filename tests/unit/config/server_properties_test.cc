@@ -79,6 +79,11 @@ TEST(ServerProperties, WhatIsIgnoredIsNamed) {
       (std::vector<std::string>{"log.dirs", "nothing.at.all", "unclean.leader.election.enable"}));
 }
 
+TEST(ServerProperties, AnAssignorsClassIsIgnored) {
+  EXPECT_EQ(Ignored("group.consumer.assignors=org.example.Assignor").size(), 1u);
+  EXPECT_EQ(Ignored("group.consumer.assignors=range").size(), 0u);
+}
+
 TEST(ServerProperties, AFolderKeepsItsBlanks) {
   const auto options = LoadText("node.id=1\nlog.dirs= /srv/my data/kafka , /b");
   ASSERT_TRUE(options) << options.error().Describe();
