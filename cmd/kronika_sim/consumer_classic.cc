@@ -1,5 +1,5 @@
 // A consumer's side of the classic protocol: it releases all partitions before it joins again. Its
-// subscriptions and assignments have Kafka's form, which a coordinator reads when the group migrates.
+// subscriptions and assignments have Kafka's form, which a coordinator reads at a migration.
 #include <array>
 
 #include "base/bytes.h"

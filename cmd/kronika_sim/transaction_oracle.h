@@ -6,7 +6,7 @@
 // 1. Nothing is visible before its commit was asked for, or at another offset than the one that was
 //    acknowledged.
 // 2. A reader's offsets ascend and stay below the last stable offset. Compaction may take a
-//    committed record only for a later committed one of its key, and a marker only after its records.
+//    committed record only for a later committed one of its key, and a marker after its records.
 // 3. A group's offset never goes back, and counts only if its transaction commits.
 // 4. An epoch is given to one producer, and no older epoch commits after that.
 #pragma once
