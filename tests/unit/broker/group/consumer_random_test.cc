@@ -217,7 +217,7 @@ class World : public GroupRig {
 };
 
 TEST(RandomGroups, NeverShareAPartitionAndSettle) {
-  constexpr std::uint64_t kSeeds = 45;
+  constexpr std::uint64_t kSeeds = 60;
   int changes_of_protocol = 0;
   for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
     World world(seed);

@@ -5,6 +5,7 @@
 
 #include "base/base64.h"
 #include "base/sim_loop.h"
+#include "broker/rights/recent_rights.h"
 #include "proto/kafka/api_versions.h"
 #include "proto/kafka/frame.h"
 #include "proto/kafka/list_config_resources.h"
@@ -101,10 +102,13 @@ struct LoginsTest : testing::Test, MetadataView {
   AuditLog audit{&loop, &NullLog()};
   std::shared_ptr<metadata::Image> image = std::make_shared<metadata::Image>();
   std::optional<Duration> age = 1s;
-  Services services{
-      .loop = &loop, .log = &NullLog(), .metadata = this, .audit = &audit, .metadata_age = [this] {
-        return age;
-      }};
+  RecentRights recent_rights;
+  Services services{.loop = &loop,
+                    .log = &NullLog(),
+                    .metadata = this,
+                    .audit = &audit,
+                    .recent_rights = &recent_rights,
+                    .metadata_age = [this] { return age; }};
   Dispatcher dispatcher{services};
   net::Peer peer;
   Logins logins{{.services = services,
