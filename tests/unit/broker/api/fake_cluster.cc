@@ -50,7 +50,7 @@ FakeCluster::FakeCluster() : creator(loop, NullLog(), *this, metadata::BrokerSet
   transaction_parts = std::make_unique<TransactionParts>(TransactionParts::Environment{
       here, NullLog(), peers, *this, *this, services.settings, services.broker});
   services.transactions = &transaction_parts->transactions;
-  if (!services.confirmer) services.confirmer = &transaction_parts->confirmer;
+  services.confirmer = &transaction_parts->confirmer;
   services.audit = &audit;
   services.recent_rights = &recent_rights;
   services.groups = groups.get();

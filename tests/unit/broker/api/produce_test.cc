@@ -182,6 +182,7 @@ class TransactionalProduceTest : public ProduceTest, public TransactionConfirmer
   }
   KafkaError Produce(std::int16_t version, std::optional<std::string_view> id = "tx") {
     cluster.services.confirmer = this;
+    cluster.dispatcher = std::make_unique<Dispatcher>(cluster.services);
     wal::RecordBuilder builder(
         {.producer_id = 7, .producer_epoch = 3, .base_sequence = 0, .transactional = true});
     auto request = MakeRequest({{"t", 2, builder.Add({.value = "x"}).Build()}});
