@@ -220,7 +220,9 @@ class MemberReader {
   bool AwaitsPartitions() {
     const auto group =
         client::DescribeGroup(coordinator_, client::Now() + cluster_.options().request_timeout);
-    if (!group || !group->epoch) return false;
+    if (!group) return false;
+    // The others may have left meanwhile, which makes the group classic and rebalances it.
+    if (!group->epoch) return positions_.empty() && group->state == "PreparingRebalance";
     return group->epoch != group->target_epoch ||
            std::ranges::any_of(group->members, [this](const auto& each) {
              return each.member_id == member_.member_id() && each.target.size() > positions_.size();
