@@ -135,6 +135,7 @@ class Killed(Stage):
     def test_kafka_python(self):
         self.prove(Copy(self, "kafka-python"))
 
+    @long_form("starts a Connect worker twice")
     def test_connect(self):
         self.prove(Connect(self))
 

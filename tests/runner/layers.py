@@ -38,7 +38,7 @@ LAYERS = (
     Layer("asan_sim", "^sim_sanitized$", "asan", long_budget_seconds=1800, forms=("long",), targets=("kronika-sim",)),
     Layer("sim", "^sim$", short_budget_seconds=240, long_budget_seconds=5400),
     Layer("fuzz", "^fuzz$", "asan", short_budget_seconds=120, long_budget_seconds=1800, jobs=1),
-    Layer("clients", "^clients$", short_budget_seconds=300, long_budget_seconds=3600),
+    Layer("clients", "^clients$", short_budget_seconds=300, long_budget_seconds=3600, jobs=3),
     Layer("chaos", "^chaos$", short_budget_seconds=420, long_budget_seconds=7200),
 )
 
