@@ -35,6 +35,11 @@ inline constexpr std::uint32_t kVersionOfTransactions = 4;
 // __consumer_offsets holds the records of consumer groups (KIP-848).
 inline constexpr std::uint32_t kVersionOfConsumerGroups = 4;
 
+// A deleted topic stays for a while, and can be brought back.
+inline constexpr std::uint32_t kVersionOfUndelete = 5;
+// Partitions take the batches of a backup at their own offsets.
+inline constexpr std::uint32_t kVersionOfRestore = 5;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 

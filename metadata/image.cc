@@ -129,11 +129,12 @@ std::vector<BrokerId> Image::RegisteredBrokers() const {
 
 bool Image::SameContent(const Image& other) const {
   return cluster == other.cluster && format_version == other.format_version &&
-         epoch_floor == other.epoch_floor && next_producer_id == other.next_producer_id &&
-         next_group == other.next_group && metadata_group == other.metadata_group &&
-         brokers == other.brokers && topics == other.topics && topic_names == other.topic_names &&
-         groups == other.groups && broker_configs == other.broker_configs && users == other.users &&
-         acls == other.acls && rights == other.rights;
+         generation == other.generation && epoch_floor == other.epoch_floor &&
+         next_producer_id == other.next_producer_id && next_group == other.next_group &&
+         metadata_group == other.metadata_group && brokers == other.brokers &&
+         topics == other.topics && topic_names == other.topic_names && groups == other.groups &&
+         broker_configs == other.broker_configs && users == other.users && acls == other.acls &&
+         rights == other.rights;
 }
 
 ImagePtr WithApplied(const Image& image, Index index) {

@@ -132,7 +132,8 @@ class Image {
  public:
   Uuid cluster;
   std::uint32_t format_version = 0;
-  Index applied;  // the index of the last entry that is in this image
+  Generation generation{1};  // raised by each recovery from a lost majority (safety rule B14)
+  Index applied;             // the index of the last entry that is in this image
   Term epoch_floor;
   std::int64_t next_producer_id = 0;
   GroupId next_group{1};

@@ -19,6 +19,8 @@ using metadata::Take;
 // that would take an image of a later metadata version for one that they know.
 constexpr std::uint32_t kStateLayout = 1;
 constexpr std::uint32_t kStateLayoutOfVersions = 2;
+// Of a cluster that was recovered. It keeps programs out that would mix generations.
+constexpr std::uint32_t kStateLayoutOfGenerations = 3;
 
 void Put(wire::Members& out, const GroupMembers& members) {
   Put(*out.mutable_founding(), members.founding);
@@ -51,6 +53,10 @@ void Take(const wire::Members& in, GroupMembers& members) {
 std::string EncodeState(const Image& image) {
   wire::ImageState state;
   state.set_layout(image.format_version > 1 ? kStateLayoutOfVersions : kStateLayout);
+  if (image.generation != Generation{1}) {
+    state.set_layout(kStateLayoutOfGenerations);
+    state.set_generation(image.generation.value);
+  }
   Put(*state.mutable_cluster(), image.cluster);
   state.set_format_version(image.format_version);
   state.set_applied(image.applied.value);
@@ -65,7 +71,7 @@ Status DecodeState(Bytes bytes, Image& image) {
   wire::ImageState state;
   if (!Parse(state, bytes) || !Take(state.cluster(), image.cluster))
     return Corrupt("the metadata state");
-  if (state.layout() != kStateLayout && state.layout() != kStateLayoutOfVersions) {
+  if (state.layout() < kStateLayout || state.layout() > kStateLayoutOfGenerations) {
     return Fail(
         ErrorCode::kUnsupported,
         fmt::format("metadata layout {} is not known here: upgrade this broker", state.layout()),
@@ -73,6 +79,7 @@ Status DecodeState(Bytes bytes, Image& image) {
   }
   KRONIKA_TRY(CheckFormatVersion(state.format_version()));
   image.format_version = state.format_version();
+  image.generation = {state.layout() == kStateLayoutOfGenerations ? state.generation() : 1};
   image.applied = {state.applied()};
   image.epoch_floor = {state.epoch_floor()};
   image.next_producer_id = state.next_producer_id();
