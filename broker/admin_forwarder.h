@@ -51,10 +51,11 @@ struct TopicOutcome {
   std::int16_t replication_factor = -1;
 };
 
-// One of the two is set.
+// Either the name or the id is set.
 struct TopicRef {
   std::string name = {};
   Uuid id = {};
+  metadata::DeleteIntent intent = metadata::DeleteIntent::kDelete;
 };
 
 struct ElectionOutcome {

@@ -35,6 +35,8 @@ class Applier {
   Status operator()(const TopicCreated& record);
   Status operator()(const PartitionsAdded& record);
   Status operator()(const TopicDeleted& record);
+  Status operator()(const TopicHidden& record);
+  Status operator()(const TopicUndeleted& record);
   Status operator()(const ConfigSet& record);
   Status operator()(const MembershipWished& record);
   Status operator()(const MembershipDone& record);
@@ -214,7 +216,8 @@ void Applier::AddPartitions(Topic& topic, const std::vector<PartitionPlaced>& pa
 Status Applier::operator()(const TopicCreated& record) {
   if (record.name.empty() || record.topic.IsZero() || record.partitions.empty())
     return Void("incomplete topic");
-  if (next_->topic_names.Find(record.name)) return Void("topic name is taken: " + record.name);
+  if (next_->topic_names.Find(record.name) || next_->hidden_names.Find(record.name))
+    return Void("topic name is taken: " + record.name);
   if (next_->topics.Find(record.topic)) return Void("topic id is taken");
   KRONIKA_TRY(CheckPlaced(record.partitions));
   auto topic = std::make_shared<Topic>();
@@ -233,19 +236,41 @@ Status Applier::operator()(const PartitionsAdded& record) {
   if (record.partitions.empty()) return Void("adds no partition");
   KRONIKA_TRY(CheckPlaced(record.partitions));
   Topic* topic = OpenTopic(record.topic);
-  if (!topic) return Void("adds partitions to an unknown topic");
+  if (!topic || topic->hidden) return Void("adds partitions to an unknown topic");
   AddPartitions(*topic, record.partitions);
   return {};
 }
 
 Status Applier::operator()(const TopicDeleted& record) {
-  const TopicPtr topic = next_->FindTopic(record.topic);
+  const TopicPtr topic = next_->FindStoredTopic(record.topic);
   if (!topic) return Void("deletes an unknown topic");
   for (const auto& partition : topic->partitions) next_->groups.Erase(partition->group);
   next_->topic_names.Erase(topic->name);
+  next_->hidden_names.Erase(topic->name);
   next_->topics.Erase(record.topic);
   open_topics_.erase(record.topic);
   next_->epoch_floor = std::max(next_->epoch_floor, record.epoch_floor);
+  return {};
+}
+
+Status Applier::operator()(const TopicHidden& record) {
+  if (next_->format_version < kVersionOfUndelete)
+    return Void("a record of a later metadata version");
+  Topic* topic = OpenTopic(record.topic);
+  if (!topic || topic->hidden) return Void("hides an unknown topic");
+  topic->hidden = record.grace;
+  next_->topic_names.Erase(topic->name);
+  next_->hidden_names.Set(topic->name, record.topic);
+  next_->epoch_floor = std::max(next_->epoch_floor, record.epoch_floor);
+  return {};
+}
+
+Status Applier::operator()(const TopicUndeleted& record) {
+  Topic* topic = OpenTopic(record.topic);
+  if (!topic || !topic->hidden) return Void("undeletes a topic that is not hidden");
+  topic->hidden.reset();
+  next_->hidden_names.Erase(topic->name);
+  next_->topic_names.Set(topic->name, record.topic);
   return {};
 }
 

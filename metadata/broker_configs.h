@@ -47,6 +47,7 @@ struct BrokerSettings {
   std::int64_t cleaner_map_bytes = 134'217'728;
   std::int64_t cleaner_bytes_per_second = 33'554'432;
   std::int64_t retention_check_interval_ms = 300'000;
+  std::int64_t delete_topic_grace_ms = 3'600'000;
   std::int64_t move_bytes_sent_per_second = 9'223'372'036'854'775'807;
   std::int64_t move_bytes_received_per_second = 9'223'372'036'854'775'807;
   std::int32_t connections_max = 20'000;  // these three: of one listener

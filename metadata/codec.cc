@@ -101,6 +101,27 @@ bool Take(const wire::TopicDeleted& in, TopicDeleted& record) {
   return Take(in.topic(), record.topic);
 }
 
+void Put(wire::TopicHidden& out, const TopicHidden& record) {
+  Put(*out.mutable_topic(), record.topic);
+  out.set_epoch_floor(record.epoch_floor.value);
+  out.mutable_grace()->set_from_ms(record.grace.from_ms);
+  out.mutable_grace()->set_until_ms(record.grace.until_ms);
+}
+
+bool Take(const wire::TopicHidden& in, TopicHidden& record) {
+  record.epoch_floor = {in.epoch_floor()};
+  record.grace = {.from_ms = in.grace().from_ms(), .until_ms = in.grace().until_ms()};
+  return Take(in.topic(), record.topic);
+}
+
+void Put(wire::TopicUndeleted& out, const TopicUndeleted& record) {
+  Put(*out.mutable_topic(), record.topic);
+}
+
+bool Take(const wire::TopicUndeleted& in, TopicUndeleted& record) {
+  return Take(in.topic(), record.topic);
+}
+
 void Put(wire::ConfigSet& out, const ConfigSet& record) {
   out.set_scope(std::to_underlying(record.scope));
   out.set_subject(record.subject);
@@ -186,6 +207,8 @@ struct RecordEncoder {
   void operator()(const BrokerReplaced& record) { Put(*out.mutable_broker_replaced(), record); }
   void operator()(const TopicCreated& record) { Put(*out.mutable_topic_created(), record); }
   void operator()(const TopicDeleted& record) { Put(*out.mutable_topic_deleted(), record); }
+  void operator()(const TopicHidden& record) { Put(*out.mutable_topic_hidden(), record); }
+  void operator()(const TopicUndeleted& record) { Put(*out.mutable_topic_undeleted(), record); }
   void operator()(const ConfigSet& record) { Put(*out.mutable_config_set(), record); }
   void operator()(const MembershipWished& record) { Put(*out.mutable_membership_wished(), record); }
   void operator()(const MembershipDone& record) { Put(*out.mutable_membership_done(), record); }
@@ -227,6 +250,12 @@ Status TakeRecord(const wire::Record& in, Records& out) {
       break;
     case wire::Record::kTopicDeleted:
       taken = TakeAs<TopicDeleted>(in.topic_deleted(), out);
+      break;
+    case wire::Record::kTopicHidden:
+      taken = TakeAs<TopicHidden>(in.topic_hidden(), out);
+      break;
+    case wire::Record::kTopicUndeleted:
+      taken = TakeAs<TopicUndeleted>(in.topic_undeleted(), out);
       break;
     case wire::Record::kConfigSet:
       taken = TakeAs<ConfigSet>(in.config_set(), out);

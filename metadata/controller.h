@@ -75,6 +75,8 @@ struct ControllerView {
   std::map<BrokerId, std::uint64_t> batch_bytes_max = {};
   std::vector<BrokerId> away = {};  // not heard of for so long that nobody should wait for them
   Caller caller = {};               // who asks for the decision
+  std::vector<BrokerId> short_of_disk = {};
+  std::int64_t wall_ms = 0;  // the brokers' agreed clock
 };
 
 // --- topics
@@ -108,15 +110,23 @@ TopicPlan CreateTopics(const ControllerView& view, std::span<const TopicRequest>
 // of a request does not count.
 TopicPlan CreatePartitions(const ControllerView& view, std::span<const TopicRequest> requests);
 
+// The numbers are those of DeleteTopics' tagged field, and of the call to the controller.
+enum class DeleteIntent : std::uint8_t {
+  kDelete = 0,   // it can be undone for `settings.delete_topic_grace_ms`
+  kForGood = 1,  // hidden or not
+  kDiscard = 2,  // for good, but only a topic that is hidden
+  kUndo = 3,
+};
+
 struct DeleteRequest {
   std::string name;  // empty: by id
   Uuid id;
   // The highest that the caller has heard of for any of its partitions (safety rule C10).
   Term highest_leader_epoch;
+  DeleteIntent intent = DeleteIntent::kDelete;
 };
 
-TopicPlan DeleteTopics(const Image& image, std::span<const DeleteRequest> requests,
-                       const Caller& caller = {});
+TopicPlan DeleteTopics(const ControllerView& view, std::span<const DeleteRequest> requests);
 
 inline constexpr std::int32_t kProducerIdBlock = 1000;
 Records AllocateProducerIds(const Image& image, BrokerId broker);

@@ -201,8 +201,9 @@ TopicPlan CreateTopics(const ControllerView& view, std::span<const TopicRequest>
   return plan;
 }
 
-TopicPlan DeleteTopics(const Image& image, std::span<const DeleteRequest> requests,
-                       const Caller& caller) {
+TopicPlan DeleteTopics(const ControllerView& view, std::span<const DeleteRequest> requests) {
+  const Image& image = view.image;
+  const Caller& caller = view.caller;
   TopicPlan plan;
   std::set<Uuid> deleted;
   for (const auto& request : requests) {

@@ -54,7 +54,7 @@ raft::Membership GroupMembers::WishedMembership() const {
 
 bool Topic::operator==(const Topic& other) const {
   return name == other.name && id == other.id && created_at == other.created_at &&
-         configs == other.configs && keeps_all == other.keeps_all &&
+         configs == other.configs && keeps_all == other.keeps_all && hidden == other.hidden &&
          std::ranges::equal(partitions, other.partitions, [](const auto& left, const auto& right) {
            return SameValue(left, right);
          });
@@ -87,13 +87,23 @@ TopicPtr Image::FindTopic(std::string_view name) const {
 
 TopicPtr Image::FindTopic(Uuid id) const {
   const TopicPtr* topic = topics.Find(id);
+  return topic && !(*topic)->hidden ? *topic : nullptr;
+}
+
+TopicPtr Image::FindHiddenTopic(std::string_view name) const {
+  const Uuid* id = hidden_names.Find(name);
+  return id ? FindStoredTopic(*id) : nullptr;
+}
+
+TopicPtr Image::FindStoredTopic(Uuid id) const {
+  const TopicPtr* topic = topics.Find(id);
   return topic ? *topic : nullptr;
 }
 
 PartitionRef Image::FindGroup(GroupId group) const {
   const GroupPlace* place = groups.Find(group);
   if (!place) return {};
-  const TopicPtr topic = FindTopic(place->topic);
+  const TopicPtr topic = FindStoredTopic(place->topic);
   KRONIKA_CHECK(topic != nullptr, "a group of the image has a topic");
   return {.topic = topic,
           .partition = topic->partitions[static_cast<std::size_t>(place->partition)]};
@@ -132,7 +142,8 @@ bool Image::SameContent(const Image& other) const {
          generation == other.generation && epoch_floor == other.epoch_floor &&
          next_producer_id == other.next_producer_id && next_group == other.next_group &&
          metadata_group == other.metadata_group && brokers == other.brokers &&
-         topics == other.topics && topic_names == other.topic_names && groups == other.groups &&
+         topics == other.topics && topic_names == other.topic_names &&
+         hidden_names == other.hidden_names && groups == other.groups &&
          broker_configs == other.broker_configs && users == other.users && acls == other.acls &&
          rights == other.rights;
 }

@@ -7,8 +7,8 @@
 // Called from any thread: readers hold an ImagePtr as long as they like. Invariants:
 // 1. An image is a function of the records alone: the same log gives equal images on every
 //    broker.
-// 2. topics, topic_names and groups name the same topics and partitions; a group id or topic id
-//    appears once, ever.
+// 2. topics and groups name the same topics and partitions; a group id or topic id appears once,
+//    ever. A topic's name is in topic_names or, while it is hidden, in hidden_names; never in both.
 // 3. Images share what did not change (persistent_map.h); making the next one costs what the record
 //    changes.
 #pragma once
@@ -105,6 +105,7 @@ struct Topic {
   std::vector<PartitionPtr> partitions;  // by number
   // It is older than retention: it keeps everything until a limit is set on the topic itself.
   bool keeps_all = false;
+  std::optional<Grace> hidden;  // it was deleted, and can still be brought back
   bool operator==(const Topic& other) const;
 
   bool internal() const;  // __consumer_offsets and __transaction_state
@@ -140,8 +141,9 @@ class Image {
   GroupMembers metadata_group;
 
   PersistentMap<BrokerId, Broker> brokers;
-  PersistentMap<Uuid, TopicPtr> topics;
+  PersistentMap<Uuid, TopicPtr> topics;  // the hidden ones, too
   PersistentMap<std::string, Uuid> topic_names;
+  PersistentMap<std::string, Uuid> hidden_names;
   PersistentMap<GroupId, GroupPlace> groups;
   // Broker configs: (broker id in decimal, or empty for all brokers; name) → value.
   PersistentMap<std::pair<std::string, std::string>, std::string> broker_configs;
@@ -154,8 +156,10 @@ class Image {
   // Null: the user has no password for the mechanism. Valid as long as the image.
   const ScramVerifier* FindVerifier(std::string_view user, ScramMechanism mechanism) const;
 
-  TopicPtr FindTopic(std::string_view name) const;  // null = unknown
+  TopicPtr FindTopic(std::string_view name) const;  // null = unknown, or hidden
   TopicPtr FindTopic(Uuid id) const;
+  TopicPtr FindStoredTopic(Uuid id) const;  // hidden or not
+  TopicPtr FindHiddenTopic(std::string_view name) const;
   PartitionRef FindGroup(GroupId group) const;  // not of the metadata group
   const Broker* FindBroker(BrokerId broker) const { return brokers.Find(broker); }
   const GroupMembers* FindMembers(

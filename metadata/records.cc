@@ -60,6 +60,14 @@ struct Describer {
     return fmt::format("topic {} deleted, epoch floor {}", record.topic.ToString(),
                        record.epoch_floor.value);
   }
+  std::string operator()(const TopicHidden& record) const {
+    return fmt::format("topic {} deleted and kept for {} ms, epoch floor {}",
+                       record.topic.ToString(), record.grace.until_ms - record.grace.from_ms,
+                       record.epoch_floor.value);
+  }
+  std::string operator()(const TopicUndeleted& record) const {
+    return fmt::format("topic {} undeleted", record.topic.ToString());
+  }
   std::string operator()(const ConfigSet& record) const {
     const char* scope = record.scope == ConfigScope::kTopic ? "topic" : "broker";
     return fmt::format("config of {} '{}': {} {}", scope, record.subject, record.name,

@@ -145,6 +145,26 @@ struct TopicDeleted {
   bool operator==(const TopicDeleted&) const = default;
 };
 
+// When a topic was deleted, and until when that can be undone; by the brokers' agreed clock.
+struct Grace {
+  std::int64_t from_ms = 0;
+  std::int64_t until_ms = 0;
+  bool operator==(const Grace&) const = default;
+};
+
+// To clients the topic is deleted. Its groups live on, until TopicUndeleted or TopicDeleted.
+struct TopicHidden {
+  Uuid topic;
+  Term epoch_floor;  // as that of TopicDeleted: no client hears of the terms that follow
+  Grace grace;
+  bool operator==(const TopicHidden&) const = default;
+};
+
+struct TopicUndeleted {
+  Uuid topic;
+  bool operator==(const TopicUndeleted&) const = default;
+};
+
 enum class ConfigScope : std::uint8_t {
   kTopic,   // subject: topic name
   kBroker,  // subject: broker id in decimal; empty = the default of all brokers
@@ -214,10 +234,11 @@ struct AclRemoved {
   bool operator==(const AclRemoved&) const = default;
 };
 
-using Record = std::variant<ClusterFounded, FormatVersionSet, BrokerRegistered, BrokerReplaced,
-                            TopicCreated, TopicDeleted, ConfigSet, MembershipWished, MembershipDone,
-                            ProducerIdsAllocated, BrokerAdded, BrokerStateSet, PartitionsAdded,
-                            AskedBy, VerifierSet, VerifierRemoved, AclAdded, AclRemoved>;
+using Record =
+    std::variant<ClusterFounded, FormatVersionSet, BrokerRegistered, BrokerReplaced, TopicCreated,
+                 TopicDeleted, ConfigSet, MembershipWished, MembershipDone, ProducerIdsAllocated,
+                 BrokerAdded, BrokerStateSet, PartitionsAdded, AskedBy, VerifierSet,
+                 VerifierRemoved, AclAdded, AclRemoved, TopicHidden, TopicUndeleted>;
 using Records = std::vector<Record>;
 
 // "serving", "drained", "leaving", "gone".

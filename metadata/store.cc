@@ -103,9 +103,9 @@ class Loader {
         if (!partition) return Corrupt(fmt::format("topic {} lacks a partition", topic->name));
         image_->groups.Set(partition->group, {.topic = id, .partition = partition->number});
       }
-      if (image_->topic_names.Find(topic->name))
+      if (image_->topic_names.Find(topic->name) || image_->hidden_names.Find(topic->name))
         return Corrupt(fmt::format("topic {} is there twice", topic->name));
-      image_->topic_names.Set(topic->name, id);
+      (topic->hidden ? image_->hidden_names : image_->topic_names).Set(topic->name, id);
       image_->topics.Set(id, std::move(topic));
     }
     image_->rights = image_->ConfiguredRights();

@@ -130,6 +130,10 @@ std::string EncodeTopic(const Topic& topic) {
   Put(*stored.mutable_configs(), topic.configs);
   stored.set_partitions(static_cast<std::uint32_t>(topic.partitions.size()));
   stored.set_keeps_all(topic.keeps_all);
+  if (topic.hidden) {
+    stored.mutable_hidden()->set_from_ms(topic.hidden->from_ms);
+    stored.mutable_hidden()->set_until_ms(topic.hidden->until_ms);
+  }
   return stored.SerializeAsString();
 }
 
@@ -142,6 +146,9 @@ Result<DecodedTopic> DecodeTopic(Bytes bytes) {
   Take(stored.configs(), out.topic.configs);
   out.partitions = stored.partitions();
   out.topic.keeps_all = stored.keeps_all();
+  if (stored.has_hidden())
+    out.topic.hidden = {.from_ms = stored.hidden().from_ms(),
+                        .until_ms = stored.hidden().until_ms()};
   return out;
 }
 

@@ -199,7 +199,7 @@ void ControllerCalls::DeleteTopics(const Requester& who, const Slice& payload, D
   auto asked = DecodeDeleteTopics(payload.bytes());
   if (!asked) return Refuse(std::move(done), asked.error());
   auto plan = [requests = std::move(*asked)](const metadata::ControllerView& view) {
-    return metadata::DeleteTopics(view.image, requests, view.caller);
+    return metadata::DeleteTopics(view, requests);
   };
   Plan(service_, who, std::move(plan), true, std::move(done));
 }

@@ -157,7 +157,7 @@ class Cluster {
   void Delete() {
     const metadata::DeleteRequest request{
         .name = "t" + std::to_string(Draw(1, topics_ + 2)), .id = {}, .highest_leader_epoch = {}};
-    const auto plan = metadata::DeleteTopics(*world_.image, {&request, 1});
+    const auto plan = metadata::DeleteTopics(View(), {&request, 1});
     if (!plan.records.empty()) world_.Must(plan.records);
   }
 

@@ -29,6 +29,9 @@ Records OneOfEachKind() {
           .partitions = {{.group = {9}, .replicas = {{{3}, kPlacedHere}, {{1}, kPlacedHere}}}},
           .configs = {{"a", "b"}}},
       TopicDeleted{.topic = TestUuid(5), .epoch_floor = {40}},
+      TopicHidden{
+          .topic = TestUuid(5), .epoch_floor = {41}, .grace = {.from_ms = 7, .until_ms = 9}},
+      TopicUndeleted{.topic = TestUuid(5)},
       ConfigSet{.scope = ConfigScope::kBroker, .subject = "", .name = "n", .value = ""},
       ConfigSet{.scope = ConfigScope::kTopic, .subject = "t", .name = "n", .value = std::nullopt},
       MembershipWished{.group = {9}, .voters = {{{1}, {5}}}, .learners = {{{2}, kPlacedHere}}},

@@ -120,7 +120,7 @@ Records Decide(const World& world, Uuid uuid) {
     case 2: {
       const DeleteRequest request{.name = name,
                                   .highest_leader_epoch = {static_cast<std::uint64_t>(Draw(0, 9))}};
-      return DeleteTopics(image, {&request, 1}).records;
+      return DeleteTopics(world.View(), {&request, 1}).records;
     }
     case 3: {
       auto registration = Registration(broker.value, static_cast<std::uint64_t>(Draw(1, 9)));

@@ -310,7 +310,8 @@ TEST_F(InstallTest, WhatTheLeaderDeletedIsGone) {
   auto follower = Make(Founding());
   for (const auto& entry : Life(5)) follower->Apply(entry);
   Checkpoint(*follower);
-  const auto plan = DeleteTopics(*leader_->image(), std::vector<DeleteRequest>{{.name = "t1"}});
+  const ControllerView view{.image = *leader_->image(), .settings = {.delete_topic_grace_ms = 0}};
+  const auto plan = DeleteTopics(view, std::vector<DeleteRequest>{{.name = "t1"}});
   leader_->Apply(EntryOf(start_.index.value + 1, plan.records));
   start_.index = start_.index + 1;
   ASSERT_TRUE(Stage(*follower, Chunks(1000)));

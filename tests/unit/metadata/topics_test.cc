@@ -243,7 +243,7 @@ TEST(DeleteTopics, ByNameOrIdRaisesTheFloor) {
                                                {.name = "b"},
                                                {.name = "none"},
                                                {.id = TestUuid(1)}};
-  const auto plan = DeleteTopics(*world.image, requests);
+  const auto plan = DeleteTopics(world.View(), requests);
   EXPECT_FALSE(plan.results[0].refusal);
   EXPECT_EQ(plan.results[1].name, "b");
   EXPECT_EQ(plan.results[2].refusal->code, RefusalCode::kInvalidRequest);
@@ -254,7 +254,7 @@ TEST(DeleteTopics, ByNameOrIdRaisesTheFloor) {
   EXPECT_EQ(world.image->epoch_floor, Term{23});
   // A topic of which nobody has heard an epoch still lies above its own floor.
   world.Create({.name = "a"});
-  world.Must(DeleteTopics(*world.image, std::vector<DeleteRequest>{{.name = "a"}}).records);
+  world.Must(DeleteTopics(world.View(), std::vector<DeleteRequest>{{.name = "a"}}).records);
   EXPECT_EQ(world.image->epoch_floor, Term{39});
 }
 
