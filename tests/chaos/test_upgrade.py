@@ -25,7 +25,7 @@ from cluster import BINARY, SMALL_JOURNAL
 from process import Process, run, wait_for
 
 EARLIER = os.environ.get("KRONIKA_EARLIER", "")
-NEWEST = 4  # metadata version
+NEWEST = 5  # metadata version
 GROUP = "readers"
 MEMBER = """
     import signal, sys, threading
