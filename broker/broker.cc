@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "broker/cluster/discards.h"
 #include "broker/cluster/freshness.h"
 #include "broker/login/audit_log.h"
 #include "broker/rights/recent_rights.h"
@@ -35,7 +36,13 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
           [this](BrokerId peer) { return groups_->HeardWithin(peer, kSpeaksWithin); }),
       ballast_(seams_.journal_files, seams_.log, config_.ballast_bytes, config_.disk_reserve_bytes),
       disk_(seams_.loop, seams_.segment_files, seams_.log, config_.disk_reserve_bytes) {
-  disk_.SetTold([this](std::uint64_t free_bytes) { ballast_.OnFree(free_bytes); });
+  disk_.SetTold([this](std::uint64_t free_bytes) {
+    ballast_.OnFree(free_bytes);
+    if (!started_ || fatal_) return;
+    DiscardIfShortOfRoom(
+        {seams_.loop, seams_.log, *admin_, config_.self.broker, config_.disk_reserve_bytes},
+        *Image(), free_bytes);
+  });
 }
 
 Broker::~Broker() {
@@ -47,7 +54,7 @@ Broker::~Broker() {
 }
 
 std::vector<admin::ConsumerGroupSummary> Broker::ConsumerGroups() const {
-  return SummarizeGroups(CoordinatedHere(), *watermarks_, seams_.loop.Now());
+  return SummarizeGroups(CoordinatedHere(), *Image(), *watermarks_, seams_.loop.Now());
 }
 
 const Transactions& Broker::transactions() const {
@@ -83,6 +90,7 @@ void Broker::Stop(Done<void> done) {
           seams_.log.Info("stopping without a last checkpoint: {}",
                           checkpointed.error().Describe());
         transaction_parts_->calls.Stop();
+        disk_.SetTold(nullptr);
         watermarks_->Stop();
         repairs_->Stop();
         hand_over_.reset();

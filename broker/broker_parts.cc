@@ -23,7 +23,12 @@ void Broker::MakeController() {
   service_ = std::make_unique<ControllerService>(ControllerEnvironment{
       seams_.loop, seams_.log, *machine_, settings_, config_.cluster, config_.founders,
       config_.journal.SmallEntryBytesMax(), config_.groups.tick,
-      metadata::RecordsOf(config_.identity.access), config_.founding_version});
+      metadata::RecordsOf(config_.identity.access), config_.founding_version,
+      [this] { return groups_->AgreedWallMs(); },
+      [this](BrokerId broker) {
+        return raft::IsShort(broker == config_.self.broker ? disk_.room()
+                                                           : groups_->RoomOf(broker));
+      }});
   machine_->SetStatusHandler([this](const raft::NodeStatus& status) {
     service_->OnStatus(status);
     if (admin_) admin_->OnNews();
@@ -101,7 +106,7 @@ void Broker::MakeClusterParts() {
 void Broker::MakeCoordinators() {
   auto image = [this] { return machine_->image(); };
   auto partition = [this](const Uuid& topic, std::int32_t number) {
-    return replicas_->Find(topic, number);
+    return replicas_->FindStored(topic, number);
   };
   auto stood_still = [this] { return groups_->StoodStill(); };
   group_coordinator_ = std::make_unique<GroupCoordinator>(GroupCoordinator::Environment{

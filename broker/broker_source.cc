@@ -153,6 +153,7 @@ void BrokerSource::DescribeGroups(const admin::StatusQuery& query, const metadat
           metadata::ResolveBrokerSettings(broker_->config().broker_defaults).replica_lag_max_ms};
   broker_->groups().ForEach([&](raft::Group& group) {
     const auto place = image.FindGroup(group.id());
+    if (place && place.topic->hidden) return;
     const std::string_view topic = place ? std::string_view(place.topic->name) : "";
     const std::int32_t partition = place ? place.partition->number : -1;
     const bool listed = out.groups.size() < query.limit;

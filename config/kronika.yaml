@@ -218,6 +218,10 @@ data_dir: /var/lib/kronika
 #   # Replicas of a topic created without a count; 0 means three, or all registered brokers if there
 #   # are fewer.
 #   default.replication.factor: 0
+#   # How long `kronika topic undelete` can bring a deleted topic back, while the disks have room; 0
+#   # removes it at once. The controller's value at the deletion counts. Not in Kafka. Can be
+#   # changed while the cluster runs.
+#   delete.topic.grace.ms: 3600000
 #   # Most bytes of one fetch response, at least one batch.
 #   fetch.max.bytes: 57671680
 #   # Most bytes that each other broker sends in a second to replicas that are being added on this

@@ -50,6 +50,15 @@ constexpr ConfigDefinition kTable[] = {
      .documentation =
          "Replicas of a topic created without a count; 0 means three, or all registered brokers if "
          "there are fewer."},
+    {.name = "delete.topic.grace.ms",
+     .type = ConfigType::kLong,
+     .default_value = "3600000",
+     .min = 0,
+     .max = 1LL << 40,
+     .documentation =
+         "How long `kronika topic undelete` can bring a deleted topic back, while the disks have "
+         "room; 0 removes it at once. The controller's value at the deletion counts. Not in Kafka. "
+         "Can be changed while the cluster runs."},
     {.name = "fetch.max.bytes",
      .type = ConfigType::kInt,
      .default_value = "57671680",
@@ -356,6 +365,7 @@ BrokerSettings ResolveBrokerSettings(const ConfigMap& configs) {
           .cleaner_map_bytes = number("log.cleaner.dedupe.buffer.size"),
           .cleaner_bytes_per_second = number("log.cleaner.io.max.bytes.per.second"),
           .retention_check_interval_ms = number("log.retention.check.interval.ms"),
+          .delete_topic_grace_ms = number("delete.topic.grace.ms"),
           .move_bytes_sent_per_second = number("leader.replication.throttled.rate"),
           .move_bytes_received_per_second = number("follower.replication.throttled.rate"),
           .connections_max = small("max.connections"),

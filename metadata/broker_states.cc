@@ -35,6 +35,7 @@ TooWide WithoutRoom(const Image& image, BrokerId leaves, std::size_t brokers) {
   };
   TooWide out;
   image.topics.ForEach([&](const Uuid&, const TopicPtr& topic) {
+    if (topic->hidden) return;  // it goes when the broker leaves
     for (const auto& partition : topic->partitions) {
       const GroupMembers& members = partition->members;
       const auto& replicas = members.wish ? members.wish->voters : members.voters;

@@ -1,7 +1,8 @@
-// CreateTopics and DeleteTopics as decisions; see controller.h.
+// CreateTopics as a decision; see controller.h.
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <set>
 
@@ -9,8 +10,7 @@
 #include "metadata/candidates.h"
 #include "metadata/codec.h"
 #include "metadata/controller.h"
-#include "metadata/format_version.h"
-#include "metadata/losses.h"
+#include "metadata/hidden_topics.h"
 #include "metadata/moves.h"
 #include "metadata/placement.h"
 #include "metadata/rights.h"
@@ -136,7 +136,12 @@ class TopicPlanner {
     TopicCreated record{.name = request.name, .topic = request.id, .configs = std::move(configs)};
     GroupId group = next_group_;
     record.partitions = PlacedOn(placed, group);
-    const std::size_t bytes = EncodeRecords({record}).size();
+    // A hidden topic of the name ends in the same entry: the two would have the same folders.
+    Records added;
+    if (const auto hidden = image_.FindHiddenTopic(request.name))
+      added.emplace_back(RemovalOf(*hidden));
+    added.emplace_back(std::move(record));
+    const std::size_t bytes = EncodeRecords(added).size();
     if (bytes_ + bytes > view_.entry_bytes_max) {
       return Refused(result, Refuse(RefusalCode::kPolicyViolation,
                                     "The request needs too large a metadata entry."));
@@ -146,7 +151,7 @@ class TopicPlanner {
     next_group_ = group;
     load_ = std::move(load);
     planned_names_.topic_names.Set(request.name, request.id);
-    records.emplace_back(std::move(record));
+    std::ranges::move(added, std::back_inserter(records));
     return result;
   }
 
@@ -161,25 +166,11 @@ class TopicPlanner {
   std::size_t bytes_ = 0;
 };
 
-// The right on the cluster counts for every topic.
-bool MayDo(const Image& image, const Caller& caller, Operation operation, std::string_view topic) {
-  return IsAllowed(image, caller, operation, kClusterResource) ||
-         IsAllowed(image, caller, operation, {ResourceType::kTopic, topic});
-}
-
 TopicResult DuplicateResult(const std::string& name) {
   return {
       .name = name,
       .id = {},
       .refusal = Refusal{.code = RefusalCode::kInvalidRequest, .text = "Duplicate topic name."}};
-}
-
-// Without their coordinators' records open transactions never end, and decided ones are torn. A
-// topic with a lost partition has no other way out.
-bool HoldsTransactions(const Image& image, const Topic& topic) {
-  const auto is_lost = [&](const auto& partition) { return IsLost(image, partition->members); };
-  return topic.name == "__transaction_state" && image.format_version >= kVersionOfTransactions &&
-         std::ranges::none_of(topic.partitions, is_lost);
 }
 
 }  // namespace
@@ -190,56 +181,13 @@ TopicPlan CreateTopics(const ControllerView& view, std::span<const TopicRequest>
   TopicPlanner planner(view);
   TopicPlan plan;
   for (const auto& request : requests) {
-    if (!MayDo(view.image, view.caller, Operation::kCreate, request.name)) {
+    if (!IsAllowedOnTopic(view.image, view.caller, Operation::kCreate, request.name)) {
       plan.results.push_back(
           {.name = request.name, .id = {}, .refusal = Denial(RefusalCode::kTopicDenied)});
       continue;
     }
     plan.results.push_back(mentions[request.name] > 1 ? DuplicateResult(request.name)
                                                       : planner.Plan(request, plan.records));
-  }
-  return plan;
-}
-
-TopicPlan DeleteTopics(const ControllerView& view, std::span<const DeleteRequest> requests) {
-  const Image& image = view.image;
-  const Caller& caller = view.caller;
-  TopicPlan plan;
-  std::set<Uuid> deleted;
-  for (const auto& request : requests) {
-    const bool by_name = !request.name.empty();
-    const TopicPtr topic = by_name ? image.FindTopic(request.name) : image.FindTopic(request.id);
-    TopicResult result{.name = request.name, .id = request.id};
-    // Only who may see a name learns that there is no such topic.
-    const bool allowed = topic
-                             ? MayDo(image, caller, Operation::kDelete, topic->name)
-                             : !by_name || MayDo(image, caller, Operation::kDelete, request.name) ||
-                                   IsAllowed(image, caller, Operation::kDescribe,
-                                             {ResourceType::kTopic, request.name});
-    if (!allowed) {
-      result.refusal = Denial(RefusalCode::kTopicDenied);
-    } else if (!topic) {
-      result.refusal =
-          Refusal{.code = by_name ? RefusalCode::kUnknownTopic : RefusalCode::kUnknownTopicId,
-                  .text = "This server does not host this topic."};
-    } else if (HoldsTransactions(image, *topic)) {
-      result.refusal = Refusal{.code = RefusalCode::kInvalidRequest,
-                               .text =
-                                   "The topic is not deleted, since open transactions would never "
-                                   "end without it. `kronika txn abort` ends one."};
-    } else if (!deleted.insert(topic->id).second) {
-      result.refusal =
-          Refusal{.code = RefusalCode::kInvalidRequest, .text = "The topic is named twice."};
-    } else {
-      result.name = topic->name;
-      result.id = topic->id;
-      Term highest = request.highest_leader_epoch;
-      for (const auto& partition : topic->partitions)
-        highest = std::max(highest, partition->epoch_floor);
-      plan.records.emplace_back(
-          TopicDeleted{.topic = topic->id, .epoch_floor = highest + kEpochFloorMargin});
-    }
-    plan.results.push_back(std::move(result));
   }
   return plan;
 }

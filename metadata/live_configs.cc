@@ -8,7 +8,8 @@ namespace kronika::metadata {
 namespace {
 
 // Of the brokers' own table: everything else there is read when a broker starts, as in Kafka.
-constexpr std::array kDynamic = {std::string_view("follower.replication.throttled.rate"),
+constexpr std::array kDynamic = {std::string_view("delete.topic.grace.ms"),
+                                 std::string_view("follower.replication.throttled.rate"),
                                  std::string_view("leader.replication.throttled.rate"),
                                  std::string_view("log.cleaner.backoff.ms"),
                                  std::string_view("log.cleaner.dedupe.buffer.size"),
@@ -65,6 +66,7 @@ BrokerSettings SettingsInForce(const Image& image, BrokerId broker, BrokerSettin
   const auto take = [&](std::string_view name, std::int64_t& value) {
     value = NumberInForce(image, broker, name, value);
   };
+  take("delete.topic.grace.ms", node_file.delete_topic_grace_ms);
   take("log.cleaner.backoff.ms", node_file.cleaner_backoff_ms);
   take("log.cleaner.dedupe.buffer.size", node_file.cleaner_map_bytes);
   take("log.cleaner.io.max.bytes.per.second", node_file.cleaner_bytes_per_second);

@@ -80,6 +80,7 @@ class TopicPlacer {
 PlacementLoad LoadOf(const Image& image) {
   PlacementLoad load;
   image.topics.ForEach([&](const Uuid&, const TopicPtr& topic) {
+    if (topic->hidden) return;
     for (const auto& partition : topic->partitions) {
       const auto& members = partition->members;
       const auto& voters = members.wish ? members.wish->voters : members.voters;

@@ -31,4 +31,11 @@ inline bool IsAllowed(const Image& image, const Caller& caller, Operation operat
   return image.rights != RightsMode::kEnforce || HasRight(image, caller, operation, resource);
 }
 
+// Of creating and deleting: the right on the cluster counts for every topic.
+inline bool IsAllowedOnTopic(const Image& image, const Caller& caller, Operation operation,
+                             std::string_view topic) {
+  return IsAllowed(image, caller, operation, kClusterResource) ||
+         IsAllowed(image, caller, operation, {ResourceType::kTopic, topic});
+}
+
 }  // namespace kronika::metadata

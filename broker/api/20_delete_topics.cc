@@ -3,6 +3,7 @@
 //   v1-v5   names
 //   v5      messages in the answer
 //   v6      names or ids; an entry has one of the two
+//           tagged, for `kronika topic`: the intent, and the list of hidden topics (decision 0034)
 #include "proto/kafka/delete_topics.h"
 
 #include <algorithm>
@@ -11,6 +12,7 @@
 
 #include "base/check.h"
 #include "broker/api/serve.h"
+#include "metadata/hidden_topics.h"
 
 namespace kronika::broker {
 namespace {
@@ -26,7 +28,19 @@ struct Call {
   DeleteTopicsResponse response;
   std::vector<TopicRef> topics;        // sent to the controller
   std::vector<std::size_t> positions;  // where their results belong
+  const MetadataView* lists_hidden_of = nullptr;
 };
+
+void ListHidden(const metadata::Image& image, DeleteTopicsResponse& response) {
+  for (const auto& topic : metadata::HiddenTopics(image)) {
+    response.hidden_topics.push_back(
+        {.name = topic->name,
+         .topic_id = topic->id,
+         .partitions = static_cast<std::int32_t>(topic->partitions.size()),
+         .from_ms = topic->hidden->from_ms,
+         .until_ms = topic->hidden->until_ms});
+  }
+}
 
 void Finish(Call call, const std::vector<TopicOutcome>& outcomes) {
   KRONIKA_CHECK(outcomes.size() == call.positions.size());
@@ -41,6 +55,7 @@ void Finish(Call call, const std::vector<TopicOutcome>& outcomes) {
           outcome.text.empty() ? std::string(kafka::Text(outcome.error)) : outcome.text;
     }
   }
+  if (call.lists_hidden_of) ListHidden(*call.lists_hidden_of->Image(), call.response);
   call.reply(call.response);
 }
 
@@ -51,8 +66,9 @@ std::vector<TopicRef> ReadTopics(const DeleteTopicsRequest& request, std::int16_
     return out;
   }
   for (const auto& topic : request.topics) {
-    out.push_back(
-        {.name = std::string(topic.name.value_or(std::string_view{})), .id = topic.topic_id});
+    out.push_back({.name = std::string(topic.name.value_or(std::string_view{})),
+                   .id = topic.topic_id,
+                   .intent = static_cast<metadata::DeleteIntent>(request.intent)});
   }
   return out;
 }
@@ -69,6 +85,9 @@ void Add(Call& call, const TopicRef& topic, bool is_duplicate) {
   } else if (topic.name.empty() == topic.id.IsZero()) {
     out.error_code = KafkaError::kInvalidRequest;
     out.error_message = "give either a name or an id";
+  } else if (topic.intent > metadata::DeleteIntent::kUndo) {
+    out.error_code = KafkaError::kInvalidRequest;
+    out.error_message = "this broker does not know the request's intent: upgrade it";
   } else {
     call.positions.push_back(position);
     call.topics.push_back(topic);
@@ -82,7 +101,8 @@ void Answer(const Services& services, const RequestContext& context,
   std::map<std::pair<std::string, Uuid>, int> times;
   for (const auto& topic : topics) ++times[{topic.name, topic.id}];
   for (const auto& topic : topics) Add(call, topic, times[{topic.name, topic.id}] > 1);
-  if (call.topics.empty()) return call.reply(call.response);
+  if (request->list_hidden) call.lists_hidden_of = services.metadata;
+  if (call.topics.empty()) return Finish(std::move(call), {});
   const Instant deadline =
       services.loop->Now() + std::chrono::milliseconds(std::max(request->timeout_ms, 0));
   auto forwarded = call.topics;

@@ -63,8 +63,9 @@ void Answer(const Services& services, const RequestContext&,
   Listing listing(services, directory);
   const auto image = services.metadata->Image();
   if (!request->topics) {
-    image->topics.ForEach(
-        [&](const Uuid&, const metadata::TopicPtr& topic) { listing.Add(*topic, nullptr); });
+    image->topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
+      if (!topic->hidden) listing.Add(*topic, nullptr);
+    });
     return reply(response);
   }
   std::map<std::string_view, std::set<std::int32_t>> wanted;  // what is repeated is told once

@@ -109,6 +109,7 @@ void Add(const Services& services, const metadata::Topic* topic, std::int32_t nu
 
 void AddAll(const Services& services, const metadata::Image& image, std::int8_t type, Call& call) {
   image.topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
+    if (topic->hidden) return;
     call.response.replica_election_results.emplace_back().topic = topic->name;
     for (const auto& partition : topic->partitions)
       Add(services, topic.get(), partition->number, type, call);

@@ -42,6 +42,7 @@ void Answer(const Services& services, const RequestContext&,
   const auto image = services.metadata->Image();
   if (!request->topics) {
     image->topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
+      if (topic->hidden) return;
       for (const auto& partition : topic->partitions) Add(*topic, *partition, response);
     });
     return reply(response);

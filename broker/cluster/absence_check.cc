@@ -38,6 +38,7 @@ Offline OfflineWithout(const StateRequest& request, const metadata::Image& image
   const std::vector<BrokerId> absent = AbsentFor(request, image);
   image.groups.ForEach([&](GroupId id, const metadata::GroupPlace&) {
     const auto place = image.FindGroup(id);
+    if (place.topic->hidden) return;
     const metadata::GroupMembers& members = place.partition->members;
     const bool holds = absence.safe.contains(id) && HoldsAfterMoving(members, absent);
     if (!members.ReplicaOf(request.broker).valid() || holds) return;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "metadata/format_version.h"
 
 namespace kronika::broker {
 namespace {
@@ -59,8 +60,12 @@ void Admin::MakePartitions(CallKind kind, CreateTopicsCall call, Outcomes done) 
 }
 
 metadata::DeleteRequest Admin::ToRequest(const TopicRef& topic) const {
-  metadata::DeleteRequest out{topic.name, topic.id, Term{}};
+  metadata::DeleteRequest out{topic.name, topic.id, Term{}, topic.intent};
   auto image = environment_.metadata.Image();
+  // Before that version every deletion is for good, and the controller may know no intents.
+  if (image->format_version < metadata::kVersionOfUndelete &&
+      out.intent == metadata::DeleteIntent::kForGood)
+    out.intent = metadata::DeleteIntent::kDelete;
   auto known = topic.name.empty() ? image->FindTopic(topic.id) : image->FindTopic(topic.name);
   if (!known) return out;
   for (const auto& partition : known->partitions) {

@@ -15,6 +15,7 @@ std::map<BrokerId, Counts> CountPartitions(const metadata::Image& image,
                                            const LeadershipView& leadership) {
   std::map<BrokerId, Counts> out;
   image.topics.ForEach([&](const Uuid& id, const metadata::TopicPtr& topic) {
+    if (topic->hidden) return;
     for (const auto& partition : topic->partitions) {
       for (const auto& replica : partition->members.voters) ++out[replica.broker].replicas;
       ++out[leadership.Find(id, partition->number).leader].leads;

@@ -83,6 +83,12 @@ std::string EncodeDeleteTopics(const std::vector<metadata::DeleteRequest>& reque
     Put(out, request.id);
     out.Int(request.highest_leader_epoch.value);
   }
+  // Programs before metadata version 5 know no intents, and refuse a call that has any.
+  const auto is_plain = [](const auto& each) {
+    return each.intent == metadata::DeleteIntent::kDelete;
+  };
+  if (std::ranges::all_of(requests, is_plain)) return out.Take();
+  for (const auto& request : requests) out.Int(std::to_underlying(request.intent));
   return out.Take();
 }
 
@@ -96,6 +102,11 @@ Result<std::vector<metadata::DeleteRequest>> DecodeDeleteTopics(Bytes bytes) {
     request.highest_leader_epoch = Term{in.Int<std::uint64_t>()};
     return request;
   });
+  if (in.left() == 0) return Whole(in, std::move(out), "delete topics");
+  for (auto& request : out) {
+    request.intent = static_cast<metadata::DeleteIntent>(in.Int<std::uint8_t>());
+    if (request.intent > metadata::DeleteIntent::kUndo) return Malformed("an unknown intent");
+  }
   return Whole(in, std::move(out), "delete topics");
 }
 

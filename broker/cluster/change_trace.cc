@@ -9,7 +9,11 @@ namespace {
 // Of the records that know their topic only by an id; else null.
 metadata::TopicPtr TopicOf(const metadata::Image& image, const metadata::Record& record) {
   if (const auto* deleted = std::get_if<metadata::TopicDeleted>(&record))
-    return image.FindTopic(deleted->topic);
+    return image.FindStoredTopic(deleted->topic);
+  if (const auto* hidden = std::get_if<metadata::TopicHidden>(&record))
+    return image.FindStoredTopic(hidden->topic);
+  if (const auto* undeleted = std::get_if<metadata::TopicUndeleted>(&record))
+    return image.FindStoredTopic(undeleted->topic);
   if (const auto* added = std::get_if<metadata::PartitionsAdded>(&record))
     return image.FindTopic(added->topic);
   if (const auto* moved = std::get_if<metadata::MembershipWished>(&record))

@@ -5,6 +5,8 @@
 
 #include "metadata/codec.h"
 #include "metadata/departures.h"
+#include "metadata/hidden_topics.h"
+#include "metadata/live_configs.h"
 #include "metadata/voters.h"
 #include "metadata/wish.h"
 
@@ -13,6 +15,7 @@ namespace {
 
 constexpr std::size_t kReplacementsPerDecision = 200;
 constexpr std::size_t kDeparturesAtOnce = 20;
+constexpr std::size_t kRemovalsPerDecision = 200;
 // A broker that is started again is there sooner.
 constexpr Duration kAwayAfter = std::chrono::seconds(30);
 
@@ -40,6 +43,14 @@ metadata::ControllerView ControllerService::View() const {
                                 .settings = environment_.settings,
                                 .entry_bytes_max = environment_.entry_bytes_max};
   view.away = liveness_.SilentFor(kAwayAfter, environment_.loop.Now());
+  view.wall_ms =
+      environment_.agreed_wall_ms ? environment_.agreed_wall_ms() : environment_.loop.WallNowMs();
+  if (group_)
+    view.settings = metadata::SettingsInForce(view.image, group_->self().broker, view.settings);
+  for (const BrokerId broker : view.live) {
+    if (environment_.short_of_disk && environment_.short_of_disk(broker))
+      view.short_of_disk.push_back(broker);
+  }
   for (const auto& [broker, abilities] : abilities_) {
     view.batch_bytes_max[broker] = abilities.batch_bytes_max;
     if (std::ranges::find(view.live, broker) != view.live.end())
@@ -154,9 +165,20 @@ metadata::Records ControllerService::NextStep(const metadata::ControllerView& vi
     return founding;
   }
   if (auto members = metadata::NextMetadataMembers(view)) return {std::move(*members)};
+  if (auto removals = RemoveHiddenTopics(view); !removals.empty()) return removals;
   auto replacements = metadata::PlanReplacements(view.image, kReplacementsPerDecision);
   if (!replacements.empty()) return replacements;
   return metadata::PlanDepartures(view, kDeparturesAtOnce);
+}
+
+metadata::Records ControllerService::RemoveHiddenTopics(
+    const metadata::ControllerView& view) const {
+  metadata::Records out;
+  for (const auto& [topic, why] : metadata::DueRemovals(view, kRemovalsPerDecision)) {
+    environment_.log.Info("the deleted topic {} is removed for good: {}", topic->name, why);
+    out.emplace_back(metadata::RemovalOf(*topic));
+  }
+  return out;
 }
 
 void ControllerService::ProposeNextStep() {

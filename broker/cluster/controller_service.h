@@ -7,9 +7,9 @@
 //    records may be void).
 // 2. A request is answered once: with its outcome, or with kNotLeader when nothing of it was
 //    proposed, or with kUnavailable when leadership was lost in between and the outcome is unknown.
-// 3. Founding, the choice of who votes on the metadata, and the next step of a replacement or
-//    departure have no request. ProposeNextStep() decides them after each image and each change of
-//    leadership, and now and then, as brokers come and go.
+// 3. Founding, the choice of who votes on the metadata, the end of a hidden topic, and the next
+//    step of a replacement or departure have no request. ProposeNextStep() decides them after each
+//    image and each change of leadership, and now and then, as brokers come and go.
 #pragma once
 
 #include <deque>
@@ -39,6 +39,8 @@ struct ControllerEnvironment {
   Duration tick = std::chrono::milliseconds(50);  // of the metadata group
   metadata::Records first_records = {};           // committed together with the founding
   std::uint32_t founding_version = metadata::kFormatVersion;
+  std::function<std::int64_t()> agreed_wall_ms = nullptr;  // none: the loop's clock
+  std::function<bool(BrokerId)> short_of_disk = nullptr;   // none: nobody is
 };
 
 class ControllerService {
@@ -87,6 +89,7 @@ class ControllerService {
   };
   void Next();
   metadata::Records NextStep(const metadata::ControllerView& view) const;
+  metadata::Records RemoveHiddenTopics(const metadata::ControllerView& view) const;
   void FailAll(const Error& error);
 
   ControllerEnvironment environment_;

@@ -7,7 +7,7 @@ namespace kronika::broker {
 PartitionLeadership Leadership::Find(const Uuid& topic, std::int32_t partition) const {
   PartitionLeadership out;
   const auto image = image_();
-  auto known = image->FindTopic(topic);
+  auto known = image->FindStoredTopic(topic);  // a hidden one still takes markers
   if (!known || partition < 0 || static_cast<std::size_t>(partition) >= known->partitions.size())
     return out;
   const metadata::Partition& found = *known->partitions[static_cast<std::size_t>(partition)];

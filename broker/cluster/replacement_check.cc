@@ -138,6 +138,7 @@ Losses LossesOf(const ReplacementRequest& request, const metadata::Image& image,
   Losses out;
   image.groups.ForEach([&](GroupId id, const metadata::GroupPlace&) {
     const auto place = image.FindGroup(id);
+    if (place.topic->hidden) return;
     const metadata::GroupMembers& members = place.partition->members;
     if (!members.ReplicaOf(request.broker).valid() || safe.contains(id)) return;
     const bool only_copy = members.voters.size() == 1;

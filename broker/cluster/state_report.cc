@@ -119,6 +119,7 @@ std::vector<admin::StateSummary> DescribeStates(const StateFacts& facts,
     Report report(facts, summary);
     if (known->state != BrokerState::kGone) {
       facts.image.topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
+        if (topic->hidden) return;
         for (const auto& partition : topic->partitions) report.Look(*topic, *partition);
       });
       report.LookAtMetadata();

@@ -9,8 +9,9 @@ namespace {
 using admin::ConsumerGroupSummary;
 
 void AddLag(ConsumerGroupSummary& out, const GroupMap::Offsets& offsets,
-            const Watermarks& watermarks, Instant now) {
+            const metadata::Image& image, const Watermarks& watermarks, Instant now) {
   for (const auto& [topic, partitions] : offsets) {
+    if (image.hidden_names.Find(topic)) continue;
     for (const auto& [number, stored] : partitions) {
       ++out.partitions;
       const KnownWatermark* known = watermarks.Find({stored.topic, number});
@@ -44,6 +45,7 @@ std::vector<PartitionId> CommittedPartitions(const std::vector<Coordinated>& all
 }
 
 std::vector<ConsumerGroupSummary> SummarizeGroups(const std::vector<Coordinated>& all,
+                                                  const metadata::Image& image,
                                                   const Watermarks& watermarks, Instant now) {
   std::vector<ConsumerGroupSummary> out;
   for (const auto& each : all) {
@@ -54,7 +56,7 @@ std::vector<ConsumerGroupSummary> SummarizeGroups(const std::vector<Coordinated>
                                    .protocol = group.protocol,
                                    .generation = group.generation,
                                    .members = group.member_count};
-      AddLag(summary, each.map->OffsetsOf(name), watermarks, now);
+      AddLag(summary, each.map->OffsetsOf(name), image, watermarks, now);
       out.push_back(std::move(summary));
     }
   }

@@ -27,6 +27,7 @@ std::vector<PartitionId> CommittedPartitions(const std::vector<Coordinated>& all
 
 // By name.
 std::vector<admin::ConsumerGroupSummary> SummarizeGroups(const std::vector<Coordinated>& all,
+                                                         const metadata::Image& image,
                                                          const Watermarks& watermarks, Instant now);
 
 }  // namespace kronika::broker

@@ -89,11 +89,12 @@ void CollectCluster(admin::MetricsText& out, const ClusterView& view) {
     if (view.alive.contains(id)) ++alive;
   });
   PartitionCounts counts;
-  view.image.topics.ForEach(
-      [&](const Uuid&, const metadata::TopicPtr& topic) { CountPartitions(view, *topic, counts); });
+  view.image.topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
+    if (!topic->hidden) CountPartitions(view, *topic, counts);
+  });
   out.Single(kBrokers, brokers);
   out.Single(kAlive, alive);
-  out.Single(kTopics, static_cast<double>(view.image.topics.size()));
+  out.Single(kTopics, static_cast<double>(view.image.topic_names.size()));
   out.Single(kPartitions, counts.all);
   out.Single(kLeaderless, counts.leaderless);
   out.Single(kUnderReplicated, counts.under_replicated);

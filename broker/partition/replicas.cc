@@ -109,7 +109,11 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
     if (!change.after || !change.before) continue;
     auto settings = metadata::ResolveSettings(*change.after, topic_defaults_);
     for (const auto& partition : change.after->partitions) {
-      if (auto* replica = FindGroup(partition->group)) replica->SetSettings(settings);
+      Replica* replica = FindGroup(partition->group);
+      if (!replica) continue;
+      replica->SetSettings(settings);
+      if (change.after->hidden && !KRONIKA_PLANTED("fetch-waits-on-hidden-topic"))
+        replica->waiters().NotifyChanged();
     }
   }
 }
@@ -234,10 +238,17 @@ Replica* Replicas::FindGroup(GroupId group) {
 }
 
 Partition* Replicas::Find(const Uuid& topic, std::int32_t partition) {
-  auto known = image_ ? image_->FindTopic(topic) : nullptr;
-  if (!known || partition < 0 || static_cast<std::size_t>(partition) >= known->partitions.size())
+  return image_ ? FindIn(image_->FindTopic(topic), partition) : nullptr;
+}
+
+Partition* Replicas::FindStored(const Uuid& topic, std::int32_t partition) {
+  return image_ ? FindIn(image_->FindStoredTopic(topic), partition) : nullptr;
+}
+
+Partition* Replicas::FindIn(const metadata::TopicPtr& topic, std::int32_t partition) {
+  if (!topic || partition < 0 || static_cast<std::size_t>(partition) >= topic->partitions.size())
     return nullptr;
-  GroupId group = known->partitions[static_cast<std::size_t>(partition)]->group;
+  GroupId group = topic->partitions[static_cast<std::size_t>(partition)]->group;
   if (fenced_.contains(group)) return &fenced_partition_;
   return FindGroup(group);
 }

@@ -72,6 +72,8 @@ class Replicas final : public Partitions, public metadata::Observer {
   void RemoveAll();
 
   Partition* Find(const Uuid& topic, std::int32_t partition) override;
+  // Also of a hidden topic.
+  Partition* FindStored(const Uuid& topic, std::int32_t partition);
   void OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) override;
 
   Replica* FindGroup(GroupId group);
@@ -134,6 +136,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   void LookForFolders(const std::set<std::string>& there);
   void RemoveUnplaced(const metadata::Image& image);
   void PursueWish(const metadata::PartitionRef& place);
+  Partition* FindIn(const metadata::TopicPtr& topic, std::int32_t partition);
   void OnTimer();
   bool StaysDue(GroupId id);
   PartitionEnvironment MakeEnvironment();
@@ -143,6 +146,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   std::unique_ptr<Compactor> MakeCompactor();
   std::unique_ptr<Retention> MakeRetention();
   std::string WhyMetadataIsOld() const;
+  bool IsHidden(GroupId group) const;
 
   ReplicasEnvironment environment_;
   wal::TailCache tail_cache_;

@@ -9,10 +9,17 @@ constexpr Duration kHeardLately = std::chrono::seconds(2);
 
 }  // namespace
 
+// A hidden topic comes back as it was, so nothing of it is compacted or expires meanwhile.
+bool Replicas::IsHidden(GroupId group) const {
+  if (!image_ || image_->hidden_names.empty()) return false;
+  const auto place = image_->FindGroup(group);
+  return place && place.topic->hidden;
+}
+
 std::unique_ptr<Compactor> Replicas::MakeCompactor() {
   auto each = [this](const std::function<void(GroupId, Replica&)>& visit) {
     for (auto& [group, partition] : partitions_) {
-      if (!fenced_.contains(group)) visit(group, *partition);
+      if (!fenced_.contains(group) && !IsHidden(group)) visit(group, *partition);
     }
   };
   return std::make_unique<Compactor>(
@@ -36,7 +43,9 @@ std::string Replicas::WhyMetadataIsOld() const {
 
 std::unique_ptr<Retention> Replicas::MakeRetention() {
   auto each = [this](const std::function<void(Replica&)>& visit) {
-    for (auto& [group, partition] : partitions_) visit(*partition);
+    for (auto& [group, partition] : partitions_) {
+      if (!IsHidden(group)) visit(*partition);
+    }
   };
   auto clocks_ahead = [this] {
     std::vector<std::int64_t> out;

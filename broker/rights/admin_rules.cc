@@ -2,7 +2,9 @@
 // checks each change again.
 //
 // The broker's loop. Source: Kafka's ControllerApis and ConfigHelper.
+#include "base/planted.h"
 #include "broker/rights/needs.h"
+#include "metadata/controller.h"
 #include "proto/kafka/alter_configs.h"
 #include "proto/kafka/create_topics.h"
 #include "proto/kafka/delete_topics.h"
@@ -14,6 +16,7 @@ namespace {
 
 using kafka::DeleteTopicsRequest;
 using kafka::DeleteTopicsResponse;
+using metadata::DeleteIntent;
 
 // What has configs, in Kafka's numbers. Every other type belongs to the cluster.
 constexpr std::int8_t kTopicConfigs = 2;
@@ -30,22 +33,31 @@ void CheckConfigs(Check<Request>& check, Answers answers) {
   });
 }
 
+bool AllowsIntent(const Access& access, DeleteIntent intent, std::string_view name) {
+  return access.Allows(DeleteTopicsNeeds::kDeletion, name) &&
+         (intent != DeleteIntent::kUndo || access.Allows(DeleteTopicsNeeds::kUndoing, name));
+}
+
 // Only a caller who may describe the topic learns that there is none.
-KafkaError JudgeDeletionByName(const Access& access, std::string_view name) {
-  if (access.Allows(DeleteTopicsNeeds::kDeletion, name) &&
-      access.Allows(DeleteTopicsNeeds::kName, name))
+KafkaError JudgeDeletionByName(const Access& access, DeleteIntent intent, std::string_view name) {
+  if (AllowsIntent(access, intent, name) && access.Allows(DeleteTopicsNeeds::kName, name))
     return KafkaError::kNone;
-  if (access.Shows(DeleteTopicsNeeds::kName, name) && !access.image().FindTopic(name))
+  const bool exists = access.image().FindTopic(name) ||
+                      (intent != DeleteIntent::kDelete && access.image().FindHiddenTopic(name));
+  if (access.Shows(DeleteTopicsNeeds::kName, name) && !exists)
     return KafkaError::kUnknownTopicOrPartition;
   return KafkaError::kTopicAuthorizationFailed;
 }
 
 // Adds the name to a refused `asked` if the caller may know it.
-KafkaError JudgeDeletionById(const Access& access, DeleteTopicsRequest::Topic& asked) {
-  const auto topic = access.image().FindTopic(asked.topic_id);
+KafkaError JudgeDeletionById(const Access& access, DeleteIntent intent,
+                             DeleteTopicsRequest::Topic& asked) {
+  const auto topic = intent == DeleteIntent::kDelete
+                         ? access.image().FindTopic(asked.topic_id)
+                         : access.image().FindStoredTopic(asked.topic_id);
   // The controller may know the id already, and nothing unchecked goes there.
   if (!topic) return access.is_enforced() ? KafkaError::kUnknownTopicId : KafkaError::kNone;
-  if (access.Allows(DeleteTopicsNeeds::kDeletion, topic->name)) return KafkaError::kNone;
+  if (AllowsIntent(access, intent, topic->name)) return KafkaError::kNone;
   if (access.Shows(DeleteTopicsNeeds::kName, topic->name)) asked.name = topic->name;
   return KafkaError::kTopicAuthorizationFailed;
 }
@@ -68,15 +80,24 @@ void ApplyRule(Check<kafka::CreateTopicsRequest>& check) {
 // A version has one of the two lists.
 void ApplyRule(Check<DeleteTopicsRequest>& check) {
   const Access& access = check.access();
-  check.RefuseEach(&DeleteTopicsRequest::topic_names, &DeleteTopicsResponse::responses,
-                   [&](std::string_view name) { return JudgeDeletionByName(access, name); });
+  const auto intent = static_cast<DeleteIntent>(check.request().intent);
+  if (check.request().list_hidden && !KRONIKA_PLANTED("hidden-topics-told-to-all")) {
+    check.Amend([access](DeleteTopicsResponse& response) {
+      std::erase_if(response.hidden_topics, [&](const auto& topic) {
+        return !access.Shows(DeleteTopicsNeeds::kName, topic.name);
+      });
+    });
+  }
+  check.RefuseEach(
+      &DeleteTopicsRequest::topic_names, &DeleteTopicsResponse::responses,
+      [&](std::string_view name) { return JudgeDeletionByName(access, intent, name); });
   check.RefuseEach(&DeleteTopicsRequest::topics, &DeleteTopicsResponse::responses,
                    [&](DeleteTopicsRequest::Topic& asked) {
                      const std::string_view name = asked.name.value_or("");
                      if (name.empty() == asked.topic_id.IsZero())
                        return KafkaError::kInvalidRequest;
-                     return name.empty() ? JudgeDeletionById(access, asked)
-                                         : JudgeDeletionByName(access, name);
+                     return name.empty() ? JudgeDeletionById(access, intent, asked)
+                                         : JudgeDeletionByName(access, intent, name);
                    });
 }
 

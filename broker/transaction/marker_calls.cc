@@ -46,7 +46,10 @@ void MarkerCalls::Route(Attempt attempt) {
   std::vector<PartitionId> leaderless;
   for (const PartitionId& partition : std::exchange(attempt.partitions, {})) {
     const auto led = environment_.leadership.Find(partition.topic, partition.number);
-    if (proves_deletion && !image->FindTopic(partition.topic)) {
+    const auto topic = KRONIKA_PLANTED("hidden-topic-gets-no-marker")
+                           ? image->FindTopic(partition.topic)
+                           : image->FindStoredTopic(partition.topic);
+    if (proves_deletion && !topic) {
       deleted.push_back(partition);
     } else if (led.leader == kNoBroker) {
       leaderless.push_back(partition);

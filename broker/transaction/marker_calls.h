@@ -3,7 +3,8 @@
 // The broker's loop. One call holds one transaction's markers for one broker, so that no
 // transaction waits for another one; the calls of a turn share a frame.
 // 1. A marker is sent until its partition has it, its topic is deleted, or its coordinator is gone.
-// 2. Only an image as new as the transaction proves that a topic is deleted (safety rule T7).
+// 2. Only an image as new as the transaction proves that a topic is deleted (safety rule T7). A
+//    hidden topic is not: it may come back.
 // 3. A late or repeated call writes nothing, since in the first version its marker would end the
 //    producer's next transaction. A leader takes a sender's calls in the order of their numbers
 //    only, and only those that are meant for its own epoch.

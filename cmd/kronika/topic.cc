@@ -1,12 +1,15 @@
-// `kronika topic`: makes, lists and deletes topics. Records: topic_records.cc.
+// `kronika topic`: makes, lists, deletes and undeletes topics. Records: topic_records.cc.
 //
 // Main thread.
+#include <fmt/chrono.h>
+
 #include <algorithm>
 #include <cstdio>
 #include <set>
 
 #include "cmd/client/admin.h"
 #include "cmd/client/features.h"
+#include "cmd/client/topic_changes.h"
 #include "cmd/client/transactions.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/name_filter.h"
@@ -18,6 +21,7 @@ namespace kronika::cmd {
 namespace {
 
 using client::Cluster;
+using HiddenTopics = std::vector<client::HiddenTopic>;
 
 Table ResultTable() {
   return Table({{"NAME", "name"}, {"RESULT", "result"}});
@@ -88,9 +92,31 @@ int Create(const Arguments& arguments) {
   return MakeTopic(cluster, topic, arguments.Has("--if-not-exists"), setup->format);
 }
 
+std::string TimeText(std::int64_t ms) {
+  return fmt::format("{:%FT%TZ}", fmt::gmtime(static_cast<std::time_t>(ms / 1000)));
+}
+
+int ListDeleted(const NameFilter& named, Cluster& cluster, Format format) {
+  const auto topics = client::ListHiddenTopics(cluster);
+  if (!topics) return OperationError(topics.error());
+  Table table({{"NAME", "name"},
+               {"PARTITIONS", "partitions", CellKind::kNumber},
+               {"ID", "id"},
+               {"DELETED", "deleted_at"},
+               {"KEPT-UNTIL", "kept_until"}});
+  for (const auto& topic : *topics) {
+    if (!named(topic.name)) continue;
+    table.Add({topic.name, std::to_string(topic.partitions), topic.id.ToString(),
+               TimeText(topic.from_ms), TimeText(topic.until_ms)});
+  }
+  Print(format, table);
+  return kExitOk;
+}
+
 int List(const Arguments& arguments, Cluster& cluster, Format format) {
   const auto named = ReadNameFilter(arguments, "TOPIC");
   if (!named) return UsageError(named.error());
+  if (arguments.Has("--deleted")) return ListDeleted(*named, cluster, format);
   auto info = cluster.Describe(std::nullopt);
   if (!info) return OperationError(info.error());
   Table table({{"NAME", "name"},
@@ -125,7 +151,8 @@ int List(const Arguments& arguments, Cluster& cluster, Format format) {
 
 // An expression never means an internal topic.
 Result<std::vector<std::string>> TopicsToDelete(const Arguments& arguments, Cluster& cluster,
-                                                const NameFilter& named) {
+                                                const NameFilter& named,
+                                                const HiddenTopics& hidden) {
   if (!arguments.Has("--regex")) return arguments.List("TOPIC");
   const auto info = cluster.Describe(std::nullopt);
   if (!info) return std::unexpected(info.error());
@@ -133,12 +160,16 @@ Result<std::vector<std::string>> TopicsToDelete(const Arguments& arguments, Clus
   for (const auto& topic : info->topics) {
     if (!topic.internal && named(topic.name)) out.push_back(topic.name);
   }
+  for (const auto& topic : hidden) {
+    if (named(topic.name)) out.push_back(topic.name);
+  }
   if (!out.empty()) return out;
   return Fail(ErrorCode::kNotFound,
               "no topic's whole name matches; `kronika topic list` names them");
 }
 
-Status WouldDelete(Cluster& cluster, const std::string& name) {
+Status WouldDelete(Cluster& cluster, const std::string& name, const HiddenTopics& hidden) {
+  if (std::ranges::find(hidden, name, &client::HiddenTopic::name) != hidden.end()) return {};
   const auto topic = cluster.DescribeTopic(name);
   if (topic && name == "__transaction_state" && client::TransactionVersion(cluster)) {
     return Fail(ErrorCode::kInvalidArgument, "it is deleted only after it has lost a partition",
@@ -149,24 +180,81 @@ Status WouldDelete(Cluster& cluster, const std::string& name) {
   return Fail(ErrorCode::kNotFound, "there is no such topic", "topic " + name);
 }
 
+// Gives until when it is kept; empty: it is not.
+Result<std::string> DeleteOne(const Arguments& arguments, Cluster& cluster,
+                              const std::string& topic, const HiddenTopics& hidden) {
+  if (arguments.Has("--dry-run")) {
+    KRONIKA_TRY(WouldDelete(cluster, topic, hidden));
+    return "";
+  }
+  const auto kept = client::RemoveTopic(cluster, topic, arguments.Has("--now"));
+  if (!kept) return std::unexpected(kept.error());
+  return *kept ? TimeText((*kept)->until_ms) : "";
+}
+
 int Delete(const Arguments& arguments) {
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
   const auto named = ReadNameFilter(arguments, "TOPIC");
   if (!named) return UsageError(named.error());
   Cluster cluster(setup->options);
-  const auto topics = TopicsToDelete(arguments, cluster, *named);
+  const auto hidden = arguments.Has("--now") ? client::ListHiddenTopics(cluster) : HiddenTopics();
+  if (!hidden) return OperationError(hidden.error());
+  const auto topics = TopicsToDelete(arguments, cluster, *named, *hidden);
   if (!topics) return OperationError(topics.error());
   const bool dry_run = arguments.Has("--dry-run");
-  Table table = ResultTable();
+  Table table({{"NAME", "name"}, {"RESULT", "result"}, {"KEPT-UNTIL", "kept_until"}});
   int code = kExitOk;
   for (const auto& topic : *topics) {
-    const Status done = dry_run ? WouldDelete(cluster, topic) : client::DeleteTopic(cluster, topic);
-    table.Add({topic, !done ? done.error().text : dry_run ? "would be deleted" : "deleted"});
+    const auto until = DeleteOne(arguments, cluster, topic, *hidden);
+    table.Add({topic,
+               !until    ? until.error().text
+               : dry_run ? "would be deleted"
+                         : "deleted",
+               until.value_or("")});
+    if (!until) code = OperationError(until.error());
+    if (!until || !ForPeople(setup->format)) continue;
+    PrintLine("topic " + topic + (dry_run ? " would be deleted" : " is deleted"));
+    if (until->empty()) continue;
+    std::fflush(stdout);
+    std::fprintf(stderr,
+                 "kronika: note: `kronika topic undelete %s` brings it back until %s, unless a new "
+                 "topic takes its name or a disk its room\n",
+                 topic.c_str(), until->c_str());
+  }
+  if (!ForPeople(setup->format)) Print(setup->format, table);
+  return code;
+}
+
+Status UndeleteOne(Cluster& cluster, const std::string& name, const HiddenTopics& hidden) {
+  const auto found = std::ranges::find(hidden, name, &client::HiddenTopic::name);
+  if (found != hidden.end()) return client::UndeleteTopic(cluster, *found);
+  if (cluster.DescribeTopic(name)) {
+    return Fail(ErrorCode::kAlreadyExists,
+                "there is a topic of that name; a deleted one ends when its name is taken",
+                "topic " + name);
+  }
+  return Fail(ErrorCode::kNotFound,
+              "no deleted topic of that name is kept; `kronika topic list --deleted` names those "
+              "that are, and the brokers' logs say why one went",
+              "topic " + name);
+}
+
+int Undelete(const Arguments& arguments) {
+  auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  Cluster cluster(setup->options);
+  const auto hidden = client::ListHiddenTopics(cluster);
+  if (!hidden) return OperationError(hidden.error());
+  Table table = ResultTable();
+  int code = kExitOk;
+  for (const auto& topic : arguments.List("TOPIC")) {
+    const Status done = UndeleteOne(cluster, topic, *hidden);
+    table.Add({topic, done ? "undeleted" : done.error().text});
     if (!done) {
       code = OperationError(done.error());
     } else if (ForPeople(setup->format)) {
-      PrintLine("topic " + topic + (dry_run ? " would be deleted" : " is deleted"));
+      PrintLine("topic " + topic + " is back");
     }
   }
   if (!ForPeople(setup->format)) Print(setup->format, table);
@@ -178,57 +266,67 @@ constexpr Option kTopic{.name = "TOPIC", .help = "The topic's name", .required =
 }  // namespace
 
 CommandList TopicCommands() {
-  return {{.noun = "topic",
-           .verb = "create",
-           .help = "Make a topic and wait until each partition has a leader",
-           .options = WithClientOptions(
-               {kTopic,
-                {.name = "--partitions",
-                 .short_name = "-p",
-                 .value = "N",
-                 .help = "-1: the cluster's default",
-                 .default_value = "-1"},
-                {.name = "--replication-factor",
-                 .short_name = "-r",
-                 .value = "N",
-                 .help = "-1: the cluster's default",
-                 .default_value = "-1"},
-                {.name = "--config",
-                 .short_name = "-c",
-                 .value = "KEY=VALUE",
-                 .help = "A config of the topic; may be given again",
-                 .repeated = true},
-                {.name = "--if-not-exists", .help = "An existing topic is no error"},
-                kDryRunOption}),
-           .run = &Create},
-          {.noun = "topic",
-           .verb = "list",
-           .help = "List topics",
-           .options =
-               WithClientOptions({{.name = "TOPIC", .help = "Only these topics", .repeated = true},
-                                  kRegexOption,
-                                  {.name = "--internal", .help = "Internal ones, too"},
-                                  kWatchOption}),
-           .run = &Watched<List>},
-          TopicDescribeCommand(),
-          {.noun = "topic",
-           .verb = "delete",
-           .help = "Delete topics and their records",
-           .options = WithClientOptions(
-               {{.name = "TOPIC", .help = "The topics' names", .required = true, .repeated = true},
-                kRegexOption,
-                kDryRunOption}),
-           .run = &Delete},
-          {.noun = "topic",
-           .verb = "produce",
-           .help = "Write the lines of the standard input as records",
-           .options = WithClientOptions(ProduceOptions(kTopic)),
-           .run = &RunTopicProduce},
-          {.noun = "topic",
-           .verb = "consume",
-           .help = "Print a topic's records",
-           .options = WithClientOptions(ConsumeOptions(kTopic)),
-           .run = &RunTopicConsume}};
+  return {
+      {.noun = "topic",
+       .verb = "create",
+       .help = "Make a topic and wait until each partition has a leader",
+       .options =
+           WithClientOptions({kTopic,
+                              {.name = "--partitions",
+                               .short_name = "-p",
+                               .value = "N",
+                               .help = "-1: the cluster's default",
+                               .default_value = "-1"},
+                              {.name = "--replication-factor",
+                               .short_name = "-r",
+                               .value = "N",
+                               .help = "-1: the cluster's default",
+                               .default_value = "-1"},
+                              {.name = "--config",
+                               .short_name = "-c",
+                               .value = "KEY=VALUE",
+                               .help = "A config of the topic; may be given again",
+                               .repeated = true},
+                              {.name = "--if-not-exists", .help = "An existing topic is no error"},
+                              kDryRunOption}),
+       .run = &Create},
+      {.noun = "topic",
+       .verb = "list",
+       .help = "List topics",
+       .options =
+           WithClientOptions({{.name = "TOPIC", .help = "Only these topics", .repeated = true},
+                              kRegexOption,
+                              {.name = "--internal", .help = "Internal ones, too"},
+                              {.name = "--deleted", .help = "Those instead that can be undeleted"},
+                              kWatchOption}),
+       .run = &Watched<List>},
+      TopicDescribeCommand(),
+      {.noun = "topic",
+       .verb = "delete",
+       .help = "Delete topics and their records",
+       .options = WithClientOptions(
+           {{.name = "TOPIC", .help = "The topics' names", .required = true, .repeated = true},
+            kRegexOption,
+            {.name = "--now",
+             .help = "For good and at once; also topics that are deleted and still kept"},
+            kDryRunOption}),
+       .run = &Delete},
+      {.noun = "topic",
+       .verb = "undelete",
+       .help = "Bring deleted topics back, with records, configs and groups' offsets",
+       .options = WithClientOptions(
+           {{.name = "TOPIC", .help = "The topics' names", .required = true, .repeated = true}}),
+       .run = &Undelete},
+      {.noun = "topic",
+       .verb = "produce",
+       .help = "Write the lines of the standard input as records",
+       .options = WithClientOptions(ProduceOptions(kTopic)),
+       .run = &RunTopicProduce},
+      {.noun = "topic",
+       .verb = "consume",
+       .help = "Print a topic's records",
+       .options = WithClientOptions(ConsumeOptions(kTopic)),
+       .run = &RunTopicConsume}};
 }
 
 }  // namespace kronika::cmd

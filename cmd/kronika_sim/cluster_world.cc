@@ -62,6 +62,7 @@ ClusterWorld::~ClusterWorld() {
 void ClusterWorld::MakePlan() {
   plan_.cluster.bytes[0] = 7;
   plan_.broker_defaults = {
+      {"delete.topic.grace.ms", "0"},
       {"group.initial.rebalance.delay.ms", "50"},
       {"group.min.session.timeout.ms", "500"},
       {"leader.imbalance.check.interval.seconds", "1"},

@@ -6,7 +6,8 @@ would delete them; 046486f.json is what they hold. REWRITE=1 writes the latter, 
 Seen to fail: with the planted bug old-topics-expire (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) all old topics empty.
 
 tests/released/metadata-4.tar.xz: one broker's directory with committed, aborted and open transactions, their offsets, and a group of
-KIP-848. The test makes it only where the file is missing and REWRITE=1 is set.
+KIP-848. metadata-5.tar.xz has the same, in a topic that is deleted and kept for 34 years. The test makes either only where
+the file is missing and REWRITE=1 is set.
 """
 
 import hashlib
@@ -156,6 +157,9 @@ class MetadataVersion4(SampleTest):
 
     def test_transactions_and_groups_are_there(self):
         self.start()
+        self.assert_all_there()
+
+    def assert_all_there(self):
         at = [self.port]
         group = stepped.ask(at, "ConsumerGroupDescribe", 0, group_ids=["readers"])
         self.assertEqual([("first", ["orders"])], [(each["member_id"], each["subscribed_topic_names"]) for each in group["members"]])
@@ -164,6 +168,21 @@ class MetadataVersion4(SampleTest):
         self.assertEqual(4, stepped.Producer(at, "ended").identity["producer_epoch"])
         self.assertEqual(["committed", "behind"], stepped.values(self.port, "orders"))
         self.assertEqual(1, stepped.stable_offset(at, "billing", "orders"))
+
+
+class MetadataVersion5(MetadataVersion4):
+    SAMPLE = SAMPLES / "metadata-5.tar.xz"
+
+    @staticmethod
+    def fill(cluster):
+        MetadataVersion4.fill(cluster)
+        cluster.command("config", "set", f"delete.topic.grace.ms={1 << 40}")
+        cluster.command("topic", "delete", "orders")
+
+    def test_transactions_and_groups_are_there(self):
+        self.start()
+        self.kronika("topic", "undelete", "orders")
+        self.assert_all_there()
 
 
 if __name__ == "__main__":

@@ -85,7 +85,8 @@ class Held:
 @clients.needs_kafka_python()
 class TopicCycles(ChaosTest):
     # A client asks again for a topic that it wrote to, and would make it anew. What is cached of the topic that stays is no leak.
-    SETTINGS: ClassVar = {**SMALL_JOURNAL, "tail_cache_bytes": "16MiB", "broker_defaults": "{auto.create.topics.enable: false}"}
+    SETTINGS: ClassVar = {**SMALL_JOURNAL, "tail_cache_bytes": "16MiB",
+                          "broker_defaults": "{auto.create.topics.enable: false, delete.topic.grace.ms: 500}"}
 
     def cycle(self, stays, name, seconds, cycles):
         told = json.loads(clients.python(CYCLE, self.cluster.bootstrap, stays, name, seconds, cycles, AT_ONCE,

@@ -155,8 +155,10 @@ class Cluster {
   }
 
   void Delete() {
-    const metadata::DeleteRequest request{
-        .name = "t" + std::to_string(Draw(1, topics_ + 2)), .id = {}, .highest_leader_epoch = {}};
+    const metadata::DeleteRequest request{.name = "t" + std::to_string(Draw(1, topics_ + 2)),
+                                          .id = {},
+                                          .highest_leader_epoch = {},
+                                          .intent = metadata::DeleteIntent::kForGood};
     const auto plan = metadata::DeleteTopics(View(), {&request, 1});
     if (!plan.records.empty()) world_.Must(plan.records);
   }

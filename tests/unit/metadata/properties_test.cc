@@ -119,7 +119,8 @@ Records Decide(const World& world, Uuid uuid) {
     }
     case 2: {
       const DeleteRequest request{.name = name,
-                                  .highest_leader_epoch = {static_cast<std::uint64_t>(Draw(0, 9))}};
+                                  .highest_leader_epoch = {static_cast<std::uint64_t>(Draw(0, 9))},
+                                  .intent = static_cast<DeleteIntent>(std::max(0, Draw(-2, 4)))};
       return DeleteTopics(world.View(), {&request, 1}).records;
     }
     case 3: {

@@ -250,7 +250,7 @@ TEST(DeleteTopics, ByNameOrIdRaisesTheFloor) {
   EXPECT_EQ(plan.results[3].refusal->code, RefusalCode::kUnknownTopic);
   EXPECT_EQ(plan.results[4].refusal->code, RefusalCode::kUnknownTopicId);
   world.Must(plan.records);
-  EXPECT_TRUE(world.image->topics.empty());
+  EXPECT_TRUE(world.image->topic_names.empty());
   EXPECT_EQ(world.image->epoch_floor, Term{23});
   // A topic of which nobody has heard an epoch still lies above its own floor.
   world.Create({.name = "a"});

@@ -9,6 +9,7 @@
 #include "proto/kafka/create_topics.h"
 #include "proto/kafka/delete_groups.h"
 #include "proto/kafka/delete_records.h"
+#include "proto/kafka/delete_topics.h"
 #include "proto/kafka/describe_topic_partitions.h"
 #include "proto/kafka/elect_leaders.h"
 #include "proto/kafka/features.h"
@@ -192,6 +193,22 @@ TEST_F(RightsTest, AParkedFetchTellsNothingOfADeletedTopic) {
   const std::size_t sent = cluster.Send(Reading(), 17);
   cluster.ApplyRecord(metadata::TopicDeleted{.topic = a, .epoch_floor = Term{21}});
   ExpectNothingTold(sent, KafkaError::kUnknownTopicOrPartition);
+}
+
+TEST_F(RightsTest, HiddenTopicsAreListedAndBroughtBackOnlyWithRights) {
+  for (const Uuid& topic : {a, b}) cluster.ApplyRecord(metadata::TopicHidden{.topic = topic});
+  Allow(Operation::kDelete, "a");
+  const kafka::DeleteTopicsRequest undo{
+      .topics = {{.topic_id = a}, {.topic_id = b}}, .intent = 3, .list_hidden = true};
+  const auto response = cluster.Call(undo, 6);
+  ASSERT_EQ(response.hidden_topics.size(), 1u);
+  EXPECT_EQ(response.hidden_topics[0].name, "a");
+  for (const auto& each : response.responses) EXPECT_EQ(each.error_code, kTopicDenied);
+  EXPECT_TRUE(cluster.deleted.empty());
+  Allow(Operation::kCreate, "a");
+  cluster.Call(undo, 6);
+  ASSERT_EQ(cluster.deleted.size(), 1u);
+  EXPECT_EQ(cluster.deleted[0].intent, metadata::DeleteIntent::kUndo);
 }
 
 TEST_F(RightsTest, AParkedFetchOutlivesOtherChanges) {

@@ -150,6 +150,16 @@ TEST_F(TransactionsTest, ATopicThatIsCreatedAgainIsNotInTheTransaction) {
   EXPECT_EQ(Markers(0), 0u);
 }
 
+// It may come back (safety rule T7).
+TEST_F(TransactionsTest, AHiddenTopicGetsItsMarkers) {
+  cluster_.SetMetadataVersion(5);
+  Add({0});
+  cluster_.ApplyRecord(metadata::TopicHidden{.topic = topic_});
+  Commit();
+  EXPECT_EQ(Settled().transaction_state, "CompleteCommit");
+  EXPECT_EQ(Markers(0), 1u);
+}
+
 TEST_F(TransactionsTest, AnOlderImageDoesNotProveADeletion) {
   Add({0});
   const auto image = std::exchange(cluster_.image, before_topic_);

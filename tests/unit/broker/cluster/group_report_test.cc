@@ -36,6 +36,7 @@ class GroupReportTest : public testing::Test {
   Watermarks watermarks_{
       {loop_, calls_, kSelf, world_, world_, [this] { return CommittedPartitions(all()); }}};
   GroupMap map_;
+  metadata::Image image_;
   Coordinator coordinator_{map_, {}, {}};
 };
 
@@ -47,13 +48,13 @@ TEST_F(GroupReportTest, LagIsCountedWhereAHighWatermarkIsKnown) {
   Commit("other", 0, 40, topic_);
   Lead(0, 15);
   Lead(1, 13);
-  auto before = SummarizeGroups(all(), watermarks_, loop_.Now());
+  auto before = SummarizeGroups(all(), image_, watermarks_, loop_.Now());
   ASSERT_EQ(before.size(), 2u);
   EXPECT_EQ(before[1].partitions, 3u);
   EXPECT_EQ(before[1].partitions_known, 0u);
   EXPECT_EQ(before[1].lag_age_ms, -1);
   scheduler_.RunFor(seconds(12));
-  const auto groups = SummarizeGroups(all(), watermarks_, loop_.Now());
+  const auto groups = SummarizeGroups(all(), image_, watermarks_, loop_.Now());
   ASSERT_EQ(groups.size(), 2u);
   EXPECT_EQ(groups[0].id, "other");
   EXPECT_EQ(groups[0].lag, 0) << "an offset that was set beyond the end";
@@ -63,6 +64,8 @@ TEST_F(GroupReportTest, LagIsCountedWhereAHighWatermarkIsKnown) {
   EXPECT_EQ(groups[1].lag, 8);
   EXPECT_EQ(groups[1].lag_max, 5);
   EXPECT_EQ(groups[1].lag_age_ms, 2'000);
+  image_.hidden_names.Set("t", topic_);
+  EXPECT_EQ(SummarizeGroups(all(), image_, watermarks_, loop_.Now())[1].partitions, 0u);
 }
 
 TEST_F(GroupReportTest, MembersAreCounted) {
@@ -74,7 +77,7 @@ TEST_F(GroupReportTest, MembersAreCounted) {
                           .members = {{.id = "a", .assignment = "x"}, {.id = "b"}}};
   map_.Apply(AsBytes(EncodeKey(GroupKey{"live"})), AsBytes(EncodeValue(group)));
   const Coordinator coordinator(map_, {}, {});
-  const auto groups = SummarizeGroups({{&coordinator, &map_}}, watermarks_, loop_.Now());
+  const auto groups = SummarizeGroups({{&coordinator, &map_}}, image_, watermarks_, loop_.Now());
   ASSERT_EQ(groups.size(), 1u);
   EXPECT_EQ(groups[0].state, "Stable");
   EXPECT_EQ(groups[0].protocol, "range");

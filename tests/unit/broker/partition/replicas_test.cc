@@ -184,6 +184,24 @@ TEST_F(ReplicasTest, ADeletedPartitionIsFencedNoMore) {
   EXPECT_TRUE(replicas_->fenced().empty());
 }
 
+TEST_F(ReplicasTest, AHiddenTopicKeepsItsReplicaAndNoFetchWaitsThere) {
+  struct Fetch final : Waiter {
+    void OnAppended(std::uint64_t) override {}
+    void OnChanged() override { woken = true; }
+    bool woken = false;
+  } fetch;
+  Apply(5, metadata::FormatVersionSet{.version = metadata::kFormatVersion});
+  Recover(1, 1, {});
+  ApplyTopicCreated();
+  Partition* partition = replicas_->Find(Directory(100), 0);
+  ASSERT_NE(partition, nullptr);
+  partition->waiters().Join(fetch);
+  Apply(7, metadata::TopicHidden{.topic = Directory(100)});
+  EXPECT_TRUE(fetch.woken);
+  EXPECT_EQ(replicas_->Find(Directory(100), 0), nullptr);
+  EXPECT_EQ(replicas_->FindStored(Directory(100), 0), partition);
+}
+
 // What is under way in a folder would bring it back.
 TEST_F(ReplicasTest, ATopicThatIsDeletedWhileItsFilesAreMadeLeavesNoFolder) {
   wal::RecordBuilder builder({});

@@ -1,0 +1,122 @@
+// DeleteTopics as a decision: a topic is hidden, ends, or comes back; see controller.h.
+#include <algorithm>
+#include <set>
+
+#include "base/planted.h"
+#include "metadata/controller.h"
+#include "metadata/format_version.h"
+#include "metadata/hidden_topics.h"
+#include "metadata/losses.h"
+#include "metadata/rights.h"
+#include "metadata/topic_rules.h"
+
+namespace kronika::metadata {
+namespace {
+
+// Without their coordinators' records open transactions never end, and decided ones are torn. A
+// topic with a lost partition has no other way out.
+bool HoldsTransactions(const Image& image, const Topic& topic) {
+  const auto is_lost = [&](const auto& partition) { return IsLost(image, partition->members); };
+  return topic.name == "__transaction_state" && image.format_version >= kVersionOfTransactions &&
+         std::ranges::none_of(topic.partitions, is_lost);
+}
+
+// Null: there is none that the intent can mean.
+TopicPtr TopicOf(const Image& image, const DeleteRequest& request) {
+  TopicPtr topic =
+      request.name.empty() ? image.FindStoredTopic(request.id) : image.FindTopic(request.name);
+  if (!topic) topic = image.FindHiddenTopic(request.name);
+  if (!topic) return nullptr;
+  if (topic->hidden) return request.intent == DeleteIntent::kDelete ? nullptr : topic;
+  // By id it is this very topic, and the request came twice. By name it may be a successor.
+  if (request.intent == DeleteIntent::kUndo) return request.name.empty() ? topic : nullptr;
+  const bool spared =
+      request.intent == DeleteIntent::kDiscard && !KRONIKA_PLANTED("discard-takes-undeleted-topic");
+  return spared ? nullptr : topic;
+}
+
+bool IsPermitted(const ControllerView& view, const DeleteRequest& request, const Topic* topic) {
+  const auto may = [&](Operation operation, std::string_view name) {
+    return IsAllowedOnTopic(view.image, view.caller, operation, name);
+  };
+  if (topic) {
+    const bool creates =
+        request.intent == DeleteIntent::kUndo && !KRONIKA_PLANTED("undelete-without-create");
+    return may(Operation::kDelete, topic->name) &&
+           (!creates || may(Operation::kCreate, topic->name));
+  }
+  // Only who may see a name learns that there is no such topic.
+  return request.name.empty() || may(Operation::kDelete, request.name) ||
+         IsAllowed(view.image, view.caller, Operation::kDescribe,
+                   {ResourceType::kTopic, request.name});
+}
+
+Record Deletion(const ControllerView& view, const DeleteRequest& request, const Topic& topic) {
+  if (topic.hidden) return RemovalOf(topic);
+  Term highest = request.highest_leader_epoch;
+  for (const auto& partition : topic.partitions)
+    highest = std::max(highest, partition->epoch_floor);
+  const Term floor = highest + kEpochFloorMargin;
+  const std::int64_t grace_ms = view.settings.delete_topic_grace_ms;
+  const bool kept = request.intent == DeleteIntent::kDelete && grace_ms > 0 && !topic.internal() &&
+                    view.image.format_version >= kVersionOfUndelete &&
+                    WhyNotKept(view, topic).empty();
+  if (!kept) return TopicDeleted{.topic = topic.id, .epoch_floor = floor};
+  return TopicHidden{.topic = topic.id,
+                     .epoch_floor = KRONIKA_PLANTED("hiding-leaves-epoch-floor") ? Term{} : floor,
+                     .grace = {.from_ms = view.wall_ms, .until_ms = view.wall_ms + grace_ms}};
+}
+
+class DeletionPlanner {
+ public:
+  explicit DeletionPlanner(const ControllerView& view) : view_(view), names_(view.image) {}
+
+  TopicResult Plan(const DeleteRequest& request, Records& records) {
+    const TopicPtr topic = TopicOf(view_.image, request);
+    if (auto refusal = Check(request, topic.get()))
+      return {.name = request.name, .id = request.id, .refusal = std::move(refusal)};
+    planned_.insert(topic->id);
+    if (request.intent != DeleteIntent::kUndo) {
+      records.push_back(Deletion(view_, request, *topic));
+    } else if (topic->hidden) {
+      names_.topic_names.Set(topic->name, topic->id);
+      records.emplace_back(TopicUndeleted{.topic = topic->id});
+    }
+    return {.name = topic->name, .id = topic->id};
+  }
+
+ private:
+  std::optional<Refusal> Check(const DeleteRequest& request, const Topic* topic) const {
+    if (!IsPermitted(view_, request, topic)) return Denial(RefusalCode::kTopicDenied);
+    if (!topic) {
+      return Refusal{
+          .code = request.name.empty() ? RefusalCode::kUnknownTopicId : RefusalCode::kUnknownTopic,
+          .text = "This server does not host this topic."};
+    }
+    if (planned_.contains(topic->id))
+      return Refusal{.code = RefusalCode::kInvalidRequest, .text = "The topic is named twice."};
+    // "a_b" may have been made while "a.b" was hidden.
+    if (request.intent == DeleteIntent::kUndo)
+      return topic->hidden ? CheckTopicName(names_, topic->name) : std::nullopt;
+    if (!HoldsTransactions(view_.image, *topic)) return std::nullopt;
+    return Refusal{.code = RefusalCode::kInvalidRequest,
+                   .text =
+                       "The topic is not deleted, since open transactions would never end without "
+                       "it. `kronika txn abort` ends one."};
+  }
+
+  const ControllerView& view_;
+  Image names_;  // only its topic_names: with those that this request brings back
+  std::set<Uuid> planned_;
+};
+
+}  // namespace
+
+TopicPlan DeleteTopics(const ControllerView& view, std::span<const DeleteRequest> requests) {
+  DeletionPlanner planner(view);
+  TopicPlan plan;
+  for (const auto& request : requests) plan.results.push_back(planner.Plan(request, plan.records));
+  return plan;
+}
+
+}  // namespace kronika::metadata

@@ -1,0 +1,41 @@
+// Hidden topics: deleted for clients, and kept for a while so that the deletion can be undone.
+//
+//   there ── TopicHidden ──▶ hidden ── TopicDeleted ──▶ gone
+//     ▲──── TopicUndeleted ────┘
+//
+// Pure functions; any thread. Source: decision 0034.
+// 1. A hidden topic holds nothing up. It goes early if it is in the way of a new topic of its name,
+//    a disk or a broker that leaves, and if nobody could lead one of its partitions.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "metadata/controller.h"
+
+namespace kronika::metadata {
+
+// Why the topic's records cannot be kept after its deletion, for people. Empty: they can.
+std::string WhyNotKept(const ControllerView& view, const Topic& topic);
+
+struct Removal {
+  TopicPtr topic;
+  std::string why;  // for people
+};
+// Hidden topics that are to go now, `topics_max` at most. To be asked now and then.
+std::vector<Removal> DueRemovals(const ControllerView& view, std::size_t topics_max);
+
+// The end of a hidden topic. Its hiding has raised the epoch floor.
+inline TopicDeleted RemovalOf(const Topic& hidden) {
+  return {.topic = hidden.id, .epoch_floor = {}};
+}
+
+// By name.
+std::vector<TopicPtr> HiddenTopics(const Image& image);
+
+// Whether the broker has a replica of the topic, or may have one.
+bool HasReplicaOn(const Topic& topic, BrokerId broker);
+
+}  // namespace kronika::metadata

@@ -1,0 +1,136 @@
+"""A deleted topic is gone for clients at once, and `kronika topic undelete` brings it back until something ends it."""
+
+import json
+import shutil
+import sys
+from pathlib import Path
+from typing import ClassVar
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+import clients
+import results
+import stepped
+from cluster import SMALL_JOURNAL, ClusterTest
+from process import wait_for
+
+
+@clients.needs("kcat")
+@clients.needs_kafka_python()
+class Undelete(ClusterTest):
+    SETTINGS: ClassVar = SMALL_JOURNAL | {
+        "broker_defaults": "{auto.create.topics.enable: false, log.retention.check.interval.ms: 100, "
+                           "offsets.topic.num.partitions: 1, transaction.state.log.num.partitions: 1}"}
+
+    def kronika(self, *words):
+        return json.loads(self.cluster.command(*words, "--format", "json").stdout)
+
+    def refused(self, *words):
+        done = self.cluster.command(*words, check=False)
+        self.assertEqual(1, done.returncode, done.stdout)
+        return done.stderr
+
+    def filled(self, *options):
+        topic = self.topic()
+        self.kronika("topic", "create", topic, "-p", "1", *options)
+        clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, stdin="a\nb\n")
+        return topic
+
+    def records(self, topic):
+        return clients.lines(clients.kcat(self.cluster.bootstrap, "-C", "-t", topic, "-e", "-q", "-f", "%o %s\n"))
+
+    def kept(self, topic):
+        return self.kronika("topic", "list", "--deleted", topic)
+
+    def grace(self, ms):
+        self.cluster.command("config", "set", f"delete.topic.grace.ms={ms}")
+        self.addCleanup(self.cluster.command, "config", "set", "delete.topic.grace.ms=3600000")
+
+    def await_end(self, topic):
+        wait_for(lambda: not any(list(self.cluster.data(i).rglob(f"{topic}-0*")) for i in range(self.BROKERS))
+                 and not self.kept(topic), 20, "it is gone from the list and the disks")
+        self.assertIn("no deleted topic of that name is kept", self.refused("topic", "undelete", topic))
+
+    def restart(self, *brokers):
+        for broker in brokers:
+            self.cluster.kill(broker)
+        for broker in brokers:
+            self.cluster.restart(broker)
+        wait_for(lambda: all(self.cluster.ready(i) for i in range(self.BROKERS)), 30, "the brokers are ready")
+
+    def test_it_comes_back_after_a_restart_with_all_that_it_had(self):
+        import kafka
+        topic = self.filled("-c", "segment.ms=77777")
+        ports = [self.cluster.port(i) for i in range(self.BROKERS)]
+        stepped.Producer(ports, "first").offset("billing", topic, 1).end(commit=True)
+        committed = stepped.Producer(ports, "committed").write(topic, "k", "c")
+        aborted = stepped.Producer(ports, "aborted").write(topic, "k", "never")
+        before = self.kronika("topic", "list", topic)
+        admin = kafka.KafkaAdminClient(bootstrap_servers=self.cluster.bootstrap)
+        self.addCleanup(admin.close)
+        admin.delete_topics([topic])
+        wait_for(lambda: not any(topic in self.cluster.get(i, path) for i in range(self.BROKERS)
+                                 for path in ("/metrics", "/v1/status")), 10, "no broker tells of it")
+        self.assertNotIn(topic, admin.list_topics())
+        self.assertEqual({}, admin.list_consumer_group_offsets("billing"))
+        committed.end(commit=True)
+        aborted.end(commit=False)
+
+        self.restart(*range(self.BROKERS))
+        self.assertEqual([before[0]["id"]], [each["id"] for each in self.kept(topic)])
+        self.assertEqual(f"topic {topic} is back\n", self.cluster.command("topic", "undelete", topic).stdout)
+        wait_for(lambda: self.kronika("topic", "list", topic) == before, 10, "it is listed as before")
+        clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, stdin="d\n")
+        wait_for(lambda: self.records(topic) == ["0 a", "1 b", "2 c", "6 d"], 20, "no transaction is open")
+        self.assertEqual(1, stepped.stable_offset(ports, "billing", topic))
+        self.assertIn("77777", self.cluster.command("topic", "describe", topic).stdout)
+        self.assertRegex(self.cluster.log(0), f'audit event=change .*topic="{topic}" change=".* undeleted"')
+
+    def test_a_new_topic_takes_its_name(self):
+        topic = self.filled()
+        self.assertIn(f"`kronika topic undelete {topic}` brings it back until 2", self.cluster.command("topic", "delete", topic).stderr)
+        self.kronika("topic", "create", topic, "-p", "1")
+        clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, stdin="new\n")
+        self.assertIn("when its name is taken", self.refused("topic", "undelete", topic))
+        self.assertEqual(["0 new"], self.records(topic))
+
+    def test_its_grace_passes(self):
+        self.grace(1000)
+        topic = self.filled()
+        self.assertTrue(self.kronika("topic", "delete", topic)[0]["kept_until"])
+        self.await_end(topic)
+        self.assertIn(f"{topic} is removed for good: its delete.topic.grace.ms", "".join(map(self.cluster.log, range(self.BROKERS))))
+
+    def test_now_is_for_good(self):
+        hidden, there = self.filled(), self.filled()
+        self.kronika("topic", "delete", hidden)
+        self.assertIn("UNKNOWN_TOPIC", self.refused("topic", "delete", hidden))
+        self.kronika("topic", "delete", "--now", "--dry-run", hidden)
+        self.assertTrue(self.kept(hidden))
+        told = self.kronika("topic", "delete", "--now", "-r", f"{hidden}|{there}")
+        self.assertEqual([("deleted", "")] * 2, [(each["result"], each["kept_until"]) for each in told])
+        self.await_end(hidden)
+        self.await_end(there)
+
+    def test_retention_waits(self):
+        """The records of a topic that stays are younger: when they have expired, the others were due."""
+        topic, witness = self.filled(), self.filled()
+        for each in (topic, witness):
+            self.kronika("topic", "alter", each, "-c", "retention.ms=3000")
+        self.kronika("topic", "delete", topic)
+        wait_for(lambda: not self.records(witness), 20, "the other topic's records expire")
+        self.assertNotIn(f"{topic}-0: retention deletes", "".join(map(self.cluster.log, range(self.BROKERS))))
+
+    def test_it_gives_way_before_a_disk_reaches_its_reserve(self):
+        topic = self.filled()
+        self.kronika("topic", "delete", topic)
+        self.addCleanup(self.restart, 2)
+        self.addCleanup(self.cluster.configure, 2, disk_reserve_bytes=0)
+        self.cluster.configure(2, disk_reserve_bytes=min(shutil.disk_usage(self.folder).free * 3 // 4, 1 << 40))
+        self.restart(2)
+        self.await_end(topic)
+        self.assertIn(f"the deleted topic {topic} is removed for good: the disk has", self.cluster.log(2))
+        self.assertNotIn("records are refused", self.cluster.log(2))
+
+
+if __name__ == "__main__":
+    results.main()

@@ -1,0 +1,177 @@
+// A deleted topic is hidden, comes back, or ends (decision 0034).
+#include "metadata/hidden_topics.h"
+
+#include <gtest/gtest.h>
+
+#include "metadata/broker_states.h"
+#include "metadata/store.h"
+#include "tests/unit/metadata/world.h"
+
+namespace kronika::metadata {
+namespace {
+
+using enum DeleteIntent;
+
+constexpr std::int64_t kNowMs = 1'000'000;
+constexpr std::int64_t kUntilMs = kNowMs + 3'600'000;
+
+class HiddenTopicsTest : public testing::Test {
+ protected:
+  explicit HiddenTopicsTest(std::uint32_t version = kFormatVersion)
+      : world_(World::Registered(4, version)),
+        id_(world_
+                .Create({.name = "a.b",
+                         .assignment = {{{1}, {2}, {3}}},
+                         .configs = {{"segment.ms", "7"}}})
+                .id) {}
+
+  ControllerView View() const {
+    ControllerView view = world_.View();
+    view.wall_ms = kNowMs;
+    return view;
+  }
+  // What was refused; else the records are applied.
+  std::optional<RefusalCode> Ask(const ControllerView& view, const DeleteRequest& request) {
+    const auto plan = DeleteTopics(view, {&request, 1});
+    world_.Must(plan.records);
+    const auto& refusal = plan.results.at(0).refusal;
+    return refusal ? std::optional(refusal->code) : std::nullopt;
+  }
+  std::optional<RefusalCode> Ask(DeleteIntent intent) {
+    return Ask(View(), {.id = id_, .highest_leader_epoch = {7}, .intent = intent});
+  }
+  const Image& image() const { return *world_.image; }
+
+  World world_;
+  Uuid id_;
+};
+
+TEST_F(HiddenTopicsTest, ItIsGoneForClientsAndComesBackTheSame) {
+  const TopicPtr before = image().FindTopic(id_);
+  EXPECT_FALSE(Ask(kDelete));
+  EXPECT_FALSE(image().FindTopic(id_) || image().FindTopic("a.b"));
+  EXPECT_TRUE(image().FindGroup(before->partitions[0]->group));
+  EXPECT_EQ(HiddenTopics(image()).at(0)->hidden, (Grace{kNowMs, kUntilMs}));
+  EXPECT_EQ(Ask(kDelete), RefusalCode::kUnknownTopicId);
+  EXPECT_EQ(Ask(View(), {.name = "a.b"}), RefusalCode::kUnknownTopic);
+  EXPECT_FALSE(world_.Apply({ConfigSet{.subject = "a.b", .name = "segment.ms", .value = "8"}}));
+
+  const auto loaded = LoadImage(Dump(image()));
+  ASSERT_TRUE(loaded && (*loaded)->SameContent(image()));
+  world_.image = *loaded;
+  EXPECT_FALSE(Ask(kUndo));
+  EXPECT_FALSE(Ask(kUndo)) << "the request came twice";
+  EXPECT_EQ(*image().FindTopic("a.b"), *before);
+  EXPECT_TRUE(HiddenTopics(image()).empty());
+}
+
+// Safety rule C10.
+TEST_F(HiddenTopicsTest, ANewTopicOfItsNameEndsItAndBeginsAboveItsEpochs) {
+  Ask(kDelete);
+  EXPECT_FALSE(world_.Apply({TopicCreated{
+      .name = "a.b",
+      .topic = TestUuid(9),
+      .partitions = {{.group = image().next_group, .replicas = {{{1}, kPlacedHere}}}}}}));
+  EXPECT_TRUE(world_.Create({.name = "a.b", .id = TestUuid(9), .partitions = 0}).refusal);
+  EXPECT_TRUE(image().FindStoredTopic(id_)) << "a refused topic takes no name";
+  EXPECT_FALSE(world_.Create({.name = "a.b", .id = TestUuid(9)}).refusal);
+  EXPECT_FALSE(image().FindStoredTopic(id_));
+  EXPECT_EQ(image().FindTopic("a.b")->partitions[0]->epoch_floor, Term{7 + kEpochFloorMargin});
+  EXPECT_EQ(Ask(kUndo), RefusalCode::kUnknownTopicId);
+  EXPECT_EQ(Ask(View(), {.name = "a.b", .intent = kUndo}), RefusalCode::kUnknownTopic);
+}
+
+TEST_F(HiddenTopicsTest, ItDoesNotComeBackBesideANameThatCollides) {
+  Ask(kDelete);
+  EXPECT_FALSE(world_.Create({.name = "a_b"}).refusal);
+  EXPECT_EQ(Ask(kUndo), RefusalCode::kInvalidTopicName);
+}
+
+TEST_F(HiddenTopicsTest, ItEndsWhenItsGraceIsOverAndNoSooner) {
+  Ask(kDelete);
+  ControllerView view = View();
+  view.wall_ms = kUntilMs - 1;
+  EXPECT_TRUE(DueRemovals(view, 9).empty());
+  view.wall_ms = kUntilMs;
+  world_.Must({RemovalOf(*DueRemovals(view, 9).at(0).topic)});
+  EXPECT_TRUE(image().topics.empty() && image().groups.empty() && image().hidden_names.empty());
+}
+
+TEST_F(HiddenTopicsTest, ItHoldsNothingUp) {
+  Ask(kDelete);
+  const auto goes = [this](std::vector<BrokerId> short_of_disk, std::vector<BrokerId> away) {
+    ControllerView view = View();
+    view.short_of_disk = std::move(short_of_disk);
+    view.away = std::move(away);
+    return !DueRemovals(view, 9).empty();
+  };
+  EXPECT_FALSE(goes({{4}}, {{1}, {4}}));
+  EXPECT_TRUE(goes({{3}}, {}));
+  EXPECT_TRUE(goes({}, {{1}, {2}}));
+  world_.Must(*ReplaceBroker(image(), {2}, TestUuid(22)));
+  EXPECT_FALSE(goes({}, {}));
+  EXPECT_TRUE(goes({}, {{1}}));
+  world_.Must(*ChangeBrokerState(View(), {3}, StateChange::kDecommission));
+  EXPECT_TRUE(goes({}, {}));
+}
+
+TEST_F(HiddenTopicsTest, SomeDeletionsAreForGoodAtOnce) {
+  const ImagePtr before = world_.image;
+  const auto is_kept = [&](const ControllerView& view, const DeleteRequest& request) {
+    EXPECT_FALSE(Ask(view, request));
+    return !std::exchange(world_.image, before)->hidden_names.empty();
+  };
+  EXPECT_TRUE(is_kept(View(), {.id = id_}));
+  EXPECT_FALSE(is_kept(View(), {.id = id_, .intent = kForGood}));
+  ControllerView without_grace = View();
+  without_grace.settings.delete_topic_grace_ms = 0;
+  EXPECT_FALSE(is_kept(without_grace, {.id = id_}));
+  ControllerView full = View();
+  full.short_of_disk = {{1}};
+  EXPECT_FALSE(is_kept(full, {.id = id_}));
+  world_.Create({.name = "__consumer_offsets"});
+  EXPECT_FALSE(is_kept(View(), {.name = "__consumer_offsets"}));
+  Ask(kDelete);
+  EXPECT_FALSE(is_kept(View(), {.name = "a.b", .intent = kForGood}));
+}
+
+TEST_F(HiddenTopicsTest, ALateDiscardSparesATopicThatCameBack) {
+  Ask(kDelete);
+  Ask(kUndo);
+  EXPECT_EQ(Ask(kDiscard), RefusalCode::kUnknownTopicId);
+  EXPECT_FALSE(Ask(kDelete));
+  EXPECT_FALSE(Ask(kDiscard));
+  EXPECT_TRUE(image().topics.empty());
+}
+
+TEST_F(HiddenTopicsTest, BringingItBackNeedsTheRightsToDeleteAndToCreate) {
+  const auto right = [](Operation operation) {
+    return Acl{.type = ResourceType::kTopic,
+               .name = "a.b",
+               .principal = std::string(kAnonymous),
+               .operation = operation};
+  };
+  Ask(kDelete);
+  world_.Must({ConfigSet{ConfigScope::kBroker, "", std::string(kRightsConfig), "enforce"},
+               AclAdded{right(Operation::kCreate)}});
+  EXPECT_EQ(Ask(kUndo), RefusalCode::kTopicDenied);
+  EXPECT_EQ(Ask(kForGood), RefusalCode::kTopicDenied);
+  world_.Must({AclRemoved{right(Operation::kCreate)}, AclAdded{right(Operation::kDelete)}});
+  EXPECT_EQ(Ask(kUndo), RefusalCode::kTopicDenied);
+  world_.Must({AclAdded{right(Operation::kCreate)}});
+  EXPECT_FALSE(Ask(kUndo));
+}
+
+class HiddenTopicsBeforeVersion5 : public HiddenTopicsTest {
+ protected:
+  HiddenTopicsBeforeVersion5() : HiddenTopicsTest(4) {}
+};
+
+TEST_F(HiddenTopicsBeforeVersion5, NothingIsHidden) {
+  EXPECT_FALSE(world_.Apply({TopicHidden{.topic = id_}}));
+  EXPECT_FALSE(Ask(kDelete));
+  EXPECT_TRUE(image().topics.empty());
+}
+
+}  // namespace
+}  // namespace kronika::metadata
