@@ -10,8 +10,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import results
 import stepped
-from cluster import SMALL_JOURNAL, ClusterTest
-from process import wait_for
+from cluster import BINARY, SMALL_JOURNAL, ClusterTest
+from process import run, wait_for
 
 
 @clients.needs("kcat")
@@ -119,6 +119,16 @@ class Undelete(ClusterTest):
         self.kronika("topic", "delete", topic)
         wait_for(lambda: not self.records(witness), 20, "the other topic's records expire")
         self.assertNotIn(f"{topic}-0: retention deletes", "".join(map(self.cluster.log, range(self.BROKERS))))
+
+    def test_its_only_replicas_hold_up_no_drain(self):
+        topic = self.topic()
+        self.kronika("topic", "create", topic, "-p", "3", "-r", "1")
+        broker = ["3", "--admin", f"127.0.0.1:{self.cluster.admin_port(0)}"]
+        self.assertIn("its only replica", run([BINARY, "broker", "drain", *broker], check=False).stderr)
+        self.kronika("topic", "delete", topic)
+        self.addCleanup(run, [BINARY, "broker", "undrain", *broker])
+        run([BINARY, "broker", "drain", *broker])
+        self.assertTrue(self.kept(topic))
 
     def test_it_gives_way_before_a_disk_reaches_its_reserve(self):
         topic = self.filled()
