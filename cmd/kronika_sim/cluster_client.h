@@ -34,6 +34,7 @@ struct ClientWorld {
   bool trims = false;         // there is a topic whose oldest records are deleted
   bool expires = false;       // there are topics with retention
   bool grows = false;         // there is a topic that gets more partitions
+  bool undeletes = false;     // deleted topics are hidden first, and some are brought back
   bool transactions = false;  // there are transactions, and consumer groups of KIP-848
   bool before_upgrade =
       false;  // the metadata version is too low for them, and no raise is asked for

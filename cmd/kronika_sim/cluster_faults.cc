@@ -76,6 +76,7 @@ std::vector<std::string> ClusterWorld::FaultNames() {
                                "broker replaced",
                                "kill during a replacement",
                                "topics created again",
+                               "topics undeleted",
                                "tiny journals",
                                "new broker refused",
                                "broker added",

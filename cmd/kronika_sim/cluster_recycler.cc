@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "metadata/controller.h"
 #include "proto/kafka/create_topics.h"
 #include "proto/kafka/delete_topics.h"
 
@@ -83,12 +84,15 @@ void SimRecycler::Delete() {
   kafka::DeleteTopicsRequest request;
   request.timeout_ms = 1000;
   request.topics.push_back({.topic_id = topic_id_});
+  if (undone_) request.intent = std::to_underlying(metadata::DeleteIntent::kForGood);
   admin_.Ask<kafka::DeleteTopicsRequest>(
       world_.AnyBroker(), request, 6, [this](Result<kafka::DeleteTopicsResponse> answer) {
         const bool gone = answer && answer->responses.size() == 1 &&
                           (answer->responses[0].error_code == KafkaError::kNone ||
                            answer->responses[0].error_code == KafkaError::kUnknownTopicId);
         if (!gone) return Later(kPause, &SimRecycler::Delete);
+        if (world_.undeletes && !std::exchange(undone_, false) && world_.rng.Chance(0.6))
+          return Later(milliseconds(world_.rng.Below(1000)), &SimRecycler::Undelete);
         world_.Count("topics deleted");
         for (std::int32_t partition = 0; partition < partitions_; ++partition) {
           epoch_floor_ = std::max(epoch_floor_, world_.oracle.LastEpoch({topic_id_, partition}));
@@ -96,6 +100,21 @@ void SimRecycler::Delete() {
         StopWorkers();
         gone_.insert(std::exchange(topic_id_, Uuid{}));
         Later(milliseconds(world_.rng.Below(300)), &SimRecycler::Create);
+      });
+}
+
+void SimRecycler::Undelete() {
+  undone_ = true;
+  kafka::DeleteTopicsRequest request;
+  request.timeout_ms = 1000;
+  request.topics.push_back({.topic_id = topic_id_});
+  request.intent = std::to_underlying(metadata::DeleteIntent::kUndo);
+  admin_.Ask<kafka::DeleteTopicsRequest>(
+      world_.AnyBroker(), request, 6, [this](Result<kafka::DeleteTopicsResponse> answer) {
+        const bool back = answer && answer->responses.size() == 1 &&
+                          answer->responses[0].error_code == KafkaError::kNone;
+        if (back) world_.Count("topics undeleted");
+        Later(back ? milliseconds(300 + world_.rng.Below(2000)) : kPause, &SimRecycler::Delete);
       });
 }
 

@@ -5,6 +5,8 @@
 // One thread. 1. A deletion names the id: one that arrives late cannot remove a later topic.
 // 2. Whoever works on a topic that is gone is stopped; what it had under way is nobody's promise.
 // 3. A later topic of the name begins at offset 0, above its predecessor's leader epochs (C10).
+// 4. Where deleted topics are hidden, some are brought back, and their workers go on. Those end for
+//    good at last, since a late request could hide them, or bring them back, once more.
 #pragma once
 
 #include <memory>
@@ -38,6 +40,7 @@ class SimRecycler {
   void FindId();
   void Live();
   void Delete();
+  void Undelete();
   void StopWorkers();
   void Later(Duration pause, void (SimRecycler::*next)());
 
@@ -52,6 +55,7 @@ class SimRecycler {
   std::vector<std::unique_ptr<SimReader>> readers_;
   std::uint64_t workers_ = 0;
   bool finishing_ = false;
+  bool undone_ = false;  // the topic that is there was asked to come back
   const char* doing_ = "nothing";
   TimerId timer_;
 };

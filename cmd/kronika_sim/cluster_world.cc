@@ -26,6 +26,8 @@ ClusterWorld::ClusterWorld(std::uint64_t seed, SeedArguments::Log log, Workload 
       mover_{static_cast<std::int32_t>(1 + seed % kBrokersThatStay)},
       log_(std::make_unique<SimLog>(scheduler_, log)) {
   MakePlan();
+  const bool undeletes = seed % 13 >= 11 && workload == Workload::kPlain;
+  if (undeletes) plan_.broker_defaults["delete.topic.grace.ms"] = "800";
   if (workload == Workload::kTransactions) PlanTransactions(seed);
   if (seed % 9 == 8) plan_.groups.ticked_groups_max = 4;
   network_ = std::make_unique<raft::SimNetwork>(scheduler_, network_rng_);
@@ -47,6 +49,7 @@ ClusterWorld::ClusterWorld(std::uint64_t seed, SeedArguments::Log log, Workload 
                   .trims = seed % 5 == 4,
                   .expires = expires_ && workload == Workload::kPlain,
                   .grows = seed % 5 == 2 && workload == Workload::kPlain,
+                  .undeletes = undeletes,
                   .transactions = workload == Workload::kTransactions,
                   .before_upgrade = plan_.founding_version < metadata::kVersionOfTransactions,
                   .log = log_.get()});
