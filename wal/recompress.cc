@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "wal/compression.h"
+#include "wal/record_builder.h"
 
 namespace kronika::wal {
 namespace {
@@ -30,6 +31,24 @@ Result<std::vector<std::byte>> Decompress(Codec codec, Bytes compressed) {
 }
 
 }  // namespace
+
+void AppendRecord(std::string& out, const RecordView& record, std::int64_t base_timestamp) {
+  const std::size_t begin = out.size();
+  out += '\0';
+  // Unsigned, because a client chose the time and the difference may wrap.
+  AppendVarint(out, static_cast<std::int64_t>(static_cast<std::uint64_t>(record.timestamp) -
+                                              static_cast<std::uint64_t>(base_timestamp)));
+  AppendVarint(out, record.offset_delta);
+  for (const auto& field : {record.key, record.value}) {
+    AppendVarint(out, field ? static_cast<std::int64_t>(field->size()) : -1);
+    if (field) out.append(AsText(*field));
+  }
+  AppendVarint(out, record.header_count);
+  out.append(AsText(record.header_bytes));
+  std::string length;
+  AppendVarint(length, static_cast<std::int64_t>(out.size() - begin));
+  out.insert(begin, length);
+}
 
 Slice MakeBatch(BatchHeader header, Bytes records) {
   header.total_bytes = kBatchHeaderBytes + records.size();

@@ -5,10 +5,12 @@
 #pragma once
 
 #include <optional>
+#include <string>
 
 #include "base/buffer.h"
 #include "base/result.h"
 #include "wal/record_batch.h"
+#include "wal/record_reader.h"
 
 namespace kronika::wal {
 
@@ -17,6 +19,9 @@ struct Compression {
   std::optional<int> level = std::nullopt;  // none: the codec's own default
   bool operator==(const Compression&) const = default;
 };
+
+// Appends the record as it stands in a batch whose times count from `base_timestamp`.
+void AppendRecord(std::string& out, const RecordView& record, std::int64_t base_timestamp);
 
 // `header` with these records behind it; length and CRC are set here.
 Slice MakeBatch(BatchHeader header, Bytes records);

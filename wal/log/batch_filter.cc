@@ -9,7 +9,6 @@
 #include "base/planted.h"
 #include "wal/compression.h"
 #include "wal/recompress.h"
-#include "wal/record_builder.h"
 #include "wal/record_reader.h"
 
 namespace kronika::wal {
@@ -19,24 +18,6 @@ BatchHeader HeaderAt(const Slice& run, std::size_t at) {
   const auto header = ParseBatchHeader(run.bytes().subspan(at));
   KRONIKA_CHECK(header && header->total_bytes <= run.size() - at, "runs hold whole batches");
   return *header;
-}
-
-// The record as it stands in a batch whose times count from `base_timestamp`.
-void AppendRecord(std::string& out, std::string& body, const RecordView& record,
-                  std::int64_t base_timestamp) {
-  body.assign(1, '\0');
-  // Unsigned, because a client chose the time and the difference may wrap.
-  AppendVarint(body, static_cast<std::int64_t>(static_cast<std::uint64_t>(record.timestamp) -
-                                               static_cast<std::uint64_t>(base_timestamp)));
-  AppendVarint(body, record.offset_delta);
-  for (const auto& field : {record.key, record.value}) {
-    AppendVarint(body, field ? static_cast<std::int64_t>(field->size()) : -1);
-    if (field) body.append(AsText(*field));
-  }
-  AppendVarint(body, record.header_count);
-  body.append(AsText(record.header_bytes));
-  AppendVarint(out, static_cast<std::int64_t>(body.size()));
-  out += body;
 }
 
 // Invariant 2. Nothing is of its time: searches by time pass over it.
@@ -105,13 +86,13 @@ class BatchRun {
     if (header.timestamp_type() == TimestampType::kCreateTime)
       header.max_timestamp = max_timestamp_;
     header.record_count = static_cast<std::int32_t>(kept_);
-    std::string records, body;
+    std::string records;
     RecordReader reader(batch_.bytes(), header_);
     while (true) {
       auto record = reader.Next();
       if (!record) return std::unexpected(std::move(record).error());
       if (*record == nullptr) break;
-      if (Keeps(**record, out)) AppendRecord(records, body, **record, header.base_timestamp);
+      if (Keeps(**record, out)) AppendRecord(records, **record, header.base_timestamp);
     }
     if (header.codec() == Codec::kNone) return MakeBatch(header, AsBytes(records));
     const std::string compressed = Compress(header.codec(), AsBytes(records));
