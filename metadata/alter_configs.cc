@@ -93,6 +93,17 @@ std::optional<Refusal> CheckInternal(const Topic& topic, const TopicValues& valu
                             topic.name));
 }
 
+// Only a new topic gets the mark, and a tool that does not know it does not take it away.
+std::optional<Refusal> KeepRestoreMark(const Topic& topic, const AlterRequest& request,
+                                       TopicValues& values) {
+  const std::string* mark = topic.Config(kRestoreConfig);
+  if (mark && request.replaces_all) values.emplace(kRestoreConfig, *mark);
+  const auto wanted = values.find(kRestoreConfig);
+  if (wanted == values.end() || (mark && *mark == wanted->second)) return std::nullopt;
+  return Refuse(RefusalCode::kInvalidConfig,
+                fmt::format("{} is set only when a restore creates its topic", kRestoreConfig));
+}
+
 std::vector<std::vector<BrokerId>> PlacesOfAll(const Topic& topic) {
   std::vector<std::vector<BrokerId>> out;
   for (const auto& partition : topic.partitions)
@@ -113,7 +124,7 @@ std::optional<Refusal> PlanTopic(const ControllerView& view, const Topic& topic,
                     fmt::format("{} is in the request more than once", change.name));
     }
     std::optional<std::string> value;
-    const ConfigDefinition* known = FindConfig(TopicConfigs(), change.name);
+    const ConfigDefinition* known = FindTopicConfig(change.name);
     if (!known) return RefuseUnknown(TopicConfigs(), change.name);
     const auto now = own.find(change.name);
     const std::string_view current = now == own.end() ? known->default_value : now->second;
@@ -126,6 +137,7 @@ std::optional<Refusal> PlanTopic(const ControllerView& view, const Topic& topic,
   if (auto large = CheckBatchBytes(view, checked.configs, PlacesOfAll(topic))) return large;
   for (auto& config : checked.configs) wanted[config.name] = std::move(config.value);
   if (auto wrong = CheckInternal(topic, wanted)) return wrong;
+  if (auto wrong = KeepRestoreMark(topic, request, wanted)) return wrong;
   const auto set = [&](const std::string& name, std::optional<std::string> value) {
     records.emplace_back(ConfigSet{.scope = ConfigScope::kTopic,
                                    .subject = topic.name,

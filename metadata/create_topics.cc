@@ -5,15 +5,19 @@
 #include <iterator>
 #include <map>
 #include <set>
+#include <utility>
 
+#include "base/planted.h"
 #include "metadata/batch_limits.h"
 #include "metadata/candidates.h"
 #include "metadata/codec.h"
 #include "metadata/controller.h"
+#include "metadata/format_version.h"
 #include "metadata/hidden_topics.h"
 #include "metadata/moves.h"
 #include "metadata/placement.h"
 #include "metadata/rights.h"
+#include "metadata/topic_configs.h"
 #include "metadata/topic_rules.h"
 
 namespace kronika::metadata {
@@ -42,6 +46,7 @@ class TopicPlanner {
       return Refused(result, std::move(*refusal));
     auto configs = CheckTopicConfigs(request.configs);
     if (configs.refusal) return Refused(result, std::move(*configs.refusal));
+    if (auto refusal = CheckRestore(configs.configs)) return Refused(result, std::move(*refusal));
     auto refusal = request.assignment.empty() ? CheckCounts(request, result)
                                               : CheckAssignment(request, result);
     if (refusal) return Refused(result, std::move(*refusal));
@@ -120,6 +125,28 @@ class TopicPlanner {
     return std::nullopt;
   }
 
+  static bool IsRestored(const std::vector<ConfigValue>& configs) {
+    return std::ranges::count(configs, kRestoreConfig, &ConfigValue::name) > 0;
+  }
+
+  std::optional<Refusal> CheckRestore(const std::vector<ConfigValue>& configs) const {
+    if (!IsRestored(configs)) return std::nullopt;
+    const Status known = NeedsFormatVersion(image_, kVersionOfRestore);
+    if (known) return std::nullopt;
+    return Refuse(RefusalCode::kInvalidConfig, known.error().text);
+  }
+
+  // Producers may outlive the cluster that a restored topic comes from. If a new one got the id of
+  // such a producer, a partition could take its batches for duplicates. The topic's id is random.
+  void SkipProducerIds(const Uuid& topic, Records& records) {
+    constexpr std::uint32_t kSkippedMin = 1 << 30;
+    if (std::exchange(skipped_producer_ids_, true) || KRONIKA_PLANTED("old-producer-ids-given-out"))
+      return;
+    const auto count = kSkippedMin + std::hash<Uuid>{}(topic) % kSkippedMin;
+    records.emplace_back(ProducerIdsAllocated{.first = image_.next_producer_id,
+                                              .count = static_cast<std::int32_t>(count)});
+  }
+
   TopicResult Add(const TopicRequest& request, std::vector<ConfigValue> configs,
                   TopicResult& result, Records& records) {
     if (partitions_ + result.partitions > kPartitionsPerRequestMax) {
@@ -140,6 +167,7 @@ class TopicPlanner {
     Records added;
     if (const auto hidden = image_.FindHiddenTopic(request.name))
       added.emplace_back(RemovalOf(*hidden));
+    if (IsRestored(record.configs)) SkipProducerIds(request.id, added);
     added.emplace_back(std::move(record));
     const std::size_t bytes = EncodeRecords(added).size();
     if (bytes_ + bytes > view_.entry_bytes_max) {
@@ -164,6 +192,7 @@ class TopicPlanner {
   GroupId next_group_;
   std::int64_t partitions_ = 0;
   std::size_t bytes_ = 0;
+  bool skipped_producer_ids_ = false;
 };
 
 TopicResult DuplicateResult(const std::string& name) {

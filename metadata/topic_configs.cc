@@ -6,6 +6,7 @@
 #include <array>
 
 #include "base/check.h"
+#include "base/planted.h"
 
 namespace kronika::metadata {
 namespace {
@@ -14,6 +15,13 @@ constexpr std::string_view kNoLimit = "-1";
 // Those that compression.type may name, at their numbers in Kafka's batches.
 constexpr std::array<std::string_view, 5> kCodecs = {"uncompressed", "gzip", "snappy", "lz4",
                                                      "zstd"};
+
+// Not in the table, since it has no default that a node file or a broker could set.
+constexpr ConfigDefinition kRestore = {
+    .name = kRestoreConfig,
+    .documentation =
+        "Set by `kronika restore` and `kronika import` until the topic is whole. Meanwhile it "
+        "takes no producer, and is neither compacted nor expired."};
 
 // Whether the topic goes by no default there: nothing of it is deleted unasked.
 bool KeepsAll(const Topic& topic, std::string_view name) {
@@ -33,12 +41,19 @@ std::string_view ValueInForce(std::string_view name, const Topic& topic,
 
 }  // namespace
 
+const ConfigDefinition* FindTopicConfig(std::string_view name) {
+  return name == kRestoreConfig ? &kRestore : FindConfig(TopicConfigs(), name);
+}
+
 TopicSettings ResolveSettings(const Topic& topic, const ConfigMap& defaults) {
   auto number = [&](std::string_view name) {
     return ConfigAsInt(ValueInForce(name, topic, defaults));
   };
   const std::string_view policy = ValueInForce("cleanup.policy", topic, defaults);
   const bool compacts = policy.find("compact") != std::string_view::npos;
+  const bool deletes = !topic.internal() && (!compacts || policy.contains("delete"));
+  const bool restoring = !topic.internal() && topic.Config(kRestoreConfig) != nullptr;
+  const bool cleans = !restoring || KRONIKA_PLANTED("cleaned-while-restored");
   const std::string_view compression = ValueInForce("compression.type", topic, defaults);
   const auto codec = std::ranges::find(kCodecs, compression);
   const auto level = FindConfig(TopicConfigs(), fmt::format("compression.{}.level", compression));
@@ -56,15 +71,15 @@ TopicSettings ResolveSettings(const Topic& topic, const ConfigMap& defaults) {
       .segment_bytes = number("segment.bytes"),
       .segment_ms = number("segment.ms"),
       .index_interval_bytes = static_cast<std::int32_t>(number("index.interval.bytes")),
-      .compacts = compacts,
-      .deletes =
-          !topic.internal() && (!compacts || policy.find("delete") != std::string_view::npos),
+      .compacts = compacts && cleans,
+      .deletes = deletes && cleans,
       .retention_ms = number("retention.ms"),
       .retention_bytes = number("retention.bytes"),
       .dirty_ratio_min = ConfigAsRatio(ValueInForce("min.cleanable.dirty.ratio", topic, defaults)),
       .compaction_lag_min_ms = number("min.compaction.lag.ms"),
       .compaction_lag_max_ms = number("max.compaction.lag.ms"),
-      .delete_retention_ms = number("delete.retention.ms")};
+      .delete_retention_ms = number("delete.retention.ms"),
+      .restoring = restoring};
 }
 
 std::vector<DescribedConfig> DescribeTopicConfigs(const Topic& topic, const ConfigMap& node_file,
@@ -94,6 +109,8 @@ std::vector<DescribedConfig> DescribeTopicConfigs(const Topic& topic, const Conf
     described.source = described.synonyms.front().source;
     out.push_back(std::move(described));
   }
+  if (const std::string* mark = topic.Config(kRestoreConfig))
+    out.push_back({.definition = &kRestore, .value = *mark, .source = ConfigSource::kDynamicTopic});
   return out;
 }
 

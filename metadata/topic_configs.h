@@ -19,6 +19,12 @@ namespace kronika::metadata {
 // Sorted by name.
 std::span<const ConfigDefinition> TopicConfigs();
 
+// A topic has this config from its creation until its last batch is restored; the value names what
+// is restored (decision 0035).
+inline constexpr std::string_view kRestoreConfig = "kronika.restore";
+// A row of the table, or kRestoreConfig. Null: neither.
+const ConfigDefinition* FindTopicConfig(std::string_view name);
+
 // What a partition needs of its topic's configs, resolved.
 struct TopicSettings {
   std::int32_t min_insync_replicas = 1;
@@ -39,6 +45,7 @@ struct TopicSettings {
   std::int64_t compaction_lag_min_ms = 0;
   std::int64_t compaction_lag_max_ms = 0;
   std::int64_t delete_retention_ms = 0;
+  bool restoring = false;  // it takes no producer then, and neither compacts nor deletes
   bool operator==(const TopicSettings&) const = default;
 };
 
@@ -75,7 +82,7 @@ struct TopicDefaults {
   ConfigMap of_all;  // of all brokers
 };
 
-// Every config of the table, by name.
+// Every config of the table, by name; and kRestoreConfig, if the topic has it.
 std::vector<DescribedConfig> DescribeTopicConfigs(const Topic& topic, const ConfigMap& node_file,
                                                   const TopicDefaults& dynamic = {});
 

@@ -71,11 +71,13 @@ CheckedConfigs CheckTopicConfigs(
     if (!given.emplace(name, known ? NormalConfigValue(*known, *value) : *value).second)
       return refuse(fmt::format("Configuration {} is given twice", name));
   }
+  auto mark = given.extract(std::string(kRestoreConfig));
   if (auto checked = CheckConfigs(TopicConfigs(), given); !checked)
     return refuse(checked.error().text);
+  given.insert(std::move(mark));
   CheckedConfigs out;
   for (auto& [name, value] : given) {
-    if (FindConfig(TopicConfigs(), name)->effect == ConfigEffect::kNoOp) continue;
+    if (FindTopicConfig(name)->effect == ConfigEffect::kNoOp) continue;
     out.configs.push_back({.name = name, .value = std::move(value)});
   }
   return out;

@@ -9,6 +9,9 @@
 //   v12   a transactional batch adds its partition to the transaction (KIP-890); before, the
 //         coordinator only confirms that the producer did
 //
+// With Kronika's own field `restore`, a partition's records are batches of a backup (decision
+// 0035).
+//
 // The batches of one request are handed to their partitions in the order in which they stand,
 // inside the call, so that appends happen in the order of arrival. acks=0 has no answer: an error
 // closes the connection. When the time of the request is over, what is not answered yet is
@@ -26,6 +29,8 @@
 #include "broker/metrics/topic_traffic.h"
 #include "broker/topic_creator.h"
 #include "broker/transaction/confirmer.h"
+#include "metadata/format_version.h"
+#include "metadata/topic_configs.h"
 #include "wal/record_batch.h"
 
 namespace kronika::broker {
@@ -124,11 +129,20 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
                          .partition = data.index,
                          .records = header ? header->record_count : 0,
                          .bytes = batch.size()};
+    AppendDone done = [self = shared_from_this(), place, sent](AppendResult result) {
+      self->OnAppended(place, sent, std::move(result));
+    };
+    if (data.restore) {
+      if (auto refused = RefuseRestore(*topic, data.restore->mark))
+        return done(std::move(*refused));
+      return replica.partition->Restore(
+          {std::move(batch), data.restore->log_start, data.restore->log_end}, std::move(done));
+    }
     AppendRequest append{
         .batch = std::move(batch), .acks = acks_, .produce_version = context_.version};
     if (header && header->transactional()) {
       if (auto refused = RefuseTransactional(transactional_id.has_value()))
-        return OnAppended(place, sent, std::move(*refused));
+        return done(std::move(*refused));
       append.ask_coordinator = [&](ProducerAndEpoch producer, ConfirmationDone done) {
         services_.confirmer->Confirm({.transactional_id = std::string(*transactional_id),
                                       .producer = producer,
@@ -138,10 +152,19 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
                                      std::move(done));
       };
     }
-    replica.partition->Append(std::move(append),
-                              [self = shared_from_this(), place, sent](AppendResult result) {
-                                self->OnAppended(place, sent, std::move(result));
-                              });
+    replica.partition->Append(std::move(append), std::move(done));
+  }
+
+  std::optional<AppendResult> RefuseRestore(const metadata::Topic& topic,
+                                            std::string_view mark) const {
+    const Status known =
+        NeedsFormatVersion(*services_.metadata->Image(), metadata::kVersionOfRestore);
+    if (!known)
+      return AppendResult{.error = KafkaError::kUnsupportedVersion, .text = known.error().text};
+    const std::string* own = topic.Config(metadata::kRestoreConfig);
+    if (own && *own == mark) return std::nullopt;
+    return AppendResult{.error = KafkaError::kPolicyViolation,
+                        .text = "the topic was not created for this restore, or is whole already"};
   }
 
   std::optional<AppendResult> RefuseTransactional(bool has_id) const {

@@ -2,8 +2,11 @@
 //
 // A salted password is enough to log in. So it is taken only over TLS, and it does not leave this
 // file: the controller and the log get the verifier. Source: KIP-554.
+//
+// Fields of Kronika's own carry verifiers into a backup and back, only over TLS (decision 0035).
 #include <map>
 
+#include "base/planted.h"
 #include "broker/api/serve.h"
 #include "metadata/format_version.h"
 #include "proto/kafka/alter_user_scram_credentials.h"
@@ -30,7 +33,8 @@ auto& AddResult(Response& response, std::string_view user, const AccessOutcome& 
   return out;
 }
 
-void DescribeUser(const metadata::Image& image, std::string_view user, DescribeResponse& response) {
+void DescribeUser(const metadata::Image& image, std::string_view user, bool with_verifiers,
+                  DescribeResponse& response) {
   auto& out = AddResult(response, user, {});
   for (const ScramMechanism mechanism : kScramMechanisms) {
     const ScramVerifier* verifier = image.FindVerifier(user, mechanism);
@@ -38,14 +42,22 @@ void DescribeUser(const metadata::Image& image, std::string_view user, DescribeR
     auto& credential = out.credential_infos.emplace_back();
     credential.mechanism = std::to_underlying(mechanism);
     credential.iterations = verifier->iterations;
+    if (!with_verifiers) continue;
+    credential.salt = Slice::CopyOf(verifier->salt);
+    credential.stored_key = Slice::CopyOf(verifier->stored_key.Reveal());
+    credential.server_key = Slice::CopyOf(verifier->server_key.Reveal());
   }
   if (!out.credential_infos.empty()) return;
   out.error_code = KafkaError::kResourceNotFound;
   out.error_message = "Attempt to describe a user credential that does not exist";
 }
 
-void AnswerDescribe(const Services& services, const RequestContext&,
+void AnswerDescribe(const Services& services, const RequestContext& context,
                     Allowed<DescribeRequest> request, Reply<DescribeResponse> reply) {
+  if (request->with_verifiers && !context.encrypted && !KRONIKA_PLANTED("verifiers-in-the-clear")) {
+    return reply(MakeErrorResponse(*request, KafkaError::kUnacceptableCredential,
+                                   "verifiers are sent only over TLS"));
+  }
   const auto image = services.metadata->Image();
   std::map<std::string_view, int> mentions;
   if (request->users) {
@@ -57,7 +69,7 @@ void AnswerDescribe(const Services& services, const RequestContext&,
   response.error_message.reset();
   for (const auto& [user, count] : mentions) {
     if (count == 1) {
-      DescribeUser(*image, user, response);
+      DescribeUser(*image, user, request->with_verifiers, response);
     } else {
       AddResult(response, user, {KafkaError::kDuplicateResource, "The user is named twice."});
     }
@@ -65,13 +77,15 @@ void AnswerDescribe(const Services& services, const RequestContext&,
   reply(response);
 }
 
-// What cannot be a salted password gives a verifier without keys, which CheckAccessChange refuses.
+// Without a salted password the keys are the request's. CheckAccessChange refuses missing ones.
 metadata::VerifierSet ReadUpsertion(const AlterRequest::Upsertion& in) {
   const ScramMechanism mechanism{in.mechanism};
   metadata::VerifierSet out{.user = std::string(in.name),
                             .verifier = {.mechanism = mechanism,
                                          .salt = std::string(in.salt.text()),
-                                         .iterations = in.iterations}};
+                                         .iterations = in.iterations,
+                                         .stored_key = Secret(in.stored_key.text()),
+                                         .server_key = Secret(in.server_key.text())}};
   if (metadata::CheckUser(out.user, mechanism) ||
       in.salted_password.size() != ScramKeyBytes(mechanism))
     return out;

@@ -30,6 +30,9 @@ class FencedPartition final : public Partition {
   void DeleteRecords(std::int64_t, AppendDone done) override {
     done({.error = KafkaError::kNotLeaderOrFollower});
   }
+  void Restore(const RestoreRequest&, AppendDone done) override {
+    done({.error = KafkaError::kNotLeaderOrFollower});
+  }
   WaitList& waiters() override { return waiters_; }
 
  private:

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "broker/partition/control_entry.h"
 #include "broker/partition/isr.h"
-#include "broker/partition/log_start_entry.h"
 
 namespace kronika::broker {
 namespace {
@@ -88,7 +88,7 @@ void Leader::DeleteRecords(std::int64_t before, AppendDone done) {
   if (wanted < 0 || wanted > end) return done({.error = KafkaError::kOffsetOutOfRange});
   if (wanted <= start) return done({.log_start_offset = start});
   const auto index =
-      replica_.group.Propose(raft::EntryType::kControl, Slice::CopyOf(EncodeLogStart(wanted)));
+      replica_.group.Propose(raft::EntryType::kControl, Encode({ControlKind::kLogStart, wanted}));
   if (!index) {
     const bool deposed = index.error().code == ErrorCode::kNotLeader;
     return done(

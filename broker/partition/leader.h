@@ -21,6 +21,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -71,6 +72,7 @@ class Leader {
   void AppendMarker(const TransactionMarker& marker, AppendDone done);
   // As Partition's, by a leader that serves.
   void DeleteRecords(std::int64_t before, AppendDone done);
+  void Restore(const RestoreRequest& request, AppendDone done);
   // Answers whose batch is durable or committed.
   void Advance(const raft::NodeStatus& status);
   // What is appended is not this leader's to answer any more, for the reason `why`.
@@ -99,7 +101,13 @@ class Leader {
     Instant until = {};                                    // the latest moment to wait for room
     std::shared_ptr<Recompressed> recompressed = nullptr;  // null: it is ready
   };
+  // 24 bytes each in the manifest, of which an install takes 64 MiB.
+  static constexpr std::size_t kAbortedMax = 1'000'000;
+
+  // Why a producer's batch or a marker is not taken now, if it is not.
   std::optional<AppendResult> Refuse(Acks acks, bool despite_low_disk) const;
+  std::optional<AppendResult> RefuseAnyEntry(Acks acks, bool despite_low_disk) const;
+  static AppendResult NotProposed(const Error& why);
   // The batch takes its place in the partition's order.
   void Admit(Checked checked);
   ProducerVerdict CheckProducer(const wal::BatchHeader& header) const;
@@ -127,10 +135,16 @@ class Leader {
   // It was proposed.
   void NoteTransactional(const Checked& checked);
 
+  // leader_restore.cc
+  std::optional<AppendResult> RefuseRestore(const RestoreRequest& request) const;
+  Status ProposeRestored(const RestoreRequest& request, std::span<const Slice> batches);
+  Status ProposeRestored(raft::EntryType type, Slice payload);
+
   const LedReplica replica_;
   const Term term_;
   std::int64_t appended_end_ = 0;
   std::int64_t settled_at_ = 0;  // the appended end when this leader was confirmed last
+  Index last_restored_;          // the last entry that this leader proposed for a restore
   bool confirmed_ = false;
   PendingAppends unanswered_;
   Queue<Checked> waiting_;  // for room, or to be compressed; what comes later stays behind them

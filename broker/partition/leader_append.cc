@@ -33,7 +33,18 @@ constexpr std::string_view kNoRoom = "the leader's journal has no room for the b
 
 }  // namespace
 
+AppendResult Leader::NotProposed(const Error& why) {
+  return Refused(ToKafka(why.code), why.text);
+}
+
+// Clients try again: this broker may not have heard yet that the restore has ended.
 std::optional<AppendResult> Leader::Refuse(Acks acks, bool despite_low_disk) const {
+  if (Serves() && replica_.settings.restoring && !KRONIKA_PLANTED("producers-write-into-restore"))
+    return Refused(KafkaError::kNotEnoughReplicas, "the topic is being restored");
+  return RefuseAnyEntry(acks, despite_low_disk);
+}
+
+std::optional<AppendResult> Leader::RefuseAnyEntry(Acks acks, bool despite_low_disk) const {
   if (!Serves()) return NotLeading(replica_.group.status().lost_quorum, acks);
   if (replica_.environment.disk && replica_.environment.disk->low() && !despite_low_disk) {
     return Refused(KafkaError::kKafkaStorageError,
@@ -194,7 +205,7 @@ bool Leader::TryAppend(Checked& checked) {
   auto index = replica_.group.Propose(raft::EntryType::kData, std::move(batch));
   if (!index && index.error().code == ErrorCode::kBusy) return false;
   if (!index) {
-    checked.done(Refused(ToKafka(index.error().code), index.error().text));
+    checked.done(NotProposed(index.error()));
     return true;
   }
   producers.Append(*index, header, checked.marker ? checked.marker->coordinator_epoch : -1);

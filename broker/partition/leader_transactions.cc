@@ -15,8 +15,6 @@ namespace kronika::broker {
 namespace {
 
 constexpr std::int16_t kEpochPerTransactionFirstVersion = 12;  // of Produce
-// 24 bytes each in the manifest, of which an install takes 64 MiB.
-constexpr std::size_t kAbortedMax = 1'000'000;
 
 ProducerAndEpoch ProducerOf(const wal::BatchHeader& header) {
   return {header.producer_id, header.producer_epoch};

@@ -66,6 +66,15 @@ struct AppendResult {
 };
 using AppendDone = std::move_only_function<void(AppendResult)>;
 
+// A part of a log that comes from a backup.
+struct RestoreRequest {
+  // Whole batches at their own offsets, without a gap. Those that the log has are passed over, and
+  // so are all if the first one lies beyond its end.
+  Slice batches;
+  std::int64_t log_start = 0;  // of the log when it is whole
+  std::int64_t log_end = 0;
+};
+
 enum class Isolation : std::int8_t { kReadUncommitted = 0, kReadCommitted = 1 };
 
 struct ReadRequest {
@@ -157,6 +166,10 @@ class Partition {
   // answer's log_start_offset is where the log begins now.
   static constexpr std::int64_t kToTheEnd = -1;
   virtual void DeleteRecords(std::int64_t before, AppendDone done) = 0;
+  // Only on the leader, and only while the topic is being restored. Takes as many batches as there
+  // is room for; the answer's base_offset is where the log ends, as durably as with acks=all. A log
+  // that has reached `log_end` forgets the producers of its batches. A request may be repeated.
+  virtual void Restore(const RestoreRequest& request, AppendDone done) = 0;
   // Where fetches that found too little wait. The partition calls its WaitList when its high
   // watermark or last stable offset moves, and when its leadership, epoch, log start or existence
   // changes.

@@ -176,6 +176,10 @@ void ProducerState::EndTransaction(Producer& producer) {
   open_.erase(std::ranges::find(open_, std::exchange(producer.transaction_first_offset, -1)));
 }
 
+void ProducerState::ForgetIdle() {
+  std::erase_if(applied_, [](const auto& each) { return !each.second.in_transaction(); });
+}
+
 void ProducerState::Shrink() {
   // The bug also makes the table small enough for a simulation to fill it.
   const bool forgets_open = KRONIKA_PLANTED("open-transaction-forgotten");

@@ -87,6 +87,9 @@ class ProducerState {
                                           std::int32_t coordinator_epoch,
                                           std::int64_t append_time_ms);
 
+  // Forgets every producer without an open transaction.
+  void ForgetIdle();
+
   // Where the oldest open transaction begins.
   std::optional<std::int64_t> first_unstable_offset() const {
     return open_.empty() ? std::nullopt : std::optional(open_.front());

@@ -93,6 +93,7 @@ class Replica final : public Partition, public raft::StateMachine {
   void Read(ReadRequest request, ReadDone done) override;
   void FindOffset(OffsetQuery query, OffsetDone done) override;
   void DeleteRecords(std::int64_t before, AppendDone done) override;
+  void Restore(const RestoreRequest& request, AppendDone done) override;
   WaitList& waiters() override { return waiters_; }
 
   // raft::StateMachine
@@ -146,6 +147,7 @@ class Replica final : public Partition, public raft::StateMachine {
   void ApplyBatch(const raft::Entry& entry);
   void TellApplied(const Slice& batch, const wal::BatchHeader& header);
   void ApplyControl(const raft::Entry& entry);
+  void ApplyLogStart(const raft::Entry& entry, std::int64_t start);
   void FreeWhatIsDeleted();
   void FenceDamaged(const raft::Entry& damaged, const Error& why);
   void FenceUnreadable(const Error& why);

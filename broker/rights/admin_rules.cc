@@ -9,6 +9,7 @@
 #include "proto/kafka/create_topics.h"
 #include "proto/kafka/delete_topics.h"
 #include "proto/kafka/describe_configs.h"
+#include "proto/kafka/describe_user_scram_credentials.h"
 #include "proto/kafka/incremental_alter_configs.h"
 
 namespace kronika::broker::rights {
@@ -112,6 +113,11 @@ void ApplyRule(Check<kafka::AlterConfigsRequest>& check) {
 void ApplyRule(Check<kafka::IncrementalAlterConfigsRequest>& check) {
   CheckConfigs<IncrementalAlterConfigsNeeds>(check,
                                              &kafka::IncrementalAlterConfigsResponse::responses);
+}
+
+void ApplyRule(Check<kafka::DescribeUserScramCredentialsRequest>& check) {
+  if (!check.request().with_verifiers) return;
+  check.Demand(DescribeUserScramCredentialsNeeds::kVerifiers, metadata::kClusterResource.name);
 }
 
 }  // namespace kronika::broker::rights

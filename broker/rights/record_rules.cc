@@ -14,7 +14,7 @@ namespace {
 
 // A partition takes one batch, so the first header is the only one.
 bool IsTransactional(const kafka::ProduceRequest::Partition& data) {
-  if (!data.records) return false;
+  if (!data.records || data.restore) return false;
   const auto header = wal::ParseBatchHeader(data.records->bytes());
   return header && header->transactional();
 }
@@ -25,13 +25,20 @@ bool IsTransactional(const kafka::ProduceRequest::Partition& data) {
 // needs no more than any other.
 void ApplyRule(Check<kafka::ProduceRequest>& check) {
   const auto& request = check.request();
+  const bool restores = std::ranges::any_of(request.topic_data, [](const auto& topic) {
+    return std::ranges::any_of(topic.partition_data,
+                               [](const auto& data) { return data.restore.has_value(); });
+  });
+  if (restores && !KRONIKA_PLANTED("restore-unchecked"))
+    check.Demand(ProduceNeeds::kRestore, metadata::kClusterResource.name);
   const bool transactional = std::ranges::any_of(request.topic_data, [](const auto& topic) {
     return std::ranges::any_of(topic.partition_data, IsTransactional);
   });
   if (!transactional || KRONIKA_PLANTED("transactional-batch-unchecked")) return;
   if (request.transactional_id)
     return check.Demand(ProduceNeeds::kTransaction, *request.transactional_id);
-  if (check.access().is_enforced()) check.Refuse(DenialOf(ProduceNeeds::kTransaction));
+  if (check.access().is_enforced() && !check.is_answered())
+    check.Refuse(DenialOf(ProduceNeeds::kTransaction));
 }
 
 // A denied topic has to stay in the request, and so in its session: api/fetch_call.cc asks for each

@@ -203,7 +203,8 @@ class Tables(unittest.TestCase):
         needed = {(api, right.lower()) for api in APIS for operation, resource, instead, _ in needs_of(api)
                   for right in (f"{resource}:{operation}", instead and f"cluster:{instead}") if right}
         undelete = {("DeleteTopics", "topic:create"), ("DeleteTopics", "cluster:create")}  # not in Kafka; see rights_test.cc
-        self.assertEqual(set(), needed - matter - undelete)
+        restore = {("Produce", "cluster:alter"), ("DescribeUserScramCredentials", "cluster:alter")}  # nor these; see restore_test.cc
+        self.assertEqual(set(), needed - matter - undelete - restore)
 
     def test_the_page_has_the_rights_of_the_schemas(self):
         file = ROOT / "docs" / "rights.md"

@@ -75,6 +75,11 @@ void PartitionLog::SkipTo(std::int64_t offset) {
   if (core.pending.empty()) core.written_offset = offset;
 }
 
+void PartitionLog::SkipEmptyTo(std::int64_t offset) {
+  KRONIKA_CHECK(core_->end_offset == 0 && offset >= 0);
+  core_->end_offset = core_->written_offset = offset;
+}
+
 void PartitionLog::BeginEpoch(std::int32_t epoch) {
   core_->epochs.Begin(epoch, core_->end_offset);
 }

@@ -77,6 +77,8 @@ class PartitionLog {
   void AddAborted(const AbortedTransaction& aborted);
   // Compaction left nothing up to `offset`; only where an install stages a compacted log.
   void SkipTo(std::int64_t offset);
+  // A log that never held a batch gets its first one at `offset`. SetLogStart(offset) follows.
+  void SkipEmptyTo(std::int64_t offset);
   // A leader's first entry was applied: its epoch begins at end_offset().
   void BeginEpoch(std::int32_t epoch);
   // Entries up to `index` are durable in this replica's journal.

@@ -131,7 +131,8 @@ void LogCore::WriteTo(std::shared_ptr<Segment> segment, std::shared_ptr<File> fi
   for (const auto& batch : pending) {
     if (batch.index > durable && !KRONIKA_PLANTED("segment-before-journal")) break;
     const bool full = bytes + batch.bytes.size() > options.chunk_bytes_max ||
-                      segment->bytes() + bytes + batch.bytes.size() > options.segment_bytes;
+                      segment->bytes() + bytes + batch.bytes.size() > options.segment_bytes ||
+                      batch.header.last_offset() - segment->base_offset() > INT32_MAX;
     if (bytes > 0 && full) break;
     if (checkpoint && batch.header.base_offset >= checkpoint->end_offset) break;
     batches.push_back(batch.bytes);

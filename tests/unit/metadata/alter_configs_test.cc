@@ -144,6 +144,22 @@ TEST_F(AlterConfigsTest, ABrokersConfigsAreTheDefaultsOfItsTopics) {
   EXPECT_TRUE(set("", "log.retention.hours", kSet, "5"));
 }
 
+TEST_F(AlterConfigsTest, OnlyANewTopicIsRestoredAndNothingCleansItMeanwhile) {
+  const std::string mark(kRestoreConfig);
+  EXPECT_TRUE(Alter(ConfigScope::kTopic, "t", {{mark, ConfigOperation::kSet, "1"}}));
+  world_.Create({.name = "new",
+                 .partitions = 1,
+                 .configs = {{mark, "1"}, {"cleanup.policy", "compact,delete"}}});
+  const auto settings = [&] { return ResolveSettings(*world_.image->FindTopic("new"), {}); };
+  EXPECT_GE(world_.image->next_producer_id, 1 << 30) << "old producers may still run";
+  EXPECT_FALSE(settings().compacts || settings().deletes);
+  const AlterRequest all{.scope = ConfigScope::kTopic, .subject = "new", .replaces_all = true};
+  world_.Must(AlterConfigs(world_.View(), {&all, 1}).records);
+  EXPECT_TRUE(settings().restoring);
+  EXPECT_FALSE(Alter(ConfigScope::kTopic, "new", {Delete(mark)}));
+  EXPECT_TRUE(!settings().restoring && settings().deletes);
+}
+
 TEST_F(AlterConfigsTest, TheRestIsRefusedWithTheWayOut) {
   const auto refused = [&](ConfigScope scope, std::string subject, ConfigChange change) {
     const auto refusal = Alter(scope, std::move(subject), {std::move(change)});

@@ -6,7 +6,7 @@
 namespace kronika::kafka {
 namespace {
 
-constexpr std::uint32_t kUnknownTag = 900;
+constexpr std::uint32_t kUnknownTag = 20000;  // behind Kafka's and our own
 
 std::string CompactBytes(std::uint64_t value) {
   std::string out;

@@ -5,4 +5,5 @@ kronika_test(unit_broker_api LAYER unit
   DEPS kronika_broker_api kronika_record_batch kronika_fakes)
 kronika_test(unit_broker_offsets LAYER unit
   SOURCES ${CMAKE_SOURCE_DIR}/tests/support/planted_environment.cc fake_cluster.cc transactional_offsets_test.cc consumer_protocol_test.cc
+    restore_test.cc
   DEPS kronika_broker_api kronika_record_batch kronika_fakes)

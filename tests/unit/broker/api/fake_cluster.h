@@ -90,6 +90,9 @@ class FakePartition final : public Partition {
     status.log_start_offset = before;
     done({.log_start_offset = before});
   }
+  void Restore(const RestoreRequest& request, AppendDone done) override {
+    done({.base_offset = request.log_end});
+  }
   WaitList& waiters() override { return waiters_; }
 
   // A batch becomes readable.

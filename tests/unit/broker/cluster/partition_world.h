@@ -20,6 +20,7 @@ class FakePartition final : public Partition {
   void Read(ReadRequest, ReadDone) override {}
   void FindOffset(OffsetQuery, OffsetDone) override {}
   void DeleteRecords(std::int64_t, AppendDone) override {}
+  void Restore(const RestoreRequest&, AppendDone) override {}
   WaitList& waiters() override { return waiters_; }
   PartitionStatus status;
 

@@ -6,7 +6,7 @@ kronika_test(unit_broker_replicas LAYER unit
           ${CMAKE_SOURCE_DIR}/tests/support/planted_environment.cc
   DEPS kronika_replicas kronika_group kronika_fake_log_store kronika_raft_fakes kronika_fakes)
 kronika_test(unit_replica_transactions LAYER unit
-  SOURCES replica_transactions_test.cc ${CMAKE_SOURCE_DIR}/tests/support/planted_environment.cc
+  SOURCES replica_transactions_test.cc replica_restore_test.cc ${CMAKE_SOURCE_DIR}/tests/support/planted_environment.cc
   DEPS kronika_replicas kronika_fake_log_store kronika_raft_fakes kronika_fakes)
 kronika_test(unit_broker_checkpointer LAYER unit
   SOURCES checkpointer_test.cc ${CMAKE_SOURCE_DIR}/tests/support/planted_environment.cc

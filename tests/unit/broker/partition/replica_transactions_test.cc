@@ -5,7 +5,7 @@
 #include <deque>
 
 #include "broker/partition/confirmations.h"
-#include "broker/partition/log_start_entry.h"
+#include "broker/partition/control_entry.h"
 #include "tests/unit/broker/partition/replica_world.h"
 
 namespace kronika::broker {
@@ -360,7 +360,7 @@ TEST_F(ReplicaTransactions, ADeletionUnderAReadShowsNoAbortedRecord) {
     deletion.index = Index{manifest.applied.value + 1};
     deletion.term = manifest.applied_term;
     deletion.type = raft::EntryType::kControl;
-    deletion.payload = Slice::CopyOf(EncodeLogStart(2));
+    deletion.payload = Encode({ControlKind::kLogStart, 2});
     follower->Apply(deletion);
   });
   EXPECT_EQ(ReadCommitted(*follower).error, kOffsetOutOfRange);

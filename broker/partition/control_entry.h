@@ -1,0 +1,31 @@
+// The control entries of a partition's group.
+//
+//   u8 kind   i64 offset, little-endian
+//
+// Pure. Applying one changes memory on every replica alike, and never waits; files go later, on
+// each replica by itself. Each kind is written only from its metadata version on.
+#pragma once
+
+#include <cstdint>
+
+#include "base/buffer.h"
+#include "base/result.h"
+
+namespace kronika::broker {
+
+enum class ControlKind : std::uint8_t {
+  kLogStart = 1,       // records below the offset are deleted; metadata::kVersionOfLogStarts
+  kRestoreBegins = 2,  // the empty log starts and ends at the offset; metadata::kVersionOfRestore
+  kRestoreEnds = 3,    // it is whole at the offset, and forgets its producers; the same version
+};
+
+struct ControlEntry {
+  ControlKind kind = ControlKind::kLogStart;
+  std::int64_t offset = 0;
+};
+
+Slice Encode(const ControlEntry& entry);
+// kCorruption: it is none that this program knows.
+Result<ControlEntry> DecodeControl(Bytes payload);
+
+}  // namespace kronika::broker
