@@ -115,6 +115,47 @@ Status ChangeUser(Cluster& cluster, const std::string& user,
   return {};
 }
 
+Result<std::vector<StoredUser>> CopyVerifiers(Cluster& cluster) {
+  kafka::DescribeUserScramCredentialsRequest request;
+  request.with_verifiers = true;
+  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  if (!answer) return std::unexpected(answer.error());
+  KRONIKA_TRY(Check(*answer, "users"));
+  std::vector<StoredUser> out;
+  for (const auto& user : answer->results) {
+    KRONIKA_TRY(Check(user, "user " + user.user));
+    for (const auto& each : user.credential_infos) {
+      const ScramMechanism mechanism{each.mechanism};
+      if (std::ranges::count(kScramMechanisms, mechanism) == 0 || each.stored_key.empty())
+        return Fail(ErrorCode::kUnsupported, "the broker gives out no verifier",
+                    "user " + user.user);
+      out.push_back({user.user,
+                     {.mechanism = mechanism,
+                      .salt = std::string(each.salt.text()),
+                      .iterations = each.iterations,
+                      .stored_key = Secret(each.stored_key.text()),
+                      .server_key = Secret(each.server_key.text())}});
+    }
+  }
+  return out;
+}
+
+Status SetVerifier(Cluster& cluster, const StoredUser& user) {
+  if (!cluster.options().security.tls)
+    return Fail(ErrorCode::kDenied, "users are changed only over TLS, so nothing was sent");
+  const ScramVerifier& verifier = user.verifier;
+  kafka::AlterUserScramCredentialsRequest request;
+  request.upsertions.push_back({.name = user.name,
+                                .mechanism = std::to_underlying(verifier.mechanism),
+                                .iterations = verifier.iterations,
+                                .salt = Slice::CopyOf(verifier.salt),
+                                .stored_key = Slice::CopyOf(verifier.stored_key.Reveal()),
+                                .server_key = Slice::CopyOf(verifier.server_key.Reveal())});
+  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  if (!answer) return std::unexpected(answer.error());
+  return CheckEach(answer->results, 1, "user " + user.name);
+}
+
 Result<Acls> DescribeAcls(Cluster& cluster, const metadata::AclFilter& filter) {
   kafka::DescribeAclsRequest request;
   SetFilter(request, filter);

@@ -29,6 +29,15 @@ struct CredentialChange {
 // without TLS, since the salted password is enough to log in.
 Status ChangeUser(Cluster& cluster, const std::string& user, std::vector<CredentialChange> changes);
 
+struct StoredUser {
+  std::string name;
+  ScramVerifier verifier;
+  bool operator==(const StoredUser&) const = default;
+};
+// For a backup, and back from one. Only Kronika takes these, and only over TLS.
+Result<std::vector<StoredUser>> CopyVerifiers(Cluster& cluster);
+Status SetVerifier(Cluster& cluster, const StoredUser& user);
+
 using Acls = std::set<metadata::Acl>;
 Result<Acls> DescribeAcls(Cluster& cluster, const metadata::AclFilter& filter);
 // The first error; other ACLs may have been made or deleted.

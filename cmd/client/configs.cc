@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
 
 #include "proto/kafka/describe_configs.h"
 #include "proto/kafka/incremental_alter_configs.h"
@@ -96,25 +97,36 @@ Result<std::vector<ConfigInfo>> DescribeConfigs(Cluster& cluster, const ConfigOw
 
 Status AlterConfigs(Cluster& cluster, const ConfigOwner& owner,
                     const std::vector<ConfigEdit>& edits, bool dry_run) {
-  const std::string name = ResourceName(owner);
+  const ConfigChange change{owner, edits};
+  return AlterConfigs(cluster, std::span(&change, 1), dry_run);
+}
+
+Status AlterConfigs(Cluster& cluster, std::span<const ConfigChange> changes, bool dry_run) {
+  std::deque<std::string> names;  // the request views them
   kafka::IncrementalAlterConfigsRequest request;
   request.validate_only = dry_run;
-  auto& resource = request.resources.emplace_back();
-  SetOwner(resource, owner, name);
-  for (const auto& edit : edits) {
-    auto& config = resource.configs.emplace_back();
-    config.name = edit.name;
-    config.config_operation = edit.value ? kSet : kDelete;
-    config.value = edit.value ? std::optional<std::string_view>(*edit.value) : std::nullopt;
+  for (const auto& [owner, edits] : changes) {
+    auto& resource = request.resources.emplace_back();
+    SetOwner(resource, owner, names.emplace_back(ResourceName(owner)));
+    for (const auto& edit : edits) {
+      auto& config = resource.configs.emplace_back();
+      config.name = edit.name;
+      config.config_operation = edit.value ? kSet : kDelete;
+      config.value = edit.value ? std::optional<std::string_view>(*edit.value) : std::nullopt;
+    }
   }
+  const ConfigOwner& owner = changes.front().owner;
   // Apache Kafka lets each broker check its own configs; Kronika takes them anywhere.
   const bool reached = owner.kind == ConfigOwner::Kind::kBroker && cluster.To(owner.broker);
   auto answer = Ask(cluster, reached ? owner : ConfigOwner{}, request);
   if (!answer) return std::unexpected(std::move(answer).error());
   for (const auto& each : answer->responses) {
     if (each.error_code == KafkaError::kNone) continue;
+    const auto found = std::ranges::find(changes, each.resource_name,
+                                         [](const auto& one) { return ResourceName(one.owner); });
+    const ConfigOwner& refused = found == changes.end() ? owner : found->owner;
     return std::unexpected(
-        FromKafka(each.error_code, owner.Name(), each.error_message.value_or("")));
+        FromKafka(each.error_code, refused.Name(), each.error_message.value_or("")));
   }
   return {};
 }

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -53,5 +54,12 @@ struct ConfigEdit {
 // All of them, or none. `dry_run`: only whether the cluster would take them.
 Status AlterConfigs(Cluster& cluster, const ConfigOwner& owner,
                     const std::vector<ConfigEdit>& edits, bool dry_run);
+
+struct ConfigChange {
+  ConfigOwner owner;
+  std::vector<ConfigEdit> edits;
+};
+// Of several owners in one request; at least one. The first refusal is the error.
+Status AlterConfigs(Cluster& cluster, std::span<const ConfigChange> changes, bool dry_run);
 
 }  // namespace kronika::client

@@ -22,7 +22,8 @@ kronika_library(kronika_client_commands
   admin_port.cc founding.cc input_lines.cc topic_describe.cc name_filter.cc watch.cc
   group.cc group_offsets.cc group_report.cc broker.cc broker_target.cc broker_members.cc partition.cc cluster.cc cluster_upgrade.cc health_view.cc verify.cc bench.cc dump.cc broker_leave.cc
   user.cc password_input.cc acl.cc acl_choice.cc acl_words.cc rights.cc txn.cc verify_transactions.cc
-  DEPS kronika_command_line kronika_metadata kronika_verify kronika_journal kronika_partition_log fmt::fmt)
+  backup.cc copy_report.cc
+  DEPS kronika_backup kronika_command_line kronika_metadata kronika_verify kronika_journal kronika_partition_log fmt::fmt)
 
 # Without RE2's compile flags: -pthread does not go with the precompiled header.
 pkg_check_modules(RE2 REQUIRED re2)

@@ -91,6 +91,7 @@ CommandList BrokerCommands();
 CommandList BrokerMemberCommands();
 CommandList BrokerStateCommands();
 CommandList PartitionCommands();
+CommandList BackupCommands();
 CommandList UserCommands();
 CommandList AclCommands();
 CommandList RightsCommands();

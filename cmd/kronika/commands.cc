@@ -10,9 +10,9 @@ CommandList AllCommands() {
         &ConfigCommands,      &LiveConfigCommands, &TopicCommands,  &TopicChangeCommands,
         &TopicTrimCommands,   &GroupCommands,      &TxnCommands,    &ClusterCommands,
         &FoundingCommands,    &PartitionCommands,  &BrokerCommands, &BrokerMemberCommands,
-        &BrokerStateCommands, &UserCommands,       &AclCommands,    &RightsCommands,
-        &VerifyCommands,      &BenchCommands,      &DumpCommands,   &ProfileCommands,
-        &CompletionCommands,  &LinkCommands,       &VersionCommands}) {
+        &BrokerStateCommands, &BackupCommands,     &UserCommands,   &AclCommands,
+        &RightsCommands,      &VerifyCommands,     &BenchCommands,  &DumpCommands,
+        &ProfileCommands,     &CompletionCommands, &LinkCommands,   &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;

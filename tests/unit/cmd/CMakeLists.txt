@@ -11,3 +11,7 @@ kronika_test(input_lines_test LAYER unit
 kronika_test(peer_addresses_test LAYER unit
   SOURCES peer_addresses_test.cc ${CMAKE_SOURCE_DIR}/cmd/kronika/peer_addresses.cc
   DEPS kronika_config kronika_raft)
+kronika_test(backup_test LAYER unit
+  SOURCES backup_files_test.cc backup_copy_test.cc backup_kafka_test.cc ${CMAKE_SOURCE_DIR}/tests/support/planted_environment.cc
+  DEPS kronika_backup)
+set_source_files_properties(backup_files_test.cc PROPERTIES COMPILE_DEFINITIONS KRONIKA_RELEASED="${CMAKE_SOURCE_DIR}/tests/released")

@@ -1,0 +1,22 @@
+// Takes a backup of a running cluster: a folder for each partition, then the manifest.
+//
+// Blocking, through a Cluster that the caller owns. Only the owner can read what is written. After
+// an error the folder is empty again.
+#pragma once
+
+#include <string>
+
+#include "cmd/backup/outcome.h"
+#include "cmd/backup/survey.h"
+
+namespace kronika::backup {
+
+struct BackupTask {
+  std::string folder;  // empty, or made here
+  SurveyScope scope = {};
+  bool dry_run = false;
+};
+
+Result<Outcomes> TakeBackup(client::Cluster& cluster, const BackupTask& task, Watcher& watcher);
+
+}  // namespace kronika::backup

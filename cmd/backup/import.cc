@@ -1,0 +1,157 @@
+// See import.h.
+#include "cmd/backup/import.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "cmd/backup/kafka_metadata.h"
+#include "cmd/backup/kafka_offsets.h"
+#include "metadata/topic_configs.h"
+
+namespace kronika::backup {
+namespace {
+
+using Directories = std::span<const KafkaDirectory>;
+
+constexpr std::string_view kOffsetsTopic = "__consumer_offsets";
+constexpr std::string_view kInternalTopics[] = {kOffsetsTopic, "__cluster_metadata",
+                                                "__remote_log_metadata", "__share_group_state",
+                                                "__transaction_state"};
+
+bool IsWanted(const std::string& topic, const RestoreChoices& choices) {
+  return std::ranges::count(kInternalTopics, topic) == 0 &&
+         (choices.topics.empty() || choices.topics.contains(topic));
+}
+
+Result<KafkaMetadata> MetadataByFolders(Directories directories, const RestoreChoices& choices,
+                                        Watcher& watcher) {
+  if (!choices.configs.contains("cleanup.policy")) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "no directory has __cluster_metadata-0, so the topics' configs are not known: name "
+                "Kafka's metadata.log.dir too, or give at least --config cleanup.policy=...");
+  }
+  watcher.Warn(
+      "without Kafka's metadata log, a topic ends with the highest partition that is found");
+  KafkaMetadata out;
+  for (const KafkaDirectory& directory : directories) {
+    for (const auto& partition : directory.partitions()) {
+      const auto id = directory.ReadTopicId(partition);
+      if (!id) return std::unexpected(id.error());
+      KafkaTopic& topic = out.topics[partition.topic];
+      if (topic.id.IsZero()) topic.id = *id;
+      if (!id->IsZero() && *id != topic.id && IsWanted(partition.topic, choices)) {
+        return Fail(ErrorCode::kInvalidArgument,
+                    "another folder is of another topic with this name: move the older one away",
+                    directory.FolderOf(partition));
+      }
+      topic.replicas[partition.partition] = 1;
+    }
+  }
+  return out;
+}
+
+void TakeConfigs(const KafkaTopic& from, const ConfigMap& defaults, StoredTopic& topic,
+                 Watcher& watcher) {
+  for (const auto& [name, value] : from.configs) {
+    const auto* known = metadata::FindConfig(metadata::TopicConfigs(), name);
+    if (known != nullptr && known->effect == metadata::ConfigEffect::kHonoured) {
+      topic.configs[name] = value;
+    } else if (name == "remote.storage.enable" && value == "true") {
+      watcher.Warn(
+          fmt::format("topic {}: what lies only in tiered storage is left out", topic.name));
+    } else {
+      watcher.Warn(
+          fmt::format("topic {}: {} has no effect here, and is left out", topic.name, name));
+    }
+  }
+  for (const std::string_view name : kKeepingConfigs) {
+    const auto set = defaults.find(metadata::FindTopicConfig(name)->synonym);
+    if (set != defaults.end() && !topic.configs.contains(name))
+      topic.inherited.emplace(name, set->second);
+  }
+}
+
+Result<StoredLog> FindLog(Directories directories, const client::TopicPartition& partition, Uuid id,
+                          Watcher& watcher) {
+  auto found = FindBestReplica(directories, partition, id);
+  if (!found) return std::unexpected(std::move(found).error());
+  if (!*found) {
+    return Fail(ErrorCode::kNotFound,
+                "no directory has this partition: name the log directories of more brokers",
+                partition.Describe());
+  }
+  KafkaReplica& replica = **found;
+  const auto warn = [&](const std::string& text) {
+    watcher.Warn(replica.log.folder + ": " + text);
+  };
+  if (replica.torn_bytes > 0)
+    warn(fmt::format("its last {} bytes are torn by a crash, and left out", replica.torn_bytes));
+  if (replica.high_watermark > replica.log.end) {
+    warn(
+        fmt::format("it ends at offset {}, but Kafka had acknowledged up to {}: another broker may "
+                    "have the rest",
+                    replica.log.end, replica.high_watermark));
+  } else if (replica.high_watermark >= 0 && replica.high_watermark < replica.log.end) {
+    warn(
+        fmt::format("the records from offset {} on are taken, but may never have been acknowledged",
+                    replica.high_watermark));
+  }
+  return std::move(replica.log);
+}
+
+Status ReadGroups(Directories directories, const KafkaTopic& offsets, Contents& out,
+                  Watcher& watcher) {
+  GroupOffsets all;
+  std::size_t missing = 0;
+  for (const auto& [number, replicas] : offsets.replicas) {
+    const auto found =
+        FindBestReplica(directories, {std::string(kOffsetsTopic), number}, offsets.id);
+    if (!found) return std::unexpected(found.error());
+    if (*found) KRONIKA_TRY(ReadKafkaOffsets((*found)->log, all, watcher));
+    missing += *found ? 0 : 1;
+  }
+  if (missing > 0) {
+    watcher.Warn(fmt::format("no directory has {} partitions of {}; their groups get no offsets",
+                             missing, kOffsetsTopic));
+  }
+  for (const auto& [group, committed] : all) {
+    for (const auto& [where, offset] : committed) {
+      const auto topic = std::ranges::lower_bound(out.topics, where.topic, {}, &StoredTopic::name);
+      if (topic != out.topics.end() && topic->name == where.topic &&
+          where.partition < std::ssize(topic->partitions))
+        out.groups[group][where] = offset;
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<Contents> ReadKafka(Directories directories, const RestoreChoices& choices,
+                           Watcher& watcher) {
+  auto logged = ReadKafkaMetadata(directories);
+  if (!logged) return std::unexpected(std::move(logged).error());
+  const auto kafka =
+      *logged ? std::move(**logged) : MetadataByFolders(directories, choices, watcher);
+  if (!kafka) return std::unexpected(kafka.error());
+  Contents out;
+  for (const auto& [name, from] : kafka->topics) {
+    if (!IsWanted(name, choices) || from.replicas.empty()) continue;
+    StoredTopic& topic = out.topics.emplace_back(name);
+    TakeConfigs(from, kafka->broker_defaults, topic, watcher);
+    for (std::int32_t number = 0; number <= from.replicas.rbegin()->first; ++number) {
+      KRONIKA_TRY(watcher.Passed(0, 0));
+      auto log = FindLog(directories, {name, number}, from.id, watcher);
+      if (!log) return std::unexpected(std::move(log).error());
+      topic.partitions.push_back(std::move(*log));
+    }
+  }
+  const auto offsets = kafka->topics.find(std::string(kOffsetsTopic));
+  if (choices.groups && offsets != kafka->topics.end())
+    KRONIKA_TRY(ReadGroups(directories, offsets->second, out, watcher));
+  return out;
+}
+
+}  // namespace kronika::backup

@@ -1,0 +1,304 @@
+// See restore.h.
+#include "cmd/backup/restore.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/crc32c.h"
+#include "base/planted.h"
+#include "cmd/backup/load.h"
+#include "cmd/backup/settings.h"
+#include "cmd/backup/words.h"
+#include "cmd/client/admin.h"
+#include "cmd/client/configs.h"
+#include "cmd/client/features.h"
+#include "metadata/format_version.h"
+#include "metadata/topic_configs.h"
+
+namespace kronika::backup {
+namespace {
+
+using client::Cluster;
+
+constexpr std::string_view kMessageBytes = "max.message.bytes";
+// They end in one entry of the metadata log, all or none.
+constexpr std::size_t kTopicsEndedAtOnce = 500;
+
+// The contents with the chosen topics alone, under their new names.
+Result<Contents> Choose(Contents all, const RestoreChoices& choices) {
+  std::map<std::string, std::string> names = choices.topics;
+  for (const StoredTopic& topic : all.topics) {
+    if (choices.topics.empty()) names[topic.name] = topic.name;
+  }
+  Contents out{.settings = std::move(all.settings)};
+  for (const auto& [stored, name] : names) {
+    const auto found = std::ranges::find(all.topics, stored, &StoredTopic::name);
+    if (found == all.topics.end())
+      return Fail(ErrorCode::kNotFound, "the files have no such topic", "topic " + stored);
+    if (std::ranges::count(out.topics, name, &StoredTopic::name) > 0)
+      return Fail(ErrorCode::kInvalidArgument, "two topics would get this name", "topic " + name);
+    StoredTopic& topic = out.topics.emplace_back(*found);
+    topic.name = name;
+    topic.replication_factor = choices.replication_factor.value_or(topic.replication_factor);
+    for (const auto& [config, value] : choices.configs) topic.configs[config] = value;
+  }
+  for (const auto& [group, offsets] : all.groups) {
+    for (const auto& [where, committed] : offsets) {
+      const auto name = names.find(where.topic);
+      if (choices.groups && name != names.end())
+        out.groups[group][{name->second, where.partition}] = committed;
+    }
+  }
+  if (choices.access) return out;
+  out.settings.users.clear();
+  out.settings.acls.clear();
+  out.settings.configs[kAllBrokers].erase(std::string(metadata::kRightsConfig));
+  std::erase_if(out.settings.configs, [](const auto& each) { return each.second.empty(); });
+  return out;
+}
+
+Status CheckVersion(Cluster& cluster) {
+  const auto versions = client::DescribeVersions(cluster);
+  if (!versions) return std::unexpected(versions.error());
+  const auto is_enough = [](const auto& each) {
+    return std::cmp_greater_equal(each.runs, metadata::kVersionOfRestore);
+  };
+  if (std::ranges::any_of(*versions, is_enough)) return {};
+  return Fail(
+      ErrorCode::kUnsupported,
+      fmt::format("a restore needs Kronika with metadata version {}: upgrade every broker's "
+                  "program, then run `kronika cluster upgrade`",
+                  metadata::kVersionOfRestore));
+}
+
+Result<ConfigMap> ConfigsInForce(Cluster& cluster, const std::string& topic) {
+  const auto configs = client::DescribeConfigs(cluster, client::ConfigOwner::Topic(topic));
+  if (!configs) return std::unexpected(configs.error());
+  ConfigMap out;
+  for (const auto& config : *configs) out[config.name] = config.value;
+  return out;
+}
+
+// One topic on its way into the cluster.
+class TopicRestore {
+ public:
+  TopicRestore(Cluster& cluster, const StoredTopic& topic, Watcher& watcher)
+      : cluster_(cluster), topic_(topic), watcher_(watcher) {}
+
+  // What can be refused without reading the logs.
+  Status AskCluster(bool exists) {
+    if (!exists) return client::CreateTopic(cluster_, Wanted(true));
+    auto configs = ConfigsInForce(cluster_, topic_.name);
+    if (!configs) return std::unexpected(std::move(configs).error());
+    present_mark_ = (*configs)[std::string(metadata::kRestoreConfig)];
+    if (!present_mark_.empty()) return {};
+    return Fail(ErrorCode::kAlreadyExists,
+                "it exists, and a restore overwrites nothing: delete it, or choose another name "
+                "with --topic OLD=NEW",
+                "topic " + topic_.name);
+  }
+
+  Status CheckLogs() {
+    std::string sums;
+    for (const StoredLog& log : topic_.partitions) {
+      const auto facts = CheckLog(log, watcher_);
+      if (!facts) return std::unexpected(facts.error());
+      facts_.push_back(*facts);
+      batch_bytes_max_ = std::max(batch_bytes_max_, facts->batch_bytes_max);
+      sums += fmt::format("{} {} {};", log.start, facts->end, facts->crc);
+      if (facts->end == log.end) continue;
+      watcher_.Warn(log.folder + ": it ends inside transactions, which count as aborted");
+    }
+    mark_ = fmt::format("{:08x}", crc32c::Value(AsBytes(sums)));
+    if (present_mark_.empty()) return client::CreateTopic(cluster_, Wanted(true));
+    if (present_mark_ == mark_) return {};
+    return Fail(ErrorCode::kAlreadyExists,
+                "a restore from other files began it: finish that one, or delete the topic",
+                "topic " + topic_.name);
+  }
+
+  Status Create() {
+    return present_mark_.empty() ? client::CreateTopic(cluster_, Wanted(false)) : Status();
+  }
+
+  Status Load() {
+    auto info = cluster_.AwaitLeaders(topic_.name, client::Now() + PatienceOf(cluster_));
+    if (!info) return std::unexpected(std::move(info).error());
+    Leaders leaders(cluster_, std::move(*info), watcher_);
+    for (std::size_t at = 0; at < facts_.size(); ++at) {
+      KRONIKA_TRY(LoadPartition(
+          leaders, {static_cast<std::int32_t>(at), topic_.partitions[at], facts_[at], mark_}));
+    }
+    return {};
+  }
+
+  // What makes it an ordinary topic.
+  Result<std::vector<client::ConfigEdit>> LastEdits() {
+    auto in_force = ConfigsInForce(cluster_, topic_.name);
+    if (!in_force) return std::unexpected(std::move(in_force).error());
+    const ConfigMap own = OwnConfigs(topic_, *in_force);
+    std::vector<client::ConfigEdit> out = {{std::string(metadata::kRestoreConfig)}};
+    if (!own.contains(kMessageBytes)) out.push_back({std::string(kMessageBytes)});
+    for (const auto& [name, value] : own) {
+      out.push_back({name, value});
+      (*in_force)[name] = value;
+    }
+    WarnOfLosses((*in_force)["cleanup.policy"], (*in_force)["retention.ms"]);
+    return out;
+  }
+
+  // As far as the files tell what will be in force.
+  void WarnOfLosses() const {
+    WarnOfLosses(topic_.InForce("cleanup.policy"), topic_.InForce("retention.ms"));
+  }
+
+  const std::string& name() const { return topic_.name; }
+
+ private:
+  client::NewTopic Wanted(bool dry_run) const {
+    ConfigMap configs = topic_.configs;
+    if (!mark_.empty()) {
+      configs[std::string(metadata::kRestoreConfig)] = mark_;
+      // The limit may have been higher when the batches were written.
+      configs[std::string(kMessageBytes)] = std::to_string(batch_bytes_max_);
+    }
+    return {.name = topic_.name,
+            .partitions = static_cast<std::int32_t>(topic_.partitions.size()),
+            .replication_factor = topic_.replication_factor,
+            .configs = {configs.begin(), configs.end()},
+            .dry_run = dry_run};
+  }
+
+  void WarnOfLosses(const std::string& policy, const std::string& retention) const {
+    if (policy == "delete" && std::ranges::any_of(facts_, &LogFacts::has_gaps)) {
+      watcher_.Warn(
+          fmt::format("topic {} was compacted, and its cleanup.policy is delete; "
+                      "`kronika topic alter` changes that",
+                      topic_.name));
+    }
+    Words words(retention);
+    const auto ms = words.Number<std::int64_t>();
+    const auto is_old = [&](const LogFacts& log) {
+      return client::WallMilliseconds() - log.oldest_ms > ms;
+    };
+    if (policy == "compact" || !words.ok() || ms < 0 || std::ranges::none_of(facts_, is_old))
+      return;
+    watcher_.Warn(
+        fmt::format("topic {} has records that are older than its retention.ms of {} and "
+                    "will expire; --config retention.ms=-1 keeps them",
+                    topic_.name, ms));
+  }
+
+  Cluster& cluster_;
+  const StoredTopic& topic_;
+  Watcher& watcher_;
+  std::vector<LogFacts> facts_;  // by partition
+  std::size_t batch_bytes_max_ = wal::kBatchHeaderBytes;
+  std::string mark_;
+  std::string present_mark_;  // empty: the cluster has no such topic
+};
+
+Status CommitGroups(Cluster& cluster, const GroupOffsets& groups, Watcher& watcher) {
+  for (const auto& [group, offsets] : groups) {
+    KRONIKA_TRY(watcher.Passed(0, 0));
+    client::Coordinator coordinator(cluster, group);
+    const auto refused =
+        client::CommitOffsets(coordinator, {}, offsets, client::Now() + PatienceOf(cluster));
+    if (!refused) return std::unexpected(refused.error());
+    if (refused->empty()) continue;
+    const kafka::KafkaError error = refused->begin()->second;
+    const bool has_members = error == kafka::KafkaError::kUnknownMemberId;
+    return std::unexpected(client::FromKafka(
+        error, coordinator.Describe(),
+        has_members ? "it has members: stop them, or leave the groups out with --no-groups" : ""));
+  }
+  return {};
+}
+
+Status EndRestore(Cluster& cluster, std::vector<TopicRestore>& topics) {
+  std::vector<client::ConfigChange> changes;
+  for (TopicRestore& topic : topics) {
+    auto edits = topic.LastEdits();
+    if (!edits) return std::unexpected(std::move(edits).error());
+    changes.push_back({client::ConfigOwner::Topic(topic.name()), std::move(*edits)});
+  }
+  for (std::span left(changes); !left.empty();) {
+    const std::size_t count = std::min(left.size(), kTopicsEndedAtOnce);
+    KRONIKA_TRY(client::AlterConfigs(cluster, left.first(count), false));
+    left = left.subspan(count);
+  }
+  return {};
+}
+
+// Step 1. Takes the settings out of `contents` where they are not restored.
+Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Watcher& watcher) {
+  KRONIKA_TRY(CheckVersion(cluster));
+  const auto info = cluster.Describe(std::nullopt);
+  if (!info) return std::unexpected(info.error());
+  std::set<std::string> others;
+  for (const auto& topic : info->topics) {
+    if (!topic.internal) others.insert(topic.name);
+  }
+  std::vector<TopicRestore> out;
+  std::int64_t offsets = 0;
+  for (const StoredTopic& topic : contents.topics) {
+    KRONIKA_TRY(out.emplace_back(cluster, topic, watcher).AskCluster(others.erase(topic.name) > 0));
+    for (const StoredLog& log : topic.partitions) offsets += log.end - log.start;
+  }
+  // In a cluster that is in use, they would bring back rights that were taken away since.
+  if (!others.empty() && std::exchange(contents.settings, {}) != Settings{})
+    watcher.Warn("the cluster has other topics, so brokers' configs, users and ACLs are left out");
+  if (!contents.settings.users.empty() && !cluster.options().security.tls) {
+    return Fail(ErrorCode::kDenied,
+                "the backup has users, whose verifiers are sent only over TLS: connect with "
+                "--command-config, or leave users and ACLs out with --no-access");
+  }
+  watcher.Begin(Stage::kChecking, offsets);
+  for (TopicRestore& topic : out) KRONIKA_TRY(topic.CheckLogs());
+  watcher.Begin(Stage::kCopying, offsets);
+  return out;
+}
+
+Status Carry(Cluster& cluster, const Contents& contents, std::vector<TopicRestore>& topics,
+             Watcher& watcher) {
+  for (TopicRestore& topic : topics) KRONIKA_TRY(topic.Create());
+  for (TopicRestore& topic : topics) KRONIKA_TRY(topic.Load());
+  KRONIKA_TRY(CommitGroups(cluster, contents.groups, watcher));
+  KRONIKA_TRY(RestoreSettings(cluster, contents.settings, watcher));
+  return EndRestore(cluster, topics);
+}
+
+}  // namespace
+
+ConfigMap OwnConfigs(const StoredTopic& topic, const ConfigMap& in_force) {
+  ConfigMap out = topic.configs;
+  for (const auto& [name, value] : topic.inherited) {
+    const auto here = in_force.find(name);
+    const bool same = here != in_force.end() && here->second == value;
+    if (!same && !KRONIKA_PLANTED("restored-by-other-defaults")) out.emplace(name, value);
+  }
+  return out;
+}
+
+Result<Outcomes> Restore(Cluster& cluster, Contents contents, const RestoreChoices& choices,
+                         Watcher& watcher) {
+  auto chosen = Choose(std::move(contents), choices);
+  if (!chosen) return std::unexpected(std::move(chosen).error());
+  auto topics = Plan(cluster, *chosen, watcher);
+  if (!topics) return std::unexpected(std::move(topics).error());
+  if (choices.dry_run) {
+    for (const TopicRestore& topic : *topics) topic.WarnOfLosses();
+    return OutcomesOf(*chosen);
+  }
+  if (Status done = Carry(cluster, *chosen, *topics, watcher); !done) {
+    if (done.error().text.ends_with('.')) done.error().text.pop_back();
+    done.error().text += "; the same command goes on where this one ended";
+    return std::unexpected(std::move(done).error());
+  }
+  KRONIKA_TRY(RestoreRightsMode(cluster, chosen->settings));
+  return OutcomesOf(*chosen);
+}
+
+}  // namespace kronika::backup

@@ -1,0 +1,35 @@
+// Brings stored topics into a running cluster, with their offsets, configs and groups' offsets.
+//
+// Blocking, through a Cluster that the caller owns. In this order:
+// 1. All files are read and checked, and the cluster is asked whether it would take the topics.
+// 2. The topics are created with a mark that names their batches, and keeps producers, retention
+//    and compaction away. A topic that has this mark already is from an interrupted run.
+// 3. The batches, the groups' offsets and, in a cluster without other topics, the settings follow.
+// 4. The marks are taken away.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "cmd/backup/outcome.h"
+#include "cmd/backup/watcher.h"
+
+namespace kronika::backup {
+
+struct RestoreChoices {
+  std::map<std::string, std::string> topics = {};  // stored name → new name; none: all
+  ConfigMap configs = {};                          // for each topic, over its own
+  std::optional<std::int16_t> replication_factor = std::nullopt;
+  bool groups = true;
+  bool access = true;  // users, ACLs and the rights mode
+  bool dry_run = false;
+};
+
+// What the restored topic has as its own, where its new cluster would give it `in_force`.
+ConfigMap OwnConfigs(const StoredTopic& topic, const ConfigMap& in_force);
+
+Result<Outcomes> Restore(client::Cluster& cluster, Contents contents, const RestoreChoices& choices,
+                         Watcher& watcher);
+
+}  // namespace kronika::backup

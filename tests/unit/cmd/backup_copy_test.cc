@@ -1,0 +1,127 @@
+// Copying a partition that changes meanwhile. The test is its leader, and gives one batch a fetch.
+#include <functional>
+
+#include "cmd/backup/copy.h"
+#include "proto/kafka/fetch.h"
+#include "proto/kafka/list_offsets.h"
+#include "proto/kafka/metadata.h"
+#include "tests/unit/cmd/backup_world.h"
+
+namespace kronika::backup {
+namespace {
+
+using kafka::ApiKey;
+using kafka::KafkaError;
+
+class BackupCopy : public BackupTest {
+ protected:
+  // Of the log as it is when the survey ends at `end`.
+  std::string Copy(std::int64_t end, client::Milliseconds patience = std::chrono::seconds(10)) {
+    client::Cluster cluster({.brokers = {{"leader", 1}},
+                             .retry_pause = client::Milliseconds(0),
+                             .relay = [this](const HostPort&, const Slices& frame, auto) {
+                               return Answer(kafka::SplitRequest(Flatten(frame)).value());
+                             }});
+    Leaders leaders(cluster, cluster.DescribeTopic("t").value(), *this);
+    topic_.partitions = {{.start = start_, .end = end}};
+    LogWriter writer(folder_, Readers::kOwner);
+    const auto log = CopyPartition(leaders, {topic_, 0, client::Now() + patience}, writer);
+    return log ? Describe(*log) : log.error().text;
+  }
+
+  StoredTopic topic_{.name = "t", .inherited = {{"delete.retention.ms", "86400000"}}};
+  Uuid id_{{1}};
+  std::int64_t start_ = 0;
+  Batches log_;
+  KafkaError next_error_ = KafkaError::kNone;
+  std::function<void()> after_first_fetch_;
+
+ private:
+  Slice Answer(const kafka::RequestFrame& request) {
+    const auto send = [&](const auto& response) {
+      return Flatten(kafka::EncodeResponse(response, request.header.correlation_id,
+                                           request.header.request_api_version));
+    };
+    const ApiKey api{request.header.request_api_key};
+    if (api == ApiKey::kFetch)
+      return send(Fetch(
+          kafka::FetchRequest::Decode(request.body, request.header.request_api_version).value()));
+    if (api == ApiKey::kListOffsets)
+      return send(kafka::ListOffsetsResponse{
+          .topics = {{.name = "t", .partitions = {{.offset = start_}}}}});
+    if (api == ApiKey::kMetadata) {
+      return send(kafka::MetadataResponse{
+          .brokers = {{.node_id = 1, .host = "leader", .port = 1}},
+          .topics = {{.name = "t", .topic_id = id_, .partitions = {{.leader_id = 1}}}}});
+    }
+    kafka::ApiVersionsResponse versions;
+    for (const auto& each : kafka::ApiTable())
+      versions.api_keys.push_back(
+          {std::to_underlying(each.key), each.serve.first, each.serve.last});
+    return send(versions);
+  }
+
+  kafka::FetchResponse Fetch(const kafka::FetchRequest& request) {
+    const std::int64_t offset = request.topics.at(0).partitions.at(0).fetch_offset;
+    kafka::FetchResponse out;
+    auto& told = out.responses.emplace_back().partitions.emplace_back();
+    told.high_watermark = log_.back().header.next_offset();
+    told.error_code = std::exchange(next_error_, KafkaError::kNone);
+    if (offset < start_) told.error_code = KafkaError::kOffsetOutOfRange;
+    if (request.topics[0].topic_id != id_) told.error_code = KafkaError::kUnknownTopicId;
+    const auto batch = std::ranges::find_if(
+        log_, [&](const Batch& each) { return each.header.next_offset() > offset; });
+    if (batch != log_.end() && told.error_code == KafkaError::kNone)
+      told.records = {{batch->bytes}};
+    if (const auto change = std::exchange(after_first_fetch_, nullptr)) change();
+    return out;
+  }
+};
+
+TEST_F(BackupCopy, ItEndsWhereTheSurveyDidAndOutlastsALeader) {
+  log_ = {Plain(0, "a"), Plain(1, "b"), Plain(2, "c")};
+  after_first_fetch_ = [this] { next_error_ = KafkaError::kNotLeaderOrFollower; };
+  EXPECT_EQ(Copy(2), "a@0 b@1");
+}
+
+TEST_F(BackupCopy, ATransactionThatWasOpenIsFollowedToItsMarker) {
+  log_ = {InTransaction(0, "a", 7), InTransaction(1, "b", 8), InTransaction(2, "c", 7),
+          Marker(3, 7, true), Plain(4, "d")};
+  EXPECT_EQ(Copy(1), "a@0 b@1 c@2 commit:7@3 abort:8@4");
+  EXPECT_EQ(warnings_, "");
+}
+
+TEST_F(BackupCopy, ATransactionThatStaysOpenIsAborted) {
+  log_ = {InTransaction(0, "a", 7), Plain(1, "b")};
+  EXPECT_EQ(Copy(2, client::Milliseconds(0)), "a@0 b@1 abort:7@2");
+  EXPECT_TRUE(warnings_.contains("stayed open"));
+}
+
+TEST_F(BackupCopy, AKeyThatCompactionMovesBeyondTheEndIsNotLost) {
+  topic_.configs["cleanup.policy"] = "compact";
+  log_ = {Plain(0, "a"), Plain(1, "b"), Plain(2, "c")};
+  after_first_fetch_ = [this] { log_ = {Plain(0, "a"), Plain(2, "c"), Plain(3, "b")}; };
+  EXPECT_EQ(Copy(3), "a@0 gap:1-1 c@2 b@3");
+}
+
+TEST_F(BackupCopy, RetentionThatOvertakesItLeavesNoHole) {
+  log_ = {Plain(0, "a"), Plain(1, "b"), Plain(2, "cd")};
+  after_first_fetch_ = [this] { start_ = 3; };
+  EXPECT_EQ(Copy(4), "d@3");
+  EXPECT_TRUE(warnings_.contains("deleted before they were copied"));
+}
+
+TEST_F(BackupCopy, ANewTopicOfTheSameNameIsNotMixedIn) {
+  log_ = {Plain(0, "a"), Plain(1, "b")};
+  after_first_fetch_ = [this] { id_ = {{2}}; };
+  EXPECT_EQ(Copy(2), "it was deleted meanwhile");
+}
+
+TEST_F(BackupCopy, ADamagedBatchIsNotCopied) {
+  log_ = {Plain(0, "a")};
+  log_[0].bytes.mutable_bytes().back() ^= std::byte{1};
+  EXPECT_TRUE(Copy(1).contains("CRC"));
+}
+
+}  // namespace
+}  // namespace kronika::backup

@@ -1,0 +1,134 @@
+// Kafka's log directories in states that a real Kafka is not easily brought into.
+// tests/clients/test_import_export.py has the real one.
+#include <fcntl.h>
+
+#include "cmd/backup/export.h"
+#include "cmd/backup/import.h"
+#include "cmd/backup/kafka_offsets.h"
+#include "proto/kafka/offset_commit_key.h"
+#include "proto/kafka/offset_commit_value.h"
+#include "proto/kafka/versioned.h"
+#include "tests/unit/cmd/backup_world.h"
+
+namespace kronika::backup {
+namespace {
+
+const std::string kSegment = "one/t-0/00000000000000000000.log";
+
+class KafkaFiles : public BackupTest {
+ protected:
+  void SetUp() override {
+    BackupTest::SetUp();
+    for (const std::string name : {"one", "two"}) {
+      std::filesystem::create_directory(folder_ + "/" + name);
+      Put(name + "/meta.properties", "");
+    }
+  }
+
+  // The partitions of all topics, or the error.
+  std::string Import(const ConfigMap& configs = {{"cleanup.policy", "delete"}}) {
+    const auto directories = OpenKafkaDirectories({{folder_ + "/one", folder_ + "/two"}});
+    if (!directories) return directories.error().text;
+    const auto contents = ReadKafka(*directories, {.configs = configs}, *this);
+    if (!contents) return contents.error().Describe();
+    std::string out;
+    for (const StoredTopic& topic : contents->topics) {
+      for (const StoredLog& log : topic.partitions) out += "[" + Describe(log) + "]";
+    }
+    return out;
+  }
+};
+
+TEST_F(KafkaFiles, PartitionsComeFromSeveralDirectoriesAndNoneMayBeMissing) {
+  Write("one/t-0", 0, {Plain(0, "a")});
+  Write("one/t-1.0123-delete", 0, {Plain(0, "x")});
+  Write("two/t-1.0123-future", 0, {Plain(0, "x")});
+  Write("two/t-2", 0, {Plain(0, "c")});
+  EXPECT_TRUE(Import().contains("t-1")) << Import();
+  Write("two/t-1", 7, {});
+  EXPECT_EQ(Import(), "[a@0][][c@0]");
+  EXPECT_TRUE(Import({}).contains("--config cleanup.policy"));
+}
+
+TEST_F(KafkaFiles, TheReplicaOfTheLastLeaderWinsOverALongerOne) {
+  Write("one/t-0", 0, {Plain(0, "xyz", {.leader_epoch = 1})});
+  Write("two/t-0", 0, {Plain(0, "a", {.leader_epoch = 2})});
+  EXPECT_EQ(Import(), "[a@0]");
+  Put("one/t-0/partition.metadata", "version: 0\ntopic_id: " + Uuid{{1}}.ToString());
+  Put("two/t-0/partition.metadata", "version: 0\ntopic_id: " + Uuid{{2}}.ToString());
+  EXPECT_TRUE(Import().contains("another topic with this name"));
+}
+
+TEST_F(KafkaFiles, TheCheckpointsTellTheStartAndWhatIsInDoubt) {
+  Write("one/t-0", 0, {Plain(0, "ab"), Plain(2, "c")});
+  Put("one/log-start-offset-checkpoint", "0\n1\nt 0 1\n");
+  Put("one/replication-offset-checkpoint", "0\n1\nt 0 2\n");
+  EXPECT_EQ(Import(), "[b@1 c@2]");
+  EXPECT_TRUE(warnings_.contains("from offset 2 on"));
+  Put("one/log-start-offset-checkpoint", "0\n2\nt 0 1\n");
+  EXPECT_TRUE(Import().contains("damaged"));
+}
+
+TEST_F(KafkaFiles, OnlyACrashExplainsATornTail) {
+  Write("one/t-0", 0, {Plain(0, "a")});
+  Put(kSegment, Plain(1, "b").bytes.text().substr(0, 65), std::ios::app);
+  EXPECT_EQ(Import(), "[a@0]");
+  EXPECT_TRUE(warnings_.contains("last 65 bytes"));
+  Put("one/recovery-point-offset-checkpoint", "0\n1\nt 0 2\n");
+  EXPECT_TRUE(Import().contains("cut off"));
+  Put("one/recovery-point-offset-checkpoint", "");
+  Put("one/.kafka_cleanshutdown", "");
+  EXPECT_TRUE(Import().contains("cut off"));
+}
+
+TEST_F(KafkaFiles, OldFormatsAndHalfReplacedSegmentsAreRefused) {
+  Write("one/t-0", 0, {});
+  Put(kSegment, std::string(11, '\0') + "\x16" + "crc!\x01" + std::string(17, '\0'));
+  EXPECT_TRUE(Import().contains("message format 1"));
+  Put(kSegment + ".swap", "");
+  EXPECT_TRUE(Import().contains("stop it cleanly"));
+}
+
+TEST_F(KafkaFiles, AKafkaThatRunsIsRefused) {
+  const Descriptor lock = CreateFile(folder_ + "/two/.lock", Readers::kOwner).value();
+  struct flock whole{.l_type = F_WRLCK};
+  ASSERT_EQ(::fcntl(lock.get(), F_OFD_SETLK, &whole), 0);
+  EXPECT_TRUE(Import().contains("stop it first"));
+}
+
+TEST_F(KafkaFiles, AnExportedBatchHasAnEpochAndAProducerThatKafkaCanTake) {
+  const Batch exported = ForKafka(Plain(5, "a", {.leader_epoch = 9, .producer_id = 7}));
+  EXPECT_EQ(exported.header.leader_epoch, 0);
+  EXPECT_GT(exported.header.producer_id, std::int64_t{1} << 62);
+  EXPECT_EQ(Describe(Write("t-0", 5, {exported})), "a@5");
+  EXPECT_FALSE(ForKafka(Plain(5, "a")).header.has_producer_id());
+}
+
+Batch Offset(std::int64_t at, std::string_view group, std::int64_t offset,
+             std::int64_t producer = -1) {
+  const Slice key = kafka::EncodeKey(kafka::OffsetCommitKey{.group = group, .topic = "t"});
+  const Slice value = kafka::EncodeVersioned(kafka::OffsetCommitValue{.offset = offset}, 4);
+  wal::RecordBuilder builder(
+      {.base_offset = at, .producer_id = producer, .transactional = producer >= 0});
+  builder.Add(
+      {.key = key.text(), .value = offset < 0 ? std::nullopt : std::optional(value.text())});
+  return Parsed(builder.Build());
+}
+
+TEST_F(KafkaFiles, OnlyCommittedOffsetsCount) {
+  const StoredLog log =
+      Write("offsets", 0,
+            {Offset(0, "aborted", 1), Offset(1, "aborted", 2, 7), Marker(2, 7, false),
+             Offset(3, "committed", 3, 7), Offset(4, "overtaken", 4, 7), Offset(5, "overtaken", 5),
+             Marker(6, 7, true), Offset(7, "open", 6, 8), Offset(8, "removed", 7),
+             Offset(9, "removed", -1)});
+  GroupOffsets groups;
+  ASSERT_TRUE(ReadKafkaOffsets(log, groups, *this));
+  std::string told;
+  for (const auto& [group, offsets] : groups)
+    told += fmt::format("{}={} ", group, offsets.at({"t", 0}).offset);
+  EXPECT_EQ(told, "aborted=1 committed=3 overtaken=5 ");
+}
+
+}  // namespace
+}  // namespace kronika::backup
