@@ -52,20 +52,8 @@ Result<KafkaMetadata> MetadataByFolders(Directories directories, const RestoreCh
   return out;
 }
 
-void TakeConfigs(const KafkaTopic& from, const ConfigMap& defaults, StoredTopic& topic,
-                 Watcher& watcher) {
-  for (const auto& [name, value] : from.configs) {
-    const auto* known = metadata::FindConfig(metadata::TopicConfigs(), name);
-    if (known != nullptr && known->effect == metadata::ConfigEffect::kHonoured) {
-      topic.configs[name] = value;
-    } else if (name == "remote.storage.enable" && value == "true") {
-      watcher.Warn(
-          fmt::format("topic {}: what lies only in tiered storage is left out", topic.name));
-    } else {
-      watcher.Warn(
-          fmt::format("topic {}: {} has no effect here, and is left out", topic.name, name));
-    }
-  }
+void TakeConfigs(const KafkaTopic& from, const ConfigMap& defaults, StoredTopic& topic) {
+  topic.configs = from.configs;
   for (const std::string_view name : kKeepingConfigs) {
     const auto set = defaults.find(metadata::FindTopicConfig(name)->synonym);
     if (set != defaults.end() && !topic.configs.contains(name))
@@ -140,7 +128,7 @@ Result<Contents> ReadKafka(Directories directories, const RestoreChoices& choice
   for (const auto& [name, from] : kafka->topics) {
     if (!IsWanted(name, choices) || from.replicas.empty()) continue;
     StoredTopic& topic = out.topics.emplace_back(name);
-    TakeConfigs(from, kafka->broker_defaults, topic, watcher);
+    TakeConfigs(from, kafka->broker_defaults, topic);
     for (std::int32_t number = 0; number <= from.replicas.rbegin()->first; ++number) {
       KRONIKA_TRY(watcher.Passed(0, 0));
       auto log = FindLog(directories, {name, number}, from.id, watcher);

@@ -26,8 +26,20 @@ constexpr std::string_view kMessageBytes = "max.message.bytes";
 // They end in one entry of the metadata log, all or none.
 constexpr std::size_t kTopicsEndedAtOnce = 500;
 
+// A topic of Apache Kafka may have configs that a cluster of ours would refuse.
+void DropForeignConfigs(StoredTopic& topic, Watcher& watcher) {
+  std::erase_if(topic.configs, [&](const auto& config) {
+    const auto& [name, value] = config;
+    const auto* known = metadata::FindConfig(metadata::TopicConfigs(), name);
+    if (known != nullptr && known->effect == metadata::ConfigEffect::kHonoured) return false;
+    watcher.Warn(fmt::format("topic {}: {}={} has no effect here, and is left out", topic.name,
+                             name, value));
+    return true;
+  });
+}
+
 // The contents with the chosen topics alone, under their new names.
-Result<Contents> Choose(Contents all, const RestoreChoices& choices) {
+Result<Contents> Choose(Contents all, const RestoreChoices& choices, Watcher& watcher) {
   std::map<std::string, std::string> names = choices.topics;
   for (const StoredTopic& topic : all.topics) {
     if (choices.topics.empty()) names[topic.name] = topic.name;
@@ -41,6 +53,7 @@ Result<Contents> Choose(Contents all, const RestoreChoices& choices) {
       return Fail(ErrorCode::kInvalidArgument, "two topics would get this name", "topic " + name);
     StoredTopic& topic = out.topics.emplace_back(*found);
     topic.name = name;
+    DropForeignConfigs(topic, watcher);
     topic.replication_factor = choices.replication_factor.value_or(topic.replication_factor);
     for (const auto& [config, value] : choices.configs) topic.configs[config] = value;
   }
@@ -77,6 +90,17 @@ Result<ConfigMap> ConfigsInForce(Cluster& cluster, const std::string& topic) {
   const auto configs = client::DescribeConfigs(cluster, client::ConfigOwner::Topic(topic));
   if (!configs) return std::unexpected(configs.error());
   ConfigMap out;
+  for (const auto& config : *configs) out[config.name] = config.value;
+  return out;
+}
+
+// By the names that brokers have for them. None, where the user may not see them.
+ConfigMap DefaultsOf(Cluster& cluster) {
+  ConfigMap out;
+  if (cluster.brokers().empty()) return out;
+  const auto broker = client::ConfigOwner::Broker(cluster.brokers().begin()->first);
+  const auto configs = client::DescribeConfigs(cluster, broker);
+  if (!configs) return out;
   for (const auto& config : *configs) out[config.name] = config.value;
   return out;
 }
@@ -136,42 +160,23 @@ class TopicRestore {
 
   // What makes it an ordinary topic.
   Result<std::vector<client::ConfigEdit>> LastEdits() {
-    auto in_force = ConfigsInForce(cluster_, topic_.name);
-    if (!in_force) return std::unexpected(std::move(in_force).error());
+    const auto in_force = ConfigsInForce(cluster_, topic_.name);
+    if (!in_force) return std::unexpected(in_force.error());
     const ConfigMap own = OwnConfigs(topic_, *in_force);
     std::vector<client::ConfigEdit> out = {{std::string(metadata::kRestoreConfig)}};
     if (!own.contains(kMessageBytes)) out.push_back({std::string(kMessageBytes)});
-    for (const auto& [name, value] : own) {
-      out.push_back({name, value});
-      (*in_force)[name] = value;
-    }
-    WarnOfLosses((*in_force)["cleanup.policy"], (*in_force)["retention.ms"]);
+    for (const auto& [name, value] : own) out.push_back({name, value});
     return out;
   }
 
-  // As far as the files tell what will be in force.
-  void WarnOfLosses() const {
-    WarnOfLosses(topic_.InForce("cleanup.policy"), topic_.InForce("retention.ms"));
-  }
-
-  const std::string& name() const { return topic_.name; }
-
- private:
-  client::NewTopic Wanted(bool dry_run) const {
-    ConfigMap configs = topic_.configs;
-    if (!mark_.empty()) {
-      configs[std::string(metadata::kRestoreConfig)] = mark_;
-      // The limit may have been higher when the batches were written.
-      configs[std::string(kMessageBytes)] = std::to_string(batch_bytes_max_);
-    }
-    return {.name = topic_.name,
-            .partitions = static_cast<std::int32_t>(topic_.partitions.size()),
-            .replication_factor = topic_.replication_factor,
-            .configs = {configs.begin(), configs.end()},
-            .dry_run = dry_run};
-  }
-
-  void WarnOfLosses(const std::string& policy, const std::string& retention) const {
+  void WarnOfLosses(const ConfigMap& defaults) const {
+    const auto in_force = [&](std::string_view name) {
+      const auto fallback = defaults.find(metadata::FindTopicConfig(name)->synonym);
+      const std::string value = topic_.InForce(name);
+      return value.empty() && fallback != defaults.end() ? fallback->second : value;
+    };
+    const std::string policy = in_force("cleanup.policy");
+    const std::string retention = in_force("retention.ms");
     if (policy == "delete" && std::ranges::any_of(facts_, &LogFacts::has_gaps)) {
       watcher_.Warn(
           fmt::format("topic {} was compacted, and its cleanup.policy is delete; "
@@ -189,6 +194,23 @@ class TopicRestore {
         fmt::format("topic {} has records that are older than its retention.ms of {} and "
                     "will expire; --config retention.ms=-1 keeps them",
                     topic_.name, ms));
+  }
+
+  const std::string& name() const { return topic_.name; }
+
+ private:
+  client::NewTopic Wanted(bool dry_run) const {
+    ConfigMap configs = topic_.configs;
+    if (!mark_.empty()) {
+      configs[std::string(metadata::kRestoreConfig)] = mark_;
+      // The limit may have been higher when the batches were written.
+      configs[std::string(kMessageBytes)] = std::to_string(batch_bytes_max_);
+    }
+    return {.name = topic_.name,
+            .partitions = static_cast<std::int32_t>(topic_.partitions.size()),
+            .replication_factor = topic_.replication_factor,
+            .configs = {configs.begin(), configs.end()},
+            .dry_run = dry_run};
   }
 
   Cluster& cluster_;
@@ -284,14 +306,13 @@ ConfigMap OwnConfigs(const StoredTopic& topic, const ConfigMap& in_force) {
 
 Result<Outcomes> Restore(Cluster& cluster, Contents contents, const RestoreChoices& choices,
                          Watcher& watcher) {
-  auto chosen = Choose(std::move(contents), choices);
+  auto chosen = Choose(std::move(contents), choices, watcher);
   if (!chosen) return std::unexpected(std::move(chosen).error());
   auto topics = Plan(cluster, *chosen, watcher);
   if (!topics) return std::unexpected(std::move(topics).error());
-  if (choices.dry_run) {
-    for (const TopicRestore& topic : *topics) topic.WarnOfLosses();
-    return OutcomesOf(*chosen);
-  }
+  const ConfigMap defaults = DefaultsOf(cluster);
+  for (const TopicRestore& topic : *topics) topic.WarnOfLosses(defaults);
+  if (choices.dry_run) return OutcomesOf(*chosen);
   if (Status done = Carry(cluster, *chosen, *topics, watcher); !done) {
     if (done.error().text.ends_with('.')) done.error().text.pop_back();
     done.error().text += "; the same command goes on where this one ended";

@@ -13,17 +13,21 @@ using client::Cluster;
 
 constexpr std::size_t kAclsPerRequest = 1000;
 
-Status RestoreConfigs(Cluster& cluster, std::int32_t broker, const ConfigMap& configs) {
+Status RestoreConfigs(Cluster& cluster, std::int32_t broker, const ConfigMap& configs,
+                      Watcher& watcher) {
   const auto present = DynamicConfigs(cluster, broker);
   if (!present) return std::unexpected(present.error());
-  std::vector<client::ConfigEdit> edits;
-  for (const auto& [name, value] : configs) {
-    if (name != metadata::kRightsConfig && !present->contains(name)) edits.push_back({name, value});
-  }
-  if (edits.empty()) return {};
   const auto owner =
       broker == kAllBrokers ? client::ConfigOwner{} : client::ConfigOwner::Broker(broker);
-  return client::AlterConfigs(cluster, owner, edits, false);
+  for (const auto& [name, value] : configs) {
+    if (name == metadata::kRightsConfig || present->contains(name)) continue;
+    Status set = client::AlterConfigs(cluster, owner, {{name, value}}, false);
+    if (set) continue;
+    // A value that this cluster will never take must not keep the topics from being whole.
+    if (set.error().code != ErrorCode::kInvalidArgument) return set;
+    watcher.Warn(fmt::format("{}={} is left out: {}", name, value, set.error().text));
+  }
+  return {};
 }
 
 Status RestoreUsers(Cluster& cluster, const std::vector<client::StoredUser>& users,
@@ -54,7 +58,7 @@ Status RestoreUsers(Cluster& cluster, const std::vector<client::StoredUser>& use
 Status RestoreSettings(Cluster& cluster, const Settings& settings, Watcher& watcher) {
   for (const auto& [broker, configs] : settings.configs) {
     if (broker == kAllBrokers || cluster.brokers().contains(broker)) {
-      KRONIKA_TRY(RestoreConfigs(cluster, broker, configs));
+      KRONIKA_TRY(RestoreConfigs(cluster, broker, configs, watcher));
     } else {
       watcher.Warn(fmt::format("there is no broker {}; its configs are left out", broker));
     }

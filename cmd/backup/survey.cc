@@ -20,8 +20,11 @@ constexpr int kReadingsMax = 10;
 
 Status ReadAccess(Cluster& cluster, Settings& out, Watcher& watcher) {
   auto acls = client::DescribeAcls(cluster, {});
-  if (!acls) return std::unexpected(std::move(acls).error());
-  out.acls = std::move(*acls);
+  // So says an Apache Kafka without an authorizer.
+  const auto none = kafka::Name(kafka::KafkaError::kSecurityDisabled);
+  if (!acls && !acls.error().text.starts_with(none))
+    return std::unexpected(std::move(acls).error());
+  out.acls = std::move(acls).value_or(client::Acls());
   const auto names = client::DescribeUsers(cluster, {});
   if (!names) return std::unexpected(names.error());
   if (names->empty()) return {};

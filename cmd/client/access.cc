@@ -127,7 +127,8 @@ Result<std::vector<StoredUser>> CopyVerifiers(Cluster& cluster) {
     for (const auto& each : user.credential_infos) {
       const ScramMechanism mechanism{each.mechanism};
       if (std::ranges::count(kScramMechanisms, mechanism) == 0 || each.stored_key.empty())
-        return Fail(ErrorCode::kUnsupported, "the broker gives out no verifier",
+        return Fail(ErrorCode::kUnsupported,
+                    "the broker gives out no verifier; --no-access leaves the users out",
                     "user " + user.user);
       out.push_back({user.user,
                      {.mechanism = mechanism,

@@ -13,8 +13,8 @@ import clients
 import results
 import wire
 from backups import EARLIEST, LATEST, bootstrap_of, offset_of
-from cluster import PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest, Kafka
-from process import wait_for
+from cluster import BINARY, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest, Kafka
+from process import run, wait_for
 
 BACK = "-back"
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
@@ -103,8 +103,13 @@ class ImportAndExport(ClusterTest):
         wanted = self.view(kafka)
         self.assertEqual(4, len(wanted["transactions"][0]))
         self.assertIn("stop it first", self.cluster.command("import", kafka.data(0), check=False).stderr)
+        run([BINARY, "backup", self.folder / "backup", "--topic", "compacted", "-b", bootstrap_of(kafka)])
+        self.cluster.command("restore", self.folder / "backup")
+        self.assertEqual(wanted["compacted"][0], backups.records(self.cluster, "compacted"))
         kafka.stop()
 
+        told = self.cluster.command("import", kafka.data(0), "--topic=codecs", "-c", "retention.ms=1", "--dry-run")
+        self.assertIn("will expire", told.stderr)
         told = self.cluster.command("import", kafka.data(0), *(f"--topic={topic}={topic}{BACK}" for topic in TOPICS))
         self.assertNotIn("warning", told.stderr)
         self.assertEqual(wanted, self.view(self.cluster, BACK))
