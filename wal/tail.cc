@@ -21,6 +21,10 @@ bool TakeBatches(const Slice& run, const ReadLimits& limits, BatchRange& range) 
     const auto header = ParseBatchHeader(run.bytes().subspan(end));
     KRONIKA_CHECK(header && header->total_bytes <= run.size() - end,
                   "runs hold whole checked batches");
+    const bool skipped = range.bytes == 0 && header->record_count == 0 &&
+                         !header->has_producer_id() &&
+                         header->next_offset() < limits.skip_gaps_before;
+    if (skipped) range.next_offset = std::max(range.next_offset, header->next_offset());
     if (header->next_offset() <= range.next_offset) {
       KRONIKA_CHECK(begin == end, "batches are contiguous");
       begin = end += header->total_bytes;

@@ -62,6 +62,9 @@ struct ReadLimits {
   bool at_least_one = true;
   // Batches whose last offset is at or above are not returned (a high watermark).
   std::int64_t offset_max = INT64_MAX;
+  // The range does not begin with a batch that only fills a gap, and ends before this offset. Such
+  // a batch has neither records nor a producer; a restore makes them.
+  std::int64_t skip_gaps_before = 0;
 };
 
 // Appends to `range` the batches of `run` (whole batches, in order, checked) from the one that

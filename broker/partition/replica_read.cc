@@ -36,6 +36,10 @@ void Replica::Read(ReadRequest request, ReadDone done) {
   if (request.offset >= ReadableEnd(request.isolation)) return done(EmptyRead(KafkaError::kNone));
   wal::ReadLimits limits{.bytes_max = request.bytes_max, .at_least_one = request.first_batch_whole};
   if (request.isolation == Isolation::kReadCommitted) limits.offset_max = last_stable_offset();
+  // kafkajs asks again for ever if an answer has nothing but empty batches. One at the end has to
+  // be given, or no client would reach the end.
+  if (!KRONIKA_PLANTED("answer-of-empty-batches"))
+    limits.skip_gaps_before = ReadableEnd(request.isolation);
   wal::BatchRange range{.next_offset = request.offset};
   log_->ReadFromMemory(limits, range);
   if (range.bytes > 0) return done(ResultOf(request, std::move(range)));

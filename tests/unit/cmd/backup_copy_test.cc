@@ -1,4 +1,5 @@
 // Copying a partition that changes meanwhile. The test is its leader, and gives one batch a fetch.
+#include <algorithm>
 #include <functional>
 
 #include "cmd/backup/copy.h"

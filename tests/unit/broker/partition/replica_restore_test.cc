@@ -81,7 +81,8 @@ class ReplicaRestore : public ReplicaTest {
   }
   void ExpectWhole(Replica& replica) {
     const ReadResult read = Read(replica);
-    EXPECT_EQ(WithoutEpochs(read.records), WithoutEpochs(SparseLog()));
+    const Slices log = SparseLog();
+    EXPECT_EQ(WithoutEpochs(read.records), WithoutEpochs({log.begin() + 1, log.end()}));
     EXPECT_EQ(read.aborted, (std::vector<AbortedFrom>{{7, 110}}));
     EXPECT_EQ(read.log_start_offset, kStart);
     EXPECT_EQ(read.last_stable_offset, kFar + 1);
@@ -115,6 +116,20 @@ TEST_F(ReplicaRestore, BatchesKeepTheirOffsetsAndBytesThroughARestart) {
   const wal::Manifest manifest = Checkpoint();
   EXPECT_EQ(manifest.segments.size(), 3U) << "an index counts offsets in 32 bits";
   ExpectWhole(*Open(manifest));
+}
+
+TEST_F(ReplicaRestore, AnAnswerBeginsWithAGapOnlyAtTheEnd) {
+  Slices log = SparseLog();
+  log.push_back(Gap(kFar + 1, kFar + 5));
+  Restore(log, kFar + 5);
+  const auto first_at = [&](Replica& replica, std::int64_t offset) {
+    return wal::ParseBatchHeader(Read(replica, offset).records.at(0).bytes())->base_offset;
+  };
+  EXPECT_EQ(first_at(*partition_, 113), kFar);
+  const auto restarted = Open(Checkpoint());
+  Read(*restarted, 112);
+  EXPECT_EQ(first_at(*restarted, 113), kFar);
+  EXPECT_EQ(first_at(*restarted, kFar + 1), kFar + 1);
 }
 
 TEST_F(ReplicaRestore, AnEmptyLogKeepsItsStart) {
