@@ -215,11 +215,12 @@ void PrintVerdict(const Verdict& verdict, Format format) {
                {"TOPIC", "topic", CellKind::kText, with_topics ? ShownIn::kAll : ShownIn::kWide},
                {"PARTITION", "partition", CellKind::kNumber},
                {"OFFSET", "offset", CellKind::kNumber},
+               {"RECORDS", "records", CellKind::kNumber, ShownIn::kWide},
                {"BROKER", "broker", CellKind::kNumber},
                {"WHAT", "what"}});
   for (const auto& each : findings.named) {
     table.Add({std::string(Name(each.kind)), each.topic, std::to_string(each.partition),
-               each.offset < 0 ? "" : std::to_string(each.offset),
+               each.offset < 0 ? "" : std::to_string(each.offset), std::to_string(each.records),
                with_topics && each.broker < 0 ? "" : std::to_string(each.broker), each.text});
   }
   if (!ForPeople(format) || !table.empty()) Print(format, table);

@@ -152,20 +152,38 @@ void Checker::CheckPlace(const ReplicaRecord& record, std::int64_t sequence, Str
   stream.highest = std::max(stream.highest, sequence);
 }
 
-void Checker::EndReplica(std::int64_t read_to) {
+void Checker::EndReplica(std::int64_t read_to, bool is_end) {
   copies_[partition_].back().read_to = read_to;
+  std::vector<std::int64_t> lost;
   for (const auto& [key, stream] : streams_) {
-    if (key.first == partition_) FindLost(key.second, stream, read_to);
+    if (key.first != partition_) continue;
+    for (std::size_t i = 0; i < stream.acknowledged_at.size(); ++i) {
+      const auto told = stream.acknowledged_at[i];
+      if (told == kNotAcknowledged || stream.found_at[i] >= 0 || (told >= read_to && !is_end))
+        continue;
+      if (told >= 0) {
+        lost.push_back(told);
+      } else {
+        Report(At(FindingKind::kLost, told,
+                  fmt::format("sequence {} of producer {} was acknowledged", i, key.second)));
+      }
+    }
   }
+  ReportLost(std::move(lost));
 }
 
-void Checker::FindLost(std::int32_t producer, const Stream& stream, std::int64_t read_to) {
-  const auto count = stream.acknowledged_at.size();
-  for (std::size_t i = 0; i < count; ++i) {
-    const auto told = stream.acknowledged_at[i];
-    if (told == kNotAcknowledged || told >= read_to || stream.found_at[i] >= 0) continue;
-    Report(At(FindingKind::kLost, told,
-              fmt::format("sequence {} of producer {} was acknowledged", i, producer)));
+// As runs of offsets, so that all can be named.
+void Checker::ReportLost(std::vector<std::int64_t> offsets) {
+  std::ranges::sort(offsets);
+  for (std::size_t first = 0, end = 0; first < offsets.size(); first = end) {
+    for (end = first + 1; end < offsets.size() && offsets[end] == offsets[end - 1] + 1;) ++end;
+    findings_.counts[FindingKind::kLost] += end - first;
+    if (++lost_runs_ > kLostRunsMax) continue;
+    Finding run =
+        At(FindingKind::kLost, offsets[first],
+           fmt::format("acknowledged at offsets {} to {}", offsets[first], offsets[end - 1]));
+    run.records = static_cast<std::int64_t>(end - first);
+    findings_.named.push_back(std::move(run));
   }
 }
 

@@ -2,8 +2,8 @@
 //
 // Pure; used from one thread. Replicas are given one after the other, each between BeginReplica()
 // and EndReplica().
-// 1. An acknowledged record is in every replica that was read beyond its offset, once, where the
-//    acknowledgement said.
+// 1. An acknowledged record is in every replica that was read beyond its offset or to the log's
+//    end, once, where the acknowledgement said.
 // 2. A record without an acknowledgement is in a replica at most once, and only if it was invoked.
 // 3. Of one idempotent producer and partition, all records stand in the order of their sequences;
 //    of another producer those that were acknowledged do.
@@ -47,16 +47,18 @@ struct Finding {
   std::int32_t partition = 0;
   std::int64_t offset = -1;  // -1: none
   std::string text;
-  std::string topic = {};  // only where a history has several
+  std::string topic = {};    // only where a history has several
+  std::int64_t records = 1;  // of kLost: so many, from `offset` on
 };
 
 struct Findings {
-  std::vector<Finding> named;  // at most kNamedMax of each kind
+  std::vector<Finding> named;  // at most kNamedMax of each kind, and kLostRunsMax runs of lost ones
   std::map<FindingKind, std::uint64_t> counts;
   bool empty() const { return counts.empty(); }
   void Add(Finding finding);
 };
 inline constexpr std::uint64_t kNamedMax = 20;
+inline constexpr std::uint64_t kLostRunsMax = 10'000;
 
 struct ReplicaRecord {
   std::int64_t offset = 0;
@@ -71,8 +73,8 @@ class Checker {
 
   void BeginReplica(std::int32_t partition, std::int32_t broker);
   void Add(const ReplicaRecord& record);
-  // Everything from the partition's start to `read_to` was read.
-  void EndReplica(std::int64_t read_to);
+  // Everything from the partition's start to `read_to` was read. `is_end`: the leader has no more.
+  void EndReplica(std::int64_t read_to, bool is_end = false);
   // What only the reader can find.
   void Report(Finding finding);
   // Compares the replicas; to be called once, at the end.
@@ -101,7 +103,7 @@ class Checker {
   void TakeEvent(const Event& event);
   void CheckValue(const ReplicaRecord& record);
   void CheckPlace(const ReplicaRecord& record, std::int64_t sequence, Stream& stream);
-  void FindLost(std::int32_t producer, const Stream& stream, std::int64_t read_to);
+  void ReportLost(std::vector<std::int64_t> offsets);
   void Compare(std::int32_t partition, const std::vector<Copy>& copies);
   Finding At(FindingKind kind, std::int64_t offset, std::string text) const;
 
@@ -112,6 +114,7 @@ class Checker {
   std::uint64_t invoked_ = 0;
   std::uint64_t acknowledged_ = 0;
   std::uint64_t records_read_ = 0;
+  std::uint64_t lost_runs_ = 0;
   Findings findings_;
 };
 

@@ -72,7 +72,7 @@ class ReplicaScan {
         client::Pause(client::Milliseconds(50));
       }
     }
-    checker_.EndReplica(position_);
+    checker_.EndReplica(position_, position_ >= replica_.to);
     return silent_ ? std::optional(last_error_) : std::nullopt;
   }
 

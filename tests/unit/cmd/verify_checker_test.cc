@@ -85,6 +85,23 @@ TEST(VerifyChecker, AnAcknowledgedRecordThatIsMissingIsLost) {
   ExpectOnly(findings, FindingKind::kLost, 1);
 }
 
+TEST(VerifyChecker, WhatWasAcknowledgedBehindTheEndOfTheLogIsLostAsOneRun) {
+  const History history =
+      MakeHistory({Invoke(1, 0, 2), Ack(1, 0, 2, 0), Invoke(2, 0, 1), Ack(2, 0, 1, 3)});
+  for (const bool is_end : {false, true}) {
+    Checker checker(history);
+    checker.BeginReplica(0, 7);
+    checker.Add({.offset = 0, .value = Value(1, 0)});
+    checker.EndReplica(1, is_end);
+    const Findings findings = checker.Finish();
+    ASSERT_EQ(findings.named.size(), is_end ? 1U : 0U);
+    if (!is_end) continue;
+    EXPECT_EQ(findings.named[0].offset, 1);
+    EXPECT_EQ(findings.named[0].records, 4);
+    EXPECT_EQ(findings.counts.at(FindingKind::kLost), 4U);
+  }
+}
+
 TEST(VerifyChecker, AnAcknowledgementWithoutAnOffsetCountsToo) {
   ExpectOnly(CheckOne({Invoke(1, 0, 0), Ack(1, 0, 0, -1)}, {}), FindingKind::kLost, -1);
 }
