@@ -6,6 +6,7 @@
 #include "base/planted.h"
 #include "broker/cluster/discards.h"
 #include "broker/cluster/freshness.h"
+#include "broker/generation/survivor.h"
 #include "broker/login/audit_log.h"
 #include "broker/rights/recent_rights.h"
 #include "broker/transaction/transaction_parts.h"
@@ -47,6 +48,7 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
 
 Broker::~Broker() {
   alive_.reset();
+  survivor_.reset();
   checkpointer_.reset();
   if (transaction_parts_) transaction_parts_->calls.Stop();
   if (replicas_) replicas_->Stop();
@@ -156,6 +158,7 @@ void Broker::TellState(const metadata::Image& image) {
 }
 
 void Broker::OnRefused(BrokerId by, const std::string& why) {
+  if (survivor_ && survivor_->TakeRefusal(why)) return;
   if (why == metadata::DecommissionedText(config_.self.broker)) return OnDecommissioned(why);
   if (admission_) return admission_->OnRefused(by, why);
   // Whoever waits to join is refused until it is let in.
@@ -219,6 +222,7 @@ std::string Broker::UnreachedPeers() const {
 std::string Broker::NotReadyReason() const {
   if (!started_) return "recovering from disk";
   if (decommissioned_) return metadata::DecommissionedText(config_.self.broker);
+  if (std::string held = survivor_->WhyHeld(); !held.empty()) return held;
   const auto with_peers = [this](std::string reason) {
     const std::string peers = UnreachedPeers();
     return peers.empty() ? reason : std::move(reason) + "; " + peers;
@@ -240,11 +244,13 @@ raft::PeerHello Broker::Hello() const {
   raft::PeerHello hello = HelloOf(config_.self, config_.cluster);
   const raft::Group* metadata = groups_ ? groups_->Find(kMetadataGroup) : nullptr;
   if (metadata) hello.metadata_end = metadata->status().last.value;
+  if (machine_) hello.generation = machine_->image()->generation;
   return hello;
 }
 
 Status Broker::CheckHello(const raft::PeerHello& peer) {
   if (!started_) return Fail(ErrorCode::kUnavailable, "starting");
+  if (peer.cluster_id == config_.cluster.ToString()) KRONIKA_TRY(survivor_->CheckGeneration(peer));
   return guard_.Check(peer);
 }
 

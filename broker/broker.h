@@ -57,6 +57,7 @@ namespace kronika::broker {
 class AuditLog;
 class RecentRights;
 class Freshness;
+class Survivor;
 class Transactions;
 struct TransactionParts;
 
@@ -140,6 +141,7 @@ class Broker {
   // After Start.
   Services MakeServices();
   raft::GroupManager& groups() { return *groups_; }
+  Survivor& survivor() { return *survivor_; }
   Replicas& replicas() { return *replicas_; }
   GroupCoordinator& group_coordinator() { return *group_coordinator_; }
   const Transactions& transactions() const;
@@ -242,6 +244,7 @@ class Broker {
   std::unique_ptr<Replicas> replicas_;
   std::unique_ptr<ReplicaRepairs> repairs_;
   std::unique_ptr<Watermarks> watermarks_;
+  std::unique_ptr<Survivor> survivor_;
   std::unique_ptr<metadata::Observer> observer_;
   std::unique_ptr<Checkpointer> checkpointer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -114,6 +114,7 @@ admin::BrokerStatus BrokerSource::Describe(const admin::StatusQuery& query) cons
   const auto image = broker_->Image();
   out.broker.directory = broker_->config().self.directory;
   out.broker.cluster = image->cluster;
+  out.generation = image->generation;
   out.metadata_version = image->format_version;
   for (const BrokerId id : image->RegisteredBrokers()) {
     if (id == id_ || broker_->leadership().IsLive(id)) out.brokers.push_back(id);

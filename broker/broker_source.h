@@ -38,6 +38,8 @@ class BrokerSource final : public admin::Source {
   std::optional<admin::StateSummary> StateOf(BrokerId broker) const override;
   admin::HttpAnswer ChangeState(const StateRequest& request,
                                 const metadata::Caller& caller) const override;
+  admin::HttpAnswer Recover(const admin::RecoveryRequest& request,
+                            const metadata::Caller& caller) const override;
 
  private:
   // The groups that are asked for, by id, and the moves among them.
@@ -53,6 +55,7 @@ class BrokerSource final : public admin::Source {
   const Server* server_ = nullptr;
   Broker* broker_ = nullptr;
   bool stopping_ = false;
+  mutable std::string plan_;  // of a recovery, as far as it has come
 };
 
 }  // namespace kronika::broker

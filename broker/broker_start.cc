@@ -6,6 +6,7 @@
 
 #include "base/planted.h"
 #include "broker/broker.h"
+#include "broker/generation/survivor.h"
 #include "broker/partition/group_start.h"
 #include "broker/store_keys.h"
 #include "metadata/codec.h"
@@ -23,6 +24,7 @@ struct Broker::Loaded {
   std::vector<std::pair<std::string, std::string>> states;
   std::optional<metadata::StoredImage> image;
   std::optional<raft::ReplicaRecord> metadata_replica;
+  std::optional<Hold> hold;
   GroupStart metadata;  // once the journal is open
 
   // Why this directory cannot be used again; empty: it can. `damaged`: groups whose records in the
@@ -59,6 +61,7 @@ class Broker::ImageObserver final : public metadata::Observer {
     if (broker_.StopIfReplaced(*image)) return;
     if (Status self = broker_.CheckSelf(*image); !self) return broker_.Fatal(self.error());
     broker_.groups_->SetMetadataIndex(image->applied.value);
+    broker_.groups_->SetGeneration(image->generation);
     if (!delta.broker_configs.empty() || !delta.brokers.empty()) broker_.SetMoveRates(*image);
     broker_.replicas_->OnImage(image, delta);
     broker_.group_coordinator_->OnImage(delta);
@@ -85,6 +88,9 @@ void Broker::Start(Done<void> done) {
 
 Status Broker::Load(Loaded& loaded) {
   KRONIKA_TRY(peer_memory_.Load());
+  const auto hold = LoadHold(seams_.kv);
+  if (!hold) return std::unexpected(hold.error());
+  loaded.hold = *hold;
   auto mark = seams_.kv.Get(kCheckpointKey);
   if (!mark) return std::unexpected(mark.error());
   auto decoded = DecodeMark(*mark);
@@ -243,6 +249,11 @@ void Broker::Assemble(Loaded& loaded, std::unique_ptr<metadata::StateMachine> ma
   OnLives(*image);
   TellState(*image);
   groups_->SetMetadataIndex(image->applied.value);
+  groups_->SetGeneration(image->generation);
+  survivor_ = std::make_unique<Survivor>(
+      Survivor::Environment{seams_.loop, seams_.kv, seams_.log, *groups_, *replicas_, *machine_,
+                            peer_memory_, config_.self, config_.cluster},
+      loaded.hold);
   const raft::Group* metadata = groups_->Find(kMetadataGroup);
   replicas_->Recover({std::move(loaded.groups), std::move(loaded.manifests),
                       std::move(loaded.verdict), std::move(loaded.fenced), std::move(loaded.states),

@@ -74,6 +74,11 @@ raft::PeerHello HelloOf(const metadata::BrokerRegistered& self, const Uuid& clus
           .lives = self.lives};
 }
 
+Status CheckAgainstMemory(const RememberedPeer& seen, const metadata::DirectoryClaim& claim) {
+  KRONIKA_TRY(metadata::CheckLives(LifeOf(seen.claim), claim));
+  return CheckJournal(seen, claim);
+}
+
 Status PeerGuard::Check(const raft::PeerHello& peer) {
   if (peer.cluster_id != self_.cluster_id) {
     return Fail(ErrorCode::kFenced,
@@ -90,8 +95,7 @@ Status PeerGuard::Check(const raft::PeerHello& peer) {
   const RememberedPeer* seen = memory_.Find(peer.broker);
   // Another directory may take the broker's place: the image says which.
   if (seen && seen->claim.directory == peer.uuid && !IsTheOriginal(claim, seen->claim)) {
-    KRONIKA_TRY(metadata::CheckLives(LifeOf(seen->claim), claim));
-    KRONIKA_TRY(CheckJournal(*seen, claim));
+    KRONIKA_TRY(CheckAgainstMemory(*seen, claim));
     const bool later_life = seen->claim.process_nonce != peer.process_nonce;
     if (later_life && speaks_(peer.broker) && !KRONIKA_PLANTED("copy-let-in-beside-original")) {
       return Fail(
@@ -109,8 +113,11 @@ std::map<BrokerId, Error> PeerGuard::JudgeAgain(const metadata::Image& image) {
   std::map<BrokerId, Error> refused;
   for (const auto& [id, seen] : memory_.all()) {
     const metadata::Broker* known = image.FindBroker(id);
-    // One that was replaced hears of it on the streams that it has.
-    if (!known || known->directory != seen.claim.directory) continue;
+    // One that was replaced hears of it on the streams that it has. One that waits to join was
+    // taken while this broker had no image, and would be heard as the broker that it is to replace.
+    if (!known || metadata::IsReplaced(*known, seen.claim)) continue;
+    if (known->directory != seen.claim.directory && KRONIKA_PLANTED("applicant-stays-heard"))
+      continue;
     const Status judged = metadata::CheckLives(*known, seen.claim);
     if (!judged) refused.emplace(id, judged.error());
   }

@@ -20,6 +20,9 @@ namespace kronika::broker {
 // What this life says of itself.
 raft::PeerHello HelloOf(const metadata::BrokerRegistered& self, const Uuid& cluster);
 
+// kFenced: the directory lacks a life or a write that was seen of it.
+Status CheckAgainstMemory(const RememberedPeer& seen, const metadata::DirectoryClaim& claim);
+
 class PeerGuard {
  public:
   // What the metadata says of a broker; kUnavailable while it is not loaded.
@@ -37,8 +40,8 @@ class PeerGuard {
 
   // kFenced with one sentence for people; kUnavailable: ask again.
   Status Check(const raft::PeerHello& peer);
-  // Peers that an older image let in and that are copies by this one. The guard forgets them, and
-  // the caller closes their connections.
+  // Peers that an older image let in, and that this one takes for copies or has not let in. The
+  // guard forgets them, and the caller closes their connections.
   std::map<BrokerId, Error> JudgeAgain(const metadata::Image& image);
 
  private:

@@ -40,6 +40,10 @@ Delta Diff(const Image& before, const Image& after) {
                                 .after = new_topic ? *new_topic : nullptr});
       });
   for (const auto& change : delta.topics) DiffGroups(change, delta.groups);
+  // A recovery may choose a history in which the id is another topic's: that is one change.
+  std::erase_if(delta.groups, [&](const GroupChange& change) {
+    return !change.after && after.groups.Find(change.before.partition->group) != nullptr;
+  });
   decltype(after.broker_configs)::Diff(
       before.broker_configs, after.broker_configs,
       [&](const auto& key, const std::string*, const std::string*) {

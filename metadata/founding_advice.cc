@@ -29,8 +29,8 @@ std::string OtherMachines(const FoundingText& text) {
 }  // namespace
 
 std::string AdviceOnTwo() {
-  return "with two brokers one lost disk ends the majority: nothing can be written any more, "
-         "and no command brings the lost broker back. Three survive the loss of one";
+  return "with two brokers one lost disk ends the majority: nothing can be written any more "
+         "until `kronika cluster recover`, which may lose records. Three survive the loss of one";
 }
 
 std::string AdviceOnOne() {

@@ -66,7 +66,6 @@ class StateMachine::Source final : public raft::InstallSource {
     });
   }
 
- private:
   // At least one pair, as many as bytes_max has room for.
   Chunk MakeChunk(std::size_t bytes_max) {
     Pairs part;
@@ -83,6 +82,7 @@ class StateMachine::Source final : public raft::InstallSource {
     return {.header = EncodeChunkHeader(header), .payload = {std::move(payload)}};
   }
 
+ private:
   Loop& loop_;
   const raft::LogStart start_;
   const Pairs pairs_;
@@ -166,6 +166,19 @@ void StateMachine::OpenInstallSource(raft::LogStart start,
 
 std::unique_ptr<raft::InstallSink> StateMachine::OpenInstallSink(raft::LogStart start) {
   return std::make_unique<Sink>(*this, std::move(start));
+}
+
+void StateMachine::Stage(const Image& image, Done<void> done) {
+  const raft::LogStart start{.index = image.applied};
+  auto sink = std::make_shared<Sink>(*this, start);
+  sink->Write(Source(loop_, start, image).MakeChunk(SIZE_MAX),
+              [sink, alive = alive_, done = std::move(done)](Status taken) mutable {
+                if (!*alive) return;
+                if (!taken) return done(std::move(taken));
+                sink->Finish([done = std::move(done)](Result<std::string> staged) mutable {
+                  done(staged ? Status() : std::unexpected(std::move(staged).error()));
+                });
+              });
 }
 
 Result<StateMachine::Staged> StateMachine::LoadStaged() const {

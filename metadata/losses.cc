@@ -17,8 +17,8 @@ bool IsLost(const Image& image, const GroupMembers& members) {
 }
 
 std::string LostText() {
-  return "it was given up with the directories of most of its replicas, and ends with its topic: "
-         "`kronika topic delete`";
+  return "it was given up with the directories of most of its replicas: `kronika cluster recover` "
+         "goes on with what is left, or it ends with its topic: `kronika topic delete`";
 }
 
 }  // namespace kronika::metadata

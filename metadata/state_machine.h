@@ -88,6 +88,8 @@ class StateMachine final : public raft::StateMachine {
   void OpenInstallSource(raft::LogStart start,
                          Done<std::unique_ptr<raft::InstallSource>> done) override;
   std::unique_ptr<raft::InstallSink> OpenInstallSink(raft::LogStart start) override;
+  // As a whole install of `image`, for AdoptInstall: the first image of a generation.
+  void Stage(const Image& image, Done<void> done);
   // Also called at start-up, when the journal names an install whose swap the last run did not
   // reach.
   void AdoptInstall(raft::LogStart start, std::string manifest, Done<void> done) override;

@@ -334,6 +334,7 @@ Frame Encode(const SuperFrame& frame) {
   auto* out = google::protobuf::Arena::CreateMessage<wire::SuperFrame>(&arena);
   Frame to;
   out->set_metadata_index(frame.metadata_index);
+  out->set_recoveries(frame.generation.value - 1);
   out->set_wall_clock_ms(frame.wall_clock_ms);
   out->set_leaders_wanted(frame.leaders_wanted);
   out->set_disk_room(std::to_underlying(frame.disk_room));
@@ -368,6 +369,7 @@ Result<SuperFrame> Decode(const Frame& frame, BrokerId from, BrokerId to) {
   PayloadReader payload(frame.payload);
   SuperFrame out;
   out.metadata_index = in->metadata_index();
+  out.generation = {in->recoveries() + 1};
   out.wall_clock_ms = in->wall_clock_ms();
   out.leaders_wanted = in->leaders_wanted() != 0;
   out.disk_room = GetDiskRoom(in->disk_room());

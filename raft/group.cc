@@ -103,6 +103,24 @@ void Group::SetAside() {
   host_.MarkDirty(*this);
 }
 
+void Group::Freeze() {
+  silence_ = Silence::kAll;
+  if (!active_) return;
+  AwakeNode().Retreat();
+  host_.MarkDirty(*this);
+}
+
+bool Group::Settled() const {
+  return active_ && !adopting_ && !queued_ && status_.durable == status_.last &&
+         status_.applied == status_.commit;
+}
+
+void Group::GoOnAlone(Term term, std::uint64_t number) {
+  KRONIKA_CHECK(silent() && Settled());
+  AwakeNode().GoOnAlone(term, number, AppendTime());
+  host_.MarkDirty(*this);
+}
+
 void Group::Release() {
   if (aside_) return;
   if (std::exchange(silence_, Silence::kNone) == Silence::kNone || !active_) return;

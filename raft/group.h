@@ -105,12 +105,18 @@ class Group : public std::enable_shared_from_this<Group> {
   void Start();
   bool active() const { return active_; }
 
-  // Before Start(): how much is left out until Release().
-  void Hold(Silence silence) { silence_ = silence; }
+  // Before Start(), or after Freeze(): how much is left out until Release().
+  void Hold(Silence silence) { silence_ = aside_ ? Silence::kAll : silence; }
   void Release();
   bool silent() const { return silence_ == Silence::kAll; }
   // For the rest of this life the replica says nothing and takes nothing; its log stays as it is.
   void SetAside();
+  // The same until Hold() or Release().
+  void Freeze();
+  // All that its log has is durable, and all that it knows as committed is applied.
+  bool Settled() const;
+  // As Node's; of a replica that is frozen and settled.
+  void GoOnAlone(Term term, std::uint64_t number);
 
   void Tick(std::uint64_t shared);
   // Nothing is under way, here or, if this replica leads, anywhere.

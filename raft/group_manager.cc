@@ -143,7 +143,7 @@ Group& GroupManager::AddGroup(GroupSpec spec, std::unique_ptr<StateMachine> stat
   groups_.emplace(id, group);
   awake_.emplace(id, group.get());
   if (stands_aside_) group->StandAside();
-  group->Hold(id == kMetadataGroup ? metadata_silence_ : partition_silence_);
+  group->Hold(SilenceFor(id));
   group->Start();
   return *group;
 }
@@ -180,18 +180,6 @@ void GroupManager::ForEach(const std::function<void(Group&)>& visit) {
 void GroupManager::StandAside() {
   stands_aside_ = true;
   for (auto& [id, group] : groups_) group->StandAside();
-}
-
-void GroupManager::ReleasePartitions() {
-  if (std::exchange(partition_silence_, Silence::kNone) == Silence::kNone) return;
-  for (auto& [id, group] : groups_) {
-    if (id != kMetadataGroup) group->Release();
-  }
-}
-
-void GroupManager::ReleaseVotes() {
-  metadata_silence_ = Silence::kNone;
-  if (Group* group = Find(kMetadataGroup)) group->Release();
 }
 
 void GroupManager::SetMetadataIndex(std::uint64_t index) {
@@ -328,6 +316,7 @@ void GroupManager::EndTurn() {
     auto& leaders = link->Open(Lane::kLiveness).leaders;
     leaders.insert(leaders.end(), changes.begin(), changes.end());
     link->metadata_index = metadata_index_;
+    link->generation = generation_;
     link->wall_clock_ms = loop_.WallNowMs();
     const DiskRoom room = disk_room_ ? disk_room_() : DiskRoom::kUnsaid;
     // Each frame says it: one leaves now, whatever else there is to say.

@@ -101,6 +101,12 @@ class GroupManager final : public GroupHost {
   void HoldAll() { metadata_silence_ = Silence::kVotes, partition_silence_ = Silence::kAll; }
   void ReleaseVotes();
   void ReleasePartitions();
+  // For a recovery (SAFETY B14): until Thaw() no replica leads, runs or says anything, no frame is
+  // taken, and the logs stay as they are. The streams are closed; the owner takes no new ones.
+  void Freeze();
+  void Thaw();
+  // Frames carry it, and those of another one are refused.
+  void SetGeneration(Generation generation) { generation_ = generation; }
   // Told when a peer's liveness stream closes.
   void SetPeerLost(std::function<void(BrokerId)> told) { peer_lost_ = std::move(told); }
   // Calls `visit` for every group, in order of id.
@@ -161,6 +167,9 @@ class GroupManager final : public GroupHost {
   bool VisitShift(GroupId& from, const std::function<void(Group&)>& visit);
 
  private:
+  Silence SilenceFor(GroupId group) const;
+  void ResetStreams();
+  bool IsOfAnotherGeneration(const SuperFrame& frame) const;
   void OnTick();
   void TellAll(std::uint64_t ticks);
   // Since the last tick.
@@ -230,6 +239,8 @@ class GroupManager final : public GroupHost {
   std::function<void(BrokerId, const Life&)> peer_wrote_;
   Silence metadata_silence_ = Silence::kNone;
   Silence partition_silence_ = Silence::kNone;
+  bool frozen_ = false;
+  Generation generation_{1};
   LeadershipCounters leaderships_gained_;
   bool stands_aside_ = false;
   std::vector<std::weak_ptr<Group>> dirty_;

@@ -107,9 +107,15 @@ void GroupManager::OnLivenessChanged(PeerLink& link) {
   }
 }
 
+// A broker without metadata is of no generation yet.
+bool GroupManager::IsOfAnotherGeneration(const SuperFrame& frame) const {
+  return frame.generation != generation_ && frame.metadata_index != 0 && metadata_index_ != 0 &&
+         !KRONIKA_PLANTED("frames-of-any-generation");
+}
+
 void GroupManager::OnFrame(BrokerId from, Lane lane, Frame frame) {
   PeerLink* link = Link(from);
-  if (!link || stopped_) return;
+  if (!link || stopped_ || frozen_) return;
   ++link->counters.frames_in;
   if (lane == Lane::kLiveness) {
     link->last_liveness = loop_.Now();
@@ -119,6 +125,11 @@ void GroupManager::OnFrame(BrokerId from, Lane lane, Frame frame) {
   if (!decoded) {
     ++link->counters.undecodable;
     log_.Error("a frame of broker {} was refused: {}", from.value, decoded.error().Describe());
+    return transport_.Reset(from, lane);
+  }
+  if (IsOfAnotherGeneration(*decoded)) {
+    log_.Error("a frame of broker {} was refused: it is of generation {}, this broker of {}",
+               from.value, decoded->generation.value, generation_.value);
     return transport_.Reset(from, lane);
   }
   // One lane only: on another an older word may come later.

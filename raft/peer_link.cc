@@ -88,6 +88,7 @@ void PeerLink::SendFrame(Lane lane) {
   std::swap(frame, Open(lane));
   if (lane == Lane::kData && std::exchange(appends_open_, 0) > 0) owes_answer_ = true;
   frame.metadata_index = metadata_index;
+  frame.generation = generation;
   frame.wall_clock_ms = wall_clock_ms;
   frame.disk_room = disk_room_here;
   frame.journal = journal ? std::optional(journal()) : std::nullopt;

@@ -78,6 +78,7 @@ class PeerLink {
 
   std::uint64_t metadata_index = 0;  // these are stamped on every frame
   std::int64_t wall_clock_ms = 0;
+  Generation generation{1};
   DiskRoom disk_room_here = DiskRoom::kUnsaid;
   std::function<Life()> journal;  // how far it is durable; asked for every frame
   std::function<void(const SuperFrame&)> lost;

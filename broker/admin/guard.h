@@ -79,6 +79,7 @@ class Guard {
   HttpAnswer CheckRight(HttpRequest request, const std::string& principal);
   HttpAnswer Pass(HttpRequest request, std::string_view principal) const;
 
+  bool KnowsEnoughFor(const HttpRequest& request) const;
   bool DemandsLogin() const;
   metadata::RightsMode Mode() const;
   bool HasVerifier(const Login& login) const;

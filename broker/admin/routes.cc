@@ -5,6 +5,7 @@
 #include <cctype>
 
 #include "broker/admin/broker_routes.h"
+#include "broker/admin/recovery_routes.h"
 
 namespace kronika::broker::admin {
 namespace {
@@ -54,6 +55,10 @@ constexpr Route kRoutes[] = {
     {"POST", "/v1/brokers/*/drain", Need::kAlter, &AnswerDrain},
     {"POST", "/v1/brokers/*/undrain", Need::kAlter, &AnswerUndrain},
     {"POST", "/v1/brokers/*/decommission", Need::kAlter, &AnswerDecommission},
+    {"POST", "/v1/recovery/survey", Need::kRecover, &AnswerSurvey},
+    {"POST", "/v1/recovery/hold/*", Need::kRecover, &AnswerHold},
+    {"POST", "/v1/recovery/plan/*", Need::kRecover, &AnswerPlan},
+    {"POST", "/v1/recovery/begin", Need::kRecover, &AnswerBegin},
     {"GET", "/", Need::kLogin, kConsole},
     {"GET", "/console", Need::kLogin, kConsole},
     {kAnyMethod, "/console/api/cluster", Need::kDescribe, kConsole},

@@ -8,6 +8,7 @@
 //   GET /metrics       Prometheus text (metrics.h)
 //   GET /v1/founding   the founding text of the cluster as it is now
 //   /v1/brokers...     broker_routes.h
+//   /v1/recovery/...   recovery_routes.h
 // The console, at / and /console/, is answered by cmd/web.
 #pragma once
 
@@ -53,6 +54,15 @@ struct HttpAnswer {
   std::vector<HttpHeader> headers = {};  // of texts that last as long as the program
 };
 
+// One step of `kronika cluster recover` (recovery_routes.h).
+struct RecoveryRequest {
+  enum class Step : std::uint8_t { kSurvey, kHold, kPlan, kBegin };
+  Step step = Step::kSurvey;
+  Generation generation{0};    // of kHold
+  std::uint64_t position = 0;  // of kPlan: where `bytes` belong
+  std::string_view bytes = {};
+};
+
 // What the broker tells; read at each request.
 class Source {
  public:
@@ -78,6 +88,9 @@ class Source {
   }
   // The operator's word, passed on to the controller.
   virtual HttpAnswer ReplaceBroker(const ReplacementRequest&, const metadata::Caller&) const {
+    return {.status = 503, .body = "not while starting\n"};
+  }
+  virtual HttpAnswer Recover(const RecoveryRequest&, const metadata::Caller&) const {
     return {.status = 503, .body = "not while starting\n"};
   }
 };
@@ -108,8 +121,9 @@ using Handler = std::function<HttpAnswer(const HttpRequest&)>;
 
 bool SameButForCase(std::string_view one, std::string_view other);
 
-// The last two are a login with that right on the cluster.
-enum class Need { kNothing, kLogin, kDescribe, kAlter };
+// kDescribe and kAlter are a login with that right on the cluster. kRecover is kAlter, but on the
+// broker's own machine by the users and rights that it knows, however old: nobody can confirm them.
+enum class Need { kNothing, kLogin, kDescribe, kAlter, kRecover };
 
 struct Route {
   using Function = HttpAnswer (*)(const HttpRequest&, const Source&);

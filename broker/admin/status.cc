@@ -117,6 +117,7 @@ std::string ToJson(const BrokerStatus& status, const StatusQuery& query) {
               {"checkpoints", ToJson(status.checkpoints)},
               {"peers", std::move(peers)},
               {"groups", std::move(groups)},
+              {"generation", status.generation.value},
               {"metadata_version", status.metadata_version},
               {"moves", std::move(moves)},
               {"consumer_groups", std::move(consumer_groups)},

@@ -113,6 +113,7 @@ struct StateSummary {
 
 struct BrokerStatus {
   BrokerSummary broker;
+  Generation generation{1};
   std::uint32_t metadata_version = 0;  // that the cluster runs; 0 = not founded yet
   std::vector<BrokerId> brokers;       // whom this broker lists to clients, by id
   BrokerId controller = kNoBroker;

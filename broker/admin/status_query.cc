@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view kMembers[] = {
     "broker", "brokers",          "controller", "journal",         "checkpoints", "peers",
-    "groups", "metadata_version", "moves",      "consumer_groups", "set_aside"};
+    "groups", "metadata_version", "moves",      "consumer_groups", "set_aside",   "generation"};
 
 std::unexpected<Error> Refuse(std::string text) {
   return Fail(ErrorCode::kInvalidArgument, std::move(text));

@@ -35,9 +35,8 @@ void ReplicaRepairs::Look() {
     if (!state || state->leader == kNoBroker || state->leader == environment_.self) {
       Wait(group,
            "its partition has no leader. If that lasts, most of its replicas are damaged or gone: "
-           "put back what was moved away, while the broker is stopped. If nothing was, no command "
-           "brings the partition back: read what is left on a stopped broker with `kronika dump`, "
-           "delete the topic, and create it again");
+           "put back what was moved away, while the broker is stopped. If nothing was: `kronika "
+           "cluster recover --dry-run`");
       continue;
     }
     return AskLeader({group, damaged, environment_.loop.Now()}, state->leader);

@@ -110,6 +110,8 @@ class Replica final : public Partition, public raft::StateMachine {
   const std::string& directory() const { return manifest_.directory; }
   const std::shared_ptr<StagedInstalls>& staged() const { return staged_; }
   std::int64_t high_watermark() const;
+  // What is committed behind it, while the log is not open.
+  const std::vector<raft::Entry>& committed_not_open() const { return committed_not_open_; }
   // Every transaction that began below it has ended.
   std::int64_t last_stable_offset() const;
 

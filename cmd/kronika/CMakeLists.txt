@@ -22,8 +22,8 @@ kronika_library(kronika_client_commands
   admin_port.cc founding.cc input_lines.cc topic_describe.cc name_filter.cc watch.cc
   group.cc group_offsets.cc group_report.cc broker.cc broker_target.cc broker_members.cc partition.cc cluster.cc cluster_upgrade.cc health_view.cc verify.cc bench.cc dump.cc broker_leave.cc
   user.cc password_input.cc acl.cc acl_choice.cc acl_words.cc rights.cc txn.cc verify_transactions.cc
-  backup.cc copy_report.cc
-  DEPS kronika_backup kronika_command_line kronika_metadata kronika_verify kronika_journal kronika_partition_log fmt::fmt)
+  backup.cc copy_report.cc cluster_recover.cc recovery_report.cc survivor_ports.cc
+  DEPS kronika_backup kronika_recovery_plan kronika_command_line kronika_metadata kronika_verify kronika_journal kronika_partition_log fmt::fmt)
 
 # Without RE2's compile flags: -pthread does not go with the precompiled header.
 pkg_check_modules(RE2 REQUIRED re2)
@@ -31,7 +31,7 @@ target_link_libraries(kronika_client_commands PRIVATE PkgConfig::ABSL_STRINGS ${
 
 add_executable(kronika
   main.cc commands.cc node_file.cc peer_addresses.cc peer_security.cc signals.cc
-  cert.cc cert_authority.cc cert_folder.cc
+  cluster_hold.cc cert.cc cert_authority.cc cert_folder.cc
   dev.cc dev_folder.cc child_process.cc profile_commands.cc completion.cc
   admin_service.cc daemon.cc data_directory.cc folder_owner.cc format.cc first_administrator.cc start.cc config.cc version.cc links.cc ${build_info})
 add_dependencies(kronika kronika_build_info)

@@ -4,6 +4,7 @@
 #include <netdb.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 
@@ -13,8 +14,9 @@
 namespace kronika::cmd {
 namespace {
 
-constexpr auto kPatience = std::chrono::seconds(15);
-constexpr std::size_t kAnswerBytesMax = 64 << 10;
+constexpr std::size_t kHeadBytesMax = 64 << 10;
+constexpr std::size_t kBodyBytesMax = std::size_t{1} << 30;
+constexpr std::size_t kReadBytes = 64 << 10;
 
 struct Channel {
   client::Socket socket;
@@ -67,32 +69,50 @@ std::string Authorization(const client::Security& security, const Channel& chann
          "\r\n";
 }
 
-// Everything that the other side says until it closes the connection.
+// In steps, so that a length costs memory only when its bytes come.
+Status ReadBody(client::Socket& socket, std::string& answer, client::Moment deadline) {
+  constexpr std::string_view kLength = "\r\nContent-Length: ";
+  std::size_t left = 0;
+  if (const std::size_t at = answer.find(kLength); at != std::string::npos)
+    std::from_chars(answer.data() + at + kLength.size(), answer.data() + answer.size(), left);
+  if (left > kBodyBytesMax) return Fail(ErrorCode::kInvalidArgument, "the answer is too large");
+  while (left > 0) {
+    const std::size_t part = std::min(left, kReadBytes);
+    answer.resize(answer.size() + part);
+    KRONIKA_TRY(socket.Read(std::as_writable_bytes(std::span(answer)).last(part), deadline));
+    left -= part;
+  }
+  return {};
+}
+
+// Head and body; of somebody who speaks no HTTP, what it says until it closes the connection.
 Result<std::string> Exchange(const HostPort& admin, std::string_view request,
-                             const client::Security& security) {
-  const client::Moment deadline = client::Now() + kPatience;
+                             const client::Security& security, const AdminContent& content) {
+  const client::Moment deadline = client::Now() + content.patience;
   auto channel = Connect(admin, security, deadline);
   if (!channel) return std::unexpected(channel.error());
   const std::string head =
-      fmt::format("{} HTTP/1.0\r\nHost: {}\r\n{}Content-Length: 0\r\n\r\n", request,
-                  admin.Describe(), Authorization(security, *channel));
-  KRONIKA_TRY(channel->socket.Write({Slice::CopyOf(head)}, deadline));
+      fmt::format("{} HTTP/1.0\r\nHost: {}\r\n{}Content-Length: {}\r\n\r\n", request,
+                  admin.Describe(), Authorization(security, *channel), content.body.size());
+  KRONIKA_TRY(channel->socket.Write({Slice::CopyOf(head + std::string(content.body))}, deadline));
   std::string answer;
-  std::byte next{};
-  for (;;) {
-    auto read = channel->socket.Read(MutableBytes(&next, 1), deadline);
-    if (!read && read.error().code != ErrorCode::kIo)
-      return Fail(read.error().code, read.error().text, admin.Describe());
-    if (!read || answer.size() == kAnswerBytesMax) return answer;
+  Status read;
+  while (!answer.ends_with("\r\n\r\n") && read) {
+    std::byte next{};
+    read = channel->socket.Read(MutableBytes(&next, 1), deadline);
+    if (read ? answer.size() == kHeadBytesMax : read.error().code == ErrorCode::kIo) return answer;
     answer.push_back(static_cast<char>(next));
   }
+  if (read) read = ReadBody(channel->socket, answer, deadline);
+  if (!read) return Fail(read.error().code, read.error().text, admin.Describe());
+  return answer;
 }
 
 }  // namespace
 
 Result<AdminAnswer> AskAdminPort(const HostPort& admin, std::string_view request,
-                                 const client::Security& security) {
-  const auto answer = Exchange(admin, request, security);
+                                 const client::Security& security, const AdminContent& content) {
+  const auto answer = Exchange(admin, request, security, content);
   if (!answer) return std::unexpected(answer.error());
   const std::size_t body = answer->find("\r\n\r\n");
   const std::size_t code = answer->find(' ');

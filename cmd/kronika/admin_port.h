@@ -1,4 +1,4 @@
-// Asking a broker's admin port. Main thread; blocks for at most 15 s.
+// Asking a broker's admin port. Main thread; blocks.
 #pragma once
 
 #include <string>
@@ -6,6 +6,7 @@
 
 #include "base/host_port.h"
 #include "base/result.h"
+#include "cmd/client/clock.h"
 #include "cmd/client/security.h"
 
 namespace kronika::cmd {
@@ -15,10 +16,16 @@ struct AdminAnswer {
   std::string body;
 };
 
+struct AdminContent {
+  std::string_view body = {};
+  client::Milliseconds patience = std::chrono::seconds(15);  // for the whole exchange
+};
+
 // `request`: method and target, as "GET /livez". kInvalidArgument: no broker's admin port answers
 // there; kDenied: it refuses the login, or the right is missing. A password leaves this machine
 // only over TLS.
 Result<AdminAnswer> AskAdminPort(const HostPort& admin, std::string_view request,
-                                 const client::Security& security = {});
+                                 const client::Security& security = {},
+                                 const AdminContent& content = {});
 
 }  // namespace kronika::cmd

@@ -86,6 +86,8 @@ CommandList TopicTrimCommands();
 CommandList GroupCommands();
 CommandList TxnCommands();
 CommandList ClusterCommands();
+CommandList RecoverCommands();
+CommandList HoldCommands();
 CommandList FoundingCommands();
 CommandList BrokerCommands();
 CommandList BrokerMemberCommands();

@@ -6,13 +6,14 @@ namespace kronika::cmd {
 CommandList AllCommands() {
   CommandList all;
   for (auto* list :
-       {&DevCommands,         &StartCommands,      &FormatCommands, &CertCommands,
-        &ConfigCommands,      &LiveConfigCommands, &TopicCommands,  &TopicChangeCommands,
-        &TopicTrimCommands,   &GroupCommands,      &TxnCommands,    &ClusterCommands,
-        &FoundingCommands,    &PartitionCommands,  &BrokerCommands, &BrokerMemberCommands,
-        &BrokerStateCommands, &BackupCommands,     &UserCommands,   &AclCommands,
-        &RightsCommands,      &VerifyCommands,     &BenchCommands,  &DumpCommands,
-        &ProfileCommands,     &CompletionCommands, &LinkCommands,   &VersionCommands}) {
+       {&DevCommands,       &StartCommands,        &FormatCommands,      &CertCommands,
+        &ConfigCommands,    &LiveConfigCommands,   &TopicCommands,       &TopicChangeCommands,
+        &TopicTrimCommands, &GroupCommands,        &TxnCommands,         &ClusterCommands,
+        &FoundingCommands,  &RecoverCommands,      &HoldCommands,        &PartitionCommands,
+        &BrokerCommands,    &BrokerMemberCommands, &BrokerStateCommands, &BackupCommands,
+        &UserCommands,      &AclCommands,          &RightsCommands,      &VerifyCommands,
+        &BenchCommands,     &DumpCommands,         &ProfileCommands,     &CompletionCommands,
+        &LinkCommands,      &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;
@@ -25,7 +26,7 @@ std::string HelpOfNoun(std::string_view noun) {
       {"topic", "Make, show, change and delete topics; write and read records"},
       {"group", "Show consumer groups and their lag; move their offsets; delete them"},
       {"txn", "Show transactions; abort one that holds up consumers"},
-      {"cluster", "Show the brokers; say whether all is well; upgrade; move leaders"},
+      {"cluster", "Show the brokers; say whether all is well; upgrade; move leaders; recover"},
       {"partition", "Move partitions to other brokers"},
       {"broker", "Add, replace, drain and decommission brokers"},
       {"user", "Make, list and delete users; change their passwords"},

@@ -10,6 +10,20 @@
 
 namespace kronika::sim {
 
+ClusterPlan SmallPlan(std::size_t brokers) {
+  ClusterPlan plan;
+  plan.cluster.bytes[0] = 7;
+  plan.journal = {.files = 4, .file_bytes = 1 << 20, .first_file_bytes = 1 << 20};
+  for (std::size_t i = 1; i <= brokers; ++i) {
+    Uuid directory;
+    directory.bytes[0] = static_cast<std::uint8_t>(i);
+    plan.founders.push_back({BrokerId{static_cast<std::int32_t>(i)},
+                             {"sim", static_cast<std::uint16_t>(9191 + i)},
+                             directory});
+  }
+  return plan;
+}
+
 SimBroker::SimBroker(SimScheduler& scheduler, raft::SimNetwork& network, Rng& rng,
                      const ClusterPlan& plan, std::size_t number)
     : SimBroker(scheduler, network, rng, plan,

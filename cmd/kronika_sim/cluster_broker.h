@@ -38,6 +38,9 @@ struct ClusterPlan {
   std::function<void(const std::string&)> violate;
 };
 
+// So many founders with small journals; without a log.
+ClusterPlan SmallPlan(std::size_t brokers);
+
 class SimBroker {
  public:
   // A founder, by its place in the plan.

@@ -19,6 +19,7 @@ constexpr Subcommand kSubcommands[] = {
     {"transactions", "the same cluster with transactions and the consumer groups of KIP-848",
      RunTransactions},
     {"operator", "brokers in the hands of somebody who mistypes and repeats", RunOperator},
+    {"recovery", "majorities are lost and recovered while old members return", RunRecovery},
 };
 
 int Main(const std::vector<std::string>& arguments) {

@@ -19,20 +19,6 @@ namespace {
 
 constexpr std::uint64_t kSteps = 18;
 
-ClusterPlan PlanOf(std::size_t brokers) {
-  ClusterPlan plan;
-  plan.cluster.bytes[0] = 7;
-  plan.journal = {.files = 4, .file_bytes = 1 << 20, .first_file_bytes = 1 << 20};
-  for (std::size_t i = 1; i <= brokers; ++i) {
-    Uuid directory;
-    directory.bytes[0] = static_cast<std::uint8_t>(i);
-    plan.founders.push_back({BrokerId{static_cast<std::int32_t>(i)},
-                             {"sim", static_cast<std::uint16_t>(9191 + i)},
-                             directory});
-  }
-  return plan;
-}
-
 }  // namespace
 
 OperatorWorld::OperatorWorld(std::uint64_t seed, SeedArguments::Log log)
@@ -41,7 +27,7 @@ OperatorWorld::OperatorWorld(std::uint64_t seed, SeedArguments::Log log)
       scheduler_rng_(rng_.Next()),
       scheduler_(scheduler_rng_),
       log_(std::make_unique<SimLog>(scheduler_, log)),
-      plan_(PlanOf(rng_.Chance(0.5) ? 3 : 5)),
+      plan_(SmallPlan(rng_.Chance(0.5) ? 3 : 5)),
       model_(plan_.founders) {
   plan_.log = log_.get();
   // Nobody puts back an older directory here.

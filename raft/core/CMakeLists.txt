@@ -1,4 +1,4 @@
 kronika_library(kronika_raft_core
   SOURCES membership.cc quorum.cc log.cc writes.cc progress.cc read_index.cc node.cc ready.cc candidate.cc
-          follower.cc leader.cc replicate.cc rest.cc conf_change.cc describe.cc invariants.cc
+          follower.cc leader.cc replicate.cc rest.cc conf_change.cc forced_change.cc describe.cc invariants.cc
   DEPS kronika_base)

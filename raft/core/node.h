@@ -147,6 +147,12 @@ class Node {
   void StandAside();
   // A leader stops leading and lets the voter with the longest log campaign at once.
   void StepDown();
+  // Becomes a follower of nobody, whatever it was, and tells no one.
+  void Retreat();
+  // Forced recovery (SAFETY B14): everything in this log counts as committed, and behind it this
+  // replica becomes the only voter, by entries of `term` with `number` as their metadata index.
+  // Both are above all that the group ever had. No other replica of the group may be heard again.
+  void GoOnAlone(Term term, std::uint64_t number, std::int64_t append_time_ms);
   // Answered in Ready.reads, also on loss of leadership.
   void ReadIndex(std::uint64_t context);
   // Campaigns at once with a pre-vote (the first live founder, a peer whose connection was reset:
@@ -190,6 +196,8 @@ class Node {
   // The term of the entry at `index` in this log; nothing where memory does not know it. An answer
   // to a client may say "done" only while its (index, term) is still here (SAFETY C3).
   std::optional<Term> TermAt(Index index) const;
+  // The entries behind the applied one.
+  std::vector<Entry> Unapplied() const;
 
  private:
   friend class Invariants;

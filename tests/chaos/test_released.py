@@ -6,8 +6,8 @@ would delete them; 046486f.json is what they hold. REWRITE=1 writes the latter, 
 Seen to fail: with the planted bug old-topics-expire (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) all old topics empty.
 
 tests/released/metadata-4.tar.xz: one broker's directory with committed, aborted and open transactions, their offsets, and a group of
-KIP-848. metadata-5.tar.xz has the same, in a topic that is deleted and kept for 34 years. The test makes either only where
-the file is missing and REWRITE=1 is set.
+KIP-848. metadata-5.tar.xz has the same, in a topic that is deleted and kept for 34 years. generation-2.tar.xz has it after a
+recovery, and is held as a copy. The test makes each only where the file is missing and REWRITE=1 is set.
 """
 
 import hashlib
@@ -47,7 +47,7 @@ class SampleTest(unittest.TestCase):
             sample.extractall(self.folder)
         (self.founded,) = self.folder.iterdir()
 
-    def start(self):
+    def start(self, until="ok"):
         peers = ",".join(f"{i + 1}@127.0.0.1:{self.port + 100 + i}" for i in range(self.BROKERS))
         for i in range(self.BROKERS):
             file = self.founded / f"node{i}" / "kronika.yaml"
@@ -57,7 +57,7 @@ class SampleTest(unittest.TestCase):
                 f"cluster_peers: {peers}", "journal_files: 4", "journal_file_bytes: 16MiB",
                 f"broker_defaults: {self.DEFAULTS}", "")))
             self.brokers.append(Process([BINARY, "start", "--config", file], file.parent / "log"))
-        wait_for(lambda: all(self.ready(i) for i in range(self.BROKERS)), 30, "the brokers are ready")
+        wait_for(lambda: all(self.get(i, "/readyz").startswith(until) for i in range(self.BROKERS)), 30, f"the brokers say {until}")
 
     def stop(self):
         for broker in self.brokers:
@@ -182,6 +182,33 @@ class MetadataVersion5(MetadataVersion4):
     def test_transactions_and_groups_are_there(self):
         self.start()
         self.kronika("topic", "undelete", "orders")
+        self.assert_all_there()
+
+
+class Generation2(MetadataVersion4):
+    SAMPLE = SAMPLES / "generation-2.tar.xz"
+
+    @staticmethod
+    def recover(admin_port):
+        words = [BINARY, "cluster", "recover", "--admin", f"127.0.0.1:{admin_port}"]
+        wait_for(lambda: run([*words, "--dry-run"], check=False).returncode == 0, 30, "the broker has started")
+        return run(words, stdin="recover\n").stdout
+
+    @classmethod
+    def fill(cls, cluster):
+        MetadataVersion4.fill(cluster)
+        hold = [BINARY, "cluster", "hold", "--config", cluster.config(0)]
+        cluster.stop()
+        run(hold)
+        cluster.restart(0)
+        cls.recover(cluster.admin_port(0))
+        cluster.stop()
+        run(hold)
+
+    def test_transactions_and_groups_are_there(self):
+        self.start(until="held as a copy")
+        self.assertIn("Generation 3 has begun", self.recover(self.port + 552))
+        wait_for(lambda: self.ready(0), 30, "the broker is ready")
         self.assert_all_there()
 
 

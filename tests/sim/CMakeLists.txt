@@ -27,13 +27,21 @@ if(KRONIKA_TEST_BUILD)
     add_test(NAME sim_operator_${bug} COMMAND kronika-sim operator --seeds ${first}..${last} --bug ${bug})
     set_tests_properties(sim_operator_${bug} PROPERTIES PASS_REGULAR_EXPRESSION "found by seed" LABELS sim)
   endforeach()
+  add_test(NAME sim_recovery_seeds COMMAND kronika-sim recovery --seeds 1..100)
+  add_test(NAME sim_recovery_repeatable
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} recovery 1 4)
+  foreach(bug generations-mix hold-forgotten old-members-go-on survivors-never-doubted)
+    add_test(NAME sim_recovery_${bug} COMMAND kronika-sim recovery --seeds 1..200 --bug ${bug})
+    set_tests_properties(sim_recovery_${bug} PROPERTIES PASS_REGULAR_EXPRESSION "found by seed" LABELS sim)
+  endforeach()
+  add_test(NAME sim_recovery_seeds_long COMMAND kronika-sim recovery --seeds 1..3000)
   add_test(NAME sim_cluster_seeds_long COMMAND kronika-sim cluster --seeds 1..1000)
   add_test(NAME sim_core_seeds_long COMMAND kronika-sim core --seeds 1..20000)
   add_test(NAME sim_transactions_seeds_long COMMAND kronika-sim transactions --seeds 1..400)
-  set_tests_properties(sim_core_seeds_long sim_cluster_seeds_long sim_transactions_seeds_long PROPERTIES
+  set_tests_properties(sim_recovery_seeds_long sim_core_seeds_long sim_cluster_seeds_long sim_transactions_seeds_long PROPERTIES
     LABELS "sim;long" WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(sim_core_seeds sim_core_planted sim_core_repeatable sim_cluster_seeds
-    sim_operator_seeds sim_cluster_planted sim_cluster_repeatable
+    sim_recovery_seeds sim_recovery_repeatable sim_operator_seeds sim_cluster_planted sim_cluster_repeatable
     sim_transactions_seeds sim_transactions_planted sim_transactions_repeatable PROPERTIES
     LABELS sim WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 endif()
@@ -43,6 +51,7 @@ if(KRONIKA_TEST_BUILD AND KRONIKA_SANITIZE)
   add_test(NAME sim_sanitized_cluster COMMAND kronika-sim cluster --seeds 1..200)
   add_test(NAME sim_sanitized_core COMMAND kronika-sim core --seeds 1..300)
   add_test(NAME sim_sanitized_transactions COMMAND kronika-sim transactions --seeds 1..40)
-  set_tests_properties(sim_sanitized_cluster sim_sanitized_core sim_sanitized_transactions PROPERTIES LABELS sim_sanitized
+  add_test(NAME sim_sanitized_recovery COMMAND kronika-sim recovery --seeds 1..200)
+  set_tests_properties(sim_sanitized_recovery sim_sanitized_cluster sim_sanitized_core sim_sanitized_transactions PROPERTIES LABELS sim_sanitized
     ENVIRONMENT "UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1")
 endif()

@@ -65,6 +65,26 @@ class NodeRules : public testing::Test {
   std::vector<ReplicaId> installs_;
 };
 
+// SAFETY B14. The log ends in the first half of a change that nobody knows to be committed.
+TEST_F(NodeRules, OneThatGoesOnAloneCommitsItsLogAndLeadsWithoutVotes) {
+  const Membership joint{.voters = {Replica(2), Replica(3), Replica(4)},
+                         .outgoing = {Replica(1), Replica(2), Replica(3)},
+                         .metadata_index = 5};
+  Entry change = Data(2, 1);
+  change.type = EntryType::kConfig;
+  change.payload = Slice::CopyOf(EncodeMembership(joint));
+  Start({.hard_state = {.term = Term{1}}, .entries = {Data(1, 1), change, Data(3, 1)}});
+  node_->GoOnAlone(Term{1001}, 77, 0);
+  EXPECT_TRUE(Serve().empty());
+  EXPECT_EQ(node_->status().applied, node_->status().last);
+  EXPECT_EQ(node_->TermAt(Index{3}), Term{1});
+  EXPECT_EQ(node_->status().membership, (Membership{.voters = {Replica(1)}, .metadata_index = 77}));
+  node_->Campaign();
+  Serve();
+  EXPECT_TRUE(node_->status().serving);
+  EXPECT_EQ(node_->term(), Term{1002});
+}
+
 // §5.1: a server that sees a larger term takes it and follows; a message of an older one is refused
 // with the newer.
 TEST_F(NodeRules, TheLargerTermWins) {

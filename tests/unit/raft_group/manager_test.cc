@@ -38,6 +38,34 @@ TEST_F(ManagerTest, AHangingDiskLosesLeadership) {
   EXPECT_EQ(next.group().node().term(), term);
 }
 
+TEST_F(ManagerTest, AFrozenBrokerLeadsNothingAndTakesNothingUntilItThaws) {
+  ASSERT_TRUE(RunUntil([&] { return Leader() != nullptr; }, seconds(10)));
+  Broker& frozen = *Leader();
+  frozen.manager.Freeze();
+  ASSERT_TRUE(RunUntil([&] { return Leader() != nullptr && Leader() != &frozen; }, seconds(10)));
+  const Index last = frozen.group().status().last;
+  ASSERT_TRUE(Leader()->group().Propose(EntryType::kData, Slice::CopyOf("one")));
+  frozen.manager.ReleasePartitions();
+  scheduler_.RunFor(seconds(5));
+  EXPECT_EQ(frozen.group().status().last, last);
+  EXPECT_TRUE(frozen.group().Settled());
+  frozen.manager.Thaw();
+  EXPECT_TRUE(RunUntil([&] { return frozen.applied == Leader()->applied; }, seconds(10)));
+}
+
+// SAFETY B14: also where a stream stands whose hello was taken before.
+TEST_F(ManagerTest, FramesOfAnotherGenerationAreNotTaken) {
+  for (auto& broker : brokers_) broker->manager.SetMetadataIndex(1);
+  Broker& later = *brokers_[2];
+  later.manager.SetGeneration(Generation{2});
+  ASSERT_TRUE(RunUntil([&] { return Leader() != nullptr; }, seconds(20)));
+  ASSERT_TRUE(Leader()->group().Propose(EntryType::kData, Slice::CopyOf("one")));
+  scheduler_.RunFor(seconds(5));
+  EXPECT_EQ(later.group().status().last, Index{});
+  ASSERT_FALSE(later.errors.lines.empty());
+  EXPECT_TRUE(later.errors.lines.front().contains("of generation 1"));
+}
+
 // The first founder asks for votes when the others do not know the group yet. An election timeout
 // is a second or more.
 TEST_F(ManagerTest, FoundersThatAreLaterThanTheFirstAreAskedAgain) {

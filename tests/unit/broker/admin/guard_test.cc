@@ -123,6 +123,20 @@ TEST_F(GuardTest, MalformedHeadersAreRefusedAndNotLogged) {
   EXPECT_EQ(Ask("bASIC  " + ToBase64("alice:" + password)).status, 200);
 }
 
+TEST_F(GuardTest, ABrokerThatIsBehindIsRecoveredWithAPasswordOnlyOnItsOwnMachine) {
+  known.fresh = known.caught_up = false;
+  request.method = "POST";
+  request.target = "/v1/recovery/survey";
+  EXPECT_EQ(Ask(alice).status, 503);
+  request.from_this_machine = true;
+  EXPECT_EQ(Ask().status, 401);
+  EXPECT_EQ(Ask(Basic("alice:other")).status, 401);
+  EXPECT_EQ(Ask(alice).body, "User:alice");
+  login.reset();
+  request.target = "/v1/brokers/1/replace";
+  EXPECT_EQ(Ask(alice).status, 503);
+}
+
 TEST_F(GuardTest, ABrokerThatIsBehindAdmitsOnlyASuperUsersCertificate) {
   EXPECT_EQ(Ask(alice).status, 200);
   known.fresh = false;

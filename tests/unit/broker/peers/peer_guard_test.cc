@@ -182,6 +182,21 @@ TEST_F(PeerGuardTest, WhomANewerImageDoesNotKnowIsForgotten) {
   EXPECT_TRUE(guard.Check(original));
 }
 
+// Two empty directories take each other's hello. The one that is let in first must not testify that
+// the other broker is alive.
+TEST_F(PeerGuardTest, OneThatWaitsToJoinIsForgottenWithTheFirstImage) {
+  const metadata::World world = metadata::World::Registered(3);
+  PeerGuard guard = Guard();
+  auto applicant = Hello(2, 1, 1), replaced = Hello(3, 1, 1);
+  applicant.uuid = metadata::TestUuid(42);
+  replaced.uuid = metadata::TestUuid(43);
+  replaced.metadata_end = 9;
+  ASSERT_TRUE(guard.Check(applicant) && guard.Check(replaced));
+  const auto refused = guard.JudgeAgain(*world.image);
+  ASSERT_EQ(refused.size(), 1U);
+  EXPECT_EQ(refused.begin()->first, BrokerId{2});
+}
+
 TEST_F(PeerGuardTest, TheStoreIsAskedAtMostFourTimesASecond) {
   ASSERT_TRUE(Guard().Check(WithLives({{5, 15, {}}})));
   int writes = 0;

@@ -1,0 +1,206 @@
+// Holding a broker, and beginning a generation on it; see survivor.h. survivor_survey.cc describes
+// it.
+#include "broker/generation/survivor.h"
+
+#include <fmt/format.h>
+
+#include <charconv>
+#include <utility>
+
+#include "base/planted.h"
+#include "broker/generation/next_image.h"
+#include "broker/partition/replicas.h"
+#include "metadata/directory_claim.h"
+#include "metadata/state_machine.h"
+#include "raft/group_manager.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr Duration kLookAgain = std::chrono::milliseconds(10);
+// Brokers of earlier generations know their end by these very words, and the number behind them.
+constexpr std::string_view kRecoveredAs = "the cluster was recovered as generation ";
+
+std::unexpected<Error> Unfit(std::string_view why) {
+  return Fail(ErrorCode::kInvalidArgument,
+              fmt::format("{}: run `kronika cluster recover` again", why));
+}
+
+}  // namespace
+
+struct Survivor::Beginning {
+  metadata::ImagePtr first;
+  Done<void> done;
+};
+
+Survivor::Survivor(const Environment& environment, std::optional<Hold> stored)
+    : environment_(environment), hold_(stored) {
+  ReleaseIfBegun();
+  if (!hold_) return;
+  environment_.groups.Freeze();
+  environment_.log.Warn("{}", WhyHeld());
+}
+
+Generation Survivor::generation() const {
+  return environment_.machine.image()->generation;
+}
+
+std::string Survivor::WhyHeld() const {
+  if (!hold_) return "";
+  if (hold_->generation <= generation()) {
+    return "held as a copy: this broker takes part in nothing until `kronika cluster recover` is "
+           "given the admin ports of all brokers that are left";
+  }
+  return fmt::format(
+      "held for generation {}: this broker takes part in nothing. If `kronika cluster recover` was "
+      "interrupted, run it again. If the cluster goes on without this broker, move its data "
+      "directory aside and bring it back with `{}`",
+      hold_->generation.value, metadata::ReplaceCommand(environment_.self.broker));
+}
+
+// A broker without a metadata log is of no generation yet.
+Status Survivor::CheckGeneration(const raft::PeerHello& peer) {
+  const raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
+  const bool both_have_one = metadata && metadata->status().last != Index{} &&
+                             peer.metadata_end != 0 && !KRONIKA_PLANTED("generations-mix");
+  if (both_have_one) Yield(peer.generation);
+  if (hold_) return Fail(ErrorCode::kUnavailable, "held");
+  if (!both_have_one || peer.generation == generation()) return {};
+  const metadata::Broker* known = environment_.machine.image()->FindBroker(peer.broker);
+  const std::string advice =
+      known && known->directory == peer.uuid
+          ? "`kronika cluster recover` has not reached it yet, or it is an older copy"
+          : fmt::format(
+                "it was given up. Move its data directory aside and bring it back with `{}`",
+                metadata::ReplaceCommand(peer.broker));
+  return Fail(ErrorCode::kFenced,
+              fmt::format("{}{}, and broker {} is of generation {}: {}", kRecoveredAs,
+                          generation().value, peer.broker.value, peer.generation.value, advice));
+}
+
+bool Survivor::TakeRefusal(const std::string& why) {
+  if (!why.starts_with(kRecoveredAs)) return hold_.has_value();
+  Generation later{0};
+  std::from_chars(why.data() + kRecoveredAs.size(), why.data() + why.size(), later.value);
+  Yield(later);
+  return true;
+}
+
+// Old members may be a majority among themselves. What they went on to acknowledge would be lost.
+void Survivor::Yield(Generation later) {
+  Hold hold = hold_.value_or(Hold{});
+  if (later <= std::max(generation(), hold.generation) || KRONIKA_PLANTED("old-members-go-on"))
+    return;
+  hold.generation = later;
+  Store(hold, [](const Status&) {});
+  environment_.log.Error("{}{}; {}", kRecoveredAs, later.value, WhyHeld());
+}
+
+void Survivor::Store(const Hold& hold, Done<void> done) {
+  hold_ = hold;
+  environment_.groups.Freeze();
+  KvBatch batch;
+  if (!KRONIKA_PLANTED("hold-forgotten")) batch.Put(std::string(kHoldKey), EncodeHold(hold));
+  environment_.kv.Apply(std::move(batch), Durability::kSynced, std::move(done));
+}
+
+void Survivor::HoldFor(Generation generation, Done<void> done) {
+  Hold hold = hold_.value_or(Hold{});
+  if (begins_) return done(Fail(ErrorCode::kBusy, "a generation is beginning on this broker"));
+  if (!environment_.groups.Find(kMetadataGroup)) return done(Unfit("this broker has no metadata"));
+  if (generation <= std::max(this->generation(), hold.generation))
+    return done(Unfit("another recovery has reached this broker meanwhile"));
+  hold.generation = generation;
+  Store(hold, std::move(done));
+  environment_.log.Warn("{}", WhyHeld());
+}
+
+Status Survivor::CheckFits(const metadata::Image& first) const {
+  if (!hold_ || hold_->generation != first.generation || first.generation <= generation())
+    return Unfit(fmt::format("this broker is not held for generation {}", first.generation.value));
+  const metadata::BrokerRegistered& self = environment_.self;
+  const metadata::Broker* named = first.FindBroker(self.broker);
+  const raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
+  if (first.cluster != environment_.cluster || !named || !metadata ||
+      !metadata::CheckLives(*named, metadata::ClaimOf(self)) ||
+      !first.metadata_group.Contains(metadata->self()) || first.applied <= metadata->status().last)
+    return Unfit("the plan is not made for this data directory");
+  for (const auto& [id, replica] : GoOnAloneAt(first, self.broker)) {
+    const raft::Group* group = environment_.groups.Find(id);
+    if (!group || group->self() != replica || environment_.replicas.fenced().contains(id))
+      return Unfit(fmt::format("the replica of group {} is damaged or gone", id.value));
+  }
+  return {};
+}
+
+void Survivor::Begin(metadata::ImagePtr first, Done<void> done) {
+  if (begins_) return done(Fail(ErrorCode::kBusy, "a generation is beginning on this broker"));
+  if (Status fits = CheckFits(*first); !fits) return done(std::move(fits));
+  begins_ = true;
+  auto beginning = std::make_shared<Beginning>(Beginning{std::move(first), std::move(done)});
+  Hold hold = hold_.value_or(Hold{});
+  hold.begun = true;
+  Store(hold, [this, alive = std::weak_ptr(alive_), beginning](Status stored) {
+    if (!alive.lock()) return;
+    if (!stored) return End(beginning, std::move(stored));
+    // Other survivors may be older states of what was heard here.
+    for (const auto& [peer, seen] : std::map(environment_.peers.all()))
+      environment_.peers.Forget(peer);
+    WhenSettled(beginning, &Survivor::ForcePartitions);
+  });
+}
+
+void Survivor::WhenSettled(const std::shared_ptr<Beginning>& beginning, Step step) {
+  if (!Settled()) {
+    environment_.loop.RunAfter(kLookAgain, [this, alive = std::weak_ptr(alive_), beginning, step] {
+      if (alive.lock()) WhenSettled(beginning, step);
+    });
+    return;
+  }
+  if (Status fits = CheckFits(*beginning->first); !fits) return End(beginning, std::move(fits));
+  (this->*step)(beginning);
+}
+
+void Survivor::ForcePartitions(const std::shared_ptr<Beginning>& beginning) {
+  const metadata::Image& first = *beginning->first;
+  for (const auto& [id, replica] : GoOnAloneAt(first, environment_.self.broker)) {
+    raft::Group& group = *environment_.groups.Find(id);
+    // The same plan again, after a crash.
+    if (group.status().term >= first.epoch_floor)
+      return End(beginning, Unfit("this generation was begun here before"));
+    group.GoOnAlone(first.epoch_floor, NumberOfGoingOnAlone(first));
+  }
+  WhenSettled(beginning, &Survivor::InstallMetadata);
+}
+
+void Survivor::InstallMetadata(const std::shared_ptr<Beginning>& beginning) {
+  auto end = [this, alive = std::weak_ptr(alive_), beginning](Status outcome) {
+    if (alive.lock()) End(beginning, std::move(outcome));
+  };
+  environment_.machine.Stage(
+      *beginning->first, [this, alive = std::weak_ptr(alive_), beginning, end](Status staged) {
+        raft::Group* metadata = alive.lock() ? environment_.groups.Find(kMetadataGroup) : nullptr;
+        if (!metadata) return;
+        if (!staged) return end(std::move(staged));
+        metadata->AdoptInstall(MetadataStartOf(*beginning->first), "", end);
+      });
+}
+
+void Survivor::End(const std::shared_ptr<Beginning>& beginning, Status outcome) {
+  begins_ = false;
+  ReleaseIfBegun();
+  beginning->done(std::move(outcome));
+}
+
+void Survivor::ReleaseIfBegun() {
+  if (!hold_ || !hold_->begun || hold_->generation > generation()) return;
+  hold_.reset();
+  KvBatch batch;
+  batch.Delete(std::string(kHoldKey));
+  environment_.kv.Apply(std::move(batch), Durability::kSynced, [](const Status&) {});
+  environment_.log.Warn("generation {} begins at metadata index {}", generation().value,
+                        environment_.machine.image()->applied.value);
+  environment_.groups.Thaw();
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,211 @@
+// The plan of a recovery from hand-made surveys, and the bytes of surveys, images and holds.
+#include "broker/generation/plan.h"
+
+#include <gtest/gtest.h>
+
+#include "broker/generation/next_image.h"
+#include "metadata/codec.h"
+#include "metadata/delta.h"
+#include "metadata/directory_claim.h"
+#include "tests/unit/metadata/world.h"
+
+namespace kronika::broker {
+namespace {
+
+using Kind = GroupFate::Kind;
+using metadata::TestUuid;
+
+constexpr GroupId kGroup{1};
+
+LogPoint At(std::uint64_t term, std::uint64_t index) {
+  return {Term{term}, Index{index}};
+}
+
+// Three brokers, and one partition with a replica on each.
+class PlanTest : public testing::Test {
+ protected:
+  PlanTest() { world_.Create({.name = "t", .partitions = 1, .replication_factor = 3}); }
+
+  const metadata::GroupMembers& members() const { return *world_.image->FindMembers(kGroup); }
+
+  // A record an entry.
+  Survey Survivor(std::int32_t id, LogPoint applied, std::vector<LogPoint> later = {}) const {
+    const metadata::Image& image = *world_.image;
+    SurveyedReplica partition{.group = kGroup,
+                              .topic = image.FindGroup(kGroup).topic->id,
+                              .incarnation = members().ReplicaOf({id}).incarnation,
+                              .applied = applied,
+                              .later = std::move(later),
+                              .membership = members().FoundingMembership()};
+    partition.committed_offset = static_cast<std::int64_t>(applied.index.value);
+    partition.end_offset = static_cast<std::int64_t>(partition.last().index.value);
+    const SurveyedReplica metadata{.group = kMetadataGroup,
+                                   .applied = {Term{1}, image.applied},
+                                   .membership = image.metadata_group.FoundingMembership()};
+    return {.cluster = image.cluster,
+            .self = metadata::Registration(id),
+            .term_max = partition.last().term,
+            .image = world_.image,
+            .replicas = {metadata, partition}};
+  }
+
+  RecoveryPlan Plan(const std::vector<Survey>& surveys) {
+    auto plan = PlanRecovery(surveys, NextGeneration(surveys), rng_);
+    EXPECT_TRUE(plan) << plan.error().Describe();
+    return plan.value_or(RecoveryPlan{});
+  }
+
+  metadata::World world_ = metadata::World::Registered(3);
+  SeededRng rng_{1};
+};
+
+TEST_F(PlanTest, TheOnlySurvivorGoesOnAloneAndTheOthersAreGivenUp) {
+  const RecoveryPlan plan = Plan({Survivor(3, At(2, 10), {At(2, 12)})});
+  EXPECT_TRUE(plan.needed);
+  EXPECT_EQ(plan.given_up, (std::vector<BrokerId>{{1}, {2}}));
+  EXPECT_EQ(plan.groups[1].kind, Kind::kInDoubt);
+  EXPECT_EQ(plan.groups[1].committed_offset, 10);
+  EXPECT_EQ(plan.groups[1].end_offset, 12);
+  const raft::ReplicaId best = members().ReplicaOf({3});
+  EXPECT_EQ(GoOnAloneAt(*plan.image, {3}), (std::vector{std::pair(kGroup, best)}));
+  const metadata::GroupMembers& next = *plan.image->FindMembers(kGroup);
+  EXPECT_EQ(next.voters, std::vector{best});
+  EXPECT_EQ(next.wish.value_or(metadata::MembershipWish{}).voters.size(), 3U);
+  EXPECT_GT(next.ReplicaOf({1}).incarnation.value, world_.image->applied.value);
+  EXPECT_FALSE(
+      metadata::CheckLives(*plan.image->FindBroker({1}), ClaimOf(metadata::Registration(1))));
+}
+
+TEST_F(PlanTest, TheNewGenerationBeginsAboveWhatLostBrokersMayHaveGivenOut) {
+  Survey survivor = Survivor(3, At(7, 10));
+  survivor.replicas[1].membership.metadata_index = 5'000'000;  // of a wish that its metadata lacks
+  const metadata::ImagePtr first = Plan({survivor}).image;
+  EXPECT_EQ(first->generation, Generation{2});
+  EXPECT_GT(first->applied.value, 5'000'000U);
+  EXPECT_GE(first->epoch_floor.value, 1007U);
+  EXPECT_GE(first->next_producer_id, world_.image->next_producer_id + 1'000'000'000);
+}
+
+TEST_F(PlanTest, AMajorityNeedsNoRecoveryAndIsLeftAsItIs) {
+  const RecoveryPlan plan = Plan({Survivor(1, At(2, 10)), Survivor(3, At(2, 8))});
+  EXPECT_FALSE(plan.needed);
+  EXPECT_EQ(plan.groups[1].kind, Kind::kWhole);
+  EXPECT_EQ(*plan.image->FindMembers(kGroup), members());
+  EXPECT_TRUE(GoOnAloneAt(*plan.image, {1}).empty());
+}
+
+TEST_F(PlanTest, AChangeOfMembersMayHaveMovedTheMajority) {
+  Survey changing = Survivor(3, At(2, 8), {At(2, 9)});
+  changing.replicas[1].changes = true;
+  EXPECT_EQ(Plan({Survivor(1, At(2, 8)), changing}).groups[1].kind, Kind::kInDoubt);
+}
+
+TEST_F(PlanTest, OfCopiesTheLongestLogIsTheBest) {
+  Survey copy = Survivor(1, At(2, 8));
+  copy.hold = Hold{.copy = true};
+  const RecoveryPlan plan =
+      Plan({copy, Survivor(2, At(2, 8), {At(2, 20)}), Survivor(3, At(2, 7), {At(2, 20)})});
+  EXPECT_EQ(plan.doubt, "broker 1 is a copy");
+  EXPECT_EQ(plan.groups[1].kind, Kind::kInDoubt);
+  EXPECT_EQ(plan.groups[1].last, At(2, 20));
+  EXPECT_EQ(plan.groups[1].holders.size(), 2U);
+  EXPECT_FALSE(plan.image->FindMembers(kGroup)->Contains(members().ReplicaOf({1})));
+}
+
+// Raft's figure 8: entry 10 of term 2 was committed in term 4, in the place of one of term 3.
+TEST_F(PlanTest, ANewerLogThatLacksACommittedEntryIsNotTheBest) {
+  Survey newer = Survivor(1, At(2, 9), {At(3, 11)});
+  newer.hold = Hold{.copy = true};
+  const RecoveryPlan plan = Plan({newer, Survivor(2, At(2, 10))});
+  EXPECT_EQ(plan.groups[1].best.broker, BrokerId{2});
+  EXPECT_EQ(plan.groups[1].dropped, std::vector{BrokerId{1}});
+}
+
+TEST_F(PlanTest, SurvivorsAreDoubtedWhenOneKnowsANewerStateOfAnother) {
+  Survey knows = Survivor(1, At(2, 10));
+  knows.remembered = {{.claim = ClaimOf(metadata::Registration(2, 5))}};
+  const RecoveryPlan plan = Plan({knows, Survivor(2, At(2, 10)), Survivor(3, At(2, 10))});
+  EXPECT_TRUE(plan.needed);
+  EXPECT_EQ(plan.doubt, "broker 1 knows a newer state of broker 2");
+}
+
+TEST_F(PlanTest, AReplicaOfAnotherTopicUnderTheSameGroupIdIsNoCandidate) {
+  Survey other = Survivor(3, At(2, 10));
+  other.replicas[1].topic = TestUuid(77);
+  const RecoveryPlan plan = Plan({other});
+  EXPECT_EQ(plan.groups[1].kind, Kind::kEmpty);
+  const metadata::Partition& partition = *plan.image->FindGroup(kGroup).partition;
+  EXPECT_TRUE(partition.BootsFounding(partition.members.ReplicaOf({3})));
+  EXPECT_FALSE(partition.BootsFounding(partition.members.ReplicaOf({1})));
+  EXPECT_TRUE(GoOnAloneAt(*plan.image, {3}).empty());
+}
+
+// A removal behind the creation would delete the new replica.
+TEST_F(PlanTest, AGroupIdThatBecomesAnotherTopicsIsOneChange) {
+  metadata::World other = metadata::World::Registered(3);
+  other.Create({.name = "u", .id = TestUuid(7), .partitions = 1, .replication_factor = 3});
+  const metadata::Delta delta = Diff(*world_.image, *other.image);
+  ASSERT_EQ(delta.groups.size(), 1U);
+  EXPECT_EQ(delta.groups[0].after.topic->name, "u");
+}
+
+TEST_F(PlanTest, BrokersThatDoNotBelongTogetherAreRefused) {
+  Survey foreign = Survivor(2, At(1, 1));
+  foreign.cluster = TestUuid(9);
+  const Survey own = Survivor(1, At(1, 1));
+  const Survey empty{.cluster = own.cluster, .self = metadata::Registration(2)};
+  for (const auto& surveys : {std::vector{own, foreign}, std::vector{own, own}, std::vector{empty}})
+    EXPECT_FALSE(PlanRecovery(surveys, Generation{2}, rng_));
+  EXPECT_EQ(Plan({own, empty}).strangers, std::vector{BrokerId{2}});
+}
+
+TEST_F(PlanTest, ABrokerThatIsHeardAndNotAskedIsNamed) {
+  Survey survivor = Survivor(3, At(2, 10));
+  survivor.hears = {{1}};
+  EXPECT_EQ(Plan({survivor}).unasked, std::vector{BrokerId{1}});
+}
+
+TEST_F(PlanTest, TheOperatorIsAskedAgainOnlyIfMoreIsLost) {
+  const RecoveryPlan confirmed = Plan({Survivor(3, At(2, 8), {At(2, 10)})});
+  EXPECT_EQ(WhatGotWorse(confirmed, Plan({Survivor(3, At(2, 12))})), "");
+  EXPECT_NE(WhatGotWorse(confirmed, Plan({Survivor(3, At(2, 9))})), "");
+  EXPECT_NE(WhatGotWorse(confirmed, Plan({Survivor(3, At(2, 8), {At(3, 12)})})), "");
+  EXPECT_NE(WhatGotWorse(confirmed, Plan({Survivor(2, At(2, 12))})), "");
+}
+
+TEST_F(PlanTest, AGenerationIsAboveEveryHold) {
+  Survey held = Survivor(3, At(2, 10));
+  held.hold = Hold{.generation = {6}};
+  EXPECT_EQ(NextGeneration({Survivor(1, At(2, 10)), held}), Generation{7});
+}
+
+TEST_F(PlanTest, ASurveyComesThroughItsBytesAndNoPartOfThemIsOne) {
+  Survey survey = Survivor(3, At(2, 8), {At(2, 9), At(3, 12)});
+  survey.hold = Hold{.generation = {4}, .begun = true};
+  survey.fenced = {GroupId{5}};
+  const std::string bytes = EncodeSurvey(survey);
+  const auto decoded = DecodeSurvey(AsBytes(bytes));
+  ASSERT_TRUE(decoded);
+  EXPECT_EQ(decoded->replicas, survey.replicas);
+  EXPECT_EQ(decoded->hold, survey.hold);
+  EXPECT_EQ(decoded->self, survey.self);
+  EXPECT_EQ(decoded->fenced, survey.fenced);
+  EXPECT_TRUE(decoded->image->SameContent(*survey.image));
+  for (std::size_t size = 0; size < bytes.size(); ++size)
+    EXPECT_FALSE(DecodeSurvey(AsBytes(bytes).first(size))) << size;
+}
+
+// The samples of docs/internals/formats.md. Earlier programs read layouts 1 and 2 alone.
+TEST_F(PlanTest, WhatIsStoredStaysAsItIs) {
+  const std::string sample("\x01\x02\x00\x00\x00\x01\x00", 7);
+  const Hold hold{.generation = {2}, .copy = true};
+  EXPECT_EQ(EncodeHold(hold), sample);
+  EXPECT_EQ(DecodeHold(sample), hold);
+  EXPECT_FALSE(DecodeHold(sample.substr(0, 6)));
+  const std::string state = metadata::EncodeState(*Plan({Survivor(3, At(2, 10))}).image);
+  EXPECT_TRUE(state.starts_with("\x08\x03"));
+  EXPECT_TRUE(state.ends_with("\x48\x02"));
+}
+
+}  // namespace
+}  // namespace kronika::broker
