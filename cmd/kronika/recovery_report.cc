@@ -177,8 +177,7 @@ std::string OutcomeOf(const RecoveryPlan& plan) {
   auto open = PartitionsWhere(plan, [](const auto& fate) { return fate.open_transactions > 0; });
   if (!open.empty()) {
     out += "\nTransactions were open in " + FirstNames(std::move(open)) +
-           ". One whose coordinator has forgotten it holds up consumers: `kafka-transactions.sh "
-           "find-hanging` finds it.";
+           ". One that its coordinator has forgotten holds up consumers: `kronika txn hanging`.";
   }
   return out;
 }

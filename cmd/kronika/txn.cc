@@ -1,14 +1,14 @@
 // `kronika txn`: lists, describes and aborts transactions.
 //
-// Main thread. An abort is the coordinator's decision, never a marker from here: a marker in one
-// partition would tear a transaction that commits in the others.
+// Main thread. An abort is the coordinator's decision: a marker in one partition would tear a
+// transaction that commits in the others. Only one that no coordinator knows gets a marker from here.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <strings.h>
 
 #include <algorithm>
 
-#include "cmd/client/transactions.h"
+#include "cmd/client/hanging.h"
 #include "cmd/kronika/name_filter.h"
 #include "cmd/kronika/time_text.h"
 #include "cmd/kronika/wait_notice.h"
@@ -175,6 +175,35 @@ int Abort(const Arguments& arguments) {
   return kExitOk;
 }
 
+int Hanging(const Arguments& arguments) {
+  const auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  Cluster cluster(setup->options);
+  if (const auto version = client::TransactionVersion(cluster); !version)
+    return OperationError(version.error());
+  const auto hanging = client::FindHanging(cluster, arguments.List("--topic"));
+  if (!hanging) return OperationError(hanging.error());
+  Table table({{"TOPIC", "topic"},
+               {"PARTITION", "partition", CellKind::kNumber},
+               {"FIRST-OFFSET", "first_offset", CellKind::kNumber},
+               {"PRODUCER", "producer_id", CellKind::kNumber},
+               {"ABORTED", "aborted", CellKind::kYesOrNo}});
+  int exit_code = kExitOk;
+  for (const auto& each : *hanging) {
+    const Status done = arguments.Has("--abort") ? AbortInPartition(cluster, each) : Status();
+    if (!done) exit_code = OperationError(done.error());
+    table.Add({each.where.topic, std::to_string(each.where.partition),
+               std::to_string(each.first_offset), std::to_string(each.producer_id),
+               done && arguments.Has("--abort") ? "yes" : "no"});
+  }
+  if (table.empty() && ForPeople(setup->format)) {
+    PrintLine("no transaction hangs");
+  } else {
+    Print(setup->format, table);
+  }
+  return exit_code;
+}
+
 constexpr Option kId{.name = "ID", .help = "The transactional id", .required = true};
 
 }  // namespace
@@ -206,7 +235,14 @@ CommandList TxnCommands() {
        .verb = "abort",
        .help = "Abort an open transaction in all its partitions, and fence its producer",
        .options = WithClientOptions({kId, kDryRunOption}),
-       .run = &Abort}};
+       .run = &Abort},
+      {.noun = "txn",
+       .verb = "hanging",
+       .help = "Find open transactions that no coordinator knows, as a recovery may leave them",
+       .options = WithClientOptions(
+           {{.name = "--topic", .value = "TOPIC", .help = "Only in this topic", .repeated = true},
+            {.name = "--abort", .help = "Abort them, even if other partitions have committed"}}),
+       .run = &Hanging}};
 }
 
 }  // namespace kronika::cmd

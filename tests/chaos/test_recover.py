@@ -1,5 +1,5 @@
 """Real brokers whose majority is gone, brought back as docs/recover.md says: two disks lost under load, copies of one moment and of
-different ones, an interrupted recovery, and a cluster with logins. Stock clients read the outcome.
+different ones, an interrupted recovery, a hanging transaction, and a cluster with logins. Stock clients read the outcome.
 
 Seen to fail: with old-members-go-on (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) the old brokers are not held.
 """
@@ -15,6 +15,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import manual
 import results
+import stepped
 from chaos import ChaosTest
 from cluster import BINARY, LONG_FORM, SMALL_JOURNAL
 from process import Process, run, wait_for
@@ -190,6 +191,36 @@ class Recover(Recovery, ChaosTest):
         self.cluster.start()
         self.assertEqual([*range(300), *range(1000, 1100)], self.read(topic))
         self.assert_replicas_equal(topic)
+
+
+@clients.needs("kcat", "curl")
+class Transactions(Recovery, ChaosTest):
+    BROKERS = 2
+    SETTINGS = SMALL_JOURNAL | {"broker_defaults": "{transaction.state.log.num.partitions: 1, transaction.state.log.replication.factor: 1}"}
+
+    def hanging(self, *words):
+        listed = json.loads(self.cluster.command("txn", "hanging", "--format", "json", *words).stdout)
+        return [(each["topic"], each["first_offset"], each["aborted"]) for each in listed]
+
+    def test_one_whose_coordinator_is_lost_is_found_and_aborted(self):
+        self.cluster.command("topic", "create", "orders", "-p", "1", "-r", "2")
+        at = [self.cluster.port(0), self.cluster.port(1)]
+        stepped.Producer(at, "ended").write("orders", "k", "committed").end(commit=True)
+        stepped.Producer(at, "aborts").write("orders", "k", "aborted").end(commit=False)
+        self.assert_replicas_equal("orders")
+        stepped.Producer(at, "open").write("orders", "k", "open")
+        self.assertEqual([], self.hanging("--abort"))
+        ((_, coordinator, _),) = self.partitions("__transaction_state")
+        survivor = 2 - coordinator
+        self.cluster.kill(coordinator - 1)
+        self.wait_until_asked(survivor)
+        self.recover((survivor,), typed=f"give up {coordinator}\n")
+        wait_for(lambda: self.all_led("orders", survivor) and self.all_led("__transaction_state", survivor), 30, "the survivor leads")
+        stepped.Producer([at[survivor]], "later").write("orders", "k", "behind").end(commit=True)
+        ((topic, first_offset, _),) = self.hanging()
+        self.assertEqual([(topic, first_offset, True)], self.hanging("--abort"))
+        self.assertEqual(["committed", "behind"], stepped.values(at[survivor], "orders"))
+        self.assertEqual([], self.hanging())
 
 
 class WithLogins(Recovery, SecuredTest):

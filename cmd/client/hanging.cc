@@ -1,0 +1,133 @@
+// Partitions' producers, held against what coordinators know; see hanging.h.
+#include "cmd/client/hanging.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "proto/kafka/describe_producers.h"
+#include "proto/kafka/write_txn_markers.h"
+
+namespace kronika::client {
+namespace {
+
+using kafka::KafkaError;
+using Open = std::set<OpenTransaction>;
+
+std::string NameOf(const std::string& topic, std::int32_t partition) {
+  return fmt::format("{}-{}", topic, partition);
+}
+
+Status AddOpenAt(Cluster& cluster, std::int32_t leader,
+                 const kafka::DescribeProducersRequest& request, Open& out) {
+  const auto answer = cluster.CallAt(leader, request);
+  if (!answer) return std::unexpected(answer.error());
+  for (const auto& topic : answer->topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.error_code != KafkaError::kNone)
+        return std::unexpected(
+            FromKafka(partition.error_code, NameOf(topic.name, partition.partition_index)));
+      for (const auto& each : partition.active_producers) {
+        if (each.current_txn_start_offset < 0) continue;
+        out.insert({{topic.name, partition.partition_index},
+                    each.producer_id,
+                    each.current_txn_start_offset,
+                    static_cast<std::int16_t>(each.producer_epoch),
+                    each.coordinator_epoch,
+                    leader});
+      }
+    }
+  }
+  return {};
+}
+
+Result<Open> OpenIn(Cluster& cluster, const std::vector<std::string>& topics) {
+  const auto info = cluster.Describe(topics.empty() ? std::nullopt : std::optional(topics));
+  if (!info) return std::unexpected(info.error());
+  std::map<std::int32_t, kafka::DescribeProducersRequest> by_leader;
+  for (const TopicInfo& topic : info->topics) {
+    if (topic.error != KafkaError::kNone)
+      return std::unexpected(FromKafka(topic.error, "topic " + topic.name));
+    for (const PartitionInfo& partition : topic.partitions) {
+      if (partition.leader < 0)
+        return Fail(ErrorCode::kUnavailable, "it has no leader",
+                    NameOf(topic.name, partition.index));
+      auto& asked = by_leader[partition.leader].topics;
+      if (asked.empty() || asked.back().name != topic.name) asked.emplace_back().name = topic.name;
+      asked.back().partition_indexes.push_back(partition.index);
+    }
+  }
+  Open out;
+  for (const auto& [leader, request] : by_leader)
+    KRONIKA_TRY(AddOpenAt(cluster, leader, request, out));
+  return out;
+}
+
+// A list leaves out what has no coordinator just now, and ids that the caller may not describe.
+Result<std::vector<std::pair<std::int32_t, std::int32_t>>> CheckedCoordinators(Cluster& cluster) {
+  std::vector<std::pair<std::int32_t, std::int32_t>> leaders;
+  const auto topic = cluster.DescribeTopic("__transaction_state");
+  if (!topic && topic.error().code == ErrorCode::kNotFound) return leaders;
+  if (!topic) return std::unexpected(topic.error());
+  for (const PartitionInfo& partition : topic->partitions) {
+    if (partition.leader < 0)
+      return Fail(ErrorCode::kUnavailable, "it has no leader",
+                  NameOf(topic->name, partition.index));
+    leaders.emplace_back(partition.leader, partition.leader_epoch);
+  }
+  Coordinator any(cluster, fmt::format("kronika-{}", WallMicroseconds()),
+                  CoordinatorOf::kTransactionalId);
+  const auto probe = DescribeTransaction(any, Now() + cluster.options().request_timeout);
+  if (!IsDenied(probe)) return leaders;
+  return Fail(ErrorCode::kDenied, "this needs the right to describe every transactional id");
+}
+
+}  // namespace
+
+Result<std::vector<OpenTransaction>> FindHanging(Cluster& cluster,
+                                                 const std::vector<std::string>& topics) {
+  auto open = OpenIn(cluster, topics);
+  if (!open) return std::unexpected(std::move(open).error());
+  if (open->empty()) return std::vector<OpenTransaction>{};
+  const auto before = CheckedCoordinators(cluster);
+  if (!before) return std::unexpected(before.error());
+  const auto known = ListTransactions(cluster, {});
+  if (!known) return std::unexpected(known.error());
+  if (CheckedCoordinators(cluster) != before)
+    return Fail(ErrorCode::kUnavailable, "a coordinator has moved meanwhile: ask again");
+  const auto still = OpenIn(cluster, topics);
+  if (!still) return std::unexpected(still.error());
+  std::set<std::pair<std::int64_t, TopicPartition>> awaited;
+  for (const TransactionInfo& each : *known) {
+    for (const TopicPartition& where : each.partitions) awaited.emplace(each.producer.id, where);
+  }
+  std::vector<OpenTransaction> out;
+  std::ranges::copy_if(*open, std::back_inserter(out), [&](const OpenTransaction& each) {
+    return still->contains(each) && !awaited.contains({each.producer_id, each.where});
+  });
+  return out;
+}
+
+Status AbortInPartition(Cluster& cluster, const OpenTransaction& transaction) {
+  const auto& [topic, partition] = transaction.where;
+  kafka::WriteTxnMarkersRequest request;
+  request.markers.push_back({.producer_id = transaction.producer_id,
+                             .producer_epoch = transaction.producer_epoch,
+                             .transaction_result = false,
+                             .topics = {{.name = topic, .partition_indexes = {partition}}},
+                             .coordinator_epoch = std::max(transaction.coordinator_epoch, 0)});
+  const auto answer = cluster.CallAt(transaction.leader, request);
+  if (!answer) return std::unexpected(answer.error());
+  KafkaError error = KafkaError::kUnknownServerError;
+  for (const auto& marker : answer->markers) {
+    for (const auto& answered : marker.topics) {
+      for (const auto& each : answered.partitions) error = each.error_code;
+    }
+  }
+  if (error == KafkaError::kNone) return {};
+  return std::unexpected(FromKafka(error, NameOf(topic, partition)));
+}
+
+}  // namespace kronika::client

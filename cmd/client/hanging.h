@@ -1,0 +1,33 @@
+// Transactions that are open in a partition, and that no coordinator is going to end: its state was
+// lost with a majority, or deleted.
+//
+// Blocking, through a Cluster that the caller owns. Source: KIP-664. A partition opens a transaction
+// only after its coordinator has recorded that, and the coordinator forgets it only after the
+// marker. So one that was open before and after no coordinator named it is hanging.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "cmd/client/transactions.h"
+
+namespace kronika::client {
+
+struct OpenTransaction {
+  TopicPartition where;
+  std::int64_t producer_id = -1;
+  std::int64_t first_offset = -1;
+  std::int16_t producer_epoch = -1;
+  std::int32_t coordinator_epoch = -1;
+  std::int32_t leader = -1;
+  auto operator<=>(const OpenTransaction&) const = default;
+};
+
+// Of these topics; none: of all. An error unless every partition and every coordinator has answered.
+Result<std::vector<OpenTransaction>> FindHanging(Cluster& cluster,
+                                                 const std::vector<std::string>& topics);
+// By a marker in that one partition.
+Status AbortInPartition(Cluster& cluster, const OpenTransaction& transaction);
+
+}  // namespace kronika::client
