@@ -59,6 +59,14 @@ void AnswerDescribe(const Services& services, const RequestContext& context,
                                    "verifiers are sent only over TLS"));
   }
   const auto image = services.metadata->Image();
+  // Unless rights are enforced, the gate lets everybody through.
+  const bool checked =
+      image->rights == metadata::RightsMode::kEnforce || context.caller->super_user;
+  if (request->with_verifiers && !checked) {
+    return reply(MakeErrorResponse(*request, KafkaError::kClusterAuthorizationFailed,
+                                   "until rights are enforced only a super user gets verifiers; "
+                                   "--no-access leaves the users out"));
+  }
   std::map<std::string_view, int> mentions;
   if (request->users) {
     for (const auto& user : *request->users) ++mentions[user.name];

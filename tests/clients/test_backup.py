@@ -165,6 +165,8 @@ class UsersAndRights(CommandTest):
         self.addCleanup(self.cluster.stop)
         self.cluster.start()
         self.cluster.add_user(ROOT_USER)
+        self.cluster.add_user("other")
+        self.assertIn("only a super user", self.call(f"backup {self.folder}/stolen", user="other", code=1))
         self.assertIn("only over TLS", self.call(f"restore {folder}", listener="SASL_PLAINTEXT", code=1))
         self.call(f"restore {folder}")
         self.assertTrue(self.logs_in("app", source.password("app")))
