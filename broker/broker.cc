@@ -158,7 +158,7 @@ void Broker::TellState(const metadata::Image& image) {
 }
 
 void Broker::OnRefused(BrokerId by, const std::string& why) {
-  if (survivor_ && survivor_->TakeRefusal(why)) return;
+  if (survivor_ && survivor_->TakeRefusal(by, why)) return;
   if (why == metadata::DecommissionedText(config_.self.broker)) return OnDecommissioned(why);
   if (admission_) return admission_->OnRefused(by, why);
   // Whoever waits to join is refused until it is let in.
@@ -245,12 +245,13 @@ raft::PeerHello Broker::Hello() const {
   const raft::Group* metadata = groups_ ? groups_->Find(kMetadataGroup) : nullptr;
   if (metadata) hello.metadata_end = metadata->status().last.value;
   if (machine_) hello.generation = machine_->image()->generation;
+  hello.registered = membership_ && membership_->registered();
   return hello;
 }
 
 Status Broker::CheckHello(const raft::PeerHello& peer) {
   if (!started_) return Fail(ErrorCode::kUnavailable, "starting");
-  if (peer.cluster_id == config_.cluster.ToString()) KRONIKA_TRY(survivor_->CheckGeneration(peer));
+  if (peer.cluster_id == config_.cluster.ToString()) return survivor_->CheckHello(peer);
   return guard_.Check(peer);
 }
 

@@ -31,7 +31,8 @@ Status TakePart(std::string& plan, const admin::RecoveryRequest& request, bool h
 
 admin::HttpAnswer BrokerSource::Recover(const admin::RecoveryRequest& request,
                                         const metadata::Caller& caller) const {
-  if (!running() || stopping_) return {.status = 503, .body = "not while starting or stopping\n"};
+  if (!running() || stopping_)
+    return {.status = 503, .body = "this broker is starting or stopping: ask again\n"};
   Survivor& survivor = broker_->survivor();
   const auto later = [&](std::string_view what, auto start) -> admin::HttpAnswer {
     broker_->audit().Write(

@@ -252,7 +252,7 @@ void Broker::Assemble(Loaded& loaded, std::unique_ptr<metadata::StateMachine> ma
   groups_->SetGeneration(image->generation);
   survivor_ = std::make_unique<Survivor>(
       Survivor::Environment{seams_.loop, seams_.kv, seams_.log, *groups_, *replicas_, *machine_,
-                            peer_memory_, config_.self, config_.cluster},
+                            guard_, config_.self, config_.cluster},
       loaded.hold);
   const raft::Group* metadata = groups_->Find(kMetadataGroup);
   replicas_->Recover({std::move(loaded.groups), std::move(loaded.manifests),

@@ -109,6 +109,15 @@ Status PeerGuard::Check(const raft::PeerHello& peer) {
   return {};
 }
 
+bool PeerGuard::LacksWrites(const raft::PeerHello& peer) const {
+  const RememberedPeer* seen = memory_.Find(peer.broker);
+  return seen && seen->claim.directory == peer.uuid && !CheckJournal(*seen, ClaimOf(peer));
+}
+
+void PeerGuard::ForgetAll() {
+  for (const auto& [peer, seen] : std::map(memory_.all())) memory_.Forget(peer);
+}
+
 std::map<BrokerId, Error> PeerGuard::JudgeAgain(const metadata::Image& image) {
   std::map<BrokerId, Error> refused;
   for (const auto& [id, seen] : memory_.all()) {

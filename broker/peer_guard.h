@@ -43,6 +43,11 @@ class PeerGuard {
   // Peers that an older image let in, and that this one takes for copies or has not let in. The
   // guard forgets them, and the caller closes their connections.
   std::map<BrokerId, Error> JudgeAgain(const metadata::Image& image);
+  // Whether its journal ends before a write that it had acknowledged to this broker.
+  bool LacksWrites(const raft::PeerHello& peer) const;
+  // A recovery takes the survivors as they are.
+  void ForgetAll();
+  const PeerMemory& memory() const { return memory_; }
 
  private:
   const raft::PeerHello self_;

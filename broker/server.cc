@@ -123,18 +123,22 @@ Result<std::unique_ptr<Server>> Server::Open(Place place, ServerOptions options)
 }
 
 Status Server::Serve(const Services& services) {
-  dispatcher_ = std::make_unique<Dispatcher>(services);
-  logins_ = std::make_unique<Logins>(Realm{.services = dispatcher_->services(),
-                                           .threads = place_.crypto,
-                                           .key_file = place_.oauth_keys,
-                                           .mechanisms = options_.sasl_mechanisms,
-                                           .super_users = options_.super_users},
-                                     *dispatcher_);
+  if (!dispatcher_) {
+    dispatcher_ = std::make_unique<Dispatcher>(services);
+    logins_ = std::make_unique<Logins>(Realm{.services = dispatcher_->services(),
+                                             .threads = place_.crypto,
+                                             .key_file = place_.oauth_keys,
+                                             .mechanisms = options_.sasl_mechanisms,
+                                             .super_users = options_.super_users},
+                                       *dispatcher_);
+  }
   for (auto& listener : listeners_) KRONIKA_TRY(listener->Serve(*logins_));
+  serving_ = true;
   return {};
 }
 
 void Server::StopServing() {
+  serving_ = false;
   for (auto& listener : listeners_) listener->Stop();
 }
 

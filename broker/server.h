@@ -54,13 +54,14 @@ class Server {
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  // From here on clients are answered; before, their connections are refused. Called once.
+  // From here on clients are answered; before, their connections are refused. After
+  // StopServing() it goes on with the first call's services.
   Status Serve(const Services& services);
   void Stop();
   // The admin port stays open.
   void StopServing();
 
-  bool serving() const { return dispatcher_ != nullptr; }
+  bool serving() const { return serving_; }
   std::uint16_t admin_port() const { return http_->port(); }
   // By position in ServerOptions.
   std::uint16_t port(std::size_t listener) const { return listeners_.at(listener)->port(); }
@@ -90,6 +91,7 @@ class Server {
   std::unique_ptr<Logins> logins_;
   std::shared_ptr<net::RequestMemory> memory_;
   std::vector<std::unique_ptr<net::Listener>> listeners_;
+  bool serving_ = false;
 };
 
 }  // namespace kronika::broker

@@ -34,6 +34,7 @@ std::string EncodeHello(const PeerHello& self, Lane lane, const std::string& ref
   hello.set_lives(EncodeLives(self.lives));
   hello.set_metadata_end(self.metadata_end);
   hello.set_recoveries(self.generation.value - 1);
+  hello.set_registered(self.registered);
   hello.set_checksum(ChecksumOf(hello));
   return hello.SerializeAsString();
 }
@@ -67,6 +68,7 @@ Result<DecodedHello> DecodeHello(const Slice& bytes) {
   out.peer.lives = std::move(*lives);
   out.peer.metadata_end = hello.metadata_end();
   out.peer.generation = {hello.recoveries() + 1};
+  out.peer.registered = hello.registered();
   out.lane = static_cast<Lane>(hello.lane());
   out.refusal = hello.refusal();
   return out;

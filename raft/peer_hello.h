@@ -28,6 +28,7 @@ struct PeerHello {
   // The last index of its metadata log; 0: it was not let in yet, or an older program says nothing.
   std::uint64_t metadata_end = 0;
   Generation generation{1};  // of that log (safety rule B14)
+  bool registered = false;   // that log names this life
 };
 
 // What a transport asks of its broker whenever a stream opens, on the loop: what this life says of

@@ -13,7 +13,9 @@ constexpr std::uint8_t kFormat = 1;
 std::string EncodeHold(const Hold& hold) {
   LeWriter out;
   out.Int(kFormat).Int(hold.generation.value);
-  return out.Int<std::uint8_t>(hold.copy ? 1 : 0).Int<std::uint8_t>(hold.begun ? 1 : 0).Take();
+  for (const bool flag : {hold.copy, hold.begun, hold.left_behind, hold.witness})
+    out.Int<std::uint8_t>(flag ? 1 : 0);
+  return out.Take();
 }
 
 Result<Hold> DecodeHold(std::string_view value) {
@@ -24,7 +26,9 @@ Result<Hold> DecodeHold(std::string_view value) {
   }
   const Hold out{.generation = {in.Int<std::uint32_t>()},
                  .copy = in.Int<std::uint8_t>() != 0,
-                 .begun = in.Int<std::uint8_t>() != 0};
+                 .begun = in.Int<std::uint8_t>() != 0,
+                 .left_behind = in.Int<std::uint8_t>() != 0,
+                 .witness = in.Int<std::uint8_t>() != 0};
   if (in.ok() && in.left() == 0) return out;
   return Fail(ErrorCode::kCorruption, "the record of a hold is malformed", "store");
 }

@@ -47,6 +47,21 @@ Status CheckBelongTogether(const std::vector<Survey>& surveys) {
   return {};
 }
 
+// Else a broker that was given up would be taken for all that is left of the cluster.
+Status CheckNoneIsLeftBehind(const std::vector<Survey>& surveys) {
+  const Generation newest = std::ranges::max(surveys, {}, &Survey::generation).generation;
+  for (const Survey& survey : surveys) {
+    const Hold hold = survey.hold.value_or(Hold{});
+    if (!hold.left_behind || hold.generation <= newest) continue;
+    return Fail(ErrorCode::kInvalidArgument,
+                fmt::format("the cluster has gone on as generation {} without broker {}: ask the "
+                            "brokers of that generation. Only if all of them are lost, too: stop "
+                            "this one and mark it with `kronika cluster hold`",
+                            hold.generation.value, survey.broker().value));
+  }
+  return {};
+}
+
 // Two histories may have given one group id to different topics.
 Candidates CandidatesOf(const Survivors& survivors, GroupId group, const Uuid& topic) {
   Candidates out;
@@ -96,6 +111,8 @@ bool KnowsOf(const metadata::GroupMembers& members, const Candidates& candidates
 std::string WhyDoubted(const Survey& survivor, const Survivors& all, const metadata::Image& image) {
   const auto id = survivor.broker().value;
   if (survivor.hold && survivor.hold->copy) return fmt::format("broker {} is a copy", id);
+  if (survivor.hold && survivor.hold->witness)
+    return fmt::format("broker {} has seen an older copy being let in", id);
   if (survivor.hold && survivor.hold->begun)
     return fmt::format("an earlier recovery did not end on broker {}", id);
   if (survivor.generation != all.front()->generation) return "they are of different generations";
@@ -230,6 +247,7 @@ Result<RecoveryPlan> PlanRecovery(const std::vector<Survey>& surveys, Generation
   }
   std::ranges::sort(members, {}, &Survey::broker);
   if (!members.empty()) {
+    KRONIKA_TRY(CheckNoneIsLeftBehind(surveys));
     Planner planner(surveys, std::move(members));
     if (planner.founded()) return planner.Plan(generation, rng);
   }

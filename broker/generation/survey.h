@@ -45,9 +45,9 @@ struct Survey {
   metadata::BrokerRegistered self;  // with its lives
   Generation generation{1};
   std::optional<Hold> hold = std::nullopt;
-  bool settled = false;  // nothing is on its way to the disk or to a state machine
-  Term term_max;         // of all groups that it has heard of
-  std::vector<BrokerId> hears = {};
+  bool settled = false;              // nothing is on its way to the disk or to a state machine
+  Term term_max;                     // of all groups that it has heard of
+  std::vector<BrokerId> hears = {};  // also those whose hello it does not take
   std::vector<RememberedPeer> remembered = {};
   // With every entry of its metadata log applied. Null, and no replicas: it was not let in yet.
   metadata::ImagePtr image = nullptr;

@@ -18,8 +18,15 @@ namespace kronika::broker {
 namespace {
 
 constexpr Duration kLookAgain = std::chrono::milliseconds(10);
-// Brokers of earlier generations know their end by these very words, and the number behind them.
+// Brokers of earlier generations know their end by these very words, the number behind them, and
+// Through().
 constexpr std::string_view kRecoveredAs = "the cluster was recovered as generation ";
+// And these tell a later generation that the refusal means nothing for it.
+constexpr std::string_view kNotOurs = "a recovery was made from another data directory: ";
+
+std::string Through(const Uuid& directory) {
+  return ", says directory " + directory.ToString();
+}
 
 std::unexpected<Error> Unfit(std::string_view why) {
   return Fail(ErrorCode::kInvalidArgument,
@@ -47,26 +54,68 @@ Generation Survivor::generation() const {
 
 std::string Survivor::WhyHeld() const {
   if (!hold_) return "";
+  if (hold_->generation <= generation() && hold_->witness) {
+    return "held: the cluster has let in an older copy of another broker, and this data directory "
+           "may be the only one with records that were acknowledged. Keep it, and see \"An older "
+           "copy was let in\" in recover.md";
+  }
   if (hold_->generation <= generation()) {
     return "held as a copy: this broker takes part in nothing until `kronika cluster recover` is "
-           "given the admin ports of all brokers that are left";
+           "given the admin ports of all brokers that are left. If it is none, stop it: `kronika "
+           "cluster hold --undo`";
+  }
+  if (hold_->left_behind) {
+    return fmt::format(
+        "held: the cluster has gone on as generation {} without this broker. Move its data "
+        "directory "
+        "aside and bring it back with `{}`",
+        hold_->generation.value, metadata::ReplaceCommand(environment_.self.broker));
   }
   return fmt::format(
-      "held for generation {}: this broker takes part in nothing. If `kronika cluster recover` was "
-      "interrupted, run it again. If the cluster goes on without this broker, move its data "
-      "directory aside and bring it back with `{}`",
-      hold_->generation.value, metadata::ReplaceCommand(environment_.self.broker));
+      "held for generation {}: this broker takes part in nothing until `kronika cluster recover` "
+      "has ended. If it was interrupted, run it again",
+      hold_->generation.value);
+}
+
+// While a stream with that broker stands, this is another process.
+bool Survivor::IsKnown(const raft::PeerHello& peer) {
+  return environment_.machine.image()->FindBroker(peer.broker) != nullptr &&
+         !environment_.groups.IsLive(peer.broker) && environment_.guard.Check(peer);
+}
+
+// The copy and brokers that were behind made a majority. Its leaders would cut the logs here, which
+// may be the only ones with what the original acknowledged.
+void Survivor::HoldIfCopyWasLetIn(const raft::PeerHello& peer) {
+  if (!peer.registered || environment_.groups.IsLive(peer.broker) ||
+      !environment_.guard.LacksWrites(peer))
+    return;
+  Store({.witness = true}, [](const Status&) {});
+  environment_.log.Error("broker {} runs from an older copy; {}", peer.broker.value, WhyHeld());
 }
 
 // A broker without a metadata log is of no generation yet.
-Status Survivor::CheckGeneration(const raft::PeerHello& peer) {
+Status Survivor::CheckHello(const raft::PeerHello& peer) {
   const raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
   const bool both_have_one = metadata && metadata->status().last != Index{} &&
                              peer.metadata_end != 0 && !KRONIKA_PLANTED("generations-mix");
-  if (both_have_one) Yield(peer.generation);
-  if (hold_) return Fail(ErrorCode::kUnavailable, "held");
-  if (!both_have_one || peer.generation == generation()) return {};
+  // The ids of strangers would pile up.
   const metadata::Broker* known = environment_.machine.image()->FindBroker(peer.broker);
+  if (known && peer.metadata_end != 0) greeted_[peer.broker] = environment_.loop.Now();
+  const bool later = both_have_one && peer.generation > generation();
+  if (later && IsKnown(peer)) Yield(peer.generation);
+  if (hold_) return Fail(ErrorCode::kUnavailable, "held");
+  if (!both_have_one || peer.generation == generation()) {
+    Status checked = environment_.guard.Check(peer);
+    if (!checked) HoldIfCopyWasLetIn(peer);
+    return checked;
+  }
+  if (later) {  // a trial on a copy must not stop the cluster that it was copied from
+    return Fail(
+        ErrorCode::kFenced,
+        fmt::format("{}broker {} comes with generation {}, and is not the one that is known "
+                    "in generation {}",
+                    kNotOurs, peer.broker.value, peer.generation.value, generation().value));
+  }
   const std::string advice =
       known && known->directory == peer.uuid
           ? "`kronika cluster recover` has not reached it yet, or it is an older copy"
@@ -74,15 +123,18 @@ Status Survivor::CheckGeneration(const raft::PeerHello& peer) {
                 "it was given up. Move its data directory aside and bring it back with `{}`",
                 metadata::ReplaceCommand(peer.broker));
   return Fail(ErrorCode::kFenced,
-              fmt::format("{}{}, and broker {} is of generation {}: {}", kRecoveredAs,
-                          generation().value, peer.broker.value, peer.generation.value, advice));
+              fmt::format("{}{}{}, and broker {} is of generation {}: {}", kRecoveredAs,
+                          generation().value, Through(environment_.self.directory),
+                          peer.broker.value, peer.generation.value, advice));
 }
 
-bool Survivor::TakeRefusal(const std::string& why) {
-  if (!why.starts_with(kRecoveredAs)) return hold_.has_value();
+bool Survivor::TakeRefusal(BrokerId by, const std::string& why) {
+  if (!why.starts_with(kRecoveredAs)) return hold_.has_value() || why.starts_with(kNotOurs);
   Generation later{0};
   std::from_chars(why.data() + kRecoveredAs.size(), why.data() + why.size(), later.value);
-  Yield(later);
+  // A directory that was given up here may have been recovered on its own.
+  const metadata::Broker* known = environment_.machine.image()->FindBroker(by);
+  if (known && why.contains(Through(known->directory))) Yield(later);
   return true;
 }
 
@@ -92,8 +144,9 @@ void Survivor::Yield(Generation later) {
   if (later <= std::max(generation(), hold.generation) || KRONIKA_PLANTED("old-members-go-on"))
     return;
   hold.generation = later;
+  hold.left_behind = true;
   Store(hold, [](const Status&) {});
-  environment_.log.Error("{}{}; {}", kRecoveredAs, later.value, WhyHeld());
+  environment_.log.Error("{}", WhyHeld());
 }
 
 void Survivor::Store(const Hold& hold, Done<void> done) {
@@ -111,6 +164,7 @@ void Survivor::HoldFor(Generation generation, Done<void> done) {
   if (generation <= std::max(this->generation(), hold.generation))
     return done(Unfit("another recovery has reached this broker meanwhile"));
   hold.generation = generation;
+  hold.left_behind = false;
   Store(hold, std::move(done));
   environment_.log.Warn("{}", WhyHeld());
 }
@@ -144,8 +198,7 @@ void Survivor::Begin(metadata::ImagePtr first, Done<void> done) {
     if (!alive.lock()) return;
     if (!stored) return End(beginning, std::move(stored));
     // Other survivors may be older states of what was heard here.
-    for (const auto& [peer, seen] : std::map(environment_.peers.all()))
-      environment_.peers.Forget(peer);
+    environment_.guard.ForgetAll();
     WhenSettled(beginning, &Survivor::ForcePartitions);
   });
 }

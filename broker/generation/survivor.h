@@ -10,6 +10,7 @@
 // 3. Nothing here begins a generation by itself.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,6 +19,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "broker/generation/survey.h"
+#include "broker/peer_guard.h"
 #include "raft/peer_hello.h"
 
 namespace kronika::metadata {
@@ -40,7 +42,7 @@ class Survivor {
     raft::GroupManager& groups;
     Replicas& replicas;
     metadata::StateMachine& machine;
-    PeerMemory& peers;
+    PeerGuard& guard;
     const metadata::BrokerRegistered& self;
     Uuid cluster;
   };
@@ -50,11 +52,11 @@ class Survivor {
 
   // Empty: it is not.
   std::string WhyHeld() const;
-  // Of a broker of this cluster. kFenced: it is of an earlier generation; kUnavailable: this broker
-  // is held, perhaps by this very hello.
-  Status CheckGeneration(const raft::PeerHello& peer);
-  // Whether the refusal of this broker's hello is one of a later generation, or finds it held.
-  bool TakeRefusal(const std::string& why);
+  // Of a broker of this cluster, in the place of the guard's check. kFenced: it is of another
+  // generation, or the guard refuses it; kUnavailable: this broker is held, perhaps by this hello.
+  Status CheckHello(const raft::PeerHello& peer);
+  // Whether the refusal of this broker's hello is one of another generation, or finds it held.
+  bool TakeRefusal(BrokerId by, const std::string& why);
 
   Survey Describe() const;
   // `done` runs when the hold is durable. kInvalidArgument: `generation` is not above this broker's
@@ -70,6 +72,8 @@ class Survivor {
 
   Generation generation() const;
   bool Settled() const;
+  void HoldIfCopyWasLetIn(const raft::PeerHello& peer);
+  bool IsKnown(const raft::PeerHello& peer);
   void Store(const Hold& hold, Done<void> done);
   void Yield(Generation later);
   Status CheckFits(const metadata::Image& first) const;
@@ -81,6 +85,7 @@ class Survivor {
 
   Environment environment_;
   std::optional<Hold> hold_;
+  std::map<BrokerId, Instant> greeted_;  // last, by brokers with metadata; also if refused
   bool begins_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -87,9 +87,13 @@ Survey Survivor::Describe() const {
              .hold = hold_,
              .settled = Settled() && !begins_};
   for (const auto& peer : groups.Peers()) {
-    if (groups.HeardWithin(peer.id, metadata::Liveness::kLimit)) out.hears.push_back(peer.id);
+    const auto greeted = greeted_.find(peer.id);
+    const bool knocks = greeted != greeted_.end() &&
+                        environment_.loop.Now() - greeted->second < metadata::Liveness::kLimit;
+    if (knocks || groups.HeardWithin(peer.id, metadata::Liveness::kLimit))
+      out.hears.push_back(peer.id);
   }
-  for (const auto& [id, peer] : environment_.peers.all()) out.remembered.push_back(peer);
+  for (const auto& [id, peer] : environment_.guard.memory().all()) out.remembered.push_back(peer);
   if (!groups.Find(kMetadataGroup)) return out;
   const metadata::ImagePtr& applied = environment_.machine.image();
   const auto& fenced = environment_.replicas.fenced();

@@ -233,6 +233,7 @@ Status TcpListener::Bind() {
 }
 
 Status TcpListener::Serve(RequestSink& sink) {
+  if (!acceptor_.is_open()) KRONIKA_TRY(Bind());  // it was stopped
   KRONIKA_TRY(Listen(acceptor_, kWhat));
   sink_ = &sink;
   Accept();

@@ -38,7 +38,8 @@ std::unexpected<Error> NotCreated(const StoredTopic& topic, std::string_view why
   std::string options;
   for (const auto& [name, value] : configs) options += fmt::format(" --config {}={}", name, value);
   return Fail(ErrorCode::kInvalidArgument,
-              fmt::format("{}; create it there with `kafka-topics.sh --create --topic {} "
+              fmt::format("{}; create it there with `kafka-topics.sh --bootstrap-server HOST:PORT "
+                          "--create --topic {} "
                           "--partitions {} --replication-factor 1{}`, then stop Kafka",
                           why, topic.name, topic.partitions.size(), options),
               "topic " + topic.name);
@@ -49,10 +50,10 @@ Status CheckCreated(const KafkaMetadata& kafka, const StoredTopic& topic) {
   if (found == kafka.topics.end()) return NotCreated(topic, "Kafka has no such topic");
   const auto& replicas = found->second.replicas;
   if (replicas.size() != topic.partitions.size())
-    return NotCreated(topic, "Kafka's topic has another number of partitions");
+    return NotCreated(topic, "Kafka's topic has another number of partitions, so delete it");
   // An empty replica that leads would cut the full one.
   if (std::ranges::any_of(replicas, [](const auto& each) { return each.second != 1; }))
-    return NotCreated(topic, "Kafka's topic has more than one replica");
+    return NotCreated(topic, "Kafka's topic has more than one replica, so delete it");
   return {};
 }
 

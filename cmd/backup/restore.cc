@@ -14,6 +14,7 @@
 #include "cmd/client/admin.h"
 #include "cmd/client/configs.h"
 #include "cmd/client/features.h"
+#include "cmd/client/topic_changes.h"
 #include "metadata/format_version.h"
 #include "metadata/topic_configs.h"
 
@@ -263,9 +264,18 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Wat
   for (const auto& topic : info->topics) {
     if (!topic.internal) others.insert(topic.name);
   }
+  const auto deleted = client::ListHiddenTopics(cluster);
+  if (!deleted) return std::unexpected(deleted.error());
   std::vector<TopicRestore> out;
   std::int64_t offsets = 0;
   for (const StoredTopic& topic : contents.topics) {
+    if (std::ranges::count(*deleted, topic.name, &client::HiddenTopic::name) > 0) {
+      return Fail(ErrorCode::kAlreadyExists,
+                  "it is deleted, and `kronika topic undelete` can still bring it back. To restore "
+                  "it all the same, end it with `kronika topic delete --now`, or choose another "
+                  "name with --topic OLD=NEW",
+                  "topic " + topic.name);
+    }
     KRONIKA_TRY(out.emplace_back(cluster, topic, watcher).AskCluster(others.erase(topic.name) > 0));
     for (const StoredLog& log : topic.partitions) offsets += log.end - log.start;
   }

@@ -35,7 +35,7 @@ Status CheckAllAreAsked(const RecoveryPlan& plan) {
   if (plan.unasked.empty()) return {};
   return Fail(ErrorCode::kInvalidArgument,
               fmt::format("broker {} is alive and was not asked: add its admin port to --admin, as "
-                          "in --admin HOST:PORT,HOST:PORT",
+                          "in --admin HOST:PORT,HOST:PORT. If it is to be given up, stop it",
                           IdList(plan.unasked)));
 }
 

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <set>
 
+#include "broker/generation/survivor.h"
 #include "broker/login/key_file.h"
 #include "cmd/kronika/admin_service.h"
 #include "cmd/kronika/build_info.h"
@@ -23,6 +24,7 @@ namespace {
 constexpr Duration kHandOverMax = std::chrono::seconds(5);
 constexpr Duration kStopMax = std::chrono::seconds(5);
 constexpr Duration kReadyInterval = std::chrono::milliseconds(20);
+constexpr Duration kHeldInterval = std::chrono::milliseconds(200);
 
 constexpr broker::admin::MetricFamily kLinesDropped{
     "kronika_log_lines_dropped_total", broker::admin::MetricType::kCounter,
@@ -263,11 +265,7 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
                                   transport_->SetPeerAddress(peer, address.Describe(),
                                                              raft::AddressFrom::kCluster);
                                 },
-                            .on_decommissioned =
-                                [this] {
-                                  server_->StopServing();
-                                  admin_->relay().ServeWith(nullptr);
-                                }});
+                            .on_decommissioned = [this] { StopServing(); }});
   source_.Attach(broker_.get(), directory_->journal.why);
 }
 
@@ -293,6 +291,24 @@ void Daemon::ServeWhenReady() {
     return GiveUp(served.error());
   admin_->relay().ServeWith(server_->dispatcher());
   log_->Info("clients are listened for");
+  ServeUntilHeld();
+}
+
+// What a held broker knows of leaders and topics stands still, and would keep clients from asking
+// the brokers that go on.
+void Daemon::ServeUntilHeld() {
+  if (stopping_) return;
+  if (broker_->survivor().WhyHeld().empty()) {
+    loop_.RunAfter(kHeldInterval, [this] { ServeUntilHeld(); });
+    return;
+  }
+  StopServing();
+  ServeWhenReady();
+}
+
+void Daemon::StopServing() {
+  server_->StopServing();
+  admin_->relay().ServeWith(nullptr);
 }
 
 void Daemon::GiveUp(const Error& error) {

@@ -52,6 +52,8 @@ class Daemon {
   WorkerPool* Writers() { return options_.workers > 1 ? &writers_ : nullptr; }
   void OnStarted(Status started);
   void ServeWhenReady();
+  void ServeUntilHeld();
+  void StopServing();
   // Hands leaderships over, ends the service of clients, then the broker.
   void BeginStop();
   void EndService();

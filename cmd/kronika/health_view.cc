@@ -38,14 +38,19 @@ void TellPartitions(const Health& health) {
     Tell("and " + std::to_string(told - kPartitionsTold) + " partitions more");
 }
 
-// What a partition on its way to other brokers is yet to get is not missing.
-void ForgetAdded(client::Cluster& cluster, client::ClusterInfo& info) {
+// What a partition on its way to other brokers is yet to get is not missing. A broker that it
+// waits for and that is not there is: one that a recovery gave up, say.
+void ForgetAdded(client::Cluster& cluster, HealthView& view) {
   const auto moves = client::ListMoves(cluster);
   if (!moves) return;  // not told: they count as missing
-  for (auto& topic : info.topics) {
+  for (auto& topic : view.info.topics) {
     for (auto& partition : topic.partitions) {
       const auto move = moves->find({topic.name, partition.index});
       if (move == moves->end()) continue;
+      for (const std::int32_t broker : move->second.adding) {
+        if (std::ranges::count(view.info.brokers, broker, &client::BrokerInfo::id) == 0)
+          view.away.insert(broker);
+      }
       std::erase_if(partition.replicas, [&](std::int32_t replica) {
         return std::ranges::find(move->second.adding, replica) != move->second.adding.end();
       });
@@ -71,7 +76,7 @@ HealthView LookAt(client::Cluster& cluster, client::ClusterInfo info,
   }
   auto topics = TopicsInDoubt(view);
   if (topics.empty()) return view;
-  ForgetAdded(cluster, view.info);
+  ForgetAdded(cluster, view);
   topics = TopicsInDoubt(view);
   if (topics.empty()) return view;
   // Not told: the rest of the judgement stands.

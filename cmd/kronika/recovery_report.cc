@@ -38,7 +38,11 @@ std::string WhatMayBeLost(const GroupFate& fate) {
   return fmt::format("{}; from {} on they may differ", beyond, fate.committed_offset);
 }
 
-Table TableOf(const RecoveryPlan& plan) {
+bool IsInternal(const GroupFate& fate) {
+  return metadata::Topic{.name = fate.topic}.internal();
+}
+
+Table TableOf(const RecoveryPlan& plan, Format format) {
   Table table({{"GROUP", "group", CellKind::kNumber, ShownIn::kWide},
                {"TOPIC", "topic"},
                {"PARTITION", "partition", CellKind::kNumber},
@@ -52,7 +56,9 @@ Table TableOf(const RecoveryPlan& plan) {
                {"DROPPED ON", "dropped_on", CellKind::kNumbers, ShownIn::kWide},
                {"MAY BE LOST", "may_be_lost"}});
   std::vector<const GroupFate*> sorted;
-  for (const GroupFate& fate : plan.groups) sorted.push_back(&fate);
+  for (const GroupFate& fate : plan.groups) {
+    if (format != Format::kTable || !IsInternal(fate)) sorted.push_back(&fate);
+  }
   std::ranges::sort(sorted, {},
                     [](const auto* fate) { return std::tie(fate->topic, fate->partition); });
   for (const GroupFate* fate : sorted) {
@@ -73,8 +79,11 @@ Table TableOf(const RecoveryPlan& plan) {
 template <class Predicate>
 std::vector<std::string> PartitionsWhere(const RecoveryPlan& plan, Predicate is) {
   std::vector<std::string> out;
-  for (const GroupFate& fate : plan.groups) {
-    if (fate.group != kMetadataGroup && is(fate)) out.push_back(fate.Name());
+  for (const bool internal : {false, true}) {
+    for (const GroupFate& fate : plan.groups) {
+      if (fate.group != kMetadataGroup && IsInternal(fate) == internal && is(fate))
+        out.push_back(fate.Name());
+    }
   }
   return out;
 }
@@ -100,6 +109,17 @@ std::vector<std::string> NotesOn(const RecoveryPlan& plan) {
   const auto note = [&](std::string_view sentence, const std::string& names) {
     if (!names.empty()) out.push_back(fmt::format("{}: {}.", sentence, names));
   };
+  for (const auto& [topic, holds] : {std::pair("__consumer_offsets", "consumer groups' offsets"),
+                                     std::pair("__transaction_state", "transactions' states")}) {
+    const auto count = [&](Kind kind) {
+      return std::ranges::count_if(plan.groups, [&](const GroupFate& fate) {
+        return fate.topic == topic && fate.kind == kind;
+      });
+    };
+    if (count(Kind::kInDoubt) + count(Kind::kEmpty) == 0) continue;
+    out.push_back(fmt::format("Of these, {} in doubt and {} lost hold {} ({}; --format wide).",
+                              count(Kind::kInDoubt), count(Kind::kEmpty), holds, topic));
+  }
   note("These brokers are given up with their data. If one can still be started, start it instead",
        IdList(plan.given_up));
   note("These brokers answered, and have no data of the cluster yet", IdList(plan.strangers));
@@ -142,7 +162,7 @@ std::string IdList(const std::vector<BrokerId>& brokers) {
 
 void PrintPlan(Format format, const RecoveryPlan& plan, const std::vector<std::string>& unreached) {
   if (ForPeople(format)) {
-    Print(format, TableOf(plan));
+    Print(format, TableOf(plan, format));
     PrintLine("");
     for (const std::string& line : unreached) PrintLine("No answer at " + line);
     for (const std::string& line : NotesOn(plan)) PrintLine(line);
@@ -160,7 +180,7 @@ void PrintPlan(Format format, const RecoveryPlan& plan, const std::vector<std::s
   PutTexts(json, "forgotten_topics", plan.forgotten_topics);
   PutTexts(json, "notes", NotesOn(plan));
   json.Key("groups");
-  TableOf(plan).ToJson(json);
+  TableOf(plan, format).ToJson(json);
   json.EndObject();
   PrintDocument(format, json.Take());
 }
@@ -171,8 +191,16 @@ std::string OutcomeOf(const RecoveryPlan& plan) {
   if (!plan.given_up.empty()) {
     out += fmt::format(
         "\nPartitions lack replicas until broker {} is replaced or decommissioned. For each, with "
-        "an empty data directory: `{}`, start it, then `kronika broker replace`.",
+        "an empty data directory: `{}`, start it, then `kronika broker replace`. Do that before "
+        "clients start: topics that are made meanwhile, those for groups and transactions too, "
+        "keep fewer replicas.",
         IdList(plan.given_up), metadata::ReplaceCommand(plan.given_up.front()));
+  }
+  if (std::ranges::any_of(plan.groups,
+                          [](const auto& fate) { return fate.kind != Kind::kWhole; })) {
+    out +=
+        "\nA consumer group whose offset lies beyond a log's new end would skip records. Before "
+        "producers start: `kronika group reset-offsets GROUP --all-topics --to-current`.";
   }
   auto open = PartitionsWhere(plan, [](const auto& fate) { return fate.open_transactions > 0; });
   if (!open.empty()) {

@@ -65,7 +65,7 @@ std::optional<RecoveryPlan> RecoveryWorld::PlanNow(std::optional<Generation> gen
 // The command refuses while a survivor hears a broker that is not asked.
 std::optional<RecoveryPlan> RecoveryWorld::DryRun() {
   for (auto& old : old_) old->Kill();
-  Pass(milliseconds(600 + rng_.Below(3000)));
+  Pass(milliseconds(2200 + rng_.Below(2000)));
   auto plan = PlanNow(std::nullopt);
   if (plan && !plan->unasked.empty()) Violation("a broker that is off is said to be alive");
   return Failed() ? std::nullopt : plan;

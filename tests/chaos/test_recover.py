@@ -99,6 +99,7 @@ class Recover(Recovery, ChaosTest):
             self.assertIn("nothing was changed", self.recover((2,), typed=typed, check=False).stderr)
         self.assertNotIn("held", self.why_not_ready(2))
         print(self.follow("Most disks are lost", 2, (2,), "give up 1,2\n"), flush=True)
+        wait_for(lambda: "broker 1 is missing" in self.cluster.command("cluster", "health", check=False).stdout, 30, "health names it", 0.2)
         self.old_members_return(old)
         for broker in (0, 1):
             self.follow("Replace the brokers that were given up", broker, (2,))
@@ -131,7 +132,8 @@ class Recover(Recovery, ChaosTest):
             shutil.move(old[broker], self.cluster.data(broker))
             self.cluster.restart(broker)
         for broker in (0, 1):
-            wait_for(lambda broker=broker: "held for generation" in self.why_not_ready(broker), 20, "the old broker is held")
+            wait_for(lambda broker=broker: "has gone on as" in self.why_not_ready(broker), 20, "the old broker is held")
+            self.assertIn("ask the brokers of that generation", self.recover((broker,), typed="give up 2,3\n", check=False).stderr)
             self.cluster.kill(broker)
             shutil.rmtree(self.cluster.data(broker))
 
@@ -146,6 +148,72 @@ class Recover(Recovery, ChaosTest):
             may_differ = {(partition, offset) for partition, offset in lost if certain[partition] <= offset < beyond[partition]}
             self.assertEqual({(partition, offset) for partition, offset in acknowledged if offset >= beyond[partition]}, lost - may_differ)
         print(f"{len(acknowledged)} acknowledged, {len(lost)} lost as the dry run said, {len(may_differ)} of them replaced", flush=True)
+
+    def test_a_rehearsal_on_a_copy_does_not_stop_the_cluster(self):
+        self.cluster.pause(2)
+        copy = self.copy(2, "rehearsal")
+        self.cluster.resume(2)
+        spare, file = self.BROKERS, self.folder / "rehearsal.yaml"
+        keys = {"node_id": 3, "data_dir": copy, "listeners": f"PLAINTEXT://127.0.0.1:{self.cluster.port(spare)}",
+                "peer_listener": f"127.0.0.1:{self.cluster.port(spare) + self.cluster.OFFSETS[1]}", "admin_listener": self.admin(spare)}
+        file.write_text("".join(f"{key}: {value}\n" for key, value in (keys | self.SETTINGS).items()))
+        run([BINARY, "cluster", "hold", "--config", file])
+        with Process([BINARY, "start", "--config", file], self.folder / "rehearsal.log"):
+            self.wait_until_asked(spare)
+            self.recover((spare,), typed="give up 1,2\n")
+            wait_for(lambda: all("a recovery was made from another" in self.cluster.log(broker) for broker in (0, 1)), 20, "it is refused")
+            wait_for(lambda: self.cluster.ready(spare), 20, "the copy serves")
+            self.wait_until_healthy()
+
+    def test_the_broker_that_knew_better_keeps_its_records_from_an_older_copy(self):
+        topic = self.create("witness")
+        self.write(topic, 0)
+        self.assert_replicas_equal(topic)
+        self.cluster.pause(2)
+        copy = self.copy(2, "older")
+        self.cluster.resume(2)
+        self.cluster.kill(1)
+        self.write(topic, 100)
+        self.cluster.restart(0)  # the stop writes down what it knows of broker 3
+        self.wait_until_ready(0)
+        self.cluster.kill(0)
+        self.cluster.kill(2)
+        self.put_back(2, copy)
+        for broker in (1, 2):
+            self.cluster.restart(broker)
+        self.wait_until_ready(2)
+        self.cluster.pause(1)  # so that broker 1 meets the copy first
+        self.cluster.restart(0)
+        wait_for(lambda: "has let in an older copy" in self.why_not_ready(0), 20, "broker 1 holds itself")
+        for broker in (1, 2):
+            self.cluster.kill(broker)
+            shutil.rmtree(self.cluster.data(broker))
+        self.wait_until_asked(0)
+        self.recover((0,), typed="give up 2,3\n")
+        for broker in (1, 2):
+            self.follow("Replace the brokers that were given up", broker, (0,))
+        self.wait_until_healthy()
+        self.assertEqual(list(range(200)), self.read(topic))
+
+    def test_a_broker_that_was_only_paused_serves_nobody_when_it_is_held(self):
+        topic = self.create("paused")
+        self.write(topic, 0)
+        self.assert_replicas_equal(topic)
+        for broker in (0, 1):
+            self.cluster.pause(broker)
+        self.wait_until_asked(2)
+        self.recover((2,), typed="give up 1,2\n")
+        for broker in (0, 1):
+            self.cluster.resume(broker)
+        for broker in (0, 1):
+            wait_for(lambda broker=broker: "refused" in run([BINARY, "topic", "list", "-b", self.at(broker)], check=False).stderr, 30,
+                     "its port is closed", 0.2)
+        self.wait_until_ready(2)
+        self.assertEqual(list(range(100)), self.read(topic))
+        self.wait_until_asked(0, 1, 2)
+        self.recover((0, 1, 2), typed="recover\n")
+        self.wait_until_healthy()
+        self.assertEqual(list(range(100)), self.read(topic, 0))
 
     def test_copies_of_one_moment_need_no_recovery(self):
         topic = self.create("cold")
@@ -178,6 +246,7 @@ class Recover(Recovery, ChaosTest):
             self.put_back(broker, copies[broker])
             self.follow("Copies of different moments", broker)
             wait_for(lambda broker=broker: "held as a copy" in self.why_not_ready(broker), 20, "the copy is held")
+        wait_for(lambda: "1,3 is alive and was not" in self.recover((1,), "--dry-run", check=False).stderr, 20, "the others are noticed")
         generation = self.dry_run(0, 1, 2)["generation"]
         urllib.request.urlopen(f"http://{self.admin(1)}/v1/recovery/hold/{generation}", b"", 10).close()
         self.cluster.restart(1)

@@ -87,6 +87,8 @@ class TwoClusters(ClusterTest):
         self.assertEqual({"segment.bytes": "2097152", "retention.ms": "-1"}, backups.own_configs(self.target, topic))
         self.assertEqual({(topic, 0): (7, "note of 0"), (topic, 2): (900, "note of 2")}, backups.committed(self.target, "billing 100%"))
         self.assertIn("overwrites nothing", self.refused(self.target, "restore", folder))
+        self.target.command("topic", "delete", topic)
+        self.assertIn("can still bring it back", self.refused(self.target, "restore", folder))
         self.assertIn("not empty", self.refused(self.cluster, "backup", folder))
 
     def test_transactions_and_deleted_records_stay_as_they_were(self):

@@ -159,6 +159,15 @@ TEST_F(PlanTest, BrokersThatDoNotBelongTogetherAreRefused) {
   EXPECT_EQ(Plan({own, empty}).strangers, std::vector{BrokerId{2}});
 }
 
+TEST_F(PlanTest, OneThatWasLeftBehindIsRecoveredOnlyBesideTheLaterGeneration) {
+  Survey old = Survivor(1, At(2, 10));
+  old.hold = Hold{.generation = {2}, .left_behind = true};
+  EXPECT_FALSE(PlanRecovery({old}, Generation{3}, rng_));
+  Survey later = Survivor(3, At(1003, 12));
+  later.generation = {2};
+  EXPECT_EQ(Plan({old, later}).groups[1].best.broker, BrokerId{3});
+}
+
 TEST_F(PlanTest, ABrokerThatIsHeardAndNotAskedIsNamed) {
   Survey survivor = Survivor(3, At(2, 10));
   survivor.hears = {{1}};
@@ -197,11 +206,11 @@ TEST_F(PlanTest, ASurveyComesThroughItsBytesAndNoPartOfThemIsOne) {
 
 // The samples of docs/internals/formats.md. Earlier programs read layouts 1 and 2 alone.
 TEST_F(PlanTest, WhatIsStoredStaysAsItIs) {
-  const std::string sample("\x01\x02\x00\x00\x00\x01\x00", 7);
+  const std::string sample("\x01\x02\x00\x00\x00\x01\x00\x00\x00", 9);
   const Hold hold{.generation = {2}, .copy = true};
   EXPECT_EQ(EncodeHold(hold), sample);
   EXPECT_EQ(DecodeHold(sample), hold);
-  EXPECT_FALSE(DecodeHold(sample.substr(0, 6)));
+  EXPECT_FALSE(DecodeHold(sample.substr(0, 8)));
   const std::string state = metadata::EncodeState(*Plan({Survivor(3, At(2, 10))}).image);
   EXPECT_TRUE(state.starts_with("\x08\x03"));
   EXPECT_TRUE(state.ends_with("\x48\x02"));
