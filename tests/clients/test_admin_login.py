@@ -34,6 +34,10 @@ ROUTES = {
     "/v1/brokers/*/drain": ("POST /v1/brokers/9/drain", ALTER, 409),
     "/v1/brokers/*/undrain": ("POST /v1/brokers/1/undrain", ALTER, 200),
     "/v1/brokers/*/decommission": ("POST /v1/brokers/9/decommission", ALTER, 409),
+    "/v1/recovery/survey": ("POST /v1/recovery/survey", ALTER, 200),
+    "/v1/recovery/hold/*": ("POST /v1/recovery/hold/1", ALTER, 409),
+    "/v1/recovery/plan/*": ("POST /v1/recovery/plan/0", ALTER, 409),
+    "/v1/recovery/begin": ("POST /v1/recovery/begin", ALTER, 409),
     "/": ("GET /", ANY_LOGIN, 302),
     "/console": ("GET /console", ANY_LOGIN, 302),
     "/console/api/cluster": ("POST /console/api/cluster?x", DESCRIBE, 200),
@@ -60,7 +64,7 @@ class AdminTest(SecuredTest):
         connection = on or self.connect()
         connection.request(*line.split(), body, headers)
         with connection.getresponse() as answer:
-            return answer.status, answer.read().decode()
+            return answer.status, answer.read().decode(errors="replace")
 
     def kronika(self, *words, config=None, broker=0):
         login = ["--command-config", config] if config else []
