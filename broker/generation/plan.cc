@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "base/planted.h"
 #include "broker/generation/next_image.h"
@@ -188,8 +189,8 @@ class Planner {
   void Decide(GroupFate fate, const metadata::GroupMembers& members) {
     Candidates candidates = CandidatesOf(survivors_, fate.group, fate.topic_id);
     // Among equals the preferred replica, so that the copying is shared.
-    std::ranges::stable_sort(candidates, {}, [&](const Candidate& each) {
-      return std::ranges::find(members.voters, each.id()) - members.voters.begin();
+    std::ranges::sort(candidates, {}, [&](const Candidate& each) {
+      return std::pair(std::ranges::find(members.voters, each.id()), each.id());
     });
     bool has_majority = false;
     if (!candidates.empty()) {
