@@ -120,13 +120,17 @@ void PeerGuard::ForgetAll() {
 
 std::map<BrokerId, Error> PeerGuard::JudgeAgain(const metadata::Image& image) {
   std::map<BrokerId, Error> refused;
+  // A joiner reads the metadata from its beginning. An image from before its own admission names
+  // directories that have been replaced since.
+  const metadata::Broker* self = image.FindBroker(self_.broker);
+  const bool admitted = self != nullptr && self->directory == self_.uuid;
   for (const auto& [id, seen] : memory_.all()) {
     const metadata::Broker* known = image.FindBroker(id);
     // One that was replaced hears of it on the streams that it has. One that waits to join was
     // taken while this broker had no image, and would be heard as the broker that it is to replace.
     if (!known || metadata::IsReplaced(*known, seen.claim)) continue;
-    if (known->directory != seen.claim.directory && KRONIKA_PLANTED("applicant-stays-heard"))
-      continue;
+    const bool applies = known->directory != seen.claim.directory;
+    if (applies && (!admitted || KRONIKA_PLANTED("applicant-stays-heard"))) continue;
     const Status judged = metadata::CheckLives(*known, seen.claim);
     if (!judged) refused.emplace(id, judged.error());
   }

@@ -123,11 +123,10 @@ void OperatorWorld::Look() {
     Violation(group + " has no majority of brokers that are neither drained nor gone:" +
               DescribeGroups(brokers_));
   model_.NoteGone(*newest_);
-  const auto gone = std::ranges::stable_partition(
-      brokers_, [this](const auto& each) { return !model_.Is(each->id(), BrokerState::kGone); });
-  report_.counts["broker gone"] += gone.size();
-  std::ranges::move(gone, std::back_inserter(gone_));
-  brokers_.erase(gone.begin(), gone.end());
+  for (auto& each : brokers_) {
+    if (model_.Is(each->id(), BrokerState::kGone)) gone_.push_back(std::exchange(each, nullptr));
+  }
+  report_.counts["broker gone"] += std::erase(brokers_, nullptr);
   if (lost_ && model_.Is(lost_->broker, BrokerState::kGone)) lost_.reset();
   LetIn();
   const Instant now = scheduler_.Now();

@@ -23,7 +23,7 @@ class PeerGuardTest : public testing::Test {
   PeerGuard Guard(PeerGuard::Known known = [](const metadata::DirectoryClaim&) {
     return Status();
   }) {
-    return PeerGuard(Hello(1, 1, 1), *memory_, std::move(known),
+    return PeerGuard(self_, *memory_, std::move(known),
                      [this](BrokerId broker) { return speaks_ && broker == BrokerId{2}; });
   }
   // This broker dies and comes back; `power_loss`: with what was synced.
@@ -42,6 +42,7 @@ class PeerGuardTest : public testing::Test {
   FakeKvStore store_{rng_};
   std::unique_ptr<FakeKv> kv_ = std::make_unique<FakeKv>(store_, loop_);
   std::unique_ptr<PeerMemory> memory_ = std::make_unique<PeerMemory>(loop_, *kv_, NullLog());
+  raft::PeerHello self_ = Hello(1, 1, 1);
   bool speaks_ = false;
 };
 
@@ -184,15 +185,17 @@ TEST_F(PeerGuardTest, WhomANewerImageDoesNotKnowIsForgotten) {
 
 // Two empty directories take each other's hello. The one that is let in first must not testify that
 // the other broker is alive.
-TEST_F(PeerGuardTest, OneThatWaitsToJoinIsForgottenWithTheFirstImage) {
+TEST_F(PeerGuardTest, OneThatWaitsToJoinIsForgottenOnceThisOneIsLetIn) {
   const metadata::World world = metadata::World::Registered(3);
-  PeerGuard guard = Guard();
   auto applicant = Hello(2, 1, 1), replaced = Hello(3, 1, 1);
   applicant.uuid = metadata::TestUuid(42);
   replaced.uuid = metadata::TestUuid(43);
   replaced.metadata_end = 9;
-  ASSERT_TRUE(guard.Check(applicant) && guard.Check(replaced));
-  const auto refused = guard.JudgeAgain(*world.image);
+  PeerGuard outside = Guard();
+  ASSERT_TRUE(outside.Check(applicant) && outside.Check(replaced));
+  EXPECT_TRUE(outside.JudgeAgain(*world.image).empty()) << "the image is older than this directory";
+  self_.uuid = world.image->FindBroker(self_.broker)->directory;
+  const auto refused = Guard().JudgeAgain(*world.image);
   ASSERT_EQ(refused.size(), 1U);
   EXPECT_EQ(refused.begin()->first, BrokerId{2});
 }
