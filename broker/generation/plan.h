@@ -57,7 +57,8 @@ struct RecoveryPlan {
 };
 
 // `rng` draws what stands for the directories that are given up. kInvalidArgument: the surveys are
-// of two clusters, two are of one broker, none has metadata, or a later generation has left them behind.
+// of two clusters, two are of one broker, none has metadata, or a later generation has left them
+// behind.
 Result<RecoveryPlan> PlanRecovery(const std::vector<Survey>& surveys, Generation generation,
                                   Rng& rng);
 

@@ -1,7 +1,8 @@
 // `kronika txn`: lists, describes and aborts transactions.
 //
 // Main thread. An abort is the coordinator's decision: a marker in one partition would tear a
-// transaction that commits in the others. Only one that no coordinator knows gets a marker from here.
+// transaction that commits in the others. Only one that no coordinator knows gets a marker from
+// here.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <strings.h>
