@@ -16,8 +16,8 @@ namespace {
 
 using kafka::KafkaError;
 
-// Small, so that a broker's loop is soon back with its other clients.
-constexpr std::int32_t kFetchBytes = 1 << 20;
+// Small, so that a broker's loop and its disk are soon back with its other clients.
+constexpr std::int32_t kFetchBytes = 256 << 10;
 
 class Copy {
  public:

@@ -9,6 +9,7 @@ namespace kronika::cmd {
 namespace {
 
 constexpr client::Milliseconds kLook{50};
+constexpr client::Milliseconds kCatchUpMax{5};
 
 }  // namespace
 
@@ -28,7 +29,7 @@ Status CopyReport::Passed(std::uint64_t bytes, std::int64_t offsets) {
                                              static_cast<double>(bytes_per_second_));
     // A pause earns no burst.
     free_at_ = std::max(free_at_ + std::chrono::duration_cast<client::Moment::duration>(cost),
-                        client::Now() - kLook);
+                        client::Now() - kCatchUpMax);
   }
   KRONIKA_TRY(Look());
   while (client::Left(free_at_).count() > 0) {
