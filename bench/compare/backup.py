@@ -15,9 +15,11 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "support"))
 import backups
+import processes
 import systems
 
 BAR = 2
+STOLEN_CORES_MAX = 0.2
 TOPIC, GROUP, PARTITIONS = "orders", "billing", 6
 RECORD_BYTES = 1024
 BASELINE_SECONDS = 30
@@ -25,10 +27,11 @@ HOURS = 4 * 3600
 
 
 def produce(brokers: systems.System, seconds: int, *options: str) -> dict[str, float]:
+    stolen = processes.stolen_seconds()
     done = brokers.cluster.command("bench", "produce", "--topic", TOPIC, "--seconds", str(seconds), "--value-bytes", str(RECORD_BYTES),
                                    "--format", "json", *options, seconds=seconds + 120)
     figures: dict[str, float] = json.loads(done.stdout)
-    return figures
+    return figures | {"stolen_cores": (processes.stolen_seconds() - stolen) / seconds}
 
 
 def offsets(brokers: systems.System, which: int) -> list[int]:
@@ -66,7 +69,10 @@ def back_up(source: systems.System, folder: Path, words: argparse.Namespace) -> 
         backup.result()
     loads["after"] = produce(source, alone, *steady)
     for when, load in loads.items():
-        print(f"load {when}: {load['mb_per_second']} MB/s, p50 {load['p50_ms']:.1f} ms, p99 {load['p99_ms']:.1f} ms")
+        print(f"load {when}: {load['mb_per_second']} MB/s, p50 {load['p50_ms']:.1f} ms, p99 {load['p99_ms']:.1f} ms; "
+              f"a virtual machine's host took {load['stolen_cores']:.2f} cores")
+    if max(load["stolen_cores"] for load in loads.values()) > STOLEN_CORES_MAX:
+        print("the host took TOO MUCH to compare")
     ratio = loads["during"]["p99_ms"] * 2 / (loads["before"]["p99_ms"] + loads["after"]["p99_ms"])
     print(f"p99 during the backup is {ratio:.2f} times the mean of before and after; the bar is {BAR}", flush=True)
     ends = [int(line.split()[3]) for line in (folder / "manifest").read_text().splitlines() if line.startswith("partition ")]

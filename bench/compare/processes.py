@@ -53,6 +53,11 @@ def bytes_written(pids):
     return total
 
 
+def stolen_seconds() -> float:
+    """CPU seconds for which this virtual machine has waited for its host."""
+    return int(Path("/proc/stat").read_text().split()[8]) / TICK
+
+
 def machine_busy_seconds():
     """CPU seconds that anything on this machine took since it was started."""
     fields = [int(word) for word in Path("/proc/stat").read_text().splitlines()[0].split()[1:]]
