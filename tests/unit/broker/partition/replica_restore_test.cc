@@ -88,19 +88,6 @@ class ReplicaRestore : public ReplicaTest {
     EXPECT_EQ(read.last_stable_offset, kFar + 1);
     EXPECT_EQ(Read(replica, kStart - 1).error, kOffsetOutOfRange);
   }
-  wal::Manifest Checkpoint() {
-    wal::Manifest out;
-    group_->Checkpoint([&](Result<raft::Group::Checkpointed> made) {
-      out = wal::DecodeManifest(AsBytes(*made.value().batch.ops.at(0).value)).value();
-    });
-    scheduler_.RunFor(std::chrono::seconds(1));
-    return out;
-  }
-  std::unique_ptr<Replica> Open(wal::Manifest manifest) {
-    auto out = Make(std::move(manifest));
-    out->OpenLog();
-    return out;
-  }
 
   metadata::TopicSettings settings_{.message_bytes_max = 1000,
                                     .segment_bytes = 1 << 20,

@@ -93,20 +93,6 @@ class ReplicaTransactions : public ReplicaTest {
     return out;
   }
   std::int64_t Stable() { return partition_->Status().last_stable_offset; }
-  wal::Manifest Checkpoint() {
-    wal::Manifest out;
-    group_->Checkpoint([&](Result<raft::Group::Checkpointed> made) {
-      out = wal::DecodeManifest(AsBytes(*made.value().batch.ops.at(0).value)).value();
-    });
-    scheduler_.RunFor(std::chrono::seconds(1));
-    return out;
-  }
-  // A replica that knows only the manifest and the segments, and does not lead.
-  std::unique_ptr<Replica> Open(wal::Manifest manifest) {
-    auto out = Make(std::move(manifest));
-    out->OpenLog();
-    return out;
-  }
 
   std::deque<ConfirmationDone> questions_;
   const AskCoordinator ask_ = [this](ProducerAndEpoch, ConfirmationDone done) {

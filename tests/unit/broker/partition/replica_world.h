@@ -72,6 +72,20 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
                              .disk = &reserve_},
         std::move(manifest), settings);
   }
+  wal::Manifest Checkpoint() {
+    wal::Manifest out;
+    group_->Checkpoint([&](Result<raft::Group::Checkpointed> made) {
+      out = wal::DecodeManifest(AsBytes(*made.value().batch.ops.at(0).value)).value();
+    });
+    scheduler_.RunFor(std::chrono::seconds(1));
+    return out;
+  }
+  // A replica that knows only the manifest and the segments, and does not lead.
+  std::unique_ptr<Replica> Open(wal::Manifest manifest) {
+    auto out = Make(std::move(manifest));
+    out->OpenLog();
+    return out;
+  }
 
   // A replica that knows these members and hears nobody.
   void Begin(const raft::Membership& members, std::int32_t min_insync_replicas = 1,
