@@ -8,7 +8,7 @@
 namespace kronika {
 namespace {
 constexpr std::size_t kStaleBlocksMax = 64;
-constexpr std::uint64_t kFileBytesMax = std::uint64_t{1} << 44;
+constexpr std::uint64_t kFakeFileBytesMax = std::uint64_t{1} << 44;
 }  // namespace
 
 FakeDisk::FakeDisk(Rng& rng) : rng_(rng), life_(std::make_shared<Life>()) {
@@ -97,7 +97,7 @@ Status FakeDisk::ApplyWrite(const PendingWrite& write, Durability durability,
   const std::uint64_t grows =
       write.position + size > content.size() ? write.position + size - content.size() : 0;
   ++counters_.writes;
-  if (write.position > kFileBytesMax || size > kFileBytesMax - write.position) {
+  if (write.position > kFakeFileBytesMax || size > kFakeFileBytesMax - write.position) {
     return Fail(ErrorCode::kIo, "beyond the largest file", path);
   }
   if (grows > 0 && (used_bytes_ > capacity_bytes_ || grows > capacity_bytes_ - used_bytes_)) {

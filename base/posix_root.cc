@@ -32,9 +32,9 @@ std::unexpected<Error> Failed(std::string text, const std::string& path) {
   return std::unexpected(ErrnoError(errno, std::move(text), path));
 }
 
-struct Descriptor {
+struct OwnedDescriptor {
   int value = -1;
-  ~Descriptor() {
+  ~OwnedDescriptor() {
     if (value >= 0) ::close(value);
   }
 };
@@ -171,7 +171,7 @@ Result<std::vector<DirEntry>> PosixRoot::List(const std::string& path) const {
 }
 
 Status PosixRoot::SyncDir(const std::string& path) const {
-  Descriptor folder{::openat(descriptor_, OrDot(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  OwnedDescriptor folder{::openat(descriptor_, OrDot(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (folder.value < 0) return Failed("sync folder", path);
   if (::fsync(folder.value) != 0) return Failed("sync folder", path);
   return {};
@@ -185,7 +185,8 @@ Result<SpaceInfo> PosixRoot::Space() const {
 }
 
 bool PosixRoot::SupportsDirect() const {
-  Descriptor file{::openat(descriptor_, ".", O_TMPFILE | O_RDWR | O_DIRECT | O_CLOEXEC, kFileMode)};
+  OwnedDescriptor file{
+      ::openat(descriptor_, ".", O_TMPFILE | O_RDWR | O_DIRECT | O_CLOEXEC, kFileMode)};
   return file.value >= 0;
 }
 

@@ -124,8 +124,8 @@ constexpr MetricFamily kOffsetsExpired{"kronika_consumer_group_offsets_expired_t
 
 constexpr MetricFamily kTransactionalIds{"kronika_transactional_ids", MetricType::kGauge,
                                          "Transactional ids that this broker coordinates."};
-constexpr MetricFamily kOpen{"kronika_transactions_open", MetricType::kGauge,
-                             "Their transactions that are ongoing or lack markers."};
+constexpr MetricFamily kOpenTransactions{"kronika_transactions_open", MetricType::kGauge,
+                                         "Their transactions that are ongoing or lack markers."};
 constexpr MetricFamily kOldest{"kronika_transaction_oldest_seconds", MetricType::kGauge,
                                "Age of the oldest open transaction."};
 constexpr MetricFamily kOverdue{"kronika_transaction_overdue_seconds", MetricType::kGauge,
@@ -140,7 +140,7 @@ constexpr MetricFamily kResumed{"kronika_transaction_decisions_resumed_total", M
 void CollectTransactions(admin::MetricsText& out, const Transactions& transactions) {
   const TransactionGauges gauges = transactions.Gauges();
   out.Single(kTransactionalIds, static_cast<double>(gauges.ids));
-  out.Single(kOpen, static_cast<double>(gauges.open));
+  out.Single(kOpenTransactions, static_cast<double>(gauges.open));
   out.Single(kOldest, static_cast<double>(gauges.oldest_ms) / 1000);
   out.Single(kOverdue, static_cast<double>(gauges.overdue_ms) / 1000);
   out.Single(kMarkersPending, static_cast<double>(gauges.markers_pending));

@@ -19,7 +19,7 @@ constexpr std::uint64_t kKiB = 1024;
 constexpr std::uint64_t kMiB = 1024 * kKiB;
 constexpr std::uint64_t kGiB = 1024 * kMiB;
 
-std::unexpected<Error> Refuse(std::string why) {
+std::unexpected<Error> RefuseValue(std::string why) {
   return Fail(ErrorCode::kInvalidArgument, std::move(why));
 }
 
@@ -33,7 +33,7 @@ Result<std::uint64_t> ParseCount(std::string_view text, Range range) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   const bool whole = error == std::errc{} && end == text.data() + text.size();
   if (whole && value >= range.min && value <= range.max) return value;
-  return Refuse(
+  return RefuseValue(
       fmt::format("'{}' is not a whole number from {} to {}", text, range.min, range.max));
 }
 
@@ -49,8 +49,8 @@ Status SetSize(std::uint64_t& field, std::string_view text, Range range) {
   const auto value = ParseSize(text);
   if (!value) return std::unexpected(value.error());
   if (*value < range.min || *value > range.max) {
-    return Refuse(fmt::format("{} is not between {} and {}", text, FormatSize(range.min),
-                              FormatSize(range.max)));
+    return RefuseValue(fmt::format("{} is not between {} and {}", text, FormatSize(range.min),
+                                   FormatSize(range.max)));
   }
   field = *value;
   return {};
@@ -75,13 +75,13 @@ Status SetChoice(Choice& field, std::string_view text, const Named<Choice> (&cho
     }
     names += fmt::format("{}{}", names.empty() ? "" : ", ", choice.name);
   }
-  return Refuse(fmt::format("'{}' is none of {}", text, names));
+  return RefuseValue(fmt::format("'{}' is none of {}", text, names));
 }
 
 // Only a shell knows what ~ is; a folder of that name is not meant.
 Status SetPath(std::string& field, std::string_view text) {
   if (text.starts_with('~')) {
-    return Refuse(
+    return RefuseValue(
         fmt::format("'{}' begins with ~, which is not replaced here; write the whole path, or ./~ "
                     "for that name",
                     text));
@@ -92,9 +92,9 @@ Status SetPath(std::string& field, std::string_view text) {
 
 Result<HostPort> ParseAddress(std::string_view text) {
   if (!IsUtf8(text))
-    return Refuse(fmt::format("'{}' is not UTF-8; write it in that encoding", ToUtf8(text)));
+    return RefuseValue(fmt::format("'{}' is not UTF-8; write it in that encoding", ToUtf8(text)));
   auto address = HostPort::Parse(text);
-  if (address && address->port == 0) return Refuse(fmt::format("'{}' has no port", text));
+  if (address && address->port == 0) return RefuseValue(fmt::format("'{}' has no port", text));
   return address;
 }
 
@@ -115,7 +115,7 @@ Status EachPart(std::string_view text, Take&& take) {
 template <std::string Options::* kField>
 Status SetKeyFile(Options& options, std::string_view text) {
   if (text.contains("-----") || text.contains('\n') || text.contains("://"))
-    return Refuse("the path of a file is expected, not its content or a URL");
+    return RefuseValue("the path of a file is expected, not its content or a URL");
   return SetPath(options.*kField, text);
 }
 
@@ -130,13 +130,13 @@ Status SetListeners(std::vector<metadata::Listener>& field, std::string_view tex
   return EachPart(text, [&](std::string_view part) -> Status {
     const auto cut = part.find("://");
     if (cut == std::string_view::npos)
-      return Refuse(fmt::format("'{}' is not NAME://HOST:PORT", part));
+      return RefuseValue(fmt::format("'{}' is not NAME://HOST:PORT", part));
     const std::string_view name = part.substr(0, cut);
     KRONIKA_TRY(CheckListenerName(name));
     auto address = ParseAddress(part.substr(cut + 3));
     if (!address) return std::unexpected(address.error());
     if (std::ranges::find(field, name, &metadata::Listener::name) != field.end()) {
-      return Refuse(fmt::format("listener {} is there twice", name));
+      return RefuseValue(fmt::format("listener {} is there twice", name));
     }
     field.push_back({.name = std::string(name), .address = std::move(*address)});
     return {};
@@ -147,14 +147,15 @@ Status SetPeers(std::vector<Peer>& field, std::string_view text) {
   field.clear();
   return EachPart(text, [&](std::string_view part) -> Status {
     const auto at = part.find('@');
-    if (at == std::string_view::npos) return Refuse(fmt::format("'{}' is not ID@HOST:PORT", part));
+    if (at == std::string_view::npos)
+      return RefuseValue(fmt::format("'{}' is not ID@HOST:PORT", part));
     const auto id = ParseCount(part.substr(0, at), {.min = 1, .max = 0x7fffffff});
     if (!id) return std::unexpected(id.error());
     auto address = ParseAddress(part.substr(at + 1));
     if (!address) return std::unexpected(address.error());
     const BrokerId broker{static_cast<std::int32_t>(*id)};
     if (std::ranges::find(field, broker, &Peer::broker) != field.end()) {
-      return Refuse(fmt::format("broker {} is there twice", broker.value));
+      return RefuseValue(fmt::format("broker {} is there twice", broker.value));
     }
     field.push_back({.broker = broker, .address = std::move(*address)});
     return {};
@@ -165,7 +166,8 @@ Status SetHosts(std::vector<std::string>& field, std::string_view text) {
   field.clear();
   return EachPart(text, [&](std::string_view part) -> Status {
     if (part.find_first_of(":/* ") != std::string_view::npos)
-      return Refuse(fmt::format("'{}' is not a host name; leave out scheme, port and *", part));
+      return RefuseValue(
+          fmt::format("'{}' is not a host name; leave out scheme, port and *", part));
     field.emplace_back(part);
     return {};
   });
@@ -180,7 +182,7 @@ Status SetConfigs(metadata::ConfigMap& field, std::string_view text,
   KRONIKA_TRY(EachPart(text, [&](std::string_view part) -> Status {
     const auto equals = part.find('=');
     if (equals == std::string_view::npos) {
-      if (!last) return Refuse(fmt::format("'{}' is not NAME=VALUE", part));
+      if (!last) return RefuseValue(fmt::format("'{}' is not NAME=VALUE", part));
       *last += fmt::format(",{}", part);
       return {};
     }
@@ -204,7 +206,8 @@ constexpr OptionDefinition kTable[] = {
      [](Options& o, std::string_view text) -> Status {
        // It becomes a string of protobuf, which would never be understood.
        if (!IsUtf8(text))
-         return Refuse(fmt::format("'{}' is not UTF-8; write it in that encoding", ToUtf8(text)));
+         return RefuseValue(
+             fmt::format("'{}' is not UTF-8; write it in that encoding", ToUtf8(text)));
        o.rack = text;
        return {};
      }},
@@ -256,7 +259,7 @@ constexpr OptionDefinition kTable[] = {
      [](Options& o, std::string_view text) -> Status {
        KRONIKA_TRY(SetSize(o.journal_file_bytes, text, {16 * kMiB, kGiB}));
        if (o.journal_file_bytes % kMiB == 0) return {};
-       return Refuse(fmt::format("{} is not a whole number of MiB", text));
+       return RefuseValue(fmt::format("{} is not a whole number of MiB", text));
      }},
     {"journal_io", "choice", "auto", "auto, uring, thread",
      "How the journal is written: io_uring, or a thread with pwritev and fdatasync. auto takes the "
@@ -399,11 +402,11 @@ constexpr OptionDefinition kTable[] = {
 };
 static_assert(std::size(kTable) == 45);
 
-struct Unit {
+struct ByteUnit {
   std::string_view name;
   std::uint64_t bytes;
 };
-constexpr Unit kUnits[] = {{"GiB", kGiB}, {"MiB", kMiB}, {"KiB", kKiB}};
+constexpr ByteUnit kByteUnits[] = {{"GiB", kGiB}, {"MiB", kMiB}, {"KiB", kKiB}};
 
 }  // namespace
 
@@ -416,7 +419,7 @@ Result<std::uint64_t> ParseSize(std::string_view text) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   std::string_view suffix(end, static_cast<std::size_t>(text.data() + text.size() - end));
   std::uint64_t unit_bytes = suffix.empty() || suffix == "B" ? 1 : 0;
-  for (const auto& unit : kUnits) {
+  for (const auto& unit : kByteUnits) {
     if (suffix == unit.name || suffix == unit.name.substr(0, 2)) unit_bytes = unit.bytes;
   }
   std::uint64_t bytes = 0;
@@ -429,7 +432,7 @@ Result<std::uint64_t> ParseSize(std::string_view text) {
 }
 
 std::string FormatSize(std::uint64_t bytes) {
-  for (const auto& unit : kUnits) {
+  for (const auto& unit : kByteUnits) {
     if (bytes != 0 && bytes % unit.bytes == 0)
       return fmt::format("{}{}", bytes / unit.bytes, unit.name);
   }

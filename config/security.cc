@@ -8,7 +8,7 @@
 namespace kronika::config {
 namespace {
 
-std::unexpected<Error> Refuse(std::string_view key, std::string_view why) {
+std::unexpected<Error> RefuseKey(std::string_view key, std::string_view why) {
   return Fail(ErrorCode::kInvalidArgument, fmt::format("{}: {}", key, why));
 }
 
@@ -24,12 +24,12 @@ bool Speaks(const Options& options, SecurityProtocol protocol) {
 
 Status Need(std::string_view key, const auto& value, std::string_view by) {
   if (!value.empty()) return {};
-  return Refuse(key, fmt::format("is required by {}", by));
+  return RefuseKey(key, fmt::format("is required by {}", by));
 }
 
 Status NeedListener(const Options& options, std::string_view key, std::string_view name) {
   if (std::ranges::count(options.listeners, name, &metadata::Listener::name) > 0) return {};
-  return Refuse(key, fmt::format("there is no listener {}", name));
+  return RefuseKey(key, fmt::format("there is no listener {}", name));
 }
 
 // A mistyped name would leave a listener without the protection that was meant for it.
@@ -45,18 +45,20 @@ Status CheckNames(const Options& options) {
     const std::string& name = listener.name;
     if (name.starts_with("SASL") && !ParseSecurityProtocol(name) &&
         !options.listener_protocols.contains(name))
-      return Refuse("listener_protocols",
-                    fmt::format("name the protocol of listener {0}, such as {0}:SASL_SSL", name));
+      return RefuseKey(
+          "listener_protocols",
+          fmt::format("name the protocol of listener {0}, such as {0}:SASL_SSL", name));
   }
   for (const auto& [name, auth] : options.tls_client_auth) {
     if (!name.empty()) {
       KRONIKA_TRY(NeedListener(options, "tls_client_auth", name));
       if (!UsesTls(options.ProtocolOf(name)))
-        return Refuse("tls_client_auth", fmt::format("listener {} has no TLS", name));
+        return RefuseKey("tls_client_auth", fmt::format("listener {} has no TLS", name));
     } else if (auth == ClientAuth::kRequired && !Speaks(options, SecurityProtocol::kSsl)) {
-      return Refuse("tls_client_auth",
-                    "'required' alone holds for SSL listeners, and there is none; for a SASL_SSL "
-                    "listener write NAME:required");
+      return RefuseKey(
+          "tls_client_auth",
+          "'required' alone holds for SSL listeners, and there is none; for a SASL_SSL "
+          "listener write NAME:required");
     }
   }
   return {};
@@ -91,7 +93,7 @@ Status CheckSasl(Options& options) {
   }
   if (Speaks(options, SecurityProtocol::kSaslPlaintext) && !Has(mechanisms, "SCRAM-SHA-256") &&
       !Has(mechanisms, "SCRAM-SHA-512"))
-    return Refuse(
+    return RefuseKey(
         "sasl_mechanisms",
         "a SASL_PLAINTEXT listener needs SCRAM; PLAIN and OAUTHBEARER are offered over TLS only");
   if (!Has(mechanisms, "OAUTHBEARER")) return {};
@@ -116,7 +118,7 @@ Status CheckExposure(const Options& options, const Port& port) {
   if (options.allow_insecure || Has(options.allow_insecure_on, port.name)) return {};
   std::string_view missing = port.encrypted ? "login" : "encryption";
   if (!port.encrypted && !port.login) missing = "encryption or login";
-  return Refuse(
+  return RefuseKey(
       port.key,
       fmt::format("{} is reachable from other machines, without {}; {}. If that is meant, add {} "
                   "to allow_insecure, or say 'allow_insecure: true' for all ports",

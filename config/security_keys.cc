@@ -19,7 +19,7 @@ constexpr std::string_view kAlgorithms[] = {"RS256", "RS384", "RS512", "PS256", 
                                             "PS512", "ES256", "ES384", "ES512"};
 constexpr std::string_view kUser = "User:";
 
-std::unexpected<Error> Refuse(std::string why) {
+std::unexpected<Error> RefuseSecurityValue(std::string why) {
   return Fail(ErrorCode::kInvalidArgument, std::move(why));
 }
 
@@ -30,7 +30,7 @@ Result<std::size_t> IndexIn(std::span<const std::string_view> names, std::string
     if (InCapitals(names[i]) == InCapitals(text)) return i;
     all.append(i == 0 ? "" : ", ").append(names[i]);
   }
-  return Refuse(fmt::format("'{}' is none of {}", text, all));
+  return RefuseSecurityValue(fmt::format("'{}' is none of {}", text, all));
 }
 
 Status SetNames(std::vector<std::string>& field, std::string_view text,
@@ -59,7 +59,7 @@ Status SetByListener(std::map<std::string, Choice, std::less<>>& field, std::str
     const auto index = IndexIn(choices, part);
     if (!index) return std::unexpected(index.error());
     if (!field.emplace(name, static_cast<Choice>(*index)).second)
-      return Refuse(
+      return RefuseSecurityValue(
           fmt::format("{} is there twice", name.empty() ? "a value without NAME:" : name));
   }
   return {};
@@ -72,7 +72,8 @@ Status CheckListenerName(std::string_view name) {
     return (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
   });
   if (shape) return {};
-  return Refuse(fmt::format("a listener's name has capital letters, digits and _: '{}'", name));
+  return RefuseSecurityValue(
+      fmt::format("a listener's name has capital letters, digits and _: '{}'", name));
 }
 
 Status SetAllowInsecure(Options& options, std::string_view text) {
@@ -82,7 +83,7 @@ Status SetAllowInsecure(Options& options, std::string_view text) {
   if (boolean) return {};
   for (const std::string_view part : PartsOf(text)) {
     if (part != "peer" && part != "admin" && !CheckListenerName(part))
-      return Refuse(
+      return RefuseSecurityValue(
           fmt::format("'{}' is none of true, false, a listener's name, peer, admin", part));
     options.allow_insecure_on.emplace_back(part);
   }
@@ -92,10 +93,12 @@ Status SetAllowInsecure(Options& options, std::string_view text) {
 Status SetListenerProtocols(Options& options, std::string_view text) {
   KRONIKA_TRY(SetByListener(options.listener_protocols, text, kSecurityProtocolNames));
   for (const auto& [name, protocol] : options.listener_protocols) {
-    if (name.empty()) return Refuse(fmt::format("'{}' is not NAME:PROTOCOL", Name(protocol)));
+    if (name.empty())
+      return RefuseSecurityValue(fmt::format("'{}' is not NAME:PROTOCOL", Name(protocol)));
     if (ParseSecurityProtocol(name).value_or(protocol) != protocol)
-      return Refuse(fmt::format("a listener named {0} speaks {0}; add one of another name for {1}",
-                                name, Name(protocol)));
+      return RefuseSecurityValue(
+          fmt::format("a listener named {0} speaks {0}; add one of another name for {1}", name,
+                      Name(protocol)));
   }
   return {};
 }
@@ -122,7 +125,7 @@ Status SetOauthAlgorithms(Options& options, std::string_view text) {
 // A subject has commas of its own, so a comma divides only before "User:". Kafka divides by ';'.
 Status SetSuperUsers(Options& options, std::string_view text) {
   options.super_users.clear();
-  if (!IsUtf8(text)) return Refuse(fmt::format("'{}' is not UTF-8", ToUtf8(text)));
+  if (!IsUtf8(text)) return RefuseSecurityValue(fmt::format("'{}' is not UTF-8", ToUtf8(text)));
   while (!text.empty()) {
     std::size_t end = 0;
     while (end < text.size() && text[end] != ';' &&
@@ -134,7 +137,7 @@ Status SetSuperUsers(Options& options, std::string_view text) {
     if (user.empty()) continue;
     if (!user.starts_with(kUser) || user == kUser || user == "User:*" ||
         (user.contains(',') && !user.contains('=')))
-      return Refuse(fmt::format(
+      return RefuseSecurityValue(fmt::format(
           "'{}' is not one principal, such as User:alice or User:CN=alice,O=Example", user));
     options.super_users.emplace_back(user);
   }

@@ -25,9 +25,10 @@ constexpr std::string_view kNotByListener[] = {
     "sasl.oauthbearer.expected.",  "sasl.oauthbearer.jwks.endpoint.url",
     "ssl.principal.mapping.rules", "ssl.truststore."};
 
-class Translation {
+class SecurityTranslation {
  public:
-  Translation(Properties& properties, const ListenerProtocols& listeners, ServerProperties& out)
+  SecurityTranslation(Properties& properties, const ListenerProtocols& listeners,
+                      ServerProperties& out)
       : left_(properties), listeners_(listeners), out_(out) {}
 
   Status Run() {
@@ -119,7 +120,7 @@ class Translation {
 
 Result<Properties> TakeSecurityProperties(Properties properties, const ListenerProtocols& listeners,
                                           ServerProperties& out) {
-  KRONIKA_TRY(Translation(properties, listeners, out).Run());
+  KRONIKA_TRY(SecurityTranslation(properties, listeners, out).Run());
   return properties;
 }
 

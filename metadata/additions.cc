@@ -8,13 +8,10 @@
 #include "base/planted.h"
 #include "metadata/directory_claim.h"
 #include "metadata/format_version.h"
+#include "metadata/refuse.h"
 
 namespace kronika::metadata {
 namespace {
-
-std::unexpected<Error> Refused(std::string text) {
-  return Fail(ErrorCode::kInvalidArgument, std::move(text), "nothing was changed");
-}
 
 // `last`: the highest that was ever used.
 std::string WithNewId(BrokerId last) {

@@ -15,6 +15,7 @@
 #include "metadata/broker_configs.h"
 #include "metadata/live_configs.h"
 #include "metadata/moves.h"
+#include "metadata/refuse.h"
 #include "metadata/refused_configs.h"
 #include "metadata/rights.h"
 #include "metadata/topic_rules.h"
@@ -26,10 +27,6 @@ constexpr std::string_view kMessageBytes = "message.max.bytes";
 // Kafka's reassignment tool clears it with the others. It is about moving between the directories
 // of one broker, of which there is one here.
 constexpr std::string_view kBetweenDirectories = "replica.alter.log.dirs.io.max.bytes.per.second";
-
-Refusal Refuse(RefusalCode code, std::string text) {
-  return {.code = code, .text = std::move(text)};
-}
 
 // With the nearest name that there is.
 Refusal RefuseUnknown(std::span<const ConfigDefinition> table, const std::string& name) {

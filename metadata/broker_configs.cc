@@ -1,6 +1,5 @@
 #include "metadata/broker_configs.h"
 
-#include <limits>
 #include <ranges>
 
 #include "base/check.h"
@@ -8,12 +7,9 @@
 namespace kronika::metadata {
 namespace {
 
-constexpr std::int64_t kIntMax = std::numeric_limits<std::int32_t>::max();
-constexpr std::int64_t kLongMax = std::numeric_limits<std::int64_t>::max();
-
 constexpr std::string_view kLeaderSelector = "org.apache.kafka.common.replica.LeaderSelector";
 
-constexpr ConfigDefinition kTable[] = {
+constexpr ConfigDefinition kBrokerConfigs[] = {
     {.name = "auto.create.topics.enable",
      .type = ConfigType::kBoolean,
      .default_value = "true",
@@ -317,7 +313,7 @@ constexpr ConfigDefinition kTable[] = {
 
 std::string_view ValueInForce(std::string_view name, const ConfigMap& configs) {
   if (const auto found = configs.find(name); found != configs.end()) return found->second;
-  const ConfigDefinition* definition = FindConfig(kTable, name);
+  const ConfigDefinition* definition = FindConfig(kBrokerConfigs, name);
   KRONIKA_CHECK(definition != nullptr);
   return definition->default_value;
 }
@@ -332,7 +328,7 @@ std::vector<std::string> AssignorsOf(std::string_view list) {
 }  // namespace
 
 std::span<const ConfigDefinition> BrokerConfigs() {
-  return kTable;
+  return kBrokerConfigs;
 }
 
 BrokerSettings ResolveBrokerSettings(const ConfigMap& configs) {
@@ -392,7 +388,7 @@ BrokerSettings ResolveBrokerSettings(const ConfigMap& configs) {
 
 std::vector<DescribedBrokerConfig> DescribeBrokerConfigs(const ConfigMap& configs) {
   std::vector<DescribedBrokerConfig> out;
-  for (const auto& definition : kTable) {
+  for (const auto& definition : kBrokerConfigs) {
     out.push_back({.definition = &definition,
                    .value = std::string(ValueInForce(definition.name, configs)),
                    .set = configs.contains(definition.name)});

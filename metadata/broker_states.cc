@@ -9,13 +9,10 @@
 #include "base/name_list.h"
 #include "metadata/directory_claim.h"
 #include "metadata/format_version.h"
+#include "metadata/refuse.h"
 
 namespace kronika::metadata {
 namespace {
-
-std::unexpected<Error> Refused(std::string text) {
-  return Fail(ErrorCode::kInvalidArgument, std::move(text), "nothing was changed");
-}
 
 std::unexpected<Error> IsLeaving(BrokerId broker) {
   return Refused(

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <span>
 #include <string>
@@ -15,6 +16,10 @@
 #include "base/result.h"
 
 namespace kronika::metadata {
+
+// The largest values of Kafka's types.
+inline constexpr std::int64_t kIntMax = std::numeric_limits<std::int32_t>::max();
+inline constexpr std::int64_t kLongMax = std::numeric_limits<std::int64_t>::max();
 
 // Numbers as in Kafka's DescribeConfigs response.
 enum class ConfigType : std::uint8_t {

@@ -11,16 +11,13 @@
 #include "metadata/format_version.h"
 #include "metadata/moves.h"
 #include "metadata/placement.h"
+#include "metadata/refuse.h"
 #include "metadata/rights.h"
 
 namespace kronika::metadata {
 namespace {
 
 constexpr std::int32_t kAddedPerRequestMax = 10'000;
-
-Refusal Refuse(RefusalCode code, std::string text) {
-  return {.code = code, .text = std::move(text)};
-}
 
 std::size_t FactorOf(const Topic& topic) {
   const GroupMembers& members = topic.partitions.front()->members;

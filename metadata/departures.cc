@@ -6,6 +6,7 @@
 #include <set>
 #include <tuple>
 
+#include "base/contains.h"
 #include "base/planted.h"
 #include "metadata/broker_states.h"
 #include "metadata/moves.h"
@@ -13,10 +14,6 @@
 
 namespace kronika::metadata {
 namespace {
-
-bool Has(const std::vector<BrokerId>& brokers, BrokerId broker) {
-  return std::ranges::find(brokers, broker) != brokers.end();
-}
 
 class Departures {
  public:
@@ -52,8 +49,8 @@ class Departures {
 
   // A replica there is not to stay, or does not come to be.
   bool Unwanted(const GroupMembers& members, BrokerId broker) const {
-    if (Has(leaving_, broker)) return true;
-    return Has(view_.away, broker) && !Has(BrokersOf(members.voters), broker);
+    if (Contains(leaving_, broker)) return true;
+    return Contains(view_.away, broker) && !Contains(BrokersOf(members.voters), broker);
   }
 
   // The partitions that have a replica on a leaving broker: on their way, or waiting for one.
@@ -66,7 +63,8 @@ class Departures {
         const auto wished = Wished(members);
         if (std::ranges::any_of(wished, [&](BrokerId id) { return Unwanted(members, id); })) {
           waiting_.push_back(partition.get());
-        } else if (std::ranges::all_of(wished, [&](BrokerId id) { return Has(view_.live, id); })) {
+        } else if (std::ranges::all_of(wished,
+                                       [&](BrokerId id) { return Contains(view_.live, id); })) {
           ++copying_;
         }
       }
@@ -120,7 +118,7 @@ class Departures {
 bool MayTakeOver(const Image& image, std::vector<BrokerId> places, BrokerId leaves,
                  BrokerId successor) {
   const Broker* broker = image.FindBroker(successor);
-  if (!broker || !TakesReplicas(*broker) || Has(places, successor)) return false;
+  if (!broker || !TakesReplicas(*broker) || Contains(places, successor)) return false;
   std::ranges::replace(places, leaves, successor);
   return broker->state != BrokerState::kDrained || MostStayOn(image, places) ||
          KRONIKA_PLANTED("leaves-onto-drained-brokers");

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kOneIdTwice = ". Two brokers with one id?";
 
-std::unexpected<Error> Refused(std::string text) {
+std::unexpected<Error> RefusedDirectory(std::string text) {
   return Fail(ErrorCode::kFenced, std::move(text), "data directory");
 }
 
@@ -83,17 +83,17 @@ bool IsReplaced(const Broker& known, const DirectoryClaim& claim) {
 Status CheckClaim(const Broker& known, const DirectoryClaim& claim) {
   const auto id = claim.broker.value;
   if (known.state == BrokerState::kGone && !KRONIKA_PLANTED("gone-broker-let-in")) {
-    return Refused(DecommissionedText(claim.broker));
+    return RefusedDirectory(DecommissionedText(claim.broker));
   }
   if (IsReplaced(known, claim)) {
-    return Refused(fmt::format(
+    return RefusedDirectory(fmt::format(
         "broker {} has data directory {} now, and {} is one that it had before{} Start it from the "
         "newer one. If that is lost, move this one aside and bring the broker back with `{}`",
         id, known.directory.ToString(), claim.directory.ToString(), kOneIdTwice,
         ReplaceCommand(claim.broker)));
   }
   if (known.directory != claim.directory) {
-    return Refused(fmt::format(
+    return RefusedDirectory(fmt::format(
         "broker {} is known with data directory {}, not {}{} If its disk is gone, and this one was "
         "formatted with --replace: {}",
         id, known.directory.ToString(), claim.directory.ToString(), kOneIdTwice,
@@ -101,19 +101,19 @@ Status CheckClaim(const Broker& known, const DirectoryClaim& claim) {
   }
   const std::string advice = ReplaceAdvice(claim.broker);
   if (Differ(known.format_nonce, claim.format_nonce) && !KRONIKA_PLANTED("formatted-again")) {
-    return Refused(fmt::format(
+    return RefusedDirectory(fmt::format(
         "broker {} lost what it had promised: its directory was formatted again under UUID {}{}",
         id, claim.directory.ToString(), advice));
   }
   if (claim.boot_epoch < known.boot_epoch) {
-    return Refused(
+    return RefusedDirectory(
         fmt::format("broker {} comes with boot epoch {} after {}: its directory was rolled back or "
                     "copied{}",
                     id, claim.boot_epoch, known.boot_epoch, advice));
   }
   if (claim.boot_epoch == known.boot_epoch && Differ(known.process_nonce, claim.process_nonce) &&
       !KRONIKA_PLANTED("rolled-back-by-one")) {
-    return Refused(
+    return RefusedDirectory(
         fmt::format("another process was broker {} at boot epoch {}: its directory was rolled back "
                     "or copied{}",
                     id, claim.boot_epoch, advice));
@@ -128,7 +128,7 @@ Status CheckLives(const Broker& known, const DirectoryClaim& claim) {
     return later.boot_epoch >= known.boot_epoch && later.journal_end == 0;
   });
   if (known.registered && emptied) {
-    return Refused(fmt::format(
+    return RefusedDirectory(fmt::format(
         "broker {} comes without the journal that it had at boot epoch {}: removed, or on a disk "
         "that is not mounted{}",
         claim.broker.value, known.boot_epoch, ReplaceAdvice(claim.broker)));
@@ -137,7 +137,7 @@ Status CheckLives(const Broker& known, const DirectoryClaim& claim) {
   if (life == claim.lives.end() || !Differ(life->process_nonce, known.process_nonce) ||
       KRONIKA_PLANTED("copy-started-twice"))
     return {};
-  return Refused(fmt::format(
+  return RefusedDirectory(fmt::format(
       "broker {} comes with boot epoch {} and was another process at boot epoch {}: its "
       "directory was rolled back or copied{}",
       claim.broker.value, claim.boot_epoch, known.boot_epoch, ReplaceAdvice(claim.broker)));

@@ -3,15 +3,9 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/contains.h"
 
 namespace kronika::metadata {
-namespace {
-
-bool Has(const std::vector<raft::ReplicaId>& replicas, raft::ReplicaId wanted) {
-  return std::ranges::find(replicas, wanted) != replicas.end();
-}
-
-}  // namespace
 
 const Listener* Broker::FindListener(std::string_view name) const {
   auto found = std::ranges::find(listeners, name, &Listener::name);
@@ -19,8 +13,11 @@ const Listener* Broker::FindListener(std::string_view name) const {
 }
 
 bool GroupMembers::Contains(raft::ReplicaId replica) const {
-  if (Has(voters, replica) || Has(learners, replica) || Has(superseded, replica)) return true;
-  return wish && (Has(wish->voters, replica) || Has(wish->learners, replica));
+  if (kronika::Contains(voters, replica) || kronika::Contains(learners, replica) ||
+      kronika::Contains(superseded, replica))
+    return true;
+  return wish &&
+         (kronika::Contains(wish->voters, replica) || kronika::Contains(wish->learners, replica));
 }
 
 raft::ReplicaId GroupMembers::ReplicaOf(BrokerId broker) const {

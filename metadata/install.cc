@@ -11,7 +11,7 @@
 namespace kronika::metadata {
 namespace {
 
-std::unexpected<Error> Corrupt(std::string text) {
+std::unexpected<Error> CorruptInstall(std::string text) {
   return Fail(ErrorCode::kCorruption, std::move(text), "metadata install");
 }
 
@@ -49,7 +49,7 @@ Result<StagedHead> DecodeStagedHead(Bytes bytes) {
   StagedHead head;
   head.chunks = in.Int<std::uint32_t>();
   head.index = {in.Int<std::uint64_t>()};
-  if (!in.ok() || in.left() != 0) return Corrupt("the staged head does not decode");
+  if (!in.ok() || in.left() != 0) return CorruptInstall("the staged head does not decode");
   return head;
 }
 
@@ -103,7 +103,7 @@ class StateMachine::Sink final : public raft::InstallSink {
   void Finish(Done<std::string> done) override {
     auto image = LoadImage(pairs_);
     if (image && (*image)->applied != start_.index)
-      image = Corrupt("the image is of another index");
+      image = CorruptInstall("the image is of another index");
     if (!image) {
       // This program is too old for the cluster: another try would not help.
       const bool too_old = image.error().code == ErrorCode::kUnsupported;
@@ -134,9 +134,9 @@ class StateMachine::Sink final : public raft::InstallSink {
     const auto header = DecodeChunkHeader(chunk.header);
     const Slice payload = Flatten(chunk.payload);
     if (!header || header->number != chunks_.size())
-      return Corrupt("a chunk is missing or out of order");
+      return CorruptInstall("a chunk is missing or out of order");
     if (crc32c::Value(payload.bytes()) != header->checksum)
-      return Corrupt("a chunk's checksum is wrong");
+      return CorruptInstall("a chunk's checksum is wrong");
     auto pairs = DecodePairs(payload.bytes());
     if (!pairs) return std::unexpected(std::move(pairs).error());
     for (auto& pair : *pairs) pairs_.push_back(std::move(pair));
@@ -191,14 +191,14 @@ Result<StateMachine::Staged> StateMachine::LoadStaged() const {
   for (std::uint32_t i = 0; i < head->chunks; ++i) {
     auto chunk = kv_.Get(StagedChunkKey(i));
     if (!chunk) return std::unexpected(std::move(chunk).error());
-    if (!*chunk) return Corrupt("a staged chunk is missing");
+    if (!*chunk) return CorruptInstall("a staged chunk is missing");
     auto part = DecodePairs(AsBytes(**chunk));
     if (!part) return std::unexpected(std::move(part).error());
     for (auto& pair : *part) pairs.push_back(std::move(pair));
   }
   auto image = LoadImage(pairs);
   if (!image) return std::unexpected(std::move(image).error());
-  if ((*image)->applied != head->index) return Corrupt("the image is of another index");
+  if ((*image)->applied != head->index) return CorruptInstall("the image is of another index");
   return Staged{.image = std::move(*image), .chunks = head->chunks};
 }
 
@@ -211,7 +211,7 @@ void StateMachine::AdoptInstall(raft::LogStart start, std::string /*manifest*/, 
   Result<Staged> staged = staged_ ? Result<Staged>(std::move(*staged_)) : LoadStaged();
   staged_.reset();
   if (staged && staged->image->applied != start.index)
-    staged = Corrupt("another install is staged");
+    staged = CorruptInstall("another install is staged");
   if (!staged) {
     loop_.Post([error = std::move(staged).error(), done = std::move(done)]() mutable {
       done(std::unexpected(std::move(error)));

@@ -6,22 +6,16 @@
 #include <algorithm>
 #include <set>
 
+#include "base/contains.h"
 #include "metadata/batch_limits.h"
 #include "metadata/broker_states.h"
 #include "metadata/codec.h"
 #include "metadata/format_version.h"
 #include "metadata/losses.h"
+#include "metadata/refuse.h"
 
 namespace kronika::metadata {
 namespace {
-
-Refusal Refuse(RefusalCode code, std::string text) {
-  return {.code = code, .text = std::move(text)};
-}
-
-bool Has(const std::vector<BrokerId>& brokers, BrokerId broker) {
-  return std::ranges::find(brokers, broker) != brokers.end();
-}
 
 std::optional<Refusal> CheckTarget(const Image& image, const std::vector<BrokerId>& target) {
   const auto code = RefusalCode::kInvalidReplicaAssignment;
@@ -143,13 +137,13 @@ ReplicaPlaces PlacesOf(const GroupMembers& members) {
   if (!members.wish) return {.replicas = confirmed, .adding = {}, .removing = {}};
   ReplicaPlaces out{.replicas = BrokersOf(members.wish->voters), .adding = {}, .removing = {}};
   for (const BrokerId id : out.replicas) {
-    if (!Has(confirmed, id)) out.adding.push_back(id);
+    if (!Contains(confirmed, id)) out.adding.push_back(id);
   }
   std::ranges::sort(out.adding);
   std::set<BrokerId> leaving(confirmed.begin(), confirmed.end());
   for (const auto& replica : members.superseded) leaving.insert(replica.broker);
   for (const BrokerId id : leaving) {
-    if (!Has(out.replicas, id)) out.removing.push_back(id);
+    if (!Contains(out.replicas, id)) out.removing.push_back(id);
   }
   out.replicas.insert(out.replicas.end(), out.removing.begin(), out.removing.end());
   return out;

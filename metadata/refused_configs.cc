@@ -14,7 +14,7 @@ constexpr std::string_view kBuffer =
     "compaction has no such buffer: log.cleaner.dedupe.buffer.size "
     "bounds its memory";
 
-constexpr RefusedConfig kTable[] = {
+constexpr RefusedConfig kRefusedConfigs[] = {
     {"advertised.listeners", kListeners},
     {"background.threads", kThreads},
     {"listener.security.protocol.map", "set listener_protocols in the node file"},
@@ -50,13 +50,13 @@ bool Means(std::string_view pattern, std::string_view name) {
 }  // namespace
 
 std::span<const RefusedConfig> RefusedConfigs() {
-  return kTable;
+  return kRefusedConfigs;
 }
 
 const RefusedConfig* FindRefusedConfig(std::string_view name) {
   const auto* found =
-      std::ranges::find_if(kTable, [&](const auto& row) { return Means(row.name, name); });
-  return found == std::end(kTable) ? nullptr : found;
+      std::ranges::find_if(kRefusedConfigs, [&](const auto& row) { return Means(row.name, name); });
+  return found == std::end(kRefusedConfigs) ? nullptr : found;
 }
 
 }  // namespace kronika::metadata

@@ -23,7 +23,7 @@ constexpr std::string_view kConfig = "config/";
 constexpr std::string_view kUser = "user/";
 constexpr std::string_view kAcl = "user-acl/";
 
-std::unexpected<Error> Corrupt(std::string text) {
+std::unexpected<Error> CorruptStore(std::string text) {
   return Fail(ErrorCode::kCorruption, std::move(text), "metadata store");
 }
 
@@ -78,7 +78,7 @@ void AddAccessChanges(const Image& before, const Image& after, KvBatch& batch) {
 class Loader {
  public:
   Status Take(std::string_view key, std::string_view value) {
-    if (!key.starts_with(kStorePrefix)) return Corrupt("a foreign key");
+    if (!key.starts_with(kStorePrefix)) return CorruptStore("a foreign key");
     key.remove_prefix(kStorePrefix.size());
     const Bytes bytes = AsBytes(value);
     if (key == kState) {
@@ -92,19 +92,19 @@ class Loader {
     if (key.starts_with(kConfig)) return TakeConfig(key.substr(kConfig.size()), value);
     if (key.starts_with(kUser)) return TakeUser(bytes);
     if (key.starts_with(kAcl)) return TakeAcl(bytes);
-    return Corrupt(fmt::format("an unknown key of {} bytes", key.size()));
+    return CorruptStore(fmt::format("an unknown key of {} bytes", key.size()));
   }
 
   Result<ImagePtr> Finish() {
-    if (!seen_state_) return Corrupt("the state is missing");
+    if (!seen_state_) return CorruptStore("the state is missing");
     for (auto& [id, topic] : topics_) {
-      if (topic->name.empty()) return Corrupt("partitions without their topic");
+      if (topic->name.empty()) return CorruptStore("partitions without their topic");
       for (const auto& partition : topic->partitions) {
-        if (!partition) return Corrupt(fmt::format("topic {} lacks a partition", topic->name));
+        if (!partition) return CorruptStore(fmt::format("topic {} lacks a partition", topic->name));
         image_->groups.Set(partition->group, {.topic = id, .partition = partition->number});
       }
       if (image_->topic_names.Find(topic->name) || image_->hidden_names.Find(topic->name))
-        return Corrupt(fmt::format("topic {} is there twice", topic->name));
+        return CorruptStore(fmt::format("topic {} is there twice", topic->name));
       (topic->hidden ? image_->hidden_names : image_->topic_names).Set(topic->name, id);
       image_->topics.Set(id, std::move(topic));
     }
@@ -130,14 +130,14 @@ class Loader {
 
   Status TakeTopic(std::string_view key, Bytes bytes) {
     Uuid id;
-    if (key.size() != id.bytes.size()) return Corrupt("a topic's key");
+    if (key.size() != id.bytes.size()) return CorruptStore("a topic's key");
     std::memcpy(id.bytes.data(), key.data(), key.size());
     auto decoded = DecodeTopic(bytes);
     if (!decoded) return std::unexpected(std::move(decoded).error());
     auto& topic = TopicOf(id);
     std::vector<PartitionPtr> partitions = std::move(topic->partitions);
     if (partitions.size() > decoded->partitions || decoded->partitions > kPartitionsMax) {
-      return Corrupt("a topic has other partitions than it says");
+      return CorruptStore("a topic has other partitions than it says");
     }
     partitions.resize(decoded->partitions);
     *topic = std::move(decoded->topic);
@@ -147,17 +147,17 @@ class Loader {
   }
 
   Status TakePartition(std::string_view key, Bytes bytes) {
-    if (key.size() != sizeof(std::uint32_t)) return Corrupt("a partition's key");
+    if (key.size() != sizeof(std::uint32_t)) return CorruptStore("a partition's key");
     auto decoded = DecodePartition(bytes);
     if (!decoded) return std::unexpected(std::move(decoded).error());
     decoded->partition.group = {LoadBe<std::uint32_t>(AsBytes(key).data())};
     const auto number = static_cast<std::size_t>(decoded->partition.number);
     auto& topic = TopicOf(decoded->topic);
-    if (number >= kPartitionsMax) return Corrupt("a partition's number");
+    if (number >= kPartitionsMax) return CorruptStore("a partition's number");
     if (topic->name.empty() && topic->partitions.size() <= number)
       topic->partitions.resize(number + 1);
     if (topic->partitions.size() <= number || topic->partitions[number]) {
-      return Corrupt("a topic has other partitions than it says");
+      return CorruptStore("a topic has other partitions than it says");
     }
     topic->partitions[number] = std::make_shared<const Partition>(std::move(decoded->partition));
     return {};
@@ -165,7 +165,7 @@ class Loader {
 
   Status TakeConfig(std::string_view key, std::string_view value) {
     const auto slash = key.find('/');
-    if (slash == std::string_view::npos) return Corrupt("a config's key");
+    if (slash == std::string_view::npos) return CorruptStore("a config's key");
     image_->broker_configs.Set(
         {std::string(key.substr(0, slash)), std::string(key.substr(slash + 1))},
         std::string(value));
@@ -183,7 +183,7 @@ class Loader {
   Status TakeAcl(Bytes bytes) {
     const auto acl = DecodeAcl(bytes);
     if (!acl) return std::unexpected(acl.error());
-    if (!image_->acls.Add(*acl)) return Corrupt("an ACL is there twice");
+    if (!image_->acls.Add(*acl)) return CorruptStore("an ACL is there twice");
     return {};
   }
 
@@ -249,7 +249,7 @@ Result<Pairs> DecodePairs(Bytes bytes) {
     const Bytes value = in.Blob();
     pairs.emplace_back(AsText(key), AsText(value));
   }
-  if (!in.ok() || in.left() != 0) return Corrupt("a chunk of pairs does not decode");
+  if (!in.ok() || in.left() != 0) return CorruptStore("a chunk of pairs does not decode");
   return pairs;
 }
 

@@ -1,16 +1,12 @@
 // The table of topic_configs.h. A row with kNoOp takes whatever asks for nothing that is not done
 // anyway.
-#include <limits>
 
 #include "metadata/topic_configs.h"
 
 namespace kronika::metadata {
 namespace {
 
-constexpr std::int64_t kIntMax = std::numeric_limits<std::int32_t>::max();
-constexpr std::int64_t kLongMax = std::numeric_limits<std::int64_t>::max();
-
-constexpr ConfigDefinition kTable[] = {
+constexpr ConfigDefinition kTopicConfigs[] = {
     {.name = "cleanup.policy",
      .type = ConfigType::kList,
      .default_value = "delete",
@@ -288,7 +284,7 @@ constexpr ConfigDefinition kTable[] = {
 }  // namespace
 
 std::span<const ConfigDefinition> TopicConfigs() {
-  return kTable;
+  return kTopicConfigs;
 }
 
 }  // namespace kronika::metadata

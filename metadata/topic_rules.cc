@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "metadata/refuse.h"
 #include "metadata/topic_configs.h"
 
 namespace kronika::metadata {
@@ -21,10 +22,6 @@ bool Ambiguous(char c) {
 bool Collide(std::string_view left, std::string_view right) {
   return std::ranges::equal(
       left, right, [](char a, char b) { return a == b || (Ambiguous(a) && Ambiguous(b)); });
-}
-
-Refusal Refuse(RefusalCode code, std::string text) {
-  return {.code = code, .text = std::move(text)};
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/contains.h"
 #include "base/planted.h"
 #include "metadata/format_version.h"
 #include "metadata/identity.h"
@@ -14,14 +15,6 @@ namespace kronika::metadata {
 namespace {
 
 using Replicas = std::vector<raft::ReplicaId>;
-
-bool Has(const Replicas& replicas, raft::ReplicaId replica) {
-  return std::ranges::find(replicas, replica) != replicas.end();
-}
-
-bool Has(const std::vector<BrokerId>& brokers, BrokerId broker) {
-  return std::ranges::find(brokers, broker) != brokers.end();
-}
 
 class Electorate {
  public:
@@ -39,7 +32,7 @@ class Electorate {
     image_.brokers.ForEach([&](BrokerId id, const Broker& broker) {
       const raft::ReplicaId replica = Present(broker);
       if (!replica.valid()) return;
-      if (Has(voters, id)) {
+      if (Contains(voters, id)) {
         next.voters.push_back(replica);
       } else if (!HasLeft(broker)) {
         next.learners.push_back(replica);
@@ -65,7 +58,7 @@ class Electorate {
 
   bool Votes(BrokerId broker) const {
     const raft::ReplicaId replica = members_.ReplicaOf(broker);
-    return Has(members_.voters, replica) && !Lost(replica);
+    return Contains(members_.voters, replica) && !Lost(replica);
   }
 
   bool HasLeft(const Broker& broker) const {
@@ -78,7 +71,7 @@ class Electorate {
     if (!chooses_)
       return std::ranges::find(members_.founding, broker.id, &raft::ReplicaId::broker) !=
              members_.founding.end();
-    const bool live = Has(view_.live, broker.id) || KRONIKA_PLANTED("the-silent-get-votes");
+    const bool live = Contains(view_.live, broker.id) || KRONIKA_PLANTED("the-silent-get-votes");
     return live && (broker.state == BrokerState::kServing || broker.state == BrokerState::kDrained);
   }
 
@@ -89,7 +82,8 @@ class Electorate {
     if (std::ranges::any_of(wish.voters, lost) || std::ranges::any_of(wish.learners, lost))
       return true;
     return chooses_ && std::ranges::any_of(wish.voters, [this](raft::ReplicaId voter) {
-             return !Has(members_.voters, voter) && !Electable(*image_.FindBroker(voter.broker));
+             return !Contains(members_.voters, voter) &&
+                    !Electable(*image_.FindBroker(voter.broker));
            });
   }
 
@@ -140,7 +134,7 @@ class Electorate {
   // Else the group would wait for brokers that are away, and nothing could be decided until then.
   bool MostAreLive(const Replicas& voters) const {
     const auto live = std::ranges::count_if(
-        voters, [this](raft::ReplicaId voter) { return Has(view_.live, voter.broker); });
+        voters, [this](raft::ReplicaId voter) { return Contains(view_.live, voter.broker); });
     return !chooses_ || static_cast<std::size_t>(live) > voters.size() / 2;
   }
 

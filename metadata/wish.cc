@@ -3,14 +3,11 @@
 
 #include <algorithm>
 
+#include "base/contains.h"
 #include "base/planted.h"
 
 namespace kronika::metadata {
 namespace {
-
-bool Has(const std::vector<raft::ReplicaId>& replicas, raft::ReplicaId id) {
-  return std::ranges::find(replicas, id) != replicas.end();
-}
 
 bool Level(raft::ReplicaId id, const raft::NodeStatus& leader, int lag_ticks_max) {
   if (KRONIKA_PLANTED("voter-before-caught-up")) return true;
@@ -32,16 +29,16 @@ WishStep NextWishStep(const GroupMembers& members, const raft::NodeStatus& leade
 
   std::vector<raft::ReplicaId> incoming;
   std::ranges::copy_if(wish.voters, std::back_inserter(incoming),
-                       [&](raft::ReplicaId id) { return !Has(fact.voters, id); });
-  const bool all_learn =
-      std::ranges::all_of(incoming, [&](raft::ReplicaId id) { return Has(fact.learners, id); });
+                       [&](raft::ReplicaId id) { return !Contains(fact.voters, id); });
+  const bool all_learn = std::ranges::all_of(
+      incoming, [&](raft::ReplicaId id) { return Contains(fact.learners, id); });
   if (!all_learn && fact.metadata_index < LearnerStepOf(wish.metadata_index)) {
     raft::Membership step{.voters = fact.voters,
                           .outgoing = {},
                           .learners = std::move(incoming),
                           .metadata_index = LearnerStepOf(wish.metadata_index)};
     for (raft::ReplicaId id : wish.learners) {
-      if (!Has(fact.voters, id)) step.learners.push_back(id);
+      if (!Contains(fact.voters, id)) step.learners.push_back(id);
     }
     return {.propose = std::move(step), .done = false};
   }

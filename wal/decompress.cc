@@ -15,7 +15,7 @@
 namespace kronika::wal {
 namespace {
 
-std::unexpected<Error> Corrupt(std::string_view codec) {
+std::unexpected<Error> Undecodable(std::string_view codec) {
   return Fail(ErrorCode::kCorruption, std::string(codec) + " data is malformed", "record batch");
 }
 std::unexpected<Error> TooLarge() {
@@ -40,9 +40,9 @@ class GzipStream final : public Decompressor {
       if (code == Z_STREAM_END) {
         // Several members behind each other are one stream.
         ended_ = stream_.avail_in == 0;
-        if (!ended_ && inflateReset(&stream_) != Z_OK) return Corrupt("gzip");
+        if (!ended_ && inflateReset(&stream_) != Z_OK) return Undecodable("gzip");
       } else if (code != Z_OK) {
-        return Corrupt("gzip");
+        return Undecodable("gzip");
       }
     }
     return to.size() - stream_.avail_out;
@@ -67,10 +67,10 @@ class Lz4Stream final : public Decompressor {
       std::size_t consumed = input_.size();
       wanted_ = LZ4F_decompress(context_, to.data() + filled, &produced, input_.data(), &consumed,
                                 nullptr);
-      if (LZ4F_isError(wanted_)) return Corrupt("lz4");
+      if (LZ4F_isError(wanted_)) return Undecodable("lz4");
       input_ = input_.subspan(consumed);
       filled += produced;
-      if (consumed == 0 && produced == 0) return Corrupt("lz4");
+      if (consumed == 0 && produced == 0) return Undecodable("lz4");
     }
     return filled;
   }
@@ -96,8 +96,8 @@ class ZstdStream final : public Decompressor {
     while (output.pos < output.size && (wanted_ != 0 || input_.pos < input_.size)) {
       const auto before = std::pair(output.pos, input_.pos);
       wanted_ = ZSTD_decompressStream(context_, &output, &input_);
-      if (ZSTD_isError(wanted_)) return Corrupt("zstd");
-      if (before == std::pair(output.pos, input_.pos) && wanted_ != 0) return Corrupt("zstd");
+      if (ZSTD_isError(wanted_)) return Undecodable("zstd");
+      if (before == std::pair(output.pos, input_.pos) && wanted_ != 0) return Undecodable("zstd");
     }
     return output.pos;
   }
@@ -135,21 +135,22 @@ class SnappyStream final : public Decompressor {
   Status NextBlock() {
     Bytes block = std::exchange(input_, {});
     if (framed_) {
-      if (block.size() < 4) return Corrupt("snappy");
+      if (block.size() < 4) return Undecodable("snappy");
       const auto size = LoadBe<std::uint32_t>(block.data());
-      if (size > block.size() - 4) return Corrupt("snappy");
+      if (size > block.size() - 4) return Undecodable("snappy");
       input_ = block.subspan(4 + size);
       block = block.subspan(4, size);
     }
     std::size_t declared = 0;
     const auto text = AsText(block);
     if (!snappy::GetUncompressedLength(text.data(), text.size(), &declared))
-      return Corrupt("snappy");
-    if (declared > text.size() * kRatioMax) return Corrupt("snappy");
+      return Undecodable("snappy");
+    if (declared > text.size() * kRatioMax) return Undecodable("snappy");
     if (declared > bytes_max_) return TooLarge();
     block_.resize(declared);
     at_ = 0;
-    if (!snappy::RawUncompress(text.data(), text.size(), block_.data())) return Corrupt("snappy");
+    if (!snappy::RawUncompress(text.data(), text.size(), block_.data()))
+      return Undecodable("snappy");
     return {};
   }
 

@@ -23,6 +23,7 @@
 #include <memory>
 #include <set>
 
+#include "base/planted.h"
 #include "broker/api/features.h"
 #include "broker/api/lookup.h"
 #include "broker/api/serve.h"
@@ -40,7 +41,7 @@ using kafka::ProduceRequest;
 using kafka::ProduceResponse;
 using Appended = ProduceResponse::Partition;
 
-constexpr std::int16_t kHintsFirstVersion = 10;
+constexpr std::int16_t kProduceHintsFirstVersion = 10;
 constexpr std::int16_t kAbortableFirstVersion = 11;
 constexpr std::int16_t kAddsPartitionFirstVersion = 12;
 constexpr std::string_view kAdminClientId = "__admin_client";
@@ -224,7 +225,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   }
 
   void AddHint(Place place, const Uuid& topic, std::int32_t partition) {
-    if (context_.version < kHintsFirstVersion) return;
+    if (context_.version < kProduceHintsFirstVersion) return;
     AddLeaderHint(services_, context_, services_.leadership->Find(topic, partition),
                   At(place).current_leader, response_.node_endpoints);
   }

@@ -28,7 +28,7 @@ namespace {
 using kafka::FetchRequest;
 using kafka::FetchResponse;
 
-constexpr std::int16_t kTopicIdsFirstVersion = 13;
+constexpr std::int16_t kFetchTopicIdsFirstVersion = 13;
 
 void Refuse(KafkaError error, Reply<FetchResponse>& reply) {
   FetchResponse response;
@@ -44,7 +44,7 @@ void AnswerNews(const Services& services, const RequestContext& context,
     return Refuse(KafkaError::kFetchSessionIdNotFound, reply);
   }
   const auto session = kept;
-  const KafkaError error = session->Change(request, context.version >= kTopicIdsFirstVersion);
+  const KafkaError error = session->Change(request, context.version >= kFetchTopicIdsFirstVersion);
   if (error == KafkaError::kFetchSessionIdNotFound || session->empty()) kept.reset();
   if (error != KafkaError::kNone) return Refuse(error, reply);
   FetchCall::Start(services, context, session->Whole(request),
@@ -65,7 +65,7 @@ void Answer(const Services& services, const RequestContext& context, Allowed<Fet
   std::shared_ptr<FetchSession> session;
   if (request->session_epoch == 0) {
     session = FetchSession::Open(services.fetch_sessions, *request,
-                                 context.version >= kTopicIdsFirstVersion);
+                                 context.version >= kFetchTopicIdsFirstVersion);
     if (session) kept = session;
   }
   FetchCall::Start(services, context, *request,

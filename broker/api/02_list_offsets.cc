@@ -27,7 +27,7 @@ namespace {
 
 using kafka::ListOffsetsRequest;
 using kafka::ListOffsetsResponse;
-using Asked = ListOffsetsRequest::Partition;
+using AskedOffset = ListOffsetsRequest::Partition;
 using Found = ListOffsetsResponse::Partition;
 
 constexpr std::int16_t kNotAvailableFirstVersion = 5;
@@ -61,7 +61,7 @@ struct Terms {
   Isolation isolation = Isolation::kReadUncommitted;
 };
 
-void Ask(const Services& services, const metadata::Topic& topic, const Asked& asked,
+void Ask(const Services& services, const metadata::Topic& topic, const AskedOffset& asked,
          const Terms& terms, OffsetDone done) {
   const auto refuse = [&](KafkaError error) { done({.error = error}); };
   const auto kind = KindOf(asked.timestamp, terms.version);

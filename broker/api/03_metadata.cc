@@ -25,7 +25,7 @@ namespace {
 using kafka::MetadataRequest;
 using kafka::MetadataResponse;
 using Topic = MetadataResponse::Topic;
-using Partition = MetadataResponse::Partition;
+using AnsweredPartition = MetadataResponse::Partition;
 
 constexpr std::int16_t kNullMeansAll = 1;
 constexpr std::int16_t kListenerNotFoundFirst = 6;
@@ -115,10 +115,11 @@ class MetadataAnswer {
     }
   }
 
-  Partition MakePartition(const metadata::Topic& topic, const metadata::Partition& known) const {
+  AnsweredPartition MakePartition(const metadata::Topic& topic,
+                                  const metadata::Partition& known) const {
     DescribedPartition described =
         DescribePartition(services_, *image_, context_.listener, topic, known);
-    Partition out;
+    AnsweredPartition out;
     out.partition_index = known.number;
     out.leader_id = described.leader.value;
     out.leader_epoch = described.leader_epoch;
@@ -134,7 +135,7 @@ class MetadataAnswer {
   }
 
   // Version 0 cannot say which replicas are offline: they are left out, with an error.
-  void HideOffline(Partition& partition) const {
+  void HideOffline(AnsweredPartition& partition) const {
     const auto is_offline = [this](std::int32_t id) { return !IsLive(services_, BrokerId{id}); };
     const auto hidden = std::erase_if(partition.replica_nodes, is_offline) +
                         std::erase_if(partition.isr_nodes, is_offline);

@@ -22,7 +22,7 @@ using kafka::OffsetCommitRequest;
 using kafka::OffsetCommitResponse;
 
 constexpr std::int16_t kMemberEpochsFirstVersion = 9;
-constexpr std::int16_t kTopicIdsFirstVersion = 10;
+constexpr std::int16_t kCommitTopicIdsFirstVersion = 10;
 constexpr std::int64_t kRetentionOfTheBroker = -1;
 
 void Answer(const Services& services, const RequestContext&, Allowed<OffsetCommitRequest> request,
@@ -36,7 +36,7 @@ void Answer(const Services& services, const RequestContext&, Allowed<OffsetCommi
   if (request->retention_time_ms != kRetentionOfTheBroker)
     call.retention_ms = request->retention_time_ms;
   call.knows_member_epochs = reply.version() >= kMemberEpochsFirstVersion;
-  const bool by_id = reply.version() >= kTopicIdsFirstVersion;
+  const bool by_id = reply.version() >= kCommitTopicIdsFirstVersion;
   const auto image = services.metadata->Image();
   for (std::size_t t = 0; t < request->topics.size(); ++t) {
     const auto& asked = request->topics[t];

@@ -29,8 +29,8 @@ using kafka::OffsetFetchRequest;
 using kafka::OffsetFetchResponse;
 
 constexpr std::int16_t kTopErrorFirstVersion = 2;
-constexpr std::int16_t kManyFirstVersion = 8;
-constexpr std::int16_t kTopicIdsFirstVersion = 10;
+constexpr std::int16_t kManyGroupsFirstVersion = 8;
+constexpr std::int16_t kOffsetFetchTopicIdsFirstVersion = 10;
 
 // What the map has, as far as this broker's image says whose it is.
 class Reader {
@@ -124,7 +124,7 @@ class FetchOffsets : public std::enable_shared_from_this<FetchOffsets> {
         waiting_(request_.groups.size()) {}
 
   void Start() {
-    if (reply_.version() < kManyFirstVersion) {
+    if (reply_.version() < kManyGroupsFirstVersion) {
       return services_.groups->Confirmed(
           request_.group_id,
           [self = shared_from_this()](KafkaError error, const GroupMap* map, const Coordinator*) {
@@ -146,8 +146,9 @@ class FetchOffsets : public std::enable_shared_from_this<FetchOffsets> {
   template <class Topics, class Asked>
   KafkaError Read(const GroupMap& map, std::string_view group,
                   const std::optional<std::vector<Asked>>& asked, Topics& to) const {
-    const Reader::Options options{.topics_by_id = reply_.version() >= kTopicIdsFirstVersion,
-                                  .require_stable = request_.require_stable};
+    const Reader::Options options{
+        .topics_by_id = reply_.version() >= kOffsetFetchTopicIdsFirstVersion,
+        .require_stable = request_.require_stable};
     const bool known = Reader(map, *services_.metadata->Image(), group, options).Fill(asked, to);
     if (known || KRONIKA_PLANTED("old-image-answers")) return KafkaError::kNone;
     to.clear();

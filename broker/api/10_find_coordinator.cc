@@ -20,15 +20,15 @@ namespace {
 
 using kafka::FindCoordinatorRequest;
 using kafka::FindCoordinatorResponse;
-using Coordinator = FindCoordinatorResponse::Coordinator;
+using FoundCoordinator = FindCoordinatorResponse::Coordinator;
 
 constexpr std::int8_t kGroup = 0;
 constexpr std::int8_t kTransaction = 1;
 constexpr std::int8_t kShare = 2;
 constexpr std::int16_t kListFirstVersion = 4;
 
-Coordinator Failed(KafkaError error, std::string_view text) {
-  Coordinator out;
+FoundCoordinator Failed(KafkaError error, std::string_view text) {
+  FoundCoordinator out;
   out.node_id = kNoBroker.value;
   out.port = -1;
   out.error_code = error;
@@ -36,8 +36,8 @@ Coordinator Failed(KafkaError error, std::string_view text) {
   return out;
 }
 
-Coordinator FindOne(const Services& services, const RequestContext& context,
-                    std::string_view topic_name, std::string_view key) {
+FoundCoordinator FindOne(const Services& services, const RequestContext& context,
+                         std::string_view topic_name, std::string_view key) {
   const auto image = services.metadata->Image();
   const auto topic = image->FindTopic(topic_name);
   if (topic == nullptr || topic->partitions.empty()) {
@@ -52,7 +52,7 @@ Coordinator FindOne(const Services& services, const RequestContext& context,
     return Failed(KafkaError::kCoordinatorNotAvailable,
                   "the coordinator's partition has no leader");
   }
-  Coordinator out;
+  FoundCoordinator out;
   out.node_id = led.leader.value;
   out.host = listener->address.host;
   out.port = listener->address.port;
@@ -60,8 +60,8 @@ Coordinator FindOne(const Services& services, const RequestContext& context,
   return out;
 }
 
-Coordinator FindFor(const Services& services, const RequestContext& context, std::int8_t type,
-                    std::string_view key) {
+FoundCoordinator FindFor(const Services& services, const RequestContext& context, std::int8_t type,
+                         std::string_view key) {
   if (type == kGroup) return FindOne(services, context, kOffsetsTopic, key);
   if (type == kShare) return Failed(KafkaError::kInvalidRequest, "Kronika has no share groups");
   if (type != kTransaction) return Failed(KafkaError::kInvalidRequest, "unknown type of key");
@@ -81,7 +81,7 @@ void Answer(const Services& services, const RequestContext& context,
     }
     return reply(response);
   }
-  Coordinator found = FindFor(services, context, request->key_type, request->key);
+  FoundCoordinator found = FindFor(services, context, request->key_type, request->key);
   response.error_code = found.error_code;
   response.error_message = std::move(found.error_message);
   response.node_id = found.node_id;

@@ -13,7 +13,7 @@ namespace {
 using kafka::LeaveGroupRequest;
 using kafka::LeaveGroupResponse;
 
-constexpr std::int16_t kManyFirstVersion = 3;
+constexpr std::int16_t kManyMembersFirstVersion = 3;
 
 void Answer(const Services& services, const RequestContext& context,
             Allowed<LeaveGroupRequest> request, Reply<LeaveGroupResponse> reply) {
@@ -21,7 +21,7 @@ void Answer(const Services& services, const RequestContext& context,
     return reply(MakeErrorResponse(*request, KafkaError::kInvalidGroupId));
   LeaveCall call{.group = std::string(request->group_id), .members = {}};
   LeaveGroupResponse response;
-  if (context.version < kManyFirstVersion) {
+  if (context.version < kManyMembersFirstVersion) {
     call.members.push_back({std::string(request->member_id), std::nullopt});
   } else {
     response = MakeErrorResponse(*request, KafkaError::kNone);
@@ -34,7 +34,7 @@ void Answer(const Services& services, const RequestContext& context,
     response.error_code = many.error;
     for (std::size_t i = 0; i < response.members.size(); ++i)
       response.members[i].error_code = i < many.each.size() ? many.each[i] : many.error;
-    if (reply.version() < kManyFirstVersion && !many.each.empty())
+    if (reply.version() < kManyMembersFirstVersion && !many.each.empty())
       response.error_code = many.each.front();
     if (response.error_code != KafkaError::kNone) response.members.clear();
     reply(response);

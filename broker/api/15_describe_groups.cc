@@ -20,11 +20,11 @@ namespace {
 
 using kafka::DescribeGroupsRequest;
 using kafka::DescribeGroupsResponse;
-using Described = DescribeGroupsResponse::Group;
+using AnsweredGroup = DescribeGroupsResponse::Group;
 
 constexpr std::int16_t kNotFoundFirstVersion = 6;
 
-void Fill(const DescribedGroup& group, Described& to) {
+void Fill(const DescribedGroup& group, AnsweredGroup& to) {
   to.group_state = Name(group.state);
   to.protocol_type = group.protocol_type;
   to.protocol_data = group.protocol;
@@ -43,7 +43,7 @@ void Answer(const Services& services, const RequestContext&, Allowed<DescribeGro
             Reply<DescribeGroupsResponse> reply) {
   DropRepeats(request->groups, std::identity());
   const auto fill = [version = reply.version()](const GroupMap&, const Coordinator& coordinator,
-                                                Described& out) {
+                                                AnsweredGroup& out) {
     const auto group = coordinator.Describe(out.group_id);
     if (group && !group->consumer_state) return Fill(*group, out);
     out.group_state = "Dead";

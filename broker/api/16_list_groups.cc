@@ -22,7 +22,7 @@ using kafka::ListGroupsRequest;
 using kafka::ListGroupsResponse;
 
 // An election takes less, and clients wait longer for an answer.
-constexpr Duration kPatience = std::chrono::seconds(5);
+constexpr Duration kListGroupsTimeout = std::chrono::seconds(5);
 
 bool EqualNoCase(std::string_view a, std::string_view b) {
   return std::ranges::equal(a, b, [](char x, char y) {
@@ -36,13 +36,13 @@ bool Passes(const std::vector<std::string_view>& filter, std::string_view value)
          std::ranges::any_of(filter, [&](auto wanted) { return EqualNoCase(wanted, value); });
 }
 
-class ListThem : public std::enable_shared_from_this<ListThem> {
+class GroupListing : public std::enable_shared_from_this<GroupListing> {
  public:
-  ListThem(ListGroupsRequest request, Reply<ListGroupsResponse> reply)
+  GroupListing(ListGroupsRequest request, Reply<ListGroupsResponse> reply)
       : request_(std::move(request)), reply_(std::move(reply)) {}
 
   void Start(GroupCoordinator& groups) {
-    groups.WhenLoaded(kPatience, [self = shared_from_this(), &groups](bool loaded) {
+    groups.WhenLoaded(kListGroupsTimeout, [self = shared_from_this(), &groups](bool loaded) {
       if (loaded) return self->Ask(groups);
       self->reply_(MakeErrorResponse(self->request_, KafkaError::kCoordinatorLoadInProgress));
     });
@@ -83,7 +83,7 @@ class ListThem : public std::enable_shared_from_this<ListThem> {
 
 void Answer(const Services& services, const RequestContext&, Allowed<ListGroupsRequest> request,
             Reply<ListGroupsResponse> reply) {
-  std::make_shared<ListThem>(std::move(*request), std::move(reply))->Start(*services.groups);
+  std::make_shared<GroupListing>(std::move(*request), std::move(reply))->Start(*services.groups);
 }
 
 }  // namespace

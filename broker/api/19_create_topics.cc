@@ -20,7 +20,7 @@ namespace {
 
 using kafka::CreateTopicsRequest;
 using kafka::CreateTopicsResponse;
-using Asked = CreateTopicsRequest::Topic;
+using AskedTopic = CreateTopicsRequest::Topic;
 using Made = CreateTopicsResponse::Topic;
 
 constexpr std::int16_t kConfigsFirstVersion = 5;
@@ -30,14 +30,14 @@ struct Refusal {
   std::string_view text = {};
 };
 
-Refusal Check(const Asked& asked) {
+Refusal Check(const AskedTopic& asked) {
   const bool counted = asked.num_partitions != -1 || asked.replication_factor != -1;
   if (asked.assignments.empty() || !counted) return {};
   return {KafkaError::kInvalidRequest, "give either assignments or counts, not both"};
 }
 
 // The replicas by partition number; nothing if the numbers are not 0, 1, 2, ...
-std::optional<std::vector<std::vector<BrokerId>>> ReadAssignment(const Asked& asked) {
+std::optional<std::vector<std::vector<BrokerId>>> ReadAssignment(const AskedTopic& asked) {
   std::vector<std::vector<BrokerId>> out(asked.assignments.size());
   std::vector<bool> seen(asked.assignments.size(), false);
   for (const auto& assignment : asked.assignments) {
@@ -49,7 +49,7 @@ std::optional<std::vector<std::vector<BrokerId>>> ReadAssignment(const Asked& as
   return out;
 }
 
-TopicSpec SpecOf(const Asked& asked) {
+TopicSpec SpecOf(const AskedTopic& asked) {
   TopicSpec spec{.name = std::string(asked.name),
                  .partitions = asked.num_partitions,
                  .replication_factor = asked.replication_factor};
@@ -85,7 +85,7 @@ void AddConfigs(const Services& services, const TopicSpec& spec, Made& out) {
 }
 
 // One request under way: which of its topics went to the controller.
-struct Call {
+struct CreateCall {
   const Services& services;
   Reply<CreateTopicsResponse> reply;
   CreateTopicsResponse response;
@@ -93,7 +93,7 @@ struct Call {
   std::vector<std::size_t> positions;  // where their results belong
 };
 
-void Finish(Call call, const std::vector<TopicOutcome>& outcomes) {
+void Finish(CreateCall call, const std::vector<TopicOutcome>& outcomes) {
   KRONIKA_CHECK(outcomes.size() == call.positions.size());
   for (std::size_t i = 0; i < call.positions.size(); ++i) {
     Made& out = call.response.topics[call.positions[i]];
@@ -113,7 +113,7 @@ void Finish(Call call, const std::vector<TopicOutcome>& outcomes) {
   call.reply(call.response);
 }
 
-void Add(Call& call, const Asked& asked, bool is_duplicate) {
+void Add(CreateCall& call, const AskedTopic& asked, bool is_duplicate) {
   const std::size_t position = call.response.topics.size();
   Made& out = call.response.topics.emplace_back();
   out.name = asked.name;
@@ -137,11 +137,11 @@ void Add(Call& call, const Asked& asked, bool is_duplicate) {
 
 void Answer(const Services& services, const RequestContext& context,
             Allowed<CreateTopicsRequest> request, Reply<CreateTopicsResponse> reply) {
-  Call call{.services = services,
-            .reply = std::move(reply),
-            .response = {},
-            .specs = {},
-            .positions = {}};
+  CreateCall call{.services = services,
+                  .reply = std::move(reply),
+                  .response = {},
+                  .specs = {},
+                  .positions = {}};
   std::map<std::string_view, int> times;
   for (const auto& asked : request->topics) ++times[asked.name];
   for (const auto& asked : request->topics) Add(call, asked, times[asked.name] > 1);

@@ -23,7 +23,7 @@ using Deleted = DeleteTopicsResponse::Topic;
 
 constexpr std::int16_t kIdsFirstVersion = 6;
 
-struct Call {
+struct DeleteCall {
   Reply<DeleteTopicsResponse> reply;
   DeleteTopicsResponse response;
   std::vector<TopicRef> topics;        // sent to the controller
@@ -42,7 +42,7 @@ void ListHidden(const metadata::Image& image, DeleteTopicsResponse& response) {
   }
 }
 
-void Finish(Call call, const std::vector<TopicOutcome>& outcomes) {
+void Finish(DeleteCall call, const std::vector<TopicOutcome>& outcomes) {
   KRONIKA_CHECK(outcomes.size() == call.positions.size());
   for (std::size_t i = 0; i < call.positions.size(); ++i) {
     Deleted& out = call.response.responses[call.positions[i]];
@@ -73,7 +73,7 @@ std::vector<TopicRef> ReadTopics(const DeleteTopicsRequest& request, std::int16_
   return out;
 }
 
-void Add(Call& call, const TopicRef& topic, bool is_duplicate) {
+void Add(DeleteCall& call, const TopicRef& topic, bool is_duplicate) {
   const std::size_t position = call.response.responses.size();
   Deleted& out = call.response.responses.emplace_back();
   out.name.reset();
@@ -96,7 +96,7 @@ void Add(Call& call, const TopicRef& topic, bool is_duplicate) {
 
 void Answer(const Services& services, const RequestContext& context,
             Allowed<DeleteTopicsRequest> request, Reply<DeleteTopicsResponse> reply) {
-  Call call{.reply = std::move(reply), .response = {}, .topics = {}, .positions = {}};
+  DeleteCall call{.reply = std::move(reply), .response = {}, .topics = {}, .positions = {}};
   const auto topics = ReadTopics(*request, context.version);
   std::map<std::pair<std::string, Uuid>, int> times;
   for (const auto& topic : topics) ++times[{topic.name, topic.id}];

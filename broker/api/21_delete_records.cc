@@ -18,7 +18,7 @@ namespace {
 
 using kafka::DeleteRecordsRequest;
 using kafka::DeleteRecordsResponse;
-using Asked = DeleteRecordsRequest::Partition;
+using AskedTrim = DeleteRecordsRequest::Partition;
 
 // Why nothing of the topic may be deleted; kNone: it may.
 KafkaError CheckTopic(const Services& services, const metadata::Image& image,
@@ -32,7 +32,7 @@ KafkaError CheckTopic(const Services& services, const metadata::Image& image,
   return known ? KafkaError::kNone : KafkaError::kUnsupportedVersion;
 }
 
-void Delete(const Services& services, const metadata::Topic& topic, const Asked& asked,
+void Delete(const Services& services, const metadata::Topic& topic, const AskedTrim& asked,
             AppendDone done) {
   const FoundReplica replica = FindReplica(services, topic, asked.partition_index);
   if (replica.error != KafkaError::kNone) return done({.error = replica.error});

@@ -18,7 +18,7 @@ namespace {
 using kafka::InitProducerIdRequest;
 using kafka::InitProducerIdResponse;
 
-constexpr std::int16_t kFencedFirstVersion = 4;
+constexpr std::int16_t kInitFencedFirstVersion = 4;
 
 InitProducerIdResponse ToResponse(KafkaError error, ProducerAndEpoch producer = {}) {
   InitProducerIdResponse response;
@@ -55,8 +55,8 @@ void Answer(const Services& services, const RequestContext& context,
       *request->transactional_id, call,
       [version = context.version,
        reply = std::move(reply)](const TransactionAnswer& answer) mutable {
-        reply(
-            ToResponse(FencedAsKnown(answer.error, version, kFencedFirstVersion), answer.producer));
+        reply(ToResponse(FencedAsKnown(answer.error, version, kInitFencedFirstVersion),
+                         answer.producer));
       });
 }
 

@@ -17,11 +17,11 @@ namespace {
 
 using kafka::OffsetForLeaderEpochRequest;
 using kafka::OffsetForLeaderEpochResponse;
-using Asked = OffsetForLeaderEpochRequest::Partition;
+using AskedEpoch = OffsetForLeaderEpochRequest::Partition;
 
 constexpr Duration kLimit = std::chrono::seconds(30);
 
-void Ask(const Services& services, const metadata::Topic* topic, const Asked& asked,
+void Ask(const Services& services, const metadata::Topic* topic, const AskedEpoch& asked,
          OffsetDone done) {
   const FoundReplica replica =
       topic ? FindLeader(services, *topic, asked.partition, asked.current_leader_epoch)

@@ -16,7 +16,7 @@ namespace {
 using kafka::AddPartitionsToTxnRequest;
 using kafka::AddPartitionsToTxnResponse;
 
-constexpr std::int16_t kFencedFirstVersion = 2;
+constexpr std::int16_t kAddPartitionsFencedFirstVersion = 2;
 
 KafkaError CheckPartition(const metadata::Topic* topic, std::int32_t partition) {
   if (topic && topic->internal()) return KafkaError::kTopicAuthorizationFailed;
@@ -47,7 +47,8 @@ void Answer(const Services& services, const RequestContext& context,
                    reply = std::move(reply)](const TransactionAnswer& answer) mutable {
     for (auto& topic : response.results_by_topic) {
       for (auto& partition : topic.results_by_partition)
-        partition.partition_error_code = FencedAsKnown(answer.error, version, kFencedFirstVersion);
+        partition.partition_error_code =
+            FencedAsKnown(answer.error, version, kAddPartitionsFencedFirstVersion);
     }
     reply(response);
   };

@@ -17,7 +17,7 @@ namespace {
 using kafka::AddOffsetsToTxnRequest;
 using kafka::AddOffsetsToTxnResponse;
 
-constexpr std::int16_t kFencedFirstVersion = 2;
+constexpr std::int16_t kAddOffsetsFencedFirstVersion = 2;
 
 void Answer(const Services& services, const RequestContext& context,
             Allowed<AddOffsetsToTxnRequest> request, Reply<AddOffsetsToTxnResponse> reply) {
@@ -35,7 +35,7 @@ void Answer(const Services& services, const RequestContext& context,
   auto answered = [version = context.version,
                    reply = std::move(reply)](const TransactionAnswer& answer) mutable {
     AddOffsetsToTxnResponse response;
-    response.error_code = FencedAsKnown(answer.error, version, kFencedFirstVersion);
+    response.error_code = FencedAsKnown(answer.error, version, kAddOffsetsFencedFirstVersion);
     reply(response);
   };
   services.transactions->Call(request->transactional_id, std::move(call), std::move(answered));

@@ -15,7 +15,7 @@ namespace {
 using kafka::EndTxnRequest;
 using kafka::EndTxnResponse;
 
-constexpr std::int16_t kFencedFirstVersion = 2;
+constexpr std::int16_t kEndFencedFirstVersion = 2;
 constexpr std::int16_t kRaisesEpochFirstVersion = 5;
 
 void Answer(const Services& services, const RequestContext& context, Allowed<EndTxnRequest> request,
@@ -26,7 +26,7 @@ void Answer(const Services& services, const RequestContext& context, Allowed<End
   auto answered = [version = context.version,
                    reply = std::move(reply)](const TransactionAnswer& answer) mutable {
     EndTxnResponse response;
-    response.error_code = FencedAsKnown(answer.error, version, kFencedFirstVersion);
+    response.error_code = FencedAsKnown(answer.error, version, kEndFencedFirstVersion);
     response.producer_id = answer.producer.id;
     response.producer_epoch = answer.producer.epoch;
     reply(response);

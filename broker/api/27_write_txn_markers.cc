@@ -20,7 +20,7 @@ using kafka::WriteTxnMarkersResponse;
 
 using Gathered = GatheredAnswer<WriteTxnMarkersResponse>;
 
-constexpr Duration kTimeMax = std::chrono::seconds(30);
+constexpr Duration kMarkersTimeout = std::chrono::seconds(30);
 constexpr std::int8_t kSecondVersion = 2;
 
 // A mistyped epoch would fence the producer's real coordinator, whose transactions then never end.
@@ -69,7 +69,7 @@ void Answer(const Services& services, const RequestContext&,
       *services.loop, std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
   for (std::size_t m = 0; m < request->markers.size(); ++m)
     Write(services, request->markers[m], m, gathered);
-  gathered->SendWithin(kTimeMax);
+  gathered->SendWithin(kMarkersTimeout);
 }
 
 }  // namespace

@@ -23,8 +23,8 @@ using kafka::TxnOffsetCommitRequest;
 using kafka::TxnOffsetCommitResponse;
 
 constexpr std::int16_t kLoadingFirstVersion = 2;
-constexpr std::int16_t kAbortableFirstVersion = 4;
-constexpr std::int16_t kAddsPartitionFirstVersion = 5;
+constexpr std::int16_t kTxnCommitAbortableFirstVersion = 4;
+constexpr std::int16_t kTxnCommitAddsGroupFirstVersion = 5;
 
 // Producers stop for good at a code that they do not expect.
 KafkaError ForProducer(KafkaError error, std::int16_t version) {
@@ -33,7 +33,7 @@ KafkaError ForProducer(KafkaError error, std::int16_t version) {
     case KafkaError::kStaleMemberEpoch:
       return KafkaError::kIllegalGeneration;
     case KafkaError::kTransactionAbortable:
-      return version < kAbortableFirstVersion ? KafkaError::kInvalidTxnState : error;
+      return version < kTxnCommitAbortableFirstVersion ? KafkaError::kInvalidTxnState : error;
     case KafkaError::kConcurrentTransactions:
     case KafkaError::kCoordinatorLoadInProgress:
       return version < kLoadingFirstVersion ? KafkaError::kCoordinatorNotAvailable
@@ -67,7 +67,7 @@ void Answer(const Services& services, const RequestContext& context,
   services.groups->CommitInTransaction(
       std::move(call), *services.confirmer,
       {.transactional_id = std::string(request->transactional_id),
-       .add = context.version >= kAddsPartitionFirstVersion},
+       .add = context.version >= kTxnCommitAddsGroupFirstVersion},
       [response = std::move(response), reply = std::move(reply)](GroupAnswer answer) mutable {
         AnswerTaken(response, ForProducer(UnpackError(answer), reply.version()));
         reply(response);

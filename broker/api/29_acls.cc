@@ -22,7 +22,8 @@ using kafka::DescribeAclsRequest;
 using kafka::DescribeAclsResponse;
 using metadata::Acl;
 
-constexpr Duration kPatience = std::chrono::seconds(20);  // the requests have no limit of their own
+constexpr Duration kAclsTimeout =
+    std::chrono::seconds(20);  // the requests have no limit of their own
 
 // What is no address stays as it is.
 std::string ReadHost(std::string_view host) {
@@ -76,7 +77,7 @@ void Forward(const Services& services, const RequestContext& context,
   if (version.error != KafkaError::kNone || changes.empty())
     return done(std::vector(changes.size(), version));
   services.admin->ChangeAccess({.changes = std::move(changes),
-                                .deadline = services.loop->Now() + kPatience,
+                                .deadline = services.loop->Now() + kAclsTimeout,
                                 .caller = *context.caller},
                                std::move(done));
 }

@@ -13,7 +13,7 @@ namespace {
 using kafka::AlterConfigsRequest;
 using kafka::AlterConfigsResponse;
 
-Result<metadata::AlterRequest> Read(const AlterConfigsRequest::Resource& resource) {
+Result<metadata::AlterRequest> ReadReplacement(const AlterConfigsRequest::Resource& resource) {
   metadata::AlterRequest out;
   out.replaces_all = true;
   for (const auto& config : resource.configs) {
@@ -26,7 +26,7 @@ Result<metadata::AlterRequest> Read(const AlterConfigsRequest::Resource& resourc
 
 void Answer(const Services& services, const RequestContext& context,
             Allowed<AlterConfigsRequest> request, Reply<AlterConfigsResponse> reply) {
-  AnswerAltered(services, context, *request, std::move(reply), &Read);
+  AnswerAltered(services, context, *request, std::move(reply), &ReadReplacement);
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ struct Place {
   std::size_t partition = 0;
 };
 
-struct Call {
+struct ElectCall {
   Reply<ElectLeadersResponse> reply;
   ElectLeadersResponse response;
   bool all = false;                     // those that need none are not told
@@ -44,7 +44,7 @@ void Set(Elected& out, KafkaError error, std::string text) {
   if (error != KafkaError::kNone) out.error_message = std::move(text);
 }
 
-void Finish(Call call, std::vector<ElectionOutcome> outcomes) {
+void Finish(ElectCall call, std::vector<ElectionOutcome> outcomes) {
   KRONIKA_CHECK(outcomes.size() == call.places.size());
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     const Place place = call.places[i];
@@ -86,7 +86,7 @@ KafkaError AnswerUnclean(const Services& services, const PartitionId& partition)
 }
 
 void Add(const Services& services, const metadata::Topic* topic, std::int32_t number,
-         std::int8_t type, Call& call) {
+         std::int8_t type, ElectCall& call) {
   auto& results = call.response.replica_election_results;
   auto& partitions = results.back().partition_result;
   Elected& out = partitions.emplace_back();
@@ -107,7 +107,8 @@ void Add(const Services& services, const metadata::Topic* topic, std::int32_t nu
   }
 }
 
-void AddAll(const Services& services, const metadata::Image& image, std::int8_t type, Call& call) {
+void AddAll(const Services& services, const metadata::Image& image, std::int8_t type,
+            ElectCall& call) {
   image.topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
     if (topic->hidden) return;
     call.response.replica_election_results.emplace_back().topic = topic->name;
@@ -122,7 +123,7 @@ void Answer(const Services& services, const RequestContext&, Allowed<ElectLeader
     return reply(
         MakeErrorResponse(*request, KafkaError::kInvalidRequest,
                           "Unknown election type " + std::to_string(request->election_type)));
-  Call call{.reply = std::move(reply), .response = {}, .partitions = {}, .places = {}};
+  ElectCall call{.reply = std::move(reply), .response = {}, .partitions = {}, .places = {}};
   const auto image = services.metadata->Image();
   call.all = !request->topic_partitions.has_value();
   if (call.all) {

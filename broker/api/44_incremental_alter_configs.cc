@@ -12,7 +12,8 @@ namespace {
 using kafka::IncrementalAlterConfigsRequest;
 using kafka::IncrementalAlterConfigsResponse;
 
-Result<metadata::AlterRequest> Read(const IncrementalAlterConfigsRequest::Resource& resource) {
+Result<metadata::AlterRequest> ReadIncrement(
+    const IncrementalAlterConfigsRequest::Resource& resource) {
   metadata::AlterRequest out;
   for (const auto& config : resource.configs) {
     if (config.config_operation < 0 ||
@@ -29,7 +30,7 @@ Result<metadata::AlterRequest> Read(const IncrementalAlterConfigsRequest::Resour
 void Answer(const Services& services, const RequestContext& context,
             Allowed<IncrementalAlterConfigsRequest> request,
             Reply<IncrementalAlterConfigsResponse> reply) {
-  AnswerAltered(services, context, *request, std::move(reply), &Read);
+  AnswerAltered(services, context, *request, std::move(reply), &ReadIncrement);
 }
 
 }  // namespace

@@ -20,8 +20,8 @@ using AlterResponse = kafka::AlterUserScramCredentialsResponse;
 using DescribeRequest = kafka::DescribeUserScramCredentialsRequest;
 using DescribeResponse = kafka::DescribeUserScramCredentialsResponse;
 
-constexpr Duration kPatience = std::chrono::seconds(20);  // the request has no limit of its own
-constexpr std::size_t kUsersPerRequestMax = 1000;         // their keys are computed on the loop
+constexpr Duration kUsersTimeout = std::chrono::seconds(20);  // the request has no limit of its own
+constexpr std::size_t kUsersPerRequestMax = 1000;             // their keys are computed on the loop
 
 template <class Response>
 auto& AddResult(Response& response, std::string_view user, const AccessOutcome& outcome) {
@@ -136,7 +136,7 @@ void AnswerAlter(const Services& services, const RequestContext& context,
                "A user credential cannot be altered twice in the same request"});
   }
   AccessCall call{
-      .changes = {}, .deadline = services.loop->Now() + kPatience, .caller = *context.caller};
+      .changes = {}, .deadline = services.loop->Now() + kUsersTimeout, .caller = *context.caller};
   std::vector<std::string> users;  // of the call's changes
   for (const auto& deletion : request->deletions) {
     if (mentions[deletion.name] > 1) continue;

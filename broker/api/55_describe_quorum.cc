@@ -21,7 +21,8 @@ using kafka::DescribeQuorumRequest;
 using kafka::DescribeQuorumResponse;
 
 constexpr std::string_view kMetadataTopic = "__cluster_metadata";
-constexpr Duration kPatience = std::chrono::seconds(10);  // the request has no limit of its own
+constexpr Duration kQuorumTimeout =
+    std::chrono::seconds(10);  // the request has no limit of its own
 
 class Description {
  public:
@@ -97,7 +98,7 @@ void Answer(const Services& services, const RequestContext& context,
   for (auto& topic : request->topics)
     DropRepeats(topic.partitions, [](const auto& partition) { return partition.partition_index; });
   services.admin->DescribeQuorum(
-      services.loop->Now() + kPatience, *context.caller,
+      services.loop->Now() + kQuorumTimeout, *context.caller,
       [&services, listener = context.listener, request = std::move(*request),
        reply = std::move(reply)](const Result<Quorum>& quorum) mutable {
         if (quorum) return reply(Description(services, listener, *quorum).Make(request));

@@ -15,11 +15,11 @@ namespace {
 using kafka::DescribeTransactionsRequest;
 using kafka::DescribeTransactionsResponse;
 
-using Described = DescribeTransactionsResponse::Transaction;
+using DescribedTransaction = DescribeTransactionsResponse::Transaction;
 
-constexpr Duration kTimeMax = std::chrono::seconds(5);
+constexpr Duration kDescribeTransactionsTimeout = std::chrono::seconds(5);
 
-KafkaError Fill(Described& out, const TransactionMap& map,
+KafkaError Fill(DescribedTransaction& out, const TransactionMap& map,
                 const TransactionCoordinator& coordinator) {
   const StoredTransaction& stored = map.Find(out.transactional_id);
   if (!stored.known()) return KafkaError::kTransactionalIdNotFound;
@@ -56,7 +56,7 @@ void Answer(const Services& services, const RequestContext&,
     auto read = [gathered, i](KafkaError error, const TransactionMap* map,
                               const TransactionCoordinator* coordinator) {
       gathered->Take([&](DescribeTransactionsResponse& response) {
-        Described& out = response.transaction_states[i];
+        DescribedTransaction& out = response.transaction_states[i];
         out.error_code = map && coordinator ? Fill(out, *map, *coordinator) : error;
       });
     };
@@ -66,7 +66,7 @@ void Answer(const Services& services, const RequestContext&,
       services.transactions->Confirmed(ids[i], std::move(read));
     }
   }
-  gathered->SendWithin(kTimeMax);
+  gathered->SendWithin(kDescribeTransactionsTimeout);
 }
 
 }  // namespace

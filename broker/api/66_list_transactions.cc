@@ -19,15 +19,15 @@ namespace {
 using kafka::ListTransactionsRequest;
 using kafka::ListTransactionsResponse;
 
-constexpr Duration kPatience = std::chrono::seconds(5);
+constexpr Duration kListTransactionsTimeout = std::chrono::seconds(5);
 // Of the compiled pattern; they bound the time that the loop spends on it, and on each id.
 constexpr std::int64_t kPatternBytesMax = 256 << 10;
 constexpr int kPatternStepsMax = 1000;
 
-class ListThem : public std::enable_shared_from_this<ListThem> {
+class TransactionListing : public std::enable_shared_from_this<TransactionListing> {
  public:
-  ListThem(ListTransactionsRequest request, Reply<ListTransactionsResponse> reply,
-           std::int64_t wall_ms)
+  TransactionListing(ListTransactionsRequest request, Reply<ListTransactionsResponse> reply,
+                     std::int64_t wall_ms)
       : request_(std::move(request)), reply_(std::move(reply)), wall_ms_(wall_ms) {}
 
   void Start(Transactions& transactions) {
@@ -43,10 +43,12 @@ class ListThem : public std::enable_shared_from_this<ListThem> {
         response_.unknown_state_filters.emplace_back(name);
     }
     std::ranges::sort(request_.producer_id_filters);
-    transactions.WhenLoaded(kPatience, [self = shared_from_this(), &transactions](bool loaded) {
-      if (!loaded) return self->Refuse(KafkaError::kCoordinatorLoadInProgress);
-      self->Ask(transactions.Led());
-    });
+    transactions.WhenLoaded(kListTransactionsTimeout,
+                            [self = shared_from_this(), &transactions](bool loaded) {
+                              if (!loaded)
+                                return self->Refuse(KafkaError::kCoordinatorLoadInProgress);
+                              self->Ask(transactions.Led());
+                            });
   }
 
  private:
@@ -101,7 +103,8 @@ class ListThem : public std::enable_shared_from_this<ListThem> {
 
 void Answer(const Services& services, const RequestContext&,
             Allowed<ListTransactionsRequest> request, Reply<ListTransactionsResponse> reply) {
-  std::make_shared<ListThem>(std::move(*request), std::move(reply), services.loop->WallNowMs())
+  std::make_shared<TransactionListing>(std::move(*request), std::move(reply),
+                                       services.loop->WallNowMs())
       ->Start(*services.transactions);
 }
 

@@ -16,14 +16,14 @@
 namespace kronika::broker {
 namespace {
 
-using Request = kafka::ConsumerGroupHeartbeatRequest;
-using Response = kafka::ConsumerGroupHeartbeatResponse;
+using MemberHeartbeat = kafka::ConsumerGroupHeartbeatRequest;
+using MemberHeartbeatResponse = kafka::ConsumerGroupHeartbeatResponse;
 
 constexpr std::int16_t kOwnIdFirstVersion = 1;
 constexpr std::int32_t kTimeoutAsBefore = -1;
 
 // These names go to other clients later, so they have to be text.
-bool NamesAreText(const Request& request) {
+bool NamesAreText(const MemberHeartbeat& request) {
   const auto is_text = [](std::optional<std::string_view> name) { return !name || IsUtf8(*name); };
   const auto& topics = request.subscribed_topic_names;
   return is_text(request.group_id) && is_text(request.member_id) && is_text(request.instance_id) &&
@@ -32,7 +32,7 @@ bool NamesAreText(const Request& request) {
 }
 
 ConsumerHeartbeatCall ToCall(const Services& services, const RequestContext& context,
-                             const Request& request) {
+                             const MemberHeartbeat& request) {
   ConsumerHeartbeatCall out{.group = std::string(request.group_id),
                             .member = std::string(request.member_id),
                             .epoch = request.member_epoch,
@@ -60,8 +60,8 @@ ConsumerHeartbeatCall ToCall(const Services& services, const RequestContext& con
   return out;
 }
 
-Response ToResponse(ConsumerHeartbeatAnswer answer) {
-  Response out;
+MemberHeartbeatResponse ToResponse(ConsumerHeartbeatAnswer answer) {
+  MemberHeartbeatResponse out;
   out.error_code = answer.error;
   if (!answer.text.empty()) out.error_message = std::move(answer.text);
   if (answer.error != KafkaError::kNone) return out;
@@ -75,8 +75,8 @@ Response ToResponse(ConsumerHeartbeatAnswer answer) {
   return out;
 }
 
-void Answer(const Services& services, const RequestContext& context, Allowed<Request> request,
-            Reply<Response> reply) {
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<MemberHeartbeat> request, Reply<MemberHeartbeatResponse> reply) {
   if (!NamesAreText(*request)) {
     return reply(ToResponse({.error = KafkaError::kInvalidRequest,
                              .text = "Ids, names and expressions must be valid UTF-8."}));

@@ -17,15 +17,16 @@
 namespace kronika::broker {
 namespace {
 
-using Request = kafka::ConsumerGroupDescribeRequest;
-using Response = kafka::ConsumerGroupDescribeResponse;
+using DescribeConsumersRequest = kafka::ConsumerGroupDescribeRequest;
+using DescribeConsumersResponse = kafka::ConsumerGroupDescribeResponse;
 
 constexpr std::int8_t kClassicMember = 0;
 constexpr std::int8_t kConsumerMember = 1;
 
 // Deleted topics are left out.
-Response::Assignment WithNames(const metadata::Image& image, const Assignment& assignment) {
-  Response::Assignment out;
+DescribeConsumersResponse::Assignment WithNames(const metadata::Image& image,
+                                                const Assignment& assignment) {
+  DescribeConsumersResponse::Assignment out;
   for (const auto& [id, numbers] : assignment) {
     if (const auto topic = image.FindTopic(id))
       out.topic_partitions.push_back({id, topic->name, {numbers.begin(), numbers.end()}});
@@ -33,7 +34,8 @@ Response::Assignment WithNames(const metadata::Image& image, const Assignment& a
   return out;
 }
 
-void Fill(const Services& services, const StoredConsumerGroup& group, Response::Group& to) {
+void Fill(const Services& services, const StoredConsumerGroup& group,
+          DescribeConsumersResponse::Group& to) {
   const auto image = services.metadata->Image();
   to.group_state = StateOf(group);
   to.group_epoch = group.epoch();
@@ -59,11 +61,11 @@ void Fill(const Services& services, const StoredConsumerGroup& group, Response::
   }
 }
 
-void Answer(const Services& services, const RequestContext&, Allowed<Request> request,
-            Reply<Response> reply) {
+void Answer(const Services& services, const RequestContext&,
+            Allowed<DescribeConsumersRequest> request, Reply<DescribeConsumersResponse> reply) {
   DropRepeats(request->group_ids, std::identity());
   const auto fill = [&services](const GroupMap& map, const Coordinator& coordinator,
-                                Response::Group& out) {
+                                DescribeConsumersResponse::Group& out) {
     if (const auto* group = map.consumers().Find(out.group_id)) {
       Fill(services, *group, out);
     } else if (out.group_id.empty()) {

@@ -14,8 +14,8 @@ namespace {
 
 constexpr std::int16_t kStorageErrorFirstVersion = 6;
 constexpr std::int16_t kAnyReplicaFirstVersion = 11;
-constexpr std::int16_t kTopicIdsFirstVersion = 13;
-constexpr std::int16_t kHintsFirstVersion = 16;
+constexpr std::int16_t kFetchAnswerTopicIdsFirstVersion = 13;
+constexpr std::int16_t kFetchHintsFirstVersion = 16;
 
 std::size_t NotNegative(std::int32_t value) {
   return static_cast<std::size_t>(std::max(value, 0));
@@ -56,7 +56,7 @@ void FetchCall::AddTargets(const kafka::FetchRequest& request) {
   const rights::Access access(services_, context_, kafka::FetchRequest::kApiKey);
   const metadata::Image& image = access.image();
   checked_at_ = image.applied;
-  const bool by_id = context_.version >= kTopicIdsFirstVersion;
+  const bool by_id = context_.version >= kFetchAnswerTopicIdsFirstVersion;
   for (std::size_t t = 0; t < request.topics.size(); ++t) {
     const auto& asked = request.topics[t];
     const auto topic = by_id ? image.FindTopic(asked.topic_id) : image.FindTopic(asked.topic);
@@ -173,7 +173,7 @@ void FetchCall::Refuse(Target& target, KafkaError error) {
   target.out->records = Slices{};
   const bool has_hint =
       error == KafkaError::kNotLeaderOrFollower || error == KafkaError::kFencedLeaderEpoch;
-  if (has_hint && context_.version >= kHintsFirstVersion) {
+  if (has_hint && context_.version >= kFetchHintsFirstVersion) {
     AddLeaderHint(services_, context_, services_.leadership->Find(target.topic, target.partition),
                   target.out->current_leader, response_.node_endpoints);
   }

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "broker/cluster/calls.h"
+#include "broker/cluster/payload_parts.h"
 #include "metadata/codec.h"
 
 namespace kronika::broker {
@@ -11,10 +12,6 @@ namespace {
 // A change travels as the record that it would become, or as a filter.
 constexpr std::uint8_t kRecord = 0;
 constexpr std::uint8_t kFilter = 1;
-
-std::unexpected<Error> Malformed(std::string_view what) {
-  return Fail(ErrorCode::kCorruption, "a malformed call: " + std::string(what));
-}
 
 void Put(LeWriter& out, const metadata::Record& record) {
   out.Int(kRecord).Blob(metadata::EncodeRecords({record}));
@@ -70,7 +67,7 @@ Result<ForCaller> DecodeForCaller(Bytes bytes) {
   out.caller.super_user = in.Int<std::uint8_t>() == 1;
   out.kind = CallKind{in.Int<std::uint32_t>()};
   out.payload = Slice::CopyOf(AsText(in.Blob()));
-  if (!in.ok() || in.left() != 0) return Malformed("its caller");
+  if (!in.ok() || in.left() != 0) return payload_parts::Malformed("its caller");
   return out;
 }
 
@@ -86,10 +83,10 @@ Result<std::vector<metadata::AccessChange>> DecodeAccessChanges(Bytes bytes) {
   std::vector<metadata::AccessChange> out;
   for (auto left = in.Int<std::uint32_t>(); left > 0 && in.ok(); --left) {
     auto change = GetChange(in);
-    if (!change) return Malformed("a change of users or ACLs");
+    if (!change) return payload_parts::Malformed("a change of users or ACLs");
     out.push_back(std::move(*change));
   }
-  if (!in.ok() || in.left() != 0) return Malformed("changes of users or ACLs");
+  if (!in.ok() || in.left() != 0) return payload_parts::Malformed("changes of users or ACLs");
   return out;
 }
 
@@ -118,7 +115,8 @@ Result<std::vector<metadata::AccessResult>> DecodeAccessResults(Bytes bytes) {
       out.back().removed.push_back(std::move(*acl));
     }
   }
-  if (!in.ok() || in.left() != 0) return Malformed("results of changes of users or ACLs");
+  if (!in.ok() || in.left() != 0)
+    return payload_parts::Malformed("results of changes of users or ACLs");
   return out;
 }
 

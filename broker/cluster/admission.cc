@@ -11,7 +11,7 @@
 namespace kronika::broker {
 namespace {
 
-constexpr Duration kPeriod = std::chrono::milliseconds(20);
+constexpr Duration kAdmissionPeriod = std::chrono::milliseconds(20);
 // A refused stream is tried again sooner.
 constexpr Duration kRefusalLasts = std::chrono::seconds(1);
 
@@ -76,7 +76,7 @@ void Admission::Look() {
     Thunk may_vote = std::move(environment_.may_vote);  // which may end this object
     return may_vote();
   }
-  timer_ = environment_.loop.RunAfter(kPeriod, [this] { Look(); });
+  timer_ = environment_.loop.RunAfter(kAdmissionPeriod, [this] { Look(); });
 }
 
 }  // namespace kronika::broker

@@ -6,12 +6,13 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/contains.h"
 #include "base/planted.h"
 
 namespace kronika::broker {
 namespace {
 
-constexpr Duration kPeriod = std::chrono::milliseconds(500);
+constexpr Duration kNewsPeriod = std::chrono::milliseconds(500);
 constexpr Duration kSettled = std::chrono::seconds(1);
 // News of partitions come after their cause, the loss of a broker.
 constexpr Duration kSummedUp = std::chrono::seconds(2);
@@ -26,11 +27,7 @@ auto Seconds(Duration duration) {
   return std::chrono::duration_cast<std::chrono::seconds>(duration).count();
 }
 
-bool Contains(const std::vector<BrokerId>& brokers, BrokerId broker) {
-  return std::ranges::find(brokers, broker) != brokers.end();
-}
-
-std::string_view Partitions(std::size_t count) {
+std::string_view PartitionsInWords(std::size_t count) {
   return count == 1 ? "partition" : "partitions";
 }
 
@@ -45,7 +42,7 @@ bool ClusterNews::Allowance::Take(Instant now) {
 }
 
 void ClusterNews::OnTimer() {
-  timer_ = environment_.loop.RunAfter(kPeriod, [this] { OnTimer(); });
+  timer_ = environment_.loop.RunAfter(kNewsPeriod, [this] { OnTimer(); });
   const Instant now = environment_.loop.Now();
   for (const BrokerId id : environment_.peers()) {
     Peer& peer = peers_.try_emplace(id, Peer{.since = now}).first->second;
@@ -125,10 +122,10 @@ void ClusterNews::TellBehind(BrokerId id, Peer& peer, Instant now) {
                           id.value);
   } else if (count < peer.behind_told) {
     environment_.log.Info("broker {} catches up: it is out of sync in {} {} yet", id.value, count,
-                          Partitions(count));
+                          PartitionsInWords(count));
   } else {
     environment_.log.Warn("broker {} fell behind: it is out of sync in {} {}", id.value, count,
-                          Partitions(count));
+                          PartitionsInWords(count));
   }
   peer.behind_told = count;
 }
@@ -184,7 +181,7 @@ void ClusterNews::TellMoves(Instant now) {
       continue;
     }
     fmt::format_to(std::back_inserter(text), "{}{} {} of broker {} by broker {}",
-                   text.empty() ? "" : ", ", count, Partitions(count), between.first.value,
+                   text.empty() ? "" : ", ", count, PartitionsInWords(count), between.first.value,
                    between.second.value);
   }
   if (others > 0) fmt::format_to(std::back_inserter(text), ", {} others", others);
@@ -205,7 +202,7 @@ void ClusterNews::TellVacant(Instant now) {
     environment_.log.Info("the partitions without a leader have one again");
   } else {
     environment_.log.Warn("{} {} had no leader for {} s: most of their replicas are away", count,
-                          Partitions(count), Seconds(kWithoutLeader));
+                          PartitionsInWords(count), Seconds(kWithoutLeader));
   }
 }
 

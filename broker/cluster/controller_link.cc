@@ -8,7 +8,7 @@
 namespace kronika::broker {
 namespace {
 
-constexpr Duration kPause = std::chrono::milliseconds(50);
+constexpr Duration kLinkPause = std::chrono::milliseconds(50);
 
 // Whether the controller may act on it twice: the second time changes nothing, or leaves a gap in
 // numbers that nobody misses.
@@ -104,7 +104,7 @@ void ControllerLink::OnAnswer(const std::shared_ptr<Question>& question, Result<
 }
 
 void ControllerLink::Watch(const std::shared_ptr<Question>& question, Attempt attempt) {
-  environment_.loop.RunAfter(kPause, [this, alive = std::weak_ptr(alive_), question, attempt] {
+  environment_.loop.RunAfter(kLinkPause, [this, alive = std::weak_ptr(alive_), question, attempt] {
     if (!alive.lock() || question->attempts != attempt.number) return;
     const BrokerId now = environment_.controller();
     const bool moved = now != attempt.controller && now != kNoBroker;
@@ -114,11 +114,11 @@ void ControllerLink::Watch(const std::shared_ptr<Question>& question, Attempt at
 }
 
 void ControllerLink::TryLater(const std::shared_ptr<Question>& question, const Error& error) {
-  if (environment_.loop.Now() + kPause > question->deadline) {
+  if (environment_.loop.Now() + kLinkPause > question->deadline) {
     return environment_.loop.Post(
         [question, error] { question->done(Fail(ErrorCode::kTimedOut, error.text)); });
   }
-  environment_.loop.RunAfter(kPause, [this, alive = std::weak_ptr(alive_), question] {
+  environment_.loop.RunAfter(kLinkPause, [this, alive = std::weak_ptr(alive_), question] {
     if (alive.lock()) Try(question);
   });
 }

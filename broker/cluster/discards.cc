@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::uint64_t kFreeBytesMin = std::uint64_t{256} << 20;  // also without a reserve
 constexpr std::size_t kTopicsAtOnce = 1000;
-constexpr Duration kPatience = std::chrono::seconds(2);
+constexpr Duration kDiscardTimeout = std::chrono::seconds(2);
 
 }  // namespace
 
@@ -40,7 +40,7 @@ void DiscardIfShortOfRoom(const DiscardEnvironment& environment, const metadata:
                outcome.name, free_bytes);
     }
   };
-  environment.admin.DeleteTopics(std::move(topics), environment.loop.Now() + kPatience,
+  environment.admin.DeleteTopics(std::move(topics), environment.loop.Now() + kDiscardTimeout,
                                  metadata::TheCluster(), std::move(tell));
 }
 

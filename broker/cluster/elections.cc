@@ -11,10 +11,10 @@
 namespace kronika::broker {
 namespace {
 
-constexpr Duration kLook = std::chrono::milliseconds(50);
+constexpr Duration kElectionPoll = std::chrono::milliseconds(50);
 // Longer than a transfer takes until the leader gives it up.
 constexpr Duration kAskAgain = std::chrono::milliseconds(1500);
-constexpr Duration kPatience = std::chrono::seconds(2);
+constexpr Duration kElectTimeout = std::chrono::seconds(2);
 
 // Kafka's leader-election tool prints the text as it comes.
 ElectionOutcome Told(KafkaError error) {
@@ -82,7 +82,8 @@ void Elections::Look(const RoundPtr& round, bool first) {
   }
   for (const auto& [leader, positions] : by_leader) Ask(round, leader, positions);
   auto look = [this, round] { Look(round, false); };
-  rounds_[round] = environment_.loop.RunAt(std::min(now + kLook, round->deadline), std::move(look));
+  rounds_[round] =
+      environment_.loop.RunAt(std::min(now + kElectionPoll, round->deadline), std::move(look));
 }
 
 void Elections::Ask(const RoundPtr& round, BrokerId leader,
@@ -99,7 +100,7 @@ void Elections::Ask(const RoundPtr& round, BrokerId leader,
   }
   environment_.calls.Start(
       leader, std::to_underlying(CallKind::kElectPreferred),
-      Slice::CopyOf(EncodePartitions(partitions)), kPatience,
+      Slice::CopyOf(EncodePartitions(partitions)), kElectTimeout,
       [this, alive = std::weak_ptr(alive_), round, positions](Result<Slice> answer) {
         if (!alive.lock()) return;
         const auto answers = answer ? DecodeTransferAnswers(answer->bytes())

@@ -7,9 +7,9 @@
 namespace kronika::broker {
 namespace {
 
-constexpr Duration kPeriod = std::chrono::seconds(1);
+constexpr Duration kFreshnessPeriod = std::chrono::seconds(1);
 constexpr Duration kPeriodWhileOld = std::chrono::milliseconds(50);  // logins are refused then
-constexpr Duration kPatience = std::chrono::seconds(5);
+constexpr Duration kFreshnessTimeout = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -29,7 +29,8 @@ std::optional<Duration> Freshness::Age() const {
 
 void Freshness::OnTimer() {
   const bool old = Age().value_or(kAgeMax) >= kAgeMax;
-  timer_ = environment_.loop.RunAfter(old ? kPeriodWhileOld : kPeriod, [this] { OnTimer(); });
+  timer_ =
+      environment_.loop.RunAfter(old ? kPeriodWhileOld : kFreshnessPeriod, [this] { OnTimer(); });
   const Instant now = environment_.loop.Now();
   if (environment_.image()->format_version < metadata::kVersionOfRights) {
     if (environment_.registered() && environment_.knows_controller()) confirmed_ = now;
@@ -38,7 +39,7 @@ void Freshness::OnTimer() {
   if (AnswerIsApplied()) confirmed_ = std::exchange(answer_, std::nullopt)->asked;
   if (asking_ || answer_) return;
   asking_ = true;
-  environment_.ask(now + kPatience,
+  environment_.ask(now + kFreshnessTimeout,
                    [this, alive = std::weak_ptr(alive_), now](Result<Index> index) {
                      if (!alive.lock()) return;
                      asking_ = false;

@@ -10,9 +10,9 @@
 namespace kronika::broker {
 namespace {
 
-constexpr Duration kPeriod = std::chrono::milliseconds(250);
+constexpr Duration kJoinPeriod = std::chrono::milliseconds(250);
 // Several questions may be on their way: an answer from afar takes longer than the next one waits.
-constexpr Duration kPatience = std::chrono::seconds(2);
+constexpr Duration kJoinTimeout = std::chrono::seconds(2);
 
 std::string Question(BrokerId self, const Uuid& directory) {
   LeWriter out;
@@ -71,14 +71,15 @@ void Joiner::Start() {
 }
 
 void Joiner::Ask() {
-  timer_ = environment_.loop.RunAfter(kPeriod, [this] { Ask(); });
+  timer_ = environment_.loop.RunAfter(kJoinPeriod, [this] { Ask(); });
   const Slice question = Slice::CopyOf(Question(environment_.self, environment_.directory));
   for (const auto& peer : environment_.groups.Peers()) {
     if (!peer.connected) continue;
     environment_.groups.calls().Start(peer.id, std::to_underlying(CallKind::kIntroduce),
-                                      environment_.registration, kPatience, [](Result<Slice>) {});
+                                      environment_.registration, kJoinTimeout,
+                                      [](Result<Slice>) {});
     environment_.groups.calls().Start(peer.id, std::to_underlying(CallKind::kWhoAmI), question,
-                                      kPatience,
+                                      kJoinTimeout,
                                       [this, alive = std::weak_ptr(alive_)](Result<Slice> answer) {
                                         if (alive.lock()) OnAnswer(answer);
                                       });

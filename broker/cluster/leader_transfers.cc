@@ -12,7 +12,7 @@ namespace kronika::broker {
 namespace {
 
 // While something is under way.
-constexpr Duration kLook = std::chrono::milliseconds(20);
+constexpr Duration kTransferPoll = std::chrono::milliseconds(20);
 constexpr Duration kStoppingPatience = std::chrono::seconds(1);
 
 }  // namespace
@@ -121,7 +121,7 @@ TransferAnswer LeaderTransfers::StartPreferred(const PartitionId& partition) {
 }
 
 void LeaderTransfers::LookLater() {
-  if (!timer_) timer_ = environment_.loop.RunAfter(kLook, [this] { Look(); });
+  if (!timer_) timer_ = environment_.loop.RunAfter(kTransferPoll, [this] { Look(); });
 }
 
 void LeaderTransfers::Look() {

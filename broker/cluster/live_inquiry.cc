@@ -7,8 +7,8 @@
 namespace kronika::broker {
 namespace {
 
-constexpr Duration kPause = std::chrono::milliseconds(250);
-constexpr Duration kAnswerMax = std::chrono::seconds(1);
+constexpr Duration kInquiryPause = std::chrono::milliseconds(250);
+constexpr Duration kLiveAnswerMax = std::chrono::seconds(1);
 // A connected broker that says nothing for longer hangs, and is no witness.
 constexpr Duration kLiveWithin = std::chrono::seconds(2);
 
@@ -31,7 +31,7 @@ void LiveInquiry::Start(const InquiryPtr& inquiry) {
   if (others.empty()) return Judge(inquiry);
   for (const BrokerId other : others) {
     groups_.calls().Start(
-        other, std::to_underlying(round.kind), round.question, kAnswerMax,
+        other, std::to_underlying(round.kind), round.question, kLiveAnswerMax,
         [this, alive = std::weak_ptr(alive_), inquiry, other](Result<Slice> answer) {
           if (!alive.lock()) return;
           inquiry->round.take(other, answer);
@@ -43,11 +43,11 @@ void LiveInquiry::Start(const InquiryPtr& inquiry) {
 void LiveInquiry::Judge(const InquiryPtr& inquiry) {
   auto objection = inquiry->round.judge();
   if (!objection) return inquiry->done({});
-  if (!objection->may_pass || loop_.Now() + kPause > inquiry->deadline) {
+  if (!objection->may_pass || loop_.Now() + kInquiryPause > inquiry->deadline) {
     return inquiry->done(
         Fail(ErrorCode::kInvalidArgument, std::move(objection->text), "nothing was changed"));
   }
-  loop_.RunAfter(kPause, [this, alive = std::weak_ptr(alive_), inquiry] {
+  loop_.RunAfter(kInquiryPause, [this, alive = std::weak_ptr(alive_), inquiry] {
     if (alive.lock()) Start(inquiry);
   });
 }

@@ -9,8 +9,8 @@
 namespace kronika::broker {
 namespace {
 
-constexpr Duration kPeriod = std::chrono::milliseconds(250);
-constexpr Duration kPatience = std::chrono::seconds(2);
+constexpr Duration kMembershipPeriod = std::chrono::milliseconds(250);
+constexpr Duration kMembershipTimeout = std::chrono::seconds(2);
 constexpr auto kLeadersPatience = std::chrono::seconds(10);
 
 }  // namespace
@@ -34,7 +34,7 @@ void ClusterMembership::Start(const metadata::ImagePtr& image) {
 }
 
 void ClusterMembership::OnTimer() {
-  timer_ = environment_.loop.RunAfter(kPeriod, [this] { OnTimer(); });
+  timer_ = environment_.loop.RunAfter(kMembershipPeriod, [this] { OnTimer(); });
   if (!registered_ && !asking_) Register();
   if (!environment_.service.leads()) return;
   environment_.service.PursueOwnWish(environment_.groups.LevelTicks());
@@ -52,7 +52,7 @@ void ClusterMembership::OnTimer() {
   for (const auto& peer : environment_.groups.Peers()) {
     if (!peer.connected) continue;
     environment_.groups.calls().Start(
-        peer.id, std::to_underlying(CallKind::kLiveBrokers), payload, kPeriod,
+        peer.id, std::to_underlying(CallKind::kLiveBrokers), payload, kMembershipPeriod,
         [this, alive = std::weak_ptr(alive_), id = peer.id](Result<Slice> answer) {
           if (alive.lock() && answer)
             environment_.service.Can(id, DecodeAbilities(answer->bytes()));
@@ -66,7 +66,7 @@ void ClusterMembership::Register() {
                                       .abilities = environment_.abilities};
   environment_.controller.Ask(
       CallKind::kRegister, Slice::CopyOf(metadata::EncodeStatement(statement)),
-      environment_.loop.Now() + kPatience,
+      environment_.loop.Now() + kMembershipTimeout,
       [this, alive = std::weak_ptr(alive_)](Result<Slice> answer) {
         if (!alive.lock()) return;
         asking_ = false;

@@ -8,7 +8,7 @@
 namespace kronika::broker {
 namespace {
 
-constexpr Duration kLook = std::chrono::milliseconds(100);  // while there is a reason
+constexpr Duration kReliefPoll = std::chrono::milliseconds(100);  // while there is a reason
 constexpr Duration kLookForReason = std::chrono::milliseconds(500);
 
 }  // namespace
@@ -31,7 +31,7 @@ std::optional<TransferReason> Relief::Reason() const {
 
 void Relief::Look() {
   const auto reason = Reason();
-  timer_ = environment_.loop.RunAfter(reason ? kLook : kLookForReason, [this] { Look(); });
+  timer_ = environment_.loop.RunAfter(reason ? kReliefPoll : kLookForReason, [this] { Look(); });
   if (!reason) {
     tried_.clear();
     return Tell(0);

@@ -11,16 +11,16 @@
 namespace kronika::broker {
 namespace {
 
-constexpr Duration kPeriod = std::chrono::seconds(1);
-constexpr Duration kAnswerMax = std::chrono::seconds(2);
+constexpr Duration kRepairPeriod = std::chrono::seconds(1);
+constexpr Duration kRepairAnswerMax = std::chrono::seconds(2);
 constexpr Duration kDecisionMax = std::chrono::seconds(5);
 // A copy that takes longer does not hold up the next one.
-constexpr Duration kPatience = std::chrono::minutes(10);
+constexpr Duration kRepairTimeout = std::chrono::minutes(10);
 
 }  // namespace
 
 void ReplicaRepairs::Start() {
-  timer_ = environment_.loop.RunAfter(kPeriod, [this] { Look(); });
+  timer_ = environment_.loop.RunAfter(kRepairPeriod, [this] { Look(); });
 }
 
 void ReplicaRepairs::Look() {
@@ -51,7 +51,7 @@ bool ReplicaRepairs::StillUnderWay(const std::vector<GroupId>& fenced) {
   const raft::ReplicaId now = members ? members->ReplicaOf(environment_.self) : raft::ReplicaId{};
   const bool again =
       now != repair.damaged && std::ranges::find(fenced, repair.group) != fenced.end();
-  const bool late = environment_.loop.Now() - repair.begun > kPatience;
+  const bool late = environment_.loop.Now() - repair.begun > kRepairTimeout;
   if (now.valid() && !again && !late && (now == repair.damaged || members->wish)) return true;
   if (now.valid() && !again && !late) {
     ++completed_;
@@ -90,8 +90,8 @@ void ReplicaRepairs::AskLeader(const Repair& repair, BrokerId leader) {
   LeWriter question;
   question.Int(environment_.self.value);
   environment_.calls.Start(
-      leader, std::to_underlying(CallKind::kTestify), Slice::CopyOf(question.Take()), kAnswerMax,
-      [this, alive = std::weak_ptr(alive_), repair](Result<Slice> answer) {
+      leader, std::to_underlying(CallKind::kTestify), Slice::CopyOf(question.Take()),
+      kRepairAnswerMax, [this, alive = std::weak_ptr(alive_), repair](Result<Slice> answer) {
         if (!alive.lock()) return;
         asking_ = false;
         const auto said = answer ? DecodeTestimony(answer->bytes())

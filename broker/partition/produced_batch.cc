@@ -42,7 +42,7 @@ KafkaError ToKafka(wal::BatchVerdict verdict) {
   std::unreachable();
 }
 
-std::unexpected<AppendResult> Refused(KafkaError error, std::string_view text) {
+std::unexpected<AppendResult> InvalidBatch(KafkaError error, std::string_view text) {
   return std::unexpected(AppendResult{.error = error, .text = std::string(text)});
 }
 
@@ -66,15 +66,16 @@ std::expected<wal::BatchHeader, AppendResult> CheckProducedBatch(
       .segment_bytes = static_cast<std::size_t>(settings.segment_bytes),
       .sequence_required = !request.without_sequence};
   const auto verdict = wal::CheckBatch(batch, limits);
-  if (verdict != wal::BatchVerdict::kOk) return Refused(ToKafka(verdict), wal::Name(verdict));
+  if (verdict != wal::BatchVerdict::kOk) return InvalidBatch(ToKafka(verdict), wal::Name(verdict));
   wal::BatchHeader header = *wal::ParseBatchHeader(batch);
   if (header.codec() == wal::Codec::kZstd && request.produce_version < kFirstVersionWithZstd) {
-    return Refused(KafkaError::kUnsupportedCompressionType, "zstd needs Produce version 7");
+    return InvalidBatch(KafkaError::kUnsupportedCompressionType, "zstd needs Produce version 7");
   }
   if (wal::HasLinkedBlocks(batch, header)) {
-    return Refused(KafkaError::kInvalidRecord,
-                   "the blocks of the lz4 frame depend on each other, which Java's clients cannot "
-                   "read: compress with independent blocks");
+    return InvalidBatch(
+        KafkaError::kInvalidRecord,
+        "the blocks of the lz4 frame depend on each other, which Java's clients cannot "
+        "read: compress with independent blocks");
   }
   const auto records = wal::CheckRecords(batch, header, RulesOf(settings, now_ms));
   if (records.verdict == wal::BatchVerdict::kOk) {
@@ -82,7 +83,7 @@ std::expected<wal::BatchHeader, AppendResult> CheckProducedBatch(
     header.max_timestamp = records.max_timestamp;
     return header;
   }
-  auto out = Refused(ToKafka(records.verdict), wal::Name(records.verdict));
+  auto out = InvalidBatch(ToKafka(records.verdict), wal::Name(records.verdict));
   for (auto index : records.bad_records)
     out.error().records.push_back({index, std::string(wal::Name(records.verdict))});
   return out;

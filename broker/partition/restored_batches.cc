@@ -31,7 +31,7 @@ Status CheckContent(Bytes batch, const wal::BatchHeader& header) {
   }
 }
 
-std::unexpected<AppendResult> Refused(KafkaError error, std::string text) {
+std::unexpected<AppendResult> InvalidRestore(KafkaError error, std::string text) {
   return std::unexpected(AppendResult{.error = error, .text = std::move(text)});
 }
 
@@ -40,14 +40,15 @@ std::unexpected<AppendResult> Refused(KafkaError error, std::string text) {
 std::expected<Slices, AppendResult> CheckRestoredBatches(const RestoreRequest& request,
                                                          std::size_t bytes_max) {
   if (request.log_start < 0 || request.log_end < request.log_start)
-    return Refused(KafkaError::kInvalidRequest, "the log's start and end are impossible");
+    return InvalidRestore(KafkaError::kInvalidRequest, "the log's start and end are impossible");
   Slices out;
   std::optional<std::int64_t> next;
   for (std::size_t at = 0; at < request.batches.size(); at += out.back().size()) {
     const auto header = wal::ParseCheckedBatch(request.batches.bytes().subspan(at));
-    if (!header) return Refused(KafkaError::kInvalidRecord, header.error().Describe());
+    if (!header) return InvalidRestore(KafkaError::kInvalidRecord, header.error().Describe());
     const auto refuse = [&](KafkaError error, std::string_view why) {
-      return Refused(error, fmt::format("the batch at offset {}: {}", header->base_offset, why));
+      return InvalidRestore(error,
+                            fmt::format("the batch at offset {}: {}", header->base_offset, why));
     };
     if (header->base_offset != next.value_or(header->base_offset) ||
         header->base_offset < request.log_start || header->next_offset() > request.log_end)

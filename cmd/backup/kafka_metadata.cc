@@ -16,7 +16,7 @@ constexpr std::int8_t kTopicResource = 2;
 constexpr std::int8_t kBrokerResource = 4;
 constexpr kafka::Shape kNullable{true, true};
 
-class Replay {
+class MetadataReplay {
  public:
   // Its records from the offset `from` on.
   Status Take(const Batch& batch, std::int64_t from) {
@@ -78,7 +78,7 @@ class Replay {
   std::map<Uuid, std::string> names_;
 };
 
-Status TakeAll(auto& reader, std::int64_t from, Replay& replay) {
+Status TakeAll(auto& reader, std::int64_t from, MetadataReplay& replay) {
   while (true) {
     const auto batch = reader.Next();
     if (!batch) return std::unexpected(batch.error());
@@ -101,7 +101,7 @@ Result<KafkaMetadata> ReadLog(const StoredLog& log) {
     from = offset;
   }
   if (log.start > from) return Fail(ErrorCode::kCorruption, "its snapshot is missing", log.folder);
-  Replay replay;
+  MetadataReplay replay;
   if (!snapshot.empty()) {
     auto reader = SegmentReader::Open(log.folder + "/" + snapshot);
     if (!reader) return std::unexpected(std::move(reader).error());

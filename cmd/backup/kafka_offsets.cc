@@ -36,7 +36,7 @@ Status TakeRecord(const wal::RecordView& record, Commits& commits) {
   return {};
 }
 
-class Replay {
+class OffsetsReplay {
  public:
   Status Take(const Batch& batch) {
     const wal::BatchHeader& header = batch.header;
@@ -76,7 +76,7 @@ class Replay {
 }  // namespace
 
 Status ReadKafkaOffsets(const StoredLog& log, GroupOffsets& groups, Watcher& watcher) {
-  Replay replay;
+  OffsetsReplay replay;
   for (LogReader reader(log);;) {
     const auto batch = reader.Next();
     if (!batch) return std::unexpected(batch.error());

@@ -18,7 +18,7 @@ namespace {
 
 using kafka::KafkaError;
 
-constexpr std::int8_t kTopicResource = 2;
+constexpr std::int8_t kResourceTypeTopic = 2;
 
 // What one leader says of its partitions goes into `out`. The first error that asking again may
 // heal is returned as kUnavailable or kNotLeader.
@@ -38,11 +38,6 @@ Status AskLeader(Connection& leader, const kafka::ListOffsetsRequest& request, M
     }
   }
   return status;
-}
-
-// A broker whose time is over says why, and the client is still there to hear it.
-std::int32_t PatienceOfBroker(const Cluster& cluster) {
-  return static_cast<std::int32_t>(cluster.options().request_timeout.count() * 9 / 10);
 }
 
 Status AskLeaders(Cluster& cluster, const TopicInfo& topic, std::int64_t timestamp,
@@ -162,7 +157,7 @@ Result<std::map<std::string, std::int32_t>> DescribeMinInSync(
   kafka::DescribeConfigsRequest request;
   for (const auto& topic : topics) {
     auto& resource = request.resources.emplace_back();
-    resource.resource_type = kTopicResource;
+    resource.resource_type = kResourceTypeTopic;
     resource.resource_name = topic;
     resource.configuration_keys.emplace().emplace_back(kName);
   }

@@ -156,4 +156,10 @@ class Cluster {
   std::vector<HostPort> silent_;   // did not answer lately; asked last
 };
 
+// The timeout that a request names: a broker whose time is over says why, and the client is still
+// there to hear it.
+inline std::int32_t PatienceOfBroker(const Cluster& cluster) {
+  return static_cast<std::int32_t>(cluster.options().request_timeout.count() * 9 / 10);
+}
+
 }  // namespace kronika::client

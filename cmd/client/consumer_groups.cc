@@ -19,7 +19,7 @@ namespace {
 using kafka::KafkaError;
 
 // OffsetCommit and OffsetFetch 10 have topic ids in place of names.
-constexpr kafka::VersionRange kWithTopicNames{0, 9};
+constexpr kafka::VersionRange kOffsetsWithTopicNames{0, 9};
 
 // Of another protocol type than "consumer" nobody but its members can read the assignment.
 std::vector<TopicPartition> AssignedIn(const Slice& bytes) {
@@ -249,7 +249,7 @@ Result<CommittedOffsets> FetchCommitted(Coordinator& coordinator, const OffsetQu
     ByTopic(sorted, request.topics.emplace(), add);
     ByTopic(sorted, group.topics.emplace(), add);
   }
-  auto answer = coordinator.Call(request, deadline, &ErrorOf, kWithTopicNames);
+  auto answer = coordinator.Call(request, deadline, &ErrorOf, kOffsetsWithTopicNames);
   if (!answer) return std::unexpected(std::move(answer).error());
   if (const auto error = ErrorOf(*answer); error != KafkaError::kNone) {
     return std::unexpected(FromKafka(error, coordinator.Describe()));
@@ -279,7 +279,7 @@ Result<PartitionErrors> CommitOffsets(Coordinator& coordinator, const Committer&
   }
   auto answer = coordinator.Call(
       request, deadline, [](const auto& found) { return FirstHealable(found.topics); },
-      kWithTopicNames);
+      kOffsetsWithTopicNames);
   if (!answer) return std::unexpected(std::move(answer).error());
   return ErrorsIn(answer->topics);
 }

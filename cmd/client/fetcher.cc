@@ -9,7 +9,7 @@ namespace {
 
 using kafka::KafkaError;
 
-constexpr kafka::VersionRange kWithTopicNames{11, 12};
+constexpr kafka::VersionRange kFetchWithTopicNames{11, 12};
 constexpr kafka::VersionRange kWithTopicIds{11, 17};
 
 bool HealedByNewMetadata(KafkaError error) {
@@ -32,7 +32,7 @@ bool HealedByNewMetadata(KafkaError error) {
 }  // namespace
 
 Status SendFetch(Connection& connection, const FetchCall& call, Moment deadline) {
-  const auto wanted = call.topic_id.IsZero() ? kWithTopicNames : kWithTopicIds;
+  const auto wanted = call.topic_id.IsZero() ? kFetchWithTopicNames : kWithTopicIds;
   auto version = connection.VersionOf(kafka::ApiKey::kFetch, wanted);
   if (!version) return std::unexpected(std::move(version).error());
   kafka::FetchRequest request;

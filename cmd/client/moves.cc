@@ -9,10 +9,6 @@ namespace {
 
 using kafka::KafkaError;
 
-std::int32_t PatienceOfBroker(const Cluster& cluster) {
-  return static_cast<std::int32_t>(cluster.options().request_timeout.count() * 9 / 10);
-}
-
 }  // namespace
 
 Result<std::map<PartitionName, std::string>> MovePartitions(Cluster& cluster,

@@ -10,7 +10,7 @@ namespace {
 
 using kafka::KafkaError;
 
-constexpr kafka::VersionRange kWithTopicNames{3, 12};
+constexpr kafka::VersionRange kProduceWithTopicNames{3, 12};
 constexpr Milliseconds kTellAfter{1'000};  // a batch that is younger does not count as waiting
 
 // Sequences go on with 0 after 2^31 - 1.
@@ -182,7 +182,7 @@ bool Producer::SendTo(std::int32_t broker, std::vector<BatchPtr> batches) {
     batch->in_flight = true;
   }
   const Moment deadline = Now() + cluster_.options().request_timeout;
-  auto version = (*connection)->VersionOf(kafka::ApiKey::kProduce, kWithTopicNames);
+  auto version = (*connection)->VersionOf(kafka::ApiKey::kProduce, kProduceWithTopicNames);
   if (!version) {
     fatal_ = std::move(version).error();
     return false;

@@ -14,10 +14,6 @@ using kafka::KafkaError;
 constexpr std::int8_t kForGood = 1;
 constexpr std::int8_t kUndo = 3;
 
-std::int32_t PatienceOfBroker(const Cluster& cluster) {
-  return static_cast<std::int32_t>(cluster.options().request_timeout.count() * 9 / 10);
-}
-
 // The topics that are hidden afterwards. `name` is for errors.
 Result<std::vector<HiddenTopic>> Ask(Cluster& cluster, kafka::DeleteTopicsRequest request,
                                      const std::string& name) {

@@ -52,7 +52,7 @@ std::set<std::string> TrimmedValues(const Arguments& arguments, std::string_view
   return out;
 }
 
-UseCheck CheckUse(const Arguments& arguments) {
+UseCheck CheckAclsUse(const Arguments& arguments) {
   const auto has = [&](std::string_view option) { return arguments.Has(option); };
   if (!has("--bootstrap-server"))
     return Misuse("One of --bootstrap-server or --bootstrap-controller must be specified");
@@ -237,8 +237,8 @@ Status Act(const Arguments& arguments, const AclsByPattern& wanted) {
   return {};
 }
 
-ToolEnd Run(const Arguments& arguments) {
-  KRONIKA_TRY(CheckUse(arguments));
+ToolEnd RunAcls(const Arguments& arguments) {
+  KRONIKA_TRY(CheckAclsUse(arguments));
   const auto wanted = ReadAcls(arguments);
   if (!wanted) return std::unexpected(wanted.error());
   const Status done = Act(arguments, *wanted);
@@ -282,7 +282,7 @@ Tool AclsTool() {
           {.name = "--consumer", .help = "Read and Describe on the topics, Read on the groups"},
           {.name = "--force", .help = "Remove without asking"},
       }),
-      .run = &Run,
+      .run = &RunAcls,
       .refused = {kBootstrapController}};
 }
 

@@ -129,7 +129,7 @@ Result<std::string> DescribeApis(client::Cluster& cluster, std::int32_t broker) 
   return fmt::format("(\n\t{}\n)", fmt::join(std::views::values(lines), ",\n\t"));
 }
 
-ToolEnd Run(const Arguments& arguments) {
+ToolEnd RunApiVersions(const Arguments& arguments) {
   KRONIKA_TRY(Require(arguments, {"--bootstrap-server"}));
   const auto options = ReadServerOptions(arguments);
   if (!options) return FailTool(options.error().Describe());
@@ -152,7 +152,7 @@ Tool BrokerApiVersionsTool() {
   return {.name = "kafka-broker-api-versions",
           .about = "This tool helps to retrieve broker version information.",
           .options = WithServerOptions({}),
-          .run = &Run};
+          .run = &RunApiVersions};
 }
 
 }  // namespace kronika::cmd

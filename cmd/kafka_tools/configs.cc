@@ -223,7 +223,7 @@ Status Describe(client::Cluster& cluster, const Entity& entity, bool all) {
   return {};
 }
 
-ToolEnd Run(const Arguments& arguments) {
+ToolEnd RunConfigs(const Arguments& arguments) {
   KRONIKA_TRY(RequireOneAction(arguments, {"--describe", "--alter"}));
   KRONIKA_TRY(Exclude(arguments, "--describe", {"--add-config", "--delete-config"}));
   if (!arguments.Has("--bootstrap-server"))
@@ -279,7 +279,7 @@ Tool ConfigsTool() {
            .help = "Configs that go back to their defaults",
            .repeated = true},
       }),
-      .run = &Run,
+      .run = &RunConfigs,
       .refused = {
           kBootstrapController,
           {.name = "--client", .help = kNoQuotas},

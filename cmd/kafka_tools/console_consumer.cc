@@ -10,7 +10,7 @@
 namespace kronika::cmd {
 namespace {
 
-UseCheck CheckUse(const Arguments& arguments) {
+UseCheck CheckConsumerUse(const Arguments& arguments) {
   if (arguments.Has("--topic") == arguments.Has("--include"))
     return Misuse("Exactly one of the following arguments is required: [topic], [include]");
   if (arguments.Has("--partition") && !arguments.Has("--topic"))
@@ -101,7 +101,7 @@ Status TakeReset(const Arguments& arguments, ToolProperties& properties, Console
   return {};
 }
 
-Result<ConsoleReading> ReadSetup(const Arguments& arguments) {
+Result<ConsoleReading> ReadConsumerSetup(const Arguments& arguments) {
   auto properties = ToolProperties::Read(arguments, "--command-config", "--command-property");
   if (!properties) return std::unexpected(properties.error());
   const auto options = properties->TakeClientOptions(arguments);
@@ -126,15 +126,15 @@ Result<ConsoleReading> ReadSetup(const Arguments& arguments) {
   return out;
 }
 
-ToolEnd Run(const Arguments& given) {
-  KRONIKA_TRY(CheckUse(given));
+ToolEnd RunConsumer(const Arguments& given) {
+  KRONIKA_TRY(CheckConsumerUse(given));
   const auto arguments = WithNewNames(given,
                                       {{"--consumer-property", "--command-property"},
                                        {"--consumer.config", "--command-config"},
                                        {"--property", "--formatter-property"}},
                                       ConsoleWording::kConsumer);
   if (!arguments) return std::unexpected(arguments.error());
-  const auto reading = ReadSetup(*arguments);
+  const auto reading = ReadConsumerSetup(*arguments);
   if (!reading) return FailTool(TextOf(reading.error()));
   const int code = ReadToConsole(*reading);
   if (given.Has("--enable-systest-events")) PrintLine("shutdown_complete");
@@ -193,7 +193,7 @@ Tool ConsoleConsumerTool() {
       .name = "kafka-console-consumer",
       .about = "This tool helps to read data from Kafka topics and outputs it to standard output.",
       .options = std::move(options),
-      .run = &Run};
+      .run = &RunConsumer};
 }
 
 }  // namespace kronika::cmd

@@ -81,7 +81,7 @@ Result<client::ProducerOptions> TakeProducerOptions(const Arguments& arguments,
   return out;
 }
 
-Result<Setup> ReadSetup(const Arguments& arguments) {
+Result<Setup> ReadProducerSetup(const Arguments& arguments) {
   auto properties = ToolProperties::Read(arguments, "--command-config", "--command-property");
   if (!properties) return std::unexpected(properties.error());
   for (const auto& [option, name] :
@@ -312,7 +312,7 @@ Result<int> Produce(const Arguments& arguments) {
   if (!properties) return std::unexpected(properties.error());
   const auto format = LineFormat::Make(*properties);
   if (!format) return std::unexpected(format.error());
-  const auto setup = ReadSetup(arguments);
+  const auto setup = ReadProducerSetup(arguments);
   if (!setup) return std::unexpected(setup.error());
   Interrupt interrupt;
   Sender sender(*setup, *format, interrupt);
@@ -328,7 +328,7 @@ Result<int> Produce(const Arguments& arguments) {
   return interrupt.Raised() ? kExitInterrupted : kExitOk;
 }
 
-ToolEnd Run(const Arguments& given) {
+ToolEnd RunProducer(const Arguments& given) {
   KRONIKA_TRY(Require(given, {"--topic", "--bootstrap-server"}));
   const auto arguments = WithNewNames(given,
                                       {{"--producer-property", "--command-property"},
@@ -393,7 +393,7 @@ Tool ConsoleProducerTool() {
   return {.name = "kafka-console-producer",
           .about = "This tool helps to read data from standard input and publish it to Kafka.",
           .options = std::move(options),
-          .run = &Run,
+          .run = &RunProducer,
           .refused = {{.name = "--socket-buffer-size",
                        .help = "the kernel sizes the buffers; leave it out"}}};
 }

@@ -43,7 +43,7 @@ Result<std::vector<std::string>> ParseNames(const std::string& text,
   return out;
 }
 
-Status List(client::Cluster& cluster, const Arguments& arguments) {
+Status PrintGroupList(client::Cluster& cluster, const Arguments& arguments) {
   const auto states = ParseNames(arguments.Text("--state"),
                                  {"PreparingRebalance", "CompletingRebalance", "Stable", "Dead",
                                   "Empty", "Assigning", "Reconciling"},
@@ -73,7 +73,7 @@ Status List(client::Cluster& cluster, const Arguments& arguments) {
   return {};
 }
 
-Status Delete(client::Cluster& cluster, const Arguments& arguments) {
+Status RunDeleteGroups(client::Cluster& cluster, const Arguments& arguments) {
   const auto groups = ChosenGroups(cluster, arguments);
   if (!groups) return std::unexpected(groups.error());
   std::vector<std::string> deleted, failures;
@@ -162,7 +162,7 @@ UseCheck CheckViews(const Arguments& arguments) {
   return {};
 }
 
-UseCheck CheckUse(const Arguments& arguments) {
+UseCheck CheckGroupsUse(const Arguments& arguments) {
   if (!arguments.Has("--validate-regex")) KRONIKA_TRY(Require(arguments, {"--bootstrap-server"}));
   KRONIKA_TRY(RequireOneAction(arguments, {"--list", "--describe", "--delete", "--reset-offsets",
                                            "--delete-offsets", "--validate-regex"}));
@@ -188,7 +188,7 @@ UseCheck CheckUse(const Arguments& arguments) {
   return Exclude(arguments, "--topic", {"--list", "--describe"});
 }
 
-Status Act(const Arguments& arguments) {
+Status ActOnGroups(const Arguments& arguments) {
   if (arguments.Has("--validate-regex")) {
     const std::string& text = arguments.Text("--validate-regex");
     const auto pattern = TextPattern::Compile(text);
@@ -201,16 +201,16 @@ Status Act(const Arguments& arguments) {
   KRONIKA_TRY(TakeTimeoutOption(arguments, *options));
   client::Cluster cluster(*options);
   KRONIKA_TRY(cluster.Describe(std::vector<std::string>{}));
-  if (arguments.Has("--list")) return List(cluster, arguments);
+  if (arguments.Has("--list")) return PrintGroupList(cluster, arguments);
   if (arguments.Has("--describe")) return DescribeChosenGroups(cluster, arguments);
-  if (arguments.Has("--delete")) return Delete(cluster, arguments);
+  if (arguments.Has("--delete")) return RunDeleteGroups(cluster, arguments);
   if (arguments.Has("--delete-offsets")) return DeleteGroupOffsets(cluster, arguments);
   return ResetChosenGroups(cluster, arguments);
 }
 
-ToolEnd Run(const Arguments& arguments) {
-  KRONIKA_TRY(CheckUse(arguments));
-  const Status done = Act(arguments);
+ToolEnd RunGroups(const Arguments& arguments) {
+  KRONIKA_TRY(CheckGroupsUse(arguments));
+  const Status done = ActOnGroups(arguments);
   if (done) return kExitOk;
   const Error& error = done.error();
   if (error.code == ErrorCode::kInvalidArgument && error.where.empty()) return Misuse(error.text);
@@ -304,7 +304,7 @@ Tool ConsumerGroupsTool() {
           {.name = "--from-file", .value = "file", .help = "Reset to what --export printed"},
           {.name = "--timeout", .value = "ms", .help = "The limit of each request"},
       }),
-      .run = &Run};
+      .run = &RunGroups};
 }
 
 }  // namespace kronika::cmd

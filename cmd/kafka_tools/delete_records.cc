@@ -12,7 +12,7 @@
 namespace kronika::cmd {
 namespace {
 
-ToolEnd Run(const Arguments& arguments) {
+ToolEnd RunDeleteRecords(const Arguments& arguments) {
   if (auto missing = Require(arguments, {"--bootstrap-server", "--offset-json-file"}); !missing)
     return std::unexpected(missing.error());
   const auto options = ReadServerOptions(arguments);
@@ -57,7 +57,7 @@ Tool DeleteRecordsTool() {
             .value = "file",
             .help = "The first offset that stays, for each partition: {\"partitions\": "
                     "[{\"topic\": \"foo\", \"partition\": 1, \"offset\": 1}], \"version\": 1}"}}),
-      .run = &Run};
+      .run = &RunDeleteRecords};
 }
 
 }  // namespace kronika::cmd

@@ -125,7 +125,7 @@ int Fail(std::string_view why) {
   return FailTool(fmt::format("Error occurred: {}", why));
 }
 
-ToolEnd Run(const Arguments& arguments) {
+ToolEnd RunGetOffsets(const Arguments& arguments) {
   if (auto missing = Require(arguments, {"--bootstrap-server"}); !missing)
     return std::unexpected(missing.error());
   const auto options = ReadServerOptions(arguments);
@@ -175,7 +175,7 @@ Tool GetOffsetsTool() {
                 .help = "Milliseconds since 1970, or -1 latest, -2 earliest, -3 max-timestamp, -4 "
                         "earliest-local, -5 latest-tiered"},
                {.name = "--exclude-internal-topics", .help = "Without internal topics"}}),
-          .run = &Run};
+          .run = &RunGetOffsets};
 }
 
 }  // namespace kronika::cmd

@@ -92,7 +92,7 @@ Result<std::vector<Elected>> Elect(client::Cluster& cluster, std::int8_t type,
 }
 
 // As Kafka's tool names it: UNKNOWN_TOPIC_OR_PARTITION is an UnknownTopicOrPartitionException.
-std::string ExceptionOf(KafkaError error) {
+std::string ElectionExceptionOf(KafkaError error) {
   std::string out = "org.apache.kafka.common.errors.";
   bool begins = true;
   for (const char letter : kafka::Name(error)) {
@@ -109,7 +109,7 @@ int Print(const std::vector<Elected>& all, std::string_view type) {
     if (each.error != KafkaError::kNone && each.error != KafkaError::kElectionNotNeeded) {
       ++failures;
       failed += fmt::format("Error completing leader election ({}) for partition: {}: {}: {}\n",
-                            type, each.Name(), ExceptionOf(each.error), each.text);
+                            type, each.Name(), ElectionExceptionOf(each.error), each.text);
       continue;
     }
     std::string& list = each.error == KafkaError::kNone ? led : needless;
@@ -126,7 +126,7 @@ int Print(const std::vector<Elected>& all, std::string_view type) {
   return FailTool(fmt::format("{} replica(s) could not be elected", failures));
 }
 
-ToolEnd Run(const Arguments& arguments) {
+ToolEnd RunElection(const Arguments& arguments) {
   if (const auto wrong = Refuse(arguments)) return FailTool(*wrong);
   std::string type = arguments.Text("--election-type");
   for (char& letter : type)
@@ -161,7 +161,7 @@ Tool LeaderElectionTool() {
            {.name = "--path-to-json-file",
             .value = "file",
             .help = "{\"partitions\": [{\"topic\": \"foo\", \"partition\": 1}]}"}}),
-      .run = &Run};
+      .run = &RunElection};
 }
 
 }  // namespace kronika::cmd

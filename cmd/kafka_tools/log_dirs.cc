@@ -24,24 +24,24 @@ std::set<std::string> SplitNames(std::string_view text) {
   return out;
 }
 
-struct Replica {
+struct ReplicaOnDisk {
   std::string topic;
   kafka::DescribeLogDirsResponse::Partition told;
 };
 
 void Write(kafka::JsonText& json, const Directory& directory, const std::set<std::string>& topics) {
-  std::vector<Replica> replicas;
+  std::vector<ReplicaOnDisk> replicas;
   for (const auto& topic : directory.topics) {
     if (!topics.empty() && !topics.contains(topic.name)) continue;
     for (const auto& partition : topic.partitions) replicas.push_back({topic.name, partition});
   }
-  ArrangeAsJava(replicas, kJavaCapacity, [](const Replica& replica) {
+  ArrangeAsJava(replicas, kJavaCapacity, [](const ReplicaOnDisk& replica) {
     return JavaHashOf(replica.topic, replica.told.partition_index);
   });
   json.BeginObject();
   json.Key("partitions");
   json.BeginArray();
-  for (const Replica& replica : replicas) {
+  for (const ReplicaOnDisk& replica : replicas) {
     json.BeginObject();
     json.Key("partition");
     json.Value(fmt::format("{}-{}", replica.topic, replica.told.partition_index));
@@ -65,7 +65,7 @@ void Write(kafka::JsonText& json, const Directory& directory, const std::set<std
   json.EndObject();
 }
 
-ToolEnd Run(const Arguments& arguments) {
+ToolEnd RunLogDirs(const Arguments& arguments) {
   if (auto missing = Require(arguments, {"--bootstrap-server", "--describe"}); !missing)
     return std::unexpected(missing.error());
   const auto options = ReadServerOptions(arguments);
@@ -140,7 +140,7 @@ Tool LogDirsTool() {
            {.name = "--broker-list",
             .value = "ids",
             .help = "Only these brokers, with commas between"}}),
-      .run = &Run};
+      .run = &RunLogDirs};
 }
 
 }  // namespace kronika::cmd

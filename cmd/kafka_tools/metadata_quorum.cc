@@ -12,7 +12,7 @@ namespace kronika::cmd {
 namespace {
 
 using Answer = kafka::DescribeQuorumResponse;
-using Replica = Answer::Replica;
+using QuorumReplica = Answer::Replica;
 
 constexpr std::string_view kVotersAreChosen =
     "the cluster chooses the voters among its brokers; use `kronika broker add` or `kronika broker "
@@ -37,9 +37,9 @@ Result<Answer> Ask(client::Cluster& cluster) {
   return answer;
 }
 
-std::string ListReplicas(const Answer& answer, const std::vector<Replica>& replicas) {
+std::string ListReplicas(const Answer& answer, const std::vector<QuorumReplica>& replicas) {
   std::vector<std::string> out;
-  for (const Replica& replica : replicas) {
+  for (const QuorumReplica& replica : replicas) {
     std::string text = fmt::format(R"("id": {})", replica.replica_id);
     if (!replica.replica_directory_id.IsZero())
       text += fmt::format(R"(, "directoryId": "{}")", replica.replica_directory_id.ToString());
@@ -57,10 +57,10 @@ std::string ListReplicas(const Answer& answer, const std::vector<Replica>& repli
   return fmt::format("[{}]", fmt::join(out, ", "));
 }
 
-void PrintStatus(const std::string& cluster_id, const Answer& answer, const Replica& leader) {
+void PrintStatus(const std::string& cluster_id, const Answer& answer, const QuorumReplica& leader) {
   const auto& quorum = answer.topics.front().partitions.front();
-  const Replica& last =
-      *std::ranges::min_element(quorum.current_voters, {}, &Replica::log_end_offset);
+  const QuorumReplica& last =
+      *std::ranges::min_element(quorum.current_voters, {}, &QuorumReplica::log_end_offset);
   const bool timed = leader.last_caught_up_timestamp >= 0 && last.last_caught_up_timestamp >= 0;
   const auto line = [](std::string_view name, const auto& value) {
     PrintLine(fmt::format("{:<24}{}", name, value));
@@ -77,13 +77,13 @@ void PrintStatus(const std::string& cluster_id, const Answer& answer, const Repl
   line("CurrentObservers:", ListReplicas(answer, quorum.observers));
 }
 
-void PrintReplication(const Answer::Partition& quorum, const Replica& leader, bool as_ages) {
+void PrintReplication(const Answer::Partition& quorum, const QuorumReplica& leader, bool as_ages) {
   const auto time = [&](std::int64_t ms) {
     if (ms < 0 || !as_ages) return std::to_string(ms);
     return fmt::format("{} ms ago", std::max<std::int64_t>(0, client::WallMilliseconds() - ms));
   };
   PaddedRows rows;
-  const auto add = [&](const Replica& replica, const char* status) {
+  const auto add = [&](const QuorumReplica& replica, const char* status) {
     rows.push_back({std::to_string(replica.replica_id), replica.replica_directory_id.ToString(),
                     std::to_string(replica.log_end_offset),
                     std::to_string(leader.log_end_offset - replica.log_end_offset),
@@ -91,10 +91,10 @@ void PrintReplication(const Answer::Partition& quorum, const Replica& leader, bo
                     status});
   };
   add(leader, "Leader");
-  for (const Replica& voter : quorum.current_voters) {
+  for (const QuorumReplica& voter : quorum.current_voters) {
     if (&voter != &leader) add(voter, "Follower");
   }
-  for (const Replica& observer : quorum.observers) add(observer, "Observer");
+  for (const QuorumReplica& observer : quorum.observers) add(observer, "Observer");
   std::vector<PaddedColumn> columns;
   for (const char* title : {"NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp",
                             "LastCaughtUpTimestamp", "Status"})
@@ -122,7 +122,7 @@ Status Describe(const Arguments& arguments) {
   if (!answer) return std::unexpected(answer.error());
   const auto& quorum = answer->topics.front().partitions.front();
   const auto leader =
-      std::ranges::find(quorum.current_voters, quorum.leader_id, &Replica::replica_id);
+      std::ranges::find(quorum.current_voters, quorum.leader_id, &QuorumReplica::replica_id);
   if (leader == quorum.current_voters.end())
     return Fail(ErrorCode::kUnavailable, "none of the voters leads", "the metadata quorum");
   if (status) {
@@ -133,7 +133,7 @@ Status Describe(const Arguments& arguments) {
   return {};
 }
 
-ToolEnd Run(const Arguments& arguments) {
+ToolEnd RunQuorum(const Arguments& arguments) {
   KRONIKA_TRY(Require(arguments, {"--bootstrap-server"}));
   const std::string& command = arguments.Text(kPlainWords);
   if (command == "add-controller" || command == "remove-controller")
@@ -154,7 +154,7 @@ Tool MetadataQuorumTool() {
           {.name = "--replication", .help = "Behind the word describe: a line for each broker"},
           {.name = "--human-readable", .help = "With --replication: ages in the place of times"},
       }),
-      .run = &Run,
+      .run = &RunQuorum,
       .refused = {
           kBootstrapController,
           {.name = "--controller-id", .help = kVotersAreChosen},

@@ -181,7 +181,7 @@ Result<int> Cancel(client::Cluster& cluster, const ReplicaPlan& plan,
   return kExitOk;
 }
 
-Result<int> Act(const Arguments& arguments) {
+Result<int> ActOnReassignment(const Arguments& arguments) {
   auto options = ReadServerOptions(arguments);
   if (!options) return std::unexpected(options.error());
   KRONIKA_TRY(TakeTimeoutOption(arguments, *options));
@@ -202,7 +202,7 @@ Result<int> Act(const Arguments& arguments) {
   return Cancel(cluster, *plan, *under_way, clear_throttles);
 }
 
-UseCheck CheckUse(const Arguments& arguments) {
+UseCheck CheckReassignUse(const Arguments& arguments) {
   const std::vector<std::string_view> actions = {"--generate", "--execute", "--verify", "--cancel",
                                                  "--list"};
   KRONIKA_TRY(RequireOneAction(arguments, actions));
@@ -234,9 +234,9 @@ UseCheck CheckUse(const Arguments& arguments) {
   return {};
 }
 
-ToolEnd Run(const Arguments& arguments) {
-  KRONIKA_TRY(CheckUse(arguments));
-  const Result<int> code = Act(arguments);
+ToolEnd RunReassign(const Arguments& arguments) {
+  KRONIKA_TRY(CheckReassignUse(arguments));
+  const Result<int> code = ActOnReassignment(arguments);
   if (code) return *code;
   const auto exception = ExceptionOf(code.error());
   PrintLine("Error: " + (exception ? exception->Describe() : TextOf(code.error())));
@@ -272,7 +272,7 @@ Tool ReassignPartitionsTool() {
           {.name = "--preserve-throttles", .help = "Do not remove throttles"},
           {.name = "--timeout", .value = "ms", .help = "The limit of each request"},
       }),
-      .run = &Run,
+      .run = &RunReassign,
       .refused = {
           kBootstrapController,
           {.name = "--replica-alter-log-dirs-throttle", .help = "a broker has one log directory"},

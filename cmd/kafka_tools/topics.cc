@@ -103,7 +103,7 @@ std::expected<std::vector<client::TopicInfo>, TopicFailure> Matching(client::Clu
   return std::move(*topics);
 }
 
-TopicEnd List(client::Cluster& cluster, const Arguments& arguments) {
+TopicEnd PrintTopicList(client::Cluster& cluster, const Arguments& arguments) {
   const auto topics = Matching(cluster, arguments);
   if (!topics) return std::unexpected(topics.error());
   if (topics->empty()) PrintLine("");
@@ -217,7 +217,7 @@ TopicEnd Alter(client::Cluster& cluster, const Arguments& arguments) {
   return {};
 }
 
-TopicEnd Delete(client::Cluster& cluster, const Arguments& arguments) {
+TopicEnd RunDeleteTopics(client::Cluster& cluster, const Arguments& arguments) {
   const auto topics = Matching(cluster, arguments);
   if (!topics) return std::unexpected(topics.error());
   for (const auto& topic : *topics) {
@@ -230,12 +230,12 @@ TopicEnd Delete(client::Cluster& cluster, const Arguments& arguments) {
 TopicEnd Act(client::Cluster& cluster, const Arguments& arguments) {
   if (arguments.Has("--create")) return Create(cluster, arguments);
   if (arguments.Has("--alter")) return Alter(cluster, arguments);
-  if (arguments.Has("--list")) return List(cluster, arguments);
-  if (arguments.Has("--delete")) return Delete(cluster, arguments);
+  if (arguments.Has("--list")) return PrintTopicList(cluster, arguments);
+  if (arguments.Has("--delete")) return RunDeleteTopics(cluster, arguments);
   return DescribeTopics(cluster, arguments);
 }
 
-ToolEnd Run(const Arguments& arguments) {
+ToolEnd RunTopics(const Arguments& arguments) {
   if (!arguments.Has("--bootstrap-server")) return FailTool("--bootstrap-server must be specified");
   if (auto well = Check(arguments); !well) return std::unexpected(well.error());
   const auto options = ReadServerOptions(arguments);
@@ -291,7 +291,7 @@ Tool TopicsTool() {
                {.name = "--partition-size-limit-per-response",
                 .value = "number",
                 .help = "Partitions in one answer of the broker"}}),
-          .run = &Run};
+          .run = &RunTopics};
 }
 
 }  // namespace kronika::cmd

@@ -5,14 +5,6 @@
 namespace kronika::kmsgc {
 namespace {
 
-const Field* FindField(const Struct* fields, const std::string& name) {
-  if (fields == nullptr) return nullptr;
-  for (const Field& field : fields->fields) {
-    if (field.name == name) return &field;
-  }
-  return nullptr;
-}
-
 class ErrorEmitter {
  public:
   ErrorEmitter(Code& out, const Message& request, const Message& response)

@@ -60,7 +60,7 @@ void EmitRead(Code& out, const Schema& schema, const Message& message, const Fie
   }
 }
 
-void EmitTags(Code& out, const Schema& schema, const Message& message, const Struct& fields) {
+void EmitGetTags(Code& out, const Schema& schema, const Message& message, const Struct& fields) {
   out.Line("if (flexible) {");
   out.Line("in.Tags([&](std::uint32_t tag) {");
   for (const Field& field : fields.fields) {
@@ -92,7 +92,7 @@ void EmitGet(Code& out, const Schema& schema, const Message& message, const Stru
       out.Line("}");
     }
   }
-  if (schema.flexible_first) EmitTags(out, schema, message, fields);
+  if (schema.flexible_first) EmitGetTags(out, schema, message, fields);
   out.Line("}").Line();
 }
 

@@ -53,7 +53,7 @@ void EmitConstants(Code& out, const Schema& schema, const Message& message) {
   out.Line(Cat("return ", HeaderVersion(schema, message), ";")).Line("}");
 }
 
-void EmitCalls(Code& out, const Message& message) {
+void DeclareCalls(Code& out, const Message& message) {
   const std::string& name = message.name;
   out.Line(
       "// Reads a whole message; bytes left over are an error unless the schema lets them be, as "
@@ -86,7 +86,7 @@ void EmitMessage(Code& out, const Schema& schema, const Message& message) {
   EmitFields(out, message, message.root);
   if (message.views()) out.Line("Slice backing = {};");
   out.Line();
-  EmitCalls(out, message);
+  DeclareCalls(out, message);
   out.Line("};").Line();
 }
 

@@ -35,7 +35,7 @@ std::string Kind(Base base) {
   return "";
 }
 
-std::string Range(const Versions& versions) {
+std::string RangeLiteral(const Versions& versions) {
   return Cat("{", std::to_string(versions.first), ", ", std::to_string(versions.last), "}");
 }
 
@@ -45,8 +45,8 @@ void EmitStruct(Code& out, const Message& message, const Struct& fields) {
   for (const Field& field : fields.fields) {
     std::string line = Cat("{.name = ", Quoted(field.name), ", .kind = Kind::", Kind(field.base));
     if (field.array) line += ", .array = true";
-    line += Cat(", .versions = ", Range(field.versions));
-    if (field.nullable) line += Cat(", .nullable = ", Range(*field.nullable));
+    line += Cat(", .versions = ", RangeLiteral(field.versions));
+    if (field.nullable) line += Cat(", .nullable = ", RangeLiteral(*field.nullable));
     if (field.tag) line += Cat(", .tag = ", std::to_string(*field.tag));
     if (field.fixed) line += ", .fixed = true";
     if (field.default_value) line += Cat(", .default_value = ", Quoted(*field.default_value));
@@ -79,7 +79,7 @@ std::string EmitLayouts(const std::vector<Schema>& schemas) {
       table.Line(Cat(
           "{.name = ", Quoted(message.name), ", .key = ", std::to_string(schema.key.value_or(-1)),
           ", .is_request = ", message.side == Side::kRequest ? "true" : "false",
-          ", .versions = ", Range(schema.serve), ", .trailing_first = ",
+          ", .versions = ", RangeLiteral(schema.serve), ", .trailing_first = ",
           std::to_string(message.side == Side::kRequest
                              ? schema.trailing_first.value_or(Versions::kOpen)
                              : Versions::kOpen),

@@ -74,7 +74,7 @@ std::string IsDefaultExpression(const Field& field) {
   return Cat(value, " == ", DefaultExpression(field));
 }
 
-void EmitTags(Code& out, const Schema& schema, const Message& message, const Struct& fields) {
+void EmitPutTags(Code& out, const Schema& schema, const Message& message, const Struct& fields) {
   out.Line("if (flexible) {");
   std::string count = "std::uint64_t{0}";
   std::vector<const Field*> tagged;
@@ -113,7 +113,7 @@ void EmitPut(Code& out, const Schema& schema, const Message& message, const Stru
     EmitWrite(out, schema, message, field, "out");
     if (present != "true") out.Line("}");
   }
-  if (schema.flexible_first) EmitTags(out, schema, message, fields);
+  if (schema.flexible_first) EmitPutTags(out, schema, message, fields);
   out.Line("}").Line();
 }
 

@@ -11,12 +11,6 @@ constexpr const char* kGrammar =
     "expected 'needs nothing' or "
     "'needs OPERATION resource [or OPERATION cluster] [of field | as Name]'";
 
-const Field* FindField(const Struct* fields, const std::string& name) {
-  if (fields == nullptr) return nullptr;
-  const auto found = std::ranges::find(fields->fields, name, &Field::name);
-  return found == fields->fields.end() ? nullptr : &*found;
-}
-
 // A version that names the resource in another way would pass unchecked.
 bool IsAlwaysThere(const Schema& schema, const Field& field) {
   return !field.nullable && !field.tag && field.versions.Covers(schema.serve);

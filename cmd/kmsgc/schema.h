@@ -80,6 +80,14 @@ struct Struct {
 
 enum class Side { kRequest, kResponse, kPlain };
 
+inline const Field* FindField(const Struct* fields, const std::string& name) {
+  if (fields == nullptr) return nullptr;
+  for (const Field& field : fields->fields) {
+    if (field.name == name) return &field;
+  }
+  return nullptr;
+}
+
 struct Message {
   std::string name;  // for example FetchRequest
   Side side = Side::kPlain;

@@ -79,7 +79,7 @@ void TellOfMissing(const Acls& named, const Acls& found) {
   }
 }
 
-int Add(const Arguments& arguments) {
+int AclAdd(const Arguments& arguments) {
   const auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
   const auto choice = AclChoice::Read(arguments);
@@ -137,7 +137,7 @@ int Remove(const Arguments& arguments) {
   return kExitOk;
 }
 
-int List(const Arguments& arguments, Cluster& cluster, Format format) {
+int AclList(const Arguments& arguments, Cluster& cluster, Format format) {
   const auto choice = AclChoice::Read(arguments);
   if (!choice) return UsageError(choice.error());
   auto acls = client::DescribeAcls(cluster, {});
@@ -187,7 +187,7 @@ CommandList AclCommands() {
            .verb = "add",
            .help = "Allow or deny operations on topics, groups or the cluster",
            .options = WithAclOptions({kDryRunOption}),
-           .run = &Add},
+           .run = &AclAdd},
           {.noun = "acl",
            .verb = "remove",
            .help = "Remove the ACLs that `acl add` makes of the same options",
@@ -200,7 +200,7 @@ CommandList AclCommands() {
            .verb = "list",
            .help = "List all ACLs, or those that apply to what the options name",
            .options = WithAclOptions({kWatchOption}),
-           .run = &Watched<List>}};
+           .run = &Watched<AclList>}};
 }
 
 }  // namespace kronika::cmd

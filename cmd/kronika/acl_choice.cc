@@ -18,7 +18,7 @@ using metadata::PatternType;
 using metadata::Permission;
 using metadata::ResourceType;
 
-std::unexpected<Error> Invalid(std::string text) {
+std::unexpected<Error> InvalidChoice(std::string text) {
   return Fail(ErrorCode::kInvalidArgument, std::move(text));
 }
 
@@ -26,16 +26,17 @@ Status CheckName(const Acl& resource) {
   const std::string& name = resource.name;
   if (name == metadata::kWildcard && resource.pattern == PatternType::kLiteral) return {};
   if (name.ends_with('*')) {
-    return Invalid("'" + name +
-                   "': a star works only alone, without --prefix; for names that begin alike, give "
-                   "their beginning and --prefix");
+    return InvalidChoice(
+        "'" + name +
+        "': a star works only alone, without --prefix; for names that begin alike, give "
+        "their beginning and --prefix");
   }
   const bool fits_topic = std::ranges::all_of(name, [](unsigned char letter) {
     return std::isalnum(letter) != 0 || letter == '.' || letter == '_' || letter == '-';
   });
   if (!name.empty() && (fits_topic || resource.type != ResourceType::kTopic)) return {};
-  return Invalid(fmt::format("no {0} can have the name '{1}'; give --{0} once for each name",
-                             AclWord(NameOf(resource.type)), name));
+  return InvalidChoice(fmt::format("no {0} can have the name '{1}'; give --{0} once for each name",
+                                   AclWord(NameOf(resource.type)), name));
 }
 
 }  // namespace
@@ -57,15 +58,16 @@ Result<AclChoice> AclChoice::Read(const Arguments& arguments) {
       out.resources_.push_back({.type = type, .pattern = pattern, .name = name});
   }
   if (arguments.Has("--prefix") && out.resources_.empty())
-    return Invalid("--prefix goes with --topic, --group or --transactional-id");
+    return InvalidChoice("--prefix goes with --topic, --group or --transactional-id");
   if (arguments.Has("--cluster"))
     out.resources_.push_back(
         {.type = ResourceType::kCluster, .name = std::string(metadata::kClusterResource.name)});
   for (const auto& list : arguments.List("--operation")) {
-    if (list.empty()) return Invalid("--operation is empty");
+    if (list.empty()) return InvalidChoice("--operation is empty");
     for (const auto word : SplitAtCommas(list)) {
       const auto operation = ParseOperation(word);
-      if (!operation) return Invalid(fmt::format("'{}' is no operation; --help lists them", word));
+      if (!operation)
+        return InvalidChoice(fmt::format("'{}' is no operation; --help lists them", word));
       out.operations_.insert(*operation);
     }
   }
@@ -75,13 +77,14 @@ Result<AclChoice> AclChoice::Read(const Arguments& arguments) {
 Status AclChoice::ReadCallers() {
   for (const auto& user : arguments_.List("--user")) {
     if (user.empty() || user.starts_with("User:"))
-      return Invalid("--user takes a name, without 'User:'");
+      return InvalidChoice("--user takes a name, without 'User:'");
     principals_.insert("User:" + user);
   }
   for (const auto& principal : arguments_.List("--principal")) principals_.insert(principal);
   for (const auto& host : arguments_.List("--host")) {
     const std::string address = host == metadata::kWildcard ? host : metadata::NormalAddress(host);
-    if (address.empty()) return Invalid("--host takes one IP address or '*', not '" + host + "'");
+    if (address.empty())
+      return InvalidChoice("--host takes one IP address or '*', not '" + host + "'");
     hosts_.insert(address);
   }
   return {};
@@ -113,18 +116,18 @@ std::set<Acl> AclChoice::Combinations() const {
 }
 
 Status AclChoice::CheckForAdding() const {
-  if (principals_.empty()) return Invalid("say who: --user or --principal");
+  if (principals_.empty()) return InvalidChoice("say who: --user or --principal");
   if (resources_.empty())
-    return Invalid("say on what: --topic, --group, --transactional-id or --cluster");
+    return InvalidChoice("say on what: --topic, --group, --transactional-id or --cluster");
   if (!names_operations())
-    return Invalid("say which operations: --operation, --producer or --consumer");
+    return InvalidChoice("say which operations: --operation, --producer or --consumer");
   if (arguments_.Has("--deny") && (arguments_.Has("--producer") || arguments_.Has("--consumer")))
-    return Invalid(
+    return InvalidChoice(
         "--deny takes --operation: producers and consumers share describe, so denying one would "
         "stop both");
   for (const auto& principal : principals_) {
     if (!principal.starts_with("User:") || principal == "User:")
-      return Invalid("a principal reads User:NAME, not '" + principal + "'");
+      return InvalidChoice("a principal reads User:NAME, not '" + principal + "'");
   }
   for (const Acl& resource : resources_) {
     KRONIKA_TRY(CheckName(resource));
@@ -132,8 +135,8 @@ Status AclChoice::CheckForAdding() const {
     if (!wanted.empty() && std::ranges::includes(possible, wanted)) continue;
     std::vector<std::string> words;
     for (const auto operation : possible) words.push_back(AclWord(NameOf(operation)));
-    return Invalid(fmt::format("--{} takes the operations {}", AclWord(NameOf(resource.type)),
-                               fmt::join(words, ", ")));
+    return InvalidChoice(fmt::format("--{} takes the operations {}", AclWord(NameOf(resource.type)),
+                                     fmt::join(words, ", ")));
   }
   return {};
 }

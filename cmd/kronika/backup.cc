@@ -17,7 +17,6 @@
 namespace kronika::cmd {
 namespace {
 
-using backup::Outcomes;
 using backup::Watcher;
 using client::Cluster;
 
@@ -25,7 +24,7 @@ constexpr std::int64_t kMegabyte = 1'000'000;
 
 // `done` is the word for a topic that went well.
 int Run(const Arguments& arguments, std::string_view done,
-        const std::function<Result<Outcomes>(Cluster&, Watcher&)>& work) {
+        const std::function<Result<backup::Outcomes>(Cluster&, Watcher&)>& work) {
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
   const auto rate = ReadNumber(arguments, "--rate", {.last = kMegabyte});
@@ -93,32 +92,35 @@ int Backup(const Arguments& arguments) {
 int Restore(const Arguments& arguments) {
   const auto choices = ReadRestoreChoices(arguments);
   if (!choices) return UsageError(choices.error());
-  return Run(arguments, "restored", [&](Cluster& cluster, Watcher& watcher) -> Result<Outcomes> {
-    auto contents = backup::ReadManifest(arguments.Text("FOLDER"));
-    if (!contents) return std::unexpected(std::move(contents).error());
-    return backup::Restore(cluster, std::move(*contents), *choices, watcher);
-  });
+  return Run(arguments, "restored",
+             [&](Cluster& cluster, Watcher& watcher) -> Result<backup::Outcomes> {
+               auto contents = backup::ReadManifest(arguments.Text("FOLDER"));
+               if (!contents) return std::unexpected(std::move(contents).error());
+               return backup::Restore(cluster, std::move(*contents), *choices, watcher);
+             });
 }
 
 int Import(const Arguments& arguments) {
   const auto choices = ReadRestoreChoices(arguments);
   if (!choices) return UsageError(choices.error());
-  return Run(arguments, "imported", [&](Cluster& cluster, Watcher& watcher) -> Result<Outcomes> {
-    const auto directories = backup::OpenKafkaDirectories(arguments.List("DIRECTORY"));
-    if (!directories) return std::unexpected(directories.error());
-    auto contents = backup::ReadKafka(*directories, *choices, watcher);
-    if (!contents) return std::unexpected(std::move(contents).error());
-    return backup::Restore(cluster, std::move(*contents), *choices, watcher);
-  });
+  return Run(arguments, "imported",
+             [&](Cluster& cluster, Watcher& watcher) -> Result<backup::Outcomes> {
+               const auto directories = backup::OpenKafkaDirectories(arguments.List("DIRECTORY"));
+               if (!directories) return std::unexpected(directories.error());
+               auto contents = backup::ReadKafka(*directories, *choices, watcher);
+               if (!contents) return std::unexpected(std::move(contents).error());
+               return backup::Restore(cluster, std::move(*contents), *choices, watcher);
+             });
 }
 
 int Export(const Arguments& arguments) {
-  return Run(arguments, "exported", [&](Cluster& cluster, Watcher& watcher) -> Result<Outcomes> {
-    const auto directories = backup::OpenKafkaDirectories(arguments.List("DIRECTORY"));
-    if (!directories) return std::unexpected(directories.error());
-    return backup::Export(
-        cluster, {*directories, ReadTopics(arguments), arguments.Has("--dry-run")}, watcher);
-  });
+  return Run(
+      arguments, "exported", [&](Cluster& cluster, Watcher& watcher) -> Result<backup::Outcomes> {
+        const auto directories = backup::OpenKafkaDirectories(arguments.List("DIRECTORY"));
+        if (!directories) return std::unexpected(directories.error());
+        return backup::Export(
+            cluster, {*directories, ReadTopics(arguments), arguments.Has("--dry-run")}, watcher);
+      });
 }
 
 constexpr Option kDirectories{.name = "DIRECTORY",

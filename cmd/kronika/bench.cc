@@ -22,7 +22,7 @@ namespace {
 
 using client::Cluster;
 
-struct ProduceSetup {
+struct BenchProduceSetup {
   client::ClientOptions client;
   client::ProducerOptions producer;
   std::string topic;
@@ -47,8 +47,8 @@ struct Share {
   std::optional<Error> error;
 };
 
-Result<ProduceSetup> ReadProduceSetup(const Arguments& arguments, const ClientSetup& client) {
-  ProduceSetup out{.client = client.options, .topic = arguments.Text("--topic")};
+Result<BenchProduceSetup> ReadProduceSetup(const Arguments& arguments, const ClientSetup& client) {
+  BenchProduceSetup out{.client = client.options, .topic = arguments.Text("--topic")};
   std::vector<std::int64_t> numbers;
   for (const std::string_view name :
        {"--producers", "--value-bytes", "--batch-records", "--outstanding", "--in-flight"}) {
@@ -84,7 +84,7 @@ std::string Payload(std::size_t bytes) {
 
 class BenchProducer {
  public:
-  BenchProducer(const ProduceSetup& setup, Counters& counters, Share& share)
+  BenchProducer(const BenchProduceSetup& setup, Counters& counters, Share& share)
       : setup_(setup), counters_(counters), share_(share) {}
 
   void Run() {
@@ -140,7 +140,7 @@ class BenchProducer {
     return producer.Flush();
   }
 
-  const ProduceSetup& setup_;
+  const BenchProduceSetup& setup_;
   Counters& counters_;
   Share& share_;
 };
@@ -255,7 +255,7 @@ int BenchConsume(const Arguments& arguments) {
   return kExitOk;
 }
 
-constexpr Option kTopic{
+constexpr Option kBenchTopic{
     .name = "--topic", .value = "TOPIC", .help = "An existing topic", .required = true};
 
 }  // namespace
@@ -266,7 +266,7 @@ CommandList BenchCommands() {
        .verb = "produce",
        .help = "Write records for a time; print the rate and the latencies of batches",
        .options = WithClientOptions(
-           {kTopic,
+           {kBenchTopic,
             {.name = "--seconds", .value = "N", .help = "How long", .default_value = "10"},
             {.name = "--producers", .value = "N", .help = "A thread each", .default_value = "1"},
             {.name = "--rate",
@@ -300,7 +300,7 @@ CommandList BenchCommands() {
       {.noun = "bench",
        .verb = "consume",
        .help = "Read a topic from its start to its end once; print the rate",
-       .options = WithClientOptions({kTopic}),
+       .options = WithClientOptions({kBenchTopic}),
        .run = &BenchConsume}};
 }
 

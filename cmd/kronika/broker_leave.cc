@@ -20,9 +20,9 @@ namespace {
 
 using client::Milliseconds;
 
-constexpr Milliseconds kLook{250};
+constexpr Milliseconds kLeavePoll{250};
 // The broker that is asked may be stopped, or be started again.
-constexpr Milliseconds kSilenceMax{30'000};
+constexpr Milliseconds kLeaveSilenceMax{30'000};
 // A step that is stuck for so long needs the operator.
 constexpr Milliseconds kStuckMax{10'000};
 
@@ -107,14 +107,14 @@ Result<Rest> Await(const Target& target, Done&& done) {
         notice({ErrorCode::kUnavailable, rest->reasons.substr(0, rest->reasons.find('\n')),
                 fmt::format("{} cannot go on", rest->stuck)});
       }
-    } else if (client::Now() - heard > kSilenceMax || client::IsDenied(rest) ||
+    } else if (client::Now() - heard > kLeaveSilenceMax || client::IsDenied(rest) ||
                rest.error().code == ErrorCode::kUnsupported) {
       progress.Finish();
       return rest;
     } else {
       notice(rest.error());
     }
-    client::Pause(kLook);
+    client::Pause(kLeavePoll);
   }
 }
 

@@ -21,11 +21,11 @@ namespace {
 
 using client::Milliseconds;
 
-constexpr Milliseconds kLook{250};
+constexpr Milliseconds kJoinPoll{250};
 // Who is not started meanwhile joins later.
 constexpr Milliseconds kAwayMax{60'000};
 // The broker that is asked may be stopped, or be started again.
-constexpr Milliseconds kSilenceMax{30'000};
+constexpr Milliseconds kJoinSilenceMax{30'000};
 
 constexpr std::string_view kOnlyPreview =
     "nothing was changed; the cluster decides only on the command without --dry-run, and may "
@@ -89,7 +89,7 @@ int ShowMembers(const AdminAccess& admin, Format format) {
   return kExitOk;
 }
 
-int List(const Arguments& arguments) {
+int BrokerList(const Arguments& arguments) {
   const auto admin = ReadAdmin(arguments);
   if (!admin) return UsageError(admin.error());
   const auto format = ParseFormat(arguments.Text("--format"));
@@ -124,13 +124,13 @@ Status AwaitMember(const AdminAccess& admin, const std::string& broker) {
       }
     }
     const Error why = members ? WhyNotThere(*members, broker) : members.error();
-    if (now - answered > kSilenceMax || now - alive > kAwayMax) {
+    if (now - answered > kJoinSilenceMax || now - alive > kAwayMax) {
       return Fail(
           ErrorCode::kTimedOut,
           why.text + "; it joins by itself once it does, and `kronika broker list` shows it");
     }
     notice(why);
-    client::Pause(kLook);
+    client::Pause(kJoinPoll);
   }
 }
 
@@ -144,7 +144,7 @@ int PreviewAddition(const Target& target) {
   return kExitOk;
 }
 
-int Add(const Arguments& arguments) {
+int BrokerAdd(const Arguments& arguments) {
   const auto target = ReadTarget(arguments);
   if (!target) return UsageError(target.error());
   std::string query;
@@ -199,12 +199,12 @@ CommandList BrokerMemberCommands() {
                          "that asks to join"},
                 {.name = "--no-wait", .help = "Do not wait until it has joined"},
                 kDryRunOption}),
-           .run = &Add},
+           .run = &BrokerAdd},
           {.noun = "broker",
            .verb = "list",
            .help = "Show the brokers, their state, and what is on them",
            .options = WithAdminOptions({kFormatOption, kWatchOption}),
-           .run = &List}};
+           .run = &BrokerList}};
 }
 
 }  // namespace kronika::cmd

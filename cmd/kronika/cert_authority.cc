@@ -52,7 +52,7 @@ bool IsAddress(const std::string& host) {
   return bytes && host.find_first_not_of("0123456789abcdefABCDEF.:") == std::string::npos;
 }
 
-bool IsName(std::string_view host) {
+bool IsHostName(std::string_view host) {
   if (host.size() > kHostBytesMax) return false;
   if (host.starts_with("*.")) host.remove_prefix(2);
   if (host.find_first_not_of("0123456789.") == std::string_view::npos) return false;
@@ -129,7 +129,7 @@ std::unexpected<Error> LibraryFailure() {
 }  // namespace
 
 Status CheckCertHost(const std::string& host) {
-  if (!HostPort{.host = host}.wildcard() && (IsAddress(host) || IsName(host))) return {};
+  if (!HostPort{.host = host}.wildcard() && (IsAddress(host) || IsHostName(host))) return {};
   return Fail(
       ErrorCode::kInvalidArgument,
       fmt::format(

@@ -22,7 +22,7 @@ namespace fs = std::filesystem;
 constexpr std::size_t kCommonNameBytesMax = 64;  // RFC 5280, ub-common-name
 constexpr const char* kClusterFile = "cluster-id";
 
-bool Exists(const fs::path& path) {
+bool NameIsTaken(const fs::path& path) {
   std::error_code ignored;
   return fs::exists(fs::symlink_status(path, ignored));
 }
@@ -61,7 +61,7 @@ std::string ClientProperties(const fs::path& folder) {
 Status MakeFolders(const fs::path& folder, std::vector<fs::path>& made) {
   fs::path path;
   for (const fs::path& part : folder) {
-    if (Exists(path /= part)) continue;
+    if (NameIsTaken(path /= part)) continue;
     if (::mkdir(path.c_str(), 0700) != 0) return FileFailure(path);
     made.push_back(path);
   }
@@ -115,7 +115,7 @@ Status CheckClientName(const std::string& name) {
 Result<CertFolder> CertFolder::Open(const fs::path& dir, std::optional<Uuid> cluster) {
   CertFolder out;
   const auto own_files = {"ca.pem", "ca.key", "peer-ca.pem", "peer-ca.key", kClusterFile};
-  out.is_new_ = std::ranges::none_of(own_files, [&](auto name) { return Exists(dir / name); });
+  out.is_new_ = std::ranges::none_of(own_files, [&](auto name) { return NameIsTaken(dir / name); });
   if (out.is_new_ && !cluster) {
     return Fail(ErrorCode::kNotFound,
                 "no authority can be read there; `kronika cert create --founding FILE` makes a "
@@ -152,14 +152,14 @@ Result<CertAuthority> CertFolder::Authority(const fs::path& stem, std::string_vi
 }
 
 Result<CertHolder> CertFolder::HolderOf(const fs::path& folder) const {
-  if (Exists(folder / "client.pem")) {
+  if (NameIsTaken(folder / "client.pem")) {
     const auto client = ReadIssued(clients_, folder / "client.pem");
     if (!client) return std::unexpected(client.error());
     const std::string name = client->subject.substr(client->subject.starts_with("CN=") ? 3 : 0);
     KRONIKA_TRY(At(folder, CheckClientName(name)));
     return CertHolder{.client = name};
   }
-  if (!Exists(folder / "server.pem"))
+  if (!NameIsTaken(folder / "server.pem"))
     return Fail(ErrorCode::kNotFound, "this is no folder with a server.pem or client.pem", folder);
   if (!peers_) return std::unexpected(peers_.error());
   const auto server = ReadIssued(clients_, folder / "server.pem");
@@ -191,7 +191,7 @@ Status CertFolder::AddPeer(BrokerId broker, const fs::path& folder, int days) {
 
 Result<std::int64_t> CertFolder::Add(const CertHolder& holder, const fs::path& to, int days) {
   const fs::path folder = to / holder.FolderName();
-  if (Exists(folder)) {
+  if (NameIsTaken(folder)) {
     return Fail(ErrorCode::kAlreadyExists,
                 "it exists and is never overwritten: name another place with --to", folder);
   }

@@ -8,7 +8,7 @@
 namespace kronika::cmd {
 namespace {
 
-constexpr client::Milliseconds kLook{50};
+constexpr client::Milliseconds kCopyPoll{50};
 constexpr client::Milliseconds kCatchUpMax{5};
 
 }  // namespace
@@ -33,7 +33,7 @@ Status CopyReport::Passed(std::uint64_t bytes, std::int64_t offsets) {
   }
   KRONIKA_TRY(Look());
   while (client::Left(free_at_).count() > 0) {
-    client::Pause(std::min(client::Left(free_at_), kLook));
+    client::Pause(std::min(client::Left(free_at_), kCopyPoll));
     KRONIKA_TRY(Look());
   }
   return {};
@@ -43,7 +43,7 @@ Status CopyReport::Look() {
   const client::Moment now = client::Now();
   if (now < next_look_) return {};
   if (interrupt_.Raised()) return Fail(ErrorCode::kShutdown, "interrupted");
-  next_look_ = now + kLook;
+  next_look_ = now + kCopyPoll;
   if (!progress_.due()) return {};
   pace_.Note(offsets_left_, now);
   const bool copies = stage_ == backup::Stage::kCopying;

@@ -43,7 +43,7 @@ int UsageError(std::string_view text) {
 }
 
 // "1@HOST:PORT,2@HOST:PORT"
-Result<std::vector<metadata::FoundingBroker>> ParseBrokers(const std::string& text) {
+Result<std::vector<metadata::FoundingBroker>> ParseFounders(const std::string& text) {
   config::Options scratch;
   for (const auto& option : config::OptionTable()) {
     if (option.name == "cluster_peers") KRONIKA_TRY(option.set(scratch, text));
@@ -55,7 +55,7 @@ Result<std::vector<metadata::FoundingBroker>> ParseBrokers(const std::string& te
 }
 
 int PrintText(const Arguments& arguments) {
-  auto parsed = ParseBrokers(arguments.Text("--brokers"));
+  auto parsed = ParseFounders(arguments.Text("--brokers"));
   if (!parsed) return UsageError("--brokers: " + parsed.error().Describe());
   SeededRng rng(SystemEntropy());
   auto text = metadata::Found(std::move(*parsed), rng);

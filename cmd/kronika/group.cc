@@ -14,7 +14,7 @@ namespace {
 using client::Cluster;
 using client::Coordinator;
 
-int List(const Arguments& arguments, Cluster& cluster, Format format) {
+int GroupList(const Arguments& arguments, Cluster& cluster, Format format) {
   const auto named = ReadNameFilter(arguments, "GROUP");
   if (!named) return UsageError(named.error());
   const client::GroupFilter filter{.states = arguments.List("--state"),
@@ -35,7 +35,7 @@ int List(const Arguments& arguments, Cluster& cluster, Format format) {
   return kExitOk;
 }
 
-int Describe(const Arguments& arguments, Cluster& cluster, Format format) {
+int GroupDescribe(const Arguments& arguments, Cluster& cluster, Format format) {
   Coordinator coordinator(cluster, arguments.Text("GROUP"));
   auto report = ReportGroup(coordinator, client::Now() + cluster.options().request_timeout);
   if (!report) return OperationError(report.error());
@@ -68,7 +68,7 @@ Result<std::vector<std::string>> GroupsToDelete(const Arguments& arguments, Clus
   return Fail(ErrorCode::kNotFound, "no group's whole id matches; `kronika group list` names them");
 }
 
-int Delete(const Arguments& arguments) {
+int GroupDelete(const Arguments& arguments) {
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
   const bool dry_run = arguments.Has("--dry-run");
@@ -111,12 +111,12 @@ CommandList GroupCommands() {
                                    .help = "Only groups of this type; may be given again",
                                    .repeated = true},
                                   kWatchOption}),
-           .run = &Watched<List>},
+           .run = &Watched<GroupList>},
           {.noun = "group",
            .verb = "describe",
            .help = "Show a group's state, its members, and the lag of each partition",
            .options = WithClientOptions({kGroup, kWatchOption}),
-           .run = &Watched<Describe>},
+           .run = &Watched<GroupDescribe>},
           {.noun = "group",
            .verb = "reset-offsets",
            .help = "Move the committed offsets of a group without members",
@@ -129,7 +129,7 @@ CommandList GroupCommands() {
                {{.name = "GROUP", .help = "The groups' ids", .required = true, .repeated = true},
                 kRegexOption,
                 kDryRunOption}),
-           .run = &Delete},
+           .run = &GroupDelete},
           {.noun = "group",
            .verb = "delete-offsets",
            .help = "Delete a group's committed offsets of topics that it does not read",

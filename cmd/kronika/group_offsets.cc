@@ -24,7 +24,7 @@ using client::TopicPartition;
 using Offsets = std::map<std::int32_t, std::int64_t>;
 
 enum class To { kEarliest, kLatest, kCurrent, kOffset, kShift, kTime };
-struct Target {
+struct SeekTarget {
   To to = To::kEarliest;
   std::int64_t number = 0;  // of kOffset, kShift and kTime (milliseconds since 1970)
 };
@@ -51,8 +51,8 @@ Result<std::int64_t> NumberOf(const Arguments& arguments, std::string_view optio
   return 0;
 }
 
-Result<Target> ReadTarget(const Arguments& arguments) {
-  std::optional<Target> target;
+Result<SeekTarget> ReadSeekTarget(const Arguments& arguments) {
+  std::optional<SeekTarget> target;
   for (const auto& [option, to] : kTargets) {
     if (!arguments.Has(option)) continue;
     if (target) {
@@ -61,7 +61,7 @@ Result<Target> ReadTarget(const Arguments& arguments) {
     }
     auto number = NumberOf(arguments, option);
     if (!number) return std::unexpected(std::move(number).error());
-    target = Target{.to = to, .number = *number};
+    target = SeekTarget{.to = to, .number = *number};
   }
   if (!target) {
     std::string all;
@@ -108,7 +108,7 @@ Result<Logs> LogsOf(Cluster& cluster, const std::vector<TopicChoice>& choices,
   return logs;
 }
 
-struct Move {
+struct OffsetMove {
   TopicPartition where;
   std::optional<std::int64_t> from;
   std::int64_t to = 0;
@@ -126,14 +126,16 @@ Result<Offsets> AtTime(Cluster& cluster, const std::string& topic, std::int64_t 
   return found;
 }
 
-Result<std::vector<Move>> PlanMoves(Cluster& cluster, const Logs& logs, const Target& target,
-                                    const CommittedOffsets& committed, client::Moment deadline) {
-  std::vector<Move> moves;
+Result<std::vector<OffsetMove>> PlanMoves(Cluster& cluster, const Logs& logs,
+                                          const SeekTarget& target,
+                                          const CommittedOffsets& committed,
+                                          client::Moment deadline) {
+  std::vector<OffsetMove> moves;
   std::map<std::string, Offsets> at_time;
   for (const auto& each : logs.chosen) {
     const std::int64_t start = logs.starts.at(each.topic).at(each.partition);
     const std::int64_t end = logs.ends.at(each.topic).at(each.partition);
-    Move move{.where = each};
+    OffsetMove move{.where = each};
     if (const auto found = committed.find(each); found != committed.end()) {
       move.from = found->second.offset;
     }
@@ -176,7 +178,7 @@ Result<std::vector<Move>> PlanMoves(Cluster& cluster, const Logs& logs, const Ta
 }
 
 // Prints what is done to each partition, and of what was refused the reason.
-int PrintResults(Format format, const std::vector<Move>& moves,
+int PrintResults(Format format, const std::vector<OffsetMove>& moves,
                  const client::PartitionErrors& errors) {
   Table table({{"TOPIC", "topic"},
                {"PARTITION", "partition", CellKind::kNumber},
@@ -218,7 +220,8 @@ Result<std::vector<TopicChoice>> Choices(std::vector<TopicChoice> named, bool al
   return Fail(ErrorCode::kNotFound, "the group has no committed offsets; name a --topic");
 }
 
-Result<client::PartitionErrors> Execute(Coordinator& coordinator, const std::vector<Move>& moves,
+Result<client::PartitionErrors> Execute(Coordinator& coordinator,
+                                        const std::vector<OffsetMove>& moves,
                                         client::Moment deadline) {
   CommittedOffsets offsets;
   for (const auto& each : moves) offsets[each.where] = {.offset = each.to};
@@ -226,12 +229,12 @@ Result<client::PartitionErrors> Execute(Coordinator& coordinator, const std::vec
 }
 
 struct Reset {
-  Target target;
+  SeekTarget target;
   std::vector<TopicChoice> choices;
 };
 
 Result<Reset> ReadReset(const Arguments& arguments) {
-  auto target = ReadTarget(arguments);
+  auto target = ReadSeekTarget(arguments);
   if (!target) return std::unexpected(std::move(target).error());
   auto choices = ReadChoices(arguments, "--topic");
   if (!choices) return std::unexpected(std::move(choices).error());

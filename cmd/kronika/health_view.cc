@@ -18,7 +18,7 @@ bool BrokersMayBeTheCause(ErrorCode code) {
          code == ErrorCode::kNotLeader || code == ErrorCode::kIo;
 }
 
-void Tell(const std::string& line) {
+void PrintNotice(const std::string& line) {
   std::fprintf(stderr, "kronika: %s\n", line.c_str());
 }
 
@@ -32,10 +32,10 @@ void TellPartitions(const Health& health) {
   std::size_t told = 0;
   for (const auto& each : health.partitions) {
     if (each.writable || ++told > kPartitionsTold) continue;
-    Tell(each.topic + "-" + std::to_string(each.partition) + ": " + each.text);
+    PrintNotice(each.topic + "-" + std::to_string(each.partition) + ": " + each.text);
   }
   if (told > kPartitionsTold)
-    Tell("and " + std::to_string(told - kPartitionsTold) + " partitions more");
+    PrintNotice("and " + std::to_string(told - kPartitionsTold) + " partitions more");
 }
 
 // What a partition on its way to other brokers is yet to get is not missing. A broker that it
@@ -93,17 +93,17 @@ int TopicError(client::ClientOptions options, const std::string& topic, const Er
   client::Cluster cluster(options);
   auto info = cluster.Describe(std::vector{topic});
   if (!info) {
-    Tell("no broker answers at " + NamesOf(options.brokers) + "; are they running?");
+    PrintNotice("no broker answers at " + NamesOf(options.brokers) + "; are they running?");
     return code;
   }
   const Health health = Judge(LookAt(cluster, std::move(*info), 0));
   TellPartitions(health);
-  for (const auto broker : health.short_of_disk) Tell(DiskAdvice(broker));
+  for (const auto broker : health.short_of_disk) PrintNotice(DiskAdvice(broker));
   if (health.missing.empty()) return code;
   const bool one = health.missing.size() == 1;
-  Tell(std::string(one ? "broker " : "brokers ") + JoinNumbers(health.missing) +
-       (one ? " does" : " do") + " not answer: start " + (one ? "it" : "them") +
-       " again; `kronika cluster health` tells when all is well");
+  PrintNotice(std::string(one ? "broker " : "brokers ") + JoinNumbers(health.missing) +
+              (one ? " does" : " do") + " not answer: start " + (one ? "it" : "them") +
+              " again; `kronika cluster health` tells when all is well");
   return code;
 }
 

@@ -12,12 +12,12 @@
 namespace kronika::cmd {
 namespace {
 
-constexpr client::Milliseconds kLook{50};
-constexpr client::Milliseconds kStopMax{3'000};
+constexpr client::Milliseconds kInterruptPoll{50};
+constexpr client::Milliseconds kInterruptedStopMax{3'000};
 
 void WatchStop(const std::stop_token& ended, Interrupt* interrupt, const std::string& last_words) {
-  for (auto left = kStopMax; !ended.stop_requested(); client::Pause(kLook)) {
-    if (interrupt->Raised()) left -= kLook;
+  for (auto left = kInterruptedStopMax; !ended.stop_requested(); client::Pause(kInterruptPoll)) {
+    if (interrupt->Raised()) left -= kInterruptPoll;
     if (left.count() > 0) continue;
     std::fprintf(stderr, "kronika: %s\n", last_words.c_str());
     std::_Exit(kExitError);

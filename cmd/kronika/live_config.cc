@@ -102,7 +102,7 @@ int Get(const Arguments& arguments, Cluster& cluster, Format format) {
   return kExitOk;
 }
 
-int List(const Arguments& arguments, Cluster& cluster, Format format) {
+int ConfigList(const Arguments& arguments, Cluster& cluster, Format format) {
   auto shown = Ask(arguments, cluster);
   if (!shown) return shown.error();
   std::size_t left_out = 0;
@@ -117,7 +117,7 @@ int List(const Arguments& arguments, Cluster& cluster, Format format) {
   return kExitOk;
 }
 
-int Set(const Arguments& arguments) {
+int ConfigSet(const Arguments& arguments) {
   const auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
   const auto read = ReadOwner(arguments);
@@ -151,7 +151,7 @@ CommandList LiveConfigCommands() {
            .options = WithOwner(
                {{.name = "--all", .help = "Those that have their default, too"}, kWatchOption},
                kOrEvery),
-           .run = &Watched<List>},
+           .run = &Watched<ConfigList>},
           {.noun = "config",
            .verb = "get",
            .help = "Show single configs of brokers or a topic",
@@ -173,7 +173,7 @@ CommandList LiveConfigCommands() {
                  .repeated = true},
                 {.name = "--dry-run", .help = "Only ask whether the cluster would take it"}},
                "Of one broker; else of all brokers"),
-           .run = &Set}};
+           .run = &ConfigSet}};
 }
 
 }  // namespace kronika::cmd

@@ -23,7 +23,7 @@ using client::Cluster;
 using client::Move;
 using client::PartitionName;
 
-constexpr client::Milliseconds kLook{250};
+constexpr client::Milliseconds kMovePoll{250};
 
 // Of a whole topic each partition begins with the next broker, so that all of them lead some.
 std::vector<std::int32_t> Rotated(std::vector<std::int32_t> brokers, std::int32_t by) {
@@ -32,14 +32,14 @@ std::vector<std::int32_t> Rotated(std::vector<std::int32_t> brokers, std::int32_
   return brokers;
 }
 
-struct Plan {
+struct MovePlan {
   std::vector<Move> moves;
   std::map<PartitionName, std::vector<std::int32_t>> from;
 };
 
-Result<Plan> PlanMoves(Cluster& cluster, const std::vector<TopicChoice>& choices,
-                       const std::vector<std::int32_t>& to) {
-  Plan plan;
+Result<MovePlan> PlanMoves(Cluster& cluster, const std::vector<TopicChoice>& choices,
+                           const std::vector<std::int32_t>& to) {
+  MovePlan plan;
   for (const auto& choice : choices) {
     auto topic = cluster.DescribeTopic(choice.topic);
     if (!topic) return std::unexpected(std::move(topic).error());
@@ -80,7 +80,8 @@ Status CheckBrokers(Cluster& cluster, const std::vector<std::int32_t>& to) {
 
 using Outcomes = std::map<PartitionName, std::string>;
 
-int PrintOutcomes(Format format, const Plan& plan, const Outcomes& refused, std::string_view well) {
+int PrintOutcomes(Format format, const MovePlan& plan, const Outcomes& refused,
+                  std::string_view well) {
   Table table({{"TOPIC", "topic"},
                {"PARTITION", "partition", CellKind::kNumber},
                {"FROM", "from", CellKind::kNumbers},
@@ -191,7 +192,7 @@ Status AwaitMoves(Cluster& cluster, const std::set<PartitionName>& awaited) {
   MoveProgress progress(cluster, awaited.size());
   WaitNotice silent;
   client::Moment give_up = client::Now() + PatienceOf(cluster.options());
-  for (;; client::Pause(kLook)) {
+  for (;; client::Pause(kMovePoll)) {
     auto left = client::ListMoves(cluster);
     if (client::IsDenied(left) || (!left && client::Now() >= give_up))
       return std::unexpected(left.error());
@@ -207,7 +208,7 @@ Status AwaitMoves(Cluster& cluster, const std::set<PartitionName>& awaited) {
 }
 
 // Another move, or a cancellation, may have come in between.
-Status CheckPlaces(Cluster& cluster, const Plan& plan, Outcomes& wrong) {
+Status CheckPlaces(Cluster& cluster, const MovePlan& plan, Outcomes& wrong) {
   std::set<std::string> names;
   for (const auto& move : plan.moves) names.insert(move.partition.first);
   auto info = cluster.Describe(std::vector<std::string>(names.begin(), names.end()));
@@ -228,7 +229,7 @@ Status CheckPlaces(Cluster& cluster, const Plan& plan, Outcomes& wrong) {
 }
 
 // What people notice only when a broker fails.
-void TellFewerReplicas(const Plan& plan) {
+void TellFewerReplicas(const MovePlan& plan) {
   for (const auto& move : plan.moves) {
     const std::size_t before = plan.from.at(move.partition).size();
     const std::size_t after = move.replicas ? move.replicas->size() : before;
@@ -241,7 +242,7 @@ void TellFewerReplicas(const Plan& plan) {
   }
 }
 
-int RunMoves(Cluster& cluster, const Arguments& arguments, Format format, const Plan& plan) {
+int RunMoves(Cluster& cluster, const Arguments& arguments, Format format, const MovePlan& plan) {
   auto refused = client::MovePartitions(cluster, plan.moves);
   if (!refused) return OperationError(refused.error());
   TellFewerReplicas(plan);

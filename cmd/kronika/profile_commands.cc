@@ -15,7 +15,7 @@ int Failed(const Error& error) {
   return error.code == ErrorCode::kInvalidArgument ? UsageError(error) : OperationError(error);
 }
 
-int Set(const Arguments& arguments) {
+int ProfileSet(const Arguments& arguments) {
   if (!arguments.Has("--brokers") && !arguments.Has("--admin") &&
       !arguments.Has("--command-config"))
     return UsageError({ErrorCode::kInvalidArgument, "give --brokers, --admin or --command-config"});
@@ -57,7 +57,7 @@ int Use(const Arguments& arguments) {
   return kExitOk;
 }
 
-int List(const Arguments& arguments) {
+int ProfileList(const Arguments& arguments) {
   const auto format = ParseFormat(arguments.Text("--format"));
   if (!format) return UsageError(format.error());
   const auto in_use = ProfileInUse();
@@ -80,7 +80,7 @@ int List(const Arguments& arguments) {
   return code;
 }
 
-int Delete(const Arguments& arguments) {
+int ProfileDelete(const Arguments& arguments) {
   const std::string& name = arguments.Text("PROFILE");
   const bool was_in_use = ProfileInUse().value_or("") == name;
   if (const Status deleted = DeleteProfile(name); !deleted) return Failed(deleted.error());
@@ -108,7 +108,7 @@ CommandList ProfileCommands() {
                    {.name = kCommandConfigOption.name,
                     .value = "FILE",
                     .help = "Its client.properties, of which only the path is kept; '' for none"}},
-       .run = &Set},
+       .run = &ProfileSet},
       {.noun = "profile",
        .verb = "use",
        .help = "Choose the profile of commands that name no cluster",
@@ -119,12 +119,12 @@ CommandList ProfileCommands() {
        .verb = "list",
        .help = "List the profiles",
        .options = {kFormatOption},
-       .run = &List},
+       .run = &ProfileList},
       {.noun = "profile",
        .verb = "delete",
        .help = "Delete a profile",
        .options = {kName},
-       .run = &Delete}};
+       .run = &ProfileDelete}};
 }
 
 }  // namespace kronika::cmd

@@ -40,7 +40,7 @@ Result<std::string> PathOf(const std::string& file) {
   return Fail(ErrorCode::kInvalidArgument, "profiles need a folder: set HOME or XDG_CONFIG_HOME");
 }
 
-bool IsName(std::string_view name) {
+bool IsProfileName(std::string_view name) {
   return !name.empty() && name.front() != '.' && name.front() != '-' &&
          std::ranges::all_of(name, [](unsigned char c) {
            return std::isalnum(c) != 0 || c == '.' || c == '_' || c == '-';
@@ -48,7 +48,7 @@ bool IsName(std::string_view name) {
 }
 
 Result<std::string> FileOf(const std::string& name) {
-  if (IsName(name)) return PathOf("profiles/" + name + ".yaml");
+  if (IsProfileName(name)) return PathOf("profiles/" + name + ".yaml");
   return Fail(ErrorCode::kInvalidArgument, "'" + name +
                                                "' is no name for a profile: take letters, digits "
                                                "and '_', after the first also '.' and '-'");
@@ -112,7 +112,7 @@ std::vector<std::string> ProfileNames() {
   for (std::filesystem::directory_iterator at(PathOf("profiles").value_or(""), error), end;
        !error && at != end; at.increment(error)) {
     std::string name = at->path().stem().string();
-    if (at->path().extension() == ".yaml" && IsName(name)) out.push_back(std::move(name));
+    if (at->path().extension() == ".yaml" && IsProfileName(name)) out.push_back(std::move(name));
   }
   std::ranges::sort(out);
   return out;

@@ -113,7 +113,7 @@ int ListDeleted(const NameFilter& named, Cluster& cluster, Format format) {
   return kExitOk;
 }
 
-int List(const Arguments& arguments, Cluster& cluster, Format format) {
+int TopicList(const Arguments& arguments, Cluster& cluster, Format format) {
   const auto named = ReadNameFilter(arguments, "TOPIC");
   if (!named) return UsageError(named.error());
   if (arguments.Has("--deleted")) return ListDeleted(*named, cluster, format);
@@ -192,7 +192,7 @@ Result<std::string> DeleteOne(const Arguments& arguments, Cluster& cluster,
   return *kept ? TimeText((*kept)->until_ms) : "";
 }
 
-int Delete(const Arguments& arguments) {
+int TopicDelete(const Arguments& arguments) {
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
   const auto named = ReadNameFilter(arguments, "TOPIC");
@@ -299,7 +299,7 @@ CommandList TopicCommands() {
                               {.name = "--internal", .help = "Internal ones, too"},
                               {.name = "--deleted", .help = "Those instead that can be undeleted"},
                               kWatchOption}),
-       .run = &Watched<List>},
+       .run = &Watched<TopicList>},
       TopicDescribeCommand(),
       {.noun = "topic",
        .verb = "delete",
@@ -310,7 +310,7 @@ CommandList TopicCommands() {
             {.name = "--now",
              .help = "For good and at once; also topics that are deleted and still kept"},
             kDryRunOption}),
-       .run = &Delete},
+       .run = &TopicDelete},
       {.noun = "topic",
        .verb = "undelete",
        .help = "Bring deleted topics back, with records, configs and groups' offsets",

@@ -273,7 +273,7 @@ class Description {
   client::Survey survey_;
 };
 
-int Describe(const Arguments& arguments, Cluster& cluster, Format format) {
+int TopicDescribe(const Arguments& arguments, Cluster& cluster, Format format) {
   const auto named = ReadNameFilter(arguments, "TOPIC");
   if (!named) return UsageError(named.error());
   auto topics = FindTopics(arguments, cluster, *named);
@@ -302,7 +302,7 @@ Command TopicDescribeCommand() {
           .verb = "describe",
           .help = "Show the size, configs and partitions of topics",
           .options = WithClientOptions(std::move(options)),
-          .run = &Watched<Describe>};
+          .run = &Watched<TopicDescribe>};
 }
 
 }  // namespace kronika::cmd

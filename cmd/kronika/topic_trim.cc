@@ -71,14 +71,14 @@ Result<Offsets> FirstThatStay(Cluster& cluster, const TopicChoice& choice, const
 }
 
 // One topic's partitions, before anything is deleted.
-struct Plan {
+struct TrimPlan {
   std::string topic;
   Offsets starts;
   Offsets ends;
   Offsets stay;
 };
 
-Result<Plan> PlanTrim(Cluster& cluster, const TopicChoice& choice, const Limit& limit) {
+Result<TrimPlan> PlanTrim(Cluster& cluster, const TopicChoice& choice, const Limit& limit) {
   const auto deadline = client::Now() + cluster.options().request_timeout;
   const auto topic = cluster.DescribeTopic(choice.topic);
   if (!topic) return std::unexpected(topic.error());
@@ -96,11 +96,11 @@ Result<Plan> PlanTrim(Cluster& cluster, const TopicChoice& choice, const Limit& 
                 "the partition ends at " + std::to_string(ends->at(partition)),
                 choice.topic + ":" + std::to_string(partition));
   }
-  return Plan{choice.topic, std::move(*starts), std::move(*ends), std::move(*stay)};
+  return TrimPlan{choice.topic, std::move(*starts), std::move(*ends), std::move(*stay)};
 }
 
 // False: some partition was not trimmed.
-bool Carry(Cluster& cluster, const Plan& plan, bool dry_run, Table& table) {
+bool Carry(Cluster& cluster, const TrimPlan& plan, bool dry_run, Table& table) {
   const auto deadline = client::Now() + cluster.options().request_timeout;
   const auto done = dry_run ? std::map<std::int32_t, client::Trimmed>{}
                             : client::TrimPartitions(cluster, plan.topic, plan.stay, deadline);
@@ -137,7 +137,7 @@ int Trim(const Arguments& arguments) {
                {"END", "end", CellKind::kNumber},
                {"RESULT", "result"}});
   // What is wrong with one of them is found before the first one loses anything.
-  std::vector<Plan> plans;
+  std::vector<TrimPlan> plans;
   for (const auto& choice : *choices) {
     auto plan = PlanTrim(cluster, choice, *limit);
     if (!plan) return OperationError(plan.error());

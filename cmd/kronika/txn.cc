@@ -64,7 +64,7 @@ Result<std::vector<std::string>> ReadStates(const Arguments& arguments) {
   return out;
 }
 
-int List(const Arguments& arguments, Cluster& cluster, Format format) {
+int TxnList(const Arguments& arguments, Cluster& cluster, Format format) {
   const auto named = ReadNameFilter(arguments, "ID");
   if (!named) return UsageError(named.error());
   const auto states = ReadStates(arguments);
@@ -106,7 +106,7 @@ Result<TransactionInfo> Find(Coordinator& coordinator) {
   return client::DescribeTransaction(coordinator, Deadline(coordinator));
 }
 
-int Describe(const Arguments& arguments, Cluster& cluster, Format format) {
+int TxnDescribe(const Arguments& arguments, Cluster& cluster, Format format) {
   auto coordinator = CoordinatorOfId(arguments, cluster);
   if (!coordinator) return UsageError(coordinator.error());
   const auto info = Find(*coordinator);
@@ -226,12 +226,12 @@ CommandList TxnCommands() {
              .value = "DURATION",
              .help = "Only those that have been open this long, such as 90s"},
             kWatchOption}),
-       .run = &Watched<List>},
+       .run = &Watched<TxnList>},
       {.noun = "txn",
        .verb = "describe",
        .help = "Show a transaction's state and where it begins in each partition",
        .options = WithClientOptions({kId, kWatchOption}),
-       .run = &Watched<Describe>},
+       .run = &Watched<TxnDescribe>},
       {.noun = "txn",
        .verb = "abort",
        .help = "Abort an open transaction in all its partitions, and fence its producer",

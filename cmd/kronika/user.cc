@@ -177,7 +177,7 @@ Status DeleteOne(Cluster& cluster, const std::string& user, bool dry_run) {
   return {};
 }
 
-int Delete(const Arguments& arguments) {
+int UserDelete(const Arguments& arguments) {
   const auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
   Cluster cluster(setup->options);
@@ -195,7 +195,7 @@ int Delete(const Arguments& arguments) {
   return code;
 }
 
-int List(const Arguments&, Cluster& cluster, Format format) {
+int UserList(const Arguments&, Cluster& cluster, Format format) {
   const auto users = client::DescribeUsers(cluster, {});
   if (!users) return OperationError(users.error());
   Table table({{"USER", "user"},
@@ -244,12 +244,12 @@ CommandList UserCommands() {
        .options = WithClientOptions(
            {{.name = "USER", .help = "Their names", .required = true, .repeated = true},
             kDryRunOption}),
-       .run = &Delete},
+       .run = &UserDelete},
       {.noun = "user",
        .verb = "list",
        .help = "List the users that have a password",
        .options = WithClientOptions({kWatchOption}),
-       .run = &Watched<List>}};
+       .run = &Watched<UserList>}};
 }
 
 }  // namespace kronika::cmd

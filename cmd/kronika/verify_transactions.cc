@@ -22,7 +22,7 @@ using verify::Role;
 constexpr client::Milliseconds kSamplePause{250};
 constexpr char kNothingCommitted[] = "no transaction was committed, so nothing is verified";
 
-struct Numbers {
+struct TransactionNumbers {
   std::int64_t partitions = 0;
   std::int64_t rate = 0;
   std::int64_t seconds = 0;
@@ -30,14 +30,14 @@ struct Numbers {
   std::int64_t timeout_ms = 0;
 };
 
-Result<Numbers> ReadNumbers(const Arguments& arguments) {
+Result<TransactionNumbers> ReadTransactionNumbers(const Arguments& arguments) {
   const auto read = [&](std::string_view name, NumberRange range, std::int64_t& to) -> Status {
     const auto number = ReadNumber(arguments, name, range);
     if (!number) return std::unexpected(number.error());
     to = *number;
     return {};
   };
-  Numbers out;
+  TransactionNumbers out;
   KRONIKA_TRY(read("--partitions", {1, 100}, out.partitions));
   KRONIKA_TRY(read("--rate", {0, 1'000'000}, out.rate));
   KRONIKA_TRY(read("--seconds", {1, 1'000'000'000}, out.seconds));
@@ -140,7 +140,7 @@ Status RunLoad(Cluster& cluster, const verify::TransformOptions& options,
 }  // namespace
 
 int RunTransactions(const Arguments& arguments, const ClientSetup& setup) {
-  const auto numbers = ReadNumbers(arguments);
+  const auto numbers = ReadTransactionNumbers(arguments);
   if (!numbers) return UsageError(numbers.error());
   verify::TransformOptions options{
       .client = setup.options,

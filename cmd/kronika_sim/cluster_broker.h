@@ -144,4 +144,10 @@ class SimBroker {
   std::set<std::string> refusals_;  // of its hellos, told once each
 };
 
+inline bool HoldsPartitions(SimBroker& broker) {
+  return std::ranges::any_of(broker.disk().Names(), [](const std::string& name) {
+    return name.find(".log") != std::string::npos;
+  });
+}
+
 }  // namespace kronika::sim

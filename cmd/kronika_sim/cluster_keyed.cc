@@ -19,8 +19,8 @@ using std::chrono::milliseconds;
 
 namespace {
 
-constexpr Duration kPause = milliseconds(60);
-constexpr std::int32_t kRequestMs = 1000;
+constexpr Duration kKeyedPause = milliseconds(60);
+constexpr std::int32_t kKeyedRequestMs = 1000;
 constexpr std::int64_t kRetentions[] = {0, 1500, 86'400'000};
 
 std::string Shown(const std::optional<std::string>& value) {
@@ -72,7 +72,7 @@ void SimKeyed::Later(Duration pause, void (SimKeyed::*next)()) {
 
 void SimKeyed::Create() {
   kafka::CreateTopicsRequest request;
-  request.timeout_ms = kRequestMs;
+  request.timeout_ms = kKeyedRequestMs;
   auto& topic = request.topics.emplace_back();
   topic.name = topic_;
   topic.num_partitions = 1;
@@ -89,14 +89,14 @@ void SimKeyed::Create() {
         const bool known = answer && answer->topics.size() == 1 &&
                            (answer->topics[0].error_code == KafkaError::kNone ||
                             answer->topics[0].error_code == KafkaError::kTopicAlreadyExists);
-        Later(kPause, known ? &SimKeyed::FindId : &SimKeyed::Create);
+        Later(kKeyedPause, known ? &SimKeyed::FindId : &SimKeyed::Create);
       });
 }
 
 void SimKeyed::FindId() {
   client_.Refresh(topic_, [this] {
     if (client_.topic_error() != KafkaError::kNone || client_.topic_id().IsZero())
-      return Later(kPause, &SimKeyed::FindId);
+      return Later(kKeyedPause, &SimKeyed::FindId);
     topic_id_ = client_.topic_id();
     AskIdentity();
   });
@@ -109,7 +109,7 @@ void SimKeyed::AskIdentity() {
       world_.AnyBroker(), request, world_.Version(0, 5),
       [this](Result<kafka::InitProducerIdResponse> answer) {
         if (!answer || answer->error_code != KafkaError::kNone)
-          return Later(kPause, &SimKeyed::AskIdentity);
+          return Later(kKeyedPause, &SimKeyed::AskIdentity);
         producer_ = answer->producer_id;
         epoch_ = answer->producer_epoch;
         if (!world_.oracle.TakeProducerId(producer_))
@@ -139,7 +139,8 @@ void SimKeyed::Next() {
 
 void SimKeyed::Send() {
   const BrokerId leader = client_.Leader(0).broker;
-  if (leader.value < 1 || client_.topic_id() != topic_id_) return Later(kPause, &SimKeyed::Next);
+  if (leader.value < 1 || client_.topic_id() != topic_id_)
+    return Later(kKeyedPause, &SimKeyed::Next);
   wal::RecordBuilder builder(
       {.producer_id = producer_, .producer_epoch = epoch_, .base_sequence = sequence_});
   for (const auto& write : batch_)
@@ -147,7 +148,7 @@ void SimKeyed::Send() {
   kafka::ProduceRequest request;
   request.transactional_id = std::nullopt;
   request.acks = -1;
-  request.timeout_ms = kRequestMs;
+  request.timeout_ms = kKeyedRequestMs;
   auto& topic = request.topic_data.emplace_back();
   topic.name = topic_;
   auto& partition = topic.partition_data.emplace_back();
@@ -161,14 +162,14 @@ void SimKeyed::Send() {
 void SimKeyed::Answered(Result<kafka::ProduceResponse> answer) {
   if (!answer) {
     last_failure_ = answer.error().Describe();
-    return Later(kPause, &SimKeyed::Next);
+    return Later(kKeyedPause, &SimKeyed::Next);
   }
   if (answer->responses.size() != 1 || answer->responses[0].partition_responses.size() != 1)
     return world_.Violation("a Produce answer without its partition");
   const auto& partition = answer->responses[0].partition_responses[0];
   if (partition.error_code != KafkaError::kNone) {
     last_failure_ = kafka::Name(partition.error_code);
-    return Later(kPause, &SimKeyed::Next);
+    return Later(kKeyedPause, &SimKeyed::Next);
   }
   const auto expected = static_cast<std::int64_t>(written_.size());
   if (partition.base_offset != expected) {

@@ -23,23 +23,17 @@ using std::chrono::seconds;
 namespace {
 
 // As for a disk that is short of room, and the metadata group behind the partitions.
-constexpr Duration kHandOverMax = seconds(8);
+constexpr Duration kDrainMax = seconds(8);
 constexpr std::uint32_t kAnyNumber = 1000;  // of partitions that may be offline
 
 // Of what somebody else could lead.
-bool LeadsAnything(broker::Broker& broker) {
+bool LeadsWhatOthersCould(broker::Broker& broker) {
   bool out = false;
   broker.groups().ForEach([&](raft::Group& group) {
     const raft::NodeStatus status = group.node().status();
     out = out || (status.role == raft::Role::kLeader && status.membership.voters.size() > 1);
   });
   return out;
-}
-
-bool HoldsPartitions(SimBroker& broker) {
-  return std::ranges::any_of(broker.disk().Names(), [](const std::string& name) {
-    return name.find(".log") != std::string::npos;
-  });
 }
 
 }  // namespace
@@ -79,14 +73,14 @@ bool ClusterWorld::DrainWhileSound(SimBroker& victim) {
   const bool drained = scheduler_.RunUntilTrue(sound, seconds(8)) && Drain(victim);
   const auto leads_nothing = [&] {
     return victim.running() && victim.broker().NotReadyReason().empty() &&
-           !LeadsAnything(victim.broker());
+           !LeadsWhatOthersCould(victim.broker());
   };
   for (int life = 0; drained && life < 2 && !Failed(); ++life) {
     if (life == 1) {
       Stop(victim);
       victim.Start();
     }
-    if (!scheduler_.RunUntilTrue(leads_nothing, kHandOverMax) && drained_)
+    if (!scheduler_.RunUntilTrue(leads_nothing, kDrainMax) && drained_)
       Violation(fmt::format("broker {} is drained, and it leads on", victim.id().value));
     scheduler_.RunFor(milliseconds(rng_.Below(3000)));
   }

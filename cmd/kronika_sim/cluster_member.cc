@@ -16,7 +16,7 @@ using std::chrono::milliseconds;
 namespace {
 
 constexpr std::int32_t kSessionMs = 1200;
-constexpr std::int32_t kRebalanceMs = 900;
+constexpr std::int32_t kMemberRebalanceMs = 900;
 constexpr const char* kProtocol = "sim";
 
 }  // namespace
@@ -107,7 +107,7 @@ void SimMember::Join() {
   kafka::JoinGroupRequest request;
   request.group_id = plan_.group;
   request.session_timeout_ms = kSessionMs;
-  request.rebalance_timeout_ms = kRebalanceMs;
+  request.rebalance_timeout_ms = kMemberRebalanceMs;
   request.member_id = member_;
   if (plan_.is_static) request.group_instance_id = name_;
   request.protocol_type = kProtocol;

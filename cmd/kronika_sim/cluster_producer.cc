@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 namespace {
 
 constexpr Duration kRetryPause = milliseconds(40);
-constexpr std::int32_t kRequestMs = 1000;
+constexpr std::int32_t kProduceRequestMs = 1000;
 constexpr std::size_t kWindow = 5;
 constexpr double kPauseChance = 0.4;
 constexpr std::uint64_t kPauseMs = 400;
@@ -155,7 +155,7 @@ bool SimProducer::Send(const BatchPtr& batch) {
   kafka::ProduceRequest request;
   request.transactional_id = std::nullopt;
   request.acks = plan_.idempotent ? -1 : 1;
-  request.timeout_ms = kRequestMs;
+  request.timeout_ms = kProduceRequestMs;
   auto& topic = request.topic_data.emplace_back();
   topic.name = plan_.topic;
   auto& partition = topic.partition_data.emplace_back();

@@ -14,7 +14,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-constexpr Duration kRetryPause = milliseconds(50);
+constexpr Duration kFetchRetryPause = milliseconds(50);
 constexpr std::int16_t kFirstVersion = 4;
 constexpr std::int16_t kLogStartFirstVersion = 5;
 constexpr std::int16_t kAnyReplicaFirstVersion = 11;
@@ -70,7 +70,7 @@ void SimReader::Stop() {
 
 void SimReader::RetryLater() {
   timer_ = client_.world().loop.RunAfter(
-      kRetryPause, [this] { client_.Refresh(plan_.topic, [this] { Fetch(); }); });
+      kFetchRetryPause, [this] { client_.Refresh(plan_.topic, [this] { Fetch(); }); });
 }
 
 void SimReader::Fetch() {

@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-constexpr Duration kPause = milliseconds(60);
+constexpr Duration kRecyclePause = milliseconds(60);
 constexpr std::uint64_t kFirstWorker = 1000;  // so that names differ from those of other topics
 
 }  // namespace
@@ -44,7 +44,7 @@ void SimRecycler::Create() {
         const bool known = answer && answer->topics.size() == 1 &&
                            (answer->topics[0].error_code == KafkaError::kNone ||
                             answer->topics[0].error_code == KafkaError::kTopicAlreadyExists);
-        Later(kPause, known ? &SimRecycler::FindId : &SimRecycler::Create);
+        Later(kRecyclePause, known ? &SimRecycler::FindId : &SimRecycler::Create);
       });
 }
 
@@ -55,7 +55,8 @@ void SimRecycler::FindId() {
                        !gone_.contains(admin_.topic_id());
     // Whoever answered may still show the predecessor, or the creation was not carried out.
     if (!there)
-      return Later(kPause, world_.rng.Chance(0.2) ? &SimRecycler::Create : &SimRecycler::FindId);
+      return Later(kRecyclePause,
+                   world_.rng.Chance(0.2) ? &SimRecycler::Create : &SimRecycler::FindId);
     topic_id_ = admin_.topic_id();
     Live();
   });
@@ -90,7 +91,7 @@ void SimRecycler::Delete() {
         const bool gone = answer && answer->responses.size() == 1 &&
                           (answer->responses[0].error_code == KafkaError::kNone ||
                            answer->responses[0].error_code == KafkaError::kUnknownTopicId);
-        if (!gone) return Later(kPause, &SimRecycler::Delete);
+        if (!gone) return Later(kRecyclePause, &SimRecycler::Delete);
         if (world_.undeletes && !std::exchange(undone_, false) && world_.rng.Chance(0.6))
           return Later(milliseconds(world_.rng.Below(1000)), &SimRecycler::Undelete);
         world_.Count("topics deleted");
@@ -114,7 +115,8 @@ void SimRecycler::Undelete() {
         const bool back = answer && answer->responses.size() == 1 &&
                           answer->responses[0].error_code == KafkaError::kNone;
         if (back) world_.Count("topics undeleted");
-        Later(back ? milliseconds(300 + world_.rng.Below(2000)) : kPause, &SimRecycler::Delete);
+        Later(back ? milliseconds(300 + world_.rng.Below(2000)) : kRecyclePause,
+              &SimRecycler::Delete);
       });
 }
 

@@ -14,13 +14,13 @@ using std::chrono::seconds;
 
 namespace {
 
-constexpr int kLevelTicks = 20;
+constexpr int kLevelTicksBeforeStop = 20;
 
 // Whoever leads a group serves, and all its replicas are level with it.
 bool IsSound(const raft::NodeStatus& status) {
   return !status.membership.joint() && status.serving &&
          std::ranges::all_of(status.replicas, [&](const auto& replica) {
-           return replica.active && replica.ticks_since_caught_up <= kLevelTicks &&
+           return replica.active && replica.ticks_since_caught_up <= kLevelTicksBeforeStop &&
                   replica.match >= status.commit;
          });
 }

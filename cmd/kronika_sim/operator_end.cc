@@ -15,16 +15,6 @@ using metadata::BrokerState;
 using std::chrono::seconds;
 using Verb = OperatorCommand::Verb;
 
-namespace {
-
-bool HoldsPartitions(SimBroker& broker) {
-  return std::ranges::any_of(broker.disk().Names(), [](const std::string& name) {
-    return name.find(".log") != std::string::npos;
-  });
-}
-
-}  // namespace
-
 // The command is right, and taken once the cluster has heard of what was started.
 void OperatorWorld::Insist(const OperatorCommand& command) {
   const auto taken = [&] { return GiveCommand(command); };

@@ -3,16 +3,10 @@
 
 #include "raft/core/membership.h"
 #include "raft/core/node_impl.h"
+#include "raft/core/number_text.h"
 
 namespace kronika::raft {
 namespace {
-
-std::string Text(Index index) {
-  return std::to_string(index.value);
-}
-std::string Text(Term term) {
-  return std::to_string(term.value);
-}
 
 std::string List(const std::vector<ReplicaId>& replicas) {
   std::string out;

@@ -2,6 +2,7 @@
 
 #include "raft/core/membership.h"
 #include "raft/core/node_impl.h"
+#include "raft/core/number_text.h"
 
 namespace kronika::raft {
 namespace {
@@ -17,13 +18,6 @@ std::uint64_t Digest(const Entry& entry) {
 
 std::uint64_t Key(Index index, Term term) {
   return index.value << 31 | term.value;
-}
-
-std::string Text(Index index) {
-  return std::to_string(index.value);
-}
-std::string Text(Term term) {
-  return std::to_string(term.value);
 }
 
 }  // namespace

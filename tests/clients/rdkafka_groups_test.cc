@@ -23,7 +23,7 @@
 namespace kronika {
 namespace {
 
-constexpr int kTimeoutMs = 20'000;
+constexpr int kGroupTimeoutMs = 20'000;
 constexpr int kPartitions = 6;
 
 using Settings = std::map<std::string, std::string>;
@@ -56,7 +56,8 @@ Client Make(rd_kafka_type_t type, Settings settings, void* opaque = nullptr,
 }
 
 bool Eventually(const std::function<bool()>& condition) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(kTimeoutMs);
+  const auto deadline =
+      std::chrono::steady_clock::now() + std::chrono::milliseconds(kGroupTimeoutMs);
   while (!condition()) {
     if (std::chrono::steady_clock::now() > deadline) return false;
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
@@ -191,7 +192,7 @@ class RdkafkaGroups : public testing::Test {
   Event Ask(const std::function<void(rd_kafka_queue_t*)>& request) {
     rd_kafka_queue_t* queue = rd_kafka_queue_new(admin_->get());
     request(queue);
-    rd_kafka_event_t* event = rd_kafka_queue_poll(queue, kTimeoutMs);
+    rd_kafka_event_t* event = rd_kafka_queue_poll(queue, kGroupTimeoutMs);
     rd_kafka_queue_destroy(queue);
     return {event, &rd_kafka_event_destroy};
   }
@@ -207,7 +208,7 @@ class RdkafkaGroups : public testing::Test {
                                   RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY), RD_KAFKA_V_END));
       sent_.push_back(value);
     }
-    ASSERT_EQ(RD_KAFKA_RESP_ERR_NO_ERROR, rd_kafka_flush(admin_->get(), kTimeoutMs));
+    ASSERT_EQ(RD_KAFKA_RESP_ERR_NO_ERROR, rd_kafka_flush(admin_->get(), kGroupTimeoutMs));
   }
 
   // By partition; -1001 where nothing is committed.
@@ -217,7 +218,8 @@ class RdkafkaGroups : public testing::Test {
     for (int i = 0; i < kPartitions; ++i) {
       rd_kafka_topic_partition_list_add(list.get(), name_.c_str(), i);
     }
-    EXPECT_EQ(RD_KAFKA_RESP_ERR_NO_ERROR, rd_kafka_committed(client.get(), list.get(), kTimeoutMs));
+    EXPECT_EQ(RD_KAFKA_RESP_ERR_NO_ERROR,
+              rd_kafka_committed(client.get(), list.get(), kGroupTimeoutMs));
     std::vector<std::int64_t> out;
     for (int i = 0; i < list->cnt; ++i) out.push_back(list->elems[i].offset);
     return out;
@@ -231,7 +233,7 @@ class RdkafkaGroups : public testing::Test {
   Described Describe(const std::string& group) {
     const struct rd_kafka_group_list* list = nullptr;
     EXPECT_EQ(RD_KAFKA_RESP_ERR_NO_ERROR,
-              rd_kafka_list_groups(admin_->get(), group.c_str(), &list, kTimeoutMs));
+              rd_kafka_list_groups(admin_->get(), group.c_str(), &list, kGroupTimeoutMs));
     Described out;
     if (list == nullptr) return out;
     for (int i = 0; i < list->group_cnt; ++i) {

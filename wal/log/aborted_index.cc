@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kEntryBytes = 24;
 
-std::unexpected<Error> Corrupt(std::string text) {
+std::unexpected<Error> CorruptIndex(std::string text) {
   return Fail(ErrorCode::kCorruption, std::move(text), "aborted transactions");
 }
 
@@ -78,7 +78,7 @@ void AbortedIndex::Encode(LeWriter& out) const {
 
 Result<AbortedIndex> AbortedIndex::Decode(LeReader& in, std::int64_t end_offset) {
   const auto count = in.Int<std::uint32_t>();
-  if (!in.ok() || count > in.left() / kEntryBytes) return Corrupt("more entries than bytes");
+  if (!in.ok() || count > in.left() / kEntryBytes) return CorruptIndex("more entries than bytes");
   std::vector<Entry> entries(count);
   std::int64_t last_marker = -1;
   for (Entry& entry : entries) {
@@ -86,10 +86,10 @@ Result<AbortedIndex> AbortedIndex::Decode(LeReader& in, std::int64_t end_offset)
     entry.first_offset = in.Int<std::int64_t>();
     entry.marker_offset = in.Int<std::int64_t>();
     if (entry.marker_offset <= std::max(last_marker, entry.first_offset))
-      return Corrupt("offsets are not ascending");
+      return CorruptIndex("offsets are not ascending");
     last_marker = entry.marker_offset;
   }
-  if (last_marker >= end_offset) return Corrupt("a marker beyond the end");
+  if (last_marker >= end_offset) return CorruptIndex("a marker beyond the end");
   AbortedIndex out;
   out.Assign(std::move(entries));
   return out;

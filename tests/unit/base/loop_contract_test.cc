@@ -6,7 +6,7 @@
 
 #include "tests/unit/base/world.h"
 
-namespace kronika {
+namespace kronika::loop_contract_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -252,4 +252,4 @@ TEST(SimLoop, TheWallClockMayBeWrongWithoutTouchingTheMonotonicOne) {
 }
 
 }  // namespace
-}  // namespace kronika
+}  // namespace kronika::loop_contract_test

@@ -11,7 +11,7 @@
 #include "tests/unit/base/files_world.h"
 #include "wal/rocks_kv.h"
 
-namespace kronika {
+namespace kronika::store_errors_test {
 namespace {
 
 // Small enough that RocksDB soon needs files for what it is given.
@@ -80,4 +80,4 @@ TEST_F(StoreErrors, AnotherErrorThatFollowsItIsFinal) {
 }
 
 }  // namespace
-}  // namespace kronika
+}  // namespace kronika::store_errors_test

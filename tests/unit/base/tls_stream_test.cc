@@ -13,7 +13,7 @@
 #include "base/worker_pool.h"
 #include "tests/unit/base/self_signed.h"
 
-namespace kronika {
+namespace kronika::tls_stream_test {
 namespace {
 
 using Step = TlsRecords::Step;
@@ -259,4 +259,4 @@ TEST_F(TlsTest, SourcesTakeTurnsInABoundedPool) {
 }
 
 }  // namespace
-}  // namespace kronika
+}  // namespace kronika::tls_stream_test

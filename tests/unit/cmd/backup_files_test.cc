@@ -9,7 +9,7 @@ namespace {
 
 using BackupFiles = BackupTest;
 
-const std::string kSample = KRONIKA_RELEASED "/backup-1";
+const std::string kSample = "tests/released/backup-1";
 
 std::string Summed(const std::string& body) {
   return body + fmt::format("end {:08x}\n", crc32c::Value(AsBytes(body)));

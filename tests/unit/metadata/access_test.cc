@@ -193,7 +193,7 @@ TEST(Version3, TheStoredSampleIsRead) {
                         ConfigSet{ConfigScope::kBroker, "", "kronika.rights", "enforce"}};
   World world(1, 3);
   world.Must(records);
-  std::ifstream sample(KRONIKA_RELEASED "/metadata-3.txt");
+  std::ifstream sample("tests/released/metadata-3.txt");
   std::vector<std::string> parts;
   for (std::string line; std::getline(sample, line);) parts.push_back(FromBase64(line).value());
   ASSERT_EQ(parts.size(), 4u);

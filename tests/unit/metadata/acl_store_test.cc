@@ -6,7 +6,7 @@
 #include "base/rng.h"
 #include "tests/unit/metadata/acl_model.h"
 
-namespace kronika::metadata {
+namespace kronika::metadata::acl_store_test {
 namespace {
 
 using enum Operation;
@@ -149,4 +149,4 @@ TEST_F(AclModelTest, AgreesThroughAHundredThousandChanges) {
 }
 
 }  // namespace
-}  // namespace kronika::metadata
+}  // namespace kronika::metadata::acl_store_test

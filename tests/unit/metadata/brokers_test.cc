@@ -5,7 +5,7 @@
 #include "metadata/directory_claim.h"
 #include "tests/unit/metadata/world.h"
 
-namespace kronika::metadata {
+namespace kronika::metadata::brokers_test {
 namespace {
 
 std::string Refusal(const World& world, const BrokerRegistered& registration) {
@@ -211,4 +211,4 @@ TEST(ConfirmMembership, OnlyTheNewestWishCounts) {
 }
 
 }  // namespace
-}  // namespace kronika::metadata
+}  // namespace kronika::metadata::brokers_test

@@ -9,7 +9,7 @@
 #include "metadata/moves.h"
 #include "tests/unit/metadata/world.h"
 
-namespace kronika::metadata {
+namespace kronika::metadata::departures_test {
 namespace {
 
 using Brokers = std::vector<BrokerId>;
@@ -135,4 +135,4 @@ TEST_F(DeparturesTest, WhoHasNothingIsGone) {
 }
 
 }  // namespace
-}  // namespace kronika::metadata
+}  // namespace kronika::metadata::departures_test

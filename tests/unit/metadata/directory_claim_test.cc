@@ -5,7 +5,7 @@
 
 #include "tests/unit/metadata/world.h"
 
-namespace kronika::metadata {
+namespace kronika::metadata::directory_claim_test {
 namespace {
 
 constexpr BrokerId kTwo{2};
@@ -163,4 +163,4 @@ TEST(MetadataReplicaFor, AFoundersOwnReplicaIsNeverGivenAway) {
 }
 
 }  // namespace
-}  // namespace kronika::metadata
+}  // namespace kronika::metadata::directory_claim_test

@@ -7,7 +7,7 @@
 #include "metadata/store.h"
 #include "tests/unit/metadata/world.h"
 
-namespace kronika::metadata {
+namespace kronika::metadata::moves_test {
 namespace {
 
 using Brokers = std::vector<BrokerId>;
@@ -164,4 +164,4 @@ TEST_F(MovesOfVersion1Test, PartitionsDoNotMove) {
 }
 
 }  // namespace
-}  // namespace kronika::metadata
+}  // namespace kronika::metadata::moves_test

@@ -8,7 +8,7 @@
 #include "metadata/codec.h"
 #include "tests/unit/metadata/world.h"
 
-namespace kronika::metadata {
+namespace kronika::metadata::state_machine_test {
 namespace {
 
 constexpr std::uint64_t kTerm = 3;
@@ -338,4 +338,4 @@ TEST_F(InstallTest, DamagedOrMissingChunksAreRefused) {
 }
 
 }  // namespace
-}  // namespace kronika::metadata
+}  // namespace kronika::metadata::state_machine_test

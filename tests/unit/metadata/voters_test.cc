@@ -5,7 +5,7 @@
 
 #include "tests/unit/metadata/world.h"
 
-namespace kronika::metadata {
+namespace kronika::metadata::voters_test {
 namespace {
 
 using Ids = std::vector<std::int32_t>;
@@ -228,4 +228,4 @@ TEST_F(VotersTest, BeforeVersionTwoOnlyFoundersVote) {
 }
 
 }  // namespace
-}  // namespace kronika::metadata
+}  // namespace kronika::metadata::voters_test

@@ -7,7 +7,7 @@
 #include "raft/core/membership.h"
 #include "raft/core/node.h"
 
-namespace kronika::raft {
+namespace kronika::raft::node_rules_test {
 namespace {
 
 ReplicaId Replica(int broker) {
@@ -342,4 +342,4 @@ TEST_F(NodeRules, WhatTheLogStoreReadIsSentOnlyWhereItStillBelongs) {
 }
 
 }  // namespace
-}  // namespace kronika::raft
+}  // namespace kronika::raft::node_rules_test

@@ -5,7 +5,7 @@
 
 #include "raft/core/membership.h"
 
-namespace kronika::raft {
+namespace kronika::raft::node_test {
 namespace {
 
 ReplicaId Replica(int broker) {
@@ -165,4 +165,4 @@ TEST(Node, WithoutAQuorumALeaderStepsDownAndSaysSo) {
 }
 
 }  // namespace
-}  // namespace kronika::raft
+}  // namespace kronika::raft::node_test

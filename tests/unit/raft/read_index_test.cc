@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace kronika::raft {
+namespace kronika::raft::read_index_test {
 namespace {
 
 ReplicaId Replica(int broker) {
@@ -62,4 +62,4 @@ TEST(ReadRounds, AloneALeaderConfirmsItself) {
 }
 
 }  // namespace
-}  // namespace kronika::raft
+}  // namespace kronika::raft::read_index_test

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace kronika::raft {
+namespace kronika::raft::beats_test {
 namespace {
 
 BeatGroup Led(std::uint32_t group, std::uint64_t term, std::uint64_t commit) {
@@ -222,4 +222,4 @@ TEST(Beats, AnAnswerFromBeforeLeavesNobodySilent) {
 }
 
 }  // namespace
-}  // namespace kronika::raft
+}  // namespace kronika::raft::beats_test

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace kronika::raft {
+namespace kronika::raft::leader_states_test {
 namespace {
 
 constexpr GroupId kGroup{7};
@@ -53,4 +53,4 @@ TEST(LeaderStates, ALeaderThatGoesOnIsPushedAgain) {
 }
 
 }  // namespace
-}  // namespace kronika::raft
+}  // namespace kronika::raft::leader_states_test

@@ -12,7 +12,7 @@
 #include "base/sim_loop.h"
 #include "raft/fake_transport.h"
 
-namespace kronika::raft {
+namespace kronika::raft::sim_network_test {
 namespace {
 
 constexpr BrokerId kOne{1}, kTwo{2};
@@ -103,4 +103,4 @@ TEST_F(SimNetworkTest, NoLaneIsUpWhileOneSideRefusesTheOthersHello) {
 }
 
 }  // namespace
-}  // namespace kronika::raft
+}  // namespace kronika::raft::sim_network_test

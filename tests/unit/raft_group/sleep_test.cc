@@ -7,7 +7,7 @@
 
 #include "tests/unit/raft_group/manager_world.h"
 
-namespace kronika::raft {
+namespace kronika::raft::sleep_test {
 namespace {
 
 class SleepTest : public ManagerTest {
@@ -210,4 +210,4 @@ TEST(Sleep, ABeatIsDueOnlyWhileSomebodySleeps) {
 }
 
 }  // namespace
-}  // namespace kronika::raft
+}  // namespace kronika::raft::sleep_test

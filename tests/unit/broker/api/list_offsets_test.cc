@@ -7,7 +7,7 @@
 #include "proto/kafka/offset_for_leader_epoch.h"
 #include "tests/unit/broker/api/fake_cluster.h"
 
-namespace kronika::broker {
+namespace kronika::broker::list_offsets_test {
 namespace {
 
 using kafka::ListOffsetsRequest;
@@ -142,4 +142,4 @@ TEST_F(ListOffsetsTest, TheEndOfAnEpochIsTheLeadersToTell) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::list_offsets_test

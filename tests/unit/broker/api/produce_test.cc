@@ -8,7 +8,7 @@
 #include "tests/unit/broker/api/fake_cluster.h"
 #include "wal/record_builder.h"
 
-namespace kronika::broker {
+namespace kronika::broker::produce_test {
 namespace {
 
 using kafka::ProduceRequest;
@@ -252,4 +252,4 @@ TEST_F(ProduceTest, AnEmptyRequestIsAnswered) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::produce_test

@@ -12,7 +12,7 @@
 #include "proto/kafka/write_txn_markers.h"
 #include "tests/unit/broker/api/fake_cluster.h"
 
-namespace kronika::broker {
+namespace kronika::broker::transactions_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -263,4 +263,4 @@ TEST_F(TransactionsTest, AnUnreadableRecordOrPairFencesTheReplica) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::transactions_test

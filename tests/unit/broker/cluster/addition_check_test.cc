@@ -6,7 +6,7 @@
 #include "broker/cluster/broker_list.h"
 #include "tests/unit/metadata/world.h"
 
-namespace kronika::broker {
+namespace kronika::broker::addition_check_test {
 namespace {
 
 using metadata::TestUuid;
@@ -116,4 +116,4 @@ TEST_F(AdditionCheckTest, TheListHasEveryBroker) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::addition_check_test

@@ -10,7 +10,7 @@
 #include "raft/fake_log_store.h"
 #include "raft/fake_transport.h"
 
-namespace kronika::broker {
+namespace kronika::broker::admission_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -120,4 +120,4 @@ TEST_F(AdmissionTest, NotWhileSomebodyRefusesIt) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::admission_test

@@ -9,7 +9,7 @@
 #include "base/sim_loop.h"
 #include "tests/support/log_lines.h"
 
-namespace kronika::broker {
+namespace kronika::broker::cluster_news_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -168,4 +168,4 @@ TEST_F(ClusterNewsTest, WhoIsNeverHeardOfIsToldOnce) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::cluster_news_test

@@ -9,7 +9,7 @@
 #include "raft/fake_log_store.h"
 #include "tests/unit/metadata/world.h"
 
-namespace kronika::broker {
+namespace kronika::broker::controller_calls_test {
 namespace {
 
 constexpr raft::ReplicaId kSelf{BrokerId{1}, Incarnation{}};
@@ -237,4 +237,4 @@ TEST_F(EnforcingControllerTest, TheAddressCountsAndTheBatchNamesItsAuthor) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::controller_calls_test

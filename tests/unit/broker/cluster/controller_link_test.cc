@@ -9,7 +9,7 @@
 #include "base/rng.h"
 #include "base/sim_loop.h"
 
-namespace kronika::broker {
+namespace kronika::broker::controller_link_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -100,4 +100,4 @@ TEST_F(ControllerLinkTest, WhoIsNotTheControllerIsAskedAgain) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::controller_link_test

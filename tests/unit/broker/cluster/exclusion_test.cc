@@ -5,7 +5,7 @@
 
 #include <set>
 
-namespace kronika::broker {
+namespace kronika::broker::exclusion_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -60,4 +60,4 @@ TEST_F(ExclusionTest, SoDoesASilence) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::exclusion_test

@@ -8,7 +8,7 @@
 #include "base/sim_loop.h"
 #include "tests/unit/broker/cluster/partition_world.h"
 
-namespace kronika::broker {
+namespace kronika::broker::group_report_test {
 namespace {
 
 using std::chrono::seconds;
@@ -94,4 +94,4 @@ TEST_F(GroupReportTest, EachCommittedPartitionIsAskedForOnce) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::group_report_test

@@ -5,7 +5,7 @@
 
 #include "tests/unit/metadata/world.h"
 
-namespace kronika::broker {
+namespace kronika::broker::leadership_test {
 namespace {
 
 constexpr BrokerId kOne{1}, kTwo{2}, kThree{3};
@@ -34,4 +34,4 @@ TEST(Leadership, APartitionWhoseOnlyReplicaWasGivenUpHasNoLeader) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::leadership_test

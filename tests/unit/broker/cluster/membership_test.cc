@@ -16,7 +16,7 @@
 #include "tests/support/log_lines.h"
 #include "tests/unit/metadata/world.h"
 
-namespace kronika::broker {
+namespace kronika::broker::membership_test {
 namespace {
 
 using std::chrono::seconds;
@@ -116,4 +116,4 @@ TEST_F(MembershipTest, OneThatIsNotHeardOfIsWaitedForTenSeconds) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::membership_test

@@ -5,7 +5,7 @@
 
 #include "tests/unit/metadata/world.h"
 
-namespace kronika::broker {
+namespace kronika::broker::replacement_check_test {
 namespace {
 
 constexpr BrokerId kOne{1}, kTwo{2}, kThree{3};
@@ -193,4 +193,4 @@ TEST(JoinRequestsTest, TheLatelyHeardAreKnown) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::replacement_check_test

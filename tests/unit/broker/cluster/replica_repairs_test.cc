@@ -10,7 +10,7 @@
 #include "tests/support/log_lines.h"
 #include "tests/unit/metadata/world.h"
 
-namespace kronika::broker {
+namespace kronika::broker::replica_repairs_test {
 namespace {
 
 using std::chrono::seconds;
@@ -120,4 +120,4 @@ TEST_F(ReplicaRepairsTest, ADiskThatDamagesAgainAndAgainIsToldToPeople) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::replica_repairs_test

@@ -11,7 +11,7 @@
 #include "base/sim_loop.h"
 #include "tests/unit/broker/cluster/partition_world.h"
 
-namespace kronika::broker {
+namespace kronika::broker::watermarks_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -155,4 +155,4 @@ TEST_F(WatermarksTest, ALeaderAnswersForWhatItLeads) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::watermarks_test

@@ -6,7 +6,7 @@
 #include "broker/login/scram_server.h"
 #include "broker/login/token_check.h"
 
-namespace kronika::broker {
+namespace kronika::broker::mechanisms_test {
 namespace {
 
 using namespace std::string_view_literals;
@@ -103,4 +103,4 @@ TEST(Claims, TimesAndNamesAtTheirBounds) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::mechanisms_test

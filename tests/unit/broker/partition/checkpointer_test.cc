@@ -14,7 +14,7 @@
 #include "tests/support/no_machine.h"
 #include "tests/unit/wal/journal/journal_world.h"
 
-namespace kronika::broker {
+namespace kronika::broker::checkpointer_test {
 namespace {
 
 constexpr BrokerId kSelf{1};
@@ -127,4 +127,4 @@ TEST_F(CheckpointerTest, ALittleThatWasWrittenIsCheckpointedInTime) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::checkpointer_test

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace kronika::broker {
+namespace kronika::broker::isr_test {
 namespace {
 
 raft::ReplicaId Replica(int broker, std::uint64_t incarnation = 1) {
@@ -73,4 +73,4 @@ TEST(ReplicatedIndex, ALearnerDoesNotCount) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::isr_test

@@ -8,7 +8,7 @@
 
 #include "raft/replica_record.h"
 
-namespace kronika::broker {
+namespace kronika::broker::recovery_test {
 namespace {
 
 constexpr GroupId kGroup{1};
@@ -208,4 +208,4 @@ TEST(Recovery, NothingIsMissingInAnotherDirectory) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::recovery_test

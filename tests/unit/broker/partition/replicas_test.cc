@@ -17,7 +17,7 @@
 #include "raft/replica_record.h"
 #include "wal/record_builder.h"
 
-namespace kronika::broker {
+namespace kronika::broker::replicas_test {
 namespace {
 
 constexpr GroupId kGroup{1};
@@ -321,4 +321,4 @@ TEST_F(ReplicasTest, ADamagedCommittedEntryFencesItsReplicaAlone) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::replicas_test

@@ -19,7 +19,7 @@
 #include "tests/unit/wal/log/log_world.h"
 #include "wal/log/install.h"
 
-namespace kronika::broker {
+namespace kronika::broker::staged_installs_test {
 namespace {
 
 using std::chrono::microseconds;
@@ -360,4 +360,4 @@ TEST(StagedInstalls, ARecordThatIsNotOursOrNamesNothingIsCorrupt) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::staged_installs_test

@@ -9,7 +9,7 @@
 #include "journal_world.h"
 #include "wal/journal/room.h"
 
-namespace kronika::wal {
+namespace kronika::wal::room_test {
 namespace {
 
 constexpr std::uint64_t kMiB = std::uint64_t{1} << 20;
@@ -377,4 +377,4 @@ TEST(JournalRoom, IsFreedAgainWhateverWasUnapplied) {
 }
 
 }  // namespace
-}  // namespace kronika::wal
+}  // namespace kronika::wal::room_test

@@ -5,7 +5,7 @@
 
 #include "wal/record_batch.h"
 
-namespace kronika::wal {
+namespace kronika::wal::expiry_test {
 namespace {
 
 // Four segments of ten offsets and 100 bytes; their records were sent and appended from 0 on, one a
@@ -92,4 +92,4 @@ TEST(Expiry, OnlyTheFrontGoes) {
 }
 
 }  // namespace
-}  // namespace kronika::wal
+}  // namespace kronika::wal::expiry_test

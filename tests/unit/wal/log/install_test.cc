@@ -29,7 +29,7 @@ void Fill(LogWorld& world, int batches, std::int64_t timestamp) {
   for (int i = 0; i < batches; ++i) world.Append(1 + i % 3, 120, timestamp + i);
 }
 
-std::string Bytes(LogWorld& world, PartitionLog& log) {
+std::string StoredBytes(LogWorld& world, PartitionLog& log) {
   std::string out;
   for (std::int64_t offset = log.log_start_offset(); offset < log.end_offset();) {
     auto range = world.Wait<BatchRange>([&](auto done) { log.Read(offset, {}, std::move(done)); });
@@ -67,7 +67,7 @@ TEST(Install, ReplacesWhatWasThere) {
   EXPECT_TRUE(follower.Wait<void>([&](auto done) { log.Verify(std::move(done)); }));
   std::string expected;
   for (std::size_t i = 0; i < 170; ++i) expected += leader.journal()[i].batch.text();
-  EXPECT_TRUE(Bytes(follower, log) == expected);
+  EXPECT_TRUE(StoredBytes(follower, log) == expected);
 }
 
 TEST(Install, SurvivesACrashAtAnyPointOfTheSwap) {
@@ -91,7 +91,7 @@ TEST(Install, SurvivesACrashAtAnyPointOfTheSwap) {
     PartitionLog log(follower.environment(), SmallOptions(), *manifest);
     const auto verified = follower.Wait<void>([&](auto done) { log.Verify(std::move(done)); });
     ASSERT_TRUE(verified) << verified.error().Describe();
-    EXPECT_EQ(Bytes(follower, log), Bytes(leader, leader.log()));
+    EXPECT_EQ(StoredBytes(follower, log), StoredBytes(leader, leader.log()));
   }
 }
 
