@@ -7,6 +7,7 @@ option(KRONIKA_WERROR "Treat warnings as errors" OFF)
 option(KRONIKA_JEMALLOC "Link jemalloc into the daemon" OFF)
 option(KRONIKA_FUZZ "Build libFuzzer targets (clang only)" OFF)
 option(KRONIKA_PRECOMPILE "Read the standard headers once for all files (gcc only)" OFF)
+option(KRONIKA_UNITS "Compile many files as one unit" ON)
 set(KRONIKA_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined")
 
 set(CMAKE_CXX_STANDARD 23)
@@ -14,13 +15,16 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
+include(deploy/cmake/jobs.cmake)
+include(deploy/cmake/units.cmake)
+
 find_program(CCACHE ccache)
 if(CCACHE)
   # The base directory lets a second clone of the repository hit the same cache.
   # Without the two kinds of sloppiness a file that uses a precompiled header is never cached.
   # The trees dev and release differ in no flag but -Werror, so a file without test code is compiled once for both.
   set(launcher ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=-Werror
-    CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+    CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
 endif()
@@ -28,6 +32,11 @@ endif()
 add_library(kronika_flags INTERFACE)
 target_include_directories(kronika_flags INTERFACE ${CMAKE_SOURCE_DIR})
 target_compile_options(kronika_flags INTERFACE -Wall -Wextra -Wundef -Wno-missing-field-initializers)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # g++ collects its garbage from 128 MB on, which slows a large unit. And it takes a file that a unit includes for a header, whose
+  # private types it warns of.
+  target_compile_options(kronika_flags INTERFACE --param=ggc-min-heapsize=800000 -Wno-subobject-linkage)
+endif()
 if(KRONIKA_WERROR)
   target_compile_options(kronika_flags INTERFACE -Werror)
 endif()
@@ -35,7 +44,7 @@ if(KRONIKA_PRECOMPILE)
   # GCC 12 takes a standard header that comes out of a precompiled one for the user's, and warns inside it. The last flag is
   # for clang's tools, which cannot read g++'s.
   target_compile_options(kronika_flags INTERFACE -Wno-array-bounds -Wno-stringop-overread
-    -Wno-stringop-overflow -Wno-restrict -Wno-ignored-gch)
+    -Wno-stringop-overflow -Wno-restrict -Wno-maybe-uninitialized -Wno-ignored-gch)
 endif()
 # A header and not a flag: only the files that include it differ between the trees.
 file(CONFIGURE OUTPUT configured/base/test_build.h CONTENT "#pragma once\n#cmakedefine01 KRONIKA_TEST_BUILD\n")
@@ -72,10 +81,21 @@ function(kronika_precompile target kind)
   endif()
 endfunction()
 
-# kronika_library(NAME SOURCES a.cc ... [DEPS lib ...]): one static library per folder.
+# kronika_not_hot(TARGET ...): what no record passes through is optimised less, and compiles a fifth faster.
+function(kronika_not_hot)
+  foreach(target ${ARGN})
+    if(CMAKE_CXX_FLAGS MATCHES -O2)
+      target_compile_options(${target} PRIVATE -O1)
+    endif()
+  endforeach()
+endfunction()
+
+# kronika_library(NAME SOURCES a.cc ... [ALONE b.cc ...] [DEPS lib ...]): one static library per folder. A file that is ALONE shares
+# its unit with no other.
 function(kronika_library name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
-  add_library(${name} STATIC ${ARG_SOURCES})
+  cmake_parse_arguments(ARG "" "" "SOURCES;ALONE;DEPS" ${ARGN})
+  add_library(${name} STATIC ${ARG_ALONE})
+  kronika_sources(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PUBLIC kronika_flags ${ARG_DEPS})
   kronika_precompile(${name} library)
 endfunction()
@@ -87,14 +107,15 @@ function(kronika_test name)
     return()
   endif()
   cmake_parse_arguments(ARG "" "LAYER" "SOURCES;DEPS;ARGS" ${ARGN})
-  add_executable(${name} ${ARG_SOURCES})
+  add_executable(${name})
+  kronika_sources(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE kronika_flags ${ARG_DEPS} GTest::gtest GTest::gtest_main)
   if(ARG_LAYER STREQUAL unit AND NOT KRONIKA_SANITIZE)
     # Optimising a unit test takes longer than running it.
     target_compile_options(${name} PRIVATE -O0)
     kronika_precompile(${name} unit_test <gtest/gtest.h>)
   else()
-    target_compile_options(${name} PRIVATE -O1)
+    target_compile_options(${name} PRIVATE -Og)
     kronika_precompile(${name} test <gtest/gtest.h>)
   endif()
   add_test(NAME ${name} COMMAND ${name} ${ARG_ARGS} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
@@ -121,3 +142,7 @@ foreach(room base proto wal wal/journal wal/log raft/core raft metadata config b
     add_subdirectory(${room})
   endif()
 endforeach()
+
+kronika_not_hot(kronika kronika_client_commands kronika_command_line kronika_profiles kronika_kafka_tools kronika_web kronika_config
+  kronika_verify kronika_verify_core kronika_broker_admin kronika_recovery_plan kronika_survivor kronika_kmsgc kmsgc kronika_kafka_layouts
+  kronika_metadata_wire)

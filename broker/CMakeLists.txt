@@ -1,6 +1,6 @@
 # The Kafka server. broker/partition is a room of its own and is added by the top list.
 kronika_library(kronika_broker_types
-  SOURCES kafka_error.cc api/java_hash.cc
+  SOURCES kafka_error.cc api/java_hash.cc api/repeats.cc
   DEPS kronika_audit_log kronika_base kronika_kafka_proto)
 kronika_library(kronika_broker_api
   SOURCES dispatcher.cc topic_creator.cc api/features.cc api/lookup.cc api/node_configs.cc api/fetch_call.cc api/fetch_session.cc

@@ -11,9 +11,10 @@
 
 namespace kronika::kmsgc {
 
-// <file>.h and <file>.cc of one schema.
+// <file>.h, <file>.cc and <file>_json.cc of one schema.
 std::string EmitHeader(const Schema& schema);
 std::string EmitSource(const Schema& schema);
+std::string EmitJsonSource(const Schema& schema);
 
 // Parts of the source: reading, writing, dumping one struct; the error response of an API.
 void EmitGet(Code& out, const Schema& schema, const Message& message, const Struct& fields);

@@ -43,4 +43,22 @@ void EmitDump(Code& out, const Schema& schema, const Message& message, const Str
   out.Line("out.EndObject();").Line("}").Line();
 }
 
+std::string EmitJsonSource(const Schema& schema) {
+  Code out;
+  out.Line(Banner(schema, Cat(schema.name, ": as JSON, for tests and the simulator.")));
+  out.Line(Cat("#include \"proto/kafka/", schema.file, ".h\"")).Line();
+  out.Line("#include \"proto/kafka/json.h\"").Line();
+  Code body;
+  Code calls;
+  for (const Message& message : schema.messages) {
+    for (const Struct& inner : message.structs) EmitDump(body, schema, message, inner);
+    EmitDump(body, schema, message, message.root);
+    calls.Line(Cat("std::string ", message.name, "::ToJson(std::int16_t version) const {"));
+    calls.Line("JsonText out;").Line("Dump(out, *this, version);").Line("return out.Take();");
+    calls.Line("}").Line();
+  }
+  return Cat(out.text(), "namespace kronika::kafka {\nnamespace {\n\n", body.text(),
+             "}  // namespace\n\n", calls.text(), "}  // namespace kronika::kafka\n");
+}
+
 }  // namespace kronika::kmsgc

@@ -40,9 +40,6 @@ void EmitCalls(Code& out, const Message& message) {
   out.Line("Writer out(prefix.size() + size.total() - size.attached());");
   out.Line("out.Raw(prefix);").Line("Put(out, *this, version);");
   out.Line("return out.Finish();").Line("}").Line();
-  out.Line(Cat("std::string ", name, "::ToJson(std::int16_t version) const {"));
-  out.Line("JsonText out;").Line("Dump(out, *this, version);").Line("return out.Take();");
-  out.Line("}").Line();
 }
 
 }  // namespace
@@ -51,7 +48,7 @@ std::string EmitSource(const Schema& schema) {
   Code out;
   out.Line(Banner(schema, Cat(schema.name, ": codec.")));
   out.Line(Cat("#include \"proto/kafka/", schema.file, ".h\"")).Line();
-  out.Line("#include \"base/check.h\"").Line("#include \"proto/kafka/json.h\"");
+  out.Line("#include \"base/check.h\"");
   out.Line("#include \"proto/kafka/message.h\"").Line("#include \"proto/kafka/wire.h\"").Line();
   Code body;
   for (const Message& message : schema.messages) {
@@ -59,11 +56,9 @@ std::string EmitSource(const Schema& schema) {
       if (IsTaggedStruct(message, inner.name)) EmitIsDefault(body, message, inner);
       EmitGet(body, schema, message, inner);
       EmitPut(body, schema, message, inner);
-      EmitDump(body, schema, message, inner);
     }
     EmitGet(body, schema, message, message.root);
     EmitPut(body, schema, message, message.root);
-    EmitDump(body, schema, message, message.root);
   }
   Code calls;
   for (const Message& message : schema.messages) EmitCalls(calls, message);

@@ -1,6 +1,6 @@
 // kmsgc: turns schema texts into C++.
 //
-//   kmsgc message FILE.kmsg OUT_DIR         writes <file>.h and <file>.cc
+//   kmsgc message FILE.kmsg OUT_DIR         writes <file>.h, <file>.cc and <file>_json.cc
 //   kmsgc table   OUT_DIR FILE.kmsg...      writes api_table.*, response_errors.* and advertised.h
 //   kmsgc layout  OUT_DIR FILE.kmsg...      writes layouts.cc
 //   kmsgc needs   OUT_DIR FILE.kmsg...      writes admit.h, needs.h and needs.cc
@@ -72,7 +72,8 @@ std::optional<std::vector<Schema>> LoadAll(const std::vector<std::string>& paths
 bool RunMessage(const std::string& file, const std::string& out_dir) {
   const auto schema = Load(file);
   return schema && WriteFile(Cat(out_dir, "/", schema->file, ".h"), EmitHeader(*schema)) &&
-         WriteFile(Cat(out_dir, "/", schema->file, ".cc"), EmitSource(*schema));
+         WriteFile(Cat(out_dir, "/", schema->file, ".cc"), EmitSource(*schema)) &&
+         WriteFile(Cat(out_dir, "/", schema->file, "_json.cc"), EmitJsonSource(*schema));
 }
 
 bool RunTable(const std::string& out_dir, const std::vector<std::string>& files) {

@@ -29,11 +29,12 @@ kronika_library(kronika_client_commands
 pkg_check_modules(RE2 REQUIRED re2)
 target_link_libraries(kronika_client_commands PRIVATE PkgConfig::ABSL_STRINGS ${RE2_LINK_LIBRARIES})
 
-add_executable(kronika
-  main.cc commands.cc node_file.cc peer_addresses.cc peer_security.cc signals.cc
+add_executable(kronika main.cc ${build_info})
+kronika_sources(kronika
+  commands.cc node_file.cc peer_addresses.cc peer_security.cc signals.cc
   cluster_hold.cc cert.cc cert_authority.cc cert_folder.cc
   dev.cc dev_folder.cc child_process.cc profile_commands.cc completion.cc
-  admin_service.cc daemon.cc data_directory.cc folder_owner.cc format.cc first_administrator.cc start.cc config.cc version.cc links.cc ${build_info})
+  admin_service.cc daemon.cc data_directory.cc folder_owner.cc format.cc first_administrator.cc start.cc config.cc version.cc links.cc)
 add_dependencies(kronika kronika_build_info)
 target_link_libraries(kronika PRIVATE kronika_flags kronika_client_commands kronika_kafka_tools kronika_config kronika_broker
   kronika_asio_loop kronika_files kronika_rocks_kv kronika_peer_transport

@@ -3,7 +3,8 @@ kronika_library(kronika_sim_core
   SOURCES core_replica.cc
   DEPS kronika_raft_core)
 
-add_executable(kronika-sim main.cc seed_arguments.cc core.cc core_world.cc core_faults.cc core_phases.cc run_seeds.cc
+add_executable(kronika-sim main.cc)
+kronika_sources(kronika-sim seed_arguments.cc core.cc core_world.cc core_faults.cc core_phases.cc run_seeds.cc
   cluster.cc cluster_broker.cc cluster_check.cc cluster_client.cc cluster_copies.cc cluster_disks.cc cluster_faults.cc
   cluster_group_oracle.cc cluster_groups.cc cluster_grower.cc cluster_growth.cc cluster_keyed.cc cluster_leaving.cc cluster_load.cc
   cluster_member.cc cluster_mover.cc cluster_oracle.cc cluster_producer.cc cluster_promises.cc cluster_reader.cc
@@ -13,7 +14,7 @@ add_executable(kronika-sim main.cc seed_arguments.cc core.cc core_world.cc core_
   recovery_check.cc recovery_disasters.cc recovery_oracle.cc recovery_steps.cc recovery_world.cc
   cluster_caller.cc consumer.cc consumer_classic.cc transaction_check.cc transaction_load.cc transaction_oracle.cc
   transaction_producer.cc transaction_readers.cc transaction_schedules.cc transaction_writer.cc)
-target_link_libraries(kronika-sim PRIVATE kronika_sim_core kronika_broker_core kronika_raft_fakes kronika_fakes)
+target_link_libraries(kronika-sim PRIVATE kronika_sim_core kronika_broker_core kronika_raft_fakes kronika_fakes kronika_kafka_layouts)
 kronika_precompile(kronika-sim program)
 # A fifth of a seed's time is malloc's.
 if(NOT KRONIKA_SANITIZE)

@@ -6,11 +6,12 @@ file(GLOB schemas CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.kmsg)
 set(sources ${generated}/errors.cc ${generated}/api_table.cc ${generated}/response_errors.cc)
 foreach(schema ${schemas})
   get_filename_component(name ${schema} NAME_WE)
-  add_custom_command(OUTPUT ${generated}/${name}.h ${generated}/${name}.cc
+  add_custom_command(OUTPUT ${generated}/${name}.h ${generated}/${name}.cc ${generated}/${name}_json.cc
     COMMAND kmsgc message ${schema} ${generated}
     DEPENDS kmsgc ${schema}
     COMMENT "kmsgc ${name}.kmsg")
   list(APPEND sources ${generated}/${name}.cc)
+  list(APPEND json_sources ${generated}/${name}_json.cc)
 endforeach()
 add_custom_command(OUTPUT ${generated}/errors.h ${generated}/errors.cc
   COMMAND kmsgc errors ${CMAKE_CURRENT_SOURCE_DIR}/errors.list ${generated}
@@ -31,7 +32,8 @@ kronika_library(kronika_kafka_proto
   DEPS kronika_kafka_wire)
 target_include_directories(kronika_kafka_proto PUBLIC ${CMAKE_BINARY_DIR}/generated)
 
-# Every message's layout as data; tests and tools only.
+# Every message's layout as data, and its ToJson; tests and the simulator only.
 kronika_library(kronika_kafka_layouts
-  SOURCES ${generated}/layouts.cc
+  SOURCES ${generated}/layouts.cc ${json_sources}
   DEPS kronika_kafka_proto)
+set_target_properties(kronika_kafka_layouts PROPERTIES EXCLUDE_FROM_ALL ON)

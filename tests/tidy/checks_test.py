@@ -17,6 +17,7 @@ import lint_cpp  # noqa: E402
 import lint_python  # noqa: E402
 import look  # noqa: E402
 import planted  # noqa: E402
+import private_names  # noqa: E402
 import secrecy  # noqa: E402
 import sizes  # noqa: E402
 import switches  # noqa: E402
@@ -150,6 +151,26 @@ class Format(TreeTest):
         self.assert_one(self.problems(form, a_cc="// " + "ab " * 40 + "c\n"), "columns")
 
 
+class PrivateNames(TreeTest):
+    def of_two(self, first, second, folder="base"):
+        texts = {"base__a_cc": first, f"{folder}__b_cc": second}
+        return self.problems(private_names, **{name: f"namespace {{\n{text}\n}}  // namespace\n" for name, text in texts.items()})
+
+    def test_constants_and_types(self):
+        self.assert_one(self.of_two("constexpr int kA = 1;", "constexpr long kA{2};"), "base/b.cc:2: base/a.cc has a `kA`")
+        self.assert_one(self.of_two("struct A {\n};", "std::vector<B> A(C c) {\n}"), "`A`")
+
+    def test_functions_that_a_call_could_mix_up(self):
+        self.assert_one(self.of_two("void F(Call& a, std::string b) {\n}", "void F(Call& a,\n       std::string_view b) {\n}"), "`F`")
+
+    def test_clean(self):
+        self.assertEqual([], self.of_two("void F(Fetch a) {\n}", "void F(Produce a) {\n}"))
+        self.assertEqual([], self.of_two("constexpr int kA = 1;", "constexpr int kB = kA;"))
+
+    def test_other_folders(self):
+        self.assertEqual([], self.of_two("constexpr int kA = 1;", "constexpr int kA = 1;", "wal"))
+
+
 class Clang(TreeTest):
     def compiled(self, text):
         """The problems of broker/a.cc with this text, compiled as build/dev would."""
@@ -168,6 +189,16 @@ class Clang(TreeTest):
         self.assertEqual([], self.compiled("// Purpose.\nconst char* a = NAME;\n"))
         self.assert_one(self.compiled("// Purpose.\nint F() { return 1 }\n"),
                         "broker/a.cc:2: expected ';'")
+
+    def test_a_file_of_a_unit_is_seen_alone(self):
+        unit = self.root / "build/dev/units/broker_1.cc"
+        self.write(unit, '#include "broker/a.cc"\n#include "broker/b.cc"\n')
+        self.write("build/dev/compile_commands.json", json.dumps([{"file": str(unit), "command": f"g++ --param=a=1 -I{self.root}"}]))
+        if reason := clang.skip(Tree(self.root)):
+            self.skipTest(reason)
+        self.write("broker/a.h", "int A();\n")
+        self.assert_one(self.problems(clang, broker__a_cc='#include "broker/a.h"\n', broker__b_cc="int b = A();\n"),
+                        "broker/b.cc:1: use of undeclared identifier 'A'")
 
     def test_what_only_clang_says(self):
         self.assert_one(self.compiled("// Purpose.\nclass B {\n  int unused_ = 0;\n};\n"), "broker/a.cc:3: private field")

@@ -1,12 +1,11 @@
-"""The product compiles with clang too, without a warning: what g++ does not say is not left for a sanitizer's build.
+"""Each file of the product compiles by itself with clang, without a warning.
 
-Reads how build/dev compiles each file and asks clang for its opinion alone (no code is made). Ninja runs it, so that a second
-time looks only at what changed. Tests are left to the sanitizers' trees, and so is what the short form builds there anyway.
+The builds read many files as one unit, in which a file may live on what its neighbour includes. This check takes the flags of build/dev
+and asks clang for its opinion alone (no code is made). Ninja runs it, so that a second time looks only at what changed.
 What many files include of the standard library is read once for all that have the same flags: half of the time goes there.
-That a file includes what it uses is for the sanitizers' trees to find, which read each header every time.
+The tests, and that a file includes those standard headers itself, are left to the long form's build of the preset `tidy`.
 """
 
-import json
 import os
 import re
 import shlex
@@ -15,9 +14,10 @@ import subprocess
 from collections import Counter
 from pathlib import Path
 
+from compilations import compilations_of, flags_by_file
+
 PROGRAM = "clang++-19"
 FOLDERS = ("base/", "wal/", "raft/", "metadata/", "config/", "broker/", "cmd/")
-ELSEWHERE = ("wal/journal/", "raft/core/", "cmd/kmsgc/", "cmd/kronika_sim/")
 TOLD = re.compile(r"^(?P<place>[^\s:]+:\d+):\d+: (?:fatal )?error: (?P<what>.*)$")
 
 STANDARD = re.compile(r"^#include (<[a-z_]+>|<fmt/format.h>)$", re.MULTILINE)
@@ -36,29 +36,12 @@ rule read
 """
 
 
-def compilations_of(tree):
-    return tree.root / "build" / "dev" / "compile_commands.json"
-
-
 def skip(tree):
     """Why the check cannot run; None when it can."""
     for program in (PROGRAM, "ninja"):
         if not shutil.which(program):
             return f"there is no {program} here (deploy/setup.sh --tests installs it)"
     return None if compilations_of(tree).exists() else "build/dev is not configured"
-
-
-def flags_of(command):
-    """What stands behind the compiler's name, without what is compiled and where to."""
-    words = shlex.split(command)
-    begin = next(i for i, word in enumerate(words) if word.endswith("++")) + 1
-    out, rest = [], iter(words[begin:])
-    for word in rest:
-        if word in ("-o", "-c", "-include"):  # the last one is g++'s precompiled header
-            next(rest)
-        else:
-            out.append(word)
-    return shlex.join(out)
 
 
 def standard_headers(tree):
@@ -74,11 +57,9 @@ def build_file(tree, folder):
     headers = str(folder / "standard.h").translate(escape)
     out = [RULE.format(folder=shlex.quote(str(compilations_of(tree).parent)), program=PROGRAM)]
     files = {}  # flags -> names
-    entries = {os.path.relpath(entry["file"], tree.root): entry  # one of each, though a test may compile a file again
-               for entry in json.loads(compilations_of(tree).read_text())}
-    for name, entry in entries.items():
-        if name.startswith(FOLDERS) and not name.startswith(ELSEWHERE) and name in tree.names:
-            files.setdefault(flags_of(entry["command"]).replace("$", "$$"), []).append(name)
+    for name, flags in flags_by_file(tree).items():
+        if name.startswith(FOLDERS) and name in tree.names:
+            files.setdefault(flags.replace("$", "$$"), []).append(name)
     for number, (flags, names) in enumerate(sorted(files.items())):
         read, once = "", ""
         if len(names) >= FILES_MIN:

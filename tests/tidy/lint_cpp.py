@@ -3,7 +3,6 @@
 Its static analyzer takes several times as long as all other checks, and is left to the long form's build of the preset `tidy`.
 """
 
-import json
 import os
 import shlex
 import shutil
@@ -11,7 +10,8 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 import changes
-from clang import TOLD, compilations_of, flags_of
+from clang import TOLD
+from compilations import compilations_of, flags_by_file
 from tree import CODE, blank
 
 PROGRAM = "clang-tidy-19"
@@ -37,14 +37,14 @@ def to_read(tree, new):
 
 def check(tree):
     build = compilations_of(tree).parent
-    commands = {os.path.relpath(entry["file"], tree.root): entry["command"] for entry in json.loads(compilations_of(tree).read_text())}
+    flags = flags_by_file(tree)
     new = changes.new_lines(tree, CODE)
 
     def findings(name):
         # A header, or a file of another build tree, has the flags of its nearest neighbour.
-        nearest = max(commands, key=lambda other: len(os.path.commonprefix([name, other])))
+        nearest = max(flags, key=lambda other: len(os.path.commonprefix([name, other])))
         done = subprocess.run([PROGRAM, "--quiet", "--checks=-clang-analyzer-*", tree.root / name, "--",
-                               "-xc++-header" if name.endswith(".h") else "-xc++", *shlex.split(flags_of(commands[nearest]))],
+                               "-xc++-header" if name.endswith(".h") else "-xc++", *shlex.split(flags[nearest])],
                               cwd=build, capture_output=True, text=True, check=False)
         told = list(filter(None, map(TOLD.match, done.stdout.splitlines())))
         found = [f"{name}: {PROGRAM} ended with {done.returncode}: {done.stderr[-1000:]}"] if done.returncode and not told else []

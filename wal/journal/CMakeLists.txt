@@ -18,5 +18,3 @@ kronika_library(kronika_journal
     verdict.cc
     write_queue.cc
   DEPS kronika_base)
-# GCC 12 warns falsely about a std::expected that is moved, when <vector> comes out of a precompiled header.
-set_source_files_properties(opening.cc PROPERTIES COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)

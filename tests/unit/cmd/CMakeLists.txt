@@ -14,4 +14,3 @@ kronika_test(peer_addresses_test LAYER unit
 kronika_test(backup_test LAYER unit
   SOURCES backup_files_test.cc backup_copy_test.cc backup_kafka_test.cc ${CMAKE_SOURCE_DIR}/tests/support/planted_environment.cc
   DEPS kronika_backup)
-set_source_files_properties(backup_files_test.cc PROPERTIES COMPILE_DEFINITIONS KRONIKA_RELEASED="${CMAKE_SOURCE_DIR}/tests/released")

@@ -4,7 +4,6 @@ kronika_test(metadata_test LAYER unit
           acl_store_test.cc access_test.cc hidden_topics_test.cc
   DEPS kronika_metadata kronika_fakes)
 if(KRONIKA_TEST_BUILD)
-  set_source_files_properties(access_test.cc PROPERTIES COMPILE_DEFINITIONS KRONIKA_RELEASED="${CMAKE_SOURCE_DIR}/tests/released")
   find_package(rapidcheck REQUIRED)
 endif()
 kronika_test(metadata_property_test LAYER property

@@ -7,7 +7,7 @@
 #include "metadata/store.h"
 #include "tests/unit/metadata/world.h"
 
-namespace kronika::metadata {
+namespace kronika::metadata::hidden_topics_test {
 namespace {
 
 using enum DeleteIntent;
@@ -174,4 +174,4 @@ TEST_F(HiddenTopicsBeforeVersion5, NothingIsHidden) {
 }
 
 }  // namespace
-}  // namespace kronika::metadata
+}  // namespace kronika::metadata::hidden_topics_test

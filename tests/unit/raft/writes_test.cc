@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace kronika::raft {
+namespace kronika::raft::writes_test {
 namespace {
 
 Entry Make(std::uint64_t index, std::uint64_t term) {
@@ -113,4 +113,4 @@ TEST(Writes, AnInstallThatReplacesTheLogVoidsWhatIsOnItsWay) {
 }
 
 }  // namespace
-}  // namespace kronika::raft
+}  // namespace kronika::raft::writes_test
