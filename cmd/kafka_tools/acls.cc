@@ -10,6 +10,7 @@
 #include "cmd/kafka_tools/tool.h"
 #include "cmd/kronika/acl_words.h"
 #include "cmd/kronika/output.h"
+#include "cmd/kronika/printable.h"
 
 namespace kronika::cmd {
 namespace {
@@ -30,14 +31,15 @@ struct Pattern {
   metadata::AclFilter Filter() const { return {type, pattern, name}; }
   std::string Text() const {
     return fmt::format("ResourcePattern(resourceType={}, name={}, patternType={})", NameOf(type),
-                       name, NameOf(pattern));
+                       Printable(name), NameOf(pattern));
   }
 };
 using AclsByPattern = std::map<Pattern, Acls>;
 
 std::string EntryOf(const Acl& acl) {
-  return fmt::format("(principal={}, host={}, operation={}, permissionType={})", acl.principal,
-                     acl.host, NameOf(acl.operation), NameOf(acl.permission));
+  return fmt::format("(principal={}, host={}, operation={}, permissionType={})",
+                     Printable(acl.principal), Printable(acl.host), NameOf(acl.operation),
+                     NameOf(acl.permission));
 }
 
 std::string LinesOf(const Acls& acls) {

@@ -12,6 +12,7 @@
 #include "cmd/kafka_tools/tool_words.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/output.h"
+#include "cmd/kronika/printable.h"
 
 namespace kronika::cmd {
 namespace {
@@ -192,9 +193,9 @@ Status DescribeOne(client::Cluster& cluster, const Entity& entity, const std::st
     for (const auto& each : config.synonyms)
       synonyms.push_back(
           fmt::format("{}:{}={}", each.source, each.name, each.value.value_or("null")));
-    PrintLine(fmt::format("  {}={} sensitive={} synonyms={{{}}}", config.name,
-                          config.is_null ? "null" : config.value, config.sensitive,
-                          fmt::join(synonyms, ", ")));
+    PrintLine(Printable(fmt::format("  {}={} sensitive={} synonyms={{{}}}", config.name,
+                                    config.is_null ? "null" : config.value, config.sensitive,
+                                    fmt::join(synonyms, ", "))));
   }
   return {};
 }

@@ -9,6 +9,7 @@
 #include "cmd/client/access.h"
 #include "cmd/kafka_tools/tool.h"
 #include "cmd/kronika/client_arguments.h"
+#include "cmd/kronika/printable.h"
 
 namespace kronika::cmd {
 namespace {
@@ -74,8 +75,8 @@ Status DescribeUserConfigs(client::Cluster& cluster, const std::optional<std::st
     std::vector<std::string> parts;
     for (const auto& [mechanism, iterations] : credentials)
       parts.push_back(fmt::format("{}=iterations={}", Name(mechanism), iterations));
-    PrintLine(fmt::format("SCRAM credential configs for user-principal '{}' are {}", name,
-                          fmt::join(parts, ", ")));
+    PrintLine(fmt::format("SCRAM credential configs for user-principal '{}' are {}",
+                          Printable(name), fmt::join(parts, ", ")));
   }
   return {};
 }

@@ -7,6 +7,7 @@
 #include "cmd/client/fetcher.h"
 #include "cmd/kafka_tools/console.h"
 #include "cmd/kronika/interrupt.h"
+#include "cmd/kronika/output.h"
 
 namespace kronika::cmd {
 namespace {
@@ -240,7 +241,7 @@ class Reader {
     ++count_;
     const auto text = reading_.format.Render(partition, batch, record);
     if (text) {
-      std::fwrite(text->data(), 1, text->size(), stdout);
+      PrintData(*text);
       return {};
     }
     if (!reading_.skip_errors) return std::unexpected(text.error());

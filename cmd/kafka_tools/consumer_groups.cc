@@ -12,6 +12,7 @@
 #include "cmd/kafka_tools/text_pattern.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/output.h"
+#include "cmd/kronika/printable.h"
 
 namespace kronika::cmd {
 namespace {
@@ -56,13 +57,13 @@ Status PrintGroupList(client::Cluster& cluster, const Arguments& arguments) {
   if (!listed) return std::unexpected(listed.error());
   ArrangeAsJava(*listed, kJavaCapacity, [](const auto& each) { return JavaHashOf(each.group); });
   if (!arguments.Has("--state") && !arguments.Has("--type")) {
-    for (const auto& each : *listed) PrintLine(each.group);
+    for (const auto& each : *listed) PrintLine(Printable(each.group));
     return {};
   }
   PaddedRows rows;
   std::size_t width = 15;
   for (const auto& each : *listed) {
-    width = std::max(width, each.group.size());
+    width = std::max(width, Printable(each.group).size());
     rows.push_back(
         {each.group, JavaLowerCase(each.type) == "consumer" ? "Consumer" : "Classic", each.state});
   }
@@ -82,11 +83,11 @@ Status RunDeleteGroups(client::Cluster& cluster, const Arguments& arguments) {
     client::Coordinator coordinator(cluster, group);
     const Status done = client::DeleteGroup(coordinator, RequestDeadline(cluster));
     if (done) {
-      deleted.push_back("'" + group + "'");
+      deleted.push_back("'" + Printable(group) + "'");
       continue;
     }
     if (!ExceptionOf(done.error())) answered = done;
-    failures.push_back(fmt::format("* Group '{}' could not be deleted due to: {}", group,
+    failures.push_back(fmt::format("* Group '{}' could not be deleted due to: {}", Printable(group),
                                    DescribeAsJava(done.error())));
   }
   if (failures.empty()) {
@@ -114,7 +115,7 @@ Status DeleteGroupOffsets(client::Cluster& cluster, const Arguments& arguments) 
     errors = *answer;
     PrintLine(errors.empty()
                   ? fmt::format("Request succeeded for deleting offsets from group {}.",
-                                coordinator.group())
+                                Printable(coordinator.group()))
                   : "\nError: Encountered some partition-level error, see the follow-up details.");
   } else {
     const auto exception = ExceptionOf(answer.error());
@@ -217,11 +218,11 @@ ToolEnd RunGroups(const Arguments& arguments) {
   const std::string failed = "\nError: Executing consumer group command failed due to ";
   const auto exception = ExceptionOf(error);
   if (!exception) {
-    PrintLine(failed + error.Describe());
+    PrintLine(failed + Printable(error.Describe()));
     return kExitError;
   }
   const bool wrapped = !arguments.Has("--reset-offsets");
-  PrintLine(failed + (wrapped ? exception->Describe() : exception->message));
+  PrintLine(failed + (wrapped ? exception->Describe() : Printable(exception->message)));
   PrintErrorLine((wrapped ? "java.util.concurrent.ExecutionException: " : "") +
                  exception->Describe());
   return kExitOk;

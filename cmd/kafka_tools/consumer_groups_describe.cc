@@ -8,6 +8,7 @@
 #include "cmd/kafka_tools/consumer_groups.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kronika/output.h"
+#include "cmd/kronika/printable.h"
 
 namespace kronika::cmd {
 namespace {
@@ -155,9 +156,11 @@ Status DescribeChosenGroups(client::Cluster& cluster, const Arguments& arguments
   const bool verbose = arguments.Has("--verbose");
   for (const GroupInfo& group : groups) {
     if (group.state == "Empty") {
-      PrintErrorLine(fmt::format("\nConsumer group '{}' has no active members.", group.group));
+      PrintErrorLine(
+          fmt::format("\nConsumer group '{}' has no active members.", Printable(group.group)));
     } else if (group.state != "Stable") {
-      PrintErrorLine(fmt::format("\nWarning: Consumer group '{}' is rebalancing.", group.group));
+      PrintErrorLine(
+          fmt::format("\nWarning: Consumer group '{}' is rebalancing.", Printable(group.group)));
     }
     if (arguments.Has("--members")) {
       PrintMembers(group, verbose);

@@ -12,6 +12,7 @@
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/offsets_csv.h"
 #include "cmd/kronika/output.h"
+#include "cmd/kronika/printable.h"
 #include "cmd/kronika/time_text.h"
 
 namespace kronika::cmd {
@@ -106,7 +107,7 @@ class Planner {
       PrintLine(
           fmt::format("\nError: Assignments can only be reset if the group '{}' is inactive, but "
                       "the current state is {}.",
-                      group, info->state));
+                      Printable(group), info->state));
       return {};
     }
     auto offsets = Scope(coordinator);
@@ -126,7 +127,8 @@ class Planner {
     if (scenario_.option == "--from-file") {
       const CommittedOffsets& listed = scenario_.file[coordinator.group()];
       if (listed.empty())
-        PrintLine(fmt::format("\nError: No reset plan for group {} found", coordinator.group()));
+        PrintLine(fmt::format("\nError: No reset plan for group {} found",
+                              Printable(coordinator.group())));
       return listed;
     }
     auto committed = client::FetchCommitted(coordinator, {}, RequestDeadline(cluster_));
@@ -212,7 +214,7 @@ void PrintNewOffsets(const Arguments& arguments, const PaddedRows& rows) {
   }
   const bool one_group = arguments.List("--group").size() == 1;
   for (const auto& row : rows)
-    PrintLine(fmt::format("{}{},{},{}", one_group ? "" : OffsetsCsvField(row[0]) + ",",
+    PrintData(fmt::format("{}{},{},{}\n", one_group ? "" : OffsetsCsvField(row[0]) + ",",
                           OffsetsCsvField(row[1]), row[2], row[3]));
   PrintLine("");
 }

@@ -7,6 +7,8 @@
 #include <cstdio>
 #include <utility>
 
+#include "cmd/kronika/printable.h"
+
 namespace kronika::cmd {
 namespace {
 
@@ -49,6 +51,7 @@ std::string JavaLowerCase(std::string_view text) {
 
 void PrintPadded(std::vector<PaddedColumn> columns, PaddedRows rows, std::string_view gap,
                  std::string_view line_end) {
+  for (auto& row : rows) std::ranges::transform(row, row.begin(), &Printable);
   rows.emplace(rows.begin());
   for (std::size_t i = 0; i < columns.size(); ++i) {
     rows.front().emplace_back(columns[i].title);
@@ -69,8 +72,10 @@ void PrintPadded(std::vector<PaddedColumn> columns, PaddedRows rows, std::string
 
 std::string JavaException::Describe() const {
   const auto known = std::ranges::find(kExceptions, error, &KnownException::error);
-  if (known == kExceptions.end()) return fmt::format("{}: {}", kafka::Name(error), message);
-  return fmt::format("org.apache.kafka.common.errors.{}Exception: {}", known->name, message);
+  if (known == kExceptions.end())
+    return fmt::format("{}: {}", kafka::Name(error), Printable(message));
+  return fmt::format("org.apache.kafka.common.errors.{}Exception: {}", known->name,
+                     Printable(message));
 }
 
 JavaException ExceptionOf(KafkaError error) {
@@ -92,7 +97,7 @@ std::optional<JavaException> ExceptionOf(const Error& error) {
 
 std::string DescribeAsJava(const Error& error) {
   const auto exception = ExceptionOf(error);
-  return exception ? exception->Describe() : error.Describe();
+  return exception ? exception->Describe() : Printable(error.Describe());
 }
 
 }  // namespace kronika::cmd

@@ -12,6 +12,7 @@
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/client_properties.h"
 #include "cmd/kronika/output.h"
+#include "cmd/kronika/printable.h"
 
 namespace kronika::cmd {
 namespace {
@@ -46,7 +47,7 @@ void PrintUsage(const Tool& tool, std::string_view text) {
   for (const auto& option : tool.options) {
     out += fmt::format("{:<{}}  {}\n", left(option), width, option.help);
   }
-  std::fputs(out.c_str(), stderr);
+  std::fputs(PrintableLines(out).c_str(), stderr);
 }
 
 // The client's properties that Kafka's tools are given, as far as there is something to set.
@@ -177,12 +178,12 @@ std::expected<void, WrongUse> Exclude(const Arguments& arguments, std::string_vi
 }
 
 std::string TextOf(const Error& error) {
-  return error.code == ErrorCode::kInvalidArgument ? error.text : error.Describe();
+  return error.code == ErrorCode::kInvalidArgument ? error.text : Printable(error.Describe());
 }
 
 void PrintErrorLine(std::string_view text) {
   std::fflush(stdout);  // keeps the order where both go to one file
-  std::fprintf(stderr, "%.*s\n", static_cast<int>(text.size()), text.data());
+  std::fprintf(stderr, "%s\n", PrintableLines(text).c_str());
 }
 
 void PrintToolWarning(std::string_view text) {

@@ -14,6 +14,7 @@
 #include "cmd/kafka_tools/topics.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/output.h"
+#include "cmd/kronika/printable.h"
 #include "proto/kafka/describe_topic_partitions.h"
 
 namespace kronika::cmd {
@@ -121,7 +122,7 @@ class Report {
     PrintLine(fmt::format(
         "Topic: {}\tTopicId: {}\tPartitionCount: {}\tReplicationFactor: {}\tConfigs: {}",
         *topic.name, topic.topic_id.ToString(), topic.partitions.size(),
-        ReplicasOf(first, MoveOf(moves_, topic, first)), configs));
+        ReplicasOf(first, MoveOf(moves_, topic, first)), Printable(configs)));
   }
 
   bool IsPicked(const Described& described, const Partition& partition,

@@ -12,7 +12,7 @@ add_custom_target(kronika_build_info BYPRODUCTS ${build_info}
 
 # What commands share: reading arguments, printing results.
 kronika_library(kronika_command_line SOURCES arguments.cc output.cc client_arguments.cc health.cc time_text.cc wait_notice.cc
-  descriptors.cc yaml_text.cc progress.cc small_files.cc client_properties.cc jaas.cc
+  descriptors.cc yaml_text.cc progress.cc small_files.cc client_properties.cc jaas.cc printable.cc
   DEPS kronika_client)
 target_link_libraries(kronika_command_line PRIVATE kronika_config PkgConfig::ABSL_STRINGS yaml-cpp fmt::fmt)
 kronika_library(kronika_profiles SOURCES profiles.cc DEPS kronika_command_line kronika_config fmt::fmt)

@@ -2,6 +2,8 @@
 //
 // Main thread. Adding what is there is a success. Removing nothing is not: a right that was meant
 // to end would go on.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdio>
 
@@ -65,17 +67,15 @@ void TellOfUnknownDenied(Cluster& cluster, const Acls& denials) {
     if (acl.permission == metadata::Permission::kAllow) unknown.erase(acl.principal);
   }
   for (const std::string& principal : unknown) {
-    std::fprintf(stderr, "kronika: note: no ACL allows '%s' anything by name; check its spelling\n",
-                 principal.c_str());
+    PrintMessage("note: no ACL allows '" + principal + "' anything by name; check its spelling");
   }
 }
 
 void TellOfMissing(const Acls& named, const Acls& found) {
   for (const Acl& acl : named) {
     if (found.contains(acl)) continue;
-    std::fprintf(stderr, "kronika: note: there is no ACL for '%s' to %s %s '%s'\n",
-                 acl.principal.c_str(), AclWord(NameOf(acl.operation)).c_str(),
-                 AclWord(NameOf(acl.type)).c_str(), acl.name.c_str());
+    PrintMessage(fmt::format("note: there is no ACL for '{}' to {} {} '{}'", acl.principal,
+                             AclWord(NameOf(acl.operation)), AclWord(NameOf(acl.type)), acl.name));
   }
 }
 

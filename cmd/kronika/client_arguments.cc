@@ -2,7 +2,6 @@
 #include "cmd/kronika/client_arguments.h"
 
 #include <algorithm>
-#include <cstdio>
 
 #include "cmd/kronika/client_properties.h"
 
@@ -141,12 +140,12 @@ Result<std::vector<TopicChoice>> ReadChoices(const Arguments& arguments, std::st
 }
 
 int UsageError(const Error& error) {
-  std::fprintf(stderr, "kronika: %s\n", error.Describe().c_str());
+  PrintMessage(error.Describe());
   return kExitUsage;
 }
 
 int OperationError(const Error& error) {
-  std::fprintf(stderr, "kronika: %s\n", error.Describe().c_str());
+  PrintMessage(error.Describe());
   return kExitError;
 }
 

@@ -2,8 +2,9 @@
 #include "cmd/kronika/copy_report.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
+
+#include "cmd/kronika/output.h"
 
 namespace kronika::cmd {
 namespace {
@@ -59,7 +60,7 @@ Status CopyReport::Look() {
 void CopyReport::Warn(const std::string& text) {
   if (!warned_.insert(text).second) return;
   Finish();
-  std::fprintf(stderr, "kronika: warning: %s\n", text.c_str());
+  PrintMessage("warning: " + text);
 }
 
 void CopyReport::Finish() {

@@ -14,6 +14,7 @@
 #include <sstream>
 
 #include "cmd/kronika/client_arguments.h"
+#include "cmd/kronika/record_printer.h"
 #include "wal/journal/describe.h"
 #include "wal/journal/journal_files.h"
 #include "wal/log/names.h"
@@ -93,7 +94,8 @@ void PrintBatch(const wal::BatchHeader& header, std::size_t position, Format for
 
 void PrintRecord(const wal::RecordView& record, Format format) {
   kafka::JsonText json;
-  auto text = [&json](std::string_view name, const std::optional<Bytes>& value) {
+  auto text = [&json, format](const std::string& name, const std::optional<Bytes>& value) {
+    if (!ForPeople(format)) return AddRecordBytes(json, name, value);
     json.Key(name);
     if (value) return json.Value(AsText(*value));
     json.Null();

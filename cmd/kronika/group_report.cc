@@ -6,6 +6,7 @@
 #include <set>
 
 #include "cmd/client/admin.h"
+#include "cmd/kronika/printable.h"
 
 namespace kronika::cmd {
 namespace {
@@ -89,10 +90,10 @@ Table MemberTable(const GroupInfo& info) {
 void PrintText(const GroupReport& report) {
   const GroupInfo& info = report.info;
   const std::string protocol =
-      info.protocol_type + (info.protocol.empty() ? "" : "/" + info.protocol);
+      Printable(info.protocol_type + (info.protocol.empty() ? "" : "/" + info.protocol));
   const auto uncommitted = std::ranges::count_if(
       report.partitions, [](const PartitionReport& each) { return !each.committed; });
-  PrintLine("consumer group " + info.group + " is " + info.state +
+  PrintLine("consumer group " + Printable(info.group) + " is " + info.state +
             (protocol.empty() ? "" : ", protocol " + protocol) + ", coordinated by broker " +
             std::to_string(info.coordinator) + ": " + std::to_string(info.members.size()) +
             " members, lag " + std::to_string(report.Lag()) +

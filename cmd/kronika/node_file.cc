@@ -10,6 +10,8 @@
 #include <fstream>
 #include <sstream>
 
+#include "cmd/kronika/output.h"
+#include "cmd/kronika/printable.h"
 #include "config/server_properties.h"
 
 namespace kronika::cmd {
@@ -33,7 +35,7 @@ void TellIgnored(const std::string& path, const std::string& text) {
   if (!translated || translated->ignored.empty()) return;  // what is wrong is told by Load()
   std::fprintf(stderr, "kronika: not taken from %s:\n", path.c_str());
   for (const auto& [name, why] : translated->ignored)
-    std::fprintf(stderr, "  %s: %s\n", name.c_str(), why.c_str());
+    std::fprintf(stderr, "  %s\n", Printable(name + ": " + why).c_str());
 }
 
 }  // namespace
@@ -74,7 +76,7 @@ std::string DescribeListeners(const std::vector<metadata::Listener>& listeners) 
 }
 
 int PrintError(const Error& error) {
-  std::fprintf(stderr, "kronika: %s\n", error.Describe().c_str());
+  PrintMessage(error.Describe());
   return kExitError;
 }
 

@@ -2,12 +2,14 @@
 #include "cmd/kronika/output.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 
 #include "base/check.h"
+#include "cmd/kronika/printable.h"
 #include "cmd/kronika/yaml_text.h"
 
 namespace kronika::cmd {
@@ -44,7 +46,15 @@ std::string WithUnit(const std::string& bytes) {
 
 std::string TextOf(const std::string& cell, CellKind kind, Format format) {
   if (cell.empty()) return "-";
-  return kind == CellKind::kBytes && format == Format::kTable ? WithUnit(cell) : cell;
+  return kind == CellKind::kBytes && format == Format::kTable ? WithUnit(cell) : Printable(cell);
+}
+
+std::size_t CountCharacters(std::string_view utf8) {
+  return std::ranges::count_if(utf8, [](unsigned char byte) { return (byte & 0xC0) != 0x80; });
+}
+
+void WriteOutput(std::string_view bytes) {
+  std::fwrite(bytes.data(), 1, bytes.size(), stdout);
 }
 
 }  // namespace
@@ -67,11 +77,11 @@ std::string Table::ToText(Format format) const {
   for (std::size_t i = 0; i < columns_.size(); ++i) {
     const Column& column = columns_[i];
     if (column.shown == ShownIn::kWide && format != Format::kWide) continue;
-    for (auto& line : lines) line.resize(start, ' ');
+    for (auto& line : lines) line.append(start - CountCharacters(line), ' ');
     lines.front() += column.title;
     for (std::size_t row = 0; row < rows_.size(); ++row)
       lines[row + 1] += TextOf(rows_[row][i], column.kind, format);
-    for (const auto& line : lines) start = std::max(start, line.size() + 2);
+    for (const auto& line : lines) start = std::max(start, CountCharacters(line) + 2);
   }
   std::string out;
   for (const auto& line : lines) out += line + "\n";
@@ -112,18 +122,27 @@ void Print(Format format, const Table& table) {
 }
 
 void PrintDocument(Format format, std::string_view json) {
-  if (format != Format::kYaml) return PrintLine(json);
-  PrintLine("---\n" + JsonToYaml(json));
+  WriteOutput(format == Format::kYaml ? "---\n" + JsonToYaml(json) : PrintableJson(json));
+  WriteOutput("\n");
 }
 
 void PrintOutcome(Format format, std::string_view sentence, const Table& table) {
-  if (ForPeople(format)) return PrintLine(sentence);
+  if (ForPeople(format)) return PrintLine(Printable(sentence));
   Print(format, table);
 }
 
 void PrintLine(std::string_view text) {
-  std::fwrite(text.data(), 1, text.size(), stdout);
-  std::fputc('\n', stdout);
+  WriteOutput(PrintableLines(text) + "\n");
+}
+
+void PrintData(std::string_view bytes) {
+  static const bool kToTerminal = isatty(STDOUT_FILENO) == 1;
+  if (kToTerminal) return WriteOutput(PrintableLines(bytes));
+  WriteOutput(bytes);
+}
+
+void PrintMessage(std::string_view text) {
+  std::fprintf(stderr, "kronika: %s\n", Printable(text).c_str());
 }
 
 }  // namespace kronika::cmd

@@ -1,7 +1,8 @@
 // What a command prints: a table for people, or JSON or YAML for programs, from the same rows.
 //
 // Main thread. JSON numbers are written as they stand in the row, so a row's cell of such a column
-// is a number or empty (null).
+// is a number or empty (null). Control characters are escaped here (printable.h), but for the line
+// feeds and tabs of PrintLine(): its caller passes a name that others chose through Printable().
 #pragma once
 
 #include <string>
@@ -38,7 +39,7 @@ class Table {
   // As many cells as there are columns.
   void Add(std::vector<std::string> row) { rows_.push_back(std::move(row)); }
   bool empty() const { return rows_.empty(); }
-  // Aligned, one line a row, titles first.
+  // Aligned, one line a row, titles first; cells are Printable().
   std::string ToText(Format format = Format::kTable) const;
   // An array of objects.
   void ToJson(kafka::JsonText& json) const;
@@ -60,5 +61,9 @@ void PrintDocument(Format format, std::string_view json);
 void PrintOutcome(Format format, std::string_view sentence, const Table& table);
 // `text` and a line end on the standard output.
 void PrintLine(std::string_view text);
+// Records or an export, on the standard output: a pipe or a file gets the bytes as they are.
+void PrintData(std::string_view bytes);
+// "kronika: " and `text` as one line on the standard error.
+void PrintMessage(std::string_view text);
 
 }  // namespace kronika::cmd

@@ -10,17 +10,6 @@
 namespace kronika::cmd {
 namespace {
 
-// JSON is UTF-8: of other bytes a readable form stands under the name, and all of them beside it.
-void AddText(kafka::JsonText& json, const std::string& name, const std::optional<Bytes>& bytes) {
-  json.Key(name);
-  if (!bytes) return json.Null();
-  const std::string_view text = AsText(*bytes);
-  if (IsUtf8(text)) return json.Value(text);
-  json.Value(ToUtf8(text));
-  json.Key(name + "_base64");
-  json.Value(absl::Base64Escape(absl::string_view(text.data(), text.size())));
-}
-
 void PrintForPrograms(Format format, std::int32_t partition, const wal::RecordView& record) {
   kafka::JsonText json;
   json.BeginObject();
@@ -30,15 +19,15 @@ void PrintForPrograms(Format format, std::int32_t partition, const wal::RecordVi
   json.Value(record.offset);
   json.Key("timestamp");
   json.Value(record.timestamp);
-  AddText(json, "key", record.key);
-  AddText(json, "value", record.value);
+  AddRecordBytes(json, "key", record.key);
+  AddRecordBytes(json, "value", record.value);
   json.Key("headers");
   json.BeginArray();
   for (const auto& header : wal::ParseHeaders(record)) {
     json.BeginObject();
     json.Key("key");
     json.Value(ToUtf8(header.key));
-    AddText(json, "value", header.value);
+    AddRecordBytes(json, "value", header.value);
     json.EndObject();
   }
   json.EndArray();
@@ -47,6 +36,17 @@ void PrintForPrograms(Format format, std::int32_t partition, const wal::RecordVi
 }
 
 }  // namespace
+
+void AddRecordBytes(kafka::JsonText& json, const std::string& name,
+                    const std::optional<Bytes>& bytes) {
+  json.Key(name);
+  if (!bytes) return json.Null();
+  const std::string_view text = AsText(*bytes);
+  if (IsUtf8(text)) return json.Value(text);
+  json.Value(ToUtf8(text));
+  json.Key(name + "_base64");
+  json.Value(absl::Base64Escape(absl::string_view(text.data(), text.size())));
+}
 
 void RecordPrinter::Print(std::int32_t partition, const wal::RecordView& record) const {
   if (!ForPeople(format)) return PrintForPrograms(format, partition, record);
@@ -60,7 +60,7 @@ void RecordPrinter::Print(std::int32_t partition, const wal::RecordView& record)
     line += key_separator;
   }
   if (record.value) line += AsText(*record.value);
-  PrintLine(line);
+  PrintData(line + '\n');
 }
 
 bool RecordPrinter::OutputIsGone() {

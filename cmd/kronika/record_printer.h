@@ -12,6 +12,10 @@
 
 namespace kronika::cmd {
 
+// JSON is UTF-8: of other bytes a readable form stands under `name`, and all in NAME_base64.
+void AddRecordBytes(kafka::JsonText& json, const std::string& name,
+                    const std::optional<Bytes>& bytes);
+
 struct RecordPrinter {
   Format format = Format::kTable;
   std::string key_separator = {};  // empty: keys are not printed

@@ -10,6 +10,7 @@
 #include "cmd/client/access.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/password_input.h"
+#include "cmd/kronika/printable.h"
 #include "cmd/kronika/watch.h"
 
 namespace kronika::cmd {
@@ -104,7 +105,7 @@ void PrintChange(const Arguments& arguments, Format format, const Change& change
                  const std::string& result) {
   std::vector<Column> columns{{"USER", "user"}, {"MECHANISMS", "mechanisms"}, {"RESULT", "result"}};
   std::vector<std::string> row{change.user, MechanismsOf(change.after), result};
-  std::string sentence = fmt::format("user {} ({}): {}", row[0], row[1], result);
+  std::string sentence = fmt::format("user {} ({}): {}", Printable(row[0]), row[1], result);
   if (!change.password.empty() && !arguments.Has("--password-file") &&
       !arguments.Has("--ask-password")) {
     columns.push_back({"PASSWORD", "password"});
@@ -168,10 +169,9 @@ Status DeleteOne(Cluster& cluster, const std::string& user, bool dry_run) {
   KRONIKA_TRY(Apply(cluster, change));
   if (const auto acls = client::DescribeAcls(cluster, {.principal = "User:" + user});
       acls && !acls->empty()) {
-    std::fprintf(stderr,
-                 "kronika: note: the ACLs of %s stay, and would hold for a new user of that name; "
-                 "`kronika acl remove` removes them\n",
-                 user.c_str());
+    PrintMessage(
+        "note: the ACLs of " + user +
+        " stay, and would hold for a new user of that name; `kronika acl remove` removes them");
   }
   AwaitChange(cluster, change);
   return {};

@@ -1,7 +1,7 @@
 // WaitNotice; see wait_notice.h.
 #include "cmd/kronika/wait_notice.h"
 
-#include <cstdio>
+#include "cmd/kronika/output.h"
 
 namespace kronika::cmd {
 namespace {
@@ -23,8 +23,7 @@ void WaitNotice::operator()(const Error& why) {
   if (now < next_) return;
   next_ = now + kNext;
   const auto spent = std::chrono::duration_cast<std::chrono::seconds>(now - *began_).count();
-  std::fprintf(stderr, "kronika: waiting for %lld s: %s\n", static_cast<long long>(spent),
-               why.Describe().c_str());
+  PrintMessage("waiting for " + std::to_string(spent) + " s: " + why.Describe());
 }
 
 }  // namespace kronika::cmd

@@ -1,12 +1,17 @@
 """The options that commands of `kronika` share: formats, profiles, -r, filters, --watch, --dry-run, --wait. Any Kafka cluster will do."""
 
 import json
+import os
+import pty
+import struct
+import subprocess
 import sys
 import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import results
+import wire
 from cluster import BINARY, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest
 from process import Process, run, wait_for
 
@@ -56,6 +61,41 @@ class CommandOptions(ClusterTest):
         full = run(["sh", "-c", '"$0" topic list -b "$1" >/dev/full', BINARY, self.cluster.bootstrap], check=False)
         self.assertEqual(1, full.returncode)
         self.assertIn("could not be written", full.stderr)
+
+    def link(self, name, *words):
+        run([BINARY, "links", self.folder / "bin"])
+        return run([self.folder / "bin" / f"kafka-{name}.sh", "--bootstrap-server", self.cluster.bootstrap, *words], check=False)
+
+    def test_names_and_records_do_not_steer_the_terminal(self):
+        self.create("steered")
+        self.kronika("topic", "produce", "steered", stdin="a\x1b[2J\tb\n")
+        shown = {"odd-a\x1b[2J": r"odd-a\x1b[2J", "odd-b\nforged": r"odd-b\x0aforged", "odd-c\0": r"odd-c\x00", "odd-d": "odd-d"}
+
+        def commits(group, broker):
+            body = wire.string(group) + struct.pack(">i", -1) + wire.string("") + struct.pack(">qi", -1, 1)
+            with wire.Connection(self.cluster.port(broker)) as connection:
+                connection.find_coordinator(group)
+                answer = connection.request(8, 2, body + wire.string("steered") + struct.pack(">iiq", 1, 0, 0) + wire.string(""))
+            return answer.content[-2:] == b"\0\0"
+        for group in shown:
+            wait_for(lambda group=group: any(commits(group, broker) for broker in range(3)), 30, "the group has an offset")
+        self.assertEqual(list(shown), [each["group"] for each in self.json("group", "list", "-r", "(?s)odd-.*")])
+        for done in (self.kronika("group", "list"), self.link("consumer-groups", "--list"),
+                     self.link("consumer-groups", "--list", "--state"), self.link("consumer-groups", "--describe", "--all-groups")):
+            rows = sorted(line.split()[0] for line in done.stdout.splitlines() if line.startswith("odd-"))
+            self.assertEqual(list(shown.values()), rows)
+            self.assertNotRegex(done.stdout + done.stderr, "[\0\x1b]|\nforged")
+        self.assertIn(r"group odd-b\x0aforged is", self.kronika("group", "describe", "odd-b\nforged").stdout)
+        self.assertIn(r"no\x0agroup", self.kronika("group", "describe", "no\ngroup", code=1).stderr)
+        exported = self.link("consumer-groups", "--reset-offsets", "--all-groups", "--topic", "steered", "--to-earliest", "--export")
+        self.assertIn('"odd-a\x1b[2J",steered,0,0', exported.stdout)
+        self.kronika("group", "delete", "-r", "(?s)odd-.*")
+        self.assertEqual("a\x1b[2J\tb\n", self.kronika("topic", "consume", "steered").stdout)
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        self.addCleanup(os.close, theirs)
+        subprocess.run([BINARY, "topic", "consume", "steered", "-b", self.cluster.bootstrap], stdout=theirs, check=True, timeout=60)
+        self.assertEqual(b"a\\x1b[2J\tb", os.read(ours, 100).rstrip())
 
     def test_describe_tells_offsets_sizes_and_lag(self):
         self.create("sized", "-c", "retention.ms=7200000", "-c", "min.insync.replicas=2", partitions=2)

@@ -5,6 +5,7 @@
 
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/output.h"
+#include "cmd/kronika/printable.h"
 
 namespace kronika::cmd {
 namespace {
@@ -31,6 +32,27 @@ TEST(Output, JsonHasNumbersListsAndNulls) {
   EXPECT_EQ(
       json.Take(),
       R"([{"name":"a\"b","leader":-1,"isr":[1,2]},{"name":"longer","leader":null,"isr":[]}])");
+}
+
+TEST(Output, NamesInTablesStayInTheirCells) {
+  using namespace std::string_literals;
+  Table table({{"ID", "id"}, {"N", "n"}});
+  for (const std::string& id : {"a\x1b[2J"s, "b\nforged"s, "c\0"s, "K\u00f6ln"s})
+    table.Add({id, "1"});
+  EXPECT_EQ(table.ToText(),
+            "ID           N\n"
+            "a\\x1b[2J     1\n"
+            "b\\x0aforged  1\n"
+            "c\\x00        1\n"
+            "K\u00f6ln         1\n");
+}
+
+TEST(Printable, EscapesWhatATerminalWouldObey) {
+  EXPECT_EQ(Printable("\r\t\x7f\u009b\u2028"), R"(\x0d\x09\x7f\xc2\x9b\xe2\x80\xa8)");
+  EXPECT_EQ(Printable("K\xf6ln \xe2\x82"), R"(K\xf6ln \xe2\x82)") << "no UTF-8";
+  EXPECT_EQ(Printable("CN=a\\,b \u20ac\U0001F600"), "CN=a\\,b \u20ac\U0001F600");
+  EXPECT_EQ(PrintableLines("a\tb\n\r"), "a\tb\n\\x0d");
+  EXPECT_EQ(PrintableJson("\"\x7f\u009b\u00e4\xff\""), "\"\\u007f\\u009b\u00e4?\"");
 }
 
 TEST(Arguments, ANumberOutsideItsRangeIsRefused) {
