@@ -190,6 +190,10 @@ Status SetConfigs(metadata::ConfigMap& field, std::string_view text,
     *last = part.substr(equals + 1);
     return {};
   }));
+  for (auto& [name, value] : given) {
+    if (const auto* definition = metadata::FindConfig(table, name))
+      value = metadata::NormalConfigValue(*definition, value);
+  }
   KRONIKA_TRY(metadata::CheckConfigs(table, given));
   for (auto& [name, value] : given) field.insert_or_assign(name, std::move(value));
   return {};

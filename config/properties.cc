@@ -2,9 +2,9 @@
 #include "config/properties.h"
 
 #include <charconv>
-#include <fstream>
-#include <sstream>
 #include <utility>
+
+#include "base/read_file.h"
 
 namespace kronika::config {
 namespace {
@@ -116,12 +116,9 @@ Properties ParseProperties(std::string_view text) {
 }
 
 Result<Properties> ReadProperties(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return Fail(ErrorCode::kNotFound, "the file cannot be read", path);
-  std::stringstream text;
-  text << file.rdbuf();
-  if (file.bad()) return Fail(ErrorCode::kIo, "the file cannot be read", path);
-  return ParseProperties(text.str());
+  const auto text = ReadTextFile(path);
+  if (!text) return std::unexpected(text.error());
+  return ParseProperties(*text);
 }
 
 }  // namespace kronika::config

@@ -16,7 +16,7 @@ namespace kronika::config {
 using Properties = std::map<std::string, std::string, std::less<>>;
 
 Properties ParseProperties(std::string_view text);
-// kNotFound, kIo: it cannot be read.
+// The errors are those of ReadTextFile().
 Result<Properties> ReadProperties(const std::string& path);
 
 }  // namespace kronika::config

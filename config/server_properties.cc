@@ -213,7 +213,9 @@ class Translation {
       if (const auto any = each.find("://:"); any != std::string::npos)
         each.insert(any + 3, "0.0.0.0");
       if (IsOfControllers(name)) {
-        if (key == "listeners") out_.options.values["peer_listener"] = each.substr(name.size() + 3);
+        if (key == "listeners")
+          out_.options.values["peer_listener"] =
+              each.substr(std::min(each.size(), name.size() + 3));
         continue;
       }
       clients += (clients.empty() ? "" : ",") + each;
@@ -228,11 +230,14 @@ class Translation {
 }  // namespace
 
 bool IsPropertiesFile(std::string_view path) {
-  return path.ends_with(".properties");
+  return InCapitals(path).ends_with(".PROPERTIES");
 }
 
 Result<ServerProperties> FromServerProperties(const Properties& properties) {
-  return Translation(properties).Run();
+  // Kafka drops the blanks behind a value, which nobody sees in an editor.
+  Properties trimmed = properties;
+  for (auto& [name, value] : trimmed) value.erase(value.find_last_not_of(" \t\f") + 1);
+  return Translation(trimmed).Run();
 }
 
 }  // namespace kronika::config

@@ -2,9 +2,15 @@
 #include "config/yaml.h"
 
 #include <fmt/format.h>
+#include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
+#include <new>
+#include <optional>
+#include <sstream>
+#include <utility>
+#include <vector>
 
 namespace kronika::config {
 namespace {
@@ -60,8 +66,93 @@ std::string WithLineFeeds(std::string_view text) {
   return out;
 }
 
+// Follows the parser without building a tree, and notes what would make the tree grow without end.
+class GrowthCheck : public YAML::EventHandler {
+ public:
+  explicit GrowthCheck(std::string_view name) : name_(name) {}
+  const Status& status() const { return status_; }
+
+  // At a stray comma the library makes empty documents for ever, without reading on.
+  void OnDocumentStart(const YAML::Mark& mark) override {
+    if (std::exchange(document_position_, mark.pos) == mark.pos)
+      Note(mark, "a comma or a bracket stands outside of a list");
+  }
+  void OnDocumentEnd() override {}
+  void OnNull(const YAML::Mark& /*mark*/, YAML::anchor_t /*anchor*/) override {}
+  void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+    Grow(mark, anchor_bytes_[anchor]);
+  }
+  void OnScalar(const YAML::Mark& mark, const std::string& /*tag*/, YAML::anchor_t anchor,
+                const std::string& value) override {
+    anchor_bytes_[anchor] = value.size() + 1;
+    Grow(mark, value.size() + 1);
+  }
+  void OnSequenceStart(const YAML::Mark& /*mark*/, const std::string& /*tag*/,
+                       YAML::anchor_t anchor, YAML::EmitterStyle::value /*style*/) override {
+    Enter(anchor);
+  }
+  void OnSequenceEnd() override { Leave(); }
+  void OnMapStart(const YAML::Mark& /*mark*/, const std::string& /*tag*/, YAML::anchor_t anchor,
+                  YAML::EmitterStyle::value /*style*/) override {
+    Enter(anchor);
+  }
+  void OnMapEnd() override { Leave(); }
+
+ private:
+  static constexpr std::size_t kExpandedBytesMax = std::size_t{2} << 20;
+
+  void Note(const YAML::Mark& mark, std::string why) {
+    if (status_) status_ = Refuse(name_, mark, std::move(why));
+  }
+  void Grow(const YAML::Mark& mark, std::size_t bytes) {
+    bytes_ += bytes;
+    if (bytes_ > kExpandedBytesMax)
+      Note(mark, "with its aliases written out, the file is larger than 2 MiB, which is the limit");
+  }
+  void Enter(YAML::anchor_t anchor) { open_.emplace_back(anchor, bytes_); }
+  void Leave() {
+    anchor_bytes_[open_.back().first] = bytes_ - open_.back().second;
+    open_.pop_back();
+  }
+
+  std::string_view name_;
+  Status status_;
+  std::optional<int> document_position_;
+  std::size_t bytes_ = 0;
+  std::map<YAML::anchor_t, std::size_t> anchor_bytes_;
+  std::vector<std::pair<YAML::anchor_t, std::size_t>>
+      open_;  // lists and maps, and bytes_ at their start
+};
+
+// The library keeps hundreds of bytes for each open bracket before it refuses them. Brackets in
+// comments and quotes count too: no node file has that many.
+Status CheckBrackets(std::string_view text, std::string_view name) {
+  constexpr int kDepthMax = 400;
+  YAML::Mark mark;
+  int depth = 0;
+  for (const char letter : text) {
+    if (letter == '\n') ++mark.line;
+    if (letter == ']' || letter == '}') depth = std::max(0, depth - 1);
+    if ((letter == '[' || letter == '{') && ++depth > kDepthMax)
+      return Refuse(name, mark,
+                    fmt::format("more than {} brackets are open, which is the limit", kDepthMax));
+  }
+  return {};
+}
+
+Status CheckGrowth(const std::string& text, std::string_view name) {
+  KRONIKA_TRY(CheckBrackets(text, name));
+  std::istringstream in(text);
+  YAML::Parser parser(in);
+  GrowthCheck check(name);
+  while (check.status() && parser.HandleNextDocument(check)) {
+  }
+  return check.status();
+}
+
 // A node file is one document; what stands in a second one would be passed over.
 Result<YAML::Node> LoadOne(const std::string& text, std::string_view name) {
+  KRONIKA_TRY(CheckGrowth(text, name));
   const std::vector<YAML::Node> documents = YAML::LoadAll(text);
   YAML::Node out;
   for (const auto& document : documents) {
@@ -152,7 +243,12 @@ Result<RawOptions> ReadYaml(std::string_view text, std::string_view name) {
       const std::string_view advice = AdviceOnLine(content, mark.line);
       if (!advice.empty()) return Refuse(name, mark, std::string(advice));
     }
-    return Refuse(name, error.mark, error.msg);
+    // These are the library's words for its limit of depth.
+    const bool too_deep = error.msg == YAML::ErrorMsg::BAD_FILE;
+    return Refuse(name, error.mark, too_deep ? "values are nested too deeply" : error.msg);
+  } catch (const std::bad_alloc&) {
+    return Fail(ErrorCode::kIo, "the file does not fit into the memory of this process",
+                std::string(name));
   }
 }
 

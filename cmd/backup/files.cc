@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/read_file.h"
 #include "metadata/topic_rules.h"
 
 namespace kronika::backup {
@@ -33,17 +34,13 @@ Result<OpenFile> OpenToRead(const std::string& path) {
 }
 
 Result<std::string> ReadText(const std::string& path, std::size_t bytes_max) {
-  const auto file = OpenToRead(path);
-  if (!file) return std::unexpected(file.error());
-  if (file->bytes > bytes_max) return Fail(ErrorCode::kCorruption, "it is too large", path);
-  std::string out(file->bytes, '\0');
-  for (std::size_t at = 0; at < out.size();) {
-    const ssize_t size = ::read(file->descriptor.get(), &out[at], out.size() - at);
-    if (size < 0) return SystemFailure(path);
-    if (size == 0) return Fail(ErrorCode::kIo, "it shrank while it was read", path);
-    at += static_cast<std::size_t>(size);
-  }
-  return out;
+  constexpr std::size_t kLineBytesMax = std::size_t{16} << 20;
+  auto text = ReadFileBytes(
+      path, {.bytes_max = bytes_max, .line_bytes_max = kLineBytesMax, .regular_file_only = true});
+  // The command's arguments are right; the folder that they name is not.
+  if (!text && text.error().code == ErrorCode::kInvalidArgument)
+    text.error().code = ErrorCode::kCorruption;
+  return text;
 }
 
 Result<std::vector<std::string>> ListNames(const std::string& folder) {

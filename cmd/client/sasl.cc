@@ -6,9 +6,10 @@
 
 #include <algorithm>
 #include <charconv>
-#include <fstream>
+#include <sstream>
 
 #include "base/base64.h"
+#include "base/read_file.h"
 #include "base/scram.h"
 #include "proto/kafka/sasl_authenticate.h"
 #include "proto/kafka/sasl_handshake.h"
@@ -151,11 +152,10 @@ std::string OfferedMechanisms(Connection& connection, Moment deadline) {
 }
 
 Result<Secret> ReadToken(const std::string& path) {
-  std::ifstream file(path);
-  if (!file) return Fail(ErrorCode::kDenied, "the token's file cannot be read", path);
+  const auto text = ReadTextFile(path);
+  if (!text) return Fail(ErrorCode::kDenied, "no token: " + text.error().text, path);
   std::string token, more;
-  file >> token >> more;
-  if (token.starts_with("\xEF\xBB\xBF")) token.erase(0, 3);
+  std::istringstream(*text) >> token >> more;
   if (token.empty() || token.starts_with('{') || !more.empty())
     return Fail(ErrorCode::kDenied, "the file must hold one token and nothing else", path);
   return Secret(token);

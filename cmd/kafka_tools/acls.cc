@@ -9,6 +9,7 @@
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/tool.h"
 #include "cmd/kronika/acl_words.h"
+#include "cmd/kronika/input_lines.h"
 #include "cmd/kronika/output.h"
 #include "cmd/kronika/printable.h"
 
@@ -186,7 +187,7 @@ Status Remove(client::Cluster& cluster, const Pattern& pattern, const Acls& acls
     PrintLine(fmt::format("Are you sure you want to {} resource filter `{}`? (y/n)", what,
                           pattern.Text()));
     std::string answer;
-    if (!std::getline(std::cin, answer))
+    if (!InputLines(std::cin, [](std::string_view) {}).Next(answer).value_or(false))
       return BadInput("nobody answers; --force removes without asking");
     if (JavaLowerCase(JavaTrim(answer)) != "y") return {};
   }

@@ -283,6 +283,7 @@ Status SendInput(Sender& sender, Interrupt& interrupt, std::size_t line_bytes_ma
   const std::array<int, 1> input = {STDIN_FILENO};
   std::string line, chunk(kReadBytes, '\0');
   char last = '\0';
+  bool refused = false;  // the line was too long; its rest is passed over
   for (prompt(); !interrupt.Raised();) {
     const Milliseconds wait = sender.busy() ? Milliseconds(0) : kIdleWait;
     const bool input_waits = !client::AwaitReadable(input, client::Now() + wait).empty();
@@ -295,10 +296,12 @@ Status SendInput(Sender& sender, Interrupt& interrupt, std::size_t line_bytes_ma
     for (const char letter : std::string_view(chunk).substr(0, count)) {
       if (std::exchange(last, letter) == '\r' && letter == '\n') continue;
       if (letter == '\n' || letter == '\r') {
-        KRONIKA_TRY(sender.Add(std::exchange(line, {})));
+        if (!std::exchange(refused, false)) KRONIKA_TRY(sender.Add(std::exchange(line, {})));
         prompt();
-      } else if (line.size() <= line_bytes_max) {  // one byte too many is enough to refuse it
+      } else if (!refused) {
         line += letter;
+        refused = line.size() > line_bytes_max;
+        if (refused) KRONIKA_TRY(sender.Add(std::exchange(line, {})));
       }
     }
   }

@@ -1,15 +1,17 @@
 // See offsets_csv.h.
 #include "cmd/kafka_tools/offsets_csv.h"
 #include <algorithm>
-#include <fstream>
+#include <sstream>
+#include "base/read_file.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kronika/client_arguments.h"
-#include "cmd/kronika/input_lines.h"
 
 namespace kronika::cmd {
 namespace {
 
 constexpr std::size_t kUnquotedBytesMax = 24;  // Kafka's CSV library quotes all longer fields
+constexpr ReadLimits kCsvLimits{.bytes_max = std::size_t{256} << 20,
+                                .line_bytes_max = std::size_t{1} << 20};
 
 std::vector<std::string> SplitFields(std::string_view line) {
   std::vector<std::string> out(1);
@@ -40,15 +42,12 @@ std::string OffsetsCsvField(std::string_view text) {
 
 Result<OffsetsByGroup> ReadOffsetsCsv(const std::string& path,
                                       const std::optional<std::string>& only_group) {
-  std::ifstream file(path);
-  if (!file) return Fail(ErrorCode::kIo, "the file cannot be read", path);
-  InputLines lines(file, [](std::string_view) {});
+  auto text = ReadTextFile(path, kCsvLimits);
+  if (!text) return std::unexpected(text.error());
+  std::istringstream lines(std::move(*text));
   OffsetsByGroup out;
   std::string line;
-  for (int number = 1;; ++number) {
-    const auto more = lines.Next(line);
-    if (!more) return std::unexpected(more.error());
-    if (!*more) return out;
+  for (int number = 1; std::getline(lines, line); ++number) {
     if (JavaTrim(line).empty()) continue;
     auto fields = SplitFields(line);
     if (fields.size() == 3 && only_group) fields.insert(fields.begin(), *only_group);
@@ -62,6 +61,7 @@ Result<OffsetsByGroup> ReadOffsetsCsv(const std::string& path,
     }
     out[fields[0]][{fields[1], *partition}].offset = *offset;
   }
+  return out;
 }
 
 }  // namespace kronika::cmd

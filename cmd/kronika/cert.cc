@@ -6,10 +6,10 @@
 
 #include <algorithm>
 
+#include "base/read_file.h"
 #include "cmd/kronika/cert_folder.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/node_file.h"
-#include "cmd/kronika/small_files.h"
 #include "metadata/identity.h"
 
 namespace kronika::cmd {
@@ -86,7 +86,7 @@ Status AddNodeFile(HostsByBroker& brokers, const std::string& path) {
 
 // Adds its brokers, but for those that have their folder and were not asked for. The cluster's id.
 Result<Uuid> AddFounders(HostsByBroker& brokers, const std::string& path, const Setup& setup) {
-  const auto read = ReadSmallFile(path);
+  const auto read = ReadTextFile(path);
   if (!read) return std::unexpected(read.error());
   const auto text = metadata::ParseFoundingText(*read);
   if (!text) return std::unexpected(text.error());

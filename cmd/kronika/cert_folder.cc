@@ -9,6 +9,7 @@
 #include <cctype>
 
 #include "base/descriptor.h"
+#include "base/read_file.h"
 #include "base/secret.h"
 #include "base/utf8.h"
 #include "cmd/kronika/small_files.h"
@@ -34,7 +35,7 @@ Result<T> At(const fs::path& path, Result<T> result) {
 }
 
 Result<Certificate> ReadIssued(const CertAuthority& authority, const fs::path& path) {
-  const auto text = ReadSmallFile(path);
+  const auto text = ReadTextFile(path);
   if (!text) return std::unexpected(text.error());
   return At(path, authority.Recognize(*text));
 }
@@ -84,7 +85,7 @@ Status WriteNew(const fs::path& path, std::string_view text, mode_t mode,
 }
 
 Result<std::string> ReadCluster(const fs::path& dir, const std::optional<Uuid>& wanted) {
-  const auto text = ReadSmallFile(dir / kClusterFile);
+  const auto text = ReadTextFile(dir / kClusterFile);
   if (!text) return text;
   const auto found = At(dir / kClusterFile, Uuid::Parse(text->substr(0, text->find('\n'))));
   if (!found) return std::unexpected(found.error());
@@ -143,9 +144,9 @@ Result<CertAuthority> CertFolder::Authority(const fs::path& stem, std::string_vi
     AddPair(stem, *pair);
     return CertAuthority::Open(*pair);
   }
-  const auto certificate = ReadSmallFile(stem.string() + ".pem");
+  const auto certificate = ReadTextFile(stem.string() + ".pem");
   if (!certificate) return std::unexpected(certificate.error());
-  const auto key = ReadSmallFile(stem.string() + ".key");
+  const auto key = ReadTextFile(stem.string() + ".key");
   if (!key) return std::unexpected(key.error());
   return At(stem.string() + ".pem",
             CertAuthority::Open({.certificate = *certificate, .key = *key}));

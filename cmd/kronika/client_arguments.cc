@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "cmd/kronika/client_properties.h"
+#include "config/parts.h"
 
 namespace kronika::cmd {
 
@@ -16,7 +17,7 @@ std::vector<std::string_view> SplitAtCommas(std::string_view text) {
   return out;
 }
 
-Result<std::vector<HostPort>> ParseBrokers(std::string_view text, std::string_view option) {
+Result<std::vector<HostPort>> ParseAddresses(std::string_view text, std::string_view option) {
   std::vector<HostPort> out;
   for (const std::string_view word : SplitAtCommas(text)) {
     auto each = HostPort::Parse(word);
@@ -26,6 +27,17 @@ Result<std::vector<HostPort>> ParseBrokers(std::string_view text, std::string_vi
   if (out.empty())
     return Fail(ErrorCode::kInvalidArgument, "no broker is named", std::string(option));
   return out;
+}
+
+Result<std::vector<HostPort>> ParseBrokers(std::string_view text, std::string_view option) {
+  std::string plain;
+  for (std::string_view word : config::PartsOf(text)) {
+    if (const auto scheme = word.find("://"); scheme != std::string_view::npos)
+      word.remove_prefix(scheme + 3);
+    const bool without_host = word.starts_with(':') && !word.substr(1).contains(':');
+    plain.append(without_host ? "127.0.0.1" : "").append(word).append(",");
+  }
+  return ParseAddresses(plain, option);
 }
 
 std::vector<Option> WithClientOptions(std::vector<Option> more) {

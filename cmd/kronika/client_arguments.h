@@ -31,6 +31,9 @@ std::optional<Number> ParseWhole(std::string_view text) {
   return out;
 }
 // "HOST:PORT,...", as given for `option`; at least one. kInvalidArgument.
+Result<std::vector<HostPort>> ParseAddresses(std::string_view text, std::string_view option);
+// The same as Kafka's bootstrap.servers: also with blanks and empty parts, with a listener's name
+// ("SSL://HOST:PORT"), which has no effect, and with ":PORT" for this machine.
 Result<std::vector<HostPort>> ParseBrokers(std::string_view text, std::string_view option);
 
 // What the file of --command-config says; without the option neither TLS nor a login.

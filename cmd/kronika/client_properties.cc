@@ -8,10 +8,10 @@
 #include <filesystem>
 #include <sstream>
 
+#include "base/read_file.h"
 #include "cmd/client/sasl.h"
 #include "cmd/client/tls_client.h"
 #include "cmd/kronika/jaas.h"
-#include "cmd/kronika/small_files.h"
 
 namespace kronika::cmd {
 namespace {
@@ -51,14 +51,15 @@ std::string InsteadOf(const std::string& value) {
 
 // librdkafka also takes a folder of certificates.
 Result<std::string> ReadStore(const std::string& path) {
+  constexpr ReadLimits kLimits{.bytes_max = std::size_t{16} << 20};
   std::error_code error;
-  if (!fs::is_directory(path, error)) return ReadSmallFile(path);
+  if (!fs::is_directory(path, error)) return ReadFileBytes(path, kLimits);
   std::string out;
   for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
     // As in OpenSSL, only the names that `openssl rehash` makes count.
     const std::string suffix = at->path().extension();
     if (suffix.size() == 2 && absl::ascii_isdigit(suffix[1]))
-      out += ReadSmallFile(at->path()).value_or("");
+      out += ReadFileBytes(at->path(), kLimits).value_or("");
   }
   if (out.empty())
     return Invalid(path + " is a folder; name the file, or run `openssl rehash` on it");
@@ -186,9 +187,8 @@ std::string WithLiteralBackslashes(const std::string& text) {
 }  // namespace
 
 Result<Properties> ReadClientProperties(const std::string& path) {
-  const auto text = ReadSmallFile(path);
-  if (!text) return Fail(text.error().code, "the file cannot be read: " + text.error().text, path);
-  if (text->contains('\0')) return Invalid(path + ": this is UTF-16 or no text; save it as UTF-8");
+  const auto text = ReadTextFile(path);
+  if (!text) return std::unexpected(text.error());
   if (text->starts_with("-----BEGIN"))
     return Invalid(path + ": this is PEM, not a properties file");
   Properties out = config::ParseProperties(WithLiteralBackslashes(*text));

@@ -78,7 +78,7 @@ int CarryOut(SurvivorPorts& ports, const RecoveryPlan& confirmed, Format format,
 }
 
 int Recover(const Arguments& arguments) {
-  const auto addresses = ParseBrokers(arguments.Text("--admin"), "--admin");
+  const auto addresses = ParseAddresses(arguments.Text("--admin"), "--admin");
   if (!addresses) return UsageError(addresses.error());
   const auto security = ReadSecurity(arguments);
   if (!security) return UsageError(security.error());

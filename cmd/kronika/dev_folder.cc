@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "base/read_file.h"
 #include "base/rng.h"
 #include "cmd/kronika/child_process.h"
 #include "cmd/kronika/small_files.h"
@@ -70,7 +71,7 @@ Result<DevFolder> DevFolder::Open(const std::string& path) {
 Result<std::size_t> DevFolder::CountBrokers() const {
   const std::string file = path_ + (Exists(path_ + kFounding) ? kFounding : kFoundingDraft);
   if (!Exists(file)) return 0;
-  const auto text = ReadSmallFile(file);
+  const auto text = ReadTextFile(file);
   if (!text) return std::unexpected(text.error());
   const auto founding = metadata::ParseFoundingText(*text);
   if (!founding) return Fail(founding.error().code, founding.error().text, file);

@@ -8,11 +8,12 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
 #include <iostream>
+#include <new>
 #include <optional>
 #include <sstream>
 
+#include "base/read_file.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/record_printer.h"
 #include "wal/journal/describe.h"
@@ -25,23 +26,25 @@ namespace {
 
 namespace fs = std::filesystem;
 
-Result<Slice> ReadWhole(const fs::path& path) {
-  std::ifstream file(path, std::ios::binary | std::ios::ate);
-  if (!file) {
-    return Fail(
-        ErrorCode::kNotFound,
-        "the file cannot be opened; a partition's newest records are only in the journal, for "
-        "five minutes at most while its broker runs",
-        path.string());
+Result<std::string> ReadDumpedFile(const fs::path& path) {
+  auto content =
+      ReadFileBytes(path, {.bytes_max = std::size_t{4} << 30, .regular_file_only = true});
+  if (!content && content.error().code == ErrorCode::kNotFound) {
+    content.error().text +=
+        "; a partition's newest records are only in the journal, for five minutes at most while "
+        "its broker runs";
   }
-  const std::streamoff size = file.tellg();
-  if (size < 0) return Fail(ErrorCode::kIo, "the file has no size", path.string());
-  Slice content = Slice::Allocate(static_cast<std::size_t>(size));
-  file.seekg(0);
-  file.read(reinterpret_cast<char*>(content.mutable_bytes().data()), size);
-  // A file that became shorter meanwhile is of no use either.
-  if (!file) return Fail(ErrorCode::kIo, "the file cannot be read", path.string());
   return content;
+}
+
+Result<Slice> ReadJournalFile(const fs::path& path) {
+  const auto content = ReadDumpedFile(path);
+  if (!content) return std::unexpected(content.error());
+  try {
+    return Slice::CopyOf(*content);
+  } catch (const std::bad_alloc&) {
+    return Fail(ErrorCode::kIo, "the journal does not fit into the memory of this process", path);
+  }
 }
 
 // The files of `folder` by name. kNotFound.
@@ -146,12 +149,12 @@ void PrintNote(const LogDump& dump, std::string_view name, std::string_view what
 }
 
 // Whether every batch is right. After a damaged one nothing tells where the next begins.
-bool DumpSegment(const std::string& name, const Slice& content, const LogDump& dump) {
+bool DumpSegment(const std::string& name, Bytes content, const LogDump& dump) {
   PrintNote(dump, name, fmt::format("{} bytes", content.size()));
   std::size_t position = 0;
   std::int64_t next_offset = -1;
   while (position < content.size()) {
-    const Bytes left = content.bytes().subspan(position);
+    const Bytes left = content.subspan(position);
     const auto size = wal::ParseBatchHeader(left);
     const bool cut = size ? size->total_bytes > left.size() : left.size() < wal::kBatchHeaderBytes;
     if (cut) {
@@ -202,9 +205,9 @@ int RunDumpLog(const Arguments& arguments) {
   }
   bool right = true;
   for (const auto& file : files) {
-    const auto content = ReadWhole(file);
+    const auto content = ReadDumpedFile(file);
     if (!content) return OperationError(content.error());
-    right = DumpSegment(file.filename().string(), *content, dump) && right;
+    right = DumpSegment(file.filename().string(), AsBytes(*content), dump) && right;
   }
   return right ? kExitOk : kExitError;
 }
@@ -216,7 +219,7 @@ int RunDumpJournal(const Arguments& arguments) {
   if (!files) return OperationError(files.error());
   std::vector<wal::NamedJournalFile> named;
   for (const auto& file : *files) {
-    auto content = ReadWhole(file);
+    auto content = ReadJournalFile(file);
     if (!content) return OperationError(content.error());
     named.push_back({.name = file.filename().string(), .content = std::move(*content)});
   }

@@ -8,11 +8,9 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
-#include <iostream>
-#include <sstream>
 
 #include "base/lock_file.h"
+#include "base/read_file.h"
 #include "base/rng.h"
 #include "base/thread_files.h"
 #include "cmd/kronika/client_arguments.h"
@@ -84,23 +82,14 @@ Result<std::string> AskForText(std::string_view url, const Arguments& arguments)
   return AskFoundingText(*admin, *security);
 }
 
-Result<std::string> ReadFile(const std::string& path) {
-  std::ostringstream text;
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return Fail(ErrorCode::kNotFound, "the founding text cannot be opened", path);
-  text << file.rdbuf();
-  if (!file) return Fail(ErrorCode::kIo, "the founding text cannot be read", path);
-  return text.str();
-}
-
 Result<metadata::FoundingText> ReadText(const Arguments& arguments) {
   const std::string& from = arguments.Text("--from");
   Result<std::string> text;
   if (from == "-") {
-    text = std::string(std::istreambuf_iterator(std::cin), {});
+    text = ReadStandardInput();
   } else {
     const bool is_url = from.starts_with(kUrl) || from.starts_with(kTlsUrl);
-    text = is_url ? AskForText(from, arguments) : ReadFile(from);
+    text = is_url ? AskForText(from, arguments) : ReadTextFile(from);
   }
   if (!text) return std::unexpected(text.error());
   return metadata::ParseFoundingText(*text);

@@ -1,9 +1,10 @@
-// Recognising and reading; see input_lines.h. The conversion is the C library's.
+// Recognising and reading; see input_lines.h.
 #include "cmd/kronika/input_lines.h"
 
-#include <iconv.h>
+#include <array>
+#include <utility>
 
-#include <optional>
+#include "base/text_encoding.h"
 
 namespace kronika::cmd {
 namespace {
@@ -11,19 +12,6 @@ namespace {
 constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
 constexpr std::string_view kLittleMark = "\xFF\xFE";
 constexpr std::string_view kBigMark = "\xFE\xFF";
-
-std::optional<std::string> ToUtf8(const char* encoding, std::string bytes) {
-  iconv_t converter = iconv_open("UTF-8", encoding);
-  std::string out(bytes.size() * 2, '\0');  // two bytes become three at most
-  char* from = bytes.data();
-  char* to = out.data();
-  std::size_t from_left = bytes.size(), to_left = out.size();
-  const bool well = iconv(converter, &from, &from_left, &to, &to_left) != std::size_t(-1);
-  iconv_close(converter);
-  if (!well) return std::nullopt;
-  out.resize(out.size() - to_left);
-  return out;
-}
 
 }  // namespace
 
@@ -43,12 +31,27 @@ void InputLines::Recognise() {
   }
 }
 
-// A line of UTF-16 with its end; false if nothing is left.
+// A line without its end, or more than kLineBytesMax of it; false if nothing is left.
+bool InputLines::ReadBytes(std::string& bytes) {
+  bytes = std::exchange(first_, {});
+  std::array<char, 4096> part;
+  while (bytes.size() <= kLineBytesMax) {
+    in_.getline(part.data(), part.size());
+    const bool ended = in_.good();  // then the count includes the line feed
+    bytes.append(part.data(), static_cast<std::size_t>(in_.gcount()) - (ended ? 1 : 0));
+    if (ended) return true;
+    if (in_.eof() || in_.bad()) break;
+    in_.clear();
+  }
+  return !bytes.empty();
+}
+
+// The same for UTF-16.
 bool InputLines::ReadUnits(std::string& bytes) {
   bytes.clear();
   const std::string_view end = wide_ == std::string_view("UTF-16LE") ? std::string_view("\n\0", 2)
                                                                      : std::string_view("\0\n", 2);
-  for (char unit[2]; in_.read(unit, 2);) {
+  for (char unit[2]; bytes.size() <= kLineBytesMax && in_.read(unit, 2);) {
     if (std::string_view(unit, 2) == end) return true;
     bytes.append(unit, 2);
   }
@@ -59,27 +62,36 @@ bool InputLines::ReadUnits(std::string& bytes) {
 Result<bool> InputLines::Next(std::string& line) {
   if (!std::exchange(begun_, true)) Recognise();
   ++number_;
-  if (wide_) {
-    std::string bytes;
-    if (!ReadUnits(bytes)) return false;
-    auto text = ToUtf8(wide_, std::move(bytes));
-    if (!text) {
-      return Fail(ErrorCode::kInvalidArgument,
-                  "the text has the mark of UTF-16, and this line is none",
-                  "line " + std::to_string(number_));
-    }
-    line = std::move(*text);
-  } else {
-    line.clear();
-    const bool more = static_cast<bool>(std::getline(in_, line));
-    line.insert(0, std::exchange(first_, {}));
-    if (!more && line.empty()) return false;
+  const auto refuse = [this](std::string why) {
+    return Fail(ErrorCode::kInvalidArgument, std::move(why), "line " + std::to_string(number_));
+  };
+  const bool more = wide_ != nullptr ? ReadUnits(line) : ReadBytes(line);
+  if (in_.bad()) return refuse("the input cannot be read");
+  if (!more) return false;
+  if (line.size() > kLineBytesMax) {
+    return refuse("the line is larger than " + std::to_string(kLineBytesMax >> 20) +
+                  " MiB, which is the limit; only a line feed ends a line");
   }
-  if (!line.ends_with('\r')) return true;
-  line.pop_back();
-  if (!std::exchange(told_returns_, true))
-    notice_("lines end with a carriage return, which is no part of them");
+  if (wide_ != nullptr) {
+    auto text = ConvertToUtf8(wide_, std::move(line));
+    if (!text) return refuse(text.error().text);
+    line = std::move(*text);
+  }
+  TakeReturns(line);
   return true;
+}
+
+void InputLines::TakeReturns(std::string& line) {
+  const bool at_end = line.ends_with('\r');
+  if (at_end) line.pop_back();
+  if (line.contains('\r')) {
+    if (std::exchange(told_lone_returns_, true)) return;
+    notice_("line " + std::to_string(number_) +
+            " has a carriage return in it, which ends no line here; if it should, pass the input "
+            "through `tr '\\r' '\\n'`");
+  } else if (at_end && !std::exchange(told_returns_, true)) {
+    notice_("lines end with a carriage return, which is no part of them");
+  }
 }
 
 }  // namespace kronika::cmd

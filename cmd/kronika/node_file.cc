@@ -6,10 +6,8 @@
 #include <unistd.h>
 
 #include <cstdio>
-#include <filesystem>
-#include <fstream>
-#include <sstream>
 
+#include "base/read_file.h"
 #include "cmd/kronika/output.h"
 #include "cmd/kronika/printable.h"
 #include "config/server_properties.h"
@@ -53,16 +51,10 @@ std::vector<Option> NodeFileOptions() {
 
 Result<config::Options> LoadNodeFile(const Arguments& arguments, std::string_view option) {
   const std::string& path = arguments.Text(option);
-  std::error_code ignored;
-  const bool folder = std::filesystem::is_directory(path, ignored);
-  if (folder) return Fail(ErrorCode::kInvalidArgument, "a folder is no node file", path);
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return Fail(ErrorCode::kNotFound, "the node file cannot be opened", path);
-  std::ostringstream text;
-  text << file.rdbuf();
-  if (!file) return Fail(ErrorCode::kIo, "the node file cannot be read", path);
-  if (config::IsPropertiesFile(path)) TellIgnored(path, text.str());
-  return config::Load({.yaml = text.str(),
+  const auto text = ReadTextFile(path);
+  if (!text) return std::unexpected(text.error());
+  if (config::IsPropertiesFile(path)) TellIgnored(path, *text);
+  return config::Load({.yaml = *text,
                        .yaml_name = path,
                        .environment = ReadEnvironment(),
                        .overrides = arguments.List("--set")});

@@ -5,10 +5,8 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <iostream>
-#include <iterator>
 
-#include "cmd/kronika/small_files.h"
+#include "base/read_file.h"
 
 namespace kronika::cmd {
 namespace {
@@ -33,12 +31,10 @@ Result<Secret> Checked(std::string_view text) {
 
 Result<Secret> ReadPassword(const std::string& path) {
   if (path == "-" && isatty(STDIN_FILENO) == 1) return AskPassword();
-  const Result<std::string> read =
-      path == "-" ? std::string(std::istreambuf_iterator<char>(std::cin), {}) : ReadSmallFile(path);
+  const Result<std::string> read = path == "-" ? ReadStandardInput() : ReadTextFile(path);
   // The path is not repeated: it may be the password, given by mistake.
   if (!read) return Fail(read.error().code, read.error().text, "--password-file");
   std::string_view text = *read;
-  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
   while (text.ends_with('\n') || text.ends_with('\r')) text.remove_suffix(1);
   return Checked(text);
 }

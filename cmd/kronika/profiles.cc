@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "base/read_file.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/small_files.h"
 #include "cmd/kronika/yaml_text.h"
@@ -62,7 +63,7 @@ std::unexpected<Error> ProfileFailure(const Error& error, const std::string& nam
 
 Status CheckAddress(const AddressKind& kind, const std::string& text, const std::string& where) {
   if (text.empty()) return {};
-  const auto parsed = ParseBrokers(text, where);
+  const auto parsed = kind.several ? ParseBrokers(text, where) : ParseAddresses(text, where);
   if (!parsed) return Fail(ErrorCode::kInvalidArgument, parsed.error().text, where);
   if (kind.several || !text.contains(',')) return {};
   return Fail(ErrorCode::kInvalidArgument, "'" + text + "' is more than one HOST:PORT", where);
@@ -121,7 +122,7 @@ std::vector<std::string> ProfileNames() {
 Result<Profile> ReadProfile(const std::string& name) {
   const auto file = FileOf(name);
   if (!file) return std::unexpected(file.error());
-  const auto text = ReadSmallFile(*file);
+  const auto text = ReadTextFile(*file);
   if (!text) return ProfileFailure(text.error(), name);
   auto read = config::ReadYaml(*text, *file);
   if (!read) return std::unexpected(read.error());
@@ -167,7 +168,7 @@ Result<std::string> ProfileInUse() {
   const auto file = PathOf("profile");
   // A service user may have no home, or that of somebody else, which it cannot look into.
   if (!file || access(file->c_str(), F_OK) != 0) return std::string();
-  auto text = ReadSmallFile(*file);
+  auto text = ReadTextFile(*file);
   if (!text) return text;
   return text->substr(0, text->find_first_of("\r\n"));
 }

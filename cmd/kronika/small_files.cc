@@ -25,17 +25,6 @@ std::unexpected<Error> FileFailure(const std::string& path) {
               path);
 }
 
-Result<std::string> ReadSmallFile(const std::string& path) {
-  const File file(std::fopen(path.c_str(), "re"));
-  if (!file) return FileFailure(path);
-  std::string out;
-  char part[4096];
-  while (const std::size_t size = std::fread(part, 1, sizeof part, file.get()))
-    out.append(part, size);
-  if (std::ferror(file.get()) != 0) return FileFailure(path);
-  return out;
-}
-
 Status WriteSmallFile(const std::string& path, std::string_view text) {
   std::error_code error;
   std::filesystem::create_directories(std::filesystem::path(path).parent_path(), error);

@@ -1,4 +1,4 @@
-// Small text files of the command line, read and written whole. Main thread; blocks.
+// Small text files of the command line, written whole. Main thread; blocks.
 #pragma once
 
 #include <string>
@@ -8,8 +8,6 @@
 
 namespace kronika::cmd {
 
-// kNotFound: there is none; kIo.
-Result<std::string> ReadSmallFile(const std::string& path);
 // Makes its folder, too. Readers see the old text or the new one, never a part. kIo.
 Status WriteSmallFile(const std::string& path, std::string_view text);
 // The error of the system call that has just failed. kNotFound, kIo.

@@ -1,7 +1,7 @@
 // Lines to records and back; see topic_records.h.
 //
 // 1. produce ends with 0 only if every line was acknowledged. With a separator every line needs a
-//    key: the first one without it ends the command.
+//    key: the first one without it ends the command, unless it is blank.
 // 2. Lines with the same key go to the same partition (CRC-32C of the key), lines without one to
 //    the next in turn.
 #include "cmd/kronika/topic_records.h"
@@ -11,6 +11,7 @@
 #include <iostream>
 #include <map>
 #include <optional>
+#include <utility>
 
 #include "base/crc32c.h"
 #include "cmd/client/producer.h"
@@ -90,9 +91,8 @@ class LineSender {
 
   // Lines that are there already share batches; a line that is typed goes out at once.
   Status SendAll() {
-    InputLines lines(std::cin, [](std::string_view what) {
-      std::fprintf(stderr, "kronika: note: %.*s\n", static_cast<int>(what.size()), what.data());
-    });
+    InputLines lines(std::cin,
+                     [](std::string_view what) { PrintMessage("note: " + std::string(what)); });
     for (std::string line;;) {
       const auto read = lines.Next(line);
       if (read && !*read) break;
@@ -101,6 +101,7 @@ class LineSender {
         KRONIKA_TRY(producer_.Flush());
         return std::unexpected(read.error());
       }
+      const bool large = line.size() >= setup_.producer.request_bytes_max;
       if (auto added = Add(std::move(line)); !added) {
         SendWaiting();
         KRONIKA_TRY(producer_.Flush());
@@ -111,7 +112,8 @@ class LineSender {
       do {
         KRONIKA_TRY(producer_.Poll(client::Milliseconds(0)));
       } while (producer_.outstanding() >= kOutstandingMax);
-      if (!more_waits) KRONIKA_TRY(producer_.Flush());
+      // Memory holds one large line at a time.
+      if (!more_waits || large) KRONIKA_TRY(producer_.Flush());
     }
     SendWaiting();
     return producer_.Flush();
@@ -122,6 +124,11 @@ class LineSender {
   Status Add(std::string line) {
     ++line_number_;
     if (line.find(setup_.key_separator) == std::string::npos) {
+      if (line.find_first_not_of(" \t") == std::string::npos) {
+        if (!std::exchange(told_blank_, true))
+          PrintMessage("note: blank lines have no key, and are left out");
+        return {};
+      }
       return Fail(ErrorCode::kInvalidArgument,
                   "line " + std::to_string(line_number_) + " has no '" + setup_.key_separator +
                       "' behind a key; what stands before it was written",
@@ -157,6 +164,7 @@ class LineSender {
   std::map<std::int32_t, Waiting> waiting_;
   std::uint64_t line_number_ = 0;
   std::uint32_t turn_ = 0;
+  bool told_blank_ = false;
 };
 
 }  // namespace
@@ -178,8 +186,8 @@ int RunTopicProduce(const Arguments& arguments) {
     (delivery.error ? failed : acknowledged) += delivery.records;
     if (delivery.error) last_failure = delivery.error;
     if (!delivery.error || ++failures_told > kFailuresTold) return;
-    std::fprintf(stderr, "kronika: from line %llu on: %s\n",
-                 static_cast<unsigned long long>(delivery.tag), delivery.error->Describe().c_str());
+    PrintMessage("from line " + std::to_string(delivery.tag) +
+                 " on: " + delivery.error->Describe());
   };
   client::Producer producer(cluster, produce->topic, produce->producer, on_delivery);
   if (auto started = producer.Start(client::Now() + setup->options.request_timeout); !started) {

@@ -121,7 +121,7 @@ Result<History> ParseHistory(std::string_view text) {
     if (number == 1 ? line != kMagic : !TakeLine(line, history)) {
       return Fail(ErrorCode::kCorruption,
                   number == 1 ? "this is not a history of `kronika verify`"
-                              : "this line cannot be read: " + std::string(line),
+                              : "this line cannot be read: " + std::string(line.substr(0, 200)),
                   "line " + std::to_string(number));
     }
   }

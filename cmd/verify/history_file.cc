@@ -5,18 +5,20 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
+
+#include "base/read_file.h"
 
 namespace kronika::verify {
 namespace {
 
+// A history grows as long as its run lasts, so only its lines have a limit.
+constexpr ReadLimits kHistoryLimits{.bytes_max = SIZE_MAX, .line_bytes_max = std::size_t{16} << 20};
+
 template <class Parsed>
 Result<Parsed> ReadFile(const std::string& path, Result<Parsed> (*parse)(std::string_view)) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return Fail(ErrorCode::kNotFound, "the history cannot be opened", path);
-  std::ostringstream text;
-  text << file.rdbuf();
-  auto history = parse(text.str());
+  const auto text = ReadFileBytes(path, kHistoryLimits);
+  if (!text) return std::unexpected(text.error());
+  auto history = parse(*text);
   if (!history) {
     Error error = std::move(history).error();
     error.where = path + (error.where.empty() ? "" : " " + error.where);

@@ -101,7 +101,7 @@ class Configs(CommandTest):
     def test_files_as_people_save_them(self):
         text = self.cluster.properties().read_text()
         spread = text.replace(" username", " \\\n\tusername").replace(" password", " \\\n  password")
-        for saved in ("\ufeff" + spread.replace("\n", "\r\n"), text.replace('"', "'"),
+        for saved in ("\ufeff" + spread.replace("\n", "\r\n"), text.replace('"', "'"), text.encode("utf-16"),
                       text.replace("=", " = ").replace("\n", "  \n\n# note\n"),
                       text.replace("SASL_SSL", "sasl_ssl").replace(";", "")):
             self.call("user list", config=self.file(saved))
@@ -114,7 +114,7 @@ class Configs(CommandTest):
     def test_a_wrong_file_names_the_cause(self):
         text = self.cluster.properties().read_text()
         for config, cause in (
-                (self.folder / "none", "No such file"), (self.file(text.encode("utf-16")), "UTF-8"),
+                (self.folder / "none", "No such file"), (self.file(text + "\0"), "no text"),
                 (self.file(text.replace(" password", "\npassword")), "backslash"),
                 (self.file(text.replace('"', "\u201d")), "straight quotes"),
                 (self.file(text.replace("\n", " ")), "security.protocol must be"),

@@ -97,6 +97,21 @@ class CommandOptions(ClusterTest):
         subprocess.run([BINARY, "topic", "consume", "steered", "-b", self.cluster.bootstrap], stdout=theirs, check=True, timeout=60)
         self.assertEqual(b"a\\x1b[2J\tb", os.read(ours, 100).rstrip())
 
+    def test_lines_and_addresses_as_people_write_them(self):
+        self.create("typed")
+        done = run([BINARY, "topic", "produce", "typed", "-K", ":", "-b", f"PLAINTEXT://:{self.cluster.port(0)}"], stdin="a:1\n\nb:2\n \n")
+        self.assertIn("blank lines", done.stderr)
+        self.assertEqual("a:1\nb:2\n", self.kronika("topic", "consume", "typed", "-K", ":").stdout)
+        endless = run(["sh", "-c", 'exec "$@" </dev/zero', "sh", BINARY, "topic", "produce", "typed", "-b", self.cluster.bootstrap],
+                      check=False)
+        self.assertEqual(1, endless.returncode)
+        self.assertIn("larger than 100 MiB", endless.stderr)
+        for line in ("consumer-groups --reset-offsets --group g --dry-run --from-file",
+                     "reassign-partitions --verify --reassignment-json-file"):
+            done = self.link(*line.split(), "/dev/zero")
+            self.assertEqual(1, done.returncode)
+            self.assertIn("which is the limit", done.stdout + done.stderr)
+
     def test_describe_tells_offsets_sizes_and_lag(self):
         self.create("sized", "-c", "retention.ms=7200000", "-c", "min.insync.replicas=2", partitions=2)
         written = self.json("topic", "produce", "sized", "--partition", "1", stdin=("x" * 1000 + "\n") * 100)

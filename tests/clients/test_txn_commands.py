@@ -156,7 +156,7 @@ class Commands(ClusterTest):
         self.assert_fails(2, "none of Empty, Ongoing", "txn", "list", "--state", "open")
         self.assert_fails(2, "--older-than", "txn", "list", "--older-than", "soon")
         self.assert_fails(2, "--partitions", "verify", "transactions", "--partitions", "0")
-        self.assert_fails(1, "cannot be opened", "verify", "transactions", "--resume", "--history", self.folder / "absent")
+        self.assert_fails(1, "No such file", "verify", "transactions", "--resume", "--history", self.folder / "absent")
 
     def test_consume(self):
         topic, _ = mixed_topic(self)

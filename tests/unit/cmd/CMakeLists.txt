@@ -6,7 +6,7 @@ kronika_test(command_line_test LAYER unit
     profiles_test.cc progress_test.cc fetcher_test.cc
   DEPS kronika_command_line kronika_profiles)
 kronika_test(input_lines_test LAYER unit
-  SOURCES input_lines_test.cc ${CMAKE_SOURCE_DIR}/cmd/kronika/input_lines.cc
+  SOURCES input_lines_test.cc read_file_test.cc ${CMAKE_SOURCE_DIR}/cmd/kronika/input_lines.cc
   DEPS kronika_base)
 kronika_test(peer_addresses_test LAYER unit
   SOURCES peer_addresses_test.cc ${CMAKE_SOURCE_DIR}/cmd/kronika/peer_addresses.cc

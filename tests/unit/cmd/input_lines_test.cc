@@ -48,6 +48,19 @@ TEST(InputLines, AreTheSameHoweverTheTextWasSaved) {
   EXPECT_EQ(ReadAll(big).lines, kLines);
 }
 
+TEST(InputLines, CarriageReturnsAloneAreWarnedOf) {
+  const Read read = ReadAll("a\rb\r");
+  EXPECT_EQ(read.lines, std::vector<std::string>{"a\rb"});
+  EXPECT_TRUE(read.notices.starts_with("line 1 has a carriage return in it")) << read.notices;
+}
+
+TEST(InputLines, LinesAroundTheSizeOfOneReadStayWhole) {
+  for (std::size_t size = 4093; size < 4099; ++size) {
+    const std::string line(size, 'x');
+    EXPECT_EQ(ReadAll(line + "\n\n" + line).lines, (std::vector<std::string>{line, "", line}));
+  }
+}
+
 TEST(InputLines, OtherBytesStayAsTheyAre) {
   EXPECT_EQ(ReadAll("\xEF\xBB\n").lines, std::vector<std::string>{"\xEF\xBB"});
   EXPECT_EQ(ReadAll("\xFF").lines, std::vector<std::string>{"\xFF"});

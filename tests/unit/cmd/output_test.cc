@@ -66,6 +66,15 @@ TEST(Arguments, ANumberOutsideItsRangeIsRefused) {
   EXPECT_EQ(ReadNumber(arguments, "--n", {.first = 1, .last = 10}).value(), 10);
 }
 
+TEST(Arguments, BrokersAreWrittenAsForKafka) {
+  const std::vector<HostPort> expected = {{"a", 1}, {"127.0.0.1", 2}, {"::1", 3}, {"127.0.0.1", 4}};
+  EXPECT_EQ(ParseBrokers("PLAINTEXT://a:1, :2,,SASL_SSL://[::1]:3 ,SSL://:4,", "-b").value(),
+            expected);
+  for (const char* text : {"", " ,", "a", "SSL://", "SSL://a", ":", "::1:2"})
+    EXPECT_FALSE(ParseBrokers(text, "-b")) << text;
+  EXPECT_FALSE(ParseAddresses("https://a:1", "--admin")) << "it would not be encrypted";
+}
+
 TEST(Arguments, APairNeedsANameAndTheSeparator) {
   EXPECT_FALSE(SplitPair("abc", '='));
   EXPECT_FALSE(SplitPair("=x", '='));

@@ -112,5 +112,16 @@ TEST(ServerProperties, MistakesAreRefusedByName) {
   EXPECT_NE(refusal("listeners=PLAINTEXT://:9092").find("0.0.0.0"), std::string::npos);
 }
 
+TEST(ServerProperties, TakesCapitalsAndBlanksAsKafkaDoes) {
+  const auto options =
+      Load({.yaml = "node.id=7 \nlog.dirs=/data\t\nauto.create.topics.enable=FALSE\n",
+            .yaml_name = "SERVER.PROPERTIES"});
+  ASSERT_TRUE(options) << options.error().Describe();
+  EXPECT_EQ(options->node_id.value, 7);
+  EXPECT_EQ(options->data_dir, "/data");
+  EXPECT_EQ(options->broker_defaults.at("auto.create.topics.enable"), "false");
+  EXPECT_FALSE(LoadText("node.id=7\nlog.dirs=/data\ncontroller.listener.names=C\nlisteners=C\n"));
+}
+
 }  // namespace
 }  // namespace kronika::config
