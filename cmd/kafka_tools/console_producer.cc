@@ -13,7 +13,7 @@
 #include <cstring>
 #include <list>
 #include <map>
-#include "base/bytes.h"
+#include "cmd/client/partitioner.h"
 #include "cmd/client/producer.h"
 #include "cmd/kafka_tools/console.h"
 #include "cmd/kafka_tools/java_text.h"
@@ -32,21 +32,6 @@ constexpr Milliseconds kAnswerWait{5};  // for acknowledgements while no input i
 constexpr std::size_t kRecordOverheadBytes = 12;
 constexpr std::size_t kOutstandingMax = 200;  // batches
 constexpr std::size_t kReadBytes = 64 << 10;
-
-// MurmurHash2 with Kafka's seed, without the sign.
-std::uint32_t KeyHash(std::string_view key) {
-  constexpr std::uint32_t kFactor = 0x5bd1e995;
-  std::uint32_t hash = 0x9747b28c ^ static_cast<std::uint32_t>(key.size());
-  for (; key.size() >= 4; key.remove_prefix(4)) {
-    const std::uint32_t word = LoadLe<std::uint32_t>(AsBytes(key).data()) * kFactor;
-    hash = (hash * kFactor) ^ ((word ^ (word >> 24)) * kFactor);
-  }
-  for (std::size_t i = 0; i < key.size(); ++i)
-    hash ^= std::uint32_t{static_cast<unsigned char>(key[i])} << (8 * i);
-  if (!key.empty()) hash *= kFactor;
-  hash = (hash ^ (hash >> 13)) * kFactor;
-  return (hash ^ (hash >> 15)) & 0x7fffffff;
-}
 
 struct Setup {
   std::string topic;
@@ -209,7 +194,7 @@ class Sender {
 
   std::int32_t PartitionOf(const wal::NewRecord& record, std::size_t bytes) {
     const std::size_t count = std::max<std::size_t>(1, producer_.topic().partitions.size());
-    if (record.key) return static_cast<std::int32_t>(KeyHash(*record.key) % count);
+    if (record.key) return static_cast<std::int32_t>(client::JavaKeyHash(*record.key) % count);
     if (sticky_bytes_ >= setup_.batch_bytes) {
       ++sticky_;
       sticky_bytes_ = 0;

@@ -48,7 +48,21 @@ void AddRecordBytes(kafka::JsonText& json, const std::string& name,
   json.Value(absl::Base64Escape(absl::string_view(text.data(), text.size())));
 }
 
+Result<RecordPrinter> RecordPrinter::Read(const Arguments& arguments, Format format) {
+  RecordPrinter out{.format = format, .key_separator = arguments.Text("--key-separator")};
+  if (!arguments.Has("--format-string")) return out;
+  if (format != Format::kTable || arguments.Has("--key-separator"))
+    return Fail(ErrorCode::kInvalidArgument,
+                "it says all that is printed; leave out --format and --key-separator",
+                "--format-string");
+  auto parsed = FormatString::Parse(arguments.Text("--format-string"), arguments.Text("TOPIC"));
+  if (!parsed) return std::unexpected(std::move(parsed).error());
+  out.format_string = std::move(*parsed);
+  return out;
+}
+
 void RecordPrinter::Print(std::int32_t partition, const wal::RecordView& record) const {
+  if (format_string) return PrintData(format_string->Render(partition, record));
   if (!ForPeople(format)) return PrintForPrograms(format, partition, record);
   std::string line;
   if (format == Format::kWide) {

@@ -1,12 +1,15 @@
 // RecordPrinter: records on the standard output, one line each: the value, with its key before it,
-// or JSON.
+// JSON, or what a format string says.
 //
 // Main thread.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
+#include "cmd/kronika/command.h"
+#include "cmd/kronika/format_string.h"
 #include "cmd/kronika/output.h"
 #include "wal/record_reader.h"
 
@@ -19,7 +22,10 @@ void AddRecordBytes(kafka::JsonText& json, const std::string& name,
 struct RecordPrinter {
   Format format = Format::kTable;
   std::string key_separator = {};  // empty: keys are not printed
+  std::optional<FormatString> format_string = {};
 
+  // From the options of `topic consume`. kInvalidArgument.
+  static Result<RecordPrinter> Read(const Arguments& arguments, Format format);
   void Print(std::int32_t partition, const wal::RecordView& record) const;
   // Nobody reads any more.
   static bool OutputIsGone();

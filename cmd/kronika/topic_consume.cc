@@ -5,7 +5,7 @@
 //    these are the last stable offsets.
 // 3. A partition that nobody leads keeps the others from nothing: they are printed, and the exit
 //    code tells that something is missing.
-#include <cstdio>
+#include <algorithm>
 #include <limits>
 
 #include "cmd/client/admin.h"
@@ -13,6 +13,7 @@
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/health_view.h"
 #include "cmd/kronika/record_printer.h"
+#include "cmd/kronika/time_text.h"
 #include "cmd/kronika/topic_records.h"
 #include "cmd/kronika/wait_notice.h"
 
@@ -26,19 +27,37 @@ struct ConsumeSetup {
   std::string topic;
   std::optional<std::int32_t> partition;
   std::string from;  // "start", "end", a number, or "-N" records before the end
+  std::optional<std::int64_t> since = {};  // milliseconds since 1970; then `from` is "start"
   std::uint64_t records_max = std::numeric_limits<std::uint64_t>::max();
   bool follow = false;
   bool committed_only = false;
   RecordPrinter printer;
 };
 
+// Never negative: ListOffsets gives such timestamps other meanings.
+Result<std::int64_t> ReadSince(const std::string& text) {
+  // A shorter number is more likely seconds, or a date without its hyphens.
+  constexpr std::int64_t kMillisecondsMin = 100'000'000'000;
+  if (const auto number = ParseWhole<std::int64_t>(text); number >= kMillisecondsMin)
+    return *number;
+  if (const auto time = ParseDateTime(text)) return std::max<std::int64_t>(0, *time);
+  if (const auto ago = ParseDuration(text))
+    return std::max<std::int64_t>(0, client::WallMilliseconds() - *ago);
+  return Fail(ErrorCode::kInvalidArgument,
+              "'" + text +
+                  "' is no time like 2026-11-21T17:05, no duration like 15m or 2h, and no "
+                  "milliseconds since 1970 like 1795280700000",
+              "--since");
+}
+
 Result<ConsumeSetup> ReadConsumeSetup(const Arguments& arguments, Format format) {
-  ConsumeSetup out{
-      .topic = arguments.Text("TOPIC"),
-      .from = arguments.Text("--offset"),
-      .follow = arguments.Has("--follow"),
-      .committed_only = arguments.Has("--read-committed"),
-      .printer = {.format = format, .key_separator = arguments.Text("--key-separator")}};
+  auto printer = RecordPrinter::Read(arguments, format);
+  if (!printer) return std::unexpected(std::move(printer).error());
+  ConsumeSetup out{.topic = arguments.Text("TOPIC"),
+                   .from = arguments.Text("--offset"),
+                   .follow = arguments.Has("--follow"),
+                   .committed_only = arguments.Has("--read-committed"),
+                   .printer = std::move(*printer)};
   if (arguments.Has("--partition")) {
     auto partition = ReadNumber(arguments, "--partition", {.last = INT32_MAX});
     if (!partition) return std::unexpected(std::move(partition).error());
@@ -53,6 +72,13 @@ Result<ConsumeSetup> ReadConsumeSetup(const Arguments& arguments, Format format)
     auto offset = ReadNumber(arguments, "--offset", {.first = INT64_MIN});
     if (!offset) return std::unexpected(std::move(offset).error());
   }
+  if (arguments.Has("--since")) {
+    if (out.from != "start")
+      return Fail(ErrorCode::kInvalidArgument, "give either this or --offset", "--since");
+    auto since = ReadSince(arguments.Text("--since"));
+    if (!since) return std::unexpected(std::move(since).error());
+    out.since = *since;
+  }
   return out;
 }
 
@@ -64,10 +90,19 @@ struct Extent {
 };
 
 Extent FindExtent(Cluster& cluster, const ConsumeSetup& setup, client::Moment deadline) {
-  auto starts = client::ListKnownOffsets(cluster, setup.topic, client::kStartOfLog, deadline);
-  auto ends = client::ListKnownOffsets(cluster, setup.topic, client::EndOfLog(setup.committed_only),
-                                       deadline);
+  const auto list = [&](std::int64_t timestamp) {
+    return client::ListKnownOffsets(cluster, setup.topic, timestamp, deadline);
+  };
+  client::KnownOffsets starts;
+  if (!setup.since) starts = list(client::kStartOfLog);
+  auto ends = list(client::EndOfLog(setup.committed_only));
+  // A partition without so late a record starts at its end. That was asked for first, so a record
+  // that comes between the two questions is not passed over.
+  if (setup.since) starts = list(*setup.since);
   std::erase_if(starts.offsets, [&](const auto& at) { return !ends.offsets.contains(at.first); });
+  for (auto& [partition, offset] : starts.offsets) {
+    if (offset < 0) offset = ends.offsets.at(partition);
+  }
   return {.starts = std::move(starts.offsets),
           .ends = std::move(ends.offsets),
           .missing = starts.error ? std::move(starts.error) : std::move(ends.error)};
@@ -136,8 +171,7 @@ int RunTopicConsume(const Arguments& arguments) {
   if (!positions) return UsageError(positions.error());
   if (consume->partition) extent.missing.reset();
   if (extent.missing) {
-    std::fprintf(stderr, "kronika: not every partition can be read: %s\n",
-                 extent.missing->Describe().c_str());
+    PrintMessage("not every partition can be read: " + extent.missing->Describe());
   }
   client::TopicReader reader(cluster, consume->topic, std::move(*positions));
   reader.limits.committed_only = consume->committed_only;
@@ -155,6 +189,10 @@ std::vector<Option> ConsumeOptions(const Option& topic) {
            .value = "WHERE",
            .help = "start, end, an offset, or -N: N offsets before the end",
            .default_value = "start"},
+          {.name = "--since",
+           .value = "TIME",
+           .help = "Start at the first record from then on: 2026-11-21T17:05 (UTC), 15m ago as "
+                   "15m, or milliseconds since 1970"},
           {.name = "--num", .short_name = "-n", .value = "N", .help = "End after N records"},
           {.name = "--follow", .short_name = "-f", .help = "Wait for new records at the end"},
           {.name = "--read-committed",
@@ -163,6 +201,10 @@ std::vector<Option> ConsumeOptions(const Option& topic) {
            .short_name = "-K",
            .value = "TEXT",
            .help = "Print each record's key and this before its value"},
+          {.name = "--format-string",
+           .value = "TEXT",
+           .help = "Print each record so, as kcat -f: %k key, %s value, %K %S their sizes, %t "
+                   "topic, %p partition, %o offset, %T timestamp, %h headers, \\n"},
           {.name = "--group",
            .short_name = "-g",
            .value = "GROUP",

@@ -42,16 +42,23 @@ struct MemberSetup {
 };
 
 Result<MemberSetup> ReadMemberSetup(const Arguments& arguments, Format format) {
-  MemberSetup out{
-      .topic = arguments.Text("TOPIC"),
-      .group = arguments.Text("--group"),
-      .follow = arguments.Has("--follow"),
-      .committed_only = arguments.Has("--read-committed"),
-      .printer = {.format = format, .key_separator = arguments.Text("--key-separator")}};
+  auto printer = RecordPrinter::Read(arguments, format);
+  if (!printer) return std::unexpected(std::move(printer).error());
+  MemberSetup out{.topic = arguments.Text("TOPIC"),
+                  .group = arguments.Text("--group"),
+                  .follow = arguments.Has("--follow"),
+                  .committed_only = arguments.Has("--read-committed"),
+                  .printer = std::move(*printer)};
   if (out.group.empty()) return Fail(ErrorCode::kInvalidArgument, "is empty", "--group");
   if (arguments.Has("--partition")) {
     return Fail(ErrorCode::kInvalidArgument, "the group decides who reads which partition",
                 "--partition");
+  }
+  if (arguments.Has("--since")) {
+    return Fail(
+        ErrorCode::kInvalidArgument,
+        "a group goes on at its offsets; `kronika group reset-offsets --to-datetime` moves them",
+        "--since");
   }
   const std::string& from = arguments.Text("--offset");
   if (from == "end") out.without_commit = client::EndOfLog(out.committed_only);

@@ -2,7 +2,7 @@
 //
 // 1. produce ends with 0 only if every line was acknowledged. With a separator every line needs a
 //    key: the first one without it ends the command, unless it is blank.
-// 2. Lines with the same key go to the same partition (CRC-32C of the key), lines without one to
+// 2. Lines with the same key go to the same partition (partitioner.h), lines without one to
 //    the next in turn.
 #include "cmd/kronika/topic_records.h"
 
@@ -13,7 +13,8 @@
 #include <optional>
 #include <utility>
 
-#include "base/crc32c.h"
+#include "cmd/client/configs.h"
+#include "cmd/client/partitioner.h"
 #include "cmd/client/producer.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/health_view.h"
@@ -32,17 +33,39 @@ constexpr std::size_t kBatchBytes = 16 << 10;
 struct ProduceSetup {
   std::string topic;
   std::string key_separator;  // empty: no keys
+  bool tombstones = false;    // an empty value is null
+  client::Partitioner partitioner = client::Partitioner::kCrc32c;
   std::optional<std::int32_t> partition;
   std::vector<std::pair<std::string, std::string>> headers;
   client::ProducerOptions producer;
 };
 
+Status ReadKeyOptions(const Arguments& arguments, ProduceSetup& setup) {
+  if (arguments.Has("--key-separator") && setup.key_separator.empty()) {
+    return Fail(ErrorCode::kInvalidArgument, "an empty text separates nothing", "--key-separator");
+  }
+  for (const char* option : {"--tombstones", "--partitioner"}) {
+    if (arguments.Has(option) && setup.key_separator.empty())
+      return Fail(ErrorCode::kInvalidArgument, "it needs keys: give --key-separator", option);
+  }
+  setup.tombstones = arguments.Has("--tombstones");
+  if (!arguments.Has("--partitioner")) return {};
+  if (arguments.Has("--partition"))
+    return Fail(ErrorCode::kInvalidArgument, "--partition leaves it no choice; give one of the two",
+                "--partitioner");
+  const std::string& name = arguments.Text("--partitioner");
+  const auto partitioner = client::ParsePartitioner(name);
+  if (!partitioner)
+    return Fail(ErrorCode::kInvalidArgument,
+                "'" + name + "' is none of java, librdkafka and crc32c", "--partitioner");
+  setup.partitioner = *partitioner;
+  return {};
+}
+
 Result<ProduceSetup> ReadProduceSetup(const Arguments& arguments) {
   ProduceSetup out{.topic = arguments.Text("TOPIC"),
                    .key_separator = arguments.Text("--key-separator")};
-  if (arguments.Has("--key-separator") && out.key_separator.empty()) {
-    return Fail(ErrorCode::kInvalidArgument, "an empty text separates nothing", "--key-separator");
-  }
+  KRONIKA_TRY(ReadKeyOptions(arguments, out));
   auto codec = ReadCodec(arguments, "--compression");
   if (!codec) return std::unexpected(std::move(codec).error());
   out.producer.codec = *codec;
@@ -70,6 +93,7 @@ wal::NewRecord RecordOf(const ProduceSetup& setup, std::string_view line) {
     if (at != std::string_view::npos) {
       record.key = line.substr(0, at);
       record.value = line.substr(at + setup.key_separator.size());
+      if (setup.tombstones && record.value->empty()) record.value.reset();
     }
   }
   for (const auto& [key, value] : setup.headers) record.headers.emplace_back(key, value);
@@ -147,8 +171,9 @@ class LineSender {
   std::int32_t PartitionOf(const wal::NewRecord& record) {
     const auto count = static_cast<std::uint32_t>(producer_.topic().partitions.size());
     if (setup_.partition) return *setup_.partition;
-    const std::uint32_t chosen = record.key ? crc32c::Value(AsBytes(*record.key)) : turn_++;
-    return static_cast<std::int32_t>(chosen % count);
+    const auto hash =
+        record.key ? client::HashOfKey(setup_.partitioner, *record.key) : std::nullopt;
+    return static_cast<std::int32_t>((hash ? *hash : turn_++) % count);
   }
 
   void SendWaiting(std::int32_t partition, Waiting& waiting) {
@@ -166,6 +191,24 @@ class LineSender {
   std::uint32_t turn_ = 0;
   bool told_blank_ = false;
 };
+
+// Compaction works within a partition: a value or a tombstone that goes to another one replaces
+// nothing. A user who may not read the topic's configs is not warned.
+void WarnOfDefaultPartitioner(const Arguments& arguments, Cluster& cluster,
+                              const client::TopicInfo& topic) {
+  if (!arguments.Has("--key-separator") || arguments.Has("--partitioner") ||
+      arguments.Has("--partition") || topic.partitions.size() < 2)
+    return;
+  const auto configs = client::DescribeConfigs(cluster, client::ConfigOwner::Topic(topic.name));
+  if (!configs) return;
+  for (const auto& config : *configs) {
+    if (config.name != "cleanup.policy" || !config.value.contains("compact")) continue;
+    PrintMessage("warning: topic " + topic.name +
+                 " is compacted, and by default this command puts a key into another partition "
+                 "than Java and librdkafka do, where it replaces nothing of theirs; choose with "
+                 "--partitioner java, librdkafka or crc32c (the default)");
+  }
+}
 
 }  // namespace
 
@@ -199,6 +242,7 @@ int RunTopicProduce(const Arguments& arguments) {
          "the topic has only " + std::to_string(producer.topic().partitions.size()) + " partitions",
          "--partition"});
   }
+  WarnOfDefaultPartitioner(arguments, cluster, producer.topic());
   const Status sent = LineSender(producer, *produce).SendAll();
   std::fprintf(stderr, "%llu records acknowledged, %llu not\n",
                static_cast<unsigned long long>(acknowledged),
@@ -222,6 +266,12 @@ std::vector<Option> ProduceOptions(const Option& topic) {
            .short_name = "-K",
            .value = "TEXT",
            .help = "What stands in a line before it is the record's key"},
+          {.name = "--partitioner",
+           .value = "java|librdkafka|crc32c",
+           .help = "Whose choice of a key's partition to follow; crc32c if left out"},
+          {.name = "--tombstones",
+           .short_name = "-Z",
+           .help = "A key with nothing behind its separator gets a null value"},
           {.name = "--header",
            .short_name = "-H",
            .value = "KEY=VALUE",

@@ -10,6 +10,7 @@ import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+import clients
 import results
 import wire
 from cluster import BINARY, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest
@@ -111,6 +112,43 @@ class CommandOptions(ClusterTest):
             done = self.link(*line.split(), "/dev/zero")
             self.assertEqual(1, done.returncode)
             self.assertIn("which is the limit", done.stdout + done.stderr)
+
+    @clients.needs("kcat")
+    def test_keys_go_where_other_clients_put_them(self):
+        keys = ["k\u00e4se" * (i % 4) + str(i) for i in range(60)]
+        for ours, theirs in (("java", "murmur2_random"), ("librdkafka", "consistent_random")):
+            self.create(ours, "-c", "cleanup.policy=compact", partitions=7)
+            told = self.kronika("topic", "produce", ours, "-K", ":", "-Z", "--partitioner", ours,
+                                stdin="".join(f"{key}:\n" for key in keys))
+            self.assertNotIn("warning", told.stderr)
+            clients.kcat(self.cluster.bootstrap, "-P", "-t", ours, "-K", ":", "-X", f"partitioner={theirs}",
+                         stdin="".join(f"{key}:v\n" for key in keys))
+            rows = [line.split() for line in self.kronika("topic", "consume", ours, "--format-string", r"%k %p %S\n").stdout.splitlines()]
+            tombstones, values = ({key: partition for key, partition, size in rows if size == wanted} for wanted in ("-1", "1"))
+            self.assertEqual((set(keys), values), (set(tombstones), tombstones))
+        self.assertIn("is compacted", self.kronika("topic", "produce", "java", "-K", ":", "-H", "a=1", "-H", "b=", stdin="k:\n").stderr)
+        form = r"%t %p %o %T %%\t%k=%s %K %S %h\n"
+        printed = clients.kcat(self.cluster.bootstrap, "-C", "-e", "-t", "java", "-X", "fetch.wait.max.ms=10", "-f", form)
+        self.assertEqual(sorted(printed.splitlines()),
+                         sorted(self.kronika("topic", "consume", "java", "--format-string", form).stdout.splitlines()))
+        for words in (["produce", "-Z"], ["produce", "-K", ":", "--partitioner", "go"], ["consume", "--format-string", "%"],
+                      ["consume", "--format-string", "%x"], ["consume", "--format-string", "%s", "--format", "json"]):
+            self.kronika("topic", words[0], "java", *words[1:], code=2)
+
+    def test_consume_starts_at_a_time(self):
+        self.create("timed", "-c", "retention.ms=-1", partitions=2)
+        start = 1_600_000_000_000  # 2020-09-13T12:26:40Z
+        for partition, value, time in ((0, b"a", start), (0, b"b", start + 1000), (1, b"c", start - 1)):
+            def stored(partition=partition, value=value, time=time):
+                with wire.Connection(self.cluster.port(self.partitions("timed")[partition]["leader"] - 1)) as connection:
+                    return connection.produce("timed", wire.batch([value], time), partition)[0] == 0
+            wait_for(stored, 30, "the record is stored")
+        for since, expected in (("2020-09-13T12:26:40", "ab"), ("2020-09-13T13:26:40.001+01:00", "b"), (str(start + 1000), "b"),
+                                ("1969-12-31T23:59:59.999", "abc"), ("1h", ""), ("99999d", "abc")):
+            told = self.kronika("topic", "consume", "timed", "--since", since, "--format-string", "%s").stdout
+            self.assertEqual(expected, "".join(sorted(told)), since)
+        for words in (["1600000000"], ["1h", "-o", "end"], ["1h", "--group", "g"]):
+            self.kronika("topic", "consume", "timed", "--since", *words, code=2)
 
     def test_describe_tells_offsets_sizes_and_lag(self):
         self.create("sized", "-c", "retention.ms=7200000", "-c", "min.insync.replicas=2", partitions=2)
