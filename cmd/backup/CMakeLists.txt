@@ -6,4 +6,4 @@ kronika_library(kronika_backup_files
   DEPS kronika_client kronika_metadata kronika_partition_log fmt::fmt)
 kronika_library(kronika_backup
   SOURCES leaders.cc survey.cc copy.cc backup.cc export.cc load.cc settings.cc restore.cc
-  DEPS kronika_backup_files)
+  DEPS kronika_backup_files kronika_lockout)

@@ -5,6 +5,7 @@
 
 #include "cmd/backup/survey.h"
 #include "cmd/client/configs.h"
+#include "cmd/client/lockout.h"
 
 namespace kronika::backup {
 namespace {
@@ -64,6 +65,8 @@ Status RestoreSettings(Cluster& cluster, const Settings& settings, Watcher& watc
     }
   }
   KRONIKA_TRY(RestoreUsers(cluster, settings.users, watcher));
+  if (const auto warning = client::LockoutWarning(cluster, {.added = settings.acls}))
+    watcher.Warn("the backup's ACLs: " + *warning);
   for (client::Acls left = settings.acls; !left.empty();) {
     client::Acls some;
     while (!left.empty() && some.size() < kAclsPerRequest) some.insert(left.extract(left.begin()));

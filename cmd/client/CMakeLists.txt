@@ -4,3 +4,5 @@ kronika_library(kronika_client
   replica_survey.cc connection_security.cc tls_client.cc key_store.cc sasl.cc access.cc transactions.cc hanging.cc transactional_producer.cc
   DEPS kronika_kafka_proto kronika_record_batch)
 target_link_libraries(kronika_client PRIVATE kronika_tls)
+# Judges ACLs as brokers do, and so needs their code.
+kronika_library(kronika_lockout SOURCES lockout.cc DEPS kronika_client kronika_metadata)

@@ -4,12 +4,15 @@
 
 #include <algorithm>
 #include <iostream>
+#include <iterator>
 
 #include "cmd/client/access.h"
+#include "cmd/client/lockout.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/tool.h"
 #include "cmd/kronika/acl_words.h"
 #include "cmd/kronika/input_lines.h"
+#include "cmd/kronika/lockout_question.h"
 #include "cmd/kronika/output.h"
 #include "cmd/kronika/printable.h"
 
@@ -180,6 +183,25 @@ Status Add(client::Cluster& cluster, const Pattern& pattern, Acls acls) {
   return client::CreateAcls(cluster, acls);
 }
 
+std::vector<metadata::AclFilter> FiltersOf(const Pattern& pattern, const Acls& acls) {
+  std::vector<metadata::AclFilter> out;
+  for (const Acl& acl : acls) out.push_back(client::FilterFor(acl));
+  if (out.empty()) out.push_back(pattern.Filter());
+  return out;
+}
+
+client::AclChange ChangeOf(const Arguments& arguments, const AclsByPattern& wanted) {
+  client::AclChange out;
+  for (const auto& [pattern, acls] : wanted) {
+    if (arguments.Has("--add")) {
+      out.added.insert(acls.begin(), acls.end());
+    } else {
+      std::ranges::move(FiltersOf(pattern, acls), std::back_inserter(out.removed));
+    }
+  }
+  return out;
+}
+
 Status Remove(client::Cluster& cluster, const Pattern& pattern, const Acls& acls, bool force) {
   if (!force) {
     const std::string what =
@@ -191,10 +213,7 @@ Status Remove(client::Cluster& cluster, const Pattern& pattern, const Acls& acls
       return BadInput("nobody answers; --force removes without asking");
     if (JavaLowerCase(JavaTrim(answer)) != "y") return {};
   }
-  std::vector<metadata::AclFilter> filters;
-  for (const Acl& acl : acls) filters.push_back(client::FilterFor(acl));
-  if (filters.empty()) filters.push_back(pattern.Filter());
-  return client::DeleteAcls(cluster, filters);
+  return client::DeleteAcls(cluster, FiltersOf(pattern, acls));
 }
 
 Status List(client::Cluster& cluster, const AclsByPattern& wanted,
@@ -234,6 +253,8 @@ Status Act(const Arguments& arguments, const AclsByPattern& wanted) {
   client::Cluster cluster(*options);
   if (arguments.Has("--list"))
     return List(cluster, wanted, TrimmedValues(arguments, "--principal"));
+  KRONIKA_TRY(
+      ConfirmLockout(arguments, client::LockoutWarning(cluster, ChangeOf(arguments, wanted))));
   for (const auto& [pattern, acls] : wanted)
     KRONIKA_TRY(arguments.Has("--add") ? Add(cluster, pattern, acls)
                                        : Remove(cluster, pattern, acls, arguments.Has("--force")));
@@ -283,7 +304,7 @@ Tool AclsTool() {
           {.name = "--producer", .help = "Write, Describe and Create on the topics"},
           {.name = "--idempotent", .help = "With --producer: IdempotentWrite on the cluster"},
           {.name = "--consumer", .help = "Read and Describe on the topics, Read on the groups"},
-          {.name = "--force", .help = "Remove without asking"},
+          {.name = "--force", .help = "Do not ask before removing, or before locking yourself out"},
       }),
       .run = &RunAcls,
       .refused = {kBootstrapController}};

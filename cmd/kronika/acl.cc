@@ -8,8 +8,10 @@
 #include <cstdio>
 
 #include "cmd/client/access.h"
+#include "cmd/client/lockout.h"
 #include "cmd/kronika/acl_choice.h"
 #include "cmd/kronika/client_arguments.h"
+#include "cmd/kronika/lockout_question.h"
 #include "cmd/kronika/watch.h"
 
 namespace kronika::cmd {
@@ -86,11 +88,15 @@ int AclAdd(const Arguments& arguments) {
   if (!choice) return UsageError(choice.error());
   if (const Status usable = choice->CheckForAdding(); !usable) return UsageError(usable.error());
   const Acls acls = choice->Combinations();
+  Cluster cluster(setup->options);
+  if (const Status wanted =
+          ConfirmLockout(arguments, client::LockoutWarning(cluster, {.added = acls}));
+      !wanted)
+    return OperationError(wanted.error());
   if (arguments.Has("--dry-run")) {
     PrintAcls(setup->format, acls, "would be added");
     return kExitOk;
   }
-  Cluster cluster(setup->options);
   if (const Status made = client::CreateAcls(cluster, acls); !made)
     return OperationError(made.error());
   AwaitAcl(cluster, *acls.rbegin(), /*present=*/true);
@@ -120,15 +126,19 @@ int Remove(const Arguments& arguments) {
          "and denials are removed with --deny"});
   }
   if (choice->complete()) TellOfMissing(exact, *acls);
+  std::vector<metadata::AclFilter> filters;
+  for (const Acl& acl : *acls) filters.push_back(client::FilterFor(acl));
+  const auto lockout = client::LockoutWarning(cluster, {.removed = filters});
   if (arguments.Has("--dry-run") || (!choice->complete() && !arguments.Has("--yes"))) {
     PrintAcls(setup->format, *acls, "would be removed");
+    if (lockout) PrintMessage("warning: " + *lockout);
     if (arguments.Has("--dry-run")) return kExitOk;
     return UsageError({ErrorCode::kInvalidArgument,
                        "nothing was removed: name user, resource and operations, or remove all of "
                        "these with --yes"});
   }
-  std::vector<metadata::AclFilter> filters;
-  for (const Acl& acl : *acls) filters.push_back(client::FilterFor(acl));
+  if (const Status wanted = ConfirmLockout(arguments, lockout); !wanted)
+    return OperationError(wanted.error());
   if (const Status gone = client::DeleteAcls(cluster, filters); !gone)
     return OperationError(gone.error());
   AwaitAcl(cluster, *acls->rbegin(), /*present=*/false);
@@ -186,7 +196,7 @@ CommandList AclCommands() {
   return {{.noun = "acl",
            .verb = "add",
            .help = "Allow or deny operations on topics, groups or the cluster",
-           .options = WithAclOptions({kDryRunOption}),
+           .options = WithAclOptions({kForceLockoutOption, kDryRunOption}),
            .run = &AclAdd},
           {.noun = "acl",
            .verb = "remove",
@@ -194,6 +204,7 @@ CommandList AclCommands() {
            .options = WithAclOptions(
                {{.name = "--yes",
                  .help = "Where user, resource or operations are left out, remove all that match"},
+                kForceLockoutOption,
                 kDryRunOption}),
            .run = &Remove},
           {.noun = "acl",

@@ -5,10 +5,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cstdio>
 
 #include "cmd/client/access.h"
 #include "cmd/kronika/client_arguments.h"
+#include "cmd/kronika/lockout_question.h"
 #include "cmd/kronika/password_input.h"
 #include "cmd/kronika/printable.h"
 #include "cmd/kronika/watch.h"
@@ -182,6 +184,14 @@ int UserDelete(const Arguments& arguments) {
   if (!setup) return UsageError(setup.error());
   Cluster cluster(setup->options);
   const bool dry_run = arguments.Has("--dry-run");
+  if (const auto& login = setup->options.security.login;
+      login && std::ranges::count(arguments.List("USER"), login->user) > 0) {
+    const Status wanted = ConfirmLockout(
+        arguments, "this locks you out: you are logged in as " + login->user +
+                       ". The way back is `kronika user create` by another user with ALTER on the "
+                       "cluster, or with a client certificate under super_users");
+    if (!wanted) return OperationError(wanted.error());
+  }
   Table table({{"USER", "user"}, {"RESULT", "result"}});
   int code = kExitOk;
   for (const auto& user : arguments.List("USER")) {
@@ -243,6 +253,7 @@ CommandList UserCommands() {
        .help = "Delete users; their ACLs stay",
        .options = WithClientOptions(
            {{.name = "USER", .help = "Their names", .required = true, .repeated = true},
+            kForceLockoutOption,
             kDryRunOption}),
        .run = &UserDelete},
       {.noun = "user",

@@ -44,6 +44,18 @@ class ThreeBrokers(CommandTest):
         self.call("topic consume shop.orders", user="alice")
 
 
+class EmptyCluster(CommandTest):
+    USERS = ("alice",)
+    RIGHTS = "enforce"
+
+    def test_a_restore_warns_of_acls_that_lock_its_caller_out(self):
+        denial = "--user alice --deny --cluster --operation alter"
+        self.call("acl add --user alice --cluster --topic '*' --group '*' --operation all")
+        for line in (f"acl add {denial}", f"backup {self.folder}/backup", f"acl remove {denial}"):
+            self.call(line)
+        self.assertIn("this locks you out", run(self.words(f"restore {self.folder}/backup", user="alice")).stderr)
+
+
 class OneBroker(CommandTest):
     USERS = ("alice",)
     RIGHTS = "enforce"
@@ -73,6 +85,44 @@ class OneBroker(CommandTest):
         self.call("acl add --user chief --cluster --operation alter")
         password = self.json("user password chief", user="chief")["password"]
         self.assertTrue(all(self.logs_in("chief", password, mechanism) for mechanism in BOTH))
+
+    def test_whoever_locks_themselves_out_is_asked_or_warned(self):
+        def said(line, **access):
+            return run(self.words(line, **access)).stderr
+
+        def typed(line, answer):
+            ours, theirs = pty.openpty()
+            self.addCleanup(os.close, ours)
+            self.addCleanup(os.close, theirs)
+            os.write(ours, answer)
+            done = subprocess.run(self.words(line, user="keeper"), stdin=theirs, stdout=subprocess.PIPE, stderr=theirs,
+                                  timeout=30, check=False)
+            shown = b""
+            while b"super_users" not in shown:
+                self.assertTrue(select.select([ours], [], [], 30)[0], shown)
+                shown += os.read(ours, 1000)
+            self.assertIn(b"this locks you out", shown)
+            return done.returncode, len(self.json("acl list --user keeper --cluster"))
+        self.cluster.add_user("keeper")
+        right = "--user keeper --cluster --operation all"
+        self.call(f"acl add {right}")
+        for line in (f"acl remove {right}", "acl remove --user keeper --yes", "acl add --user '*' --deny --cluster --operation describe",
+                     "user delete keeper", "kafka-acls --add --deny-principal User:keeper --cluster", "kafka-acls --remove --cluster"):
+            self.assertEqual((1, 1), typed(line, b"n\n"), line)
+        self.assertIn("may lock you out: afterwards User:keeper at 127.0.0.9 ",
+                      said(f"acl add {right} --deny --host 127.0.0.9 --dry-run", user="keeper"))
+        self.assertIn("may lock you out", said(f"acl remove {right} --dry-run", listener="SSL"))
+        for line, user in ((f"acl remove {right}", "root"), ("acl add --user '*' --deny --cluster --operation all", "root"),
+                           ("acl add --user keeper --deny --cluster --operation create", "keeper")):
+            self.assertNotIn("lock", said(f"{line} --dry-run", user=user), line)
+        for line, answer in ((f"acl remove {right}", b"y\n"), (f"acl remove {right} --force", b"n\n")):
+            self.assertEqual((0, 0), typed(line, answer))
+            self.call(f"acl add {right}")
+        self.call("rights report")
+        self.assertNotIn("lock", said(f"acl remove {right} --dry-run", user="keeper"))
+        self.call("rights enforce")
+        self.assertIn("The way back is `kronika acl add", said(f"acl remove {right}", user="keeper"))
+        self.call("acl list", user="keeper", code=1)
 
     def test_a_typed_password_is_not_shown(self):
         for second, code in ((b"hunted\n", 2), (b"hunter\n", 0)):
