@@ -14,10 +14,22 @@ namespace {
 // One gathered write takes no more than this; a reply larger than it goes alone.
 constexpr std::size_t kSendBytesMax = 1024 * 1024;
 constexpr std::size_t kSendPiecesMax = 256;
-constexpr std::int16_t kSaslHandshakeKey = 17;
+constexpr std::int16_t kProduceKey = 0;
+constexpr std::int16_t kOffsetCommitKey = 8;
 constexpr std::int16_t kSaslAuthenticateKey = 36;
 // A handshake record's type and major version, where the upper half of a frame's size belongs.
 constexpr std::int64_t kTlsHelloBegin = 0x1603;
+
+// -1: the frame is too short to have one.
+std::int16_t ApiKeyOf(const Slice& frame) {
+  return frame.size() < sizeof(std::int16_t) ? std::int16_t{-1}
+                                             : LoadBe<std::int16_t>(frame.data());
+}
+
+// The handlers of these APIs queue a write before they return, and their queues keep the order.
+bool IsPipelined(std::int16_t api_key) {
+  return api_key == kProduceKey || api_key == kOffsetCommitKey;
+}
 }  // namespace
 
 // Held by the completion: completes its request once, at the latest when it is destroyed.
@@ -105,6 +117,7 @@ void Connection::Close(std::string reason) {
 
 void Connection::End() {
   closed_ = true;
+  if (next_request_) unanswered_bytes_ -= std::exchange(next_request_, std::nullopt)->size();
   account_->Leave(unanswered_bytes_);
   sink_->OnClosed(peer_);
 }
@@ -122,27 +135,48 @@ void Connection::Pump() {
   pumping_ = false;
 }
 
-bool Connection::MayStart(std::size_t frame_bytes) const {
+bool Connection::HasRoomFor(std::size_t frame_bytes) const {
   if (slots_.empty()) return true;
   if (KRONIKA_PLANTED("connection-unbounded")) return true;
   return slots_.size() < limits_.requests_in_flight_max &&
          bytes_in_flight_ + frame_bytes <= limits_.bytes_in_flight_max;
 }
 
+// Waiting for the reply to leave, and not only for the outcome, keeps the next handler off the
+// stack of the partition or coordinator that gave that outcome.
+bool Connection::MayStart(std::int16_t api_key) const {
+  if (slots_.empty() || KRONIKA_PLANTED("read-overtakes-write")) return true;
+  return IsPipelined(api_key) && slots_.back().api_key == api_key;
+}
+
 void Connection::StartRequests() {
-  while (!closed_ && !refused_ && !starved_ && !login_step_) {
-    if (!MayStart(static_cast<std::size_t>(reader_.DeclaredSize().value_or(0)))) return;
-    auto frame = NextFrame();
-    if (!frame) {
-      // The error takes its place in the queue, so that the replies before it still leave.
-      slots_.push_back({.number = next_number_++, .outcome = Outcome::Close(frame.error().text)});
-      refused_ = true;
-    } else if (!*frame) {
-      starved_ = true;
-    } else {
-      StartRequest(std::move(**frame));
-    }
+  while (!closed_ && !refused_ && (next_request_ || TakeRequest())) {
+    if (!MayStart(ApiKeyOf(*next_request_))) return;
+    StartRequest(*std::exchange(next_request_, std::nullopt));
   }
+}
+
+// Moves the reader's next frame to `next_request_`. False: there is none, or no room for it.
+bool Connection::TakeRequest() {
+  // The outcome of a step of a login decides how large the next frame may be.
+  if (before_login_ && !slots_.empty() && !KRONIKA_PLANTED("request-overtakes-login")) return false;
+  if (starved_ || !HasRoomFor(static_cast<std::size_t>(reader_.DeclaredSize().value_or(0))))
+    return false;
+  auto frame = NextFrame();
+  if (!frame) {
+    // The error takes its place in the queue, so that the replies before it still leave.
+    slots_.push_back({.number = next_number_++, .outcome = Outcome::Close(frame.error().text)});
+    refused_ = true;
+    return false;
+  }
+  next_request_ = std::move(*frame);
+  if (!next_request_) {
+    starved_ = true;
+    return false;
+  }
+  unanswered_bytes_ += next_request_->size();
+  account_->RequestIsWhole();
+  return true;
 }
 
 Result<std::optional<Slice>> Connection::NextFrame() {
@@ -161,17 +195,10 @@ Result<std::optional<Slice>> Connection::NextFrame() {
 
 void Connection::StartRequest(Slice frame) {
   const std::uint64_t number = next_number_++;
-  slots_.push_back({.number = number, .request_bytes = frame.size()});
+  slots_.push_back({.number = number, .request_bytes = frame.size(), .api_key = ApiKeyOf(frame)});
   Slot& slot = slots_.back();  // stays while the sink is called: this runs inside Pump()
-  if (frame.size() >= sizeof slot.api_key)
-    slot.api_key = LoadBe<std::int16_t>(frame.bytes().data());
-  const bool of_sasl = slot.api_key == kSaslHandshakeKey || slot.api_key == kSaslAuthenticateKey;
-  if ((before_login_ || of_sasl) && !KRONIKA_PLANTED("request-overtakes-login"))
-    login_step_ = number;
   slot.moments = {.read = last_read_, .started = Now()};
   bytes_in_flight_ += frame.size();
-  unanswered_bytes_ += frame.size();
-  account_->RequestIsWhole();
   Completion done = [ticket = Ticket(weak_from_this(), account_, number)](Outcome outcome) mutable {
     ticket.Finish(std::move(outcome));
   };
@@ -195,7 +222,6 @@ void Connection::Complete(std::uint64_t number, Outcome outcome) {
   }
   if (outcome.kind == Outcome::Kind::kClose || outcome.last) refused_ = true;
   if (outcome.bare) slot.api_key = kSaslAuthenticateKey;
-  if (login_step_ == number) login_step_.reset();
   if (outcome.logged_in && std::exchange(before_login_, false) && on_login_) on_login_();
   slot.outcome = std::move(outcome);
   slot.moments.answered = Now();
@@ -247,7 +273,7 @@ void Connection::SettleMemory() {
 }
 
 void Connection::ReceiveMore() {
-  if (closed_ || refused_ || receiving_ || !starved_ || !MayStart(1)) return;
+  if (closed_ || refused_ || receiving_ || !starved_ || !HasRoomFor(1)) return;
   receiving_ = true;
   account_->Ask(reader_.room_bytes());
 }

@@ -3,8 +3,9 @@
 //   stream ──bytes──> FrameReader ──frame──> sink          requests start in arrival order
 //   stream <──one write in flight── due replies <── slots   replies leave in arrival order
 //
-// 1. Requests are handed to the sink in arrival order, and replies leave in that order, whatever
-//    order they complete in.
+// 1. A request is handed to the sink when the replies to all earlier ones have left, so that it
+//    sees their outcome. Only Produce behind Produce and OffsetCommit behind OffsetCommit overlap.
+//    Replies leave in arrival order, whatever order they complete in.
 // 2. At most `requests_in_flight_max` requests, and `bytes_in_flight_max` bytes of request frames
 //    and unsent replies (but always one request), are under way; beyond that neither a frame is
 //    started nor the stream read, so TCP holds the client back.
@@ -14,11 +15,11 @@
 //    request's bytes are charged there as they arrive, until it is answered.
 // 5. Pure protocol logic: one loop, no socket, and a clock only to measure; at most one Receive and
 //    one Send are outstanding.
-// 6. With SASL, a frame before login has at most `login_bytes_max` bytes. No frame starts while a
-//    step of a login has no outcome, and before login every request counts as such a step.
+// 6. With SASL, a frame before login has at most `login_bytes_max` bytes, and none overlap.
+// 7. Nothing is read behind a request that waits for its turn. So the end of the stream is not seen
+//    before the requests in front of it have started.
 //
-// Source: Kafka protocol guide ("Network"); order and pipelining as KAFKA-internal muting gives it
-// to clients.
+// Source: Kafka protocol guide ("Network").
 #pragma once
 
 #include <array>
@@ -96,7 +97,9 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   Instant Now() const { return times_ != nullptr ? times_->Now() : Instant{}; }
   void Pump();
   void StartRequests();
-  bool MayStart(std::size_t frame_bytes) const;
+  bool HasRoomFor(std::size_t frame_bytes) const;
+  bool MayStart(std::int16_t api_key) const;
+  bool TakeRequest();
   Result<std::optional<Slice>> NextFrame();
   void StartRequest(Slice frame);
   void Complete(std::uint64_t number, Outcome outcome);
@@ -116,13 +119,13 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   FrameReader reader_;
   const std::shared_ptr<RequestAccount> account_;
   std::deque<Slot> slots_;  // requests under way, oldest first; the first `sending_` are being sent
-  std::vector<Bytes> pieces_;  // of the Send in flight
+  std::optional<Slice> next_request_;  // whole, and waits for its turn
+  std::vector<Bytes> pieces_;          // of the Send in flight
   std::uint64_t next_number_ = 0;
   std::size_t bytes_in_flight_ = 0;   // requests and unsent replies
   std::size_t unanswered_bytes_ = 0;  // requests that have no outcome yet
   std::size_t sending_ = 0;
   std::function<void()> on_login_;
-  std::optional<std::uint64_t> login_step_;  // the request whose outcome the next one waits for
   bool before_login_ = UsesSasl(peer_.protocol);
   bool receiving_ = false;  // or waiting for room to read into
   bool starved_ = true;     // the reader needs more bytes before it can give a frame

@@ -3,8 +3,8 @@
 // A frame goes in, an outcome comes back: neither side knows sockets or Kafka's messages of the
 // other.
 //
-// On a SASL listener the connection hands over one frame at a time until an outcome says
-// `logged_in`. Later, no frame follows a SaslHandshake or SaslAuthenticate that has no outcome yet.
+// A connection hands over one frame at a time. The exceptions are Produce behind Produce and
+// OffsetCommit behind OffsetCommit; on a SASL listener only after an outcome said `logged_in`.
 #pragma once
 
 #include <cstdint>

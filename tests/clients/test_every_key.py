@@ -16,6 +16,7 @@ sys.path[:0] = [str(HERE.parent / "support"), str(HERE / "matrix")]
 import clients
 import coordinated
 import descriptions
+import ordered
 import page
 import results
 import rights
@@ -28,12 +29,9 @@ from speaker import Speaker
 
 ILLEGAL_SASL_STATE, ILLEGAL_SEQUENCE = 34, 45
 ELECTION_NOT_NEEDED, OFFSETS_PARTITIONS = 84, 50
-DELETE_RECORDS = 21
-OFFSET_FOR_LEADER_EPOCH = 23
+DELETE_RECORDS, OFFSET_FOR_LEADER_EPOCH = 21, 23
 ELECT_LEADERS, OFFSET_DELETE = 43, 47
-INCREMENTAL_ALTER_CONFIGS = 44
-UPDATE_FEATURES = 57
-INVALID_UPDATE_VERSION = 95
+INCREMENTAL_ALTER_CONFIGS, UPDATE_FEATURES, INVALID_UPDATE_VERSION = 44, 57, 95
 TESTS = {name: "test" + re.sub("[A-Z]", r"_\g<0>", name).lower() for name in APIS}
 
 
@@ -46,7 +44,8 @@ def java_hash(text):
 
 @clients.needs("kcat")
 @clients.needs_kafka_python()
-class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, coordinated.Transactions, coordinated.ConsumerGroups, ClusterTest):
+class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, coordinated.Transactions, coordinated.ConsumerGroups,
+               ordered.RequestOrder, ClusterTest):
     SETTINGS = {"broker_defaults": "{group.initial.rebalance.delay.ms: 100, transaction.state.log.num.partitions: 3}"}  # noqa: RUF012
 
     @classmethod

@@ -50,7 +50,8 @@ class BeforeLogin : public testing::Test {
 };
 
 TEST_F(BeforeLogin, NoRequestOvertakesAStepOfALogin) {
-  Give(Framed("a") + Framed("b") + Framed("c") + Framed(std::string{0, 36}) + Framed("e"));
+  const std::string produce = Framed(AsProduce("or a SASL message that begins like one"));
+  Give(produce + produce + produce + Framed(WithKey(36)) + produce);
   ASSERT_EQ(sink.requests.size(), 1U);
   Answer(0, {});
   ASSERT_EQ(sink.requests.size(), 2U);

@@ -71,6 +71,17 @@ struct FakeSink final : RequestSink {
   int hurries = 0;
 };
 
+// The bytes of a request with that API key.
+inline std::string WithKey(std::int16_t api_key, std::string_view rest = {}) {
+  return std::string{static_cast<char>(api_key >> 8), static_cast<char>(api_key)} +
+         std::string(rest);
+}
+
+// Such requests overlap.
+inline std::string AsProduce(std::string_view rest) {
+  return WithKey(0, rest);
+}
+
 // Gives bytes while the connection reads; returns how many it took.
 inline std::size_t Feed(Connection& connection, FakeStream& stream, std::string_view bytes) {
   std::size_t taken = 0;

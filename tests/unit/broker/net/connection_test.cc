@@ -14,6 +14,10 @@
 namespace kronika::broker::net {
 namespace {
 
+std::string Produce(std::string_view text) {
+  return Framed(AsProduce(text));
+}
+
 class ConnectionTest : public testing::Test {
  protected:
   void Open(ConnectionLimits limits = {}) {
@@ -23,9 +27,9 @@ class ConnectionTest : public testing::Test {
   }
   std::size_t Give(std::string_view bytes) { return Feed(*connection, stream, bytes); }
   void Pass(int seconds) { now = now + std::chrono::seconds(seconds); }
-  // The parts and then the total, of the requests whose first two bytes are `letter`.
-  std::vector<double> SecondsOf(char letter) const {
-    const ApiTimes& api = times.by_api().at(static_cast<std::int16_t>(letter * 0x101));
+  // The parts and then the total, summed over the requests of one API.
+  std::vector<double> SecondsOf(std::int16_t api_key) const {
+    const ApiTimes& api = times.by_api().at(api_key);
     std::vector<double> out;
     for (const auto& part : api.parts) out.push_back(part.sum_seconds);
     out.push_back(api.total.sum_seconds);
@@ -52,8 +56,8 @@ class ConnectionTest : public testing::Test {
 // Seen to fail when replies are sent in the order of completion.
 TEST_F(ConnectionTest, RepliesLeaveInTheOrderOfTheRequests) {
   Open();
-  Give(Framed("a") + Framed("b") + Framed("c"));
-  EXPECT_EQ(sink.requests, (std::vector<std::string>{"a", "b", "c"}));
+  Give(Produce("a") + Produce("b") + Produce("c"));
+  EXPECT_EQ(sink.requests, (std::vector{AsProduce("a"), AsProduce("b"), AsProduce("c")}));
   sink.Reply(2, "C");
   sink.Reply(1, "B");
   EXPECT_EQ(stream.sent, "");
@@ -62,11 +66,35 @@ TEST_F(ConnectionTest, RepliesLeaveInTheOrderOfTheRequests) {
   EXPECT_EQ(stream.sends, 1) << "due replies share one write";
 }
 
+TEST_F(ConnectionTest, ARequestWaitsForAllOverlappingOnesBeforeIt) {
+  Open();
+  Give(Produce("a") + Produce("b") + Framed(WithKey(2)) + Produce("c"));
+  sink.Reply(1, "B");
+  EXPECT_EQ(sink.requests.size(), 2u);
+  EXPECT_FALSE(stream.receiving) << "the end of the stream would drop the requests that wait";
+  sink.Reply(0, "A");
+  EXPECT_EQ(sink.requests.size(), 2u) << "no handler runs inside another's completion";
+  FinishSend();
+  EXPECT_EQ(sink.requests.size(), 3u) << "nor does a write overtake the read";
+  sink.Reply(2, "C");
+  FinishSend();
+  EXPECT_EQ(sink.requests.size(), 4u);
+  EXPECT_TRUE(stream.receiving);
+}
+
+TEST_F(ConnectionTest, NothingStartsBehindARequestThatClosesTheConnection) {
+  Open();
+  Give(Framed(WithKey(3)) + Produce("a"));
+  sink.waiting.at(0)(Outcome::Close("bad request"));
+  EXPECT_TRUE(stream.closed);
+  EXPECT_EQ(sink.requests.size(), 1u);
+}
+
 TEST_F(ConnectionTest, AnswersFromInsideHandle) {
   sink.answer_at_once = true;
   Open();
-  Give(Framed("a") + Framed("b"));
-  EXPECT_EQ(stream.sent, Framed("a") + Framed("b"));
+  Give(Produce("a") + Produce("b"));
+  EXPECT_EQ(stream.sent, Produce("a") + Produce("b"));
   FinishSend();
   EXPECT_EQ(connection->requests_in_flight(), 0u);
   EXPECT_EQ(connection->bytes_in_flight(), 0u);
@@ -75,7 +103,7 @@ TEST_F(ConnectionTest, AnswersFromInsideHandle) {
 
 TEST_F(ConnectionTest, StopsReadingAtTheBoundOfRequests) {
   Open({.requests_in_flight_max = 2});
-  Give(Framed("a") + Framed("b") + Framed("c"));
+  Give(Produce("a") + Produce("b") + Produce("c"));
   EXPECT_EQ(sink.requests.size(), 2u);
   EXPECT_FALSE(stream.receiving);
   sink.Reply(0, "A");
@@ -96,15 +124,15 @@ TEST_F(ConnectionTest, StopsReadingAtTheBoundOfBytesButTakesOneFrameOfAnySize) {
   EXPECT_FALSE(stream.receiving);
   sink.Reply(0, large);
   FinishSend();
-  Give(Framed("b"));
+  Give(Produce("b"));
   EXPECT_EQ(sink.requests.size(), 2u);
 }
 
 TEST_F(ConnectionTest, UnsentRepliesCountAgainstTheBound) {
   Open({.bytes_in_flight_max = 100});
-  Give(Framed("a"));
+  Give(Produce("a"));
   sink.Reply(0, std::string(200, 'x'));
-  Give(Framed("b"));
+  Give(Produce("b"));
   EXPECT_EQ(sink.requests.size(), 1u)
       << "a client that does not read its replies starts nothing more";
   FinishSend();
@@ -113,7 +141,7 @@ TEST_F(ConnectionTest, UnsentRepliesCountAgainstTheBound) {
 
 TEST_F(ConnectionTest, NoReplyLeavesNothingAndMakesRoom) {
   Open({.requests_in_flight_max = 1});
-  Give(Framed("a") + Framed("b"));
+  Give(Produce("a") + Produce("b"));
   EXPECT_EQ(sink.requests.size(), 1u);
   sink.waiting.at(0)(Outcome::NoReply());
   EXPECT_EQ(sink.requests.size(), 2u);
@@ -133,7 +161,7 @@ TEST_F(ConnectionTest, ManyUnansweredRequestsInOneReadAllStart) {
 
 TEST_F(ConnectionTest, CloseWaitsForTheRepliesBeforeIt) {
   Open();
-  Give(Framed("a") + Framed("b") + Framed("c"));
+  Give(Produce("a") + Produce("b") + Produce("c"));
   sink.waiting.at(1)(Outcome::Close("bad request"));
   EXPECT_FALSE(stream.closed);
   EXPECT_TRUE(stream.receiving);
@@ -148,7 +176,7 @@ TEST_F(ConnectionTest, CloseWaitsForTheRepliesBeforeIt) {
 
 TEST_F(ConnectionTest, AReplyThatFitsIntoNoFrameClosesAfterTheRepliesBeforeIt) {
   Open({.reply_bytes_max = 3});
-  Give(Framed("a") + Framed("b"));
+  Give(Produce("a") + Produce("b"));
   sink.Reply(1, "four");
   EXPECT_FALSE(stream.closed);
   sink.Reply(0, "yes");
@@ -160,7 +188,7 @@ TEST_F(ConnectionTest, AReplyThatFitsIntoNoFrameClosesAfterTheRepliesBeforeIt) {
 
 TEST_F(ConnectionTest, AMalformedFrameClosesAfterTheRepliesBeforeIt) {
   Open();
-  Give(Framed("a") + std::string("\xff\xff\xff\xff rest"));
+  Give(Produce("a") + std::string("\xff\xff\xff\xff rest"));
   EXPECT_FALSE(stream.closed);
   sink.Reply(0, "A");
   FinishSend();
@@ -177,14 +205,14 @@ TEST_F(ConnectionTest, AMalformedFirstFrameClosesAtOnce) {
 
 TEST_F(ConnectionTest, ADroppedRequestClosesTheConnection) {
   Open();
-  Give(Framed("a"));
+  Give(Produce("a"));
   sink.waiting.clear();
   EXPECT_TRUE(stream.closed);
 }
 
 TEST_F(ConnectionTest, CompletionsAfterTheEndDoNothing) {
   Open();
-  Give(Framed("a") + Framed("b"));
+  Give(Produce("a") + Produce("b"));
   connection->OnLost();
   EXPECT_EQ(sink.closes, 1);
   sink.Reply(0, "A");
@@ -197,7 +225,7 @@ TEST_F(ConnectionTest, CompletionsAfterTheEndDoNothing) {
 
 TEST_F(ConnectionTest, LargeRepliesAreSentOneByOne) {
   Open();
-  Give(Framed("a") + Framed("b"));
+  Give(Produce("a") + Produce("b"));
   const std::string large(900'000, 'x');
   sink.Reply(1, large);
   sink.Reply(0, large);
@@ -211,24 +239,26 @@ TEST_F(ConnectionTest, ARequestsTimeIsSplitIntoItsParts) {
   Open();
   sink.while_handling = [this] { Pass(1); };
   Pass(100);
-  Give(Framed("aa") + Framed("bb"));
+  Give(Produce("a") + Produce("b") + Framed(WithKey(3)));
   Pass(2);
   sink.Reply(1, "B");
   Pass(4);
   sink.Reply(0, "A");
   Pass(8);
   FinishSend();
-  EXPECT_EQ(SecondsOf('a'), (std::vector<double>{0, 1, 7, 0, 8, 16}));
-  EXPECT_EQ(SecondsOf('b'), (std::vector<double>{1, 1, 2, 4, 8, 16}));
+  EXPECT_EQ(SecondsOf(0), (std::vector<double>{0 + 1, 1 + 1, 7 + 2, 0 + 4, 8 + 8, 16 + 16}));
+  sink.Reply(2, "C");
+  FinishSend();
+  EXPECT_EQ(SecondsOf(3), (std::vector<double>{16, 1, 0, 0, 0, 17}));
 }
 
 TEST_F(ConnectionTest, ARequestWithoutAReplyIsTimedAndARefusedOneIsNot) {
   Open();
-  Give(Framed("aa") + Framed("bb"));
+  Give(Framed(WithKey(0)) + Framed(WithKey(500)));
   Pass(3);
   sink.waiting.at(0)(Outcome::NoReply());
   sink.waiting.at(1)(Outcome::Close("an unknown key"));
-  EXPECT_EQ(SecondsOf('a'), (std::vector<double>{0, 0, 3, 0, 0, 3}));
+  EXPECT_EQ(SecondsOf(0), (std::vector<double>{0, 0, 3, 0, 0, 3}));
   EXPECT_EQ(times.by_api().size(), 1u);
 }
 

@@ -159,6 +159,24 @@ TEST_F(RequestMemoryTest, AsMuchAsItsLargestRequestIsAConnectionsOwn) {
   EXPECT_EQ(known.sink.requests.size(), 2u);
 }
 
+// As behind a Fetch that waits for records.
+TEST_F(RequestMemoryTest, ARequestThatWaitsForItsTurnIsChargedAndNotSilent) {
+  Client& client = Add();
+  client.Begin(10, 14);
+  client.Send();
+  const auto unanswered = std::exchange(client.sink.waiting, {});  // hidden from SendAll
+  client.Begin(5 * kMiB, 5 * kMiB + 4);
+  SendAll();
+  ASSERT_EQ(client.sink.requests.size(), 1u);
+  EXPECT_GE(memory->stats().charged, 4 * kMiB);
+  for (int i = 0; i < 10; ++i) AddAndSend(7 * kMiB, 6 * kMiB);
+  scheduler.RunFor(seconds(15));
+  EXPECT_FALSE(client.stream.closed);
+  EXPECT_GT(client.sink.hurries, 0);
+  for (const auto& each : clients) each->Lose();
+  EXPECT_EQ(memory->stats().charged, 10u) << "only the request that has started";
+}
+
 TEST_F(RequestMemoryTest, AnAnswerGivesTheBytesBackBeforeItIsSent) {
   Client& client = Add();
   client.Begin(5 * kMiB, 5 * kMiB + 4);
