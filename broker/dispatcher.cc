@@ -34,6 +34,12 @@ Serve FindServe(std::int16_t key) {
   return at < kServe.size() ? kServe[at] : nullptr;
 }
 
+// Cut short, since anybody chooses it, also before a login.
+std::string SoftwareOf(const ConnectionState& state) {
+  if (state.software_name.empty()) return "unknown software";
+  return (state.software_name + " " + state.software_version).substr(0, 200);
+}
+
 }  // namespace
 
 void Dispatcher::Handle(const net::Peer& peer, Slice frame, net::Completion done) {
@@ -89,16 +95,19 @@ void Dispatcher::OnHurry(const net::Peer& peer) {
 
 void Dispatcher::CloseMalformed(const net::Peer& peer, const std::string& why, ReplyPath& path) {
   ++stats_.malformed;
-  services_.log->Debug("connection {} from {} is closed: {}", peer.id, peer.address, why);
+  if (const auto times = malformed_told_.Next(services_.loop->Now())) {
+    services_.log->Info(
+        "the connection from {} ({}) is closed for a malformed request, {} since this was last "
+        "said: {}",
+        peer.address, SoftwareOf(connections_[peer.id]), *times, why);
+  }
   path.done(net::Outcome::Close(why));
 }
 
 void Dispatcher::Refuse(const net::Peer& peer, std::int16_t key, ReplyPath path) {
   ++stats_.refused;
   const std::int16_t version = path.version;
-  const ConnectionState& state = connections_[peer.id];
-  // Anybody gets this far, also before a login.
-  const std::string client = (state.software_name + " " + state.software_version).substr(0, 200);
+  const std::string client = SoftwareOf(connections_[peer.id]);
   if (refusals_logged_.size() < kRefusalsLoggedMax &&
       refusals_logged_.emplace(client, key, version).second) {
     services_.log->Info("API key {} in version {} is not served; asked for by {} ({})", key,

@@ -8,7 +8,7 @@
 //    connection, as Kafka does; ApiVersions in an unknown version is answered in version 0 with
 //    error 35 and its own row (KIP-511).
 // 2. Each (client software, key, version) that was refused is logged once, at most
-//    kRefusalsLoggedMax of them; all are counted.
+//    kRefusalsLoggedMax of them; all are counted. Malformed requests get a line a minute.
 // Source: Kafka protocol guide; KIP-482, KIP-511.
 #pragma once
 
@@ -20,6 +20,7 @@
 #include <string>
 #include <tuple>
 
+#include "base/rarely.h"
 #include "broker/metrics/topic_traffic.h"
 #include "broker/net/request_sink.h"
 #include "broker/request.h"
@@ -65,6 +66,7 @@ class Dispatcher final : public net::RequestSink {
   const Services services_;
   std::map<std::uint64_t, ConnectionState> connections_;
   std::set<std::tuple<std::string, std::int16_t, std::int16_t>> refusals_logged_;
+  Rarely malformed_told_;
   DispatcherStats stats_;
   const std::shared_ptr<ErrorCounts> errors_ = std::make_shared<ErrorCounts>();
   TopicTraffic traffic_;

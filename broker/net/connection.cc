@@ -167,6 +167,7 @@ bool Connection::TakeRequest() {
     // The error takes its place in the queue, so that the replies before it still leave.
     slots_.push_back({.number = next_number_++, .outcome = Outcome::Close(frame.error().text)});
     refused_ = true;
+    saw_malformed_frame_ = true;
     return false;
   }
   next_request_ = std::move(*frame);

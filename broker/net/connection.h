@@ -76,6 +76,8 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   void OnRoom(std::size_t bytes) override;
   void OnSilent(const std::string& why) override { Close(why); }
   void OnHurry() override { sink_->OnHurry(peer_); }
+  // The stream held something that is no frame, or too large a one.
+  bool saw_malformed_frame() const { return saw_malformed_frame_; }
   bool closed() const { return closed_; }
   std::size_t requests_in_flight() const { return slots_.size(); }
   std::size_t bytes_in_flight() const { return bytes_in_flight_; }
@@ -130,6 +132,7 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   bool receiving_ = false;  // or waiting for room to read into
   bool starved_ = true;     // the reader needs more bytes before it can give a frame
   bool refused_ = false;    // a malformed frame was seen; nothing after it is read
+  bool saw_malformed_frame_ = false;
   bool closed_ = false;
   bool pumping_ = false;
 };

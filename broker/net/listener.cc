@@ -101,6 +101,7 @@ class TcpListener final : public Listener {
   void Remove(Session& session);
   void NoteClosed(const Session& session, const std::string& reason);
   void NoteTrouble(const Session& session, Trouble trouble, std::string_view why);
+  void NoteMalformed(const Session& session, std::string_view why);
   void NoteHandshake(const Session& session, const Status& outcome);
 
  private:
@@ -124,6 +125,7 @@ class TcpListener final : public Listener {
   ListenerStats stats_;
   Rarely refusals_told_;
   Rarely failures_told_;
+  Rarely malformed_told_;
   std::map<Trouble, Rarely> troubles_told_;
   Instant second_ends_;
   std::size_t accepted_this_second_ = 0;
@@ -207,6 +209,8 @@ void Session::Close(std::string reason) {
     listener_->NoteTrouble(*this, Trouble::kWrongProtocol, reason);
   } else if (newcomer_) {
     listener_->NoteTrouble(*this, Trouble::kBeforeLogin, reason);
+  } else if (connection_->saw_malformed_frame()) {
+    listener_->NoteMalformed(*this, reason);
   }
   Shut();
 }
@@ -355,6 +359,15 @@ void TcpListener::NoteTrouble(const Session& session, Trouble trouble, std::stri
   place_.log->Warn(
       "listener {}: the connection from {} is closed, {} since this was last said: {}{}",
       options_.name, session.peer().address, *times, why, advice);
+}
+
+void TcpListener::NoteMalformed(const Session& session, std::string_view why) {
+  const auto times = malformed_told_.Next(place_.loop->Now());
+  if (!times) return;
+  place_.log->Info(
+      "listener {}: the connection from {} is closed for a malformed request, {} since this was "
+      "last said: {}",
+      options_.name, session.peer().address, *times, why);
 }
 
 void TcpListener::NoteHandshake(const Session& session, const Status& outcome) {

@@ -9,13 +9,8 @@ namespace kronika::kafka {
 
 Error UnservedVersion(std::string_view message, std::int16_t version);
 
-// Kafka takes no notice of what a client leaves behind any request; here a schema says where one
-// does.
 template <class Message>
-bool MayTrail(std::int16_t version) {
-  if constexpr (requires { Message::kTrailingFirst; }) return version >= Message::kTrailingFirst;
-  return false;
-}
+concept IsRequest = requires { typename Message::Response; };
 
 template <class Message>
 Result<Message> DecodeMessage(Slice bytes, std::int16_t version) {
@@ -25,7 +20,8 @@ Result<Message> DecodeMessage(Slice bytes, std::int16_t version) {
   Reader in(std::move(bytes));
   Message message;
   message.Read(in, version);
-  if (!MayTrail<Message>(version)) in.ExpectEnd();
+  // Kafka ignores bytes behind a request, and kafka-go and librdkafka send some.
+  if constexpr (!IsRequest<Message>) in.ExpectEnd();
   if (!in.ok()) return std::unexpected(DecodeError(in, Message::kName, version));
   return message;
 }

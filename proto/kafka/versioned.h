@@ -59,16 +59,16 @@ Result<Message> DecodeVersioned(Slice bytes) {
 }
 
 // For the consumer protocol, whose later versions only append fields: a later version is read as
-// the last one known, and what follows is left aside.
+// the last one known. As in Kafka, bytes behind the fields of any version are ignored.
 template <class Message>
 Result<Message> DecodeVersionedOrLater(Slice bytes) {
   const auto version = LeadingNumber(bytes);
   if (!version) return std::unexpected(version.error());
   Slice body = bytes.Sub(2, bytes.size() - 2);
-  if (*version <= Message::kVersionLast) return Message::Decode(std::move(body), *version);
+  if (*version < Message::kVersionFirst) return Message::Decode(std::move(body), *version);
   Reader in(std::move(body));
   Message message;
-  message.Read(in, Message::kVersionLast);
+  message.Read(in, std::min(*version, Message::kVersionLast));
   if (!in.ok()) return std::unexpected(DecodeError(in, Message::kName, *version));
   return message;
 }

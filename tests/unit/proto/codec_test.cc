@@ -65,11 +65,11 @@ TEST(Codec, RefusesEveryTruncation) {
 }
 
 // Mutation: ExpectEnd() that accepts anything.
-TEST(Codec, RefusesTrailingBytes) {
+TEST(Codec, IgnoresTrailingBytesOnlyBehindRequests) {
   ForEachVersion([](const MessageLayout& layout, std::int16_t version) {
     const MadeMessage made = MakeMessage(layout, version, 3);
     const auto recoded = layout.recode(Slice::CopyOf(made.bytes + '\0'), version);
-    ASSERT_EQ(recoded.has_value(), version >= layout.trailing_first) << Title(layout, version);
+    ASSERT_EQ(recoded.has_value(), layout.is_request) << Title(layout, version);
     if (!recoded) return;
     ASSERT_EQ(Flat(recoded->bytes), made.bytes) << Title(layout, version);
   });

@@ -110,7 +110,8 @@ TEST(Versioned, LaterVersionsOfTheConsumerProtocolAreRead) {
   ASSERT_TRUE(read);
   EXPECT_EQ(read->rack_id, "r");
   bytes[1] = 3;
-  EXPECT_FALSE(DecodeVersionedOrLater<ConsumerProtocolSubscription>(Slice::CopyOf(bytes)));
+  EXPECT_TRUE(DecodeVersionedOrLater<ConsumerProtocolSubscription>(Slice::CopyOf(bytes)))
+      << "bytes behind a known version are ignored, too";
 }
 
 TEST(Versioned, NothingElseIsBelieved) {

@@ -46,11 +46,27 @@ TEST_F(DispatcherTest, UnknownKeysAndVersionsCloseTheConnection) {
 TEST_F(DispatcherTest, BodiesThatDoNotDecodeCloseTheConnection) {
   EXPECT_EQ(Send(MakeFrame(3, 1, "\x7f\xff\xff\xff")).kind, Kind::kClose);  // an array of 2^31 - 1
   EXPECT_EQ(Send(MakeFrame(3, 1)).kind, Kind::kClose);                      // nothing
-  EXPECT_EQ(Send(MakeFrame(3, 1, std::string(4, '\xff') + "x")).kind,
-            Kind::kClose);  // a byte too many
   EXPECT_EQ(Send(Slice::CopyOf("abc")).kind, Kind::kClose);
   EXPECT_EQ(Send(Slice()).kind, Kind::kClose);
-  EXPECT_EQ(cluster.dispatcher->stats().malformed, 5u);
+  EXPECT_EQ(cluster.dispatcher->stats().malformed, 4u);
+}
+
+TEST_F(DispatcherTest, BytesBehindARequestAreIgnored) {
+  EXPECT_EQ(Send(MakeFrame(3, 1, std::string(4, '\xff') + "x")).kind, Kind::kReply);
+}
+
+TEST_F(DispatcherTest, MalformedRequestsGetALineAMinute) {
+  LogLines log(LogLevel::kInfo);
+  cluster.services.log = &log;
+  cluster.dispatcher = std::make_unique<Dispatcher>(cluster.services);
+  for (int i = 0; i < 3; ++i) Send(MakeFrame(3, 1));
+  ASSERT_EQ(log.lines.size(), 1u);
+  EXPECT_TRUE(log.lines[0].contains("127.0.0.1:5")) << log.lines[0];
+  EXPECT_TRUE(log.lines[0].contains("MetadataRequest version 1")) << log.lines[0];
+  cluster.scheduler.RunFor(std::chrono::minutes(1));
+  Send(MakeFrame(3, 1));
+  ASSERT_EQ(log.lines.size(), 2u);
+  EXPECT_TRUE(log.lines[1].contains("3 since this was last said")) << log.lines[1];
 }
 
 // KIP-511: whatever version a client starts with, it learns which one to use.

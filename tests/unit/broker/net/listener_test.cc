@@ -52,7 +52,7 @@ class ListenerTest : public testing::Test {
   std::shared_ptr<RequestMemory> memory =
       std::make_shared<RequestMemory>(&loop, &NullLog(), RequestMemoryOptions{});
   std::shared_ptr<ClientDescriptors> descriptors = std::make_shared<ClientDescriptors>();
-  LogLines log{LogLevel::kWarn};
+  LogLines log{LogLevel::kInfo};
   EchoSink sink;
   std::unique_ptr<Listener> listener;
 };
@@ -94,6 +94,11 @@ TEST_F(ListenerTest, ClosesAMalformedConnectionAndKeepsTheOthers) {
   EXPECT_TRUE(Until([&] { return good.Receive() == Framed("still here"); }));
   EXPECT_EQ(listener->stats().closed_by_us, 1u);
   EXPECT_EQ(listener->stats().open, 1u);
+  SocketClient again(listener->port());
+  again.Send("GET / HTTP/1.1\r\n\r\n");
+  EXPECT_TRUE(Until([&] { return again.Closed(); }));
+  ASSERT_EQ(log.lines.size(), 1U) << "told once, then rarely";
+  EXPECT_TRUE(log.lines[0].contains("closed for a malformed request")) << log.lines[0];
 }
 
 // Seen to fail when the cap compares with > instead of >=.
