@@ -16,10 +16,9 @@
 // inside the call, so that appends happen in the order of arrival. acks=0 has no answer: an error
 // closes the connection. When the time of the request is over, what is not answered yet is
 // REQUEST_TIMED_OUT, though it may still be committed. A partition that stands twice in a request
-// is INVALID_REQUEST the second time.
+// gets none of its batches, and INVALID_REQUEST for each.
 #include "proto/kafka/produce.h"
 
-#include <algorithm>
 #include <memory>
 #include <set>
 
@@ -27,6 +26,7 @@
 #include "broker/api/features.h"
 #include "broker/api/lookup.h"
 #include "broker/api/serve.h"
+#include "broker/api/time_limit.h"
 #include "broker/metrics/topic_traffic.h"
 #include "broker/topic_creator.h"
 #include "broker/transaction/confirmer.h"
@@ -69,6 +69,20 @@ void TranslateForProducer(AppendResult& result, std::int16_t version) {
   }
 }
 
+using PartitionName = std::pair<std::string_view, std::int32_t>;
+
+std::set<PartitionName> RepeatedPartitions(const ProduceRequest& request) {
+  std::set<PartitionName> seen, repeated;
+  if (KRONIKA_PLANTED("repeats-answered")) return repeated;
+  for (const auto& topic : request.topic_data) {
+    for (const auto& part : topic.partition_data) {
+      const PartitionName name(topic.name, part.index);
+      if (!seen.insert(name).second) repeated.insert(name);
+    }
+  }
+  return repeated;
+}
+
 // A request under way. Held by the completions of its appends, and by its timer.
 class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
  public:
@@ -82,19 +96,19 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
 
   void Start(const ProduceRequest& request) {
     const auto image = services_.metadata->Image();
+    const auto repeated = RepeatedPartitions(request);
     for (std::size_t t = 0; t < request.topic_data.size(); ++t) {
       const auto& data = request.topic_data[t];
       const auto topic = image->FindTopic(data.name);
       for (std::size_t p = 0; p < data.partition_data.size(); ++p) {
         const auto& part = data.partition_data[p];
-        if (named_.emplace(data.name, part.index).second || KRONIKA_PLANTED("repeats-answered")) {
+        if (!repeated.contains({data.name, part.index})) {
           StartAppend({t, p}, topic, part, request.transactional_id);
         } else {
           Refuse({t, p}, KafkaError::kInvalidRequest);
         }
       }
     }
-    named_.clear();  // views into the request
     all_started_ = true;
     if (waiting_ == 0) return Finish();
     if (acks_ != Acks::kNone) StartTimer(request.timeout_ms);
@@ -123,6 +137,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
       return Refuse(place, replica.error);
     }
     ++waiting_;
+    if (acks_ == Acks::kLeader || !HasFollowers(*topic, data.index)) has_local_write_ = true;
     At(place).error_code = KafkaError::kRequestTimedOut;  // until it is answered
     Slice batch = data.records.value_or(Slice{});
     const auto header = wal::ParseBatchHeader(batch.bytes());
@@ -231,7 +246,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   }
 
   void StartTimer(std::int32_t timeout_ms) {
-    timer_ = services_.loop->RunAfter(std::chrono::milliseconds(std::max(timeout_ms, 0)),
+    timer_ = services_.loop->RunAfter(WriteTimeLimit(timeout_ms, has_local_write_),
                                       [self = shared_from_this()] { self->OnTimeout(); });
   }
 
@@ -260,9 +275,9 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   const Acks acks_;
   Reply<ProduceResponse> reply_;
   ProduceResponse response_;
-  std::set<std::pair<std::string_view, std::int32_t>> named_;
   std::size_t waiting_ = 0;
   bool all_started_ = false;
+  bool has_local_write_ = false;
   bool failed_ = false;
   bool finished_ = false;
   TimerId timer_;

@@ -47,6 +47,7 @@ void AnswerNews(const Services& services, const RequestContext& context,
   const KafkaError error = session->Change(request, context.version >= kFetchTopicIdsFirstVersion);
   if (error == KafkaError::kFetchSessionIdNotFound || session->empty()) kept.reset();
   if (error != KafkaError::kNone) return Refuse(error, reply);
+  session->ResolveNames(*services.metadata->Image());
   FetchCall::Start(services, context, session->Whole(request),
                    [session, reply = std::move(reply)](FetchResponse& response) mutable {
                      session->KeepNews(response);
@@ -66,7 +67,10 @@ void Answer(const Services& services, const RequestContext& context, Allowed<Fet
   if (request->session_epoch == 0) {
     session = FetchSession::Open(services.fetch_sessions, *request,
                                  context.version >= kFetchTopicIdsFirstVersion);
-    if (session) kept = session;
+  }
+  if (session) {
+    session->ResolveNames(*services.metadata->Image());
+    kept = session;
   }
   FetchCall::Start(services, context, *request,
                    [session, reply = std::move(reply)](FetchResponse& response) mutable {

@@ -4,12 +4,12 @@
 // Only leaders do it. Refused: internal topics (17), and topics that are compacted alone (44).
 #include "proto/kafka/delete_records.h"
 
-#include <algorithm>
 #include <memory>
 
 #include "broker/api/gathered_answer.h"
 #include "broker/api/lookup.h"
 #include "broker/api/serve.h"
+#include "broker/api/time_limit.h"
 #include "metadata/format_version.h"
 #include "metadata/live_configs.h"
 
@@ -41,6 +41,8 @@ void Delete(const Services& services, const metadata::Topic& topic, const AskedT
 
 void Answer(const Services& services, const RequestContext&, Allowed<DeleteRecordsRequest> request,
             Reply<DeleteRecordsResponse> reply) {
+  KeepLastOfEachPartition(request->topics);
+  bool has_local_write = false;
   const auto image = services.metadata->Image();
   const auto gathered = std::make_shared<GatheredAnswer<DeleteRecordsResponse>>(
       *services.loop, std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
@@ -59,11 +61,15 @@ void Answer(const Services& services, const RequestContext&, Allowed<DeleteRecor
       if (refused != KafkaError::kNone) {
         done({.error = refused});
       } else {
-        Delete(services, *topic, request->topics[t].partitions[p], std::move(done));
+        const AskedTrim& asked = request->topics[t].partitions[p];
+        if (HasPartition(*topic, asked.partition_index) &&
+            !HasFollowers(*topic, asked.partition_index))
+          has_local_write = true;
+        Delete(services, *topic, asked, std::move(done));
       }
     }
   }
-  gathered->SendWithin(std::chrono::milliseconds(std::max(request->timeout_ms, 0)));
+  gathered->SendWithin(WriteTimeLimit(request->timeout_ms, has_local_write));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include "proto/kafka/create_partitions.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/check.h"
 #include "broker/api/serve.h"
@@ -32,18 +33,30 @@ void Answer(const Services& services, const RequestContext& context,
                         .deadline = services.loop->Now() +
                                     std::chrono::milliseconds(std::max(request->timeout_ms, 0)),
                         .caller = *context.caller};
-  for (const auto& asked : request->topics) call.topics.push_back(SpecOf(asked));
-  if (call.topics.empty()) return reply(CreatePartitionsResponse());
+  std::map<std::string_view, int> times;
+  for (const auto& asked : request->topics) ++times[asked.name];
+  CreatePartitionsResponse response;
+  std::vector<std::size_t> positions;  // of the call's topics in the response
+  for (const auto& asked : request->topics) {
+    auto& out = response.results.emplace_back();
+    out.name = asked.name;
+    out.error_message.reset();
+    if (times[asked.name] > 1) {
+      out.error_code = KafkaError::kInvalidRequest;
+      out.error_message = "the topic is in the request more than once";
+    } else {
+      positions.push_back(response.results.size() - 1);
+      call.topics.push_back(SpecOf(asked));
+    }
+  }
+  if (call.topics.empty()) return reply(response);
   services.admin->CreatePartitions(
-      std::move(call),
-      [request = *request, reply = std::move(reply)](std::vector<TopicOutcome> outcomes) mutable {
-        KRONIKA_CHECK(outcomes.size() == request.topics.size());
-        CreatePartitionsResponse response;
+      std::move(call), [response = std::move(response), positions = std::move(positions),
+                        reply = std::move(reply)](std::vector<TopicOutcome> outcomes) mutable {
+        KRONIKA_CHECK(outcomes.size() == positions.size());
         for (std::size_t i = 0; i < outcomes.size(); ++i) {
-          auto& out = response.results.emplace_back();
-          out.name = request.topics[i].name;
+          auto& out = response.results[positions[i]];
           out.error_code = outcomes[i].error;
-          out.error_message.reset();
           if (outcomes[i].error != KafkaError::kNone) out.error_message = outcomes[i].text;
         }
         reply(response);

@@ -2,9 +2,11 @@
 // version 3 on an error has a text.
 #include "proto/kafka/delete_groups.h"
 
+#include <functional>
 #include <memory>
 
 #include "broker/api/group_answer.h"
+#include "broker/api/repeats.h"
 #include "broker/api/serve.h"
 
 namespace kronika::broker {
@@ -27,6 +29,7 @@ struct DeleteThem {
 
 void Answer(const Services& services, const RequestContext&, Allowed<DeleteGroupsRequest> request,
             Reply<DeleteGroupsResponse> reply) {
+  DropRepeats(request->groups_names, std::identity());
   const std::size_t count = request->groups_names.size();
   auto call = std::make_shared<DeleteThem>(std::move(reply));
   call->response.results.resize(count);

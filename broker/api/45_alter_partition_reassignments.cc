@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "broker/api/repeats.h"
 #include "broker/api/serve.h"
 
 namespace kronika::broker {
@@ -35,6 +36,7 @@ void Finish(AlterPartitionReassignmentsResponse& response, std::vector<ChangeOut
 void Answer(const Services& services, const RequestContext& context,
             Allowed<AlterPartitionReassignmentsRequest> request,
             Reply<AlterPartitionReassignmentsResponse> reply) {
+  KeepLastOfEachPartition(request->topics);
   MovesCall call{.moves = {},
                  .factor_may_change = request->allow_replication_factor_change,
                  .deadline = services.loop->Now() +

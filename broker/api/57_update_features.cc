@@ -2,7 +2,7 @@
 // metadata version once every registered broker knows it.
 //
 //   v1   only asks whether it can be done; the kind of the change
-//   v2   one error for the whole request instead of one a feature
+//   v2   only the error of the whole request; before, each feature repeats it
 //
 // Kafka's features (features.h) are raised by raising the metadata version. Nothing is ever
 // lowered. Source: Kafka protocol guide; KIP-584.
@@ -29,14 +29,11 @@ constexpr std::int8_t kUpgrade = 1;
 UpdateFeaturesResponse Tell(const std::vector<std::string>& features, std::int16_t version,
                             KafkaError error, const std::string& text) {
   UpdateFeaturesResponse response;
-  response.error_message.reset();
   std::optional<std::string> message;
   if (error != KafkaError::kNone) message = text;
-  if (version >= kOneErrorFirst) {
-    response.error_code = error;
-    response.error_message = message;
-    return response;
-  }
+  response.error_code = error;
+  response.error_message = message;
+  if (version >= kOneErrorFirst) return response;
   for (const auto& feature : features) {
     auto& result = response.results.emplace_back();
     result.feature = feature;

@@ -27,6 +27,15 @@ const rights::Right& RightOf(const kafka::FetchRequest& request) {
   return as_replica ? rights::FetchNeeds::kReplica : rights::FetchNeeds::kConsumer;
 }
 
+// Of a partition whose topic id is gone, while its session remembers the name. `successor` is the
+// topic that has the name now, if any.
+KafkaError ErrorOfDeleted(const Services& services, const metadata::TopicPtr& successor,
+                          std::int32_t partition) {
+  if (!successor) return KafkaError::kUnknownTopicOrPartition;
+  const FoundReplica replica = FindReplica(services, *successor, partition);
+  return replica.partition ? KafkaError::kInconsistentTopicId : replica.error;
+}
+
 }  // namespace
 
 void FetchCall::Start(const Services& services, const RequestContext& context,
@@ -61,8 +70,10 @@ void FetchCall::AddTargets(const kafka::FetchRequest& request) {
     const auto& asked = request.topics[t];
     const auto topic = by_id ? image.FindTopic(asked.topic_id) : image.FindTopic(asked.topic);
     KafkaError error = KafkaError::kNone;
-    // An unknown id has no name that an ACL could match.
-    const bool can_be_judged = topic || !by_id || right_.type != metadata::ResourceType::kTopic;
+    // An unknown id has no name that an ACL could match, unless a session remembers one.
+    const bool was_deleted = by_id && !topic && !asked.topic.empty();
+    const bool can_be_judged =
+        topic || !by_id || was_deleted || right_.type != metadata::ResourceType::kTopic;
     if (can_be_judged && !access.Allows(right_, topic ? topic->name : asked.topic)) {
       error = KafkaError::kTopicAuthorizationFailed;
     } else if (topic == nullptr) {
@@ -75,6 +86,8 @@ void FetchCall::AddTargets(const kafka::FetchRequest& request) {
       target.error = error;
       if (error == KafkaError::kNone && !HasPartition(*topic, partition.partition))
         target.error = KafkaError::kUnknownTopicOrPartition;
+      if (was_deleted && error == KafkaError::kUnknownTopicId)
+        target.error = ErrorOfDeleted(services_, image.FindTopic(asked.topic), partition.partition);
       target.partition = partition.partition;
       target.leader_epoch = partition.current_leader_epoch;
       target.offset = partition.fetch_offset;

@@ -90,10 +90,24 @@ KafkaError FetchSession::Change(const kafka::FetchRequest& request, bool by_id) 
     for (const std::int32_t partition : topic.partitions) {
       partitions_.erase(MakeKey(topic, partition));
     }
+    const auto first = partitions_.lower_bound(MakeKey(topic, INT32_MIN));
+    if (first == partitions_.end() || first->first.topic_id != topic.topic_id)
+      names_.erase(topic.topic_id);
   }
   totals_->partitions += partitions_.size();
   totals_->partitions -= before;
   return KafkaError::kNone;
+}
+
+void FetchSession::ResolveNames(const metadata::Image& image) {
+  if (!by_id_) return;
+  for (auto at = partitions_.begin(); at != partitions_.end();) {
+    const Uuid id = at->first.topic_id;
+    if (!names_.contains(id)) {
+      if (const auto topic = image.FindTopic(id)) names_[id] = topic->name;
+    }
+    at = partitions_.upper_bound({.topic_id = id, .topic = {}, .partition = kLast});
+  }
 }
 
 kafka::FetchRequest FetchSession::Whole(const kafka::FetchRequest& request) const {
@@ -104,7 +118,9 @@ kafka::FetchRequest FetchSession::Whole(const kafka::FetchRequest& request) cons
     for (auto at = from; at != to; ++at) {
       const Key& key = at->first;
       if (before == nullptr || before->topic_id != key.topic_id || before->topic != key.topic) {
-        out.topics.push_back({.topic = key.topic, .topic_id = key.topic_id});
+        const auto resolved = names_.find(key.topic_id);
+        out.topics.push_back({.topic = resolved == names_.end() ? key.topic : resolved->second,
+                              .topic_id = key.topic_id});
       }
       out.topics.back().partitions.push_back(at->second.asked);
       before = &key;

@@ -10,6 +10,7 @@
 //    gets no session, and sends whole requests.
 // 3. Partitions are read in turns: behind the last one that gave records.
 // 4. An error is told with every answer, and what changed meanwhile with the first one after it.
+// 5. A session by ids remembers the names of its topics, which decide the error once an id is gone.
 #pragma once
 
 #include <compare>
@@ -44,7 +45,10 @@ class FetchSession {
   // Takes what `request` adds, changes and forgets. With an error nothing has changed;
   // kFetchSessionIdNotFound: the session would become too large, and is of no more use.
   KafkaError Change(const kafka::FetchRequest& request, bool by_id);
-  // `request` with all partitions of the session. Its texts are good until the next Change.
+  // Remembers the names of the session's topic ids that `image` knows.
+  void ResolveNames(const metadata::Image& image);
+  // `request` with all partitions of the session, and the remembered names. Its texts are good
+  // until the next Change.
   kafka::FetchRequest Whole(const kafka::FetchRequest& request) const;
 
   // Notes what the answer to a whole request tells.
@@ -76,7 +80,8 @@ class FetchSession {
   const bool by_id_;
   std::int32_t epoch_ = 1;
   std::map<Key, Fetched> partitions_;
-  Key last_served_;  // the next request begins behind it
+  std::map<Uuid, std::string> names_;  // of some of the topic ids in `partitions_`
+  Key last_served_;                    // the next request begins behind it
 };
 
 }  // namespace kronika::broker

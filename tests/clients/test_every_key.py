@@ -414,7 +414,7 @@ class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, coordinated.Trans
         feature = wire.compact_string("kronika.metadata.version") + struct.pack(">h", 99) + b"\x01\0"
         body = struct.pack(">i", 10_000) + wire.compact_array([feature]) + b"\0\0"
         answer = self.connect(1).request(UPDATE_FEATURES, 1, body, flexible=True)
-        self.assertEqual((0, 0), answer.take("ih"))
+        self.assertEqual((0, INVALID_UPDATE_VERSION), answer.take("ih"))
         answer.compact_string()
         self.assertEqual(1, answer.uvarint() - 1)
         answer.compact_string()

@@ -89,10 +89,10 @@ TEST(UpdateFeatures, AsksTheControllerAndTellsItsWord) {
     EXPECT_EQ(response.error_code, KafkaError::kNone);
     cluster.raise_result = Fail(ErrorCode::kInvalidArgument, "broker 3 is too old");
     response = cluster.Call(request, version);
-    const KafkaError error = version == 2 ? response.error_code : response.results.at(0).error_code;
-    EXPECT_EQ(error, KafkaError::kInvalidUpdateVersion);
-    EXPECT_EQ(version == 2 ? response.error_message : response.results.at(0).error_message,
-              "broker 3 is too old");
+    EXPECT_EQ(response.error_code, KafkaError::kInvalidUpdateVersion);
+    EXPECT_EQ(response.error_message, "broker 3 is too old");
+    if (version == 2) continue;
+    EXPECT_EQ(response.results.at(0).error_code, KafkaError::kInvalidUpdateVersion);
   }
 }
 

@@ -88,6 +88,7 @@ class FakePartition final : public Partition {
   void DeleteRecords(std::int64_t before, AppendDone done) override {
     if (!status.leads) return done({.error = KafkaError::kNotLeaderOrFollower});
     status.log_start_offset = before;
+    if (hold_appends) return held.push_back(std::move(done));
     done({.log_start_offset = before});
   }
   void Restore(const RestoreRequest& request, AppendDone done) override {

@@ -175,5 +175,24 @@ TEST_F(FetchSessionTest, NoneKeepsANameThatIsTooLongForATopic) {
   EXPECT_EQ(cluster.services.fetch_sessions->partitions, 0u);
 }
 
+TEST_F(FetchSessionTest, ADeletedTopicHasKafkasCodes) {
+  using enum KafkaError;
+  using Errors = std::vector<KafkaError>;
+  const auto errors = [&](const FetchRequest& request) {
+    Errors out;
+    const auto answer = cluster.Call(request, 13);
+    for (const auto& each : answer.responses.at(0).partitions) out.push_back(each.error_code);
+    return out;
+  };
+  const std::int32_t id = cluster.Call(Ask({0, 1, 2}), 13).session_id;
+  cluster.ApplyRecord(metadata::TopicDeleted{.topic = topic, .epoch_floor = Term{21}});
+  EXPECT_EQ(errors(Ask({}, id, 1)), Errors(3, kUnknownTopicOrPartition));
+  const Uuid successor = cluster.AddTopic("t", 2);
+  cluster.replicas.erase({successor, 1});
+  EXPECT_EQ(errors(Ask({}, id, 2)),
+            (Errors{kInconsistentTopicId, kNotLeaderOrFollower, kUnknownTopicOrPartition}));
+  EXPECT_EQ(errors(Ask({0})), Errors{kUnknownTopicId}) << "a new session never knew the name";
+}
+
 }  // namespace
 }  // namespace kronika::broker

@@ -67,14 +67,14 @@ TEST_F(ProduceTest, AppendsInTheOrderOfArrivalAndAnswersOffsets) {
   }
 }
 
-TEST_F(ProduceTest, APartitionThatStandsTwiceIsRefusedTheSecondTime) {
+TEST_F(ProduceTest, APartitionThatStandsTwiceGetsNoBatch) {
   const auto response = cluster.Call(MakeRequest({{"t", 0}, {"t", 1}, {"t", 0}}), 9);
   const auto& parts = response.responses.at(0).partition_responses;
   ASSERT_EQ(parts.size(), 3u);
-  EXPECT_EQ(parts[0].error_code, KafkaError::kNone);
+  EXPECT_EQ(parts[0].error_code, KafkaError::kInvalidRequest);
   EXPECT_EQ(parts[1].error_code, KafkaError::kNone);
   EXPECT_EQ(parts[2].error_code, KafkaError::kInvalidRequest);
-  EXPECT_EQ(cluster.At(topic, 0).batches.size(), 1u);
+  EXPECT_TRUE(cluster.At(topic, 0).batches.empty());
 }
 
 // Two requests in flight: the second's batches are handed over while the first waits for its
