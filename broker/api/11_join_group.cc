@@ -31,7 +31,7 @@ JoinCall ToCall(const Services& services, const RequestContext& context,
                .client_host = "/" + context.client_host,
                .session_timeout_ms = request.session_timeout_ms,
                .rebalance_timeout_ms = request.rebalance_timeout_ms,
-               .protocol_type = std::string(request.protocol_type),
+               .protocol_type = ToUtf8(request.protocol_type),
                .protocols = {},
                .id_required = context.version >= kIdRequiredFirstVersion,
                .may_skip_assignment = context.version >= kSkipAssignmentFirstVersion};
@@ -39,7 +39,7 @@ JoinCall ToCall(const Services& services, const RequestContext& context,
   if (out.member.empty())
     out.new_member = services.groups->NewMemberId(out.instance.value_or(out.client_id));
   for (const auto& protocol : request.protocols)
-    out.protocols.push_back({std::string(protocol.name), std::string(protocol.metadata.text())});
+    out.protocols.push_back({ToUtf8(protocol.name), std::string(protocol.metadata.text())});
   return out;
 }
 

@@ -2,6 +2,7 @@
 // From version 5 on the protocol is named, and has to be the group's.
 #include "proto/kafka/sync_group.h"
 
+#include "base/utf8.h"
 #include "broker/api/group_answer.h"
 #include "broker/api/serve.h"
 
@@ -11,13 +12,18 @@ namespace {
 using kafka::SyncGroupRequest;
 using kafka::SyncGroupResponse;
 
+// A protocol's type or name as JoinGroup stores it.
+std::optional<std::string> AsJoined(std::optional<std::string_view> name) {
+  return name ? std::optional(ToUtf8(*name)) : std::nullopt;
+}
+
 void Answer(const Services& services, const RequestContext&, Allowed<SyncGroupRequest> request,
             Reply<SyncGroupResponse> reply) {
   if (request->group_id.empty())
     return reply(MakeErrorResponse(*request, KafkaError::kInvalidGroupId));
   SyncCall call{.from = ToMember(*request, request->generation_id),
-                .protocol_type = Own(request->protocol_type),
-                .protocol = Own(request->protocol_name),
+                .protocol_type = AsJoined(request->protocol_type),
+                .protocol = AsJoined(request->protocol_name),
                 .assignments = {}};
   for (const auto& item : request->assignments)
     call.assignments.emplace_back(item.member_id, item.assignment.text());

@@ -37,7 +37,8 @@ void EmitCalls(Code& out, const Message& message) {
   out.Line(Cat("Slices ", name, "::Encode(std::int16_t version, Bytes prefix) const {"));
   out.Line("KRONIKA_CHECK(kVersionFirst <= version && version <= kVersionLast, kName);");
   out.Line("SizeCounter size;").Line("Put(size, *this, version);");
-  out.Line("Writer out(prefix.size() + size.total() - size.attached());");
+  out.Line(Cat("Writer out(prefix.size() + size.total() - size.attached()",
+               message.side == Side::kResponse ? ", TextForm::kUtf8);" : ");"));
   out.Line("out.Raw(prefix);").Line("Put(out, *this, version);");
   out.Line("return out.Finish();").Line("}").Line();
 }

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/planted.h"
+#include "base/utf8.h"
 #include "proto/kafka/message.h"
 
 namespace kronika::kafka {
@@ -156,6 +157,11 @@ std::byte* Writer::Room(std::size_t size) {
   at_ += size;
   left_ -= size;
   return out;
+}
+
+void Writer::RawText(std::string_view text) {
+  if (text_form_ == TextForm::kUnchanged || IsUtf8(text)) return Raw(AsBytes(text));
+  Raw(AsBytes(ToUtf8(text)));
 }
 
 void Writer::EndPart() {

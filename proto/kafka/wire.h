@@ -188,7 +188,7 @@ class Reader {
   std::size_t unknown_tags_ = 0;
 };
 
-// What both outputs share: everything is built from Raw, Int and Attach of the derived class.
+// What both outputs share: everything is built from Raw, RawText, Int and Attach of `Derived`.
 template <class Derived>
 class Output {
  public:
@@ -205,7 +205,7 @@ class Output {
       self().UnsignedVarint(text.size() + 1);
     else
       self().Int(static_cast<std::int16_t>(text.size()));
-    self().Raw(AsBytes(text));
+    self().RawText(text);
   }
   // Nothing, where null is not allowed, is written as an empty value (for all that may be null).
   template <class OptionalText>
@@ -279,6 +279,7 @@ class SizeCounter : public Output<SizeCounter> {
   }
   void UnsignedVarint(std::uint64_t value) { total_ += UnsignedVarintSize(value); }
   void Raw(Bytes bytes) { total_ += bytes.size(); }
+  void RawText(std::string_view text) { total_ += text.size(); }
   void Attach(const Slice& bytes) {
     total_ += bytes.size();
     attached_ += bytes.size();
@@ -292,13 +293,21 @@ class SizeCounter : public Output<SizeCounter> {
   std::size_t attached_ = 0;
 };
 
+// Clients refuse a whole response for one text that is not UTF-8. Requests and records keep their
+// bytes, since they have to match stored keys.
+enum class TextForm : std::uint8_t {
+  kUnchanged,
+  kUtf8,  // with a question mark for each wrong byte, so the size stays
+};
+
 // Writes into one block of the size that a SizeCounter found.
 class Writer : public Output<Writer> {
  public:
-  explicit Writer(std::size_t block_bytes)
+  explicit Writer(std::size_t block_bytes, TextForm text_form = TextForm::kUnchanged)
       : block_(Slice::Allocate(block_bytes)),
         at_(block_.mutable_bytes().data()),
-        left_(block_bytes) {}
+        left_(block_bytes),
+        text_form_(text_form) {}
 
   template <std::integral T>
   void Int(T value) {
@@ -310,6 +319,7 @@ class Writer : public Output<Writer> {
   void Raw(Bytes bytes) {
     if (!bytes.empty()) std::memcpy(Room(bytes.size()), bytes.data(), bytes.size());
   }
+  void RawText(std::string_view text);
   void Attach(const Slice& bytes);
   // The bytes written and attached, in order. A block that is not full is a bug.
   Slices Finish();
@@ -321,6 +331,7 @@ class Writer : public Output<Writer> {
   Slice block_;
   std::byte* at_;
   std::size_t left_;
+  TextForm text_form_;
   std::size_t part_begin_ = 0;
   Slices parts_;
 };

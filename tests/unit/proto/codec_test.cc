@@ -51,6 +51,20 @@ TEST(Codec, SkipsUnknownTags) {
   });
 }
 
+TEST(Codec, WritesEveryTextOfAResponseAsUtf8) {
+  ForEachVersion([](const MessageLayout& layout, std::int16_t version) {
+    const bool is_response = layout.key >= 0 && !layout.is_request;
+    for (std::uint64_t seed = 0; seed < 5; ++seed) {
+      const MadeMessage made = MakeMessage(layout, version, seed, {.text_begin = '\xf6'});
+      const MadeMessage replaced = MakeMessage(layout, version, seed, {.text_begin = '?'});
+      const auto recoded = layout.recode(Slice::CopyOf(made.bytes), version);
+      ASSERT_TRUE(recoded) << Title(layout, version);
+      ASSERT_EQ(Flat(recoded->bytes), (is_response ? replaced : made).bytes)
+          << Title(layout, version);
+    }
+  });
+}
+
 TEST(Codec, RefusesEveryTruncation) {
   ForEachVersion([](const MessageLayout& layout, std::int16_t version) {
     for (std::uint64_t seed = 0; seed < 3; ++seed) {
@@ -126,6 +140,7 @@ TEST(Codec, SurvivesDamage) {
       const auto second = layout.recode(Flatten(first->bytes), version);
       ASSERT_TRUE(second) << Title(layout, version);
       ASSERT_EQ(Flat(first->bytes), Flat(second->bytes)) << Title(layout, version);
+      if (layout.key >= 0 && !layout.is_request) continue;  // its texts became UTF-8
       ASSERT_EQ(first->json, second->json) << Title(layout, version);
     }
   });

@@ -117,6 +117,8 @@ class Maker {
     Length(field, null ? -1 : static_cast<std::int64_t>(size), field.kind == Kind::kText, out);
     if (null) return;
     for (std::uint64_t i = 0; i < size; ++i) out.bytes += static_cast<char>('a' + rng_.Below(26));
+    if (field.kind == Kind::kText && size > 0 && options_.text_begin != 0)
+      out.bytes[out.bytes.size() - size] = options_.text_begin;
   }
 
   void Number(Kind kind, bool settled, MadeMessage& out) {

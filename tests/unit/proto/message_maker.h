@@ -27,6 +27,7 @@ struct MadeMessage {
 
 struct MakerOptions {
   bool unknown_tags = false;  // every tagged section ends with two tags that nobody knows
+  char text_begin = 0;        // if not 0, the first byte of every text that has one
 };
 
 // The same seed makes the same message, with or without unknown tags.

@@ -449,5 +449,20 @@ TEST_F(GroupsTest, AnUnknownFateEndsTheCoordinator) {
   EXPECT_EQ(Heartbeat("m", 1), KafkaError::kNotCoordinator);
 }
 
+TEST_F(GroupsTest, AProtocolThatIsNoTextWorksAndIsToldAsText) {
+  kafka::JoinGroupRequest join{.group_id = "g", .session_timeout_ms = 10'000};
+  join.rebalance_timeout_ms = 10'000;
+  join.protocol_type = "K\xf6ln";
+  join.protocols.push_back({"\xff", Slice::CopyOf("hello")});
+  const auto joined = cluster_.Call(join, 3);
+  EXPECT_EQ(joined.protocol_name, "?");
+  EXPECT_EQ(cluster_.Call(kafka::ListGroupsRequest{}, 0).groups.at(0).protocol_type, "K?ln");
+  kafka::SyncGroupRequest sync{.group_id = "g", .generation_id = joined.generation_id};
+  sync.member_id = joined.member_id;
+  sync.protocol_type = join.protocol_type;  // its own bytes
+  sync.protocol_name = "?";                 // as it was told
+  EXPECT_EQ(cluster_.Call(sync, 5).error_code, KafkaError::kNone);
+}
+
 }  // namespace
 }  // namespace kronika::broker
