@@ -13,7 +13,7 @@ kronika_library(kronika_broker_api
     api/65_describe_transactions.cc api/66_list_transactions.cc
     api/17_sasl_handshake.cc api/36_sasl_authenticate.cc api/48_describe_client_quotas.cc
     api/18_api_versions.cc api/19_create_topics.cc api/20_delete_topics.cc api/21_delete_records.cc api/22_init_producer_id.cc api/23_offset_for_leader_epoch.cc
-    api/32_describe_configs.cc api/29_acls.cc api/50_users.cc api/33_alter_configs.cc api/37_create_partitions.cc api/35_describe_log_dirs.cc api/57_update_features.cc api/60_describe_cluster.cc
+    api/32_describe_configs.cc api/29_acls.cc api/50_users.cc api/33_alter_configs.cc api/37_create_partitions.cc api/34_alter_replica_log_dirs.cc api/35_describe_log_dirs.cc api/57_update_features.cc api/60_describe_cluster.cc
     api/55_describe_quorum.cc api/61_describe_producers.cc api/74_list_config_resources.cc api/75_describe_topic_partitions.cc
   DEPS kronika_rights kronika_broker_types kronika_broker_net kronika_broker_partition kronika_group kronika_transaction kronika_metadata
     kronika_kafka_proto ${RE2_LINK_LIBRARIES})

@@ -1,4 +1,4 @@
-// Produce (key 0), versions 3-12: appends record batches. Advertised from 0, see
+// Produce (key 0), versions 3-13: appends record batches. Advertised from 0, see
 // proto/kafka/produce.kmsg.
 //
 //   v5    the log start offset is told
@@ -8,6 +8,7 @@
 //   v11   TRANSACTION_ABORTABLE may be told; before, INVALID_TXN_STATE
 //   v12   a transactional batch adds its partition to the transaction (KIP-890); before, the
 //         coordinator only confirms that the producer did
+//   v13   topics by id: a late batch for a deleted topic does not get into its successor
 //
 // With Kronika's own field `restore`, a partition's records are batches of a backup (decision
 // 0035).
@@ -21,6 +22,7 @@
 
 #include <memory>
 #include <set>
+#include <tuple>
 
 #include "base/planted.h"
 #include "broker/api/features.h"
@@ -44,6 +46,7 @@ using Appended = ProduceResponse::Partition;
 constexpr std::int16_t kProduceHintsFirstVersion = 10;
 constexpr std::int16_t kAbortableFirstVersion = 11;
 constexpr std::int16_t kAddsPartitionFirstVersion = 12;
+constexpr std::int16_t kProduceTopicIdsFirstVersion = 13;
 constexpr std::string_view kAdminClientId = "__admin_client";
 
 // What is kept of a batch while its partition has it.
@@ -69,14 +72,15 @@ void TranslateForProducer(AppendResult& result, std::int16_t version) {
   }
 }
 
-using PartitionName = std::pair<std::string_view, std::int32_t>;
+// A version has either the topic's name or its id.
+using PartitionName = std::tuple<std::string_view, Uuid, std::int32_t>;
 
 std::set<PartitionName> RepeatedPartitions(const ProduceRequest& request) {
   std::set<PartitionName> seen, repeated;
   if (KRONIKA_PLANTED("repeats-answered")) return repeated;
   for (const auto& topic : request.topic_data) {
     for (const auto& part : topic.partition_data) {
-      const PartitionName name(topic.name, part.index);
+      const PartitionName name(topic.name, topic.topic_id, part.index);
       if (!seen.insert(name).second) repeated.insert(name);
     }
   }
@@ -99,10 +103,10 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     const auto repeated = RepeatedPartitions(request);
     for (std::size_t t = 0; t < request.topic_data.size(); ++t) {
       const auto& data = request.topic_data[t];
-      const auto topic = image->FindTopic(data.name);
+      const auto topic = by_id() ? image->FindTopic(data.topic_id) : image->FindTopic(data.name);
       for (std::size_t p = 0; p < data.partition_data.size(); ++p) {
         const auto& part = data.partition_data[p];
-        if (!repeated.contains({data.name, part.index})) {
+        if (!repeated.contains({data.name, data.topic_id, part.index})) {
           StartAppend({t, p}, topic, part, request.transactional_id);
         } else {
           Refuse({t, p}, KafkaError::kInvalidRequest);
@@ -123,6 +127,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   Appended& At(Place place) {
     return response_.responses[place.topic].partition_responses[place.partition];
   }
+
+  bool by_id() const { return context_.version >= kProduceTopicIdsFirstVersion; }
 
   void StartAppend(Place place, const metadata::TopicPtr& topic,
                    const ProduceRequest::Partition& data,
@@ -197,7 +203,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
 
   // What can be seen without the partition; the batch is the partition's to check.
   KafkaError Check(const metadata::Topic* topic, bool in_transaction) const {
-    if (topic == nullptr) return KafkaError::kUnknownTopicOrPartition;
+    if (topic == nullptr)
+      return by_id() ? KafkaError::kUnknownTopicId : KafkaError::kUnknownTopicOrPartition;
     if (!topic->internal()) return KafkaError::kNone;
     // One unreadable record about a transaction would fence every replica (SAFETY T2).
     const bool about_transactions = in_transaction || topic->name == kTransactionTopic;

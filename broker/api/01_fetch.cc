@@ -1,4 +1,4 @@
-// Fetch (key 1), versions 4-17: reads record batches, and waits for them without polling.
+// Fetch (key 1), versions 4-18: reads record batches, and waits for them without polling.
 //
 //   up to v5   KAFKA_STORAGE_ERROR is NOT_LEADER_OR_FOLLOWER
 //   v7         sessions (fetch_session.h)
@@ -9,6 +9,7 @@
 //   v13        topics by id
 //   v16        NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH come with the leader and its address
 //              (KIP-951)
+//   v18        a follower's high watermark, which is ignored (KIP-1166)
 //
 // read_committed ends at the last stable offset, and is told which transactions were aborted.
 // The waiting itself is in fetch_call.h. A replica id in the request changes only the right that

@@ -1,10 +1,11 @@
-// ListOffsets (key 2), versions 1-10: offsets by time.
+// ListOffsets (key 2), versions 1-11: offsets by time.
 //
 //   timestamp   -1        the end; with read_committed the last stable offset
 //               -2        the start
 //               -3 (v7)   the record with the largest timestamp
 //               -4 (v8)   the local start, which is the start
 //               -5 (v9)   the last tiered offset, of which there is none
+//               -6 (v11)  the first offset that waits for its upload, of which there is none
 //               ≥ 0       the first record that is not older
 //               Anything else, or too early a version, is UNSUPPORTED_VERSION for that partition.
 //   v4          the client's leader epoch is checked, and the offset's is told
@@ -33,8 +34,6 @@ using Found = ListOffsetsResponse::Partition;
 constexpr std::int16_t kNotAvailableFirstVersion = 5;
 constexpr std::int16_t kTimeLimitFirstVersion = 10;
 constexpr std::int32_t kTimeLimitMs = 30'000;
-constexpr std::int64_t kTiered = -5;
-constexpr std::int16_t kTieredFirstVersion = 9;
 
 // What to ask the partition; nothing if the version does not know the timestamp.
 std::optional<OffsetQuery::Kind> KindOf(std::int64_t timestamp, std::int16_t version) {
@@ -44,6 +43,10 @@ std::optional<OffsetQuery::Kind> KindOf(std::int64_t timestamp, std::int16_t ver
   if (timestamp == -3 && version >= 7) return OffsetQuery::Kind::kMaxTimestamp;
   if (timestamp == -4 && version >= 8) return OffsetQuery::Kind::kEarliest;
   return std::nullopt;
+}
+
+bool IsOfTieredStorage(std::int64_t timestamp, std::int16_t version) {
+  return (timestamp == -5 && version >= 9) || (timestamp == -6 && version >= 11);
 }
 
 void Fill(Found& out, const OffsetAnswer& answer, std::int16_t version) {
@@ -65,7 +68,7 @@ void Ask(const Services& services, const metadata::Topic& topic, const AskedOffs
          const Terms& terms, OffsetDone done) {
   const auto refuse = [&](KafkaError error) { done({.error = error}); };
   const auto kind = KindOf(asked.timestamp, terms.version);
-  const bool is_tiered = asked.timestamp == kTiered && terms.version >= kTieredFirstVersion;
+  const bool is_tiered = IsOfTieredStorage(asked.timestamp, terms.version);
   if (!kind && !is_tiered) return refuse(KafkaError::kUnsupportedVersion);
   const FoundReplica replica =
       FindLeader(services, topic, asked.partition_index, asked.current_leader_epoch);

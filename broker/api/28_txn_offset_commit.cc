@@ -1,10 +1,11 @@
-// TxnOffsetCommit (key 28), versions 0-5: stores a group's offsets as a part of a transaction. They
+// TxnOffsetCommit (key 28), versions 0-6: stores a group's offsets as a part of a transaction. They
 // count from the transaction's commit marker on.
 //
 //   v2   leader epochs; clients understand COORDINATOR_LOAD_IN_PROGRESS
 //   v3   the member and its generation, so that a member that lost its partitions is refused
 //   v4   clients understand TRANSACTION_ABORTABLE
 //   v5   the request itself adds the group's partition to the transaction (KIP-890)
+//   v6   topics by id; clients understand GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319)
 //
 // The transaction's coordinator is asked first, and the member is checked afterwards. So a group
 // never waits for that coordinator, and no rebalance comes between the check and the record.
@@ -25,13 +26,14 @@ using kafka::TxnOffsetCommitResponse;
 constexpr std::int16_t kLoadingFirstVersion = 2;
 constexpr std::int16_t kTxnCommitAbortableFirstVersion = 4;
 constexpr std::int16_t kTxnCommitAddsGroupFirstVersion = 5;
+constexpr std::int16_t kTxnCommitTopicIdsFirstVersion = 6;
 
 // Producers stop for good at a code that they do not expect.
 KafkaError ForProducer(KafkaError error, std::int16_t version) {
   switch (error) {
     case KafkaError::kGroupIdNotFound:
     case KafkaError::kStaleMemberEpoch:
-      return KafkaError::kIllegalGeneration;
+      return version < kTxnCommitTopicIdsFirstVersion ? KafkaError::kIllegalGeneration : error;
     case KafkaError::kTransactionAbortable:
       return version < kTxnCommitAbortableFirstVersion ? KafkaError::kInvalidTxnState : error;
     case KafkaError::kConcurrentTransactions:
@@ -54,13 +56,16 @@ void Answer(const Services& services, const RequestContext& context,
   TxnOffsetCommitResponse response = MakeErrorResponse(*request, KafkaError::kNone);
   CommitCall call{.from = ToMember(*request, request->generation_id)};
   call.transaction = ProducerAndEpoch{request->producer_id, request->producer_epoch};
+  const bool by_id = context.version >= kTxnCommitTopicIdsFirstVersion;
   const auto image = services.metadata->Image();
   for (std::size_t t = 0; t < request->topics.size(); ++t) {
     const auto& asked = request->topics[t];
-    const auto topic = image->FindTopic(asked.name);
+    const auto topic = by_id ? image->FindTopic(asked.topic_id) : image->FindTopic(asked.name);
     for (std::size_t p = 0; p < asked.partitions.size(); ++p) {
       response.topics[t].partitions[p].error_code =
-          TakeOffset(services, *image, topic.get(), ToOffset(asked.partitions[p]), call);
+          by_id && !topic
+              ? KafkaError::kUnknownTopicId
+              : TakeOffset(services, *image, topic.get(), ToOffset(asked.partitions[p]), call);
     }
   }
   if (call.offsets.empty()) return reply(response);

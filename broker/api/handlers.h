@@ -58,6 +58,7 @@ KRONIKA_HANDLES(EndTxn);
 KRONIKA_HANDLES(WriteTxnMarkers);
 KRONIKA_HANDLES(TxnOffsetCommit);
 KRONIKA_HANDLES(DescribeConfigs);
+KRONIKA_HANDLES(AlterReplicaLogDirs);
 KRONIKA_HANDLES(DescribeLogDirs);
 KRONIKA_HANDLES(SaslAuthenticate);
 KRONIKA_HANDLES(DeleteGroups);

@@ -71,6 +71,21 @@ class Check {
     });
   }
 
+  // Why `topic`, which has a name or else a topic id, is refused. An id that names no topic has no
+  // rights to ask for, and never reaches the handler.
+  template <class Topic>
+  KafkaError JudgeTopic(const Right& right, const Topic& topic, bool by_id) const {
+    std::string_view name = topic.name;
+    if constexpr (requires { topic.topic_id; }) {
+      if (by_id) {
+        const auto known = access_.image().FindTopic(topic.topic_id);
+        if (known == nullptr) return KafkaError::kUnknownTopicId;
+        name = known->name;
+      }
+    }
+    return access_.Allows(right, name) ? KafkaError::kNone : DenialOf(right);
+  }
+
   void Refuse(KafkaError error, Refusal how = Refusal::kEchoed) {
     if (how == Refusal::kBare) request_ = {};
     AnswerWith(MakeErrorResponse(request_, error, kafka::Text(error)));

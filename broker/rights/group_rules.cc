@@ -27,27 +27,14 @@ constexpr std::int16_t kTopErrorFirstVersion = 2;    // of OffsetFetch
 constexpr std::int16_t kManyGroupsFirstVersion = 8;  // of OffsetFetch
 constexpr std::int16_t kTopicIdsFirstVersion = 10;   // of OffsetFetch and OffsetCommit
 
-// An id that names no topic has no rights to ask for, and never reaches the handler.
-template <class Request, class Topic>
-KafkaError JudgeTopic(const Check<Request>& check, const Right& right, const Topic& topic) {
-  std::string_view name = topic.name;
-  if constexpr (requires { topic.topic_id; }) {
-    if (check.version() >= kTopicIdsFirstVersion) {
-      const auto known = check.access().image().FindTopic(topic.topic_id);
-      if (known == nullptr) return KafkaError::kUnknownTopicId;
-      name = known->name;
-    }
-  }
-  return check.access().Allows(right, name) ? KafkaError::kNone : DenialOf(right);
-}
-
 template <class Answer, class Asked>
 RefusedParts<Answer> TakeOutTopics(const Check<OffsetFetchRequest>& check,
                                    std::optional<std::vector<Asked>>& asked) {
   RefusedParts<Answer> refused;
   if (!asked) return refused;
+  const bool by_id = check.version() >= kTopicIdsFirstVersion;
   refused.TakeOut(*asked, [&](const Asked& topic) -> std::optional<Answer> {
-    const KafkaError error = JudgeTopic(check, OffsetFetchNeeds::kTopic, topic);
+    const KafkaError error = check.JudgeTopic(OffsetFetchNeeds::kTopic, topic, by_id);
     if (error == KafkaError::kNone) return std::nullopt;
     Answer out;
     out.name = topic.name;
@@ -99,10 +86,11 @@ void CheckManyGroups(Check<OffsetFetchRequest>& check) {
 }  // namespace
 
 void ApplyRule(Check<kafka::OffsetCommitRequest>& check) {
+  const bool by_id = check.version() >= kTopicIdsFirstVersion;
   check.Demand(OffsetCommitNeeds::kGroup, check.request().group_id);
   check.RefuseEach(
       &kafka::OffsetCommitRequest::topics, &kafka::OffsetCommitResponse::topics,
-      [&](const auto& topic) { return JudgeTopic(check, OffsetCommitNeeds::kTopic, topic); });
+      [&](const auto& topic) { return check.JudgeTopic(OffsetCommitNeeds::kTopic, topic, by_id); });
 }
 
 void ApplyRule(Check<OffsetFetchRequest>& check) {

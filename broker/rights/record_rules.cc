@@ -1,9 +1,10 @@
-// The rules of the APIs that write and read records.
+// The rules of the APIs that write, read and place records.
 //
 // The broker's loop. Source: Kafka's KafkaApis; KIP-98, KIP-679.
 #include <algorithm>
 
 #include "base/planted.h"
+#include "broker/api/replica_dirs_answer.h"
 #include "broker/rights/needs.h"
 #include "proto/kafka/init_producer_id.h"
 #include "proto/kafka/produce.h"
@@ -19,11 +20,9 @@ bool IsTransactional(const kafka::ProduceRequest::Partition& data) {
   return header && header->transactional();
 }
 
-}  // namespace
-
 // The batches decide, not the request's transactional id (CVE-2018-17196). An idempotent batch
 // needs no more than any other.
-void ApplyRule(Check<kafka::ProduceRequest>& check) {
+void CheckBatches(Check<kafka::ProduceRequest>& check) {
   const auto& request = check.request();
   const bool restores = std::ranges::any_of(request.topic_data, [](const auto& topic) {
     return std::ranges::any_of(topic.partition_data,
@@ -39,6 +38,23 @@ void ApplyRule(Check<kafka::ProduceRequest>& check) {
     return check.Demand(ProduceNeeds::kTransaction, *request.transactional_id);
   if (check.access().is_enforced() && !check.is_answered())
     check.Refuse(DenialOf(ProduceNeeds::kTransaction));
+}
+
+}  // namespace
+
+void ApplyRule(Check<kafka::ProduceRequest>& check) {
+  constexpr std::int16_t kFirstWithTopicIds = 13;
+  const bool by_id = check.version() >= kFirstWithTopicIds;
+  CheckBatches(check);
+  check.RefuseEach(
+      &kafka::ProduceRequest::topic_data, &kafka::ProduceResponse::responses,
+      [&](const auto& topic) { return check.JudgeTopic(ProduceNeeds::kTopic, topic, by_id); });
+}
+
+void ApplyRule(Check<kafka::AlterReplicaLogDirsRequest>& check) {
+  const Right& right = AlterReplicaLogDirsNeeds::kCluster;
+  if (check.access().Allows(right, metadata::kClusterResource.name)) return;
+  check.AnswerWith(AnswerEachReplica(check.request(), [&](auto...) { return DenialOf(right); }));
 }
 
 // A denied topic has to stay in the request, and so in its session: api/fetch_call.cc asks for each

@@ -1,4 +1,4 @@
-// The rules of the APIs that add to, list and describe transactions.
+// The rules of the APIs that add to, commit offsets in, list and describe transactions.
 //
 // The broker's loop. Source: Kafka's KafkaApis; KIP-98, KIP-664.
 #include <algorithm>
@@ -8,6 +8,7 @@
 #include "proto/kafka/add_partitions_to_txn.h"
 #include "proto/kafka/describe_transactions.h"
 #include "proto/kafka/list_transactions.h"
+#include "proto/kafka/txn_offset_commit.h"
 
 namespace kronika::broker::rights {
 
@@ -34,6 +35,17 @@ void ApplyRule(Check<kafka::AddPartitionsToTxnRequest>& check) {
     }
   }
   check.AnswerWith(response);
+}
+
+void ApplyRule(Check<kafka::TxnOffsetCommitRequest>& check) {
+  constexpr std::int16_t kFirstWithTopicIds = 6;
+  const bool by_id = check.version() >= kFirstWithTopicIds;
+  check.Demand(TxnOffsetCommitNeeds::kTransaction, check.request().transactional_id);
+  check.Demand(TxnOffsetCommitNeeds::kGroup, check.request().group_id);
+  check.RefuseEach(&kafka::TxnOffsetCommitRequest::topics, &kafka::TxnOffsetCommitResponse::topics,
+                   [&](const auto& topic) {
+                     return check.JudgeTopic(TxnOffsetCommitNeeds::kTopic, topic, by_id);
+                   });
 }
 
 void ApplyRule(Check<kafka::DescribeTransactionsRequest>& check) {

@@ -18,6 +18,7 @@ import coordinated
 import descriptions
 import ordered
 import page
+import replica_dirs
 import results
 import rights
 import wire
@@ -29,8 +30,7 @@ from speaker import Speaker
 
 ILLEGAL_SASL_STATE, ILLEGAL_SEQUENCE = 34, 45
 ELECTION_NOT_NEEDED, OFFSETS_PARTITIONS = 84, 50
-DELETE_RECORDS, OFFSET_FOR_LEADER_EPOCH = 21, 23
-ELECT_LEADERS, OFFSET_DELETE = 43, 47
+DELETE_RECORDS, OFFSET_FOR_LEADER_EPOCH, ELECT_LEADERS, OFFSET_DELETE = 21, 23, 43, 47
 INCREMENTAL_ALTER_CONFIGS, UPDATE_FEATURES, INVALID_UPDATE_VERSION = 44, 57, 95
 TESTS = {name: "test" + re.sub("[A-Z]", r"_\g<0>", name).lower() for name in APIS}
 
@@ -45,7 +45,7 @@ def java_hash(text):
 @clients.needs("kcat")
 @clients.needs_kafka_python()
 class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, coordinated.Transactions, coordinated.ConsumerGroups,
-               ordered.RequestOrder, ClusterTest):
+               ordered.RequestOrder, replica_dirs.ReplicaDirs, ClusterTest):
     SETTINGS = {"broker_defaults": "{group.initial.rebalance.delay.ms: 100, transaction.state.log.num.partitions: 3}"}  # noqa: RUF012
 
     @classmethod

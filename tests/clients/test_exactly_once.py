@@ -16,7 +16,8 @@ import by_hand
 import clients
 import members
 import results
-from cluster import LONG_FORM, PEER_IS_KAFKA
+import wire
+from cluster import LONG_FORM
 from process import wait_for
 from programs import PARTITIONS, SECONDS, Connect, Copy, Flink, Streams
 from relay import Relay
@@ -24,8 +25,7 @@ from schemas import APIS
 from stage import Stage
 
 WRITTEN, OPEN, DECIDED, BROKERS_TOO = "after a write", "before the commit", "after the commit", "before the commit, with all brokers"
-# With Apache Kafka, clients send a version of Produce that the relay cannot read.
-MOMENTS = (OPEN,) if not LONG_FORM else (OPEN, DECIDED) if PEER_IS_KAFKA else (OPEN, WRITTEN, DECIDED, BROKERS_TOO)
+MOMENTS = (OPEN,) if not LONG_FORM else (OPEN, WRITTEN, DECIDED, BROKERS_TOO)
 ROUND = 300  # records
 
 
@@ -54,9 +54,15 @@ class Trap:
                 self.sprung.set()
         raise ConnectionError("the program was killed")
 
+    def output_id(self):
+        with wire.Connection(self.cluster.port(0)) as connection:
+            told = APIS["Metadata"].ask(connection, topics=[{"name": self.program.output}], allow_auto_topic_creation=False)
+        return told["topics"][0]["topic_id"]
+
     def is_about_output(self, request):
         if self.moment == WRITTEN:
-            return any(each["name"] == self.program.output for each in request["topic_data"])
+            return any(each.get("name") == self.program.output or each.get("topic_id") == self.output_id()
+                       for each in request["topic_data"])
         topics = by_hand.describe_transaction(self.cluster, request["transactional_id"])["topics"]
         return request["committed"] and any(each["topic"] == self.program.output for each in topics)
 

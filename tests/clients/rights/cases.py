@@ -37,8 +37,12 @@ def ids(stage, mine=None, **rest):
     return [{"topic_id": each, **rest} for each in (stage.id_of(OTHER), stage.id_of(mine or stage.mine), NO_SUCH_ID)]
 
 
+def batches(**batch):
+    return [{"index": 0, "records": wire.batch([b"v"], Stage.NOW_MS, **batch)}]
+
+
 def produce(wanted, acks=-1, transactional_id=None, **batch):
-    data = [{"index": 0, "records": wire.batch([b"v"], Stage.NOW_MS, **batch)}]
+    data = batches(**batch)
     return {"transactional_id": transactional_id, "acks": acks, "timeout_ms": 30_000,
             "topic_data": [{"name": name, "partition_data": data} for name in wanted]}
 
@@ -61,6 +65,7 @@ FIRST = [{"partition_index": 0}]
 
 RECORDS = [
     Case("Produce", (3, 12), lambda s: produce(names(s)), state=Stage.end),
+    Case("Produce", (13,), lambda s: produce([]) | {"topic_data": ids(s, partition_data=batches())}, "by id", state=Stage.end),
     Case("Produce", (11,), lambda s: produce([s.mine], acks=0), "acks=0", state=Stage.end, late=True),
     Case("Produce", (11,), lambda s: produce([OTHER, s.mine], acks=0), "acks=0, denied in part", state=Stage.end, late=True),
     Case("Produce", (11,), lambda s: produce(names(s), producer=(s.number(), 0, 0)), "idempotent", state=Stage.end),
@@ -193,6 +198,7 @@ CLUSTER = [
     Case("SaslAuthenticate", (2,), lambda _: {}),
     Case("DescribeCluster", (2,), lambda _: {"include_cluster_authorized_operations": True}),
     Case("DescribeLogDirs", (1, 4), lambda _: {"topics": [{"topic": OTHER, "partitions": [0]}]}),
+    Case("AlterReplicaLogDirs", (2,), lambda s: {"dirs": [{"path": "/absent", "topics": topics(s, partitions=[0])}]}),
     Case("DescribeQuorum", (1,), lambda _: {"topics": [{"topic_name": "__cluster_metadata", "partitions": FIRST}]}),
     Case("UpdateFeatures", (2,), lambda _: {"feature_updates": [{"feature": "no.such.feature", "max_version_level": 1}]}),
     Case("ElectLeaders", (0, 2), lambda s: {"topic_partitions": topics(s, "topic", partitions=[0])}),

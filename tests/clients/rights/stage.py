@@ -103,7 +103,7 @@ class Stage:
 
     def begin_with_record(self, name):
         self.make_producer_and_topic(name)
-        self.ask("Produce", **self.producing([name]))
+        self.ask("Produce", 12, **self.producing([name]))
 
     def producing(self, topics):
         """The first record of the transaction in each topic."""

@@ -70,7 +70,7 @@ TEST_F(FeaturesTest, KeysAndLevelsComeTogetherWithAHigherEpoch) {
       LevelsOf(after),
       (Levels{{"kronika.metadata.version", 4}, {"transaction.version", 2}, {"group.version", 1}}));
   EXPECT_GT(after.finalized_features_epoch, before.finalized_features_epoch);
-  EXPECT_EQ(before.api_keys.at(0).max_version, 12) << "a connection may outlive the raise";
+  EXPECT_EQ(before.api_keys.at(0).max_version, 13) << "a connection may outlive the raise";
 }
 
 TEST_F(FeaturesTest, NoCoordinatorIsNamedBeforeTheRaise) {
@@ -87,10 +87,10 @@ TEST_F(FeaturesTest, NothingThatWritesIsServedBeforeTheRaise) {
       {.producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
   builder.Add({});
   ExpectRefused(
-      kafka::ProduceRequest{
-          .transactional_id = "id",
-          .acks = -1,
-          .topic_data = {{.name = "t", .partition_data = {{.records = builder.Build()}}}}},
+      kafka::ProduceRequest{.transactional_id = "id",
+                            .acks = -1,
+                            .topic_data = {{.topic_id = cluster.image->FindTopic("t")->id,
+                                            .partition_data = {{.records = builder.Build()}}}}},
       KafkaError::kNotEnoughReplicas);
   ExpectRefused(
       kafka::InitProducerIdRequest{.transactional_id = "id", .transaction_timeout_ms = 1});

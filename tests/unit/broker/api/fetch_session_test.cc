@@ -51,7 +51,7 @@ class FetchSessionTest : public testing::Test {
 };
 
 TEST_F(FetchSessionTest, TellsOnlyWhatIsNew) {
-  for (const std::int16_t version : {std::int16_t{7}, std::int16_t{12}, std::int16_t{17}}) {
+  for (const std::int16_t version : {std::int16_t{7}, std::int16_t{12}, std::int16_t{18}}) {
     const auto whole = cluster.Call(Ask({0, 1, 2}), version);
     EXPECT_EQ(Told(whole), (Numbers{0, 1, 2}));
     const std::int32_t id = whole.session_id;

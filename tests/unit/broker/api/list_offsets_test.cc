@@ -63,6 +63,8 @@ TEST_F(ListOffsetsTest, SpecialTimestampsNeedTheirVersion) {
   EXPECT_EQ(One(-5, 9).error_code, KafkaError::kNone);
   EXPECT_EQ(One(-5, 9).offset, -1) << "nothing is tiered";
   EXPECT_EQ(One(-6, 10).error_code, KafkaError::kUnsupportedVersion);
+  EXPECT_EQ(One(-6, 11).error_code, KafkaError::kNone);
+  EXPECT_EQ(One(-6, 11).offset, -1) << "nothing waits for an upload";
   EXPECT_EQ(One(-99, 10).error_code, KafkaError::kUnsupportedVersion);
 }
 

@@ -77,6 +77,21 @@ TEST_F(ProduceTest, APartitionThatStandsTwiceGetsNoBatch) {
   EXPECT_TRUE(cluster.At(topic, 0).batches.empty());
 }
 
+TEST_F(ProduceTest, Version13KeepsALateBatchOutOfARemadeTopic) {
+  auto request = MakeRequest({{"t", 0}, {"other", 0}});
+  request.topic_data[0].topic_id = topic;
+  request.topic_data[1].topic_id = cluster.AddTopic("other", 1);
+  const auto told = cluster.Call(request, 13).responses;
+  EXPECT_EQ(told.at(0).topic_id, topic);
+  EXPECT_EQ(told.at(0).partition_responses.at(0).error_code, KafkaError::kNone);
+  EXPECT_EQ(told.at(1).partition_responses.at(0).error_code, KafkaError::kNone);
+  cluster.ApplyRecord(metadata::TopicDeleted{.topic = topic, .epoch_floor = Term{21}});
+  const Uuid successor = cluster.AddTopic("t", 1);
+  EXPECT_EQ(cluster.Call(request, 13).responses.at(0).partition_responses.at(0).error_code,
+            KafkaError::kUnknownTopicId);
+  EXPECT_TRUE(cluster.At(successor, 0).appended.empty());
+}
+
 // Two requests in flight: the second's batches are handed over while the first waits for its
 // commit.
 TEST_F(ProduceTest, DoesNotWaitForTheRequestBefore) {

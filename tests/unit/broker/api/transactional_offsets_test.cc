@@ -231,5 +231,41 @@ TEST_F(TransactionalOffsets, ThatCannotBeReadMakeTheStateUnsound) {
   EXPECT_FALSE(State().Soundness());
 }
 
+TEST_F(TransactionalOffsets, Version6NamesTopicsByIdAndTellsOfAMissingGroup) {
+  auto request = Offset(5);
+  EXPECT_EQ(Commit(request, 6), kUnknownTopicId);
+  request.topics[0].topic_id = topic_;
+  request.generation_id = 3;
+  EXPECT_EQ(Commit(request, 5), kIllegalGeneration);
+  EXPECT_EQ(Commit(request, 6), kGroupIdNotFound);
+  request.generation_id = -1;
+  EXPECT_EQ(Commit(request, 6), kNone);
+  EXPECT_TRUE(asked_.back().add);
+  End(true);
+  EXPECT_EQ(Fetch(), 5);
+}
+
+TEST_F(TransactionalOffsets, Version6NeedsTheRightOnTheTopicOfTheId) {
+  using enum metadata::ResourceType;
+  const auto allow = [&](metadata::ResourceType type, const char* name,
+                         metadata::Operation operation) {
+    cluster_.ApplyRecord(metadata::AclAdded{
+        {.type = type, .name = name, .principal = "User:ANONYMOUS", .operation = operation}});
+  };
+  cluster_.ApplyRecord(metadata::ConfigSet{.scope = metadata::ConfigScope::kBroker,
+                                           .subject = "",
+                                           .name = std::string(metadata::kRightsConfig),
+                                           .value = "enforce"});
+  auto request = Offset(5);
+  request.topics[0].topic_id = topic_;
+  EXPECT_EQ(Commit(request, 6), kTransactionalIdAuthorizationFailed);
+  allow(kTransactionalId, "x", metadata::Operation::kWrite);
+  EXPECT_EQ(Commit(request, 6), kGroupAuthorizationFailed);
+  allow(kGroup, "g", metadata::Operation::kRead);
+  EXPECT_EQ(Commit(request, 6), kTopicAuthorizationFailed);
+  allow(kTopic, "t", metadata::Operation::kRead);
+  EXPECT_EQ(Commit(request, 6), kNone);
+}
+
 }  // namespace
 }  // namespace kronika::broker
