@@ -192,7 +192,7 @@ data_dir: /var/lib/kronika
 #   min.compaction.lag.ms: 0
 #   # Replicas that must have a record before acks=all is answered; a majority always must.
 #   min.insync.replicas: 1
-#   # Bytes that a partition keeps, -1 for all: the oldest segment goes when no less than that
+#   # Bytes that a partition keeps, below 0 for all: the oldest segment goes when no less than that
 #   # stays. Topics from before metadata version 2 go by their own value only.
 #   retention.bytes: -1
 #   # How long records are kept, -1 for ever; a segment goes when its youngest record is older.

@@ -48,7 +48,7 @@ reason.
 
 ## Topics
 
-"No effect" is taken because tools send it, and the default is reported. The default of all topics
+"No effect" is taken because tools send it, and reads back as it was set. The default of all topics
 is the broker config that is named, and counts at once.
 
 | config | default | effect | what it does | set for all topics by |

@@ -154,10 +154,11 @@ class Translation {
     const auto table = metadata::TopicConfigs();
     const auto found = std::ranges::find(table, name, &ConfigDefinition::synonym);
     if (found == table.end()) return false;
-    if (found->effect != metadata::ConfigEffect::kNoOp) {
-      out_.options.maps["topic_defaults"][std::string(found->name)] = value;
-    } else if (!metadata::CheckConfig(*found, metadata::NormalConfigValue(*found, value))) {
+    const std::string normal = metadata::NormalConfigValue(*found, value);
+    if (found->effect == metadata::ConfigEffect::kNoOp && !metadata::CheckConfig(*found, normal)) {
       Ignore(name, found->documentation);
+    } else {
+      out_.options.maps["topic_defaults"][std::string(found->name)] = normal;
     }
     return true;
   }

@@ -242,7 +242,7 @@ class BrokerPlanner {
     if (change.name == kRightsConfig) {
       if (auto wrong = CheckRightsMode(view_, request_.subject, value)) return wrong;
     }
-    if (known->effect != ConfigEffect::kNoOp) Set(change.name, std::move(value));
+    Set(change.name, std::move(value));
     return std::nullopt;
   }
 

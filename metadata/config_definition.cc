@@ -7,9 +7,14 @@
 #include <optional>
 
 #include "base/check.h"
+#include "base/utf8.h"
 
 namespace kronika::metadata {
 namespace {
+
+// The longest text of Kafka's protocol. A list can grow beyond it by APPEND.
+constexpr std::size_t kValueBytesMax = 32'767;
+constexpr std::size_t kShownBytesMax = 200;
 
 template <class Number>
 std::optional<Number> ParseNumber(std::string_view text) {
@@ -38,8 +43,10 @@ std::string_view Trim(std::string_view text) {
 
 std::unexpected<Error> Refuse(const ConfigDefinition& definition, std::string_view value,
                               std::string why) {
-  return Fail(ErrorCode::kInvalidArgument, fmt::format("Invalid value {} for configuration {}: {}",
-                                                       value, definition.name, why));
+  return Fail(ErrorCode::kInvalidArgument,
+              fmt::format("Invalid value {}{} for configuration {}: {}",
+                          ToUtf8(value.substr(0, kShownBytesMax)),
+                          value.size() > kShownBytesMax ? "..." : "", definition.name, why));
 }
 
 // It takes its default, because tools copy that, and nothing else.
@@ -97,6 +104,10 @@ const ConfigDefinition* FindConfig(std::span<const ConfigDefinition> table, std:
 }
 
 Status CheckConfig(const ConfigDefinition& definition, std::string_view value) {
+  if (value.size() > kValueBytesMax)
+    return Refuse(definition, value, fmt::format("it is longer than {} bytes", kValueBytesMax));
+  // The metadata's records hold nothing else.
+  if (!IsUtf8(value)) return Refuse(definition, value, "it must be UTF-8");
   switch (definition.type) {
     case ConfigType::kBoolean:
       if (value != "true" && value != "false")
@@ -126,6 +137,9 @@ std::string NormalConfigValue(const ConfigDefinition& definition, std::string_vi
     std::string joined;
     for (const auto part : Split(out)) joined.append(joined.empty() ? "" : ",").append(Trim(part));
     out = std::move(joined);
+  } else if (definition.type != ConfigType::kString && out.starts_with('+') &&
+             !out.starts_with("+-")) {
+    out.erase(0, 1);
   }
   return out;
 }

@@ -33,7 +33,7 @@ enum class ConfigType : std::uint8_t {
 
 enum class ConfigEffect : std::uint8_t {
   kHonoured,  // does what its documentation says
-  kNoOp,      // accepted because tools copy it; nothing is kept and the default is reported
+  kNoOp,      // kept and reported as it was set, because tools compare it; nothing acts on it
 };
 
 struct ConfigDefinition {

@@ -226,12 +226,12 @@ constexpr ConfigDefinition kTopicConfigs[] = {
     {.name = "retention.bytes",
      .type = ConfigType::kLong,
      .default_value = "-1",
-     .min = -1,
+     .min = std::numeric_limits<std::int64_t>::min(),
      .max = kLongMax,
      .synonym = "log.retention.bytes",
-     .documentation = "Bytes that a partition keeps, -1 for all: the oldest segment goes when no "
-                      "less than that stays. Topics from before metadata version 2 go by their own "
-                      "value only."},
+     .documentation = "Bytes that a partition keeps, below 0 for all: the oldest segment goes when "
+                      "no less than that stays. Topics from before metadata version 2 go by their "
+                      "own value only."},
     {.name = "retention.ms",
      .type = ConfigType::kLong,
      .default_value = "604800000",

@@ -91,15 +91,14 @@ std::vector<DescribedConfig> DescribeTopicConfigs(const Topic& topic, const Conf
       described.synonyms.push_back(
           {.name = std::string(name), .value = std::string(value), .source = source});
     };
-    const bool kept = definition.effect != ConfigEffect::kNoOp;
-    if (const std::string* own = topic.Config(definition.name); own && kept) {
+    if (const std::string* own = topic.Config(definition.name)) {
       add(definition.name, *own, ConfigSource::kDynamicTopic);
     } else if (KeepsAll(topic, definition.name)) {
       add(definition.name, kNoLimit, ConfigSource::kDynamicTopic);
     }
     const auto add_default = [&](const ConfigMap& defaults, ConfigSource source) {
       const auto found = defaults.find(definition.name);
-      if (found != defaults.end() && kept) add(definition.synonym, found->second, source);
+      if (found != defaults.end()) add(definition.synonym, found->second, source);
     };
     add_default(dynamic.of_broker, ConfigSource::kDynamicBroker);
     add_default(dynamic.of_all, ConfigSource::kDynamicDefaultBroker);

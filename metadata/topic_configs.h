@@ -1,8 +1,8 @@
 // The topic configs that Kronika knows, and what a topic's values come to.
 //
 // Called from any thread. A name that is not in the table is refused with INVALID_CONFIG. The only
-// configs that are accepted without an effect are those marked as no-op: they report their
-// default, and refuse a value that asks for more. Source: Kafka's topic config names, units,
+// configs that are accepted without an effect are those marked as no-op: they read back as they
+// were set, and refuse a value that asks for more. Source: Kafka's topic config names, units,
 // defaults.
 #pragma once
 

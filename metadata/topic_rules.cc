@@ -71,12 +71,14 @@ CheckedConfigs CheckTopicConfigs(
   auto mark = given.extract(std::string(kRestoreConfig));
   if (auto checked = CheckConfigs(TopicConfigs(), given); !checked)
     return refuse(checked.error().text);
+  if (mark) {
+    if (auto checked = CheckConfig(*FindTopicConfig(kRestoreConfig), mark.mapped()); !checked)
+      return refuse(checked.error().text);
+  }
   given.insert(std::move(mark));
   CheckedConfigs out;
-  for (auto& [name, value] : given) {
-    if (FindTopicConfig(name)->effect == ConfigEffect::kNoOp) continue;
+  for (auto& [name, value] : given)
     out.configs.push_back({.name = name, .value = std::move(value)});
-  }
   return out;
 }
 

@@ -21,7 +21,7 @@ inline constexpr std::size_t kTopicNameBytesMax = 249;
 // None = fine. Also refuses names that collide with an existing topic's.
 std::optional<Refusal> CheckTopicName(const Image& image, std::string_view name);
 
-// The configs to keep, sorted by name: checked, and without those that have no effect.
+// The configs to keep, checked and sorted by name.
 struct CheckedConfigs {
   std::vector<ConfigValue> configs;
   std::optional<Refusal> refusal;

@@ -32,7 +32,9 @@ void DropForeignConfigs(StoredTopic& topic, Watcher& watcher) {
   std::erase_if(topic.configs, [&](const auto& config) {
     const auto& [name, value] = config;
     const auto* known = metadata::FindConfig(metadata::TopicConfigs(), name);
-    if (known != nullptr && known->effect == metadata::ConfigEffect::kHonoured) return false;
+    if (known != nullptr && (known->effect == metadata::ConfigEffect::kHonoured ||
+                             metadata::CheckConfig(*known, NormalConfigValue(*known, value))))
+      return false;
     watcher.Warn(fmt::format("topic {}: {}={} has no effect here, and is left out", topic.name,
                              name, value));
     return true;

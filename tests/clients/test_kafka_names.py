@@ -237,7 +237,7 @@ class AdminScenes:
         reassign("--execute")
         reassign("--list --throttle 1")
         reassign("--list --verify")
-        scene.compare("names_reassign", kafka_only=["throttled.replicas="])  # Kronika's rates count for all replicas that move
+        scene.compare("names_reassign")
 
     def test_cluster(self):
         scene = Scene(self)

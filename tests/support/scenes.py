@@ -107,8 +107,7 @@ class Scene:
             fast = sum(ours <= java / 10 for ours, java in zip(SECONDS[name, True], SECONDS[name, False], strict=True))
             print(f"{name}: {len(self.seconds)} invocations; the links ran {fast} in a tenth of Java's time or less", flush=True)
 
-    def compare(self, name, kafka_only=()):
-        """`kafka_only`: words of recorded lines that only Apache Kafka's brokers give."""
+    def compare(self, name):
         file = RECORDED / f"{name}.txt"
         text = "\n".join(self.lines) + "\n"
         if REWRITE:
@@ -118,6 +117,5 @@ class Scene:
             return
         self.print_times(name)
         recorded = [line for line in file.read_text().splitlines() if not (self.links and JAVA_ONLY.match(line))]
-        recorded = [line for line in recorded if PEER_IS_KAFKA or not any(word in line for word in kafka_only)]
         difference = list(difflib.unified_diff(recorded, text.splitlines(), "recorded", "now", lineterm=""))
         self.test.assertEqual([], difference, "\n" + "\n".join(difference))

@@ -98,6 +98,12 @@ TEST(ServerProperties, TheShorterUnitWins) {
   EXPECT_EQ(options->topic_defaults.at("retention.ms"), "5000");
 }
 
+TEST(ServerProperties, AConfigWithoutAnEffectIsKept) {
+  const auto options = LoadText("node.id=1\nlog.dirs=/d\nlog.flush.interval.ms=1000");
+  ASSERT_TRUE(options) << options.error().Describe();
+  EXPECT_EQ(options->topic_defaults.at("flush.ms"), "1000");
+}
+
 TEST(ServerProperties, MistakesAreRefusedByName) {
   const auto refusal = [](const std::string& line) {
     const auto options = LoadText("node.id=1\nlog.dirs=/d\n" + line);

@@ -109,9 +109,49 @@ TEST_F(AlterConfigsTest, TheReassignmentToolMayClearWhatItKnows) {
   EXPECT_FALSE(Alter(ConfigScope::kTopic, "t",
                      {Delete("leader.replication.throttled.replicas"),
                       Delete("follower.replication.throttled.replicas")}));
-  EXPECT_FALSE(Alter(ConfigScope::kTopic, "t",
-                     {{"leader.replication.throttled.replicas", ConfigOperation::kSet, "0:1"}}));
   EXPECT_EQ(decided_, 0u);
+}
+
+// Tools that compare wanted with actual configs see no difference, with an effect or without.
+TEST_F(AlterConfigsTest, EveryConfigReadsBackFromWhereItWasSet) {
+  using enum ConfigSource;
+  for (const ConfigDefinition& config : TopicConfigs()) {
+    const std::string name(config.name);
+    const std::string value(config.default_value.empty() ? "0:1" : config.default_value);
+    const auto expect_from = [&](const std::string& topic, ConfigSource source) {
+      const auto all = DescribeTopicConfigs(*world_.image->FindTopic(topic), {},
+                                            DynamicTopicDefaults(*world_.image, {1}));
+      const auto told = std::ranges::find(all, &config, &DescribedConfig::definition);
+      EXPECT_EQ(told->value, value) << name;
+      EXPECT_EQ(told->source, source) << name;
+    };
+    world_.Create({.name = name, .partitions = 1, .configs = {{name, value}}});
+    expect_from(name, kDynamicTopic);
+    const ConfigChange as_default{std::string(config.synonym), ConfigOperation::kSet, value};
+    EXPECT_FALSE(Alter(ConfigScope::kBroker, "", {as_default}));
+    expect_from("t", kDynamicDefaultBroker);
+    EXPECT_FALSE(Alter(ConfigScope::kBroker, "1", {as_default}));
+    expect_from("t", kDynamicBroker);
+    EXPECT_FALSE(Alter(ConfigScope::kTopic, "t", {{name, ConfigOperation::kSet, value}}));
+    expect_from("t", kDynamicTopic);
+    EXPECT_FALSE(Alter(ConfigScope::kTopic, "t", {Delete(name)}));
+    expect_from("t", kDynamicBroker);
+  }
+}
+
+TEST_F(AlterConfigsTest, AValueIsKeptOnlyIfItCanBeReadBack) {
+  const auto append = [&](char digit) {
+    return Alter(ConfigScope::kTopic, "t",
+                 {{"leader.replication.throttled.replicas", ConfigOperation::kAppend,
+                   "0:" + std::string(20'000, digit)}});
+  };
+  EXPECT_FALSE(append('1'));
+  const auto refusal = append('2');
+  ASSERT_TRUE(refusal);
+  EXPECT_TRUE(refusal->text.contains("longer than 32767 bytes"));
+  EXPECT_LT(refusal->text.size(), 1000U);
+  EXPECT_TRUE(
+      world_.Create({.name = "new", .configs = {{std::string(kRestoreConfig), "\xff"}}}).refusal);
 }
 
 // Kafka's names for the defaults of topics.
@@ -136,8 +176,6 @@ TEST_F(AlterConfigsTest, ABrokersConfigsAreTheDefaultsOfItsTopics) {
   EXPECT_EQ(defaults(3).at("cleanup.policy"), "delete,compact");
   EXPECT_FALSE(set("", "log.cleaner.backoff.ms", kSet, "7"));
   EXPECT_EQ(SettingsInForce(*world_.image, {1}, {}).cleaner_backoff_ms, 7);
-  EXPECT_FALSE(set("", "log.flush.interval.ms", kSet, "7"));
-  EXPECT_EQ(decided_, 0U) << "it has no effect, and is not kept";
   EXPECT_TRUE(set("", "unclean.leader.election.enable", kSet, "true"));
   EXPECT_TRUE(set("", "message.max.bytes", kSet, "9000000")) << "more than a journal takes";
   EXPECT_TRUE(set("", "log.retention.ms", kSet, "soon"));

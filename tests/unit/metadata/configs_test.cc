@@ -40,6 +40,8 @@ TEST(ConfigTables, ValuesOutsideTypeOrRangeAreRefused) {
   EXPECT_TRUE(refused("segment.bytes", "2147483648"));
   EXPECT_TRUE(refused("retention.ms", "-2"));
   EXPECT_FALSE(refused("retention.ms", "-1"));
+  EXPECT_FALSE(refused("retention.bytes", "-2"));
+  EXPECT_TRUE(refused("message.format.version", "K\xf6ln"));
   EXPECT_TRUE(refused("retention.ms", "1e3"));
   EXPECT_TRUE(refused("retention.ms", ""));
   EXPECT_TRUE(refused("min.insync.replicas", "0"));
@@ -62,6 +64,7 @@ TEST(ConfigTables, ValuesAreReadAsPeopleWriteThem) {
   EXPECT_EQ(normal("cleanup.policy", " compact , delete\n"), "compact,delete");
   EXPECT_EQ(normal("preallocate", " TRUE "), "true");
   EXPECT_EQ(normal("retention.ms", " 7"), "7");
+  EXPECT_EQ(normal("retention.ms", "+7"), "7");
   EXPECT_EQ(normal("message.timestamp.type", "logappendtime"), "logappendtime");
 }
 
@@ -97,7 +100,7 @@ TEST(TopicConfigs, DescriptionNamesSourceAndSynonyms) {
   EXPECT_EQ(bytes.synonyms, synonyms);
   EXPECT_EQ(find("retention.ms").source, ConfigSource::kStaticBroker);
   EXPECT_EQ(find("segment.ms").source, ConfigSource::kDefault);
-  EXPECT_EQ(find("message.downconversion.enable").value, "true") << "a no-op reports its default";
+  EXPECT_EQ(find("message.downconversion.enable").value, "false") << "although it has no effect";
 }
 
 TEST(BrokerConfigs, AssignorsKeepTheirOrderAndAMigrationHasTwoDirections) {
