@@ -3,7 +3,7 @@ kronika_library(kronika_broker_types
   SOURCES kafka_error.cc api/java_hash.cc api/repeats.cc
   DEPS kronika_audit_log kronika_base kronika_kafka_proto)
 kronika_library(kronika_broker_api
-  SOURCES dispatcher.cc topic_creator.cc api/features.cc api/lookup.cc api/node_configs.cc api/fetch_call.cc api/fetch_session.cc
+  SOURCES dispatcher.cc topic_creator.cc api/features.cc api/lookup.cc api/node_configs.cc api/logger_config.cc api/fetch_call.cc api/fetch_session.cc
     api/00_produce.cc api/01_fetch.cc api/02_list_offsets.cc api/03_metadata.cc api/10_find_coordinator.cc
     api/08_offset_commit.cc api/09_offset_fetch.cc api/11_join_group.cc api/12_heartbeat.cc api/13_leave_group.cc
     api/14_sync_group.cc api/15_describe_groups.cc api/16_list_groups.cc api/42_delete_groups.cc api/43_elect_leaders.cc 

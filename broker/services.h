@@ -73,6 +73,7 @@ struct Services {
   // How long ago the image was last known to be level with the metadata leader's; nothing: never
   // since this broker started.
   std::function<std::optional<Duration>()> metadata_age = nullptr;
+  std::function<void(LogLevel)> set_log_level = [](LogLevel) {};  // of `log`
 };
 
 }  // namespace kronika::broker

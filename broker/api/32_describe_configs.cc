@@ -1,17 +1,17 @@
-// DescribeConfigs (key 32), versions 1-4: the configs of topics and of this broker.
+// DescribeConfigs (key 32), versions 1-4: the configs of topics and of this broker, and its logger.
 //
 //   v3   types and documentation
 //
 // No names, or an empty list of them, ask for all.
 //
 // A broker describes itself only: asked for another one it answers INVALID_REQUEST, as Kafka does.
-// The empty broker name asks for defaults that were set for all brokers at run time. Loggers are
-// not served.
+// The empty broker name asks for defaults that were set for all brokers at run time.
 #include "proto/kafka/describe_configs.h"
 
 #include <algorithm>
 #include <optional>
 
+#include "broker/api/logger_config.h"
 #include "broker/api/lookup.h"
 #include "broker/api/node_configs.h"
 #include "broker/api/serve.h"
@@ -131,6 +131,15 @@ void DescribeAllBrokers(const Services& services, const DescribeConfigsRequest& 
   });
 }
 
+void DescribeLogger(const Services& services, const DescribeConfigsRequest& request,
+                    const Asked& asked, Described& out) {
+  if (!IsAskedFor(asked, kRootLogger)) return;
+  const metadata::ConfigDefinition root{
+      .name = kRootLogger, .documentation = "The least important line that the broker writes."};
+  out.configs.push_back(MakeConfig(request, root, std::string(RootLevel(*services.log))));
+  out.configs.back().config_source = kLoggerSource;
+}
+
 void Refuse(Described& out, std::string text) {
   out.error_code = KafkaError::kInvalidRequest;
   out.error_message = std::move(text);
@@ -147,11 +156,17 @@ void Answer(const Services& services, const RequestContext&,
     out.resource_type = asked.resource_type;
     out.resource_name = asked.resource_name;
     out.error_message.reset();
+    const bool is_this_broker = asked.resource_name == std::to_string(services.broker.value);
     if (asked.resource_type == kTopicResource) {
       DescribeTopic(services, *request, asked, out);
+    } else if (asked.resource_type == kLoggerResource && is_this_broker) {
+      DescribeLogger(services, *request, asked, out);
+    } else if (asked.resource_type == kLoggerResource) {
+      Refuse(out, "a broker tells only its own log level, and this is broker " +
+                      std::to_string(services.broker.value));
     } else if (asked.resource_type != kBrokerResource) {
-      Refuse(out, "only topics and brokers have configs here");
-    } else if (asked.resource_name == std::to_string(services.broker.value)) {
+      Refuse(out, "only topics, brokers and their loggers have configs here");
+    } else if (is_this_broker) {
       DescribeThisBroker(services, *request, asked, out);
       DescribeNode(services, *request, asked, out);
     } else if (asked.resource_name.empty()) {

@@ -1,5 +1,6 @@
 // IncrementalAlterConfigs (key 44), versions 0-1: changes single configs while the cluster runs
-// (metadata/alter_configs.h says which). Any broker takes it, also for others.
+// (metadata/alter_configs.h says which). Any broker takes it, also for others, but for
+// their log levels (logger_config.h).
 //
 // Source: Kafka protocol guide; KIP-339.
 #include "proto/kafka/incremental_alter_configs.h"

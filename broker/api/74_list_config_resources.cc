@@ -1,16 +1,17 @@
-// ListConfigResources (key 74), versions 0-1: the topics and brokers whose configs can be
+// ListConfigResources (key 74), versions 0-1: the topics, brokers and loggers whose configs can be
 // described.
 //
 //   v0   asks for subscriptions to clients' metrics, of which there are none
 //   v1   may name types; none are all
 //
-// Loggers, clients' metrics and groups are types that Kafka knows, too: there are none here.
+// Clients' metrics and groups are types that Kafka knows, too: there are none here.
 // Source: Kafka protocol guide; KIP-1142.
 #include "proto/kafka/list_config_resources.h"
 
 #include <algorithm>
 #include <string>
 
+#include "broker/api/logger_config.h"
 #include "broker/api/serve.h"
 
 namespace kronika::broker {
@@ -19,7 +20,7 @@ namespace {
 using kafka::ListConfigResourcesRequest;
 using kafka::ListConfigResourcesResponse;
 
-constexpr std::int8_t kKnownTypes[] = {kTopicResource, kBrokerResource, 8, 16, 32};
+constexpr std::int8_t kKnownTypes[] = {kTopicResource, kBrokerResource, kLoggerResource, 16, 32};
 
 void Answer(const Services& services, const RequestContext& context,
             Allowed<ListConfigResourcesRequest> request, Reply<ListConfigResourcesResponse> reply) {
@@ -39,9 +40,10 @@ void Answer(const Services& services, const RequestContext& context,
     resource.resource_name = std::move(name);
   };
   const auto image = services.metadata->Image();
-  if (wants(kBrokerResource)) {
+  for (const std::int8_t type : {kBrokerResource, kLoggerResource}) {
+    if (!wants(type)) continue;
     for (const BrokerId broker : image->RegisteredBrokers())
-      add(kBrokerResource, std::to_string(broker.value));
+      add(type, std::to_string(broker.value));
   }
   if (wants(kTopicResource)) {
     image->topic_names.ForEach(

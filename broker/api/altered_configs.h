@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "broker/api/logger_config.h"
 #include "broker/api/serve.h"
 
 namespace kronika::broker {
@@ -28,20 +29,30 @@ void AnswerAltered(const Services& services, const RequestContext& context, cons
     out.resource_type = resource.resource_type;
     out.resource_name = resource.resource_name;
     out.error_message.reset();
-    const bool has_configs =
-        resource.resource_type == kTopicResource || resource.resource_type == kBrokerResource;
+    // As in Kafka, AlterConfigs knows no loggers.
+    const bool of_logger = resource.resource_type == kLoggerResource &&
+                           Request::kApiKey == kafka::ApiKey::kIncrementalAlterConfigs;
+    const bool has_configs = resource.resource_type == kTopicResource ||
+                             resource.resource_type == kBrokerResource || of_logger;
     Result<metadata::AlterRequest> change =
-        has_configs
-            ? read(resource)
-            : Fail(ErrorCode::kInvalidArgument, "only topics and brokers have configs here");
+        has_configs ? read(resource)
+                    : Fail(ErrorCode::kInvalidArgument,
+                           "only topics and brokers have configs here, and IncrementalAlterConfigs "
+                           "sets a broker's logger");
     if (!change) {
       out.error_code = KafkaError::kInvalidRequest;
       out.error_message = change.error().text;
       continue;
     }
+    change->subject = resource.resource_name;
+    if (of_logger) {
+      ChangeOutcome outcome = AlterLogger(services, call.caller, *change, call.validate_only);
+      out.error_code = outcome.error;
+      if (outcome.error != KafkaError::kNone) out.error_message = std::move(outcome.text);
+      continue;
+    }
     change->scope = resource.resource_type == kTopicResource ? metadata::ConfigScope::kTopic
                                                              : metadata::ConfigScope::kBroker;
-    change->subject = resource.resource_name;
     positions.push_back(response.responses.size() - 1);
     call.changes.push_back(std::move(*change));
   }

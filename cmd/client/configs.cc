@@ -16,6 +16,7 @@ using kafka::KafkaError;
 // Kafka's numbers.
 constexpr std::int8_t kTopicResource = 2;
 constexpr std::int8_t kBrokerResource = 4;
+constexpr std::int8_t kLoggerResource = 8;
 constexpr std::int8_t kSet = 0;
 constexpr std::int8_t kDelete = 1;
 
@@ -36,6 +37,7 @@ template <class Resource>
 void SetOwner(Resource& resource, const ConfigOwner& owner, const std::string& name) {
   const bool topic = owner.kind == ConfigOwner::Kind::kTopic;
   resource.resource_type = topic ? kTopicResource : kBrokerResource;
+  if (owner.loggers) resource.resource_type = kLoggerResource;
   resource.resource_name = name;
 }
 

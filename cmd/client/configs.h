@@ -19,6 +19,7 @@ struct ConfigOwner {
   Kind kind = Kind::kAllBrokers;
   std::string topic = {};
   std::int32_t broker = -1;
+  bool loggers = false;  // of kBroker: its log levels in the place of its configs
 
   static ConfigOwner Topic(std::string name) {
     return {.kind = Kind::kTopic, .topic = std::move(name)};

@@ -20,26 +20,29 @@ namespace {
 using client::ConfigOwner;
 
 constexpr std::string_view kNoQuotas = "there are no quotas";
-constexpr std::string_view kNoLoggers = "the log level is set in the node file";
 constexpr std::string_view kNoClientMetrics = "brokers do not collect the metrics of clients";
 constexpr std::string_view kNoGroupConfigs = "groups of the classic protocol have no configs";
 constexpr auto kRefusedTypes = std::to_array<std::pair<std::string_view, std::string_view>>(
     {{"clients", kNoQuotas},
      {"ips", kNoQuotas},
-     {"broker-loggers", kNoLoggers},
      {"client-metrics", kNoClientMetrics},
      {"groups", kNoGroupConfigs}});
 
 struct Entity {
   bool is_topic = false;
   bool is_user = false;
+  bool is_logger = false;
   std::optional<std::string> name;  // none: every one; empty: the default of all brokers
 
-  std::string_view noun() const { return is_topic ? "topic" : "broker"; }
+  std::string_view noun() const {
+    if (is_logger) return "broker-logger";
+    return is_topic ? "topic" : "broker";
+  }
   ConfigOwner Owner(const std::string& named) const {
     if (is_topic) return ConfigOwner::Topic(named);
     const auto id = ParseWhole<std::int32_t>(named);
-    return id ? ConfigOwner::Broker(*id) : ConfigOwner{};
+    if (!id) return {};
+    return {.kind = ConfigOwner::Kind::kBroker, .broker = *id, .loggers = is_logger};
   }
 };
 
@@ -49,7 +52,8 @@ Status CheckTypes(const std::vector<std::string>& types) {
       if (type == refused)
         return BadInput(fmt::format("--entity-type {} is not supported: {}", type, why));
     }
-    if (type == "topics" || type == "brokers" || type == "users") continue;
+    if (type == "topics" || type == "brokers" || type == "users" || type == "broker-loggers")
+      continue;
     return BadInput(
         fmt::format("Invalid entity type {}, the entity type must be one of topics, clients, "
                     "users, brokers, ips, client-metrics, groups, broker-loggers with a "
@@ -71,16 +75,21 @@ Result<Entity> ReadEntity(const Arguments& arguments) {
     types.emplace_back(flag == "--topic" ? "topics" : "brokers");
     names.push_back(arguments.Text(flag));
   }
-  if (arguments.Has("--user")) {
-    types.emplace_back("users");
-    names.push_back(arguments.Text("--user"));
+  for (const std::string_view flag : {"--user", "--broker-logger"}) {
+    if (!arguments.Has(flag)) continue;
+    types.emplace_back(flag == "--user" ? "users" : "broker-loggers");
+    names.push_back(arguments.Text(flag));
   }
   KRONIKA_TRY(CheckTypes(types));
   if (names.size() > 1)
     return BadInput("Exactly one entity name must be specified for every entity type");
-  Entity out{.is_topic = types.front() == "topics", .is_user = types.front() == "users"};
+  Entity out{.is_topic = types.front() == "topics",
+             .is_user = types.front() == "users",
+             .is_logger = types.front() == "broker-loggers"};
   if (!names.empty()) out.name = names.front();
   const bool named = out.name && !out.name->empty();
+  if (out.is_logger && !named)
+    return BadInput("An entity name must be specified with broker-loggers: the id of a broker");
   if (out.is_user && out.name && !named)
     return BadInput(fmt::format("The default of users is not supported: {}", kNoQuotas));
   if (!out.is_topic && !out.is_user && named && !ParseWhole<std::int32_t>(*out.name))
@@ -187,6 +196,7 @@ Status DescribeOne(client::Cluster& cluster, const Entity& entity, const std::st
   if (!configs) return std::unexpected(configs.error());
   std::string_view own = name.empty() ? "DYNAMIC_DEFAULT_BROKER_CONFIG" : "DYNAMIC_BROKER_CONFIG";
   if (entity.is_topic) own = "DYNAMIC_TOPIC_CONFIG";
+  if (entity.is_logger) own = "DYNAMIC_BROKER_LOGGER_CONFIG";
   for (const client::ConfigInfo& config : *configs) {
     if (!all && config.source != own) continue;
     std::vector<std::string> synonyms;
@@ -262,7 +272,7 @@ Tool ConfigsTool() {
           {.name = "--alter", .help = "Set or delete configs"},
           {.name = "--entity-type",
            .value = "type",
-           .help = "topics, brokers or users",
+           .help = "topics, brokers, broker-loggers or users",
            .repeated = true},
           {.name = "--entity-name",
            .value = "name",
@@ -272,6 +282,9 @@ Tool ConfigsTool() {
           {.name = "--topic", .value = "name", .help = "Short for type and name of a topic"},
           {.name = "--user", .value = "name", .help = "Short for type and name of a user"},
           {.name = "--broker", .value = "id", .help = "Short for type and name of a broker"},
+          {.name = "--broker-logger",
+           .value = "id",
+           .help = "Short for type and name of a broker's log level"},
           {.name = "--broker-defaults", .help = "Short for --entity-type brokers --entity-default"},
           {.name = "--add-config", .value = "k1=v1,k2=[v2,v3]", .help = "Configs to set"},
           {.name = "--add-config-file", .value = "file", .help = "The same from a properties file"},
@@ -288,7 +301,6 @@ Tool ConfigsTool() {
           {.name = "--user-defaults", .help = kNoQuotas},
           {.name = "--ip", .help = kNoQuotas},
           {.name = "--ip-defaults", .help = kNoQuotas},
-          {.name = "--broker-logger", .help = kNoLoggers},
           {.name = "--client-metrics", .help = kNoClientMetrics},
           {.name = "--group", .help = kNoGroupConfigs},
       }};

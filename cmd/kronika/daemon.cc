@@ -287,8 +287,9 @@ void Daemon::ServeWhenReady() {
     loop_.RunAfter(kReadyInterval, [this] { ServeWhenReady(); });
     return;
   }
-  if (const Status served = server_->Serve(broker_->MakeServices()); !served)
-    return GiveUp(served.error());
+  broker::Services services = broker_->MakeServices();
+  services.set_log_level = [this](LogLevel level) { log_->SetLevel(level); };
+  if (const Status served = server_->Serve(services); !served) return GiveUp(served.error());
   admin_->relay().ServeWith(server_->dispatcher());
   log_->Info("clients are listened for");
   ServeUntilHeld();

@@ -12,6 +12,7 @@ import clients
 import results
 from cluster import BINARY, ClusterTest
 from process import run, wait_for
+from scenes import link
 
 # Sets a config of one broker, and describes it.
 SET_AND_DESCRIBE = """
@@ -91,6 +92,13 @@ class LiveConfigs(ClusterTest):
         self.assertIn("KEY=VALUE", self.kronika("config", "set", code=2))
         self.kronika("config", "set", "log.roll.ms=7", "--dry-run")
         self.everywhere("log.roll.ms", "500", "STATIC_BROKER_CONFIG")
+
+    def test_the_log_level(self):
+        tool = [link(self.folder, "configs"), "--bootstrap-server", self.cluster.bootstrap, "--broker-logger", "1"]
+        for level in ("ERROR", "INFO"):
+            run([*tool, "--alter", "--add-config", f"root={level}"])
+            self.assertIn(f"  root={level} sensitive=false", run([*tool, "--describe"]).stdout)
+        wait_for(lambda: 'change="log level INFO"' in self.cluster.log(0), 5, "the change is in the log, which was at ERROR")
 
     def test_by_other_clients(self):
         told = clients.python(SET_AND_DESCRIBE, self.cluster.bootstrap, "log.cleaner.backoff.ms", "700").split()

@@ -8,6 +8,7 @@
 #include "proto/kafka/describe_log_dirs.h"
 #include "proto/kafka/describe_producers.h"
 #include "proto/kafka/describe_quorum.h"
+#include "proto/kafka/incremental_alter_configs.h"
 #include "proto/kafka/list_config_resources.h"
 #include "proto/kafka/metadata.h"
 #include "tests/unit/broker/api/fake_cluster.h"
@@ -90,7 +91,7 @@ TEST(DescribeConfigs, ABrokerDescribesItselfOnly) {
   Add(request, 4, "1").configuration_keys = {{"auto.create.topics.enable"}};
   Add(request, 4, "2");
   Add(request, 4, "");
-  Add(request, 8, "1");
+  Add(request, 8, "2");
   const auto response = cluster.Call(request, 4);
   ASSERT_EQ(response.results[0].configs.size(), 1u);
   EXPECT_EQ(response.results[0].configs[0].value, "true");
@@ -100,6 +101,47 @@ TEST(DescribeConfigs, ABrokerDescribesItselfOnly) {
   EXPECT_EQ(response.results[2].error_code, KafkaError::kNone);
   EXPECT_TRUE(response.results[2].configs.empty());
   EXPECT_EQ(response.results[3].error_code, KafkaError::kInvalidRequest);
+}
+
+TEST(DescribeConfigs, TheLoggerRootReadsBackAsItWasSet) {
+  std::optional<LogLines> log(LogLevel::kWarn);
+  FakeCluster cluster;
+  cluster.services.log = &*log;
+  cluster.services.set_log_level = [&](LogLevel level) { log.emplace(level); };
+  cluster.dispatcher = std::make_unique<Dispatcher>(cluster.services);
+  const auto level = [&] {
+    DescribeConfigsRequest request;
+    Add(request, 8, "1");
+    const auto response = cluster.Call(request, 4);
+    const auto& config = response.results.at(0).configs.at(0);
+    return fmt::format("{}={}:{}", config.name, config.value.value_or(""), config.config_source);
+  };
+  kafka::IncrementalAlterConfigsRequest request;
+  const auto alter = [&](const char* broker, const char* logger, std::int8_t operation,
+                         const char* value) {
+    request.resources.clear();
+    auto& resource = request.resources.emplace_back();
+    resource.resource_type = 8;
+    resource.resource_name = broker;
+    auto& config = resource.configs.emplace_back();
+    config.name = logger;
+    config.config_operation = operation;
+    config.value = value;
+    return cluster.Call(request, 1).responses.at(0).error_code;
+  };
+  EXPECT_EQ(level(), "root=WARN:6");
+  for (const char* name : {"TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"}) {
+    EXPECT_EQ(alter("1", "root", 0, name), KafkaError::kNone);
+    EXPECT_EQ(level(), fmt::format("root={}:6", name));
+  }
+  EXPECT_EQ(alter("2", "root", 0, "INFO"), KafkaError::kInvalidRequest);
+  EXPECT_EQ(alter("1", "kafka.log", 0, "INFO"), KafkaError::kInvalidConfig);
+  EXPECT_EQ(alter("1", "root", 0, "LOUD"), KafkaError::kInvalidConfig);
+  EXPECT_EQ(alter("1", "root", 1, ""), KafkaError::kInvalidRequest);
+  request.validate_only = true;
+  EXPECT_EQ(alter("1", "root", 0, "INFO"), KafkaError::kNone);
+  EXPECT_EQ(level(), "root=FATAL:6");
+  EXPECT_EQ(cluster.audit.counts(AuditEvent::kChange).events, 6U);
 }
 
 // As connectors and admin tools ask.
@@ -292,7 +334,7 @@ TEST(ListConfigResources, ListsTopicsAndBrokers) {
   cluster.AddTopic("b", 1);
   cluster.AddTopic("a", 1);
   kafka::ListConfigResourcesRequest request;
-  EXPECT_EQ(Listed(cluster.Call(request, 1)), "4:1 4:2 4:3 2:a 2:b");
+  EXPECT_EQ(Listed(cluster.Call(request, 1)), "4:1 4:2 4:3 8:1 8:2 8:3 2:a 2:b");
   EXPECT_EQ(Listed(cluster.Call(request, 0)), "") << "clients' metrics";
   request.resource_types = {2, 16};
   EXPECT_EQ(Listed(cluster.Call(request, 1)), "2:a 2:b");
