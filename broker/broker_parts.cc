@@ -4,6 +4,7 @@
 #include "broker/broker.h"
 #include "broker/cluster/change_trace.h"
 #include "broker/cluster/freshness.h"
+#include "broker/cluster/peer_batch_limits.h"
 #include "broker/transaction/transaction_parts.h"
 #include "metadata/additions.h"
 #include "metadata/broker_states.h"
@@ -16,6 +17,22 @@ namespace {
 
 // A broker that lives beats every 150 ms.
 constexpr Duration kSilence = std::chrono::seconds(2);
+
+// `groups` owns the object from here on.
+void AskForBatchLimits(const BrokerSeams& seams, raft::GroupManager& groups,
+                       const PeerMemory& memory) {
+  auto connected = [&groups, &memory] {
+    std::map<BrokerId, std::uint64_t> out;
+    for (const auto& peer : groups.Peers()) {
+      const RememberedPeer* known = memory.Find(peer.id);
+      if (peer.connected) out[peer.id] = known ? known->claim.process_nonce : 0;
+    }
+    return out;
+  };
+  const auto limits = std::make_shared<PeerBatchLimits>(PeerBatchLimits::Environment{
+      seams.loop, seams.kv, seams.log, groups.calls(), std::move(connected)});
+  groups.SetPeerEntryBytesMax([limits](BrokerId peer) { return limits->Of(peer); });
+}
 
 }  // namespace
 
@@ -68,6 +85,7 @@ void Broker::MakeClusterParts() {
   membership_ = std::make_unique<ClusterMembership>(ClusterMembership::Environment{
       seams_.loop, seams_.log, *groups_, *controller_link_, *service_, *leadership_, config_.self,
       Abilities(), hooks_.peer_address});
+  AskForBatchLimits(seams_, *groups_, peer_memory_);
   MakeJoiner();
   auto report = [this](GroupId group, std::uint64_t metadata_index) {
     metadata::Records statement{metadata::MembershipDone{group, metadata_index}};

@@ -28,6 +28,9 @@ inline constexpr std::string_view kStagedPrefix = "staged/";
 // RememberedPeer by broker id (peer_memory.h).
 inline constexpr std::string_view kPeerPrefix = "peer/";
 
+// The largest batch that a peer's journal takes, by broker id (cluster/peer_batch_limits.h).
+inline constexpr std::string_view kBatchLimitPrefix = "batch-limit/";
+
 // What the records of a partition add up to (partition/partition_state.h), by group and
 // incarnation: a replica that comes back as a new one begins with nothing.
 inline constexpr std::string_view kStatePrefix = "state/";
@@ -38,6 +41,10 @@ inline std::string StateKeyPrefix(GroupId group, Incarnation incarnation) {
 
 inline std::string PeerKey(BrokerId peer) {
   return fmt::format("{}{}", kPeerPrefix, peer.value);
+}
+
+inline std::string BatchLimitKey(BrokerId peer) {
+  return fmt::format("{}{}", kBatchLimitPrefix, peer.value);
 }
 
 inline std::string FencedKey(GroupId group) {

@@ -175,8 +175,8 @@ data_dir: /var/lib/kronika
 #   # A segment that began this long ago is compacted whatever the dirty ratio, and a new one is
 #   # begun by then.
 #   max.compaction.lag.ms: 9223372036854775807
-#   # Largest record batch that is taken, as compressed by the producer. The replica with the
-#   # smallest journal decides how large it may be: 41,938,944 with the default size.
+#   # Largest record batch that is taken, as compressed by the producer. Whatever is set, none is
+#   # larger than the smallest journal among the replicas takes: 41,938,944 with the default size.
 #   max.message.bytes: 1048588
 #   # A record whose time is further ahead of the leader's clock than this is refused; of no use
 #   # with LogAppendTime.

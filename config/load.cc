@@ -10,7 +10,6 @@
 #include "config/yaml.h"
 #include "metadata/broker_configs.h"
 #include "metadata/topic_configs.h"
-#include "wal/journal/options.h"
 
 namespace kronika::config {
 namespace {
@@ -180,23 +179,10 @@ Status CheckTogether(Options& options) {
   KRONIKA_TRY(CheckAdvertised(options));
   KRONIKA_TRY(CheckSecurity(options));
   KRONIKA_TRY(CheckPorts(options));
-  KRONIKA_TRY(CheckHeartbeats(options));
-  const auto found = options.topic_defaults.find("max.message.bytes");
-  if (found == options.topic_defaults.end()) return {};
-  if (static_cast<std::uint64_t>(metadata::ConfigAsInt(found->second)) <= options.EntryBytesMax())
-    return {};
-  return Refuse("topic_defaults.max.message.bytes",
-                fmt::format("{} is more than the journal takes as one entry, {}", found->second,
-                            options.EntryBytesMax()),
-                "");
+  return CheckHeartbeats(options);
 }
 
 }  // namespace
-
-std::uint64_t Options::EntryBytesMax() const {
-  return wal::JournalOptions{.files = journal_files, .file_bytes = journal_file_bytes}
-      .EntryBytesMax();
-}
 
 HostPort Options::PeerAddress() const {
   const auto own = std::ranges::find(cluster_peers, node_id, &Peer::broker);

@@ -99,8 +99,6 @@ struct Options {
   bool HasSecurity() const;
   // How other brokers reach this one: its own entry in cluster_peers, else peer_listener.
   HostPort PeerAddress() const;
-  // The largest entry that the journal takes (safety rule B11).
-  std::uint64_t EntryBytesMax() const;
 };
 
 // One row of the table. `set` parses the text form into the field; kInvalidArgument with a

@@ -7,23 +7,32 @@
 #include <set>
 
 namespace kronika::metadata {
+namespace {
+
+// Programs that know this metadata version mind their followers' journals.
+constexpr std::uint32_t kVersionOfBatchLimits = 6;
+
+}  // namespace
 
 std::optional<Refusal> CheckBatchBytes(const ControllerView& view, std::uint64_t bytes,
                                        std::span<const BrokerId> brokers) {
-  for (const BrokerId broker : brokers) {
-    const auto said = view.batch_bytes_max.find(broker);
-    const bool unknown = said == view.batch_bytes_max.end();
-    const std::uint64_t most = unknown ? kBatchBytesUnsaid : said->second;
-    if (bytes <= most) continue;
-    return Refusal{
-        .code = RefusalCode::kInvalidConfig,
-        .text = fmt::format("Invalid value {} for configuration max.message.bytes: broker {} {} {}",
-                            bytes, broker.value,
-                            unknown ? "is away, or its program is an earlier one; until it says "
-                                      "what its journal takes, that counts as"
-                                    : "has the smallest journal; set journal_file_bytes or "
-                                      "journal_files higher in its node file: now it takes",
-                            most)};
+  for (const BrokerId leader : brokers) {
+    const auto version = view.known_versions.find(leader);
+    const auto own = view.batch_bytes_max.find(leader);
+    if (version == view.known_versions.end() || version->second >= kVersionOfBatchLimits ||
+        own == view.batch_bytes_max.end())
+      continue;
+    for (const BrokerId follower : brokers) {
+      const auto most = view.batch_bytes_max.find(follower);
+      if (most == view.batch_bytes_max.end() || most->second >= std::min(bytes, own->second))
+        continue;
+      return Refusal{
+          .code = RefusalCode::kInvalidConfig,
+          .text = fmt::format("Invalid value {} for configuration max.message.bytes: the journal "
+                              "of broker {} takes {} at most, and broker {} runs an earlier "
+                              "program that would send it more: upgrade broker {} first",
+                              bytes, follower.value, most->second, leader.value, leader.value)};
+    }
   }
   return std::nullopt;
 }

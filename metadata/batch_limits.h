@@ -1,5 +1,6 @@
-// How large the record batches of a topic may be: its replicas' journals take each as one entry,
-// and the smallest of them decides. A follower that cannot take an entry falls behind for ever.
+// Which ceiling of record batches may be set during an upgrade. Any may be otherwise: a leader
+// refuses the batch that a replica's journal cannot take. A leader that runs an earlier program
+// knows only its own journal, and a follower with a smaller one would fall behind.
 //
 // Pure; any thread.
 #pragma once
@@ -12,7 +13,7 @@
 
 namespace kronika::metadata {
 
-// Why batches of `bytes` do not fit on all of `brokers`, with the way out; none: they do.
+// Why replicas on `brokers` cannot have the ceiling `bytes` now, with the way out; none: they can.
 std::optional<Refusal> CheckBatchBytes(const ControllerView& view, std::uint64_t bytes,
                                        std::span<const BrokerId> brokers);
 // The same of the max.message.bytes among `configs`; none there: a broker's default is that

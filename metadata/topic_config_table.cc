@@ -132,9 +132,9 @@ constexpr ConfigDefinition kTopicConfigs[] = {
      .min = 0,
      .max = kIntMax,
      .synonym = "message.max.bytes",
-     .documentation = "Largest record batch that is taken, as compressed by the producer. The "
-                      "replica with the smallest journal decides how large it may be: 41,938,944 "
-                      "with the default size."},
+     .documentation = "Largest record batch that is taken, as compressed by the producer. Whatever "
+                      "is set, none is larger than the smallest journal among the replicas takes: "
+                      "41,938,944 with the default size."},
     {.name = "message.downconversion.enable",
      .type = ConfigType::kBoolean,
      .default_value = "true",

@@ -209,6 +209,11 @@ DiskRoom GroupManager::RoomOf(BrokerId peer) const {
   return found == peers_.end() ? DiskRoom::kUnsaid : found->second->disk_room;
 }
 
+std::optional<std::size_t> GroupManager::EntryBytesMaxOf(BrokerId broker) const {
+  if (broker == self_) return store_.EntryBytesMax();
+  return peer_entry_bytes_max_ ? peer_entry_bytes_max_(broker) : std::nullopt;
+}
+
 std::vector<PeerSnapshot> GroupManager::Peers() const {
   std::vector<PeerSnapshot> out;
   for (const auto& [id, link] : peers_) {

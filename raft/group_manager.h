@@ -119,6 +119,10 @@ class GroupManager final : public GroupHost {
   void SetDiskRoom(std::function<DiskRoom()> asked) { disk_room_ = std::move(asked); }
   // Told when a peer says something new of its disk.
   void SetPeerDisk(std::function<void(BrokerId, DiskRoom)> told) { peer_disk_ = std::move(told); }
+  // The largest entry that a peer's journal takes; none: it is not known.
+  void SetPeerEntryBytesMax(std::function<std::optional<std::size_t>(BrokerId)> asked) {
+    peer_entry_bytes_max_ = std::move(asked);
+  }
   // How far this broker's metadata is applied (SAFETY B13).
   void SetMetadataIndex(std::uint64_t index);
 
@@ -135,6 +139,8 @@ class GroupManager final : public GroupHost {
   Duration StoodStill() const;
   // As the peer says; kUnsaid while it is not connected.
   DiskRoom RoomOf(BrokerId peer) const;
+  // The largest entry that the journal of a peer, or of this broker, takes; none: it is not known.
+  std::optional<std::size_t> EntryBytesMaxOf(BrokerId broker) const;
   std::vector<PeerSnapshot> Peers() const;
   const ManagerOptions& options() const { return options_; }
   // A replica that was caught up within so many ticks is level with its leader: one second (SAFETY
@@ -234,6 +240,7 @@ class GroupManager final : public GroupHost {
   PlacedHere placed_here_;
   std::function<DiskRoom()> disk_room_;
   std::function<void(BrokerId, DiskRoom)> peer_disk_;
+  std::function<std::optional<std::size_t>(BrokerId)> peer_entry_bytes_max_;
   std::function<void(BrokerId)> peer_lost_;
   std::function<Life()> journal_;
   std::function<void(BrokerId, const Life&)> peer_wrote_;

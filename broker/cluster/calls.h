@@ -29,7 +29,7 @@ enum class CallKind : std::uint32_t {
   kReplaceBroker = 5,        // records: one BrokerReplaced → nothing
   kReportMembership = 6,     // records: one MembershipDone → nothing
   // Term, broker ids; from the controller to everybody → what the broker can do; earlier programs
-  // say less, or nothing.
+  // say less, or nothing. Any broker may ask with an empty payload.
   kLiveBrokers = 7,
   // 8 is not used again: no version asks it.
   kReplaceReplica = 9,  // group, damaged replica → nothing

@@ -16,6 +16,7 @@
 // 4. A batch for which the journal has no room at the moment waits for it in its partition's order,
 //    a second at most, so that a producer that is faster than the disk is slowed down and not
 //    refused. A batch that is being compressed anew keeps its place in the same way.
+// 5. No batch is proposed that the journal of a replica, learners included, is too small for.
 #pragma once
 
 #include <cstdint>
@@ -107,6 +108,8 @@ class Leader {
   // Why a producer's batch or a marker is not taken now, if it is not.
   std::optional<AppendResult> Refuse(Acks acks, bool despite_low_disk) const;
   std::optional<AppendResult> RefuseAnyEntry(Acks acks, bool despite_low_disk) const;
+  // Why some replica might not take a batch of this size, if so.
+  std::optional<AppendResult> RefuseLarge(std::size_t bytes) const;
   static AppendResult NotProposed(const Error& why);
   // The batch takes its place in the partition's order.
   void Admit(Checked checked);

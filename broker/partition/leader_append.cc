@@ -2,6 +2,8 @@
 //
 // Budget per batch: no copy (the batch is a slice of the frame it came in), one CRC, one pass over
 // the records.
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -10,6 +12,7 @@
 #include "broker/partition/confirmations.h"
 #include "broker/partition/leader.h"
 #include "broker/partition/produced_batch.h"
+#include "wal/journal/options.h"
 #include "wal/recompress.h"
 
 namespace kronika::broker {
@@ -30,6 +33,13 @@ constexpr Duration kWaitMax = std::chrono::seconds(1);
 constexpr Duration kWaitLook = std::chrono::milliseconds(5);
 constexpr std::size_t kWaitingBytesMax = std::size_t{16} << 20;  // of one partition
 constexpr std::string_view kNoRoom = "the leader's journal has no room for the batch";
+
+// With the smallest journal that a node file may ask for.
+std::size_t BatchBytesOfAnyJournal() {
+  return wal::JournalOptions{.files = wal::JournalOptions::kFilesMin,
+                             .file_bytes = std::uint64_t{16} << 20}
+      .EntryBytesMax();
+}
 
 }  // namespace
 
@@ -56,6 +66,30 @@ std::optional<AppendResult> Leader::RefuseAnyEntry(Acks acks, bool despite_low_d
                    "fewer replicas are in sync than min.insync.replicas asks for");
   }
   return std::nullopt;
+}
+
+std::optional<AppendResult> Leader::RefuseLarge(std::size_t bytes) const {
+  if (KRONIKA_PLANTED("followers-journals-ignored")) return std::nullopt;
+  std::pair smallest(SIZE_MAX, kNoBroker);
+  BrokerId unknown = kNoBroker;
+  for (const raft::ReplicaStatus& replica : replica_.group.status().replicas) {
+    const auto most = replica_.environment.batch_bytes_max(replica.id.broker);
+    if (!most) unknown = replica.id.broker;
+    if (most && *most < smallest.first) smallest = {*most, replica.id.broker};
+  }
+  if (bytes > smallest.first) {
+    return Refused(
+        KafkaError::kMessageTooLarge,
+        fmt::format("the batch has {} bytes, and the journal of broker {} takes {} at most: send "
+                    "smaller batches, or raise journal_file_bytes and journal_files in that "
+                    "broker's node file (no journal takes 64 MiB or more)",
+                    bytes, smallest.second.value, smallest.first));
+  }
+  if (unknown == kNoBroker || bytes <= BatchBytesOfAnyJournal()) return std::nullopt;
+  return Refused(KafkaError::kNotEnoughReplicas,
+                 fmt::format("broker {} has not said yet whether its journal takes a batch of {} "
+                             "bytes: start it, or move the partition off it",
+                             unknown.value, bytes));
 }
 
 void Leader::Append(AppendRequest request, AppendDone done) {
@@ -187,6 +221,10 @@ bool Leader::TryAppend(Checked& checked) {
   }
   if (std::holds_alternative<KafkaError>(verdict)) {
     ConfirmRefusal(std::move(checked));
+    return true;
+  }
+  if (auto refused = RefuseLarge(batch.size())) {
+    checked.done(std::move(*refused));
     return true;
   }
   AppendResult success{.base_offset = appended_end_,

@@ -19,6 +19,9 @@ void Leader::Restore(const RestoreRequest& request, AppendDone done) {
   auto batches =
       CheckRestoredBatches(request, static_cast<std::size_t>(replica_.settings.message_bytes_max));
   if (!batches) return done(std::move(batches).error());
+  for (const Slice& batch : *batches) {
+    if (auto refused = RefuseLarge(batch.size())) return done(std::move(*refused));
+  }
   const std::int64_t before = appended_end_;
   const Status proposed = ProposeRestored(request, *batches);
   // The client asks again for what found no room, unless the answer tells it that all is done.

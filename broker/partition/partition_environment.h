@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 
 #include "base/kv.h"
 #include "base/log.h"
@@ -38,6 +39,10 @@ struct PartitionEnvironment {
   const DiskReserve* disk = nullptr;  // none: room is not looked at
   // Replicas there take nothing, for want of room.
   std::function<bool(BrokerId)> disk_is_full = [](BrokerId) { return false; };
+  // The largest batch that the journal there takes; none: this broker was never told.
+  std::function<std::optional<std::size_t>(BrokerId)> batch_bytes_max = [](BrokerId) {
+    return SIZE_MAX;
+  };
 };
 
 }  // namespace kronika::broker

@@ -22,7 +22,8 @@ PartitionEnvironment Replicas::MakeEnvironment() {
           environment_.disk,
           [this](BrokerId broker) {
             return environment_.groups.RoomOf(broker) == raft::DiskRoom::kNearlyFull;
-          }};
+          },
+          [this](BrokerId broker) { return environment_.groups.EntryBytesMaxOf(broker); }};
 }
 
 void Replicas::TakeConfigs(const metadata::Image& image) {

@@ -7,6 +7,7 @@ from typing import ClassVar
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import results
+import wire
 from cluster import BINARY, ClusterTest
 from process import run, wait_for
 
@@ -18,7 +19,8 @@ PRODUCE = """
     import sys
     from confluent_kafka import Producer
     bootstrap, topic, letter, size = sys.argv[1:]
-    producer = Producer({"bootstrap.servers": bootstrap, "message.max.bytes": 100_000_000, "acks": "all", "request.timeout.ms": 30000})
+    producer = Producer({"bootstrap.servers": bootstrap, "message.max.bytes": 100_000_000, "acks": "all", "log_level": 0,
+                         "request.timeout.ms": 30000})
     told = []
     producer.produce(topic, letter.encode() * int(size), partition=0, callback=lambda error, message: told.append(error))
     producer.flush(60)
@@ -70,21 +72,25 @@ class LargeMessages(ClusterTest):
 
 
 class SmallerJournal(ClusterTest):
-    """The last broker's journal takes 5 MiB."""
+    """The last broker comes back with a journal that takes 5 MiB."""
 
     def test_the_smallest_decides(self):
-        config = self.cluster.config(2)
-        config.write_text(config.read_text() + "journal_files: 4\njournal_file_bytes: 16MiB\n")
+        topic = self.topic("ceiling")
+        self.cluster.command("topic", "create", topic, "-p", "1", "-c", "max.message.bytes=2147483647")
+
+        def send(size):
+            return run(clients.python_command(PRODUCE, self.cluster.bootstrap, topic, "a", size), 120, False).stderr
+
+        def end_of_the_smaller():
+            with wire.Connection(self.cluster.port(2)) as connection:
+                return connection.fetch_from_replica(topic, bytes_max=1)[1]
+
         self.cluster.kill(2)
+        self.cluster.configure(2, journal_files=4, journal_file_bytes="16MiB")
         self.cluster.start()
-        create = [BINARY, "topic", "create", self.topic("refused"), "-b", self.cluster.bootstrap, "-c", f"max.message.bytes={LARGEST}"]
-
-        def answer():
-            done = run(create, 60, False)
-            self.assertEqual(1, done.returncode)
-            return done.stderr
-
-        wait_for(lambda: "broker 3 has the smallest journal" in answer(), 20, "the broker has said what it takes")
+        self.assertIn("MSG_SIZE_TOO_LARGE", send(6 << 20))
+        self.assertEqual("", send(4 << 20))
+        wait_for(lambda: end_of_the_smaller() == 1, 20, "the broker with the smaller journal has everything")
 
 
 if __name__ == "__main__":

@@ -34,7 +34,6 @@ TEST(Options, DefaultsAreWhatTheTableSays) {
   EXPECT_EQ(options->node_id, BrokerId{2});
   EXPECT_EQ(options->journal_files, 8u);
   EXPECT_EQ(options->journal_file_bytes, 64u << 20);
-  EXPECT_EQ(options->EntryBytesMax(), (40u << 20) - (4u << 10));
   EXPECT_EQ(options->durability, "fsync");
   EXPECT_EQ(options->workers, 1u);
   ASSERT_EQ(options->listeners.size(), 1u);
@@ -112,8 +111,10 @@ TEST(Options, EveryRefusalNamesTheKey) {
   ExpectRefused("rack: a\nrack: b\n", "rack is there twice");
   ExpectRefused("rack:\n  a: b\n", "must not be a map");
   ExpectRefused("rack: [\n", "node.yaml line");
-  ExpectRefused("topic_defaults:\n  max.message.bytes: 50000000\n",
-                "more than the journal takes as one entry");
+}
+
+TEST(Options, ACeilingOfBatchesMayExceedTheJournal) {
+  EXPECT_TRUE(Load(Yaml("topic_defaults:\n  max.message.bytes: 2147483647\n")));
 }
 
 // As editors, word processors and web pages leave them.

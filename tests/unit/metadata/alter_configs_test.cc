@@ -177,7 +177,6 @@ TEST_F(AlterConfigsTest, ABrokersConfigsAreTheDefaultsOfItsTopics) {
   EXPECT_FALSE(set("", "log.cleaner.backoff.ms", kSet, "7"));
   EXPECT_EQ(SettingsInForce(*world_.image, {1}, {}).cleaner_backoff_ms, 7);
   EXPECT_TRUE(set("", "unclean.leader.election.enable", kSet, "true"));
-  EXPECT_TRUE(set("", "message.max.bytes", kSet, "9000000")) << "more than a journal takes";
   EXPECT_TRUE(set("", "log.retention.ms", kSet, "soon"));
   EXPECT_TRUE(set("", "log.retention.hours", kSet, "5"));
 }

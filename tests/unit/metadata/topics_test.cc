@@ -1,7 +1,6 @@
 // CreateTopics, DeleteTopics and the offsets topic, by Kafka's rules.
 #include <gtest/gtest.h>
 
-#include "metadata/alter_configs.h"
 #include "metadata/moves.h"
 #include "metadata/store.h"
 #include "tests/unit/metadata/world.h"
@@ -82,8 +81,6 @@ TEST(CreateTopics, Configs) {
   ExpectRefused(world, {.name = "t", .configs = {{"segment.bytes", std::nullopt}}}, code);
   ExpectRefused(world, {.name = "t", .configs = {{"retention.ms", "1"}, {"retention.ms", "2"}}},
                 code);
-  ExpectRefused(world, {.name = "t", .configs = {{"max.message.bytes", "9000000"}}},
-                code);  // above what brokers take that do not say more
   const auto result = world.Create({.name = "t",
                                     .configs = {{"retention.ms", "9"},
                                                 {"message.format.version", "2.0"},
@@ -92,15 +89,20 @@ TEST(CreateTopics, Configs) {
                                                 {"cleanup.policy", "compact, delete"}}});
   EXPECT_FALSE(result.refusal);
   const std::vector<ConfigValue> kept = {{"cleanup.policy", "compact,delete"},
-                                         {"retention.ms", "9"}};
-  EXPECT_EQ(world.image->FindTopic("t")->configs, kept) << "a no-op is accepted and not kept";
+                                         {"flush.ms", "1000"},
+                                         {"message.format.version", "2.0"},
+                                         {"retention.ms", "9"},
+                                         {"unclean.leader.election.enable", "false"}};
+  EXPECT_EQ(world.image->FindTopic("t")->configs, kept) << "also those without an effect";
 }
 
-// The smallest journal among the replicas decides, wherever they come from.
+// While an earlier program may lead, the smallest journal among the replicas decides, wherever they
+// come from.
 TEST(CreateTopics, LargeBatchesNeedReplicasThatTakeThem) {
   World world = World::Registered(3);
   ControllerView view = world.View();
   view.batch_bytes_max = {{{1}, 40 << 20}, {{2}, 40 << 20}, {{3}, 5 << 20}};
+  view.known_versions = {{{1}, 5}, {{2}, 5}, {{3}, 5}};
   const auto create = [&](std::vector<BrokerId> brokers, const char* bytes) {
     const TopicRequest request{.name = "large",
                                .id = TestUuid(99),
@@ -111,20 +113,17 @@ TEST(CreateTopics, LargeBatchesNeedReplicasThatTakeThem) {
     if (!refusal) world.Must(plan.records);
     return refusal ? refusal->text : "";
   };
-  EXPECT_NE(create({{1}, {3}}, "33554432").find("broker 3 has the smallest journal"),
-            std::string::npos);
+  EXPECT_NE(create({{1}, {3}}, "33554432").find("the journal of broker 3"), std::string::npos);
   EXPECT_EQ(create({{1}, {2}}, "33554432"), "");
   const ControllerView now{.image = *world.image,
                            .live = view.live,
                            .settings = {},
+                           .known_versions = view.known_versions,
                            .batch_bytes_max = view.batch_bytes_max};
   const MoveRequest move{.topic = "large", .partition = 0, .replicas = {{{1}, {3}}}};
   EXPECT_TRUE(MovePartitions(now, {&move, 1}, true).refusals.front());
   const TopicRequest more{.name = "large", .partitions = 2, .assignment = {{{2}, {3}}}};
   EXPECT_TRUE(CreatePartitions(now, {&more, 1}).results.front().refusal);
-  const AlterRequest larger{.subject = "large",
-                            .changes = {{"max.message.bytes", ConfigOperation::kSet, "50000000"}}};
-  EXPECT_TRUE(AlterConfigs(now, {&larger, 1}).refusals.front());
 }
 
 TopicResult Enlarge(World& world, TopicRequest request) {

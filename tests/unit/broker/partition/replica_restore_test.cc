@@ -96,6 +96,12 @@ class ReplicaRestore : public ReplicaTest {
                                     .restoring = true};
 };
 
+TEST_F(ReplicaRestore, NothingIsTakenIfAJournalIsTooSmallForABatch) {
+  journals_[kSelf.broker] = wal::kBatchHeaderBytes;
+  EXPECT_EQ(Restore(SparseLog()).error, kMessageTooLarge);
+  EXPECT_EQ(partition_->high_watermark(), 0);
+}
+
 TEST_F(ReplicaRestore, BatchesKeepTheirOffsetsAndBytesThroughARestart) {
   EXPECT_EQ(Restore(SparseLog()).base_offset, kFar + 1);
   ExpectWhole(*partition_);

@@ -85,6 +85,38 @@ Slice BatchOf(wal::Codec codec, std::int32_t sequence, std::size_t bytes) {
   return builder.Build();
 }
 
+TEST_F(ReplicaTest, TheSmallestJournalAmongTheReplicasLimitsABatch) {
+  Lead(1);
+  const auto first = Append(BatchOf(wal::Codec::kNone, 0, 5000));
+  journals_ = {{kSecond.broker, 4000}, {kThird.broker, 3000}};
+  const auto retry = Append(BatchOf(wal::Codec::kNone, 0, 5000));
+  const auto large = Append(BatchOf(wal::Codec::kNone, 1, 5000));
+  const auto small = Append(BatchOf(wal::Codec::kNone, 1, 2000));
+  Run();
+  Acknowledge(kSecond, group_->status().last.value);
+  ASSERT_TRUE(*first && *retry && *large && *small);
+  EXPECT_EQ((*retry)->error, KafkaError::kNone) << "it is in the log";
+  EXPECT_EQ((*large)->error, KafkaError::kMessageTooLarge);
+  EXPECT_TRUE((*large)->text.contains("broker 3 takes 3000")) << (*large)->text;
+  EXPECT_EQ((*small)->base_offset, 1);
+}
+
+TEST_F(ReplicaTest, AJournalOfUnknownSizeHoldsUpOnlyLargeBatchesAndOnlyForNow) {
+  Lead(1);
+  partition_->SetSettings({.message_bytes_max = INT32_MAX, .segment_bytes = 1 << 30});
+  journals_[kThird.broker] = std::nullopt;
+  const auto small = Append(BatchOf(wal::Codec::kNone, 0, 1 << 20));
+  const auto early = Append(BatchOf(wal::Codec::kNone, 1, 6 << 20));
+  journals_[kThird.broker] = 40 << 20;
+  const auto again = Append(BatchOf(wal::Codec::kNone, 1, 6 << 20));
+  Run();
+  Acknowledge(kSecond, group_->status().last.value);
+  ASSERT_TRUE(*small && *early && *again);
+  EXPECT_EQ((*small)->error, KafkaError::kNone);
+  EXPECT_EQ((*early)->error, KafkaError::kNotEnoughReplicas) << "producers try again";
+  EXPECT_EQ((*again)->error, KafkaError::kNone);
+}
+
 // The second batch needs no compression, and would overtake the first if it did not wait.
 TEST_F(ReplicaTest, BatchesAreCompressedAsTheTopicAsksInTheirOrder) {
   codec_ = static_cast<std::int8_t>(wal::Codec::kZstd);

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -69,7 +70,11 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
                              .tick = std::chrono::milliseconds(50),
                              .fence = [this](GroupId, const Error& why) { fences_.push_back(why); },
                              .segments_failed = nullptr,
-                             .disk = &reserve_},
+                             .disk = &reserve_,
+                             .batch_bytes_max =
+                                 [this](BrokerId broker) {
+                                   return journals_.try_emplace(broker, SIZE_MAX).first->second;
+                                 }},
         std::move(manifest), settings);
   }
   wal::Manifest Checkpoint() {
@@ -161,7 +166,8 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
   raft::FakeLogDisk log_disk_;
   raft::FakeLogStore store_{loop_, log_disk_};
   bool has_room_ = true;
-  std::int8_t codec_ = -1;  // compression.type
+  std::map<BrokerId, std::optional<std::size_t>> journals_;  // the largest batch of each
+  std::int8_t codec_ = -1;                                   // compression.type
   Replica* partition_ = nullptr;
   std::shared_ptr<raft::Group> group_;
 };
