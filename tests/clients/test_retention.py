@@ -21,7 +21,7 @@ MIB = 1 << 20
 @clients.needs("kcat")
 @clients.needs_kafka_python()
 class Retention(ClusterTest):
-    SETTINGS: ClassVar = {**SMALL_JOURNAL, "broker_defaults": "{log.retention.check.interval.ms: 500}"}
+    SETTINGS: ClassVar = {**SMALL_JOURNAL, "broker_defaults": "{log.retention.check.interval.ms: 500, log.cleaner.backoff.ms: 200}"}
 
     def create(self, word, **configs):
         topic = self.topic(word)
@@ -81,6 +81,16 @@ class Retention(ClusterTest):
         self.produce(topic, 2000, 10)
         text = clients.kcat(self.cluster.bootstrap, "-C", "-t", topic, "-p", "0", "-o", "beginning", "-c", "10", "-q")
         self.assertEqual(list(range(2000, 2010)), [int(line) for line in text.split()])
+
+    def test_a_quiet_topic_is_compacted_by_age(self):
+        topic = self.create("quiet", cleanup_policy="compact", max_compaction_lag_ms=1)
+        for line in ("a:secret\n", "a:\n", "b:begins a segment\n"):
+            clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, "-p", "0", "-K", ":", "-Z", stdin=line)
+
+        def left():
+            return clients.kcat(self.cluster.bootstrap, "-C", "-t", topic, "-e", "-q", "-f", "%o ").split()
+
+        wait_for(lambda: left() == ["1", "2"], 20, "the deleted value is gone")
 
     def test_a_compacted_topic_keeps_its_last_records(self):
         kept = self.create("compacted", cleanup_policy="compact", retention_ms=1, retention_bytes=1)

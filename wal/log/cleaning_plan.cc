@@ -21,7 +21,9 @@ CleaningPlan PlanCleaning(const std::vector<SegmentFacts>& segments, std::int64_
       continue;
     }
     if (i + 1 == segments.size() || segment.end_offset > rules.last_stable_offset) break;
-    if (now_ms - segments[i + 1].first_append_time_ms < rules.lag_min_ms) break;
+    const std::int64_t youngest =
+        segment.last_append_time_ms.value_or(segments[i + 1].first_append_time_ms);
+    if (now_ms - youngest < rules.lag_min_ms) break;
     if (out.dirty_bytes == 0) too_old = now_ms - segment.first_append_time_ms >= rules.lag_max_ms;
     out.dirty_bytes += segment.bytes;
     out.uncleanable_from = segment.end_offset;

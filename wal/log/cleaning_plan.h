@@ -9,8 +9,8 @@
 //
 // 1. Age is that of the append, as this log's segments know it, never the producer's timestamp: a
 //    record from the future does not pin its segment, one from the past is not taken early.
-// 2. A segment is as young as its youngest record, which is not younger than the first record of
-//    the next segment.
+// 2. A segment is as young as its youngest record, which, where its time is not known, is not
+//    younger than the first record of the next segment.
 // 3. Due: some dirty bytes, and either their share is above min.cleanable.dirty.ratio, or the
 //    oldest of them is older than max.compaction.lag.ms.
 //
@@ -19,6 +19,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <vector>
 
 namespace kronika::wal {
@@ -37,6 +38,7 @@ struct SegmentFacts {
   std::uint32_t bytes = 0;
   std::int64_t first_append_time_ms = 0;
   std::int64_t max_timestamp = -1;
+  std::optional<std::int64_t> last_append_time_ms = std::nullopt;
 };
 
 struct CleaningPlan {

@@ -28,7 +28,9 @@ Expiry PlanExpiry(const std::vector<SegmentFacts>& segments, std::int64_t last_a
   for (std::size_t i = 0; i < segments.size(); ++i) {
     const SegmentFacts& segment = segments[i];
     const std::int64_t appended =
-        i + 1 < segments.size() ? segments[i + 1].first_append_time_ms : last_append_time_ms;
+        i + 1 < segments.size()
+            ? segment.last_append_time_ms.value_or(segments[i + 1].first_append_time_ms)
+            : last_append_time_ms;
     const bool old = rules.ms >= 0 && now_ms - YoungestOf(segment, appended) > rules.ms;
     const bool too_much = rules.bytes >= 0 && stays - segment.bytes >= limit;
     if (!old && !too_much) break;

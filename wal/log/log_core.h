@@ -54,6 +54,8 @@ struct LogCore : std::enable_shared_from_this<LogCore> {
   void WriteChunk();
   void WriteTo(std::shared_ptr<Segment> segment, std::shared_ptr<File> file);
   bool MustRoll(const PendingBatch& next) const;
+  // Whether one of the pending batches, of which there are some, ends a segment.
+  bool RollIsPending() const;
   std::size_t DurablePending() const;
   void ChunkWritten(const std::shared_ptr<Segment>& segment, const Slices& batches,
                     const std::shared_ptr<File>& file);

@@ -169,7 +169,8 @@ Expiry PartitionLog::PlanExpiry(const RetentionRules& rules, std::int64_t now_ms
 void PartitionLog::WriteAged() {
   LogCore& core = *core_;
   if (core.pending.empty()) return;
-  if (core.environment.loop.Now() - core.pending.front().since < core.options.chunk_age) return;
+  const Duration waited = core.environment.loop.Now() - core.pending.front().since;
+  if (waited < core.options.chunk_age && !core.RollIsPending()) return;
   core.flush_to = core.end_offset;
   core.Pump();
 }

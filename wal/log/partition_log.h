@@ -119,7 +119,8 @@ class PartitionLog {
   // Expires when this log is gone and no operation of it is under way.
   std::weak_ptr<const void> InUse() const { return core_; }
 
-  // Writes what waited long enough; the owner calls it now and then for logs with pending_bytes().
+  // Writes what waited long enough, or ends a segment: compaction and retention go by segments. The
+  // owner calls it several times a second for logs with pending_bytes().
   void WriteAged();
   // The segments that retention removes now; none where `before` is not above the log's start.
   Expiry PlanExpiry(const RetentionRules& rules, std::int64_t now_ms) const;

@@ -49,6 +49,9 @@ class Segment : public std::enable_shared_from_this<Segment> {
   std::uint32_t bytes() const { return bytes_; }
   std::int64_t max_timestamp() const { return index_.position().max_timestamp; }
   std::int64_t first_append_time_ms() const { return first_append_time_ms_; }
+  // Of its last batch; in no manifest, so it is known only if that was written in this life.
+  const std::optional<std::int64_t>& last_append_time_ms() const { return last_append_time_ms_; }
+  void SetLastAppendTime(std::int64_t ms) { last_append_time_ms_ = ms; }
   bool chunks_loaded() const { return chunks_loaded_; }
   const std::vector<Chunk>& chunks() const { return chunks_; }
   std::string Path(SegmentFile file) const;
@@ -102,6 +105,7 @@ class Segment : public std::enable_shared_from_this<Segment> {
   std::int64_t base_offset_;
   std::uint32_t bytes_ = 0;
   std::int64_t first_append_time_ms_ = 0;
+  std::optional<std::int64_t> last_append_time_ms_;
   std::vector<Chunk> chunks_;
   bool chunks_loaded_ = false;
   SideFile sums_, offset_index_, time_index_;

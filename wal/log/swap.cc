@@ -37,7 +37,8 @@ std::vector<SegmentFacts> LogCore::Facts() const {
   std::vector<SegmentFacts> out;
   for (const auto& segment : segments) {
     out.push_back({segment->base_offset(), EndOfSegment(*segment), segment->bytes(),
-                   segment->first_append_time_ms(), segment->max_timestamp()});
+                   segment->first_append_time_ms(), segment->max_timestamp(),
+                   segment->last_append_time_ms()});
   }
   return out;
 }

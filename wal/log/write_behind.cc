@@ -2,7 +2,7 @@
 //
 // A chunk is one write of whole batches. It ends at chunk_bytes_max, at the end of a segment, at
 // what is durable in the journal, and at the offset of a checkpoint, so that a manifest never cuts
-// a chunk.
+// a chunk. Which segment a batch belongs to does not depend on when it is written.
 #include <limits>
 #include <utility>
 
@@ -15,6 +15,10 @@ namespace {
 
 // Kafka's segment.index.bytes of 10 MiB in entries of 12 bytes; a fuller index rolls the segment.
 constexpr std::size_t kTimeIndexBytesMax = 10 << 20;
+
+bool IsTooLateFor(const Segment& segment, const PendingBatch& batch, const LogOptions& options) {
+  return batch.append_time_ms - segment.first_append_time_ms() > options.segment_ms;
+}
 
 }  // namespace
 
@@ -93,8 +97,17 @@ bool LogCore::MustRoll(const PendingBatch& next) const {
   const std::size_t index_bytes = last.side(SegmentFile::kTimeIndex).written.bytes +
                                   last.side(SegmentFile::kTimeIndex).pending.size();
   return last.bytes() + next.bytes.size() > options.segment_bytes ||
-         next.append_time_ms - last.first_append_time_ms() > options.segment_ms ||
-         relative > std::numeric_limits<std::int32_t>::max() || index_bytes >= kTimeIndexBytesMax;
+         IsTooLateFor(last, next, options) || relative > std::numeric_limits<std::int32_t>::max() ||
+         index_bytes >= kTimeIndexBytesMax;
+}
+
+bool LogCore::RollIsPending() const {
+  if (KRONIKA_PLANTED("roll-waits-for-the-lazy-write")) return false;
+  const PendingBatch &first = pending.front(), &last = pending.back();
+  if (segments.empty()) return last.append_time_ms - first.append_time_ms > options.segment_ms;
+  const Segment& open = *segments.back();
+  return MustRoll(first) || IsTooLateFor(open, last, options) ||
+         open.bytes() + pending_bytes > options.segment_bytes;
 }
 
 void LogCore::WriteChunk() {
@@ -133,7 +146,9 @@ void LogCore::WriteTo(std::shared_ptr<Segment> segment, std::shared_ptr<File> fi
     const bool full = bytes + batch.bytes.size() > options.chunk_bytes_max ||
                       segment->bytes() + bytes + batch.bytes.size() > options.segment_bytes ||
                       batch.header.last_offset() - segment->base_offset() > INT32_MAX;
-    if (bytes > 0 && full) break;
+    const bool late =
+        IsTooLateFor(*segment, batch, options) && !KRONIKA_PLANTED("chunk-outlasts-segment-ms");
+    if (bytes > 0 && (full || late)) break;
     if (checkpoint && batch.header.base_offset >= checkpoint->end_offset) break;
     batches.push_back(batch.bytes);
     bytes += batch.bytes.size();
@@ -154,6 +169,7 @@ void LogCore::ChunkWritten(const std::shared_ptr<Segment>& segment, const Slices
   for (const Slice& batch : batches) {
     pending_bytes -= batch.size();
     written_offset = pending.front().header.next_offset();
+    segment->SetLastAppendTime(pending.front().append_time_ms);
     pending.pop_front();
   }
   // Offsets may have been skipped behind the last batch.
