@@ -30,6 +30,17 @@ Result<std::vector<std::byte>> Decompress(Codec codec, Bytes compressed) {
   return out;
 }
 
+Slice CompressedBatch(BatchHeader header, Bytes records, const Compression& wanted) {
+  std::string compressed;
+  if (wanted.codec != Codec::kNone) {
+    compressed = Compress(wanted.codec, records, wanted.level);
+    records = AsBytes(compressed);
+  }
+  header.attributes =
+      static_cast<std::int16_t>((header.attributes & ~kCodecBits) | static_cast<int>(wanted.codec));
+  return MakeBatch(header, records);
+}
+
 }  // namespace
 
 void AppendRecord(std::string& out, const RecordView& record, std::int64_t base_timestamp) {
@@ -69,14 +80,20 @@ Result<Slice> Recompress(Bytes batch, BatchHeader header, const Compression& wan
     decompressed = std::move(*read);
     records = decompressed;
   }
-  std::string compressed;
-  if (wanted.codec != Codec::kNone) {
-    compressed = Compress(wanted.codec, records, wanted.level);
-    records = AsBytes(compressed);
+  return CompressedBatch(header, records, wanted);
+}
+
+Result<Slice> Renumber(Bytes batch, const BatchHeader& header, const Compression& wanted) {
+  RecordReader reader(batch, header);
+  std::string records;
+  for (std::int32_t delta = 0;; ++delta) {
+    const auto next = reader.Next();
+    if (!next) return std::unexpected(next.error());
+    if (*next == nullptr) return CompressedBatch(header, AsBytes(records), wanted);
+    RecordView record = **next;
+    record.offset_delta = delta;
+    AppendRecord(records, record, header.base_timestamp);
   }
-  header.attributes =
-      static_cast<std::int16_t>((header.attributes & ~kCodecBits) | static_cast<int>(wanted.codec));
-  return MakeBatch(header, records);
 }
 
 }  // namespace kronika::wal

@@ -1,7 +1,7 @@
 // A producer's batch with its records compressed as the topic's `compression.type` asks.
 //
-// Pure; called from any thread. Records, offsets, timestamps and the producer's numbers stay as
-// they are; length, codec and CRC are new.
+// Pure; called from any thread. Records, timestamps and the producer's numbers stay as they are;
+// length, codec and CRC are new.
 #pragma once
 
 #include <optional>
@@ -29,5 +29,8 @@ Slice MakeBatch(BatchHeader header, Bytes records);
 // `batch` passed CheckBatch and CheckRecords, and `header` is its header. kInvalidArgument,
 // kCorruption: as its Decompressor.
 Result<Slice> Recompress(Bytes batch, BatchHeader header, const Compression& wanted);
+// The same for a batch whose only fault is BatchVerdict::kOffsetDeltas: its records get the deltas
+// 0, 1, 2, ... in their order.
+Result<Slice> Renumber(Bytes batch, const BatchHeader& header, const Compression& wanted);
 
 }  // namespace kronika::wal

@@ -98,7 +98,7 @@ enum class BatchVerdict : std::uint8_t {
   kRecords,            // INVALID_RECORD: records malformed, more or fewer than declared, or not
                        // decompressible
   kExpansion,          // decompresses to more than is allowed
-  kOffsetDeltas,       // INVALID_RECORD: not 0, 1, 2, ...
+  kOffsetDeltas,       // not 0, 1, 2, ...: the batch is taken once they are assigned anew
   kKeyMissing,         // INVALID_RECORD with record indexes: a compacted topic's record without key
   kTimestamp,          // INVALID_TIMESTAMP with record indexes: outside of what the topic allows
 };

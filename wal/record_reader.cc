@@ -180,6 +180,7 @@ RecordsCheck CheckRecords(Bytes batch, const BatchHeader& header, const RecordRu
     }
   };
   RecordReader reader(batch, header, limits);
+  bool consecutive = true;
   for (std::int32_t i = 0;; ++i) {
     auto record = reader.Next();
     if (!record) {
@@ -188,7 +189,7 @@ RecordsCheck CheckRecords(Bytes batch, const BatchHeader& header, const RecordRu
     }
     if (*record == nullptr) break;
     const RecordView& it = **record;
-    if (it.offset_delta != i) return {.verdict = BatchVerdict::kOffsetDeltas, .bad_records = {i}};
+    consecutive = consecutive && it.offset_delta == i;
     if (rules.key_required && !it.key) blame(BatchVerdict::kKeyMissing, i);
     const bool in_time = it.timestamp >= rules.timestamp_min && it.timestamp <= rules.timestamp_max;
     if (!in_time && it.timestamp != kNoTimestamp) {
@@ -196,9 +197,10 @@ RecordsCheck CheckRecords(Bytes batch, const BatchHeader& header, const RecordRu
     }
     if (i == 0 || it.timestamp > out.max_timestamp) {
       out.max_timestamp = it.timestamp;
-      out.offset_of_max_timestamp = it.offset;
+      out.offset_of_max_timestamp = header.base_offset + i;
     }
   }
+  if (!consecutive && out.verdict == BatchVerdict::kOk) out.verdict = BatchVerdict::kOffsetDeltas;
   return out;
 }
 

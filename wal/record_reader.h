@@ -84,7 +84,7 @@ struct RecordsCheck {
 inline constexpr std::size_t kNamedRecordsMax = 100;
 
 // Checks every record of a batch that passed CheckBatch. One bad record refuses the whole batch.
-// Batches whose offset deltas are not 0, 1, 2, ... are refused, where Kafka would rebuild them.
+// kOffsetDeltas only if nothing else is wrong, and with the timestamps: see Renumber().
 RecordsCheck CheckRecords(Bytes batch, const BatchHeader& header, const RecordRules& rules,
                           const DecompressionLimits& limits = {});
 

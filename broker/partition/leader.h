@@ -4,7 +4,7 @@
 //   Append ─▶ check ─▶ stamp ─▶ Group::Propose ─▶ unanswered ─▶ durable or committed: answered
 //                 │        └─ the journal has no room ─▶ waiting ─▶ stamp
 //                 ├─ it opens a transaction ─▶ the coordinator confirms that ─▶ stamp
-//                 └─ compression.type is another ─▶ compressed beside the loop ─▶ waiting ─▶ stamp
+//                 └─ another codec, wrong deltas ─▶ rewritten beside the loop ─▶ waiting ─▶ stamp
 //
 // On the worker's loop. Replica makes one for each term in which it serves.
 // 1. Offsets are dense and known when proposing: the next one is the log's end when this leader
@@ -101,6 +101,7 @@ class Leader {
     std::optional<TransactionMarker> marker = std::nullopt;
     Instant until = {};                                    // the latest moment to wait for room
     std::shared_ptr<Recompressed> recompressed = nullptr;  // null: it is ready
+    bool misnumbered = false;
   };
   // 24 bytes each in the manifest, of which an install takes 64 MiB.
   static constexpr std::size_t kAbortedMax = 1'000'000;

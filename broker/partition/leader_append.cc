@@ -95,28 +95,34 @@ std::optional<AppendResult> Leader::RefuseLarge(std::size_t bytes) const {
 void Leader::Append(AppendRequest request, AppendDone done) {
   if (auto refused = Refuse(request.acks, request.despite_low_disk))
     return done(std::move(*refused));
-  auto header = CheckProducedBatch(request, replica_.settings, replica_.group.AgreedWallMs());
-  if (!header) return done(std::move(header).error());
-  Checked checked{std::move(request.batch), *header, request.acks, std::move(done),
+  auto produced = CheckProducedBatch(request, replica_.settings, replica_.group.AgreedWallMs());
+  if (!produced) return done(std::move(produced).error());
+  Checked checked{std::move(request.batch), produced->header, request.acks, std::move(done),
                   request.despite_low_disk};
-  if (!header->transactional() || !request.ask_coordinator) return Admit(std::move(checked));
+  checked.misnumbered = produced->misnumbered;
+  if (!checked.header.transactional() || !request.ask_coordinator) return Admit(std::move(checked));
   AppendWhenConfirmed(std::move(checked), request.produce_version, request.ask_coordinator);
 }
 
 void Leader::Admit(Checked checked) {
   checked.until = replica_.environment.loop.Now() + kWaitMax;
   const std::int8_t codec = replica_.settings.codec;
-  const bool as_it_is =
+  const bool keeps_codec =
       codec < 0 || checked.marker || codec == static_cast<std::int8_t>(checked.header.codec());
+  const bool as_it_is = keeps_codec && !checked.misnumbered;
   return as_it_is ? AppendInOrder(std::move(checked)) : Recompress(std::move(checked));
 }
 
 void Leader::Recompress(Checked checked) {
   const auto result = std::make_shared<Recompressed>();
-  const wal::Compression wanted{.codec = static_cast<wal::Codec>(replica_.settings.codec),
-                                .level = replica_.settings.compression_level};
-  auto work = [result, batch = checked.batch, header = checked.header, wanted] {
-    result->batch = wal::Recompress(batch.bytes(), header, wanted);
+  wal::Compression wanted{.codec = checked.header.codec()};
+  if (replica_.settings.codec >= 0)
+    wanted = {static_cast<wal::Codec>(replica_.settings.codec),
+              replica_.settings.compression_level};
+  auto work = [result, batch = checked.batch, header = checked.header, wanted,
+               renumbers = checked.misnumbered] {
+    result->batch = renumbers ? wal::Renumber(batch.bytes(), header, wanted)
+                              : wal::Recompress(batch.bytes(), header, wanted);
   };
   checked.recompressed = result;
   if (!Wait(std::move(checked))) return;
@@ -140,9 +146,10 @@ std::optional<AppendResult> Leader::TakeRecompressed(Checked& checked) {
   const auto bytes_max =
       std::min<std::int64_t>(replica_.settings.message_bytes_max, replica_.settings.segment_bytes);
   if (static_cast<std::int64_t>(checked.batch.size()) <= bytes_max) return std::nullopt;
-  return Refused(KafkaError::kMessageTooLarge,
-                 "compressed as compression.type asks, the batch is larger than max.message.bytes "
-                 "or segment.bytes");
+  return Refused(
+      KafkaError::kMessageTooLarge,
+      "rewritten for compression.type or for its offset deltas, the batch is larger than "
+      "max.message.bytes or segment.bytes");
 }
 
 void Leader::AppendInOrder(Checked checked) {

@@ -15,6 +15,7 @@ constexpr std::int16_t kFirstVersionWithZstd = 7;
 KafkaError ToKafka(wal::BatchVerdict verdict) {
   switch (verdict) {
     case wal::BatchVerdict::kOk:
+    case wal::BatchVerdict::kOffsetDeltas:
       return KafkaError::kNone;
     case wal::BatchVerdict::kNotOneBatch:
     case wal::BatchVerdict::kMagic:
@@ -23,7 +24,6 @@ KafkaError ToKafka(wal::BatchVerdict verdict) {
     case wal::BatchVerdict::kControl:
     case wal::BatchVerdict::kSequence:
     case wal::BatchVerdict::kRecords:
-    case wal::BatchVerdict::kOffsetDeltas:
     case wal::BatchVerdict::kKeyMissing:
       return KafkaError::kInvalidRecord;
     case wal::BatchVerdict::kTooLarge:
@@ -58,7 +58,7 @@ wal::RecordRules RulesOf(const metadata::TopicSettings& settings, std::int64_t n
 
 }  // namespace
 
-std::expected<wal::BatchHeader, AppendResult> CheckProducedBatch(
+std::expected<ProducedBatch, AppendResult> CheckProducedBatch(
     const AppendRequest& request, const metadata::TopicSettings& settings, std::int64_t now_ms) {
   const Bytes batch = request.batch.bytes();
   const wal::BatchLimits limits{
@@ -78,10 +78,10 @@ std::expected<wal::BatchHeader, AppendResult> CheckProducedBatch(
         "read: compress with independent blocks");
   }
   const auto records = wal::CheckRecords(batch, header, RulesOf(settings, now_ms));
-  if (records.verdict == wal::BatchVerdict::kOk) {
+  if (ToKafka(records.verdict) == KafkaError::kNone) {
     // The records' own, whatever the producer's header claims: searches by time go by it.
     header.max_timestamp = records.max_timestamp;
-    return header;
+    return ProducedBatch{header, records.verdict == wal::BatchVerdict::kOffsetDeltas};
   }
   auto out = InvalidBatch(ToKafka(records.verdict), wal::Name(records.verdict));
   for (auto index : records.bad_records)

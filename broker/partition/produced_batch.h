@@ -15,9 +15,13 @@
 
 namespace kronika::broker {
 
-// The batch's header, with the largest timestamp that its records really have; or the refusal.
+struct ProducedBatch {
+  wal::BatchHeader header;   // with the largest timestamp that its records really have
+  bool misnumbered = false;  // its records' offset deltas have to be assigned anew, as Kafka does
+};
+
 // `now_ms` is the wall clock that most brokers agree on.
-std::expected<wal::BatchHeader, AppendResult> CheckProducedBatch(
+std::expected<ProducedBatch, AppendResult> CheckProducedBatch(
     const AppendRequest& request, const metadata::TopicSettings& settings, std::int64_t now_ms);
 
 }  // namespace kronika::broker

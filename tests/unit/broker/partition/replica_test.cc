@@ -6,6 +6,7 @@
 
 #include "broker/partition/log_failure.h"
 #include "tests/unit/broker/partition/replica_world.h"
+#include "wal/recompress.h"
 
 namespace kronika::broker {
 namespace {
@@ -141,6 +142,43 @@ TEST_F(ReplicaTest, BatchesAreCompressedAsTheTopicAsksInTheirOrder) {
   EXPECT_LT(header->total_bytes, 200u);
   EXPECT_EQ(header->max_timestamp, 5);
   EXPECT_EQ(header->crc, wal::ComputeBatchCrc(stored.Sub(0, header->total_bytes).bytes()));
+}
+
+// As a client builds it that leaves the records' offset deltas at 0.
+Slice WithoutDeltas(const Slice& batch, wal::Codec codec) {
+  const wal::BatchHeader header = *wal::ParseBatchHeader(batch.bytes());
+  wal::RecordReader reader(batch.bytes(), header);
+  std::string records;
+  while (const wal::RecordView* next = reader.Next().value()) {
+    wal::RecordView record = *next;
+    record.offset_delta = 0;
+    wal::AppendRecord(records, record, header.base_timestamp);
+  }
+  const Slice plain = wal::MakeBatch(header, AsBytes(records));
+  return wal::Recompress(plain.bytes(), *wal::ParseBatchHeader(plain.bytes()), {codec}).value();
+}
+
+TEST_F(ReplicaTest, OffsetDeltasAreAssignedAnew) {
+  const auto build = [](wal::RecordBuilder::Options options) {
+    return wal::RecordBuilder(options)
+        .Add({.timestamp = 9, .key = "a", .value = "1", .headers = {{"h", "v"}}})
+        .Add({.timestamp = 7, .key = "b"})
+        .Build();
+  };
+  Begin({.voters = {kSelf}});
+  std::string expected;
+  std::int64_t offset = 0;
+  for (const auto codec : {wal::Codec::kNone, wal::Codec::kGzip, wal::Codec::kZstd}) {
+    Append(WithoutDeltas(build({}), codec));
+    expected += build({.codec = codec, .base_offset = offset, .leader_epoch = 1}).text();
+    offset += 2;
+  }
+  Run();
+  ReadResult read;
+  partition_->Read({.offset = 0, .bytes_max = 100'000},
+                   [&](ReadResult result) { read = std::move(result); });
+  Run();
+  EXPECT_EQ(Flatten(read.records).text(), expected);
 }
 
 TEST_F(ReplicaTest, ABatchThatIsTooLargeOnceDecompressedIsRefused) {

@@ -111,6 +111,8 @@ TEST(CheckRecords, OffsetDeltasAreConsecutive) {
   batch.mutable_bytes()[kBatchHeaderBytes + 3] = std::byte{2};
   StoreBe(batch.mutable_bytes().data() + 17, ComputeBatchCrc(batch.bytes()));
   EXPECT_EQ(Check(batch).verdict, BatchVerdict::kOffsetDeltas);
+  EXPECT_EQ(Check(batch, {.key_required = true}).verdict, BatchVerdict::kKeyMissing)
+      << "new offsets mend nothing else";
 }
 
 TEST(CheckRecords, EveryTruncationOfTheRecordsIsMalformed) {
