@@ -363,6 +363,13 @@ void GroupManager::Send(Group& group, Message message) {
     return;
   Lane lane = LaneOf(message.type);
   if (!link->up(lane)) return;  // a new stream resets every progress on it
+  if (NeedsInstall(group, message)) {
+    return group.Step({.type = MessageType::kAppendResponse,
+                       .from = message.to,
+                       .to = message.from,
+                       .term = message.term,
+                       .too_large = true});
+  }
   std::size_t bytes = PayloadBytes(message);
   if (message.type == MessageType::kAppend && !message.entries.empty() &&
       IsMoving(group, message.to) &&
@@ -372,6 +379,16 @@ void GroupManager::Send(Group& group, Message message) {
   if (lane == Lane::kData) return link->Add(std::move(out), bytes);
   link->Open(lane).messages.push_back(std::move(out));
   link->Filled(lane, bytes);
+}
+
+// An entry may be older than the replica, or than the size of its journal. An install passes no
+// journal, and holds all that is applied.
+bool GroupManager::NeedsInstall(const Group& group, const Message& append) const {
+  if (append.entries.empty() || KRONIKA_PLANTED("large-entry-strands-follower")) return false;
+  const std::size_t most = EntryBytesMaxOf(append.to.broker).value_or(SIZE_MAX);
+  return std::ranges::any_of(append.entries, [&](const Entry& entry) {
+    return entry.payload.size() > most && entry.index <= group.status().applied;
+  });
 }
 
 // A replica that is being added: nobody waits for it, and the rates are for what it is sent.

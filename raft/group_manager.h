@@ -220,6 +220,7 @@ class GroupManager final : public GroupHost {
   void TakeDiskRoom(PeerLink& link, DiskRoom room);
   void OnFrameLost(BrokerId peer, const SuperFrame& frame);
   void AnswerBusy(GroupId group, const Message& append);
+  bool NeedsInstall(const Group& group, const Message& append) const;
   bool IsMoving(const Group& group, ReplicaId to) const;
   // Live voters before this replica in assignment order, the silent leader not counted (SAFETY B8).
   int Rank(const Group& group) const;

@@ -195,7 +195,8 @@ void GroupManager::TakeMessage(PeerLink& link, const SuperFrame& frame, GroupMes
   }
 }
 
-// The replica refuses it and falls behind for good, so somebody has to know why.
+// The replica refuses it and falls behind until the batch is committed without it, which may be
+// never: somebody has to know why.
 void GroupManager::TellTooLarge(const PeerLink& link, const GroupMessage& message) {
   const auto& entries = message.message.entries;
   const std::size_t most = store_.EntryBytesMax();
@@ -204,7 +205,8 @@ void GroupManager::TellTooLarge(const PeerLink& link, const GroupMessage& messag
   if (large == entries.end() || !too_large_told_.Next(loop_.Now())) return;
   log_.Error(
       "group {}: broker {} sent a batch of {} bytes, and the journal here takes {} at most: this "
-      "replica falls behind until journal_file_bytes or journal_files are raised",
+      "replica falls behind until its leader installs it anew, or journal_file_bytes or "
+      "journal_files are raised",
       message.group.value, link.peer().value, large->payload.size(), most);
 }
 

@@ -79,10 +79,20 @@ void Node::Impl::MaybeConfirm() {
 }
 
 void Node::Impl::HandleAppendAnswer(const Message& message) {
+  if (message.too_large) return HandleTooLarge(message.from);
   Progress* peer = Answered(message);
   if (peer == nullptr) return;
   if (message.reject) return HandleRefusal(*peer, message);
   HandleAccepted(message, *peer);
+}
+
+// It is no sign of the follower's life.
+void Node::Impl::HandleTooLarge(ReplicaId follower) {
+  if (role != Role::kLeader) return;
+  const auto at = leading->peers.find(follower);
+  if (at == leading->peers.end() || at->second.state == ProgressState::kInstall) return;
+  at->second.BecomeInstall();
+  out.installs_wanted.push_back(follower);
 }
 
 void Node::Impl::HandleRefusal(Progress& peer, const Message& message) {

@@ -43,7 +43,10 @@ struct Message {
   Term hint_term;
   bool reject = false;
   bool busy = false;
-  bool transfer = false;           // a vote request of a leadership transfer: no lease is respected
+  bool transfer = false;  // a vote request of a leadership transfer: no lease is respected
+  // Never on the wire: the leader's own driver answers so for a follower that cannot take an
+  // applied entry of an append. It needs an install.
+  bool too_large = false;
   std::uint64_t read_context = 0;  // 0 = none
   std::vector<Entry> entries;
 

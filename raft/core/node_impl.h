@@ -88,6 +88,7 @@ struct Node::Impl {
   Index AppendOwn(EntryType type, Slice payload, std::int64_t append_time_ms);
   Progress* Answered(const Message& message);
   void HandleAppendAnswer(const Message& message);
+  void HandleTooLarge(ReplicaId follower);
   void HandleRefusal(Progress& peer, const Message& message);
   void HandleAccepted(const Message& message, Progress& peer);
   void HandleHeartbeatAnswer(const Message& message);

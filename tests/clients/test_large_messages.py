@@ -83,14 +83,15 @@ class SmallerJournal(ClusterTest):
 
         def end_of_the_smaller():
             with wire.Connection(self.cluster.port(2)) as connection:
-                return connection.fetch_from_replica(topic, bytes_max=1)[1]
+                return connection.fetch_from_replica(topic, offset=1, bytes_max=1)[1]
 
         self.cluster.kill(2)
+        self.assertEqual("", send(6 << 20), "a broker that is away counts with the size that it had")
         self.cluster.configure(2, journal_files=4, journal_file_bytes="16MiB")
         self.cluster.start()
         self.assertIn("MSG_SIZE_TOO_LARGE", send(6 << 20))
         self.assertEqual("", send(4 << 20))
-        wait_for(lambda: end_of_the_smaller() == 1, 20, "the broker with the smaller journal has everything")
+        wait_for(lambda: end_of_the_smaller() == 2, 20, "the broker with the smaller journal has everything")
 
 
 if __name__ == "__main__":

@@ -226,6 +226,28 @@ TEST_F(ManagerTest, AFollowerWithANearlyFullDiskIsLeftBehindAndCatchesUp) {
   EXPECT_EQ(leader.group().node().term(), term);
 }
 
+TEST_F(ManagerTest, AnEntryThatAFollowerCannotTakeIsInstalled) {
+  ASSERT_TRUE(RunUntil([&] { return Leader() == brokers_[0].get(); }, seconds(10)));
+  Broker& leader = *brokers_[0];
+  leader.manager.SetPeerEntryBytesMax([](BrokerId peer) { return peer.value == 3 ? 1000 : 2000; });
+  const auto installs_after_absence = [&](std::size_t entry_bytes) {
+    for (const BrokerId other : {BrokerId{1}, BrokerId{2}}) {
+      network_.Cut(other, BrokerId{3});
+      network_.Cut(BrokerId{3}, other);
+    }
+    network_.ResetAll(BrokerId{3});
+    EXPECT_TRUE(
+        leader.group().Propose(EntryType::kData, Slice::CopyOf(std::string(entry_bytes, 'x'))));
+    scheduler_.RunFor(seconds(1));
+    network_.HealAll();
+    scheduler_.RunFor(seconds(5));
+    return leader.manager.installs().counters().started;
+  };
+  EXPECT_EQ(installs_after_absence(1000), 0U);
+  EXPECT_EQ(brokers_[2]->applied, leader.applied);
+  EXPECT_EQ(installs_after_absence(1001), 1U);
+}
+
 // What is moved has to be slow, not the partition that it is taken from.
 TEST_F(ManagerTest, OnlyWhatLearnersAreSentIsLimited) {
   constexpr GroupId kMoving{8};
