@@ -30,16 +30,23 @@ std::string_view Extension(SegmentFile file) {
   std::unreachable();
 }
 
+// A file's name has 255 bytes at most, and a topic's may have 249. The group keeps the name unique.
+std::string BesideDirectory(std::string_view directory, GroupId group, std::string_view end) {
+  constexpr std::size_t kNameBytesMax = 255;
+  const std::string suffix = fmt::format(".{}{}", group.value, end);
+  return std::string(directory.substr(0, kNameBytesMax - suffix.size())) + suffix;
+}
+
 }  // namespace
 
 std::string PartitionDirectory(std::string_view topic, std::int32_t partition) {
   return fmt::format("{}-{}", topic, partition);
 }
 std::string DeletedDirectory(std::string_view directory, GroupId group) {
-  return fmt::format("{}.{}{}", directory, group.value, kDeletedEnd);
+  return BesideDirectory(directory, group, kDeletedEnd);
 }
 std::string StagedDirectory(std::string_view directory, GroupId group) {
-  return fmt::format("{}.{}{}", directory, group.value, kStagedEnd);
+  return BesideDirectory(directory, group, kStagedEnd);
 }
 
 bool IsDeletedDirectory(std::string_view name) {

@@ -22,6 +22,12 @@ TEST(Names, AreKafkas) {
   }
 }
 
+TEST(Names, FitAFileSystemWithTheLongestTopicName) {
+  const std::string directory = PartitionDirectory(std::string(249, 'a'), 0);
+  EXPECT_EQ(DeletedDirectory(directory, GroupId{9}), std::string(246, 'a') + ".9-delete");
+  EXPECT_EQ(StagedDirectory(directory, GroupId{9}), std::string(245, 'a') + ".9-install");
+}
+
 TEST(LeaderEpochs, AnswerAsKafkaDoes) {
   LeaderEpochs epochs;
   EXPECT_EQ(epochs.EndOf(0, 0), (EpochEnd{-1, -1}));
