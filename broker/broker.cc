@@ -6,6 +6,7 @@
 #include "base/planted.h"
 #include "broker/cluster/discards.h"
 #include "broker/cluster/freshness.h"
+#include "broker/cluster/leader_wait.h"
 #include "broker/generation/survivor.h"
 #include "broker/login/audit_log.h"
 #include "broker/rights/recent_rights.h"
@@ -237,7 +238,16 @@ std::string Broker::NotReadyReason() const {
     return with_peers("waiting for quorum: the metadata group has no leader");
   if (!membership_->registered()) return with_peers("not registered yet");
   if (!membership_->KnowsLeaders()) return "waiting to hear from live brokers what they lead";
+  if (leader_wait_) return "";
+  leader_wait_ = std::make_unique<LeaderWait>(seams_.loop, *leadership_, [this](BrokerId id) {
+    return id == config_.self.broker || leadership_->IsLive(id) || groups_->IsLive(id);
+  });
   return "";
+}
+
+std::string Broker::AwaitedLeader() const {
+  const std::string partition = leader_wait_ ? leader_wait_->Awaited(*Image()) : "";
+  return partition.empty() ? "" : "waiting for the partitions to elect leaders, as " + partition;
 }
 
 raft::PeerHello Broker::Hello() const {

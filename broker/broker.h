@@ -57,6 +57,7 @@ namespace kronika::broker {
 class AuditLog;
 class RecentRights;
 class Freshness;
+class LeaderWait;
 class Survivor;
 class Transactions;
 struct TransactionParts;
@@ -118,6 +119,8 @@ class Broker {
   bool started() const { return groups_ != nullptr && started_; }
   // Why clients are not served yet; empty: they are.
   std::string NotReadyReason() const;
+  // Why /readyz waits although clients are served (cluster/leader_wait.h); empty: it does not.
+  std::string AwaitedLeader() const;
   // The brokers that this one cannot reach, with the reasons; empty: none.
   std::string UnreachedPeers() const;
   // What this life says to other brokers, once it has started, and whether one that says hello may
@@ -231,6 +234,7 @@ class Broker {
   std::unique_ptr<Admin> admin_;
   std::unique_ptr<TopicCreator> creator_;
   std::unique_ptr<ClusterMembership> membership_;
+  mutable std::unique_ptr<LeaderWait> leader_wait_;  // from the moment it is ready otherwise
   std::unique_ptr<Freshness> freshness_;
   std::unique_ptr<Joiner> joiner_;
   std::unique_ptr<Admission> admission_;  // until it may vote

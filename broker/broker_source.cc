@@ -103,6 +103,8 @@ admin::Readiness BrokerSource::Ready() const {
     return {.ready = false, .reason = std::move(reason)};
   if (server_ == nullptr || !server_->serving())
     return {.ready = false, .reason = "the listeners are not open yet"};
+  if (std::string reason = broker_->AwaitedLeader(); !reason.empty())
+    return {.ready = false, .reason = std::move(reason)};
   return {.ready = true, .reason = broker_->UnreachedPeers()};
 }
 
