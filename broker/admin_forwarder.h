@@ -56,6 +56,7 @@ struct TopicRef {
   std::string name = {};
   Uuid id = {};
   metadata::DeleteIntent intent = metadata::DeleteIntent::kDelete;
+  std::string new_name = {};  // with kUndoAs
 };
 
 struct ElectionOutcome {

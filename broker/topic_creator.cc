@@ -30,8 +30,8 @@ TopicSpec TopicCreator::SpecOf(std::string_view name, std::size_t registered) co
     spec.partitions = offsets ? settings_.offsets_partitions : settings_.transaction_partitions;
     const std::int32_t factor =
         offsets ? settings_.offsets_replication_factor : settings_.transaction_replication_factor;
-    // Fewer brokers than the factor still make coordinators work; the controller adds replicas
-    // later (safety rule B15).
+    // Fewer brokers than the factor still make coordinators work (safety rule B15). Once the
+    // cluster has grown, `kronika cluster health` warns of too few replicas.
     spec.replication_factor = static_cast<std::int16_t>(std::min<std::size_t>(
         static_cast<std::size_t>(factor), std::max<std::size_t>(registered, 1)));
     spec.configs = {{"cleanup.policy", "compact"}, {"segment.bytes", "104857600"}};

@@ -200,7 +200,7 @@ void Applier::AddPartitions(Topic& topic, const std::vector<PartitionPlaced>& pa
     Partition partition{.group = placed.group,
                         .number = static_cast<std::int32_t>(topic.partitions.size()),
                         .created_at = index_,
-                        .epoch_floor = next_->epoch_floor};
+                        .epoch_floor = next_->EpochFloorOf(topic.name)};
     for (const auto& replica : placed.replicas) {
       partition.members.founding.push_back(
           {.broker = replica.broker, .incarnation = {index_.value}});
@@ -216,7 +216,9 @@ void Applier::AddPartitions(Topic& topic, const std::vector<PartitionPlaced>& pa
 Status Applier::operator()(const TopicCreated& record) {
   if (record.name.empty() || record.topic.IsZero() || record.partitions.empty())
     return Void("incomplete topic");
-  if (next_->topic_names.Find(record.name) || next_->hidden_names.Find(record.name))
+  const bool folders_taken = next_->folders.Find(record.name) != nullptr;
+  if (next_->topic_names.Find(record.name) ||
+      (folders_taken && next_->format_version < kVersionOfUndeleteAs))
     return Void("topic name is taken: " + record.name);
   if (next_->topics.Find(record.topic)) return Void("topic id is taken");
   KRONIKA_TRY(CheckPlaced(record.partitions));
@@ -226,8 +228,14 @@ Status Applier::operator()(const TopicCreated& record) {
   topic->created_at = index_;
   topic->configs = record.configs;
   std::ranges::sort(topic->configs, {}, &ConfigValue::name);
+  topic->default_replicas =
+      record.default_replicas && next_->format_version >= kVersionOfLateFounders;
+  // No topic's name has an '@', and a folder's name has 255 bytes at most.
+  if (folders_taken && !KRONIKA_PLANTED("successor-shares-folders"))
+    topic->folder = fmt::format("{:.200}@{}", record.name, record.topic.ToString());
   AddPartitions(*topic, record.partitions);
-  next_->topic_names.Set(record.name, record.topic);
+  next_->AddName(*topic);
+  next_->folders.Set(topic->FolderPrefix(), record.topic);
   next_->topics.Set(record.topic, std::move(topic));
   return {};
 }
@@ -242,14 +250,14 @@ Status Applier::operator()(const PartitionsAdded& record) {
 }
 
 Status Applier::operator()(const TopicDeleted& record) {
-  const TopicPtr topic = next_->FindStoredTopic(record.topic);
+  const Topic* topic = OpenTopic(record.topic);
   if (!topic) return Void("deletes an unknown topic");
   for (const auto& partition : topic->partitions) next_->groups.Erase(partition->group);
-  next_->topic_names.Erase(topic->name);
-  next_->hidden_names.Erase(topic->name);
+  next_->RemoveName(*topic);
+  next_->folders.Erase(topic->FolderPrefix());
+  next_->RaiseEpochFloor(topic->name, record.epoch_floor);
   next_->topics.Erase(record.topic);
   open_topics_.erase(record.topic);
-  next_->epoch_floor = std::max(next_->epoch_floor, record.epoch_floor);
   return {};
 }
 
@@ -258,19 +266,27 @@ Status Applier::operator()(const TopicHidden& record) {
     return Void("a record of a later metadata version");
   Topic* topic = OpenTopic(record.topic);
   if (!topic || topic->hidden) return Void("hides an unknown topic");
+  next_->RemoveName(*topic);
   topic->hidden = record.grace;
-  next_->topic_names.Erase(topic->name);
-  next_->hidden_names.Set(topic->name, record.topic);
-  next_->epoch_floor = std::max(next_->epoch_floor, record.epoch_floor);
+  next_->AddName(*topic);
+  next_->RaiseEpochFloor(topic->name, record.epoch_floor);
   return {};
 }
 
 Status Applier::operator()(const TopicUndeleted& record) {
   Topic* topic = OpenTopic(record.topic);
   if (!topic || !topic->hidden) return Void("undeletes a topic that is not hidden");
+  if (!record.name.empty() && next_->format_version < kVersionOfUndeleteAs)
+    return Void("a record of a later metadata version");
+  const std::string name = record.name.empty() ? topic->name : record.name;
+  if (next_->topic_names.Find(name)) return Void("topic name is taken: " + name);
+  next_->RemoveName(*topic);
   topic->hidden.reset();
-  next_->hidden_names.Erase(topic->name);
-  next_->topic_names.Set(topic->name, record.topic);
+  if (name != topic->name && topic->folder.empty()) topic->folder = topic->name;
+  topic->name = name;
+  next_->AddName(*topic);
+  if (next_->format_version >= kVersionOfNameFloors)
+    topic->epoch_floor = std::max(topic->epoch_floor, next_->EpochFloorOf(name));
   return {};
 }
 
@@ -338,6 +354,11 @@ void KeepSuperseded(GroupMembers& members, const MembershipWish& next) {
 }
 
 Status Applier::operator()(const MembershipWished& record) {
+  if (const GroupPlace* place = next_->groups.Find(record.group)) {
+    Topic& topic = *OpenTopic(place->topic);
+    const auto& now = topic.partitions[static_cast<std::size_t>(place->partition)]->members.voters;
+    if (record.voters.size() < now.size()) topic.default_replicas = false;
+  }
   return ChangeMembers(record.group, [&](GroupMembers& members) -> Status {
     MembershipWish wish{
         .metadata_index = index_.value, .voters = record.voters, .learners = record.learners};

@@ -11,9 +11,9 @@ namespace kronika::metadata {
 
 Candidates CandidatesFor(const ControllerView& view) {
   Candidates out;
-  for (const auto id : view.image.RegisteredBrokers()) {
+  for (const auto id : view.image.ExpectedBrokers()) {
     const Broker& broker = *view.image.FindBroker(id);
-    if (!TakesReplicas(broker)) {
+    if (!WhyNoReplicas(broker).empty()) {
       out.left_out += fmt::format("; broker {} {}", id.value, WhyNoReplicas(broker));
       continue;
     }

@@ -73,10 +73,12 @@ void Put(wire::TopicCreated& out, const TopicCreated& record) {
   Put(*out.mutable_topic(), record.topic);
   Put(*out.mutable_partitions(), record.partitions);
   Put(*out.mutable_configs(), record.configs);
+  out.set_default_replicas(record.default_replicas);
 }
 
 bool Take(const wire::TopicCreated& in, TopicCreated& record) {
   record.name = in.name();
+  record.default_replicas = in.default_replicas();
   Take(in.partitions(), record.partitions);
   return Take(in.configs(), record.configs) && Take(in.topic(), record.topic);
 }
@@ -116,9 +118,11 @@ bool Take(const wire::TopicHidden& in, TopicHidden& record) {
 
 void Put(wire::TopicUndeleted& out, const TopicUndeleted& record) {
   Put(*out.mutable_topic(), record.topic);
+  out.set_name(record.name);
 }
 
 bool Take(const wire::TopicUndeleted& in, TopicUndeleted& record) {
+  record.name = in.name();
   return Take(in.topic(), record.topic);
 }
 

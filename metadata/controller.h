@@ -116,7 +116,11 @@ enum class DeleteIntent : std::uint8_t {
   kForGood = 1,  // hidden or not
   kDiscard = 2,  // for good, but only a topic that is hidden
   kUndo = 3,
+  kUndoAs = 4,  // under another name
 };
+inline bool Undoes(DeleteIntent intent) {
+  return intent == DeleteIntent::kUndo || intent == DeleteIntent::kUndoAs;
+}
 
 struct DeleteRequest {
   std::string name;  // empty: by id
@@ -124,6 +128,7 @@ struct DeleteRequest {
   // The highest that the caller has heard of for any of its partitions (safety rule C10).
   Term highest_leader_epoch;
   DeleteIntent intent = DeleteIntent::kDelete;
+  std::string new_name = {};  // with kUndoAs
 };
 
 TopicPlan DeleteTopics(const ControllerView& view, std::span<const DeleteRequest> requests);

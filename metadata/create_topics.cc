@@ -163,9 +163,12 @@ class TopicPlanner {
     TopicCreated record{.name = request.name, .topic = request.id, .configs = std::move(configs)};
     GroupId group = next_group_;
     record.partitions = PlacedOn(placed, group);
-    // A hidden topic of the name ends in the same entry: the two would have the same folders.
+    record.default_replicas = request.assignment.empty() && request.replication_factor == -1 &&
+                              image_.format_version >= kVersionOfLateFounders;
+    // In earlier versions a hidden topic of the name ends: the two would have the same folders.
     Records added;
-    if (const auto hidden = image_.FindHiddenTopic(request.name))
+    const auto hidden = image_.FindHiddenTopic(request.name);
+    if (hidden && image_.format_version < kVersionOfUndeleteAs)
       added.emplace_back(RemovalOf(*hidden));
     if (IsRestored(record.configs)) SkipProducerIds(request.id, added);
     added.emplace_back(std::move(record));

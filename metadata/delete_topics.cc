@@ -1,4 +1,6 @@
 // DeleteTopics as a decision: a topic is hidden, ends, or comes back; see controller.h.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 
@@ -23,22 +25,39 @@ bool HoldsTransactions(const Image& image, const Topic& topic) {
 
 // Null: there is none that the intent can mean.
 TopicPtr TopicOf(const Image& image, const DeleteRequest& request) {
-  TopicPtr topic =
-      request.name.empty() ? image.FindStoredTopic(request.id) : image.FindTopic(request.name);
-  if (!topic) topic = image.FindHiddenTopic(request.name);
+  const bool only_hidden = Undoes(request.intent) || request.intent == DeleteIntent::kDiscard;
+  TopicPtr topic = image.FindStoredTopic(request.id);
+  if (!request.name.empty()) {
+    topic = only_hidden ? nullptr : image.FindTopic(request.name);
+    if (!topic) topic = image.FindHiddenTopic(request.name);
+  }
   if (!topic) return nullptr;
   if (topic->hidden) return request.intent == DeleteIntent::kDelete ? nullptr : topic;
-  // By id it is this very topic, and the request came twice. By name it may be a successor.
-  if (request.intent == DeleteIntent::kUndo) return request.name.empty() ? topic : nullptr;
-  const bool spared =
-      request.intent == DeleteIntent::kDiscard && !KRONIKA_PLANTED("discard-takes-undeleted-topic");
-  return spared ? nullptr : topic;
+  // It is this very topic, and the request came twice.
+  if (request.intent == DeleteIntent::kUndo) return topic;
+  if (request.intent == DeleteIntent::kUndoAs)
+    return topic->name == request.new_name ? topic : nullptr;
+  return only_hidden && !KRONIKA_PLANTED("discard-takes-undeleted-topic") ? nullptr : topic;
+}
+
+// Rights go by name, so a new name is as good as copying the records from one topic to another.
+bool MayRename(const ControllerView& view, const Topic& topic, std::string_view name) {
+  const auto may = [&](Operation operation, std::string_view on) {
+    return IsAllowed(view.image, view.caller, operation, {ResourceType::kTopic, on}) ||
+           KRONIKA_PLANTED("undelete-as-passes-rights");
+  };
+  return IsAllowedOnTopic(view.image, view.caller, Operation::kCreate, name) &&
+         may(Operation::kWrite, name) && (!topic.hidden || may(Operation::kRead, topic.name));
 }
 
 bool IsPermitted(const ControllerView& view, const DeleteRequest& request, const Topic* topic) {
   const auto may = [&](Operation operation, std::string_view name) {
     return IsAllowedOnTopic(view.image, view.caller, operation, name);
   };
+  if (topic && request.intent == DeleteIntent::kUndoAs) {
+    return MayRename(view, *topic, request.new_name) &&
+           (!topic->hidden || may(Operation::kDelete, topic->name));
+  }
   if (topic) {
     const bool creates =
         request.intent == DeleteIntent::kUndo && !KRONIKA_PLANTED("undelete-without-create");
@@ -53,7 +72,7 @@ bool IsPermitted(const ControllerView& view, const DeleteRequest& request, const
 
 Record Deletion(const ControllerView& view, const DeleteRequest& request, const Topic& topic) {
   if (topic.hidden) return RemovalOf(topic);
-  Term highest = request.highest_leader_epoch;
+  Term highest = std::max(request.highest_leader_epoch, topic.epoch_floor);
   for (const auto& partition : topic.partitions)
     highest = std::max(highest, partition->epoch_floor);
   const Term floor = highest + kEpochFloorMargin;
@@ -76,13 +95,15 @@ class DeletionPlanner {
     if (auto refusal = Check(request, topic.get()))
       return {.name = request.name, .id = request.id, .refusal = std::move(refusal)};
     planned_.insert(topic->id);
-    if (request.intent != DeleteIntent::kUndo) {
+    const bool renames = request.intent == DeleteIntent::kUndoAs;
+    const std::string& name = renames ? request.new_name : topic->name;
+    if (!Undoes(request.intent)) {
       records.push_back(Deletion(view_, request, *topic));
     } else if (topic->hidden) {
-      names_.topic_names.Set(topic->name, topic->id);
-      records.emplace_back(TopicUndeleted{.topic = topic->id});
+      names_.topic_names.Set(name, topic->id);
+      records.emplace_back(TopicUndeleted{.topic = topic->id, .name = renames ? name : ""});
     }
-    return {.name = topic->name, .id = topic->id};
+    return {.name = name, .id = topic->id};
   }
 
  private:
@@ -95,7 +116,9 @@ class DeletionPlanner {
     }
     if (planned_.contains(topic->id))
       return Refusal{.code = RefusalCode::kInvalidRequest, .text = "The topic is named twice."};
-    // "a_b" may have been made while "a.b" was hidden.
+    if (request.intent == DeleteIntent::kUndoAs)
+      return topic->hidden ? CheckNewName(request.new_name) : std::nullopt;
+    // Its name may have been taken while it was hidden, or "a_b" made beside "a.b".
     if (request.intent == DeleteIntent::kUndo)
       return topic->hidden ? CheckTopicName(names_, topic->name) : std::nullopt;
     if (!HoldsTransactions(view_.image, *topic)) return std::nullopt;
@@ -103,6 +126,14 @@ class DeletionPlanner {
                    .text =
                        "The topic is not deleted, since open transactions would never end without "
                        "it. `kronika txn abort` ends one."};
+  }
+
+  std::optional<Refusal> CheckNewName(const std::string& name) const {
+    if (auto known = NeedsFormatVersion(view_.image, kVersionOfUndeleteAs); !known)
+      return Refusal{.code = RefusalCode::kUnsupportedVersion, .text = known.error().text};
+    if (!Topic{.name = name}.internal()) return CheckTopicName(names_, name);
+    return Refusal{.code = RefusalCode::kInvalidTopicName,
+                   .text = fmt::format("'{}' is the name of an internal topic.", name)};
   }
 
   const ControllerView& view_;

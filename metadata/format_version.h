@@ -40,6 +40,13 @@ inline constexpr std::uint32_t kVersionOfUndelete = 5;
 // Partitions take the batches of a backup at their own offsets.
 inline constexpr std::uint32_t kVersionOfRestore = 5;
 
+// A deletion raises the epoch floor of the topic's name, not that of the cluster.
+inline constexpr std::uint32_t kVersionOfNameFloors = 6;
+// A hidden topic stays when its name is taken, and can come back under another one.
+inline constexpr std::uint32_t kVersionOfUndeleteAs = 6;
+// Founders get replicas before their first start, and topics note a default number of replicas.
+inline constexpr std::uint32_t kVersionOfLateFounders = 6;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 

@@ -20,6 +20,12 @@ bool LacksMajority(const ControllerView& view, const GroupMembers& members) {
   return 2 * static_cast<std::size_t>(off) >= members.voters.size();
 }
 
+// After a mistake the earliest has the records: clients make the later ones by asking for the name.
+bool IsSurplus(const Image& image, const Topic& topic) {
+  if (image.hidden_names.Find(topic.name)->size() <= kHiddenPerNameMax) return false;
+  return image.FindHiddenTopics(topic.name)[1]->id == topic.id;
+}
+
 }  // namespace
 
 std::string WhyNotKept(const ControllerView& view, const Topic& topic) {
@@ -46,6 +52,8 @@ std::vector<Removal> DueRemovals(const ControllerView& view, std::size_t topics_
     if (out.size() == topics_max) break;
     const bool over = view.wall_ms >= topic->hidden->until_ms || KRONIKA_PLANTED("grace-cut-short");
     std::string why = over ? "its delete.topic.grace.ms are over" : WhyNotKept(view, *topic);
+    if (why.empty() && IsSurplus(view.image, *topic))
+      why = fmt::format("more than {} deleted topics have its name", kHiddenPerNameMax);
     if (!why.empty()) out.push_back({.topic = topic, .why = std::move(why)});
   }
   return out;
@@ -53,8 +61,9 @@ std::vector<Removal> DueRemovals(const ControllerView& view, std::size_t topics_
 
 std::vector<TopicPtr> HiddenTopics(const Image& image) {
   std::vector<TopicPtr> out;
-  image.hidden_names.ForEach(
-      [&](const std::string&, const Uuid& id) { out.push_back(image.FindStoredTopic(id)); });
+  image.hidden_names.ForEach([&](const std::string& name, const std::vector<Uuid>&) {
+    for (auto& topic : image.FindHiddenTopics(name)) out.push_back(std::move(topic));
+  });
   return out;
 }
 

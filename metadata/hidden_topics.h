@@ -3,9 +3,10 @@
 //   there ── TopicHidden ──▶ hidden ── TopicDeleted ──▶ gone
 //     ▲──── TopicUndeleted ────┘
 //
-// Pure functions; any thread. Source: decision 0034.
-// 1. A hidden topic holds nothing up. It goes early if it is in the way of a new topic of its name,
-//    a disk or a broker that leaves, and if nobody could lead one of its partitions.
+// Pure functions; any thread. Source: decisions 0034 and 0037.
+// 1. A hidden topic holds nothing up. It goes early if it is in the way of a disk or a broker that
+//    leaves, and if nobody could lead one of its partitions.
+// 2. Of one name kHiddenPerNameMax stay: the one that was deleted last, and the earliest ones.
 #pragma once
 
 #include <cstddef>
@@ -16,6 +17,9 @@
 #include "metadata/controller.h"
 
 namespace kronika::metadata {
+
+// A test suite deletes and creates one name all day long.
+inline constexpr std::size_t kHiddenPerNameMax = 5;
 
 // Why the topic's records cannot be kept after its deletion, for people. Empty: they can.
 std::string WhyNotKept(const ControllerView& view, const Topic& topic);
@@ -32,7 +36,7 @@ inline TopicDeleted RemovalOf(const Topic& hidden) {
   return {.topic = hidden.id, .epoch_floor = {}};
 }
 
-// By name.
+// By name; of one name, the one that was deleted last comes first.
 std::vector<TopicPtr> HiddenTopics(const Image& image);
 
 // Whether the broker has a replica of the topic, or may have one.

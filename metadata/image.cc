@@ -1,9 +1,15 @@
 #include "metadata/image.h"
 
 #include <algorithm>
+#include <functional>
+#include <utility>
 
+#include "base/buffer.h"
 #include "base/check.h"
 #include "base/contains.h"
+#include "base/crc32c.h"
+#include "base/planted.h"
+#include "metadata/format_version.h"
 
 namespace kronika::metadata {
 
@@ -52,6 +58,8 @@ raft::Membership GroupMembers::WishedMembership() const {
 bool Topic::operator==(const Topic& other) const {
   return name == other.name && id == other.id && created_at == other.created_at &&
          configs == other.configs && keeps_all == other.keeps_all && hidden == other.hidden &&
+         default_replicas == other.default_replicas && folder == other.folder &&
+         epoch_floor == other.epoch_floor &&
          std::ranges::equal(partitions, other.partitions, [](const auto& left, const auto& right) {
            return SameValue(left, right);
          });
@@ -88,8 +96,60 @@ TopicPtr Image::FindTopic(Uuid id) const {
 }
 
 TopicPtr Image::FindHiddenTopic(std::string_view name) const {
-  const Uuid* id = hidden_names.Find(name);
-  return id ? FindStoredTopic(*id) : nullptr;
+  const auto all = FindHiddenTopics(name);
+  return all.empty() ? nullptr : all.front();
+}
+
+std::vector<TopicPtr> Image::FindHiddenTopics(std::string_view name) const {
+  const auto* ids = hidden_names.Find(name);
+  if (!ids) return {};
+  std::vector<TopicPtr> out;
+  for (const Uuid& id : *ids) out.push_back(FindStoredTopic(id));
+  std::ranges::sort(out, std::greater{}, [](const TopicPtr& topic) {
+    return std::pair(topic->hidden->from_ms, topic->created_at);
+  });
+  return out;
+}
+
+Term Image::EpochFloorOf(std::string_view name) const {
+  const Term* own = name_floors.Find(NameSlot(name));
+  return own ? std::max(*own, epoch_floor) : epoch_floor;
+}
+
+void Image::RaiseEpochFloor(std::string_view name, Term floor) {
+  if (floor <= EpochFloorOf(name)) return;
+  if (format_version >= kVersionOfNameFloors && !KRONIKA_PLANTED("one-floor-for-all-names")) {
+    name_floors.Set(NameSlot(name), floor);
+  } else {
+    epoch_floor = floor;
+  }
+}
+
+std::uint32_t NameSlot(std::string_view name) {
+  constexpr std::uint32_t kSlots = 1 << 18;
+  return crc32c::Value(AsBytes(name)) % kSlots;
+}
+
+void Image::AddName(const Topic& topic) {
+  if (!topic.hidden) return topic_names.Set(topic.name, topic.id);
+  const auto* known = hidden_names.Find(topic.name);
+  std::vector<Uuid> ids = known ? *known : std::vector<Uuid>();
+  ids.insert(std::ranges::lower_bound(ids, topic.id), topic.id);
+  hidden_names.Set(topic.name, std::move(ids));
+}
+
+void Image::RemoveName(const Topic& topic) {
+  if (!topic.hidden) {
+    topic_names.Erase(topic.name);
+    return;
+  }
+  std::vector<Uuid> ids = *hidden_names.Find(topic.name);
+  std::erase(ids, topic.id);
+  if (ids.empty()) {
+    hidden_names.Erase(topic.name);
+  } else {
+    hidden_names.Set(topic.name, std::move(ids));
+  }
 }
 
 TopicPtr Image::FindStoredTopic(Uuid id) const {
@@ -134,13 +194,31 @@ std::vector<BrokerId> Image::RegisteredBrokers() const {
   return out;
 }
 
+bool Image::IsLateFounder(BrokerId broker) const {
+  if (format_version < kVersionOfLateFounders || KRONIKA_PLANTED("late-founder-left-out"))
+    return false;
+  const Broker* known = FindBroker(broker);
+  return known && !known->registered && known->replaced_at == Index{} &&
+         known->state == BrokerState::kServing &&
+         std::ranges::count(metadata_group.founding, broker, &raft::ReplicaId::broker) > 0;
+}
+
+std::vector<BrokerId> Image::ExpectedBrokers() const {
+  std::vector<BrokerId> out;
+  brokers.ForEach([&](BrokerId id, const Broker& broker) {
+    if (broker.registered || IsLateFounder(id)) out.push_back(id);
+  });
+  return out;
+}
+
 bool Image::SameContent(const Image& other) const {
   return cluster == other.cluster && format_version == other.format_version &&
          generation == other.generation && epoch_floor == other.epoch_floor &&
          next_producer_id == other.next_producer_id && next_group == other.next_group &&
          metadata_group == other.metadata_group && brokers == other.brokers &&
          topics == other.topics && topic_names == other.topic_names &&
-         hidden_names == other.hidden_names && groups == other.groups &&
+         hidden_names == other.hidden_names && folders == other.folders &&
+         name_floors == other.name_floors && groups == other.groups &&
          broker_configs == other.broker_configs && users == other.users && acls == other.acls &&
          rights == other.rights;
 }

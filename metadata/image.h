@@ -9,6 +9,7 @@
 //    broker.
 // 2. topics and groups name the same topics and partitions; a group id or topic id appears once,
 //    ever. A topic's name is in topic_names or, while it is hidden, in hidden_names; never in both.
+//    No two topics have the same folders.
 // 3. Images share what did not change (persistent_map.h); making the next one costs what the record
 //    changes.
 #pragma once
@@ -106,7 +107,15 @@ struct Topic {
   // It is older than retention: it keeps everything until a limit is set on the topic itself.
   bool keeps_all = false;
   std::optional<Grace> hidden;  // it was deleted, and can still be brought back
+  // Nobody chose its number of replicas, or lowered it since.
+  bool default_replicas = false;
+  std::string folder = {};  // see FolderPrefix(); empty: its name
+  // Of its name when it was undeleted: its leaders go on above this term (safety rule C10).
+  Term epoch_floor = {};
   bool operator==(const Topic& other) const;
+
+  // What the folders of its partitions are named after. It never changes, whatever its name does.
+  const std::string& FolderPrefix() const { return folder.empty() ? name : folder; }
 
   bool internal() const;  // __consumer_offsets and __transaction_state
   const std::string* Config(std::string_view config) const;
@@ -135,7 +144,7 @@ class Image {
   std::uint32_t format_version = 0;
   Generation generation{1};  // raised by each recovery from a lost majority (safety rule B14)
   Index applied;             // the index of the last entry that is in this image
-  Term epoch_floor;
+  Term epoch_floor;  // of all names: raised by recoveries, and by deletions before version 6
   std::int64_t next_producer_id = 0;
   GroupId next_group{1};
   GroupMembers metadata_group;
@@ -143,7 +152,10 @@ class Image {
   PersistentMap<BrokerId, Broker> brokers;
   PersistentMap<Uuid, TopicPtr> topics;  // the hidden ones, too
   PersistentMap<std::string, Uuid> topic_names;
-  PersistentMap<std::string, Uuid> hidden_names;
+  PersistentMap<std::string, std::vector<Uuid>> hidden_names;  // the ids are sorted
+  PersistentMap<std::string, Uuid> folders;                    // by Topic::FolderPrefix()
+  // The epoch floors of deleted topics' names, by NameSlot().
+  PersistentMap<std::uint32_t, Term> name_floors;
   PersistentMap<GroupId, GroupPlace> groups;
   // Broker configs: (broker id in decimal, or empty for all brokers; name) → value.
   PersistentMap<std::pair<std::string, std::string>, std::string> broker_configs;
@@ -158,8 +170,11 @@ class Image {
 
   TopicPtr FindTopic(std::string_view name) const;  // null = unknown, or hidden
   TopicPtr FindTopic(Uuid id) const;
-  TopicPtr FindStoredTopic(Uuid id) const;  // hidden or not
-  TopicPtr FindHiddenTopic(std::string_view name) const;
+  TopicPtr FindStoredTopic(Uuid id) const;                // hidden or not
+  TopicPtr FindHiddenTopic(std::string_view name) const;  // the one that was deleted last
+  std::vector<TopicPtr> FindHiddenTopics(std::string_view name) const;  // that one first
+  // A topic that gets this name has leader epochs above it (safety rule C10).
+  Term EpochFloorOf(std::string_view name) const;
   PartitionRef FindGroup(GroupId group) const;  // not of the metadata group
   const Broker* FindBroker(BrokerId broker) const { return brokers.Find(broker); }
   const GroupMembers* FindMembers(
@@ -170,10 +185,24 @@ class Image {
   bool HasReplicaOn(BrokerId broker) const;
   // Brokers that registered, by id.
   std::vector<BrokerId> RegisteredBrokers() const;
+  // A founder that has never registered. New partitions treat it as a broker that is down.
+  bool IsLateFounder(BrokerId broker) const;
+  // Those that registered, and the late founders; by id.
+  std::vector<BrokerId> ExpectedBrokers() const;
+
+  // For who makes an image. The topic's name enters or leaves topic_names, or hidden_names.
+  void AddName(const Topic& topic);
+  void RemoveName(const Topic& topic);
+  // Before metadata version 6 that of all names.
+  void RaiseEpochFloor(std::string_view name, Term floor);
 
   // Compares everything but `applied`.
   bool SameContent(const Image& other) const;
 };
+
+// Names with the same slot share an epoch floor. That bounds what deleted topics leave in the
+// image, and forgets none of them. Part of the format: it may not change.
+std::uint32_t NameSlot(std::string_view name);
 
 // The image before the first record, from the founding text that every founder's identity file
 // repeats.

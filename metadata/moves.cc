@@ -159,7 +159,7 @@ std::optional<Refusal> CheckPlaces(const Image& image, const std::vector<BrokerI
   const auto code = RefusalCode::kInvalidReplicaAssignment;
   for (const BrokerId id : places) {
     const Broker* known = image.FindBroker(id);
-    if (known && TakesReplicas(*known)) continue;
+    if ((known && TakesReplicas(*known)) || image.IsLateFounder(id)) continue;
     const std::string_view why = known ? WhyNoReplicas(*known) : "";
     return Refuse(
         code, fmt::format(

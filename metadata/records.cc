@@ -66,7 +66,8 @@ struct Describer {
                        record.epoch_floor.value);
   }
   std::string operator()(const TopicUndeleted& record) const {
-    return fmt::format("topic {} undeleted", record.topic.ToString());
+    return fmt::format("topic {} undeleted{}{}", record.topic.ToString(),
+                       record.name.empty() ? "" : " as ", record.name);
   }
   std::string operator()(const ConfigSet& record) const {
     const char* scope = record.scope == ConfigScope::kTopic ? "topic" : "broker";

@@ -33,7 +33,7 @@ inline constexpr Incarnation kPlacedHere{std::numeric_limits<std::uint64_t>::max
 // The highest metadata version that this program knows: it covers all that is written to a
 // metadata log, and how that is applied. A record of a version above the image's own may not be
 // written (format_version.h); decision 0013 says what each version brought.
-inline constexpr std::uint32_t kFormatVersion = 5;
+inline constexpr std::uint32_t kFormatVersion = 6;
 
 // One Kafka listener as clients are told to reach it.
 struct Listener {
@@ -127,6 +127,7 @@ struct TopicCreated {
   Uuid topic;
   std::vector<PartitionPlaced> partitions;  // by partition number
   std::vector<ConfigValue> configs;         // sorted by name
+  bool default_replicas = false;            // the request named no number of replicas
   bool operator==(const TopicCreated&) const = default;
 };
 
@@ -162,6 +163,7 @@ struct TopicHidden {
 
 struct TopicUndeleted {
   Uuid topic;
+  std::string name = {};  // from now on; empty: the one that it had
   bool operator==(const TopicUndeleted&) const = default;
 };
 

@@ -22,6 +22,7 @@ constexpr std::string_view kConfig = "config/";
 // its upgrade instead of reporting damage.
 constexpr std::string_view kUser = "user/";
 constexpr std::string_view kAcl = "user-acl/";
+constexpr std::string_view kUsedName = "used-name/";
 
 std::unexpected<Error> CorruptStore(std::string text) {
   return Fail(ErrorCode::kCorruption, std::move(text), "metadata store");
@@ -74,6 +75,15 @@ void AddAccessChanges(const Image& before, const Image& after, KvBatch& batch) {
   });
 }
 
+void AddNameFloorChanges(const Image& before, const Image& after, KvBatch& batch) {
+  decltype(after.name_floors)::Diff(before.name_floors, after.name_floors,
+                                    [&](std::uint32_t slot, const Term*, const Term* floor) {
+                                      const std::string key = NumberKey(kUsedName, slot);
+                                      floor ? batch.Put(key, LeWriter().Int(floor->value).Take())
+                                            : batch.Delete(key);
+                                    });
+}
+
 // Gathers the parts of an image until they can be put together.
 class Loader {
  public:
@@ -92,6 +102,7 @@ class Loader {
     if (key.starts_with(kConfig)) return TakeConfig(key.substr(kConfig.size()), value);
     if (key.starts_with(kUser)) return TakeUser(bytes);
     if (key.starts_with(kAcl)) return TakeAcl(bytes);
+    if (key.starts_with(kUsedName)) return TakeNameFloor(key.substr(kUsedName.size()), bytes);
     return CorruptStore(fmt::format("an unknown key of {} bytes", key.size()));
   }
 
@@ -103,9 +114,11 @@ class Loader {
         if (!partition) return CorruptStore(fmt::format("topic {} lacks a partition", topic->name));
         image_->groups.Set(partition->group, {.topic = id, .partition = partition->number});
       }
-      if (image_->topic_names.Find(topic->name) || image_->hidden_names.Find(topic->name))
+      const bool name_taken = !topic->hidden && image_->topic_names.Find(topic->name) != nullptr;
+      if (name_taken || image_->folders.Find(topic->FolderPrefix()))
         return CorruptStore(fmt::format("topic {} is there twice", topic->name));
-      (topic->hidden ? image_->hidden_names : image_->topic_names).Set(topic->name, id);
+      image_->AddName(*topic);
+      image_->folders.Set(topic->FolderPrefix(), id);
       image_->topics.Set(id, std::move(topic));
     }
     image_->rights = image_->ConfiguredRights();
@@ -187,6 +200,14 @@ class Loader {
     return {};
   }
 
+  Status TakeNameFloor(std::string_view key, Bytes bytes) {
+    if (key.size() != sizeof(std::uint32_t) || bytes.size() != sizeof(std::uint64_t))
+      return CorruptStore("the epoch floor of a name");
+    image_->name_floors.Set(LoadBe<std::uint32_t>(AsBytes(key).data()),
+                            Term{LeReader(bytes).Int<std::uint64_t>()});
+    return {};
+  }
+
   static constexpr std::size_t kPartitionsMax = 1'000'000;
   std::shared_ptr<Image> image_ = std::make_shared<Image>();
   std::map<Uuid, std::shared_ptr<Topic>> topics_;
@@ -231,6 +252,7 @@ void AddChanges(const Image& before, const Image& after, KvBatch& batch) {
     value ? batch.Put(ConfigKey(config), *value) : batch.Delete(ConfigKey(config));
   }
   AddAccessChanges(before, after, batch);
+  AddNameFloorChanges(before, after, batch);
 }
 
 std::string EncodePairs(const Pairs& pairs) {

@@ -130,6 +130,9 @@ std::string EncodeTopic(const Topic& topic) {
   Put(*stored.mutable_configs(), topic.configs);
   stored.set_partitions(static_cast<std::uint32_t>(topic.partitions.size()));
   stored.set_keeps_all(topic.keeps_all);
+  stored.set_default_replicas(topic.default_replicas);
+  stored.set_folder(topic.folder);
+  stored.set_epoch_floor(topic.epoch_floor.value);
   if (topic.hidden) {
     stored.mutable_hidden()->set_from_ms(topic.hidden->from_ms);
     stored.mutable_hidden()->set_until_ms(topic.hidden->until_ms);
@@ -146,6 +149,9 @@ Result<DecodedTopic> DecodeTopic(Bytes bytes) {
   Take(stored.configs(), out.topic.configs);
   out.partitions = stored.partitions();
   out.topic.keeps_all = stored.keeps_all();
+  out.topic.default_replicas = stored.default_replicas();
+  out.topic.folder = stored.folder();
+  out.topic.epoch_floor = {stored.epoch_floor()};
   if (stored.has_hidden())
     out.topic.hidden = {.from_ms = stored.hidden().from_ms(),
                         .until_ms = stored.hidden().until_ms()};

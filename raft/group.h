@@ -138,6 +138,12 @@ class Group : public std::enable_shared_from_this<Group> {
   // kNotLeader if leadership is lost before a quorum confirmed it (SAFETY C1).
   void ReadIndex(Done<Index> done);
   void Campaign();
+  // As Node's.
+  void CampaignAbove(Term floor) {
+    if (!active_ || silence_ != Silence::kNone || adopting_) return;
+    AwakeNode().CampaignAbove(floor);
+    host_.MarkDirty(*this);
+  }
   // As Node's. Hands over to the voter of that broker: kInvalidArgument if there is none.
   Status TransferLeadership(BrokerId to);
   void StandAside();

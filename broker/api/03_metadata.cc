@@ -88,7 +88,7 @@ class MetadataAnswer {
       return AddError(*asked.name, {}, KafkaError::kInvalidTopicException);
     }
     if (request_.allow_auto_topic_creation && services_.settings.auto_create_topics) {
-      services_.creator->Want(*asked.name, image_->RegisteredBrokers().size(), *context_.caller);
+      services_.creator->Want(*asked.name, image_->ExpectedBrokers().size(), *context_.caller);
     }
     AddError(*asked.name, {}, KafkaError::kUnknownTopicOrPartition);
   }
@@ -106,6 +106,7 @@ class MetadataAnswer {
     topic.name = known.name;
     topic.topic_id = known.id;
     topic.is_internal = known.internal();
+    topic.default_replicas = request_.include_default_replicas && known.default_replicas;
     if (request_.include_topic_authorized_operations) {
       topic.topic_authorized_operations = kTopicOperations;
     }

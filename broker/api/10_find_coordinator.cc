@@ -41,7 +41,7 @@ FoundCoordinator FindOne(const Services& services, const RequestContext& context
   const auto image = services.metadata->Image();
   const auto topic = image->FindTopic(topic_name);
   if (topic == nullptr || topic->partitions.empty()) {
-    services.creator->Want(topic_name, image->RegisteredBrokers().size(), metadata::TheCluster());
+    services.creator->Want(topic_name, image->ExpectedBrokers().size(), metadata::TheCluster());
     return Failed(KafkaError::kCoordinatorNotAvailable, "the coordinators' topic is being made");
   }
   const std::int32_t partition =

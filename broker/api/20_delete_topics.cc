@@ -12,7 +12,9 @@
 
 #include "base/check.h"
 #include "broker/api/serve.h"
+#include "metadata/format_version.h"
 #include "metadata/hidden_topics.h"
+#include "metadata/topic_rules.h"
 
 namespace kronika::broker {
 namespace {
@@ -65,15 +67,25 @@ std::vector<TopicRef> ReadTopics(const DeleteTopicsRequest& request, std::int16_
     for (const auto name : request.topic_names) out.push_back({.name = std::string(name)});
     return out;
   }
+  // No topic's name is longer, and the controller refuses what is left of a longer one.
+  const auto new_name =
+      std::string_view(request.new_name).substr(0, metadata::kTopicNameBytesMax + 1);
   for (const auto& topic : request.topics) {
     out.push_back({.name = std::string(topic.name.value_or(std::string_view{})),
                    .id = topic.topic_id,
-                   .intent = static_cast<metadata::DeleteIntent>(request.intent)});
+                   .intent = static_cast<metadata::DeleteIntent>(request.intent),
+                   .new_name = std::string(new_name)});
   }
   return out;
 }
 
-void Add(DeleteCall& call, const TopicRef& topic, bool is_duplicate) {
+// A controller with an earlier program would refuse the call as malformed.
+Status CheckIntent(const metadata::Image& image, metadata::DeleteIntent intent) {
+  if (intent != metadata::DeleteIntent::kUndoAs) return {};
+  return metadata::NeedsFormatVersion(image, metadata::kVersionOfUndeleteAs);
+}
+
+void Add(DeleteCall& call, const metadata::Image& image, const TopicRef& topic, bool is_duplicate) {
   const std::size_t position = call.response.responses.size();
   Deleted& out = call.response.responses.emplace_back();
   out.name.reset();
@@ -85,9 +97,12 @@ void Add(DeleteCall& call, const TopicRef& topic, bool is_duplicate) {
   } else if (topic.name.empty() == topic.id.IsZero()) {
     out.error_code = KafkaError::kInvalidRequest;
     out.error_message = "give either a name or an id";
-  } else if (topic.intent > metadata::DeleteIntent::kUndo) {
+  } else if (topic.intent > metadata::DeleteIntent::kUndoAs) {
     out.error_code = KafkaError::kInvalidRequest;
     out.error_message = "this broker does not know the request's intent: upgrade it";
+  } else if (const Status known = CheckIntent(image, topic.intent); !known) {
+    out.error_code = KafkaError::kUnsupportedVersion;
+    out.error_message = known.error().text;
   } else {
     call.positions.push_back(position);
     call.topics.push_back(topic);
@@ -100,7 +115,8 @@ void Answer(const Services& services, const RequestContext& context,
   const auto topics = ReadTopics(*request, context.version);
   std::map<std::pair<std::string, Uuid>, int> times;
   for (const auto& topic : topics) ++times[{topic.name, topic.id}];
-  for (const auto& topic : topics) Add(call, topic, times[{topic.name, topic.id}] > 1);
+  const auto image = services.metadata->Image();
+  for (const auto& topic : topics) Add(call, *image, topic, times[{topic.name, topic.id}] > 1);
   if (request->list_hidden) call.lists_hidden_of = services.metadata;
   if (call.topics.empty()) return Finish(std::move(call), {});
   const Instant deadline =

@@ -24,8 +24,7 @@ void Answer(const Services& services, const RequestContext& context,
   const auto image = services.metadata->Image();
   const auto topic = image->FindTopic(kOffsetsTopic);
   if (!topic || topic->partitions.empty()) {
-    services.creator->Want(kOffsetsTopic, image->RegisteredBrokers().size(),
-                           metadata::TheCluster());
+    services.creator->Want(kOffsetsTopic, image->ExpectedBrokers().size(), metadata::TheCluster());
     return reply(MakeErrorResponse(*request, KafkaError::kCoordinatorLoadInProgress));
   }
   const std::int32_t partition =

@@ -82,7 +82,7 @@ void AddSynonym(Config& config) {
 std::string ValueOf(const Services& services, const metadata::DescribedBrokerConfig& known) {
   if (known.definition->name != "default.replication.factor" || known.value != "0")
     return known.value;
-  const std::size_t brokers = services.metadata->Image()->RegisteredBrokers().size();
+  const std::size_t brokers = services.metadata->Image()->ExpectedBrokers().size();
   return std::to_string(std::clamp<std::size_t>(brokers, 1, metadata::kDefaultReplicas));
 }
 

@@ -60,7 +60,7 @@ void Admin::MakePartitions(CallKind kind, CreateTopicsCall call, Outcomes done) 
 }
 
 metadata::DeleteRequest Admin::ToRequest(const TopicRef& topic) const {
-  metadata::DeleteRequest out{topic.name, topic.id, Term{}, topic.intent};
+  metadata::DeleteRequest out{topic.name, topic.id, Term{}, topic.intent, topic.new_name};
   auto image = environment_.metadata.Image();
   // Before that version every deletion is for good, and the controller may know no intents.
   if (image->format_version < metadata::kVersionOfUndelete &&

@@ -88,7 +88,10 @@ std::string EncodeDeleteTopics(const std::vector<metadata::DeleteRequest>& reque
     return each.intent == metadata::DeleteIntent::kDelete;
   };
   if (std::ranges::all_of(requests, is_plain)) return out.Take();
-  for (const auto& request : requests) out.Int(std::to_underlying(request.intent));
+  for (const auto& request : requests) {
+    out.Int(std::to_underlying(request.intent));
+    if (request.intent == metadata::DeleteIntent::kUndoAs) out.Blob(request.new_name);
+  }
   return out.Take();
 }
 
@@ -105,7 +108,8 @@ Result<std::vector<metadata::DeleteRequest>> DecodeDeleteTopics(Bytes bytes) {
   if (in.left() == 0) return Whole(in, std::move(out), "delete topics");
   for (auto& request : out) {
     request.intent = static_cast<metadata::DeleteIntent>(in.Int<std::uint8_t>());
-    if (request.intent > metadata::DeleteIntent::kUndo) return Malformed("an unknown intent");
+    if (request.intent > metadata::DeleteIntent::kUndoAs) return Malformed("an unknown intent");
+    if (request.intent == metadata::DeleteIntent::kUndoAs) request.new_name = GetText(in);
   }
   return Whole(in, std::move(out), "delete topics");
 }

@@ -24,6 +24,8 @@ void GoAboveAllSeen(Image& next, const Survivors& survivors) {
     const Image& own = *survivor->image;
     index = std::max(index, own.applied.value);
     next.epoch_floor = std::max({next.epoch_floor, own.epoch_floor, survivor->term_max});
+    own.name_floors.ForEach(
+        [&](std::uint32_t, Term floor) { next.epoch_floor = std::max(next.epoch_floor, floor); });
     next.next_producer_id = std::max(next.next_producer_id, own.next_producer_id);
     next.next_group = std::max(next.next_group, own.next_group);
     for (const SurveyedReplica& replica : survivor->replicas) {
@@ -33,6 +35,7 @@ void GoAboveAllSeen(Image& next, const Survivors& survivors) {
   }
   next.applied = {index + kIndexMargin};
   next.epoch_floor = next.epoch_floor + kTermMargin;
+  next.name_floors = {};  // all lie below that
   if (!KRONIKA_PLANTED("producer-ids-given-again")) next.next_producer_id += kProducerIdMargin;
 }
 

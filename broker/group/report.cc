@@ -11,8 +11,9 @@ using admin::ConsumerGroupSummary;
 void AddLag(ConsumerGroupSummary& out, const GroupMap::Offsets& offsets,
             const metadata::Image& image, const Watermarks& watermarks, Instant now) {
   for (const auto& [topic, partitions] : offsets) {
-    if (image.hidden_names.Find(topic)) continue;
     for (const auto& [number, stored] : partitions) {
+      const auto owner = image.FindStoredTopic(stored.topic);
+      if (owner && (owner->hidden || owner->name != topic)) continue;
       ++out.partitions;
       const KnownWatermark* known = watermarks.Find({stored.topic, number});
       if (known == nullptr) continue;

@@ -16,7 +16,7 @@ constexpr std::size_t kSweepPeriods = 120;  // 30 s
 constexpr std::size_t kSweptMin = 20;
 
 std::string FolderOf(const metadata::PartitionRef& place) {
-  return wal::PartitionDirectory(place.topic->name, place.partition->number);
+  return wal::PartitionDirectory(place.topic->FolderPrefix(), place.partition->number);
 }
 
 }  // namespace
@@ -114,6 +114,7 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
       replica->SetSettings(settings);
       if (change.after->hidden && !KRONIKA_PLANTED("fetch-waits-on-hidden-topic"))
         replica->waiters().NotifyChanged();
+      if (RaiseEpoch(partition->group, *change.after)) due_.insert(partition->group);
     }
   }
 }
@@ -186,6 +187,17 @@ void Replicas::PursueWish(const metadata::PartitionRef& place) {
   }
 }
 
+// Clients may have cached the epochs of another topic under the name of an undeleted one (SAFETY
+// C10). A leader that is elected later is awake, so the timer finds it.
+bool Replicas::RaiseEpoch(GroupId id, const metadata::Topic& topic) {
+  raft::Group* group = environment_.groups.Find(id);
+  if (!group || topic.hidden || group->status().role != raft::Role::kLeader) return false;
+  if (group->status().term > topic.epoch_floor || KRONIKA_PLANTED("undeleted-keeps-its-epoch"))
+    return false;
+  group->CampaignAbove(topic.epoch_floor);
+  return true;
+}
+
 void Replicas::OnTimer() {
   timer_ = environment_.loop.RunAfter(kTimerPeriod, [this] { OnTimer(); });
   environment_.groups.VisitShift(next_shift_,
@@ -211,7 +223,8 @@ bool Replicas::StaysDue(GroupId id) {
   const auto place = image_ ? image_->FindGroup(id) : metadata::PartitionRef{};
   const bool wished = place && place.partition->members.wish;
   if (wished) PursueWish(place);
-  return wished || !partition->AllInSegments();
+  const bool too_low = place && RaiseEpoch(id, *place.topic);
+  return wished || too_low || !partition->AllInSegments();
 }
 
 bool Replicas::CreationsPending() const {

@@ -136,6 +136,8 @@ class Replicas final : public Partitions, public metadata::Observer {
   void LookForFolders(const std::set<std::string>& there);
   void RemoveUnplaced(const metadata::Image& image);
   void PursueWish(const metadata::PartitionRef& place);
+  // Whether the group is led here, in a term that is still too low for its topic's name.
+  bool RaiseEpoch(GroupId id, const metadata::Topic& topic);
   Partition* FindIn(const metadata::TopicPtr& topic, std::int32_t partition);
   void OnTimer();
   bool StaysDue(GroupId id);

@@ -34,31 +34,46 @@ void CheckConfigs(Check<Request>& check, Answers answers) {
   });
 }
 
-bool AllowsIntent(const Access& access, DeleteIntent intent, std::string_view name) {
-  return access.Allows(DeleteTopicsNeeds::kDeletion, name) &&
-         (intent != DeleteIntent::kUndo || access.Allows(DeleteTopicsNeeds::kUndoing, name));
+DeleteIntent IntentOf(const DeleteTopicsRequest& request) {
+  return static_cast<DeleteIntent>(request.intent);
+}
+
+bool AllowsIntent(const Access& access, const DeleteTopicsRequest& request, std::string_view name) {
+  using Needs = DeleteTopicsNeeds;
+  if (IntentOf(request) != DeleteIntent::kUndoAs) {
+    return access.Allows(Needs::kDeletion, name) &&
+           (IntentOf(request) != DeleteIntent::kUndo || access.Allows(Needs::kUndoing, name));
+  }
+  // If the request comes twice, the topic has its new name already.
+  const bool done = name == request.new_name && access.image().FindTopic(name);
+  return access.Allows(Needs::kUndoing, request.new_name) &&
+         access.Allows(Needs::kRenamingTo, request.new_name) &&
+         (done ||
+          (access.Allows(Needs::kDeletion, name) && access.Allows(Needs::kRenamingFrom, name)));
 }
 
 // Only a caller who may describe the topic learns that there is none.
-KafkaError JudgeDeletionByName(const Access& access, DeleteIntent intent, std::string_view name) {
-  if (AllowsIntent(access, intent, name) && access.Allows(DeleteTopicsNeeds::kName, name))
+KafkaError JudgeDeletionByName(const Access& access, const DeleteTopicsRequest& request,
+                               std::string_view name) {
+  if (AllowsIntent(access, request, name) && access.Allows(DeleteTopicsNeeds::kName, name))
     return KafkaError::kNone;
-  const bool exists = access.image().FindTopic(name) ||
-                      (intent != DeleteIntent::kDelete && access.image().FindHiddenTopic(name));
+  const bool exists =
+      access.image().FindTopic(name) ||
+      (IntentOf(request) != DeleteIntent::kDelete && access.image().FindHiddenTopic(name));
   if (access.Shows(DeleteTopicsNeeds::kName, name) && !exists)
     return KafkaError::kUnknownTopicOrPartition;
   return KafkaError::kTopicAuthorizationFailed;
 }
 
 // Adds the name to a refused `asked` if the caller may know it.
-KafkaError JudgeDeletionById(const Access& access, DeleteIntent intent,
+KafkaError JudgeDeletionById(const Access& access, const DeleteTopicsRequest& request,
                              DeleteTopicsRequest::Topic& asked) {
-  const auto topic = intent == DeleteIntent::kDelete
+  const auto topic = IntentOf(request) == DeleteIntent::kDelete
                          ? access.image().FindTopic(asked.topic_id)
                          : access.image().FindStoredTopic(asked.topic_id);
   // The controller may know the id already, and nothing unchecked goes there.
   if (!topic) return access.is_enforced() ? KafkaError::kUnknownTopicId : KafkaError::kNone;
-  if (AllowsIntent(access, intent, topic->name)) return KafkaError::kNone;
+  if (AllowsIntent(access, request, topic->name)) return KafkaError::kNone;
   if (access.Shows(DeleteTopicsNeeds::kName, topic->name)) asked.name = topic->name;
   return KafkaError::kTopicAuthorizationFailed;
 }
@@ -81,8 +96,8 @@ void ApplyRule(Check<kafka::CreateTopicsRequest>& check) {
 // A version has one of the two lists.
 void ApplyRule(Check<DeleteTopicsRequest>& check) {
   const Access& access = check.access();
-  const auto intent = static_cast<DeleteIntent>(check.request().intent);
-  if (check.request().list_hidden && !KRONIKA_PLANTED("hidden-topics-told-to-all")) {
+  const DeleteTopicsRequest& request = check.request();
+  if (request.list_hidden && !KRONIKA_PLANTED("hidden-topics-told-to-all")) {
     check.Amend([access](DeleteTopicsResponse& response) {
       std::erase_if(response.hidden_topics, [&](const auto& topic) {
         return !access.Shows(DeleteTopicsNeeds::kName, topic.name);
@@ -91,14 +106,14 @@ void ApplyRule(Check<DeleteTopicsRequest>& check) {
   }
   check.RefuseEach(
       &DeleteTopicsRequest::topic_names, &DeleteTopicsResponse::responses,
-      [&](std::string_view name) { return JudgeDeletionByName(access, intent, name); });
+      [&](std::string_view name) { return JudgeDeletionByName(access, request, name); });
   check.RefuseEach(&DeleteTopicsRequest::topics, &DeleteTopicsResponse::responses,
                    [&](DeleteTopicsRequest::Topic& asked) {
                      const std::string_view name = asked.name.value_or("");
                      if (name.empty() == asked.topic_id.IsZero())
                        return KafkaError::kInvalidRequest;
-                     return name.empty() ? JudgeDeletionById(access, intent, asked)
-                                         : JudgeDeletionByName(access, intent, name);
+                     return name.empty() ? JudgeDeletionById(access, request, asked)
+                                         : JudgeDeletionByName(access, request, name);
                    });
 }
 

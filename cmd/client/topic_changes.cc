@@ -12,11 +12,18 @@ using kafka::KafkaError;
 
 // Intents of DeleteTopics.
 constexpr std::int8_t kForGood = 1;
+constexpr std::int8_t kDiscard = 2;
 constexpr std::int8_t kUndo = 3;
+constexpr std::int8_t kUndoAs = 4;
 
-// The topics that are hidden afterwards. `name` is for errors.
-Result<std::vector<HiddenTopic>> Ask(Cluster& cluster, kafka::DeleteTopicsRequest request,
-                                     const std::string& name) {
+struct HiddenAfterwards {
+  Uuid changed;  // the topic that the request named
+  std::vector<HiddenTopic> topics;
+};
+
+// `name` is for errors.
+Result<HiddenAfterwards> Ask(Cluster& cluster, kafka::DeleteTopicsRequest request,
+                             const std::string& name) {
   request.timeout_ms = PatienceOfBroker(cluster);
   request.list_hidden = true;
   auto answer = cluster.CallAny(request, cluster.options().request_timeout);
@@ -26,9 +33,10 @@ Result<std::vector<HiddenTopic>> Ask(Cluster& cluster, kafka::DeleteTopicsReques
     return std::unexpected(
         FromKafka(each.error_code, "topic " + name, each.error_message.value_or("")));
   }
-  std::vector<HiddenTopic> out;
+  HiddenAfterwards out;
+  if (!answer->responses.empty()) out.changed = answer->responses.front().topic_id;
   for (const auto& each : answer->hidden_topics)
-    out.push_back({each.name, each.topic_id, each.partitions, each.from_ms, each.until_ms});
+    out.topics.push_back({each.name, each.topic_id, each.partitions, each.from_ms, each.until_ms});
   return out;
 }
 
@@ -54,7 +62,9 @@ Status AddPartitions(Cluster& cluster, const std::string& topic, std::int32_t pa
 }
 
 Result<std::vector<HiddenTopic>> ListHiddenTopics(Cluster& cluster) {
-  return Ask(cluster, {}, "");
+  auto hidden = Ask(cluster, {}, "");
+  if (!hidden) return std::unexpected(std::move(hidden).error());
+  return std::move(hidden->topics);
 }
 
 Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const std::string& topic,
@@ -65,15 +75,25 @@ Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const std::stri
   if (for_good) request.intent = kForGood;
   const auto hidden = Ask(cluster, std::move(request), topic);
   if (!hidden) return std::unexpected(hidden.error());
-  const auto kept = std::ranges::find(*hidden, topic, &HiddenTopic::name);
-  return kept == hidden->end() ? std::nullopt : std::optional(*kept);
+  const auto kept = std::ranges::find(hidden->topics, hidden->changed, &HiddenTopic::id);
+  return kept == hidden->topics.end() ? std::nullopt : std::optional(*kept);
+}
+
+Status DiscardTopic(Cluster& cluster, const HiddenTopic& topic) {
+  kafka::DeleteTopicsRequest request;
+  request.topics.emplace_back().topic_id = topic.id;
+  request.intent = kDiscard;
+  const auto hidden = Ask(cluster, std::move(request), topic.name);
+  if (!hidden) return std::unexpected(hidden.error());
+  return {};
 }
 
 // By id: a broker that passes over the intent must not delete a topic of that name.
-Status UndeleteTopic(Cluster& cluster, const HiddenTopic& topic) {
+Status UndeleteTopic(Cluster& cluster, const HiddenTopic& topic, const std::string& name) {
   kafka::DeleteTopicsRequest request;
   request.topics.emplace_back().topic_id = topic.id;
-  request.intent = kUndo;
+  request.intent = name == topic.name ? kUndo : kUndoAs;
+  if (name != topic.name) request.new_name = name;
   const auto hidden = Ask(cluster, std::move(request), topic.name);
   if (!hidden) return std::unexpected(hidden.error());
   return {};

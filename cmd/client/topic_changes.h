@@ -24,13 +24,18 @@ struct HiddenTopic {
   std::int64_t from_ms = 0;
   std::int64_t until_ms = 0;
 };
-// By name. None where the brokers keep nothing: Kafka's, and earlier ones of Kronika.
+// By name; of one name, the one that was deleted last comes first. None where the brokers keep
+// nothing: Kafka's, and earlier ones of Kronika.
 Result<std::vector<HiddenTopic>> ListHiddenTopics(Cluster& cluster);
 
 // Deletes a topic, and gives what is kept of it. `for_good`: nothing is, and it may be hidden.
 Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const std::string& topic,
                                                bool for_good);
 
-Status UndeleteTopic(Cluster& cluster, const HiddenTopic& topic);
+// Ends this very topic for good, unless it was brought back meanwhile.
+Status DiscardTopic(Cluster& cluster, const HiddenTopic& topic);
+
+// Brings it back as `name`.
+Status UndeleteTopic(Cluster& cluster, const HiddenTopic& topic, const std::string& name);
 
 }  // namespace kronika::client

@@ -180,9 +180,29 @@ Status WouldDelete(Cluster& cluster, const std::string& name, const HiddenTopics
   return Fail(ErrorCode::kNotFound, "there is no such topic", "topic " + name);
 }
 
+// Of that name: the one of --id, else the one that was deleted last.
+Result<client::HiddenTopic> ChooseHidden(const Arguments& arguments, const std::string& name,
+                                         const HiddenTopics& hidden) {
+  const std::string& id = arguments.Text("--id");
+  for (const auto& topic : hidden) {
+    if (topic.name == name && (!arguments.Has("--id") || topic.id.ToString() == id)) return topic;
+  }
+  return Fail(ErrorCode::kNotFound,
+              fmt::format("no deleted topic of that name{} is kept; `kronika topic list --deleted` "
+                          "names those that are, and the brokers' logs say why one went",
+                          arguments.Has("--id") ? " and id" : ""),
+              "topic " + name);
+}
+
 // Gives until when it is kept; empty: it is not.
 Result<std::string> DeleteOne(const Arguments& arguments, Cluster& cluster,
                               const std::string& topic, const HiddenTopics& hidden) {
+  if (arguments.Has("--id")) {
+    const auto chosen = ChooseHidden(arguments, topic, hidden);
+    if (!chosen) return std::unexpected(chosen.error());
+    if (!arguments.Has("--dry-run")) KRONIKA_TRY(client::DiscardTopic(cluster, *chosen));
+    return "";
+  }
   if (arguments.Has("--dry-run")) {
     KRONIKA_TRY(WouldDelete(cluster, topic, hidden));
     return "";
@@ -192,7 +212,27 @@ Result<std::string> DeleteOne(const Arguments& arguments, Cluster& cluster,
   return *kept ? TimeText((*kept)->until_ms) : "";
 }
 
+// Who deletes for good may believe that no record of the name is left.
+void TellOfKeptNamesakes(Cluster& cluster, const std::vector<std::string>& deleted) {
+  const std::set<std::string> names(deleted.begin(), deleted.end());
+  std::fflush(stdout);
+  for (const auto& topic : client::ListHiddenTopics(cluster).value_or(HiddenTopics())) {
+    if (!names.contains(topic.name)) continue;
+    std::fputs(fmt::format("kronika: note: another deleted topic of that name is still kept; "
+                           "`kronika topic delete {} --now --id={}` ends it\n",
+                           topic.name, topic.id.ToString())
+                   .c_str(),
+               stderr);
+  }
+}
+
 int TopicDelete(const Arguments& arguments) {
+  if (arguments.Has("--id") &&
+      (!arguments.Has("--now") || arguments.Has("--regex") || arguments.List("TOPIC").size() > 1)) {
+    return UsageError({ErrorCode::kInvalidArgument,
+                       "it chooses a topic that is deleted already: give one name, and --now",
+                       "--id"});
+  }
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
   const auto named = ReadNameFilter(arguments, "TOPIC");
@@ -218,29 +258,56 @@ int TopicDelete(const Arguments& arguments) {
     if (until->empty()) continue;
     std::fflush(stdout);
     std::fprintf(stderr,
-                 "kronika: note: `kronika topic undelete %s` brings it back until %s, unless a new "
-                 "topic takes its name or a disk its room\n",
+                 "kronika: note: `kronika topic undelete %s` brings it back until %s, unless a "
+                 "disk needs its room (or, before metadata version 6, a new topic its name)\n",
                  topic.c_str(), until->c_str());
   }
+  if (!hidden->empty() && !dry_run && code == kExitOk) TellOfKeptNamesakes(cluster, *topics);
   if (!ForPeople(setup->format)) Print(setup->format, table);
   return code;
 }
 
-Status UndeleteOne(Cluster& cluster, const std::string& name, const HiddenTopics& hidden) {
-  const auto found = std::ranges::find(hidden, name, &client::HiddenTopic::name);
-  if (found != hidden.end()) return client::UndeleteTopic(cluster, *found);
-  if (cluster.DescribeTopic(name)) {
-    return Fail(ErrorCode::kAlreadyExists,
-                "there is a topic of that name; a deleted one ends when its name is taken",
-                "topic " + name);
-  }
-  return Fail(ErrorCode::kNotFound,
-              "no deleted topic of that name is kept; `kronika topic list --deleted` names those "
-              "that are, and the brokers' logs say why one went",
+Status UndeleteOne(const Arguments& arguments, Cluster& cluster, const std::string& name,
+                   const HiddenTopics& hidden) {
+  const auto chosen = ChooseHidden(arguments, name, hidden);
+  if (!chosen) return std::unexpected(chosen.error());
+  const std::string& new_name = arguments.Has("--as") ? arguments.Text("--as") : name;
+  const Status done = client::UndeleteTopic(cluster, *chosen, new_name);
+  if (done || done.error().code != ErrorCode::kAlreadyExists) return done;
+  return Fail(ErrorCode::kAlreadyExists,
+              fmt::format("another topic has the name {}; `kronika topic undelete {} --as NAME` "
+                          "brings the deleted one back under a free name",
+                          new_name, name),
               "topic " + name);
 }
 
+// What became of the groups' offsets, and of other deleted topics of the name.
+void TellOfUndeleted(const Arguments& arguments, const std::string& name,
+                     const HiddenTopics& hidden) {
+  const std::string& as = arguments.Text("--as");
+  std::string notes;
+  if (arguments.Has("--as") && as != name) {
+    notes += fmt::format(
+        "kronika: note: groups have no committed offsets for {0}: those of {1} do not follow it. "
+        "`kronika group reset-offsets GROUP --topic {0}` sets where a group begins\n",
+        as, name);
+  }
+  const auto namesakes = std::ranges::count(hidden, name, &client::HiddenTopic::name);
+  if (namesakes > 1 && !arguments.Has("--id")) {
+    notes += fmt::format(
+        "kronika: note: of {} deleted topics named {} this is the one that was deleted last; "
+        "`kronika topic list --deleted` has the others' ids, and --id chooses one\n",
+        namesakes, name);
+  }
+  std::fflush(stdout);
+  std::fputs(notes.c_str(), stderr);
+}
+
 int Undelete(const Arguments& arguments) {
+  for (const char* option : {"--as", "--id"}) {
+    if (arguments.Has(option) && arguments.List("TOPIC").size() > 1)
+      return UsageError({ErrorCode::kInvalidArgument, "it goes with one topic", option});
+  }
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
   Cluster cluster(setup->options);
@@ -249,19 +316,25 @@ int Undelete(const Arguments& arguments) {
   Table table = ResultTable();
   int code = kExitOk;
   for (const auto& topic : arguments.List("TOPIC")) {
-    const Status done = UndeleteOne(cluster, topic, *hidden);
+    const Status done = UndeleteOne(arguments, cluster, topic, *hidden);
     table.Add({topic, done ? "undeleted" : done.error().text});
     if (!done) {
       code = OperationError(done.error());
     } else if (ForPeople(setup->format)) {
-      PrintLine("topic " + topic + " is back");
+      PrintLine("topic " + topic + " is back" +
+                (arguments.Has("--as") ? " as " + arguments.Text("--as") : ""));
     }
+    if (done) TellOfUndeleted(arguments, topic, *hidden);
   }
   if (!ForPeople(setup->format)) Print(setup->format, table);
   return code;
 }
 
 constexpr Option kTopic{.name = "TOPIC", .help = "The topic's name", .required = true};
+constexpr Option kDeletedId{
+    .name = "--id",
+    .value = "ID",
+    .help = "Which deleted topic of the name; `topic list --deleted` has it"};
 
 }  // namespace
 
@@ -315,7 +388,11 @@ CommandList TopicCommands() {
        .verb = "undelete",
        .help = "Bring deleted topics back, with records, configs and groups' offsets",
        .options = WithClientOptions(
-           {{.name = "TOPIC", .help = "The topics' names", .required = true, .repeated = true}}),
+           {{.name = "TOPIC", .help = "The topics' names", .required = true, .repeated = true},
+            {.name = "--as",
+             .value = "NAME",
+             .help = "Under this name instead, without the groups' offsets"},
+            kDeletedId}),
        .run = &Undelete},
       {.noun = "topic",
        .verb = "produce",

@@ -249,6 +249,14 @@ void Node::StepDown() {
   if (impl_->role == Role::kLeader) impl_->HandOver();
 }
 
+// To the voters this is a transfer: the leader whose lease they respect has given it up itself.
+void Node::CampaignAbove(Term floor) {
+  if (impl_->role != Role::kLeader || impl_->hard_state.term > floor) return;
+  if (floor + 1 >= kTermEnd || !impl_->CanCampaign()) return;
+  impl_->BecomeFollower(floor, {});
+  impl_->Campaign(true);
+}
+
 void Node::ReadIndex(std::uint64_t context) {
   if (impl_->role != Role::kLeader) return impl_->out.reads.push_back({context, {}, false});
   impl_->leading->reads.Add(context);

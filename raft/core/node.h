@@ -147,6 +147,9 @@ class Node {
   void StandAside();
   // A leader stops leading and lets the voter with the longest log campaign at once.
   void StepDown();
+  // A leader whose term is not above `floor` stands for election again, in the term after `floor`
+  // (SAFETY C10). Anybody else does nothing, and so does a leader that may not campaign now.
+  void CampaignAbove(Term floor);
   // Becomes a follower of nobody, whatever it was, and tells no one.
   void Retreat();
   // Forced recovery (SAFETY B14): everything in this log counts as committed, and behind it this

@@ -6,8 +6,9 @@ would delete them; 046486f.json is what they hold. REWRITE=1 writes the latter, 
 Seen to fail: with the planted bug old-topics-expire (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) all old topics empty.
 
 tests/released/metadata-4.tar.xz: one broker's directory with committed, aborted and open transactions, their offsets, and a group of
-KIP-848. metadata-5.tar.xz has the same, in a topic that is deleted and kept for 34 years. generation-2.tar.xz has it after a
-recovery, and is held as a copy. The test makes each only where the file is missing and REWRITE=1 is set.
+KIP-848. metadata-5.tar.xz has the same, in a topic that is deleted and kept for 34 years. metadata-6.tar.xz has that
+topic beside two successors: one that was undeleted under another name, and one that has the name. generation-2.tar.xz has the first
+after a recovery, and is held as a copy. The test makes each only where the file is missing and REWRITE=1 is set.
 """
 
 import hashlib
@@ -182,6 +183,32 @@ class MetadataVersion5(MetadataVersion4):
     def test_transactions_and_groups_are_there(self):
         self.start()
         self.kronika("topic", "undelete", "orders")
+        self.assert_all_there()
+
+
+class MetadataVersion6(MetadataVersion4):
+    SAMPLE = SAMPLES / "metadata-6.tar.xz"
+
+    @staticmethod
+    def fill(cluster):
+        MetadataVersion5.fill(cluster)
+        for value in ("second", "third"):
+            cluster.command("topic", "create", "orders", "-c", "retention.ms=-1")
+            cluster.command("topic", "produce", "orders", stdin=f"{value}\n")
+            if value == "second":
+                cluster.command("topic", "delete", "orders")
+                cluster.command("topic", "undelete", "orders", "--as", "renamed")
+
+    def epoch(self):
+        return stepped.partitions(self.port, "orders")[0]["leader_epoch"]
+
+    def test_transactions_and_groups_are_there(self):
+        self.start()
+        self.assertEqual([["second"], ["third"]], [stepped.values(self.port, topic) for topic in ("renamed", "orders")])
+        successor = self.epoch()
+        self.kronika("topic", "delete", "--now", "orders")
+        self.kronika("topic", "undelete", "orders")
+        wait_for(lambda: self.epoch() > successor, 10, "its leader epoch is above its successor's")
         self.assert_all_there()
 
 

@@ -25,7 +25,7 @@ from cluster import BINARY, SMALL_JOURNAL
 from process import Process, run, wait_for
 
 EARLIER = os.environ.get("KRONIKA_EARLIER", "")
-NEWEST = 5  # metadata version
+NEWEST = 6  # metadata version
 GROUP = "readers"
 MEMBER = """
     import signal, sys, threading
@@ -149,15 +149,23 @@ class Upgrade(ChaosTest):
         self.assertEqual(earlier, self.cluster.status(0)["metadata_version"])
 
     def raise_version(self, topic):
-        self.assertIn("kronika cluster upgrade", run(["kcat", "-b", self.cluster.bootstrap, "-P", "-t", topic,
-                                                      "-X", "transactional.id=early"], check=False).stderr)
-        if self.cluster.status(0)["metadata_version"] == 1:
+        earlier = self.cluster.status(0)["metadata_version"]
+        if earlier < 4:
+            self.assertIn("kronika cluster upgrade", run(["kcat", "-b", self.cluster.bootstrap, "-P", "-t", topic,
+                                                          "-X", "transactional.id=early"], check=False).stderr)
+        if earlier == 5:
+            deleted = self.create("deleted", 1)
+            self.kronika("topic", "delete", deleted)
+            self.assertIn("kronika cluster upgrade", self.refused("topic", "undelete", deleted, "--as", "back"))
+        if earlier == 1:
             self.assertIn("kronika cluster upgrade", self.refused("rights", "report"))
             self.assertIn("kronika cluster upgrade", self.refused("partition", "move", f"{topic}:0", "--to", "3,1"))
         self.assertIn(f"can be raised to {NEWEST}", self.kronika("cluster", "upgrade", "--dry-run").stdout)
         self.kronika("cluster", "upgrade")
         for broker in range(self.BROKERS):
             self.assertEqual(NEWEST, self.cluster.status(broker)["metadata_version"])
+        if earlier == 5:
+            self.kronika("topic", "undelete", deleted, "--as", "back")
 
     def go_back(self, broker):
         """The earlier program says why it cannot take part, and does no harm."""

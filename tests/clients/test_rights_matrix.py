@@ -202,7 +202,8 @@ class Tables(unittest.TestCase):
         matter |= {(api, right) for api, pair in matter for right in pair.split("+")}
         needed = {(api, right.lower()) for api in APIS for operation, resource, instead, _ in needs_of(api)
                   for right in (f"{resource}:{operation}", instead and f"cluster:{instead}") if right}
-        undelete = {("DeleteTopics", "topic:create"), ("DeleteTopics", "cluster:create")}  # not in Kafka; see rights_test.cc
+        # Not in Kafka; see rights_test.cc.
+        undelete = {("DeleteTopics", right) for right in ("topic:create", "cluster:create", "topic:read", "topic:write")}
         restore = {("Produce", "cluster:alter"), ("DescribeUserScramCredentials", "cluster:alter")}  # nor these; see restore_test.cc
         self.assertEqual(set(), needed - matter - undelete - restore)
 

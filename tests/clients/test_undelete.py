@@ -85,13 +85,44 @@ class Undelete(ClusterTest):
         self.assertIn("77777", self.cluster.command("topic", "describe", topic).stdout)
         self.assertRegex(self.cluster.log(0), f'audit event=change .*topic="{topic}" change=".* undeleted"')
 
-    def test_a_new_topic_takes_its_name(self):
+    def taken_name(self):
+        """A deleted topic with a committed offset, whose name a new topic with the record "new" has."""
         topic = self.filled()
+        self.kronika("group", "reset-offsets", topic, "--topic", topic, "--to-offset", "1")
         self.assertIn(f"`kronika topic undelete {topic}` brings it back until 2", self.cluster.command("topic", "delete", topic).stderr)
         self.kronika("topic", "create", topic, "-p", "1")
         clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, stdin="new\n")
-        self.assertIn("when its name is taken", self.refused("topic", "undelete", topic))
+        return topic
+
+    def offset(self, group, topic):
+        return stepped.stable_offset([self.cluster.port(i) for i in range(self.BROKERS)], group, topic)
+
+    def epoch(self, topic):
+        told = stepped.partitions(self.cluster.port(0), topic)
+        return told[0]["leader_epoch"] if told else -1
+
+    def test_it_comes_back_beside_a_new_topic_of_its_name(self):
+        topic, other = self.taken_name(), self.topic()
+        self.assertIn(f"`kronika topic undelete {topic} --as NAME`", self.refused("topic", "undelete", topic))
+        self.assertIn("no committed offsets", self.cluster.command("topic", "undelete", topic, "--as", other).stderr)
+        clients.kcat(self.cluster.bootstrap, "-P", "-t", other, stdin="c\n")
+        self.restart(*range(self.BROKERS))
+        self.assertEqual([["0 new"], ["0 a", "1 b", "2 c"]], [self.records(topic), self.records(other)])
+        self.assertEqual([-1, -1], [self.offset(topic, topic), self.offset(topic, other)])
+        self.kronika("topic", "delete", "--now", other)
+        self.await_end(topic)
         self.assertEqual(["0 new"], self.records(topic))
+
+    def test_it_gets_its_name_back(self):
+        topic = self.taken_name()
+        successor = self.epoch(topic)
+        self.kronika("topic", "delete", topic)
+        wait_for(lambda: len(self.kept(topic)) == 2, 10, "both are kept")
+        second, first = (f"--id={each['id']}" for each in self.kept(topic))
+        self.kronika("topic", "undelete", topic, first)
+        self.kronika("topic", "delete", topic, "--now", second)
+        wait_for(lambda: self.epoch(topic) > successor, 10, "its leader epoch is above its successor's")
+        self.assertEqual((["0 a", "1 b"], 1, []), (self.records(topic), self.offset(topic, topic), self.kept(topic)))
 
     def test_its_grace_passes(self):
         self.grace(1000)

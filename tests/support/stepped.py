@@ -50,6 +50,13 @@ def ask(ports, api, version, **request):
     return wait_for(answered, 60, f"a broker answers {api}")
 
 
+def partitions(port, topic):
+    """What this broker tells of the topic's partitions at this moment; it is not created for that."""
+    with wire.Connection(port, 30) as connection:
+        told = APIS["Metadata"].ask(connection, 12, topics=[{"name": topic}], allow_auto_topic_creation=False)
+    return told["topics"][0]["partitions"]
+
+
 def keyed_batch(key, value, producer):
     record = b"\0\0\0" + b"".join(wire.put_varint(len(text)) + text for text in (key.encode(), value.encode())) + b"\0"
     now_ms = int(time.time() * 1000)

@@ -99,7 +99,7 @@ TEST(Apply, DeletionRaisesTheEpochFloorAndFreesTheName) {
   world.Must({TopicDeleted{.topic = TestUuid(50), .epoch_floor = {23}}});
   EXPECT_FALSE(world.image->FindTopic("t"));
   EXPECT_FALSE(world.image->FindGroup({1}));
-  EXPECT_EQ(world.image->epoch_floor, Term{23});
+  EXPECT_EQ(world.image->EpochFloorOf("t"), Term{23});
   auto again = TwoPartitions({3});  // group ids are never used again
   again.topic = TestUuid(51);
   world.Must({again});

@@ -40,6 +40,9 @@ class HiddenTopicsTest : public testing::Test {
   std::optional<RefusalCode> Ask(DeleteIntent intent) {
     return Ask(View(), {.id = id_, .highest_leader_epoch = {7}, .intent = intent});
   }
+  std::optional<RefusalCode> UndoAs(const std::string& name) {
+    return Ask(View(), {.id = id_, .intent = kUndoAs, .new_name = name});
+  }
   const Image& image() const { return *world_.image; }
 
   World world_;
@@ -61,12 +64,109 @@ TEST_F(HiddenTopicsTest, ItIsGoneForClientsAndComesBackTheSame) {
   world_.image = *loaded;
   EXPECT_FALSE(Ask(kUndo));
   EXPECT_FALSE(Ask(kUndo)) << "the request came twice";
-  EXPECT_EQ(*image().FindTopic("a.b"), *before);
+  Topic expected = *before;
+  expected.epoch_floor = Term{7 + kEpochFloorMargin};
+  EXPECT_EQ(*image().FindTopic("a.b"), expected);
   EXPECT_TRUE(HiddenTopics(image()).empty());
 }
 
 // Safety rule C10.
-TEST_F(HiddenTopicsTest, ANewTopicOfItsNameEndsItAndBeginsAboveItsEpochs) {
+TEST_F(HiddenTopicsTest, ANewTopicOfItsNameHasOtherFoldersAndBeginsAboveItsEpochs) {
+  Ask(kDelete);
+  EXPECT_FALSE(world_.Create({.name = "a.b", .id = TestUuid(9)}).refusal);
+  const TopicPtr successor = image().FindTopic("a.b");
+  EXPECT_EQ(successor->partitions[0]->epoch_floor, Term{7 + kEpochFloorMargin});
+  ASSERT_EQ(successor->FolderPrefix(), "a.b@" + TestUuid(9).ToString());
+  EXPECT_EQ(image().FindHiddenTopic("a.b")->FolderPrefix(), "a.b");
+  const auto loaded = LoadImage(Dump(image()));
+  EXPECT_TRUE(loaded && (*loaded)->SameContent(image()));
+  EXPECT_EQ(Ask(kUndo), RefusalCode::kTopicExists);
+  EXPECT_FALSE(world_.Apply({TopicUndeleted{.topic = id_}}));
+  EXPECT_FALSE(Ask(kDiscard));
+  EXPECT_EQ(image().FindTopic("a.b"), successor) << "the end of the hidden one frees no name";
+}
+
+TEST_F(HiddenTopicsTest, ItGetsItsNameBackAboveTheEpochsOfItsSuccessor) {
+  Ask(kDelete);
+  world_.Create({.name = "a.b", .id = TestUuid(9)});
+  Ask(View(), {.name = "a.b", .highest_leader_epoch = {30}});
+  EXPECT_EQ(image().FindHiddenTopic("a.b")->id, TestUuid(9));
+  EXPECT_FALSE(Ask(kUndo));
+  EXPECT_EQ(image().FindTopic("a.b")->epoch_floor, Term{30 + kEpochFloorMargin});
+  EXPECT_EQ(HiddenTopics(image()).size(), 1u);
+  Ask(kForGood);
+  EXPECT_EQ(image().EpochFloorOf("a.b"), Term{30 + 2 * kEpochFloorMargin});
+}
+
+TEST_F(HiddenTopicsTest, ItComesBackUnderAnotherNameAndKeepsItsFolders) {
+  Ask(kDelete);
+  world_.Create({.name = "x.y", .id = TestUuid(8)});
+  EXPECT_EQ(UndoAs("x.y"), RefusalCode::kTopicExists);
+  for (const char* name : {"", "x_y", "a/b", "__consumer_offsets"})
+    EXPECT_EQ(UndoAs(name), RefusalCode::kInvalidTopicName) << name;
+  EXPECT_FALSE(UndoAs("c"));
+  EXPECT_FALSE(UndoAs("c")) << "the request came twice";
+  EXPECT_EQ(UndoAs("d"), RefusalCode::kUnknownTopicId) << "only a deleted topic gets a new name";
+  world_.image = *LoadImage(Dump(image()));
+  EXPECT_EQ(image().FindTopic("c")->FolderPrefix(), "a.b");
+  EXPECT_EQ(image().FindTopic("c")->epoch_floor, Term{});
+  EXPECT_FALSE(image().FindTopic("a.b") || image().FindHiddenTopic("a.b"));
+  world_.Create({.name = "a.b", .id = TestUuid(9)});
+  EXPECT_NE(image().FindTopic("a.b")->FolderPrefix(), "a.b");
+  Ask(kForGood);
+  Ask(View(), {.name = "a.b", .intent = kForGood});
+  world_.Create({.name = "a.b", .id = TestUuid(10)});
+  EXPECT_EQ(image().FindTopic("a.b")->FolderPrefix(), "a.b");
+}
+
+TEST_F(HiddenTopicsTest, OfOneNameTheEarliestAndTheLastStay) {
+  Ask(kDelete);
+  for (std::uint8_t id = 1; id <= 7; ++id) {
+    world_.Create({.name = "a.b", .id = TestUuid(id)});
+    Ask(View(), {.name = "a.b"});
+    for (const auto& due : DueRemovals(View(), 9)) world_.Must({RemovalOf(*due.topic)});
+  }
+  std::vector<Uuid> kept;
+  for (const auto& topic : HiddenTopics(image())) kept.push_back(topic->id);
+  EXPECT_EQ(kept, (std::vector{TestUuid(7), TestUuid(3), TestUuid(2), TestUuid(1), id_}));
+}
+
+TEST_F(HiddenTopicsTest, AnotherNameNeedsEachOfFourRights) {
+  const auto right = [](Operation operation, const char* name) {
+    return Acl{.type = ResourceType::kTopic,
+               .name = name,
+               .principal = std::string(kAnonymous),
+               .operation = operation};
+  };
+  const Acl rights[] = {right(Operation::kDelete, "a.b"), right(Operation::kRead, "a.b"),
+                        right(Operation::kCreate, "c"), right(Operation::kWrite, "c")};
+  Ask(kDelete);
+  world_.Must({ConfigSet{ConfigScope::kBroker, "", std::string(kRightsConfig), "enforce"}});
+  for (const Acl& each : rights) world_.Must({AclAdded{each}});
+  for (const Acl& missing : rights) {
+    world_.Must({AclRemoved{missing}});
+    EXPECT_EQ(UndoAs("c"), RefusalCode::kTopicDenied) << NameOf(missing.operation);
+    world_.Must({AclAdded{missing}});
+  }
+  EXPECT_FALSE(UndoAs("c"));
+  EXPECT_FALSE(UndoAs("c")) << "the request came twice";
+}
+
+class HiddenTopicsOfVersion5 : public HiddenTopicsTest {
+ protected:
+  HiddenTopicsOfVersion5() : HiddenTopicsTest(5) {}
+};
+
+TEST_F(HiddenTopicsOfVersion5, ItComesBackOnlyAsItWas) {
+  const TopicPtr before = image().FindTopic(id_);
+  Ask(kDelete);
+  EXPECT_EQ(UndoAs("c"), RefusalCode::kUnsupportedVersion);
+  EXPECT_FALSE(world_.Apply({TopicUndeleted{.topic = id_, .name = "c"}}));
+  EXPECT_FALSE(Ask(kUndo));
+  EXPECT_EQ(*image().FindTopic("a.b"), *before);
+}
+
+TEST_F(HiddenTopicsOfVersion5, ANewTopicOfItsNameEndsItAndBeginsAboveItsEpochs) {
   Ask(kDelete);
   EXPECT_FALSE(world_.Apply({TopicCreated{
       .name = "a.b",

@@ -250,11 +250,84 @@ TEST(DeleteTopics, ByNameOrIdRaisesTheFloor) {
   EXPECT_EQ(plan.results[4].refusal->code, RefusalCode::kUnknownTopicId);
   world.Must(plan.records);
   EXPECT_TRUE(world.image->topic_names.empty());
-  EXPECT_EQ(world.image->epoch_floor, Term{23});
+  EXPECT_EQ(world.image->EpochFloorOf("a"), Term{23});
+  EXPECT_EQ(world.image->EpochFloorOf("b"), Term{19});
   // A topic of which nobody has heard an epoch still lies above its own floor.
   world.Create({.name = "a"});
   world.Must(DeleteTopics(world.View(), std::vector<DeleteRequest>{{.name = "a"}}).records);
-  EXPECT_EQ(world.image->epoch_floor, Term{39});
+  EXPECT_EQ(world.image->EpochFloorOf("a"), Term{39});
+}
+
+Term FloorOfNew(World& world, const std::string& name, std::uint8_t id) {
+  EXPECT_FALSE(world.Create({.name = name, .id = TestUuid(id)}).refusal);
+  return world.image->FindTopic(name)->partitions[0]->epoch_floor;
+}
+
+void DeleteAtEpoch(World& world, const std::string& name, Term epoch) {
+  const DeleteRequest request{
+      .name = name, .highest_leader_epoch = epoch, .intent = DeleteIntent::kForGood};
+  world.Must(DeleteTopics(world.View(), {&request, 1}).records);
+}
+
+TEST(DeleteTopics, OnlyTheNameThatWasUsedBeginsAboveItsEpochs) {
+  World world = World::Registered(3);
+  world.Create({.name = "used"});
+  DeleteAtEpoch(world, "used", Term{7});
+  world.image = *LoadImage(Dump(*world.image));
+  EXPECT_EQ(FloorOfNew(world, "fresh", 1), Term{});
+  EXPECT_EQ(FloorOfNew(world, "used", 2), Term{23});
+  EXPECT_EQ(NameSlot("123456789"), 0xE3069283 % (1 << 18)) << "the slots are stored";
+}
+
+// Nobody knows which names were deleted before version 6.
+TEST(DeleteTopics, TheFloorOfEarlierVersionsStaysForAllNamesAndRisesNoMore) {
+  World world = World::Registered(3, 5);
+  world.Create({.name = "early"});
+  DeleteAtEpoch(world, "early", Term{7});
+  EXPECT_EQ(FloorOfNew(world, "late", 1), Term{23});
+  EXPECT_TRUE(world.image->name_floors.empty());
+  world.Must({FormatVersionSet{.version = 6}});
+  DeleteAtEpoch(world, "late", Term{24});
+  EXPECT_EQ(FloorOfNew(world, "early", 2), Term{23});
+  EXPECT_EQ(FloorOfNew(world, "late", 3), Term{40});
+}
+
+World WithLateThird(std::uint32_t version) {
+  World world(3, version);
+  for (const std::int32_t id : {1, 2}) world.Must(*RegisterBroker(*world.image, Registration(id)));
+  return world;
+}
+
+TEST(CreateTopics, AFounderThatHasNotStartedYetGetsItsReplicas) {
+  World world = WithLateThird(kFormatVersion);
+  EXPECT_EQ(world.Create({.name = "default", .partitions = 3}).replication_factor, 3);
+  for (const auto& partition : world.image->FindTopic("default")->partitions)
+    EXPECT_EQ(partition->members.voters.back().broker, BrokerId{3}) << "it is the last to lead";
+  EXPECT_FALSE(world.Create({.name = "three", .replication_factor = 3}).refusal);
+  EXPECT_FALSE(world.Create({.name = "assigned", .assignment = {{{1}, {2}, {3}}}}).refusal);
+  world.Create({.name = "two", .partitions = 6, .replication_factor = 2});
+  for (const auto& partition : world.image->FindTopic("two")->partitions)
+    EXPECT_FALSE(partition->members.ReplicaOf({3}).valid()) << "it could not be written";
+
+  World earlier = WithLateThird(5);
+  EXPECT_EQ(earlier.Create({.name = "default"}).replication_factor, 2);
+  EXPECT_FALSE(earlier.image->FindTopic("default")->default_replicas);
+}
+
+TEST(CreateTopics, ATopicNotesADefaultNumberOfReplicasUntilSomebodyLowersIt) {
+  World world = World::Registered(3);
+  world.Create({.name = "default"});
+  world.Create({.name = "counted", .replication_factor = 3});
+  world.Create({.name = "assigned", .assignment = {{{1}}}});
+  world.image = *LoadImage(Dump(*world.image));
+  EXPECT_FALSE(world.image->FindTopic("counted")->default_replicas);
+  EXPECT_FALSE(world.image->FindTopic("assigned")->default_replicas);
+  const auto is_default_on = [&](const std::vector<BrokerId>& brokers) {
+    world.Must({MoveTo(*world.image, *world.image->FindTopic("default")->partitions[0], brokers)});
+    return world.image->FindTopic("default")->default_replicas;
+  };
+  EXPECT_TRUE(is_default_on({{3}, {2}, {1}}));
+  EXPECT_FALSE(is_default_on({{1}}));
 }
 
 TEST(ProducerIds, BlocksDoNotOverlap) {

@@ -65,6 +65,22 @@ class NodeRules : public testing::Test {
   std::vector<ReplicaId> installs_;
 };
 
+// SAFETY C10.
+TEST_F(NodeRules, OnlyALeaderThatIsNotAboveAFloorCampaignsAboveIt) {
+  node_->CampaignAbove(Term{20});
+  EXPECT_EQ(node_->term(), Term{});
+  Elect(1);
+  Serve();
+  node_->CampaignAbove(Term{20});
+  const auto asked = Serve();
+  ASSERT_EQ(Count(asked, MessageType::kVote), 2u);
+  EXPECT_TRUE(asked.back().transfer) << "else the voters would hold to their leader";
+  Step({.type = MessageType::kVoteResponse, .term = Term{21}});
+  node_->CampaignAbove(Term{20});
+  EXPECT_EQ(node_->role(), Role::kLeader);
+  EXPECT_EQ(node_->term(), Term{21});
+}
+
 // SAFETY B14. The log ends in the first half of a change that nobody knows to be committed.
 TEST_F(NodeRules, OneThatGoesOnAloneCommitsItsLogAndLeadsWithoutVotes) {
   const Membership joint{.voters = {Replica(2), Replica(3), Replica(4)},

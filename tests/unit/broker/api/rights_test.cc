@@ -211,6 +211,21 @@ TEST_F(RightsTest, HiddenTopicsAreListedAndBroughtBackOnlyWithRights) {
   EXPECT_EQ(cluster.deleted[0].intent, metadata::DeleteIntent::kUndo);
 }
 
+TEST_F(RightsTest, AHiddenTopicGetsAnotherNameOnlyWithRightsOnBoth) {
+  cluster.ApplyRecord(metadata::TopicHidden{.topic = a});
+  const kafka::DeleteTopicsRequest undo{.topics = {{.topic_id = a}}, .intent = 4, .new_name = "c"};
+  for (const auto& [operation, name] : {std::pair(Operation::kDelete, "a"),
+                                        {Operation::kCreate, "c"},
+                                        {Operation::kWrite, "c"},
+                                        {Operation::kRead, "a"}}) {
+    EXPECT_EQ(cluster.Call(undo, 6).responses.at(0).error_code, kTopicDenied);
+    Allow(operation, name);
+  }
+  cluster.Call(undo, 6);
+  ASSERT_EQ(cluster.deleted.size(), 1u);
+  EXPECT_EQ(cluster.deleted[0].new_name, "c");
+}
+
 TEST_F(RightsTest, AParkedFetchOutlivesOtherChanges) {
   Allow(Operation::kRead, "a");
   const std::size_t sent = cluster.Send(Reading(), 17);

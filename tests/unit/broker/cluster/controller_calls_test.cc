@@ -97,7 +97,9 @@ TEST_F(ControllerCallsTest, AQuestionThatComesTwiceDoesNotBringBackATopicsId) {
   const auto there = OnTopic(CallKind::kCreateTopics, create);
   ASSERT_TRUE(there.refusal);
   EXPECT_EQ(there.refusal->code, metadata::RefusalCode::kTopicExists);
-  const auto deleted = OnTopic(CallKind::kDeleteTopics, EncodeDeleteTopics({{"d", first.id, {}}}));
+  const auto deleted =
+      OnTopic(CallKind::kDeleteTopics,
+              EncodeDeleteTopics({{"d", first.id, {}, metadata::DeleteIntent::kForGood}}));
   ASSERT_FALSE(deleted.refusal);
   ASSERT_FALSE(machine_->image()->FindTopic("d"));
   const auto again = OnTopic(CallKind::kCreateTopics, create);

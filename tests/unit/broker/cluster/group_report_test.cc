@@ -64,8 +64,13 @@ TEST_F(GroupReportTest, LagIsCountedWhereAHighWatermarkIsKnown) {
   EXPECT_EQ(groups[1].lag, 8);
   EXPECT_EQ(groups[1].lag_max, 5);
   EXPECT_EQ(groups[1].lag_age_ms, 2'000);
-  image_.hidden_names.Set("t", topic_);
-  EXPECT_EQ(SummarizeGroups(all(), image_, watermarks_, loop_.Now())[1].partitions, 0u);
+  const auto counted_of = [this](const metadata::Topic& topic) {
+    image_.topics.Set(topic_, std::make_shared<const metadata::Topic>(topic));
+    return SummarizeGroups(all(), image_, watermarks_, loop_.Now())[1].partitions_known;
+  };
+  EXPECT_EQ(counted_of({.name = "t"}), 2u);
+  EXPECT_EQ(counted_of({.name = "t", .hidden = metadata::Grace{}}), 0u);
+  EXPECT_EQ(counted_of({.name = "undeleted-as"}), 0u);
 }
 
 TEST_F(GroupReportTest, MembersAreCounted) {

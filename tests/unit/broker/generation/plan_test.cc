@@ -86,6 +86,15 @@ TEST_F(PlanTest, TheNewGenerationBeginsAboveWhatLostBrokersMayHaveGivenOut) {
   EXPECT_GE(first->next_producer_id, world_.image->next_producer_id + 1'000'000'000);
 }
 
+// Safety rule C10: a partition that no survivor has may have begun at such a floor.
+TEST_F(PlanTest, TheNewGenerationBeginsAboveTheFloorsOfAllNames) {
+  Survey survivor = Survivor(3, At(7, 10));
+  auto image = std::make_shared<metadata::Image>(*survivor.image);
+  image->name_floors.Set(metadata::NameSlot("used"), Term{50'000});
+  survivor.image = image;
+  EXPECT_GE(Plan({survivor}).image->epoch_floor.value, 51'000U);
+}
+
 TEST_F(PlanTest, AMajorityNeedsNoRecoveryAndIsLeftAsItIs) {
   const RecoveryPlan plan = Plan({Survivor(1, At(2, 10)), Survivor(3, At(2, 8))});
   EXPECT_FALSE(plan.needed);

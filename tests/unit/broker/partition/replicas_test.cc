@@ -202,6 +202,22 @@ TEST_F(ReplicasTest, AHiddenTopicKeepsItsReplicaAndNoFetchWaitsThere) {
   EXPECT_EQ(replicas_->FindStored(Directory(100), 0), partition);
 }
 
+// Safety rule C10: clients may know the name with the epochs of a successor.
+TEST_F(ReplicasTest, AnUndeletedTopicIsLedAboveTheFloorOfItsName) {
+  Apply(5, metadata::FormatVersionSet{.version = metadata::kFormatVersion});
+  Recover(1, 1, {});
+  Apply(6, metadata::TopicCreated{
+               .name = "t",
+               .topic = Directory(100),
+               .partitions = {{.group = kGroup, .replicas = {{{1}, metadata::kPlacedHere}}}}});
+  Apply(7, metadata::TopicHidden{.topic = Directory(100), .epoch_floor = Term{40}});
+  ASSERT_EQ(manager_->Find(kGroup)->status().leader_epoch, Term{1});
+  Apply(8, metadata::TopicUndeleted{.topic = Directory(100)});
+  const PartitionStatus status = replicas_->Find(Directory(100), 0)->Status();
+  EXPECT_TRUE(status.leads);
+  EXPECT_EQ(status.leader_epoch, 41);
+}
+
 // What is under way in a folder would bring it back.
 TEST_F(ReplicasTest, ATopicThatIsDeletedWhileItsFilesAreMadeLeavesNoFolder) {
   wal::RecordBuilder builder({});
