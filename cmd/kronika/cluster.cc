@@ -108,7 +108,18 @@ int ShowStatus(const Arguments&, Cluster& cluster, Format format) {
   return kExitOk;
 }
 
-void PrintHealthJson(Format format, const ClusterInfo& info, const Health& health) {
+void TellWarnings(const std::vector<std::string>& warnings) {
+  constexpr std::size_t kTold = 10;
+  std::fflush(stdout);
+  for (std::size_t i = 0; i < std::min(warnings.size(), kTold); ++i)
+    std::fprintf(stderr, "kronika: warning: %s\n", warnings[i].c_str());
+  if (warnings.size() <= kTold) return;
+  std::fprintf(stderr, "kronika: and %zu more; --format json has all warnings\n",
+               warnings.size() - kTold);
+}
+
+void PrintHealthJson(Format format, const ClusterInfo& info, const Health& health,
+                     const std::vector<std::string>& warnings) {
   kafka::JsonText json;
   json.BeginObject();
   json.Key("is_healthy");
@@ -129,6 +140,10 @@ void PrintHealthJson(Format format, const ClusterInfo& info, const Health& healt
   json.EndArray();
   json.Key("partitions");
   ProblemTable(health).ToJson(json);
+  json.Key("warnings");
+  json.BeginArray();
+  for (const auto& warning : warnings) json.Value(warning);
+  json.EndArray();
   json.EndObject();
   PrintDocument(format, json.Take());
 }
@@ -146,12 +161,14 @@ int ShowHealth(const Arguments& arguments, Cluster& cluster, Format format) {
   const auto judged = JudgeCluster(cluster, *info, static_cast<std::size_t>(*expected));
   if (!judged) return OperationError(judged.error());
   const Health& health = *judged;
+  const auto warnings = LookForWarnings(cluster, *info);
   if (!ForPeople(format)) {
-    PrintHealthJson(format, *info, health);
+    PrintHealthJson(format, *info, health, warnings);
   } else {
     PrintLine(health.reasons.empty() ? "healthy" : "unhealthy");
     for (const auto& reason : health.reasons) PrintLine("  " + reason);
     if (!health.partitions.empty()) PrintLine("\n" + ProblemTable(health).ToText());
+    TellWarnings(warnings);
   }
   return health.reasons.empty() ? kExitOk : kExitUnhealthy;
 }

@@ -34,6 +34,30 @@ std::string Count(std::size_t number, const std::string& what) {
   return std::to_string(number) + " " + what + (number == 1 ? "" : "s");
 }
 
+constexpr std::size_t kReplicasToSurvive = 3;  // the loss of one broker
+
+// Of the partition that has the fewest; 0 if none is told.
+std::size_t FewestReplicas(const client::TopicInfo& topic) {
+  const auto count = [](const client::PartitionInfo& each) { return each.replicas.size(); };
+  const auto fewest = std::ranges::min_element(topic.partitions, {}, count);
+  return fewest == topic.partitions.end() ? 0 : count(*fewest);
+}
+
+bool HasFewReplicas(const client::ClusterInfo& info, const client::TopicInfo& topic) {
+  return info.brokers.size() >= kReplicasToSurvive && !topic.partitions.empty() &&
+         FewestReplicas(topic) < kReplicasToSurvive;
+}
+
+// The topic's present brokers first, so that little is copied.
+std::string MoveAdvice(const client::ClusterInfo& info, const client::TopicInfo& topic) {
+  Numbers brokers = topic.partitions.front().replicas;
+  for (const auto& broker : info.brokers) {
+    if (brokers.size() < kReplicasToSurvive && std::ranges::count(brokers, broker.id) == 0)
+      brokers.push_back(broker.id);
+  }
+  return "`kronika partition move " + topic.name + " --to " + JoinNumbers(brokers) + "`";
+}
+
 class Judgement {
  public:
   explicit Judgement(const HealthView& view) : view_(view), missing_(MissingOf(view)) {}
@@ -159,6 +183,36 @@ class Judgement {
 
 Health Judge(const HealthView& view) {
   return Judgement(view).Make();
+}
+
+std::vector<std::string> Warnings(const WarningView& view) {
+  std::vector<std::string> out;
+  for (const auto& topic : view.info.topics) {
+    const std::size_t replicas = FewestReplicas(topic);
+    const std::string has = "topic " + topic.name + " has " + Count(replicas, "replica");
+    const bool unchosen = topic.internal || view.default_replicas.contains(topic.name);
+    if (unchosen && HasFewReplicas(view.info, topic)) {
+      out.push_back(has + (topic.internal ? "" : " by default") +
+                    ", so the loss of one broker stops it; " + MoveAdvice(view.info, topic) +
+                    " gives it three");
+    }
+    const auto wanted = view.min_in_sync.find(topic.name);
+    if (replicas == 0 || wanted == view.min_in_sync.end()) continue;
+    if (std::cmp_less_equal(wanted->second, replicas)) continue;
+    out.push_back(has + " and min.insync.replicas=" + std::to_string(wanted->second) +
+                  ", so it takes no record with acks=all; give it more replicas, or `kronika topic "
+                  "alter " +
+                  topic.name + " -c min.insync.replicas=" + std::to_string(replicas) + "`");
+  }
+  return out;
+}
+
+std::vector<std::string> TopicsWithFewReplicas(const client::ClusterInfo& info) {
+  std::vector<std::string> out;
+  for (const auto& topic : info.topics) {
+    if (HasFewReplicas(info, topic)) out.push_back(topic.name);
+  }
+  return out;
 }
 
 std::string DiskAdvice(std::int32_t broker) {

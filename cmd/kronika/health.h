@@ -39,6 +39,18 @@ struct Health {
 };
 
 Health Judge(const HealthView& view);
+
+// What is well now, and was hardly meant to be as it is. It makes no cluster unhealthy.
+struct WarningView {
+  const client::ClusterInfo& info;
+  std::set<std::string> default_replicas = {};           // topics for which nobody chose the number
+  std::map<std::string, std::int32_t> min_in_sync = {};  // by topic, where it is known
+};
+// A line each, with the way out.
+std::vector<std::string> Warnings(const WarningView& view);
+// Topics that one lost broker would stop, if the cluster has enough brokers to change that.
+std::vector<std::string> TopicsWithFewReplicas(const client::ClusterInfo& info);
+
 // "broker 2 is short of disk", with the way out.
 std::string DiskAdvice(std::int32_t broker);
 // Topics that have a replica which is not in sync: only there the number that must be matters.

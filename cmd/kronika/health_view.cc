@@ -3,10 +3,12 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <utility>
 
 #include "cmd/client/admin.h"
 #include "cmd/client/moves.h"
 #include "cmd/kronika/client_arguments.h"
+#include "proto/kafka/metadata.h"
 
 namespace kronika::cmd {
 namespace {
@@ -58,7 +60,41 @@ void ForgetAdded(client::Cluster& cluster, HealthView& view) {
   }
 }
 
+// None where the brokers do not note it: Kafka's, and Kronika's before metadata version 6.
+std::set<std::string> WithDefaultReplicas(client::Cluster& cluster,
+                                          const std::vector<std::string>& topics) {
+  if (topics.empty()) return {};
+  kafka::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.include_default_replicas = true;
+  request.topics.emplace();
+  for (const auto& topic : topics) request.topics->emplace_back().name = topic;
+  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  if (!answer) return {};
+  std::set<std::string> out;
+  for (const auto& topic : answer->topics) {
+    if (topic.default_replicas && topic.name) out.emplace(*topic.name);
+  }
+  return out;
+}
+
 }  // namespace
+
+std::vector<std::string> LookForWarnings(client::Cluster& cluster,
+                                         const client::ClusterInfo& info) {
+  constexpr std::size_t kTopicsPerRequest = 1000;  // a broker answers each in one turn of its loop
+  WarningView view{.info = info,
+                   .default_replicas = WithDefaultReplicas(cluster, TopicsWithFewReplicas(info))};
+  std::vector<std::string> names;
+  for (const auto& topic : info.topics) {
+    names.push_back(topic.name);
+    if (names.size() < kTopicsPerRequest && &topic != &info.topics.back()) continue;
+    auto told = client::DescribeMinInSync(cluster, std::exchange(names, {}));
+    if (!told) break;
+    view.min_in_sync.merge(*told);
+  }
+  return Warnings(view);
+}
 
 HealthView LookAt(client::Cluster& cluster, client::ClusterInfo info,
                   std::size_t brokers_expected) {

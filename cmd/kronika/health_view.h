@@ -15,6 +15,9 @@ constexpr client::Milliseconds kAnswerMax{1000};  // a broker that needs longer 
 // `info` as it was told, and who of the brokers that it names answers.
 HealthView LookAt(client::Cluster& cluster, client::ClusterInfo info, std::size_t brokers_expected);
 
+// Warnings() of the cluster. What it does not tell, for want of a right say, gives no warning.
+std::vector<std::string> LookForWarnings(client::Cluster& cluster, const client::ClusterInfo& info);
+
 // Prints an error about `topic`. Where brokers that are not there may be its cause, it asks the
 // cluster again and names them, the topic's partitions that suffer, and the way out. The exit code.
 int TopicError(client::ClientOptions options, const std::string& topic, const Error& error);

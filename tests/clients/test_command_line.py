@@ -7,6 +7,7 @@ import sys
 import tempfile
 import time
 from pathlib import Path
+from unittest.mock import ANY
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import results
@@ -64,7 +65,7 @@ class CommandLine(ClusterTest):
             self.assertIn("cannot be written", problem)
             self.assertIn("offline 2", problem)
         self.cluster.restart(1)
-        wait_for(lambda: self.health() == (OK, {"is_healthy": True, "unhealthy_reasons": [], "brokers_missing": [],
+        wait_for(lambda: self.health() == (OK, {"is_healthy": True, "unhealthy_reasons": [], "brokers_missing": [], "warnings": ANY,
                                                 "brokers_short_of_disk": [], "partitions": [],
                                                 "controller": self.cluster.status(0)["controller"]}), 30, "all is well again")
 

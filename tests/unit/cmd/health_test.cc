@@ -33,6 +33,30 @@ TEST(Health, NothingIsWrong) {
   EXPECT_TRUE(TopicsInDoubt(Well()).empty());
 }
 
+TEST(Health, TooFewReplicasAreWarnedOfUnlessSomebodyChoseThem) {
+  HealthView view = Well();
+  EXPECT_TRUE(Warnings({.info = view.info, .default_replicas = {"t"}}).empty());
+  First(view).replicas = {3, 1};
+  EXPECT_EQ(TopicsWithFewReplicas(view.info), Reasons{"t"});
+  EXPECT_TRUE(Warnings({.info = view.info}).empty());
+  EXPECT_EQ(Warnings({.info = view.info, .default_replicas = {"t"}}),
+            Reasons{"topic t has 2 replicas by default, so the loss of one broker stops it; "
+                    "`kronika partition move t --to 3,1,2` gives it three"});
+  view.info.topics[0].internal = true;
+  EXPECT_EQ(Warnings({.info = view.info}).size(), 1U);
+  view.info.brokers.pop_back();
+  EXPECT_TRUE(Warnings({.info = view.info}).empty()) << "two brokers can do no better";
+}
+
+TEST(Health, AMinimumThatCanNeverBeMetIsWarnedOf) {
+  const HealthView view = Well();
+  EXPECT_TRUE(Warnings({.info = view.info, .min_in_sync = {{"t", 3}}}).empty());
+  EXPECT_EQ(Warnings({.info = view.info, .min_in_sync = {{"t", 4}}}),
+            Reasons{"topic t has 3 replicas and min.insync.replicas=4, so it takes no record with "
+                    "acks=all; give it more replicas, or `kronika topic alter t -c "
+                    "min.insync.replicas=3`"});
+}
+
 // The others have not noticed yet: it is named, leads and counts as in sync.
 TEST(Health, AKilledLeaderIsNamedAtOnce) {
   HealthView view = Well();
