@@ -10,6 +10,7 @@
 #include "cmd/kafka_tools/matching_topics.h"
 #include "cmd/kafka_tools/tool.h"
 #include "cmd/kronika/client_arguments.h"
+#include "cmd/kronika/offsets_deletion.h"
 #include "cmd/kronika/output.h"
 #include "proto/kafka/create_partitions.h"
 #include "proto/kafka/create_topics.h"
@@ -220,6 +221,10 @@ TopicEnd Alter(client::Cluster& cluster, const Arguments& arguments) {
 TopicEnd RunDeleteTopics(client::Cluster& cluster, const Arguments& arguments) {
   const auto topics = Matching(cluster, arguments);
   if (!topics) return std::unexpected(topics.error());
+  for (const auto& topic : *topics) {
+    if (!ConfirmDeletion(topic.name, false))
+      return std::unexpected("Not confirmed: no topic was deleted.");
+  }
   for (const auto& topic : *topics) {
     if (auto gone = client::DeleteTopic(cluster, topic.name); !gone)
       return std::unexpected(gone.error().text);

@@ -19,7 +19,7 @@ kronika_library(kronika_profiles SOURCES profiles.cc DEPS kronika_command_line k
 # The commands that speak to a cluster as clients do, or read what it left on disk.
 kronika_library(kronika_client_commands
   SOURCES topic.cc topic_change.cc config_edits.cc live_config.cc topic_trim.cc topic_records.cc topic_consume.cc topic_consume_group.cc record_printer.cc format_string.cc interrupt.cc
-  admin_port.cc founding.cc input_lines.cc topic_describe.cc name_filter.cc watch.cc
+  admin_port.cc founding.cc input_lines.cc topic_describe.cc name_filter.cc watch.cc offsets_deletion.cc
   group.cc group_offsets.cc group_report.cc broker.cc broker_target.cc broker_members.cc partition.cc cluster.cc cluster_upgrade.cc health_view.cc verify.cc bench.cc dump.cc broker_leave.cc
   user.cc password_input.cc acl.cc acl_choice.cc acl_words.cc lockout_question.cc rights.cc txn.cc verify_transactions.cc
   backup.cc copy_report.cc cluster_recover.cc recovery_report.cc survivor_ports.cc

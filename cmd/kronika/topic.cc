@@ -13,6 +13,7 @@
 #include "cmd/client/transactions.h"
 #include "cmd/kronika/client_arguments.h"
 #include "cmd/kronika/name_filter.h"
+#include "cmd/kronika/offsets_deletion.h"
 #include "cmd/kronika/topic_describe.h"
 #include "cmd/kronika/topic_records.h"
 #include "cmd/kronika/watch.h"
@@ -207,6 +208,8 @@ Result<std::string> DeleteOne(const Arguments& arguments, Cluster& cluster,
     KRONIKA_TRY(WouldDelete(cluster, topic, hidden));
     return "";
   }
+  if (!ConfirmDeletion(topic, arguments.Has("--force")))
+    return Fail(ErrorCode::kInvalidArgument, "not confirmed; it is not deleted", "topic " + topic);
   const auto kept = client::RemoveTopic(cluster, topic, arguments.Has("--now"));
   if (!kept) return std::unexpected(kept.error());
   return *kept ? TimeText((*kept)->until_ms) : "";
@@ -382,6 +385,8 @@ CommandList TopicCommands() {
             kRegexOption,
             {.name = "--now",
              .help = "For good and at once; also topics that are deleted and still kept"},
+            kDeletedId,
+            {.name = "--force", .help = "Do not ask before __consumer_offsets is deleted"},
             kDryRunOption}),
        .run = &TopicDelete},
       {.noun = "topic",
