@@ -9,7 +9,7 @@
 // 1. Every answer rests on the applied map: a join on the written generation, a sync on written
 //    assignments, a leave on the written removal, a commit on the written offset (C4).
 // 2. One proposal of a group is in flight; later requests to the group wait, in order. Commits
-//    that wait side by side go together: as one proposal, or as one for each transaction.
+//    that wait side by side go together: as one proposal for each transaction and 256 KiB.
 // 3. A member whose time is over is removed by a record; then the others have to join again (C4).
 // 4. A generation number is written before any member hears of it, so that none is used twice.
 // 5. A refused proposal leaves the group as it was. A member that asked for it gets an error; a

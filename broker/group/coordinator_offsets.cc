@@ -9,6 +9,18 @@
 namespace kronika::broker {
 namespace {
 
+// Commits share a batch only up to this size: one that is too large is refused for all of them.
+constexpr std::size_t kSharedBatchBytesMax = 256 << 10;
+
+// No less than its records take in a batch.
+std::size_t CommitBytes(const std::string& group, const CommitCall& call) {
+  constexpr std::size_t kBesideTexts = 80;
+  std::size_t out = 0;
+  for (const OffsetToCommit& item : call.offsets)
+    out += kBesideTexts + group.size() + item.topic.size() + item.offset.metadata.size();
+  return out;
+}
+
 std::int64_t ExpireTimestamp(const CommitCall& call, GroupTime now) {
   if (!call.retention_ms || KRONIKA_PLANTED("commit-retention-ignored")) return -1;
   const std::int64_t kept = std::max<std::int64_t>(*call.retention_ms, 0);
@@ -87,8 +99,10 @@ void Coordinator::HandleCommits(ClassicGroup& group, std::vector<GroupRequest> r
   InFlight flight{.kind = InFlight::Kind::kOffsets, .next = {}, .answers = {}};
   std::vector<GroupRecord> records;
   std::optional<ProducerAndEpoch> transaction;
+  std::size_t batch_bytes = 0;
   const auto propose = [&] {
     if (records.empty()) return;
+    batch_bytes = 0;
     Propose(group, std::exchange(flight, {.kind = InFlight::Kind::kOffsets}),
             std::exchange(records, {}));
     output_.proposals.back().transaction = transaction;
@@ -100,7 +114,9 @@ void Coordinator::HandleCommits(ClassicGroup& group, std::vector<GroupRequest> r
       Answer({request.ticket, error});
       continue;
     }
-    if (call.transaction != transaction) propose();
+    const std::size_t bytes = CommitBytes(group.name, call);
+    if (call.transaction != transaction || batch_bytes + bytes > kSharedBatchBytesMax) propose();
+    batch_bytes += bytes;
     transaction = call.transaction;
     ++counters_.commits;
     for (auto& item : call.offsets) {

@@ -4,17 +4,12 @@
 
 #include "base/planted.h"
 #include "broker/coordinator/coordinator_partition_impl.h"
+#include "broker/group/proposal_batch.h"
 #include "wal/marker.h"
-#include "wal/record_builder.h"
 #include "wal/record_reader.h"
 
 namespace kronika::broker {
 namespace {
-
-// A batch larger than this is compressed: assignments repeat themselves.
-// Kafka never compresses them, and monitors that read the topic count on it; what is larger than
-// this Kafka refuses.
-constexpr std::size_t kCompressFrom = 1'000'000;
 
 // How the failure to write a record is told (Kafka's mapping).
 KafkaError ToGroupError(KafkaError error) {
@@ -42,24 +37,6 @@ KafkaError ToGroupError(KafkaError error) {
     default:
       return KafkaError::kUnknownServerError;
   }
-}
-
-Slice ToBatch(const GroupProposal& proposal, std::int64_t wall_ms) {
-  std::size_t bytes = 0;
-  for (const auto& record : proposal.records)
-    bytes += record.key.size() + (record.value ? record.value->size() : 0);
-  const ProducerAndEpoch producer = proposal.transaction.value_or(ProducerAndEpoch{});
-  wal::RecordBuilder builder(
-      {.codec = bytes >= kCompressFrom ? wal::Codec::kLz4 : wal::Codec::kNone,
-       .producer_id = producer.id,
-       .producer_epoch = producer.epoch,
-       .transactional = proposal.transaction.has_value()});
-  for (const auto& record : proposal.records) {
-    std::optional<std::string_view> value;
-    if (record.value) value = *record.value;
-    builder.Add({.timestamp = wall_ms, .key = record.key, .value = value, .headers = {}});
-  }
-  return builder.Build();
 }
 
 // A transaction's offsets, or its marker.
@@ -148,7 +125,7 @@ void OffsetsPartition::OnImage(const std::set<Uuid>& deleted) {
 }
 
 AppendRequest OffsetsPartition::ToAppend(const GroupProposal& proposal) const {
-  return {.batch = ToBatch(proposal, environment().loop.WallNowMs()),
+  return {.batch = ProposalBatch(proposal, environment().loop.WallNowMs()),
           .without_sequence = proposal.transaction.has_value()};
 }
 

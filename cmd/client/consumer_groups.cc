@@ -1,7 +1,10 @@
 // Requests about consumer groups; see consumer_groups.h.
 #include "cmd/client/consumer_groups.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <span>
 
 #include "proto/kafka/consumer_group_describe.h"
 #include "proto/kafka/consumer_protocol_assignment.h"
@@ -20,6 +23,10 @@ using kafka::KafkaError;
 
 // OffsetCommit and OffsetFetch 10 have topic ids in place of names.
 constexpr kafka::VersionRange kOffsetsWithTopicNames{0, 9};
+// A request's offsets become one batch of __consumer_offsets, which takes 1 MiB by default.
+constexpr std::size_t kOffsetsRequestBytes = 256 << 10;
+// What a record of that batch has beside its texts.
+constexpr std::size_t kOffsetRecordBytes = 64;
 
 // Of another protocol type than "consumer" nobody but its members can read the assignment.
 std::vector<TopicPartition> AssignedIn(const Slice& bytes) {
@@ -45,7 +52,7 @@ GroupMemberInfo MemberOf(const kafka::DescribeGroupsResponse::Member& from, bool
 
 // The topics of `partitions`, each with its partitions; `add(topic, partition)` fills one in.
 template <class Topics, class Add>
-void ByTopic(const std::vector<TopicPartition>& partitions, Topics& topics, Add add) {
+void ByTopic(std::span<const TopicPartition> partitions, Topics& topics, Add add) {
   for (const auto& each : partitions) {
     if (topics.empty() || topics.back().name != each.topic) {
       topics.emplace_back().name = each.topic;
@@ -184,6 +191,45 @@ Status DescribeAsConsumerType(Coordinator& coordinator, Moment deadline, GroupIn
   return {};
 }
 
+// Has `send(part, deadline)` write all `partitions`, in parts that each fit into a batch. Each part
+// gets as much time as is left until `deadline` now.
+template <class MetadataBytes, class Send>
+Result<PartitionErrors> WriteInParts(const Coordinator& coordinator,
+                                     std::span<const TopicPartition> partitions, Moment deadline,
+                                     MetadataBytes metadata_bytes, Send send) {
+  const Milliseconds timeout = Left(deadline);
+  std::size_t bytes_max = kOffsetsRequestBytes;
+  PartitionErrors out;
+  for (std::size_t done = 0; done < partitions.size();) {
+    std::size_t count = 0;
+    std::size_t bytes = 0;
+    for (const TopicPartition& each : partitions.subspan(done)) {
+      const std::size_t more = kOffsetRecordBytes + coordinator.group().size() + each.topic.size() +
+                               metadata_bytes(each);
+      if (count > 0 && bytes + more > bytes_max) break;
+      bytes += more;
+      ++count;
+    }
+    Result<PartitionErrors> refused = send(partitions.subspan(done, count), Now() + timeout);
+    if (!refused) {
+      if (done > out.size())
+        refused.error().text += fmt::format("; {} of the {} offsets were changed before",
+                                            done - out.size(), partitions.size());
+      return refused;
+    }
+    // The cluster's max.message.bytes is below the default.
+    if (count > 1 && std::ranges::any_of(*refused, [](const auto& each) {
+          return each.second == KafkaError::kInvalidCommitOffsetSize;
+        })) {
+      bytes_max = bytes / 2;
+      continue;
+    }
+    out.merge(*refused);
+    done += count;
+  }
+  return out;
+}
+
 }  // namespace
 
 Result<std::vector<ListedGroup>> ListGroups(Cluster& cluster, const GroupFilter& filter) {
@@ -262,44 +308,63 @@ Result<CommittedOffsets> FetchCommitted(Coordinator& coordinator, const OffsetQu
 
 Result<PartitionErrors> CommitOffsets(Coordinator& coordinator, const Committer& committer,
                                       const CommittedOffsets& offsets, Moment deadline) {
-  kafka::OffsetCommitRequest request;
-  request.group_id = coordinator.group();
-  request.member_id = committer.member_id;
-  request.generation_id_or_member_epoch = committer.generation;
-  if (committer.instance_id) request.group_instance_id = *committer.instance_id;
-  for (const auto& [where, offset] : offsets) {
-    if (request.topics.empty() || request.topics.back().name != where.topic) {
-      request.topics.emplace_back().name = where.topic;
-    }
-    auto& partition = request.topics.back().partitions.emplace_back();
-    partition.partition_index = where.partition;
-    partition.committed_offset = offset.offset;
-    partition.committed_leader_epoch = offset.leader_epoch;
-    partition.committed_metadata = offset.metadata;
-  }
-  auto answer = coordinator.Call(
-      request, deadline, [](const auto& found) { return FirstHealable(found.topics); },
-      kOffsetsWithTopicNames);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  return ErrorsIn(answer->topics);
+  std::vector<TopicPartition> partitions;
+  partitions.reserve(offsets.size());
+  for (const auto& [where, offset] : offsets) partitions.push_back(where);
+  const auto send = [&](std::span<const TopicPartition> part,
+                        Moment until) -> Result<PartitionErrors> {
+    kafka::OffsetCommitRequest request;
+    request.group_id = coordinator.group();
+    request.member_id = committer.member_id;
+    request.generation_id_or_member_epoch = committer.generation;
+    if (committer.instance_id) request.group_instance_id = *committer.instance_id;
+    ByTopic(part, request.topics, [&](auto& topic, const TopicPartition& each) {
+      const CommittedOffset& offset = offsets.at(each);
+      auto& partition = topic.partitions.emplace_back();
+      partition.partition_index = each.partition;
+      partition.committed_offset = offset.offset;
+      partition.committed_leader_epoch = offset.leader_epoch;
+      partition.committed_metadata = offset.metadata;
+    });
+    auto answer = coordinator.Call(
+        request, until, [](const auto& found) { return FirstHealable(found.topics); },
+        kOffsetsWithTopicNames);
+    if (!answer) return std::unexpected(std::move(answer).error());
+    return ErrorsIn(answer->topics);
+  };
+  return WriteInParts(
+      coordinator, partitions, deadline,
+      [&](const TopicPartition& each) { return offsets.at(each).metadata.size(); }, send);
 }
 
 Result<PartitionErrors> DeleteOffsets(Coordinator& coordinator,
                                       const std::vector<TopicPartition>& partitions,
                                       Moment deadline) {
-  kafka::OffsetDeleteRequest request;
-  request.group_id = coordinator.group();
-  const auto sorted = Sorted(partitions);
-  ByTopic(sorted, request.topics, [](auto& topic, const TopicPartition& each) {
-    topic.partitions.emplace_back().partition_index = each.partition;
-  });
-  auto answer =
-      coordinator.Call(request, deadline, [](const auto& found) { return found.error_code; });
-  if (!answer) return std::unexpected(std::move(answer).error());
-  if (answer->error_code != KafkaError::kNone) {
-    return std::unexpected(FromKafka(answer->error_code, coordinator.Describe()));
-  }
-  return ErrorsIn(answer->topics);
+  bool group_was_found = false;
+  const auto send = [&](std::span<const TopicPartition> part,
+                        Moment until) -> Result<PartitionErrors> {
+    kafka::OffsetDeleteRequest request;
+    request.group_id = coordinator.group();
+    ByTopic(part, request.topics, [](auto& topic, const TopicPartition& each) {
+      topic.partitions.emplace_back().partition_index = each.partition;
+    });
+    auto answer =
+        coordinator.Call(request, until, [](const auto& found) { return found.error_code; });
+    if (!answer) return std::unexpected(std::move(answer).error());
+    const KafkaError error = answer->error_code;
+    if (error == KafkaError::kInvalidCommitOffsetSize && part.size() > 1)
+      return PartitionErrors{{part.front(), error}};
+    // The group has ended with its last offset, in an earlier part.
+    if (error == KafkaError::kGroupIdNotFound && group_was_found) return PartitionErrors();
+    if (error != KafkaError::kNone)
+      return std::unexpected(FromKafka(error, coordinator.Describe()));
+    group_was_found = true;
+    return ErrorsIn(answer->topics);
+  };
+  // Also without partitions the answer tells whether there is such a group.
+  if (partitions.empty()) return send({}, deadline);
+  return WriteInParts(
+      coordinator, Sorted(partitions), deadline, [](const TopicPartition&) { return 0U; }, send);
 }
 
 Status DeleteGroup(Coordinator& coordinator, Moment deadline) {

@@ -81,7 +81,9 @@ struct Committer {
   std::optional<std::string> instance_id;
 };
 using PartitionErrors = std::map<TopicPartition, kafka::KafkaError>;
-// The partitions that were refused and why; none: all are stored.
+// The partitions that were refused and why; none: all are stored. Offsets beyond 256 KiB take
+// several requests, each with the time that `deadline` leaves now; an error then says how many
+// were changed. The same holds for deletions.
 Result<PartitionErrors> CommitOffsets(Coordinator& coordinator, const Committer& committer,
                                       const CommittedOffsets& offsets, Moment deadline);
 Result<PartitionErrors> DeleteOffsets(Coordinator& coordinator,

@@ -1,11 +1,13 @@
 """`kronika backup` of one cluster and `kronika restore` into another. bench/backup.sh does the same with 10 GiB, and measures the load."""
 
 import json
+import os
 import shutil
 import signal
 import sys
 import time
 import unittest
+from contextlib import closing
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
@@ -90,6 +92,18 @@ class TwoClusters(ClusterTest):
         self.target.command("topic", "delete", topic)
         self.assertIn("can still bring it back", self.refused(self.target, "restore", folder))
         self.assertIn("not empty", self.refused(self.cluster, "backup", folder))
+
+    def test_a_group_whose_offsets_exceed_a_batch_comes_back(self):
+        import kafka
+        topic, folder = self.create("large-group", "-p", "12", "--replication-factor", "1")
+        notes = {partition: os.urandom(2000).hex() for partition in range(12)}
+        with closing(kafka.KafkaConsumer(bootstrap_servers=backups.bootstrap_of(self.cluster), group_id=topic)) as consumer:
+            consumer.commit({kafka.TopicPartition(topic, partition): kafka.OffsetAndMetadata(0, note) for partition, note in notes.items()})
+        self.cluster.command("backup", folder, "--topic", topic)
+        self.assertEqual({}, backups.committed(self.target, topic), "asking makes __consumer_offsets")
+        self.target.command("topic", "alter", "__consumer_offsets", "-c", "max.message.bytes=20000")
+        self.target.command("restore", folder)
+        self.assertEqual({(topic, partition): (0, note) for partition, note in notes.items()}, backups.committed(self.target, topic))
 
     def test_transactions_and_deleted_records_stay_as_they_were(self):
         topic, folder = self.create("transactions")

@@ -135,7 +135,7 @@ void GroupRig::Collect() {
   for (auto& job : output.jobs) jobs.push_back(std::move(job));
   for (const auto& answer : output.answers)
     EXPECT_TRUE(answers.emplace(answer.ticket, answer).second) << "answered twice";
-  EXPECT_LE(proposals.size(), 1u);
+  EXPECT_LE(proposals.size(), proposals_max);
 }
 
 void GroupRig::Apply() {

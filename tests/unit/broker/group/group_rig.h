@@ -81,6 +81,7 @@ class GroupRig {
   std::map<std::string, std::string> store;
   std::unique_ptr<Coordinator> coordinator;
   std::deque<GroupProposal> proposals;
+  std::size_t proposals_max = 1;  // at a time
   std::deque<GroupJob> jobs;
   std::map<Ticket, GroupAnswer> answers;
   std::size_t batches = 0;  // applied
