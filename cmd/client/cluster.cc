@@ -148,7 +148,11 @@ Result<TopicInfo> Cluster::AwaitLeaders(const std::string& topic, Moment deadlin
 
 Result<Connection*> Cluster::To(std::int32_t broker) {
   if (const auto found = connections_.find(broker); found != connections_.end()) {
-    return found->second.get();
+    if (!found->second->IsStale(options_.idle_max)) return found->second.get();
+    const bool may_have_failed = found->second->IsClosedAfterUnansweredRequest();
+    const std::string where = found->second->address().Describe();
+    connections_.erase(found);
+    if (may_have_failed) return Fail(ErrorCode::kIo, "the broker closed the connection", where);
   }
   const auto known = brokers_.find(broker);
   if (known == brokers_.end()) {
@@ -182,7 +186,7 @@ std::vector<HostPort> Cluster::Candidates() const {
 }
 
 Result<Connection*> Cluster::AnyAt(const HostPort& address, Moment deadline) {
-  if (any_ && any_->address() == address) return &*any_;
+  if (any_ && any_->address() == address && !any_->IsStale(options_.idle_max)) return &*any_;
   any_.reset();
   auto made = Connect(options_, address, deadline);
   if (!made) return std::unexpected(std::move(made).error());

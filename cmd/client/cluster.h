@@ -3,7 +3,8 @@
 //
 // One thread at a time; each thread of a command has its own. Whatever broker answers is asked; a
 // broker that did not answer is asked last. Nothing is remembered of a broker's connection after an
-// error on it.
+// error on it. A kept connection that the broker has closed meanwhile is replaced before its next
+// request, so no request has to be sent twice for that.
 #pragma once
 
 #include <functional>
@@ -24,6 +25,8 @@ struct ClientOptions {
   Milliseconds metadata_timeout{2'000};  // of asking one broker for the cluster's state
   Milliseconds retry_pause{100};         // between two attempts
   Milliseconds missing_patience{1'000};  // until a topic that brokers do not name is believed gone
+  // A connection that was unused for so long is replaced: load balancers drop theirs silently.
+  Milliseconds idle_max{180'000};
   // Told before each pause, and while answers are due, why a call still waits; may be empty.
   std::function<void(const Error&)> waits;
   Security security = {};
@@ -110,7 +113,7 @@ class Cluster {
     Pause(options_.retry_pause);
   }
 
-  // The connection to a broker of the last Describe(); made if there is none.
+  // The connection to a broker of the last Describe(); made if there is none, or a stale one.
   Result<Connection*> To(std::int32_t broker);
   void Drop(std::int32_t broker) { connections_.erase(broker); }
   const std::map<std::int32_t, BrokerInfo>& brokers() const { return brokers_; }

@@ -50,11 +50,8 @@ std::string ResourceName(const ConfigOwner& owner) {
 template <class Request>
 Result<typename Request::Response> Ask(Cluster& cluster, const ConfigOwner& owner,
                                        const Request& request) {
-  const auto patience = cluster.options().request_timeout;
-  if (owner.kind != ConfigOwner::Kind::kBroker) return cluster.CallAny(request, patience);
-  auto connection = cluster.To(owner.broker);
-  if (!connection) return std::unexpected(std::move(connection).error());
-  return (*connection)->Call(request, Now() + patience);
+  if (owner.kind == ConfigOwner::Kind::kBroker) return cluster.CallAt(owner.broker, request);
+  return cluster.CallAny(request, cluster.options().request_timeout);
 }
 
 }  // namespace

@@ -58,6 +58,14 @@ Result<std::int16_t> Connection::VersionOf(kafka::ApiKey key, kafka::VersionRang
   return last;
 }
 
+bool Connection::IsStale(Milliseconds idle_max) const {
+  return !relay_ && outstanding_.empty() && (Now() - last_used_ >= idle_max || socket_.IsClosed());
+}
+
+bool Connection::IsClosedAfterUnansweredRequest() const {
+  return last_unanswered_ && socket_.IsClosed();
+}
+
 Status Connection::SendFrame(Slices frame, Sent sent, Moment deadline, bool expects_answer) {
   if (relay_) {
     auto answer = relay_(address_, std::move(frame), deadline);
@@ -73,6 +81,8 @@ Status Connection::SendFrame(Slices frame, Sent sent, Moment deadline, bool expe
   if (auto status = socket_.Write(frame, deadline); !status) {
     return std::unexpected(At(std::move(status).error()));
   }
+  last_used_ = Now();
+  last_unanswered_ = !expects_answer;
   if (expects_answer) outstanding_.push_back(sent);
   return {};
 }
@@ -107,6 +117,7 @@ Result<Slice> Connection::ReceiveBody(Moment deadline) {
     return std::unexpected(At({ErrorCode::kCorruption, "an answer to another request came"}));
   }
   outstanding_.pop_front();
+  last_used_ = Now();
   if (sent.api != kafka::ApiKey::kApiVersions) admitted_ = true;
   return std::move(split->body);
 }

@@ -45,6 +45,10 @@ class Connection {
   // The session ends soon. Send() renews it if no answer is due, so a caller that keeps several
   // requests on their way lets them drain.
   bool login_is_due() const { return login_again_at_ && Now() >= *login_again_at_; }
+  // No answer is due, and the broker has closed the connection or it was unused for `idle_max`.
+  bool IsStale(Milliseconds idle_max) const;
+  // The broker has closed it after a Produce with acks 0, which is how it reports an error of one.
+  bool IsClosedAfterUnansweredRequest() const;
 
   // The highest version of `api` in `wanted` that both sides speak. kUnsupported names both ranges.
   Result<std::int16_t> VersionOf(kafka::ApiKey api, kafka::VersionRange wanted) const;
@@ -102,7 +106,9 @@ class Connection {
   Relay relay_;
   Security security_;
   std::optional<Moment> login_again_at_;
-  bool admitted_ = false;  // a request other than ApiVersions was answered
+  bool admitted_ = false;         // a request other than ApiVersions was answered
+  bool last_unanswered_ = false;  // the last request expects no answer
+  Moment last_used_ = Now();
   std::int32_t correlation_ = 0;
   std::deque<Sent> outstanding_;
   std::map<std::int16_t, kafka::VersionRange> versions_;

@@ -119,6 +119,11 @@ bool Socket::has_input() const {
   return tls_ && tls_->has_input();
 }
 
+bool Socket::IsClosed() const {
+  pollfd one{.fd = descriptor_, .events = POLLRDHUP, .revents = 0};
+  return descriptor_ >= 0 && poll(&one, 1, 0) > 0;
+}
+
 Status Socket::Write(const Slices& slices, Moment deadline) {
   if (!tls_) return WritePlain(slices, deadline);
   const bool one_record = TotalSize(slices) <= kTlsRecordBytes;

@@ -40,6 +40,8 @@ class Socket {
   int descriptor() const { return descriptor_; }
   // Decrypted bytes wait for Read(); the descriptor does not show them.
   bool has_input() const;
+  // The other side has closed the connection, or it broke. Does not wait.
+  bool IsClosed() const;
 
  private:
   explicit Socket(int descriptor);
