@@ -7,7 +7,6 @@
 #include <map>
 #include <set>
 
-#include "proto/kafka/describe_producers.h"
 #include "proto/kafka/write_txn_markers.h"
 
 namespace kronika::client {
@@ -20,33 +19,10 @@ std::string NameOf(const std::string& topic, std::int32_t partition) {
   return fmt::format("{}-{}", topic, partition);
 }
 
-Status AddOpenAt(Cluster& cluster, std::int32_t leader,
-                 const kafka::DescribeProducersRequest& request, Open& out) {
-  const auto answer = cluster.CallAt(leader, request);
-  if (!answer) return std::unexpected(answer.error());
-  for (const auto& topic : answer->topics) {
-    for (const auto& partition : topic.partitions) {
-      if (partition.error_code != KafkaError::kNone)
-        return std::unexpected(
-            FromKafka(partition.error_code, NameOf(topic.name, partition.partition_index)));
-      for (const auto& each : partition.active_producers) {
-        if (each.current_txn_start_offset < 0) continue;
-        out.insert({{topic.name, partition.partition_index},
-                    each.producer_id,
-                    each.current_txn_start_offset,
-                    static_cast<std::int16_t>(each.producer_epoch),
-                    each.coordinator_epoch,
-                    leader});
-      }
-    }
-  }
-  return {};
-}
-
 Result<Open> OpenIn(Cluster& cluster, const std::vector<std::string>& topics) {
   const auto info = cluster.Describe(topics.empty() ? std::nullopt : std::optional(topics));
   if (!info) return std::unexpected(info.error());
-  std::map<std::int32_t, kafka::DescribeProducersRequest> by_leader;
+  std::map<std::int32_t, std::vector<TopicPartition>> by_leader;
   for (const TopicInfo& topic : info->topics) {
     if (topic.error != KafkaError::kNone)
       return std::unexpected(FromKafka(topic.error, "topic " + topic.name));
@@ -54,14 +30,12 @@ Result<Open> OpenIn(Cluster& cluster, const std::vector<std::string>& topics) {
       if (partition.leader < 0)
         return Fail(ErrorCode::kUnavailable, "it has no leader",
                     NameOf(topic.name, partition.index));
-      auto& asked = by_leader[partition.leader].topics;
-      if (asked.empty() || asked.back().name != topic.name) asked.emplace_back().name = topic.name;
-      asked.back().partition_indexes.push_back(partition.index);
+      by_leader[partition.leader].push_back({topic.name, partition.index});
     }
   }
   Open out;
-  for (const auto& [leader, request] : by_leader)
-    KRONIKA_TRY(AddOpenAt(cluster, leader, request, out));
+  for (auto& [leader, partitions] : by_leader)
+    KRONIKA_TRY(AddOpenTransactions(cluster, leader, std::move(partitions), out));
   return out;
 }
 

@@ -14,16 +14,6 @@
 
 namespace kronika::client {
 
-struct OpenTransaction {
-  TopicPartition where;
-  std::int64_t producer_id = -1;
-  std::int64_t first_offset = -1;
-  std::int16_t producer_epoch = -1;
-  std::int32_t coordinator_epoch = -1;
-  std::int32_t leader = -1;
-  auto operator<=>(const OpenTransaction&) const = default;
-};
-
 // Of these topics; none: of all. An error unless all partitions and coordinators have answered.
 Result<std::vector<OpenTransaction>> FindHanging(Cluster& cluster,
                                                  const std::vector<std::string>& topics);

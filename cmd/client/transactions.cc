@@ -121,32 +121,63 @@ Result<TransactionInfo> DescribeTransaction(Coordinator& coordinator, Moment dea
   return InfoOf(answer->transaction_states.front(), coordinator.Find(deadline).value_or(-1));
 }
 
+Status AddOpenTransactions(Cluster& cluster, std::int32_t leader,
+                           std::vector<TopicPartition> partitions, std::set<OpenTransaction>& out) {
+  Status first_error;
+  while (!partitions.empty()) {
+    kafka::DescribeProducersRequest request;
+    for (const TopicPartition& where : partitions) {
+      if (request.topics.empty() || request.topics.back().name != where.topic)
+        request.topics.emplace_back().name = where.topic;
+      request.topics.back().partition_indexes.push_back(where.partition);
+    }
+    const auto answer = cluster.CallAt(leader, request);
+    if (!answer) return std::unexpected(answer.error());
+    // An answer that is full of producers refuses the remaining partitions as INVALID_REQUEST.
+    std::vector<TopicPartition> left_out;
+    Status why_left_out;
+    for (const auto& topic : answer->topics) {
+      for (const auto& partition : topic.partitions) {
+        const TopicPartition where{topic.name, partition.partition_index};
+        const bool is_left_out = partition.error_code == KafkaError::kInvalidRequest;
+        if (is_left_out) left_out.push_back(where);
+        Status& error = is_left_out ? why_left_out : first_error;
+        if (error && partition.error_code != KafkaError::kNone) {
+          error = std::unexpected(FromKafka(partition.error_code, where.Describe(),
+                                            partition.error_message.value_or("")));
+        }
+        for (const auto& each : partition.active_producers) {
+          if (each.current_txn_start_offset < 0) continue;
+          out.insert({where, each.producer_id, each.current_txn_start_offset,
+                      static_cast<std::int16_t>(each.producer_epoch), each.coordinator_epoch,
+                      leader});
+        }
+      }
+    }
+    if (left_out.size() >= partitions.size()) return first_error ? why_left_out : first_error;
+    partitions = std::move(left_out);
+  }
+  return first_error;
+}
+
 std::map<TopicPartition, std::int64_t> FirstOffsets(Cluster& cluster,
                                                     const TransactionInfo& transaction) {
-  std::map<std::int32_t, kafka::DescribeProducersRequest> by_leader;
+  std::map<std::int32_t, std::vector<TopicPartition>> by_leader;
   TopicInfo known;
   for (const auto& where : transaction.partitions) {
     if (known.name != where.topic)
       known = cluster.DescribeTopic(where.topic).value_or(TopicInfo{.name = where.topic});
-    const PartitionInfo* partition = known.Find(where.partition);
-    if (partition == nullptr) continue;
-    auto& topics = by_leader[partition->leader].topics;
-    if (topics.empty() || topics.back().name != where.topic)
-      topics.emplace_back().name = where.topic;
-    topics.back().partition_indexes.push_back(where.partition);
+    if (const PartitionInfo* partition = known.Find(where.partition))
+      by_leader[partition->leader].push_back(where);
+  }
+  std::set<OpenTransaction> open;
+  for (auto& [leader, partitions] : by_leader) {
+    IgnoreError(AddOpenTransactions(cluster, leader, std::move(partitions), open),
+                "a partition that is not told has no first offset");
   }
   std::map<TopicPartition, std::int64_t> out;
-  for (const auto& [leader, request] : by_leader) {
-    const auto answer = cluster.CallAt(leader, request);
-    if (!answer) continue;
-    for (const auto& topic : answer->topics) {
-      for (const auto& partition : topic.partitions) {
-        for (const auto& each : partition.active_producers) {
-          if (each.producer_id == transaction.producer.id && each.current_txn_start_offset >= 0)
-            out[{topic.name, partition.partition_index}] = each.current_txn_start_offset;
-        }
-      }
-    }
+  for (const OpenTransaction& each : open) {
+    if (each.producer_id == transaction.producer.id) out[each.where] = each.first_offset;
   }
   return out;
 }

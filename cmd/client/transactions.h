@@ -5,6 +5,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,16 @@ struct TransactionInfo {
   std::int32_t coordinator = -1;
 };
 
+struct OpenTransaction {
+  TopicPartition where;
+  std::int64_t producer_id = -1;
+  std::int64_t first_offset = -1;
+  std::int16_t producer_epoch = -1;
+  std::int32_t coordinator_epoch = -1;
+  std::int32_t leader = -1;
+  auto operator<=>(const OpenTransaction&) const = default;
+};
+
 // The protocol's version, 1 or 2 (KIP-890). kUnsupported: the cluster has no transactions.
 Result<std::int16_t> TransactionVersion(Cluster& cluster);
 
@@ -31,6 +42,10 @@ Result<std::vector<TransactionInfo>> ListTransactions(Cluster& cluster,
                                                       const std::vector<std::string>& states);
 // kNotFound: the coordinator does not know the id.
 Result<TransactionInfo> DescribeTransaction(Coordinator& coordinator, Moment deadline);
+// Adds the transactions that are open in `partitions`, which `leader` leads. The error is that of
+// the first partition that is not told; the others are added all the same.
+Status AddOpenTransactions(Cluster& cluster, std::int32_t leader,
+                           std::vector<TopicPartition> partitions, std::set<OpenTransaction>& out);
 // The offset of its first record in each partition that has one and whose leader tells it.
 std::map<TopicPartition, std::int64_t> FirstOffsets(Cluster& cluster,
                                                     const TransactionInfo& transaction);
