@@ -10,7 +10,14 @@
 namespace kronika::backup {
 namespace {
 
-enum RecordType : std::uint8_t { kTopic = 2, kPartition = 3, kConfig = 4, kRemoveTopic = 9 };
+enum RecordType : std::uint8_t {
+  kTopic = 2,
+  kPartition = 3,
+  kConfig = 4,
+  kPartitionChange = 5,
+  kRemoveTopic = 9
+};
+constexpr std::uint32_t kReplicasTag = 2;  // of a PartitionChangeRecord
 constexpr std::uint32_t kFrameVersion = 1;
 constexpr std::int8_t kTopicResource = 2;
 constexpr std::int8_t kBrokerResource = 4;
@@ -46,12 +53,27 @@ class MetadataReplay {
       const auto number = in.Int<std::int32_t>();
       KafkaTopic* topic = Find(names_[in.Id()]);
       if (topic != nullptr) topic->replicas[number] = in.ArraySize(kNullable).value_or(0);
+    } else if (type == kPartitionChange) {
+      TakePartitionChange(in);
     } else if (type == kConfig) {
       TakeConfig(in);
     } else if (type == kRemoveTopic) {
       if (auto name = names_.extract(in.Id())) out_.topics.erase(name.mapped());
     }
     return in.ok();
+  }
+
+  // Each field that has changed is a tagged one.
+  void TakePartitionChange(kafka::Reader& in) {
+    const auto number = in.Int<std::int32_t>();
+    KafkaTopic* topic = Find(names_[in.Id()]);
+    in.Tags([&](std::uint32_t tag) {
+      if (tag != kReplicasTag) return false;
+      const auto count = in.ArraySize(kNullable);
+      in.Take(count.value_or(0) * sizeof(std::int32_t));
+      if (count && topic != nullptr) topic->replicas[number] = *count;
+      return true;
+    });
   }
 
   void TakeConfig(kafka::Reader& in) {

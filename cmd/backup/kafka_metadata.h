@@ -1,6 +1,6 @@
 // What the metadata log of an Apache Kafka, `__cluster_metadata-0`, says of its topics.
 //
-// One thread at a time; blocks. Only the front of four kinds of record is read, which is the same
+// One thread at a time; blocks. Only the front of five kinds of record is read, which is the same
 // in all their versions. Source: KIP-631; KIP-630 for snapshots.
 #pragma once
 
@@ -15,7 +15,7 @@ namespace kronika::backup {
 
 struct KafkaTopic {
   Uuid id;
-  // By partition: how many replicas it had when it was created, or at the last snapshot.
+  // By partition: how many replicas it has; during a reassignment, the old and the new ones.
   std::map<std::int32_t, std::size_t> replicas = {};
   ConfigMap configs = {};
 };

@@ -4,6 +4,7 @@
 
 #include "cmd/backup/export.h"
 #include "cmd/backup/import.h"
+#include "cmd/backup/kafka_metadata.h"
 #include "cmd/backup/kafka_offsets.h"
 #include "proto/kafka/offset_commit_key.h"
 #include "proto/kafka/offset_commit_value.h"
@@ -102,6 +103,32 @@ TEST_F(KafkaFiles, AnExportedBatchHasAnEpochAndAProducerThatKafkaCanTake) {
   EXPECT_GT(exported.header.producer_id, std::int64_t{1} << 62);
   EXPECT_EQ(Describe(Write("t-0", 5, {exported})), "a@5");
   EXPECT_FALSE(ForKafka(Plain(5, "a")).header.has_producer_id());
+}
+
+TEST_F(KafkaFiles, AReassignmentChangesTheNumberOfReplicas) {
+  const auto list = [](char count) {
+    return static_cast<char>(count + 1) + std::string(4 * static_cast<std::size_t>(count), '\0');
+  };
+  const auto field = [](char tag, const std::string& value) {
+    return std::string{tag, static_cast<char>(value.size())} + value;
+  };
+  // Frame version, type and version; then a partition's number and its topic's id.
+  const std::string id(16, 'i');
+  const auto about = [&](char type, char partition) {
+    return std::string{1, type, 0, 0, 0, 0, partition} + id;
+  };
+  wal::RecordBuilder builder({});
+  for (const std::string& record :
+       {std::string{1, 2, 0, 2, 't'} + id, about(3, 0) + list(1), about(3, 1) + list(3),
+        about(3, 2) + list(2),
+        about(5, 0) + '\3' + field(0, list(1)) + field(2, list(3)) + field(4, list(2)),
+        about(5, 1) + '\1' + field(2, list(1)), about(5, 2) + '\1' + field(0, list(1))})
+    builder.Add({.value = record});
+  Write("one/__cluster_metadata-0", 0, {Parsed(builder.Build())});
+  const auto directories = OpenKafkaDirectories({{folder_ + "/one"}}).value();
+  const auto read = ReadKafkaMetadata(directories).value().value();
+  EXPECT_EQ(read.topics.at("t").replicas,
+            (std::map<std::int32_t, std::size_t>{{0, 3}, {1, 1}, {2, 2}}));
 }
 
 Batch Offset(std::int64_t at, std::string_view group, std::int64_t offset,
