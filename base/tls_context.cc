@@ -220,6 +220,7 @@ Status TlsContext::UsePair(const TlsPem& pem, const TlsFiles& names) {
                                          certificate_.subject, certificate_.serial));
   }
   KRONIKA_TRY(CheckValidNow(*own, names.certificate));
+  for (const auto& each : *chain) chain_.push_back(DescribeCertificate(*each));
   ERR_clear_error();
   bool used = SSL_CTX_use_certificate(context_, own) == 1 &&
               SSL_CTX_use_PrivateKey(context_, key->get()) == 1;
@@ -263,6 +264,27 @@ bool TlsContext::Names(const std::string& host) const {
 
 bool TlsContext::TrustsAllOf(const TlsContext& earlier) const {
   return std::ranges::includes(authorities_, earlier.authorities_);
+}
+
+std::int64_t TlsContext::chain_not_after_ms() const {
+  std::int64_t out = certificate_.not_after_ms;
+  for (const Certificate& each : chain_) out = std::min(out, each.not_after_ms);
+  return out;
+}
+
+Status TlsContext::CheckChainValidNow(const std::string& name) const {
+  if (const X509* const own = SSL_CTX_get0_certificate(context_))
+    KRONIKA_TRY(CheckValidNow(*own, name));
+  STACK_OF(X509)* others = nullptr;
+  SSL_CTX_get0_chain_certs(context_, &others);
+  for (int i = 0; i < sk_X509_num(others); ++i) {
+    if (const Status valid = CheckValidNow(*sk_X509_value(others, i), name); !valid) {
+      return Refuse(name, fmt::format("certificate {} of the chain: {}, or take it out of the file "
+                                      "if no client needs it",
+                                      i + 2, valid.error().text));
+    }
+  }
+  return {};
 }
 
 Status TlsContext::CheckTrustsItself() const {

@@ -12,6 +12,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/certificate.h"
 #include "base/result.h"
@@ -88,6 +89,9 @@ class TlsContext {
   // Whether the context's own authorities take its certificate, from a server and from a client.
   // kInvalidArgument.
   Status CheckTrustsItself() const;
+  // Whether the certificate and all that follow it in its file are valid now. Make() takes a chain
+  // that is not, since some clients find another path to their root. kInvalidArgument, at `name`.
+  Status CheckChainValidNow(const std::string& name) const;
   // Whether every authority of `earlier` is one of this context.
   bool TrustsAllOf(const TlsContext& earlier) const;
 
@@ -95,6 +99,10 @@ class TlsContext {
   bool Names(const std::string& host) const;
   // Empty values if there is none.
   const Certificate& certificate() const { return certificate_; }
+  // The certificate, then those that follow it in its file.
+  const std::vector<Certificate>& chain() const { return chain_; }
+  // When the first of chain() expires, since 1970.
+  std::int64_t chain_not_after_ms() const;
   // When the first of the authorities expires, since 1970.
   std::optional<std::int64_t> authority_not_after_ms() const { return authority_not_after_ms_; }
 
@@ -105,6 +113,7 @@ class TlsContext {
 
   ssl_ctx_st* const context_;
   Certificate certificate_;
+  std::vector<Certificate> chain_;
   std::set<std::string> authorities_;  // their SHA-256
   std::optional<std::int64_t> authority_not_after_ms_;
 };

@@ -1,6 +1,7 @@
 // Contents are compared, not times: a file may be replaced through a link, or keep an old date.
 #include "base/tls_reloader.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kronika {
@@ -29,7 +30,11 @@ struct TlsReloader::Reading {
     auto context = TlsContext::Make(*seen, files);
     if (!context) return context;
     if (check) KRONIKA_TRY(check(**context));
+    // A chain with an invalid link never replaces a valid one. Otherwise it is the best there is.
+    if (context_in_use && context_in_use->CheckChainValidNow(files.certificate))
+      KRONIKA_TRY((*context)->CheckChainValidNow(files.certificate));
     in_use = *seen;
+    context_in_use = *context;
     return context;
   }
 
@@ -37,6 +42,7 @@ struct TlsReloader::Reading {
   std::function<Status(const TlsContext&)> check;
   Result<TlsPem> seen = {};
   std::optional<TlsPem> in_use = {};
+  std::shared_ptr<const TlsContext> context_in_use = {};
   bool steady = false;
   Result<std::shared_ptr<const TlsContext>> verdict = {};
 };
@@ -94,18 +100,26 @@ void TlsReloader::Use(std::shared_ptr<const TlsContext> context) {
   current_ = std::move(context);
   const Certificate& own = current_->certificate();
   log_.Info("{} TLS: the certificate of {} is in use, serial {}, valid until {}", name(),
-            own.subject, own.serial, CertificateTime(own.not_after_ms));
+            own.subject, own.serial, CertificateTime(current_->chain_not_after_ms()));
+  if (const Status valid = current_->CheckChainValidNow(options_.files.certificate); !valid)
+    log_.Error("{} TLS: clients may refuse the chain in use: {}", name(), valid.error().Describe());
 }
 
 void TlsReloader::WarnOfExpiry() {
-  const Certificate& own = current_->certificate();
-  const std::int64_t left_ms = own.not_after_ms - loop_.WallNowMs();
-  if (left_ms > kWarningMax.count() ||
-      left_ms > (own.not_after_ms - own.not_before_ms) / kWarningPartOfLife)
-    return;
-  if (!expiry_told_.Next(loop_.Now())) return;
-  log_.Warn("{} TLS: the certificate is valid only until {}; replace {} and its key", name(),
-            CertificateTime(own.not_after_ms), options_.files.certificate);
+  const auto& chain = current_->chain();
+  const auto ending = std::ranges::find_if(chain, [this](const Certificate& each) {
+    const std::int64_t left_ms = each.not_after_ms - loop_.WallNowMs();
+    return left_ms <= kWarningMax.count() &&
+           left_ms <= (each.not_after_ms - each.not_before_ms) / kWarningPartOfLife;
+  });
+  if (ending == chain.end() || !expiry_told_.Next(loop_.Now())) return;
+  if (ending == chain.begin()) {
+    return log_.Warn("{} TLS: the certificate is valid only until {}; replace {} and its key",
+                     name(), CertificateTime(ending->not_after_ms), options_.files.certificate);
+  }
+  log_.Warn("{} TLS: the certificate of {} in the chain is valid only until {}; replace it in {}",
+            name(), ending->subject, CertificateTime(ending->not_after_ms),
+            options_.files.certificate);
 }
 
 }  // namespace kronika

@@ -8,7 +8,8 @@ using admin::MetricFamily;
 using admin::MetricType;
 
 constexpr MetricFamily kExpiry{"kronika_tls_certificate_expiry_timestamp_seconds",
-                               MetricType::kGauge, "When the certificate in use expires."};
+                               MetricType::kGauge,
+                               "When the first certificate of the chain in use expires."};
 constexpr MetricFamily kAuthorityExpiry{"kronika_tls_authority_expiry_timestamp_seconds",
                                         MetricType::kGauge,
                                         "When the first of the trusted authorities expires."};
@@ -27,7 +28,7 @@ double Seconds(std::int64_t ms) {
 void CollectCertificates(admin::MetricsText& out, std::span<const TlsReloader* const> sets) {
   out.Family(kExpiry);
   for (const auto* set : sets)
-    out.Sample({{"set", set->name()}}, Seconds(set->current()->certificate().not_after_ms));
+    out.Sample({{"set", set->name()}}, Seconds(set->current()->chain_not_after_ms()));
   out.Family(kAuthorityExpiry);
   for (const auto* set : sets) {
     if (const auto ms = set->current()->authority_not_after_ms())

@@ -18,7 +18,8 @@ Status CheckTlsFiles(const TlsFiles& files) {
     return {};
   }
   const auto context = TlsContext::Make(*pem, files);
-  return context ? Status() : std::unexpected(context.error());
+  if (!context) return std::unexpected(context.error());
+  return (*context)->CheckChainValidNow(files.certificate);
 }
 
 Status CheckNodeFile(const Arguments& arguments, std::string_view given) {

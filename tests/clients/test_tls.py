@@ -157,6 +157,15 @@ class Replacing(TlsTest):
             lasting.api_versions()
         self.told("the new files are refused")
 
+        leaf = self.cluster.server.certificate.read_bytes()
+        replace(self.cluster.server.certificate, leaf + second.issue("CN=link", days=-1).certificate.read_bytes())
+        self.told("certificate 2 of the chain: the certificate of CN=link expired")
+        self.assertEqual(2, run([BINARY, "config", "check", self.cluster.config(0)], check=False).returncode)
+        replace(self.cluster.server.certificate, leaf + second.issue("CN=link", days=0.1).certificate.read_bytes())
+        self.told("CN=link in the chain is valid only until")
+        self.assertAlmostEqual(time.time() + 8640, self.metric("certificate_expiry_timestamp_seconds"), delta=3600)
+        reloads += 1
+
         newer = second.context(second.issue("CN=app"))
         self.served(newer)
         replace(first.certificate, second.certificate.read_bytes())

@@ -8,6 +8,7 @@
 #include "base/rng.h"
 #include "base/sim_loop.h"
 #include "base/tls_reloader.h"
+#include "tests/support/log_lines.h"
 #include "tests/unit/base/self_signed.h"
 
 namespace kronika {
@@ -142,6 +143,41 @@ TEST(TlsReloader, TakesOnlyWholeAndGoodSets) {
   std::filesystem::remove(files.certificate);
   expect("CN=second", "No such file");
   EXPECT_EQ(replaced, 1);
+}
+
+TEST(TlsReloader, AChainWithAnInvalidLinkNeverReplacesAValidOne) {
+  const std::string path = testing::TempDir() + "chain-" + std::to_string(::getpid());
+  const TlsPem own = SelfSigned{}.Make();
+  const auto write = [&](const char* name, long from_seconds, long until_seconds) {
+    const SelfSigned link{
+        .subject = {{"CN", name}}, .from_seconds = from_seconds, .until_seconds = until_seconds};
+    std::ofstream(path) << own.key << own.certificate << link.Make().certificate;
+  };
+  SeededRng rng{1};
+  SimScheduler scheduler{rng};
+  SimLoop loop{scheduler};
+  LogLines errors(LogLevel::kError);
+  write("expired", -100, -10);
+  const auto reloader =
+      TlsReloader::Open(loop, errors, {.name = "client", .files = {path, path}}).value();
+  ASSERT_EQ(errors.lines.size(), 1U);
+  EXPECT_TRUE(errors.lines[0].contains("CN=expired expired at")) << errors.lines[0];
+  const auto link_in_use = [&] {
+    scheduler.RunFor(3s);
+    return reloader->current()->chain().at(1);
+  };
+  write("expired too", -100, -10);
+  EXPECT_EQ(link_in_use().subject, "CN=expired too");
+  write("valid", -100, 1800);
+  const Certificate valid = link_in_use();
+  EXPECT_EQ(valid.subject, "CN=valid");
+  EXPECT_EQ(reloader->current()->chain_not_after_ms(), valid.not_after_ms);
+  for (const long from_seconds : {-100, 900}) {
+    write("invalid", from_seconds, from_seconds + 90);
+    EXPECT_EQ(link_in_use().subject, "CN=valid");
+    EXPECT_TRUE(reloader->stats().refusal.contains("certificate 2 of the chain"));
+  }
+  std::filesystem::remove(path);
 }
 
 }  // namespace
