@@ -29,6 +29,7 @@ struct KeyFile::Reading {
   TokenRules rules;
   std::string text = {};
   std::shared_ptr<const SigningKeys> keys = nullptr;  // null: as before
+  std::vector<std::string> left_out = {};
   Status status = {};
 
   Status Read() {
@@ -38,7 +39,8 @@ struct KeyFile::Reading {
     auto parsed = ParseSigningKeys(*now, rules);
     if (!parsed) return std::unexpected(parsed.error());
     text = std::move(*now);
-    keys = std::make_shared<const SigningKeys>(std::move(*parsed));
+    keys = std::make_shared<const SigningKeys>(std::move(parsed->keys));
+    left_out = std::move(parsed->left_out);
     return {};
   }
 };
@@ -74,6 +76,8 @@ void KeyFile::Take(Reading& reading) {
     text_ = std::move(reading.text);
     keys_ = std::move(reading.keys);
     log_.Info("oauth_keys: read {}; signing keys: {}", path_, keys_->size());
+    for (const std::string& why : reading.left_out)
+      log_.Warn("oauth_keys: {}: {}; it is left out, and its tokens are refused", path_, why);
   }
   timer_ = loop_.RunAfter(kInterval, [this] { ReadAgain(); });
 }

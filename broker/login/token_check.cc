@@ -55,14 +55,18 @@ std::unexpected<Error> Unusable(std::string text) {
   return Fail(ErrorCode::kInvalidArgument, std::move(text));
 }
 
-// Null if it is no JSON. Strings are UTF-8 without a zero byte.
+// Null if it is no JSON. Strings are UTF-8, and may have zero bytes. Claims that mean nothing here
+// may hold such strings, or integers beyond 64 bits.
 Json Parse(std::string_view text) {
-  return Json(json_loadb(text.data(), text.size(), JSON_REJECT_DUPLICATES, nullptr));
+  return Json(json_loadb(text.data(), text.size(),
+                         JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL,
+                         nullptr));
 }
 
 // Empty for all but a string.
 std::string_view Text(const json_t* value) {
-  return json_is_string(value) ? json_string_value(value) : "";
+  if (!json_is_string(value)) return "";
+  return {json_string_value(value), json_string_length(value)};
 }
 
 std::string_view Text(const json_t* object, const char* name) {
@@ -150,12 +154,12 @@ std::optional<std::int64_t> Milliseconds(const json_t* seconds) {
 
 }  // namespace
 
-Result<SigningKeys> ParseSigningKeys(std::string_view text, const TokenRules& rules) {
+Result<KeySet> ParseSigningKeys(std::string_view text, const TokenRules& rules) {
   const Json set = Parse(text);
   const json_t* list = json_object_get(set.get(), "keys");
   if (!json_is_array(list)) return Unusable("expected a JWKS: JSON with a list named keys");
   if (json_array_size(list) > kKeysMax) return Unusable("it has more than 100 keys");
-  SigningKeys keys;
+  KeySet out;
   for (std::size_t i = 0; i < json_array_size(list); ++i) {
     const json_t* jwk = json_array_get(list, i);
     SigningKey key{.id = std::string(Text(jwk, "kid")), .algorithms = {}, .jwk = {}};
@@ -164,13 +168,17 @@ Result<SigningKeys> ParseSigningKeys(std::string_view text, const TokenRules& ru
     }
     if (key.algorithms.empty() || !jose_jwk_prm(QuietJose().get(), jwk, false, "verify")) continue;
     auto numbers = PublicNumbers(jwk);
-    if (!numbers) return Unusable(fmt::format("key {} {}", i + 1, numbers.error().text));
+    if (!numbers) {
+      out.left_out.push_back(fmt::format("key {} {}", i + 1, numbers.error().text));
+      continue;
+    }
     key.jwk = std::move(*numbers);
-    keys.push_back(std::move(key));
+    out.keys.push_back(std::move(key));
   }
-  if (keys.empty() && json_array_size(list) > 0)
-    return Unusable("none of its keys signs with an algorithm of oauth_algorithms");
-  return keys;
+  if (!out.keys.empty() || json_array_size(list) == 0) return out;
+  if (!out.left_out.empty())
+    return Unusable("none of its keys can be used: " + out.left_out.front());
+  return Unusable("none of its keys signs with an algorithm of oauth_algorithms");
 }
 
 Result<TokenGrant> CheckToken(const Secret& token, const SigningKeys& keys, const TokenRules& rules,
@@ -206,6 +214,8 @@ Result<TokenGrant> CheckClaims(std::string_view claims, const TokenRules& rules,
   const std::string_view user = Text(json.get(), rules.principal_claim.c_str());
   if (user.empty() || user.size() > kUserBytesMax)
     return Denied(fmt::format("its {} is not a name of 1 to 1024 bytes", rules.principal_claim));
+  if (user.contains('\0'))
+    return Denied(fmt::format("its {} has a zero byte", rules.principal_claim));
   if (user == "ANONYMOUS" || user == "*") return Denied("it is for a reserved name");
   return TokenGrant{.user = std::string(user), .expires_ms = *expires_ms};
 }

@@ -32,6 +32,11 @@ struct SigningKey {
 };
 using SigningKeys = std::vector<SigningKey>;
 
+struct KeySet {
+  SigningKeys keys = {};
+  std::vector<std::string> left_out = {};  // for each damaged, weak or private key, why
+};
+
 struct TokenGrant {
   std::string user;
   std::int64_t expires_ms = 0;  // since 1970
@@ -39,8 +44,8 @@ struct TokenGrant {
 };
 
 // Keys for other uses or algorithms are passed over. An empty list is valid: it revokes all keys.
-// kInvalidArgument: not a key set, a damaged, weak or private key, or only keys that do not fit.
-Result<SigningKeys> ParseSigningKeys(std::string_view text, const TokenRules& rules);
+// kInvalidArgument: not a key set, or none of its keys can be used.
+Result<KeySet> ParseSigningKeys(std::string_view text, const TokenRules& rules);
 
 // kDenied.
 Result<TokenGrant> CheckToken(const Secret& token, const SigningKeys& keys, const TokenRules& rules,

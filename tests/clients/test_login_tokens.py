@@ -43,7 +43,7 @@ class Tokens(SecuredTest):
 
     def test_good_tokens_pass_and_are_not_logged(self):
         for number, options in enumerate(({}, {"key": self.curve}, {"header": {"alg": "PS256", "kid": "pss"}}, {"header": {"kid": None}},
-                                          {"aud": ["other", tokens.AUDIENCE]}, {"exp": 1e30})):
+                                          {"aud": ["other", tokens.AUDIENCE]}, {"exp": 1e30}, {"serial": 2**64, "note": "\0"})):
             token = self.issuer.token(f"good-{number}", **options)
             self.assertTrue(self.passes(token), options)
             wait_for(lambda n=number: f'event=login principal="User:good-{n}"' in self.cluster.log(0), 30, "the login is logged")
@@ -99,8 +99,11 @@ class Tokens(SecuredTest):
     def test_keys_change_while_the_broker_runs(self):
         new = tokens.Key(self.folder)
         token = self.issuer.token("alice", key=new)
-        self.issuer.publish(*self.keys, new.jwk)
+        weak = tokens.Key(self.folder, "RS256", 1024)
+        self.issuer.publish(weak.jwk, *self.keys, new.jwk)
         wait_for(lambda: self.passes(token), 30, "the new key counts", interval=0.2)
+        self.assertFalse(self.passes(self.issuer.token("alice", key=weak)))
+        wait_for(lambda: "key 1 has fewer than 2048 bits; it is left out" in self.cluster.log(0), 30, "the weak key is named")
         replace(self.issuer.file, b'{"keys": [')
         wait_for(lambda: self.cluster.metric(0, "kronika_oauth_keys_refused") == 1, 30, "the damaged file shows")
         with self.cluster.connect() as revoked, self.cluster.connect() as stays:

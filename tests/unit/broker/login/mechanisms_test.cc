@@ -102,5 +102,28 @@ TEST(Claims, TimesAndNamesAtTheirBounds) {
   }
 }
 
+TEST(Claims, UnknownOnesMayHoldLargeIntegersAndZeroBytes) {
+  const TokenRules rules{.issuer = "i", .audience = "a"};
+  const std::string rest = R"("sub":"s","exp":200,"id":18446744073709551616,"note":"\u0000"})";
+  EXPECT_EQ(CheckClaims(R"({"iss":"i","aud":"a",)" + rest, rules, 0).value().expires_ms, 200'000);
+  EXPECT_FALSE(CheckClaims(R"({"iss":"i\u0000x","aud":"a",)" + rest, rules, 0));
+  EXPECT_FALSE(CheckClaims(R"({"iss":"i","aud":["a\u0000x"],)" + rest, rules, 0));
+}
+
+TEST(SigningKeys, UnusableOnesAreLeftOutWhileOneIsUsable) {
+  const auto rsa = [](std::string_view id, std::size_t bits) {
+    return fmt::format(R"({{"kty":"RSA","kid":"{}","e":"AQAB","n":"{}"}})", id,
+                       std::string(bits / 6, 'x'));
+  };
+  const TokenRules rules{.algorithms = {"RS256"}};
+  const std::string unusable = R"({"keys":[)" + rsa("weak", 1032) + R"(,{"kty":"RSA"})";
+  const KeySet set = ParseSigningKeys(unusable + "," + rsa("good", 2064) + "]}", rules).value();
+  ASSERT_EQ(set.keys.size(), 1U);
+  EXPECT_EQ(set.keys[0].id, "good");
+  EXPECT_EQ(set.left_out,
+            (std::vector<std::string>{"key 1 has fewer than 2048 bits", "key 2 is damaged"}));
+  EXPECT_FALSE(ParseSigningKeys(unusable + "]}", rules));
+}
+
 }  // namespace
 }  // namespace kronika::broker::mechanisms_test
