@@ -1,6 +1,8 @@
 // HTTP with Beast's parser over a SocketStream: the one file that includes Beast; see http.h.
 #include "broker/admin/http.h"
 
+#include <sys/socket.h>
+
 #include <algorithm>
 #include <array>
 #include <boost/asio/io_context.hpp>
@@ -25,11 +27,13 @@ namespace http = beast::http;
 using asio::ip::tcp;
 using boost::system::error_code;
 
-constexpr std::uint32_t kHeaderBytesMax = 8 * 1024;
+// Browsers send the cookies of all ports of a host, and login proxies add large ones.
+constexpr std::uint32_t kHeaderBytesMax = 32 * 1024;
 // The console sends its offsets in every partition of a topic.
 constexpr std::uint64_t kBodyBytesMax = 1024 * 1024;
 constexpr std::size_t kReadBytes = 16 * 1024;
 constexpr Duration kAcceptPause = std::chrono::milliseconds(100);
+constexpr Duration kLinger = std::chrono::seconds(2);
 constexpr auto kWhat = "the admin port";
 
 class Server;
@@ -54,6 +58,9 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   void Parse();
   void OnRequest();
   void Respond(HttpAnswer answer);
+  void Refuse(int status, std::string text);
+  void Send(http::response<http::empty_body> response, HttpAnswer answer, bool with_body);
+  void Linger();
   void SetDeadline();
 
   Server* server_;  // null after the end
@@ -70,6 +77,8 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   std::string head_;
   std::string body_;
   std::array<Bytes, 2> sending_;
+  bool refused_ = false;  // nothing more is parsed
+  int socket_ = -1;       // of `stream_`, which owns it
   std::optional<SocketStream> stream_;
 };
 
@@ -133,13 +142,16 @@ void HttpSession::OnHandshake(Result<TlsConnection> connection) {
 
 void HttpSession::Open(Descriptor socket, TlsSession tls) {
   const auto received = [this](std::size_t count) {
+    if (refused_) return stream_->Receive(received_);
     unparsed_ += AsText(Bytes(received_).first(count));
     Parse();
   };
   const auto sent = [this](std::size_t) {
+    if (refused_) return Linger();
     if (!parser_->get().keep_alive()) return End();
     ReadRequest();
   };
+  socket_ = socket.get();
   stream_.emplace(
       SocketPlace{.io = *server_->place().io, .loop = *server_->place().loop}, std::move(socket),
       std::move(tls),
@@ -160,6 +172,10 @@ void HttpSession::Parse() {
   error_code error;
   while (rest.size() > 0 && !error && !parser_->is_done()) rest += parser_->put(rest, error);
   unparsed_.erase(0, unparsed_.size() - rest.size());
+  if (error == http::error::header_limit)
+    return Refuse(
+        431, "the headers are larger than 32 KiB; delete the browser's cookies of this host\n");
+  if (error == http::error::body_limit) return Refuse(413, "the body is larger than 1 MiB\n");
   if (error && error != http::error::need_more) return End();
   if (parser_->is_done()) return OnRequest();
   // The parser has no limit of its own for the line before a chunk.
@@ -196,16 +212,38 @@ void HttpSession::Respond(HttpAnswer answer) {
   const auto& request = parser_->get();
   http::response<http::empty_body> response;
   response.version(request.version());
+  response.keep_alive(request.keep_alive());
+  Send(std::move(response), std::move(answer), request.method() != http::verb::head);
+}
+
+void HttpSession::Refuse(int status, std::string text) {
+  refused_ = true;
+  http::response<http::empty_body> response;
+  response.keep_alive(false);
+  Send(std::move(response), {.status = status, .body = std::move(text)}, true);
+}
+
+// Closing a socket with unread bytes resets the connection, and the client may lose the answer
+// (RFC 9112, section 9.6). So the rest of a refused request is read and dropped.
+void HttpSession::Linger() {
+  ::shutdown(socket_, SHUT_WR);
+  Loop& loop = *server_->place().loop;
+  loop.Cancel(deadline_);
+  deadline_ = loop.RunAfter(kLinger, [this] { End(); });
+  stream_->Receive(received_);
+}
+
+void HttpSession::Send(http::response<http::empty_body> response, HttpAnswer answer,
+                       bool with_body) {
   response.result(static_cast<unsigned>(answer.status));
   response.set(http::field::content_type, answer.content_type);
   response.set(http::field::cache_control, "no-store");
   for (const auto& header : answer.headers) response.set(header.name, header.value);
-  response.keep_alive(request.keep_alive());
   response.content_length(answer.body.size());
   std::ostringstream head;
   head << response.base();
   head_ = std::move(head).str();
-  body_ = request.method() == http::verb::head ? std::string() : std::move(answer.body);
+  body_ = with_body ? std::move(answer.body) : std::string();
   sending_ = {AsBytes(head_), AsBytes(body_)};
   SetDeadline();
   stream_->Send(sending_, shared_from_this());

@@ -105,15 +105,30 @@ TEST_F(HttpTest, EndsWhatIsNotHttpOrTooLong) {
   net::SocketClient noise(server->port());
   noise.Send(std::string("\x00\x00\x00\x05hello\r\n\r\n", 13));
   EXPECT_TRUE(Until([&] { return noise.Closed(); }));
-  net::SocketClient large(server->port());
-  large.Send("GET / HTTP/1.1\r\nX: " + std::string(20'000, 'x'));
-  EXPECT_TRUE(Until([&] { return large.Closed(); }));
   net::SocketClient chunk(server->port());
-  chunk.Send("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1;" + std::string(20'000, 'x'));
+  chunk.Send("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1;" + std::string(40'000, 'x'));
   EXPECT_TRUE(Until([&] { return chunk.Closed(); }));
-  net::SocketClient body(server->port());
-  body.Send("POST / HTTP/1.1\r\nContent-Length: 2000000\r\n\r\nx");
-  EXPECT_TRUE(Until([&] { return body.Closed(); }));
+  EXPECT_EQ(last, "");
+}
+
+TEST_F(HttpTest, TakesLargeCookiesAndTellsWhatIsTooLarge) {
+  Open();
+  const auto status_of = [&](const std::string& request) {
+    net::SocketClient client(server->port());
+    std::string_view left = request;
+    EXPECT_TRUE(Until([&] {
+      left.remove_prefix(client.Send(left));
+      return left.empty() && client.Closed();
+    })) << "all of the request is taken, and then the connection ends";
+    return client.Receive().substr(0, 12);
+  };
+  const std::string get = "GET / HTTP/1.1\r\nConnection: close\r\nCookie: ";
+  EXPECT_EQ(status_of(get + std::string(30'000, 'x') + "\r\n\r\n"), "HTTP/1.1 503");
+  last.clear();
+  EXPECT_EQ(status_of(get + std::string(100'000, 'x') + "\r\n\r\n"), "HTTP/1.1 431");
+  EXPECT_EQ(
+      status_of("POST / HTTP/1.1\r\nContent-Length: 8000000\r\n\r\n" + std::string(8'000'000, 'x')),
+      "HTTP/1.1 413");
   EXPECT_EQ(last, "");
 }
 
