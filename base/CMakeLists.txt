@@ -4,7 +4,7 @@ find_package(fmt REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
 kronika_library(kronika_base
   SOURCES error.cc check.cc host_port.cc ids.cc utf8.cc buffer.cc frame_reader.cc kept_block.cc rng.cc log.cc crc32c.cc siphash.cc lock_file.cc planted.cc files.cc
-    base64.cc scram.cc secret.cc read_file.cc text_encoding.cc
+    base64.cc scram.cc secret.cc read_file.cc text_encoding.cc re2_syntax.cc
   DEPS PkgConfig::ISAL fmt::fmt OpenSSL::Crypto Threads::Threads)
 
 # Certificates and TLS contexts. RE2's compile flags are left out: they would not match the precompiled headers.

@@ -12,6 +12,8 @@
 #include <cwchar>
 #include <optional>
 
+#include "base/re2_syntax.h"
+
 namespace kronika {
 namespace {
 
@@ -92,7 +94,7 @@ std::string InCase(std::string_view text, bool upper) {
 }  // namespace
 
 struct PrincipalRules::Rule {
-  explicit Rule(std::string_view text) : pattern(std::string(text), RE2::Quiet) {}
+  explicit Rule(std::string_view text) : pattern(WithoutGroupNames(text), RE2::Quiet) {}
 
   // Takes one rule from the front of `text`.
   static Result<std::shared_ptr<const Rule>> Read(std::string_view& text) {

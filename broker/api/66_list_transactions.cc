@@ -10,6 +10,7 @@
 #include <re2/re2.h>
 #include <algorithm>
 #include <memory>
+#include "base/re2_syntax.h"
 #include "broker/api/serve.h"
 #include "broker/transaction/transactions.h"
 
@@ -34,7 +35,7 @@ class TransactionListing : public std::enable_shared_from_this<TransactionListin
     if (const auto text = request_.transactional_id_pattern.value_or(""); !text.empty()) {
       RE2::Options options(RE2::Quiet);
       options.set_max_mem(kPatternBytesMax);
-      pattern_.emplace(std::string(text), options);
+      pattern_.emplace(ToRe2Syntax(text), options);
       if (!pattern_->ok() || pattern_->ProgramSize() > kPatternStepsMax)
         return Refuse(KafkaError::kInvalidRegularExpression);
     }

@@ -4,20 +4,29 @@
 #include <re2/re2.h>
 
 #include <algorithm>
+#include <memory>
 #include <tuple>
 
+#include "base/re2_syntax.h"
 #include "base/siphash.h"
 #include "metadata/rights.h"
 
 namespace kronika::broker {
 namespace {
 
-RE2::Options PatternOptions() {
-  RE2::Options out(RE2::Quiet);
+std::unique_ptr<const RE2> CompileTopicPattern(const std::string& pattern) {
+  RE2::Options options(RE2::Quiet);
   // The bound also keeps the check of a new pattern short, which runs on the loop.
-  out.set_max_mem(1 << 20);
-  out.set_never_capture(true);
-  return out;
+  options.set_max_mem(1 << 20);
+  options.set_never_capture(true);
+  const std::string text = ToRe2Syntax(pattern);
+  auto out = std::make_unique<const RE2>(text, options);
+  const bool ascii = std::ranges::all_of(text, [](unsigned char c) { return c < 0x80; });
+  if (out->error_code() != RE2::ErrorPatternTooLarge || !ascii) return out;
+  // Topic names are ASCII, and a class such as \p{L} is far smaller in Latin-1 than in UTF-8.
+  options.set_encoding(RE2::Options::EncodingLatin1);
+  auto narrow = std::make_unique<const RE2>(text, options);
+  return narrow->ok() ? std::move(narrow) : std::move(out);
 }
 
 bool AllMayDescribe(const PatternSubscribers& subscribers, std::string_view topic,
@@ -38,9 +47,9 @@ MatchedTopics Match(const std::string& pattern, const PatternSubscribers& subscr
     std::ranges::for_each(earlier.topics, add);
     return out;
   }
-  const RE2 expression(pattern, PatternOptions());
+  const auto expression = CompileTopicPattern(pattern);
   image.topic_names.ForEach([&](const std::string& name, const Uuid&) {
-    if (RE2::FullMatch(name, expression)) add(name);
+    if (RE2::FullMatch(name, *expression)) add(name);
   });
   return out;
 }
@@ -48,10 +57,10 @@ MatchedTopics Match(const std::string& pattern, const PatternSubscribers& subscr
 }  // namespace
 
 std::optional<std::string> PatternFault(const std::string& pattern) {
-  const RE2 expression(pattern, PatternOptions());
-  if (expression.ok()) return std::nullopt;
+  const auto expression = CompileTopicPattern(pattern);
+  if (expression->ok()) return std::nullopt;
   // What follows the colon repeats the pattern.
-  return expression.error().substr(0, expression.error().find(':'));
+  return expression->error().substr(0, expression->error().find(':'));
 }
 
 std::int64_t TopicsHash(const std::set<std::string_view>& names, const metadata::Image& image) {

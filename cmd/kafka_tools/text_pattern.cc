@@ -2,10 +2,12 @@
 #include "cmd/kafka_tools/text_pattern.h"
 #include <re2/re2.h>
 
+#include "base/re2_syntax.h"
+
 namespace kronika::cmd {
 
 struct TextPattern::Compiled {
-  explicit Compiled(const std::string& text) : expression(text, RE2::Quiet) {}
+  explicit Compiled(const std::string& text) : expression(ToRe2Syntax(text), RE2::Quiet) {}
   RE2 expression;
 };
 

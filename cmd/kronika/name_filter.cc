@@ -7,6 +7,8 @@
 #include <memory>
 #include <vector>
 
+#include "base/re2_syntax.h"
+
 namespace kronika::cmd {
 
 Result<NameFilter> ReadNameFilter(const Arguments& arguments, std::string_view option) {
@@ -18,7 +20,8 @@ Result<NameFilter> ReadNameFilter(const Arguments& arguments, std::string_view o
   }
   std::vector<std::shared_ptr<RE2>> patterns;
   for (const auto& text : given) {
-    const auto& pattern = patterns.emplace_back(std::make_shared<RE2>(text, RE2::Quiet));
+    const auto& pattern =
+        patterns.emplace_back(std::make_shared<RE2>(ToRe2Syntax(text), RE2::Quiet));
     if (pattern->ok()) continue;
     return Fail(ErrorCode::kInvalidArgument,
                 "'" + text + "' is no regular expression: " + pattern->error(),

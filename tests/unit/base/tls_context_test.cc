@@ -86,6 +86,7 @@ TEST(PrincipalRules, GiveKafkasNames) {
       {"RULE:^CN=(.*?),OU=Apps.*$/$1/L,DEFAULT", "CN=ÄShop,OU=Apps,O=x", "User:äshop"},
       {"RULE:^CN=(.*?),OU=Apps.*$/$1/L , DEFAULT", "CN=a,OU=Ops", "User:CN=a,OU=Ops"},
       {"RULE:^CN=(.*),O=(.*)$/$1@$2/U", "CN=a,O=b", "User:A@B"},
+      {"RULE:CN=(?<user>.*),O=(.*)/$2-$1/", "CN=a,O=b", "User:b-a"},
       {"RULE:CN=a/x/", "CN=ab", "none"},
       {"RULE:CN=(.*?)/<$1>/", "CN=ab", "User:<>ab"},
       {"RULE:(.*)/x$1/", "CN=a", "User:xCN=ax"},

@@ -240,6 +240,21 @@ TEST_F(Consumers, APatternMatchesWholeNamesOfPresentAndFutureTopics) {
   EXPECT_TRUE(stored()->patterns.empty());
 }
 
+TEST_F(Consumers, PatternsOfRe2ForJavaMatch) {
+  SetTopic("eu.log.1", 1);
+  SetTopic(std::string(200, 'e') + "x", 1);
+  UsePattern(a, R"((?<region>eu|us)\.log.*)");
+  Settle({&a});
+  EXPECT_EQ(a.assigned, Of({0}, "eu.log.1"));
+  for (const auto& [pattern, topic] :
+       {std::pair<std::string, std::string>{R"(\p{L}{200}x)", std::string(200, 'e') + "x"},
+        {R"(([a-z]{1,63}\.){1,20}1)", "eu.log.1"}}) {
+    a.next.pattern = pattern;
+    Settle({&a});
+    EXPECT_EQ(a.assigned, Of({0}, topic)) << pattern;
+  }
+}
+
 TEST_F(Consumers, APatternMatchesOnlyWhatItsSubscribersMayDescribe) {
   const auto allow = [&](const std::string& topic) {
     image.acls.Add(
