@@ -8,10 +8,12 @@
 
 #include <array>
 #include <atomic>
+#include <bit>
 #include <future>
 #include <optional>
 #include <utility>
 
+#include "base/utf8.h"
 #include "base/worker_pool.h"
 
 namespace kronika {
@@ -20,21 +22,56 @@ namespace {
 constexpr std::array kLevels = {LogLevel::kTrace, LogLevel::kDebug, LogLevel::kInfo,
                                 LogLevel::kWarn,  LogLevel::kError, LogLevel::kOff};
 constexpr const char* kTime = "%Y-%m-%dT%H:%M:%S.%eZ";
+constexpr std::size_t kLineBytesMax = 16 << 10;
 
-// JSON's escapes; for text lines only control characters are escaped.
+// The middle goes: a line begins with its subject, and ends with the way out.
+std::string Shortened(std::string_view text) {
+  constexpr std::size_t kKept = kLineBytesMax / 2;
+  return fmt::format("{}[{} bytes are left out]{}", text.substr(0, kKept), text.size() - 2 * kKept,
+                     text.substr(text.size() - kKept));
+}
+
+struct Character {
+  std::uint32_t code = 0;
+  std::size_t bytes = 1;
+};
+
+// None: `text` does not begin with a character of UTF-8.
+std::optional<Character> FirstCharacter(std::string_view text) {
+  const auto lead = static_cast<unsigned char>(text.front());
+  if (lead < 0x80) return Character{.code = lead};
+  const auto bytes = static_cast<std::size_t>(std::countl_one(lead));
+  if (bytes > text.size() || !IsUtf8(text.substr(0, bytes))) return std::nullopt;
+  std::uint32_t code = lead & (0x7FU >> bytes);
+  for (const char next : text.substr(1, bytes - 1))
+    code = code << 6 | (static_cast<unsigned char>(next) & 0x3FU);
+  return Character{.code = code, .bytes = bytes};
+}
+
+// Whether a terminal or an editor acts on it: C0, DEL and C1, Unicode's line and paragraph
+// separators, and the characters that change the direction of text.
+bool IsControlCharacter(std::uint32_t code) {
+  return code < 0x20 || (code >= 0x7F && code < 0xA0) || (code >= 0x2028 && code <= 0x202E) ||
+         (code >= 0x2066 && code <= 0x2069);
+}
+
+// JSON's escapes; a text line keeps its tabs, quotes and backslashes.
 std::string Escape(std::string_view text, bool json) {
   std::string out;
   out.reserve(text.size());
-  for (char c : text) {
-    if (json && (c == '"' || c == '\\')) {
-      out.push_back('\\');
-      out.push_back(c);
-    } else if (c == '\n') {
+  while (!text.empty()) {
+    const auto character = FirstCharacter(text);
+    const std::string_view bytes = text.substr(0, character ? character->bytes : 1);
+    text.remove_prefix(bytes.size());
+    if (!character) {
+      out += fmt::format("{}\\x{:02x}", json ? "\\" : "", static_cast<unsigned char>(bytes[0]));
+    } else if (bytes == "\n") {
       out += "\\n";
-    } else if (static_cast<unsigned char>(c) < 0x20 && (json || c != '\t')) {
-      out += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
+    } else if (IsControlCharacter(character->code) && (json || bytes != "\t")) {
+      out += fmt::format("\\u{:04x}", character->code);
     } else {
-      out.push_back(c);
+      if (json && (bytes == "\"" || bytes == "\\")) out += '\\';
+      out += bytes;
     }
   }
   return out;
@@ -177,6 +214,7 @@ void SpdlogLog::Write(LogLevel level, std::string text) {
     ++impl.dropped;
     return;
   }
+  if (text.size() > kLineBytesMax) text = Shortened(text);
   impl.writer->Submit([&impl, when = spdlog::log_clock::now(), level, text = std::move(text)] {
     impl.Output(when, level, text);
   });

@@ -5,8 +5,8 @@
 //    line that gets through is followed by one that says how many were lost.
 // 2. The level may change at run time.
 // 3. A text line is "time level text"; with kJson each line is one object with the keys ts, level
-//    and msg. Times are UTC, RFC 3339. One call is one line: control characters in the text are
-//    escaped.
+//    and msg. Times are UTC, RFC 3339. One call is one line of UTF-8, whoever chose the text:
+//    control characters and bytes that are no UTF-8 are escaped, and at most 16 KiB are kept.
 // 4. The destructor writes what is queued.
 // 5. A file that was renamed or removed is written to until Reopen(); what was written before the
 //    call is in the old one, what is written after it in the new one.

@@ -1,10 +1,12 @@
 // See peer_hello.h.
 #include "raft/peer_hello.h"
 
+#include <algorithm>
 #include <cstring>
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
+#include "base/utf8.h"
 #include "proto/raft.pb.h"
 #include "raft/life_bytes.h"
 
@@ -12,6 +14,14 @@ namespace kronika::raft {
 namespace {
 
 constexpr std::uint32_t kProtocol = 2;
+constexpr std::size_t kRefusalBytesMax = 4096;
+
+// A refusal is shown in /readyz and in the last words of a broker that it ends.
+std::string ShownRefusal(std::string_view refusal) {
+  std::string out = ToUtf8(refusal.substr(0, kRefusalBytesMax));
+  std::ranges::replace_if(out, [](unsigned char c) { return c < ' ' || c == 0x7F; }, '?');
+  return out;
+}
 
 // Of a hello without its checksum.
 std::uint32_t ChecksumOf(const wire::Hello& hello) {
@@ -70,7 +80,7 @@ Result<DecodedHello> DecodeHello(const Slice& bytes) {
   out.peer.generation = {hello.recoveries() + 1};
   out.peer.registered = hello.registered();
   out.lane = static_cast<Lane>(hello.lane());
-  out.refusal = hello.refusal();
+  out.refusal = ShownRefusal(hello.refusal());
   return out;
 }
 

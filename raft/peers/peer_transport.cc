@@ -245,9 +245,18 @@ void PeerTransportImpl::OnFrame(const StreamPtr& stream, Result<Frame> frame) {
     on_peer_({.peer = stream->peer, .lane = stream->lane, .up = false, .damaged = true});
 }
 
+// Each different line once. Whoever reaches the port can make up new ones without end.
 void PeerTransportImpl::LogRefusal(BrokerId peer, const std::string& why) {
-  std::string line = fmt::format("a stream with broker {} was refused: {}", peer.value, why);
-  if (refusals_logged_.insert(line).second) log_.Error("{}", line);
+  constexpr std::size_t kRememberedMax = 100;
+  const std::string line = fmt::format("a stream with broker {} was refused: {}", peer.value, why);
+  const std::size_t hash = std::hash<std::string>()(line);
+  if (refusals_logged_.contains(hash)) return;
+  if (refusals_logged_.size() < kRememberedMax) {
+    refusals_logged_.insert(hash);
+    log_.Error("{}", line);
+  } else if (const auto count = further_refusals_.Next(loop_.Now())) {
+    log_.Error("{} ({} refusals since the last such line)", line, *count);
+  }
 }
 
 void PeerTransportImpl::Refuse(const StreamPtr& stream, const DecodedHello& hello,

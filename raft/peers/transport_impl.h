@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "base/rarely.h"
 #include "raft/peers/callers.h"
 #include "raft/peers/grpc_streams.h"
 #include "raft/peers/next_step.h"
@@ -79,7 +80,8 @@ class PeerTransportImpl final : public PeerTransport {
   PeerHandler on_peer_;
   std::map<BrokerId, PeerContact> contacts_;
   std::map<Key, LaneState> lanes_;
-  std::set<std::string> refusals_logged_;
+  std::set<std::size_t> refusals_logged_;  // hashes of their lines
+  Rarely further_refusals_;
   std::uint64_t dials_ = 0;
 
   std::set<StreamPtr> streams_;  // on sockets of the loop, until their end

@@ -63,6 +63,30 @@ TEST(SpdlogLog, JsonLinesAreEscaped) {
   EXPECT_TRUE(lines[0].ends_with(R"(Z","level":"warn","msg":"a \"b\"\\\u0001%v"})")) << lines[0];
 }
 
+std::string Logged(const std::string& text, LogFormat format) {
+  TemporaryFolder folder;
+  const std::string path = folder.path() + "/log";
+  SpdlogLog::Make({.path = path, .format = format}).value()->Write(LogLevel::kInfo, text);
+  const auto lines = Lines(path);
+  EXPECT_EQ(lines.size(), 1U);
+  return lines.at(0).substr(lines.at(0).find("info"));
+}
+
+TEST(SpdlogLog, AnyBytesBecomeOneLineOfText) {
+  const std::string text =
+      "K\xf6ln Köln \r\x1b[2J\x7f\xc2\x9b\xe2\x80\xa8\xe2\x80\xae\xe2\x80\xac 😀\xf0\x9f";
+  EXPECT_EQ(Logged(text, LogFormat::kText),
+            R"(info K\xf6ln Köln \u000d\u001b[2J\u007f\u009b\u2028\u202e\u202c 😀\xf0\x9f)");
+  EXPECT_EQ(Logged("K\xf6ln\xc2\x85", LogFormat::kJson), R"(info","msg":"K\\xf6ln\u0085"})");
+}
+
+TEST(SpdlogLog, ALongLineLosesItsMiddle) {
+  const std::string line = Logged("what " + std::string(1 << 20, 'x') + " why", LogFormat::kText);
+  EXPECT_LT(line.size(), 17'000U);
+  EXPECT_TRUE(line.starts_with("info what x") && line.ends_with("x why"));
+  EXPECT_TRUE(line.contains("[1032201 bytes are left out]"));
+}
+
 // Catches a queue without a bound, and a count that is not told.
 TEST(SpdlogLog, AFullQueueDropsAndCounts) {
   TemporaryFolder folder;

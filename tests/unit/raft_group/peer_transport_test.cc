@@ -97,6 +97,30 @@ TEST(PeerTransport, APeerThatStartsAgainIsDownThenUp) {
   }
 }
 
+TEST(PeerTransport, APeersRefusalIsOneShortLine) {
+  const std::string hello =
+      EncodeHello({.broker = BrokerId{1}}, Lane::kData, "a\n\x1b" + std::string(1 << 19, 'x'));
+  EXPECT_EQ(DecodeHello(Slice::CopyOf(hello)).value().refusal, "a??" + std::string(4093, 'x'));
+}
+
+TEST(PeerTransport, EverNewRefusalsDoNotFillTheLog) {
+  End refusing(1);
+  int asked = 0;
+  ASSERT_TRUE(refusing.Start([&](const PeerHello&) -> Status {
+    return Fail(ErrorCode::kFenced, fmt::format("reason {}.", ++asked));
+  }));
+  for (int id = 2; asked < 110; ++id) {
+    End stranger(id);
+    stranger.higher_id_waits = {};
+    ASSERT_TRUE(stranger.Start());
+    stranger.transport->SetPeerAddress(refusing.broker, refusing.address());
+    ASSERT_TRUE(
+        RunUntil({&refusing, &stranger}, [&, before = asked] { return asked >= before + 3; }));
+  }
+  EXPECT_TRUE(refusing.log.Say("reason 100."));
+  EXPECT_FALSE(refusing.log.Say("reason 105."));
+}
+
 // The dialler and the one that is dialled may each refuse; nothing is carried either way.
 TEST(PeerTransport, ARefusedHelloCarriesNothing) {
   for (bool dialler_refuses : {true, false}) {
