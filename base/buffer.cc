@@ -3,8 +3,52 @@
 #include <new>
 
 #include "base/check.h"
+#include "base/poison.h"
+
+#ifdef KRONIKA_ADDRESS_SANITIZER
+#include <sanitizer/asan_interface.h>
+#endif
 
 namespace kronika {
+
+#ifdef KRONIKA_ADDRESS_SANITIZER
+namespace {
+
+// Stands right before a block's first byte: what PoisonWhenReturned() asked for.
+using LentBytes = std::atomic<std::size_t>;
+constexpr std::size_t kLentFieldBytes = sizeof(LentBytes);
+
+LentBytes& LentBytesOf(const std::byte* first) {
+  return *reinterpret_cast<LentBytes*>(const_cast<std::byte*>(first) - kLentFieldBytes);
+}
+
+// Before the count falls, since the pool may use the block again from then on. The bytes are read
+// before the count, to leave out what the pool lends meanwhile, and after it, in case the pool has
+// let go. Two slices that are released at the same instant may leave the block unpoisoned.
+void PoisonIfLastLent(const std::byte* first, bool whole,
+                      const std::atomic<std::uint32_t>& references) {
+  LentBytes& lent = LentBytesOf(first);
+  if (whole) return lent.store(0);
+  const std::size_t bytes = lent;
+  if (bytes > 0 && references == 2 && lent > 0) ASAN_POISON_MEMORY_REGION(first, bytes);
+}
+
+}  // namespace
+
+void PoisonWhenReturned(const Slice& whole, std::size_t bytes) {
+  KRONIKA_CHECK(whole.size() == whole.block_size() && bytes <= whole.size());
+  LentBytesOf(whole.data()) = bytes;
+}
+
+void UnpoisonForReuse(const Slice& whole, std::size_t bytes) {
+  KRONIKA_CHECK(whole.unique());
+  PoisonWhenReturned(whole, 0);
+  ASAN_POISON_MEMORY_REGION(whole.data(), whole.size());
+  ASAN_UNPOISON_MEMORY_REGION(whole.data(), bytes);
+}
+#else
+constexpr std::size_t kLentFieldBytes = 0;
+#endif
 
 struct Slice::Block {
   std::atomic<std::uint32_t> references{1};
@@ -15,7 +59,7 @@ struct Slice::Block {
 
 Slice Slice::Allocate(std::size_t size, std::size_t alignment) {
   if (alignment < alignof(Block)) alignment = alignof(Block);
-  std::size_t header = (sizeof(Block) + alignment - 1) / alignment * alignment;
+  std::size_t header = (sizeof(Block) + kLentFieldBytes + alignment - 1) / alignment * alignment;
   auto* memory =
       static_cast<std::byte*>(::operator new(header + size, std::align_val_t(alignment)));
   Slice out;
@@ -25,6 +69,9 @@ Slice Slice::Allocate(std::size_t size, std::size_t alignment) {
   out.block_->header = header;
   out.data_ = memory + header;
   out.size_ = size;
+#ifdef KRONIKA_ADDRESS_SANITIZER
+  new (out.data_ - kLentFieldBytes) LentBytes(0);
+#endif
   return out;
 }
 
@@ -39,6 +86,12 @@ void Slice::Retain() noexcept {
 }
 
 void Slice::Release() noexcept {
+#ifdef KRONIKA_ADDRESS_SANITIZER
+  if (block_) {
+    PoisonIfLastLent(reinterpret_cast<std::byte*>(block_) + block_->header, size_ == block_->size,
+                     block_->references);
+  }
+#endif
   if (!block_ || block_->references.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
   auto alignment = std::align_val_t(block_->alignment);
   block_->~Block();

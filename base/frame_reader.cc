@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/planted.h"
+#include "base/poison.h"
 
 namespace kronika {
 namespace {
@@ -46,6 +47,7 @@ bool FrameReader::ReusesBlock() const {
 MutableBytes FrameReader::Prepare() {
   const std::size_t part = buffered_bytes();
   if (end_ == block_.size() && ReusesBlock()) {
+    UnpoisonForReuse(block_, block_.size());
     std::memmove(block_.mutable_bytes().data(), block_.data() + begin_, part);
     begin_ = 0;
     end_ = part;
@@ -79,6 +81,7 @@ Result<std::optional<Slice>> FrameReader::Next() {
   if (buffered_bytes() < size + kSizeFieldBytes) return std::nullopt;
   Slice frame = block_.Sub(begin_ + kSizeFieldBytes, size);
   begin_ += size + kSizeFieldBytes;
+  PoisonWhenReturned(block_, begin_);
   largest_frame_bytes_ = std::max(largest_frame_bytes_, size + kSizeFieldBytes);
   if (begin_ == block_.size() && block_.size() > idle_block_bytes_max_) {
     // Letting go of a large block leaves its bytes to the frames alone.

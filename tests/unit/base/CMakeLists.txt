@@ -5,3 +5,6 @@ kronika_test(base_unit_test LAYER unit
 kronika_test(base_tls_test LAYER unit
   SOURCES ${CMAKE_SOURCE_DIR}/tests/support/planted_environment.cc tls_context_test.cc tls_stream_test.cc
   DEPS kronika_fakes kronika_asio_loop)
+if(KRONIKA_SANITIZE MATCHES address)
+  kronika_test(frame_poison_test LAYER unit SOURCES poison_test.cc DEPS kronika_base)
+endif()
