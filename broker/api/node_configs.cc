@@ -33,6 +33,10 @@ constexpr ConfigDefinition kFixed[] = {
      .type = ConfigType::kBoolean,
      .default_value = "true",
      .documentation = "Topics can be deleted."},
+    // Kafka 4 has no such config, but kafka-ui switches its functions by it.
+    {.name = "inter.broker.protocol.version",
+     .default_value = "4.3",
+     .documentation = "The release of Apache Kafka whose protocol clients may use."},
     {.name = "process.roles",
      .type = ConfigType::kList,
      .default_value = "broker,controller",

@@ -154,6 +154,7 @@ TEST(DescribeConfigs, ABrokerTellsTheDefaultsOfItsTopicsAndItsNodeFile) {
   for (const auto& config : response.results[0].configs) {
     EXPECT_TRUE(found.emplace(config.name, config.value.value_or("")).second) << config.name;
   }
+  EXPECT_EQ(found["inter.broker.protocol.version"], "4.3") << "kafka-ui reads it";
   EXPECT_EQ(found["log.retention.hours"], "168");
   EXPECT_EQ(found["log.retention.ms"], "604800000");
   EXPECT_EQ(found["message.max.bytes"], "1048588");
