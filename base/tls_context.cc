@@ -1,20 +1,17 @@
 // Reading and checking PEM texts, and the settings of every TLS connection; see tls_context.h.
 #include "base/tls_context.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <system_error>
 
 #include "base/check.h"
-#include "base/descriptor.h"
 #include "base/openssl.h"
 #include "base/planted.h"
+#include "base/read_file.h"
 
 namespace kronika {
 namespace {
@@ -46,15 +43,9 @@ std::unexpected<Error> Refuse(const std::string& name, std::string why) {
 Status ReadFile(const std::string& path, std::string& out) {
   if (path.empty()) return {};
   // A pipe without a writer must not hold the thread.
-  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-  char block[4096];
-  ssize_t count = -1;
-  while (file.valid() && (count = ::read(file.get(), block, sizeof block)) > 0) {
-    out.append(block, static_cast<std::size_t>(count));
-    if (out.size() > kFileBytesMax) return Refuse(path, "the file is too large to be a PEM file");
-  }
-  if (count < 0)
-    return Refuse(path, "the file cannot be read: " + std::generic_category().message(errno));
+  auto bytes = ReadFileBytes(path, {.bytes_max = kFileBytesMax, .regular_file_only = true});
+  if (!bytes) return Fail(ErrorCode::kInvalidArgument, bytes.error().text, path);
+  out = std::move(*bytes);
   if (out.empty()) return Refuse(path, "the file is empty");
   return {};
 }

@@ -1,26 +1,14 @@
 // See key_file.h.
 #include "broker/login/key_file.h"
 
-#include <filesystem>
-#include <fstream>
 #include <utility>
+
+#include "base/read_file.h"
 
 namespace kronika::broker {
 namespace {
 
-constexpr std::size_t kFileBytesMax = 1024 * 1024;
 constexpr Duration kInterval = std::chrono::seconds(1);
-
-Result<std::string> ReadText(const std::string& path) {
-  std::error_code error;  // also for a pipe or a device, which could block
-  const std::uintmax_t size = std::filesystem::file_size(path, error);
-  if (error) return Fail(ErrorCode::kInvalidArgument, error.message());
-  if (size > kFileBytesMax) return Fail(ErrorCode::kInvalidArgument, "it is larger than 1 MiB");
-  std::string text(size, '\0');
-  if (!std::ifstream(path, std::ios::binary).read(text.data(), static_cast<std::streamsize>(size)))
-    return Fail(ErrorCode::kInvalidArgument, "it cannot be read");
-  return text;
-}
 
 }  // namespace
 
@@ -33,7 +21,7 @@ struct KeyFile::Reading {
   Status status = {};
 
   Status Read() {
-    auto now = ReadText(path);
+    auto now = ReadTextFile(path, {.regular_file_only = true});
     if (!now) return std::unexpected(now.error());
     if (!text.empty() && *now == text) return {};
     auto parsed = ParseSigningKeys(*now, rules);

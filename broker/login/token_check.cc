@@ -57,10 +57,9 @@ std::unexpected<Error> Unusable(std::string text) {
 
 // Null if it is no JSON. Strings are UTF-8, and may have zero bytes. Claims that mean nothing here
 // may hold such strings, or integers beyond 64 bits.
-Json Parse(std::string_view text) {
+Json Parse(std::string_view text, json_error_t* error = nullptr) {
   return Json(json_loadb(text.data(), text.size(),
-                         JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL,
-                         nullptr));
+                         JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, error));
 }
 
 // Empty for all but a string.
@@ -155,7 +154,12 @@ std::optional<std::int64_t> Milliseconds(const json_t* seconds) {
 }  // namespace
 
 Result<KeySet> ParseSigningKeys(std::string_view text, const TokenRules& rules) {
-  const Json set = Parse(text);
+  json_error_t error{};
+  const Json set = Parse(text, &error);
+  if (!set) {
+    return Unusable(fmt::format("expected a JWKS, but this is no JSON: line {}, column {}",
+                                error.line, error.column));
+  }
   const json_t* list = json_object_get(set.get(), "keys");
   if (!json_is_array(list)) return Unusable("expected a JWKS: JSON with a list named keys");
   if (json_array_size(list) > kKeysMax) return Unusable("it has more than 100 keys");
