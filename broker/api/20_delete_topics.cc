@@ -115,6 +115,13 @@ void Answer(const Services& services, const RequestContext& context,
   const auto topics = ReadTopics(*request, context.version);
   std::map<std::pair<std::string, Uuid>, int> times;
   for (const auto& topic : topics) ++times[{topic.name, topic.id}];
+  for (const auto& topic : topics) {
+    // Once by name and once by id is twice, too.
+    const auto known = services.metadata->Image()->FindTopic(topic.id);
+    if (!known || !topic.name.empty() || !times.contains({known->name, Uuid{}})) continue;
+    ++times[{known->name, Uuid{}}];
+    ++times[{topic.name, topic.id}];
+  }
   const auto image = services.metadata->Image();
   for (const auto& topic : topics) Add(call, *image, topic, times[{topic.name, topic.id}] > 1);
   if (request->list_hidden) call.lists_hidden_of = services.metadata;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,12 +23,20 @@ void AnswerAltered(const Services& services, const RequestContext& context, cons
                    .validate_only = request.validate_only,
                    .deadline = services.loop->Now() + kPatience,
                    .caller = *context.caller};
+  std::map<std::pair<std::int8_t, std::string_view>, int> times;
+  for (const auto& resource : request.resources)
+    ++times[{resource.resource_type, resource.resource_name}];
   Response response;
   std::vector<std::size_t> positions;
   for (const auto& resource : request.resources) {
     auto& out = response.responses.emplace_back();
     out.resource_type = resource.resource_type;
     out.resource_name = resource.resource_name;
+    if (times[{resource.resource_type, resource.resource_name}] > 1) {
+      out.error_code = KafkaError::kInvalidRequest;
+      out.error_message = "the resource is in the request more than once";
+      continue;
+    }
     out.error_message.reset();
     // As in Kafka, AlterConfigs knows no loggers.
     const bool of_logger = resource.resource_type == kLoggerResource &&

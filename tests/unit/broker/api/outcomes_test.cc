@@ -6,6 +6,8 @@
 #include "proto/kafka/create_partitions.h"
 #include "proto/kafka/delete_groups.h"
 #include "proto/kafka/delete_records.h"
+#include "proto/kafka/delete_topics.h"
+#include "proto/kafka/incremental_alter_configs.h"
 #include "proto/kafka/offset_commit.h"
 #include "proto/kafka/produce.h"
 #include "tests/unit/broker/api/fake_cluster.h"
@@ -80,6 +82,28 @@ TEST_F(OutcomesTest, ATopicTwiceInCreatePartitionsKeepsItsPartitions) {
   EXPECT_EQ(results[2].error_code, KafkaError::kInvalidRequest);
   ASSERT_EQ(cluster.enlarged.at(0).topics.size(), 1u);
   EXPECT_EQ(cluster.enlarged[0].topics[0].name, "alone");
+}
+
+TEST_F(OutcomesTest, ATopicByNameAndByIdIsNotDeleted) {
+  kafka::DeleteTopicsRequest request;
+  request.topics = {{.name = "alone"}, {.topic_id = cluster.image->FindTopic("alone")->id}};
+  const auto told = cluster.Call(request, 6).responses;
+  EXPECT_EQ(told.at(0).error_code, KafkaError::kInvalidRequest);
+  EXPECT_EQ(told.at(1).error_code, KafkaError::kInvalidRequest);
+  EXPECT_TRUE(cluster.deleted.empty());
+}
+
+TEST_F(OutcomesTest, AResourceTwiceKeepsItsConfigs) {
+  kafka::IncrementalAlterConfigsRequest request;
+  for (const char* value : {"5", "no number"}) {
+    request.resources.push_back({.resource_type = 2,
+                                 .resource_name = "alone",
+                                 .configs = {{.name = "retention.ms", .value = value}}});
+  }
+  const auto told = cluster.Call(request, 1).responses;
+  EXPECT_EQ(told.at(0).error_code, KafkaError::kInvalidRequest);
+  EXPECT_EQ(told.at(1).error_code, KafkaError::kInvalidRequest);
+  EXPECT_EQ(cluster.image->FindTopic("alone")->Config("retention.ms"), nullptr);
 }
 
 TEST_F(OutcomesTest, OfAPartitionTwiceInDeleteRecordsTheLastOffsetCounts) {
