@@ -40,6 +40,23 @@ Result<HiddenAfterwards> Ask(Cluster& cluster, kafka::DeleteTopicsRequest reques
   return out;
 }
 
+// A request whose answer is lost is sent again. By name, that would end a deleted topic of the same
+// name as well, so where there is one the request names its topic by id.
+Status SpareNamesakes(Cluster& cluster, kafka::DeleteTopicsRequest& request,
+                      const std::string& name) {
+  const auto hidden = ListHiddenTopics(cluster);
+  if (!hidden) return std::unexpected(hidden.error());
+  const auto last = std::ranges::find(*hidden, name, &HiddenTopic::name);
+  if (last == hidden->end()) return {};
+  const auto live = cluster.DescribeTopic(name);
+  if (!live && live.error().code != ErrorCode::kNotFound) return std::unexpected(live.error());
+  // Only the controller knows for sure that the name is free, and a repetition finds nothing more.
+  if (!live && std::ranges::count(*hidden, name, &HiddenTopic::name) == 1) return {};
+  request.topics = {{.name = std::nullopt, .topic_id = live ? live->id : last->id}};
+  if (!live) request.intent = kDiscard;
+  return {};
+}
+
 }  // namespace
 
 Status AddPartitions(Cluster& cluster, const std::string& topic, std::int32_t partitions,
@@ -72,7 +89,10 @@ Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const std::stri
   kafka::DeleteTopicsRequest request;
   request.topics.emplace_back().name = topic;
   request.topic_names.push_back(topic);
-  if (for_good) request.intent = kForGood;
+  if (for_good) {
+    request.intent = kForGood;
+    KRONIKA_TRY(SpareNamesakes(cluster, request, topic));
+  }
   const auto hidden = Ask(cluster, std::move(request), topic);
   if (!hidden) return std::unexpected(hidden.error());
   const auto kept = std::ranges::find(hidden->topics, hidden->changed, &HiddenTopic::id);

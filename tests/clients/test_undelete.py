@@ -1,5 +1,6 @@
 """A deleted topic is gone for clients at once, and `kronika topic undelete` brings it back until something ends it."""
 
+import contextlib
 import json
 import shutil
 import sys
@@ -12,6 +13,8 @@ import results
 import stepped
 from cluster import BINARY, SMALL_JOURNAL, ClusterTest
 from process import run, wait_for
+from relay import Relay
+from schemas import APIS
 
 
 @clients.needs("kcat")
@@ -123,6 +126,16 @@ class Undelete(ClusterTest):
         self.kronika("topic", "delete", topic, "--now", second)
         wait_for(lambda: self.epoch(topic) > successor, 10, "its leader epoch is above its successor's")
         self.assertEqual((["0 a", "1 b"], 1, []), (self.records(topic), self.offset(topic, topic), self.kept(topic)))
+
+    def test_now_spares_the_deleted_topic_although_the_request_comes_twice(self):
+        topic = self.taken_name()
+        kept = self.kept(topic)
+        relay = self.enterContext(contextlib.closing(Relay(self.cluster)))
+        relay.watch(APIS["DeleteTopics"], lambda exchange: (exchange.forward(), exchange.forward())[0])
+        relay.command("topic", "delete", topic, "--now")
+        self.assertEqual(kept, self.kept(topic))
+        self.kronika("topic", "undelete", topic)
+        self.assertEqual(["0 a", "1 b"], self.records(topic))
 
     def test_its_grace_passes(self):
         self.grace(1000)
