@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iterator>
 #include <map>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -136,6 +137,25 @@ class TopicPlanner {
     return Refuse(RefusalCode::kInvalidConfig, known.error().text);
   }
 
+  // A restore gives its largest batch as the ceiling, and has to be refused before it begins.
+  std::optional<Refusal> CheckRestoredBytes(
+      const std::vector<ConfigValue>& configs,
+      const std::vector<std::vector<BrokerId>>& placed) const {
+    const auto ceiling = std::ranges::find(configs, "max.message.bytes", &ConfigValue::name);
+    if (!IsRestored(configs) || ceiling == configs.end()) return std::nullopt;
+    const auto bytes = static_cast<std::uint64_t>(ConfigAsInt(ceiling->value));
+    for (const BrokerId broker : placed | std::views::join) {
+      const auto most = view_.batch_bytes_max.find(broker);
+      if (most == view_.batch_bytes_max.end() || most->second >= bytes) continue;
+      return Refuse(
+          RefusalCode::kInvalidConfig,
+          fmt::format("A batch to restore has {} bytes, and the journal of broker {} takes "
+                      "{} at most: raise journal_file_bytes and journal_files there",
+                      bytes, broker.value, most->second));
+    }
+    return std::nullopt;
+  }
+
   // Producers may outlive the cluster that a restored topic comes from. If a new one got the id of
   // such a producer, a partition could take its batches for duplicates. The topic's id is random.
   void SkipProducerIds(const Uuid& topic, Records& records) {
@@ -159,6 +179,8 @@ class TopicPlanner {
                             ? Place(brokers_, result.partitions, result.replication_factor, load)
                             : request.assignment;
     if (auto refusal = CheckBatchBytes(view_, configs, placed))
+      return Refused(result, std::move(*refusal));
+    if (auto refusal = CheckRestoredBytes(configs, placed))
       return Refused(result, std::move(*refusal));
     TopicCreated record{.name = request.name, .topic = request.id, .configs = std::move(configs)};
     GroupId group = next_group_;

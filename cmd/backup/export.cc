@@ -14,6 +14,7 @@
 #include "cmd/backup/kafka_metadata.h"
 #include "cmd/backup/sieve.h"
 #include "cmd/backup/survey.h"
+#include "metadata/topic_configs.h"
 #include "wal/log/epochs.h"
 #include "wal/log/names.h"
 
@@ -36,7 +37,12 @@ std::unexpected<Error> NotCreated(const StoredTopic& topic, std::string_view why
   ConfigMap configs = topic.configs;
   configs.insert(topic.inherited.begin(), topic.inherited.end());
   std::string options;
-  for (const auto& [name, value] : configs) options += fmt::format(" --config {}={}", name, value);
+  for (const auto& [name, value] : configs) {
+    // Those without an effect here include some that Kafka 4 no longer knows.
+    const auto* known = metadata::FindTopicConfig(name);
+    if (known && known->effect == metadata::ConfigEffect::kNoOp) continue;
+    options += fmt::format(" --config {}={}", name, value);
+  }
   return Fail(ErrorCode::kInvalidArgument,
               fmt::format("{}; create it there with `kafka-topics.sh --bootstrap-server HOST:PORT "
                           "--create --topic {} "

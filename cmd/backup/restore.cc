@@ -271,14 +271,17 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Wat
   std::vector<TopicRestore> out;
   std::int64_t offsets = 0;
   for (const StoredTopic& topic : contents.topics) {
-    if (std::ranges::count(*deleted, topic.name, &client::HiddenTopic::name) > 0) {
-      return Fail(ErrorCode::kAlreadyExists,
-                  "it is deleted, and `kronika topic undelete` can still bring it back. To restore "
-                  "it all the same, end it with `kronika topic delete --now`, or choose another "
-                  "name with --topic OLD=NEW",
-                  "topic " + topic.name);
-    }
     KRONIKA_TRY(out.emplace_back(cluster, topic, watcher).AskCluster(others.erase(topic.name) > 0));
+    const auto kept = std::ranges::find(*deleted, topic.name, &client::HiddenTopic::name);
+    if (kept != deleted->end()) {
+      return Fail(
+          ErrorCode::kAlreadyExists,
+          fmt::format("it is deleted, and `kronika topic undelete` can still bring it back. "
+                      "To restore it all the same, end it with `kronika topic delete {} "
+                      "--now --id={}`, or choose another name with --topic OLD=NEW",
+                      topic.name, kept->id.ToString()),
+          "topic " + topic.name);
+    }
     for (const StoredLog& log : topic.partitions) offsets += log.end - log.start;
   }
   // In a cluster that is in use, they would bring back rights that were taken away since.

@@ -30,6 +30,20 @@ TEST(BatchLimits, EveryCeilingIsTakenWhateverIsKnownOfTheJournals) {
   }
 }
 
+TEST(BatchLimits, ARestoreWithTooLargeABatchIsRefusedBeforeItBegins) {
+  const World world = World::Registered(3);
+  ControllerView view = world.View();
+  view.batch_bytes_max = {{{1}, 40 << 20}, {{2}, 40 << 20}, {{3}, 5 << 20}};
+  const auto refusal = [&](const char* bytes) {
+    const TopicRequest topic{.name = "restored",
+                             .id = TestUuid(99),
+                             .configs = {{"kronika.restore", "1"}, {"max.message.bytes", bytes}}};
+    return CreateTopics(view, {&topic, 1}).results.front().refusal.value_or(Refusal()).text;
+  };
+  EXPECT_EQ(refusal("5242880"), "");
+  EXPECT_TRUE(refusal("5242881").contains("the journal of broker 3"));
+}
+
 TEST(BatchLimits, AnEarlierProgramMustNotLeadASmallerJournal) {
   const World world = World::Registered(3);
   ControllerView view = world.View();
