@@ -28,7 +28,7 @@ constexpr ConfigDefinition kOfTheNode[] = {
 };
 
 constexpr ConfigDefinition kFixed[] = {
-    {.name = "authorizer.class.name", .documentation = "There are no rights yet."},
+    {.name = "authorizer.class.name", .documentation = "No effect: ACLs are built in."},
     {.name = "delete.topic.enable",
      .type = ConfigType::kBoolean,
      .default_value = "true",
@@ -45,10 +45,6 @@ constexpr ConfigDefinition kFixed[] = {
      .type = ConfigType::kInt,
      .default_value = "1048576",
      .documentation = "No effect: a replica gets whole entries, of any size that was taken."},
-    {.name = "transaction.state.log.replication.factor",
-     .type = ConfigType::kInt,
-     .default_value = "3",
-     .documentation = "No effect: there are no transactions yet."},
 };
 
 NodeConfig Retention(const NodeConfig& ms, std::string_view name, std::int64_t unit) {
