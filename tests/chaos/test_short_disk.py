@@ -75,7 +75,9 @@ class ShortDisk(ChaosTest):
         ballast, free = self.ballast(broker), shutil.disk_usage(self.cluster.data(broker)).free
         size = ballast.stat().st_size if ballast.exists() else 0
         if free > bytes_left:
-            run(["fallocate", "-l", str(size + free - bytes_left), ballast])
+            # The broker may have taken some of it meanwhile; `knows` then asks for the rest.
+            done = run(["fallocate", "-l", str(size + free - bytes_left), ballast], check=False)
+            self.assertTrue(done.returncode == 0 or "No space left" in done.stderr, done.stderr)
 
     def knows(self, broker, bytes_left):
         """Takes what became free meanwhile: the journal of a young broker replaces its first files."""
