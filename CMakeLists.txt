@@ -6,7 +6,7 @@ option(KRONIKA_TEST_BUILD "Compile planted bugs and tests (never in a release)" 
 option(KRONIKA_WERROR "Treat warnings as errors" OFF)
 option(KRONIKA_JEMALLOC "Link jemalloc into the daemon" OFF)
 option(KRONIKA_FUZZ "Build libFuzzer targets (clang only)" OFF)
-option(KRONIKA_PRECOMPILE "Read the standard headers once for all files (gcc only)" OFF)
+option(KRONIKA_PRECOMPILE "Read the common headers once for all files" ON)
 option(KRONIKA_UNITS "Compile many files as one unit" ON)
 set(KRONIKA_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined")
 
@@ -16,6 +16,7 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 include(deploy/cmake/jobs.cmake)
+include(deploy/cmake/precompile.cmake)
 include(deploy/cmake/units.cmake)
 
 find_program(CCACHE ccache)
@@ -40,11 +41,13 @@ endif()
 if(KRONIKA_WERROR)
   target_compile_options(kronika_flags INTERFACE -Werror)
 endif()
-if(KRONIKA_PRECOMPILE)
+if(KRONIKA_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # GCC 12 takes a standard header that comes out of a precompiled one for the user's, and warns inside it. The last flag is
   # for clang's tools, which cannot read g++'s.
   target_compile_options(kronika_flags INTERFACE -Wno-array-bounds -Wno-stringop-overread
     -Wno-stringop-overflow -Wno-restrict -Wno-maybe-uninitialized -Wno-ignored-gch)
+elseif(KRONIKA_PRECOMPILE)
+  target_compile_options(kronika_flags INTERFACE "SHELL:-Xclang -fno-pch-timestamp")  # for ccache
 endif()
 # A header and not a flag: only the files that include it differ between the trees.
 file(CONFIGURE OUTPUT configured/base/test_build.h CONTENT "#pragma once\n#cmakedefine01 KRONIKA_TEST_BUILD\n")
@@ -63,31 +66,14 @@ function(kronika_wraps_uninstrumented target)
   endif()
 endfunction()
 
-# kronika_precompile(TARGET KIND [header ...]): the standard headers that most files include are read once for all targets of
-# a kind (library, program, test), since a third of each compilation went into them. Clang's trees do without, so that a file
-# which forgets an include is found there.
-set(KRONIKA_STANDARD_HEADERS <algorithm> <charconv> <chrono> <cstdint> <deque> <functional> <map> <memory> <optional> <set> <span>
-  <string> <string_view> <utility> <variant> <vector> <fmt/format.h>)
-function(kronika_precompile target kind)
-  if(NOT KRONIKA_PRECOMPILE)
-    return()
+# kronika_optimize_less(TARGET ...): -O1 compiles a fifth faster than -O2, and without tables of source lines another
+# tenth. Less than -O1 would slow the broker: the linker keeps any one copy of a template, also for the code that is hot.
+function(kronika_optimize_less)
+  if(CMAKE_CXX_FLAGS MATCHES -O2)
+    foreach(target ${ARGN})
+      target_compile_options(${target} PRIVATE -O1 -g0)
+    endforeach()
   endif()
-  get_property(first GLOBAL PROPERTY kronika_precompiled_${kind})
-  if(first)
-    target_precompile_headers(${target} REUSE_FROM ${first})
-  else()
-    set_property(GLOBAL PROPERTY kronika_precompiled_${kind} ${target})
-    target_precompile_headers(${target} PRIVATE ${KRONIKA_STANDARD_HEADERS} ${ARGN})
-  endif()
-endfunction()
-
-# kronika_not_hot(TARGET ...): what no record passes through is optimised less, and compiles a fifth faster.
-function(kronika_not_hot)
-  foreach(target ${ARGN})
-    if(CMAKE_CXX_FLAGS MATCHES -O2)
-      target_compile_options(${target} PRIVATE -O1)
-    endif()
-  endforeach()
 endfunction()
 
 # kronika_library(NAME SOURCES a.cc ... [ALONE b.cc ...] [DEPS lib ...]): one static library per folder. A file that is ALONE shares
@@ -110,7 +96,9 @@ function(kronika_test name)
   add_executable(${name})
   kronika_sources(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE kronika_flags ${ARG_DEPS} GTest::gtest GTest::gtest_main)
-  if(ARG_LAYER STREQUAL unit AND NOT KRONIKA_SANITIZE)
+  if(KRONIKA_SANITIZE)
+    kronika_precompile(${name} test <gtest/gtest.h>)
+  elseif(ARG_LAYER MATCHES "^(unit|script)$")
     # Optimising a unit test takes longer than running it.
     target_compile_options(${name} PRIVATE -O0)
     kronika_precompile(${name} unit_test <gtest/gtest.h>)
@@ -143,6 +131,10 @@ foreach(room base proto wal wal/journal wal/log raft/core raft metadata config b
   endif()
 endforeach()
 
-kronika_not_hot(kronika kronika_client_commands kronika_command_line kronika_profiles kronika_kafka_tools kronika_web kronika_config
-  kronika_verify kronika_verify_core kronika_broker_admin kronika_recovery_plan kronika_survivor kronika_kmsgc kmsgc kronika_kafka_layouts
-  kronika_metadata_wire)
+# What the daemon does beside serving records.
+kronika_optimize_less(kronika_metadata kronika_metadata_wire kronika_config kronika_tls kronika_grpc_streams kronika_rocks_kv kronika_spdlog_log
+  kronika_broker kronika_broker_core kronika_broker_admin kronika_broker_metrics kronika_broker_cluster kronika_peer_guard
+  kronika_recovery_plan kronika_survivor kronika_login kronika_sasl)
+# The commands, the console and the build's own tools.
+kronika_optimize_less(kronika kronika_client_commands kronika_command_line kronika_profiles kronika_kafka_tools kronika_web
+  kronika_client kronika_backup kronika_backup_files kronika_verify kronika_verify_core kronika_kmsgc kmsgc kronika_kafka_layouts)

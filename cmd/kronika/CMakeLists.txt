@@ -35,6 +35,7 @@ kronika_sources(kronika
   cluster_hold.cc cert.cc cert_authority.cc cert_folder.cc
   dev.cc dev_folder.cc child_process.cc profile_commands.cc completion.cc
   admin_service.cc daemon.cc data_directory.cc folder_owner.cc format.cc first_administrator.cc start.cc config.cc version.cc links.cc)
+kronika_precompile(kronika library)
 add_dependencies(kronika kronika_build_info)
 target_link_libraries(kronika PRIVATE kronika_flags kronika_client_commands kronika_kafka_tools kronika_config kronika_broker
   kronika_asio_loop kronika_files kronika_rocks_kv kronika_peer_transport

@@ -15,7 +15,7 @@ kronika_sources(kronika-sim seed_arguments.cc core.cc core_world.cc core_faults.
   cluster_caller.cc consumer.cc consumer_classic.cc transaction_check.cc transaction_load.cc transaction_oracle.cc
   transaction_producer.cc transaction_readers.cc transaction_schedules.cc transaction_writer.cc)
 target_link_libraries(kronika-sim PRIVATE kronika_sim_core kronika_broker_core kronika_raft_fakes kronika_fakes kronika_kafka_layouts)
-kronika_precompile(kronika-sim program)
+kronika_precompile(kronika-sim library)
 # A fifth of a seed's time is malloc's.
 if(NOT KRONIKA_SANITIZE)
   pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)

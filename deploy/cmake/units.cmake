@@ -2,7 +2,9 @@
 # for many. See docs/decisions/0036-the-compiler-gets-large-units.md.
 
 # Of source text. It keeps a compiler below 2 GB, and the wait after a changed line short.
-set(KRONIKA_UNIT_BYTES_MAX 200000)
+set(KRONIKA_UNIT_BYTES_MAX 200000 CACHE STRING "Source text in one unit")
+# The size of generated files is not known beforehand.
+set(KRONIKA_UNIT_GENERATED_MAX 40)
 # A smaller library is one unit, even if some of its files have planted bugs.
 set(KRONIKA_UNIT_BYTES_MIN 90000)
 
@@ -24,14 +26,12 @@ function(kronika_bytes_of out files)
   set(${out} ${sum} PARENT_SCOPE)
 endfunction()
 
-# As few units as hold `files`. They are cut by count, so that an edit seldom moves a file to another unit.
-function(kronika_write_units target name files)
+# Cuts `files` into so many units. They are cut by count, so that an edit seldom moves a file to another unit.
+function(kronika_cut target name files units)
   if(NOT files)
     return()
   endif()
-  kronika_bytes_of(bytes "${files}")
   list(LENGTH files count)
-  math(EXPR units "1 + ${bytes} / ${KRONIKA_UNIT_BYTES_MAX}")
   math(EXPR each "(${count} + ${units} - 1) / ${units}")
   math(EXPR last "${count} - 1")
   foreach(first RANGE 0 ${last} ${each})
@@ -39,6 +39,13 @@ function(kronika_write_units target name files)
     math(EXPR number "1 + ${first} / ${each}")
     kronika_write_unit(${target} ${name}${number} "${part}")
   endforeach()
+endfunction()
+
+# As few units as hold `files`.
+function(kronika_write_units target name files)
+  kronika_bytes_of(bytes "${files}")
+  math(EXPR units "1 + ${bytes} / ${KRONIKA_UNIT_BYTES_MAX}")
+  kronika_cut(${target} "${name}" "${files}" ${units})
 endfunction()
 
 # kronika_sources(TARGET a.cc ...): compiles the files for the target. Those with planted bugs get units of their own: only these differ
@@ -79,7 +86,7 @@ function(kronika_sources target)
     kronika_write_units(${target} "" "${plain}")
     kronika_write_units(${target} planted "${planted}")
   endif()
-  if(generated)
-    kronika_write_unit(${target} generated "${generated}")
-  endif()
+  list(LENGTH generated count)
+  math(EXPR units "1 + ${count} / ${KRONIKA_UNIT_GENERATED_MAX}")
+  kronika_cut(${target} generated "${generated}" ${units})
 endfunction()

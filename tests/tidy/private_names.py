@@ -12,18 +12,21 @@ from compilations import INCLUDED
 from tree import blank
 
 TYPE = re.compile(r"(?:struct|class|enum(?: class)?|concept) (\w+)\b(?!::|<)")
+USING = re.compile(r"using [\w:]+::(\w+);")
 ALIAS = re.compile(r"using (\w+) =(.*)")
 FUNCTION_OR_CONSTANT = re.compile(r"(?<![\w:~])(\w+)(?:\[\w*\])?(\(| =|\{|;)")
 PARAMETERS = re.compile(r"\((.*?)(?:\) (?:const )?\{|\);)", re.DOTALL)
 ANGLES = re.compile(r"<[^<>]*>")
 PROGRAM = re.compile(r'^(int main|extern "C" int LLVMFuzzer\w+)\(', re.MULTILINE)  # such a file is a unit of its own
-ANY = "*"
+ANY, BORROWED = "any", "borrowed"
 
 
 def declared(lines):
     """(name, what tells it from others of its name) of the declaration that `lines` begin with, if any: for a function the classes
-    among its parameters, for an alias its meaning, else ANY."""
+    among its parameters, for an alias its meaning, BORROWED for a name of another namespace, else ANY."""
     line = lines[0]
+    if found := USING.match(line):
+        return found[1], BORROWED
     if found := ALIAS.match(line):
         return found[1], f"={found[2]}"
     while ANGLES.search(line):
@@ -51,6 +54,8 @@ def declarations(text):
 
 
 def collide(first, second):
+    if BORROWED in (first, second):
+        return ANY in (first, second)
     if isinstance(first, tuple) and isinstance(second, tuple):
         return first == second
     return first != second or first == ANY
