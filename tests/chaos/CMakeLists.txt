@@ -1,9 +1,11 @@
 # Tests with real processes and real faults. Each test_*.py starts a cluster of its own from build/release/kronika;
 # *_test.py tests a tool of theirs and is of the layer unit.
 
-# Two tests run at a time. One that measures time, or in which nobody may be elected, has the machine for itself.
-set(serial_tests coordinator in_sync kill leaders many_partitions many_producers pause rolling slow_sync start stuck_sync
-    compaction_at_scale)
+# A test that measures time, or in which nobody may be elected, runs beside no heavy load. Those that mostly wait share the machine
+# with each other, before all others begin; those that bring a load have it for themselves.
+set(quiet_tests coordinator in_sync leaders pause rolling slow_sync stuck_sync)
+set(serial_tests kill many_partitions many_producers start compaction_at_scale)
+list(TRANSFORM quiet_tests PREPEND chaos_)
 if(KRONIKA_TEST_BUILD)
   add_test(NAME chaos_fault_proxy_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/fault_proxy_test.py)
   set_tests_properties(chaos_fault_proxy_test PROPERTIES LABELS unit)
@@ -24,6 +26,9 @@ if(KRONIKA_TEST_BUILD)
       string(PREPEND name chaos_)
       add_test(NAME ${name} COMMAND /usr/bin/python3 ${script})
       set_tests_properties(${name} PROPERTIES LABELS chaos RUN_SERIAL ${serial})
+      if(NOT name IN_LIST quiet_tests)
+        set_tests_properties(${name} PROPERTIES DEPENDS "${quiet_tests}")
+      endif()
       if(name MATCHES "_at_scale$")
         set_tests_properties(${name} PROPERTIES LABELS "chaos;long")
       endif()

@@ -24,7 +24,7 @@ import bounds
 import hosts
 import manual
 import results
-from cluster import BINARY, LONG_FORM
+from cluster import BINARY, LONG_FORM, repeats
 from process import run, wait_for
 
 DELAY_MS = 100
@@ -128,6 +128,7 @@ class Hosts(unittest.TestCase):
         self.check_records("hello")
 
     @bounds.three_tries
+    @repeats("three brokers in test_cut_and_move")
     def test_five(self):
         self.begin(5)
         self.check_records("hello")

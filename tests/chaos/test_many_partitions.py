@@ -16,14 +16,14 @@ import clients  # noqa: E402
 import history  # noqa: E402
 import results  # noqa: E402
 from chaos import ChaosTest  # noqa: E402
-from cluster import LONG_FORM  # noqa: E402
+from cluster import LONG_FORM, USUAL_JOURNAL
 from process import wait_for  # noqa: E402
 
 
 @clients.needs("kcat")
 @clients.needs_kafka_python()
 class ManyPartitions(ChaosTest):
-    SETTINGS = {"disk_reserve_bytes": "0"}
+    SETTINGS = USUAL_JOURNAL | {"disk_reserve_bytes": "0"}
     PARTITIONS = int(os.environ.get("KRONIKA_TEST_PARTITIONS", "1000"))
     PATIENCE = 30 + PARTITIONS // 100  # seconds for what concerns every partition
     ROUNDS = 5 if LONG_FORM else 1

@@ -13,7 +13,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import results
 from chaos import ChaosTest
-from cluster import LONG_FORM
+from cluster import LONG_FORM, USUAL_JOURNAL
 from process import wait_for
 
 SECONDS_MAX = 10
@@ -24,7 +24,7 @@ SECONDS_MAX = 10
 class Start(ChaosTest):
     """Three replicas of each partition."""
 
-    SETTINGS: ClassVar = {"disk_reserve_bytes": "0"}
+    SETTINGS: ClassVar = USUAL_JOURNAL | {"disk_reserve_bytes": "0"}
     TOPICS = 10 if LONG_FORM else 1
     PARTITIONS = 1000
 

@@ -11,7 +11,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import results
-from cluster import LONG_FORM
+from cluster import LONG_FORM, repeats
 from process import run, wait_for
 from secured_commands import CommandTest
 
@@ -206,6 +206,7 @@ class OneBroker(CommandTest):
         self.assertTrue(all(self.logs_in("linked", "a[1],b", mechanism) for mechanism in BOTH))
 
     @clients.needs("java")
+    @repeats("the links, and the Java admin client")
     def test_kafkas_own_tools_work_and_print_as_the_links_do(self):
         lines = [("acls --add --allow-principal User:NAME --producer --idempotent --consumer --topic NAME --group NAME "
                   "--transactional-id NAME"),

@@ -15,7 +15,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients  # noqa: E402
 import members  # noqa: E402
 import results  # noqa: E402
-from cluster import BINARY, PEER_IS_KAFKA, ClusterTest  # noqa: E402
+from cluster import BINARY, PEER_IS_KAFKA, ClusterTest, repeats
 from process import run, wait_for  # noqa: E402
 from scenes import Scene  # noqa: E402
 
@@ -45,6 +45,7 @@ class Elections(ClusterTest):
         others = [f"127.0.0.1:{self.cluster.port(broker)}" for broker in range(1, self.BROKERS)]
         wait_for(lambda: all(len(clients.kcat_metadata(at)["brokers"]) == self.BROKERS for at in others), 60, "all name it again")
 
+    @repeats("test_command_line, and the link of this tool")
     def test_tool(self):
         import kafka.admin
         admin = kafka.KafkaAdminClient(bootstrap_servers=self.cluster.bootstrap)

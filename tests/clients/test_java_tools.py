@@ -8,7 +8,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import results
 import wire
-from cluster import LONG_FORM, ClusterTest
+from cluster import LONG_FORM, ClusterTest, repeats
 
 
 @clients.needs("java")
@@ -45,6 +45,7 @@ class JavaTools(ClusterTest):
         self.assertIn(f"{topic}:0:500", self.tool("get-offsets", "--topic", topic))
         self.assertIn(f"{topic}:0:0", self.tool("get-offsets", "--topic", topic, "--time", "earliest"))
 
+    @repeats("the Java client in test_matrix.py")
     def test_every_codec(self):
         topic = self.topic("java")
         self.tool("topics", "--create", "--topic", topic, "--partitions", "1")
@@ -56,6 +57,7 @@ class JavaTools(ClusterTest):
                           str(len(codecs)), "--timeout-ms", "20000")
         self.assertEqual([f"{codec} " * 100 for codec in codecs], clients.lines(found))
 
+    @repeats("the Java client in test_admin_clients.py")
     def test_configs_are_described(self):
         topic = self.topic("java")
         self.tool("topics", "--create", "--topic", topic, "--config", "min.insync.replicas=2")
@@ -66,6 +68,7 @@ class JavaTools(ClusterTest):
         text = self.tool("configs", "--describe", "--all", "--entity-type", "brokers", "--entity-name", "1")
         self.assertIn("  default.replication.factor=", text)
 
+    @repeats("the Java client in test_admin_clients.py")
     def test_the_quorum_is_described(self):
         status = self.tool("metadata-quorum", "describe", "--status")
         leader = re.search(r"LeaderId:\s+([123])\n", status)

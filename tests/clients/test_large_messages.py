@@ -8,7 +8,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import results
 import wire
-from cluster import BINARY, ClusterTest
+from cluster import BINARY, USUAL_JOURNAL, ClusterTest
 from process import run, wait_for
 
 LARGEST = 32 << 20
@@ -43,7 +43,7 @@ CONSUME = """
 
 @clients.needs("kcat")
 class LargeMessages(ClusterTest):
-    SETTINGS: ClassVar = {"disk_reserve_bytes": "0", "workers": "3"}
+    SETTINGS: ClassVar = USUAL_JOURNAL | {"disk_reserve_bytes": "0", "workers": "3"}
 
     def kronika(self, *words, check=True):
         return run([BINARY, *words, "-b", self.cluster.bootstrap], 60, check)
@@ -73,6 +73,8 @@ class LargeMessages(ClusterTest):
 
 class SmallerJournal(ClusterTest):
     """The last broker comes back with a journal that takes 5 MiB."""
+
+    SETTINGS: ClassVar = USUAL_JOURNAL
 
     def test_the_smallest_decides(self):
         topic = self.topic("ceiling")

@@ -10,7 +10,7 @@ from typing import ClassVar
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import results
-from cluster import BINARY, ClusterTest
+from cluster import BINARY, ClusterTest, repeats
 from process import run, wait_for
 
 
@@ -71,6 +71,7 @@ class LiveTopics(ClusterTest):
         self.cluster.start()
         self.assertEqual(list("01234"), sorted(self.kronika("topic", "consume", topic).split()))
 
+    @repeats("the same changes by `kronika`")
     def test_by_kafkas_tools(self):
         topic = self.create("tools")
         server = ("--bootstrap-server", self.cluster.bootstrap)

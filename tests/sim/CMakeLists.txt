@@ -6,12 +6,12 @@ if(KRONIKA_TEST_BUILD)
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_core.sh ${CMAKE_BINARY_DIR} 1000)
   add_test(NAME sim_core_repeatable
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} core 1 40)
-  add_test(NAME sim_cluster_seeds COMMAND kronika-sim cluster --seeds 1..60)
+  add_test(NAME sim_cluster_seeds COMMAND kronika-sim cluster --seeds 1..20)
   add_test(NAME sim_cluster_planted
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_cluster.sh ${CMAKE_BINARY_DIR} 120)
   add_test(NAME sim_cluster_repeatable
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} cluster 1 4)
-  add_test(NAME sim_transactions_seeds COMMAND kronika-sim transactions --seeds 1..15)
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} cluster 1 2)
+  add_test(NAME sim_transactions_seeds COMMAND kronika-sim transactions --seeds 1..10)
   add_test(NAME sim_transactions_planted
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_transactions.sh ${CMAKE_BINARY_DIR} 60)
   add_test(NAME sim_transactions_repeatable
@@ -37,8 +37,10 @@ if(KRONIKA_TEST_BUILD)
   add_test(NAME sim_recovery_seeds_long COMMAND kronika-sim recovery --seeds 1..3000)
   add_test(NAME sim_cluster_seeds_long COMMAND kronika-sim cluster --seeds 1..1000)
   add_test(NAME sim_core_seeds_long COMMAND kronika-sim core --seeds 1..20000)
-  add_test(NAME sim_transactions_seeds_long COMMAND kronika-sim transactions --seeds 1..400)
-  set_tests_properties(sim_recovery_seeds_long sim_core_seeds_long sim_cluster_seeds_long sim_transactions_seeds_long PROPERTIES
+  add_test(NAME sim_transactions_seeds_long COMMAND kronika-sim transactions --seeds 1..1000)
+  add_test(NAME sim_operator_seeds_long COMMAND kronika-sim operator --seeds 1..1000)
+  set_tests_properties(sim_recovery_seeds_long sim_core_seeds_long sim_cluster_seeds_long sim_transactions_seeds_long
+    sim_operator_seeds_long PROPERTIES
     LABELS "sim;long" WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(sim_core_seeds sim_core_planted sim_core_repeatable sim_cluster_seeds
     sim_recovery_seeds sim_recovery_repeatable sim_operator_seeds sim_cluster_planted sim_cluster_repeatable

@@ -30,6 +30,19 @@ WORKERS = os.environ.get("KRONIKA_TEST_WORKERS")  # of each broker whose test sa
 LONG_FORM = os.environ.get("KRONIKA_TEST_FORM") == "long"
 # The smallest that there is, so that little load recycles its files; and no test stands at the disk's reserve.
 SMALL_JOURNAL = {"journal_files": "4", "journal_file_bytes": "16MiB", "disk_reserve_bytes": "0"}
+# A broker fills its usual journal with 0.5 GB of zeros, which takes longer than most tests do. So in the short form only those have it
+# that ask for it by these settings.
+USUAL_JOURNAL = dict.fromkeys(SMALL_JOURNAL)
+
+
+def repeats(what):
+    """Decorates a case that only the long form runs, since `what` shows the same in the short one."""
+    return unittest.skipUnless(LONG_FORM, f"in the long form; the short one has {what}")
+
+
+def repeats(what):
+    """Decorates a case that only the long form runs, since `what` shows the same in the short one."""
+    return unittest.skipUnless(LONG_FORM, f"in the long form; the short one has {what}")
 
 
 class Kronika:
@@ -44,8 +57,9 @@ class Kronika:
         self.dir = Path(folder) / "cluster"
         self.base_port = ports.base_port(brokers + self.MORE, self.OFFSETS)
         self._new = ["-n", str(brokers), "--base-port", str(self.base_port)]
-        for key, value in (({"workers": WORKERS} if WORKERS else {}) | settings).items():
-            self._new += ["--set", f"{key}={value}"]
+        for key, value in (({"workers": WORKERS} if WORKERS else {}) | ({} if LONG_FORM else SMALL_JOURNAL) | settings).items():
+            if value is not None:
+                self._new += ["--set", f"{key}={value}"]
 
     @staticmethod
     def missing():
