@@ -16,12 +16,13 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 import layers  # noqa: E402
+import sanitizers  # noqa: E402
 import tally  # noqa: E402
 
 ROOT = Path(__file__).resolve().parents[2]
 # What tests/fetch.sh got, for the tests that look for it in their environment.
 FETCHED = {"KRONIKA_KAFKA_JAR": Path.home() / ".cache/kronika-kafka/schemas"}
-JOBS = os.cpu_count() or 2
+TEST_SECONDS_MIN = 300  # that one test is given, also in a layer with a small budget
 
 
 def say(text=""):
@@ -67,7 +68,7 @@ class Run:
     def step(self, name, command, budget, log):
         """A build step: counts only when it fails. Returns whether it succeeded."""
         begin = time.monotonic()
-        code = run(command, 3 * budget, log)
+        code = run(command, layers.BUDGETS_UNTIL_STOP * budget, log)
         seconds = time.monotonic() - begin
         say(f"{name}: {seconds:.0f} s (budget {budget} s)")
         if code == 0:
@@ -85,17 +86,21 @@ class Run:
     def build(self, tree, targets=()):
         if not self.configure(tree):
             return False
-        command = ["cmake", "--build", "--preset", tree, "-j", str(JOBS)]
+        command = ["cmake", "--build", "--preset", tree]
         if targets:
             command += ["--target", *targets]
         budget = layers.BUILD_BUDGET_SECONDS[tree]
         return self.step(f"build {tree}", command, budget, self.results / f"build-{tree}.log")
 
+    def counts(self, layer):
+        """The form whose counts and cases the layer runs: sanitized brokers are too slow for the long one."""
+        return "short" if layer.program else self.form
+
     def selection(self, layer):
         arguments = ["-L", layer.label]
         if layer.tests:
             arguments += ["-R", layer.tests]
-        if self.form == "short":
+        if self.counts(layer) == "short":
             arguments += ["-LE", "^long$"]
         return arguments
 
@@ -122,27 +127,35 @@ class Run:
             return
         if extra_tree and not self.build(layer.tree, [*self.targets(layer.tree, names), *layer.targets]):
             return
+        if layer.program and not self.build(layer.program, ["kronika"]):
+            return
         folder = self.results / layer.name
         folder.mkdir(parents=True, exist_ok=True)
-        for old in folder.glob("*.xml"):
+        for old in [*folder.glob("*.xml"), *sanitizers.reports(folder)]:
             old.unlink()
         short = self.form == "short"
         budget = layer.short_budget_seconds if short else layer.long_budget_seconds
         environment = {name: str(path) for name, path in FETCHED.items() if path.exists()}
-        environment |= dict(os.environ, GTEST_OUTPUT=f"xml:{folder}/", KRONIKA_TEST_FORM=self.form)
+        environment |= dict(os.environ, GTEST_OUTPUT=f"xml:{folder}/", GTEST_FILTER=layer.cases, KRONIKA_TEST_FORM=self.counts(layer))
+        if layer.program:
+            environment |= sanitizers.environment(layer.program, folder)
+        if layer.workers:
+            environment["KRONIKA_TEST_WORKERS"] = str(layer.workers)
         junit, log = folder / "ctest.xml.junit", folder / "ctest.log"
         junit.unlink(missing_ok=True)
         begin = time.monotonic()
         code = run(["ctest", "--test-dir", f"build/{layer.tree}", *self.selection(layer), "-j", str(layer.jobs),
-                    "--timeout", str(2 * budget), "--output-on-failure", "--output-junit", str(junit),
+                    "--timeout", str(max(2 * budget, TEST_SECONDS_MIN)), "--output-on-failure", "--output-junit", str(junit),
                     "--test-output-size-passed", "1000000", "--test-output-size-failed", "1000000"],
-                   3 * budget, log, environment)
+                   max(layers.BUDGETS_UNTIL_STOP * budget, 2 * TEST_SECONDS_MIN), log, environment)
         seconds = time.monotonic() - begin
         result = tally.from_ctest(junit, folder) if junit.exists() else tally.Tally()
         if code is None:
-            result.fail(f"{layer.name}: stopped after three times its budget")
+            result.fail(f"{layer.name}: stopped after {seconds:.0f} s")
         elif code != 0 and result.failed == 0:
             result.fail(f"{layer.name}: ctest ended with exit code {code}")
+        for finding in sanitizers.findings(folder):
+            result.fail(finding)
         self.report(layer.name, result, seconds, budget, log)
 
     def report(self, name, result, seconds, budget, log):
@@ -158,7 +171,7 @@ class Run:
 
     def everything(self):
         # Every tree is built before any layer runs: a layer may start the daemon of the release tree.
-        if all([self.build(tree) for tree in layers.BUILD_TREES]):
+        if all([self.build(tree, targets) for tree, targets in layers.BUILD_TREES.items()]):
             if self.form == "long" and not self.wanted:
                 self.build("tidy")
             for layer in layers.LAYERS:
