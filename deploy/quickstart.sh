@@ -25,11 +25,16 @@ while (($#)); do
   esac
 done
 
+if [[ ! -x $binary ]]; then
+  # The compilers need 13 minutes of one core; packages and the last files do not get faster with more cores.
+  cores=$(nproc)
+  say "installing packages and building take about $((2 + 13 / cores)) minutes on $cores cores, once"
+fi
 if [[ ! -x $binary ]] || ! command -v kcat >/dev/null; then
   "$root/deploy/setup.sh" --client || [[ -x $binary ]] || die "the packages above are needed to build it"
 fi
 if [[ ! -x $binary ]]; then
-  say "building $binary (some minutes, once)"
+  say "building $binary"
   (cd "$root" && cmake --preset release >/dev/null && cmake --build --preset release --target kronika)
 fi
 

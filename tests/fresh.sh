@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A fresh machine: deploy/quickstart.sh and tests/run.sh in a debootstrap chroot that holds nothing but the base system and a
-# clone of this repository's last commit. Root only, otherwise it says so and skips.
+# clone of this repository's last commit. Root only, otherwise it says so and skips. Ends with each step's minutes, CPU minutes and
+# goal on two cores. After the quickstart tests/run.sh finds the release built; with --only tests it begins with nothing.
 #
 #   fresh.sh [--only quickstart|tests] [--dir DIR] [--keep] [--ccache DIR] [LAYER...]
 #
@@ -15,7 +16,7 @@ only="" dir=/var/tmp keep=false ccache="" layers=()
 
 say() { echo "fresh: $*"; }
 skip() { say "skipped: $*"; exit 77; }
-usage() { sed -n '2,12s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2; }
+usage() { sed -n '2,13s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2; }
 
 arguments=("$@")
 while (($#)); do
@@ -82,16 +83,32 @@ inside() {
   chroot "$chroot" /usr/bin/env -i "${variables[@]}" "$@"
 }
 
+# Ticks of CPU of all that has ended here. This script is process 1 of its namespace, so the brokers that nobody waits for count, too.
+cpu_ticks() { awk '{print $16 + $17}' "/proc/$$/stat"; }
+
+rows=()
+# step NAME GOAL_SECONDS COMMAND
 step() {
-  local name=$1 begin=$SECONDS code=0
-  shift
+  local name=$1 goal=$2 begin=$SECONDS ticks code=0
+  ticks=$(cpu_ticks)
   say "$name"
-  inside bash -c "cd /kronika && $*" </dev/null || code=$?
-  say "$name: exit code $code after $((SECONDS - begin)) s"
-  ((code == 0)) || exit 1
+  inside bash -c "cd /kronika && $3" </dev/null || code=$?
+  rows+=("$(awk -v name="$name" -v seconds=$((SECONDS - begin)) -v cpu=$((($(cpu_ticks) - ticks) / $(getconf CLK_TCK))) -v goal="$goal" \
+    'BEGIN {printf "%-22s %7.1f %11.1f %6.1f%s", name, seconds / 60, cpu / 60, goal / 60, (seconds > goal ? "  OVER" : "")}')")
+  ((code == 0)) || { say "$name: exit code $code"; exit 1; }
+}
+
+print_rows() {
+  printf '%-22s %7s %11s %6s\n' "step on $(nproc) cores" minutes "CPU minutes" goal
+  printf '%s\n' "${rows[@]}"
 }
 
 make_chroot
-[[ $only == tests ]] || step "deploy/quickstart.sh" "./deploy/quickstart.sh && ./deploy/cluster.sh stop"
-[[ $only == quickstart ]] || step "tests/run.sh" "./tests/run.sh ${layers[*]}"
+trap print_rows EXIT
+[[ $only == tests ]] || step "deploy/quickstart.sh" 600 "./deploy/quickstart.sh && ./deploy/cluster.sh stop"
+if [[ $only != quickstart ]]; then
+  step "tests/run.sh" 2700 "./tests/run.sh ${layers[*]}"
+  step "a changed line" 90 "echo 'static_assert(true);' >>broker/partition/leader_append.cc &&
+    cmake --build --preset dev --target unit_broker_replicas && ctest --test-dir build/dev -R '^unit_broker_replicas$'"
+fi
 say "passed on $(date -u +%Y-%m-%d) at commit $(git -C "$root" rev-parse --short=12 HEAD), $suite"
