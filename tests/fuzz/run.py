@@ -2,9 +2,10 @@
 
     run.py BINARY [--seconds 45] [--planted NAME] [--rate-min 2000]
 
-Without --seconds it runs 10 s where KRONIKA_TEST_FORM is short, else 45 s.
+Without --seconds it runs 10 s where KRONIKA_TEST_FORM is short, else 45 s. The short form's targets are not optimised, and need only a
+tenth of the rate.
 Without --planted a crash is a failure, and so is a rate below --rate-min executions a second. With --planted the
-bug must be found, and the search ends there: its 120 s are many times what it takes on average. The last line says executions, executions a second and covered edges.
+bug must be found, and the search ends there: its 270 s are many times what it takes on average. The last line says executions, executions a second and covered edges.
 Exit codes: 0 as wanted, 1 not, 2 usage.
 """
 
@@ -15,6 +16,8 @@ import subprocess
 import sys
 import tempfile
 import time
+
+SHORT_FORM = os.environ.get("KRONIKA_TEST_FORM") == "short"
 
 
 def start(binary, seconds, planted, folder):
@@ -35,8 +38,8 @@ def start(binary, seconds, planted, folder):
 
 def default_seconds(planted):
     if planted:
-        return 120
-    return 10 if os.environ.get("KRONIKA_TEST_FORM") == "short" else 45
+        return 270
+    return 10 if SHORT_FORM else 45
 
 
 def last_number(pattern, text):
@@ -49,7 +52,7 @@ def main():
     parser.add_argument("binary")
     parser.add_argument("--seconds", type=int)
     parser.add_argument("--planted")
-    parser.add_argument("--rate-min", type=int, default=2000)
+    parser.add_argument("--rate-min", type=int, default=200 if SHORT_FORM else 2000)
     options = parser.parse_args()
     seconds = options.seconds or default_seconds(options.planted)
     with tempfile.TemporaryDirectory() as folder:

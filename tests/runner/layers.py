@@ -46,7 +46,7 @@ LAYERS = (
     Layer("sim", "^sim$", short_budget_seconds=120, long_budget_seconds=5400),
     Layer("fuzz", "^fuzz$", "asan_short", short_budget_seconds=50, forms=("short",)),
     Layer("fuzz", "^fuzz$", "asan", long_budget_seconds=1800, jobs=1, forms=("long",)),
-    Layer("clients", "^clients$", short_budget_seconds=280, long_budget_seconds=3600, jobs=5),
+    Layer("clients", "^clients$", short_budget_seconds=280, long_budget_seconds=3600, jobs=4),
     Layer("chaos", "^chaos$", short_budget_seconds=330, long_budget_seconds=7200, jobs=4),
     Layer("asan_brokers", "^clients$", tests="^clients_tls$", short_budget_seconds=20, forms=("short",), program="asan_short"),
     Layer("asan_brokers", REAL_BROKERS, long_budget_seconds=2400, jobs=3, forms=("long",), program="asan"),

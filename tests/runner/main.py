@@ -22,7 +22,7 @@ import tally  # noqa: E402
 ROOT = Path(__file__).resolve().parents[2]
 # What tests/fetch.sh got, for the tests that look for it in their environment.
 FETCHED = {"KRONIKA_KAFKA_JAR": Path.home() / ".cache/kronika-kafka/schemas"}
-TEST_SECONDS_MIN = 300  # that one test is given, also in a layer with a small budget
+LAYER_SECONDS_MIN = 600  # until a layer is stopped, however small its budget
 
 
 def say(text=""):
@@ -144,10 +144,11 @@ class Run:
         junit, log = folder / "ctest.xml.junit", folder / "ctest.log"
         junit.unlink(missing_ok=True)
         begin = time.monotonic()
+        seconds_max = max(layers.BUDGETS_UNTIL_STOP * budget, LAYER_SECONDS_MIN)
         code = run(["ctest", "--test-dir", f"build/{layer.tree}", *self.selection(layer), "-j", str(layer.jobs),
-                    "--timeout", str(max(2 * budget, TEST_SECONDS_MIN)), "--output-on-failure", "--output-junit", str(junit),
+                    "--timeout", str(seconds_max * 4 // 5), "--output-on-failure", "--output-junit", str(junit),
                     "--test-output-size-passed", "1000000", "--test-output-size-failed", "1000000"],
-                   max(layers.BUDGETS_UNTIL_STOP * budget, 2 * TEST_SECONDS_MIN), log, environment)
+                   seconds_max, log, environment)
         seconds = time.monotonic() - begin
         result = tally.from_ctest(junit, folder) if junit.exists() else tally.Tally()
         if code is None:

@@ -158,13 +158,13 @@ class PrivateNames(TreeTest):
 
     def test_constants_and_types(self):
         self.assert_one(self.of_two("constexpr int kA = 1;", "constexpr long kA{2};"), "base/b.cc:2: base/a.cc has a `kA`")
-        self.assert_one(self.of_two("struct A {\n};", "std::vector<B> A(C c) {\n}"), "`A`")
+        self.assert_one(self.of_two("struct Plan {\n};", "std::vector<Move> Plan(Call c) {\n}"), "`Plan`")
 
     def test_functions_that_a_call_could_mix_up(self):
-        self.assert_one(self.of_two("void F(Call& a, std::string b) {\n}", "void F(Call& a,\n       std::string_view b) {\n}"), "`F`")
+        self.assert_one(self.of_two("void Add(Call& a, std::string b) {\n}", "void Add(Call& a,\n  std::string_view b) {\n}"), "`Add`")
 
     def test_clean(self):
-        self.assertEqual([], self.of_two("void F(Fetch a) {\n}", "void F(Produce a) {\n}"))
+        self.assertEqual([], self.of_two("void Add(Fetch a) {\n}", "void Add(Produce a) {\n}"))
         self.assertEqual([], self.of_two("constexpr int kA = 1;", "constexpr int kB = kA;"))
 
     def test_other_folders(self):
