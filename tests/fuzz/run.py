@@ -5,7 +5,8 @@
 Without --seconds it runs 10 s where KRONIKA_TEST_FORM is short, else 45 s. The short form's targets are not optimised, and need only a
 tenth of the rate.
 Without --planted a crash is a failure, and so is a rate below --rate-min executions a second. With --planted the
-bug must be found, and the search ends there: its 270 s are many times what it takes on average. The last line says executions, executions a second and covered edges.
+bug must be found, and the search ends there: its 270 s are many times what it takes on average.
+The last line says executions, executions a second and covered edges.
 Exit codes: 0 as wanted, 1 not, 2 usage.
 """
 

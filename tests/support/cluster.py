@@ -40,11 +40,6 @@ def repeats(what):
     return unittest.skipUnless(LONG_FORM, f"in the long form; the short one has {what}")
 
 
-def repeats(what):
-    """Decorates a case that only the long form runs, since `what` shows the same in the short one."""
-    return unittest.skipUnless(LONG_FORM, f"in the long form; the short one has {what}")
-
-
 class Kronika:
     """Brokers 0..N-1 with node ids 1..N; `environment` is what they are started with beside the test's own."""
 
