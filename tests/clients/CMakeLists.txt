@@ -7,7 +7,7 @@ if(KRONIKA_TEST_BUILD)
     add_test(NAME ${name} COMMAND /usr/bin/python3 ${script})
     set_tests_properties(${name} PROPERTIES LABELS clients)
   endforeach()
-  # Two tests run at a time; the long ones begin first.
+  # Several tests run at a time; the long ones begin first.
   set_tests_properties(clients_matrix clients_tool_output clients_group_commands clients_groups_java clients_groups_kafkajs
     clients_admin_clients clients_console clients_manual clients_exactly_once PROPERTIES COST 100)
 
