@@ -16,13 +16,13 @@ sys.path[:0] = [str(HERE.parent / "support"), str(HERE / "matrix")]
 import clients
 import coordinated
 import descriptions
-import ordered
 import page
 import replica_dirs
 import results
 import rights
 import wire
 from cluster import ClusterTest
+from ordered import RequestOrder  # noqa: F401 (it runs here, on a cluster of its own)
 from process import wait_for
 from relay import Relay
 from schemas import APIS, ERRORS
@@ -45,7 +45,7 @@ def java_hash(text):
 @clients.needs("kcat")
 @clients.needs_kafka_python()
 class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, coordinated.Transactions, coordinated.ConsumerGroups,
-               ordered.RequestOrder, replica_dirs.ReplicaDirs, ClusterTest):
+               replica_dirs.ReplicaDirs, ClusterTest):
     SETTINGS = {"broker_defaults": "{group.initial.rebalance.delay.ms: 100, transaction.state.log.num.partitions: 3}"}  # noqa: RUF012
 
     @classmethod
