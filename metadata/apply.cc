@@ -268,6 +268,7 @@ Status Applier::operator()(const TopicHidden& record) {
   if (!topic || topic->hidden) return Void("hides an unknown topic");
   next_->RemoveName(*topic);
   topic->hidden = record.grace;
+  if (next_->format_version >= kVersionOfNameFloors) topic->floor_when_hidden = record.epoch_floor;
   next_->AddName(*topic);
   next_->RaiseEpochFloor(topic->name, record.epoch_floor);
   return {};

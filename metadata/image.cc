@@ -59,7 +59,7 @@ bool Topic::operator==(const Topic& other) const {
   return name == other.name && id == other.id && created_at == other.created_at &&
          configs == other.configs && keeps_all == other.keeps_all && hidden == other.hidden &&
          default_replicas == other.default_replicas && folder == other.folder &&
-         epoch_floor == other.epoch_floor &&
+         epoch_floor == other.epoch_floor && floor_when_hidden == other.floor_when_hidden &&
          std::ranges::equal(partitions, other.partitions, [](const auto& left, const auto& right) {
            return SameValue(left, right);
          });

@@ -112,6 +112,8 @@ struct Topic {
   std::string folder = {};  // see FolderPrefix(); empty: its name
   // Of its name when it was undeleted: its leaders go on above this term (safety rule C10).
   Term epoch_floor = {};
+  // Of its name when it was last hidden. The epochs above, up to `epoch_floor`, are other topics'.
+  Term floor_when_hidden = {};
   bool operator==(const Topic& other) const;
 
   // What the folders of its partitions are named after. It never changes, whatever its name does.

@@ -133,6 +133,7 @@ std::string EncodeTopic(const Topic& topic) {
   stored.set_default_replicas(topic.default_replicas);
   stored.set_folder(topic.folder);
   stored.set_epoch_floor(topic.epoch_floor.value);
+  stored.set_floor_when_hidden(topic.floor_when_hidden.value);
   if (topic.hidden) {
     stored.mutable_hidden()->set_from_ms(topic.hidden->from_ms);
     stored.mutable_hidden()->set_until_ms(topic.hidden->until_ms);
@@ -152,6 +153,7 @@ Result<DecodedTopic> DecodeTopic(Bytes bytes) {
   out.topic.default_replicas = stored.default_replicas();
   out.topic.folder = stored.folder();
   out.topic.epoch_floor = {stored.epoch_floor()};
+  out.topic.floor_when_hidden = {stored.floor_when_hidden()};
   if (stored.has_hidden())
     out.topic.hidden = {.from_ms = stored.hidden().from_ms(),
                         .until_ms = stored.hidden().until_ms()};

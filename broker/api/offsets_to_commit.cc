@@ -6,8 +6,9 @@
 namespace kronika::broker {
 namespace {
 
-// Whether the offset is of a topic that had the name before, or of one that got it since and that
-// this broker's image does not know: a successor's epochs begin above the floor (safety rule C10).
+// Whether the offset is of a topic that had the name before, or while this one was hidden, or of
+// one that got it since and that this broker's image does not know: a successor's epochs begin
+// above the floor (safety rule C10).
 bool IsOfAnother(const Services& services, const metadata::Topic& topic,
                  const OffsetToCommit& asked) {
   if (asked.offset.leader_epoch < 1 || KRONIKA_PLANTED("committed-epoch-ignored")) return false;
@@ -16,7 +17,10 @@ bool IsOfAnother(const Services& services, const metadata::Topic& topic,
   const std::int32_t heard = services.leadership->Find(topic.id, asked.partition).leader_epoch;
   const bool later =
       heard >= 0 && epoch > static_cast<std::uint64_t>(heard) + metadata::kEpochFloorMargin;
-  return epoch <= partition->epoch_floor.value || later;
+  const bool while_hidden = topic.floor_when_hidden != Term{} &&
+                            epoch > topic.floor_when_hidden.value &&
+                            epoch <= topic.epoch_floor.value;
+  return epoch <= partition->epoch_floor.value || while_hidden || later;
 }
 
 // As Kafka counts them: in units of UTF-16.

@@ -12,83 +12,10 @@
 #include "proto/kafka/offset_delete.h"
 #include "proto/kafka/offset_fetch.h"
 #include "proto/kafka/sync_group.h"
-#include "tests/unit/broker/api/fake_cluster.h"
+#include "tests/unit/broker/api/groups_fixture.h"
 
 namespace kronika::broker {
 namespace {
-
-class GroupsTest : public testing::Test {
- protected:
-  GroupsTest() : offsets_(cluster_.AddOffsetsTopic(1)), topic_(cluster_.AddTopic("t", 2)) {}
-
-  kafka::JoinGroupResponse Join(std::string_view member, std::int16_t version) {
-    kafka::JoinGroupRequest request;
-    request.group_id = "g";
-    request.member_id = member;
-    request.session_timeout_ms = 10'000;
-    request.rebalance_timeout_ms = 10'000;
-    request.protocol_type = "consumer";
-    request.protocols.push_back({"range", Slice::CopyOf("hello")});
-    return cluster_.Call(request, version);
-  }
-  // A stable group of one member.
-  std::string Stable() {
-    const auto joined = Join("", 3);
-    kafka::SyncGroupRequest sync;
-    sync.group_id = "g";
-    sync.generation_id = joined.generation_id;
-    sync.member_id = joined.member_id;
-    sync.assignments.push_back({joined.member_id, Slice::CopyOf("all")});
-    const auto synced = cluster_.Call(sync, 5);
-    EXPECT_EQ(synced.error_code, KafkaError::kNone);
-    EXPECT_EQ(synced.assignment.text(), "all");
-    EXPECT_EQ(synced.protocol_name, "range");
-    return joined.member_id;
-  }
-  KafkaError Heartbeat(std::string_view member, std::int32_t generation) {
-    kafka::HeartbeatRequest request;
-    request.group_id = "g";
-    request.member_id = member;
-    request.generation_id = generation;
-    return cluster_.Call(request, 4).error_code;
-  }
-  kafka::OffsetCommitRequest CommitRequest(std::string_view topic, std::int64_t offset,
-                                           std::int32_t leader_epoch = 4) {
-    kafka::OffsetCommitRequest request;
-    request.group_id = "g";
-    auto& asked = request.topics.emplace_back();
-    asked.name = topic;
-    auto& partition = asked.partitions.emplace_back();
-    partition.partition_index = 1;
-    partition.committed_offset = offset;
-    partition.committed_leader_epoch = leader_epoch;
-    partition.committed_metadata = "note";
-    return request;
-  }
-  // Of the first generation.
-  static kafka::OffsetCommitRequest OfMember(std::string_view member,
-                                             kafka::OffsetCommitRequest request) {
-    request.member_id = member;
-    request.generation_id_or_member_epoch = 1;
-    return request;
-  }
-  KafkaError Commit(const kafka::OffsetCommitRequest& request, std::int16_t version = 8) {
-    return cluster_.Call(request, version).topics.at(0).partitions.at(0).error_code;
-  }
-  std::int64_t Fetch(std::string_view topic = "t") {
-    kafka::OffsetFetchRequest request;
-    auto& group = request.groups.emplace_back();
-    group.group_id = "g";
-    group.topics->push_back({.name = topic, .partition_indexes = {1}});
-    const auto response = cluster_.Call(request, 8);
-    EXPECT_EQ(response.groups.at(0).error_code, KafkaError::kNone);
-    return response.groups.at(0).topics.at(0).partitions.at(0).committed_offset;
-  }
-  FakePartition& Coordinated() { return cluster_.At(offsets_, 0); }
-
-  FakeCluster cluster_;
-  const Uuid offsets_, topic_;
-};
 
 TEST_F(GroupsTest, ANewMemberIsToldItsIdAndJoinsAgain) {
   const auto told = Join("", 9);
@@ -216,47 +143,6 @@ TEST_F(GroupsTest, FetchedByNameListOrAll) {
   const auto all = cluster_.Call(request, 2);
   ASSERT_EQ(all.topics.size(), 1U);
   EXPECT_EQ(all.topics[0].partitions.at(0).partition_index, 1);
-}
-
-TEST_F(GroupsTest, NothingOfADeletedTopicReachesItsSuccessor) {
-  EXPECT_EQ(Commit(CommitRequest("t", 7)), KafkaError::kNone);
-  cluster_.DeleteTopics({{.id = topic_}}, Instant{}, {}, [](auto) {});
-  EXPECT_EQ(Fetch(), -1);
-  const Uuid successor = cluster_.AddTopic("t", 2);
-  cluster_.led[{successor, 1}].leader_epoch = 22;
-  EXPECT_EQ(Fetch(), -1);
-  // A member that has not heard of it yet commits what it read of the first one.
-  const std::string member = Stable();
-  EXPECT_EQ(Commit(OfMember(member, CommitRequest("t", 8))), KafkaError::kUnknownTopicOrPartition);
-  EXPECT_EQ(Fetch(), -1);
-  EXPECT_EQ(Commit(OfMember(member, CommitRequest("t", 3, 22))), KafkaError::kNone);
-  EXPECT_EQ(Fetch(), 3);
-  EXPECT_EQ(Commit(OfMember(member, CommitRequest("t", 5, -1))), KafkaError::kNone);
-}
-
-// The image does not know the topic's successor yet, whose epochs begin above its own by more than
-// a deletion leaves: taken for the first one's it would be forgotten with it.
-TEST_F(GroupsTest, ACommitForASuccessorThatIsNotKnownYetIsRefused) {
-  const std::string member = Stable();
-  const auto commit = [&](std::int64_t offset, std::int32_t epoch) {
-    return Commit(OfMember(member, CommitRequest("t", offset, epoch)));
-  };
-  EXPECT_EQ(commit(7, 5 + 17), KafkaError::kUnknownTopicOrPartition);
-  EXPECT_EQ(Fetch(), -1);
-  EXPECT_EQ(commit(7, 5 + 16), KafkaError::kNone) << "some elections later";
-  cluster_.led.clear();  // never heard of its leader
-  EXPECT_EQ(commit(8, 99), KafkaError::kNone);
-}
-
-// As a script copies them: with the epochs of the other cluster's leaders.
-TEST_F(GroupsTest, OffsetsOfAnotherClusterAreKeptWithoutItsEpochs) {
-  EXPECT_EQ(Commit(CommitRequest("t", 7, 1000)), KafkaError::kNone);
-  kafka::OffsetFetchRequest request;
-  request.group_id = "g";
-  request.topics->push_back({"t", {1}});
-  const auto fetched = cluster_.Call(request, 7).topics.at(0).partitions.at(0);
-  EXPECT_EQ(fetched.committed_offset, 7);
-  EXPECT_EQ(fetched.committed_leader_epoch, -1);
 }
 
 // Librdkafka sends it with every commit, also of partitions that were assigned by hand.
