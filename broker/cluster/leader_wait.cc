@@ -12,6 +12,7 @@ namespace kronika::broker {
 
 std::string LeaderWait::Awaited(const metadata::Image& image) {
   if (loop_.Now() >= until_ || KRONIKA_PLANTED("ready-without-leaders")) return "";
+  int left = kPartitionsPerQuestion;
   while (!unseen_.empty() || passes_left_ > 0) {
     if (unseen_.empty()) {
       --passes_left_;
@@ -20,7 +21,7 @@ std::string LeaderWait::Awaited(const metadata::Image& image) {
       continue;
     }
     const auto place = image.FindGroup(unseen_.back());
-    if (place && IsAwaited(image, place))
+    if (place && (left-- == 0 || IsAwaited(image, place)))
       return fmt::format("{}-{}", place.topic->name, place.partition->number);
     unseen_.pop_back();
   }

@@ -3,6 +3,7 @@
 // On the worker's loop; asked by /readyz. Clients are served meanwhile.
 // 1. It ends kLimit after its construction at the latest, and does not begin again.
 // 2. All questions together look at each partition twice, and each one at a single partition more.
+// 3. One question looks at kPartitionsPerQuestion at most; the next partition counts as awaited.
 #pragma once
 
 #include <chrono>
@@ -19,6 +20,7 @@ namespace kronika::broker {
 class LeaderWait {
  public:
   static constexpr Duration kLimit = std::chrono::seconds(10);
+  static constexpr int kPartitionsPerQuestion = 10'000;
 
   // `runs` tells whether a broker does, perhaps before the controller has said so.
   LeaderWait(Loop& loop, const LeadershipView& leadership, std::function<bool(BrokerId)> runs)

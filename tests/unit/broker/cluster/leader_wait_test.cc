@@ -47,6 +47,13 @@ TEST_F(LeaderWaitTest, AHiddenTopicIsNotWaitedFor) {
   EXPECT_EQ(Awaited(), "");
 }
 
+TEST_F(LeaderWaitTest, OneQuestionLooksAtALimitedNumberOfPartitions) {
+  world_.Create({.name = "large", .partitions = LeaderWait::kPartitionsPerQuestion * 3 / 4});
+  running_.clear();
+  EXPECT_NE(Awaited(), "");
+  EXPECT_EQ(Awaited(), "");
+}
+
 TEST_F(LeaderWaitTest, ItEndsAtItsLimit) {
   scheduler_.RunFor(LeaderWait::kLimit - std::chrono::seconds(1));
   EXPECT_EQ(Awaited(), "t-0");
