@@ -21,9 +21,10 @@ bool LacksMajority(const ControllerView& view, const GroupMembers& members) {
 }
 
 // After a mistake the earliest has the records: clients make the later ones by asking for the name.
+// Or the last but one has them, and its successor is deleted to make way for it.
 bool IsSurplus(const Image& image, const Topic& topic) {
   if (image.hidden_names.Find(topic.name)->size() <= kHiddenPerNameMax) return false;
-  return image.FindHiddenTopics(topic.name)[1]->id == topic.id;
+  return image.FindHiddenTopics(topic.name)[kHiddenLastKept]->id == topic.id;
 }
 
 }  // namespace

@@ -6,7 +6,8 @@
 // Pure functions; any thread. Source: decisions 0034 and 0037.
 // 1. A hidden topic holds nothing up. It goes early if it is in the way of a disk or a broker that
 //    leaves, and if nobody could lead one of its partitions.
-// 2. Of one name kHiddenPerNameMax stay: the one that was deleted last, and the earliest ones.
+// 2. Of one name kHiddenPerNameMax stay: the kHiddenLastKept that were deleted last, and the
+//    earliest ones.
 #pragma once
 
 #include <cstddef>
@@ -20,6 +21,7 @@ namespace kronika::metadata {
 
 // A test suite deletes and creates one name all day long.
 inline constexpr std::size_t kHiddenPerNameMax = 5;
+inline constexpr std::size_t kHiddenLastKept = 2;
 
 // Why the topic's records cannot be kept after its deletion, for people. Empty: they can.
 std::string WhyNotKept(const ControllerView& view, const Topic& topic);

@@ -175,7 +175,8 @@ metadata::Records ControllerService::RemoveHiddenTopics(
     const metadata::ControllerView& view) const {
   metadata::Records out;
   for (const auto& [topic, why] : metadata::DueRemovals(view, kRemovalsPerDecision)) {
-    environment_.log.Info("the deleted topic {} is removed for good: {}", topic->name, why);
+    environment_.log.Info("the deleted topic {} is removed for good: {}; its id was {}",
+                          topic->name, why, topic->id.ToString());
     out.emplace_back(metadata::RemovalOf(*topic));
   }
   return out;

@@ -17,6 +17,7 @@
 #include "cmd/kronika/topic_describe.h"
 #include "cmd/kronika/topic_records.h"
 #include "cmd/kronika/watch.h"
+#include "metadata/hidden_topics.h"
 
 namespace kronika::cmd {
 namespace {
@@ -229,6 +230,29 @@ void TellOfKeptNamesakes(Cluster& cluster, const std::vector<std::string>& delet
   }
 }
 
+// Which records go for good that the user may not mean to lose; `kept` is from before the deletion.
+void TellWhichNamesakeEnds(const Arguments& arguments, Cluster& cluster, const std::string& name,
+                           const HiddenTopics& kept) {
+  std::vector<std::string> ids;  // the last one first
+  for (const auto& topic : kept) {
+    if (topic.name == name) ids.push_back(topic.id.ToString());
+  }
+  if (ids.empty() || arguments.Has("--id")) return;
+  std::fflush(stdout);
+  if (!arguments.Has("--now") && ids.size() >= metadata::kHiddenPerNameMax) {
+    PrintMessage(
+        fmt::format("note: no more than {} deleted topics of one name are kept, so the "
+                    "one with the id {} {}",
+                    metadata::kHiddenPerNameMax, ids[metadata::kHiddenLastKept - 1],
+                    arguments.Has("--dry-run") ? "would end" : "ends"));
+  } else if (arguments.Has("--now") && arguments.Has("--dry-run") && cluster.DescribeTopic(name)) {
+    PrintMessage(
+        fmt::format("note: that is the topic {} which clients use now; --id={} would end "
+                    "the deleted one instead",
+                    name, ids.front()));
+  }
+}
+
 int TopicDelete(const Arguments& arguments) {
   if (arguments.Has("--id") &&
       (!arguments.Has("--now") || arguments.Has("--regex") || arguments.List("TOPIC").size() > 1)) {
@@ -241,7 +265,8 @@ int TopicDelete(const Arguments& arguments) {
   const auto named = ReadNameFilter(arguments, "TOPIC");
   if (!named) return UsageError(named.error());
   Cluster cluster(setup->options);
-  const auto hidden = arguments.Has("--now") ? client::ListHiddenTopics(cluster) : HiddenTopics();
+  const auto kept = client::ListHiddenTopics(cluster);
+  const auto hidden = arguments.Has("--now") ? kept : HiddenTopics();
   if (!hidden) return OperationError(hidden.error());
   const auto topics = TopicsToDelete(arguments, cluster, *named, *hidden);
   if (!topics) return OperationError(topics.error());
@@ -256,9 +281,11 @@ int TopicDelete(const Arguments& arguments) {
                          : "deleted",
                until.value_or("")});
     if (!until) code = OperationError(until.error());
-    if (!until || !ForPeople(setup->format)) continue;
-    PrintLine("topic " + topic + (dry_run ? " would be deleted" : " is deleted"));
-    if (until->empty()) continue;
+    if (!until) continue;
+    if (ForPeople(setup->format))
+      PrintLine("topic " + topic + (dry_run ? " would be deleted" : " is deleted"));
+    if (kept) TellWhichNamesakeEnds(arguments, cluster, topic, *kept);
+    if (until->empty() || !ForPeople(setup->format)) continue;
     std::fflush(stdout);
     std::fprintf(stderr,
                  "kronika: note: `kronika topic undelete %s` brings it back until %s, unless a "
@@ -291,7 +318,7 @@ void TellOfUndeleted(const Arguments& arguments, const std::string& name,
   std::string notes;
   if (arguments.Has("--as") && as != name) {
     notes += fmt::format(
-        "kronika: note: groups have no committed offsets for {0}: those of {1} do not follow it. "
+        "kronika: note: no committed offsets follow it from {1} to {0}. "
         "`kronika group reset-offsets GROUP --topic {0}` sets where a group begins\n",
         as, name);
   }

@@ -137,6 +137,17 @@ class Undelete(ClusterTest):
         self.kronika("topic", "undelete", topic)
         self.assertEqual(["0 a", "1 b"], self.records(topic))
 
+    def test_a_deletion_says_which_topic_of_its_name_it_ends(self):
+        topic = self.taken_name()
+        self.assertIn("which clients use now", self.cluster.command("topic", "delete", topic, "--now", "--dry-run").stderr)
+        for _ in range(4):
+            self.assertNotIn("no more than", self.cluster.command("topic", "delete", topic).stderr)
+            self.kronika("topic", "create", topic)
+        ending = wait_for(lambda: len(kept := self.kept(topic)) == 5 and kept[1]["id"], 10, "five are kept")
+        self.assertIn(f"{ending} would end", self.cluster.command("topic", "delete", topic, "--dry-run").stderr)
+        self.assertIn(f"{ending} ends", self.cluster.command("topic", "delete", topic).stderr)
+        wait_for(lambda: ending not in [each["id"] for each in self.kept(topic)], 10, "it has ended")
+
     def test_its_grace_passes(self):
         self.grace(1000)
         topic = self.filled()

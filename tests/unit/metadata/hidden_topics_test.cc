@@ -65,7 +65,7 @@ TEST_F(HiddenTopicsTest, ItIsGoneForClientsAndComesBackTheSame) {
   EXPECT_FALSE(Ask(kUndo));
   EXPECT_FALSE(Ask(kUndo)) << "the request came twice";
   Topic expected = *before;
-  expected.epoch_floor = Term{7 + kEpochFloorMargin};
+  expected.epoch_floor = expected.floor_when_hidden = Term{7 + kEpochFloorMargin};
   EXPECT_EQ(*image().FindTopic("a.b"), expected);
   EXPECT_TRUE(HiddenTopics(image()).empty());
 }
@@ -128,7 +128,7 @@ TEST_F(HiddenTopicsTest, OfOneNameTheEarliestAndTheLastStay) {
   }
   std::vector<Uuid> kept;
   for (const auto& topic : HiddenTopics(image())) kept.push_back(topic->id);
-  EXPECT_EQ(kept, (std::vector{TestUuid(7), TestUuid(3), TestUuid(2), TestUuid(1), id_}));
+  EXPECT_EQ(kept, (std::vector{TestUuid(7), TestUuid(6), TestUuid(2), TestUuid(1), id_}));
 }
 
 TEST_F(HiddenTopicsTest, AnotherNameNeedsEachOfFourRights) {
