@@ -1,12 +1,15 @@
 // `kronika`: reads the command line and runs one command. The one file of the program that includes
 // CLI11, whose exceptions end here.
+#include <fmt/format.h>
 #include <unistd.h>
 #include <CLI/CLI.hpp>
 
+#include <algorithm>
 #include <cstdio>
 #include <functional>
 #include <list>
 #include <map>
+#include <span>
 
 #include "cmd/kafka_tools/tool.h"
 #include "cmd/kronika/build_info.h"
@@ -45,7 +48,26 @@ void AddOptions(Parsed& parsed) {
   }
 }
 
-Result<Arguments> ArgumentsOf(const Parsed& parsed) {
+// `--topic $UNSET --dry-run` must not be carried out on a topic named "--dry-run".
+Status RequireValues(const Parsed& parsed, std::span<char*> words) {
+  const auto is_option = [&](const std::string& value) {
+    return value.starts_with("--") && std::ranges::find(words, value) != words.end() &&
+           parsed.app->get_option_no_throw(value.substr(0, value.find('='))) != nullptr;
+  };
+  for (const auto& [name, values] : parsed.values) {
+    const auto taken = std::ranges::find_if(values, is_option);
+    if (!name.starts_with('-') || taken == values.end()) continue;
+    return Fail(ErrorCode::kInvalidArgument,
+                fmt::format("it needs a value, and the option {0} follows; if that is the value, "
+                            "write {1}={0}",
+                            *taken, name),
+                std::string(name));
+  }
+  return {};
+}
+
+Result<Arguments> ArgumentsOf(const Parsed& parsed, std::span<char*> words) {
+  KRONIKA_TRY(RequireValues(parsed, words));
   Arguments out;
   for (const auto& option : parsed.command->options) {
     if (const auto flag = parsed.flags.find(option.name);
@@ -135,7 +157,7 @@ int Run(int count, char** words) {
   }
   for (const auto& parsed : all) {
     if (!parsed.app->parsed()) continue;
-    const auto arguments = ArgumentsOf(parsed);
+    const auto arguments = ArgumentsOf(parsed, {words, words + count});
     if (arguments) return parsed.command->run(*arguments);
     std::fprintf(stderr, "kronika: %s\n", arguments.error().Describe().c_str());
   }
