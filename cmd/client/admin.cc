@@ -151,29 +151,38 @@ Result<std::vector<ElectedPartition>> ElectPreferredLeaders(
   return out;
 }
 
-Result<std::map<std::string, std::int32_t>> DescribeMinInSync(
-    Cluster& cluster, const std::vector<std::string>& topics) {
-  constexpr std::string_view kName = "min.insync.replicas";
+Result<std::map<std::string, std::string>> DescribeOneConfig(Cluster& cluster,
+                                                             const std::vector<std::string>& topics,
+                                                             std::string_view name) {
   kafka::DescribeConfigsRequest request;
   for (const auto& topic : topics) {
     auto& resource = request.resources.emplace_back();
     resource.resource_type = kResourceTypeTopic;
     resource.resource_name = topic;
-    resource.configuration_keys.emplace().emplace_back(kName);
+    resource.configuration_keys.emplace().emplace_back(name);
   }
   auto answer = cluster.CallAny(request, cluster.options().request_timeout);
   if (!answer) return std::unexpected(std::move(answer).error());
-  std::map<std::string, std::int32_t> out;
+  std::map<std::string, std::string> out;
   for (const auto& result : answer->results) {
     if (result.error_code == KafkaError::kTopicAuthorizationFailed)
       return std::unexpected(FromKafka(result.error_code, "topic " + result.resource_name));
     for (const auto& each : result.configs) {
-      const std::string text(each.value.value_or(""));
-      std::int32_t value = 0;
-      const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-      if (each.name == kName && error == std::errc())
-        out[std::string(result.resource_name)] = value;
+      if (each.name == name && each.value) out[std::string(result.resource_name)] = *each.value;
     }
+  }
+  return out;
+}
+
+Result<std::map<std::string, std::int32_t>> DescribeMinInSync(
+    Cluster& cluster, const std::vector<std::string>& topics) {
+  const auto told = DescribeOneConfig(cluster, topics, "min.insync.replicas");
+  if (!told) return std::unexpected(told.error());
+  std::map<std::string, std::int32_t> out;
+  for (const auto& [topic, text] : *told) {
+    std::int32_t value = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+    if (error == std::errc()) out[topic] = value;
   }
   return out;
 }

@@ -36,7 +36,11 @@ struct ElectedPartition {
 Result<std::vector<ElectedPartition>> ElectPreferredLeaders(
     Cluster& cluster, const std::optional<std::string>& topic);
 
-// min.insync.replicas by topic; topics that are gone meanwhile are left out.
+// The value of one config by topic; topics that have none, or are gone meanwhile, are left out.
+Result<std::map<std::string, std::string>> DescribeOneConfig(Cluster& cluster,
+                                                             const std::vector<std::string>& topics,
+                                                             std::string_view name);
+// The same of min.insync.replicas.
 Result<std::map<std::string, std::int32_t>> DescribeMinInSync(
     Cluster& cluster, const std::vector<std::string>& topics);
 

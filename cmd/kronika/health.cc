@@ -196,6 +196,12 @@ std::vector<std::string> Warnings(const WarningView& view) {
                     ", so the loss of one broker stops it; " + MoveAdvice(view.info, topic) +
                     " gives it three");
     }
+    if (view.restores.contains(topic.name)) {
+      out.push_back("topic " + topic.name +
+                    " takes no producer until its restore or import is complete; if that has "
+                    "stopped, run it again, or `kronika topic delete " +
+                    topic.name + " --now`");
+    }
     const auto wanted = view.min_in_sync.find(topic.name);
     if (replicas == 0 || wanted == view.min_in_sync.end()) continue;
     if (std::cmp_less_equal(wanted->second, replicas)) continue;

@@ -45,6 +45,7 @@ struct WarningView {
   const client::ClusterInfo& info;
   std::set<std::string> default_replicas = {};           // topics for which nobody chose the number
   std::map<std::string, std::int32_t> min_in_sync = {};  // by topic, where it is known
+  std::map<std::string, std::string> restores = {};      // kronika.restore, by topic
 };
 // A line each, with the way out.
 std::vector<std::string> Warnings(const WarningView& view);

@@ -8,6 +8,7 @@
 #include "cmd/client/admin.h"
 #include "cmd/client/moves.h"
 #include "cmd/kronika/client_arguments.h"
+#include "metadata/topic_configs.h"
 #include "proto/kafka/metadata.h"
 
 namespace kronika::cmd {
@@ -89,9 +90,12 @@ std::vector<std::string> LookForWarnings(client::Cluster& cluster,
   for (const auto& topic : info.topics) {
     names.push_back(topic.name);
     if (names.size() < kTopicsPerRequest && &topic != &info.topics.back()) continue;
-    auto told = client::DescribeMinInSync(cluster, std::exchange(names, {}));
-    if (!told) break;
+    auto told = client::DescribeMinInSync(cluster, names);
+    auto restores = client::DescribeOneConfig(cluster, names, metadata::kRestoreConfig);
+    if (!told || !restores) break;
     view.min_in_sync.merge(*told);
+    view.restores.merge(*restores);
+    names.clear();
   }
   return Warnings(view);
 }

@@ -133,6 +133,7 @@ class TwoClusters(ClusterTest):
             self.assertEqual(ERRORS["NOT_ENOUGH_REPLICAS"], leader.produce(topic, wire.batch([b"early"], int(time.time() * 1000)))[0])
             victim = leader.leader(topic)[1] - 1
         self.assertIn("being restored", self.refused(self.target, "backup", self.folder / "half", "--topic", topic))
+        self.assertIn(f"topic {topic} takes no producer", self.target.command("cluster", "health", check=False).stderr)
         again = self.start(self.target, "restore", folder, "--rate", "4")
         reached = offset_of(self.target, topic, 0, LATEST)
         wait_for(lambda: offset_of(self.target, topic, 0, LATEST) > reached, 30, "it goes on")
