@@ -259,7 +259,7 @@ int RunGroupReset(const Arguments& arguments) {
     if (!dry_run || free.error().code != ErrorCode::kInvalidArgument) {
       return OperationError(free.error());
     }
-    std::fprintf(stderr, "kronika: %s\n", free.error().Describe().c_str());
+    PrintMessage(free.error().Describe());
   }
   auto committed = client::FetchCommitted(coordinator, {}, deadline);
   if (!committed) return OperationError(committed.error());

@@ -12,6 +12,8 @@ namespace {
 constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
 constexpr std::string_view kLittleMark = "\xFF\xFE";
 constexpr std::string_view kBigMark = "\xFE\xFF";
+constexpr std::string_view kRestOfLittleUtf32Mark("\0\0", 2);  // behind kLittleMark
+constexpr std::string_view kBigUtf32Mark("\0\0\xFE\xFF", 4);
 
 }  // namespace
 
@@ -72,6 +74,8 @@ Result<bool> InputLines::Next(std::string& line) {
     return refuse("the line is larger than " + std::to_string(kLineBytesMax >> 20) +
                   " MiB, which is the limit; only a line feed ends a line");
   }
+  if (number_ == 1 && line.starts_with(wide_ != nullptr ? kRestOfLittleUtf32Mark : kBigUtf32Mark))
+    return refuse("the text is UTF-32; pass it through `iconv -f UTF-32 -t UTF-8`");
   if (wide_ != nullptr) {
     auto text = ConvertToUtf8(wide_, std::move(line));
     if (!text) return refuse(text.error().text);

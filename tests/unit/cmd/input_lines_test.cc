@@ -48,6 +48,11 @@ TEST(InputLines, AreTheSameHoweverTheTextWasSaved) {
   EXPECT_EQ(ReadAll(big).lines, kLines);
 }
 
+TEST(InputLines, Utf32IsRefused) {
+  EXPECT_TRUE(ReadAll("\xFF\xFE\0\0k\0\0\0\n\0\0\0"s).failed);
+  EXPECT_TRUE(ReadAll("\0\0\xFE\xFF\0\0\0k\0\0\0\n"s).failed);
+}
+
 TEST(InputLines, CarriageReturnsAloneAreWarnedOf) {
   const Read read = ReadAll("a\rb\r");
   EXPECT_EQ(read.lines, std::vector<std::string>{"a\rb"});
