@@ -1,7 +1,8 @@
 # What `cmake --install` puts in place. package.sh adds the private libraries and the service.
 # The program looks into lib/kronika beside its own folder first. The older kind of that path, DT_RPATH, also counts for the
-# libraries' own libraries.
-set_target_properties(kronika PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/kronika")
+# libraries' own libraries. It has that path in the build tree, too: CMake would keep room for it with empty entries, which mean the
+# current folder.
+set_target_properties(kronika PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/kronika" BUILD_WITH_INSTALL_RPATH ON)
 target_link_options(kronika PRIVATE LINKER:--disable-new-dtags)
 
 install(TARGETS kronika RUNTIME DESTINATION bin)

@@ -59,8 +59,10 @@ class InputFiles(unittest.TestCase):
                          f"restore {self.folder} -b NOBODY"):
                 if line.startswith("dump") and not self.limited:
                     continue
+                # These read files of any size.
+                unlimited = "|does not fit into the memory|no regular file" if line.startswith(("dump", "verify", "restore")) else ""
                 with self.subTest(line):
-                    self.assertRegex(self.refusal(line, stdin=path), "which is the limit|does not fit into the memory|no regular file")
+                    self.assertRegex(self.refusal(line, stdin=path), "which is the limit" + unlimited)
 
     def test_yaml_that_would_grow_without_end_is_refused(self):
         for text, cause in (("rack: " + "[" * 400_000, "400 brackets"), ("- " * 10_000, "nested too deeply"), ("\n, rack: a", "line 2"),
@@ -76,6 +78,10 @@ class InputFiles(unittest.TestCase):
                             ('{"partitions": [{"topic": "a", "partition": 0, "offset": 0}, {}]}', "entry 2: {} lacks")):
             with self.subTest(cause):
                 self.assertIn(cause, self.refusal(f"kafka-delete-records --offset-json-file {self.file('plan.json', text)}"))
+
+    def test_no_library_is_loaded_from_the_current_folder(self):
+        self.file("libstdc++.so.6", "no library")
+        self.assertIn("kronika", run(["env", "-C", self.folder, BINARY, "version"]).stdout)
 
     def test_a_dump_shows_bytes_that_are_no_text(self):
         dump = [BINARY, "dump", "log", self.file("0.log", wire.batch([b"\xff\x1b"])), "--records"]
