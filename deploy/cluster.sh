@@ -67,30 +67,40 @@ stop_seconds=$((timeout_seconds < 15 ? timeout_seconds : 15))
 
 kafka_port() { echo $((base_port + $1)); }
 peer_port() { echo $((base_port + 100 + $1)); }
-admin_port() { echo $((base_port + 552 + $1)); }
+first_admin_port=$((base_port + 552))
+admin_port() { echo $((first_admin_port + $1)); }
 node() { echo "$dir/node$1"; }
 each() { local i; for ((i = 0; i < brokers; i++)); do "$@" "$i"; done; }
 
 # --- processes ------------------------------------------------------------------------------------------------
 
-# The start time tells a process from a later one with the same id.
-start_time() { [[ -r /proc/$1/stat ]] && sed 's/.*) //' "/proc/$1/stat" 2>/dev/null | cut -d' ' -f20; }
-process_state() { sed 's/.*) //' "/proc/$1/stat" 2>/dev/null | cut -d' ' -f1; }
+# What is asked again and again while this script waits starts as few processes as it can.
+
+# Sets process_state and start_time, which tells process $1 from a later one with the same id; both are empty when it is gone.
+look_at() {
+  local line="" fields=()
+  { read -r line <"/proc/$1/stat"; } 2>/dev/null || true
+  read -ra fields <<<"${line##*) }"
+  process_state=${fields[0]:-} start_time=${fields[19]:-}
+}
+is_paused() { look_at "$1"; [[ $process_state == T ]]; }
 
 # Prints the id of broker $1's process; fails when it does not run.
 pid_of() {
-  local pid started
-  [[ -s $(node "$1")/pid ]] && read -r pid started <"$(node "$1")/pid" || return 1
+  local pid started folder=$dir/node$1
+  [[ -s $folder/pid ]] && read -r pid started <"$folder/pid" || return 1
   # Earlier versions of this script noted both in one file.
-  [[ -n $started || ! -s $(node "$1")/started ]] || started=$(<"$(node "$1")/started")
+  [[ -n $started || ! -s $folder/started ]] || read -r started <"$folder/started"
+  look_at "$pid"
   # A process that ended before its start time was read left none.
-  [[ -n $started && $(start_time "$pid") == "$started" ]] && ! has_ended "$pid" || return 1
+  [[ -n $started && $start_time == "$started" ]] && ! has_ended "$pid" || return 1
   echo "$pid"
 }
 # Nobody has asked for its exit code yet, and none of its threads is left, which would hold its files.
 has_ended() {
   local threads=("/proc/$1/task"/*)
-  [[ $(process_state "$1") == Z ]] && ((${#threads[@]} < 2))
+  look_at "$1"
+  [[ $process_state == Z ]] && ((${#threads[@]} < 2))
 }
 
 # Waits until broker $1 has ended, at most $2 seconds.
@@ -102,16 +112,16 @@ wait_end() {
   done
   # Whoever removes the folder next must not meet the last line that is written there.
   tenths=20
-  while [[ -e $(node "$1")/pid && ! -e $(node "$1")/exit_code ]] && ((tenths-- > 0)); do sleep 0.05; done
+  while [[ -e $dir/node$1/pid && ! -e $dir/node$1/exit_code ]] && ((tenths-- > 0)); do sleep 0.05; done
 }
 
 # Runs a broker, notes its process id, and later its exit code.
 supervise() {
-  local folder=$1 started
+  local folder=$1
   shift
   "$@" >>"$folder/kronika.log" 2>&1 </dev/null &
-  started=$(start_time $!)
-  echo "$started" >"$folder/started"
+  look_at $!
+  echo "$start_time" >"$folder/started"
   echo $! >"$folder/pid.new" && mv "$folder/pid.new" "$folder/pid"
   local code=0
   wait $! || code=$?
@@ -121,7 +131,7 @@ supervise() {
 # A broker that was decommissioned says so in its log: start passes over it, and nobody waits for it.
 has_left=()
 look_whether_left() {
-  ! grep -qs "broker $(($1 + 1)) was decommissioned" "$(node "$1")"/kronika.log{,.1} || has_left[$1]=yes
+  ! grep -qs "broker $(($1 + 1)) was decommissioned" "$dir/node$1"/kronika.log{,.1} || has_left[$1]=yes
 }
 left() { [[ -n ${has_left[$1]:-} ]]; }
 
@@ -134,12 +144,12 @@ launch() {
   rm -f "$folder/pid" "$folder/started" "$folder/exit_code"
   [[ ! -s $folder/kronika.log ]] || mv "$folder/kronika.log" "$folder/kronika.log.1"
   : >"$folder/kronika.log"
-  export -f supervise start_time
+  export -f supervise look_at
   # A process group of its own: Ctrl-C at a terminal does not reach it. The lock stays with this script.
   setsid bash -c 'supervise "$@"' supervise "$folder" "$binary" start --config "$folder/kronika.yaml" 9>&- >/dev/null 2>&1 </dev/null &
   disown
-  local tenths=50
-  until [[ -s $folder/pid ]]; do ((tenths-- > 0)) || die "broker $i could not be started"; sleep 0.1; done
+  local tries=250
+  until [[ -s $folder/pid ]]; do ((tries-- > 0)) || die "broker $i could not be started"; sleep 0.02; done
 }
 
 end() {
@@ -159,24 +169,36 @@ end_and_wait() {
 
 # --- what a broker says ---------------------------------------------------------------------------------------
 
+# Sets node_file to the text of broker $1's, behind a line break.
+read_node_file() {
+  node_file=""
+  { IFS= read -r -d '' node_file <"$dir/node$1/kronika.yaml"; } 2>/dev/null || true
+  node_file=$'\n'$node_file
+}
+
 # Prints the answer to an HTTP GET of path $2 at the admin port of broker $1; needs curl for admin_tls, else no other program.
 get() {
-  local line
-  if grep -qsiE '^admin_tls: *true' "$(node "$1")/kronika.yaml"; then
+  local line port=$((first_admin_port + $1)) tls=$'\nadmin_tls: *true'
+  read_node_file "$1"
+  if [[ ${node_file,,} =~ $tls ]]; then
     # The certificate is not checked: the broker is on this machine, and no secret is sent.
-    curl --silent --include --insecure --http1.0 --noproxy '*' --max-time 5 "https://127.0.0.1:$(admin_port "$1")$2" | tr -d '\r'
+    curl --silent --include --insecure --http1.0 --noproxy '*' --max-time 5 "https://127.0.0.1:$port$2" | tr -d '\r'
     return
   fi
   {
-    exec 3<>"/dev/tcp/127.0.0.1/$(admin_port "$1")"
+    exec 3<>"/dev/tcp/127.0.0.1/$port" || return 1
     printf 'GET %s HTTP/1.0\r\nHost: localhost\r\n\r\n' "$2" >&3
     while IFS= read -r -t 2 line <&3 || [[ -n $line ]]; do echo "${line%$'\r'}"; line=""; done
     exec 3>&-
   } 2>/dev/null
 }
-answers() { [[ $( (get "$1" "$2" || true) | head -1) == HTTP/1.?" ${3:-200}"* ]]; }
+answers() { [[ $(get "$1" "$2" || true) == HTTP/1.?" ${3:-200}"* ]]; }
 # The node ids that broker $1 lists, as 1,2,3. All that it says may be megabytes, which bash reads byte by byte.
-listed() { (get "$1" "/v1/status?only=brokers" || true) | tr -d ' \n' | sed -n 's/.*"brokers":\[\([0-9,]*\)\].*/\1/p' | tr ',' '\n' | sort -n | paste -sd,; }
+listed() {
+  local answer ids='"brokers":\[([0-9,]*)\]'
+  answer=$(get "$1" "/v1/status?only=brokers" || true)
+  [[ ! ${answer//[[:space:]]/} =~ $ids ]] || echo "${BASH_REMATCH[1]}"
+}
 # Whether broker $1 lists all that belong to the cluster; others may have been added by hand.
 lists_all() {
   local i ids
@@ -189,7 +211,11 @@ lists_all() {
   done
 }
 # The port of broker $1's first listener, as its node file has it now.
-client_port() { sed -n 's/^listeners:[^,]*:\([0-9][0-9]*\).*/\1/p' "$(node "$1")/kronika.yaml" 2>/dev/null | grep -m1 . || kafka_port "$1"; }
+client_port() {
+  local first=$'\nlisteners:[^,\n]*:([0-9]+)'
+  read_node_file "$1"
+  if [[ $node_file =~ $first ]]; then echo "${BASH_REMATCH[1]}"; else kafka_port "$1"; fi
+}
 accepts() { (exec 3<>"/dev/tcp/127.0.0.1/$(client_port "$1")") 2>/dev/null; }
 ready() { answers "$1" /readyz && accepts "$1" && lists_all "$1"; }
 
@@ -340,7 +366,7 @@ status_of() {
     what="down"
     [[ -s $(node "$i")/exit_code ]] && what=$(ending_of "$i" "$(<"$(node "$i")/exit_code")")
     pid=-
-  elif [[ $(process_state "$pid") == T ]]; then what="paused"
+  elif is_paused "$pid"; then what="paused"
   elif ready "$i"; then what="ready"
   elif answers "$i" /readyz && accepts "$i"; then what="ready; of the brokers it hears $(listed "$i")"
   else what=$(not_ready "$i")

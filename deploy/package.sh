@@ -40,15 +40,16 @@ version_of_source() {
 
 # install_into PREFIX LEFT_OUT: the program with each library whose name does not match, and that library's licence.
 install_into() {
-  local prefix=$1 left_out=$2 name path patterns=() packages package
+  local prefix=$1 left_out=$2 name path owners packages="" package
+  # One question for all: dpkg compares each pattern with every file of the machine.
+  owners="$(dpkg-query --search '*/lib*.so*' | sed '/^diversion /d')"
   cmake --install "$build" --strip --prefix "$prefix" >/dev/null
   while read -r name _ path _; do
     [[ ! $name =~ $left_out ]] || continue
     install -D -m 644 "$path" "$prefix/lib/kronika/$name"
-    patterns+=("*/$name")
+    packages+="$(awk -F / -v name="$name" '$NF == name {sub(/[:,].*/, ""); print; found = 1} END {exit !found}' <<<"$owners") " ||
+      die "$path belongs to no package of the distribution, so its licence is unknown"
   done < <(ldd "$build/kronika" | grep ' => ')
-  packages="$(dpkg-query --search "${patterns[@]}" | sed -e '/^diversion /d' -e 's/[:,].*//' | sort -u)" ||
-    die "the library above belongs to no package of the distribution, so its licence is unknown"
   for package in $packages; do
     install -D -m 644 "/usr/share/doc/$package/copyright" "$prefix/share/doc/kronika/licences/$package"
   done
