@@ -11,9 +11,22 @@ namespace {
 
 constexpr std::size_t kSectorBytes = 512;
 
+constexpr FakeContent::BlockBytes kZeros{};
+
+bool IsZero(Bytes bytes) {
+  return std::memcmp(bytes.data(), kZeros.data(), bytes.size()) == 0;
+}
+
 FakeContent::Block ZeroIsNull(const FakeContent::BlockBytes& bytes) {
-  const bool zero = std::ranges::all_of(bytes, [](std::byte b) { return b == std::byte{0}; });
-  return zero ? nullptr : std::make_shared<const FakeContent::BlockBytes>(bytes);
+  return IsZero(bytes) ? nullptr : std::make_shared<const FakeContent::BlockBytes>(bytes);
+}
+
+// `block` with `bytes` from position `within` on.
+FakeContent::Block Overwritten(const FakeContent::Block& block, std::size_t within, Bytes bytes) {
+  if (!block && IsZero(bytes)) return nullptr;
+  auto next = std::make_shared<FakeContent::BlockBytes>(block ? *block : kZeros);
+  std::ranges::copy(bytes, next->data() + within);
+  return IsZero(bytes) && IsZero(*next) ? nullptr : std::move(next);
 }
 
 FakeContent::BlockBytes Expand(const FakeContent::Block& block) {
@@ -28,9 +41,7 @@ void FakeContent::Write(std::uint64_t position, Bytes bytes, std::uint64_t seque
     const std::size_t within = position % kBlockBytes;
     const std::size_t size = std::min(bytes.size(), kBlockBytes - within);
     auto& block = blocks_[number];
-    BlockBytes next = Expand(block.newest());
-    std::memcpy(next.data() + within, bytes.data(), size);
-    block.unsynced.push_back({sequence, ZeroIsNull(next)});
+    block.unsynced.push_back({sequence, Overwritten(block.newest(), within, bytes.first(size))});
     bytes = bytes.subspan(size);
     position += size;
   }
@@ -43,11 +54,9 @@ void FakeContent::Read(std::uint64_t position, MutableBytes out) const {
     const std::size_t within = position % kBlockBytes;
     const std::size_t size = std::min(out.size(), kBlockBytes - within);
     auto found = blocks_.find(position / kBlockBytes);
-    if (found == blocks_.end() || !found->second.newest()) {
-      std::memset(out.data(), 0, size);
-    } else {
-      std::memcpy(out.data(), found->second.newest()->data() + within, size);
-    }
+    const bool zero = found == blocks_.end() || !found->second.newest();
+    // g++ replaces a short memcpy by an instruction that is far slower than the library's.
+    std::memmove(out.data(), (zero ? kZeros : *found->second.newest()).data() + within, size);
     out = out.subspan(size);
     position += size;
   }

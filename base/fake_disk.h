@@ -87,6 +87,9 @@ class FakeDisk {
     std::map<std::string, InodeId> entries;          // of a folder, as seen
     std::map<std::string, InodeId> durable_entries;  // of a folder, as it survives power loss
     std::uint32_t handles = 0;
+    // Only during Collect: whether anything leads here, and whether a visible name does.
+    bool reached = false;
+    bool named = false;
   };
   struct Place {
     InodeId folder = 0;
@@ -118,6 +121,7 @@ class FakeDisk {
   Status Rename(std::string_view from, std::string_view to);
   Status Remove(std::string_view path);
   Status RemoveAll(std::string_view path);
+  void RemoveTree(const Place& place, InodeId inode);
   Result<std::vector<DirEntry>> List(std::string_view path) const;
   Status SyncFolder(std::string_view path);
   void SyncFolder(InodeId folder);
@@ -127,7 +131,7 @@ class FakeDisk {
   void MakeDurable(const NameChange& change);
   void CrashNames(const CrashOptions& options);
   void Collect();
-  void CollectFrom(InodeId folder, bool durable, std::map<InodeId, bool>& reached) const;
+  void CollectFrom(const Inode& folder, bool durable);
   void ListFiles(InodeId folder, const std::string& prefix, std::vector<std::string>& out) const;
 
   // --- bytes and faults ---

@@ -128,14 +128,16 @@ Status FakeDisk::Remove(std::string_view path) {
 Status FakeDisk::RemoveAll(std::string_view path) {
   auto inode = Find(path);
   if (path.empty() || !inode) return {};
-  // Child by child, as the real one does: a crash may leave any part of it behind.
-  const auto children = At(*inode).entries;
-  for (const auto& [name, child] : children) {
-    KRONIKA_TRY(RemoveAll(std::string(path) + "/" + name));
-  }
-  Change({.from = *Locate(path), .to = {}, .inode = *inode});
+  RemoveTree(*Locate(path), *inode);
   Collect();
   return {};
+}
+
+// Child by child, as the real one does: a crash may leave any part of it behind.
+void FakeDisk::RemoveTree(const Place& place, InodeId inode) {
+  const auto children = At(inode).entries;
+  for (const auto& [name, child] : children) RemoveTree({.folder = inode, .name = name}, child);
+  Change({.from = place, .to = {}, .inode = inode});
 }
 
 Result<std::vector<DirEntry>> FakeDisk::List(std::string_view path) const {
@@ -242,36 +244,38 @@ void FakeDisk::CrashNames(const CrashOptions& options) {
   for (auto& [id, inode] : inodes_) inode.entries = inode.durable_entries;
 }
 
-void FakeDisk::CollectFrom(InodeId folder, bool durable, std::map<InodeId, bool>& reached) const {
-  const auto& inode = At(folder);
-  for (const auto& [name, child] : durable ? inode.durable_entries : inode.entries) {
-    if (!inodes_.contains(child)) continue;
-    bool& counted = reached[child];
-    counted = counted || !durable;
-    if (At(child).is_directory) CollectFrom(child, durable, reached);
+void FakeDisk::CollectFrom(const Inode& folder, bool durable) {
+  for (const auto& [name, child] : durable ? folder.durable_entries : folder.entries) {
+    const auto found = inodes_.find(child);
+    if (found == inodes_.end()) continue;
+    Inode& inode = found->second;
+    inode.reached = true;
+    inode.named = inode.named || !durable;
+    if (inode.is_directory) CollectFrom(inode, durable);
   }
 }
 
 // Forgets what no name, handle or unsynced change leads to, and counts the bytes of what is left.
 void FakeDisk::Collect() {
-  std::map<InodeId, bool> reached{{kRoot, true}};
-  CollectFrom(kRoot, false, reached);
-  CollectFrom(kRoot, true, reached);
+  const auto reach = [&](InodeId id) {
+    if (const auto found = inodes_.find(id); found != inodes_.end()) found->second.reached = true;
+  };
+  reach(kRoot);
+  CollectFrom(At(kRoot), false);
+  CollectFrom(At(kRoot), true);
   for (const auto& change : changes_) {
-    reached.try_emplace(change.inode, false);
-    if (At(change.inode).is_directory) CollectFrom(change.inode, true, reached);
-    for (const auto& place : {change.from, change.to}) {
-      if (place) reached.try_emplace(place->folder, false);
-    }
+    reach(change.inode);
+    CollectFrom(At(change.inode), true);
+    if (change.from) reach(change.from->folder);
+    if (change.to) reach(change.to->folder);
   }
   used_bytes_ = 0;
-  std::erase_if(inodes_, [&](const auto& item) {
-    auto found = reached.find(item.first);
-    if (found == reached.end() && item.second.handles == 0) return true;
-    const bool counted = item.second.handles > 0 || found->second;
-    if (counted) used_bytes_ += item.second.content.size();
-    return false;
-  });
+  for (auto at = inodes_.begin(); at != inodes_.end();) {
+    Inode& inode = at->second;
+    const bool open = inode.handles > 0;
+    if (std::exchange(inode.named, false) || open) used_bytes_ += inode.content.size();
+    at = std::exchange(inode.reached, false) || open ? std::next(at) : inodes_.erase(at);
+  }
 }
 
 }  // namespace kronika
