@@ -200,6 +200,19 @@ class Clang(TreeTest):
         self.assert_one(self.problems(clang, broker__a_cc='#include "broker/a.h"\n', broker__b_cc="int b = A();\n"),
                         "broker/b.cc:1: use of undeclared identifier 'A'")
 
+    def test_a_header_that_is_read_once_serves_only_who_includes_it(self):
+        users = {f"broker__a{number}_cc": f'#include "broker/a.h"\nint a{number} = A();\n' for number in range(clang.FILES_MIN)}
+        self.write("build/dev/compile_commands.json", json.dumps([
+            {"file": str(self.root / f"broker/{name}.cc"), "command": f"g++ -I{self.root}"}
+            for name in ("b", *(f"a{number}" for number in range(clang.FILES_MIN)))]))
+        if reason := clang.skip(Tree(self.root)):
+            self.skipTest(reason)
+        self.write("broker/a.h", "#pragma once\nint A();\n")
+        self.assert_one(self.problems(clang, broker__b_cc="int b = A();\n", **users), "broker/b.cc:1: use of undeclared identifier 'A'")
+        self.assertTrue((self.root / "build/clang/broker@a.0.pch").exists())
+        self.write("broker/a.h", "#pragma once\nint A(B);\n")
+        self.assertIn("broker/a.h:2: unknown type name 'B'", self.problems(clang))
+
     def test_what_only_clang_says(self):
         self.assert_one(self.compiled("// Purpose.\nclass B {\n  int unused_ = 0;\n};\n"), "broker/a.cc:3: private field")
 

@@ -2,10 +2,12 @@
 
 The builds read many files as one unit, in which a file may live on what its neighbour includes. This check takes the flags of build/dev
 and asks clang for its opinion alone (no code is made). Ninja runs it, so that a second time looks only at what changed.
-What many files include of the standard library is read once for all that have the same flags: half of the time goes there.
-The tests, and that a file includes those standard headers itself, are left to the long form's build of the preset `tidy`.
+Most of the time goes into headers. So what many files include of the standard library is read once for all, and a large header of ours
+once for all files that include it anyway. The tests, the simulator among them, and that a file includes those standard headers itself,
+are left to the long form's build of the preset `tidy`.
 """
 
+import functools
 import os
 import re
 import shlex
@@ -14,14 +16,17 @@ import subprocess
 from collections import Counter
 from pathlib import Path
 
-from compilations import compilations_of, flags_by_file
+from compilations import INCLUDED, compilations_of, flags_by_file
 
 PROGRAM = "clang++-19"
 FOLDERS = ("base/", "wal/", "raft/", "metadata/", "config/", "broker/", "cmd/")
+SIMULATOR = "cmd/kronika_sim/"
 TOLD = re.compile(r"^(?P<place>[^\s:]+:\d+):\d+: (?:fatal )?error: (?P<what>.*)$")
 
 STANDARD = re.compile(r"^#include (<[a-z_]+>|<fmt/format.h>)$", re.MULTILINE)
 FILES_MIN = 5  # that include a header, or that share flags, for it to be read once for all
+# Without them more files have the same flags.
+ONLY_FOR_CODE = re.compile(r" ?(?<!\S)-[Og]\d(?!\S)")
 
 RULE = """rule look
   command = cd {folder} && {program} $flags -Wno-unknown-warning-option -Werror $once -fsyntax-only -MD -MT $out -MF $out.d $in && touch $out
@@ -29,7 +34,8 @@ RULE = """rule look
   depfile = $out.d
   deps = gcc
 rule read
-  command = cd {folder} && {program} $flags -Wno-unknown-warning-option -Werror -fpch-instantiate-templates -x c++-header -MD -MT $out -MF $out.d $in -o $out
+  command = cd {folder} && {program} $flags -Wno-unknown-warning-option -Werror $once -fpch-instantiate-templates $
+    -x c++-header -MD -MT $out -MF $out.d $in -o $out
   description = clang $in
   depfile = $out.d
   deps = gcc
@@ -51,26 +57,62 @@ def standard_headers(tree):
     return "".join(f"#include {header}\n" for header, count in sorted(seen.items()) if count >= FILES_MIN)
 
 
+def by_shared_header(tree, names):
+    """{header: those of `names` that include it, also through others}, each name once; under None those that share none."""
+    known = set(tree.names)
+    included = functools.cache(lambda name: [each for each in INCLUDED.findall(tree.text(name)) if each in known])
+
+    @functools.cache
+    def reached(name):
+        found, new = set(), set(included(name))
+        while new:
+            found |= new
+            new = {each for header in new for each in included(header)} - found
+        return found
+
+    size = functools.cache(lambda header: sum((tree.root / each).stat().st_size for each in {header} | reached(header)))
+    groups, left = {}, list(names)
+    while True:
+        users = Counter(header for name in left for header in reached(name))
+        # A large header first: a small one that all include would leave nothing to it.
+        gains = [(size(header) ** 2 * count, header) for header, count in users.items() if count >= FILES_MIN]
+        if not gains:
+            return groups | {None: left}
+        header = max(gains)[1]
+        groups[header] = [name for name in left if header in reached(name)]
+        left = [name for name in left if header not in reached(name)]
+
+
+def escaped(path):
+    return str(path).translate(str.maketrans({"$": "$$", " ": "$ ", ":": "$:"}))
+
+
+def statement(rule, source, output, flags, precompiled):
+    """What has ninja give `source` to clang; `precompiled` may be None."""
+    once = f"-include-pch {shlex.quote(str(precompiled))}" if precompiled else ""
+    variables = f"  flags = {flags}\n  once = {once}\n".replace("$", "$$")
+    return f"build {escaped(output)}: {rule} {escaped(source)} | {escaped(precompiled or '')}\n{variables}"
+
+
 def build_file(tree, folder):
     """The text of a build.ninja that looks at every file of the product, in `folder`."""
-    escape = str.maketrans({"$": "$$", " ": "$ ", ":": "$:"})
-    headers = str(folder / "standard.h").translate(escape)
     out = [RULE.format(folder=shlex.quote(str(compilations_of(tree).parent)), program=PROGRAM)]
     files = {}  # flags -> names
     for name, flags in flags_by_file(tree).items():
-        if name.startswith(FOLDERS) and name in tree.names:
-            files.setdefault(flags.replace("$", "$$"), []).append(name)
+        if name.startswith(FOLDERS) and not name.startswith(SIMULATOR) and name in tree.names:
+            files.setdefault(ONLY_FOR_CODE.sub("", flags), []).append(name)
     for number, (flags, names) in enumerate(sorted(files.items())):
-        read, once = "", ""
-        if len(names) >= FILES_MIN:
-            read = str(folder / f"standard-{number}.pch")
-            once = f"  once = -include-pch {shlex.quote(read).replace('$', '$$')}\n"
-            read = read.translate(escape)
-            out.append(f"build {read}: read {headers}\n  flags = {flags}\n")
-        for name in names:
-            seen = str(folder / name.replace("/", "@")).translate(escape)
-            source = str(tree.root / name).translate(escape)
-            out.append(f"build {seen}.seen: look {source}{' | ' + read if read else ''}\n  flags = {flags}\n{once}")
+        standard = folder / f"standard-{number}.pch" if len(names) >= FILES_MIN else None
+        if standard:
+            out.append(statement("read", folder / "standard.h", standard, flags, None))
+        for header, users in by_shared_header(tree, names).items():
+            read = standard
+            if header:
+                including = folder / header.replace("/", "@")
+                write_if_new(including, f'#include "{header}"\n')
+                read = including.with_suffix(f".{number}.pch")
+                out.append(statement("read", including, read, flags, standard))
+            out += [statement("look", tree.root / name, folder / f"{name.replace('/', '@')}.seen", flags, read) for name in users]
     return "\n".join(out)
 
 
