@@ -112,7 +112,7 @@ function(kronika_test name)
   # among themselves cannot be judged. tests/support/leaks.supp names what a library of others leaks.
   if(KRONIKA_SANITIZE)
     set_tests_properties(${name} PROPERTIES ENVIRONMENT
-      "UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1;TSAN_OPTIONS=ignore_noninstrumented_modules=1;LSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/support/leaks.supp:print_suppressions=0")
+      "UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1;TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/support/threads.supp;LSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/support/leaks.supp:print_suppressions=0")
   endif()
 endfunction()
 

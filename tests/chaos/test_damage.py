@@ -58,8 +58,8 @@ class Damage(ChaosTest):
         before = [self.cluster.status(i)["checkpoints"]["completed"] for i in range(self.BROKERS)]
         self.kronika("verify", "write", "--topic", topic, "--partitions", PARTITIONS, "--rate", 0, "--value-bytes", VALUE_BYTES,
                      "--batch-records", 20, "--seconds", 3, "--history", history)
-        wait_for(lambda: all(self.cluster.status(i)["checkpoints"]["completed"] > before[i] for i in range(self.BROKERS)), 30,
-                 "every broker makes a checkpoint")
+        if any(self.cluster.status(i)["checkpoints"]["completed"] == before[i] for i in range(self.BROKERS)):
+            self.checkpoint(self.create("filler", 1))  # a slow machine has not filled the journals
         self.assertIn(": right", self.kronika("verify", "check", history).stdout)
         return topic, history
 

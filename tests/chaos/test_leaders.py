@@ -17,12 +17,11 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import bounds  # noqa: E402
 import clients  # noqa: E402
 import results  # noqa: E402
-from cluster import LONG_FORM, ClusterTest  # noqa: E402
+from cluster import BINARY, LONG_FORM, TEST_BUILD, ClusterTest  # noqa: E402
 from process import ROOT, run, wait_for  # noqa: E402
 
 NEW_LEADER_SECONDS_MAX = 3
 EXIT_CODE_FAILED_DISK = 3
-TEST_BUILD = ROOT / "build" / "dev" / "kronika"
 
 
 def record(number):
@@ -85,7 +84,7 @@ class Leaders(ClusterTest):
 
     def new_topic(self, word):
         topic = self.topic(word)
-        run([ROOT / "build" / "release" / "kronika", "topic", "create", "-b", self.cluster.bootstrap,
+        run([BINARY, "topic", "create", "-b", self.cluster.bootstrap,
              "-p", "1", "-r", "3", topic])
         return topic
 

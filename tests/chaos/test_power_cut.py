@@ -17,12 +17,11 @@ import history  # noqa: E402
 import power  # noqa: E402
 import results  # noqa: E402
 from chaos import ChaosTest, now_ms  # noqa: E402
-from cluster import LONG_FORM, PEER_IS_KAFKA, SMALL_JOURNAL, Kronika  # noqa: E402
-from process import ROOT, wait_for  # noqa: E402
+from cluster import LONG_FORM, PEER_IS_KAFKA, SMALL_JOURNAL, TEST_BUILD, Kronika  # noqa: E402
+from process import wait_for  # noqa: E402
 
 ROUNDS = 5 if LONG_FORM else 1
 DISK_MIB = 1024
-TEST_BUILD = ROOT / "build" / "dev" / "kronika"
 
 
 @power.needs_power_cut()

@@ -18,12 +18,12 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients  # noqa: E402
 import results  # noqa: E402
 from chaos import ChaosTest  # noqa: E402
-from process import ROOT, Process, wait_for  # noqa: E402
+from cluster import TEST_BUILD  # noqa: E402
+from process import Process, wait_for  # noqa: E402
 
 DELAY_SECONDS = 1.0
 ANSWERS = 20
 PACE_SECONDS = DELAY_SECONDS / 15  # 20 records are sent over a third more than a delay
-TEST_BUILD = ROOT / "build" / "dev" / "kronika"
 
 
 class SlowSync(ChaosTest):

@@ -18,7 +18,7 @@ import clients
 import history
 import results
 from chaos import ChaosTest
-from cluster import LONG_FORM, SMALL_JOURNAL
+from cluster import LONG_FORM, SANITIZED, SMALL_JOURNAL
 from process import wait_for
 
 MIB = 1 << 20
@@ -76,7 +76,7 @@ class Held:
 
     def beyond(self, before):
         """What is more than before, by name."""
-        room = {"disk": DISK_GROWTH, "memory": MEMORY_GROWTH}
+        room = {"disk": DISK_GROWTH, "memory": float("inf") if SANITIZED else MEMORY_GROWTH}
         grown = {name: (was, now) for name, was in vars(before).items() if name != "folders"
                  for now in [getattr(self, name)] if now > was + room.get(name, 0)}
         return grown | ({"folders": self.folders[:3]} if self.folders else {})
@@ -94,17 +94,6 @@ class TopicCycles(ChaosTest):
         self.assertEqual([], told["failed"][:3])
         self.assertEqual(told["sent"], len(told["acks"]))
         return told
-
-    def checkpoint(self, stays):
-        """Every broker completes one that began after this call."""
-        def completed():
-            return [self.cluster.metric(broker, "kronika_checkpoints_total") for broker in range(self.BROKERS)]
-
-        def written():
-            clients.kcat(self.cluster.bootstrap, "-P", "-t", stays, "-p", "0", stdin=f"{'x' * 99_999}\n" * 40)
-            return all(now >= was + 2 for was, now in zip(before, completed(), strict=True))
-        before = completed()  # one may be under way
-        wait_for(written, 60, "checkpoints are completed")
 
     def held(self, broker, stays):
         data, process = self.cluster.data(broker), Path(f"/proc/{self.cluster.pid(broker)}")

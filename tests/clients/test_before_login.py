@@ -15,7 +15,7 @@ from typing import ClassVar
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import results
-from cluster import LONG_FORM
+from cluster import LONG_FORM, SANITIZED
 from process import wait_for
 from secured import SecuredTest
 
@@ -92,8 +92,9 @@ class FullListener(CrowdTest):
         middle = (self.resident_kib() - empty) / SILENT
         print(f"{SILENT} silent connections: {before:.1f} KiB each before the handshake, {middle:.1f} KiB in the middle of it; "
               f"a good client took at most {max(waits)} ms")
-        self.assertLess(before, 8)
-        self.assertLess(middle, 100)
+        if not SANITIZED:
+            self.assertLess(before, 8)
+            self.assertLess(middle, 100)
         for each in crowd:
             each.close()
         self.reaches("before_login", 0)

@@ -14,9 +14,9 @@ import bounds  # noqa: E402
 import clients  # noqa: E402
 import ports  # noqa: E402
 import results  # noqa: E402
+from cluster import BINARY  # noqa: E402
 from process import ROOT, run, wait_for  # noqa: E402
 
-BINARY = ROOT / "build" / "release" / "kronika"
 BROKERS = 3
 NEW_CONTROLLER_SECONDS_MAX = 3
 

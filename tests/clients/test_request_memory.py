@@ -14,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import results
 import wire
-from cluster import PEER_IS_KAFKA, ClusterTest
+from cluster import PEER_IS_KAFKA, SANITIZED, ClusterTest
 from process import wait_for
 
 MIB = 1024 * 1024
@@ -95,7 +95,8 @@ class BegunRequests(RequestMemoryTest):
         grown = resident(pid) - before
         print(f"{CONNECTIONS} connections with {BEGUN // MIB} MiB of a begun request each: {grown / MIB:.0f} MiB more resident, "
               f"{self.metric('bytes') / MIB:.0f} MiB charged, bound {BOUND // MIB} MiB and one request")
-        self.assertLessEqual(grown, BOUND + BEGUN + ONE_READ + BLOCKS)
+        if not SANITIZED:
+            self.assertLessEqual(grown, BOUND + BEGUN + ONE_READ + BLOCKS)
         for one in begun:
             one.close()
         wait_for(lambda: self.metric("bytes") == 0 and self.metric("waiting") == 0, 10, "all of it is given back")

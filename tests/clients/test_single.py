@@ -11,9 +11,8 @@ import clients  # noqa: E402
 import ports  # noqa: E402
 import results  # noqa: E402
 import wire  # noqa: E402
-from process import ROOT, Process, run, wait_for  # noqa: E402
-
-BINARY = ROOT / "build" / "release" / "kronika"
+from cluster import BINARY  # noqa: E402
+from process import Process, run, wait_for  # noqa: E402
 
 
 @unittest.skipUnless(BINARY.exists(), "build/release/kronika is not built")

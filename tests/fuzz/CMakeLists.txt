@@ -1,4 +1,4 @@
-# libFuzzer targets, one *.cmake each; built by clang with KRONIKA_FUZZ (preset asan), run by tests/fuzz/run.py.
+# libFuzzer targets, one *.cmake each; built by clang with KRONIKA_FUZZ (presets fuzz and asan_short), run by tests/fuzz/run.py.
 
 # kronika_fuzz(NAME SOURCES a.cc ... [DEPS lib ...] [PLANTED bug ...]): the target, a test that it runs clean, and one
 # for each planted bug that it has to find.

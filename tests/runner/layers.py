@@ -34,8 +34,8 @@ REAL_BROKERS = "^(clients|chaos)$"
 
 # The budgets of the short form add up to 20 minutes. Tests with real brokers mostly wait, so more of them run than there are cores.
 LAYERS = (
-    Layer("tidy", "^tidy$", short_budget_seconds=220),
-    Layer("lint", "^lint$", short_budget_seconds=60),
+    Layer("tidy", "^tidy$", short_budget_seconds=170),
+    Layer("lint", "^lint$", short_budget_seconds=20),
     Layer("unit", "^unit$", short_budget_seconds=60),
     Layer("script", "^script$", short_budget_seconds=10),
     Layer("property", "^property$", short_budget_seconds=20),
@@ -43,19 +43,21 @@ LAYERS = (
     Layer("asan", QUICK, "asan", long_budget_seconds=1800, forms=("long",)),
     Layer("tsan", QUICK, "tsan", long_budget_seconds=1800, forms=("long",)),
     Layer("asan_sim", "^sim_sanitized$", "asan", long_budget_seconds=1800, forms=("long",), targets=("kronika-sim",)),
-    Layer("sim", "^sim$", short_budget_seconds=120, long_budget_seconds=5400),
+    Layer("sim", "^sim$", short_budget_seconds=140, long_budget_seconds=5400),
     Layer("fuzz", "^fuzz$", "asan_short", short_budget_seconds=50, forms=("short",)),
-    Layer("fuzz", "^fuzz$", "asan", long_budget_seconds=1800, jobs=1, forms=("long",)),
-    Layer("clients", "^clients$", short_budget_seconds=280, long_budget_seconds=3600, jobs=4),
-    Layer("chaos", "^chaos$", short_budget_seconds=330, long_budget_seconds=7200, jobs=4),
+    Layer("fuzz", "^fuzz$", "fuzz", long_budget_seconds=1800, jobs=1, forms=("long",)),
+    Layer("clients", "^clients$", short_budget_seconds=330, jobs=7, forms=("short",)),
+    Layer("clients", "^clients$", long_budget_seconds=3600, jobs=4, forms=("long",)),
+    Layer("chaos", "^chaos$", short_budget_seconds=350, jobs=7, forms=("short",)),
+    Layer("chaos", "^chaos$", long_budget_seconds=7200, jobs=4, forms=("long",)),
     Layer("asan_brokers", "^clients$", tests="^clients_tls$", short_budget_seconds=20, forms=("short",), program="asan_short"),
-    Layer("asan_brokers", REAL_BROKERS, long_budget_seconds=2400, jobs=3, forms=("long",), program="asan"),
-    Layer("tsan_brokers", REAL_BROKERS, long_budget_seconds=2400, jobs=3, forms=("long",), program="tsan", workers=1),
-    Layer("tsan_workers", REAL_BROKERS, long_budget_seconds=2400, jobs=3, forms=("long",), program="tsan", workers=2),
+    Layer("asan_brokers", REAL_BROKERS, long_budget_seconds=2400, jobs=5, forms=("long",), program="asan"),
+    Layer("tsan_brokers", REAL_BROKERS, long_budget_seconds=2400, jobs=5, forms=("long",), program="tsan", workers=1),
+    Layer("tsan_workers", REAL_BROKERS, long_budget_seconds=2400, jobs=5, forms=("long",), program="tsan", workers=2),
 )
 # A layer or build that has taken so many times its budget hangs; less may be a busy machine.
 BUDGETS_UNTIL_STOP = 5
 
 # Trees that are built before the first layer, with their targets; none: everything. The second finds most of its files in ccache.
 BUILD_TREES = {"release": ("kronika",), "dev": ()}
-BUILD_BUDGET_SECONDS = {"dev": 540, "release": 360, "asan_short": 300, "asan": 900, "tsan": 900, "tidy": 3600}
+BUILD_BUDGET_SECONDS = {"dev": 540, "release": 360, "asan_short": 300, "asan": 900, "fuzz": 600, "tsan": 900, "tidy": 3600}

@@ -16,10 +16,11 @@ def environment(tree, folder):
     log = f"log_path={folder}/report"
     return {
         "KRONIKA_BIN": str(ROOT / "build" / tree / "kronika"),
+        "KRONIKA_TEST_SANITIZED": "1",
         "ASAN_OPTIONS": f"{log}:quarantine_size_mb=32",
         "UBSAN_OPTIONS": f"{log}:print_stacktrace=1",
         "LSAN_OPTIONS": f"suppressions={ROOT}/tests/support/leaks.supp:print_suppressions=0",
-        "TSAN_OPTIONS": f"{log}:ignore_noninstrumented_modules=1",
+        "TSAN_OPTIONS": f"{log}:suppressions={ROOT}/tests/support/threads.supp",
     }
 
 

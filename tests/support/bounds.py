@@ -6,11 +6,14 @@
         bounds.within(3000, pause, "first acknowledgement by a new leader")
 
 What is slower is told with the machine's load, and the test runs again, three times in all. Any other failure ends it at
-once, so a test checks what must never happen (a loss, a duplicate, disorder) before it comes to its bound.
+once, so a test checks what must never happen (a loss, a duplicate, disorder) before it comes to its bound. A program with a sanitizer
+is no product, and has no bounds.
 """
 
 import functools
 import os
+
+from cluster import SANITIZED
 
 TRIES = 3
 
@@ -25,7 +28,7 @@ def load():
 
 def within(bound, measured, what):
     """In whatever unit both have."""
-    if measured > bound:
+    if measured > bound and not SANITIZED:
         raise TooSlow(f"{what}: {measured}, bound {bound}; {load()}")
 
 

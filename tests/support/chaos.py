@@ -56,6 +56,17 @@ class ChaosTest(ClusterTest):
     def in_sync(self, topic, broker=None):
         return all(len(isr) == self.BROKERS for _, _, isr in self.partitions(topic, broker))
 
+    def checkpoint(self, topic):
+        """Every broker completes one that began after this call; `topic` gets the records that it takes."""
+        def completed():
+            return [self.cluster.metric(broker, "kronika_checkpoints_total") for broker in range(self.BROKERS)]
+
+        def written():
+            clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, "-p", "0", stdin=f"{'x' * 99_999}\n" * 40)
+            return all(now >= was + 2 for was, now in zip(before, completed(), strict=True))
+        before = completed()  # one may be under way
+        wait_for(written, 60, "checkpoints are completed")
+
     def wait_in_sync(self, topic, seconds=30):
         wait_for(lambda: self.in_sync(topic), seconds, f"all replicas of {topic} are in sync")
 
