@@ -1,7 +1,7 @@
 """Brokers on hosts of their own, set up by docs/operate.md alone, with 100 ms of delay each way between them.
 
-Three, four and five of them are ready within 10 s of their start. After a cut that nobody is told of (60 s in the long form) all
-is well 5 s after its end. A broker that comes back on another host and another port finds the others, and is found.
+Three and four of them, and five in the long form, are ready within 10 s of their start. After a cut that nobody is told of (60 s in the
+long form) all is well 5 s after its end. A broker that comes back on another host and another port finds the others, and is found.
 
 Root only: the hosts are network namespaces (tests/support/hosts.py).
 

@@ -96,6 +96,13 @@ class Elections(ClusterTest):
         code, text = elect("--topic", "nothing")
         self.assertEqual(1, code)
         self.assertIn("there is no such topic", text)
+        self.cluster.kill(0)
+        self.addCleanup(self.restart_first)
+        wait_for(lambda: all(leader > 1 for leader, _, _ in self.placed("all").values()), 60, "the others lead")
+        code, text = elect("--topic", "all")
+        self.assertEqual(1, code, text)
+        for number in back:
+            self.assertRegex(text, rf"(?m)^all +{number} +.*preferred")
 
 
 if __name__ == "__main__":
