@@ -111,4 +111,5 @@ if [[ $only != quickstart ]]; then
   step "a changed line" 90 "echo 'static_assert(true);' >>broker/partition/leader_append.cc &&
     cmake --build --preset dev --target unit_broker_replicas && ctest --test-dir build/dev -R '^unit_broker_replicas$'"
 fi
+[[ ${rows[*]} != *OVER* ]] || say "a step took longer than its goal"
 say "passed on $(date -u +%Y-%m-%d) at commit $(git -C "$root" rev-parse --short=12 HEAD), $suite"

@@ -33,5 +33,7 @@ if(KRONIKA_TEST_BUILD)
         set_tests_properties(${name} PROPERTIES LABELS "chaos;long")
       endif()
     endforeach()
+    # The long ones begin first.
+    set_tests_properties(chaos_recover chaos_short_disk chaos_identity chaos_power_cut chaos_damage PROPERTIES COST 200)
   endif()
 endif()

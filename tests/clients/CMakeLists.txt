@@ -8,8 +8,8 @@ if(KRONIKA_TEST_BUILD)
     set_tests_properties(${name} PROPERTIES LABELS clients)
   endforeach()
   # Several tests run at a time; the long ones begin first.
-  set_tests_properties(clients_matrix clients_tool_output clients_group_commands clients_groups_java clients_groups_kafkajs
-    clients_admin_clients clients_console clients_manual clients_exactly_once PROPERTIES COST 100)
+  set_tests_properties(clients_manual clients_matrix clients_command_line clients_every_key clients_import_export clients_tool_output
+    clients_console clients_undelete PROPERTIES COST 200)
 
   pkg_check_modules(RDKAFKA IMPORTED_TARGET rdkafka)
   if(RDKAFKA_FOUND)
