@@ -191,11 +191,11 @@ bool ClusterWorld::AskTheDeposed(SimBroker&) {
   const auto roles = PickRoles();
   if (!roles) return false;
   SimBroker& deposed = *roles->leader;
-  const bool stands_still = rng_.Chance(0.5);
+  const bool stands_still = rng_.Chance(0.25);
   Isolate(deposed);
   wires_->Break(deposed.id(), 1);
-  wires_->Cut(deposed.id());
   if (stands_still) {
+    wires_->Cut(deposed.id());
     deposed.Pause();
     scheduler_.RunFor(milliseconds(1500 + rng_.Below(1500)));
     deposed.Resume();
@@ -205,6 +205,8 @@ bool ClusterWorld::AskTheDeposed(SimBroker&) {
   for (int times = 0; times < 60; ++times) {
     AskDirectly(deposed);
     scheduler_.RunFor(milliseconds(20));
+    // Behind a silent cut clients would wait until it has stepped down.
+    wires_->Break(deposed.id(), 1);
   }
   return true;
 }

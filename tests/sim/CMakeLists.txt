@@ -11,7 +11,7 @@ if(KRONIKA_TEST_BUILD)
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_cluster.sh ${CMAKE_BINARY_DIR} 120)
   add_test(NAME sim_cluster_repeatable
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} cluster 1 2)
-  add_test(NAME sim_transactions_seeds COMMAND kronika-sim transactions --seeds 1..10)
+  add_test(NAME sim_transactions_seeds COMMAND kronika-sim transactions --seeds 1..18)
   add_test(NAME sim_transactions_planted
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_transactions.sh ${CMAKE_BINARY_DIR} 60)
   add_test(NAME sim_transactions_repeatable

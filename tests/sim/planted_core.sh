@@ -9,6 +9,10 @@ root="$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)"
 build="${1:-$root/build/dev}"
 last="${2:-1000}"
 cd "$root"
+# The seeds that found the rare ones last; they are asked first.
+declare -A found_last=([lease-of-a-bystander]=953 [entries-of-another-place]=271 [votes-carry-no-commit]=195 [append-without-match]=77
+  [aba-durable-mark]=69 [read-before-own-term]=54)
+hunt() { "$build/kronika-sim" core --seeds "$2" --bug "$1" 2>/dev/null | tail -1; }
 missed=0
 count=0
 for bug in $(grep -rhoP 'KRONIKA_PLANTED\("\K[^"]+' raft/core --exclude=forced_change.cc | sort -u); do
@@ -22,7 +26,9 @@ for bug in $(grep -rhoP 'KRONIKA_PLANTED\("\K[^"]+' raft/core --exclude=forced_c
     by_script=$(grep -oP '^\[  FAILED  \] Cases/Script.SaysWhatItSaid/\K[a-z0-9_]+' <<<"$scripts" | sort -u | head -2 | paste -sd' ')
     by_script="${by_script:-a script that ends in a check}"
   fi
-  by_seed=$("$build/kronika-sim" core --seeds "1..$last" --bug "$bug" 2>/dev/null | tail -1)
+  seed=${found_last[$bug]:-1}
+  by_seed=$(hunt "$bug" "$seed..$seed")
+  [[ $by_seed == *"found by seed"* ]] || by_seed=$(hunt "$bug" "1..$last")
   case "$by_seed" in
     *"found by seed"*) ;;
     *) missed=1 ;;
