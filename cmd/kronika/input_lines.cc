@@ -12,8 +12,13 @@ namespace {
 constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
 constexpr std::string_view kLittleMark = "\xFF\xFE";
 constexpr std::string_view kBigMark = "\xFE\xFF";
-constexpr std::string_view kRestOfLittleUtf32Mark("\0\0", 2);  // behind kLittleMark
-constexpr std::string_view kBigUtf32Mark("\0\0\xFE\xFF", 4);
+
+// The mark of UTF-32LE begins like that of UTF-16LE, which is no part of `first_line`.
+bool BeginsUtf32(const char* wide, std::string_view first_line) {
+  if (wide == nullptr) return first_line.starts_with(std::string_view("\0\0\xFE\xFF", 4));
+  return wide == std::string_view("UTF-16LE") &&
+         first_line.starts_with(std::string_view("\0\0", 2));
+}
 
 }  // namespace
 
@@ -29,7 +34,7 @@ void InputLines::Recognise() {
     if (mark == kUtf8Mark)
       return notice_("the text begins with a byte order mark, which is no part of it");
     wide_ = mark == kLittleMark ? "UTF-16LE" : "UTF-16BE";
-    return notice_("the text is UTF-16, and is sent as UTF-8");
+    return;
   }
 }
 
@@ -74,9 +79,10 @@ Result<bool> InputLines::Next(std::string& line) {
     return refuse("the line is larger than " + std::to_string(kLineBytesMax >> 20) +
                   " MiB, which is the limit; only a line feed ends a line");
   }
-  if (number_ == 1 && line.starts_with(wide_ != nullptr ? kRestOfLittleUtf32Mark : kBigUtf32Mark))
+  if (number_ == 1 && BeginsUtf32(wide_, line))
     return refuse("the text is UTF-32; pass it through `iconv -f UTF-32 -t UTF-8`");
   if (wide_ != nullptr) {
+    if (number_ == 1) notice_("the text is UTF-16, and is sent as UTF-8");
     auto text = ConvertToUtf8(wide_, std::move(line));
     if (!text) return refuse(text.error().text);
     line = std::move(*text);

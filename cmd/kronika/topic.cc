@@ -271,10 +271,13 @@ int TopicDelete(const Arguments& arguments) {
   const auto topics = TopicsToDelete(arguments, cluster, *named, *hidden);
   if (!topics) return OperationError(topics.error());
   const bool dry_run = arguments.Has("--dry-run");
+  // The brokers are not waited for a second time.
+  const bool silent = !kept && kept.error().code == ErrorCode::kTimedOut;
   Table table({{"NAME", "name"}, {"RESULT", "result"}, {"KEPT-UNTIL", "kept_until"}});
   int code = kExitOk;
   for (const auto& topic : *topics) {
-    const auto until = DeleteOne(arguments, cluster, topic, *hidden);
+    const auto until =
+        silent ? std::unexpected(kept.error()) : DeleteOne(arguments, cluster, topic, *hidden);
     table.Add({topic,
                !until    ? until.error().text
                : dry_run ? "would be deleted"
@@ -284,7 +287,8 @@ int TopicDelete(const Arguments& arguments) {
     if (!until) continue;
     if (ForPeople(setup->format))
       PrintLine("topic " + topic + (dry_run ? " would be deleted" : " is deleted"));
-    if (kept) TellWhichNamesakeEnds(arguments, cluster, topic, *kept);
+    if (kept && (dry_run || !until->empty()))
+      TellWhichNamesakeEnds(arguments, cluster, topic, *kept);
     if (until->empty() || !ForPeople(setup->format)) continue;
     std::fflush(stdout);
     std::fprintf(stderr,
