@@ -53,7 +53,17 @@ Broker::~Broker() {
   checkpointer_.reset();
   if (transaction_parts_) transaction_parts_->calls.Stop();
   if (replicas_) replicas_->Stop();
-  if (groups_) groups_->Stop();
+  if (groups_) StopGroups();
+}
+
+// The loop runs on until the journal is closed: peers' hellos and timers still ask for the image.
+void Broker::StopGroups() {
+  if (raft::Group* metadata = groups_->Find(kMetadataGroup)) {
+    service_->Unbind();
+    machine_->Stop();
+    stopped_machine_ = metadata->ReleaseStateMachine();
+  }
+  groups_->Stop();
 }
 
 std::vector<admin::ConsumerGroupSummary> Broker::ConsumerGroups() const {
@@ -105,7 +115,7 @@ void Broker::Stop(Done<void> done) {
         news_->Stop();
         membership_->Stop();
         replicas_->Stop();
-        groups_->Stop();
+        StopGroups();
         journal_->Close(std::move(done));
       });
 }

@@ -195,6 +195,7 @@ class Broker {
   std::vector<Coordinated> CoordinatedHere() const;
   DataDirectoryRoom RoomToTell() const;
   void Fatal(const Error& error);
+  void StopGroups();
 
   BrokerSeams seams_;
   BrokerConfig config_;
@@ -214,9 +215,10 @@ class Broker {
   std::unique_ptr<wal::Journal> journal_;
   std::unique_ptr<raft::LogStore> store_;
   std::unique_ptr<raft::GroupManager> groups_;
-  metadata::StateMachine* machine_ =
-      nullptr;  // owned by the metadata group, or by the next line until there is one
+  // Owned by the metadata group; before there is one and after its end, by one of the next lines.
+  metadata::StateMachine* machine_ = nullptr;
   std::unique_ptr<metadata::StateMachine> waiting_machine_;
+  std::unique_ptr<raft::StateMachine> stopped_machine_;
   std::unique_ptr<Leadership> leadership_;
   std::unique_ptr<ControllerService> service_;
   JoinRequests join_requests_;

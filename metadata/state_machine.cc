@@ -23,7 +23,7 @@ StateMachine::StateMachine(const Environment& environment, const std::optional<S
 }
 
 StateMachine::~StateMachine() {
-  *alive_ = false;
+  Stop();
 }
 
 Result<std::optional<StoredImage>> StateMachine::Load(const Kv& kv) {

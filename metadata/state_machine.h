@@ -65,6 +65,9 @@ class StateMachine final : public raft::StateMachine {
                ImagePtr initial);
   ~StateMachine() override;
 
+  // Whatever is under way ends without an answer. The last image can still be read.
+  void Stop() { *alive_ = false; }
+
   const ImagePtr& image() const { return image_; }
   // What the records up to here ask of this broker was durably carried out, or is in the journal.
   // Behind the image after an install that no checkpoint has followed yet: its swap comes before

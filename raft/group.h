@@ -193,6 +193,8 @@ class Group : public std::enable_shared_from_this<Group> {
   std::int64_t AgreedWallMs() const { return host_.AgreedWallMs(); }
   const NodeStatus& status() const { return status_; }
   StateMachine& state_machine() { return *state_machine_; }
+  // For one that has to outlive its group, which may only be destroyed afterwards.
+  std::unique_ptr<StateMachine> ReleaseStateMachine() { return std::move(state_machine_); }
   // The applied point, as a full install would start from it.
   LogStart applied_start() const { return {applied_, applied_term_, status_.membership}; }
 

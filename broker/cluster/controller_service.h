@@ -53,6 +53,7 @@ class ControllerService {
   ~ControllerService();
 
   void Bind(raft::Group& group) { group_ = &group; }
+  void Unbind() { group_ = nullptr; }
   bool leads() const { return group_ && group_->status().serving; }
   // `done` gets the index at which the decision is applied (of the image it was made from, if it
   // needed no records).

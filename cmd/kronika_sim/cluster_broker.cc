@@ -4,6 +4,7 @@
 #include <cstring>
 #include <set>
 
+#include "base/check.h"
 #include "broker/store_keys.h"
 #include "cmd/kronika_sim/cluster_promises.h"
 #include "metadata/identity_file.h"
@@ -165,7 +166,11 @@ void SimBroker::BeginStop() {
   stopping_ = true;
   broker_->HandOverLeaderships(std::chrono::seconds(5), [this] {
     StopListening();
-    broker_->Stop([this](Status) { stopped_ = true; });
+    broker_->Stop([this](Status) {
+      // As for a peer that dials at the last moment; a sanitizer sees a read of freed memory.
+      KRONIKA_CHECK(broker_->Hello().generation == broker_->Image()->generation);
+      stopped_ = true;
+    });
   });
 }
 
