@@ -71,7 +71,11 @@ class FullDisk(ChaosTest):
         load = self.load(topic, bytes_per_second=6_000_000, record_bytes=4096)
         wait_for(lambda: len(load.read().acks) > 1000, 30, "the load is acknowledged")
         ballast = self.cluster.data(self.VICTIM) / "ballast"
-        run(["fallocate", "-l", str(self.free() - 32 * 2**20), ballast])
+
+        def nearly_filled():  # fails if a checkpoint takes the room first
+            ballast.unlink(missing_ok=True)
+            return run(["fallocate", "-l", str(self.free() - 32 * 2**20), ballast], check=False).returncode == 0
+        wait_for(nearly_filled, 20, "another file takes nearly all of the disk")
         wait_for(lambda: self.free() < 2**20 or self.cluster.exit_code(self.VICTIM) is not None, 60, "the disk is full")
         before, begin, led = len(load.read().acks), time.monotonic(), self.led_by(topic, self.VICTIM + 1, 0)
         # The others hold a majority: they go on, whatever the full one does.

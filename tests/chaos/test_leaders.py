@@ -138,13 +138,18 @@ class Leaders(ClusterTest):
     @unittest.skipUnless(TEST_BUILD.exists(), "build/dev/kronika is not built: only test builds can make a disk fail")
     def test_a_failed_disk_ends_its_broker_and_nothing_else(self):
         topic = self.new_topic("failed-disk")
+        other = self.new_topic("more-syncs")  # a slow broker takes the producer's records in a few syncs
         victim = self.leader(topic)
         folder = self.cluster.dir / f"node{victim}"
         self.cluster.kill(victim)
         run([ROOT / "deploy" / "cluster.sh", "restart", str(victim), "--dir", self.cluster.dir],
             environment={"KRONIKA_BIN": str(TEST_BUILD), "KRONIKA_FAULTS": "fail_sync=30,path=journal"})
         producer = Producer(self.cluster.bootstrap, topic, 20000)
-        wait_for(lambda: (folder / "exit_code").exists(), 20, "the broker with the failed disk ends")
+
+        def ended():
+            clients.kcat(self.cluster.bootstrap, "-P", "-t", other, stdin="one\n", check=False)
+            return (folder / "exit_code").exists()
+        wait_for(ended, 40, "the broker with the failed disk ends")
         self.assertEqual(EXIT_CODE_FAILED_DISK, int((folder / "exit_code").read_text()))
         last = (folder / "kronika.log").read_text().splitlines()[-1]
         self.assertRegex(last, "this broker stops: .*sync")

@@ -174,8 +174,9 @@ class ShortDisk(ChaosTest):
     def fill(self, topic, megabytes, first=0):
         """Whether so much was taken, in records that are numbers from `first` on."""
         text = "".join(f"{number:9999}\n" for number in range(first, first + megabytes * RECORDS_PER_MB))
-        return run(["kcat", "-b", self.cluster.bootstrap, "-P", "-t", topic, "-p", "0", "-X", "message.timeout.ms=10000"], 60,
-                   False, stdin=text).returncode == 0
+        # With more requests in flight, one that is refused and sent again would lose its place.
+        return run(["kcat", "-b", self.cluster.bootstrap, "-P", "-t", topic, "-p", "0", "-X", "message.timeout.ms=10000",
+                    "-X", "max.in.flight=1"], 60, False, stdin=text).returncode == 0
 
     def limit(self, topic):
         done = self.kronika("topic", "alter", topic, "-c", f"retention.bytes={LIMIT}")

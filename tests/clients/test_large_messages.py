@@ -20,7 +20,7 @@ PRODUCE = """
     from confluent_kafka import Producer
     bootstrap, topic, letter, size = sys.argv[1:]
     producer = Producer({"bootstrap.servers": bootstrap, "message.max.bytes": 100_000_000, "acks": "all", "log_level": 0,
-                         "request.timeout.ms": 30000})
+                         "request.timeout.ms": 30000, "enable.idempotence": True})
     told = []
     producer.produce(topic, letter.encode() * int(size), partition=0, callback=lambda error, message: told.append(error))
     producer.flush(60)

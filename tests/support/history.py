@@ -11,6 +11,8 @@ import wire
 from process import ROOT, Process
 
 LOAD = ROOT / "build" / "dev" / "tests" / "chaos" / "chaos_load"
+# librdkafka's offset of a record whose answer was lost, and which the answer to a later one acknowledges.
+NOT_TOLD = -1001
 
 
 @dataclass
@@ -148,7 +150,7 @@ def compare(load, acks, stored_by_partition):
                 continue
             if ack.number not in by_number:
                 verdict.lost.append(f"partition {partition} number {ack.number} offset {ack.offset}")
-            elif by_number[ack.number] != ack.offset:
+            elif ack.offset not in (by_number[ack.number], NOT_TOLD):
                 verdict.misplaced.append(f"partition {partition} number {ack.number}: acknowledged at {ack.offset}, "
                                          f"stands at {by_number[ack.number]}")
     return verdict
