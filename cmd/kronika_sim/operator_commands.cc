@@ -161,16 +161,16 @@ bool OperatorWorld::GiveCommand(const OperatorCommand& command) {
     if (around.runs.contains(answer.by)) CheckSilence(command, around);
     return false;
   }
-  if (answer.taken) {
-    CheckTaken(command, answer, around);
-  } else {
+  if (answer.taken) CheckTaken(command, answer, around);
+  // Before a refusal is judged: here the model learns of commands that were taken unanswered.
+  if (const auto differs = model_.Compare(*newest_); !differs.empty())
+    Violation(fmt::format("after '{}' {}", command.Describe(), differs));
+  if (!answer.taken) {
     Count(fmt::format("{} refused", NameOf(command.verb)));
     if (const auto wrong = WrongAdvice(command, answer.refusal, model_, around); !wrong.empty())
       Violation(fmt::format("'{}' was refused with the wrong advice, {}: {}", command.Describe(),
                             wrong, answer.refusal));
   }
-  if (const auto differs = model_.Compare(*newest_); !differs.empty())
-    Violation(fmt::format("after '{}' {}", command.Describe(), differs));
   Look();
   return answer.taken;
 }

@@ -75,7 +75,10 @@ void OperatorWorld::FormatNewcomer() {
   const HostPort told{"sim", static_cast<std::uint16_t>(9191 + id.value)};
   if (const Status may = metadata::CheckNewcomer(text, id, told); !may) {
     Count("format refused");
-    if (!model_.Find(id)) Violation("--add with a free id is refused: " + may.error().text);
+    // A `broker add` that got no answer may have been taken since the model last looked.
+    Look();
+    if (!model_.Find(id) && newest_->FindBroker(id) == nullptr)
+      Violation("--add with a free id is refused: " + may.error().text);
     return;
   }
   if (MachineOf(id) || model_.Find(id))

@@ -84,7 +84,8 @@ void OperatorWorld::BringIn() {
       stranger.Reformat(JoinerOf(id, NewDirectory()));
       stranger.Start();
     }
-    Insist({Verb::kAdd, id});
+    // Without it the cluster may take a namesake that asked a moment ago.
+    Insist({Verb::kAdd, id, stranger.directory()});
   }
 }
 

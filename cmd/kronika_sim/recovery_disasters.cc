@@ -59,15 +59,25 @@ void RecoveryWorld::DamageReplicas() {
   const SimBroker* spared = rng_.Chance(0.8) ? &Any(members_) : nullptr;
   const std::string folder = fmt::format("t3-{}/", 1 + rng_.Below(2));
   log_->Info("DISASTER {} is gone", folder);
+  std::vector<SimBroker::Directory> whole;
   for (auto& broker : members_) {
     broker->Kill();
-    SimBroker::Directory directory = broker->CopyDirectory();
+    SimBroker::Directory directory = whole.emplace_back(broker->CopyDirectory());
     std::erase_if(directory.files,
                   [&](const auto& file) { return file.first.starts_with(folder); });
     if (broker.get() != spared) broker->PutDirectory(directory);
     broker->Start();
   }
   Pass(seconds(3));
+  // One that has no other partition takes its disk for unmounted, and asks for the folder.
+  for (std::size_t i = 0; i < members_.size(); ++i) {
+    SimBroker& broker = *members_[i];
+    if (!broker.ended() || !broker.end_reason().contains("nor any other partition")) continue;
+    Count("only folder put back");
+    broker.Kill();
+    broker.PutDirectory(whole[i]);
+    broker.Start();
+  }
 }
 
 // Each broker's copy is of another moment.
