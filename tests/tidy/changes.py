@@ -6,7 +6,7 @@ clang-tidy takes seconds a file. When the layer `lint` nears its budget, move SI
 import re
 import subprocess
 
-SINCE = "27f2ee9c"
+SINCE = "ce46727a"
 HUNK = re.compile(r"@@ \S+ \+(\d+)(?:,(\d+))? @@")
 
 
