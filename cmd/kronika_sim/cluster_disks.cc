@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cmd/kronika_sim/cluster_world.h"
+#include "cmd/kronika_sim/replica_levels.h"
 
 namespace kronika::sim {
 
@@ -18,12 +19,16 @@ constexpr std::uint64_t kEnoughBytes = std::uint64_t{1} << 40;
 // A second until the disk is looked at, and as many transfers one after the other as there are.
 constexpr Duration kHandOverMax = seconds(6);
 
-bool LeadsAnything(broker::Broker& broker) {
+// That another voter could lead; the broker `drained` cannot.
+bool LeadsAnything(broker::Broker& broker, BrokerId drained = kNoBroker) {
   bool out = false;
   broker.groups().ForEach([&](raft::Group& group) {
     const raft::NodeStatus status = group.node().status();
+    const auto could = [&](raft::ReplicaId voter) {
+      return voter != status.self && voter.broker != drained;
+    };
     out = out || (group.id() != kMetadataGroup && status.role == raft::Role::kLeader &&
-                  status.membership.voters.size() > 1);
+                  std::ranges::any_of(status.membership.voters, could));
   });
   return out;
 }
@@ -48,9 +53,10 @@ bool ClusterWorld::ShortenDiskWhileSound(SimBroker& victim) {
   const auto low = [&] { return victim.running() && victim.broker().disk().low(); };
   if (!scheduler_.RunUntilTrue(low, seconds(3))) return false;
   const auto handed_over = [&] { return !low() || !LeadsAnything(victim.broker()); };
-  if (!scheduler_.RunUntilTrue(handed_over, kHandOverMax)) {
-    Violation(
-        fmt::format("the disk of broker {} is short of room, and it leads on", victim.id().value));
+  if (!scheduler_.RunUntilTrue(handed_over, kHandOverMax) &&
+      LeadsAnything(victim.broker(), drained_.value_or(kNoBroker))) {
+    Violation(fmt::format("the disk of broker {} is short of room, and it leads on:{}",
+                          victim.id().value, DescribeGroups(brokers_)));
   }
   scheduler_.RunFor(milliseconds(rng_.Below(3000)));
   return true;
