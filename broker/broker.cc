@@ -102,6 +102,7 @@ void Broker::Stop(Done<void> done) {
         if (!checkpointed)
           seams_.log.Info("stopping without a last checkpoint: {}",
                           checkpointed.error().Describe());
+        checkpointer_->Stop();
         transaction_parts_->calls.Stop();
         disk_.SetTold(nullptr);
         watermarks_->Stop();

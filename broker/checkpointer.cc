@@ -1,5 +1,6 @@
 #include "broker/checkpointer.h"
 
+#include <map>
 #include <utility>
 
 #include "base/bytes.h"
@@ -19,6 +20,7 @@ constexpr Duration kRewritePatience = std::chrono::milliseconds(500);
 struct Checkpointer::Pass {
   wal::JournalPosition start;
   std::vector<GroupId> groups;
+  std::map<GroupId, Incarnation> incarnations;  // of these, at the start
   std::size_t next = 0;
   std::size_t running = 0;
   Status status;
@@ -56,6 +58,11 @@ Checkpointer::~Checkpointer() {
 void Checkpointer::Start() {
   due_ = environment_.loop.Now() + kPeriodMax;
   timer_ = environment_.loop.RunAfter(kLook, [this] { OnTimer(); });
+}
+
+void Checkpointer::Stop() {
+  environment_.loop.Cancel(timer_);
+  if (!KRONIKA_PLANTED("checkpoint-outlives-groups")) alive_.reset();
 }
 
 void Checkpointer::OnTimer() {
@@ -105,7 +112,9 @@ void Checkpointer::Run(Purpose purpose, Done<void> done) {
   if (environment_.journal.status().checkpoint_id < last_.id) return RecordAgain(pass);
   pass->start = environment_.journal.CheckpointStart();  // 1
   environment_.groups.ForEach([&](raft::Group& group) {
-    if (group.wrote_since_checkpoint()) pass->groups.push_back(group.id());
+    if (!group.wrote_since_checkpoint()) return;
+    pass->groups.push_back(group.id());
+    pass->incarnations.emplace(group.id(), group.self().incarnation);
   });
   NextGroups(pass);
 }
@@ -129,9 +138,16 @@ void Checkpointer::NextGroups(const std::shared_ptr<Pass>& pass) {
   if (pass->running == 0) Release(pass);
 }
 
+// The log of a later replica begins behind the pass's start, and its indexes are its own.
+bool Checkpointer::HasSuccessor(const Pass& pass, GroupId id) const {
+  const raft::Group* group = environment_.groups.Find(id);
+  return group != nullptr && group->self().incarnation != pass.incarnations.at(id) &&
+         !KRONIKA_PLANTED("checkpoint-releases-successor");
+}
+
 void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, GroupId id) {
   raft::Group* group = environment_.groups.Find(id);
-  if (!group) return;  // removed meanwhile
+  if (!group || HasSuccessor(*pass, id)) return;  // removed meanwhile
   ++pass->running;
   group->Checkpoint([this, alive = std::weak_ptr(alive_), pass,
                      id](Result<raft::Group::Checkpointed> captured) {  // 2
@@ -168,8 +184,9 @@ void Checkpointer::Release(const std::shared_ptr<Pass>& pass) {
     }
     return End(pass, pass->status);
   }
-  for (const auto& [group, applied] : pass->applied)
-    environment_.journal.ReleaseTo(group, applied);  // 3
+  for (const auto& [group, applied] : pass->applied) {
+    if (!HasSuccessor(*pass, group)) environment_.journal.ReleaseTo(group, applied);  // 3
+  }
   if (!environment_.journal.OldestIsPinned()) return Mark(pass);
   ++counters_.rewrites;
   // The rewritten entries may have to wait for room that only this checkpoint frees, so it does not

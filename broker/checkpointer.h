@@ -50,6 +50,9 @@ class Checkpointer {
 
   // Looks now and then whether the journal wants one, or one is due.
   void Start();
+  // Before the groups are closed. Gives up a pass that is under way, without an answer: it would
+  // take the closed groups for removed ones, and mark a position behind their records.
+  void Stop();
   enum class Purpose { kRoom, kClosing };
   void Run(Purpose purpose, Done<void> done);
   const CheckpointerCounters& counters() const { return counters_; }
@@ -63,6 +66,7 @@ class Checkpointer {
   void OnOutcome(const Status& status);
   void RecordAgain(const std::shared_ptr<Pass>& pass);
   void NextGroups(const std::shared_ptr<Pass>& pass);
+  bool HasSuccessor(const Pass& pass, GroupId id) const;
   void StartGroup(const std::shared_ptr<Pass>& pass, GroupId id);
   void GroupFailed(const std::shared_ptr<Pass>& pass, GroupId id, Error error);
   void GroupDone(const std::shared_ptr<Pass>& pass, Status status);

@@ -24,11 +24,15 @@ class SomeState final : public raft::NoMachine {
   explicit SomeState(const bool& fails) : fails_(fails) {}
   void Checkpoint(raft::CheckpointPoint, Done<KvBatch> done) override {
     if (fails_) return done(Fail(ErrorCode::kUnavailable, "the log is not open"));
+    if (held_ != nullptr) return void(*held_ = std::move(done));
     done(KvBatch{});
   }
+  // The test gives the answer.
+  void HoldIn(Done<KvBatch>& held) { held_ = &held; }
 
  private:
   const bool& fails_;
+  Done<KvBatch>* held_ = nullptr;
 };
 
 class CheckpointerTest : public testing::Test {
@@ -55,11 +59,11 @@ class CheckpointerTest : public testing::Test {
     groups_.reset();
   }
 
-  raft::Group& Found(GroupId id, const bool& fails) {
-    const raft::Membership members{.voters = {{kSelf, {}}}};
-    raft::GroupSpec spec{.id = id,
-                         .self = {kSelf, {}},
-                         .created = raft::Created{.self = {kSelf, {}}, .membership = members}};
+  raft::Group& Found(GroupId id, const bool& fails, Incarnation incarnation = {}) {
+    const raft::ReplicaId self{kSelf, incarnation};
+    const raft::Membership members{.voters = {self}};
+    raft::GroupSpec spec{
+        .id = id, .self = self, .created = raft::Created{.self = self, .membership = members}};
     spec.recovered.start.membership = members;
     groups_->AddGroup(std::move(spec), std::make_unique<SomeState>(fails));
     raft::Group& group = *groups_->Find(id);
@@ -109,6 +113,38 @@ TEST_F(CheckpointerTest, WhatTheJournalIsToldOfIsOnTheDisk) {
   ASSERT_TRUE(Run());
   EXPECT_TRUE(kept_.pairs().contains(kCheckpointKey));
   EXPECT_EQ(kept_.unsynced_batches(), 0U);
+}
+
+// The votes of the groups that it has not come to lie only in the journal, which a start reads from
+// the mark on.
+TEST_F(CheckpointerTest, APassThatMeetsAStopMarksNothing) {
+  const bool never = false;
+  constexpr std::uint32_t kGroups = Checkpointer::kAtOnce + 1;
+  for (std::uint32_t id = 1; id <= kGroups; ++id) Found(GroupId{id}, never);
+  checkpointer_->Run(Checkpointer::Purpose::kRoom, [](const Status&) {});
+  ASSERT_TRUE(world_.RunUntil([&] { return kept_.unsynced_batches() == Checkpointer::kAtOnce; }));
+  ASSERT_TRUE(groups_->Find(GroupId{kGroups})->wrote_since_checkpoint());
+  checkpointer_->Stop();
+  for (std::uint32_t id = 1; id <= kGroups; ++id) groups_->CloseGroup(GroupId{id});
+  world_.scheduler().RunFor(std::chrono::seconds(5));
+  EXPECT_FALSE(kept_.pairs().contains(kCheckpointKey));
+}
+
+// No segment has the entries of the replica that was made meanwhile.
+TEST_F(CheckpointerTest, APassReleasesNothingOfASuccessor) {
+  const bool never = false;
+  Done<KvBatch> held;
+  Found(GroupId{1}, never);
+  dynamic_cast<SomeState&>(Found(GroupId{2}, never).state_machine()).HoldIn(held);
+  bool ended = false;
+  checkpointer_->Run(Checkpointer::Purpose::kClosing, [&](const Status&) { ended = true; });
+  ASSERT_TRUE(world_.RunUntil([&] { return held && checkpointer_->counters().groups == 1; }));
+  ASSERT_TRUE(
+      world_.Await([&](Done<void> done) { groups_->RemoveGroup(GroupId{1}, std::move(done)); }));
+  Found(GroupId{1}, never, Incarnation{1});
+  held(KvBatch{});
+  ASSERT_TRUE(world_.RunUntil([&] { return ended; }));
+  EXPECT_GT(world_.journal().status().bytes_unreleased, 0U);
 }
 
 // A topic of a few records a minute would have had no segment to roll, to compact or to dump for
