@@ -115,7 +115,7 @@ void GroupManager::Stop() {
   loop_.Cancel(tick_timer_);
   loop_.Cancel(flush_timer_);
   awake_.clear();
-  groups_.clear();
+  std::exchange(groups_, {});  // whom a closing group answers may look for another
 }
 
 void GroupManager::AddPeer(BrokerId peer) {

@@ -34,7 +34,8 @@ Replica::~Replica() {
 }
 
 std::weak_ptr<const void> Replica::LogInUse() const {
-  return log_ ? log_->InUse() : std::weak_ptr<const void>();
+  if (log_) return log_->InUse();
+  return replaced_ ? replaced_->InUse() : swap_in_use_;
 }
 
 void Replica::Close() {

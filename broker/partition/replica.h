@@ -118,6 +118,7 @@ class Replica final : public Partition, public raft::StateMachine {
  private:
   // replica_open.cc
   void SwapAndOpen();
+  void SwapFolders(Done<void> done);
   // With the producers of the manifest. False: they are unreadable, and the replica is fenced.
   bool MakeLog();
   // `done` runs when entries are applied to the log whose segments were installed.
@@ -181,6 +182,7 @@ class Replica final : public Partition, public raft::StateMachine {
   std::unique_ptr<PartitionState> kept_state_;
   std::string kept_state_prefix_;
   bool noting_replaced_ = false;
+  std::weak_ptr<const void> swap_in_use_;  // alive while an install's folder is put in place
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // false: closed
 };
 

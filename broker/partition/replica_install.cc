@@ -142,7 +142,7 @@ void Replica::AdoptInstall(raft::LogStart start, std::string record, Done<void> 
       done(std::move(adopted));
     };
     if (KRONIKA_PLANTED("install-not-swapped-in")) return swapped({});
-    wal::AdoptStaged(environment_.files, manifest_, std::move(swapped));
+    SwapFolders(std::move(swapped));
   };
   if (!replaced_)
     return environment_.loop.Post([adopt = std::move(adopt)]() mutable { adopt({}); });

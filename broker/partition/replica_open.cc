@@ -13,6 +13,10 @@ namespace {
 
 constexpr std::size_t kReadBytes = 1 << 20;
 
+bool IsClosed(const std::weak_ptr<bool>& alive) {
+  return alive.expired() || !*alive.lock();
+}
+
 }  // namespace
 
 void Replica::KeepState(std::unique_ptr<PartitionState> state, std::string prefix) {
@@ -33,17 +37,25 @@ void Replica::OpenLog() {
   if (MakeLog()) BeginToApply();
 }
 
+void Replica::SwapFolders(Done<void> done) {
+  const auto in_use = std::make_shared<bool>();
+  swap_in_use_ = in_use;
+  wal::AdoptStaged(environment_.files, manifest_,
+                   [in_use, done = std::move(done)](kronika::Status adopted) mutable {
+                     done(std::move(adopted));
+                   });
+}
+
 void Replica::SwapAndOpen() {
   state_ = ReplicaState::kSwapping;
-  wal::AdoptStaged(
-      environment_.files, manifest_, [this, alive = alive_](const kronika::Status& adopted) {
-        if (!*alive) return;
-        if (adopted) return OpenInstalled([](const kronika::Status&) {});
-        state_ = ReplicaState::kWaitsToSwap;
-        environment_.log.Error("group {}: the installed segments could not be put in place: {}",
-                               manifest_.group.value, adopted.error().Describe());
-        OnLogFailure(adopted.error());
-      });
+  SwapFolders([this, alive = std::weak_ptr(alive_)](const kronika::Status& adopted) {
+    if (IsClosed(alive)) return;
+    if (adopted) return OpenInstalled([](const kronika::Status&) {});
+    state_ = ReplicaState::kWaitsToSwap;
+    environment_.log.Error("group {}: the installed segments could not be put in place: {}",
+                           manifest_.group.value, adopted.error().Describe());
+    OnLogFailure(adopted.error());
+  });
 }
 
 bool Replica::MakeLog() {
@@ -81,9 +93,10 @@ void Replica::ReadStateAgain(std::int64_t offset, Done<void> done) {
     return done({});
   }
   log_->Read(offset, {.bytes_max = kReadBytes},
-             [this, alive = alive_, offset,
+             [this, alive = std::weak_ptr(alive_), offset,
               done = std::move(done)](Result<wal::BatchRange> range) mutable {
-               if (!*alive) return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
+               if (IsClosed(alive))
+                 return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
                if (range && range->next_offset <= offset) {
                  range = Fail(ErrorCode::kCorruption, "the installed log ends before its end");
                }

@@ -32,18 +32,18 @@ Replicas::~Replicas() {
 
 void Replicas::Stop() {
   environment_.loop.Cancel(timer_);
-  for (auto& [group, partition] : partitions_) {
+  // A group that is closed answers its readers, who go on to look for other partitions.
+  for (auto& [group, partition] : std::exchange(partitions_, {})) {
     partition->Close();
     environment_.groups.CloseGroup(group);
   }
-  partitions_.clear();
 }
 
 void Replicas::RemoveAll() {
   std::vector<GroupId> all;
   for (const auto& [group, partition] : partitions_) all.push_back(group);
   for (const GroupId group : all) Remove(group);
-  for (const auto& [group, fenced] : std::map(fenced_)) Unfence(group);
+  for (const auto& [group, fenced] : std::map(fenced_)) RemoveFenced(group);
 }
 
 // An install of the metadata may have passed the removal of a replica without its being carried
@@ -89,7 +89,7 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
     if (StaysFenced(id, place, *image)) continue;
     if (!place || !self.valid() ||
         (!local && !metadata::PlacedIn(*image, self, environment_.directory))) {
-      Unfence(id);
+      RemoveFenced(id);
       continue;
     }
     if (!local && (!fenced_.contains(id) || !change.before ||

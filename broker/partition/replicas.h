@@ -105,6 +105,9 @@ class Replicas final : public Partitions, public metadata::Observer {
     std::vector<std::string> state_keys = {};
     std::weak_ptr<const void> log = {};  // alive as long as something is under way in the folder
   };
+  // No successor follows it here. Nothing, if the group is not fenced.
+  void RemoveFenced(GroupId group);
+  void RemoveFromJournal(Leftovers left);
   void ForgetData(const Leftovers& left);
   void Retire(const Leftovers& left, Instant latest);
   // replicas_state.cc
@@ -114,7 +117,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   // replicas_fence.cc
   void Fence(GroupId group, const FencedReplica& replica);
   void ForgetFence(GroupId group);
-  // Whether it was fenced.
+  // For its successor, which takes its folder. Whether it was fenced.
   bool Unfence(GroupId group);
   // Whether what is fenced may be what the image names: no news of a later replica.
   bool StaysFenced(GroupId group, const metadata::PartitionRef& place,

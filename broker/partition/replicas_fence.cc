@@ -80,7 +80,7 @@ void Replicas::ForgetFencesOfOthers(const metadata::Image& image) {
   for (const auto& [group, replica] : std::map(fenced_)) {
     const auto* members = image.FindMembers(group);
     const bool here = members && members->ReplicaOf(environment_.self).valid();
-    if (!here && !environment_.groups.Find(group)) Unfence(group);
+    if (!here && !environment_.groups.Find(group)) RemoveFenced(group);
   }
 }
 

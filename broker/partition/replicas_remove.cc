@@ -1,4 +1,7 @@
 // Replicas that leave this broker, and what they leave on its disk; see replicas.h.
+#include <algorithm>
+#include <utility>
+
 #include "base/planted.h"
 #include "broker/partition/replicas.h"
 #include "wal/log/directory.h"
@@ -19,7 +22,6 @@ void Replicas::Remove(GroupId group) {
   auto owner = folders_.find(directory);
   if (owner == folders_.end() || owner->second != group)
     directory.clear();  // it never had the folder
-  if (!directory.empty()) retiring_.insert(directory);
   Leftovers left{.group = group,
                  .directory = directory,
                  .staged = partition->staged(),
@@ -28,6 +30,23 @@ void Replicas::Remove(GroupId group) {
   partition->Close();
   partitions_.erase(group);
   fenced_.erase(group);  // it was set aside
+  RemoveFromJournal(std::move(left));
+}
+
+// Its entries would stay in the journal for ever, and the next topic of its name would wait for its
+// folder.
+void Replicas::RemoveFenced(GroupId group) {
+  if (KRONIKA_PLANTED("fenced-replica-stays") && Unfence(group)) return;
+  if (fenced_.erase(group) == 0) return;
+  ForgetFence(group);
+  const auto owned =
+      std::ranges::find_if(folders_, [&](const auto& folder) { return folder.second == group; });
+  RemoveFromJournal({.group = group, .directory = owned == folders_.end() ? "" : owned->first});
+}
+
+void Replicas::RemoveFromJournal(Leftovers left) {
+  const GroupId group = left.group;
+  if (!left.directory.empty()) retiring_.insert(left.directory);
   ++removals_pending_;
   environment_.groups.RemoveGroup(
       group, [this, alive = std::weak_ptr(alive_), left = std::move(left)](Status removed) {

@@ -202,6 +202,22 @@ TEST_F(ReplicasTest, AHiddenTopicKeepsItsReplicaAndNoFetchWaitsThere) {
   EXPECT_EQ(replicas_->FindStored(Directory(100), 0), partition);
 }
 
+// A Fetch that is answered for one partition goes on to its next one, which may have been freed.
+TEST_F(ReplicasTest, WhoIsWokenByAStopFindsNoReplica) {
+  struct Fetch final : Waiter {
+    void OnAppended(std::uint64_t) override {}
+    void OnChanged() override { found = replicas->Find(Directory(100), 0); }
+    Replicas* replicas = nullptr;
+    std::optional<Partition*> found;
+  } fetch;
+  Recover(1, 1, {});
+  ApplyTopicCreated();
+  fetch.replicas = &*replicas_;
+  replicas_->Find(Directory(100), 0)->waiters().Join(fetch);
+  replicas_->Stop();
+  EXPECT_EQ(fetch.found, std::optional<Partition*>(nullptr));
+}
+
 // Safety rule C10: clients may know the name with the epochs of a successor.
 TEST_F(ReplicasTest, AnUndeletedTopicIsLedAboveTheFloorOfItsName) {
   Apply(5, metadata::FormatVersionSet{.version = metadata::kFormatVersion});
@@ -334,6 +350,28 @@ TEST_F(ReplicasTest, ADamagedCommittedEntryFencesItsReplicaAlone) {
   EXPECT_EQ(manager_->Find(kGroup), nullptr);
   ASSERT_NE(manager_->Find(kOther), nullptr);
   EXPECT_EQ(manager_->Find(kOther)->status().applied, Index{2});
+}
+
+// The remedy for a damaged topic with one replica. A log that is not open fails every checkpoint.
+TEST_F(ReplicasTest, ATopicIsMadeAgainInTheFolderOfAFencedReplica) {
+  constexpr GroupId kNext{2};
+  RecoveredReplicas recovered{.metadata_last = Index{6}};
+  recovered.journal[kGroup] = WithEntries(Replica(1, 6));
+  recovered.journal[kGroup].hard_state->commit = Index{2};
+  recovered.journal[kGroup].entries[1].type = raft::EntryType::kData;
+  recovered.journal[kGroup].entries[1].payload = Slice::CopyOf("no batch");
+  Recover(1, 1, std::move(recovered));
+  ApplyTopicCreated();
+  ASSERT_TRUE(replicas_->fenced().contains(kGroup));
+  Apply(7, metadata::TopicDeleted{.topic = Directory(100)});
+  EXPECT_TRUE(log_disk_.groups().contains(kGroup) && log_disk_.groups().at(kGroup).removed);
+  Apply(8, metadata::TopicCreated{
+               .name = "t",
+               .topic = Directory(101),
+               .partitions = {{.group = kNext, .replicas = {{{1}, metadata::kPlacedHere}}}}});
+  ASSERT_NE(replicas_->FindGroup(kNext), nullptr);
+  EXPECT_EQ(replicas_->FindGroup(kNext)->directory(), "t-0");
+  EXPECT_FALSE(replicas_->FindGroup(kNext)->waits_for_folder());
 }
 
 }  // namespace

@@ -305,10 +305,11 @@ TEST(StagedInstalls, NewsOfThePartitionOpenNoLogDuringASwap) {
     World world(1);
     world.Install(stream);
     world.RunFor(microseconds(step * 250));
-    if (!world.partition()->LogInUse().expired()) continue;
+    if (world.partition()->Status().readable) continue;
     ++swaps;
+    EXPECT_FALSE(world.partition()->LogInUse().expired()) << "a removal has to wait for the swap";
     world.WishForOtherMembers();
-    EXPECT_TRUE(world.partition()->LogInUse().expired());
+    EXPECT_FALSE(world.partition()->Status().readable);
     world.RunFor(milliseconds(500));
     ExpectWhole(world, stream, true);
     if (testing::Test::HasFailure()) return;
