@@ -61,6 +61,7 @@ ThreadFiles::ThreadFiles(std::unique_ptr<PosixRoot> root, const RealFilesOptions
 
 ThreadFiles::~ThreadFiles() {
   *alive_ = false;
+  pool_->WaitUntilIdle();
 }
 
 std::unique_ptr<File> ThreadFiles::Wrap(std::shared_ptr<PosixFile> file) {

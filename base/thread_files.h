@@ -7,8 +7,9 @@
 //    With waits_for_room the same goes for room on the disk.
 // 2. A File that is destroyed drops its completions; its descriptor is closed when the last call
 //    under way has ended.
-// 3. Whatever goes last of the Files and the File objects it handed out waits for the calls under
-//    way; completions of what is gone are dropped. The loop outlives them all.
+// 3. The Files waits for the calls under way when it goes, since their completions may own a File;
+//    so does the last File that outlives it. Completions of what is gone are dropped. The loop
+//    outlives them all.
 #pragma once
 
 #include <memory>

@@ -135,6 +135,20 @@ void Uring::Flush() {
 }
 
 void Uring::Reap() {
+  // What finishes may let go of the ring.
+  const auto keep_alive = shared_from_this();
+  for (auto& op : Complete(TakeCompletions())) op->finished();
+}
+
+void Uring::Drain(Loop& loop) {
+  while (with_kernel_ > 0) {
+    io_uring_cqe* completion = nullptr;
+    if (io_uring_wait_cqe(&ring_, &completion) != 0) continue;
+    for (auto& op : Complete(TakeCompletions())) loop.Post([op] { op->finished(); });
+  }
+}
+
+std::vector<Uring::Completion> Uring::TakeCompletions() {
   std::vector<Completion> completions;
   std::array<io_uring_cqe*, 64> batch;
   while (const unsigned count = io_uring_peek_batch_cqe(&ring_, batch.data(), batch.size())) {
@@ -144,12 +158,10 @@ void Uring::Reap() {
     io_uring_cq_advance(&ring_, count);
     with_kernel_ -= count;
   }
-  // What finishes may let go of the ring.
-  const auto keep_alive = shared_from_this();
-  if (!completions.empty()) Complete(completions);
+  return completions;
 }
 
-void Uring::Complete(const std::vector<Completion>& completions) {
+std::vector<std::shared_ptr<UringOp>> Uring::Complete(const std::vector<Completion>& completions) {
   std::vector<std::shared_ptr<UringOp>> over;
   bool any = false;
   for (const auto& [tag, result] : completions) {
@@ -168,7 +180,7 @@ void Uring::Complete(const std::vector<Completion>& completions) {
   }
   if (any) Flush();
   SubmitReady();
-  for (auto& op : over) op->finished();
+  return over;
 }
 
 bool Uring::Advance(UringOp& op) {

@@ -49,6 +49,9 @@ class Uring : public std::enable_shared_from_this<Uring> {
   Uring& operator=(const Uring&) = delete;
 
   void Start(std::shared_ptr<UringOp> op);
+  // Waits for all operations, and leaves their ends to the loop. One may own a File, which owns the
+  // ring: kept here after the loop's last turn, neither would ever go.
+  void Drain(Loop& loop);
 
  private:
   struct Completion {
@@ -62,7 +65,9 @@ class Uring : public std::enable_shared_from_this<Uring> {
   io_uring_sqe* Entry(UringOp& op);
   void Flush();
   void Reap();
-  void Complete(const std::vector<Completion>& completions);
+  std::vector<Completion> TakeCompletions();
+  // Gives the operations that are over.
+  std::vector<std::shared_ptr<UringOp>> Complete(const std::vector<Completion>& completions);
   // True when the operation is over, false when its rest must be submitted.
   static bool Advance(UringOp& op);
 

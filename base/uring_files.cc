@@ -101,6 +101,10 @@ UringFiles::UringFiles(std::unique_ptr<PosixRoot> root, const RealFilesOptions& 
                        std::shared_ptr<Uring> ring)
     : ThreadFiles(std::move(root), options, loop), ring_(std::move(ring)) {}
 
+UringFiles::~UringFiles() {
+  ring_->Drain(loop_);
+}
+
 std::unique_ptr<File> UringFiles::Wrap(std::shared_ptr<PosixFile> file) {
   return std::make_unique<UringFile>(loop_, pool_, std::move(file), ring_);
 }

@@ -6,8 +6,8 @@
 //    link, and the rest goes out with a new sync, so that a completion always follows a sync that
 //    follows the last byte.
 // 2. At most kUringOpsMax operations are with the kernel; later ones wait here, in order.
-// 3. Whatever goes last of the Files and the File objects waits for what is with the kernel,
-//    because the kernel holds addresses of our slices.
+// 3. The Files waits for what is with the kernel when it goes, and so does the last File that
+//    outlives it, because the kernel holds addresses of our slices.
 #pragma once
 
 #include <cstddef>
@@ -26,6 +26,7 @@ class UringFiles final : public ThreadFiles {
  public:
   // kUnsupported where the kernel or its policy refuses io_uring.
   static Result<std::unique_ptr<Files>> Make(const RealFilesOptions& options, AsioLoop& loop);
+  ~UringFiles() override;
 
  private:
   UringFiles(std::unique_ptr<PosixRoot> root, const RealFilesOptions& options, Loop& loop,

@@ -37,6 +37,11 @@ void WorkerPool::Submit(Thunk thunk) {
   wake_.notify_one();
 }
 
+void WorkerPool::WaitUntilIdle() {
+  std::unique_lock lock(mutex_);
+  idle_.wait(lock, [this] { return running_ == 0 && queue_.empty(); });
+}
+
 void WorkerPool::Run() {
   std::unique_lock lock(mutex_);
   while (true) {
@@ -44,10 +49,12 @@ void WorkerPool::Run() {
     if (queue_.empty()) return;
     Thunk thunk = std::move(queue_.front());
     queue_.pop_front();
+    ++running_;
     lock.unlock();
     thunk();
     thunk = nullptr;
     lock.lock();
+    if (--running_ == 0) idle_.notify_all();
   }
 }
 

@@ -29,13 +29,17 @@ class WorkerPool {
   WorkerPool& operator=(const WorkerPool&) = delete;
 
   void Submit(Thunk thunk);
+  // Until nothing is queued or running. Not by a thunk.
+  void WaitUntilIdle();
 
  private:
   void Run();
 
   std::mutex mutex_;
   std::condition_variable wake_;
+  std::condition_variable idle_;
   std::deque<Thunk> queue_;
+  std::size_t running_ = 0;
   bool stopping_ = false;
   std::vector<std::thread> threads_;
 };

@@ -247,6 +247,18 @@ TEST_P(FilesContract, ADestroyedFileCompletesNothingAndItsSlicesLiveOn) {
   EXPECT_FALSE(completed);
 }
 
+// A stop while the journal's files are filled: no thread or ring may be left with the loop's address.
+TEST_P(FilesContract, ACompletionThatOwnsItsFileGoesWithTheLoop) {
+  std::weak_ptr<File> watched;
+  {
+    FilesWorld stopping(GetParam());
+    const std::shared_ptr<File> file = stopping.Create("file").value();
+    watched = file;
+    file->Write(0, {Aligned(8 << 20, 'z')}, Durability::kSynced, [file](const Status&) {});
+  }
+  EXPECT_TRUE(watched.expired());
+}
+
 TEST_P(FilesContract, BytesOutliveTheProcessWithoutASync) {
   auto file = at_.Create("d/file");
   ASSERT_TRUE(at_.Write(**file, 0, "only buffered"));
