@@ -144,11 +144,9 @@ Daemon::~Daemon() {
 int Daemon::Run(Signals& signals) {
   signals.Watch(loop_, {.stop = [this] { BeginStop(); }, .reopen_log = [this] { log_->Reopen(); }});
   const Status opened = Open();
-  if (opened) {
-    loop_.Run();
-  } else if (!stopping_) {
-    Tell(opened.error());
-  }
+  // The loop turns inside Open(), and may have used up the stop there.
+  if (opened && !stopping_) loop_.Run();
+  if (!opened && !stopping_) Tell(opened.error());
   signals.StopWatching();
   if (exit_code_ == kExitOk) log_->Info("stopped");
   return exit_code_;
