@@ -48,11 +48,13 @@ void AddOptions(Parsed& parsed) {
   }
 }
 
-// `--topic $UNSET --dry-run` must not be carried out on a topic named "--dry-run".
+// `--topic $UNSET --dry-run` must not be carried out on a topic named "--dry-run", not even by a
+// command that has no such option.
 Status RequireValues(const Parsed& parsed, std::span<char*> words) {
   const auto is_option = [&](const std::string& value) {
     return value.starts_with("--") && std::ranges::find(words, value) != words.end() &&
-           parsed.app->get_option_no_throw(value.substr(0, value.find('='))) != nullptr;
+           (value == "--dry-run" ||
+            parsed.app->get_option_no_throw(value.substr(0, value.find('='))) != nullptr);
   };
   for (const auto& [name, values] : parsed.values) {
     const auto taken = std::ranges::find_if(values, is_option);

@@ -59,6 +59,7 @@ class CommandOptions(ClusterTest):
         self.assertIn("typographic dash", self.kronika("topic", "delete", "slipped", "\u2013dry-run", code=2).stderr)
         for empty in ("--config", "--config="):
             self.assertIn("needs a value", self.kronika("topic", "alter", "slipped", empty, "--dry-run", code=2).stderr)
+        self.assertIn("needs a value", self.kronika("topic", "undelete", "slipped", "--as", "--dry-run", code=2).stderr)
         self.assertIn("belong behind", self.kronika("--dry-run", "topic", "delete", "slipped", code=2).stderr)
         self.assertEqual(1, len(self.partitions("slipped")))
         full = run(["sh", "-c", '"$0" topic list -b "$1" >/dev/full', BINARY, self.cluster.bootstrap], check=False)
