@@ -71,17 +71,22 @@ void Oracle::Trimmed(const LogId& log, std::int64_t offset) {
   start.told = std::max(start.told, offset);
 }
 
-std::string Oracle::CheckStart(const LogId& log, std::int64_t start) const {
+std::int64_t Oracle::ToldStart(const LogId& log) const {
+  const auto found = starts_.find(log);
+  return found == starts_.end() ? 0 : found->second.told;
+}
+
+std::string Oracle::CheckStart(const LogId& log, std::int64_t start, std::int64_t told) const {
   const auto found = starts_.find(log);
   const Start allowed = found == starts_.end() ? Start{} : found->second;
-  if (start >= allowed.told && start <= allowed.asked) return "";
+  if (start >= told && start <= allowed.asked) return "";
   return fmt::format("the log begins at {}; all below {} was deleted, and at most below {}", start,
-                     allowed.told, allowed.asked);
+                     told, allowed.asked);
 }
 
 std::string Oracle::CheckReplica(const LogId& log, std::int64_t start,
                                  const std::vector<OracleRecord>& records) const {
-  if (auto wrong = CheckStart(log, start); !wrong.empty()) return wrong;
+  if (auto wrong = CheckStart(log, start, ToldStart(log)); !wrong.empty()) return wrong;
   std::unordered_set<std::string_view> seen;
   std::unordered_map<std::string_view, std::uint64_t> last_of_writer;
   std::int64_t next = start;

@@ -43,8 +43,11 @@ class Oracle {
   // All below `offset` is asked to be deleted; it was.
   void MayTrim(const LogId& log, std::int64_t offset);
   void Trimmed(const LogId& log, std::int64_t offset);
-  // What is wrong with a log that begins there; empty: nothing.
-  std::string CheckStart(const LogId& log, std::int64_t start) const;
+  // All below this was told as deleted.
+  std::int64_t ToldStart(const LogId& log) const;
+  // What is wrong with a log that begins at `start` after all below `told` was deleted; empty:
+  // nothing.
+  std::string CheckStart(const LogId& log, std::int64_t start, std::int64_t told) const;
   // Behind everything that was acknowledged or shown.
   std::int64_t End(const LogId& log) const;
   // False: it was given before.

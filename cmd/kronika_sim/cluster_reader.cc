@@ -83,6 +83,7 @@ void SimReader::Fetch() {
                    .bytes_min = world.rng.Chance(0.3) ? 2000 : 1,
                    .bytes_max = static_cast<std::int32_t>(1 + world.rng.Below(60'000))};
   if (from == leader.broker && world.rng.Chance(0.3)) asked.epoch = leader.epoch;
+  told_start_ = world.oracle.ToldStart({plan_.topic_id, plan_.partition});
   const std::uint64_t link = client_.Connect(from);
   client_.Ask<kafka::FetchRequest>(from, MakeFetch(plan_, asked), version_,
                                    [this, from, link](Result<kafka::FetchResponse> answer) {
@@ -106,7 +107,8 @@ void SimReader::Answered(BrokerId from, std::uint64_t link, Result<kafka::FetchR
       plan_.replica = world.AnyBroker();
     if (partition->error_code != KafkaError::kOffsetOutOfRange) return RetryLater();
     const std::string skips = MoveOn(*partition);
-    return skips.empty() ? RetryLater() : world.Violation(skips);
+    if (skips.empty()) return RetryLater();
+    return world.Violation(fmt::format("{}, says broker {}", skips, from.value));
   }
   std::string wrong;
   if (link == high_watermark_link_ && partition->high_watermark < high_watermark_) {
@@ -155,10 +157,11 @@ std::string SimReader::MoveOn(const kafka::FetchResponsePartition& partition) {
   // What one leader said every later one knows.
   if (plan_.replica == kNoBroker)
     client_.world().oracle.Trimmed({plan_.topic_id, plan_.partition}, next_);
-  auto wrong = client_.world().oracle.CheckStart({plan_.topic_id, plan_.partition}, next_);
-  // Who does not lead may lag behind what was told.
-  const bool lags = plan_.replica != kNoBroker || wrong.empty();
-  return lags ? "" : fmt::format("{}-{}: {}", plan_.topic, plan_.partition, wrong);
+  // Who does not lead may lag behind what was told, and may be the leader that this client knows.
+  const std::int64_t told = version_ < kAnyReplicaFirstVersion ? told_start_ : 0;
+  const auto wrong =
+      client_.world().oracle.CheckStart({plan_.topic_id, plan_.partition}, next_, told);
+  return wrong.empty() ? "" : fmt::format("{}-{}: {}", plan_.topic, plan_.partition, wrong);
 }
 
 std::string SimReader::Describe() const {

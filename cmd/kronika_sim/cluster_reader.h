@@ -47,6 +47,7 @@ class SimReader {
   ReaderPlan plan_;
   const std::int16_t version_;
   std::int64_t next_ = 0;
+  std::int64_t told_start_ = 0;  // before the question: its answer may be late
   std::uint64_t high_watermark_link_ = 0;
   std::int64_t high_watermark_ = -1;
   std::string last_failure_;

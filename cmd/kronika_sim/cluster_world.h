@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -116,6 +117,7 @@ class ClusterWorld {
   void StartCopy(SimBroker& victim, Others others);
   // cluster_replace.cc
   void LoseDisk();
+  bool AwaitCatchUp(const std::function<bool()>& caught_up);
   bool NothingMoves();
   void CheckImages();
   bool AskToReplace(BrokerId lost, const Uuid& directory);
