@@ -107,7 +107,7 @@ class SecureMove(unittest.TestCase):
         return records
 
     def assert_all_is_read(self):
-        acked = {(ack.partition, ack.offset) for shop in self.shops for ack in shop.load.read().acks}
+        acked = {(ack.partition, ack.offset) for shop in self.shops for ack in shop.load.read().acks if ack.offset != history.NOT_TOLD}
 
         def unread():
             return sorted(acked.difference(*(shop.read() for shop in self.shops)))
