@@ -73,6 +73,7 @@ void Judge(GroupId id, RecoveredReplicas& held, Recovery& out) {
   wal::Manifest* manifest = Find(held.manifests, id);
   if (journal && journal->removed) {
     if (manifest) out.forget[id] = manifest->directory;
+    if (held.fenced.contains(id)) out.forget_fences.push_back(id);
     return;
   }
   Incarnation newest = manifest ? manifest->incarnation : Incarnation{};

@@ -57,7 +57,11 @@ void Replicas::RemoveUnplaced(const metadata::Image& image) {
     const auto* group = environment_.groups.Find(id);
     if (!group) continue;
     if (WasUnplaced(id, group->self(), image)) gone.push_back(id);
-    if (group->self().incarnation.value > image.applied.value) awaits_image_ = true;
+    if (group->self().incarnation.value <= image.applied.value) continue;
+    awaits_image_ = true;
+    // Records that are applied again may make a deleted topic of its name, and delete it again.
+    if (!partition->directory().empty() && !KRONIKA_PLANTED("replay-takes-successors-folder"))
+      folders_.try_emplace(partition->directory(), id);
   }
   for (GroupId id : gone) {
     environment_.log.Info("group {}: its replica here was removed meanwhile", id.value);

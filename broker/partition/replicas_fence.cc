@@ -11,7 +11,7 @@ void Replicas::FenceSoon(GroupId group, const Error& error) {
   environment_.loop.Post([this, alive = std::weak_ptr(alive_), group, why = error.Describe()] {
     if (!alive.lock()) return;
     const raft::Group* replica = environment_.groups.Find(group);
-    Fence(group, {replica ? replica->self().incarnation : Incarnation{}, why});
+    if (replica != nullptr) Fence(group, {replica->self().incarnation, why});
   });
 }
 

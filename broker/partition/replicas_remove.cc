@@ -38,7 +38,6 @@ void Replicas::Remove(GroupId group) {
 void Replicas::RemoveFenced(GroupId group) {
   if (KRONIKA_PLANTED("fenced-replica-stays") && Unfence(group)) return;
   if (fenced_.erase(group) == 0) return;
-  ForgetFence(group);
   const auto owned =
       std::ranges::find_if(folders_, [&](const auto& folder) { return folder.second == group; });
   RemoveFromJournal({.group = group, .directory = owned == folders_.end() ? "" : owned->first});
@@ -53,6 +52,7 @@ void Replicas::RemoveFromJournal(Leftovers left) {
         if (!alive.lock() || !removed) return;  // a failed journal ends the process
         --removals_pending_;
         ForgetData(left);
+        if (!fenced_.contains(left.group)) ForgetFence(left.group);
       });
 }
 

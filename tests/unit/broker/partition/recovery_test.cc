@@ -102,7 +102,7 @@ const Row kRows[] = {
        disk.journal[kGroup].removed = true;
        disk.fenced[kGroup] = {Incarnation{6}, "damaged"};
      },
-     ""},
+     "unfence 1"},
     {"that it was fenced, and a checkpoint",
      [](auto& disk) {
        disk.fenced[kGroup] = {Incarnation{6}, "damaged"};

@@ -308,6 +308,25 @@ TEST_F(ReplicasTest, AManifestOfALaterLifeThanTheJournalsIsFenced) {
   EXPECT_TRUE(replicas_->fenced().contains(kGroup));
 }
 
+// The topic was deleted and made again, and the power went before the image was stored.
+TEST_F(ReplicasTest, ARecordThatIsAppliedAgainLeavesTheFolderOfALaterTopicAlone) {
+  constexpr GroupId kNext{2};
+  RecoveredReplicas recovered{.metadata_last = Index{8}};
+  recovered.journal[kGroup].removed = true;
+  recovered.journal[kNext] = WithEntries(Replica(1, 8));
+  recovered.manifests[kNext] = ManifestOf(Replica(1, 8), Index{1});
+  recovered.manifests[kNext].group = kNext;
+  files_.CreateDir("t-0", [](const Status&) {});
+  Recover(1, 1, std::move(recovered));
+  ApplyTopicCreated();
+  Apply(7, metadata::TopicDeleted{.topic = Directory(100)});
+  scheduler_.RunFor(std::chrono::seconds(10));
+  bool there = false;
+  files_.List("t-0", [&](const Result<std::vector<DirEntry>>& found) { there = !!found; });
+  Run();
+  EXPECT_TRUE(there);
+}
+
 // What a fenced replica left in the journal is not its successor's.
 TEST_F(ReplicasTest, TheSuccessorOfAFencedReplicaForgetsItsRecords) {
   store_.Append({.group = kGroup,
