@@ -65,7 +65,8 @@ Slice MakeBatch(BatchHeader header, Bytes records) {
   header.total_bytes = kBatchHeaderBytes + records.size();
   Slice out = Slice::Allocate(header.total_bytes);
   StoreBatchHeader(out.mutable_bytes(), header);
-  std::memcpy(out.mutable_bytes().data() + kBatchHeaderBytes, records.data(), records.size());
+  if (!records.empty())
+    std::memcpy(out.mutable_bytes().data() + kBatchHeaderBytes, records.data(), records.size());
   header.crc = ComputeBatchCrc(out.bytes());
   StoreBatchHeader(out.mutable_bytes(), header);
   return out;
