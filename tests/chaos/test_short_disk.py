@@ -67,12 +67,21 @@ class ShortDisk(ChaosTest):
         """No more is free on the disks of `brokers`, and they know it."""
         for broker in brokers:
             self.ballast(broker).unlink(missing_ok=True)
+            if bytes_left == 0:
+                wait_for(lambda at=broker: self.holds_room(at), 10, f"broker {broker} holds room for a full disk")
             self.fill_disk(broker, bytes_left)
         for broker in brokers:
             wait_for(lambda at=broker: self.knows(at, bytes_left), 10, f"broker {broker} sees what is free on its disk")
 
-    def fill_disk(self, broker, bytes_left):
-        ballast, free = self.ballast(broker), shutil.disk_usage(self.cluster.data(broker)).free
+    def holds_room(self, broker):
+        held = self.cluster.data(broker) / "room.reserved"
+        return held.exists() and held.stat().st_size > MIB
+
+    def free(self, broker):
+        return shutil.disk_usage(self.cluster.data(broker)).free
+
+    def fill_disk(self, broker, bytes_left, free=None):
+        ballast, free = self.ballast(broker), self.free(broker) if free is None else free
         size = ballast.stat().st_size if ballast.exists() else 0
         if free > bytes_left:
             # The broker may have taken some of it meanwhile; `knows` then asks for the rest.
@@ -80,10 +89,12 @@ class ShortDisk(ChaosTest):
             self.assertTrue(done.returncode == 0 or "No space left" in done.stderr, done.stderr)
 
     def knows(self, broker, bytes_left):
-        """Takes what became free meanwhile: the journal of a young broker replaces its first files."""
-        if self.cluster.metric(broker, "kronika_disk_free_bytes") <= bytes_left:
+        """Takes what became free meanwhile: the journal of a young broker replaces its first files. Not what the broker gave back."""
+        free = self.free(broker)
+        gave_back = bytes_left == 0 and not self.holds_room(broker)
+        if gave_back or self.cluster.metric(broker, "kronika_disk_free_bytes") <= bytes_left:
             return True
-        self.fill_disk(broker, bytes_left)
+        self.fill_disk(broker, bytes_left, free)
         return False
 
     def give_room(self, *brokers):
@@ -236,7 +247,7 @@ class ShortDisk(ChaosTest):
         """What the broker gave back was taken, too; the last of it is kept for its next life."""
         topic = self.filled("started")
         self.leave(0, 0)
-        wait_for(lambda: shutil.disk_usage(self.cluster.data(0)).free > 0, 10, "the broker has given room back")
+        wait_for(lambda: self.free(0) > 0, 10, "the broker has given room back")
         self.fill_disk(0, 0)
         self.cluster.kill(0)
         self.cluster.restart(0)
