@@ -168,10 +168,9 @@ class Undelete(ClusterTest):
 
     def test_retention_waits(self):
         """The records of a topic that stays are younger: when they have expired, the others were due."""
-        topic, witness = self.filled(), self.filled()
-        for each in (topic, witness):
-            self.kronika("topic", "alter", each, "-c", "retention.ms=3000")
+        topic = self.filled("-c", "retention.ms=5000")
         self.kronika("topic", "delete", topic)
+        witness = self.filled("-c", "retention.ms=5000")
         wait_for(lambda: not self.records(witness), 20, "the other topic's records expire")
         self.assertNotIn(f"{topic}-0: retention deletes", "".join(map(self.cluster.log, range(self.BROKERS))))
 

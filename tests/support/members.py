@@ -23,6 +23,16 @@ def create(bootstrap, topic, partitions, replicas=3):
     admin.close()
 
 
+def skip_closed_connections(client):
+    """kafka-python 2.0.2 raises ValueError from poll() when a broker closes a connection on which a request waits to be sent."""
+    register = client._register_send_sockets
+
+    def register_open_ones():
+        client._sending -= {each for each in client._sending if each._sock is None}
+        register()
+    client._register_send_sockets = register_open_ones
+
+
 class Member:
     """A kafka-python consumer on a thread of its own, which only polls; it commits what it was given every half second."""
 
@@ -53,6 +63,7 @@ class Member:
 
         try:
             consumer = kafka.KafkaConsumer(**self.settings)
+            skip_closed_connections(consumer._client)
             consumer.subscribe([self.topic], listener=Listener())
             while not self._end.is_set():
                 for where, records in consumer.poll(timeout_ms=100).items():

@@ -247,7 +247,7 @@ TEST_P(FilesContract, ADestroyedFileCompletesNothingAndItsSlicesLiveOn) {
   EXPECT_FALSE(completed);
 }
 
-// A stop while the journal's files are filled: no thread or ring may be left with the loop's address.
+// A stop while the journal's files are filled: no thread or ring may keep the loop's address.
 TEST_P(FilesContract, ACompletionThatOwnsItsFileGoesWithTheLoop) {
   std::weak_ptr<File> watched;
   {
