@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/planted.h"
 #include "metadata/codec.h"
 #include "metadata/departures.h"
 #include "metadata/hidden_topics.h"
@@ -66,11 +67,11 @@ void ControllerService::Next() {
     const metadata::ControllerView view = View();
     auto records = job.decide(view);
     if (!records) {
-      job.done(std::unexpected(records.error()));
+      AnswerWhenConfirmed(std::unexpected(records.error()), std::move(job.done));
       continue;
     }
     if (records->empty()) {
-      job.done(view.image.applied);
+      AnswerWhenConfirmed(view.image.applied, std::move(job.done));
       continue;
     }
     auto index =
@@ -90,6 +91,20 @@ void ControllerService::Next() {
     in_flight_ = std::move(job.done);
     in_flight_index_ = *index;
   }
+}
+
+void ControllerService::AnswerWhenConfirmed(Result<Index> outcome, Done<Index> done) {
+  if (KRONIKA_PLANTED("deposed-controller-answers")) return done(std::move(outcome));
+  const std::uint64_t number = ++last_unconfirmed_;
+  unconfirmed_.emplace(number, std::move(done));
+  group_->ReadIndex([this, alive = std::weak_ptr(alive_), number,
+                     outcome = std::move(outcome)](const Result<Index>& confirmed) {
+    if (alive.expired()) return;
+    auto waiting = unconfirmed_.extract(number);
+    if (waiting.empty()) return;
+    if (confirmed) return waiting.mapped()(outcome);
+    waiting.mapped()(Fail(ErrorCode::kNotLeader, "this broker is no longer the controller"));
+  });
 }
 
 void ControllerService::OnOutcome(const raft::Entry& entry, const Status& outcome) {
@@ -146,6 +161,7 @@ void ControllerService::FailAll(const Error& error) {
   std::deque<Job> jobs;
   std::swap(jobs, jobs_);
   Error untouched{ErrorCode::kNotLeader, error.text};
+  for (auto& [number, done] : std::exchange(unconfirmed_, {})) done(std::unexpected(untouched));
   for (auto& job : jobs) job.done(std::unexpected(untouched));
 }
 

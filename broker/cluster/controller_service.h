@@ -10,6 +10,8 @@
 // 3. Founding, the choice of who votes on the metadata, the end of a hidden topic, and the next
 //    step of a replacement or departure have no request. ProposeNextStep() decides them after each
 //    image and each change of leadership, and now and then, as brokers come and go.
+// 4. A decision without records, a refusal too, is told once a quorum has confirmed this leader: a
+//    deposed one decides from an old image (SAFETY C1).
 #pragma once
 
 #include <deque>
@@ -89,6 +91,7 @@ class ControllerService {
     Done<Index> done;
   };
   void Next();
+  void AnswerWhenConfirmed(Result<Index> outcome, Done<Index> done);
   metadata::Records NextStep(const metadata::ControllerView& view) const;
   metadata::Records RemoveHiddenTopics(const metadata::ControllerView& view) const;
   void FailAll(const Error& error);
@@ -100,7 +103,10 @@ class ControllerService {
   std::deque<Job> jobs_;
   Done<Index> in_flight_;
   Index in_flight_index_;
+  std::map<std::uint64_t, Done<Index>> unconfirmed_;  // by number
+  std::uint64_t last_unconfirmed_ = 0;
   Term led_term_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace kronika::broker

@@ -1,7 +1,9 @@
-// ControllerCalls: what brokers ask of a controller that leads a metadata group of one.
+// ControllerCalls: what brokers ask of a controller.
 #include "broker/cluster/controller_calls.h"
 
 #include <gtest/gtest.h>
+
+#include <map>
 
 #include "base/fake_kv.h"
 #include "base/sim_loop.h"
@@ -31,8 +33,9 @@ class ControllerCallsTest : public testing::Test, public raft::GroupHost {
   void StoreFailed(const Error& error) override { ADD_FAILURE() << error.Describe(); }
 
  protected:
+  virtual std::int32_t founders() const { return 1; }
   void SetUp() override {
-    const metadata::World world(1);
+    const metadata::World world(founders());
     const Uuid cluster = metadata::TestUuid(200);
     auto machine = std::make_unique<metadata::StateMachine>(
         metadata::StateMachine::Environment{loop_, kv_, NullLog()}, std::nullopt,
@@ -162,6 +165,54 @@ TEST_F(ControllerCallsTest, TheVersionThatIsThereNeedsNoDecision) {
       Ask(CallKind::kRaiseVersion, EncodeRaiseVersion({.version = metadata::kFormatVersion + 1}));
   ASSERT_FALSE(beyond);
   EXPECT_NE(beyond.error().text.find("broker 1 knows up to"), std::string::npos);
+}
+
+// Broker 2 agrees to everything, until it is cut off.
+class OneOfThreeControllerTest : public ControllerCallsTest {
+ public:
+  void Send(raft::Group&, raft::Message asked) override {
+    using enum raft::MessageType;
+    if (cut_off_ || asked.to.broker != BrokerId{2}) return;
+    const std::map<raft::MessageType, raft::MessageType> responses{
+        {kPreVote, kPreVoteResponse},
+        {kVote, kVoteResponse},
+        {kAppend, kAppendResponse},
+        {kHeartbeat, kHeartbeatResponse}};
+    if (!asked.entries.empty()) last_ = asked.entries.back().index;
+    const raft::Message answer{.type = responses.at(asked.type),
+                               .from = asked.to,
+                               .to = kSelf,
+                               .term = asked.term,
+                               .log_index = last_,
+                               .hint_index = last_,
+                               .read_context = asked.read_context};
+    loop_.Post([this, answer] { group_->Step(answer); });
+  }
+
+ protected:
+  std::int32_t founders() const override { return 3; }
+
+  bool cut_off_ = false;
+  Index last_;
+};
+
+// Its successor may have created the topic (kronika-sim cluster).
+TEST_F(OneOfThreeControllerTest, OnlyWithAQuorumDoesItSayThatATopicIsUnknown) {
+  const std::string deletion = EncodeDeleteTopics({{.name = "d"}});
+  EXPECT_TRUE(OnTopic(CallKind::kDeleteTopics, deletion).refusal);
+  cut_off_ = true;
+  std::optional<Result<Slice>> answer;
+  calls_->Handle(CallKind::kDeleteTopics, Slice::CopyOf(deletion),
+                 [&](auto result) { answer = std::move(result); });
+  scheduler_.RunFor(std::chrono::milliseconds(100));
+  EXPECT_FALSE(answer);
+  group_->Step({.type = raft::MessageType::kAppend,
+                .from = {BrokerId{3}, Incarnation{}},
+                .to = kSelf,
+                .term = Term{9}});
+  scheduler_.RunFor(std::chrono::milliseconds(100));
+  ASSERT_TRUE(answer && !*answer);
+  EXPECT_EQ(answer->error().code, ErrorCode::kNotLeader);
 }
 
 // The broker that forwarded these calls let them pass, as one does that has not heard of a change.
