@@ -92,7 +92,6 @@ void Replicas::ForgetFence(GroupId group) {
 
 bool Replicas::Unfence(GroupId group) {
   if (fenced_.erase(group) == 0) return false;
-  ForgetFence(group);
   ForgetData({.group = group});  // the manifest of the fenced one, if it had a checkpoint
   return true;
 }

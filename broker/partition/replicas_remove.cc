@@ -52,15 +52,15 @@ void Replicas::RemoveFromJournal(Leftovers left) {
         if (!alive.lock() || !removed) return;  // a failed journal ends the process
         --removals_pending_;
         ForgetData(left);
-        if (!fenced_.contains(left.group)) ForgetFence(left.group);
       });
 }
 
-// The journal says that the replica is no more: its manifest goes, its folder is renamed, then
-// emptied.
+// The journal says that the replica is no more: its manifest and its fence go, its folder is
+// renamed, then emptied.
 void Replicas::ForgetData(const Leftovers& left) {
   KvBatch batch;
   batch.Delete(PartitionKey(left.group));
+  if (!fenced_.contains(left.group)) batch.Delete(FencedKey(left.group));
   if (left.staged) left.staged->ForgetAll(batch);
   for (const auto& key : left.state_keys) batch.Delete(key);
   environment_.kv.Apply(std::move(batch), Durability::kBuffered, [](Status) {});
