@@ -84,6 +84,9 @@ void ClusterWorld::CheckOffices(const Offices& offices) {
       raft::Group* group = broker->broker().groups().Find(id);
       if (!group || group->status().role != raft::Role::kLeader || group->status().by_transfer)
         continue;
+      // Whoever leads an undeleted topic campaigns again, above the floor of its name.
+      const auto place = broker->broker().Image()->FindGroup(id);
+      if (place && place.topic->epoch_floor >= term) continue;
       if (group->status().term > term)
         Violation(
             fmt::format("broker {} stopped and did not hand group {} over: broker {} had to "
