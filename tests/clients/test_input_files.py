@@ -10,7 +10,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import ports
 import results
 import wire
-from cluster import BINARY
+from cluster import BINARY, SANITIZED
 from process import run
 
 # Half of the line that the commands are given.
@@ -25,7 +25,7 @@ class InputFiles(unittest.TestCase):
         cls.nobody = f"127.0.0.1:{ports.free_port()}"
         run([BINARY, "links", cls.folder / "bin"])
         # A sanitizer reserves terabytes of addresses.
-        cls.limited = WITH_LITTLE_MEMORY if run([*WITH_LITTLE_MEMORY, BINARY, "version"], check=False).returncode == 0 else []
+        cls.limited = [] if SANITIZED else WITH_LITTLE_MEMORY
 
     def file(self, name, content):
         path = self.folder / name
