@@ -1,8 +1,11 @@
 #include "raft/installs.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
+
+#include "base/planted.h"
 
 namespace kronika::raft {
 
@@ -50,13 +53,18 @@ void Installs::Begin(Group& group, ReplicaId to) {
 
 void Installs::StartQueued() {
   std::map<BrokerId, std::size_t> running;
-  for (const auto& [key, run] : outgoing_) running[run->to.broker] += run->running ? 1 : 0;
+  std::set<GroupId> opening;
+  for (const auto& [key, run] : outgoing_) {
+    running[run->to.broker] += run->running ? 1 : 0;
+    if (run->running && !run->source) opening.insert(run->group);
+  }
   std::vector<std::shared_ptr<Outgoing>> runs;  // metadata, group 0, stands first
   for (const auto& [key, run] : outgoing_) runs.push_back(run);
   for (auto& run : runs) {
     if (run->running || running[run->to.broker] >= kInstallsPerPeerMax) continue;
     Group* group = hooks_.find(run->group);
     if (!group) continue;
+    if (!opening.insert(run->group).second && !KRONIKA_PLANTED("sources-opened-at-once")) continue;
     ++running[run->to.broker];
     run->running = true;
     run->start = group->applied_start();
@@ -72,6 +80,7 @@ void Installs::StartQueued() {
           run->source = std::move(*source);
           run->start = run->source->start();
           SendNext(run);
+          StartQueued();
         });
   }
 }

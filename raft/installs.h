@@ -7,6 +7,8 @@
 // 2. A run that loses its stream, its leader or its patience ends and is asked for again by the
 //    core.
 // 3. At most `kInstallsPerPeerMax` runs per peer; metadata goes first.
+// 4. A group opens one source at a time. A partition refuses a second one, and runs that are asked
+//    for in the same tick would always refuse the same replica.
 #pragma once
 
 #include <cstdint>

@@ -3,12 +3,14 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <optional>
 #include <vector>
 
 #include "base/rng.h"
 #include "base/sim_loop.h"
 #include "raft/fake_log_store.h"
+#include "raft/installs.h"
 
 namespace kronika::raft {
 namespace {
@@ -25,11 +27,14 @@ class NotingMachine final : public StateMachine {
   void Apply(const Entry& entry) override { applied.push_back(entry.index.value); }
   void OnStatus(const NodeStatus&) override {}
   void OnAdvance(const NodeStatus&) override {}
-  void OpenInstallSource(LogStart, Done<std::unique_ptr<InstallSource>>) override {}
+  void OpenInstallSource(LogStart, Done<std::unique_ptr<InstallSource>> done) override {
+    opening.push_back(std::move(done));
+  }
   std::unique_ptr<InstallSink> OpenInstallSink(LogStart) override { return nullptr; }
   void AdoptInstall(LogStart, std::string, Done<void> done) override { adopting = std::move(done); }
 
   std::vector<std::uint64_t> applied;
+  std::deque<Done<std::unique_ptr<InstallSource>>> opening;
   Done<void> adopting;
   Done<KvBatch> capturing;
 };
@@ -106,6 +111,24 @@ class GroupTest : public testing::Test, public GroupHost {
   NotingMachine* machine_ = nullptr;
   std::shared_ptr<Group> group_;
 };
+
+// The run to a replica that was lost took the log's one checkpoint in every round, and the group
+// never had a majority again (kronika-sim cluster).
+TEST_F(GroupTest, ASecondInstallWaitsUntilTheSourceOfTheFirstIsOpen) {
+  struct Silent final : InstallSource {
+    const LogStart& start() const override { return at; }
+    void Next(std::size_t, Done<Chunk>) override {}
+    LogStart at;
+  };
+  Installs installs(loop_, NullLog(), 1,
+                    {.find = [this](GroupId) { return group_.get(); },
+                     .wait = [](const Group&, ReplicaId) { return Duration::zero(); }});
+  installs.Begin(*group_, kLeader);
+  installs.Begin(*group_, kOther);
+  ASSERT_EQ(machine_->opening.size(), 1U);
+  machine_->opening.front()(std::make_unique<Silent>());
+  EXPECT_EQ(machine_->opening.size(), 2U);
+}
 
 // The log may reach beyond an install that is being adopted, and its entries may be committed
 // meanwhile: what follows the installed point is applied, what it covers is not (kronika-sim
