@@ -86,7 +86,8 @@ void ClusterWorld::CheckOffices(const Offices& offices) {
         continue;
       // Whoever leads an undeleted topic campaigns again, above the floor of its name.
       const auto place = broker->broker().Image()->FindGroup(id);
-      if (place && place.topic->epoch_floor >= term) continue;
+      const Term floor = place ? place.topic->epoch_floor : Term{};
+      if (term <= floor && floor < group->status().term) continue;
       if (group->status().term > term)
         Violation(
             fmt::format("broker {} stopped and did not hand group {} over: broker {} had to "
