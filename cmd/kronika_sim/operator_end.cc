@@ -107,17 +107,31 @@ void OperatorWorld::CheckGone() {
   }
 }
 
+// As 'cluster elect-leaders'. A broker that has just joined may miss the first election of its
+// partition, and would get it back only after leader.imbalance.check.interval.seconds.
+void OperatorWorld::ElectLeaders(const std::string& name) {
+  broker::Broker& asked = brokers_.front()->broker();
+  const Uuid topic = asked.Image()->FindTopic(name)->id;
+  std::vector<broker::PartitionId> partitions;
+  partitions.reserve(static_cast<std::size_t>(topics_.at(topic)));
+  for (std::int32_t number = 0; number < topics_.at(topic); ++number)
+    partitions.push_back({topic, number});
+  asked.admin().ElectPreferred(std::move(partitions), scheduler_.Now() + seconds(10),
+                               [](const std::vector<broker::ElectionOutcome>&) {});
+}
+
 // Each broker leads something that takes records.
 void OperatorWorld::CheckServing() {
   CreateTopic("u", static_cast<std::int32_t>(brokers_.size()));
+  if (!Failed()) ElectLeaders("u");
   acknowledged_by_.clear();
   const auto all = [this] {
     Write();
     return acknowledged_by_.size() == brokers_.size();
   };
   if (!Failed() && !Await(all, seconds(20)))
-    Violation(fmt::format("only {} of {} brokers take records", acknowledged_by_.size(),
-                          brokers_.size()));
+    Violation(fmt::format("only {} of {} brokers take records:{}", acknowledged_by_.size(),
+                          brokers_.size(), DescribeGroups(brokers_)));
 }
 
 void OperatorWorld::CheckRecords() {

@@ -88,6 +88,7 @@ class OperatorWorld {
   void ResolveAbsent();
   void BringIn();
   void CheckGone();
+  void ElectLeaders(const std::string& name);
   void CheckServing();
   void CheckRecords();
   void CheckReplica(SimBroker& broker, const LogId& log);
