@@ -75,14 +75,31 @@ void Installs::StartQueued() {
     group->state_machine().OpenInstallSource(
         run->start,
         [this, alive = std::weak_ptr(alive_), run](Result<std::unique_ptr<InstallSource>> source) {
-          if (!alive.lock() || !outgoing_.contains({run->group, run->to})) return;
+          if (!alive.lock() || HasEnded(run)) return;
           if (!source) return EndOutgoing({run->group, run->to}, false, source.error().Describe());
           run->source = std::move(*source);
           run->start = run->source->start();
           SendNext(run);
-          StartQueued();
+          StartNextOf(run->group);
         });
   }
+}
+
+// Through the loop: a source may open in the middle of an Apply, when the state machine is ahead
+// of the group's applied index.
+void Installs::StartNextOf(GroupId group) {
+  auto each = outgoing_.lower_bound({group, {}});
+  while (each != outgoing_.end() && each->first.first == group && each->second->running) ++each;
+  if (each == outgoing_.end() || each->first.first != group) return;
+  loop_.Post([this, alive = std::weak_ptr(alive_)] {
+    if (alive.lock()) StartQueued();
+  });
+}
+
+// Another run may have its key by now.
+bool Installs::HasEnded(const std::shared_ptr<Outgoing>& run) const {
+  const auto found = outgoing_.find({run->group, run->to});
+  return found == outgoing_.end() || found->second != run;
 }
 
 void Installs::RearmPatience(const std::shared_ptr<Outgoing>& run) {
@@ -102,29 +119,28 @@ void Installs::SendNext(const std::shared_ptr<Outgoing>& run) {
     return;
   }
   RearmPatience(run);
-  run->source->Next(kInstallChunkBytes, [this, alive = std::weak_ptr(alive_),
-                                         run](Result<InstallSource::Chunk> chunk) {
-    OutgoingKey key{run->group, run->to};
-    if (!alive.lock()) return;
-    if (auto found = outgoing_.find(key); found == outgoing_.end() || found->second != run) return;
-    Group* group = hooks_.find(run->group);
-    if (!group) return EndOutgoing(key, false, "the group is gone");
-    if (!chunk) return EndOutgoing(key, false, chunk.error().Describe());
-    InstallChunk out{run->group,
-                     run->from,
-                     run->to.incarnation,
-                     group->status().term,
-                     run->install,
-                     run->sequence,
-                     std::nullopt,
-                     std::move(chunk->header),
-                     Flatten(chunk->payload),
-                     false};
-    out.last = out.header.empty();
-    if (run->sequence == 0) out.start = run->start;
-    if (!hooks_.send_chunk(run->to.broker, std::move(out)))
-      EndOutgoing(key, false, "the peer is not connected");
-  });
+  run->source->Next(kInstallChunkBytes,
+                    [this, alive = std::weak_ptr(alive_), run](Result<InstallSource::Chunk> chunk) {
+                      OutgoingKey key{run->group, run->to};
+                      if (!alive.lock() || HasEnded(run)) return;
+                      Group* group = hooks_.find(run->group);
+                      if (!group) return EndOutgoing(key, false, "the group is gone");
+                      if (!chunk) return EndOutgoing(key, false, chunk.error().Describe());
+                      InstallChunk out{run->group,
+                                       run->from,
+                                       run->to.incarnation,
+                                       group->status().term,
+                                       run->install,
+                                       run->sequence,
+                                       std::nullopt,
+                                       std::move(chunk->header),
+                                       Flatten(chunk->payload),
+                                       false};
+                      out.last = out.header.empty();
+                      if (run->sequence == 0) out.start = run->start;
+                      if (!hooks_.send_chunk(run->to.broker, std::move(out)))
+                        EndOutgoing(key, false, "the peer is not connected");
+                    });
 }
 
 void Installs::OnAnswer(BrokerId from, const InstallAnswer& answer) {

@@ -70,6 +70,8 @@ class Installs {
   using OutgoingKey = std::pair<GroupId, ReplicaId>;
 
   void StartQueued();
+  void StartNextOf(GroupId group);
+  bool HasEnded(const std::shared_ptr<Outgoing>& run) const;
   void SendNext(const std::shared_ptr<Outgoing>& run);
   void EndOutgoing(const OutgoingKey& key, bool well, std::string_view why);
   void RearmPatience(const std::shared_ptr<Outgoing>& run);

@@ -127,7 +127,21 @@ TEST_F(GroupTest, ASecondInstallWaitsUntilTheSourceOfTheFirstIsOpen) {
   installs.Begin(*group_, kOther);
   ASSERT_EQ(machine_->opening.size(), 1U);
   machine_->opening.front()(std::make_unique<Silent>());
+  EXPECT_EQ(machine_->opening.size(), 1U) << "the first may have opened inside an Apply";
+  Run();
   EXPECT_EQ(machine_->opening.size(), 2U);
+}
+
+TEST_F(GroupTest, TheSourceOfAnEndedInstallDoesNotEndItsSuccessor) {
+  Installs installs(
+      loop_, NullLog(), 1,
+      {.find = [this](GroupId) { return group_.get(); }, .mark_dirty = [](Group&) {}});
+  installs.Begin(*group_, kOther);
+  installs.OnPeerLost(kOther.broker);
+  installs.Begin(*group_, kOther);
+  ASSERT_EQ(installs.counters().failed, 1U);
+  machine_->opening.front()(Fail(ErrorCode::kUnavailable, "too late"));
+  EXPECT_EQ(installs.counters().failed, 1U);
 }
 
 // The log may reach beyond an install that is being adopted, and its entries may be committed
