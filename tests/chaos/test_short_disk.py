@@ -220,6 +220,13 @@ class ShortDisk(ChaosTest):
         except OSError:
             return False  # it ended
 
+    def retained(self, topic):
+        """The numbers from the log start on. Retention may move that while kcat reads, which by default then skips to the end."""
+        text = clients.kcat(self.cluster.bootstrap, "-C", "-t", topic, "-p", "0", "-o", "beginning", "-e", "-q", "-f", r"%o %s\n",
+                            "-X", "auto.offset.reset=earliest")
+        start = int(clients.kcat(self.cluster.bootstrap, "-Q", "-t", f"{topic}:0:-2").split()[-1])
+        return [int(number) for offset, number in map(str.split, text.splitlines()) if int(offset) >= start]
+
     def test_a_disk_filled_to_the_last_byte_frees_itself(self):
         """By a topic that is above its retention.bytes; the file of another process that took the rest stays."""
         topic = self.filled("last")
@@ -238,9 +245,9 @@ class ShortDisk(ChaosTest):
         self.wait_in_sync(topic)
         self.assertEqual(0, sum(self.cluster.metric(broker, "kronika_replicas_fenced") for broker in range(self.BROKERS)))
         self.assertEqual(pids, [self.cluster.pid(broker) for broker in range(self.BROKERS)])
-        text = clients.kcat(self.cluster.bootstrap, "-C", "-t", topic, "-p", "0", "-o", "beginning", "-e", "-q")
-        kept = [number for number in map(int, text.split()) if number < REFUSED]
-        self.assertGreater(len(kept) * 10_000, LIMIT, "no less than the limit stays")
+        numbers = self.retained(topic)
+        self.assertGreater(len(numbers) * 10_100, LIMIT, "no less than the limit stays")  # a record with its headers
+        kept = [number for number in numbers if number < REFUSED]
         self.assertEqual(list(range(kept[0], last + RECORDS_PER_MB)), kept)
 
     def test_a_start_on_a_full_disk(self):
