@@ -8,6 +8,7 @@ and with the planted bug text-unchecked.
     KRONIKA_TEST_PEER=kafka test_bad_groups.py    the same of Apache Kafka, but for what is not Kafka's
 """
 
+import base64
 import os
 import struct
 import sys
@@ -100,7 +101,8 @@ class BadGroups(ClusterTest):
             (topic, 0, 1, "x" * 4096), (topic, 1, 2, "x" * 4097), (topic, 2, 3, ""), ("nowhere", 0, 4, "")))
         self.assertEqual([1, -1], [member.committed(topic, partition) for partition in (0, 1)])
         # Each is small enough, but they are stored together or not at all.
-        said = member.commit(*[(topic, 0, 100 + i, os.urandom(2048).hex()) for i in range(900)])
+        # Just above the limit when compressed: a sanitized broker that works a second on it loses its groups.
+        said = member.commit(*[(topic, 0, 100 + i, base64.b64encode(os.urandom(3072)).decode()) for i in range(360)])
         self.assertEqual({SERVER_ERROR if PEER_IS_KAFKA else COMMIT_SIZE}, set(said))
         self.assertEqual(1, member.committed(topic))
         self.assert_usable(member, topic)
