@@ -7,6 +7,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients  # noqa: E402
 import results  # noqa: E402
 from cluster import ClusterTest  # noqa: E402
+from process import wait_for  # noqa: E402
 
 COMPLAINTS = ("Found", "mismatch", "corrupt", "invalid")
 
@@ -14,6 +15,11 @@ COMPLAINTS = ("Found", "mismatch", "corrupt", "invalid")
 @clients.needs("kcat", "java")
 @clients.needs_kafka_python()
 class StoppedSegments(ClusterTest):
+    def all_have_applied(self, topic):
+        """A record is acknowledged when a majority has it; the third replica may not even be made by then."""
+        groups = [group for broker in range(self.BROKERS) for group in self.cluster.status(broker)["groups"] if group["topic"] == topic]
+        return [group["applied"] for group in groups] == [max(group["last"] for group in groups)] * self.BROKERS
+
     def test_dump_log(self):
         import kafka.admin
         topic = self.topic("dump")
@@ -23,6 +29,7 @@ class StoppedSegments(ClusterTest):
         text = "".join(f"record {i} {'x' * 1000}\n" for i in range(1500))
         for codec in ("none", "lz4", "zstd"):
             clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, "-p", "0", "-z", codec, stdin=text)
+        wait_for(lambda: self.all_have_applied(topic), 20, "every replica has applied all records")
         self.cluster.stop()
         for broker in range(self.BROKERS):
             segments = sorted(self.cluster.data(broker).glob(f"topics/{topic}-0/**/*.log"))
