@@ -16,6 +16,8 @@
 #include <system_error>
 #include <utility>
 
+#include "base/worker_pool.h"
+
 namespace kronika {
 namespace {
 
@@ -101,9 +103,7 @@ struct RocksKv::Store {
   const RocksKvOptions options;
   const std::string& path;
 
-  std::mutex writing;                   // held for the length of a write; taken before the others
-  rocksdb::Status stopped;              // under `writing`: why RocksDB has to be opened again
-  bool closed = false;                  // under `writing`
+  rocksdb::Status stopped;              // the writer's: why RocksDB has to be opened again
   mutable std::shared_mutex replacing;  // of `db`, held by readers; taken before `mutex`
   std::unique_ptr<rocksdb::DB> db;      // none while it waits to be opened again
   mutable std::mutex mutex;             // guards what follows
@@ -125,10 +125,9 @@ struct RocksKv::Store {
     waiting.emplace_back(number, std::move(done));
   }
 
-  // Writes everything queued; any thread. Returns the number up to which batches are over: 0 and
-  // why if they stay queued, as a batch that is left out would make the next ones lies.
+  // Writes everything queued; one thread at a time. Returns the number up to which batches are
+  // over: 0 and why if they stay queued, as a batch that is left out would make the next ones lies.
   std::pair<std::uint64_t, Status> WriteQueued() {
-    std::lock_guard write_lock(writing);
     std::deque<Queued> batches;
     std::uint64_t last = 0;
     {
@@ -155,7 +154,7 @@ struct RocksKv::Store {
   }
 
   Status Write(const std::deque<Queued>& batches) {
-    if (batches.empty() || closed) return {};
+    if (batches.empty()) return {};
     auto status = stopped.ok() ? stopped : OpenAgain();
     if (status.ok()) status = WriteAll(batches);
     stopped = MayPass(status) ? status : rocksdb::Status();
@@ -211,13 +210,15 @@ Result<std::unique_ptr<RocksKv>> RocksKv::Open(const RocksKvOptions& options, Lo
 }
 
 RocksKv::RocksKv(std::shared_ptr<Store> store, Loop& loop)
-    : store_(std::move(store)), loop_(loop), alive_(std::make_shared<bool>(true)) {}
+    : store_(std::move(store)),
+      loop_(loop),
+      alive_(std::make_shared<bool>(true)),
+      thread_(std::make_unique<WorkerPool>("store", 1)) {}
 
 RocksKv::~RocksKv() {
   *alive_ = false;
+  thread_.reset();
   IgnoreError(store_->WriteQueued().second, "whoever needs the write waits for its completion");
-  std::lock_guard lock(store_->writing);
-  store_->closed = true;
   store_->db.reset();
   // A completion may own this store's owner; it goes last.
   auto dropped = std::exchange(store_->waiting, {});
@@ -225,30 +226,34 @@ RocksKv::~RocksKv() {
 
 void RocksKv::Apply(KvBatch batch, Durability durability, Done<void> done) {
   store_->Enqueue(std::move(batch), durability, std::move(done));
-  if (!writing_) WriteInBackground();
+  if (!writing_) StartWrite();
 }
 
-void RocksKv::WriteInBackground() {
+void RocksKv::StartWrite() {
   writing_ = true;
-  auto result = std::make_shared<std::pair<std::uint64_t, Status>>();
-  loop_.Background([store = store_, result] { *result = store->WriteQueued(); },
-                   [this, alive = alive_, store = store_, result] {
-                     if (!*alive) return;
-                     if (result->first == 0 && !result->second) {
-                       loop_.RunAfter(kPause, [this, alive] {
-                         if (*alive) WriteInBackground();
-                       });
-                       return;
-                     }
-                     writing_ = false;
-                     auto& waiting = store->waiting;
-                     while (*alive && !waiting.empty() && waiting.front().first <= result->first) {
-                       auto done = std::move(waiting.front().second);
-                       waiting.pop_front();
-                       done(result->second);
-                     }
-                     if (*alive && !writing_ && !store->waiting.empty()) WriteInBackground();
-                   });
+  thread_->Submit([this] {
+    loop_.Post([this, alive = alive_, written = store_->WriteQueued()] {
+      if (*alive) OnWritten(written.first, written.second);
+    });
+  });
+}
+
+void RocksKv::OnWritten(std::uint64_t last_over, const Status& status) {
+  const auto alive = alive_;  // a completion may destroy this object
+  if (last_over == 0 && !status) {
+    loop_.RunAfter(kPause, [this, alive] {
+      if (*alive) StartWrite();
+    });
+    return;
+  }
+  writing_ = false;
+  auto& waiting = store_->waiting;
+  while (*alive && !waiting.empty() && waiting.front().first <= last_over) {
+    auto done = std::move(waiting.front().second);
+    waiting.pop_front();
+    done(status);
+  }
+  if (*alive && !writing_ && !waiting.empty()) StartWrite();
 }
 
 Result<std::optional<std::string>> RocksKv::Get(std::string_view key) const {

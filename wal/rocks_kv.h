@@ -1,8 +1,9 @@
 // RocksKv: the Kv on disk, over one RocksDB with one column family and its own log on.
 //
 // Apply() is called on the loop; Get() and Scan() by any thread.
-// 1. Batches are written on the loop's Background in the order of the calls, one write at a time.
-//    Batches that queue up meanwhile are written as one, synced if one of them asked for that.
+// 1. Batches are written in the order of the calls, one write at a time. Batches that queue up
+//    meanwhile are written as one, synced if one of them asked for that. The thread is the store's
+//    own: behind the loop's background work, checkpoints would not free the journal in time.
 // 2. Get and Scan look through the queue first, so they see every batch whose Apply was called.
 // 3. On a full disk, and without a descriptor for a file, batches wait, and are tried again every
 //    second until there is room: without it the batches behind it would be wrong. Any other failed
@@ -15,6 +16,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -22,6 +24,8 @@
 #include "base/loop.h"
 
 namespace kronika {
+
+class WorkerPool;
 
 struct RocksKvOptions {
   std::string path;  // made with its parents if missing
@@ -32,7 +36,7 @@ struct RocksKvOptions {
 class RocksKv final : public Kv {
  public:
   // Blocks while RocksDB recovers: for start-up. kCorruption if its files contradict themselves,
-  // kBusy if another process has them open.
+  // kBusy if another process has them open. `loop` outlives the store.
   static Result<std::unique_ptr<RocksKv>> Open(const RocksKvOptions& options, Loop& loop);
   ~RocksKv() override;
 
@@ -44,12 +48,14 @@ class RocksKv final : public Kv {
  private:
   struct Store;
   RocksKv(std::shared_ptr<Store> store, Loop& loop);
-  void WriteInBackground();
+  void StartWrite();
+  void OnWritten(std::uint64_t last_over, const Status& status);
 
   const std::shared_ptr<Store> store_;
   Loop& loop_;
   const std::shared_ptr<bool> alive_;  // belongs to the loop
   bool writing_ = false;
+  std::unique_ptr<WorkerPool> thread_;
 };
 
 }  // namespace kronika

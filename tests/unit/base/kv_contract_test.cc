@@ -1,6 +1,7 @@
 // What kv.h promises, for the fake and RocksDB alike; and what the fake loses at a crash.
 #include <gtest/gtest.h>
 
+#include <latch>
 #include <vector>
 
 #include "base/fake_kv.h"
@@ -196,6 +197,16 @@ TEST(FakeKv, AnInjectedFaultChangesNothing) {
   EXPECT_FALSE(at.Put("a", "1"));
   EXPECT_TRUE(at.Put("b", "1"));
   EXPECT_EQ(at.Scan(""), "b=1 ");
+}
+
+// Catches writes that go to the loop's Background().
+TEST(RocksKv, WritesWhileAllBackgroundThreadsAreBusy) {
+  std::latch released(1);
+  KvWorld at(Kind::kRocks);
+  for (std::size_t i = 0; i < AsioLoopOptions{}.background_threads; ++i)
+    at.world().loop().Background([&] { released.wait(); }, [] {});
+  EXPECT_TRUE(at.Put("a", "1", Durability::kSynced));
+  released.count_down();
 }
 
 TEST(RocksKv, ASecondOpenIsRefusedAsBusy) {
