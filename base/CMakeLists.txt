@@ -20,7 +20,7 @@ kronika_library(kronika_fakes
 
 # The real loop and the real disk.
 kronika_library(kronika_asio_loop
-  SOURCES asio_loop.cc crypto_pool.cc socket_stream.cc tls_handshake.cc tls_reloader.cc worker_pool.cc
+  SOURCES asio_loop.cc crypto_pool.cc socket_stream.cc tls_handshake.cc tls_reloader.cc turn_meter.cc worker_pool.cc
   DEPS kronika_tls)
 kronika_library(kronika_files
   SOURCES posix_file.cc posix_root.cc thread_files.cc uring.cc uring_files.cc make_files.cc

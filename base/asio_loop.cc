@@ -6,6 +6,7 @@
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <ctime>
 #include <deque>
 #include <map>
 #include <mutex>
@@ -18,6 +19,12 @@
 namespace kronika {
 namespace {
 using Clock = std::chrono::steady_clock;
+
+Duration ThreadCpuTime() {
+  timespec time = {};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec);
+}
 
 // Asio closes descriptors that it was given; this one is lent.
 class ReadableWatch : public std::enable_shared_from_this<ReadableWatch> {
@@ -50,22 +57,44 @@ struct AsioLoop::Impl {
     auto operator<=>(const TimerKey&) const = default;
   };
 
+  struct Task {
+    Thunk thunk;
+    Origin origin;
+  };
+
   explicit Impl(AsioLoopOptions options_in)
       : options(options_in),
         guard(boost::asio::make_work_guard(context)),
         timer(context),
         pool(std::make_unique<WorkerPool>("background", options_in.background_threads)) {}
 
-  Instant Now() {
-    if (!now) now = Instant{Clock::now() - start};
-    return *now;
+  Instant ReadClock() const { return {Clock::now() - start}; }
+
+  void BeginTurn(Instant began, TurnCause cause) {
+    now = began;
+    turns.Begin(began, cause);
   }
 
-  void Post(Thunk thunk) {
+  Instant EndTurn() {
+    const Instant ended = ReadClock();
+    now.reset();
+    turns.End(ended);
+    return ended;
+  }
+
+  // Returns its end, which is the beginning of the next turn: one reading of the clock serves both.
+  Instant RunTurn(Instant began, std::string_view what, Task task) {
+    BeginTurn(began, {what, task.origin});
+    task.thunk();
+    task.thunk = nullptr;
+    return EndTurn();
+  }
+
+  void Post(Task task) {
     bool wake = false;
     {
       std::lock_guard lock(mutex);
-      posted.push_back(std::move(thunk));
+      posted.push_back(std::move(task));
       wake = !std::exchange(drain_queued, true);
     }
     if (wake) boost::asio::post(context, [this] { Drain(); });
@@ -73,17 +102,16 @@ struct AsioLoop::Impl {
 
   // Runs at most a round of what was posted when it began.
   void Drain() {
-    std::deque<Thunk> batch;
+    std::deque<Task> batch;
     {
       std::lock_guard lock(mutex);
       batch.swap(posted);
     }
     std::size_t ran = 0;
+    Instant clock = ReadClock();
     for (; !batch.empty() && ran < options.posted_per_round_max && !stopped; ++ran) {
-      Thunk thunk = std::move(batch.front());
+      clock = RunTurn(clock, "work that was posted", std::move(batch.front()));
       batch.pop_front();
-      now.reset();
-      thunk();
     }
     std::lock_guard lock(mutex);
     while (!batch.empty()) {
@@ -94,9 +122,9 @@ struct AsioLoop::Impl {
     if (drain_queued) boost::asio::post(context, [this] { Drain(); });
   }
 
-  TimerId Add(Instant when, Thunk thunk) {
+  TimerId Add(Instant when, Task task) {
     const TimerKey key{when, ++last_sequence};
-    timers.emplace(key, std::move(thunk));
+    timers.emplace(key, std::move(task));
     times.emplace(key.sequence, when);
     Arm();
     return {key.sequence};
@@ -126,7 +154,8 @@ struct AsioLoop::Impl {
 
   // `armed` stays meanwhile, so that the timers that are due arm nothing.
   void Fire() {
-    const Instant due = Now();
+    const Instant due = ReadClock();
+    Instant clock = due;
     const std::uint64_t last = last_sequence;
     while (!timers.empty() && !stopped) {
       const TimerKey key = timers.begin()->first;
@@ -134,8 +163,7 @@ struct AsioLoop::Impl {
       if (key.when > due || key.sequence > last) break;
       auto node = timers.extract(timers.begin());
       times.erase(key.sequence);
-      now.reset();
-      node.mapped()();
+      clock = RunTurn(clock, "a timer that was set", std::move(node.mapped()));
     }
     armed.reset();
     Arm();
@@ -146,14 +174,15 @@ struct AsioLoop::Impl {
   boost::asio::io_context context{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> guard;
   boost::asio::steady_timer timer;
-  std::optional<Instant> now;
+  std::optional<Instant> now;  // while a turn is timed
+  TurnMeter turns{ThreadCpuTime};
   std::atomic<bool> stopped = false;
 
   std::mutex mutex;  // guards the next two
-  std::deque<Thunk> posted;
+  std::deque<Task> posted;
   bool drain_queued = false;
 
-  std::map<TimerKey, Thunk> timers;
+  std::map<TimerKey, Task> timers;
   std::unordered_map<std::uint64_t, Instant> times;  // sequence -> time, of live timers
   std::uint64_t last_sequence = 0;
   std::optional<Instant> armed;
@@ -166,7 +195,7 @@ AsioLoop::~AsioLoop() {
   impl_->pool.reset();
   // Thunks may own things whose destructors call the loop; they die while it still stands.
   while (true) {
-    std::deque<Thunk> posted;
+    std::deque<Impl::Task> posted;
     {
       std::lock_guard lock(impl_->mutex);
       posted.swap(impl_->posted);
@@ -178,7 +207,8 @@ AsioLoop::~AsioLoop() {
 }
 
 Instant AsioLoop::Now() const {
-  return impl_->Now();
+  if (!impl_->now) impl_->BeginTurn(impl_->ReadClock(), {"the network"});
+  return *impl_->now;
 }
 
 std::int64_t AsioLoop::WallNowMs() const {
@@ -186,25 +216,30 @@ std::int64_t AsioLoop::WallNowMs() const {
   return std::chrono::duration_cast<std::chrono::milliseconds>(since_epoch).count();
 }
 
-void AsioLoop::Post(Thunk thunk) {
-  impl_->Post(std::move(thunk));
+void AsioLoop::Post(Thunk thunk, Origin origin) {
+  impl_->Post({std::move(thunk), origin});
 }
 
-TimerId AsioLoop::RunAt(Instant when, Thunk thunk) {
-  return impl_->Add(when, std::move(thunk));
+TimerId AsioLoop::RunAt(Instant when, Thunk thunk, Origin origin) {
+  return impl_->Add(when, {std::move(thunk), origin});
 }
 
 void AsioLoop::Cancel(TimerId id) {
   impl_->Cancel(id);
 }
 
-void AsioLoop::Background(Thunk work, Thunk done) {
+void AsioLoop::Background(Thunk work, Thunk done, Origin origin) {
   if (!impl_->pool) return;
-  impl_->pool->Submit([this, work = std::move(work), done = std::move(done)]() mutable {
+  impl_->pool->Submit([this, origin, work = std::move(work), done = std::move(done)]() mutable {
     work();
     work = nullptr;
-    Post(std::move(done));
+    Post(std::move(done), origin);
   });
+}
+
+void AsioLoop::NameTurn(std::string_view what) {
+  if (!impl_->now) return impl_->BeginTurn(impl_->ReadClock(), {what});
+  impl_->turns.Name(impl_->ReadClock(), {what});
 }
 
 void AsioLoop::Run() {
@@ -230,6 +265,7 @@ bool AsioLoop::RunUntil(const std::function<bool()>& condition, Duration limit) 
     } else {
       impl_->context.run_one_until(end);
     }
+    if (impl_->now) impl_->EndTurn();
     holds = condition();
   }
   // A Stop() from another thread counts even if it came before this call; it is used up here.
@@ -237,14 +273,22 @@ bool AsioLoop::RunUntil(const std::function<bool()>& condition, Duration limit) 
   return holds;
 }
 
-std::shared_ptr<void> AsioLoop::WatchReadable(int descriptor, Thunk ready) {
-  auto watch = std::make_shared<ReadableWatch>(impl_->context, descriptor, std::move(ready));
+std::shared_ptr<void> AsioLoop::WatchReadable(int descriptor, Thunk ready, Origin origin) {
+  auto timed = [this, origin, ready = std::move(ready)]() mutable {
+    impl_->BeginTurn(impl_->ReadClock(), {"a descriptor that is watched", origin});
+    ready();
+  };
+  auto watch = std::make_shared<ReadableWatch>(impl_->context, descriptor, std::move(timed));
   watch->Wait();
   return watch;
 }
 
 boost::asio::io_context& AsioLoop::context() {
   return impl_->context;
+}
+
+TurnMeter& AsioLoop::turns() {
+  return impl_->turns;
 }
 
 }  // namespace kronika

@@ -1,7 +1,8 @@
 // AsioLoop: the Loop of a real worker, over a Boost.Asio io_context on epoll.
 //
 // Run() makes the calling thread the loop's thread. Post() and Stop() may be called by any thread.
-// 1. A turn is one thunk or one Asio handler; Now() reads the clock at most once a turn.
+// 1. A turn is one thunk or one Asio handler. The loop cannot see a handler begin: that turn is
+//    timed from its first Now() or NameTurn().
 // 2. Post() takes one lock and wakes the loop only if nothing was posted before; a batch of posted
 //    thunks runs up to a bound, then sockets and timers have their chance.
 // 3. Background work runs on a pool of the loop's own. The destructor lets it end, then drops all
@@ -15,6 +16,7 @@
 #include <memory>
 
 #include "base/loop.h"
+#include "base/turn_meter.h"
 
 namespace boost::asio {
 class io_context;
@@ -36,10 +38,11 @@ class AsioLoop final : public Loop {
 
   Instant Now() const override;
   std::int64_t WallNowMs() const override;
-  void Post(Thunk thunk) override;
-  TimerId RunAt(Instant when, Thunk thunk) override;
+  void Post(Thunk thunk, Origin origin = Origin::current()) override;
+  TimerId RunAt(Instant when, Thunk thunk, Origin origin = Origin::current()) override;
   void Cancel(TimerId id) override;
-  void Background(Thunk work, Thunk done) override;
+  void Background(Thunk work, Thunk done, Origin origin = Origin::current()) override;
+  void NameTurn(std::string_view what) override;
 
   // Runs until Stop(), also when there is nothing to do; a Stop() that came before counts. May be
   // run again.
@@ -52,9 +55,11 @@ class AsioLoop final : public Loop {
   // Calls `ready` in a turn of its own whenever `descriptor` can be read, until the result is
   // destroyed (on the loop; also inside `ready`). The descriptor stays the caller's, and open as
   // long.
-  [[nodiscard]] std::shared_ptr<void> WatchReadable(int descriptor, Thunk ready);
+  [[nodiscard]] std::shared_ptr<void> WatchReadable(int descriptor, Thunk ready,
+                                                    Origin origin = Origin::current());
 
   boost::asio::io_context& context();
+  TurnMeter& turns();
 
  private:
   struct Impl;

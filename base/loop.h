@@ -5,14 +5,17 @@
 //    thread may make.
 // 2. Now() is constant within a turn; thunks posted from one thread run in the order they were
 //    posted.
-// 3. Nothing run on a loop blocks. Work that may (RocksDB, file creation) goes to Background(); its
-//    `done` runs on the loop, after `work` has run to its end on another thread.
+// 3. Nothing run on a loop blocks. Work that may goes to Background(); its `done` runs on the
+//    loop, after `work` has run to its end on another thread.
 // 4. Timers with equal times fire in the order they were set.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <source_location>
+#include <string_view>
+#include <utility>
 
 namespace kronika {
 
@@ -31,19 +34,26 @@ struct TimerId {
   std::uint64_t value = 0;  // 0 is never a live timer
 };
 
+// The line that handed a thunk to the loop, for the log to name if its turn is long.
+using Origin = std::source_location;
+
 class Loop {
  public:
   virtual ~Loop() = default;
   virtual Instant Now() const = 0;
   // Milliseconds since 1970. For record times and liveness of people, never for order or safety.
   virtual std::int64_t WallNowMs() const = 0;
-  virtual void Post(Thunk thunk) = 0;
-  virtual TimerId RunAt(Instant when, Thunk thunk) = 0;
+  virtual void Post(Thunk thunk, Origin origin = Origin::current()) = 0;
+  virtual TimerId RunAt(Instant when, Thunk thunk, Origin origin = Origin::current()) = 0;
   // After Cancel the thunk does not run; cancelling a fired or unknown timer does nothing.
   virtual void Cancel(TimerId id) = 0;
-  virtual void Background(Thunk work, Thunk done) = 0;
+  virtual void Background(Thunk work, Thunk done, Origin origin = Origin::current()) = 0;
+  // Says what this turn does from here on, for the log if it is long. `what` outlives the loop.
+  virtual void NameTurn(std::string_view what) = 0;
 
-  TimerId RunAfter(Duration delay, Thunk thunk) { return RunAt(Now() + delay, std::move(thunk)); }
+  TimerId RunAfter(Duration delay, Thunk thunk, Origin origin = Origin::current()) {
+    return RunAt(Now() + delay, std::move(thunk), origin);
+  }
 };
 
 }  // namespace kronika

@@ -97,11 +97,11 @@ std::int64_t SimLoop::WallNowMs() const {
   return kWallStartMs + since_start.count() + options_.wall_clock_offset_ms;
 }
 
-void SimLoop::Post(Thunk thunk) {
+void SimLoop::Post(Thunk thunk, Origin) {
   if (!killed_) scheduler_.Add(Now(), this, std::move(thunk));
 }
 
-TimerId SimLoop::RunAt(Instant when, Thunk thunk) {
+TimerId SimLoop::RunAt(Instant when, Thunk thunk, Origin) {
   if (killed_) return {};
   return {scheduler_.Add(when, this, std::move(thunk))};
 }
@@ -117,7 +117,7 @@ void SimLoop::Cancel(TimerId id) {
   if (node.empty()) node = held_.extract(key);
 }
 
-void SimLoop::Background(Thunk work, Thunk done) {
+void SimLoop::Background(Thunk work, Thunk done, Origin) {
   if (killed_) return;
   const auto span = static_cast<std::uint64_t>(options_.background_delay_max.count());
   const Duration delay(scheduler_.rng().Below(span + 1));

@@ -91,10 +91,11 @@ class SimLoop final : public Loop {
 
   Instant Now() const override { return scheduler_.Now(); }
   std::int64_t WallNowMs() const override;
-  void Post(Thunk thunk) override;
-  TimerId RunAt(Instant when, Thunk thunk) override;
+  void Post(Thunk thunk, Origin origin = Origin::current()) override;
+  TimerId RunAt(Instant when, Thunk thunk, Origin origin = Origin::current()) override;
   void Cancel(TimerId id) override;
-  void Background(Thunk work, Thunk done) override;
+  void Background(Thunk work, Thunk done, Origin origin = Origin::current()) override;
+  void NameTurn(std::string_view) override {}
 
   void Pause() { paused_ = true; }
   void Resume();

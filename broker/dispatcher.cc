@@ -69,6 +69,7 @@ void Dispatcher::HandleAs(std::shared_ptr<const metadata::Caller> caller, const 
   if (api == nullptr || serve == nullptr || !api->serve.Contains(version)) {
     return Refuse(peer, key, std::move(path));
   }
+  services_.loop->NameTurn(api->name);
   const std::size_t frame_bytes = frame.size();
   auto request = kafka::SplitRequest(std::move(frame));
   if (!request) return CloseMalformed(peer, request.error().Describe(), path);

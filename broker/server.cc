@@ -206,6 +206,7 @@ void Server::Collect(admin::MetricsText& out) const {
   CollectSecurity(out);
   for (const auto& collect : collectors_) collect(out);
   CollectProcess(out, started_ms_);
+  CollectTurns(out, place_.loop->turns());
   if (dispatcher_ == nullptr) return;
   CollectLogins(out, logins_->realm());
   CollectRequestTimes(out, times_);

@@ -21,6 +21,13 @@ constexpr MetricFamily kCpu{"process_cpu_seconds_total", MetricType::kCounter,
 constexpr MetricFamily kWorkerCpu{
     "kronika_worker_cpu_seconds_total", MetricType::kCounter,
     "Processor time of the one thread that handles requests and replication."};
+constexpr MetricFamily kTurnMax{
+    "kronika_worker_turn_max_seconds", MetricType::kGauge,
+    "The longest turn of that thread's loop in the last one to two minutes."};
+constexpr MetricFamily kTurnCpuMax{"kronika_worker_turn_cpu_max_seconds", MetricType::kGauge,
+                                   "The most processor time that one of those turns took."};
+constexpr MetricFamily kLongTurns{"kronika_worker_long_turns_total", MetricType::kCounter,
+                                  "Turns that took more than 250 ms."};
 constexpr MetricFamily kResident{"process_resident_memory_bytes", MetricType::kGauge,
                                  "Resident memory."};
 constexpr MetricFamily kVirtual{"process_virtual_memory_bytes", MetricType::kGauge,
@@ -63,6 +70,13 @@ void CollectProcess(admin::MetricsText& out, std::int64_t started_ms) {
   if (const auto open = OpenDescriptors()) out.Single(kOpen, static_cast<double>(*open));
   if (rlimit limit = {}; ::getrlimit(RLIMIT_NOFILE, &limit) == 0)
     out.Single(kOpenMax, static_cast<double>(limit.rlim_cur));
+}
+
+void CollectTurns(admin::MetricsText& out, const TurnMeter& turns) {
+  using Seconds = std::chrono::duration<double>;
+  out.Single(kTurnMax, Seconds(turns.longest().elapsed).count());
+  out.Single(kTurnCpuMax, Seconds(turns.longest().cpu).count());
+  out.Single(kLongTurns, static_cast<double>(turns.long_turns()));
 }
 
 }  // namespace kronika::broker

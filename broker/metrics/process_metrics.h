@@ -7,11 +7,13 @@
 
 #include <cstdint>
 
+#include "base/turn_meter.h"
 #include "broker/admin/metrics.h"
 
 namespace kronika::broker {
 
 // `started_ms`: since 1970.
 void CollectProcess(admin::MetricsText& out, std::int64_t started_ms);
+void CollectTurns(admin::MetricsText& out, const TurnMeter& turns);
 
 }  // namespace kronika::broker

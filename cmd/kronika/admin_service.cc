@@ -53,6 +53,8 @@ broker::admin::KnownRights AdminService::Known() const {
 
 HttpAnswer AdminService::Route(const HttpRequest& request) const {
   if (stopped_) return {.status = 503, .body = "stopping\n"};
+  if (const auto* route = broker::admin::RouteOf(request))
+    parts_.broker.loop().NameTurn(route->path);
   return broker::admin::Answer(request, parts_.source, [this](const HttpRequest& asked) {
     return parts_.console.Answer(asked, parts_.broker.Image().get());
   });

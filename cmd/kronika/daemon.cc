@@ -142,6 +142,7 @@ Daemon::~Daemon() {
 }
 
 int Daemon::Run(Signals& signals) {
+  loop_.turns().LogTo(*log_);
   signals.Watch(loop_, {.stop = [this] { BeginStop(); }, .reopen_log = [this] { log_->Reopen(); }});
   const Status opened = Open();
   // The loop turns inside Open(), and may have used up the stop there.
