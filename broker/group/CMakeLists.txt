@@ -3,7 +3,7 @@ kronika_library(kronika_group_state
   SOURCES records.cc group_map.cc classic_group.cc coordinator.cc coordinator_join.cc coordinator_members.cc
     coordinator_offsets.cc pending_offsets.cc assignor.cc
     coordinator_consumers.cc consumer_stored.cc consumer_map.cc consumer_draft.cc consumer_jobs.cc consumer_group.cc
-    consumer_members.cc consumer_classic.cc consumer_migration.cc proposal_batch.cc
+    consumer_members.cc consumer_classic.cc consumer_migration.cc proposal_batch.cc topic_changes.cc
   DEPS kronika_base kronika_broker_types kronika_kafka_proto kronika_metadata kronika_record_batch)
 # Without RE2's compile flags: -pthread does not go with the precompiled header.
 pkg_check_modules(RE2 REQUIRED re2)

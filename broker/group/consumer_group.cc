@@ -12,12 +12,29 @@ namespace {
 
 // A heartbeat that is due sooner will probably come before the targets that are computed now.
 constexpr std::int64_t kAssigningMs = 20;
+// Changes that are kept while a job runs; beyond them all topics are tried.
+constexpr std::size_t kUnmatchedMax = 1'000;
+
+// Of a set or a map. Either side may be huge while the other has one name.
+template <class Names>
+bool HasAnyOf(const Names& mine, const TopicChanges& changes) {
+  if (changes.names.size() <= mine.size())
+    return std::ranges::any_of(changes.names,
+                               [&](const auto& name) { return mine.contains(name); });
+  return std::ranges::any_of(mine, [&](const auto& item) {
+    if constexpr (requires { item.first; }) {
+      return changes.names.contains(item.first);
+    } else {
+      return changes.names.contains(item);
+    }
+  });
+}
 
 }  // namespace
 
 ConsumerGroup::ConsumerGroup(ConsumerDraft draft, const GroupOptions& options,
-                             metadata::ImagePtr image, GroupTime now)
-    : draft_(std::move(draft)), options_(options), image_(std::move(image)), now_(now) {
+                             const metadata::ImagePtr& image, GroupTime now)
+    : draft_(std::move(draft)), options_(options), image_(image), now_(now) {
   StartSessions();
 }
 
@@ -98,6 +115,7 @@ bool ConsumerGroup::Begin(GroupTime now) {
 std::size_t ConsumerGroup::End() {
   const std::size_t expired = Pausing() ? 0 : RemoveExpired();
   reviewed_ = !Pausing() && std::exchange(review_due_, false);
+  if (!Pausing()) step_due_ = false;
   if (reviewed_ || draft_.epoch_raised()) {
     std::set<std::string_view> names;
     for (const auto& [name, count] : draft_.named_topics()) names.insert(name);
@@ -156,17 +174,26 @@ std::shared_ptr<AssignJob> ConsumerGroup::MakeAssignJob() const {
   return job;
 }
 
-// New subscribers are matched before anything is assigned to them. New topics wait for an
-// assignment that is due, so that a stream of them cannot hold it up.
+// Null: none is needed now. New subscribers are matched before anything is assigned to them. New
+// topics wait for an assignment that is due, so that a stream of them cannot hold it up.
+std::shared_ptr<MatchJob> ConsumerGroup::MakeMatchJob(bool assign_due) {
+  const bool subscribers_changed = std::exchange(subscribers_changed_, false);
+  const std::size_t patterns = draft_.named_patterns().size();
+  const bool anew = patterns != stored().patterns.size() ||
+                    (subscribers_changed && Subscribers() != matched_for_);
+  const bool outdated = full_match_due_ || !unmatched_.empty();
+  if (patterns > 0 && !anew && (!outdated || assign_due)) return nullptr;
+  auto changes = std::exchange(unmatched_, {});
+  if (std::exchange(full_match_due_, false) || anew) changes.clear();
+  if (patterns == 0) return nullptr;
+  return std::make_shared<MatchJob>(
+      MatchJob{image_, Subscribers(), stored().patterns, std::move(changes)});
+}
+
 std::optional<GroupJob> ConsumerGroup::StartJob(std::uint64_t id) {
   if (job_ || Pausing() || stored().members.empty()) return std::nullopt;
   const bool assign_due = stored().epoch() > stored().target_epoch();
-  const bool subscribers_changed = std::exchange(subscribers_changed_, false);
-  const std::size_t patterns = draft_.named_patterns().size();
-  if (patterns > 0 && (patterns != stored().patterns.size() || (match_due_ && !assign_due) ||
-                       (subscribers_changed && Subscribers() != matched_for_))) {
-    match_due_ = false;
-    auto match = std::make_shared<MatchJob>(MatchJob{image_, Subscribers(), stored().patterns});
+  if (const auto match = MakeMatchJob(assign_due)) {
     job_ = RunningJob{.id = id, .match = match};
     return GroupJob{id, [match] { match->Run(); }};
   }
@@ -191,13 +218,36 @@ void ConsumerGroup::OnJobDone(std::uint64_t id) {
   if (job_ && job_->id == id) job_->done = true;
 }
 
-void ConsumerGroup::OnImage(metadata::ImagePtr image) {
-  image_ = std::move(image);
-  review_due_ = match_due_ = true;
+bool ConsumerGroup::SubscribesToAny(const TopicChanges& changes) const {
+  return HasAnyOf(draft_.named_topics(), changes) ||
+         std::ranges::any_of(stored().patterns, [&](const auto& item) {
+           return HasAnyOf(item.second.topics, changes);
+         });
+}
+
+void ConsumerGroup::OnTopicsChanged(const TopicChangesPtr& changes) {
+  if (changes->names.empty()) return;
+  const bool subscribed = SubscribesToAny(*changes);
+  if (subscribed) review_due_ = true;
+  // A match that runs may yet bring a topic that has just gone.
+  const bool matching = job_ && job_->match;
+  const bool has_patterns = !draft_.named_patterns().empty();
+  if (!matching && !(has_patterns && (subscribed || changes->some_came))) return;
+  step_due_ = true;
+  if (unmatched_.size() < kUnmatchedMax) {
+    unmatched_.push_back(changes);
+  } else {
+    full_match_due_ = true;
+  }
+}
+
+void ConsumerGroup::OnRightsChanged() {
+  if (draft_.named_patterns().empty() && !(job_ && job_->match)) return;
+  step_due_ = full_match_due_ = true;
 }
 
 std::int64_t ConsumerGroup::NextStepMs() const {
-  if (review_due_ || (job_ && job_->done)) return pause_until_ms_;
+  if (review_due_ || step_due_ || (job_ && job_->done)) return pause_until_ms_;
   return std::max(earliest_deadline_ms_, pause_until_ms_);
 }
 

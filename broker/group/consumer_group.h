@@ -12,6 +12,8 @@
 // 3. One job runs at a time. Targets that were computed for an older group epoch are dropped.
 // 4. A heartbeat that changes nothing writes nothing and looks at no other member.
 // 5. A request that is answered with an error has changed no record.
+// 6. Another topic's change is no step. A pattern is tried on all topics when its subscribers or
+//    their rights change, and otherwise only on the names that changed.
 //
 // Source: KIP-848 and Kafka's group coordinator.
 #pragma once
@@ -30,8 +32,9 @@ std::size_t RecordBytes(const ConsumerHeartbeatCall& call);
 
 class ConsumerGroup {
  public:
-  // `options` outlives it. The members' time limits begin at `now`.
-  ConsumerGroup(ConsumerDraft draft, const GroupOptions& options, metadata::ImagePtr image,
+  // `options` and `image`, which is always the newest, outlive it. The members' time limits begin
+  // at `now`.
+  ConsumerGroup(ConsumerDraft draft, const GroupOptions& options, const metadata::ImagePtr& image,
                 GroupTime now);
 
   // Takes in the result of a job. True if that gave new targets.
@@ -54,7 +57,8 @@ class ConsumerGroup {
   void RollBack(const StoredConsumerGroup& applied, GroupTime now);
 
   void OnJobDone(std::uint64_t id);
-  void OnImage(metadata::ImagePtr image);
+  void OnTopicsChanged(const TopicChangesPtr& changes);
+  void OnRightsChanged();
   // When it needs a step even without a request; may lie in the past.
   std::int64_t NextStepMs() const;
   const StoredConsumerGroup& stored() const { return draft_.stored(); }
@@ -87,6 +91,8 @@ class ConsumerGroup {
   void Remove(const std::string& member);
   std::size_t RemoveExpired();
   ByText<PatternSubscribers> Subscribers() const;
+  bool SubscribesToAny(const TopicChanges& changes) const;
+  std::shared_ptr<MatchJob> MakeMatchJob(bool assign_due);
   std::shared_ptr<AssignJob> MakeAssignJob() const;
 
   // consumer_members.cc
@@ -112,7 +118,7 @@ class ConsumerGroup {
 
   ConsumerDraft draft_;
   const GroupOptions& options_;
-  metadata::ImagePtr image_;
+  const metadata::ImagePtr& image_;
   GroupTime now_;                               // of the step
   ByText<Session> sessions_;                    // one for each member
   ByText<Session> removed_;                     // in this step, for RollBack
@@ -125,7 +131,9 @@ class ConsumerGroup {
   bool review_due_ = true;           // the topics' hash, and whether to downgrade
   bool reviewed_ = false;            // in this step
   bool subscribers_changed_ = true;  // they may differ from matched_for_
-  bool match_due_ = false;           // the image is newer than the matches
+  bool step_due_ = false;            // to start a job for one of the next two
+  bool full_match_due_ = false;
+  std::vector<TopicChangesPtr> unmatched_;  // since the image of the last match
 };
 
 }  // namespace kronika::broker

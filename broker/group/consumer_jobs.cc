@@ -37,13 +37,17 @@ bool AllMayDescribe(const PatternSubscribers& subscribers, std::string_view topi
   });
 }
 
-MatchedTopics Match(const std::string& pattern, const PatternSubscribers& subscribers,
-                    const MatchedTopics& earlier, const metadata::Image& image) {
+bool MayGainTopics(const PatternSubscribers& subscribers, const metadata::Image& image) {
+  return subscribers.all_known || image.rights != metadata::RightsMode::kEnforce;
+}
+
+MatchedTopics MatchAll(const std::string& pattern, const PatternSubscribers& subscribers,
+                       const MatchedTopics& earlier, const metadata::Image& image) {
   MatchedTopics out{.metadata_index = image.applied};
   const auto add = [&](const std::string& name) {
     if (AllMayDescribe(subscribers, name, image)) out.topics.insert(name);
   };
-  if (!subscribers.all_known && image.rights == metadata::RightsMode::kEnforce) {
+  if (!MayGainTopics(subscribers, image)) {
     std::ranges::for_each(earlier.topics, add);
     return out;
   }
@@ -52,6 +56,23 @@ MatchedTopics Match(const std::string& pattern, const PatternSubscribers& subscr
     if (RE2::FullMatch(name, *expression)) add(name);
   });
   return out;
+}
+
+void MatchChanged(const std::string& pattern, const PatternSubscribers& subscribers,
+                  const MatchJob& job, MatchedTopics& matched) {
+  const metadata::Image& image = *job.image;
+  matched.metadata_index = image.applied;
+  const auto expression = CompileTopicPattern(pattern);
+  for (const auto& changes : job.changes) {
+    for (const auto& name : changes->names) {
+      if (!image.topic_names.Find(name)) {
+        matched.topics.erase(name);
+      } else if (MayGainTopics(subscribers, image) && RE2::FullMatch(name, *expression) &&
+                 AllMayDescribe(subscribers, name, image)) {
+        matched.topics.insert(name);
+      }
+    }
+  }
 }
 
 }  // namespace
@@ -75,8 +96,14 @@ std::int64_t TopicsHash(const std::set<std::string_view>& names, const metadata:
 }
 
 void MatchJob::Run() {
-  for (const auto& [pattern, its_subscribers] : subscribers)
-    matches[pattern] = Match(pattern, its_subscribers, matches[pattern], *image);
+  for (const auto& [pattern, its_subscribers] : subscribers) {
+    MatchedTopics& matched = matches[pattern];
+    if (changes.empty()) {
+      matched = MatchAll(pattern, its_subscribers, matched, *image);
+    } else {
+      MatchChanged(pattern, its_subscribers, *this, matched);
+    }
+  }
 }
 
 void AssignJob::Run() {

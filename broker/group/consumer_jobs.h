@@ -1,10 +1,11 @@
-// The long computations of a consumer group: matching patterns against all topics, and assigning.
+// The long computations of a consumer group: matching patterns against topics, and assigning.
 //
 // Pure. A job is filled on the loop, runs on any thread, and is read on the loop afterwards. It
 // shares only immutable values with the group.
 #pragma once
 
 #include "broker/group/consumer_stored.h"
+#include "broker/group/topic_changes.h"
 #include "metadata/image.h"
 
 namespace kronika::broker {
@@ -28,6 +29,8 @@ struct MatchJob {
   metadata::ImagePtr image;
   ByText<PatternSubscribers> subscribers;
   ByText<MatchedTopics> matches;  // the earlier ones; after Run the new ones
+  // Since the earlier ones: only these names are tried. Empty: all topics are.
+  std::vector<TopicChangesPtr> changes = {};
 
   void Run();
 };

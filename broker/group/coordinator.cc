@@ -309,7 +309,8 @@ std::int64_t Coordinator::NextDeadline() const {
 }
 
 void Coordinator::Tick(GroupTime now) {
-  while (!wakes_.empty() && wakes_.begin()->first <= now.steady_ms) {
+  for (std::size_t woken = 0; woken < kWakesPerTickMax; ++woken) {
+    if (wakes_.empty() || wakes_.begin()->first > now.steady_ms) break;
     const std::string name = wakes_.begin()->second;
     wakes_.erase(wakes_.begin());
     const auto found = groups_.find(name);

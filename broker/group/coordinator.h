@@ -30,6 +30,7 @@
 
 #include "broker/group/classic_group.h"
 #include "broker/group/group_map.h"
+#include "broker/group/topic_changes.h"
 
 namespace kronika::metadata {
 class Image;
@@ -69,7 +70,8 @@ struct CoordinatorCounters {
 
 class Coordinator {
  public:
-  static constexpr std::size_t kWaitingMax = 10'000;  // requests of one group
+  static constexpr std::size_t kWaitingMax = 10'000;    // requests of one group
+  static constexpr std::size_t kWakesPerTickMax = 256;  // groups; the others stay due
 
   // `applied` outlives it and holds everything that earlier leaders wrote: the members of all
   // groups are taken over, and their session timers begin at `now`. No image: no topics.
@@ -86,8 +88,9 @@ class Coordinator {
   void DeleteGroup(Ticket ticket, std::string group, GroupTime now);
   // Topics that were deleted: their offsets go.
   void ForgetTopics(const std::set<Uuid>& topics, GroupTime now);
-  // Every new image: subscriptions follow its topics and rights.
-  void OnImage(std::shared_ptr<const metadata::Image> image, GroupTime now);
+  // Every new image, with what changed since the last: subscriptions follow its topics and rights.
+  void OnImage(std::shared_ptr<const metadata::Image> image, const TopicChangesPtr& changes,
+               GroupTime now);
 
   // A proposal is applied here (the map has it), or was refused and never will be.
   void OnApplied(std::uint64_t proposal, GroupTime now);

@@ -2,6 +2,7 @@
 // changes its protocol.
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/group/consumer_group.h"
@@ -103,17 +104,17 @@ void Coordinator::ConsumerHeartbeat(Ticket ticket, ConsumerHeartbeatCall call, G
   Submit(group, {ticket, std::move(call)}, now);
 }
 
-void Coordinator::OnImage(metadata::ImagePtr image, GroupTime now) {
+void Coordinator::OnImage(metadata::ImagePtr image, const TopicChangesPtr& changes, GroupTime now) {
   const metadata::ImagePtr before = std::exchange(image_, std::move(image));
-  std::optional<bool> matters;
+  const bool enforced = image_->rights == metadata::RightsMode::kEnforce;
+  const bool other_rights =
+      before->rights != image_->rights || (enforced && before->acls != image_->acls);
+  if (!other_rights && changes->names.empty()) return;
   for (auto& [name, group] : groups_) {
     if (!group.consumer) continue;
-    if (!matters)
-      matters = before->rights != image_->rights || before->acls != image_->acls ||
-                before->topics != image_->topics;
-    if (!*matters) return;
-    group.consumer->OnImage(image_);
-    Arm(group, now.steady_ms);
+    if (other_rights) group.consumer->OnRightsChanged();
+    group.consumer->OnTopicsChanged(changes);
+    Arm(group, std::max(group.consumer->NextStepMs(), now.steady_ms));
   }
 }
 

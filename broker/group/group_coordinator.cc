@@ -40,11 +40,8 @@ std::unique_ptr<PartitionState> GroupCoordinator::MakeState(const metadata::Part
 }
 
 void GroupCoordinator::OnImage(const metadata::Delta& delta) {
-  std::set<Uuid> gone;
-  for (const auto& change : delta.topics) {
-    if (change.before && !change.after) gone.insert(change.before->id);
-  }
-  for (OffsetsPartition* partition : Led()) partition->OnImage(gone);
+  const TopicChangesPtr changes = TopicChangesOf(delta);
+  for (OffsetsPartition* partition : Led()) partition->OnImage(changes);
 }
 
 void GroupCoordinator::Call(std::string_view group, OffsetsPartition::Ask ask, GroupDone done) {

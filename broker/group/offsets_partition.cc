@@ -116,11 +116,11 @@ void OffsetsPartition::ConfirmTransaction(ProducerAndEpoch producer, const AskCo
                                 });
 }
 
-void OffsetsPartition::OnImage(const std::set<Uuid>& deleted) {
+void OffsetsPartition::OnImage(const TopicChangesPtr& changes) {
   if (!coordinator()) return;
   Tell([&](Coordinator& machine, GroupTime now) {
-    machine.OnImage(context_.image(), now);
-    if (!deleted.empty()) machine.ForgetTopics(deleted, now);
+    machine.OnImage(context_.image(), changes, now);
+    if (!changes->deleted.empty()) machine.ForgetTopics(changes->deleted, now);
   });
 }
 

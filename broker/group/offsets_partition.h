@@ -6,7 +6,6 @@
 
 #include <functional>
 #include <memory>
-#include <set>
 
 #include "base/log.h"
 #include "base/rarely.h"
@@ -39,8 +38,8 @@ class OffsetsPartition final : public CoordinatorPartition<Coordinator, GroupMap
   // Has the transaction's coordinator confirm this partition, which the producer's commits need.
   void ConfirmTransaction(ProducerAndEpoch producer, const AskCoordinator& ask,
                           ConfirmationDone done);
-  // There is a new image, which lacks the topics `deleted`.
-  void OnImage(const std::set<Uuid>& deleted);
+  // There is a new image.
+  void OnImage(const TopicChangesPtr& changes);
   // Of all leaderships here.
   CoordinatorCounters counters() const;
 

@@ -86,7 +86,7 @@ TEST_F(ConsumerProtocol, OnlyVersionZeroGivesOutMemberIds) {
 
 TEST_F(ConsumerProtocol, ANewTopicReachesItsSubscriber) {
   const Uuid later = cluster_.AddTopic("later", 1);
-  cluster_.groups->OnImage({});
+  cluster_.groups->OnImage({.topics = {{.after = cluster_.image->FindTopic(later)}}});
   Beat();
   EXPECT_EQ(assigned_[later], Numbers{0});
 }

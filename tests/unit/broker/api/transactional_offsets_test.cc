@@ -83,6 +83,9 @@ class TransactionalOffsets : public testing::Test, public TransactionConfirmer {
     return answer.topics.at(0).partitions.at(0).error_code;
   }
   FakePartition& Coordinated() { return cluster_.At(offsets_, 0); }
+  void OnDeleted(const Uuid& topic) {
+    State().OnImage(std::make_shared<TopicChanges>(TopicChanges{.deleted = {topic}}));
+  }
   OffsetsPartition& State() { return static_cast<OffsetsPartition&>(*Coordinated().state); }
 
   FakeCluster cluster_;
@@ -180,7 +183,7 @@ TEST_F(TransactionalOffsets, DoNotComeBackAfterADeletion) {
       [&] {
         cluster_.Call(kafka::OffsetDeleteRequest{.group_id = "g", .topics = {{"t", {{0}}}}}, 0);
       },
-      [&] { State().OnImage({topic_}); }};
+      [&] { OnDeleted(topic_); }};
   for (const auto& deletion : deletions) {
     ASSERT_EQ(Commit(Offset(1)), kNone);
     deletion();
@@ -194,7 +197,7 @@ TEST_F(TransactionalOffsets, OutliveAnEarlierTopicOfTheSameName) {
   State().Load(EncodeKey(OffsetKey{"g", "t", 0}),
                EncodeValue(StoredOffset{.offset = 1, .topic = earlier}));
   ASSERT_EQ(Commit(Offset(2)), kNone);
-  State().OnImage({earlier});
+  OnDeleted(earlier);
   End(true);
   EXPECT_EQ(Fetch(), 2);
 }

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "metadata/delta.h"
 #include "proto/kafka/consumer_protocol_assignment.h"
 #include "proto/kafka/consumer_protocol_subscription.h"
 #include "proto/kafka/versioned.h"
@@ -84,7 +85,9 @@ void GroupRig::SetTopic(const std::string& name, std::size_t partitions) {
 }
 
 void GroupRig::PublishImage() {
-  coordinator->OnImage(std::make_shared<metadata::Image>(image), now);
+  const auto changes = TopicChangesOf(metadata::Diff(published_, image));
+  published_ = image;
+  coordinator->OnImage(std::make_shared<metadata::Image>(image), changes, now);
   Pass(0);
 }
 
@@ -186,6 +189,7 @@ void GroupRig::FailOver() {
   EXPECT_EQ(map.Keys().size(), store.size());
   proposals.clear();
   jobs.clear();
+  published_ = image;
   coordinator =
       std::make_unique<Coordinator>(map, options, now, std::make_shared<metadata::Image>(image));
   Pass(0);

@@ -89,6 +89,7 @@ class GroupRig {
  private:
   void Collect();
 
+  metadata::Image published_;
   Ticket last_ticket_ = 0;
   std::uint8_t last_topic_ = 0;
 };
