@@ -144,7 +144,7 @@ KafkaError CheckMember(const ClassicGroup& group, const MemberRef& from);
 // Of the groups whose members' metadata are subscriptions.
 inline constexpr std::string_view kConsumerType = "consumer";
 
-// The topics that members of a consumer group subscribe to; none: they cannot be told.
+// The topics that members of a consumer group subscribe to, sorted; none: they cannot be told.
 std::optional<std::vector<std::string>> SubscribedTopics(const ClassicGroup& group);
 
 }  // namespace kronika::broker

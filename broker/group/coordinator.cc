@@ -305,7 +305,10 @@ void Coordinator::Arm(ClassicGroup& group, std::int64_t deadline_ms) {
 }
 
 std::int64_t Coordinator::NextDeadline() const {
-  return wakes_.empty() ? next_expiry_ms_ : std::min(next_expiry_ms_, wakes_.begin()->first);
+  std::int64_t out = next_expiry_ms_;
+  if (!wakes_.empty()) out = std::min(out, wakes_.begin()->first);
+  if (!sweeps_.empty()) out = std::min(out, next_sweep_ms_);
+  return out;
 }
 
 void Coordinator::Tick(GroupTime now) {
@@ -319,6 +322,7 @@ void Coordinator::Tick(GroupTime now) {
     group.wake_ms = INT64_MAX;
     OnDeadline(group, now);
   }
+  if (!sweeps_.empty() && now.steady_ms >= next_sweep_ms_) StepSweep(now);
   if (now.steady_ms >= next_expiry_ms_) {
     next_expiry_ms_ = now.steady_ms + options_.offsets_check_interval_ms;
     ExpireOffsets(now);

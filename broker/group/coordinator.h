@@ -21,6 +21,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -110,6 +111,12 @@ class Coordinator {
   const CoordinatorCounters& counters() const { return counters_; }
 
  private:
+  // A walk through all groups, in steps, for offsets that have to go.
+  struct Sweep {
+    std::set<Uuid> topics;  // that were deleted; empty: it looks for what has expired
+    std::string from = {};  // the groups before it are done
+  };
+
   // coordinator.cc
   ClassicGroup& Get(std::string_view name);
   void Submit(std::string_view name, GroupRequest request, GroupTime now);
@@ -177,6 +184,8 @@ class Coordinator {
   void HandleForget(ClassicGroup& group, const ForgetOffsets& call, GroupTime now);
   void GoOnDeleting(ClassicGroup& group, std::vector<GroupAnswer> answers);
   void ExpireOffsets(GroupTime now);
+  void StartSweep(std::set<Uuid> topics, GroupTime now);
+  void StepSweep(GroupTime now);
   ForgetOffsets FindExpired(const std::string& name, GroupTime now) const;
 
   const GroupMap& applied_;
@@ -189,6 +198,8 @@ class Coordinator {
   std::map<std::uint64_t, std::string> jobs_;  // under way, with their groups
   std::uint64_t last_job_ = 0;
   std::int64_t next_expiry_ms_ = 0;
+  std::deque<Sweep> sweeps_;  // the first is under way
+  std::int64_t next_sweep_ms_ = 0;
   GroupOutput output_;
   CoordinatorCounters counters_;
 };

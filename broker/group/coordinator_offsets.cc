@@ -12,6 +12,10 @@ namespace {
 // Commits share a batch only up to this size: one that is too large is refused for all of them.
 constexpr std::size_t kSharedBatchBytesMax = 256 << 10;
 
+// What a sweep counts for looking at a group, and for a proposal.
+constexpr std::size_t kGroupAsOffsets = 8;
+constexpr std::size_t kProposalAsOffsets = 128;
+
 // No less than its records take in a batch.
 std::size_t CommitBytes(const std::string& group, const CommitCall& call) {
   constexpr std::size_t kBesideTexts = 80;
@@ -151,7 +155,7 @@ void Coordinator::HandleDeleteOffsets(ClassicGroup& group, Ticket ticket,
   std::vector<GroupRecord> records;
   for (const auto& [topic, partition] : call.partitions) {
     // Consumers whose subscriptions cannot be read may use any topic.
-    const bool in_use = !subscribed || std::ranges::find(*subscribed, topic) != subscribed->end();
+    const bool in_use = !subscribed || std::ranges::binary_search(*subscribed, topic);
     out.each.push_back(in_use ? KafkaError::kGroupSubscribedToTopic : KafkaError::kNone);
     const OffsetKey key{group.name, topic, partition};
     const bool exists = applied_.FindOffset(key) || applied_.pending().Has(key);
@@ -188,13 +192,12 @@ void Coordinator::GoOnDeleting(ClassicGroup& group, std::vector<GroupAnswer> ans
 
 void Coordinator::ForgetTopics(const std::set<Uuid>& topics, GroupTime now) {
   if (KRONIKA_PLANTED("offsets-kept-by-name")) return;
-  std::set<std::string> names;
-  for (const auto& [name, offsets] : applied_.offsets()) names.insert(name);
-  for (const auto& [name, offsets] : applied_.pending().groups()) names.insert(name);
-  for (const auto& name : names) {
-    if (!FindOfTopics(applied_, name, topics).keys.empty())
-      Submit(name, {0, ForgetOffsets{.topics = topics}}, now);
+  // One that has not begun can take them along, which bounds the sweeps that wait.
+  if (sweeps_.size() > 1 && !sweeps_.back().topics.empty()) {
+    sweeps_.back().topics.insert(topics.begin(), topics.end());
+    return;
   }
+  StartSweep(topics, now);
 }
 
 // The offsets are looked for again, because the call may have waited behind commits. What does not
@@ -208,13 +211,28 @@ void Coordinator::HandleForget(ClassicGroup& group, const ForgetOffsets& call, G
 }
 
 void Coordinator::ExpireOffsets(GroupTime now) {
-  std::set<std::string> names;
-  for (const auto& [name, group] : applied_.groups()) names.insert(name);
-  for (const auto& [name, group] : applied_.consumers().groups()) names.insert(name);
-  for (const auto& [name, offsets] : applied_.offsets()) names.insert(name);
-  for (const auto& name : names) {
-    const ForgetOffsets expired = FindExpired(name, now);
-    if (!expired.keys.empty() || expired.group_too) Submit(name, {0, ForgetOffsets{}}, now);
+  const auto expires = [](const Sweep& sweep) { return sweep.topics.empty(); };
+  if (std::ranges::none_of(sweeps_, expires)) StartSweep({}, now);
+}
+
+void Coordinator::StartSweep(std::set<Uuid> topics, GroupTime now) {
+  sweeps_.push_back({.topics = std::move(topics)});
+  if (sweeps_.size() == 1) StepSweep(now);
+}
+
+void Coordinator::StepSweep(GroupTime now) {
+  next_sweep_ms_ = now.steady_ms + 1;
+  Sweep& sweep = sweeps_.front();
+  for (std::size_t looked_at = 0; looked_at < options_.offsets_per_step;) {
+    const auto name = applied_.FirstGroupFrom(sweep.from);
+    if (!name) return sweeps_.pop_front();
+    sweep.from = NameAfter(*name);
+    looked_at += kGroupAsOffsets + applied_.CountOffsets(*name);
+    const ForgetOffsets found = sweep.topics.empty() ? FindExpired(*name, now)
+                                                     : FindOfTopics(applied_, *name, sweep.topics);
+    if (found.keys.empty() && !found.group_too) continue;
+    looked_at += kProposalAsOffsets;
+    Submit(*name, {0, ForgetOffsets{.topics = sweep.topics}}, now);
   }
 }
 
@@ -242,7 +260,7 @@ ForgetOffsets Coordinator::FindExpired(const std::string& name, GroupTime now) c
   if (!subscribed) return out;
   const bool was_group = stored && !stored->protocol_type.empty();
   for (const auto& [topic, partitions] : applied_.OffsetsOf(name)) {
-    if (std::ranges::find(*subscribed, topic) != subscribed->end()) continue;
+    if (std::ranges::binary_search(*subscribed, topic)) continue;
     for (const auto& [partition, offset] : partitions) {
       const std::int64_t since = was_group && !has_members && stored->state_timestamp_ms >= 0
                                      ? stored->state_timestamp_ms
@@ -255,9 +273,7 @@ ForgetOffsets Coordinator::FindExpired(const std::string& name, GroupTime now) c
     }
   }
   out.group_too = (stored || consumers) && !has_members && applied_.pending().Of(name).empty();
-  std::size_t all = 0;
-  for (const auto& [topic, partitions] : applied_.OffsetsOf(name)) all += partitions.size();
-  out.group_too = out.group_too && all == out.keys.size();
+  out.group_too = out.group_too && applied_.CountOffsets(name) == out.keys.size();
   return out;
 }
 

@@ -119,6 +119,12 @@ const GroupMap::Offsets& GroupMap::OffsetsOf(std::string_view group) const {
   return found == offsets_.end() ? kNone : found->second;
 }
 
+std::size_t GroupMap::CountOffsets(std::string_view group) const {
+  std::size_t out = 0;
+  for (const auto& [topic, partitions] : OffsetsOf(group)) out += partitions.size();
+  return out;
+}
+
 const StoredOffset* GroupMap::FindOffset(const OffsetKey& key) const {
   const Offsets& offsets = OffsetsOf(key.group);
   const auto topic = offsets.find(key.topic);
@@ -130,6 +136,19 @@ const StoredOffset* GroupMap::FindOffset(const OffsetKey& key) const {
 bool GroupMap::Knows(std::string_view group) const {
   return groups_.contains(group) || offsets_.contains(group) || consumers_.Find(group) ||
          pending_.groups().contains(group);
+}
+
+std::optional<std::string> GroupMap::FirstGroupFrom(std::string_view from) const {
+  std::optional<std::string> out;
+  const auto look_in = [&](const auto& groups) {
+    const auto found = groups.lower_bound(from);
+    if (found != groups.end() && (!out || found->first < *out)) out = found->first;
+  };
+  look_in(groups_);
+  look_in(offsets_);
+  look_in(consumers_.groups());
+  look_in(pending_.groups());
+  return out;
 }
 
 GroupMap::Changes GroupMap::TakeChanges() {

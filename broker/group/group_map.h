@@ -24,6 +24,11 @@
 
 namespace kronika::broker {
 
+// The least name that sorts behind `name`: where a walk in steps goes on.
+inline std::string NameAfter(std::string_view name) {
+  return std::string(name) + '\0';
+}
+
 class GroupMap {
  public:
   using Partitions = std::map<std::int32_t, StoredOffset>;
@@ -43,6 +48,7 @@ class GroupMap {
   // Null: there is no such group record; a group may have offsets all the same.
   const StoredGroup* FindGroup(std::string_view group) const;
   const Offsets& OffsetsOf(std::string_view group) const;
+  std::size_t CountOffsets(std::string_view group) const;
   const StoredOffset* FindOffset(const OffsetKey& key) const;
   const Groups& groups() const { return groups_; }
   const AllOffsets& offsets() const { return offsets_; }
@@ -50,6 +56,8 @@ class GroupMap {
   const PendingOffsets& pending() const { return pending_; }
   // Whether anything is known of it.
   bool Knows(std::string_view group) const;
+  // The least such name that is not below `from`.
+  std::optional<std::string> FirstGroupFrom(std::string_view from) const;
 
   // Changes since the last call, by record key: the new value, or none for a deletion.
   using Changes = std::map<std::string, std::optional<std::string>, std::less<>>;

@@ -22,6 +22,8 @@ struct GroupOptions {
   std::int32_t retry_ms = 500;
   // Of one proposal that removes offsets.
   std::size_t removals_per_proposal = 2'000;
+  // That one step of a sweep through all groups looks at, roughly; a group is never divided.
+  std::size_t offsets_per_step = 4'096;
   // Of commits that waited and go together: half of what a batch may have, so that nobody's commit
   // is refused because of others'.
   std::size_t commit_bytes_per_proposal = 512 << 10;
