@@ -114,9 +114,11 @@ void Broker::MakeClusterParts() {
                           .rng = &seams_.rng,
                           .tail_cache_bytes = config_.tail_cache_bytes,
                           .segment_descriptors = config_.segment_descriptors});
-  watermarks_ = std::make_unique<Watermarks>(Watermarks::Environment{
-      seams_.loop, groups_->calls(), config_.self.broker, *leadership_, *replicas_,
-      [this] { return CommittedPartitions(CoordinatedHere()); }});
+  watermarks_ = std::make_unique<Watermarks>(
+      Watermarks::Environment{seams_.loop, groups_->calls(), config_.self.broker, *leadership_,
+                              *replicas_, [this](const PartitionId& from, std::size_t limit) {
+                                return CommittedPartitions(CoordinatedHere(), from, limit);
+                              }});
   watermarks_->Start();
   MakeRepairs();
 }

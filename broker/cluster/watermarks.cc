@@ -1,7 +1,9 @@
 // Asking leaders for high watermarks; see watermarks.h.
 #include "broker/cluster/watermarks.h"
 
-#include <algorithm>
+#include <utility>
+
+#include "base/steps.h"
 
 namespace kronika::broker {
 
@@ -39,25 +41,38 @@ std::int64_t Watermarks::Local(const PartitionId& partition) const {
 
 void Watermarks::OnTimer() {
   timer_ = environment_.loop.RunAfter(kEvery, [this] { OnTimer(); });
-  std::map<BrokerId, std::vector<PartitionId>> by_leader;
-  std::map<PartitionId, KnownWatermark> still_wanted;
-  for (const auto& each : environment_.wanted()) {
-    if (const auto* known = Find(each)) still_wanted.emplace(each, *known);
-    const BrokerId leader = environment_.leadership.Find(each.topic, each.number).leader;
-    if (leader == environment_.self) {
-      const std::int64_t watermark = Local(each);
-      if (watermark >= 0) still_wanted[each] = {watermark, environment_.loop.Now()};
-    } else if (leader != kNoBroker) {
-      by_leader[leader].push_back(each);
-    }
+  if (std::exchange(in_round_, true)) return;
+  RunInSteps(environment_.loop, alive_, "the high watermarks for consumer groups' lag",
+             [this, round = Round{}]() mutable { return Step(round); });
+}
+
+bool Watermarks::Step(Round& round) {
+  const std::vector<PartitionId> wanted = environment_.wanted(round.from, kPerStep);
+  for (const PartitionId& each : wanted) {
+    // Those between two that are wanted are not.
+    auto known = known_.lower_bound(round.from);
+    while (known != known_.end() && known->first < each) known = known_.erase(known);
+    round.from = {each.topic, each.number + 1};
+    Refresh(each, round);
   }
-  known_ = std::move(still_wanted);
-  for (auto& [leader, partitions] : by_leader) {
-    for (auto from = partitions.begin(); from != partitions.end();) {
-      const auto size = std::min<std::ptrdiff_t>(kPerCall, partitions.end() - from);
-      Ask(leader, {from, from + size});
-      from += size;
-    }
+  if (wanted.size() == kPerStep) return false;
+  known_.erase(known_.lower_bound(round.from), known_.end());
+  for (auto& [leader, partitions] : round.to_ask) {
+    if (!partitions.empty()) Ask(leader, std::move(partitions));
+  }
+  in_round_ = false;
+  return true;
+}
+
+void Watermarks::Refresh(const PartitionId& partition, Round& round) {
+  const BrokerId leader = environment_.leadership.Find(partition.topic, partition.number).leader;
+  if (leader == environment_.self) {
+    const std::int64_t watermark = Local(partition);
+    if (watermark >= 0) known_[partition] = {watermark, environment_.loop.Now()};
+  } else if (leader != kNoBroker) {
+    std::vector<PartitionId>& to_ask = round.to_ask[leader];
+    to_ask.push_back(partition);
+    if (to_ask.size() == kPerCall) Ask(leader, std::exchange(to_ask, {}));
   }
 }
 

@@ -6,6 +6,7 @@
 //    call), over the data lane. No leader is asked while no lag is wanted.
 // 2. Each watermark carries the time at which its leader told it; one that is not wanted any more
 //    is forgotten.
+// 3. One turn looks at kPerStep partitions.
 #pragma once
 
 #include <cstddef>
@@ -33,6 +34,7 @@ class Watermarks {
   static constexpr Duration kEvery = std::chrono::seconds(10);
   static constexpr Duration kPatience = std::chrono::seconds(5);
   static constexpr std::size_t kPerCall = 10'000;
+  static constexpr std::size_t kPerStep = 1'000;
 
   struct Environment {
     Loop& loop;
@@ -40,8 +42,9 @@ class Watermarks {
     BrokerId self;
     const LeadershipView& leadership;
     Partitions& partitions;
-    // The partitions whose high watermarks matter here at present.
-    std::function<std::vector<PartitionId>()> wanted;
+    // The partitions whose high watermarks matter here at present: in order, the first
+    // `limit` that are not below `from`.
+    std::function<std::vector<PartitionId>(const PartitionId& from, std::size_t limit)> wanted;
   };
 
   explicit Watermarks(Environment environment) : environment_(std::move(environment)) {}
@@ -54,7 +57,16 @@ class Watermarks {
   const KnownWatermark* Find(const PartitionId& partition) const;
 
  private:
+  // One pass through all that are wanted.
+  struct Round {
+    PartitionId from = {};
+    std::map<BrokerId, std::vector<PartitionId>> to_ask = {};
+  };
+
   void OnTimer();
+  // True: the round is over.
+  bool Step(Round& round);
+  void Refresh(const PartitionId& partition, Round& round);
   void Ask(BrokerId leader, std::vector<PartitionId> partitions);
   void Take(const std::vector<PartitionId>& partitions, const Slice& answer);
   // -1 where this broker does not lead.
@@ -63,6 +75,7 @@ class Watermarks {
   Environment environment_;
   std::map<PartitionId, KnownWatermark> known_;
   TimerId timer_;
+  bool in_round_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -92,8 +92,21 @@ bool GroupMap::ApplyOffset(const OffsetKey& key, Bytes value, std::int64_t recor
 }
 
 void GroupMap::SetOffset(const OffsetKey& key, StoredOffset offset, std::int64_t record_offset) {
-  offsets_[key.group][key.topic].insert_or_assign(key.partition, std::move(offset));
+  StoredOffset& stored = offsets_[key.group][key.topic][key.partition];
+  if (stored.topic != offset.topic) {
+    CountCommitted({stored.topic, key.partition}, -1);
+    CountCommitted({offset.topic, key.partition}, 1);
+  }
+  stored = std::move(offset);
   pending_.Overtake(key, record_offset, changes_);
+}
+
+void GroupMap::CountCommitted(const PartitionId& partition, std::int32_t by) {
+  // No topic has such a number, and a walk has to be able to name the next one.
+  if (partition.topic.IsZero() || partition.number == INT32_MAX) return;
+  const auto count = committed_.try_emplace(partition, 0).first;
+  count->second += by;
+  if (count->second == 0) committed_.erase(count);
 }
 
 void GroupMap::RemoveOffset(const OffsetKey& key) {
@@ -103,7 +116,8 @@ void GroupMap::RemoveOffset(const OffsetKey& key) {
   if (group == offsets_.end()) return;
   auto topic = group->second.find(key.topic);
   if (topic == group->second.end()) return;
-  topic->second.erase(key.partition);
+  if (const auto removed = topic->second.extract(key.partition))
+    CountCommitted({removed.mapped().topic, key.partition}, -1);
   if (topic->second.empty()) group->second.erase(topic);
   if (group->second.empty()) offsets_.erase(group);
 }
@@ -179,6 +193,7 @@ void GroupMap::Clear() {
   for (const auto& [key, value] : taken_) changes_[key] = std::nullopt;
   groups_.clear();
   offsets_.clear();
+  committed_.clear();
   consumers_ = {};
   pending_ = {};
 }

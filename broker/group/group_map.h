@@ -21,6 +21,7 @@
 #include "broker/group/consumer_map.h"
 #include "broker/group/pending_offsets.h"
 #include "broker/group/records.h"
+#include "broker/partition_id.h"
 
 namespace kronika::broker {
 
@@ -35,6 +36,7 @@ class GroupMap {
   using Offsets = std::map<std::string, Partitions, std::less<>>;  // by topic name
   using Groups = std::map<std::string, StoredGroup, std::less<>>;
   using AllOffsets = std::map<std::string, Offsets, std::less<>>;  // by group
+  using CommittedCounts = std::map<PartitionId, std::int32_t>;
 
   // One record outside of a transaction.
   void Apply(Bytes key, std::optional<Bytes> value);
@@ -52,6 +54,9 @@ class GroupMap {
   const StoredOffset* FindOffset(const OffsetKey& key) const;
   const Groups& groups() const { return groups_; }
   const AllOffsets& offsets() const { return offsets_; }
+  // The partitions that have committed offsets, each with their number. Offsets from before
+  // topics had ids are of no partition.
+  const CommittedCounts& committed() const { return committed_; }
   const ConsumerMap& consumers() const { return consumers_; }
   const PendingOffsets& pending() const { return pending_; }
   // Whether anything is known of it.
@@ -81,12 +86,14 @@ class GroupMap {
   // The offset counts from now on, and overtakes pending ones before `record_offset`.
   void SetOffset(const OffsetKey& key, StoredOffset offset, std::int64_t record_offset);
   void RemoveOffset(const OffsetKey& key);
+  void CountCommitted(const PartitionId& partition, std::int32_t by);
   template <class Visit>
   void ForEachKey(Visit visit) const;
 
   Groups groups_;
   ConsumerMap consumers_;
   AllOffsets offsets_;
+  CommittedCounts committed_;  // of offsets_
   PendingOffsets pending_;
   Changes changes_;  // since the last TakeChanges
   Changes taken_;    // by the last one

@@ -29,20 +29,21 @@ void AddLag(ConsumerGroupSummary& out, const GroupMap::Offsets& offsets,
 
 }  // namespace
 
-std::vector<PartitionId> CommittedPartitions(const std::vector<Coordinated>& all) {
-  std::vector<PartitionId> found;
+std::vector<PartitionId> CommittedPartitions(const std::vector<Coordinated>& all,
+                                             const PartitionId& from, std::size_t limit) {
+  std::vector<PartitionId> out;
   for (const auto& each : all) {
-    for (const auto& [group, offsets] : each.map->offsets()) {
-      for (const auto& [topic, partitions] : offsets) {
-        for (const auto& [number, stored] : partitions) {
-          if (!stored.topic.IsZero()) found.push_back({stored.topic, number});
-        }
-      }
+    const GroupMap::CommittedCounts& committed = each.map->committed();
+    const std::size_t known = out.size();
+    for (auto at = committed.lower_bound(from); at != committed.end(); ++at) {
+      if (out.size() - known == limit || (known == limit && out[known - 1] < at->first)) break;
+      out.push_back(at->first);
     }
+    std::ranges::inplace_merge(out, out.begin() + static_cast<std::ptrdiff_t>(known));
+    out.erase(std::ranges::unique(out).begin(), out.end());
+    out.resize(std::min(out.size(), limit));
   }
-  std::ranges::sort(found);
-  found.erase(std::ranges::unique(found).begin(), found.end());
-  return found;
+  return out;
 }
 
 std::vector<ConsumerGroupSummary> SummarizeGroups(const std::vector<Coordinated>& all,

@@ -21,9 +21,10 @@ struct Coordinated {
   const GroupMap* map = nullptr;
 };
 
-// Every partition that some group has a committed offset of, once. Offsets that were committed
-// before topics had ids are of no partition.
-std::vector<PartitionId> CommittedPartitions(const std::vector<Coordinated>& all);
+// Of the partitions that some group has a committed offset of, the first `limit` that are not below
+// `from`, each once.
+std::vector<PartitionId> CommittedPartitions(const std::vector<Coordinated>& all,
+                                             const PartitionId& from, std::size_t limit);
 
 // By name.
 std::vector<admin::ConsumerGroupSummary> SummarizeGroups(const std::vector<Coordinated>& all,

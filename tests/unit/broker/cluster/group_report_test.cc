@@ -34,7 +34,9 @@ class GroupReportTest : public testing::Test {
   PartitionWorld world_;
   raft::Calls calls_{loop_, 1, [](BrokerId, auto, auto) { return false; }};
   Watermarks watermarks_{
-      {loop_, calls_, kSelf, world_, world_, [this] { return CommittedPartitions(all()); }}};
+      {loop_, calls_, kSelf, world_, world_, [this](const PartitionId& from, std::size_t limit) {
+         return CommittedPartitions(all(), from, limit);
+       }}};
   GroupMap map_;
   metadata::Image image_;
   Coordinator coordinator_{map_, {}, {}};
@@ -95,7 +97,32 @@ TEST_F(GroupReportTest, EachCommittedPartitionIsAskedForOnce) {
   Commit("two", 0, 2, topic_);
   Commit("two", 1, 2, topic_);
   Commit("old", 2, 2, {});  // from before topics had ids
-  EXPECT_EQ(CommittedPartitions(all()), (std::vector<PartitionId>{{topic_, 0}, {topic_, 1}}));
+  EXPECT_EQ(CommittedPartitions(all(), {}, 10),
+            (std::vector<PartitionId>{{topic_, 0}, {topic_, 1}}));
+}
+
+TEST_F(GroupReportTest, APartitionIsAskedForUntilItsLastOffsetGoes) {
+  const auto remove = [this](const std::string& group) {
+    map_.Apply(AsBytes(EncodeKey(OffsetKey{group, "t", 0})), std::nullopt);
+  };
+  const Uuid successor{.bytes = {8}};
+  for (const char* group : {"one", "one", "two", "three"}) Commit(group, 0, 1, topic_);
+  Commit("three", 0, 1, successor);
+  remove("one");
+  remove("one");
+  EXPECT_EQ(map_.committed(), (GroupMap::CommittedCounts{{{topic_, 0}, 1}, {{successor, 0}, 1}}));
+  remove("two");
+  EXPECT_EQ(CommittedPartitions(all(), {}, 10), (std::vector<PartitionId>{{successor, 0}}));
+  map_.Clear();
+  EXPECT_TRUE(map_.committed().empty());
+}
+
+TEST_F(GroupReportTest, ThePartitionsOfAllCoordinatorsAreMergedInOrder) {
+  for (const std::int32_t partition : {0, 2, 5, 6, 7}) Commit("one", partition, 1, topic_);
+  const GroupMap first = std::exchange(map_, {});
+  for (const std::int32_t partition : {2, 3, 9}) Commit("two", partition, 1, topic_);
+  EXPECT_EQ(CommittedPartitions({{nullptr, &first}, {nullptr, &map_}}, {topic_, 1}, 3),
+            (std::vector<PartitionId>{{topic_, 2}, {topic_, 3}, {topic_, 5}}));
 }
 
 }  // namespace

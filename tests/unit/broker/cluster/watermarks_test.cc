@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -34,6 +35,12 @@ class WatermarksTest : public testing::Test {
     wanted_.clear();
     for (const auto number : numbers) wanted_.push_back({topic_, number});
   }
+  std::vector<PartitionId> Wanted(const PartitionId& from, std::size_t limit) {
+    ++steps_;
+    std::vector<PartitionId> out(std::ranges::lower_bound(wanted_, from), wanted_.end());
+    out.resize(std::min(out.size(), limit));
+    return out;
+  }
   void Answer(std::size_t asked, const std::vector<std::int64_t>& watermarks) {
     calls_.OnAnswer(asked_[asked].to,
                     {asked_[asked].call.correlation, Slice::CopyOf(EncodeWatermarks(watermarks))});
@@ -59,7 +66,10 @@ class WatermarksTest : public testing::Test {
         if (answer) answered_.push_back(std::move(*answer));
         return true;
       }};
-  Watermarks watermarks_{{loop_, calls_, kSelf, world_, world_, [this] { return wanted_; }}};
+  std::size_t steps_ = 0;
+  Watermarks watermarks_{
+      {loop_, calls_, kSelf, world_, world_,
+       [this](const PartitionId& from, std::size_t limit) { return Wanted(from, limit); }}};
 };
 
 TEST_F(WatermarksTest, EachLeaderIsAskedOnceForAllItsPartitions) {
@@ -137,6 +147,23 @@ TEST_F(WatermarksTest, ManyPartitionsAreAskedForInPieces) {
   ASSERT_EQ(asked_.size(), 2u);
   EXPECT_EQ(asked_[0].partitions().size(), Watermarks::kPerCall);
   EXPECT_EQ(asked_[1].partitions().size(), 1u);
+}
+
+TEST_F(WatermarksTest, ARoundInStepsKeepsWhatIsWantedAndForgetsTheRest) {
+  constexpr std::int32_t kAll = 5'000;
+  for (std::int32_t i = 0; i < kAll; ++i) {
+    wanted_.push_back({topic_, i});
+    world_.leaders[i] = kSelf;
+    world_.local[i].status = {.leads = true, .high_watermark = i};
+  }
+  ASSERT_TRUE(scheduler_.RunUntilTrue([&] { return steps_ > 0; }, seconds(11)));
+  EXPECT_EQ(Known(kAll - 1), -1) << "not in the first turn";
+  scheduler_.RunFor(seconds(1));
+  EXPECT_EQ(Known(kAll - 1), kAll - 1);
+  std::erase_if(wanted_, [](const PartitionId& each) { return each.number % 2 == 1; });
+  world_.leaders.clear();
+  scheduler_.RunFor(seconds(10));
+  for (std::int32_t i = 0; i < kAll; ++i) ASSERT_EQ(Known(i), i % 2 == 1 ? -1 : i);
 }
 
 TEST_F(WatermarksTest, ALeaderAnswersForWhatItLeads) {
