@@ -149,6 +149,8 @@ class Broker {
   GroupCoordinator& group_coordinator() { return *group_coordinator_; }
   const Transactions& transactions() const;
   std::vector<admin::ConsumerGroupSummary> ConsumerGroups() const;
+  std::vector<Coordinated> CoordinatedHere() const;
+  const Watermarks& watermarks() const { return *watermarks_; }
   Loop& loop() { return seams_.loop; }
   ControllerLink& controller() { return *controller_link_; }
   Admin& admin() { return *admin_; }
@@ -192,7 +194,6 @@ class Broker {
   void MakeJoiner();
   void WatchFreshness();
   metadata::BrokerAbilities Abilities() const;
-  std::vector<Coordinated> CoordinatedHere() const;
   DataDirectoryRoom RoomToTell() const;
   void Fatal(const Error& error);
   void StopGroups();

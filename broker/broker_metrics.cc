@@ -1,9 +1,11 @@
 // The broker's own metrics; see broker_source.h. The names are an interface: they stay.
 #include <map>
 
+#include "broker/admin/long_answer.h"
 #include "broker/broker_source.h"
 #include "broker/metrics/cluster_metrics.h"
 #include "broker/metrics/topic_metrics.h"
+#include "broker/replica_walk.h"
 #include "broker/transaction/transactions.h"
 #include "metadata/live_configs.h"
 
@@ -164,8 +166,7 @@ void PerConsumerGroup(admin::MetricsText& out, const MetricFamily& family,
   }
 }
 
-void CollectConsumerGroups(admin::MetricsText& out, const ConsumerGroups& groups,
-                           const CoordinatorCounters& counters) {
+void CollectConsumerGroups(admin::MetricsText& out, const ConsumerGroups& groups) {
   using Group = admin::ConsumerGroupSummary;
   using Sample = std::optional<double>;
   std::map<std::string, int> states;
@@ -186,6 +187,9 @@ void CollectConsumerGroups(admin::MetricsText& out, const ConsumerGroups& groups
   PerConsumerGroup(out, kLagAge, groups, [&](const Group& group) {
     return if_known(group, static_cast<double>(group.lag_age_ms) / 1000);
   });
+}
+
+void CollectCoordinators(admin::MetricsText& out, const CoordinatorCounters& counters) {
   out.Single(kOffsetCommits, static_cast<double>(counters.commits));
   out.Single(kGenerations, static_cast<double>(counters.generations));
   out.Single(kMembersExpired, static_cast<double>(counters.expired_members));
@@ -261,40 +265,87 @@ std::map<BrokerId, raft::DiskRoom> AliveBrokers(Broker& broker) {
   return out;
 }
 
-void CollectPartitions(admin::MetricsText& out, Broker& broker) {
-  const metadata::ImagePtr image = broker.Image();
-  const BrokerId self = broker.config().self.broker;
-  CollectCluster(out, {.self = self,
-                       .image = *image,
-                       .leadership = broker.leadership(),
-                       .replicas = broker.replicas(),
-                       .alive = AliveBrokers(broker),
-                       .topic_defaults = metadata::TopicDefaultsInForce(
-                           *image, self, broker.config().topic_defaults)});
-  CollectTopicSizes(out, broker.replicas(), *image);
-}
+// Adds those whose cost grows with partitions or consumer groups to the others.
+class GrowingMetrics final : public admin::LongAnswer {
+ public:
+  GrowingMetrics(Broker& broker, admin::MetricsText others)
+      : broker_(broker), out_(std::move(others)), partition_walk_(*broker.Image()) {}
+
+  bool Gather() override {
+    const metadata::ImagePtr image = broker_.Image();
+    partitions_done_ = partitions_done_ || GatherPartitions(*image);
+    roles_done_ = roles_done_ || (partitions_done_ && GatherRoles(*image));
+    if (!roles_done_ || !group_walk_.Step(broker_.CoordinatedHere(), *image, broker_.watermarks(),
+                                          broker_.loop().Now()))
+      return false;
+    groups_ = group_walk_.Take();
+    return true;
+  }
+  std::size_t items() const override { return groups_.size(); }
+  admin::HttpAnswer Write() override {
+    CollectConsumerGroups(out_, groups_);
+    return admin::MetricsAnswer(std::move(out_));
+  }
+
+ private:
+  bool GatherPartitions(const metadata::Image& image) {
+    const BrokerId self = broker_.config().self.broker;
+    const ClusterView view{.self = self,
+                           .image = image,
+                           .leadership = broker_.leadership(),
+                           .replicas = broker_.replicas(),
+                           .alive = AliveBrokers(broker_),
+                           .topic_defaults = metadata::TopicDefaultsInForce(
+                               image, self, broker_.config().topic_defaults)};
+    const auto visit = [&](const metadata::TopicPtr& topic, SomePartitions partitions) {
+      CountPartitions(view, *topic, partitions, counts_);
+      largest_.Add(broker_.replicas(), *topic, partitions);
+    };
+    if (!partition_walk_.Step(image, visit)) return false;
+    CollectCluster(out_, view, counts_);
+    largest_.Collect(out_);
+    return true;
+  }
+  bool GatherRoles(const metadata::Image& image) {
+    const auto visit = [this](raft::Group& group, const metadata::PartitionRef&) {
+      ++roles_[RoleOf(group.status())];
+    };
+    if (!replica_walk_.Step(broker_.groups(), image, visit)) return false;
+    out_.Family(kGroups);
+    for (const auto& [role, count] : roles_) out_.Sample({{"role", role}}, count);
+    return true;
+  }
+
+  Broker& broker_;
+  admin::MetricsText out_;
+  PartitionWalk partition_walk_;
+  bool partitions_done_ = false;
+  PartitionCounts counts_;
+  LargestTopics largest_;
+  ReplicaWalk replica_walk_;
+  bool roles_done_ = false;
+  std::map<std::string_view, int> roles_;
+  ConsumerGroupWalk group_walk_;
+  ConsumerGroups groups_;
+};
 
 }  // namespace
 
-void BrokerSource::Collect(admin::MetricsText& out) const {
+admin::HttpAnswer BrokerSource::Metrics() const {
+  admin::MetricsText out;
   out.Family(kBuild);
   out.Sample({{"version", version_}, {"commit", commit_}}, 1);
   out.Single(kId, id_.value);
   if (server_ != nullptr) server_->Collect(out);
   out.Single(kReady, Ready().ready ? 1 : 0);
-  if (!running()) return;
-  const admin::BrokerStatus status = Describe({});
+  if (!running()) return admin::MetricsAnswer(std::move(out));
+  const admin::BrokerStatus status = Overview();
   out.Single(kController, status.controller.value);
   out.Single(kIsController, status.controller == id_ ? 1 : 0);
-  CollectPartitions(out, *broker_);
   out.Single(kBrokers, static_cast<double>(status.brokers.size()));
   CollectJournal(out, broker_->journal().status());
   out.Single(kCheckpoints, static_cast<double>(status.checkpoints.completed));
   out.Single(kGivenUp, static_cast<double>(status.checkpoints.given_up));
-  std::map<std::string, int> roles;
-  for (const auto& group : status.groups) ++roles[group.role];
-  out.Family(kGroups);
-  for (const auto& [role, count] : roles) out.Sample({{"role", role}}, count);
   out.Single(kFenced, static_cast<double>(broker_->replicas().fenced().size()));
   out.Single(kRepaired, static_cast<double>(broker_->repairs().completed()));
   out.Single(kDuplicates, static_cast<double>(broker_->replicas().counters().duplicates));
@@ -313,9 +364,11 @@ void BrokerSource::Collect(admin::MetricsText& out) const {
   out.Single(kMoved, static_cast<double>(broker_->groups().move_limit().bytes()));
   out.Single(kInstallsReceived, static_cast<double>(installs.received));
   out.Single(kInstallsFailed, static_cast<double>(installs.failed));
-  CollectConsumerGroups(out, status.consumer_groups, broker_->group_coordinator().counters());
+  CollectCoordinators(out, broker_->group_coordinator().counters());
   CollectTransactions(out, broker_->transactions());
   CollectPeers(out, broker_->groups().Peers());
+  return admin::AnswerInSteps(broker_->loop(), answering_, "/metrics",
+                              std::make_shared<GrowingMetrics>(*broker_, std::move(out)));
 }
 
 }  // namespace kronika::broker

@@ -2,6 +2,7 @@
 // parts at each request. On the broker's loop.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,10 +26,12 @@ class BrokerSource final : public admin::Source {
     journal_io_ = std::move(journal_io);
   }
   void SetStopping() { stopping_ = true; }
+  // Before the broker stops: answers that are being gathered read its parts no more.
+  void EndAnswers() { answering_.reset(); }
 
   admin::Readiness Ready() const override;
-  admin::BrokerStatus Describe(const admin::StatusQuery& query) const override;
-  void Collect(admin::MetricsText& out) const override;
+  admin::HttpAnswer Describe(const admin::StatusQuery& query) const override;
+  admin::HttpAnswer Metrics() const override;
   admin::HttpAnswer FoundingText() const override;
   admin::HttpAnswer ReplaceBroker(const ReplacementRequest& request,
                                   const metadata::Caller& caller) const override;
@@ -42,9 +45,8 @@ class BrokerSource final : public admin::Source {
                             const metadata::Caller& caller) const override;
 
  private:
-  // The groups that are asked for, by id, and the moves among them.
-  void DescribeGroups(const admin::StatusQuery& query, const metadata::Image& image,
-                      admin::BrokerStatus& out) const;
+  // All but the lists that grow with partitions and consumer groups.
+  admin::BrokerStatus Overview() const;
   std::vector<admin::StateSummary> States(const std::vector<BrokerId>& brokers) const;
   bool running() const { return broker_ != nullptr && broker_->started(); }
 
@@ -55,6 +57,7 @@ class BrokerSource final : public admin::Source {
   const Server* server_ = nullptr;
   Broker* broker_ = nullptr;
   bool stopping_ = false;
+  std::shared_ptr<bool> answering_ = std::make_shared<bool>(true);
   mutable std::string plan_;  // of a recovery, as far as it has come
 };
 

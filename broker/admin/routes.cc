@@ -24,13 +24,11 @@ HttpAnswer Ready(const HttpRequest&, const Source& source) {
 HttpAnswer Describe(const HttpRequest& request, const Source& source) {
   const auto query = ParseStatusQuery(request.target);
   if (!query) return {.status = 400, .body = query.error().text + "\n"};
-  return {.content_type = "application/json", .body = ToJson(source.Describe(*query), *query)};
+  return source.Describe(*query);
 }
 
 HttpAnswer Metrics(const HttpRequest&, const Source& source) {
-  MetricsText metrics;
-  source.Collect(metrics);
-  return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics.Take()};
+  return source.Metrics();
 }
 
 HttpAnswer Founding(const HttpRequest&, const Source& source) {
@@ -77,6 +75,14 @@ std::string_view MethodOf(const HttpRequest& request) {
 }
 
 }  // namespace
+
+HttpAnswer StatusAnswer(const BrokerStatus& status, const StatusQuery& query) {
+  return {.content_type = "application/json", .body = ToJson(status, query)};
+}
+
+HttpAnswer MetricsAnswer(MetricsText metrics) {
+  return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics.Take()};
+}
 
 const Route* RouteOf(const HttpRequest& request) {
   const auto* found = std::ranges::find_if(kRoutes, [&](const Route& route) {

@@ -54,6 +54,10 @@ struct HttpAnswer {
   std::vector<HttpHeader> headers = {};  // of texts that last as long as the program
 };
 
+// Any thread.
+HttpAnswer StatusAnswer(const BrokerStatus& status, const StatusQuery& query);
+HttpAnswer MetricsAnswer(MetricsText metrics);
+
 // One step of `kronika cluster recover` (recovery_routes.h).
 struct RecoveryRequest {
   enum class Step : std::uint8_t { kSurvey, kHold, kPlan, kBegin };
@@ -68,9 +72,9 @@ class Source {
  public:
   virtual ~Source() = default;
   virtual Readiness Ready() const = 0;
-  // At least what is asked for.
-  virtual BrokerStatus Describe(const StatusQuery& query) const = 0;
-  virtual void Collect(MetricsText& out) const = 0;
+  // StatusAnswer() and MetricsAnswer(), now or later.
+  virtual HttpAnswer Describe(const StatusQuery& query) const = 0;
+  virtual HttpAnswer Metrics() const = 0;
   virtual HttpAnswer FoundingText() const {
     return {.status = 503, .body = "not while starting\n"};
   }

@@ -97,36 +97,47 @@ Json ToJson(const CheckpointSummary& checkpoints) {
   return {{"completed", checkpoints.completed}, {"given_up", checkpoints.given_up}};
 }
 
+// Topic names are ASCII; anything else is replaced rather than thrown at.
+std::string JsonTextOf(const Json& value) {
+  return value.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
 }  // namespace
 
+// Lists are written item by item: as one tree they would take ten times the memory of their text.
 std::string ToJson(const BrokerStatus& status, const StatusQuery& query) {
-  Json peers = Json::array();
-  for (const auto& peer : status.peers) peers.push_back(ToJson(peer));
-  Json groups = Json::array();
-  for (const auto& group : status.groups) groups.push_back(ToJson(group));
-  Json moves = Json::array();
-  for (const auto& move : status.moves) moves.push_back(ToJson(move));
-  Json consumer_groups = Json::array();
-  for (const auto& group : status.consumer_groups) consumer_groups.push_back(ToJson(group));
-  Json set_aside = Json::array();
-  for (const auto& broker : status.set_aside) set_aside.push_back(ToJson(broker));
-  Json out = {{"broker", ToJson(status.broker)},
-              {"brokers", ToJson(status.brokers)},
-              {"controller", status.controller.value},
-              {"journal", ToJson(status.journal)},
-              {"checkpoints", ToJson(status.checkpoints)},
-              {"peers", std::move(peers)},
-              {"groups", std::move(groups)},
-              {"generation", status.generation.value},
-              {"metadata_version", status.metadata_version},
-              {"moves", std::move(moves)},
-              {"consumer_groups", std::move(consumer_groups)},
-              {"set_aside", std::move(set_aside)}};
-  for (auto member = out.begin(); member != out.end();) {
-    member = query.Wants(member.key()) ? std::next(member) : out.erase(member);
-  }
-  // Topic names are ASCII; anything else is replaced rather than thrown at.
-  return out.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+  std::string out = "{";
+  const auto begin = [&](std::string_view name) {
+    if (!query.Wants(name)) return false;
+    out.append(out.size() > 1 ? ",\"" : "\"").append(name).append("\":");
+    return true;
+  };
+  const auto add = [&](std::string_view name, const Json& value) {
+    if (begin(name)) out += JsonTextOf(value);
+  };
+  const auto add_list = [&](std::string_view name, const auto& items) {
+    if (!begin(name)) return;
+    out += '[';
+    for (const auto& item : items) {
+      if (out.back() != '[') out += ',';
+      out += JsonTextOf(ToJson(item));
+    }
+    out += ']';
+  };
+  add("broker", ToJson(status.broker));
+  add("brokers", ToJson(status.brokers));
+  add("controller", status.controller.value);
+  add("journal", ToJson(status.journal));
+  add("checkpoints", ToJson(status.checkpoints));
+  add_list("peers", status.peers);
+  add_list("groups", status.groups);
+  add("generation", status.generation.value);
+  add("metadata_version", status.metadata_version);
+  add_list("moves", status.moves);
+  add_list("consumer_groups", status.consumer_groups);
+  add_list("set_aside", status.set_aside);
+  out += "}\n";
+  return out;
 }
 
 }  // namespace kronika::broker::admin

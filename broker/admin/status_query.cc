@@ -89,10 +89,6 @@ bool StatusQuery::WantsGroup(GroupId id, std::string_view group_topic,
   return !after || id.value > ParseNumber<std::uint64_t>(*after).value_or(0);
 }
 
-bool StatusQuery::WantsConsumerGroup(std::string_view id) const {
-  return (!consumer_group || *consumer_group == id) && (!after || id > *after);
-}
-
 Result<StatusQuery> ParseStatusQuery(std::string_view target) {
   std::map<std::string, std::string, std::less<>> given;
   const auto question = target.find('?');

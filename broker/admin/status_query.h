@@ -32,7 +32,6 @@ struct StatusQuery {
   // Whether a Raft group is asked for; of the metadata group the topic is empty and the partition
   // -1.
   bool WantsGroup(GroupId id, std::string_view topic, std::int32_t partition) const;
-  bool WantsConsumerGroup(std::string_view id) const;
 };
 
 // Of a request's path and query; what has no meaning here is passed over. kInvalidArgument with a

@@ -357,7 +357,6 @@ void Coordinator::OnDeadline(ClassicGroup& group, GroupTime now) {
   Drain(group, now);
 }
 
-// All but the members.
 std::optional<DescribedGroup> Coordinator::Facts(std::string_view name) const {
   if (const StoredConsumerGroup* group = applied_.consumers().Find(name)) {
     return DescribedGroup{.generation = group->epoch(),
@@ -396,16 +395,17 @@ std::optional<DescribedGroup> Coordinator::Describe(std::string_view name) const
   return out;
 }
 
+std::optional<std::string> Coordinator::FirstGroupFrom(std::string_view from) const {
+  std::optional<std::string> out = applied_.FirstGroupFrom(from);
+  const auto soft = groups_.lower_bound(from);
+  if (soft != groups_.end() && (!out || soft->first < *out)) out = soft->first;
+  return out;
+}
+
 std::vector<std::pair<std::string, DescribedGroup>> Coordinator::List() const {
-  std::set<std::string_view> names;
-  for (const auto& [name, group] : groups_) names.insert(name);
-  for (const auto& [name, group] : applied_.groups()) names.insert(name);
-  for (const auto& [name, offsets] : applied_.offsets()) names.insert(name);
-  for (const auto& [name, group] : applied_.consumers().groups()) names.insert(name);
-  for (const auto& [name, pending] : applied_.pending().groups()) names.insert(name);
   std::vector<std::pair<std::string, DescribedGroup>> out;
-  for (const auto name : names) {
-    if (auto group = Facts(name)) out.emplace_back(name, std::move(*group));
+  for (auto name = FirstGroupFrom(""); name; name = FirstGroupFrom(NameAfter(*name))) {
+    if (auto group = Facts(*name)) out.emplace_back(*name, std::move(*group));
   }
   return out;
 }

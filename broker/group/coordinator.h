@@ -106,6 +106,10 @@ class Coordinator {
 
   // Nothing: there is no such group.
   std::optional<DescribedGroup> Describe(std::string_view group) const;
+  // The same without the members.
+  std::optional<DescribedGroup> Facts(std::string_view group) const;
+  // For a walk in steps: the least name, not below `from`, of which there may be facts.
+  std::optional<std::string> FirstGroupFrom(std::string_view from) const;
   // All that are known, by name, each with the number of its members and not the members.
   std::vector<std::pair<std::string, DescribedGroup>> List() const;
   const CoordinatorCounters& counters() const { return counters_; }
@@ -131,7 +135,6 @@ class Coordinator {
   void OnDeadline(ClassicGroup& group, GroupTime now);
   std::int64_t EarliestDeadline(const ClassicGroup& group) const;
   bool Absent(const ClassicGroup& group) const;
-  std::optional<DescribedGroup> Facts(std::string_view group) const;
 
   // coordinator_join.cc
   void HandleJoin(ClassicGroup& group, Ticket ticket, JoinCall call, GroupTime now);

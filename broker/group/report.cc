@@ -2,17 +2,23 @@
 #include "broker/group/report.h"
 
 #include <algorithm>
+#include <map>
+#include <utility>
 
 namespace kronika::broker {
 namespace {
 
 using admin::ConsumerGroupSummary;
 
+// What a step counts for a group beside its offsets and members.
+constexpr std::size_t kSummaryAsOffsets = 8;
+
 void AddLag(ConsumerGroupSummary& out, const GroupMap::Offsets& offsets,
             const metadata::Image& image, const Watermarks& watermarks, Instant now) {
+  metadata::TopicPtr owner;
   for (const auto& [topic, partitions] : offsets) {
     for (const auto& [number, stored] : partitions) {
-      const auto owner = image.FindStoredTopic(stored.topic);
+      if (!owner || owner->id != stored.topic) owner = image.FindStoredTopic(stored.topic);
       if (owner && (owner->hidden || owner->name != topic)) continue;
       ++out.partitions;
       const KnownWatermark* known = watermarks.Find({stored.topic, number});
@@ -46,24 +52,46 @@ std::vector<PartitionId> CommittedPartitions(const std::vector<Coordinated>& all
   return out;
 }
 
+ConsumerGroupWalk::ConsumerGroupWalk(admin::StatusQuery query)
+    : query_(std::move(query)),
+      from_(std::max(query_.consumer_group.value_or(""),
+                     query_.after ? NameAfter(*query_.after) : "")) {}
+
+bool ConsumerGroupWalk::Step(const std::vector<Coordinated>& all, const metadata::Image& image,
+                             const Watermarks& watermarks, Instant now) {
+  std::multimap<std::string, const Coordinated*> next;  // the first group of each coordinator
+  const auto look_up_next = [&](const Coordinated& each) {
+    if (auto name = each.coordinator->FirstGroupFrom(from_)) next.emplace(std::move(*name), &each);
+  };
+  std::ranges::for_each(all, look_up_next);
+  for (std::size_t looked_at = 0; looked_at < kOffsetsPerStep; looked_at += kSummaryAsOffsets) {
+    if (next.empty() || found_.size() == query_.limit) return true;
+    const auto [name, each] = *next.begin();
+    if (query_.consumer_group && name != *query_.consumer_group) return true;
+    next.erase(next.begin());
+    from_ = NameAfter(name);
+    look_up_next(*each);
+    const auto group = each->coordinator->Facts(name);
+    if (!group) continue;
+    found_.push_back({.id = name,
+                      .state = std::string(group->state_name()),
+                      .protocol_type = group->protocol_type,
+                      .protocol = group->protocol,
+                      .generation = group->generation,
+                      .members = group->member_count});
+    AddLag(found_.back(), each->map->OffsetsOf(name), image, watermarks, now);
+    looked_at += group->member_count + each->map->CountOffsets(name);
+  }
+  return false;
+}
+
 std::vector<ConsumerGroupSummary> SummarizeGroups(const std::vector<Coordinated>& all,
                                                   const metadata::Image& image,
                                                   const Watermarks& watermarks, Instant now) {
-  std::vector<ConsumerGroupSummary> out;
-  for (const auto& each : all) {
-    for (const auto& [name, group] : each.coordinator->List()) {
-      ConsumerGroupSummary summary{.id = name,
-                                   .state = std::string(group.state_name()),
-                                   .protocol_type = group.protocol_type,
-                                   .protocol = group.protocol,
-                                   .generation = group.generation,
-                                   .members = group.member_count};
-      AddLag(summary, each.map->OffsetsOf(name), image, watermarks, now);
-      out.push_back(std::move(summary));
-    }
+  ConsumerGroupWalk walk;
+  while (!walk.Step(all, image, watermarks, now)) {
   }
-  std::ranges::sort(out, {}, &ConsumerGroupSummary::id);
-  return out;
+  return walk.Take();
 }
 
 }  // namespace kronika::broker

@@ -26,7 +26,25 @@ struct Coordinated {
 std::vector<PartitionId> CommittedPartitions(const std::vector<Coordinated>& all,
                                              const PartitionId& from, std::size_t limit);
 
-// By name.
+// Summarizes the groups that a query asks for, by name and in steps.
+class ConsumerGroupWalk {
+ public:
+  // Roughly; a group is never divided.
+  static constexpr std::size_t kOffsetsPerStep = 4'096;
+
+  explicit ConsumerGroupWalk(admin::StatusQuery query = {});
+  // True: it was the last. Coordinators may come and go between two steps.
+  bool Step(const std::vector<Coordinated>& all, const metadata::Image& image,
+            const Watermarks& watermarks, Instant now);
+  std::vector<admin::ConsumerGroupSummary> Take() { return std::move(found_); }
+
+ private:
+  const admin::StatusQuery query_;
+  std::string from_;  // the groups before it are done
+  std::vector<admin::ConsumerGroupSummary> found_;
+};
+
+// A whole walk in one turn.
 std::vector<admin::ConsumerGroupSummary> SummarizeGroups(const std::vector<Coordinated>& all,
                                                          const metadata::Image& image,
                                                          const Watermarks& watermarks, Instant now);

@@ -34,15 +34,6 @@ constexpr MetricFamily kUnderMin{
 constexpr MetricFamily kUnwritable{"kronika_cluster_partitions_unwritable", MetricType::kGauge,
                                    "Partitions that take no records with acks=all."};
 
-struct PartitionCounts {
-  int all = 0;
-  int leaderless = 0;
-  int under_replicated = 0;
-  int at_min_isr = 0;
-  int under_min_isr = 0;
-  int unwritable = 0;
-};
-
 std::int64_t Majority(const metadata::Partition& partition) {
   return std::ssize(partition.members.voters) / 2 + 1;
 }
@@ -59,12 +50,14 @@ bool StillLeads(const ClusterView& view, BrokerId leader, const Uuid& topic,
   return here != nullptr && here->Status().leads;
 }
 
+}  // namespace
+
 void CountPartitions(const ClusterView& view, const metadata::Topic& topic,
-                     PartitionCounts& counts) {
+                     SomePartitions partitions, PartitionCounts& counts) {
   const std::int64_t in_sync_min =
       metadata::ResolveSettings(topic, view.topic_defaults).min_insync_replicas;
   const auto is_alive = [&](BrokerId broker) { return view.alive.contains(broker); };
-  for (const auto& partition : topic.partitions) {
+  for (const auto& partition : partitions) {
     const PartitionLeadership told = view.leadership.Find(topic.id, partition->number);
     const bool led = StillLeads(view, told.leader, topic.id, *partition);
     const std::int64_t in_sync = led ? std::ranges::count_if(told.in_sync, is_alive) : 0;
@@ -79,18 +72,13 @@ void CountPartitions(const ClusterView& view, const metadata::Topic& topic,
   }
 }
 
-}  // namespace
-
-void CollectCluster(admin::MetricsText& out, const ClusterView& view) {
+void CollectCluster(admin::MetricsText& out, const ClusterView& view,
+                    const PartitionCounts& counts) {
   int brokers = 0, alive = 0;
   view.image.brokers.ForEach([&](BrokerId id, const metadata::Broker& broker) {
     if (broker.state == metadata::BrokerState::kGone) return;
     ++brokers;
     if (view.alive.contains(id)) ++alive;
-  });
-  PartitionCounts counts;
-  view.image.topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
-    if (!topic->hidden) CountPartitions(view, *topic, counts);
   });
   out.Single(kBrokers, brokers);
   out.Single(kAlive, alive);

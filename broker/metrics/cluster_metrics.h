@@ -14,6 +14,7 @@
 
 #include "broker/admin/metrics.h"
 #include "broker/leadership_view.h"
+#include "broker/metrics/partition_walk.h"
 #include "broker/partition/partition.h"
 #include "metadata/config_definition.h"
 #include "metadata/image.h"
@@ -30,6 +31,18 @@ struct ClusterView {
   metadata::ConfigMap topic_defaults = {};   // in force
 };
 
-void CollectCluster(admin::MetricsText& out, const ClusterView& view);
+struct PartitionCounts {
+  int all = 0;
+  int leaderless = 0;
+  int under_replicated = 0;
+  int at_min_isr = 0;
+  int under_min_isr = 0;
+  int unwritable = 0;
+};
+
+void CountPartitions(const ClusterView& view, const metadata::Topic& topic,
+                     SomePartitions partitions, PartitionCounts& counts);
+void CollectCluster(admin::MetricsText& out, const ClusterView& view,
+                    const PartitionCounts& counts);
 
 }  // namespace kronika::broker

@@ -1,10 +1,8 @@
 #include "broker/metrics/topic_metrics.h"
 
-#include <algorithm>
-#include <functional>
+#include <iterator>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 namespace kronika::broker {
 namespace {
@@ -44,22 +42,31 @@ void CollectTopicTraffic(admin::MetricsText& out, TopicTraffic& traffic,
   per_topic(kFetchedBytes, &Counts::fetched_bytes);
 }
 
-void CollectTopicSizes(admin::MetricsText& out, Partitions& replicas,
-                       const metadata::Image& image) {
-  std::vector<std::pair<std::uint64_t, std::string_view>> sizes;
-  image.topics.ForEach([&](const Uuid& id, const metadata::TopicPtr& topic) {
-    std::uint64_t bytes = 0;
-    for (const auto& partition : topic->partitions) {
-      if (const Partition* here = replicas.Find(id, partition->number)) bytes += here->LogBytes();
-    }
-    if (bytes > 0) sizes.emplace_back(bytes, topic->name);
-  });
-  std::ranges::sort(sizes, std::greater{});
-  std::uint64_t others = 0;
-  for (; sizes.size() > kTopicSizesMax; sizes.pop_back()) others += sizes.back().first;
-  if (others > 0) sizes.emplace_back(others, kOtherTopics);
+void LargestTopics::Add(Partitions& replicas, const metadata::Topic& topic,
+                        SomePartitions partitions) {
+  if (topic.name != adding_.second) {
+    EndTopic();
+    adding_.second = topic.name;
+  }
+  for (const auto& partition : partitions) {
+    if (const Partition* here = replicas.Find(topic.id, partition->number))
+      adding_.first += here->LogBytes();
+  }
+}
+
+void LargestTopics::EndTopic() {
+  if (adding_.first == 0) return;
+  largest_.insert(std::exchange(adding_, {}));
+  if (largest_.size() > kTopicSizesMax)
+    others_ += largest_.extract(std::prev(largest_.end())).value().first;
+}
+
+void LargestTopics::Collect(admin::MetricsText& out) {
+  EndTopic();
   out.Family(kSize);
-  for (const auto& [bytes, name] : sizes) out.Sample({{"topic", name}}, static_cast<double>(bytes));
+  for (const auto& [bytes, name] : largest_)
+    out.Sample({{"topic", name}}, static_cast<double>(bytes));
+  if (others_ > 0) out.Sample({{"topic", kOtherTopics}}, static_cast<double>(others_));
 }
 
 }  // namespace kronika::broker

@@ -336,6 +336,7 @@ void Daemon::BeginStop() {
 void Daemon::EndService() {
   if (server_) server_->Stop();
   if (admin_) admin_->Stop();
+  source_.EndAnswers();
   if (!broker_ || !broker_->started()) return loop_.Stop();
   loop_.RunAfter(kStopMax, [this] {
     log_->Warn("the last checkpoint took too long; the next start replays the journal instead");

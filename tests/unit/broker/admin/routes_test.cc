@@ -8,14 +8,16 @@ namespace {
 
 struct FakeSource : Source {
   Readiness Ready() const override { return readiness; }
-  BrokerStatus Describe(const StatusQuery& query) const override {
+  HttpAnswer Describe(const StatusQuery& query) const override {
     asked = query;
-    return status;
+    return StatusAnswer(status, query);
   }
-  void Collect(MetricsText& out) const override {
+  HttpAnswer Metrics() const override {
+    MetricsText out;
     out.Family({"kronika_frames_total", MetricType::kCounter, "Frames."});
     out.Sample({{"lane", "da\"ta"}, {"peer", "2"}}, 3);
     out.Single({"kronika_up", MetricType::kGauge, "Up."}, 1);
+    return MetricsAnswer(std::move(out));
   }
   Readiness readiness;
   BrokerStatus status;
@@ -109,8 +111,7 @@ TEST(AdminRoutes, APartOfTheStatusCanBeAskedFor) {
   EXPECT_FALSE(source.asked.WantsGroup(GroupId{71}, "a", 2));
   EXPECT_EQ(source.asked.limit, 5U);
   Answer({"GET", "/v1/status?group=a%2Fb+c%"}, source);
-  EXPECT_TRUE(source.asked.WantsConsumerGroup("a/b c%"));
-  EXPECT_FALSE(source.asked.WantsConsumerGroup("a/b c"));
+  EXPECT_EQ(source.asked.consumer_group, "a/b c%");
 }
 
 TEST(AdminRoutes, AQuestionThatMakesNoSenseIsRefusedWithTheReason) {

@@ -92,6 +92,32 @@ TEST_F(GroupReportTest, MembersAreCounted) {
   EXPECT_EQ(groups[0].members, 2u);
 }
 
+TEST_F(GroupReportTest, TheGroupsOfAllCoordinatorsComeByNameAndInSteps) {
+  const auto commit_a_steps_worth = [this](const char* group) {
+    for (std::size_t i = 0; i < ConsumerGroupWalk::kOffsetsPerStep; ++i)
+      Commit(group, static_cast<std::int32_t>(i), 1, topic_);
+  };
+  for (const char* group : {"a", "d"}) commit_a_steps_worth(group);
+  const GroupMap other_map = std::exchange(map_, {});
+  const Coordinator other(other_map, {}, {});
+  for (const char* group : {"b", "c"}) commit_a_steps_worth(group);
+  const std::vector<Coordinated> both{{&coordinator_, &map_}, {&other, &other_map}};
+  int steps = 0;
+  const auto names = [&](const admin::StatusQuery& query) {
+    ConsumerGroupWalk walk(query);
+    for (steps = 1; !walk.Step(both, image_, watermarks_, loop_.Now());) ++steps;
+    std::string out;
+    for (const auto& group : walk.Take()) out += group.id;
+    return out;
+  };
+  EXPECT_EQ(names({}), "abcd");
+  EXPECT_GE(steps, 4);
+  EXPECT_EQ(names({.limit = 2, .after = "a"}), "bc");
+  EXPECT_EQ(names({.consumer_group = "c"}), "c");
+  EXPECT_EQ(names({.consumer_group = "bb"}), "");
+  EXPECT_EQ(names({.consumer_group = "c", .after = "c"}), "");
+}
+
 TEST_F(GroupReportTest, EachCommittedPartitionIsAskedForOnce) {
   Commit("one", 0, 1, topic_);
   Commit("two", 0, 2, topic_);

@@ -38,7 +38,11 @@ class PartitionHealth : public testing::Test {
   std::string Problems(BrokerId leader, std::vector<BrokerId> in_sync) {
     cluster.led[{topic, 0}] = {.leader = leader, .in_sync = std::move(in_sync)};
     admin::MetricsText text;
-    CollectCluster(text, {kOne, *cluster.image, cluster, cluster, alive, defaults});
+    const ClusterView view{kOne, *cluster.image, cluster, cluster, alive, defaults};
+    const metadata::TopicPtr found = cluster.image->FindTopic(topic);
+    PartitionCounts counts;
+    CountPartitions(view, *found, found->partitions, counts);
+    CollectCluster(text, view, counts);
     const std::string prefix = "kronika_cluster_partitions_";
     std::string out;
     for (const auto& [name, value] : Parse(text)) {
@@ -155,11 +159,45 @@ TEST(TopicSizes, TheSmallestTopicsAreAddedUp) {
     for (const int partition : {0, 1}) cluster.At(topic, partition).Commit(Slice::Allocate(bytes));
   }
   admin::MetricsText text;
-  CollectTopicSizes(text, cluster, *cluster.image);
+  LargestTopics largest;
+  cluster.image->topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
+    largest.Add(cluster, *topic, SomePartitions(topic->partitions).first(1));
+    largest.Add(cluster, *topic, SomePartitions(topic->partitions).last(1));
+  });
+  largest.Collect(text);
   const Samples samples = Parse(text);
   EXPECT_EQ(samples.size(), kTopicSizesMax + 1);
   EXPECT_EQ(samples.at(R"(kronika_topic_size_bytes{topic="50"})"), 100);
   EXPECT_EQ(samples.at(R"-(kronika_topic_size_bytes{topic="(other)"})-"), 2 + 4);
+}
+
+TEST(PartitionWalks, EachPartitionComesOnceUnlessItsTopicWentMeanwhile) {
+  metadata::Image image;
+  const auto set = [&](std::uint8_t number, std::size_t partitions) {
+    metadata::Topic topic{.name = std::to_string(number), .id = Uuid{{number}}};
+    for (std::size_t i = 0; i < partitions; ++i) {
+      topic.partitions.push_back(std::make_shared<metadata::Partition>(
+          metadata::Partition{.number = static_cast<std::int32_t>(i)}));
+    }
+    image.topics.Set(topic.id, std::make_shared<metadata::Topic>(topic));
+  };
+  set(1, 3);
+  set(2, 2 * PartitionWalk::kPerStep);
+  set(3, 1);
+  set(4, 1);
+  std::map<std::string, std::size_t> seen;
+  const auto visit = [&](const metadata::TopicPtr& topic, SomePartitions partitions) {
+    for (const auto& each : partitions)
+      EXPECT_EQ(static_cast<std::size_t>(each->number), seen[topic->name]++);
+  };
+  PartitionWalk walk(image);
+  EXPECT_FALSE(walk.Step(image, visit));
+  EXPECT_EQ(seen["1"] + seen["2"], PartitionWalk::kPerStep);
+  image.topics.Erase(Uuid{{3}});
+  EXPECT_FALSE(walk.Step(image, visit));
+  EXPECT_TRUE(walk.Step(image, visit));
+  EXPECT_EQ(seen, (std::map<std::string, std::size_t>{
+                      {"1", 3}, {"2", 2 * PartitionWalk::kPerStep}, {"4", 1}}));
 }
 
 TEST(ResponseErrors, OnlyTheFieldsOfTheVersionCount) {
