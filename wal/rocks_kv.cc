@@ -6,6 +6,7 @@
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdarg>
 #include <deque>
@@ -84,16 +85,12 @@ rocksdb::Options MakeOptions(const RocksKvOptions& options) {
 }
 
 struct Queued {
-  std::uint64_t number = 0;
   KvBatch batch;
   Durability durability = Durability::kBuffered;
 };
 
-// What a key will be when the queue is written.
-struct Overlaid {
-  std::uint64_t number = 0;  // of the newest batch that has the key
-  std::optional<std::string> value;
-};
+// Oldest first. The writer and readers take a copy, and go through the batches without a lock.
+using QueuedBatches = std::vector<std::shared_ptr<const Queued>>;
 
 }  // namespace
 
@@ -107,8 +104,7 @@ struct RocksKv::Store {
   mutable std::shared_mutex replacing;  // of `db`, held by readers; taken before `mutex`
   std::unique_ptr<rocksdb::DB> db;      // none while it waits to be opened again
   mutable std::mutex mutex;             // guards what follows
-  std::deque<Queued> queue;
-  std::map<std::string, Overlaid, std::less<>> overlay;
+  QueuedBatches queue;                  // until they are written
   std::uint64_t last_number = 0;
   std::optional<Error> failed;
 
@@ -118,42 +114,35 @@ struct RocksKv::Store {
   void Enqueue(KvBatch batch, Durability durability, Done<void> done) {
     std::lock_guard lock(mutex);
     const std::uint64_t number = ++last_number;
-    if (!failed) {
-      for (const auto& op : batch.ops) overlay.insert_or_assign(op.key, Overlaid{number, op.value});
-      queue.push_back({number, std::move(batch), durability});
-    }
+    if (!failed)
+      queue.push_back(std::make_shared<const Queued>(Queued{std::move(batch), durability}));
     waiting.emplace_back(number, std::move(done));
   }
 
   // Writes everything queued; one thread at a time. Returns the number up to which batches are
   // over: 0 and why if they stay queued, as a batch that is left out would make the next ones lies.
   std::pair<std::uint64_t, Status> WriteQueued() {
-    std::deque<Queued> batches;
+    QueuedBatches batches;  // the last owner, so that they are freed after the lock is released
     std::uint64_t last = 0;
     {
       std::lock_guard lock(mutex);
       if (failed) return {last_number, std::unexpected(*failed)};
-      batches.swap(queue);
+      batches = queue;
       last = last_number;
     }
     auto status = Write(batches);
     std::lock_guard lock(mutex);
-    if (!status && !stopped.ok()) {
-      queue.insert(queue.begin(), std::make_move_iterator(batches.begin()),
-                   std::make_move_iterator(batches.end()));
-      return {0, std::move(status)};
-    }
+    if (!status && !stopped.ok()) return {0, std::move(status)};
     if (!status) {
       failed = status.error();
-      overlay.clear();
       queue.clear();
       return {last, std::move(status)};
     }
-    std::erase_if(overlay, [&](const auto& item) { return item.second.number <= last; });
+    queue.erase(queue.begin(), queue.begin() + std::ssize(batches));
     return {last, Status{}};
   }
 
-  Status Write(const std::deque<Queued>& batches) {
+  Status Write(const QueuedBatches& batches) {
     if (batches.empty()) return {};
     auto status = stopped.ok() ? stopped : OpenAgain();
     if (status.ok()) status = WriteAll(batches);
@@ -179,12 +168,12 @@ struct RocksKv::Store {
     return status;
   }
 
-  rocksdb::Status WriteAll(const std::deque<Queued>& batches) {
+  rocksdb::Status WriteAll(const QueuedBatches& batches) {
     rocksdb::WriteBatch all;
     rocksdb::WriteOptions options;
     for (const auto& queued : batches) {
-      options.sync = options.sync || queued.durability == Durability::kSynced;
-      for (const auto& op : queued.batch.ops) {
+      options.sync = options.sync || queued->durability == Durability::kSynced;
+      for (const auto& op : queued->batch.ops) {
         auto added =
             op.value ? all.Put(ToRocks(op.key), ToRocks(*op.value)) : all.Delete(ToRocks(op.key));
         if (!added.ok()) return added;
@@ -258,10 +247,16 @@ void RocksKv::OnWritten(std::uint64_t last_over, const Status& status) {
 
 Result<std::optional<std::string>> RocksKv::Get(std::string_view key) const {
   std::shared_lock reading(store_->replacing);
+  QueuedBatches batches;
   {
     std::lock_guard lock(store_->mutex);
-    auto found = store_->overlay.find(key);
-    if (found != store_->overlay.end()) return found->second.value;
+    batches = store_->queue;
+  }
+  for (auto queued = batches.rbegin(); queued != batches.rend(); ++queued) {
+    const auto& ops = (*queued)->batch.ops;
+    const auto found =
+        std::find_if(ops.rbegin(), ops.rend(), [&](const auto& op) { return op.key == key; });
+    if (found != ops.rend()) return found->value;
   }
   if (!store_->db) return Closed(store_->path);
   // Not in the queue any more means in the store already.
@@ -275,16 +270,12 @@ Result<std::optional<std::string>> RocksKv::Get(std::string_view key) const {
 Result<Pairs> RocksKv::Scan(std::string_view prefix) const {
   std::shared_lock reading(store_->replacing);
   if (!store_->db) return Closed(store_->path);
-  std::map<std::string, std::optional<std::string>, std::less<>> newer;
+  QueuedBatches batches;
   std::unique_ptr<rocksdb::Iterator> at;
   {
     // The iterator is made under the lock, so that no batch falls between the queue and the store.
     std::lock_guard lock(store_->mutex);
-    auto& overlay = store_->overlay;
-    for (auto item = overlay.lower_bound(prefix);
-         item != overlay.end() && item->first.starts_with(prefix); ++item) {
-      newer.emplace(item->first, item->second.value);
-    }
+    batches = store_->queue;
     at.reset(store_->db->NewIterator(rocksdb::ReadOptions()));
   }
   std::map<std::string, std::string> pairs;
@@ -293,11 +284,14 @@ Result<Pairs> RocksKv::Scan(std::string_view prefix) const {
     pairs.emplace(at->key().ToString(), at->value().ToString());
   }
   if (!at->status().ok()) return std::unexpected(ToError(at->status(), store_->path));
-  for (auto& [key, value] : newer) {
-    if (value) {
-      pairs.insert_or_assign(key, *std::move(value));
-    } else {
-      pairs.erase(key);
+  for (const auto& queued : batches) {
+    for (const auto& op : queued->batch.ops) {
+      if (!op.key.starts_with(prefix)) continue;
+      if (op.value) {
+        pairs.insert_or_assign(op.key, *op.value);
+      } else {
+        pairs.erase(op.key);
+      }
     }
   }
   return Pairs(std::make_move_iterator(pairs.begin()), std::make_move_iterator(pairs.end()));

@@ -5,6 +5,7 @@
 //    meanwhile are written as one, synced if one of them asked for that. The thread is the store's
 //    own: behind the loop's background work, checkpoints would not free the journal in time.
 // 2. Get and Scan look through the queue first, so they see every batch whose Apply was called.
+//    They search it whole, so that Apply costs the loop nothing for each key.
 // 3. On a full disk, and without a descriptor for a file, batches wait, and are tried again every
 //    second until there is room: without it the batches behind it would be wrong. Any other failed
 //    write is final: it and all later batches fail with the same error, and nothing of them is

@@ -120,6 +120,21 @@ TEST_P(KvContract, ReadsSeeABatchAtOnceAndItsCompletionComesLaterInOrder) {
   EXPECT_EQ(at_.Scan(""), "n=99 ");
 }
 
+TEST_P(KvContract, TheLastWordOnAKeyCountsAlsoBeforeItIsWritten) {
+  for (int i = 0; i < 50; ++i) {
+    const std::string value = std::to_string(i);
+    KvBatch batch;
+    batch.Put("a", "earlier");
+    batch.Put("a", value);
+    batch.Put("b", value);
+    batch.Delete("b");
+    at_.kv().Apply(std::move(batch), Durability::kSynced, [](Status) {});
+    ASSERT_EQ(at_.Get("a"), value);
+    ASSERT_EQ(at_.Get("b"), "(none)");
+    ASSERT_EQ(at_.Scan(""), "a=" + value + " ");
+  }
+}
+
 TEST_P(KvContract, AnEmptyBatchCompletes) {
   EXPECT_TRUE(at_.Apply({}));
   EXPECT_TRUE(at_.Apply({}, Durability::kSynced));
