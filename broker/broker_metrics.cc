@@ -3,9 +3,9 @@
 
 #include "broker/admin/long_answer.h"
 #include "broker/broker_source.h"
+#include "broker/cluster/replica_walk.h"
 #include "broker/metrics/cluster_metrics.h"
 #include "broker/metrics/topic_metrics.h"
-#include "broker/replica_walk.h"
 #include "broker/transaction/transactions.h"
 #include "metadata/live_configs.h"
 

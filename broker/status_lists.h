@@ -6,7 +6,7 @@
 
 #include "broker/admin/long_answer.h"
 #include "broker/broker.h"
-#include "broker/replica_walk.h"
+#include "broker/cluster/replica_walk.h"
 
 namespace kronika::broker {
 

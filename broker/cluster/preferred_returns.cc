@@ -4,6 +4,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/steps.h"
+#include "broker/cluster/replica_walk.h"
+
 namespace kronika::broker {
 namespace {
 
@@ -11,6 +14,11 @@ constexpr Duration kLookMin = std::chrono::milliseconds(100);
 constexpr Duration kLookMax = std::chrono::seconds(1);
 
 }  // namespace
+
+struct PreferredReturns::Search {
+  ReplicaWalk walk;
+  std::map<GroupId, BrokerId> strays;
+};
 
 PreferredReturns::PreferredReturns(Environment environment)
     : environment_(std::move(environment)),
@@ -23,6 +31,7 @@ void PreferredReturns::Start() {
 
 void PreferredReturns::Stop() {
   environment_.loop.Cancel(timer_);
+  search_.reset();
 }
 
 void PreferredReturns::OnPeerLost(BrokerId peer) {
@@ -43,18 +52,26 @@ void PreferredReturns::FindStrays() {
   auto image = environment_.image();
   const auto& gained = environment_.groups.leaderships_gained();
   const std::uint64_t leaderships = gained.by_election + gained.by_transfer;
-  if (image == found_in_ && leaderships == found_after_) return;
-  strays_.clear();
-  environment_.groups.ForEach([&](raft::Group& group) {
-    if (group.id() == kMetadataGroup || group.status().role != raft::Role::kLeader) return;
-    const auto place = image->FindGroup(group.id());
-    // One that moves may be about to leave the preferred replica.
-    if (!place || place.partition->members.wish) return;
-    const BrokerId preferred = place.partition->members.voters.front().broker;
-    if (preferred != environment_.self) strays_.emplace(group.id(), preferred);
-  });
+  if (search_ || (image == found_in_ && leaderships == found_after_)) return;
   found_in_ = std::move(image);
   found_after_ = leaderships;
+  search_ = std::make_shared<Search>();
+  RunInSteps(environment_.loop, search_, "the search for leaders that should return",
+             [this] { return StepSearch(); });
+}
+
+bool PreferredReturns::StepSearch() {
+  const auto visit = [this](raft::Group& group, const metadata::PartitionRef& place) {
+    // One that moves may be about to leave the preferred replica.
+    if (!place || group.status().role != raft::Role::kLeader || place.partition->members.wish)
+      return;
+    const BrokerId preferred = place.partition->members.voters.front().broker;
+    if (preferred != environment_.self) search_->strays.emplace(group.id(), preferred);
+  };
+  if (!search_->walk.Step(environment_.groups, *found_in_, visit)) return false;
+  strays_ = std::move(search_->strays);
+  search_.reset();
+  return true;
 }
 
 std::map<GroupId, BrokerId> PreferredReturns::Fit() {

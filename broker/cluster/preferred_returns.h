@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <vector>
 
 #include "base/log.h"
@@ -39,9 +40,14 @@ class PreferredReturns {
   void OnPeerDisk(BrokerId peer, raft::DiskRoom room);
 
  private:
+  struct Search;
+
   void Look();
   // Finds `strays_` anew if the image or what is led here changed: most brokers have none.
+  // Among many groups that takes several turns, during which the earlier ones count.
   void FindStrays();
+  // True: it was the last.
+  bool StepSearch();
   // Of those, the ones that the other broker could lead.
   std::map<GroupId, BrokerId> Fit();
 
@@ -50,6 +56,7 @@ class PreferredReturns {
   std::map<GroupId, ReturnCandidate> candidates_;
   Shortages shortages_;
   std::map<GroupId, BrokerId> strays_;  // led here, and another's by preference
+  std::shared_ptr<Search> search_;      // null: none is under way
   metadata::ImagePtr found_in_;
   std::uint64_t found_after_ = 0;  // leaderships
   TimerId timer_;

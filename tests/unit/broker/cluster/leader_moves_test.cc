@@ -15,6 +15,7 @@
 #include "broker/cluster/hand_over.h"
 #include "broker/cluster/preferred_returns.h"
 #include "broker/cluster/relief.h"
+#include "broker/cluster/replica_walk.h"
 #include "metadata/broker_states.h"
 #include "raft/fake_log_store.h"
 #include "raft/fake_transport.h"
@@ -299,6 +300,22 @@ TEST_F(LeaderMoves, LeadersReturnOnceTheirPreferredReplicaHasSettled) {
   EXPECT_GE(scheduler_.Now() - began, seconds(5));
   scheduler_.RunFor(seconds(1));
   EXPECT_EQ(At(2).transfers.counters().completed[1] + At(3).transfers.counters().completed[1], 2U);
+}
+
+TEST_F(LeaderMoves, ALeaderReturnsAlsoWhereTheGroupsTakeSeveralSteps) {
+  const raft::ReplicaId self{BrokerId{2}, {}};
+  for (std::uint32_t i = 0; i < ReplicaWalk::kPerStep; ++i)
+    AddGroup(At(2), GroupId{100 + i}, {.voters = {self}}, self);
+  ReplicaWalk walk;
+  std::size_t visited = 0;
+  const auto visit = [&](raft::Group&, const metadata::PartitionRef&) { ++visited; };
+  EXPECT_FALSE(walk.Step(At(2).groups, *image_, visit));
+  At(2).groups.CloseGroup(GroupId{100 + ReplicaWalk::kPerStep - 1});
+  EXPECT_TRUE(walk.Step(At(2).groups, *image_, visit));
+  EXPECT_EQ(visited, ReplicaWalk::kPerStep + kPartitions) << "and the metadata group, less one";
+  Move(0, 2);
+  At(2).returns.Start();
+  EXPECT_TRUE(RunUntil([&] { return Leaders() == Preferred(); }, seconds(8)));
 }
 
 TEST_F(LeaderMoves, NoLeaderReturnsToAReplicaThatWasLostMeanwhile) {

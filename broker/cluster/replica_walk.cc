@@ -1,4 +1,4 @@
-#include "broker/replica_walk.h"
+#include "broker/cluster/replica_walk.h"
 
 #include <algorithm>
 
