@@ -250,7 +250,7 @@ wait_until() {
   shift 3
   # First whether it runs: another process that has its ports may answer in its place.
   while must_run "$i"; ! left "$i" && ! "$condition" "$i" "$@"; do
-    ((SECONDS < deadline)) || { each status_of >&2; die "broker $i is not $what after $timeout_seconds s; see $(node "$i")/kronika.log"; }
+    ((SECONDS <= deadline)) || { each status_of >&2; die "broker $i is not $what after $timeout_seconds s; see $(node "$i")/kronika.log"; }
     sleep 0.1
   done
 }
