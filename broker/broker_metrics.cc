@@ -81,13 +81,18 @@ constexpr MetricFamily kNotTakenOver{"kronika_leadership_transfers_failed_total"
                                      MetricType::kCounter,
                                      "Transfers of leadership from here that were given up."};
 constexpr MetricFamily kInstallsSent{"kronika_installs_sent_total", MetricType::kCounter,
-                                     "Full installs that a replica elsewhere took from here."};
+                                     "Installs that a replica elsewhere took from here."};
+constexpr MetricFamily kInstallsPartial{
+    "kronika_installs_sent_partial_total", MetricType::kCounter,
+    "Installs from here that had only what the replica lacked."};
+constexpr MetricFamily kInstallBytes{"kronika_install_sent_bytes_total", MetricType::kCounter,
+                                     "Bytes of all installs from here."};
 constexpr MetricFamily kMoved{"kronika_move_bytes_sent_total", MetricType::kCounter,
                               "Bytes that went from here to replicas that were being added."};
 constexpr MetricFamily kInstallsReceived{"kronika_installs_received_total", MetricType::kCounter,
-                                         "Full installs that a replica here took."};
+                                         "Installs that a replica here took."};
 constexpr MetricFamily kInstallsFailed{"kronika_installs_failed_total", MetricType::kCounter,
-                                       "Full installs from here that ended before their end."};
+                                       "Installs from here that ended before their end."};
 constexpr MetricFamily kConnected{"kronika_peer_connected", MetricType::kGauge,
                                   "1 while the peer's liveness stream is up."};
 constexpr MetricFamily kFramesIn{"kronika_peer_frames_received_total", MetricType::kCounter,
@@ -359,8 +364,10 @@ admin::HttpAnswer BrokerSource::Metrics() const {
   out.Single(kSegmentsExpired, static_cast<double>(retention.segments));
   out.Single(kBytesExpired, static_cast<double>(retention.bytes));
   CollectLeaderships(out, broker_->groups().leaderships_gained(), broker_->transfers().counters());
-  const raft::InstallCounters& installs = broker_->groups().installs().counters();
+  const raft::InstallCounters& installs = broker_->groups().installs();
   out.Single(kInstallsSent, static_cast<double>(installs.sent));
+  out.Single(kInstallsPartial, static_cast<double>(installs.sent_partial));
+  out.Single(kInstallBytes, static_cast<double>(installs.sent_bytes));
   out.Single(kMoved, static_cast<double>(broker_->groups().move_limit().bytes()));
   out.Single(kInstallsReceived, static_cast<double>(installs.received));
   out.Single(kInstallsFailed, static_cast<double>(installs.failed));

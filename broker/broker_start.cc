@@ -10,6 +10,7 @@
 #include "broker/partition/group_start.h"
 #include "broker/store_keys.h"
 #include "metadata/codec.h"
+#include "metadata/format_version.h"
 #include "raft/replica_record.h"
 #include "wal/journal/room.h"
 
@@ -50,6 +51,12 @@ metadata::ImagePtr WithFoundingRights(const metadata::ImagePtr& image,
   return out;
 }
 
+void TellGroups(raft::GroupManager& groups, const metadata::Image& image) {
+  groups.SetMetadataIndex(image.applied.value);
+  groups.SetGeneration(image.generation);
+  if (image.format_version >= metadata::kVersionOfTermIdentities) groups.DrawIdentities();
+}
+
 }  // namespace
 
 // Hands each image to those who act on it, replicas first: what the rest tells clients is then true
@@ -60,8 +67,7 @@ class Broker::ImageObserver final : public metadata::Observer {
   void OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) override {
     if (broker_.StopIfReplaced(*image)) return;
     if (Status self = broker_.CheckSelf(*image); !self) return broker_.Fatal(self.error());
-    broker_.groups_->SetMetadataIndex(image->applied.value);
-    broker_.groups_->SetGeneration(image->generation);
+    TellGroups(*broker_.groups_, *image);
     if (!delta.broker_configs.empty() || !delta.brokers.empty()) broker_.SetMoveRates(*image);
     broker_.replicas_->OnImage(image, delta);
     broker_.group_coordinator_->OnImage(delta);
@@ -248,8 +254,7 @@ void Broker::Assemble(Loaded& loaded, std::unique_ptr<metadata::StateMachine> ma
   StopIfReplaced(*image);
   OnLives(*image);
   TellState(*image);
-  groups_->SetMetadataIndex(image->applied.value);
-  groups_->SetGeneration(image->generation);
+  TellGroups(*groups_, *image);
   survivor_ = std::make_unique<Survivor>(
       Survivor::Environment{seams_.loop, seams_.kv, seams_.log, *groups_, *replicas_, *machine_,
                             guard_, config_.self, config_.cluster},

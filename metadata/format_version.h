@@ -47,6 +47,11 @@ inline constexpr std::uint32_t kVersionOfUndeleteAs = 6;
 // Founders get replicas before their first start, and topics note a default number of replicas.
 inline constexpr std::uint32_t kVersionOfLateFounders = 6;
 
+// Terms have identities, which checkpoints and installs keep.
+inline constexpr std::uint32_t kVersionOfTermIdentities = 7;
+// An install may bring only what a replica lacks, and keeps its progress on disk.
+inline constexpr std::uint32_t kVersionOfPartialInstalls = 7;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 

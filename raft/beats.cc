@@ -14,7 +14,8 @@ bool LeftOut(const Beat& beat) {
 }
 
 bool SameState(const BeatGroup& a, const BeatGroup& b) {
-  return a.from == b.from && a.to == b.to && a.term == b.term && a.commit == b.commit;
+  return a.from == b.from && a.to == b.to && a.term == b.term && a.commit == b.commit &&
+         a.identity == b.identity;
 }
 
 }  // namespace

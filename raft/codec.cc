@@ -6,10 +6,9 @@
 
 #include <utility>
 
-#include "base/bytes.h"
 #include "base/check.h"
 #include "proto/raft.pb.h"
-#include "raft/core/membership.h"
+#include "raft/core/log_start_bytes.h"
 #include "raft/life_bytes.h"
 #include "raft/super_frame.h"
 
@@ -34,6 +33,8 @@ void PutMessage(const GroupMessage& from, wire::GroupMessage* to, Slices& payloa
   to->set_flags((message.reject ? kReject : 0) | (message.busy ? kBusy : 0) |
                 (message.transfer ? kTransfer : 0));
   to->set_read_context(message.read_context);
+  to->set_identity(message.identity);
+  to->set_log_identity(message.log_identity);
   Index expected = message.log_index;
   for (const auto& entry : message.entries) {
     // Indexes do not travel: the receiver counts from log_index. An entry of another place would
@@ -55,6 +56,7 @@ void PutBeatGroup(const BeatGroup& from, wire::BeatGroup* to) {
   to->set_term(from.term.value);
   to->set_commit(from.commit.value);
   to->set_read_context(from.read_context);
+  to->set_identity(from.identity);
 }
 
 // Ascending groups as gaps.
@@ -121,6 +123,8 @@ void PutInstalls(const SuperFrame& from, wire::SuperFrame* to, Slices& payload) 
     out->set_ok(answer.ok);
     out->set_done(answer.done);
     out->set_error(answer.error);
+    out->set_window(answer.window);
+    out->set_offer(answer.offer);
   }
 }
 
@@ -223,6 +227,8 @@ Status GetMessage(const wire::GroupMessage& from, BrokerId sender, BrokerId rece
   message.busy = from.flags() & kBusy;
   message.transfer = from.flags() & kTransfer;
   message.read_context = from.read_context();
+  message.identity = from.identity();
+  message.log_identity = from.log_identity();
   message.entries.reserve(static_cast<std::size_t>(from.entries_size()));
   Index index = message.log_index;
   for (const auto& header : from.entries()) {
@@ -250,7 +256,7 @@ std::vector<BeatGroup> GetBeatGroups(const Field& from) {
   for (const auto& group : from) {
     to.push_back({GroupId{group.group()}, Incarnation{group.from_incarnation()},
                   Incarnation{group.to_incarnation()}, Term{group.term()}, Index{group.commit()},
-                  group.read_context()});
+                  group.read_context(), group.identity()});
   }
   return to;
 }
@@ -303,7 +309,8 @@ Status GetInstalls(const wire::SuperFrame& from, PayloadReader& payload, SuperFr
   for (const auto& answer : from.install_answers()) {
     to.install_answers.push_back({GroupId{answer.group()}, Incarnation{answer.from_incarnation()},
                                   Incarnation{answer.to_incarnation()}, answer.install(),
-                                  answer.sequence(), answer.ok(), answer.done(), answer.error()});
+                                  answer.sequence(), answer.ok(), answer.done(), answer.error(),
+                                  answer.window(), answer.offer()});
   }
   return {};
 }
@@ -409,25 +416,6 @@ Result<SuperFrame> Decode(const Frame& frame, BrokerId from, BrokerId to) {
   KRONIKA_TRY(GetInstalls(*in, payload, out));
   KRONIKA_TRY(GetCalls(*in, payload, out));
   if (!payload.AtEnd()) return Bad("bytes behind the last part");
-  return out;
-}
-
-std::string EncodeLogStart(const LogStart& start) {
-  LeWriter out;
-  out.Int(start.index.value).Int(start.term.value).Blob(EncodeMembership(start.membership));
-  return out.Take();
-}
-
-Result<LogStart> DecodeLogStart(std::string_view bytes) {
-  LeReader in(AsBytes(bytes));
-  LogStart out;
-  out.index = Index{in.Int<std::uint64_t>()};
-  out.term = Term{in.Int<std::uint64_t>()};
-  Bytes membership = in.Blob();
-  if (!in.ok() || in.left() != 0) return Bad("log start");
-  auto decoded = DecodeMembership(membership);
-  if (!decoded) return std::unexpected(decoded.error());
-  out.membership = std::move(*decoded);
   return out;
 }
 

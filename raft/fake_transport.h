@@ -39,7 +39,7 @@ struct SimNetworkOptions {
   double repeat = 0;                          // of a delivered frame, behind the lane's next reset
   std::array<Duration, kLanes> lane_delay{};  // added, so that the other lanes overtake this one
   double flips = 0;                           // of one byte of a frame
-  std::size_t queue_bytes_max = 8 << 20;
+  std::size_t queue_bytes_max = 16 << 20;     // as the real one
 };
 
 struct SimNetworkCounters {

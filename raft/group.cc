@@ -95,42 +95,6 @@ void Group::Activate() {
   host_.MarkDirty(*this);
 }
 
-void Group::SetAside() {
-  aside_ = true;
-  silence_ = Silence::kAll;
-  if (!active_) return;
-  AwakeNode().StepDown();
-  host_.MarkDirty(*this);
-}
-
-void Group::Freeze() {
-  silence_ = Silence::kAll;
-  if (!active_) return;
-  AwakeNode().Retreat();
-  host_.MarkDirty(*this);
-}
-
-bool Group::Settled() const {
-  return active_ && !adopting_ && !queued_ && status_.durable == status_.last &&
-         status_.applied == status_.commit;
-}
-
-void Group::GoOnAlone(Term term, std::uint64_t number) {
-  KRONIKA_CHECK(silent() && Settled());
-  AwakeNode().GoOnAlone(term, number, AppendTime());
-  host_.MarkDirty(*this);
-}
-
-void Group::Release() {
-  if (aside_) return;
-  if (std::exchange(silence_, Silence::kNone) == Silence::kNone || !active_) return;
-  CampaignAsFounder();
-  // As when the first voter to ask is connected.
-  const bool leaderless = !status_.leader.valid() && status_.membership.IsVoter(self_);
-  if (!first_life_ && leaderless && host_.IsFirstLive(*this)) AwakeNode().Campaign();
-  host_.MarkDirty(*this);
-}
-
 // The first live founder campaigns at once: whoever creates a topic waits for its leader.
 void Group::CampaignAsFounder() {
   if (silence_ != Silence::kNone || !first_life_ || !host_.IsFirstLive(*this)) return;
@@ -172,15 +136,11 @@ void Group::Age(std::uint64_t now, const std::function<std::int64_t(BrokerId)>& 
   if (now != before) node_.Pass(static_cast<std::int64_t>(now - before), silence);
 }
 
-bool Group::LeavesOut(MessageType type) const {
-  if (silence_ == Silence::kNone) return false;
-  return type == MessageType::kPreVote || type == MessageType::kVote ||
-         type == MessageType::kTimeoutNow;
-}
-
 void Group::Step(Message message) {
   if (!active_ || silent() || LeavesOut(message.type))
     return;  // as if lost: the sender tries again
+  if (const auto from = node_.DivergenceFrom(message))
+    return host_.Diverged({id_, message.from.broker, *from, !IsElection(message.type)});
   bool append = message.type == MessageType::kAppend;
   if (append && !MayTake(message)) {
     AwakeNode().Refuse(std::move(message));

@@ -42,6 +42,13 @@ enum class EntriesOf : std::uint8_t {
   kLeaderThatFrees,  // up to a control entry: taken on a nearly full disk, too
 };
 
+struct Divergence {
+  GroupId group;
+  BrokerId peer = kNoBroker;
+  Index from;
+  bool peer_leads = false;
+};
+
 // What a group asks of the manager that owns it.
 class GroupHost {
  public:
@@ -70,6 +77,9 @@ class GroupHost {
   virtual bool IsFirstLive(const Group& group) const = 0;
   // The log store failed for good: the process has to end (SAFETY D-7).
   virtual void StoreFailed(const Error& error) = 0;
+  // A peer's log is of another history, and nothing of it was taken. If that peer leads, a majority
+  // has gone on with its history (SAFETY A17).
+  virtual void Diverged(const Divergence&) {}
   // How much of what is applied a group may keep in memory for its followers.
   virtual std::size_t TailBytes() const { return SIZE_MAX; }
   // Only of hosts that let groups sleep: it is about to do something; and its ages are asked for.
@@ -147,11 +157,16 @@ class Group : public std::enable_shared_from_this<Group> {
   // As Node's. Hands over to the voter of that broker: kInvalidArgument if there is none.
   Status TransferLeadership(BrokerId to);
   void StandAside();
+  void DrawIdentities() { node_.DrawIdentities(); }
   // True once for any number of calls until Process() runs: to be queued for it once.
   bool MarkQueued() { return !std::exchange(queued_, true); }
   void Process();
 
-  // Follower side of a full install: nothing is stepped while it is under way. Its record may have
+  // Whether an install of that leader is of this replica's history. If not, the host is told.
+  bool MayInstall(BrokerId leader, const LogStart& start);
+  // The state machine has found that it is not, although the terms do not show it.
+  void OnOtherRecords(BrokerId leader) { host_.Diverged({id_, leader, applied_, true}); }
+  // Follower side of an install: nothing is stepped while it is under way. Its record may have
   // to wait for room in the log store, so checkpoints go on until it is durable; the swap behind it
   // waits for one that is capturing the old state, and for nothing else but the disk.
   void AdoptInstall(LogStart start, std::string manifest, Done<void> done);
@@ -195,8 +210,10 @@ class Group : public std::enable_shared_from_this<Group> {
   StateMachine& state_machine() { return *state_machine_; }
   // For one that has to outlive its group, which may only be destroyed afterwards.
   std::unique_ptr<StateMachine> ReleaseStateMachine() { return std::move(state_machine_); }
-  // The applied point, as a full install would start from it.
-  LogStart applied_start() const { return {applied_, applied_term_, status_.membership}; }
+  // The applied point, as an install would start from it.
+  LogStart applied_start() const {
+    return {applied_, applied_term_, status_.membership, node_.terms().UpTo(applied_)};
+  }
 
  private:
   void Activate();

@@ -1,6 +1,6 @@
 // What of a group's state goes to the store: checkpoints of it, and installs that take its place.
 #include "base/planted.h"
-#include "raft/core/membership.h"
+#include "raft/core/log_start_bytes.h"
 #include "raft/group.h"
 #include "raft/replica_record.h"
 
@@ -53,6 +53,12 @@ void Group::CheckpointBetween(Done<Checkpointed> done) {
   wrote_since_checkpoint_ = true;
 }
 
+bool Group::MayInstall(BrokerId leader, const LogStart& start) {
+  const auto from = node_.DivergenceFrom(start);
+  if (from) host_.Diverged({id_, leader, *from, true});
+  return !from;
+}
+
 void Group::AdoptInstall(LogStart start, std::string manifest, Done<void> done) {
   // What was taken before is written before: behind the install it would be a log of its own.
   if (asleep()) host_.Wake(*this);
@@ -60,7 +66,7 @@ void Group::AdoptInstall(LogStart start, std::string manifest, Done<void> done) 
   if (start.index <= applied_) {  // caught up by other means meanwhile
     return loop_.Post([done = std::move(done)]() mutable { done({}); });
   }
-  if (manifest.size() + EncodeMembership(start.membership).size() + kEntryOverhead >
+  if (manifest.size() + EncodeLogStart(start).size() + kEntryOverhead >
       store_.SmallEntryBytesMax()) {
     return loop_.Post([done = std::move(done)]() mutable {
       done(Fail(ErrorCode::kInvalidArgument,

@@ -64,37 +64,8 @@ GroupManager::GroupManager(const ManagerEnvironment& environment, BrokerId self,
                ScheduleTurnEnd();
                return true;
              }),
-      installs_(loop_, log_, rng_.Next(),
-                {.find = [this](GroupId id) { return Find(id); },
-                 .send_chunk =
-                     [this](BrokerId to, InstallChunk chunk) {
-                       PeerLink* link = Link(to);
-                       if (!link || !link->up(Lane::kCatchUp)) return false;
-                       std::size_t bytes = chunk.payload.size() + chunk.header.size();
-                       const Group* group = Find(chunk.group);
-                       if (group && IsMoving(*group, {to, chunk.to})) move_limit_.Spend(to, bytes);
-                       link->Open(Lane::kCatchUp).install_chunks.push_back(std::move(chunk));
-                       link->Filled(Lane::kCatchUp, bytes);
-                       ScheduleTurnEnd();
-                       return true;
-                     },
-                 .send_answer =
-                     [this](BrokerId to, InstallAnswer answer) {
-                       PeerLink* link = Link(to);
-                       if (!link) return;
-                       link->Open(Lane::kCatchUp).install_answers.push_back(std::move(answer));
-                       ScheduleTurnEnd();
-                     },
-                 .mark_dirty = [this](Group& group) { MarkDirty(group); },
-                 .wait =
-                     [this](const Group& group, ReplicaId to) {
-                       return IsMoving(group, to) ? move_limit_.WaitFor(to.broker, loop_.Now())
-                                                  : Duration::zero();
-                     },
-                 .room =
-                     [this](GroupId group) {
-                       return group == kMetadataGroup ? Status() : RoomOnDisk();
-                     }}) {}
+      install_sender_(loop_, log_, rng_.Next(), install_counters_, SenderHooks()),
+      install_receiver_(install_counters_, ReceiverHooks()) {}
 
 GroupManager::~GroupManager() {
   Stop();
@@ -130,7 +101,7 @@ void GroupManager::RemovePeer(BrokerId peer) {
   WakeWith(peer);
   if (peers_.erase(peer) == 0) return;
   calls_.OnPeerLost(peer);
-  installs_.OnPeerLost(peer);
+  EndInstallsWith(peer);
   transport_.Forget(peer);
   if (peer_lost_) peer_lost_(peer);
 }
@@ -143,6 +114,7 @@ Group& GroupManager::AddGroup(GroupSpec spec, std::unique_ptr<StateMachine> stat
   groups_.emplace(id, group);
   awake_.emplace(id, group.get());
   if (stands_aside_) group->StandAside();
+  if (draws_identities_) group->DrawIdentities();
   group->Hold(SilenceFor(id));
   group->Start();
   return *group;
@@ -165,7 +137,8 @@ void GroupManager::CloseGroup(GroupId id) {
     link->beats_in.Forget(id);
   }
   leader_states_.Withdraw(id);
-  installs_.OnGroupGone(id);
+  install_receiver_.OnGroupGone(id);
+  install_sender_.OnGroupGone(id);
 }
 
 Group* GroupManager::Find(GroupId id) {
@@ -180,6 +153,11 @@ void GroupManager::ForEach(const std::function<void(Group&)>& visit) {
 void GroupManager::StandAside() {
   stands_aside_ = true;
   for (auto& [id, group] : groups_) group->StandAside();
+}
+
+void GroupManager::DrawIdentities() {
+  if (std::exchange(draws_identities_, true)) return;
+  for (auto& [id, group] : groups_) group->DrawIdentities();
 }
 
 void GroupManager::SetMetadataIndex(std::uint64_t index) {
@@ -354,7 +332,7 @@ void GroupManager::Send(Group& group, Message message) {
   if (!link) return;  // the placement names a broker that is not known here yet
   if (message.type == MessageType::kHeartbeat) {
     link->Add(BeatGroup{group.id(), message.from.incarnation, message.to.incarnation, message.term,
-                        message.commit, message.read_context});
+                        message.commit, message.read_context, message.identity});
     return;
   }
   // The beat's own answer stands for a response that says nothing new (see TakeBeat).
@@ -379,33 +357,6 @@ void GroupManager::Send(Group& group, Message message) {
   if (lane == Lane::kData) return link->Add(std::move(out), bytes);
   link->Open(lane).messages.push_back(std::move(out));
   link->Filled(lane, bytes);
-}
-
-// An entry may be older than the replica, or than the size of its journal. An install passes no
-// journal, and holds all that is applied.
-bool GroupManager::NeedsInstall(const Group& group, const Message& append) const {
-  if (append.entries.empty() || KRONIKA_PLANTED("large-entry-strands-follower")) return false;
-  const std::size_t most = EntryBytesMaxOf(append.to.broker).value_or(SIZE_MAX);
-  return std::ranges::any_of(append.entries, [&](const Entry& entry) {
-    return entry.payload.size() > most && entry.index <= group.status().applied;
-  });
-}
-
-// A replica that is being added: nobody waits for it, and the rates are for what it is sent.
-bool GroupManager::IsMoving(const Group& group, ReplicaId to) const {
-  return group.id() != kMetadataGroup && !group.status().membership.IsVoter(to);
-}
-
-void GroupManager::InstallWanted(Group& group, ReplicaId to) {
-  // A broker that came back as a newer replica does not hold the older one; asking for it would
-  // only keep the newer one from its own install.
-  const auto members = AllReplicas(group.status().membership);
-  const bool renewed = std::ranges::any_of(members, [&](ReplicaId member) {
-    return member.broker == to.broker && member.incarnation > to.incarnation;
-  });
-  if (!renewed) return installs_.Begin(group, to);
-  group.AwakeNode().OnInstallSent(to, Index{});
-  MarkDirty(group);
 }
 
 void GroupManager::StatusChanged(Group& group) {

@@ -28,7 +28,8 @@
 #include "raft/agreed_clock.h"
 #include "raft/calls.h"
 #include "raft/group.h"
-#include "raft/installs.h"
+#include "raft/install_receiver.h"
+#include "raft/install_sender.h"
 #include "raft/leader_states.h"
 #include "raft/move_limit.h"
 #include "raft/peer_link.h"
@@ -105,6 +106,12 @@ class GroupManager final : public GroupHost {
   // taken, and the logs stay as they are. The streams are closed; the owner takes no new ones.
   void Freeze();
   void Thaw();
+  // Of all peers, who then say hello again.
+  void ResetStreams();
+  // For good: terms that begin here from now on get identities.
+  void DrawIdentities();
+  // Told when a leader is of another history than its replica here. The owner calls Freeze().
+  void SetDiverged(std::function<void(const Divergence&)> told) { diverged_ = std::move(told); }
   // Frames carry it, and those of another one are refused.
   void SetGeneration(Generation generation) { generation_ = generation; }
   // Told when a peer's liveness stream closes.
@@ -128,7 +135,7 @@ class GroupManager final : public GroupHost {
 
   Calls& calls() { return calls_; }
   LeaderStates& leader_states() { return leader_states_; }
-  Installs& installs() { return installs_; }
+  const InstallCounters& installs() const { return install_counters_; }
   // Of what goes to learners of partitions.
   MoveLimit& move_limit() { return move_limit_; }
   bool IsLive(BrokerId peer) const;
@@ -159,6 +166,7 @@ class GroupManager final : public GroupHost {
   std::int64_t AgreedWallMs() const override { return clock_.NowMs(); }
   bool IsFirstLive(const Group& group) const override { return Rank(group) == 0; }
   void StoreFailed(const Error& error) override;
+  void Diverged(const Divergence& divergence) override;
   std::size_t TailBytes() const override;
   void Wake(Group& group) override;
   void Age(Group& group) override;
@@ -174,7 +182,6 @@ class GroupManager final : public GroupHost {
 
  private:
   Silence SilenceFor(GroupId group) const;
-  void ResetStreams();
   bool IsOfAnotherGeneration(const SuperFrame& frame) const;
   void OnTick();
   void TellAll(std::uint64_t ticks);
@@ -197,6 +204,13 @@ class GroupManager final : public GroupHost {
   void TakeBeats(PeerLink& link, const SuperFrame& frame);
   bool TakeBeat(PeerLink& link, const BeatGroup& beat, std::uint64_t sender_metadata_index);
   void ConfirmBeat(PeerLink& link, const BeatGroup& beat);
+  // group_manager_installs.cc
+  InstallSender::Hooks SenderHooks();
+  InstallReceiver::Hooks ReceiverHooks();
+  bool NeedsInstall(const Group& group, const Message& append) const;
+  bool IsMoving(const Group& group, ReplicaId to) const;
+  bool SendChunk(BrokerId to, InstallChunk chunk);
+  void EndInstallsWith(BrokerId peer);
   // group_manager_shifts.cc
   void TickAwake(std::uint64_t ticks);
   void TickShift(int missed);
@@ -220,8 +234,6 @@ class GroupManager final : public GroupHost {
   void TakeDiskRoom(PeerLink& link, DiskRoom room);
   void OnFrameLost(BrokerId peer, const SuperFrame& frame);
   void AnswerBusy(GroupId group, const Message& append);
-  bool NeedsInstall(const Group& group, const Message& append) const;
-  bool IsMoving(const Group& group, ReplicaId to) const;
   // Live voters before this replica in assignment order, the silent leader not counted (SAFETY B8).
   int Rank(const Group& group) const;
   PeerLink* Link(BrokerId peer);
@@ -243,6 +255,7 @@ class GroupManager final : public GroupHost {
   std::function<void(BrokerId, DiskRoom)> peer_disk_;
   std::function<std::optional<std::size_t>(BrokerId)> peer_entry_bytes_max_;
   std::function<void(BrokerId)> peer_lost_;
+  std::function<void(const Divergence&)> diverged_;
   std::function<Life()> journal_;
   std::function<void(BrokerId, const Life&)> peer_wrote_;
   Silence metadata_silence_ = Silence::kNone;
@@ -251,6 +264,7 @@ class GroupManager final : public GroupHost {
   Generation generation_{1};
   LeadershipCounters leaderships_gained_;
   bool stands_aside_ = false;
+  bool draws_identities_ = false;
   std::vector<std::weak_ptr<Group>> dirty_;
   std::uint64_t metadata_index_ = 0;
   std::int64_t uncommitted_bytes_ = 0;
@@ -261,6 +275,7 @@ class GroupManager final : public GroupHost {
   Instant last_tick_;
   AgreedClock clock_{loop_};
   Rarely too_large_told_;
+  Rarely divergence_told_;
   Duration stood_still_{};  // until the last tick
   std::uint64_t ticks_ = 0;
   std::uint64_t rounds_ = 0;  // through all shifts
@@ -271,7 +286,9 @@ class GroupManager final : public GroupHost {
   Calls calls_;
   LeaderStates leader_states_;
   MoveLimit move_limit_;
-  Installs installs_;
+  InstallCounters install_counters_;
+  InstallSender install_sender_;
+  InstallReceiver install_receiver_;
   std::shared_ptr<bool> alive_ =
       std::make_shared<bool>(true);  // thunks that outlive the manager look here
 };

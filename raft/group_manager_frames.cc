@@ -60,7 +60,7 @@ void GroupManager::OnPeer(PeerState state) {
       ResetProgress(state.peer);
       break;
     case Lane::kCatchUp:
-      if (!state.up) installs_.OnPeerLost(state.peer);
+      if (!state.up) EndInstallsWith(state.peer);
       // An install that found the lane down waits for a second try: this is its moment.
       if (state.up) ResetProgress(state.peer);
       break;
@@ -147,8 +147,8 @@ void GroupManager::OnFrame(BrokerId from, Lane lane, Frame frame) {
     auto& leaders = link->Open(Lane::kLiveness).leaders;
     leaders.insert(leaders.end(), led.begin(), led.end());
   }
-  for (auto& chunk : decoded->install_chunks) installs_.OnChunk(from, std::move(chunk));
-  for (const auto& answer : decoded->install_answers) installs_.OnAnswer(from, answer);
+  for (auto& chunk : decoded->install_chunks) install_receiver_.OnChunk(from, std::move(chunk));
+  for (const auto& answer : decoded->install_answers) install_sender_.OnAnswer(from, answer);
   for (const auto& call : decoded->calls) calls_.OnCall(from, call);
   for (auto& answer : decoded->call_answers) calls_.OnAnswer(from, std::move(answer));
   ScheduleTurnEnd();
@@ -251,8 +251,9 @@ bool GroupManager::TakeBeat(PeerLink& link, const BeatGroup& beat,
                .to = group->self(),
                .term = beat.term,
                .commit = beat.commit,
-               .read_context = beat.read_context});
-  return stands;
+               .read_context = beat.read_context,
+               .identity = beat.identity});
+  return stands && !group->silent();
 }
 
 void GroupManager::ConfirmBeat(PeerLink& link, const BeatGroup& beat) {

@@ -23,6 +23,16 @@ void GroupManager::ReleaseVotes() {
   if (Group* group = Find(kMetadataGroup); group && !frozen_) group->Release();
 }
 
+// Of two voters that differ neither knows who has the majority, so neither gives way.
+void GroupManager::Diverged(const Divergence& divergence) {
+  if (divergence.peer_leads && diverged_) return diverged_(divergence);
+  if (!divergence_told_.Next(loop_.Now())) return;
+  log_.Error(
+      "group {}: broker {} has other entries than this one from index {} on, so the two do not "
+      "elect each other. See \"An older copy was let in\" in recover.md",
+      divergence.group.value, divergence.peer.value, divergence.from.value);
+}
+
 void GroupManager::Freeze() {
   if (std::exchange(frozen_, true)) return;
   for (auto& [id, group] : groups_) group->Freeze();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "raft/core/log_start_bytes.h"
 #include "raft/core/membership.h"
 
 namespace kronika::raft {
@@ -47,6 +48,23 @@ std::string BytesOf(const Membership& membership) {
   return membership == Membership{} ? std::string() : EncodeMembership(membership);
 }
 
+// The journal's record has no field for the terms. A start that has some stands whole in the place
+// of the membership, behind a byte with which no membership begins.
+constexpr char kWholeStart = 'T';
+
+std::string BytesOf(const LogStart& start) {
+  return start.terms.HasIdentities() ? kWholeStart + EncodeLogStart(start)
+                                     : BytesOf(start.membership);
+}
+
+Result<LogStart> StartOf(const wal::JournalInstalled& installed) {
+  const std::string_view bytes = installed.membership;
+  if (bytes.starts_with(kWholeStart)) return DecodeLogStart(bytes.substr(1));
+  auto membership = MembershipOf(installed.membership);
+  if (!membership) return std::unexpected(membership.error());
+  return LogStart{installed.index, installed.term, std::move(*membership)};
+}
+
 }  // namespace
 
 void JournalLogStore::Append(GroupWrite write, Done<void> done) {
@@ -61,7 +79,7 @@ void JournalLogStore::Append(GroupWrite write, Done<void> done) {
   if (write.installed) {
     out.installed = wal::JournalInstalled{.index = write.installed->start.index,
                                           .term = write.installed->start.term,
-                                          .membership = BytesOf(write.installed->start.membership),
+                                          .membership = BytesOf(write.installed->start),
                                           .manifest = std::move(write.installed->manifest)};
   }
   if (write.raft.hard_state) {
@@ -98,11 +116,9 @@ Result<RecoveredGroup> FromJournal(wal::RecoveredLog log) {
                           .floor = log.created->floor};
   }
   if (log.installed) {
-    auto membership = MembershipOf(log.installed->membership);
-    if (!membership) return std::unexpected(membership.error());
-    out.installed =
-        Installed{.start = {log.installed->index, log.installed->term, std::move(*membership)},
-                  .manifest = std::move(log.installed->manifest)};
+    auto start = StartOf(*log.installed);
+    if (!start) return std::unexpected(start.error());
+    out.installed = Installed{std::move(*start), std::move(log.installed->manifest)};
   }
   if (log.hard_state) {
     out.hard_state =

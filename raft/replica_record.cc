@@ -1,7 +1,7 @@
 #include "raft/replica_record.h"
 
 #include "base/bytes.h"
-#include "raft/super_frame.h"
+#include "raft/core/log_start_bytes.h"
 
 namespace kronika::raft {
 namespace {

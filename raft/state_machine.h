@@ -5,7 +5,7 @@
 //    the object; it depends on the entry alone and does not block.
 // 2. Install: the leader's side reads a consistent state at one index as chunks; the follower's
 //    side stages them beside the old state and swaps in Finish(), which completes when everything
-//    is durable.
+//    is durable. The sink may offer what it has already, and the source then leaves that out.
 #pragma once
 
 #include <memory>
@@ -27,12 +27,19 @@ class InstallSource {
     Slices payload;
   };
   virtual void Next(std::size_t bytes_max, Done<Chunk> done) = 0;
+  // The sink's, before the second chunk is asked for; empty: it made none.
+  virtual void TakeOffer(std::string_view) {}
+  // At the end: why the whole state was sent, one of a few texts; empty: only a part was.
+  virtual std::string WhyFull() const { return "the metadata has no partial installs"; }
 };
 
 class InstallSink {
  public:
-  virtual ~InstallSink() = default;  // before Finish: the staged state is dropped
+  virtual ~InstallSink() = default;  // before Finish: the old state stays
+  // One at a time. kFenced: the source has proven that this replica is of another history.
   virtual void Write(InstallSource::Chunk chunk, Done<void> done) = 0;
+  // Asked once the first chunk is written.
+  virtual std::string Offer() const { return {}; }
   // Everything staged is durable; gives the manifest for the log store's `installed` record, which
   // has to be small: what finds it, where it may be large. The swap itself happens in
   // StateMachine::AdoptInstall, after that record is durable.

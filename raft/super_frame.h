@@ -33,6 +33,7 @@ struct BeatGroup {
   Term term;
   Index commit;
   std::uint64_t read_context = 0;
+  TermIdentity identity = kNoIdentity;
 };
 
 struct Beat {
@@ -90,7 +91,7 @@ struct InstallChunk {
   Term term;
   std::uint64_t install = 0;
   std::uint64_t sequence = 0;
-  std::optional<LogStart> start;  // in the first chunk
+  std::optional<LogStart> start = std::nullopt;  // in the first chunk
   std::string header;
   Slice payload;
   bool last = false;
@@ -104,7 +105,9 @@ struct InstallAnswer {
   std::uint64_t sequence = 0;
   bool ok = false;
   bool done = false;
-  std::string error;
+  std::string error = {};
+  std::uint32_t window = 0;  // this and the offer only for the first chunk
+  std::string offer = {};
 };
 
 struct Call {
@@ -149,11 +152,9 @@ struct SuperFrame {
   }
 };
 
-// codec.cc. Membership and LogStart also travel inside entries and manifests.
+// codec.cc.
 Frame Encode(const SuperFrame& frame);
 // kCorruption if any part of it contradicts the format.
 Result<SuperFrame> Decode(const Frame& frame, BrokerId from, BrokerId to);
-std::string EncodeLogStart(const LogStart& start);
-Result<LogStart> DecodeLogStart(std::string_view bytes);
 
 }  // namespace kronika::raft

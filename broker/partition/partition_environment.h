@@ -43,6 +43,8 @@ struct PartitionEnvironment {
   std::function<std::optional<std::size_t>(BrokerId)> batch_bytes_max = [](BrokerId) {
     return SIZE_MAX;
   };
+  // Whether the metadata version has them.
+  std::function<bool()> partial_installs = [] { return true; };
 };
 
 }  // namespace kronika::broker

@@ -7,7 +7,7 @@
 // 1. It is a function of the applied records alone, and its pairs in the Kv store are of the same
 //    applied index as the partition's manifest: both are of one batch (SAFETY C5).
 // 2. A full install clears it and applies every record of the installed log again, before the
-//    replica may lead (C5).
+//    replica may lead (C5). A partial one applies the new records only.
 #pragma once
 
 #include <cstdint>

@@ -28,6 +28,7 @@
 #include "metadata/topic_configs.h"
 #include "raft/group.h"
 #include "raft/state_machine.h"
+#include "wal/log/install.h"
 #include "wal/log/partition_log.h"
 
 namespace kronika::broker {
@@ -121,8 +122,9 @@ class Replica final : public Partition, public raft::StateMachine {
   void SwapFolders(Done<void> done);
   // With the producers of the manifest. False: they are unreadable, and the replica is fenced.
   bool MakeLog();
-  // `done` runs when entries are applied to the log whose segments were installed.
-  void OpenInstalled(Done<void> done);
+  // `done` runs when entries are applied to the log whose segments were installed. The kept state
+  // has the records below `own_end` already.
+  void OpenInstalled(std::optional<std::int64_t> own_end, Done<void> done);
   void ReadStateAgain(std::int64_t offset, Done<void> done);
   void ApplyToState(const Slice& batches);
   void BeginToApply();
@@ -175,6 +177,7 @@ class Replica final : public Partition, public raft::StateMachine {
   std::unique_ptr<wal::PartitionLog> log_;       // from kReadingState on
   std::unique_ptr<wal::PartitionLog> replaced_;  // by an install, while it closes
   std::shared_ptr<StagedInstalls> staged_;
+  std::shared_ptr<wal::StagingUsers> staging_users_ = std::make_shared<wal::StagingUsers>();
   std::vector<raft::Entry> committed_not_open_;  // wait for the log, in order
   ProducerState producers_;
   WaitList waiters_;

@@ -9,7 +9,7 @@
 namespace kronika::broker {
 namespace {
 
-// While another checkpoint of this log is under way, or entries are not durable here yet.
+// While another checkpoint of this group is under way, or entries are not durable here yet.
 constexpr Duration kTryAgain = std::chrono::milliseconds(20);
 constexpr int kTriesMax = 500;
 

@@ -1,9 +1,10 @@
-// Full installs of a partition: a checkpoint of this log as a stream, and a stream as the new log
-// (SAFETY A8).
+// Installs of a partition: a checkpoint of this log as a stream, and a stream as the new log or as
+// the rest of this one (SAFETY A8).
 #include <utility>
 
 #include "base/planted.h"
 #include "broker/partition/replica.h"
+#include "raft/core/log_start_bytes.h"
 #include "wal/log/directory.h"
 #include "wal/log/install.h"
 
@@ -27,6 +28,8 @@ class Source final : public raft::InstallSource {
           done(Chunk{std::move(piece->header), std::move(piece->payload)});
         });
   }
+  void TakeOffer(std::string_view offer) override { reader_->TakeOffer(offer); }
+  std::string WhyFull() const override { return std::string(reader_->why_full()); }
 
  private:
   const raft::LogStart start_;
@@ -42,10 +45,12 @@ class Sink final : public raft::InstallSink {
   void Write(raft::InstallSource::Chunk chunk, Done<void> done) override {
     writer_->Write({std::move(chunk.header), std::move(chunk.payload)}, std::move(done));
   }
+  std::string Offer() const override { return writer_->offer(); }
   void Finish(Done<std::string> done) override {
-    writer_->Finish([index = index_, staged = staged_,
+    writer_->Finish([index = index_, staged = staged_, continues = writer_->continues(),
                      done = std::move(done)](Result<wal::Manifest> manifest) mutable {
       if (!manifest) return done(std::unexpected(manifest.error()));
+      staged->SetContinues(continues);
       staged->Stage(index, *manifest, std::move(done));
     });
   }
@@ -56,24 +61,36 @@ class Sink final : public raft::InstallSink {
   const std::shared_ptr<StagedInstalls> staged_;
 };
 
-// A replica whose folder is not free yet refuses installs; the leader asks again.
+// The leader asks again, if it still has to.
 class Refusal final : public raft::InstallSink {
  public:
-  explicit Refusal(Loop& loop) : loop_(loop) {}
-  void Write(raft::InstallSource::Chunk, Done<void> done) override {
-    loop_.Post([done = std::move(done)]() mutable {
-      done(Fail(ErrorCode::kUnavailable, "the log is not open yet"));
-    });
-  }
-  void Finish(Done<std::string> done) override {
-    loop_.Post([done = std::move(done)]() mutable {
-      done(Fail(ErrorCode::kUnavailable, "the log is not open yet"));
+  Refusal(Loop& loop, std::string_view why) : loop_(loop), why_(why) {}
+  void Write(raft::InstallSource::Chunk, Done<void> done) override { Refuse(std::move(done)); }
+  void Finish(Done<std::string> done) override { Refuse(std::move(done)); }
+
+ private:
+  template <class T>
+  void Refuse(Done<T> done) {
+    loop_.Post([why = why_, done = std::move(done)]() mutable {
+      done(Fail(ErrorCode::kUnavailable, std::string(why)));
     });
   }
 
- private:
   Loop& loop_;
+  const std::string_view why_;
 };
+
+wal::InstallBase BaseOf(const wal::PartitionLog& log, const raft::LogStart& own,
+                        const raft::LogStart& leader) {
+  return {.own = log.AsInstallBase(),
+          .own_proven = raft::IsProvenPrefix(own, leader),
+          .index = leader.index,
+          .origin = raft::EncodeLogStart(leader),
+          .proves = [leader](std::string_view origin) {
+            const auto earlier = raft::DecodeLogStart(origin);
+            return earlier && raft::IsProvenPrefix(*earlier, leader);
+          }};
+}
 
 }  // namespace
 
@@ -101,11 +118,20 @@ void Replica::OpenInstallSource(raft::LogStart start,
 }
 
 std::unique_ptr<raft::InstallSink> Replica::OpenInstallSink(raft::LogStart start) {
-  if (!log_) return std::make_unique<Refusal>(environment_.loop);
+  if (!log_) return std::make_unique<Refusal>(environment_.loop, "the log is not open yet");
+  const raft::LogStart own = group_ ? group_->applied_start() : raft::LogStart{};
+  if (own.index > start.index)
+    return std::make_unique<Refusal>(environment_.loop, "the replica has caught up meanwhile");
+  std::optional<wal::InstallBase> base;
+  if (environment_.partial_installs()) {
+    base = BaseOf(*log_, own, start);
+    base->users = staging_users_;
+    if (state_ != ReplicaState::kOpen) base->own.reset();
+  }
   auto writer = std::make_unique<wal::InstallWriter>(
       wal::LogEnvironment{environment_.loop, environment_.files, environment_.open_files,
                           environment_.tail_cache},
-      log_options(), manifest_.group, manifest_.directory);
+      log_options(), manifest_.group, manifest_.directory, std::move(base));
   return std::make_unique<Sink>(start.index, std::move(writer), staged_);
 }
 
@@ -119,16 +145,18 @@ void Replica::AdoptInstall(raft::LogStart start, std::string record, Done<void> 
   manifest->generation = manifest_.generation;
   manifest->incarnation = manifest_.incarnation;
   manifest->directory = manifest_.directory;
+  std::optional<std::int64_t> own_end;
+  if (staged_->continues() && state_ == ReplicaState::kOpen) own_end = log_->end_offset();
   state_ = ReplicaState::kSwapping;
   replaced_ = std::move(log_);
-  auto adopt = [this, alive = std::weak_ptr(alive_), manifest = std::move(*manifest),
+  auto adopt = [this, alive = std::weak_ptr(alive_), manifest = std::move(*manifest), own_end,
                 done = std::move(done)](kronika::Status) mutable {
     if (!alive.lock()) return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
     // What a failed close leaves open belongs to a folder that is about to be removed.
     replaced_.reset();
     manifest_ = std::move(manifest);
     environment_.open_files.ForgetFolder(manifest_.directory);
-    auto swapped = [this, alive, done = std::move(done)](kronika::Status adopted) mutable {
+    auto swapped = [this, alive, own_end, done = std::move(done)](kronika::Status adopted) mutable {
       if (!alive.lock()) return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
       if (adopted) {
         if (KRONIKA_PLANTED("staged-manifest-forgotten-early")) {
@@ -137,7 +165,7 @@ void Replica::AdoptInstall(raft::LogStart start, std::string record, Done<void> 
           environment_.kv.Apply(std::move(batch), Durability::kSynced, [](kronika::Status) {});
         }
         waiters_.NotifyChanged();
-        return OpenInstalled(std::move(done));
+        return OpenInstalled(own_end, std::move(done));
       }
       done(std::move(adopted));
     };

@@ -1,5 +1,5 @@
 // Opening a replica's log, and what its records add up to (partition_state.h): loaded with the
-// manifest, applied with each batch, read again from the segments after a full install.
+// manifest, applied with each batch, read from the segments after an install.
 #include <utility>
 
 #include "base/check.h"
@@ -50,7 +50,7 @@ void Replica::SwapAndOpen() {
   state_ = ReplicaState::kSwapping;
   SwapFolders([this, alive = std::weak_ptr(alive_)](const kronika::Status& adopted) {
     if (IsClosed(alive)) return;
-    if (adopted) return OpenInstalled([](const kronika::Status&) {});
+    if (adopted) return OpenInstalled(std::nullopt, [](const kronika::Status&) {});
     state_ = ReplicaState::kWaitsToSwap;
     environment_.log.Error("group {}: the installed segments could not be put in place: {}",
                            manifest_.group.value, adopted.error().Describe());
@@ -75,18 +75,19 @@ bool Replica::MakeLog() {
   return true;
 }
 
-void Replica::OpenInstalled(Done<void> done) {
+void Replica::OpenInstalled(std::optional<std::int64_t> own_end, Done<void> done) {
   if (!MakeLog()) return done({});  // an error would stop the whole broker
   if (!kept_state_ || KRONIKA_PLANTED("install-keeps-old-state")) {
     BeginToApply();
     return done({});
   }
-  kept_state_->Clear();
+  const bool continues = own_end && *own_end >= log_->log_start_offset();
+  if (!continues) kept_state_->Clear();
   state_ = ReplicaState::kReadingState;
-  ReadStateAgain(log_->log_start_offset(), std::move(done));
+  ReadStateAgain(continues ? *own_end : log_->log_start_offset(), std::move(done));
 }
 
-// From the log's start to its end, which does not move meanwhile: entries wait.
+// Up to the log's end, which does not move meanwhile: entries wait.
 void Replica::ReadStateAgain(std::int64_t offset, Done<void> done) {
   if (offset >= log_->end_offset()) {
     BeginToApply();

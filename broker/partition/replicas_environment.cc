@@ -1,5 +1,6 @@
 // What the partitions of a broker stand on together; see replicas.h.
 #include "broker/partition/replicas.h"
+#include "metadata/format_version.h"
 #include "metadata/live_configs.h"
 
 namespace kronika::broker {
@@ -23,7 +24,8 @@ PartitionEnvironment Replicas::MakeEnvironment() {
           [this](BrokerId broker) {
             return environment_.groups.RoomOf(broker) == raft::DiskRoom::kNearlyFull;
           },
-          [this](BrokerId broker) { return environment_.groups.EntryBytesMaxOf(broker); }};
+          [this](BrokerId broker) { return environment_.groups.EntryBytesMaxOf(broker); },
+          [this] { return image_->format_version >= metadata::kVersionOfPartialInstalls; }};
 }
 
 void Replicas::TakeConfigs(const metadata::Image& image) {

@@ -53,6 +53,9 @@ class StagedInstalls : public std::enable_shared_from_this<StagedInstalls> {
   // The manifest that the record at `index` means: the one that was staged last in this life, or
   // from the store, which may read the disk. kCorruption: the store does not hold it.
   Result<wal::Manifest> Take(Index index, Bytes record);
+  // Whether what is staged last in this life goes on from the replica's own log.
+  void SetContinues(bool continues) { continues_ = continues; }
+  bool continues() const { return continues_; }
   // Adds the deletion of what a checkpoint at `applied` makes superfluous.
   void ForgetTo(Index applied, KvBatch& batch);
   // The same for a partition that is no more.
@@ -66,6 +69,7 @@ class StagedInstalls : public std::enable_shared_from_this<StagedInstalls> {
   std::set<StagedInstall> in_store_;
   std::optional<StagedInstall> last_;
   std::optional<wal::Manifest> last_manifest_;
+  bool continues_ = false;
 };
 
 // At a start: every staged manifest goes but for these keys and those of groups in `keep`.

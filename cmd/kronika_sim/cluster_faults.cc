@@ -88,6 +88,7 @@ std::vector<std::string> ClusterWorld::FaultNames() {
                                "leaderships handed over by a stop",
                                "leaders returned",
                                "installs",
+                               "partial installs",
                                "segments expired",
                                "partitions added",
                                "decommission begun",

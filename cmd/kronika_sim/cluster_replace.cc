@@ -69,8 +69,8 @@ void ClusterWorld::CheckImages() {
     }
     return true;
   };
-  // An install whose answer is lost is asked for again after 10 s.
-  if (!scheduler_.RunUntilTrue(same_point, seconds(20)))
+  // An install whose answer is lost is asked for again after 30 s.
+  if (!scheduler_.RunUntilTrue(same_point, seconds(40)))
     return Violation("the metadata does not come to rest after a replacement:" + DescribeBrokers());
   const auto first = brokers_.front()->broker().Image();
   for (auto& broker : brokers_) {

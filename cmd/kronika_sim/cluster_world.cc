@@ -146,7 +146,9 @@ SeedReport ClusterWorld::Run() {
     report_.counts["compactions given up"] += compaction.failed;
     report_.counts["records compacted away"] += compaction.records_removed;
     report_.counts["segments expired"] += broker->broker().replicas().retention().segments;
-    report_.counts["installs"] += broker->broker().groups().installs().counters().received;
+    const raft::InstallCounters& installs = broker->broker().groups().installs();
+    report_.counts["installs"] += installs.received;
+    report_.counts["partial installs"] += installs.sent_partial;
   }
   return report_;
 }

@@ -75,12 +75,14 @@ void Node::Impl::SendVoteRequests(MessageType type, Term at, bool transfer) {
 }
 
 Message Node::Impl::MakeVoteMessage(MessageType type, ReplicaId to, Term term) const {
+  const Term committed = log.TermAt(log.commit()).value_or(Term{});
   return {.type = type,
           .from = self,
           .to = to,
           .term = term,
           .hint_index = log.commit(),
-          .hint_term = log.TermAt(log.commit()).value_or(Term{})};
+          .hint_term = committed,
+          .log_identity = log.terms().IdentityOf(committed)};
 }
 
 // That (index, term) is committed is a fact of any time and sender; where this log has the same
@@ -89,7 +91,11 @@ Message Node::Impl::MakeVoteMessage(MessageType type, ReplicaId to, Term term) c
 // longer logs and no vote to ask for.
 void Node::Impl::LearnCommit(const Message& message) {
   if (role == Role::kLeader || KRONIKA_PLANTED("votes-carry-no-commit")) return;
-  if (log.Matches(message.hint_index, message.hint_term)) SetCommit(message.hint_index);
+  if (message.hint_index <= log.commit() || !log.Matches(message.hint_index, message.hint_term))
+    return;
+  SetCommit(message.hint_index);
+  // A request names a term that has had no leader yet; a refusal makes its term this replica's.
+  if (message.term > commit_told_in) commit_told_in = message.term - 1;
 }
 
 void Node::Impl::HandlePreVote(const Message& message) {

@@ -30,6 +30,7 @@ void Node::Impl::FollowLeader(const Message& message) {
   }
   elapsed_ticks = 0;
   leader_silent = false;
+  followed = message.identity;
   if (refused_pauses == 0) return;
   refused_pauses = 0;
   ResetElectionTimer();
@@ -67,7 +68,7 @@ void Node::Impl::RejectAppend(const Message& message) {
 }
 
 void Node::Impl::HandleAppend(Message message, bool refuse) {
-  if (role == Role::kLeader || !IsWellFormed(message)) return;
+  if (role == Role::kLeader || !IsWellFormed(message) || IsOutdated(message)) return;
   FollowLeader(message);
   if (refuse) {
     SetCommit(std::min(message.commit, matched));
@@ -123,7 +124,7 @@ void Node::Impl::OnInstalled(LogStart start) {
   if (start.term > hard_state.term) BecomeFollower(start.term, {});
   const bool matches = log.Matches(start.index, start.term);
   KRONIKA_CHECK(matches || start.index > log.commit(), "an install contradicts a committed entry");
-  const bool kept = log.Install(start.index, start.term);
+  const bool kept = log.Install(start.index, start.term, std::move(start.terms));
   writes.OnInstalled(start.index, kept);
   membership = std::move(start.membership);
   // The installed state is committed, so it is part of the current leader's log, too.

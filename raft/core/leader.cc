@@ -17,7 +17,10 @@ void Node::Impl::BecomeLeader() {
   leading->uncommitted_bytes = log.BytesAfter(log.commit());
   if (log.last() > log.start()) leading->append_time_ms = log.At(log.last()).append_time_ms;
   AlignPeers();
-  AppendOwn(EntryType::kNoOp, {}, leading->append_time_ms);
+  if (draws_identities) leading->identity = rng.Next() | 1;
+  Slice identity =
+      draws_identities ? Slice::CopyOf(EncodeTermIdentity(leading->identity)) : Slice();
+  AppendOwn(EntryType::kNoOp, std::move(identity), leading->append_time_ms);
   MaybeLeaveJoint();
 }
 

@@ -7,8 +7,14 @@
 
 namespace kronika::raft {
 
-Log::Log(Index start, Term start_term, std::vector<Entry> entries)
-    : start_(start), start_term_(start_term), commit_(start), delivered_(start), applied_(start) {
+Log::Log(Index start, Term start_term, std::vector<Entry> entries, TermHistory terms)
+    : start_(start),
+      start_term_(start_term),
+      terms_(std::move(terms)),
+      commit_(start),
+      delivered_(start),
+      applied_(start) {
+  terms_.Add({start, start_term});
   for (Entry& entry : entries) Append(std::move(entry));
 }
 
@@ -60,6 +66,7 @@ void Log::Append(Entry entry) {
   KRONIKA_CHECK(entry.index == last() + 1, "a hole in the log");
   KRONIKA_CHECK(entry.term >= last_term(), "terms fall within the log");
   if (entry.type == EntryType::kConfig) configs_.push_back(entry.index);
+  if (entry.term != last_term()) terms_.Add(StartOfTerm(entry));
   entries_.push_back(std::move(entry));
 }
 
@@ -82,6 +89,7 @@ Log::Taken Log::TakeFromLeader(std::vector<Entry> entries) {
 void Log::CutFrom(Index index) {
   KRONIKA_CHECK(index > commit_, kCommittedEntryDiffers);
   while (last() >= index) entries_.pop_back();
+  terms_.CutFrom(index);
   while (!configs_.empty() && configs_.back() >= index) configs_.pop_back();
 }
 
@@ -106,12 +114,14 @@ void Log::ApplyTo(Index index) {
   applied_ = index;
 }
 
-bool Log::Install(Index start, Term start_term) {
+bool Log::Install(Index start, Term start_term, TermHistory terms) {
   const bool keep = Matches(start, start_term);
   if (keep) {
     for (Index i = start_; i < start; ++i) entries_.pop_front();
   } else {
     entries_.clear();
+    terms_ = std::move(terms);
+    terms_.Add({start, start_term});
   }
   while (!configs_.empty() && (!keep || configs_.front() <= start)) configs_.pop_front();
   start_ = start;

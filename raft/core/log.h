@@ -24,8 +24,8 @@ inline constexpr const char* kCommittedEntryDiffers =
 
 class Log {
  public:
-  // `entries` follow `start` without a gap.
-  Log(Index start, Term start_term, std::vector<Entry> entries);
+  // `entries` follow `start` without a gap; `terms` are those up to `start`.
+  Log(Index start, Term start_term, std::vector<Entry> entries, TermHistory terms = {});
 
   Index start() const { return start_; }
   Index last() const { return start_ + entries_.size(); }
@@ -33,6 +33,7 @@ class Log {
   Index commit() const { return commit_; }
   Index delivered() const { return delivered_; }
   Index applied() const { return applied_; }
+  const TermHistory& terms() const { return terms_; }
 
   // Unknown below start() and above last().
   std::optional<Term> TermAt(Index index) const;
@@ -64,7 +65,7 @@ class Log {
   void ApplyTo(Index index);
   // A full install: everything is replaced by `start`, or, where the entry there matches, only the
   // part before it. True if the entries after it stay.
-  bool Install(Index start, Term start_term);
+  bool Install(Index start, Term start_term, TermHistory terms = {});
   // Forgets applied entries up to `index` except the newest `tail_bytes_max` bytes of them.
   void Forget(Index index, std::size_t tail_bytes_max);
 
@@ -80,6 +81,7 @@ class Log {
 
   Index start_;
   Term start_term_;
+  TermHistory terms_;  // outlives the entries
   Queue<Entry> entries_;
   Queue<Index> configs_;  // configuration entries in memory, ascending
   Index commit_;

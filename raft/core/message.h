@@ -31,6 +31,11 @@ enum class MessageType : std::uint8_t {
 };
 std::string_view Name(MessageType type);
 
+constexpr bool IsElection(MessageType type) {
+  return type == MessageType::kPreVote || type == MessageType::kPreVoteResponse ||
+         type == MessageType::kVote || type == MessageType::kVoteResponse;
+}
+
 struct Message {
   MessageType type = MessageType::kHeartbeat;
   ReplicaId from;
@@ -49,6 +54,9 @@ struct Message {
   bool too_large = false;
   std::uint64_t read_context = 0;  // 0 = none
   std::vector<Entry> entries;
+  TermIdentity identity = kNoIdentity;  // of `term`, in an append or a heartbeat
+  // Of log_term in an append, unless that is `term`; of hint_term in an election message.
+  TermIdentity log_identity = kNoIdentity;
 
   std::string Describe() const;
 };

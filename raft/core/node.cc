@@ -8,20 +8,13 @@
 #include "raft/core/node_impl.h"
 
 namespace kronika::raft {
-namespace {
-
-bool IsElection(MessageType type) {
-  return type == MessageType::kPreVote || type == MessageType::kPreVoteResponse ||
-         type == MessageType::kVote || type == MessageType::kVoteResponse;
-}
-
-}  // namespace
 
 Node::Impl::Impl(ReplicaId self_id, Options node_options, Recovered recovered, Rng& node_rng)
     : self(self_id),
       options(node_options),
       rng(node_rng),
-      log(recovered.start.index, recovered.start.term, std::move(recovered.entries)),
+      log(recovered.start.index, recovered.start.term, std::move(recovered.entries),
+          std::move(recovered.start.terms)),
       hard_state(recovered.hard_state),
       writes(recovered.hard_state, log.last()),
       membership(std::move(recovered.start.membership)) {
@@ -133,6 +126,7 @@ void Node::Impl::SetTerm(Term term) {
   lost_quorum = false;
   matched = {};
   acknowledged = {};
+  followed = kNoIdentity;
   campaign_when_applied = false;
   std::erase_if(held, [&](const Message& message) { return message.term < term; });
 }
@@ -243,6 +237,10 @@ void Node::StandAside() {
   impl_->stands_aside = true;
   const bool campaigns = impl_->role == Role::kPreCandidate || impl_->role == Role::kCandidate;
   if (campaigns) impl_->BecomeFollower(impl_->hard_state.term, {});
+}
+
+void Node::DrawIdentities() {
+  impl_->draws_identities = true;
 }
 
 void Node::StepDown() {

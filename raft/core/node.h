@@ -127,6 +127,11 @@ class Node {
   void Pass(std::int64_t ticks, const std::function<std::int64_t(BrokerId)>& silence);
   // So many ticks were left out, and count only as silence of that broker. The next Tick() acts.
   void Miss(BrokerId broker, int ticks);
+  // The index from which the sender's log is proven to be of another history than this one. The
+  // driver asks before Step, Refuse and an install, and passes on nothing of such a sender: a
+  // message that contradicts a committed entry is a CHECK (SAFETY A17).
+  std::optional<Index> DivergenceFrom(const Message& message) const;
+  std::optional<Index> DivergenceFrom(const LogStart& start) const;
   void Step(Message message);
   // Instead of Step, when an append of a leader cannot be taken now (memory, journal): its term,
   // its sign of life and its commit index count, its entries are refused with "busy" (SAFETY B6,
@@ -145,6 +150,8 @@ class Node {
   // From now on this replica does not campaign and takes no leadership that is handed over to it;
   // it goes on to vote and to follow. What it leads it leads on.
   void StandAside();
+  // From now on the terms that this replica leads get identities (term_history.h).
+  void DrawIdentities();
   // A leader stops leading and lets the voter with the longest log campaign at once.
   void StepDown();
   // A leader whose term is not above `floor` stands for election again, in the term after `floor`
@@ -199,6 +206,8 @@ class Node {
   // The term of the entry at `index` in this log; nothing where memory does not know it. An answer
   // to a client may say "done" only while its (index, term) is still here (SAFETY C3).
   std::optional<Term> TermAt(Index index) const;
+  // Up to the last entry.
+  const TermHistory& terms() const;
   // The entries behind the applied one.
   std::vector<Entry> Unapplied() const;
 

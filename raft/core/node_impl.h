@@ -8,6 +8,7 @@
 //   leader.cc       becoming one, answers of followers, commitment, ticks (§5.3, §5.4.2)
 //   replicate.cc    what is sent to whom (§5.3)
 //   conf_change.cc  configurations and transfer (§6, thesis §3.10)
+//   divergence.cc   whether another replica's log is of this one's history
 //   rest.cc         whether all is said and done, and what time does to a group that sleeps
 //
 // Called by the replica's one owner. A message that justifies itself by a write waits in `held`
@@ -32,6 +33,7 @@ inline constexpr Term kTermEnd{std::uint64_t{1}
 
 struct Leading {
   std::map<ReplicaId, Progress> peers;  // everybody of the configuration but this replica
+  TermIdentity identity = kNoIdentity;
   ReadRounds reads;
   std::optional<ReplicaId> transfer_to;
   bool by_transfer = false;  // its predecessor handed over
@@ -101,6 +103,9 @@ struct Node::Impl {
   bool HasAppliedOwnTerm() const;
   Index MatchOf(ReplicaId id) const;
 
+  // divergence.cc
+  bool IsOutdated(const Message& append) const;
+
   // rest.cc
   bool WantsNothing(const Progress& peer) const;
 
@@ -159,9 +164,14 @@ struct Node::Impl {
   bool campaign_when_applied = false;  // the leader of this term said "now"
   bool handed_over = false;            // to this replica, by the last leader that it followed
   bool stands_aside = false;
+  bool draws_identities = false;
 
-  Index matched;       // this log equals the current leader's up to here
-  Index acknowledged;  // highest index acknowledged to the current leader
+  Index matched;                        // this log equals the current leader's up to here
+  Index acknowledged;                   // highest index acknowledged to the current leader
+  TermIdentity followed = kNoIdentity;  // the current leader's, before its no-op is here too
+
+  // An election told of a commit, which a leader below this term need not have (figure 8).
+  Term commit_told_in;
 
   bool send_wanted = false;  // a leader has entries or room to send
   std::vector<Message> held;

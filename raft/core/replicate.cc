@@ -51,6 +51,7 @@ void Node::Impl::SendAppend(ReplicaId to, Progress& peer, Progress::Known previo
   }
   peer.probe_sent = peer.state == ProgressState::kProbe;
   peer.told_commit = std::max(peer.told_commit, std::min(log.commit(), last));
+  const bool own_term = previous.term == hard_state.term;
   Send({.type = MessageType::kAppend,
         .from = self,
         .to = to,
@@ -58,7 +59,9 @@ void Node::Impl::SendAppend(ReplicaId to, Progress& peer, Progress::Known previo
         .log_index = previous.index,
         .log_term = previous.term,
         .commit = log.commit(),
-        .entries = std::move(entries)});
+        .entries = std::move(entries),
+        .identity = leading->identity,
+        .log_identity = own_term ? kNoIdentity : log.terms().IdentityOf(previous.term)});
 }
 
 // The entry before the first one is read along if its term is not known.
@@ -121,7 +124,8 @@ Message Node::Impl::Beat(ReplicaId to, const Progress& peer, std::uint64_t read_
           .to = to,
           .term = hard_state.term,
           .commit = std::min(log.commit(), peer.match),
-          .read_context = read_context};
+          .read_context = read_context,
+          .identity = leading->identity};
 }
 
 void Node::Impl::SendBeats(std::uint64_t read_context) {

@@ -12,6 +12,7 @@
 
 #include "base/buffer.h"
 #include "base/ids.h"
+#include "raft/core/term_history.h"
 
 namespace kronika::raft {
 
@@ -27,7 +28,7 @@ struct ReplicaId {
 };
 
 enum class EntryType : std::uint8_t {
-  kNoOp = 0,     // a new leader's first entry; empty
+  kNoOp = 0,     // a new leader's first entry; payload: its term's identity, or nothing
   kConfig = 1,   // payload: an encoded Membership (membership.h)
   kData = 2,     // payload: exactly one Kafka record batch, or one metadata record group
   kControl = 3,  // payload: a state machine's own record that is not client data
@@ -41,6 +42,12 @@ struct Entry {
       0;  // the leader's wall clock, non-decreasing within a log (SAFETY C11)
   Slice payload;
 };
+
+// What its term would begin with, if this entry were the first of it.
+inline TermStart StartOfTerm(const Entry& entry) {
+  const bool first = entry.type == EntryType::kNoOp;
+  return {entry.index, entry.term, first ? DecodeTermIdentity(entry.payload.bytes()) : kNoIdentity};
+}
 
 // No client's data: what leaders and changes of the membership need themselves.
 inline bool IsProtocolOwn(const Entry& entry) {
@@ -80,6 +87,15 @@ struct LogStart {
   Index index;
   Term term;
   Membership membership;
+  TermHistory terms = {};  // up to `index`
 };
+
+// Whether the identity of its last term proves that a log is the front of another one. False says
+// nothing.
+inline bool IsProvenPrefix(const LogStart& part, const LogStart& whole) {
+  const auto there = whole.terms.At(part.index);
+  return part.index <= whole.index && there && there->term == part.term &&
+         there->identity != kNoIdentity && there->identity == part.terms.IdentityOf(part.term);
+}
 
 }  // namespace kronika::raft

@@ -1,5 +1,5 @@
-"""A broker that was away longer than the others' journals reach back gets full installs, and then holds what the leaders
-hold. Meanwhile a record that cannot be committed, as its partition's only other replica is away, does not keep other
+"""A broker that was away longer than the others' journals reach back is sent only what it missed, and then holds what the
+leaders hold. Meanwhile a record that cannot be committed, as its partition's only other replica is away, does not keep other
 topics from writing three times the journal's size.
 
 Seen to fail: with install-not-swapped-in (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) fewer installs come to an end
@@ -62,12 +62,15 @@ class Absence(ChaosTest):
                  "the others write three times the journal's size", 0.5)
         load.finish()
         self.assert_load_is_well(load)
+        sent = self.sent(others)
         self.cluster.restart(victim)
         # A short absence ends before the others see it as out of sync: the installs are what is waited for.
         wait_for(lambda: self.installs(victim) >= self.PARTITIONS, 60, "every partition that was behind is installed")
         self.wait_in_sync(topic, 60)
         self.wait_in_sync_of(held_topic, 2)
         installs = self.installs(victim)
+        wait_for(lambda: self.sent(others)[0] - sent[0] >= self.PARTITIONS, 10, "each partition went on from its own end")
+        self.assertLess(self.sent(others)[1] - sent[1], 1.05 * len(load.acks) * 8192, "bytes of installs")
         print(f"{what}: {len(load.acks) * 8192 / 2**20:.0f} MiB acknowledged while broker {victim} was away, at "
               f"{load.acked_bytes_per_second() / 1e6:.1f} MB/s; {installs} installs", flush=True)
         self.assert_everything_is_there(load, load.acks, range(self.BROKERS), what)
@@ -79,6 +82,11 @@ class Absence(ChaosTest):
 
     def installs(self, broker):
         return int(self.cluster.metric(broker, "kronika_installs_received_total"))
+
+    def sent(self, brokers):
+        """Partial installs, and the bytes of all."""
+        names = ("kronika_installs_sent_partial_total", "kronika_install_sent_bytes_total")
+        return [sum(self.cluster.metric(broker, name) for broker in brokers) for name in names]
 
     def written(self, broker):
         return self.cluster.metric(broker, "kronika_journal_bytes_written_total")

@@ -7,8 +7,9 @@ Seen to fail: with the planted bug old-topics-expire (KRONIKA_BIN=build/dev/kron
 
 tests/released/metadata-4.tar.xz: one broker's directory with committed, aborted and open transactions, their offsets, and a group of
 KIP-848. metadata-5.tar.xz has the same, in a topic that is deleted and kept for 34 years. metadata-6.tar.xz has that
-topic beside two successors: one that was undeleted under another name, and one that has the name. generation-2.tar.xz has the first
-after a recovery, and is held as a copy. The test makes each only where the file is missing and REWRITE=1 is set.
+topic beside two successors: one that was undeleted under another name, and one that has the name. metadata-7.tar.xz has the first
+with the identities of two terms. generation-2.tar.xz has the first after a recovery, and is held as a copy.
+The test makes each only where the file is missing and REWRITE=1 is set.
 """
 
 import hashlib
@@ -210,6 +211,16 @@ class MetadataVersion6(MetadataVersion4):
         self.kronika("topic", "undelete", "orders")
         wait_for(lambda: self.epoch() > successor, 10, "its leader epoch is above its successor's")
         self.assert_all_there()
+
+
+class MetadataVersion7(MetadataVersion4):
+    SAMPLE = SAMPLES / "metadata-7.tar.xz"
+
+    @staticmethod
+    def fill(cluster):
+        MetadataVersion4.fill(cluster)
+        cluster.stop()  # the metadata's first term began before the version was set
+        cluster.start()
 
 
 class Generation2(MetadataVersion4):

@@ -2,6 +2,7 @@
 kronika_library(kronika_partition_log
   SOURCES names.cc chunk_sums.cc manifest.cc epochs.cc index_builder.cc open_files.cc segment.cc
           partition_log.cc write_behind.cc checkpoint.cc prepare.cc read.cc find_timestamp.cc
-          directory.cc install.cc aborted_index.cc
+          directory.cc aborted_index.cc small_file.cc
+          install_plan.cc install_merge.cc install_progress.cc install_reader.cc install_writer.cc staged_folder.cc
           offset_map.cc cleaning_plan.cc expiry.cc batch_filter.cc compaction.cc swap.cc
   DEPS kronika_record_batch kronika_tail kronika_base)

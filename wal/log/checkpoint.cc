@@ -14,44 +14,61 @@
 namespace kronika::wal {
 
 void PartitionLog::Checkpoint(CheckpointState state, Done<Manifest> done) {
-  auto& core = *core_;
-  KRONIKA_CHECK(state.applied >= core.last_index, "the state is that of the last entry appended");
+  core_->Checkpoint(std::move(state), LastSegment::kGrows, std::move(done));
+}
+
+void LogCore::Checkpoint(CheckpointState state, LastSegment last, Done<Manifest> done) {
+  KRONIKA_CHECK(state.applied >= last_index, "the state is that of the last entry appended");
   auto refuse = [&](Error error) {
-    core.environment.loop.Post([done = std::move(done), error = std::move(error)]() mutable {
+    environment.loop.Post([done = std::move(done), error = std::move(error)]() mutable {
       done(std::unexpected(std::move(error)));
     });
   };
-  if (core.failure) return refuse(*core.failure);
-  if (core.checkpoint) return refuse({ErrorCode::kBusy, "a checkpoint is under way"});
-  if (state.applied > core.durable) {
+  if (failure) return refuse(*failure);
+  if (state.applied > durable) {
     return refuse({ErrorCode::kUnavailable, "applied entries are not durable in the journal yet"});
   }
   CheckpointRun run;
-  run.end_offset = core.end_offset;
-  run.manifest = core.identity;
+  run.last = last;
+  run.end_offset = end_offset;
+  run.manifest = identity;
   run.manifest.applied = state.applied;
   run.manifest.applied_term = state.applied_term;
   // The owner knows only what was applied since its start.
-  run.manifest.append_time_ms = std::max(state.append_time_ms, core.last_append_time_ms);
-  run.manifest.log_start_offset = core.log_start_offset;
-  run.manifest.end_offset = core.end_offset;
-  run.manifest.epochs = core.epochs.starts();
+  run.manifest.append_time_ms = std::max(state.append_time_ms, last_append_time_ms);
+  run.manifest.log_start_offset = log_start_offset;
+  run.manifest.end_offset = end_offset;
+  run.manifest.epochs = epochs.starts();
   run.manifest.replica = std::move(state.replica);
   run.manifest.producers = std::move(state.producers);
   run.done = std::move(done);
-  core.checkpoint = std::move(run);
-  core.flush_to = std::max(core.flush_to, core.end_offset);
-  // Through the loop, because the completion may not run inside this call.
-  core.environment.loop.Post([self = core_] { self->Pump(); });
+  if (checkpoint) {
+    later_checkpoints.push_back(std::move(run));
+  } else {
+    checkpoint = std::move(run);
+  }
+  flush_to = std::max(flush_to, end_offset);
+  environment.loop.Post([self = shared_from_this()] { self->Pump(); });
 }
 
 void LogCore::SyncCheckpoint() {
   auto self = shared_from_this();
+  const bool ends = checkpoint->last == LastSegment::kEnds && !segments.empty();
+  if (ends && !prepared && !KRONIKA_PLANTED("joined-segment-not-cut")) {
+    return PrepareNow([self](const Status& status) {
+      if (status) self->Idle();
+    });
+  }
+  if (ends) segments.back()->FinishTimeIndex();
   std::vector<Step> steps;
+  // Never inside Append or SetDurable, whose caller the completion may destroy.
+  steps.emplace_back([self](Done<void> next) {
+    self->environment.loop.Post([next = std::move(next)]() mutable { next({}); });
+  });
   OpenFiles& open_files = environment.open_files;
   bool new_names = names_changed;
   for (const auto& segment : segments) {
-    const bool last = segment == segments.back();
+    const bool last = segment == segments.back() && !ends;
     if (segment->side_files_due()) {
       steps.push_back([segment, &open_files](Done<void> next) {
         segment->WriteSideFiles(open_files, std::move(next));
@@ -95,13 +112,16 @@ void LogCore::SyncCheckpoint() {
     self->FinishCheckpoint(std::move(manifest));
     self->Idle();
   };
-  if (steps.empty()) return synced({});
   InOrder::Run(std::move(steps), std::move(synced));
 }
 
 void LogCore::FinishCheckpoint(Result<Manifest> result) {
   auto done = std::move(checkpoint->done);
   checkpoint.reset();
+  if (!later_checkpoints.empty()) {
+    checkpoint = std::move(later_checkpoints.front());
+    later_checkpoints.pop_front();
+  }
   done(std::move(result));
 }
 
@@ -167,9 +187,11 @@ void LogCore::Shut() {
   tail.Clear();
   if (KRONIKA_PLANTED("closed-log-keeps-who-waits")) return;
   auto end = [run = std::exchange(checkpoint, std::nullopt),
+              later = std::exchange(later_checkpoints, {}),
               waiters = std::exchange(drain_waiters, {}),
               closing = std::exchange(close, nullptr)]() mutable {
     if (run) run->done(ShutDown());
+    for (auto& each : later) each.done(ShutDown());
     for (auto& waiter : waiters) waiter.done(ShutDown());
     if (closing) closing(ShutDown());
   };

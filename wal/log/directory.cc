@@ -7,6 +7,7 @@
 #include "base/planted.h"
 #include "wal/log/in_order.h"
 #include "wal/log/names.h"
+#include "wal/log/small_file.h"
 
 namespace kronika::wal {
 namespace {
@@ -44,37 +45,43 @@ Done<void> RemovingAfter(Files& files, std::string aside, Done<void> done) {
 
 // Whether the folder was staged to its end and is what `installed` describes. A later install that
 // was staged, or only begun, and never recorded is not.
-void IsStaged(Files& files, const std::string& staged, Manifest installed, Done<bool> done) {
-  const std::string path = staged + "/" + std::string(kStagedManifestName);
-  auto opened = [installed = std::move(installed),
-                 done = std::move(done)](Result<std::unique_ptr<File>> file) mutable {
-    if (!file && file.error().code == ErrorCode::kNotFound) return done(false);
-    if (!file) return done(std::unexpected(std::move(file).error()));
-    auto held = std::shared_ptr<File>(std::move(*file));
-    held->Read(
-        0, held->Size(),
-        [held, installed = std::move(installed),
-         done = std::move(done)](Result<Slice> read) mutable {
-          if (!read) return done(std::unexpected(std::move(read).error()));
-          auto found = DecodeManifest(read->bytes());
-          done(found && found->group == installed.group && found->applied == installed.applied &&
-               found->end_offset == installed.end_offset && found->segments == installed.segments);
-        });
+void IsStaged(Files& files, const SmallFile& file, Manifest installed, Done<bool> done) {
+  ReadSmallFile(
+      files, file,
+      [installed = std::move(installed), done = std::move(done)](Result<Slice> read) mutable {
+        if (!read && read.error().code == ErrorCode::kNotFound) return done(false);
+        if (!read) return done(std::unexpected(std::move(read).error()));
+        const auto found = DecodeManifest(read->bytes());
+        done(found && found->group == installed.group && found->applied == installed.applied &&
+             found->end_offset == installed.end_offset && found->segments == installed.segments);
+      });
+}
+
+// The manifest in the staged folder goes last, so a crash before that leads here again.
+void MoveSegments(Files& files, const std::string& staged, const std::string& directory,
+                  Done<void> done) {
+  auto listed = [&files, staged, directory,
+                 done = std::move(done)](Result<std::vector<DirEntry>> entries) mutable {
+    if (!entries) return done(std::unexpected(std::move(entries).error()));
+    std::vector<Step> steps;
+    for (const DirEntry& entry : *entries) {
+      if (!ParseSegmentFileName(entry.name)) continue;
+      steps.push_back(RenameIfThere(files, SmallFile{staged, entry.name}.path(),
+                                    SmallFile{directory, entry.name}.path()));
+    }
+    for (const std::string& folder : {directory, staged}) {
+      if (KRONIKA_PLANTED("moved-segments-not-synced")) continue;
+      steps.emplace_back(
+          [&files, folder](Done<void> next) { files.SyncDir(folder, std::move(next)); });
+    }
+    steps.emplace_back(
+        [&files, staged](Done<void> next) { files.RemoveAll(staged, std::move(next)); });
+    InOrder::Run(std::move(steps), std::move(done));
   };
-  files.Open(path, {}, std::move(opened));
+  files.List(staged, std::move(listed));
 }
 
-}  // namespace
-
-void RetireDirectory(Files& files, std::string directory, GroupId group, Done<void> done) {
-  // An install that was given up has left it.
-  std::string staged = StagedDirectory(directory, group);
-  InOrder::Run(RetireSteps(files, directory, group),
-               RemovingAfter(files, DeletedDirectory(directory, group),
-                             RemovingAfter(files, std::move(staged), std::move(done))));
-}
-
-void AdoptStaged(Files& files, const Manifest& installed, Done<void> done) {
+void SwapIfStaged(Files& files, const Manifest& installed, Done<void> done) {
   const std::string staged = StagedDirectory(installed.directory, installed.group);
   auto steps = RetireSteps(files, installed.directory, installed.group);
   const std::string aside = DeletedDirectory(installed.directory, installed.group);
@@ -89,7 +96,32 @@ void AdoptStaged(Files& files, const Manifest& installed, Done<void> done) {
     if (!*is_staged && !KRONIKA_PLANTED("any-staged-folder-adopted")) return done({});
     InOrder::Run(std::move(steps), std::move(done));
   };
-  IsStaged(files, staged, installed, std::move(known));
+  IsStaged(files, {staged, kStagedManifestName}, installed, std::move(known));
+}
+
+}  // namespace
+
+void RetireDirectory(Files& files, std::string directory, GroupId group, Done<void> done) {
+  // An install that was given up has left it.
+  std::string staged = StagedDirectory(directory, group);
+  auto steps = RetireSteps(files, directory, group);
+  // A successor of the replica must not resume what is being removed.
+  steps.emplace_back([&files, staged](Done<void> next) {
+    RemoveFileIfThere(files, SmallFile{staged, kProgressName}.path(), std::move(next));
+  });
+  InOrder::Run(std::move(steps),
+               RemovingAfter(files, DeletedDirectory(directory, group),
+                             RemovingAfter(files, std::move(staged), std::move(done))));
+}
+
+void AdoptStaged(Files& files, const Manifest& installed, Done<void> done) {
+  const std::string staged = StagedDirectory(installed.directory, installed.group);
+  auto known = [&files, staged, installed, done = std::move(done)](Result<bool> appends) mutable {
+    if (!appends) return done(std::unexpected(std::move(appends).error()));
+    if (*appends) return MoveSegments(files, staged, installed.directory, std::move(done));
+    SwapIfStaged(files, installed, std::move(done));
+  };
+  IsStaged(files, {staged, kAppendedManifestName}, installed, std::move(known));
 }
 
 void RemoveLeftovers(Files& files, std::set<GroupId> keep, Done<std::set<std::string>> done) {

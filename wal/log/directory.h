@@ -19,10 +19,11 @@ namespace kronika::wal {
 // leaves of them goes with RemoveLeftovers.
 void RetireDirectory(Files& files, std::string directory, GroupId group, Done<void> done);
 
-// Puts the staged folder of a full install in the place of the old one. `installed` is the manifest
-// that InstallWriter::Finish gave and that the journal's `installed` record holds. May be repeated
-// after a crash at any point, until the Kv store holds a manifest of that or a later applied index.
-// The bytes of the old folder are removed behind `done`.
+// Puts the staged folder of a full install in the place of the old one, or moves the segments of a
+// partial one into it. `installed` is the manifest that InstallWriter::Finish gave and that the
+// journal's `installed` record holds. May be repeated after a crash at any point, until the Kv
+// store holds a manifest of that or a later applied index. The bytes of the old folder are removed
+// behind `done`.
 void AdoptStaged(Files& files, const Manifest& installed, Done<void> done);
 
 // Removes every folder put aside, and every staged one of groups that are not in `keep`: those may

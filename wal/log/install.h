@@ -1,23 +1,29 @@
-// A full install of a partition: the leader reads the segments of one manifest as a stream of
-// chunks, and the follower stages them beside its old folder. The swap is directory.h's (SAFETY
+// An install of a partition: the leader reads the segments of one manifest as a stream of chunks,
+// and the follower stages them in a folder beside its own. directory.h puts them in place (SAFETY
 // A8).
 //
+//   leader                                    follower
+//   its manifest, in pieces ────────────────▶
+//   ◀──────────────────────────────────────── an offer: where its log and its staged folder end
+//   where the stream begins (install_plan.h) ▶
+//   each chunk from there on, with its sum ──▶ segments of its own: same batches, other boundaries
+//
 // Used from the owner's loop.
-// 1. The stream is the leader's manifest in pieces, then each chunk in order with its sum.
-//    The receiver checks sum, batches and offsets of each and writes segments of its own: same
-//    batches, file boundaries may differ. Of a compacted log it takes the gaps, too.
-// 2. The staged folder is `<directory>.<group>-install`; a new InstallWriter begins by removing
-//    one that is left. The manifest is written there last, and synced: a folder that has it is
-//    complete.
+// 1. Without an offer, as between brokers of earlier releases, the stream is the whole log.
+// 2. The staged folder is `<directory>.<group>-install`. The manifest is written there last, and
+//    synced: a folder that has it is complete. Of a partial install it names the follower's own
+//    segments, too, and their files stay as long as the InstallWriter does.
 // 3. The stream goes by offsets, and a pass of compaction that began before may go on under it.
 //    The stream stays right as long as the pass drops no tombstone or marker at or behind the
 //    offset that the stream has reached (removal_horizon.h). Otherwise it ends with kUnavailable,
 //    and the install begins anew.
-// 4. Nothing of the old folder is touched before AdoptStaged.
+// 4. No reader and no checkpoint sees a staged batch before AdoptStaged.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "wal/log/partition_log.h"
 
@@ -33,27 +39,50 @@ class InstallReader {
   InstallReader(std::shared_ptr<LogCore> core, Manifest manifest);
   // One at a time. kCorruption: this replica's own segments are damaged.
   void Next(Done<InstallPiece> done);
+  // InstallWriter::offer(), before the second piece is asked for. One that cannot be read is none.
+  void TakeOffer(std::string_view offer);
+  // Empty: the stream has only what the follower lacks.
+  std::string_view why_full() const;
 
  private:
   struct Run;
   std::shared_ptr<Run> run_;
 };
 
+// Alive while something may still write to a staged folder.
+using StagingUsers = std::vector<std::weak_ptr<const void>>;
+
+// What a follower needs to make an offer, and to keep its progress.
+struct InstallBase {
+  std::weak_ptr<LogCore> own;  // PartitionLog::AsInstallBase()
+  bool own_proven = false;     // to be the front of the leader's log
+  Index index;                 // of the leader's state
+  std::string origin;          // names that state to later installs
+  // Whether the state of that origin is proven to be an earlier one of the leader's log.
+  std::function<bool(std::string_view origin)> proves;
+  std::shared_ptr<StagingUsers> users;  // one for all installs of the log
+};
+
 class InstallWriter {
  public:
   // `directory` is the final one. The environment outlives the object.
   InstallWriter(LogEnvironment environment, LogOptions options, GroupId group,
-                std::string directory);
+                std::string directory, std::optional<InstallBase> base = std::nullopt);
   // What is under way ends with kShutdown.
   ~InstallWriter();
-  // One at a time, in the order of the stream. kCorruption: refused, the install must start again.
+  // One at a time, in the order of the stream. kCorruption: refused, the install must start again;
+  // kFenced: the leader has found that this replica is of another history.
   void Write(InstallPiece piece, Done<void> done);
-  // Everything staged is durable; the manifest of the swapped state, with the leader's replica and
-  // producer blobs. kCorruption: the stream ended early.
+  // Once the first piece is written; empty without a base.
+  std::string offer() const;
+  // Everything staged is durable; the manifest of the installed state, with the leader's replica
+  // and producer blobs. kCorruption: the stream ended early.
   void Finish(Done<Manifest> done);
+  // Whether that manifest goes on from the follower's own log.
+  bool continues() const;
 
  private:
-  struct Run;
+  class Run;
   std::shared_ptr<Run> run_;
 };
 

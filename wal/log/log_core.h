@@ -13,6 +13,7 @@
 #include "base/queue.h"
 #include "wal/log/cleaning_plan.h"
 #include "wal/log/in_order.h"
+#include "wal/log/install_plan.h"
 #include "wal/log/partition_log.h"
 #include "wal/log/segment.h"
 
@@ -26,8 +27,11 @@ struct PendingBatch {
   Instant since;
 };
 
+// Whether a checkpoint treats the last segment like the others, as another one is about to follow.
+enum class LastSegment : std::uint8_t { kGrows, kEnds };
+
 struct CheckpointRun {
-  CheckpointState state;
+  LastSegment last = LastSegment::kGrows;
   std::int64_t end_offset = 0;
   Manifest manifest;  // filled when everything below end_offset is written
   Done<Manifest> done;
@@ -75,6 +79,7 @@ struct LogCore : std::enable_shared_from_this<LogCore> {
   void RebuildIndexes(std::size_t chunk, Done<void> done);
 
   // checkpoint.cc
+  void Checkpoint(CheckpointState state, LastSegment last, Done<Manifest> done);
   void SyncCheckpoint();
   void FinishCheckpoint(Result<Manifest> result);
   void WriteEpochs(Done<void> done);
@@ -88,6 +93,9 @@ struct LogCore : std::enable_shared_from_this<LogCore> {
   void Shut();
 
   // read.cc
+  void Read(std::int64_t offset, ReadLimits limits, Done<BatchRange> done);
+  // The batch that holds the offset before `end`, or the next one; none outside of the log.
+  void ReadLastBatch(std::int64_t end, Done<std::optional<LastBatch>> done);
   // The number of the segment whose offsets `offset` belongs to; the first for what lies below it.
   // Good for this turn: a compaction changes the list.
   std::size_t SegmentOf(std::int64_t offset) const;
@@ -144,6 +152,7 @@ struct LogCore : std::enable_shared_from_this<LogCore> {
   Done<void> close;           // set by Close, which begins when nothing is under way
   std::int64_t flush_to = 0;  // write at once up to this offset, however little it is
   std::optional<CheckpointRun> checkpoint;
+  Queue<CheckpointRun> later_checkpoints;  // their ends are not below its end
   struct DrainWaiter {
     std::size_t bytes;
     Done<void> done;

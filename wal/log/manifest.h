@@ -70,6 +70,11 @@ struct Manifest {
   bool operator==(const Manifest&) const = default;
 };
 
+// Where its batches begin, which may be before or behind the log's start.
+inline std::int64_t FirstOffset(const Manifest& manifest) {
+  return manifest.segments.empty() ? manifest.end_offset : manifest.segments.front().base_offset;
+}
+
 std::string EncodeManifest(const Manifest& manifest);
 // kCorruption: checksum, a field, or the order of the lists is wrong; kUnsupported: another
 // version.

@@ -19,6 +19,9 @@ namespace kronika::wal {
 inline constexpr std::string_view kEpochCheckpointName = "leader-epoch-checkpoint";
 // In a folder that a full install staged to its end: the manifest of what it holds.
 inline constexpr std::string_view kStagedManifestName = "installed-manifest";
+// The same of a partial install, whose segments go behind those of the partition's folder.
+inline constexpr std::string_view kAppendedManifestName = "appended-manifest";
+inline constexpr std::string_view kProgressName = "install-progress";  // install_progress.h
 
 enum class SegmentFile { kLog, kIndex, kTimeIndex, kSums };
 

@@ -128,8 +128,8 @@ class PartitionLog {
   // than the disk takes.
   void WhenPendingBelow(std::size_t bytes, Done<void> done);
   // Writes, syncs and describes everything appended so far. kUnavailable: `state.applied` is not
-  // durable in the journal yet; kBusy: a checkpoint is under way. The result is durable but for the
-  // Kv store, where the caller puts it.
+  // durable in the journal yet. It waits for those that were asked for before. The result is
+  // durable but for the Kv store, where the caller puts it.
   void Checkpoint(CheckpointState state, Done<Manifest> done);
   // The part of the log that compaction may take now, and whether it should.
   CleaningPlan PlanCompaction(const CompactionRules& rules, std::int64_t now_ms) const;
@@ -159,6 +159,8 @@ class PartitionLog {
   // All that `manifest`, which a checkpoint of this log gave, describes, as a stream for an
   // InstallWriter.
   std::unique_ptr<InstallReader> OpenInstall(Manifest manifest);
+  // For an InstallWriter that goes on from this log.
+  std::weak_ptr<LogCore> AsInstallBase() const { return core_; }
 
  private:
   std::shared_ptr<LogCore> core_;

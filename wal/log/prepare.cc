@@ -18,6 +18,7 @@
 #include "base/crc32c.h"
 #include "base/planted.h"
 #include "wal/log/log_core.h"
+#include "wal/log/small_file.h"
 
 namespace kronika::wal {
 
@@ -44,9 +45,10 @@ void LogCore::RemoveUnknownFiles(Done<void> done) {
     for (const auto& entry : *entries) {
       if (entry.is_directory || self->Names(entry.name)) continue;
       if (KRONIKA_PLANTED("unknown-segments-kept")) continue;
-      steps.push_back([self, path = self->identity.directory + "/" + entry.name](Done<void> next) {
+      steps.push_back([self, name = entry.name](Done<void> next) {
         if (self->closed) return next(ShutDown());
-        self->environment.files.Remove(path, std::move(next));
+        RemoveFileIfThere(self->environment.files, self->identity.directory + "/" + name,
+                          std::move(next));
       });
     }
     for (const auto& segment : self->segments) {
@@ -65,11 +67,15 @@ bool LogCore::Names(std::string_view file) const {
   const auto compacted = ParseCompactedFileName(file);
   const auto plain = ParseSegmentFileName(file);
   if (!compacted && !plain) return true;
-  return std::ranges::any_of(segments, [&](const auto& segment) {
+  const auto owns = [&](const std::shared_ptr<Segment>& segment) {
     if (plain) return segment->base_offset() == *plain;
     return segment->base_offset() == compacted->base_offset &&
            segment->compaction() == compacted->number;
-  });
+  };
+  // What lies below the log's start goes by swap.cc, when no durable manifest names it.
+  return std::ranges::any_of(segments, owns) ||
+         std::ranges::any_of(
+             replaced, [&](const Replaced& run) { return std::ranges::any_of(run.old, owns); });
 }
 
 void LogCore::CutLastSegment(Done<void> done) {

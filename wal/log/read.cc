@@ -85,13 +85,29 @@ void LogCore::WithChunks(const std::shared_ptr<Segment>& segment, Done<void> don
 }
 
 void PartitionLog::Read(std::int64_t offset, ReadLimits limits, Done<BatchRange> done) {
+  core_->Read(offset, limits, std::move(done));
+}
+
+void LogCore::ReadLastBatch(std::int64_t end, Done<std::optional<LastBatch>> done) {
+  if (closed) return done(ShutDown());
+  Read(end - 1, {.bytes_max = 1}, [done = std::move(done)](Result<BatchRange> range) mutable {
+    const bool outside = !range && range.error().code == ErrorCode::kInvalidArgument;
+    if (outside || (range && range->batches.empty())) return done(std::nullopt);
+    const auto header =
+        range ? ParseBatchHeader(range->batches.front().bytes()) : std::unexpected(range.error());
+    if (!header) return done(std::unexpected(header.error()));
+    done(LastBatch{header->next_offset(), header->leader_epoch, header->crc});
+  });
+}
+
+void LogCore::Read(std::int64_t offset, ReadLimits limits, Done<BatchRange> done) {
   auto run = std::make_shared<ReadRun>();
-  run->core = core_;
+  run->core = shared_from_this();
   run->limits = limits;
   run->range.next_offset = offset;
   run->done = std::move(done);
-  const bool inside = offset >= core_->log_start_offset && offset <= core_->end_offset;
-  core_->environment.loop.Post([run, inside] {
+  const bool inside = offset >= log_start_offset && offset <= end_offset;
+  environment.loop.Post([run, inside] {
     if (inside) return run->Next();
     run->done(kronika::Fail(ErrorCode::kInvalidArgument, "offset is outside of the log"));
   });

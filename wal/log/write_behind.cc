@@ -24,7 +24,7 @@ bool IsTooLateFor(const Segment& segment, const PendingBatch& batch, const LogOp
 
 void LogCore::Fail(Error error) {
   failure = std::move(error);
-  if (checkpoint) FinishCheckpoint(std::unexpected(*failure));
+  while (checkpoint) FinishCheckpoint(std::unexpected(*failure));
   WakeDrained();
   Idle();
 }

@@ -10,7 +10,7 @@
 #include "base/rng.h"
 #include "base/sim_loop.h"
 #include "raft/fake_log_store.h"
-#include "raft/installs.h"
+#include "raft/install_sender.h"
 
 namespace kronika::raft {
 namespace {
@@ -112,36 +112,98 @@ class GroupTest : public testing::Test, public GroupHost {
   std::shared_ptr<Group> group_;
 };
 
-// The run to a replica that was lost took the log's one checkpoint in every round, and the group
-// never had a majority again (kronika-sim cluster).
-TEST_F(GroupTest, ASecondInstallWaitsUntilTheSourceOfTheFirstIsOpen) {
-  struct Silent final : InstallSource {
-    const LogStart& start() const override { return at; }
-    void Next(std::size_t, Done<Chunk>) override {}
-    LogStart at;
+class InstallSenderTest : public GroupTest {
+ protected:
+  // Chunks of these sizes, then the end.
+  class Sizes final : public InstallSource {
+   public:
+    Sizes(Loop& loop, std::deque<std::size_t> sizes) : loop_(loop), sizes_(std::move(sizes)) {}
+    const LogStart& start() const override { return start_; }
+    void Next(std::size_t, Done<Chunk> done) override {
+      Chunk chunk;
+      if (!sizes_.empty()) {
+        chunk = {"h", {Slice::Allocate(sizes_.front() - 1)}};
+        sizes_.pop_front();
+      }
+      loop_.Post([chunk, done = std::move(done)]() mutable { done(chunk); });
+    }
+
+   private:
+    Loop& loop_;
+    LogStart start_;
+    std::deque<std::size_t> sizes_;
   };
-  Installs installs(loop_, NullLog(), 1,
-                    {.find = [this](GroupId) { return group_.get(); },
-                     .wait = [](const Group&, ReplicaId) { return Duration::zero(); }});
-  installs.Begin(*group_, kLeader);
-  installs.Begin(*group_, kOther);
-  ASSERT_EQ(machine_->opening.size(), 1U);
-  machine_->opening.front()(std::make_unique<Silent>());
-  EXPECT_EQ(machine_->opening.size(), 1U) << "the first may have opened inside an Apply";
-  Run();
-  EXPECT_EQ(machine_->opening.size(), 2U);
+
+  void Begin(std::deque<std::size_t> sizes) {
+    sender_.Begin(*group_, kOther);
+    Run();
+    machine_->opening.back()(std::make_unique<Sizes>(loop_, std::move(sizes)));
+    Run();
+  }
+  void Answer(std::uint64_t sequence, std::uint32_t window = 0) {
+    sender_.OnAnswer(kOther.broker, {.group = group_->id(),
+                                     .install = chunks_.at(0).install,
+                                     .sequence = sequence,
+                                     .ok = true,
+                                     .window = window});
+    Run();
+  }
+
+  std::vector<InstallChunk> chunks_;
+  InstallCounters counters_;
+  InstallSender sender_{
+      loop_,
+      NullLog(),
+      1,
+      counters_,
+      {.find = [this](GroupId) { return group_.get(); },
+       .send = [this](BrokerId,
+                      InstallChunk chunk) { return chunks_.push_back(std::move(chunk)), true; },
+       .mark_dirty = [](Group&) {},
+       .wait = [](const Group&, ReplicaId) { return Duration::zero(); }}};
+};
+
+TEST_F(InstallSenderTest, AsManyChunksAreInFlightAsTheReceiverNames) {
+  Begin(std::deque<std::size_t>(100, 10));
+  EXPECT_EQ(chunks_.size(), 1U);
+  Answer(0, 8);
+  EXPECT_EQ(chunks_.size(), 9U);
+  Answer(1);
+  EXPECT_EQ(chunks_.size(), 10U);
 }
 
-TEST_F(GroupTest, TheSourceOfAnEndedInstallDoesNotEndItsSuccessor) {
-  Installs installs(
-      loop_, NullLog(), 1,
-      {.find = [this](GroupId) { return group_.get(); }, .mark_dirty = [](Group&) {}});
-  installs.Begin(*group_, kOther);
-  installs.OnPeerLost(kOther.broker);
-  installs.Begin(*group_, kOther);
-  ASSERT_EQ(installs.counters().failed, 1U);
+TEST_F(InstallSenderTest, ABrokerOfAnEarlierReleaseGetsOneAtATime) {
+  Begin(std::deque<std::size_t>(100, 10));
+  Answer(0);
+  EXPECT_EQ(chunks_.size(), 2U);
+}
+
+// The stream would drop it, in every attempt.
+TEST_F(InstallSenderTest, AChunkBeyondTheBudgetGoesAlone) {
+  Begin({10, 10, kInstallBytesInFlightMax + 1, 10});
+  Answer(0, 8);
+  EXPECT_EQ(chunks_.size(), 2U);
+  Answer(1);
+  EXPECT_EQ(chunks_.size(), 3U);
+  Answer(2);
+  EXPECT_TRUE(chunks_.back().last);
+}
+
+TEST_F(InstallSenderTest, ASilentReceiverIsGivenUp) {
+  Begin({10, 10, 10});
+  Answer(0, 8);
+  scheduler_.RunFor(kInstallPatience);
+  EXPECT_EQ(counters_.failed, 1U);
+}
+
+TEST_F(InstallSenderTest, TheSourceOfAnEndedInstallDoesNotEndItsSuccessor) {
+  sender_.Begin(*group_, kOther);
+  Run();
+  sender_.OnPeerLost(kOther.broker);
+  sender_.Begin(*group_, kOther);
+  ASSERT_EQ(counters_.failed, 1U);
   machine_->opening.front()(Fail(ErrorCode::kUnavailable, "too late"));
-  EXPECT_EQ(installs.counters().failed, 1U);
+  EXPECT_EQ(counters_.failed, 1U);
 }
 
 // The log may reach beyond an install that is being adopted, and its entries may be committed

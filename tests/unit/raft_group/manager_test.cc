@@ -215,12 +215,17 @@ TEST_F(ManagerTest, AFollowerWithANearlyFullDiskIsLeftBehindAndCatchesUp) {
   EXPECT_EQ(full.group().status().last, before);
   EXPECT_EQ(full.group().status().leader.broker, leader.group().self().broker);
   EXPECT_EQ(leader.group().status().commit, leader.group().status().last);
-  const InstallChunk chunk{
-      .group = kGroup, .term = term, .install = 1, .start = LogStart{}, .header = "h"};
-  full.manager.installs().OnChunk(leader.group().self().broker, chunk);
+  const auto send_chunk = [&] {
+    SuperFrame frame;
+    frame.install_chunks = {
+        {.group = kGroup, .term = term, .install = 1, .start = LogStart{}, .header = "h"}};
+    EXPECT_TRUE(leader.transport->Send(full.group().self().broker, Lane::kCatchUp, Encode(frame)));
+    scheduler_.RunFor(milliseconds(100));
+  };
+  send_chunk();
   EXPECT_EQ(full.chunks, 0) << "an install fills it, too";
   room = DiskRoom::kEnough;
-  full.manager.installs().OnChunk(leader.group().self().broker, chunk);
+  send_chunk();
   EXPECT_EQ(full.chunks, 1);
   EXPECT_TRUE(RunUntil([&] { return full.applied == leader.applied; }, seconds(5)));
   EXPECT_EQ(leader.group().node().term(), term);
@@ -241,7 +246,7 @@ TEST_F(ManagerTest, AnEntryThatAFollowerCannotTakeIsInstalled) {
     scheduler_.RunFor(seconds(1));
     network_.HealAll();
     scheduler_.RunFor(seconds(5));
-    return leader.manager.installs().counters().started;
+    return leader.manager.installs().started;
   };
   EXPECT_EQ(installs_after_absence(1000), 0U);
   EXPECT_EQ(brokers_[2]->applied, leader.applied);

@@ -132,7 +132,6 @@ class CompactionWorld : public LogWorld {
       ASSERT_TRUE(outcome) << outcome.error().Describe();
     }
   }
-  // As an owner does it: tried until no other checkpoint is under way.
   enum class Store { kSynced, kBuffered };
   Status TakeCheckpoint() {
     return Wait<void>([&](auto done) { Take(Store::kBuffered, std::move(done)); });
@@ -143,13 +142,6 @@ class CompactionWorld : public LogWorld {
                       .replica = "r",
                       .producers = "p"},
                      [this, store, done = std::move(done)](Result<Manifest> made) mutable {
-                       if (!made && made.error().code == ErrorCode::kBusy) {
-                         auto again = [this, store, done = std::move(done)]() mutable {
-                           Take(store, std::move(done));
-                         };
-                         loop().RunAfter(std::chrono::milliseconds(1), std::move(again));
-                         return;
-                       }
                        if (!made) return done(std::unexpected(made.error()));
                        // The store takes its time, too.
                        auto stored = [this, store, made = std::move(*made),

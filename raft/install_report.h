@@ -1,0 +1,56 @@
+// InstallReport: what the log says of the installs that leave this broker. On the manager's loop.
+//
+// A peer that catches up makes a line at the beginning, one a minute, and one at the end, whatever
+// the number of groups. Failures are a warning only once nothing was taken for a while: a peer that
+// is starting refuses them all.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "base/error.h"
+#include "base/ids.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/rarely.h"
+
+namespace kronika::raft {
+
+class InstallReport {
+ public:
+  // Longer than the pause before a failed install is asked for again.
+  static constexpr Duration kOverAfter = std::chrono::seconds(3);
+  static constexpr Duration kWarnsAfter = std::chrono::seconds(15);
+
+  InstallReport(Loop& loop, Log& log) : loop_(loop), log_(log) {}
+  ~InstallReport();
+
+  // Each is followed by OnDone or OnFailed.
+  void OnQueued(BrokerId peer);
+  void OnSent(BrokerId peer, std::size_t bytes);
+  // `why_full` is empty for a partial one.
+  void OnDone(GroupId group, BrokerId peer, const std::string& why_full);
+  void OnFailed(GroupId group, BrokerId peer, const Error& error);
+
+ private:
+  struct CatchUp {
+    Instant since;
+    Instant told;
+    std::optional<Instant> fails_since;  // and none was done
+    std::size_t open = 0;
+    std::uint64_t partial = 0;
+    std::map<std::string, std::uint64_t> full;  // by reason, of which there are a few
+    std::uint64_t bytes = 0;
+    Rarely failures;
+    TimerId over;
+  };
+  void OnEnded(BrokerId peer, CatchUp& catch_up);
+  static std::string Describe(const CatchUp& catch_up, Instant until);
+
+  Loop& loop_;
+  Log& log_;
+  std::map<BrokerId, CatchUp> peers_;
+};
+
+}  // namespace kronika::raft

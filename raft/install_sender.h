@@ -1,0 +1,85 @@
+// InstallSender: the leader's half of installs.h. On the manager's loop.
+//
+// 1. A run that loses its stream, its leader or its patience ends, and the core asks for it again.
+// 2. A peer has at most kInstallsPerPeerMax runs beside the metadata's; one of an earlier release,
+//    which names no window, kInstallsPerOlderPeerMax with one chunk in flight each.
+// 3. The runs of a peer share kInstallBytesInFlightMax, in the order in which their chunks were
+//    read. A larger chunk goes alone, so the stream's queue takes every one.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/queue.h"
+#include "raft/install_report.h"
+#include "raft/installs.h"
+#include "raft/super_frame.h"
+
+namespace kronika::raft {
+
+inline constexpr std::size_t kInstallsPerPeerMax = 32;
+inline constexpr std::size_t kInstallsPerOlderPeerMax = 4;
+inline constexpr std::size_t kInstallBytesInFlightMax = 12 << 20;
+// All runs of a peer may sync their staged files at about the same time.
+inline constexpr Duration kInstallPatience = std::chrono::seconds(30);
+
+class InstallSender {
+ public:
+  struct Hooks {
+    FindGroup find;
+    // False: the peer is not connected.
+    std::function<bool(BrokerId to, InstallChunk chunk)> send;
+    std::function<void(Group&)> mark_dirty;
+    // How long the next chunk to that replica has to wait (move_limit.h).
+    std::function<Duration(const Group&, ReplicaId to)> wait;
+  };
+
+  // Installs are numbered from `first` on, which a broker draws anew in each life: an answer to an
+  // earlier life is nobody's. `counters` outlives the object.
+  InstallSender(Loop& loop, Log& log, std::uint64_t first, InstallCounters& counters, Hooks hooks);
+  ~InstallSender();
+
+  void Begin(Group& group, ReplicaId to);
+  void OnAnswer(BrokerId from, const InstallAnswer& answer);
+  void OnPeerLost(BrokerId peer);
+  void OnGroupGone(GroupId group);
+
+ private:
+  struct Run;
+  using RunPtr = std::shared_ptr<Run>;
+  using Key = std::pair<GroupId, ReplicaId>;
+  struct Peer {
+    std::set<Key> queued;  // the metadata, group 0, stands first
+    std::size_t running = 0;
+    std::size_t running_max = kInstallsPerOlderPeerMax;
+    std::size_t bytes_in_flight = 0;
+    Queue<RunPtr> with_chunk;  // that was read, and waits for its share
+    bool starts_soon = false;
+  };
+
+  void StartSoon(BrokerId peer);
+  void StartQueued(BrokerId peer);
+  void Start(const RunPtr& run, Group& group);
+  void ReadNext(const RunPtr& run);
+  void SendWaiting(BrokerId peer);
+  void Send(const RunPtr& run);
+  void ExpectAnswer(const RunPtr& run);
+  void End(RunPtr run, const Status& outcome);
+
+  Loop& loop_;
+  InstallReport report_;
+  InstallCounters& counters_;
+  Hooks hooks_;
+  std::map<Key, RunPtr> runs_;
+  std::map<BrokerId, Peer> peers_;
+  std::uint64_t next_install_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace kronika::raft
