@@ -25,7 +25,8 @@ add_subdirectory(rights)
 add_subdirectory(admin)
 add_subdirectory(cluster)
 add_subdirectory(metrics)
-kronika_library(kronika_peer_guard SOURCES peer_guard.cc peer_memory.cc DEPS kronika_metadata kronika_raft)
+kronika_library(kronika_peer_guard SOURCES peer_guard.cc peer_memory.cc admitted_copies.cc refusal_texts.cc
+  DEPS kronika_metadata kronika_raft)
 add_subdirectory(generation)
 # One broker but for sockets, gRPC, RocksDB files and the clock: the daemon's and the simulator's.
 kronika_library(kronika_broker_core

@@ -9,6 +9,7 @@
 #include "broker/cluster/leader_wait.h"
 #include "broker/generation/survivor.h"
 #include "broker/login/audit_log.h"
+#include "broker/refusal_texts.h"
 #include "broker/rights/recent_rights.h"
 #include "broker/transaction/transaction_parts.h"
 #include "metadata/additions.h"
@@ -149,6 +150,7 @@ void Broker::OnLives(const metadata::Image& image) {
   if (self && self->directory == config_.self.directory &&
       lives_.Confirm(self->boot_epoch, self->process_nonce))
     config_.self.lives = lives_.lives();
+  if (guard_.NoteRegistrations(image)) groups_->ResetStreams();
   for (const auto& [peer, why] : guard_.JudgeAgain(image)) {
     const bool gone = image.FindBroker(peer)->state == metadata::BrokerState::kGone;
     if (groups_->IsLive(peer)) {
@@ -169,9 +171,11 @@ void Broker::TellState(const metadata::Image& image) {
   seams_.log.Info("{}", why.empty() ? "this broker serves again" : why);
 }
 
-void Broker::OnRefused(BrokerId by, const std::string& why) {
-  if (survivor_ && survivor_->TakeRefusal(by, why)) return;
-  if (why == metadata::DecommissionedText(config_.self.broker)) return OnDecommissioned(why);
+void Broker::OnRefused(BrokerId by, const raft::Refusal& told) {
+  const raft::Refusal refusal = WithCode(told, config_.self.broker);
+  const std::string& why = refusal.error.text;
+  if (survivor_ && survivor_->TakeRefusal(by, refusal)) return;
+  if (refusal.code == raft::RefusalCode::kDecommissioned) return OnDecommissioned(why);
   if (admission_) return admission_->OnRefused(by, why);
   // Whoever waits to join is refused until it is let in.
   if (!started_ || fatal_ || decommissioned_ || !known_) return;
@@ -267,13 +271,20 @@ raft::PeerHello Broker::Hello() const {
   if (metadata) hello.metadata_end = metadata->status().last.value;
   if (machine_) hello.generation = machine_->image()->generation;
   hello.registered = membership_ && membership_->registered();
+  if (survivor_) hello.admitted = survivor_->Admitted();
+  hello.held = survivor_ && survivor_->HasOtherHistory();
   return hello;
 }
 
-Status Broker::CheckHello(const raft::PeerHello& peer) {
+raft::HelloVerdict Broker::CheckHello(const raft::PeerHello& peer) {
   if (!started_) return Fail(ErrorCode::kUnavailable, "starting");
-  if (peer.cluster_id == config_.cluster.ToString()) return survivor_->CheckHello(peer);
-  return guard_.Check(peer);
+  if (peer.cluster_id != config_.cluster.ToString()) return guard_.Check(peer);
+  raft::HelloVerdict verdict = survivor_->CheckHello(peer);
+  const metadata::Broker* known = machine_->image()->FindBroker(peer.broker);
+  const bool gone = known && known->state == metadata::BrokerState::kGone;
+  if (!verdict && gone && verdict.error().code == raft::RefusalCode::kOther)
+    verdict.error().code = raft::RefusalCode::kDecommissioned;
+  return verdict;
 }
 
 // By the founding text. Those beyond the voters are nobody until they registered.
@@ -357,7 +368,8 @@ Services Broker::MakeServices() {
           .node_configs = config_.node_configs,
           .audit = audit_.get(),
           .recent_rights = recent_rights_.get(),
-          .metadata_age = [this] { return MetadataAge(); }};
+          .metadata_age = [this] { return MetadataAge(); },
+          .is_held = [this](BrokerId peer) { return survivor_->IsHeld(peer); }};
 }
 
 }  // namespace kronika::broker

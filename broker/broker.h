@@ -126,9 +126,9 @@ class Broker {
   // What this life says to other brokers, once it has started, and whether one that says hello may
   // be spoken to (D-8). kUnavailable while this one starts: ask again.
   raft::PeerHello Hello() const;
-  Status CheckHello(const raft::PeerHello& peer);
+  raft::HelloVerdict CheckHello(const raft::PeerHello& peer);
   // Another broker of this cluster does not take this one's hello.
-  void OnRefused(BrokerId by, const std::string& why);
+  void OnRefused(BrokerId by, const raft::Refusal& told);
   // It has nothing any more, and can be switched off.
   bool decommissioned() const { return decommissioned_; }
   // Whether a broker that says hello is who the image knows. One that is not is remembered: it may

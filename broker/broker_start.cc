@@ -259,6 +259,7 @@ void Broker::Assemble(Loaded& loaded, std::unique_ptr<metadata::StateMachine> ma
       Survivor::Environment{seams_.loop, seams_.kv, seams_.log, *groups_, *replicas_, *machine_,
                             guard_, config_.self, config_.cluster},
       loaded.hold);
+  groups_->SetDiverged([this](const raft::Divergence& found) { survivor_->OnDiverged(found); });
   const raft::Group* metadata = groups_->Find(kMetadataGroup);
   replicas_->Recover({std::move(loaded.groups), std::move(loaded.manifests),
                       std::move(loaded.verdict), std::move(loaded.fenced), std::move(loaded.states),

@@ -109,13 +109,30 @@ Status PeerGuard::Check(const raft::PeerHello& peer) {
   return {};
 }
 
-bool PeerGuard::LacksWrites(const raft::PeerHello& peer) const {
-  const RememberedPeer* seen = memory_.Find(peer.broker);
-  return seen && seen->claim.directory == peer.uuid && !CheckJournal(*seen, ClaimOf(peer));
-}
-
 void PeerGuard::ForgetAll() {
   for (const auto& [peer, seen] : std::map(memory_.all())) memory_.Forget(peer);
+}
+
+bool PeerGuard::NoteRegistrations(const metadata::Image& image) {
+  bool unheard = false;
+  image.brokers.ForEach([&](BrokerId id, const metadata::Broker& known) {
+    Registered& registered = registered_[id];
+    const std::uint64_t before = std::exchange(registered.newest, known.process_nonce);
+    const RememberedPeer* seen = memory_.Find(id);
+    if (!seen || before == known.process_nonce) return;
+    if (seen->claim.process_nonce == before) registered.remembered = before;
+    unheard = unheard || IsSucceeded(*seen, known);
+  });
+  return unheard;
+}
+
+bool PeerGuard::IsSucceeded(const RememberedPeer& seen, const metadata::Broker& known) const {
+  const auto registered = registered_.find(known.id);
+  return registered != registered_.end() &&
+         registered->second.remembered == seen.claim.process_nonce &&
+         known.directory == seen.claim.directory && known.boot_epoch > seen.claim.boot_epoch &&
+         known.state != metadata::BrokerState::kGone &&
+         !KRONIKA_PLANTED("succeeded-life-forgotten");
 }
 
 std::map<BrokerId, Error> PeerGuard::JudgeAgain(const metadata::Image& image) {
@@ -134,7 +151,9 @@ std::map<BrokerId, Error> PeerGuard::JudgeAgain(const metadata::Image& image) {
     const Status judged = metadata::CheckLives(*known, seen.claim);
     if (!judged) refused.emplace(id, judged.error());
   }
-  for (const auto& [id, why] : refused) memory_.Forget(id);
+  for (const auto& [id, why] : refused) {
+    if (!IsSucceeded(*memory_.Find(id), *image.FindBroker(id))) memory_.Forget(id);
+  }
   return refused;
 }
 

@@ -40,20 +40,28 @@ class PeerGuard {
 
   // kFenced with one sentence for people; kUnavailable: ask again.
   Status Check(const raft::PeerHello& peer);
+  // Before JudgeAgain. Whether a peer that was registered as it is remembered has registered a life
+  // that was not heard here. Only the others' hellos tell whether that is a copy's (A18).
+  bool NoteRegistrations(const metadata::Image& image);
   // Peers that an older image let in, and that this one takes for copies or has not let in. The
-  // guard forgets them, and the caller closes their connections.
+  // guard forgets those that were never registered so, and the caller closes their connections.
   std::map<BrokerId, Error> JudgeAgain(const metadata::Image& image);
-  // Whether its journal ends before a write that it had acknowledged to this broker.
-  bool LacksWrites(const raft::PeerHello& peer) const;
   // A recovery takes the survivors as they are.
   void ForgetAll();
   const PeerMemory& memory() const { return memory_; }
 
  private:
+  bool IsSucceeded(const RememberedPeer& seen, const metadata::Broker& known) const;
+
   const raft::PeerHello self_;
   PeerMemory& memory_;
   Known known_;
   Speaks speaks_;
+  struct Registered {
+    std::uint64_t newest = 0;      // the process that the last image named
+    std::uint64_t remembered = 0;  // the last one of those that the memory had
+  };
+  std::map<BrokerId, Registered> registered_;
 };
 
 }  // namespace kronika::broker

@@ -73,6 +73,8 @@ struct Services {
   // How long ago the image was last known to be level with the metadata leader's; nothing: never
   // since this broker started.
   std::function<std::optional<Duration>()> metadata_age = nullptr;
+  // Whether that broker has said that it holds itself, as it has another history than the cluster.
+  std::function<bool(BrokerId)> is_held = [](BrokerId) { return false; };
   std::function<void(LogLevel)> set_log_level = [](LogLevel) {};  // of `log`
 };
 

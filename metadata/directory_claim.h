@@ -45,8 +45,8 @@ std::string ReplaceAdvice(BrokerId broker);
 // The sentence for a directory of which a part is gone; `what` is missing.
 std::string MissingPart(std::string_view what, BrokerId broker);
 
-// The refusal of a broker that was decommissioned. It knows its end by these very words, whatever
-// version it runs: they stay.
+// The refusal of a broker that was decommissioned. One of an earlier release knows its end by
+// these very words: they stay.
 std::string DecommissionedText(BrokerId broker);
 
 // The refusal of a directory that another broker has, which may be alive: nothing is to be emptied.

@@ -13,6 +13,7 @@ using std::chrono::milliseconds;
 namespace {
 
 constexpr std::size_t kRepeatsMax = 64;  // of one lane
+constexpr int kAttemptsUntilHigherDials = 4;
 
 }  // namespace
 
@@ -49,7 +50,7 @@ class SimNetwork::End final : public Transport {
       if (alive.lock()) question();
     });
   }
-  void TellRefusal(BrokerId by, std::string why) {
+  void TellRefusal(BrokerId by, Refusal why) {
     if (!greeting_.refused) return;
     Ask([this, by, why = std::move(why)] { greeting_.refused(by, why); });
   }
@@ -269,7 +270,11 @@ void SimNetwork::TryConnect(LaneKey key) {
     return ScheduleConnect(key);
   }
   state.greeting = true;
-  Greet(key, key.high, [this, key] { Greet(key, key.low, [this, key] { BringUp(key); }); });
+  // Who is dialled judges first. As in the real transport, the higher id dials when that fails.
+  const bool higher_dials = ++state.attempts % kAttemptsUntilHigherDials == 0;
+  const BrokerId dialler = higher_dials ? key.high : key.low;
+  Greet(key, higher_dials ? key.low : key.high,
+        [this, key, dialler] { Greet(key, dialler, [this, key] { BringUp(key); }); });
 }
 
 // Goes on if `judge` takes what the other side says of itself.
@@ -279,11 +284,12 @@ void SimNetwork::Greet(LaneKey key, BrokerId judge, Thunk accepted) {
                         accepted = std::move(accepted)]() mutable {
     LaneState& state = lanes_[key];
     if (state.epoch != epoch) return;  // the other one died, which begins anew
-    const Status judged = ends_.at(judge)->greeting().check(ends_.at(peer)->greeting().hello());
+    const HelloVerdict judged =
+        ends_.at(judge)->greeting().check(ends_.at(peer)->greeting().hello());
     if (judged) return accepted();
     ++counters_.turned_away;
-    if (judged.error().code != ErrorCode::kUnavailable)
-      ends_.at(peer)->TellRefusal(judge, judged.error().text);
+    if (judged.error().error.code != ErrorCode::kUnavailable)
+      ends_.at(peer)->TellRefusal(judge, judged.error());
     state.greeting = false;
     ScheduleConnect(key);
   });
@@ -295,6 +301,7 @@ void SimNetwork::BringUp(LaneKey key) {
   if (cuts_.contains({key.low, key.high}) || cuts_.contains({key.high, key.low}))
     return ScheduleConnect(key);
   state.up = true;
+  state.attempts = 0;
   Tell(key.low, key.high, key.lane, true);
   Tell(key.high, key.low, key.lane, true);
   for (auto& repeat : std::exchange(state.repeats, {})) {

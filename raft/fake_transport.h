@@ -92,6 +92,7 @@ class SimNetwork {
   struct LaneState {
     bool up = false;
     bool greeting = false;
+    int attempts = 0;     // to greet, since it was up
     bool broken = false;  // something was lost: a reset is on its way
     std::uint64_t epoch = 0;
     std::array<Instant, 2> last_arrival{};

@@ -28,23 +28,58 @@ std::uint32_t ChecksumOf(const wire::Hello& hello) {
   return crc32c::Value(AsBytes(hello.SerializeAsString()));
 }
 
+std::string BytesOf(const Uuid& uuid) {
+  return {reinterpret_cast<const char*>(uuid.bytes.data()), uuid.bytes.size()};
+}
+
+// All zero if `bytes` are none.
+Uuid UuidOf(const std::string& bytes) {
+  Uuid out;
+  if (bytes.size() == out.bytes.size()) std::memcpy(out.bytes.data(), bytes.data(), bytes.size());
+  return out;
+}
+
+void PutRefusal(const Refusal& refusal, wire::Hello& hello) {
+  hello.set_refusal(refusal.error.text);
+  hello.set_refusal_code(std::to_underlying(refusal.code));
+  if (refusal.code != RefusalCode::kRecovered) return;
+  hello.set_refusal_generation(refusal.generation.value);
+  hello.set_refusal_directory(BytesOf(refusal.directory));
+}
+
+Refusal GetRefusal(const wire::Hello& hello) {
+  const bool known = hello.refusal_code() <= std::to_underlying(RefusalCode::kOtherRecovery);
+  Refusal out({ErrorCode::kFenced, ShownRefusal(hello.refusal())},
+              known ? static_cast<RefusalCode>(hello.refusal_code()) : RefusalCode::kOther);
+  out.generation = {hello.refusal_generation()};
+  out.directory = UuidOf(hello.refusal_directory());
+  return out;
+}
+
 }  // namespace
 
-std::string EncodeHello(const PeerHello& self, Lane lane, const std::string& refusal) {
+std::string EncodeHello(const PeerHello& self, Lane lane, const std::optional<Refusal>& refusal) {
   wire::Hello hello;
   hello.set_protocol(kProtocol);
   hello.set_cluster_id(self.cluster_id);
   hello.set_broker(self.broker.value);
-  hello.set_uuid(self.uuid.bytes.data(), self.uuid.bytes.size());
+  hello.set_uuid(BytesOf(self.uuid));
   hello.set_format_nonce(self.format_nonce);
   hello.set_boot_epoch(self.boot_epoch);
   hello.set_process_nonce(self.process_nonce);
   hello.set_lane(static_cast<std::uint32_t>(lane));
-  hello.set_refusal(refusal);
+  if (refusal) PutRefusal(*refusal, hello);
   hello.set_lives(EncodeLives(self.lives));
   hello.set_metadata_end(self.metadata_end);
   hello.set_recoveries(self.generation.value - 1);
   hello.set_registered(self.registered);
+  for (const AdmittedDirectory& each : self.admitted) {
+    wire::Admitted* admitted = hello.add_admitted();
+    admitted->set_broker(each.broker.value);
+    admitted->set_uuid(BytesOf(each.directory));
+    admitted->set_lives(EncodeLives(each.lives));
+  }
+  hello.set_held(self.held);
   hello.set_checksum(ChecksumOf(hello));
   return hello.SerializeAsString();
 }
@@ -68,11 +103,10 @@ Result<DecodedHello> DecodeHello(const Slice& bytes) {
   DecodedHello out;
   out.peer = {.cluster_id = hello.cluster_id(),
               .broker = BrokerId{hello.broker()},
-              .uuid = {},
+              .uuid = UuidOf(hello.uuid()),
               .format_nonce = hello.format_nonce(),
               .boot_epoch = hello.boot_epoch(),
               .process_nonce = hello.process_nonce()};
-  std::memcpy(out.peer.uuid.bytes.data(), hello.uuid().data(), 16);
   auto lives = DecodeLives(hello.lives());
   if (!lives) return std::unexpected(lives.error());
   out.peer.lives = std::move(*lives);
@@ -80,7 +114,13 @@ Result<DecodedHello> DecodeHello(const Slice& bytes) {
   out.peer.generation = {hello.recoveries() + 1};
   out.peer.registered = hello.registered();
   out.lane = static_cast<Lane>(hello.lane());
-  out.refusal = ShownRefusal(hello.refusal());
+  for (const wire::Admitted& each : hello.admitted()) {
+    lives = DecodeLives(each.lives());
+    if (!lives) return std::unexpected(lives.error());
+    out.peer.admitted.push_back({BrokerId{each.broker()}, UuidOf(each.uuid()), std::move(*lives)});
+  }
+  out.peer.held = hello.held();
+  if (!hello.refusal().empty()) out.refusal = GetRefusal(hello);
   return out;
 }
 

@@ -7,15 +7,26 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "base/buffer.h"
 #include "base/ids.h"
 #include "base/result.h"
 #include "raft/life.h"
+#include "raft/refusal.h"
 #include "raft/transport.h"
 
 namespace kronika::raft {
+
+// Another broker's, with its lives up to the one that is registered.
+struct AdmittedDirectory {
+  BrokerId broker = kNoBroker;
+  Uuid directory;
+  Lives lives;
+  bool operator==(const AdmittedDirectory&) const = default;
+};
 
 struct PeerHello {
   std::string cluster_id;
@@ -27,28 +38,30 @@ struct PeerHello {
   Lives lives{};  // of its directory; empty: an older program, which keeps none
   // The last index of its metadata log; 0: it was not let in yet, or an older program says nothing.
   std::uint64_t metadata_end = 0;
-  Generation generation{1};  // of that log (safety rule B14)
-  bool registered = false;   // that log names this life
+  Generation generation{1};                   // of that log (safety rule B14)
+  bool registered = false;                    // that log names this life
+  std::vector<AdmittedDirectory> admitted{};  // safety rule A18
+  bool held = false;  // it has another history than the cluster, and takes no stream
 };
 
 // What a transport asks of its broker whenever a stream opens, on the loop: what this life says of
-// itself, and whether a peer is who it claims to be. kUnavailable: not known yet, the peer asks
-// again.
+// itself, and whether a peer is who it claims to be.
 struct Greeting {
   std::function<PeerHello()> hello;
-  std::function<Status(const PeerHello& peer)> check;
+  std::function<HelloVerdict(const PeerHello& peer)> check;
   // A broker of the same cluster did not take this one's hello; at every attempt. May be null.
-  std::function<void(BrokerId by, const std::string& why)> refused = nullptr;
+  std::function<void(BrokerId by, const Refusal& why)> refused = nullptr;
 };
 
 struct DecodedHello {
   PeerHello peer;
   Lane lane = Lane::kLiveness;
-  std::string refusal;
+  std::optional<Refusal> refusal;
 };
 
-// `refusal`: why the stream is being closed; empty in a greeting.
-std::string EncodeHello(const PeerHello& self, Lane lane, const std::string& refusal);
+// `refusal`: why the stream is being closed; none in a greeting.
+std::string EncodeHello(const PeerHello& self, Lane lane,
+                        const std::optional<Refusal>& refusal = std::nullopt);
 // kCorruption; kUnsupported: another version of the protocol.
 Result<DecodedHello> DecodeHello(const Slice& bytes);
 

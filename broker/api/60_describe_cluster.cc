@@ -45,8 +45,10 @@ void Answer(const Services& services, const RequestContext& context,
     const metadata::Listener* listener = FindListener(*image, id, context.listener);
     if (listener == nullptr) return;
     const bool is_fenced = !IsLive(services, id);
-    if (!is_fenced || request->include_fenced_brokers)
-      AddBroker(response, known, *listener, is_fenced);
+    if (is_fenced && !request->include_fenced_brokers) return;
+    AddBroker(response, known, *listener, is_fenced);
+    response.brokers.back().is_held =
+        known.state != metadata::BrokerState::kGone && services.is_held(id);
   });
   reply(response);
 }

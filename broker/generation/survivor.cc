@@ -4,12 +4,12 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <utility>
 
 #include "base/planted.h"
 #include "broker/generation/next_image.h"
 #include "broker/partition/replicas.h"
+#include "broker/refusal_texts.h"
 #include "metadata/directory_claim.h"
 #include "metadata/state_machine.h"
 #include "raft/group_manager.h"
@@ -18,15 +18,6 @@ namespace kronika::broker {
 namespace {
 
 constexpr Duration kLookAgain = std::chrono::milliseconds(10);
-// Brokers of earlier generations know their end by these very words, the number behind them, and
-// Through().
-constexpr std::string_view kRecoveredAs = "the cluster was recovered as generation ";
-// And these tell a later generation that the refusal means nothing for it.
-constexpr std::string_view kNotOurs = "a recovery was made from another data directory: ";
-
-std::string Through(const Uuid& directory) {
-  return ", says directory " + directory.ToString();
-}
 
 std::unexpected<Error> Unfit(std::string_view why) {
   return Fail(ErrorCode::kInvalidArgument,
@@ -54,7 +45,7 @@ Generation Survivor::generation() const {
 
 std::string Survivor::WhyHeld() const {
   if (!hold_) return "";
-  if (hold_->generation <= generation() && hold_->witness) {
+  if (HasOtherHistory()) {
     return "held: the cluster has let in an older copy of another broker, and this data directory "
            "may be the only one with records that were acknowledged. Keep it, and see \"An older "
            "copy was let in\" in recover.md";
@@ -83,18 +74,86 @@ bool Survivor::IsKnown(const raft::PeerHello& peer) {
          !environment_.groups.IsLive(peer.broker) && environment_.guard.Check(peer);
 }
 
-// The copy and brokers that were behind made a majority. Its leaders would cut the logs here, which
+bool Survivor::HasOtherHistory() const {
+  return hold_ && hold_->witness && hold_->generation <= generation();
+}
+
+// A copy and brokers that were behind made a majority. Its leaders would cut the logs here, which
 // may be the only ones with what the original acknowledged.
-void Survivor::HoldIfCopyWasLetIn(const raft::PeerHello& peer) {
-  if (!peer.registered || environment_.groups.IsLive(peer.broker) ||
-      !environment_.guard.LacksWrites(peer))
-    return;
+void Survivor::HoldAsWitness(const std::string& finding) {
+  if (hold_) return;
   Store({.witness = true}, [](const Status&) {});
-  environment_.log.Error("broker {} runs from an older copy; {}", peer.broker.value, WhyHeld());
+  environment_.log.Error("{}; {}", finding, WhyHeld());
+}
+
+void Survivor::OnDiverged(const raft::Divergence& found) {
+  const auto place = environment_.machine.image()->FindGroup(found.group);
+  const std::string what =
+      place ? fmt::format("{}-{}", place.topic->name, place.partition->number) : "the metadata";
+  HoldAsWitness(fmt::format("broker {} leads {} (group {}) with other entries from index {} on",
+                            found.peer.value, what, found.group.value, found.from.value));
+}
+
+std::vector<raft::AdmittedDirectory> Survivor::Admitted() const {
+  return AdmittedDirectories(environment_.guard.memory().all(), *ImageOfLog());
+}
+
+// Of a peer that the guard refuses. While it is refused it cannot register again, so another peer's
+// word counts, too, unless this broker has a majority without it.
+bool Survivor::WasLetIn(const raft::PeerHello& peer) const {
+  if (environment_.groups.IsLive(peer.broker)) return false;
+  const Fork fork = FindFork({peer.broker, peer.uuid, peer.lives},
+                             environment_.guard.memory().Find(peer.broker), *ImageOfLog());
+  if (peer.registered && fork == Fork::kLacksWrites) return true;
+  const raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
+  return fork != Fork::kNone && forked_.contains(peer.broker) && metadata &&
+         !metadata->status().leader.valid();
+}
+
+// Where neither side knows more, the directory in question decides when it returns.
+raft::HelloVerdict Survivor::CheckHistory(const raft::PeerHello& peer) {
+  if (Status checked = environment_.guard.Check(peer); !checked) {
+    if (WasLetIn(peer))
+      HoldAsWitness(fmt::format("broker {} runs from an older copy", peer.broker.value));
+    return checked;
+  }
+  NoteHeld(peer);
+  if (peer.held) return Fail(ErrorCode::kUnavailable, "the peer is held");
+  const metadata::ImagePtr image = ImageOfLog();
+  for (const raft::AdmittedDirectory& admitted : peer.admitted) {
+    const Fork fork = FindFork(admitted, environment_.guard.memory().Find(admitted.broker), *image);
+    if (fork == Fork::kNone || KRONIKA_PLANTED("admitted-copies-unread")) continue;
+    const std::string finding =
+        fmt::format("broker {} has let in another copy of broker {}'s data directory than this one",
+                    peer.broker.value, admitted.broker.value);
+    forked_.insert(admitted.broker);
+    // If the original speaks here, it was put back, and the peer is the one that was left behind.
+    if (fork == Fork::kLacksWrites && !environment_.groups.IsLive(admitted.broker)) {
+      HoldAsWitness(finding);
+    } else if (fork_told_.Next(environment_.loop.Now())) {
+      environment_.log.Error(
+          "{}. The two do not speak until one of them is held; see \"An older copy was let in\" in "
+          "recover.md",
+          finding);
+    }
+    return Fail(ErrorCode::kUnavailable, finding);
+  }
+  return {};
+}
+
+void Survivor::NoteHeld(const raft::PeerHello& peer) {
+  if (!peer.held) {
+    held_peers_.erase(peer.broker);
+  } else if (held_peers_.insert(peer.broker).second) {
+    environment_.log.Error(
+        "broker {} is held: it has another history than the cluster, and may be the only one with "
+        "records that were acknowledged. See \"An older copy was let in\" in recover.md",
+        peer.broker.value);
+  }
 }
 
 // A broker without a metadata log is of no generation yet.
-Status Survivor::CheckHello(const raft::PeerHello& peer) {
+raft::HelloVerdict Survivor::CheckHello(const raft::PeerHello& peer) {
   const raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
   const bool both_have_one = metadata && metadata->status().last != Index{} &&
                              peer.metadata_end != 0 && !KRONIKA_PLANTED("generations-mix");
@@ -104,17 +163,11 @@ Status Survivor::CheckHello(const raft::PeerHello& peer) {
   const bool later = both_have_one && peer.generation > generation();
   if (later && IsKnown(peer)) Yield(peer.generation);
   if (hold_) return Fail(ErrorCode::kUnavailable, "held");
-  if (!both_have_one || peer.generation == generation()) {
-    Status checked = environment_.guard.Check(peer);
-    if (!checked) HoldIfCopyWasLetIn(peer);
-    return checked;
-  }
+  if (!both_have_one || peer.generation == generation()) return CheckHistory(peer);
   if (later) {  // a trial on a copy must not stop the cluster that it was copied from
-    return Fail(
-        ErrorCode::kFenced,
-        fmt::format("{}broker {} comes with generation {}, and is not the one that is known "
-                    "in generation {}",
-                    kNotOurs, peer.broker.value, peer.generation.value, generation().value));
+    return std::unexpected(RecoveredFromACopy(fmt::format(
+        "broker {} comes with generation {}, and is not the one that is known in generation {}",
+        peer.broker.value, peer.generation.value, generation().value)));
   }
   const std::string advice =
       known && known->directory == peer.uuid
@@ -122,19 +175,18 @@ Status Survivor::CheckHello(const raft::PeerHello& peer) {
           : fmt::format(
                 "it was given up. Move its data directory aside and bring it back with `{}`",
                 metadata::ReplaceCommand(peer.broker));
-  return Fail(ErrorCode::kFenced,
-              fmt::format("{}{}{}, and broker {} is of generation {}: {}", kRecoveredAs,
-                          generation().value, Through(environment_.self.directory),
-                          peer.broker.value, peer.generation.value, advice));
+  return std::unexpected(
+      RecoveredAs(generation(), environment_.self.directory,
+                  fmt::format("and broker {} is of generation {}: {}", peer.broker.value,
+                              peer.generation.value, advice)));
 }
 
-bool Survivor::TakeRefusal(BrokerId by, const std::string& why) {
-  if (!why.starts_with(kRecoveredAs)) return hold_.has_value() || why.starts_with(kNotOurs);
-  Generation later{0};
-  std::from_chars(why.data() + kRecoveredAs.size(), why.data() + why.size(), later.value);
+bool Survivor::TakeRefusal(BrokerId by, const raft::Refusal& why) {
+  if (why.code != raft::RefusalCode::kRecovered)
+    return hold_.has_value() || why.code == raft::RefusalCode::kOtherRecovery;
   // A directory that was given up here may have been recovered on its own.
   const metadata::Broker* known = environment_.machine.image()->FindBroker(by);
-  if (known && why.contains(Through(known->directory))) Yield(later);
+  if (known && known->directory == why.directory) Yield(why.generation);
   return true;
 }
 

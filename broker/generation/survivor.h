@@ -1,4 +1,4 @@
-// Survivor: a broker's own part in a recovery, and in keeping generations apart.
+// Survivor: a broker's own part in a recovery, and in keeping generations and histories apart.
 //
 //   serving ──HoldFor, or a hello of a later generation──▶ held ──Begin──▶ serving, in that one
 //
@@ -8,16 +8,21 @@
 // 2. Begin() goes in the order: note that it has begun, partitions, metadata. The journal's record
 //    of the metadata's install is the moment of the change; before it the broker stays held.
 // 3. Nothing here begins a generation by itself.
+// 4. A broker that finds the cluster on another history holds itself before it takes an entry of
+//    that (A17, A18).
 #pragma once
 
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/kv.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/rarely.h"
+#include "broker/admitted_copies.h"
 #include "broker/generation/survey.h"
 #include "broker/peer_guard.h"
 #include "raft/peer_hello.h"
@@ -27,7 +32,8 @@ class StateMachine;
 }
 namespace kronika::raft {
 class GroupManager;
-}
+struct Divergence;
+}  // namespace kronika::raft
 
 namespace kronika::broker {
 
@@ -54,9 +60,17 @@ class Survivor {
   std::string WhyHeld() const;
   // Of a broker of this cluster, in the place of the guard's check. kFenced: it is of another
   // generation, or the guard refuses it; kUnavailable: this broker is held, perhaps by this hello.
-  Status CheckHello(const raft::PeerHello& peer);
+  raft::HelloVerdict CheckHello(const raft::PeerHello& peer);
   // Whether the refusal of this broker's hello is one of another generation, or finds it held.
-  bool TakeRefusal(BrokerId by, const std::string& why);
+  bool TakeRefusal(BrokerId by, const raft::Refusal& why);
+  // For this broker's hello.
+  std::vector<raft::AdmittedDirectory> Admitted() const;
+  // A leader is of another history than its replica here.
+  void OnDiverged(const raft::Divergence& found);
+  // This broker is held for that, and no recovery has reached it.
+  bool HasOtherHistory() const;
+  // That peer is, by its last hello.
+  bool IsHeld(BrokerId peer) const { return held_peers_.contains(peer); }
 
   Survey Describe() const;
   // `done` runs when the hold is durable. kInvalidArgument: `generation` is not above this broker's
@@ -72,7 +86,12 @@ class Survivor {
 
   Generation generation() const;
   bool Settled() const;
-  void HoldIfCopyWasLetIn(const raft::PeerHello& peer);
+  raft::HelloVerdict CheckHistory(const raft::PeerHello& peer);
+  bool WasLetIn(const raft::PeerHello& peer) const;
+  // With the entries that are not known as committed: after a crash the last one never is.
+  metadata::ImagePtr ImageOfLog() const;
+  void NoteHeld(const raft::PeerHello& peer);
+  void HoldAsWitness(const std::string& finding);
   bool IsKnown(const raft::PeerHello& peer);
   void Store(const Hold& hold, Done<void> done);
   void Yield(Generation later);
@@ -86,6 +105,9 @@ class Survivor {
   Environment environment_;
   std::optional<Hold> hold_;
   std::map<BrokerId, Instant> greeted_;  // last, by brokers with metadata; also if refused
+  std::set<BrokerId> held_peers_;
+  Rarely fork_told_;
+  std::set<BrokerId> forked_;  // of whose directories a peer has let in another copy
   bool begins_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

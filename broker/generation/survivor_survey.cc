@@ -73,6 +73,12 @@ Uuid TopicOf(GroupId group, const metadata::Image& applied, const metadata::Imag
 
 }  // namespace
 
+metadata::ImagePtr Survivor::ImageOfLog() const {
+  raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
+  const metadata::ImagePtr& applied = environment_.machine.image();
+  return metadata ? WithAll(applied, DurableUnapplied(*metadata)) : applied;
+}
+
 bool Survivor::Settled() const {
   bool settled = true;
   environment_.groups.ForEach([&](raft::Group& group) { settled = settled && group.Settled(); });

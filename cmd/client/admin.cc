@@ -208,14 +208,15 @@ Result<std::int64_t> UsableBytes(Cluster& cluster, std::int32_t broker, Moment d
   return *out;
 }
 
-std::vector<std::int32_t> FencedBrokers(Cluster& cluster) {
+AbsentBrokers ListAbsentBrokers(Cluster& cluster) {
   kafka::DescribeClusterRequest request;
   request.include_fenced_brokers = true;
-  std::vector<std::int32_t> out;
+  AbsentBrokers out;
   const auto answer = cluster.CallAny(request, cluster.options().metadata_timeout);
   if (!answer) return out;
   for (const auto& broker : answer->brokers) {
-    if (broker.is_fenced) out.push_back(broker.broker_id);
+    if (broker.is_fenced) out.fenced.push_back(broker.broker_id);
+    if (broker.is_held) out.held.push_back(broker.broker_id);
   }
   return out;
 }

@@ -48,8 +48,12 @@ Result<std::map<std::string, std::int32_t>> DescribeMinInSync(
 // Kronika 0 means that it refuses records.
 Result<std::int64_t> UsableBytes(Cluster& cluster, std::int32_t broker, Moment deadline);
 
+struct AbsentBrokers {
+  std::vector<std::int32_t> fenced;
+  std::vector<std::int32_t> held;  // they have another history than the cluster
+};
 // Brokers that belong to the cluster and are away; none where the cluster cannot tell.
-std::vector<std::int32_t> FencedBrokers(Cluster& cluster);
+AbsentBrokers ListAbsentBrokers(Cluster& cluster);
 
 inline constexpr std::int64_t kEndOfLog = -1;
 inline constexpr std::int64_t kStartOfLog = -2;

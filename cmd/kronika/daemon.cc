@@ -236,7 +236,7 @@ Status Daemon::OpenPeers() {
        .tls = PeerTlsOptionsOf(options_, identity.cluster)},
       {.hello = [this] { return broker_->Hello(); },
        .check = [this](const raft::PeerHello& peer) { return broker_->CheckHello(peer); },
-       .refused = [this](BrokerId by, const std::string& why) { broker_->OnRefused(by, why); }});
+       .refused = [this](BrokerId by, const raft::Refusal& why) { broker_->OnRefused(by, why); }});
   if (!transport) return std::unexpected(std::move(transport).error());
   transport_ = std::move(*transport);
   if (const TlsReloader* files = transport_->tls_files()) server_->ReportOn(*files);

@@ -13,6 +13,7 @@ using Numbers = std::vector<std::int32_t>;
 std::set<std::int32_t> MissingOf(const HealthView& view) {
   std::set<std::int32_t> named, out = view.silent;
   out.insert(view.away.begin(), view.away.end());
+  out.insert(view.held.begin(), view.held.end());
   for (const auto& broker : view.info.brokers) named.insert(broker.id);
   for (const auto& topic : view.info.topics) {
     for (const auto& partition : topic.partitions) {
@@ -56,6 +57,14 @@ std::string MoveAdvice(const client::ClusterInfo& info, const client::TopicInfo&
       brokers.push_back(broker.id);
   }
   return "`kronika partition move " + topic.name + " --to " + JoinNumbers(brokers) + "`";
+}
+
+std::string HeldAdvice(std::int32_t broker) {
+  return "broker " + std::to_string(broker) +
+         " is held: the cluster has let in an older copy of a data directory, and this broker may "
+         "be the only one with records that were acknowledged. Keep its directory. Either stop the "
+         "others and `kronika cluster recover` from it, or stop it, save its records with `kronika "
+         "dump log`, and replace it";
 }
 
 class Judgement {
@@ -152,6 +161,10 @@ class Judgement {
   void AddReasons(Health& out) const {
     if (view_.info.controller < 0) out.reasons.emplace_back("no controller");
     for (const auto broker : out.missing) {
+      if (view_.held.contains(broker)) {
+        out.reasons.push_back(HeldAdvice(broker));
+        continue;
+      }
       const bool named = view_.silent.contains(broker);
       out.reasons.push_back("broker " + std::to_string(broker) +
                             (named ? " does not answer" : " is missing"));

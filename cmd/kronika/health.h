@@ -21,6 +21,7 @@ struct HealthView {
   std::map<std::string, std::int32_t> min_in_sync;  // by topic, where it is known
   std::size_t brokers_expected = 0;
   std::optional<Error> denied = {};  // a refusal that leaves the view incomplete
+  std::set<std::int32_t> held = {};  // brokers with another history than the cluster
 };
 
 struct PartitionProblem {

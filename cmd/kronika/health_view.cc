@@ -103,7 +103,9 @@ std::vector<std::string> LookForWarnings(client::Cluster& cluster,
 HealthView LookAt(client::Cluster& cluster, client::ClusterInfo info,
                   std::size_t brokers_expected) {
   HealthView view{.info = std::move(info), .brokers_expected = brokers_expected};
-  for (const auto broker : client::FencedBrokers(cluster)) view.away.insert(broker);
+  const client::AbsentBrokers absent = client::ListAbsentBrokers(cluster);
+  view.away = {absent.fenced.begin(), absent.fenced.end()};
+  view.held = {absent.held.begin(), absent.held.end()};
   for (const auto& broker : view.info.brokers) {
     if (const auto connection = cluster.To(broker.id); !connection) {
       view.silent.insert(broker.id);

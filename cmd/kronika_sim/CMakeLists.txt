@@ -11,7 +11,7 @@ kronika_sources(kronika-sim seed_arguments.cc core.cc core_world.cc core_faults.
   cluster_records.cc cluster_recycler.cc cluster_replace.cc cluster_schedules.cc cluster_stops.cc cluster_trimmer.cc cluster_wire.cc
   cluster_world.cc operator_advice.cc operator_commands.cc operator_directories.cc operator_end.cc operator_model.cc
   operator_namesake.cc operator_world.cc replica_levels.cc
-  recovery_check.cc recovery_disasters.cc recovery_oracle.cc recovery_steps.cc recovery_world.cc
+  recovery_check.cc recovery_disasters.cc recovery_histories.cc recovery_oracle.cc recovery_steps.cc recovery_world.cc
   cluster_caller.cc consumer.cc consumer_classic.cc transaction_check.cc transaction_load.cc transaction_oracle.cc
   transaction_producer.cc transaction_readers.cc transaction_schedules.cc transaction_writer.cc)
 target_link_libraries(kronika-sim PRIVATE kronika_sim_core kronika_broker_core kronika_raft_fakes kronika_fakes kronika_kafka_layouts)

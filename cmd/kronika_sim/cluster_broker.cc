@@ -112,9 +112,10 @@ void SimBroker::Run(const metadata::Identity& identity) {
       .hello = [this] { return broker_->Hello(); },
       .check = [this](const raft::PeerHello& peer) { return broker_->CheckHello(peer); },
       .refused =
-          [this](BrokerId by, const std::string& why) {
-            if (refusals_.insert(why).second)
-              plan_.log->Info("broker {} refuses broker {}: {}", by.value, id_.value, why);
+          [this](BrokerId by, const raft::Refusal& why) {
+            if (refusals_.insert(why.error.text).second)
+              plan_.log->Info("broker {} refuses broker {}: {}", by.value, id_.value,
+                              why.error.text);
             broker_->OnRefused(by, why);
           }};
   network_.Listen(id_, config.self.peer.Describe());

@@ -23,11 +23,15 @@ void PutBackHeld(SimBroker& broker, SimBroker::Directory copy) {
 }  // namespace
 
 void RecoveryWorld::Disaster() {
-  const std::uint64_t kind = rng_.Below(8);
+  const std::uint64_t kind = rng_.Below(10);
   if (kind == 0) {
     DamageReplicas();
   } else if (kind <= 2) {
     RestoreCopies();
+  } else if (kind <= 4) {
+    AdmitCopy();
+    oracle_.Fork();
+    HoldAllAsCopies();
   } else {
     Unrest();
     LoseBrokers();
@@ -95,6 +99,11 @@ void RecoveryWorld::RestoreCopies() {
   for (auto& broker : members_) broker->Kill();
   for (std::size_t i = 0; i < copies.size(); ++i) members_[i]->PutDirectory(copies[i]);
   if (run) LetCopiesRun();
+  HoldAllAsCopies();
+}
+
+void RecoveryWorld::HoldAllAsCopies() {
+  for (auto& broker : members_) broker->Kill();
   for (auto& broker : members_) {
     PutBackHeld(*broker, broker->CopyDirectory());
     broker->Start();

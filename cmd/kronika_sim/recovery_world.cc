@@ -44,11 +44,22 @@ void RecoveryWorld::Violation(const std::string& what) {
 }
 
 SeedReport RecoveryWorld::Run() {
-  report_.required = {"brokers lost",        "replicas damaged", "copies restored",
-                      "copies ran",          "partition whole",  "partition in doubt",
-                      "partition lost",      "metadata whole",   "metadata in doubt",
-                      "survivors doubted",   "plan got worse",   "crash while beginning",
-                      "old member returned", "old member yields"};
+  report_.required = {"brokers lost",
+                      "replicas damaged",
+                      "copies restored",
+                      "copies ran",
+                      "partition whole",
+                      "partition in doubt",
+                      "partition lost",
+                      "metadata whole",
+                      "metadata in doubt",
+                      "survivors doubted",
+                      "plan got worse",
+                      "crash while beginning",
+                      "old member returned",
+                      "old member yields",
+                      "copy of a running broker let in",
+                      "copy of a stopped broker let in"};
   for (auto& broker : members_) broker->Start();
   if (!Await([this] { return Well(); }, seconds(20))) Violation("the cluster did not start");
   for (std::int16_t replicas = 1; replicas <= std::min<std::ptrdiff_t>(std::ssize(members_), 4);

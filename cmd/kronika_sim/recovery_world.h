@@ -49,6 +49,11 @@ class RecoveryWorld {
   void DamageReplicas();
   void RestoreCopies();
   void LetCopiesRun();
+  void HoldAllAsCopies();
+
+  // recovery_histories.cc
+  void AdmitCopy();
+  void StartInAnyOrder(std::vector<SimBroker*> brokers);
 
   // recovery_steps.cc
   void Recover();

@@ -186,8 +186,8 @@ void PeerTransportImpl::OnConnected(Key key, const std::string& address,
   stream->dialled = true;
   stream->address = address;
   lane.dialling = stream;
-  stream->SendHello(EncodeHello(greeting_.hello(), key.second,
-                                std::exchange(lane.untold_refusal, std::string())));
+  stream->SendHello(
+      EncodeHello(greeting_.hello(), key.second, std::exchange(lane.untold_refusal, std::nullopt)));
   loop_.RunAfter(kDialPatience, [this, alive = std::weak_ptr(alive_), key,
                                  waiting = std::weak_ptr<PeerStream>(stream)] {
     const auto silent = waiting.lock();
@@ -260,22 +260,22 @@ void PeerTransportImpl::LogRefusal(BrokerId peer, const std::string& why) {
 }
 
 void PeerTransportImpl::Refuse(const StreamPtr& stream, const DecodedHello& hello,
-                               const Error& why) {
-  LogRefusal(hello.peer.broker, why.Describe());
+                               const Refusal& why) {
+  LogRefusal(hello.peer.broker, why.error.Describe());
   if (!stream->dialled) {
-    stream->SendHello(EncodeHello(greeting_.hello(), hello.lane, why.text));
+    stream->SendHello(EncodeHello(greeting_.hello(), hello.lane, why));
     // The dialler closes when it has read the refusal; a silent one is closed here.
     loop_.RunAfter(kRefusalReadWithin, [stream] { stream->Close(); });
     return;
   }
-  lanes_[{stream->peer, stream->lane}].untold_refusal = why.text;
-  GiveUp(stream, "refused by this broker: " + why.text);
+  lanes_[{stream->peer, stream->lane}].untold_refusal = why;
+  GiveUp(stream, "refused by this broker: " + why.error.text);
 }
 
 // An address led back to this process: it says who it is, and means nothing by it.
 void PeerTransportImpl::OnOwnHello(const StreamPtr& stream, Lane lane) {
   if (stream->dialled) return GiveUp(stream, "this is where this broker itself listens");
-  stream->SendHello(EncodeHello(greeting_.hello(), lane, ""));
+  stream->SendHello(EncodeHello(greeting_.hello(), lane));
   loop_.RunAfter(kRefusalReadWithin, [stream] { stream->Close(); });
 }
 
@@ -298,20 +298,21 @@ void PeerTransportImpl::OnHello(const StreamPtr& stream, Slice message) {
   const BrokerId peer = hello->peer.broker;
   if (peer == options_.self && hello->peer.process_nonce == greeting_.hello().process_nonce)
     return OnOwnHello(stream, hello->lane);
-  if (!hello->refusal.empty()) {
-    LogRefusal(peer, "the other side says: " + hello->refusal);
+  if (hello->refusal) {
+    const std::string& why = hello->refusal->error.text;
+    LogRefusal(peer, "the other side says: " + why);
     if (greeting_.refused && hello->peer.cluster_id == greeting_.hello().cluster_id)
-      greeting_.refused(peer, hello->refusal);
-    if (stream->dialled) return GiveUp(stream, "refused by the other side: " + hello->refusal);
+      greeting_.refused(peer, *hello->refusal);
+    if (stream->dialled) return GiveUp(stream, "refused by the other side: " + why);
     return stream->Close();
   }
-  Status valid = greeting_.check(hello->peer);
+  HelloVerdict valid = greeting_.check(hello->peer);
   if (valid && stream->dialled && (peer != stream->peer || hello->lane != stream->lane)) {
     valid = Fail(ErrorCode::kFenced, fmt::format("broker {} answers at the address of broker {}",
                                                  peer.value, stream->peer.value));
   }
   // Not able to say yet, or not wanted: the dialler tries again if it has to.
-  const bool later = !valid && valid.error().code == ErrorCode::kUnavailable;
+  const bool later = !valid && valid.error().error.code == ErrorCode::kUnavailable;
   if (later || (valid && Crosses(*stream, *hello))) return stream->Close();
   if (!valid) return Refuse(stream, *hello, valid.error());
   TakeUp(stream, *hello);
@@ -347,7 +348,7 @@ void PeerTransportImpl::TakeUp(const StreamPtr& stream, const DecodedHello& hell
     lane.dialling.reset();
     --lane.attempts;  // the next one goes to the same address
   } else {
-    stream->SendHello(EncodeHello(greeting_.hello(), hello.lane, ""));
+    stream->SendHello(EncodeHello(greeting_.hello(), hello.lane));
     // The lower id's stream is here; what this side tries beside it would only take its place.
     if (lane.dialling && options_.self > key.first) std::exchange(lane.dialling, nullptr)->Close();
   }

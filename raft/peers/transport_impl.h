@@ -39,9 +39,10 @@ class PeerTransportImpl final : public PeerTransport {
     bool connecting = false;  // before that
     std::optional<TimerId> redial;
     std::size_t attempts = 0;
-    Instant alone_since;         // while `up` is null
-    std::string untold_refusal;  // a dialler can say why it refused only in its next hello
-    bool by_grpc = false;        // the next attempt
+    Instant alone_since;  // while `up` is null
+    std::optional<Refusal> untold_refusal =
+        std::nullopt;      // a dialler can say why it refused only in its next hello
+    bool by_grpc = false;  // the next attempt
   };
 
   // Of every stream.
@@ -62,7 +63,7 @@ class PeerTransportImpl final : public PeerTransport {
   void OnConnected(Key key, const std::string& address, Result<PeerConnection> connected);
   void DialFailed(Key key, const std::string& address, std::string why);
   void GiveUp(const StreamPtr& dialled, std::string why);
-  void Refuse(const StreamPtr& stream, const DecodedHello& hello, const Error& why);
+  void Refuse(const StreamPtr& stream, const DecodedHello& hello, const Refusal& why);
   void LogRefusal(BrokerId peer, const std::string& why);
   bool Crosses(const PeerStream& stream, const DecodedHello& hello) const;
   void TakeUp(const StreamPtr& stream, const DecodedHello& hello);

@@ -99,8 +99,10 @@ TEST(PeerTransport, APeerThatStartsAgainIsDownThenUp) {
 
 TEST(PeerTransport, APeersRefusalIsOneShortLine) {
   const std::string hello =
-      EncodeHello({.broker = BrokerId{1}}, Lane::kData, "a\n\x1b" + std::string(1 << 19, 'x'));
-  EXPECT_EQ(DecodeHello(Slice::CopyOf(hello)).value().refusal, "a??" + std::string(4093, 'x'));
+      EncodeHello({.broker = BrokerId{1}}, Lane::kData,
+                  Error{ErrorCode::kFenced, "a\n\x1b" + std::string(1 << 19, 'x')});
+  EXPECT_EQ(DecodeHello(Slice::CopyOf(hello)).value().refusal.value().error.text,
+            "a??" + std::string(4093, 'x'));
 }
 
 TEST(PeerTransport, EverNewRefusalsDoNotFillTheLog) {

@@ -53,6 +53,24 @@ TEST_F(PeerGuardTest, APeerIsAcceptedOnEveryStreamOfItsLife) {
   EXPECT_TRUE(guard.Check(Hello(3, 1, 77))) << "another broker";
 }
 
+TEST_F(PeerGuardTest, WhatARegisteredLifeWroteIsRememberedBeyondItsSuccessor) {
+  const auto naming = [](std::uint64_t boot_epoch, std::uint64_t process_nonce) {
+    metadata::Broker known{.id = BrokerId{2}};
+    known.boot_epoch = boot_epoch;
+    known.process_nonce = process_nonce;
+    metadata::Image out;
+    out.brokers.Set(known.id, known);
+    return out;
+  };
+  PeerGuard guard = Guard();
+  ASSERT_TRUE(guard.Check(Hello(2, 5, 77)));
+  EXPECT_FALSE(guard.NoteRegistrations(naming(5, 77)));
+  EXPECT_TRUE(guard.NoteRegistrations(naming(6, 78)));
+  EXPECT_FALSE(guard.NoteRegistrations(naming(6, 78))) << "once";
+  EXPECT_EQ(guard.JudgeAgain(naming(6, 78)).size(), 1U);
+  EXPECT_NE(memory_->Find(BrokerId{2}), nullptr);
+}
+
 TEST_F(PeerGuardTest, AnotherClusterIsNamed) {
   PeerGuard guard = Guard();
   auto hello = Hello(2, 1, 1);
