@@ -163,7 +163,8 @@ struct RocksKv::Store {
     rocksdb::DB* opened = nullptr;
     rocksdb::Options rocks = MakeOptions(options);
     rocks.create_if_missing = may_be_new;
-    auto status = rocksdb::DB::Open(rocks, path, &opened);
+    auto status = options.read_only ? rocksdb::DB::OpenForReadOnly(rocks, path, &opened)
+                                    : rocksdb::DB::Open(rocks, path, &opened);
     if (status.ok()) db.reset(opened);
     return status;
   }
@@ -187,10 +188,10 @@ struct RocksKv::Store {
 
 Result<std::unique_ptr<RocksKv>> RocksKv::Open(const RocksKvOptions& options, Loop& loop) {
   std::error_code error;
-  std::filesystem::create_directories(options.path, error);
+  if (!options.read_only) std::filesystem::create_directories(options.path, error);
   if (error) return Fail(ErrorCode::kIo, "make folder: " + error.message(), options.path);
   auto store = std::make_shared<Store>(options);
-  if (const auto status = store->Open(true); !status.ok()) {
+  if (const auto status = store->Open(!options.read_only); !status.ok()) {
     auto failed = ToError(status, options.path);
     if (IsLocked(status)) failed.code = ErrorCode::kBusy;
     return std::unexpected(std::move(failed));

@@ -32,6 +32,7 @@ struct RocksKvOptions {
   std::string path;  // made with its parents if missing
   std::size_t memtable_bytes = std::size_t{8} << 20;
   std::size_t cache_bytes = std::size_t{8} << 20;
+  bool read_only = false;  // as it is now, beside its owner too; no file changes
 };
 
 class RocksKv final : public Kv {

@@ -20,10 +20,11 @@ kronika_library(kronika_profiles SOURCES profiles.cc DEPS kronika_command_line k
 kronika_library(kronika_client_commands
   SOURCES topic.cc topic_change.cc config_edits.cc live_config.cc topic_trim.cc topic_records.cc topic_consume.cc topic_consume_group.cc record_printer.cc format_string.cc interrupt.cc
   admin_port.cc founding.cc input_lines.cc topic_describe.cc name_filter.cc watch.cc offsets_deletion.cc
-  group.cc group_offsets.cc group_report.cc broker.cc broker_target.cc broker_members.cc partition.cc cluster.cc cluster_upgrade.cc health_view.cc verify.cc bench.cc dump.cc broker_leave.cc
+  group.cc group_offsets.cc group_report.cc broker.cc broker_target.cc broker_members.cc partition.cc cluster.cc cluster_upgrade.cc health_view.cc verify.cc bench.cc dump.cc journal_batches.cc broker_leave.cc
   user.cc password_input.cc acl.cc acl_choice.cc acl_words.cc question.cc lockout_question.cc rights.cc txn.cc verify_transactions.cc
   backup.cc copy_report.cc cluster_recover.cc recovery_report.cc survivor_ports.cc
-  DEPS kronika_backup kronika_lockout kronika_recovery_plan kronika_command_line kronika_metadata kronika_verify kronika_journal kronika_partition_log fmt::fmt)
+  DEPS kronika_backup kronika_lockout kronika_recovery_plan kronika_command_line kronika_metadata kronika_verify kronika_journal kronika_partition_log
+       kronika_asio_loop kronika_rocks_kv fmt::fmt)
 
 # Without RE2's compile flags: -pthread does not go with the precompiled header.
 pkg_check_modules(RE2 REQUIRED re2)

@@ -9,12 +9,13 @@
 #include <cstdio>
 #include <filesystem>
 #include <iostream>
-#include <new>
 #include <optional>
 #include <sstream>
 
 #include "base/read_file.h"
 #include "cmd/kronika/client_arguments.h"
+#include "cmd/kronika/journal_batches.h"
+#include "cmd/kronika/printable.h"
 #include "cmd/kronika/record_printer.h"
 #include "wal/journal/describe.h"
 #include "wal/journal/journal_files.h"
@@ -35,16 +36,6 @@ Result<std::string> ReadDumpedFile(const fs::path& path) {
         "its broker runs";
   }
   return content;
-}
-
-Result<Slice> ReadJournalFile(const fs::path& path) {
-  const auto content = ReadDumpedFile(path);
-  if (!content) return std::unexpected(content.error());
-  try {
-    return Slice::CopyOf(*content);
-  } catch (const std::bad_alloc&) {
-    return Fail(ErrorCode::kIo, "the journal does not fit into the memory of this process", path);
-  }
 }
 
 // The files of `folder` by name. kNotFound.
@@ -149,10 +140,10 @@ void PrintNote(const LogDump& dump, std::string_view name, std::string_view what
 }
 
 // Whether every batch is right. After a damaged one nothing tells where the next begins.
-bool DumpSegment(const std::string& name, Bytes content, const LogDump& dump) {
+bool DumpSegment(const std::string& name, Bytes content, const LogDump& dump,
+                 std::int64_t& next_offset) {
   PrintNote(dump, name, fmt::format("{} bytes", content.size()));
   std::size_t position = 0;
-  std::int64_t next_offset = -1;
   while (position < content.size()) {
     const Bytes left = content.subspan(position);
     const auto size = wal::ParseBatchHeader(left);
@@ -183,13 +174,42 @@ bool DumpSegment(const std::string& name, Bytes content, const LogDump& dump) {
   return true;
 }
 
+// None: `path` is no partition's folder of a Kronika broker, whether it exists or not.
+std::optional<fs::path> DataDirectoryOf(const fs::path& path) {
+  std::error_code ignored;
+  const fs::path data = path.parent_path().parent_path();
+  const bool ours = path.parent_path().filename() == "topics" &&
+                    fs::is_directory(data / "journal", ignored) &&
+                    fs::exists(data / "store/CURRENT", ignored);
+  return ours ? std::optional(data) : std::nullopt;
+}
+
+// Those that no segment had.
+bool DumpJournalBatches(Slices batches, std::int64_t& next_offset, const LogDump& dump) {
+  std::erase_if(batches, [&](const Slice& batch) {
+    const auto header = wal::ParseBatchHeader(batch.bytes());
+    return header && header->base_offset < next_offset;
+  });
+  if (batches.empty()) return true;
+  PrintNote(dump, "journal", "the last of its batches may not have been committed");
+  return DumpSegment("journal", Flatten(batches).bytes(), dump, next_offset);
+}
+
 int RunDumpLog(const Arguments& arguments) {
   auto format = ParseFormat(arguments.Text("--format"));
   if (!format) return UsageError(format.error());
   const LogDump dump{.format = *format, .records = arguments.Has("--records")};
   const fs::path path = arguments.Text("PATH");
-  std::vector<fs::path> files{path};
   std::error_code ignored;
+  const fs::path whole = (fs::absolute(path, ignored) / "").lexically_normal().parent_path();
+  const auto data = DataDirectoryOf(whole);
+  const auto journal = data ? ReadJournalBatches(*data, whole.filename()) : Slices();
+  // The segments are worth reading all the same.
+  if (!journal)
+    std::fprintf(stderr, "kronika: the journal is left out: %s\n",
+                 Printable(journal.error().Describe()).c_str());
+  const bool in_journal = journal && !journal->empty();
+  std::vector<fs::path> files;
   if (fs::is_directory(path, ignored)) {
     auto found = FilesOf(path);
     if (!found) return OperationError(found.error());
@@ -197,32 +217,33 @@ int RunDumpLog(const Arguments& arguments) {
     std::erase_if(files, [](const fs::path& each) {
       return each.extension() != ".log" || !wal::ParseSegmentFileName(each.filename().string());
     });
-    if (files.empty()) {
+    if (files.empty() && !in_journal) {
       return OperationError(
           {ErrorCode::kNotFound,
            "no segments here; name a partition's folder, like DATA/topics/TOPIC-0", path.string()});
     }
+  } else if (!in_journal) {
+    files = {path};
   }
   bool right = true;
+  std::int64_t end_offset = -1;
   for (const auto& file : files) {
     const auto content = ReadDumpedFile(file);
     if (!content) return OperationError(content.error());
-    right = DumpSegment(file.filename().string(), AsBytes(*content), dump) && right;
+    std::int64_t next_offset = -1;
+    right = DumpSegment(file.filename().string(), AsBytes(*content), dump, next_offset) && right;
+    end_offset = std::max(end_offset, next_offset);
   }
+  if (in_journal) right = DumpJournalBatches(*journal, end_offset, dump) && right;
   return right ? kExitOk : kExitError;
 }
 
 int RunDumpJournal(const Arguments& arguments) {
   auto format = ParseFormat(arguments.Text("--format"));
   if (!format) return UsageError(format.error());
-  auto files = FilesOf(arguments.Text("DIR"));
+  const auto files = ReadJournalFiles(arguments.Text("DIR"));
   if (!files) return OperationError(files.error());
-  std::vector<wal::NamedJournalFile> named;
-  for (const auto& file : *files) {
-    auto content = ReadJournalFile(file);
-    if (!content) return OperationError(content.error());
-    named.push_back({.name = file.filename().string(), .content = std::move(*content)});
-  }
+  const std::vector<wal::NamedJournalFile>& named = *files;
   const bool any = std::ranges::any_of(
       named, [](const auto& each) { return wal::ParseJournalFileName(each.name).has_value(); });
   if (!any) {

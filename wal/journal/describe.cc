@@ -6,6 +6,7 @@
 
 #include "wal/journal/chain.h"
 #include "wal/journal/journal_files.h"
+#include "wal/journal/replay.h"
 
 namespace kronika::wal {
 namespace {
@@ -160,6 +161,24 @@ JournalVerdict DescribeJournal(const std::vector<NamedJournalFile>& files,
         << verdict.last_sequence << R"(,"damages":)" << verdict.damages.size() << "}\n";
   }
   return verdict;
+}
+
+std::vector<JournalEntry> EntriesOf(const std::vector<NamedJournalFile>& files, GroupId group) {
+  std::vector<FileScan> scans;
+  for (const NamedJournalFile& file : files) {
+    const auto identity = ParseJournalFileName(file.name);
+    if (!identity) continue;
+    const auto wanted = [group](GroupId of, Index) { return of == group; };
+    scans.push_back(
+        ScanFile({.name = file.name, .number = identity->number, .wants_payload = wanted},
+                 file.content.bytes()));
+  }
+  const std::map<GroupId, Index> nothing_applied;
+  Replay replay(nothing_applied);
+  for (const ScannedCommit* commit : DecideChain(scans, OldestConnected(scans)).commits)
+    replay.Apply(*commit);
+  PositionIndex index;
+  return std::move(replay.Finish(index).groups[group].entries);
 }
 
 }  // namespace kronika::wal

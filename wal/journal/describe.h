@@ -32,4 +32,7 @@ struct DumpOptions {
 JournalVerdict DescribeJournal(const std::vector<NamedJournalFile>& files,
                                const DumpOptions& options, std::ostream& out);
 
+// The group's log as a replay of all that the files still hold gives it.
+std::vector<JournalEntry> EntriesOf(const std::vector<NamedJournalFile>& files, GroupId group);
+
 }  // namespace kronika::wal
