@@ -67,10 +67,6 @@ void Broker::StopGroups() {
   groups_->Stop();
 }
 
-std::vector<admin::ConsumerGroupSummary> Broker::ConsumerGroups() const {
-  return SummarizeGroups(CoordinatedHere(), *Image(), *watermarks_, seams_.loop.Now());
-}
-
 const Transactions& Broker::transactions() const {
   return transaction_parts_->transactions;
 }

@@ -148,7 +148,6 @@ class Broker {
   Replicas& replicas() { return *replicas_; }
   GroupCoordinator& group_coordinator() { return *group_coordinator_; }
   const Transactions& transactions() const;
-  std::vector<admin::ConsumerGroupSummary> ConsumerGroups() const;
   std::vector<Coordinated> CoordinatedHere() const;
   const Watermarks& watermarks() const { return *watermarks_; }
   Loop& loop() { return seams_.loop; }
