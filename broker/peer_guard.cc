@@ -152,7 +152,11 @@ std::map<BrokerId, Error> PeerGuard::JudgeAgain(const metadata::Image& image) {
     if (!judged) refused.emplace(id, judged.error());
   }
   for (const auto& [id, why] : refused) {
-    if (!IsSucceeded(*memory_.Find(id), *image.FindBroker(id))) memory_.Forget(id);
+    const RememberedPeer& seen = *memory_.Find(id);
+    const metadata::Broker& known = *image.FindBroker(id);
+    // A start replays images from before a directory took its broker's place.
+    const bool may_be_later = known.directory != seen.claim.directory && !speaks_(id);
+    if (!may_be_later && !IsSucceeded(seen, known)) memory_.Forget(id);
   }
   return refused;
 }

@@ -216,6 +216,10 @@ TEST_F(PeerGuardTest, OneThatWaitsToJoinIsForgottenOnceThisOneIsLetIn) {
   const auto refused = Guard().JudgeAgain(*world.image);
   ASSERT_EQ(refused.size(), 1U);
   EXPECT_EQ(refused.begin()->first, BrokerId{2});
+  EXPECT_NE(memory_->Find(BrokerId{2}), nullptr) << "a start may replay an image from before it";
+  speaks_ = true;
+  EXPECT_EQ(Guard().JudgeAgain(*world.image).size(), 1U);
+  EXPECT_EQ(memory_->Find(BrokerId{2}), nullptr);
 }
 
 TEST_F(PeerGuardTest, TheStoreIsAskedAtMostFourTimesASecond) {
