@@ -24,8 +24,11 @@ LogCore::LogCore(LogEnvironment e, LogOptions o, Manifest m)
       tail(e.tail_cache),
       directory_synced(!m.segments.empty()) {
   const Segment::Place place{m.directory, m.group, options.index_interval_bytes};
-  for (const auto& segment : m.segments)
+  for (const auto& segment : m.segments) {
     segments.push_back(std::make_shared<Segment>(place, segment));
+    // Earlier releases did not mark a segment whose successor a compaction removed.
+    if (m.compactions > 0 && segment.base_offset < m.cleaned_to) segments.back()->MarkSparse();
+  }
   identity = std::move(m);
 }
 

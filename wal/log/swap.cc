@@ -55,7 +55,11 @@ void LogCore::Swap(Replaced run, std::int64_t tombstone_removed) {
     run.old[i]->SetReplaced(i + 1 < run.old.size() ? run.old[i + 1]->base_offset() : end);
   }
   first = segments.erase(first, first + count);
-  if (run.fresh) segments.insert(first, run.fresh);
+  if (run.fresh) {
+    segments.insert(first, run.fresh);
+  } else if (first != segments.begin() && !KRONIKA_PLANTED("gap-behind-a-dense-segment")) {
+    (*std::prev(first))->MarkSparse();  // it reaches to the next one now
+  }
   if (!KRONIKA_PLANTED("horizon-not-raised"))
     identity.removal_horizon = std::max(identity.removal_horizon, tombstone_removed);
   NoteRemoval(tombstone_removed);

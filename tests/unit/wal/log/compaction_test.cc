@@ -77,6 +77,20 @@ TEST(Compaction, ASecondPassTakesTombstonesWhoseTimeIsUp) {
   EXPECT_GE(world.log().removal_horizon(), 2) << "it stands in the manifest";
 }
 
+TEST(Compaction, ASegmentThatStaysWholeIsReadWhenItsSuccessorIsGone) {
+  CompactionWorld world(1);
+  const std::string value(2500, 'v');  // two to a segment
+  for (const char* key : {"a", "b", "c", "c", "c", "d", "e"}) world.AppendKeyed({{{key, value}}});
+  ASSERT_TRUE(world.TakeCheckpoint());
+  world.CompactAll();
+  ASSERT_EQ(world.manifest().segments.size(), 3U);
+  world.CheckAgainstModel();
+  ASSERT_TRUE(world.TakeCheckpoint());
+  world.manifest().segments.front().sparse = false;  // as earlier releases left it
+  world.Restart();
+  world.CheckAgainstModel();
+}
+
 TEST(Compaction, AMapThatIsTooSmallTakesSeveralPasses) {
   CompactionWorld world(3);
   Fill(world, 200, 60);
