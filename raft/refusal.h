@@ -25,8 +25,8 @@ enum class RefusalCode : std::uint8_t {
 struct Refusal {
   Refusal() = default;
   // Implicit, so that a Status is a HelloVerdict.
-  Refusal(Error error,
-          RefusalCode why = RefusalCode::kOther)  // NOLINT(google-explicit-constructor)
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  Refusal(Error error, RefusalCode why = RefusalCode::kOther)
       : error(std::move(error)), code(why) {}
 
   Error error;  // kUnavailable: not known yet; nothing is told, and the peer asks again

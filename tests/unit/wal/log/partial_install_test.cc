@@ -4,6 +4,7 @@
 
 #include "compaction_world.h"
 #include "wal/log/install_merge.h"
+#include "wal/log/names.h"
 
 namespace kronika::wal::partial_install_test {
 namespace {
