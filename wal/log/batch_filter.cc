@@ -5,20 +5,14 @@
 #include <string>
 #include <utility>
 
-#include "base/check.h"
 #include "base/planted.h"
 #include "wal/compression.h"
+#include "wal/log/aborted_of_run.h"
 #include "wal/recompress.h"
 #include "wal/record_reader.h"
 
 namespace kronika::wal {
 namespace {
-
-BatchHeader HeaderAt(const Slice& run, std::size_t at) {
-  const auto header = ParseBatchHeader(run.bytes().subspan(at));
-  KRONIKA_CHECK(header && header->total_bytes <= run.size() - at, "runs hold whole batches");
-  return *header;
-}
 
 // Invariant 2. Nothing is of its time: searches by time pass over it.
 Slice WithoutRecords(BatchHeader header) {
@@ -27,34 +21,6 @@ Slice WithoutRecords(BatchHeader header) {
   header.record_count = 0;
   return MakeBatch(header, {});
 }
-
-// The aborted transactions that reach into one run of batches.
-class AbortedOfRun {
- public:
-  AbortedOfRun(const Slice& run, const AbortedIndex& index) {
-    if (index.empty()) return;
-    std::int64_t from = INT64_MAX, to = 0;
-    for (std::size_t at = 0; at < run.size();) {
-      const BatchHeader header = HeaderAt(run, at);
-      from = std::min(from, header.base_offset);
-      to = header.next_offset();
-      at += header.total_bytes;
-    }
-    for (const auto& aborted : index.Overlapping(from, to))
-      first_offsets_[{aborted.producer_id, aborted.marker_offset}] = aborted.first_offset;
-  }
-
-  bool Holds(const BatchHeader& header) const {
-    if (!header.transactional() || header.control()) return false;
-    const auto next = first_offsets_.lower_bound({header.producer_id, header.base_offset});
-    return next != first_offsets_.end() && next->first.first == header.producer_id &&
-           next->second <= header.base_offset;
-  }
-
- private:
-  // By producer id and marker offset.
-  std::map<std::pair<std::int64_t, std::int64_t>, std::int64_t> first_offsets_;
-};
 
 class BatchRun {
  public:

@@ -287,6 +287,9 @@ void CompactionRun::SwapIn() {
   runs_.pop_front();
   if (KRONIKA_PLANTED("aborted-entry-outlives-marker")) filtered_.markers_removed.clear();
   if (core_->identity.aborted.RemoveMarkers(filtered_.markers_removed)) ++core_->aborted_removals;
+  if (!KRONIKA_PLANTED("compacted-to-not-raised"))
+    core_->compacted_to = std::max(core_->compacted_to, task_.plan.uncleanable_from);
+  core_->dense_from = std::max(core_->dense_from, core_->EndOfSegment(*run.old.back()));
   core_->Swap(std::move(run), filtered_.tombstone_removed);
   if (runs_.empty()) core_->identity.cleaned_to = map_end_;
   task_.make_durable([self = shared_from_this(), last = core_->last_replaced](Status status) {
@@ -317,7 +320,7 @@ void CompactionRun::End(Status status) {
   auto done = std::move(done_);
   done_ = nullptr;
   core_->compacting = false;
-  // A file that was begun is one that no manifest names; the next start removes it.
+  if (fresh_) core_->RemoveUnfinished(*fresh_);
   if (status) {
     outcome_.cleaned_to = core_->identity.cleaned_to;
     done(outcome_);
@@ -330,7 +333,8 @@ void CompactionRun::End(Status status) {
 CleaningPlan PartitionLog::PlanCompaction(const CompactionRules& rules, std::int64_t now_ms) const {
   const std::int64_t from = std::max(core_->identity.cleaned_to, core_->log_start_offset);
   auto plan = PlanCleaning(core_->Facts(), from, rules, now_ms);
-  plan.due = plan.due && !core_->StreamsOpen();
+  const auto damaged = [](const auto& segment) { return segment->damage() != nullptr; };
+  plan.due = plan.due && !core_->StreamsOpen() && std::ranges::none_of(core_->segments, damaged);
   return plan;
 }
 

@@ -25,6 +25,7 @@ struct InstallReader::Run {
   std::optional<InstallOffer> offer;  // until it is answered
   std::string_view why_full = "the replica made no offer: see `kronika cluster upgrade`";
   std::int64_t next_offset = 0;  // given so far, below
+  std::int64_t dense_from = 0;   // of the log, when the stream began
   std::int64_t last_given = 0;   // behind the last batch given
   // The highest tombstone or marker that compaction dropped since the stream began.
   std::shared_ptr<std::int64_t> removed = std::make_shared<std::int64_t>(kNothingRemoved);
@@ -79,7 +80,7 @@ struct InstallReader::Run {
 
   // Whether the rest of the log still completes the part that the receiver has.
   Status MayGoOn() const {
-    if (manifest.compactions == 0 && core->identity.compactions > 0) {
+    if (!WasCompacted(manifest) && core->dense_from != dense_from) {
       return kronika::Fail(ErrorCode::kUnavailable, "the log is compacted for the first time");
     }
     if (MayContinueAt(*removed, next_offset) || KRONIKA_PLANTED("horizon-ignored")) return {};
@@ -129,6 +130,7 @@ InstallReader::InstallReader(std::shared_ptr<LogCore> core, Manifest manifest)
   run_->core = std::move(core);
   run_->manifest = std::move(manifest);
   run_->next_offset = run_->last_given = FirstOffset(run_->manifest);
+  run_->dense_from = run_->core->dense_from;
   run_->core->removals_seen.push_back(run_->removed);
 }
 

@@ -165,7 +165,7 @@ void InstallWriter::Run::TakePlan(Bytes header, Done<void> done) {
 
 void InstallWriter::Run::Begin(InstallFrom from, Done<void> done) {
   begun_ = true;
-  auto opened = [self = shared_from_this(), gaps = state_->compactions > 0,
+  auto opened = [self = shared_from_this(), gaps = WasCompacted(*state_),
                  done = std::move(done)](Status status) mutable {
     if (status && gaps) self->folder_->log().SkipTo(self->folder_->log().end_offset());
     done(std::move(status));

@@ -109,6 +109,8 @@ struct LogCore : std::enable_shared_from_this<LogCore> {
   // `run.old` are neighbours in `segments`, and not the one that is written to. In force at once,
   // for readers and the next manifest.
   void Swap(Replaced run, std::int64_t tombstone_removed);
+  // The files of a segment that was begun for a Swap, and will not get there.
+  void RemoveUnfinished(const Segment& fresh);
   // Segments below the log's start leave the list; the last one only when nothing else is left.
   void TrimFront();
   // Nothing is left above the log's start, and nothing is being written.
@@ -159,6 +161,10 @@ struct LogCore : std::enable_shared_from_this<LogCore> {
   };
   std::vector<DrainWaiter> drain_waiters;
   std::optional<Error> failure;
+  std::int64_t dense_from = 0;  // all batches from here on are as they were produced
+  // No record has gone for one at this offset or later. Unlike `cleaned_to` it counts passes that
+  // did not end, and those of an install's source.
+  std::int64_t compacted_to = 0;
   bool sparse_appends = false;  // an install of a compacted log: offsets are skipped
   Queue<Replaced> replaced;
   std::uint64_t last_replaced = 0;  // the number of the last one so far

@@ -12,6 +12,7 @@
 // 2. A segment's bytes beyond `bytes` do not exist for us; its side files likewise.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -73,6 +74,15 @@ struct Manifest {
 // Where its batches begin, which may be before or behind the log's start.
 inline std::int64_t FirstOffset(const Manifest& manifest) {
   return manifest.segments.empty() ? manifest.end_offset : manifest.segments.front().base_offset;
+}
+
+// Whether compaction may have taken anything from what it has now. The copy of a damaged segment has a compaction's
+// number, too.
+inline bool WasCompacted(const Manifest& manifest) {
+  return manifest.compactions > 0 &&
+         (manifest.cleaned_to > FirstOffset(manifest) ||
+          FirstOffset(manifest) > manifest.log_start_offset ||
+          std::ranges::any_of(manifest.segments, &SegmentManifest::sparse));
 }
 
 std::string EncodeManifest(const Manifest& manifest);

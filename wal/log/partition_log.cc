@@ -29,6 +29,13 @@ LogCore::LogCore(LogEnvironment e, LogOptions o, Manifest m)
     // Earlier releases did not mark a segment whose successor a compaction removed.
     if (m.compactions > 0 && segment.base_offset < m.cleaned_to) segments.back()->MarkSparse();
   }
+  if (WasCompacted(m) && !segments.empty()) {
+    // A pass ends before the last segment. One that is sparse came with an install.
+    compacted_to = segments.back()->sparse() ? end_offset : segments.back()->base_offset();
+    const auto sparse = std::find_if(segments.rbegin(), segments.rend(),
+                                     [](const auto& segment) { return segment->sparse(); });
+    dense_from = sparse == segments.rend() ? FirstOffset(m) : EndOfSegment(**sparse);
+  }
   identity = std::move(m);
 }
 

@@ -109,7 +109,7 @@ class PartitionLog {
   // Batches in memory from range.next_offset on, without waiting. As Tail::Read.
   bool ReadFromMemory(const ReadLimits& limits, BatchRange& range);
   // Batches from the one that holds `offset` on; none at the end. kInvalidArgument: outside of [log
-  // start, end]; kCorruption: the segment is damaged (the owner fences the replica).
+  // start, end]; kCorruption: the segment is damaged (repair.h).
   void Read(std::int64_t offset, ReadLimits limits, Done<BatchRange> done);
   // The first record from the log start on with a timestamp >= `at_least`; none.
   void FindTimestamp(std::int64_t at_least, Done<std::optional<OffsetAndTimestamp>> done);
@@ -150,7 +150,7 @@ class PartitionLog {
   std::int64_t cleaned_to() const;
   std::int64_t removal_horizon() const;
   // Compares sizes, chunk sums and batches of all segments with the manifest and what was written
-  // since. Tests ask; the scrubber of C8 will.
+  // since, through the page cache. For tests; the scrubber asks digest.h.
   void Verify(Done<void> done);
   // Writes index entries to the end of each segment (after a checkpoint) and lets go of the files.
   // A new log of the same folder is made only after this completed: a late write must not reach a
@@ -161,6 +161,8 @@ class PartitionLog {
   std::unique_ptr<InstallReader> OpenInstall(Manifest manifest);
   // For an InstallWriter that goes on from this log.
   std::weak_ptr<LogCore> AsInstallBase() const { return core_; }
+  // For the functions of digest.h and repair.h.
+  const std::shared_ptr<LogCore>& core() const { return core_; }
 
  private:
   std::shared_ptr<LogCore> core_;

@@ -125,20 +125,38 @@ Status VerifyChunk(const Chunk& chunk, std::int64_t next_offset, Density density
   return {};
 }
 
+SegmentDamage& Segment::NoteDamage(const Error& error) {
+  if (!damage_) damage_ = std::make_unique<SegmentDamage>(SegmentDamage{.first = error});
+  return *damage_;
+}
+
+bool Segment::IsDamageOfLog(Error& error) const {
+  if (error.code == ErrorCode::kCorruption && replaced_end_) error.code = ErrorCode::kUnavailable;
+  return error.code == ErrorCode::kCorruption;
+}
+
+void Segment::ForgetRepaired() {
+  if (damage_ && damage_->chunks.empty() && !damage_->sums && !damage_->indexes) damage_.reset();
+}
+
+Result<std::vector<Chunk>> Segment::DecodeSums(Bytes bytes) const {
+  if (bytes.size() != sums_.written.bytes || crc32c::Value(bytes) != sums_.written.crc)
+    return Damaged("chunk sums differ from the manifest", Path(SegmentFile::kSums));
+  auto chunks = DecodeChunks({place_.group, base_offset_}, bytes, bytes_);
+  if (!chunks) return Damaged(chunks.error().text, Path(SegmentFile::kSums));
+  return chunks;
+}
+
 void Segment::LoadChunks(OpenFiles& files, Done<void> done) {
   KRONIKA_CHECK(!chunks_loaded_);
   const std::string path = Path(SegmentFile::kSums);
-  auto decode = [self = shared_from_this(), path,
-                 done = std::move(done)](Result<Slice> read) mutable {
-    if (!read) return done(std::unexpected(std::move(read).error()));
-    if (self->chunks_loaded_) return done({});
-    if (read->size() != self->sums_.written.bytes ||
-        crc32c::Value(read->bytes()) != self->sums_.written.crc) {
-      return done(Damaged("chunk sums differ from the manifest", path));
+  auto decode = [self = shared_from_this(), done = std::move(done)](Result<Slice> read) mutable {
+    if (read && self->chunks_loaded_) return done({});
+    auto chunks = read ? self->DecodeSums(read->bytes()) : std::unexpected(read.error());
+    if (!chunks) {
+      if (self->IsDamageOfLog(chunks.error())) self->NoteDamage(chunks.error()).sums = true;
+      return done(std::unexpected(std::move(chunks).error()));
     }
-    auto chunks =
-        DecodeChunks({self->place_.group, self->base_offset_}, read->bytes(), self->bytes_);
-    if (!chunks) return done(Damaged(chunks.error().text, path));
     self->chunks_ = std::move(*chunks);
     self->chunks_loaded_ = true;
     done({});
@@ -163,14 +181,14 @@ void Segment::ReadChunk(OpenFiles& files, std::size_t number, std::int64_t next_
   KRONIKA_CHECK(chunks_loaded_ && number < chunks_.size());
   const Chunk chunk = chunks_[number];
   const std::string path = Path(SegmentFile::kLog);
-  auto verify = [self = shared_from_this(), chunk, next_offset, path,
+  auto verify = [self = shared_from_this(), chunk, number, next_offset, path,
                  done = std::move(done)](Result<Slice> read) mutable {
-    if (!read) return done(std::move(read));
     const Density density = self->sparse_ ? Density::kSparse : Density::kDense;
-    if (auto status = VerifyChunk(chunk, next_offset, density, read->bytes()); !status) {
-      return done(
-          Damaged(status.error().text + " at position " + std::to_string(chunk.position), path));
-    }
+    const Status status = read ? VerifyChunk(chunk, next_offset, density, read->bytes()) : Status{};
+    if (!status)
+      read = Damaged(status.error().text + " at position " + std::to_string(chunk.position), path);
+    if (!read && self->IsDamageOfLog(read.error()))
+      self->NoteDamage(read.error()).chunks.insert(number);
     done(std::move(read));
   };
   auto read = [chunk, path, verify = std::move(verify)](auto file) mutable {

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,14 @@ namespace kronika::wal {
 struct SideFile {
   FilePrefix written;
   std::string pending;
+};
+
+// What reads found wrong in a segment's files, until it is repaired (repair.h).
+struct SegmentDamage {
+  Error first;
+  std::set<std::size_t> chunks = {};  // by number
+  bool sums = false;
+  bool indexes = false;
 };
 
 class Segment : public std::enable_shared_from_this<Segment> {
@@ -64,6 +73,13 @@ class Segment : public std::enable_shared_from_this<Segment> {
   // Batches may be missing between others.
   bool sparse() const { return sparse_; }
   void MarkSparse() { sparse_ = true; }
+  // Of a new one that is copied from batches which no compaction has touched.
+  void MarkDense() { sparse_ = false; }
+  // Null: none is known.
+  SegmentDamage* damage() { return damage_.get(); }
+  SegmentDamage& NoteDamage(const Error& error);
+  // If nothing is left of it.
+  void ForgetRepaired();
   // Replaced by a compaction; it ended at that offset.
   const std::optional<std::int64_t>& replaced_end() const { return replaced_end_; }
   void SetReplaced(std::int64_t end_offset) { replaced_end_ = end_offset; }
@@ -76,6 +92,8 @@ class Segment : public std::enable_shared_from_this<Segment> {
 
   // Reads and checks the entries of `.sums`; nothing if they are there. kCorruption.
   void LoadChunks(OpenFiles& files, Done<void> done);
+  // What LoadChunks makes of the file's `bytes`. kCorruption.
+  Result<std::vector<Chunk>> DecodeSums(Bytes bytes) const;
   // Chunk `number` with its sum, batches and offsets checked; it ends at `next_offset`.
   // kCorruption.
   void ReadChunk(OpenFiles& files, std::size_t number, std::int64_t next_offset, Done<Slice> done);
@@ -97,6 +115,8 @@ class Segment : public std::enable_shared_from_this<Segment> {
   SideFile& side(SegmentFile file);
 
  private:
+  // That of a segment which has left the log is not the log's, and becomes kUnavailable.
+  bool IsDamageOfLog(Error& error) const;
   void OpenFile(OpenFiles& files, SegmentFile file, Done<std::shared_ptr<File>> done);
   void WriteSideFile(OpenFiles& files, SegmentFile file, Done<void> done);
   void SideFileWritten(SegmentFile file, const Slice& bytes, std::shared_ptr<File> opened);
@@ -117,6 +137,7 @@ class Segment : public std::enable_shared_from_this<Segment> {
   bool sparse_ = false;
   bool has_final_names_ = true;
   std::optional<std::int64_t> replaced_end_;
+  std::unique_ptr<SegmentDamage> damage_;
 };
 
 enum class Density : std::uint8_t { kDense, kSparse };

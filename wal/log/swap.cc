@@ -69,6 +69,15 @@ void LogCore::Swap(Replaced run, std::int64_t tombstone_removed) {
   SettleReplaced();
 }
 
+// What is tried again and again must not fill the disk. What stays goes at the next start.
+void LogCore::RemoveUnfinished(const Segment& fresh) {
+  if (closed) return;
+  for (const SegmentFile file : kFiles) {
+    environment.open_files.Forget(fresh.Path(file));
+    environment.files.Remove(fresh.Path(file), [](const Status&) {});
+  }
+}
+
 bool LogCore::AllIsDeleted() const {
   return log_start_offset == end_offset && pending.empty() && !busy;
 }

@@ -1,0 +1,249 @@
+// Digests and repairs of two logs with the same batches, each on a simulated disk of its own.
+#include <gtest/gtest.h>
+
+#include "compaction_world.h"
+#include "wal/log/digest.h"
+#include "wal/log/names.h"
+#include "wal/log/repair.h"
+
+namespace kronika::wal {
+namespace {
+
+LogOptions OtherCuts() {
+  LogOptions options = SmallOptions();
+  options.segment_bytes = 4500;
+  options.chunk_bytes_min = 500;
+  return options;
+}
+
+class Replicas : public testing::Test {
+ protected:
+  void Append(const CompactionWorld::NewBatch& batch) {
+    own.AppendKeyed(batch);
+    Replicate();
+  }
+  void Replicate() {
+    while (peer.journal().size() < own.journal().size())
+      peer.AppendBuilt(own.journal()[peer.journal().size()].batch, own.now_ms);
+    peer.last_batches = own.last_batches;
+  }
+  void Fill(int batches, std::size_t keys = 20) {
+    for (int i = 0; i < batches; ++i) own.AppendRandom(keys);
+    Replicate();
+    ASSERT_TRUE(own.TakeCheckpoint());
+    ASSERT_TRUE(peer.TakeCheckpoint());
+  }
+
+  static Result<std::uint64_t> Digest(CompactionWorld& world, OffsetRange range) {
+    return world.Wait<std::uint64_t>(
+        [&](auto done) { DigestBatches(world.log(), range, nullptr, std::move(done)); });
+  }
+  static Result<std::uint64_t> Scrub(CompactionWorld& world) {
+    return Digest(world, {0, world.log().end_offset()});
+  }
+  static std::uint64_t FoldDigest(CompactionWorld& world, const FoldRange& fold) {
+    return world
+        .Wait<std::uint64_t>(
+            [&](auto done) { DigestFold(world.log(), fold, nullptr, std::move(done)); })
+        .value();
+  }
+  std::string PathOf(std::size_t segment, SegmentFile file) {
+    return kDirectory + "/" + SegmentFileName(own.manifest().segments[segment].base_offset, file);
+  }
+
+  Status RepairOnce() {
+    const auto fetch = [this](OffsetRange range, Done<FetchedRange> done) {
+      auto fetched = peer.Wait<FetchedRange>(
+          [&](auto read) { ReadForPeer(peer.log(), range, std::move(read)); });
+      if (fetched) fetched_bytes += fetched->batches.size();
+      own.loop().Post([done = std::move(done), fetched]() mutable { done(fetched); });
+    };
+    const auto make_durable = [this](Done<void> done) {
+      own.Take(CompactionWorld::Store::kSynced, std::move(done));
+    };
+    return own.Wait<void>(
+        [&](auto done) { Repair(own.log(), 0, {fetch, make_durable}, std::move(done)); });
+  }
+  void ExpectFoundAndRepaired() {
+    const auto found = Scrub(own);
+    ASSERT_FALSE(found);
+    ASSERT_EQ(found.error().code, ErrorCode::kCorruption);
+    while (FindDamage(own.log())) {
+      const Status repaired = RepairOnce();
+      ASSERT_TRUE(repaired) << repaired.error().Describe();
+    }
+    EXPECT_TRUE(Scrub(own));
+    own.CrashAndForget();
+    EXPECT_TRUE(Scrub(own));
+    own.CheckAgainstModel();
+  }
+
+  CompactionWorld own{1};
+  CompactionWorld peer{2, OtherCuts()};
+  std::size_t fetched_bytes = 0;
+};
+
+TEST_F(Replicas, DigestsDoNotDependOnSegmentsOrOnWhatIsWritten) {
+  Fill(100);
+  peer.Restart();
+  Append({{{"key", "value"}}});
+  const std::int64_t end = own.log().end_offset();
+  ASSERT_LT(own.log().written_offset(), end);
+  ASSERT_TRUE(peer.TakeCheckpoint());
+  for (std::int64_t from = 0; from < end; from += 17) {
+    EXPECT_EQ(Digest(own, {from, end}).value(), Digest(peer, {from, end}).value());
+    EXPECT_EQ(Digest(own, {from, from + 1}).value(), Digest(peer, {from, from + 1}).value());
+    EXPECT_NE(Digest(own, {from, end}).value(), Digest(peer, {from, end - 1}).value());
+  }
+}
+
+TEST_F(Replicas, FoldsAreEqualHoweverFarEachHasCompacted) {
+  own.delete_retention_ms = 0;
+  for (int round = 0; round < 3; ++round) {
+    Fill(100, 60);
+    own.CompactAll();
+    if (round == 1) peer.CompactAll();
+    own.Restart();
+    const std::int64_t end =
+        std::max(BoundsOf(own.log()).compacted_to, BoundsOf(peer.log()).compacted_to);
+    ASSERT_GT(end, 0);
+    const std::uint64_t digest = FoldDigest(own, {{0, end}, end});
+    EXPECT_EQ(digest, FoldDigest(peer, {{0, end}, end}));
+    EXPECT_EQ(digest, FoldDigest(peer, {{0, end}, end, 300})) << "with a small map";
+    EXPECT_EQ(digest,
+              FoldDigest(own, {{0, end / 2}, end}) + FoldDigest(peer, {{end / 2, end}, end}));
+    EXPECT_NE(digest, FoldDigest(peer, {{0, end - 20}, end - 20}));
+    const OffsetRange rest{end, own.log().end_offset()};
+    EXPECT_EQ(Digest(own, rest).value(), Digest(peer, rest).value());
+  }
+}
+
+TEST_F(Replicas, APassOfCompactionTellsHowFarItReached) {
+  Fill(100);
+  EXPECT_EQ(BoundsOf(own.log()).compacted_to, 0);
+  ASSERT_TRUE(own.Compact(300));
+  const OffsetRange rest{BoundsOf(own.log()).dense_from, own.log().end_offset()};
+  EXPECT_GE(BoundsOf(own.log()).compacted_to, rest.from);
+  EXPECT_EQ(Digest(own, rest).value(), Digest(peer, rest).value());
+}
+
+TEST_F(Replicas, ADamagedChunkIsWrittenOverAndNoMoreIsFetched) {
+  Fill(100);
+  const std::string before = own.disk().ReadAll(PathOf(1, SegmentFile::kLog)).value();
+  ASSERT_TRUE(own.disk().Corrupt(PathOf(1, SegmentFile::kLog), 2000));
+  ExpectFoundAndRepaired();
+  EXPECT_EQ(own.disk().ReadAll(PathOf(1, SegmentFile::kLog)).value(), before);
+  EXPECT_LE(fetched_bytes, own.options().chunk_bytes_max);
+}
+
+TEST_F(Replicas, OneScrubFindsEveryDamagedChunkAlsoOfTheLastSegment) {
+  Fill(100);
+  const std::size_t last = own.manifest().segments.size() - 1;
+  for (const std::size_t segment : {std::size_t{0}, last})
+    ASSERT_TRUE(own.disk().Corrupt(PathOf(segment, SegmentFile::kLog), 3));
+  own.disk().WriteAll(PathOf(1, SegmentFile::kLog), "cut short");
+  own.Restart();
+  ExpectFoundAndRepaired();
+}
+
+TEST_F(Replicas, AReaderFindsDamageToo) {
+  Fill(100);
+  ASSERT_TRUE(own.disk().Corrupt(PathOf(0, SegmentFile::kLog), 100));
+  ASSERT_FALSE(own.Read(0));
+  ASSERT_TRUE(FindDamage(own.log()));
+  ASSERT_TRUE(RepairOnce());
+  own.ExpectSame();
+}
+
+TEST_F(Replicas, IndexesAndLoadedSumsAreMadeAgainWithoutAPeer) {
+  Fill(100);
+  const std::string index = own.disk().ReadAll(PathOf(0, SegmentFile::kIndex)).value();
+  ASSERT_TRUE(own.disk().Corrupt(PathOf(0, SegmentFile::kIndex), 5));
+  ASSERT_TRUE(own.disk().Corrupt(PathOf(1, SegmentFile::kTimeIndex), 5));
+  ASSERT_TRUE(own.disk().Corrupt(PathOf(2, SegmentFile::kSums), 40));
+  ExpectFoundAndRepaired();
+  EXPECT_EQ(own.disk().ReadAll(PathOf(0, SegmentFile::kIndex)).value(), index);
+  EXPECT_EQ(fetched_bytes, 0U);
+}
+
+TEST_F(Replicas, ASegmentWithoutItsSumsIsCopiedAndCountsAsNotCompacted) {
+  Fill(100);
+  ASSERT_TRUE(own.disk().Corrupt(PathOf(1, SegmentFile::kSums), 40));
+  own.Restart();
+  ExpectFoundAndRepaired();
+  EXPECT_LE(fetched_bytes, own.options().segment_bytes);
+  EXPECT_EQ(BoundsOf(own.log()).compacted_to, 0);
+  own.ExpectSame();
+}
+
+TEST_F(Replicas, ASegmentThatTheLogStartsInIsCopiedFromThere) {
+  Fill(100);
+  const std::int64_t start = own.manifest().segments[1].base_offset - 3;
+  for (CompactionWorld* world : {&own, &peer}) {
+    world->log().SetLogStart(start);
+    world->log().SettleCompacted();
+    ASSERT_TRUE(world->TakeCheckpoint());
+  }
+  ASSERT_GT(BoundsOf(peer.log()).first, 0);
+  ASSERT_TRUE(own.disk().Corrupt(PathOf(0, SegmentFile::kLog), 100));
+  ASSERT_FALSE(Scrub(own));
+  ASSERT_TRUE(RepairOnce());
+  own.Restart();
+  const OffsetRange all{start, own.log().end_offset()};
+  EXPECT_EQ(Digest(own, all).value(), Digest(peer, all).value());
+}
+
+TEST_F(Replicas, ARangeThatOnlyThePeerHasCompactedIsCopied) {
+  Fill(100);
+  peer.CompactAll();
+  Fill(60);
+  ASSERT_TRUE(own.disk().Corrupt(PathOf(1, SegmentFile::kLog), 100));
+  ExpectFoundAndRepaired();
+}
+
+TEST_F(Replicas, ARangeThatOnlyThisOneHasCompactedIsCompactedAgain) {
+  Fill(100);
+  own.CompactAll();
+  own.Settle();
+  ASSERT_TRUE(own.disk().Corrupt(PathOf(0, SegmentFile::kLog), 30));
+  ExpectFoundAndRepaired();
+  own.CompactAll();
+  own.CheckAgainstModel();
+}
+
+TEST_F(Replicas, ARangeWhoseTombstoneThePeerHasDroppedNeedsANewCopy) {
+  Append({{{"gone", "1"}}});
+  Fill(60);
+  const std::int64_t tombstone = own.log().end_offset();
+  Append({{{"gone", std::nullopt}}});
+  peer.delete_retention_ms = 0;
+  for (int pass = 0; pass < 2; ++pass) {
+    Fill(60);
+    peer.CompactAll();
+  }
+  ASSERT_GE(peer.log().removal_horizon(), tombstone);
+  Fill(60);
+  std::size_t segment = 0;
+  while (own.manifest().segments[segment + 1].base_offset <= tombstone) ++segment;
+  ASSERT_GT(segment, 0U);
+  ASSERT_TRUE(own.disk().Corrupt(PathOf(segment, SegmentFile::kLog), 100));
+  ASSERT_FALSE(Scrub(own));
+  const Status repaired = RepairOnce();
+  ASSERT_FALSE(repaired);
+  EXPECT_EQ(repaired.error().code, ErrorCode::kUnsupported);
+}
+
+TEST_F(Replicas, APeerThatIsDamagedTooGivesNothing) {
+  Fill(100);
+  const std::string first = PathOf(0, SegmentFile::kLog);
+  ASSERT_TRUE(own.disk().Corrupt(first, 100));
+  ASSERT_TRUE(peer.disk().Corrupt(first, 101));
+  ASSERT_FALSE(Scrub(own));
+  const Status repaired = RepairOnce();
+  ASSERT_FALSE(repaired);
+  EXPECT_EQ(repaired.error().code, ErrorCode::kCorruption);
+  EXPECT_TRUE(FindDamage(own.log()));
+}
+
+}  // namespace
+}  // namespace kronika::wal
