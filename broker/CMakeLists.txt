@@ -28,10 +28,12 @@ add_subdirectory(metrics)
 kronika_library(kronika_peer_guard SOURCES peer_guard.cc peer_memory.cc admitted_copies.cc refusal_texts.cc
   DEPS kronika_metadata kronika_raft)
 add_subdirectory(generation)
+add_subdirectory(scrub)
 # One broker but for sockets, gRPC, RocksDB files and the clock: the daemon's and the simulator's.
 kronika_library(kronika_broker_core
   SOURCES broker.cc broker_start.cc broker_parts.cc checkpointer.cc
-  DEPS kronika_survivor kronika_broker_api kronika_broker_cluster kronika_replicas kronika_journal_log_store)
+  DEPS kronika_survivor kronika_scrub kronika_broker_api kronika_broker_cluster kronika_replicas kronika_journal_log_store)
 kronika_library(kronika_broker
-  SOURCES server.cc metrics/login_metrics.cc broker_source.cc broker_source_members.cc broker_source_recovery.cc broker_metrics.cc status_lists.cc console_relay.cc
+  SOURCES server.cc metrics/login_metrics.cc broker_source.cc broker_source_members.cc broker_source_recovery.cc
+    scrub/check_answers.cc metrics/scrub_metrics.cc broker_metrics.cc status_lists.cc console_relay.cc
   DEPS kronika_broker_api kronika_broker_core kronika_broker_admin kronika_broker_metrics kronika_login kronika_asio_loop)

@@ -11,6 +11,7 @@
 #include "broker/login/audit_log.h"
 #include "broker/refusal_texts.h"
 #include "broker/rights/recent_rights.h"
+#include "broker/scrub/scrub_parts.h"
 #include "broker/transaction/transaction_parts.h"
 #include "metadata/additions.h"
 #include "metadata/broker_states.h"
@@ -104,6 +105,7 @@ void Broker::Stop(Done<void> done) {
         disk_.SetTold(nullptr);
         watermarks_->Stop();
         repairs_->Stop();
+        scrub_.reset();
         hand_over_.reset();
         admission_.reset();
         freshness_.reset();
@@ -346,26 +348,29 @@ DataDirectoryRoom Broker::RoomToTell() const {
 }
 
 Services Broker::MakeServices() {
-  return {.broker = config_.self.broker,
-          .loop = &seams_.loop,
-          .log = &seams_.log,
-          .metadata = leadership_.get(),
-          .leadership = leadership_.get(),
-          .partitions = replicas_.get(),
-          .admin = admin_.get(),
-          .creator = creator_.get(),
-          .groups = group_coordinator_.get(),
-          .transactions = &transaction_parts_->transactions,
-          .confirmer = &transaction_parts_->confirmer,
-          .data_directory = [this] { return RoomToTell(); },
-          .settings = settings_,
-          .topic_defaults = config_.topic_defaults,
-          .broker_configs = config_.broker_defaults,
-          .node_configs = config_.node_configs,
-          .audit = audit_.get(),
-          .recent_rights = recent_rights_.get(),
-          .metadata_age = [this] { return MetadataAge(); },
-          .is_held = [this](BrokerId peer) { return survivor_->IsHeld(peer); }};
+  return {
+      .broker = config_.self.broker,
+      .loop = &seams_.loop,
+      .log = &seams_.log,
+      .metadata = leadership_.get(),
+      .leadership = leadership_.get(),
+      .partitions = replicas_.get(),
+      .admin = admin_.get(),
+      .creator = creator_.get(),
+      .groups = group_coordinator_.get(),
+      .transactions = &transaction_parts_->transactions,
+      .confirmer = &transaction_parts_->confirmer,
+      .data_directory = [this] { return RoomToTell(); },
+      .settings = settings_,
+      .topic_defaults = config_.topic_defaults,
+      .broker_configs = config_.broker_defaults,
+      .node_configs = config_.node_configs,
+      .audit = audit_.get(),
+      .recent_rights = recent_rights_.get(),
+      .metadata_age = [this] { return MetadataAge(); },
+      .replicas_differing = [this] { return scrub_ ? scrub_->scrubber.Differences().size() : 0; },
+      .replicas_damaged = [this] { return scrub_ ? scrub_->repairs.damaged_replicas() : 0; },
+      .is_held = [this](BrokerId peer) { return survivor_->IsHeld(peer); }};
 }
 
 }  // namespace kronika::broker

@@ -58,6 +58,7 @@ class AuditLog;
 class RecentRights;
 class Freshness;
 class LeaderWait;
+struct ScrubParts;
 class Survivor;
 class Transactions;
 struct TransactionParts;
@@ -160,6 +161,8 @@ class Broker {
   const DiskReserve& disk() const { return disk_; }
   const Leadership& leadership() const { return *leadership_; }
   const ReplicaRepairs& repairs() const { return *repairs_; }
+  // Null once it stops.
+  ScrubParts* scrub() const { return scrub_.get(); }
   const BrokerConfig& config() const { return config_; }
   BrokerId ControllerId() const;
 
@@ -190,6 +193,7 @@ class Broker {
   void MakeLeaderParts();
   void SetMoveRates(const metadata::Image& image);
   void MakeRepairs();
+  void SetScrubOptions(const metadata::Image& image);
   void MakeJoiner();
   void WatchFreshness();
   metadata::BrokerAbilities Abilities() const;
@@ -251,6 +255,7 @@ class Broker {
   std::unique_ptr<ReplicaRepairs> repairs_;
   std::unique_ptr<Watermarks> watermarks_;
   std::unique_ptr<Survivor> survivor_;
+  std::unique_ptr<ScrubParts> scrub_;
   std::unique_ptr<metadata::Observer> observer_;
   std::unique_ptr<Checkpointer> checkpointer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -5,6 +5,7 @@
 #include "broker/broker_source.h"
 #include "broker/cluster/replica_walk.h"
 #include "broker/metrics/cluster_metrics.h"
+#include "broker/metrics/scrub_metrics.h"
 #include "broker/metrics/topic_metrics.h"
 #include "broker/transaction/transactions.h"
 #include "metadata/live_configs.h"
@@ -353,6 +354,7 @@ admin::HttpAnswer BrokerSource::Metrics() const {
   out.Single(kGivenUp, static_cast<double>(status.checkpoints.given_up));
   out.Single(kFenced, static_cast<double>(broker_->replicas().fenced().size()));
   out.Single(kRepaired, static_cast<double>(broker_->repairs().completed()));
+  if (const ScrubParts* scrub = broker_->scrub()) CollectScrubber(out, *scrub);
   out.Single(kDuplicates, static_cast<double>(broker_->replicas().counters().duplicates));
   out.Single(kDiskLow, broker_->replicas().disk_low() ? 1 : 0);
   if (const auto& space = broker_->disk().space()) {

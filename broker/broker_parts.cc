@@ -5,6 +5,8 @@
 #include "broker/cluster/change_trace.h"
 #include "broker/cluster/freshness.h"
 #include "broker/cluster/peer_batch_limits.h"
+#include "broker/generation/survivor.h"
+#include "broker/scrub/scrub_parts.h"
 #include "broker/transaction/transaction_parts.h"
 #include "metadata/additions.h"
 #include "metadata/broker_states.h"
@@ -98,6 +100,9 @@ void Broker::MakeClusterParts() {
     if (auto state = group_coordinator_->MakeState(place)) return state;
     return transaction_parts_->transactions.MakeState(place);
   };
+  auto repair = [this](GroupId group) {
+    if (scrub_) scrub_->repairs.Repair(group, SegmentRepairs::FoundBy::kReader);
+  };
   replicas_ = std::make_unique<Replicas>(
       ReplicasEnvironment{.loop = seams_.loop,
                           .files = seams_.segment_files,
@@ -113,7 +118,8 @@ void Broker::MakeClusterParts() {
                           .disk = &disk_,
                           .rng = &seams_.rng,
                           .tail_cache_bytes = config_.tail_cache_bytes,
-                          .segment_descriptors = config_.segment_descriptors});
+                          .segment_descriptors = config_.segment_descriptors,
+                          .repair = std::move(repair)});
   watermarks_ = std::make_unique<Watermarks>(
       Watermarks::Environment{seams_.loop, groups_->calls(), config_.self.broker, *leadership_,
                               *replicas_, [this](const PartitionId& from, std::size_t limit) {
@@ -193,6 +199,16 @@ void Broker::MakeRepairs() {
       seams_.loop, seams_.log, groups_->calls(), *controller_link_, groups_->leader_states(),
       [this] { return machine_->image(); }, std::move(fenced), config_.self.broker});
   repairs_->Start();
+  scrub_ = std::make_unique<ScrubParts>(ScrubEnvironment{
+      seams_.loop, seams_.kv, seams_.log, *groups_, *replicas_, config_.self.broker,
+      [this] { return machine_->image(); }, [this] { return !survivor_->WhyHeld().empty(); }});
+}
+
+void Broker::SetScrubOptions(const metadata::Image& image) {
+  if (!scrub_) return;
+  const auto settings = metadata::SettingsInForce(image, config_.self.broker, settings_);
+  scrub_->scrubber.SetOptions(
+      {settings.scrub_interval_ms, static_cast<std::uint64_t>(settings.scrub_bytes_per_second)});
 }
 
 void Broker::MakeControllerCalls() {

@@ -41,6 +41,7 @@ class BrokerSource final : public admin::Source {
   std::optional<admin::StateSummary> StateOf(BrokerId broker) const override;
   admin::HttpAnswer ChangeState(const StateRequest& request,
                                 const metadata::Caller& caller) const override;
+  admin::HttpAnswer Check(const admin::CheckRequest& request) const override;
   admin::HttpAnswer Recover(const admin::RecoveryRequest& request,
                             const metadata::Caller& caller) const override;
 

@@ -1,9 +1,10 @@
-// The steps of a recovery, as the admin port takes them; see broker_source.h.
+// The steps of a recovery and of a check, as the admin port takes them; see broker_source.h.
 #include <utility>
 
 #include "broker/broker_source.h"
 #include "broker/generation/survivor.h"
 #include "broker/login/audit_log.h"
+#include "broker/scrub/check_answers.h"
 
 namespace kronika::broker {
 namespace {
@@ -28,6 +29,12 @@ Status TakePart(std::string& plan, const admin::RecoveryRequest& request, bool h
 }
 
 }  // namespace
+
+admin::HttpAnswer BrokerSource::Check(const admin::CheckRequest& request) const {
+  if (!running() || stopping_)
+    return {.status = 503, .body = "this broker is starting or stopping: ask again\n"};
+  return AnswerCheck(request, *broker_->scrub(), broker_->leadership(), answering_);
+}
 
 admin::HttpAnswer BrokerSource::Recover(const admin::RecoveryRequest& request,
                                         const metadata::Caller& caller) const {

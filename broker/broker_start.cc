@@ -69,6 +69,7 @@ class Broker::ImageObserver final : public metadata::Observer {
     if (Status self = broker_.CheckSelf(*image); !self) return broker_.Fatal(self.error());
     TellGroups(*broker_.groups_, *image);
     if (!delta.broker_configs.empty() || !delta.brokers.empty()) broker_.SetMoveRates(*image);
+    if (!delta.broker_configs.empty()) broker_.SetScrubOptions(*image);
     broker_.replicas_->OnImage(image, delta);
     broker_.group_coordinator_->OnImage(delta);
     broker_.membership_->OnImage(image, delta);
@@ -266,6 +267,7 @@ void Broker::Assemble(Loaded& loaded, std::unique_ptr<metadata::StateMachine> ma
                       machine_->carried_out(), metadata ? metadata->status().last : image->applied},
                      image);
   SetMoveRates(*image);
+  SetScrubOptions(*image);
   groups_->SetDiskRoom([this] { return disk_.room(); });
   groups_->SetJournal([this] {
     return raft::Life{.boot_epoch = config_.self.boot_epoch,

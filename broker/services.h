@@ -74,6 +74,9 @@ struct Services {
   // since this broker started.
   std::function<std::optional<Duration>()> metadata_age = nullptr;
   // Whether that broker has said that it holds itself, as it has another history than the cluster.
+  // Of this broker's replicas; see scrub/scrub_parts.h.
+  std::function<std::size_t()> replicas_differing = [] { return 0; };
+  std::function<std::size_t()> replicas_damaged = [] { return 0; };
   std::function<bool(BrokerId)> is_held = [](BrokerId) { return false; };
   std::function<void(LogLevel)> set_log_level = [](LogLevel) {};  // of `log`
 };

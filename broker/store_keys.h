@@ -28,6 +28,9 @@ inline constexpr std::string_view kStagedPrefix = "staged/";
 // RememberedPeer by broker id (peer_memory.h).
 inline constexpr std::string_view kPeerPrefix = "peer/";
 
+// A peer that is held for having another history, by broker id; no value (generation/survivor.h).
+inline constexpr std::string_view kHeldPeerPrefix = "held-peer/";
+
 // The largest batch that a peer's journal takes, by broker id (cluster/peer_batch_limits.h).
 inline constexpr std::string_view kBatchLimitPrefix = "batch-limit/";
 

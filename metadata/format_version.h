@@ -51,6 +51,8 @@ inline constexpr std::uint32_t kVersionOfLateFounders = 6;
 inline constexpr std::uint32_t kVersionOfTermIdentities = 7;
 // An install may bring only what a replica lacks, and keeps its progress on disk.
 inline constexpr std::uint32_t kVersionOfPartialInstalls = 7;
+// The store keeps how far the scrubber is, the differences that it found, and which peers are held.
+inline constexpr std::uint32_t kVersionOfScrubRecords = 7;
 
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);

@@ -5,6 +5,7 @@
 #include <cctype>
 
 #include "broker/admin/broker_routes.h"
+#include "broker/admin/check_routes.h"
 #include "broker/admin/recovery_routes.h"
 
 namespace kronika::broker::admin {
@@ -53,6 +54,9 @@ constexpr Route kRoutes[] = {
     {"POST", "/v1/brokers/*/drain", Need::kAlter, &AnswerDrain},
     {"POST", "/v1/brokers/*/undrain", Need::kAlter, &AnswerUndrain},
     {"POST", "/v1/brokers/*/decommission", Need::kAlter, &AnswerDecommission},
+    {"POST", "/v1/check", Need::kAlter, &AnswerBeginCheck},
+    {"POST", "/v1/check/digest", Need::kRecover, &AnswerDigest},
+    {"GET", "/v1/check/*", Need::kDescribe, &AnswerCheckReport},
     {"POST", "/v1/recovery/survey", Need::kRecover, &AnswerSurvey},
     {"POST", "/v1/recovery/hold/*", Need::kRecover, &AnswerHold},
     {"POST", "/v1/recovery/plan/*", Need::kRecover, &AnswerPlan},

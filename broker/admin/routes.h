@@ -8,6 +8,7 @@
 //   GET /metrics       Prometheus text (metrics.h)
 //   GET /v1/founding   the founding text of the cluster as it is now
 //   /v1/brokers...     broker_routes.h
+//   /v1/check...       check_routes.h
 //   /v1/recovery/...   recovery_routes.h
 // The console, at / and /console/, is answered by cmd/web.
 #pragma once
@@ -67,6 +68,14 @@ struct RecoveryRequest {
   std::string_view bytes = {};
 };
 
+// One step of `kronika cluster check` (check_routes.h).
+struct CheckRequest {
+  enum class Step : std::uint8_t { kBegin, kReport, kDigest };
+  Step step = Step::kBegin;
+  std::uint64_t number = 0;    // of kBegin: bytes a second; of kReport: the check's id
+  std::string_view body = {};  // of kBegin: a topic, or nothing; of kDigest: the question
+};
+
 // What the broker tells; read at each request.
 class Source {
  public:
@@ -92,6 +101,9 @@ class Source {
   }
   // The operator's word, passed on to the controller.
   virtual HttpAnswer ReplaceBroker(const ReplacementRequest&, const metadata::Caller&) const {
+    return {.status = 503, .body = "not while starting\n"};
+  }
+  virtual HttpAnswer Check(const CheckRequest&) const {
     return {.status = 503, .body = "not while starting\n"};
   }
   virtual HttpAnswer Recover(const RecoveryRequest&, const metadata::Caller&) const {

@@ -38,6 +38,8 @@ void Answer(const Services& services, const RequestContext& context,
   response.endpoint_type = request->endpoint_type;
   response.cluster_id = image->cluster.ToString();
   response.controller_id = services.leadership->Controller().value;
+  response.replicas_differing = static_cast<std::int32_t>(services.replicas_differing());
+  response.replicas_damaged = static_cast<std::int32_t>(services.replicas_damaged());
   if (request->include_cluster_authorized_operations) {
     response.cluster_authorized_operations = kClusterOperations;
   }

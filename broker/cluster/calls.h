@@ -63,6 +63,10 @@ enum class CallKind : std::uint32_t {
   // From metadata version 4 on; the payloads are in transaction/peer_payloads.h.
   kConfirmTransactions = 41,  // from a partition's leader to the transactions' coordinator
   kWriteMarkers = 42,         // from the coordinator to the partitions' leader
+  // Any broker answers these; the payloads are in scrub/messages.h.
+  kDigest = 43,      // DigestQuestion → DigestAnswer
+  kFetchRange = 44,  // RangeQuestion → FetchedRange
+  kCheck = 45,       // CheckQuestion → CheckReport
 };
 
 // What a leader's broker says of handing a partition over.

@@ -131,6 +131,9 @@ void ControllerCalls::Route(const Requester& who, CallKind kind, const Slice& pa
     case CallKind::kConsoleRequest:
     case CallKind::kConfirmTransactions:
     case CallKind::kWriteMarkers:
+    case CallKind::kDigest:
+    case CallKind::kFetchRange:
+    case CallKind::kCheck:
     case CallKind::kLiveBrokers:
     case CallKind::kWhoAmI:
     case CallKind::kHighWatermarks:

@@ -44,6 +44,9 @@ bool MayRepeat(CallKind kind) {
     case CallKind::kConsoleRequest:
     case CallKind::kConfirmTransactions:
     case CallKind::kWriteMarkers:
+    case CallKind::kDigest:
+    case CallKind::kFetchRange:
+    case CallKind::kCheck:
       return false;
   }
   std::unreachable();

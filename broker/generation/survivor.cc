@@ -4,13 +4,16 @@
 
 #include <fmt/format.h>
 
+#include <charconv>
 #include <utility>
 
 #include "base/planted.h"
 #include "broker/generation/next_image.h"
 #include "broker/partition/replicas.h"
 #include "broker/refusal_texts.h"
+#include "broker/store_keys.h"
 #include "metadata/directory_claim.h"
+#include "metadata/format_version.h"
 #include "metadata/state_machine.h"
 #include "raft/group_manager.h"
 
@@ -33,6 +36,7 @@ struct Survivor::Beginning {
 
 Survivor::Survivor(const Environment& environment, std::optional<Hold> stored)
     : environment_(environment), hold_(stored) {
+  LoadHeldPeers();
   ReleaseIfBegun();
   if (!hold_) return;
   environment_.groups.Freeze();
@@ -142,13 +146,34 @@ raft::HelloVerdict Survivor::CheckHistory(const raft::PeerHello& peer) {
 }
 
 void Survivor::NoteHeld(const raft::PeerHello& peer) {
-  if (!peer.held) {
-    held_peers_.erase(peer.broker);
-  } else if (held_peers_.insert(peer.broker).second) {
+  if (peer.held == IsHeld(peer.broker)) return;
+  KvBatch batch;
+  const std::string key = fmt::format("{}{}", kHeldPeerPrefix, peer.broker.value);
+  if (peer.held) {
+    held_peers_.insert(peer.broker);
+    if (environment_.machine.image()->format_version >= metadata::kVersionOfScrubRecords)
+      batch.Put(key, "");
     environment_.log.Error(
         "broker {} is held: it has another history than the cluster, and may be the only one with "
         "records that were acknowledged. See \"An older copy was let in\" in recover.md",
         peer.broker.value);
+  } else {
+    held_peers_.erase(peer.broker);
+    batch.Delete(key);
+  }
+  if (!batch.empty())
+    environment_.kv.Apply(std::move(batch), Durability::kSynced, [](const Status&) {});
+}
+
+// A held broker that is switched off says no hello, and still has the records.
+void Survivor::LoadHeldPeers() {
+  const auto stored = environment_.kv.Scan(kHeldPeerPrefix);
+  if (!stored || KRONIKA_PLANTED("held-peer-forgotten")) return;
+  for (const auto& [key, value] : *stored) {
+    BrokerId peer;
+    const auto parsed =
+        std::from_chars(key.data() + kHeldPeerPrefix.size(), key.data() + key.size(), peer.value);
+    if (parsed.ec == std::errc{}) held_peers_.insert(peer);
   }
 }
 

@@ -69,7 +69,7 @@ class Survivor {
   void OnDiverged(const raft::Divergence& found);
   // This broker is held for that, and no recovery has reached it.
   bool HasOtherHistory() const;
-  // That peer is, by its last hello.
+  // That peer is, by its last hello, which may have come before a restart.
   bool IsHeld(BrokerId peer) const { return held_peers_.contains(peer); }
 
   Survey Describe() const;
@@ -91,6 +91,7 @@ class Survivor {
   // With the entries that are not known as committed: after a crash the last one never is.
   metadata::ImagePtr ImageOfLog() const;
   void NoteHeld(const raft::PeerHello& peer);
+  void LoadHeldPeers();
   void HoldAsWitness(const std::string& finding);
   bool IsKnown(const raft::PeerHello& peer);
   void Store(const Hold& hold, Done<void> done);

@@ -45,6 +45,8 @@ struct PartitionEnvironment {
   };
   // Whether the metadata version has them.
   std::function<bool()> partial_installs = [] { return true; };
+  // A read has met damage in that group's segments. None: it is fenced for it.
+  std::function<void(GroupId)> repair = nullptr;
 };
 
 }  // namespace kronika::broker

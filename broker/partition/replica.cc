@@ -11,6 +11,7 @@
 #include "base/planted.h"
 #include "broker/partition/log_failure.h"
 #include "broker/store_keys.h"
+#include "wal/log/repair.h"
 
 namespace kronika::broker {
 wal::LogOptions Replica::log_options() const {
@@ -48,11 +49,19 @@ void Replica::Close() {
   waiters_.NotifyChanged();
 }
 
-void Replica::FenceIfCorrupt(const Error& error) {
-  if (error.code != ErrorCode::kCorruption || !environment_.fence ||
-      KRONIKA_PLANTED("damage-not-fenced"))
-    return;
-  std::exchange(environment_.fence, nullptr)(manifest_.group, error);
+void Replica::RepairOrFence(const Error& error) {
+  if (error.code != ErrorCode::kCorruption || KRONIKA_PLANTED("damage-not-fenced")) return;
+  if (environment_.repair && open_log() != nullptr && wal::FindDamage(*log_))
+    return environment_.repair(manifest_.group);
+  Fence(error);
+}
+
+void Replica::Fence(const Error& damage) {
+  if (environment_.fence) std::exchange(environment_.fence, nullptr)(manifest_.group, damage);
+}
+
+wal::PartitionLog* Replica::open_log() const {
+  return state_ == ReplicaState::kOpen && log_ && !log_->failure() ? log_.get() : nullptr;
 }
 
 void Replica::SetSettings(const metadata::TopicSettings& settings) {
@@ -138,7 +147,7 @@ void Replica::FenceUnreadable(const Error& why) {
   TellState();
   Error damage = why;
   damage.code = ErrorCode::kCorruption;  // also where it is of an unknown version
-  FenceIfCorrupt(damage);
+  RepairOrFence(damage);
 }
 
 void Replica::Append(AppendRequest request, AppendDone done) {
@@ -180,7 +189,7 @@ void Replica::OnAdvance(const raft::NodeStatus& status) {
 
 void Replica::OnLogFailure(const Error& error) {
   const LogFailure failure = JudgeLogFailure(error);
-  if (failure == LogFailure::kDamaged) FenceIfCorrupt(error);
+  if (failure == LogFailure::kDamaged) RepairOrFence(error);
   if (failure == LogFailure::kFinal && environment_.segments_failed)
     std::exchange(environment_.segments_failed, nullptr)(error);
 }

@@ -9,7 +9,7 @@
 //    knowledge of producers and transactions.
 // 2. The log may open later than the group: until then committed entries wait in order, and the
 //    replica does not serve (replica_state.h).
-// 3. Damage of this replica's own data fences it, and no other (SAFETY A11).
+// 3. Damage of its own data that cannot be repaired fences this replica, and no other (SAFETY A11).
 #pragma once
 
 #include <cstdint>
@@ -70,11 +70,17 @@ class Replica final : public Partition, public raft::StateMachine {
     std::size_t map_bytes_max = 0;
     std::uint64_t bytes_per_second = 0;
   };
-  // One pass, as planned in this turn. Damage of this replica's own segments fences it.
+  // One pass, as planned in this turn.
   void Compact(const CompactionBudget& budget, wal::CleaningPlan plan,
                Done<wal::CompactionOutcome> done);
   // What retention lets go now; none where this replica does not lead, or the topic keeps all.
   std::optional<wal::Expiry> PlanRetention() const;
+  // For who compares and repairs it, in this turn. Null: it is not open, or has failed.
+  wal::PartitionLog* open_log() const;
+  // The manifest of now, durable in the store on its own account.
+  void MakeManifestDurable(Done<void> done);
+  // Its data is damaged beyond repair.
+  void Fence(const Error& damage);
   // The partition leaves this broker: everybody who waits for it is told so.
   void Close();
   // Expires when nothing is under way in its folder any more, after Close() and this object's end.
@@ -108,6 +114,7 @@ class Replica final : public Partition, public raft::StateMachine {
   std::unique_ptr<raft::InstallSink> OpenInstallSink(raft::LogStart start) override;
   void AdoptInstall(raft::LogStart start, std::string manifest, Done<void> done) override;
 
+  GroupId group_id() const { return manifest_.group; }
   const std::string& directory() const { return manifest_.directory; }
   const std::shared_ptr<StagedInstalls>& staged() const { return staged_; }
   std::int64_t high_watermark() const;
@@ -165,7 +172,7 @@ class Replica final : public Partition, public raft::StateMachine {
   bool has_vote() const;
   bool lost_quorum() const;
   // If `error` says that this replica's data is damaged.
-  void FenceIfCorrupt(const Error& error);
+  void RepairOrFence(const Error& error);
   void OnLogFailure(const Error& error);
   wal::LogOptions log_options() const;
 

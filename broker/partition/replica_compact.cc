@@ -38,17 +38,21 @@ void Replica::Compact(const CompactionBudget& budget, wal::CleaningPlan plan,
   task.bytes_per_second = budget.bytes_per_second;
   task.make_durable = [this, alive = std::weak_ptr(alive_)](Done<void> next) {
     if (!alive.lock()) return next(Fail(ErrorCode::kShutdown, "the partition was closed"));
-    MakeManifestDurable(kTriesMax, std::move(next));
+    MakeManifestDurable(std::move(next));
   };
   log_->Compact(std::move(task), [this, alive = std::weak_ptr(alive_), done = std::move(done)](
                                      Result<wal::CompactionOutcome> outcome) mutable {
-    if (!outcome && alive.lock()) FenceIfCorrupt(outcome.error());
+    if (!outcome && alive.lock()) RepairOrFence(outcome.error());
     done(std::move(outcome));
   });
 }
 
-// The manifest of now, durable in the store on its own account: what it does not name any more may
-// be removed. Checkpoints of the journal know nothing of it (SAFETY A5).
+void Replica::MakeManifestDurable(Done<void> done) {
+  MakeManifestDurable(kTriesMax, std::move(done));
+}
+
+// What it does not name any more may be removed. Checkpoints of the journal know nothing of it
+// (SAFETY A5).
 void Replica::MakeManifestDurable(int tries, Done<void> done) {
   if (!group_ || !log_) return done(Fail(ErrorCode::kUnavailable, "the log is being replaced"));
   group_->CheckpointBetween([this, alive = std::weak_ptr(alive_), tries, done = std::move(done)](

@@ -110,7 +110,7 @@ void Replica::OpenInstallSource(raft::LogStart start,
                        return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
                      if (!manifest) return done(std::unexpected(manifest.error()));
                      auto damaged = [this, alive](const Error& error) {
-                       if (alive.lock()) FenceIfCorrupt(error);
+                       if (alive.lock()) RepairOrFence(error);
                      };
                      done(std::make_unique<Source>(
                          std::move(start), log_->OpenInstall(std::move(*manifest)), damaged));

@@ -55,7 +55,7 @@ void Replica::ReadSegments(const ReadRequest& request, const wal::ReadLimits& li
     const bool open = alive.lock() && (log_ || KRONIKA_PLANTED("reads-during-a-swap"));
     if (!open) return done({.error = KafkaError::kNotLeaderOrFollower});
     if (!read) {
-      FenceIfCorrupt(read.error());
+      RepairOrFence(read.error());
       const bool deleted = read.error().code == ErrorCode::kInvalidArgument;
       return done(
           EmptyRead(deleted ? KafkaError::kOffsetOutOfRange : KafkaError::kKafkaStorageError));
@@ -133,7 +133,7 @@ void Replica::FindConfirmedOffset(OffsetQuery query, OffsetAnswer answer, Offset
     return [this, alive = std::weak_ptr(alive_), answer, end,
             done = std::move(done)](Result<std::optional<wal::OffsetAndTimestamp>> found) mutable {
       if (!found) {
-        if (alive.lock()) FenceIfCorrupt(found.error());
+        if (alive.lock()) RepairOrFence(found.error());
         answer.error = KafkaError::kKafkaStorageError;
       } else if (*found && (*found)->offset < end) {
         answer.offset = (*found)->offset;

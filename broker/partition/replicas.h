@@ -56,6 +56,7 @@ struct ReplicasEnvironment {
   std::size_t tail_cache_bytes = 256 << 20;
   std::size_t open_files_max = 1000;           // of segments; above it who is idle is closed
   std::size_t segment_descriptors = SIZE_MAX;  // above it nothing that is written waits for a sync
+  std::function<void(GroupId)> repair = nullptr;  // as PartitionEnvironment's
 };
 
 class Replicas final : public Partitions, public metadata::Observer {
@@ -77,6 +78,12 @@ class Replicas final : public Partitions, public metadata::Observer {
   void OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) override;
 
   Replica* FindGroup(GroupId group);
+  // Of those that are not fenced.
+  std::size_t count() const { return partitions_.size(); }
+  std::optional<GroupId> FirstFrom(GroupId group) const {
+    const auto found = partitions_.lower_bound(group);
+    return found == partitions_.end() ? std::nullopt : std::optional(found->first);
+  }
   // Whether the image places that replica in this directory, and it is not fenced. Until a broker
   // is replaced everywhere, the groups' members are those of its lost directory: they are not here.
   bool Expects(GroupId group, Incarnation incarnation) const;

@@ -25,7 +25,8 @@ PartitionEnvironment Replicas::MakeEnvironment() {
             return environment_.groups.RoomOf(broker) == raft::DiskRoom::kNearlyFull;
           },
           [this](BrokerId broker) { return environment_.groups.EntryBytesMaxOf(broker); },
-          [this] { return image_->format_version >= metadata::kVersionOfPartialInstalls; }};
+          [this] { return image_->format_version >= metadata::kVersionOfPartialInstalls; },
+          environment_.repair};
 }
 
 void Replicas::TakeConfigs(const metadata::Image& image) {

@@ -221,6 +221,23 @@ AbsentBrokers ListAbsentBrokers(Cluster& cluster) {
   return out;
 }
 
+BrokerFindings AskFindings(Cluster& cluster, std::int32_t broker, Moment deadline) {
+  auto connection = cluster.To(broker);
+  if (!connection) return {};
+  kafka::DescribeClusterRequest request;
+  request.include_fenced_brokers = true;
+  const auto answer = (*connection)->Call(request, deadline);
+  if (!answer) {
+    cluster.Drop(broker);  // a late answer would be taken for the next request's
+    return {};
+  }
+  BrokerFindings out{answer->replicas_differing, answer->replicas_damaged, {}};
+  for (const auto& other : answer->brokers) {
+    if (other.is_held) out.held.push_back(other.broker_id);
+  }
+  return out;
+}
+
 KnownOffsets ListKnownOffsets(Cluster& cluster, const std::string& topic, std::int64_t timestamp,
                               Moment deadline) {
   KnownOffsets out;

@@ -55,6 +55,15 @@ struct AbsentBrokers {
 // Brokers that belong to the cluster and are away; none where the cluster cannot tell.
 AbsentBrokers ListAbsentBrokers(Cluster& cluster);
 
+// What one broker has found by comparing replicas and histories.
+struct BrokerFindings {
+  std::int32_t replicas_differing = 0;
+  std::int32_t replicas_damaged = 0;
+  std::vector<std::int32_t> held;  // other brokers
+};
+// Nothing where the broker cannot tell.
+BrokerFindings AskFindings(Cluster& cluster, std::int32_t broker, Moment deadline);
+
 inline constexpr std::int64_t kEndOfLog = -1;
 inline constexpr std::int64_t kStartOfLog = -2;
 // The last stable offset, where the log ends for read_committed. Ours: it is sent as kEndOfLog.

@@ -22,8 +22,8 @@ kronika_library(kronika_client_commands
   admin_port.cc founding.cc input_lines.cc topic_describe.cc name_filter.cc watch.cc offsets_deletion.cc
   group.cc group_offsets.cc group_report.cc broker.cc broker_target.cc broker_members.cc partition.cc cluster.cc cluster_upgrade.cc health_view.cc verify.cc bench.cc dump.cc journal_batches.cc broker_leave.cc
   user.cc password_input.cc acl.cc acl_choice.cc acl_words.cc question.cc lockout_question.cc rights.cc txn.cc verify_transactions.cc
-  backup.cc copy_report.cc cluster_recover.cc recovery_report.cc survivor_ports.cc
-  DEPS kronika_backup kronika_lockout kronika_recovery_plan kronika_command_line kronika_metadata kronika_verify kronika_journal kronika_partition_log
+  backup.cc copy_report.cc cluster_recover.cc recovery_report.cc survivor_ports.cc cluster_check.cc held_comparison.cc
+  DEPS kronika_scrub_messages kronika_backup kronika_lockout kronika_recovery_plan kronika_command_line kronika_metadata kronika_verify kronika_journal kronika_partition_log
        kronika_asio_loop kronika_rocks_kv fmt::fmt)
 
 # Without RE2's compile flags: -pthread does not go with the precompiled header.

@@ -170,6 +170,16 @@ class Judgement {
                             (named ? " does not answer" : " is missing"));
     }
     for (const auto broker : out.short_of_disk) out.reasons.push_back(DiskAdvice(broker));
+    for (const auto& [broker, count] : view_.differing) {
+      out.reasons.push_back("broker " + std::to_string(broker) + " has " + Count(count, "replica") +
+                            (count == 1 ? " that differs" : " that differ") +
+                            " from a peer's; `kronika cluster check` says where");
+    }
+    for (const auto& [broker, count] : view_.damaged) {
+      out.reasons.push_back("broker " + std::to_string(broker) + " has " +
+                            Count(count, "damaged replica") +
+                            ", not repaired yet; `kronika cluster check` says where");
+    }
     const std::size_t there = view_.info.brokers.size() - view_.silent.size();
     if (there < view_.brokers_expected) {
       out.reasons.push_back(std::to_string(there) + " of " +

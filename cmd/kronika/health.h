@@ -22,6 +22,9 @@ struct HealthView {
   std::size_t brokers_expected = 0;
   std::optional<Error> denied = {};  // a refusal that leaves the view incomplete
   std::set<std::int32_t> held = {};  // brokers with another history than the cluster
+  // By broker, how many of its replicas; none that has 0.
+  std::map<std::int32_t, std::size_t> differing = {};
+  std::map<std::int32_t, std::size_t> damaged = {};
 };
 
 struct PartitionProblem {

@@ -79,6 +79,15 @@ std::set<std::string> WithDefaultReplicas(client::Cluster& cluster,
   return out;
 }
 
+void AddFindings(client::Cluster& cluster, std::int32_t broker, HealthView& view) {
+  const auto found = client::AskFindings(cluster, broker, client::Now() + kAnswerMax);
+  view.held.insert(found.held.begin(), found.held.end());
+  if (found.replicas_differing > 0)
+    view.differing[broker] = static_cast<std::size_t>(found.replicas_differing);
+  if (found.replicas_damaged > 0)
+    view.damaged[broker] = static_cast<std::size_t>(found.replicas_damaged);
+}
+
 }  // namespace
 
 std::vector<std::string> LookForWarnings(client::Cluster& cluster,
@@ -112,6 +121,7 @@ HealthView LookAt(client::Cluster& cluster, client::ClusterInfo info,
       if (client::IsDenied(connection)) view.denied = connection.error();
       continue;
     }
+    AddFindings(cluster, broker.id, view);
     const auto usable = client::UsableBytes(cluster, broker.id, client::Now() + kAnswerMax);
     if (usable && *usable == 0) view.short_of_disk.insert(broker.id);
     if (client::IsDenied(usable)) view.denied = usable.error();

@@ -5,7 +5,7 @@ kronika_library(kronika_sim_core
 
 add_executable(kronika-sim main.cc)
 kronika_sources(kronika-sim seed_arguments.cc core.cc core_world.cc core_faults.cc core_phases.cc run_seeds.cc
-  cluster.cc cluster_broker.cc cluster_check.cc cluster_client.cc cluster_copies.cc cluster_disks.cc cluster_faults.cc
+  cluster.cc cluster_broker.cc cluster_check.cc cluster_client.cc cluster_copies.cc cluster_damage.cc cluster_disks.cc cluster_faults.cc
   cluster_group_oracle.cc cluster_groups.cc cluster_grower.cc cluster_growth.cc cluster_keyed.cc cluster_leaving.cc cluster_load.cc
   cluster_member.cc cluster_mover.cc cluster_oracle.cc cluster_producer.cc cluster_promises.cc cluster_reader.cc
   cluster_records.cc cluster_recycler.cc cluster_replace.cc cluster_schedules.cc cluster_stops.cc cluster_trimmer.cc cluster_wire.cc

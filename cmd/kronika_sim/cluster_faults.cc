@@ -57,7 +57,8 @@ const std::vector<ClusterWorld::FaultClass>& ClusterWorld::FaultClasses() {
       {"log start moved over full disks", &ClusterWorld::TrimOverFullDisks},
       {"drained", &ClusterWorld::Drain},
       {"drained in a sound cluster", &ClusterWorld::DrainWhileSound},
-      {"restored copy", &ClusterWorld::RestoreCopy}};
+      {"restored copy", &ClusterWorld::RestoreCopy},
+      {"flipped bit", &ClusterWorld::FlipBit}};
   return classes;
 }
 

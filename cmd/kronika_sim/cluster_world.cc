@@ -29,6 +29,7 @@ ClusterWorld::ClusterWorld(std::uint64_t seed, SeedArguments::Log log, Workload 
   const bool undeletes = seed % 13 >= 11 && workload == Workload::kPlain;
   if (undeletes) plan_.broker_defaults["delete.topic.grace.ms"] = "800";
   if (workload == Workload::kTransactions) PlanTransactions(seed);
+  if (seed % 7 < 2) plan_.broker_defaults["scrub.interval.ms"] = "2500";
   if (seed % 9 == 8) plan_.groups.ticked_groups_max = 4;
   network_ = std::make_unique<raft::SimNetwork>(scheduler_, network_rng_);
   clients_ = std::make_unique<SimLoop>(scheduler_);
@@ -125,6 +126,9 @@ SeedReport ClusterWorld::Run() {
     Heal();
     CheckRunning();
     if (!Failed()) CheckEverything();
+    if (const std::string found = Failed() ? "" : RunCheck(); !found.empty())
+      Violation("the last check finds:" + found);
+    CheckRunning();
   }
   report_.events = scheduler_.events_run();
   report_.hash = scheduler_.Digest() ^ network_->digest() ^ wires_->digest();
@@ -192,9 +196,7 @@ void ClusterWorld::Load() {
 void ClusterWorld::CheckRunning() {
   for (auto& broker : brokers_) {
     if (broker->running()) CheckPeers(*broker);
-    // No fault here damages what a disk holds: a repair would hide who did.
-    if (broker->repairs() > 0)
-      Violation(fmt::format("broker {} had a replica fenced", broker->id().value));
+    CheckScrubber(*broker);
     if (!broker->ended()) continue;
     const bool is_out = leaves_ && broker.get() == Leaver();
     bool planned = broker->end_reason().find("I/O") != std::string::npos ||

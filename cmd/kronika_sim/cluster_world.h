@@ -101,6 +101,12 @@ class ClusterWorld {
   bool ShortenDisk(SimBroker& victim);
   bool ShortenDiskWhileSound(SimBroker& victim);
   bool TrimOverFullDisks(SimBroker& victim);
+  // cluster_damage.cc
+  bool FlipBit(SimBroker& victim);
+  // What `kronika cluster check` finds, repairs aside, a line each.
+  std::string RunCheck(Duration patience = std::chrono::seconds(60));
+  void AwaitRepair(SimBroker& victim);
+  void CheckScrubber(SimBroker& broker);
   // cluster_leaving.cc
   bool Command(BrokerId broker, metadata::StateChange change);
   bool Drain(SimBroker& victim);
@@ -193,6 +199,7 @@ class ClusterWorld {
   const FaultClass* first_fault_ = nullptr;  // if it is not drawn, and has not happened yet
   int disks_lost_ = 0;
   std::set<BrokerId> restart_at_heal_;
+  std::map<BrokerId, std::uint64_t> flipped_;  // with their new copies by the time it was repaired
   std::optional<BrokerId> drained_;
   bool leaves_ = false;  // the fourth one was told to
 };

@@ -115,6 +115,15 @@ void RecoveryWorld::AdmitCopy() {
       Violation(fmt::format("broker {} took entries before it was held: {}", witness->id().value,
                             changed));
   }
+  // The finding outlasts the hellos that brought it.
+  Pass(milliseconds(100));
+  for (SimBroker* broker : all) broker->Crash({});
+  for (SimBroker* broker : majority) broker->Start();
+  if (!Await(all_serve, seconds(20))) return Violation("the majority does not serve again");
+  if (!copied.broker().survivor().IsHeld(witnesses.front()->id()))
+    Violation("a restart has forgotten which broker is held");
+  for (SimBroker* witness : witnesses) witness->Start();
+  if (!Await(parted, seconds(30))) Violation("the witnesses are held no more");
 }
 
 // Some of those that run do not stop.

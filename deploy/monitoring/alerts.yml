@@ -101,12 +101,28 @@ groups:
           runbook: docs/alerts.md#kronikadisklow
 
       - alert: KronikaReplicaDamaged
-        expr: kronika_replicas_fenced > 0
+        expr: (kronika_replicas_fenced + kronika_replicas_damaged or kronika_replicas_fenced) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} replicas on broker {{ $labels.instance }} are damaged and not repaired"
           runbook: docs/alerts.md#kronikareplicadamaged
+
+      - alert: KronikaReplicasDiffer
+        expr: kronika_replicas_differing > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} replicas on broker {{ $labels.instance }} have other records than their peers"
+          runbook: docs/alerts.md#kronikareplicasdiffer
+
+      - alert: KronikaScrubberBehind
+        expr: kronika_scrub_age_seconds > 3 * (kronika_scrub_interval_seconds > 0)
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.instance }} has not read all of its replicas for three intervals"
+          runbook: docs/alerts.md#kronikascrubberbehind
 
       - alert: KronikaProduceErrors
         expr: sum by (job, error) (rate(kronika_request_errors_total{api="Produce", error!="NOT_LEADER_OR_FOLLOWER"}[5m])) > 0

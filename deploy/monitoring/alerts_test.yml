@@ -195,6 +195,40 @@ tests:
               summary: 2 replicas on broker a are damaged and not repaired
               runbook: docs/alerts.md#kronikareplicadamaged
 
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_replicas_fenced{job="kronika", instance="a"}', values: '0x70'}
+      - {series: 'kronika_replicas_damaged{job="kronika", instance="a"}', values: '3x70'}
+      - {series: 'kronika_replicas_differing{job="kronika", instance="a"}', values: '2x70'}
+      - {series: 'kronika_replicas_differing{job="kronika", instance="b"}', values: '0x70'}
+      - {series: 'kronika_scrub_age_seconds{job="kronika", instance="a"}', values: '301x70'}
+      - {series: 'kronika_scrub_interval_seconds{job="kronika", instance="a"}', values: '100x70'}
+      - {series: 'kronika_scrub_age_seconds{job="kronika", instance="b"}', values: '301x70'}
+      - {series: 'kronika_scrub_interval_seconds{job="kronika", instance="b"}', values: '0x70'}
+    alert_rule_test:
+      - alertname: KronikaReplicaDamaged
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika, instance: a}
+            exp_annotations:
+              summary: 3 replicas on broker a are damaged and not repaired
+              runbook: docs/alerts.md#kronikareplicadamaged
+      - alertname: KronikaReplicasDiffer
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika, instance: a}
+            exp_annotations:
+              summary: 2 replicas on broker a have other records than their peers
+              runbook: docs/alerts.md#kronikareplicasdiffer
+      - {alertname: KronikaScrubberBehind, eval_time: 59m, exp_alerts: []}
+      - alertname: KronikaScrubberBehind
+        eval_time: 60m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a}
+            exp_annotations:
+              summary: Broker a has not read all of its replicas for three intervals
+              runbook: docs/alerts.md#kronikascrubberbehind
+
   # Leaders that move, a single burst and other APIs raise nothing.
   - interval: 1m
     input_series:

@@ -34,6 +34,6 @@ if(KRONIKA_TEST_BUILD)
       endif()
     endforeach()
     # The long ones begin first.
-    set_tests_properties(chaos_recover chaos_short_disk chaos_identity chaos_power_cut chaos_damage PROPERTIES COST 200)
+    set_tests_properties(chaos_recover chaos_short_disk chaos_identity chaos_power_cut chaos_damage chaos_scrub PROPERTIES COST 200)
   endif()
 endif()

@@ -19,6 +19,7 @@ import tokens
 import wire
 from certificates import THIS_MACHINE, replace
 from cluster import BINARY, LONG_FORM, SMALL_JOURNAL
+from damage import alter_under_right_sums
 from process import ROOT, run, wait_for
 from prometheus import MONITORING, MonitoredTest, needs_prometheus, promtool
 from secured import SecuredTest
@@ -110,6 +111,20 @@ class ThreeBrokers(AlertTest):
         self.pause(controller)
         self.pause((controller + 1) % self.BROKERS)
         self.expect_no_majority(6)
+
+    @long_form
+    def test_a_replica_is_altered_and_the_scrubber_is_too_slow(self):
+        topic = self.create()
+        self.cluster.command("topic", "produce", topic, stdin=f"{'x' * 999}\n" * 4000)
+        self.cluster.stop()
+        (segment,) = (self.cluster.data(0) / "topics" / f"{topic}-0").glob("*.log")
+        alter_under_right_sums(segment, segment.read_bytes().index(b"x" * 999))
+        self.cluster.start()
+        for key, value in (("scrub.io.max.bytes.per.second", MIB), ("scrub.interval.ms", 100)):
+            self.cluster.command("config", "set", f"{key}={value}")
+            self.addCleanup(self.cluster.command, "config", "set", "--reset", key)
+        self.expect("KronikaScrubberBehind")
+        self.expect("KronikaReplicasDiffer", 1)
 
     def test_producers_wait_for_a_frozen_follower(self):
         topic = self.create("-c", "min.insync.replicas=3")

@@ -1,9 +1,9 @@
-"""Damage below the manifest in a follower's copy: what the broker's checksums see and what only `kronika verify` sees.
+"""Damage below the manifest in a follower's copy: what the broker's checksums see and what `kronika verify` sees.
 
-A byte that flipped: the broker fences the replica at the first read of it, copies it anew from the others, and verify finds
+A byte that flipped: the broker repairs it from the others at the first read of it, and verify finds
 all right afterwards. A record that was altered so that the batch's CRC, the chunk's sum and the sum of sums are all right: the
 broker serves it, and verify names broker, partition and offset, with exit code 1. Seen to fail: with the planted bug
-damage-not-fenced the damaged replica is neither fenced nor repaired.
+damage-not-fenced the damaged replica is not repaired.
 """
 
 import json
@@ -21,19 +21,11 @@ import results
 import wire
 from chaos import ChaosTest
 from cluster import BINARY, SMALL_JOURNAL
+from damage import generator_bytes
 from process import wait_for
 
 PARTITIONS = 3
 VALUE_BYTES = 1000
-# The generator of CRC-32C, x^32 first, as bits of a byte stream (lowest bit first). Added to bytes anywhere, it changes no
-# CRC-32C over a range that holds it whole: that of the batch, of the chunk, of all chunks.
-GENERATOR = (1 << 32) | 0x1EDC6F41
-
-
-def generator_bytes():
-    """The generator as five bytes to be XORed into a stream."""
-    stream = [(GENERATOR >> (32 - i)) & 1 for i in range(33)]
-    return bytes(sum(bit << j for j, bit in enumerate(stream[i:i + 8])) for i in range(0, 40, 8))
 
 
 @clients.needs("kcat")
@@ -93,19 +85,18 @@ class Damage(ChaosTest):
         print(f"verify: {findings[:2]}; {done.stderr.strip().splitlines()[-1]}", flush=True)
         return findings
 
-    def test_a_flipped_byte_is_fenced_and_repaired(self):
+    def test_a_flipped_byte_is_repaired(self):
         topic, history = self.written("flipped")
 
         def flip(batch):
             batch[200] ^= 0x10
         partition, victim = self.altered(topic, flip)
         self.kronika("verify", "check", history, check=False)  # reads every replica, the damaged one too
-        wait_for(lambda: self.cluster.metric(victim, "kronika_replicas_repaired_total") == 1, 30, "the replica is copied anew")
-        self.assertRegex(self.cluster.log(victim), r"group \d+: this replica is fenced")
+        wait_for(lambda: self.cluster.metric(victim, "kronika_segment_repairs_total") == 1, 30, "the chunk is repaired")
+        self.assertIn(f"{topic}-{partition} is damaged from offset 0 on", self.cluster.log(victim))
         self.assertEqual(0, self.cluster.metric(victim, "kronika_replicas_fenced"))
         self.wait_in_sync(topic)
         self.assertIn(": right", self.kronika("verify", "check", history).stdout)
-        print(f"{topic}-{partition} on broker {victim}: damaged, fenced, copied anew", flush=True)
 
     def test_a_folder_that_was_removed_is_noticed_at_the_start(self):
         topic, history = self.written("removed")

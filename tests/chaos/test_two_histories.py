@@ -5,6 +5,7 @@ Seen to fail: with admitted-copies-unread (KRONIKA_BIN=build/dev/kronika, KRONIK
 """
 
 import itertools
+import json
 import shutil
 import sys
 from pathlib import Path
@@ -71,6 +72,7 @@ class TwoHistories(ChaosTest):
                     self.put_back(broker, copy)
                 self.start_in(order)
                 self.assertEqual({"both", "second"}, set(clients.kcat(self.at(BEHIND), "-C", "-t", topic, "-e", "-q").split()))
+                self.assert_offsets_are_listed(topic)
             self.assertIsNone(self.cluster.exit_code(KNEW_BETTER))
             self.cluster.kill(KNEW_BETTER)  # its newest records stay in the journal
             self.cluster.stop()
@@ -89,6 +91,13 @@ class TwoHistories(ChaosTest):
         for broker in (BEHIND, COPIED):
             self.wait_until_ready(broker)
             wait_for(lambda at=broker: "broker 1 is held" in self.health(at), 20, f"health at broker {broker + 1} names it", 0.2)
+
+    def assert_offsets_are_listed(self, topic):
+        cluster, held = (f"127.0.0.1:{self.cluster.admin_port(broker)}" for broker in (BEHIND, KNEW_BETTER))
+        told = run([BINARY, "cluster", "check", "--admin", cluster, "--held", held, "--format", "json"], check=False)
+        self.assertEqual(10, told.returncode, told.stdout + told.stderr)
+        self.assertEqual([(topic, partition, 1, 3) for partition in range(self.PARTITIONS)],
+                         [(row["topic"], row["partition"], row["differs_from"], row["held_end_offset"]) for row in json.loads(told.stdout)])
 
     def health(self, broker):
         told = run([BINARY, "cluster", "health", "-b", self.at(broker)], check=False)

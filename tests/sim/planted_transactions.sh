@@ -24,4 +24,5 @@ pending-offset-is-stable=3
 assigned-before-released=2
 repeated-heartbeat-fenced=2
 older-epoch-commit-refused=2
+fold-counts-aborted=2
 END

@@ -1,0 +1,146 @@
+// See checks.h.
+#include "broker/scrub/checks.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/cluster/calls.h"
+#include "broker/partition/replicas.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr Duration kReportPatience = std::chrono::seconds(5);
+// Most partitions are small, and wait for their peer's answers.
+constexpr std::size_t kReplicasAtOnce = 4;
+
+}  // namespace
+
+Checks::Checks(const ScrubEnvironment& environment, Digests& digests, SegmentRepairs& repairs,
+               Scrubber& scrubber)
+    : environment_(environment), digests_(digests), repairs_(repairs), scrubber_(scrubber) {
+  auto handler = [this, alive = std::weak_ptr(alive_)](BrokerId, const raft::Call& call,
+                                                       Done<Slice> answer) {
+    if (!alive.lock()) return answer(Fail(ErrorCode::kUnavailable, "it is stopping"));
+    const auto question = DecodeCheckQuestion(call.payload.bytes());
+    const auto report = question ? Answer(*question) : std::unexpected(question.error());
+    if (!report) return answer(std::unexpected(report.error()));
+    answer(Slice::CopyOf(Encode(*report)));
+  };
+  environment_.groups.calls().SetHandler(std::to_underlying(CallKind::kCheck), std::move(handler));
+}
+
+Checks::~Checks() {
+  for (const auto& [id, check] : checks_) environment_.loop.Cancel(check.forget);
+}
+
+std::uint64_t Checks::NextId() {
+  last_id_ = std::max(last_id_ + 1, static_cast<std::uint64_t>(environment_.loop.WallNowMs()));
+  return last_id_ << 20 | (static_cast<std::uint64_t>(environment_.self.value) & 0xfffff);
+}
+
+void Checks::AskAll(const CheckQuestion& question, std::move_only_function<void(Reports)> done) {
+  struct Round {
+    Reports reports;
+    std::size_t awaited = 1;
+    std::move_only_function<void(Reports)> done;
+    void Take(BrokerId broker, Result<CheckReport> report) {
+      if (!report && report.error().code == ErrorCode::kUnsupported)
+        report.error().text = "it runs an earlier release";
+      reports.emplace(broker, std::move(report));
+      if (--awaited == 0) done(std::move(reports));
+    }
+  };
+  const auto round = std::make_shared<Round>();
+  round->done = std::move(done);
+  const metadata::ImagePtr image = environment_.image();
+  for (const BrokerId broker : image->RegisteredBrokers()) {
+    if (broker == environment_.self ||
+        image->FindBroker(broker)->state == metadata::BrokerState::kGone)
+      continue;
+    ++round->awaited;
+    environment_.groups.calls().Start(
+        broker, std::to_underlying(CallKind::kCheck), Slice::CopyOf(Encode(question)),
+        kReportPatience, [round, broker](Result<Slice> answer) {
+          round->Take(broker, answer ? DecodeCheckReport(answer->bytes())
+                                     : std::unexpected(answer.error()));
+        });
+  }
+  round->Take(environment_.self, Answer(question));
+}
+
+Result<CheckReport> Checks::Answer(const CheckQuestion& question) {
+  if (question.begins && !checks_.contains(question.id)) KRONIKA_TRY(Begin(question));
+  const auto found = checks_.find(question.id);
+  if (found == checks_.end())
+    return Fail(ErrorCode::kNotFound, "it was away when the check began, or has restarted since");
+  Check& check = found->second;
+  environment_.loop.Cancel(check.forget);
+  check.forget =
+      environment_.loop.RunAfter(kForget, [this, id = question.id] { checks_.erase(id); });
+  return ReportOf(check);
+}
+
+Status Checks::Begin(const CheckQuestion& question) {
+  const metadata::TopicPtr topic = environment_.image()->FindTopic(question.topic);
+  if (!question.topic.empty() && !topic)
+    return Fail(ErrorCode::kNotFound, "it knows no such topic");
+  const auto running = [](const auto& each) { return !each.second.report.done; };
+  if (std::cmp_greater_equal(std::ranges::count_if(checks_, running), kChecksMax)) {
+    return Fail(ErrorCode::kBusy,
+                "four checks are running; one that was interrupted ends after 30 seconds");
+  }
+  std::optional<std::vector<GroupId>> groups;
+  if (topic) {
+    groups.emplace();
+    for (const metadata::PartitionPtr& partition : topic->partitions) {
+      if (environment_.replicas.FindGroup(partition->group) != nullptr)
+        groups->push_back(partition->group);
+    }
+  }
+  Check& check = checks_[question.id];
+  check.topic = question.topic;
+  check.repairs_before = repairs_.repaired();
+  check.pass = std::make_unique<ScrubPass>(
+      environment_, digests_,
+      ScrubPass::Plan{.groups = std::move(groups),
+                      .at_once = kReplicasAtOnce,
+                      .bytes_per_second = [rate = question.bytes_per_second] { return rate; },
+                      .on_replica = std::bind_front(&Checks::OnReplica, this, std::ref(check)),
+                      .on_end = [&check] { check.report.done = true; }});
+  return {};
+}
+
+void Checks::OnReplica(Check& check, GroupId group, BrokerId peer,
+                       const ReplicaComparison::Outcome& outcome) {
+  scrubber_.Note(group, peer, outcome);
+  if (!outcome.differs_from && outcome.not_compared.empty()) return;
+  Finding finding = environment_.FindingOf(
+      group, outcome.differs_from ? Finding::Kind::kDiffers : Finding::Kind::kNotCompared);
+  finding.peer = peer;
+  finding.offset = outcome.differs_from.value_or(-1);
+  finding.text = outcome.not_compared;
+  if (outcome.differs_from)
+    finding.text = outcome.exact ? "the sums of both are right" : "at this offset or a later one";
+  check.report.Add(std::move(finding));
+}
+
+CheckReport Checks::ReportOf(const Check& check) const {
+  CheckReport out = check.report;
+  out.replicas = out.done ? check.pass->replicas_done() : check.pass->replicas();
+  out.replicas_done = check.pass->replicas_done();
+  out.bytes_read = check.pass->bytes_read();
+  const auto add = [&](Finding finding) {
+    if (check.topic.empty() || finding.topic == check.topic) out.Add(std::move(finding));
+  };
+  for (Finding& finding : repairs_.Findings(check.repairs_before)) add(std::move(finding));
+  for (const auto& [group, fenced] : environment_.replicas.fenced()) {
+    if (out.findings_left_out >= CheckReport::kFindingsMax) break;
+    Finding finding = environment_.FindingOf(group, Finding::Kind::kDamaged);
+    finding.text = "it is fenced until it is copied anew: " + fenced.why;
+    add(std::move(finding));
+  }
+  return out;
+}
+
+}  // namespace kronika::broker

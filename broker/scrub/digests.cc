@@ -1,0 +1,214 @@
+// See digests.h.
+#include "broker/scrub/digests.h"
+
+#include <algorithm>
+
+#include "base/siphash.h"
+#include "broker/cluster/calls.h"
+#include "broker/partition/replicas.h"
+#include "metadata/store.h"
+
+namespace kronika::broker {
+namespace {
+
+// A small read costs a disk as much as one of this size.
+constexpr std::size_t kReadCostMin = 64 << 10;
+
+std::uint64_t DigestOf(const metadata::Image& image) {
+  std::uint64_t sum = 0;
+  for (const auto& [key, value] : metadata::Dump(image)) {
+    const Hash128 of_key = SipHash128({}, AsBytes(key));
+    sum += SipHash128({of_key.low, of_key.high}, AsBytes(value)).low;
+  }
+  return sum;
+}
+
+bool CanBeCompared(const DigestQuestion& question, const DigestAnswer& log) {
+  const wal::LogBounds& bounds = log.bounds;
+  if (question.fold_end >= 0) {
+    return question.range.from >= bounds.start && bounds.compacted_to <= question.fold_end &&
+           question.fold_end <= log.stable_offset;
+  }
+  return question.range.from >= std::max(bounds.first, bounds.dense_from) &&
+         question.range.to <= bounds.end;
+}
+
+// What a held broker has acknowledged and does not know as committed lies in its journal alone.
+Slices BatchesBehindTheLog(raft::Group& group) {
+  Slices out;
+  for (const raft::Entry& entry : group.node().Unapplied()) {
+    if (entry.type != raft::EntryType::kData || entry.index > group.status().durable) continue;
+    const auto header = wal::ParseBatchHeader(entry.payload.bytes());
+    if (header && header->total_bytes == entry.payload.size()) out.push_back(entry.payload);
+  }
+  return out;
+}
+
+}  // namespace
+
+struct Digests::Reading {
+  Key key;
+  DigestAnswer answer = {};  // until the digest is known, what is to be added to it
+  bool repaired = false;
+  std::optional<Result<DigestAnswer>> result = std::nullopt;
+  Done<DigestAnswer> waiting = nullptr;
+  TimerId timer = {};
+  bool forgotten = false;
+};
+
+Digests::Digests(const ScrubEnvironment& environment, SegmentRepairs& repairs)
+    : environment_(environment),
+      repairs_(repairs),
+      next_number_(static_cast<std::uint64_t>(environment.loop.WallNowMs()) << 16) {
+  auto handler = [this, alive = std::weak_ptr(alive_)](BrokerId from, const raft::Call& call,
+                                                       Done<Slice> answer) {
+    const auto question = DecodeDigestQuestion(call.payload.bytes());
+    if (!question) return answer(std::unexpected(question.error()));
+    if (!alive.lock()) return answer(Fail(ErrorCode::kUnavailable, "it is stopping"));
+    Answer({from, *question}, [answer = std::move(answer)](Result<DigestAnswer> made) mutable {
+      if (!made) return answer(std::unexpected(std::move(made).error()));
+      answer(Slice::CopyOf(Encode(*made)));
+    });
+  };
+  environment_.groups.calls().SetHandler(std::to_underlying(CallKind::kDigest), std::move(handler));
+}
+
+Digests::~Digests() {
+  for (const auto& [key, reading] : readings_) environment_.loop.Cancel(reading->timer);
+}
+
+void Digests::Ask(BrokerId at, DigestQuestion question, std::weak_ptr<const void> owner,
+                  Done<DigestAnswer> done) {
+  question.number = next_number_++;
+  AskAgain(at, question, std::move(owner), std::move(done));
+}
+
+void Digests::AskAgain(BrokerId at, const DigestQuestion& question, std::weak_ptr<const void> owner,
+                       Done<DigestAnswer> done) {
+  auto answered = [this, alive = std::weak_ptr(alive_), at, question, owner = std::move(owner),
+                   done = std::move(done)](Result<DigestAnswer> answer) mutable {
+    if (!alive.lock() || owner.expired()) return;
+    if (answer || answer.error().code != ErrorCode::kBusy) return done(std::move(answer));
+    AskAgain(at, question, std::move(owner), std::move(done));
+  };
+  if (at == environment_.self) return Answer({at, question}, std::move(answered));
+  environment_.groups.calls().Start(
+      at, std::to_underlying(CallKind::kDigest), Slice::CopyOf(Encode(question)), kForget,
+      [answered = std::move(answered)](Result<Slice> answer) mutable {
+        answered(answer ? DecodeDigestAnswer(answer->bytes()) : std::unexpected(answer.error()));
+      });
+}
+
+void Digests::Answer(const Key& key, Done<DigestAnswer> done) {
+  const auto [place, is_new] = readings_.try_emplace(key);
+  if (is_new) place->second = std::make_shared<Reading>(Reading{.key = key});
+  const ReadingPtr reading = place->second;
+  reading->waiting = std::move(done);
+  Wait(reading, reading->result ? Duration{} : kHold);
+  if (!is_new) return;
+  if (readings_.size() > kReadingsMax)
+    return End(reading, Fail(ErrorCode::kUnavailable, "it makes too many digests at once"));
+  if (key.second.partition == kMetadataPartition) return ReadImage(reading);
+  ReadLog(reading);
+}
+
+// All answers leave from here, and so never inside the call that asked.
+void Digests::Wait(const ReadingPtr& reading, Duration time) {
+  environment_.loop.Cancel(reading->timer);
+  reading->timer = environment_.loop.RunAfter(time, [this, reading] {
+    auto waiting = std::exchange(reading->waiting, nullptr);
+    if (waiting && !reading->result) {
+      Wait(reading, kForget);
+      return waiting(Fail(ErrorCode::kBusy, "the digest is being made"));
+    }
+    reading->forgotten = true;
+    readings_.erase(reading->key);
+    if (waiting && reading->result) waiting(std::move(*reading->result));
+  });
+}
+
+void Digests::End(const ReadingPtr& reading, Result<DigestAnswer> result) {
+  reading->result = std::move(result);
+  if (reading->waiting) Wait(reading, Duration{});
+}
+
+void Digests::ReadImage(const ReadingPtr& reading) {
+  const metadata::ImagePtr image = environment_.image();
+  const auto digest = std::make_shared<std::uint64_t>();
+  environment_.loop.Background([image, digest] { *digest = DigestOf(*image); },
+                               [this, alive = std::weak_ptr(alive_), reading, digest,
+                                index = static_cast<std::int64_t>(image->applied.value)] {
+                                 if (alive.lock())
+                                   End(reading,
+                                       DigestAnswer{.bounds = {.end = index}, .digest = *digest});
+                               });
+}
+
+void Digests::ReadLog(const ReadingPtr& reading) {
+  const DigestQuestion& question = reading->key.second;
+  Replica* replica = environment_.FindOpen(question.partition);
+  if (replica == nullptr)
+    return End(reading, Fail(ErrorCode::kUnavailable, "its replica is not open"));
+  wal::PartitionLog& log = *replica->open_log();
+  DigestAnswer& answer = reading->answer;
+  answer = {.bounds = wal::BoundsOf(log),
+            .stable_offset = replica->last_stable_offset(),
+            .segment_end = wal::EndOfSegmentAt(log, question.range.to)};
+  std::uint64_t behind = 0;
+  raft::Group* group = environment_.groups.Find(replica->group_id());
+  if (group != nullptr && environment_.held() && question.fold_end < 0) {
+    for (const Slice& batch : BatchesBehindTheLog(*group)) {
+      const std::int64_t end = wal::ParseBatchHeader(batch.bytes())->next_offset();
+      if (answer.segment_end == answer.bounds.end) answer.segment_end = end;
+      answer.bounds.end = end;
+      behind += wal::DigestOfBatches(batch, question.range);
+    }
+  }
+  if (CanBeCompared(question, answer)) answer.digest = behind;
+  // Batches that cannot be compared are read all the same, for their sums.
+  if (question.range.empty() || (question.fold_end >= 0 && !answer.digest))
+    return End(reading, answer);
+  auto done = [this, alive = std::weak_ptr(alive_), reading,
+               id = replica->group_id()](const Result<std::uint64_t>& digest) {
+    if (alive.lock()) OnRead(reading, id, digest);
+  };
+  if (question.fold_end < 0)
+    return wal::DigestBatches(log, question.range, PaceOf(reading), std::move(done));
+  wal::DigestFold(log, {question.range, question.fold_end}, PaceOf(reading), std::move(done));
+}
+
+void Digests::OnRead(const ReadingPtr& reading, GroupId group,
+                     const Result<std::uint64_t>& digest) {
+  if (digest) {
+    if (reading->answer.digest) *reading->answer.digest += *digest;
+    return End(reading, reading->answer);
+  }
+  if (digest.error().code != ErrorCode::kCorruption)
+    return End(reading, std::unexpected(digest.error()));
+  repairs_.Repair(group, SegmentRepairs::FoundBy::kScrubber,
+                  [this, alive = std::weak_ptr(alive_), reading,
+                   found = digest.error()](const Status& repaired) {
+                    if (!alive.lock()) return;
+                    if (!repaired || std::exchange(reading->repaired, true))
+                      return End(reading, std::unexpected(repaired ? found : repaired.error()));
+                    ReadLog(reading);
+                  });
+}
+
+wal::ReadPace Digests::PaceOf(const ReadingPtr& reading) {
+  return
+      [this, alive = std::weak_ptr(alive_), reading](std::size_t bytes) -> std::optional<Duration> {
+        if (!alive.lock() || reading->forgotten) return std::nullopt;
+        bytes_read_ += bytes;
+        reading->answer.bytes_read += bytes;
+        const std::uint64_t rate = reading->key.second.bytes_per_second;
+        if (rate == 0) return Duration{};
+        const Instant now = environment_.loop.Now();
+        const Instant begins = std::max(now, next_read_);
+        next_read_ = begins + Duration(std::max(bytes, kReadCostMin) * Duration::period::den /
+                                       std::max(rate, kScrubRateMin));
+        return begins - now;
+      };
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,57 @@
+// Digests: those of this broker's replicas, made for whoever asks, and those of other brokers.
+//
+// 1. A digest may take minutes. Its question is answered with kBusy after kHold, and is asked
+//    again; a reading that nobody has asked about for kForget ends.
+// 2. All readings with a rate share one schedule, so together they stay within the highest rate.
+// 3. Damage that a reading finds is repaired, and the range is read again.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "broker/scrub/segment_repairs.h"
+
+namespace kronika::broker {
+
+class Digests {
+ public:
+  static constexpr Duration kHold = std::chrono::seconds(2);
+  static constexpr Duration kForget = std::chrono::seconds(10);
+  static constexpr std::size_t kReadingsMax = 256;
+
+  // Answers other brokers from now on.
+  Digests(const ScrubEnvironment& environment, SegmentRepairs& repairs);
+  ~Digests();
+
+  // Of the replica on broker `at`, which may be this one; `done` does not run once `owner` has
+  // expired. kUnavailable: it is not open there; kCorruption: it is damaged, and not repaired.
+  void Ask(BrokerId at, DigestQuestion question, std::weak_ptr<const void> owner,
+           Done<DigestAnswer> done);
+  std::uint64_t bytes_read() const { return bytes_read_; }
+
+ private:
+  struct Reading;
+  using ReadingPtr = std::shared_ptr<Reading>;
+  using Key = std::pair<BrokerId, DigestQuestion>;
+
+  void AskAgain(BrokerId at, const DigestQuestion& question, std::weak_ptr<const void> owner,
+                Done<DigestAnswer> done);
+  void Answer(const Key& key, Done<DigestAnswer> done);
+  void Wait(const ReadingPtr& reading, Duration time);
+  void ReadLog(const ReadingPtr& reading);
+  void ReadImage(const ReadingPtr& reading);
+  void OnRead(const ReadingPtr& reading, GroupId group, const Result<std::uint64_t>& digest);
+  void End(const ReadingPtr& reading, Result<DigestAnswer> result);
+  wal::ReadPace PaceOf(const ReadingPtr& reading);
+
+  const ScrubEnvironment& environment_;
+  SegmentRepairs& repairs_;
+  std::map<Key, ReadingPtr> readings_;
+  std::uint64_t next_number_;
+  Instant next_read_;
+  std::uint64_t bytes_read_ = 0;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace kronika::broker

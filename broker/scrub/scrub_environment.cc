@@ -1,0 +1,52 @@
+// See scrub_environment.h.
+#include "broker/scrub/scrub_environment.h"
+
+#include <algorithm>
+
+#include "broker/partition/replicas.h"
+
+namespace kronika::broker {
+
+Replica* ScrubEnvironment::FindOpen(const PartitionId& partition) const {
+  const metadata::TopicPtr topic = image()->FindStoredTopic(partition.topic);
+  const auto number = static_cast<std::size_t>(partition.number);
+  if (!topic || number >= topic->partitions.size()) return nullptr;
+  return FindOpen(topic->partitions[number]->group);
+}
+
+Replica* ScrubEnvironment::FindOpen(GroupId group) const {
+  Replica* replica = replicas.FindGroup(group);
+  return replica != nullptr && replica->open_log() != nullptr ? replica : nullptr;
+}
+
+std::vector<BrokerId> ScrubEnvironment::PeersOf(GroupId group) const {
+  std::vector<BrokerId> out;
+  const metadata::ImagePtr now = image();
+  if (const metadata::GroupMembers* members = now->FindMembers(group)) {
+    for (const raft::ReplicaId voter : members->voters) {
+      if (voter.broker != self) out.push_back(voter.broker);
+    }
+  }
+  std::ranges::sort(out, {}, [this](BrokerId peer) { return std::pair(peer < self, peer); });
+  return out;
+}
+
+bool ScrubEnvironment::IsLive(BrokerId peer) const {
+  return groups.IsLive(peer) && groups.HeardWithin(peer, std::chrono::seconds(2));
+}
+
+std::optional<PartitionId> ScrubEnvironment::PartitionOf(GroupId group) const {
+  if (group == kMetadataGroup) return kMetadataPartition;
+  const metadata::PartitionRef place = image()->FindGroup(group);
+  if (!place) return std::nullopt;
+  return PartitionId{place.topic->id, place.partition->number};
+}
+
+Finding ScrubEnvironment::FindingOf(GroupId group, Finding::Kind kind) const {
+  if (group == kMetadataGroup) return {.kind = kind, .topic = std::string(kMetadataTopic)};
+  const metadata::PartitionRef place = image()->FindGroup(group);
+  if (!place) return {.kind = kind, .topic = "(deleted)"};
+  return {.kind = kind, .topic = place.topic->name, .partition = place.partition->number};
+}
+
+}  // namespace kronika::broker

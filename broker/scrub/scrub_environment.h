@@ -1,0 +1,45 @@
+// What the classes of this folder know of their broker. All of them run on its loop.
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "base/kv.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "broker/scrub/messages.h"
+#include "metadata/image.h"
+
+namespace kronika::raft {
+class GroupManager;
+}
+
+namespace kronika::broker {
+
+class Replica;
+class Replicas;
+
+struct ScrubEnvironment {
+  Loop& loop;
+  Kv& kv;
+  Log& log;
+  raft::GroupManager& groups;
+  Replicas& replicas;
+  BrokerId self;
+  std::function<metadata::ImagePtr()> image;
+  std::function<bool()> held;  // generation/survivor.h: nothing on this disk may change
+
+  // Null: it is not here, or its log is not open.
+  Replica* FindOpen(const PartitionId& partition) const;
+  Replica* FindOpen(GroupId group) const;
+  // The group's voters on other brokers, from the next higher id on and round. So each replica is
+  // the first peer of one other.
+  std::vector<BrokerId> PeersOf(GroupId group) const;
+  bool IsLive(BrokerId peer) const;
+  // None: the image has no such group.
+  std::optional<PartitionId> PartitionOf(GroupId group) const;
+  // With the topic's name and the partition's number.
+  Finding FindingOf(GroupId group, Finding::Kind kind) const;
+};
+
+}  // namespace kronika::broker

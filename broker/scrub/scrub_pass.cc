@@ -1,0 +1,66 @@
+// See scrub_pass.h.
+#include "broker/scrub/scrub_pass.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/partition/replicas.h"
+
+namespace kronika::broker {
+
+ScrubPass::ScrubPass(const ScrubEnvironment& environment, Digests& digests, Plan plan)
+    : environment_(environment), digests_(digests), plan_(std::move(plan)), next_(plan_.from) {
+  replicas_ = plan_.groups ? plan_.groups->size() : environment_.replicas.count() + 1;
+  environment_.loop.Post([this, alive = std::weak_ptr(alive_)] {
+    if (alive.lock()) GoOn();
+  });
+}
+
+std::optional<GroupId> ScrubPass::TakeNext() {
+  if (plan_.groups)
+    return taken_ < plan_.groups->size() ? std::optional((*plan_.groups)[taken_++]) : std::nullopt;
+  const auto group = next_ == kMetadataGroup ? next_ : environment_.replicas.FirstFrom(next_);
+  if (group) next_ = GroupId{group->value + 1};
+  return group;
+}
+
+void ScrubPass::GoOn() {
+  while (running_ < plan_.at_once) {
+    const auto group = TakeNext();
+    if (!group) break;
+    if (const auto partition = environment_.PartitionOf(*group)) Compare(*group, *partition);
+  }
+  if (running_ == 0) std::function(plan_.on_end)();
+}
+
+void ScrubPass::Compare(GroupId group, const PartitionId& partition) {
+  ++running_;
+  const std::vector<BrokerId> peers = environment_.PeersOf(group);
+  const auto live =
+      std::ranges::find_if(peers, [this](BrokerId peer) { return environment_.IsLive(peer); });
+  const BrokerId peer = live == peers.end() ? kNoBroker : *live;
+  const std::weak_ptr alive(alive_);
+  auto ask = [this, alive](BrokerId at, DigestQuestion question, Done<DigestAnswer> done) {
+    if (!alive.lock()) return;
+    question.bytes_per_second = plan_.bytes_per_second();
+    digests_.Ask(at, question, alive, std::move(done));
+  };
+  auto ended = [this, alive, group, peer,
+                has_peers = !peers.empty()](ReplicaComparison::Outcome outcome) {
+    if (!alive.lock()) return;
+    if (has_peers && peer == kNoBroker) outcome.not_compared = "no other replica's broker is live";
+    --running_;
+    ++replicas_done_;
+    if (environment_.PartitionOf(group)) plan_.on_replica(group, peer, outcome);
+    GoOn();
+  };
+  ReplicaComparison::Run(environment_.loop,
+                         {.partition = partition,
+                          .self = environment_.self,
+                          .peer = peer,
+                          .ask = std::move(ask),
+                          .on_read = [this](std::uint64_t bytes) { bytes_read_ += bytes; }},
+                         std::move(ended));
+}
+
+}  // namespace kronika::broker

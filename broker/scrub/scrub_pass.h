@@ -1,0 +1,48 @@
+// ScrubPass: this broker's replicas, in the order of their groups, each read against its sums and
+// compared with that of the next live peer (replica_comparison.h). It ends with the object.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "broker/scrub/digests.h"
+#include "broker/scrub/replica_comparison.h"
+
+namespace kronika::broker {
+
+class ScrubPass {
+ public:
+  struct Plan {
+    GroupId from = kMetadataGroup;
+    std::optional<std::vector<GroupId>> groups = std::nullopt;  // none: all, and the metadata
+    std::size_t at_once = 1;
+    std::function<std::uint64_t()> bytes_per_second;  // 0: as fast as it goes
+    // `peer` is kNoBroker where there was none.
+    std::function<void(GroupId, BrokerId peer, const ReplicaComparison::Outcome&)> on_replica;
+    std::function<void()> on_end;  // may destroy the object
+  };
+
+  ScrubPass(const ScrubEnvironment& environment, Digests& digests, Plan plan);
+
+  std::uint64_t replicas() const { return std::max(replicas_, replicas_done_); }
+  std::uint64_t replicas_done() const { return replicas_done_; }
+  std::uint64_t bytes_read() const { return bytes_read_; }
+
+ private:
+  void GoOn();
+  std::optional<GroupId> TakeNext();
+  void Compare(GroupId group, const PartitionId& partition);
+
+  const ScrubEnvironment& environment_;
+  Digests& digests_;
+  const Plan plan_;
+  GroupId next_;
+  std::size_t taken_ = 0;  // of the plan's groups
+  std::size_t running_ = 0;
+  std::uint64_t replicas_ = 0;
+  std::uint64_t replicas_done_ = 0;
+  std::uint64_t bytes_read_ = 0;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace kronika::broker

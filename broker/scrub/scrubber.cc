@@ -1,0 +1,179 @@
+// See scrubber.h.
+#include "broker/scrub/scrubber.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "metadata/format_version.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr std::int64_t kFirstPassMs = 3'600'000;
+constexpr std::int64_t kMinuteMs = 60'000;
+constexpr std::int64_t kDamagedAgainMs = 5'000;
+
+}  // namespace
+
+Scrubber::Scrubber(const ScrubEnvironment& environment, Digests& digests,
+                   const SegmentRepairs& repairs)
+    : environment_(environment),
+      digests_(digests),
+      repairs_(repairs),
+      started_(environment.loop.Now()),
+      stored_(started_) {
+  const auto stored = environment_.kv.Get(kScrubKey).value_or(std::nullopt);
+  if (stored) record_ = DecodeScrubRecord(AsBytes(*stored)).value_or(ScrubRecord{});
+  if (record_.whole_ms == 0) record_.whole_ms = environment_.loop.WallNowMs();
+  damage_is_known_ = record_.damaged.empty();
+}
+
+void Scrubber::SetOptions(const ScrubOptions& options) {
+  options_ = options;
+  if (options_.interval_ms == 0 && damage_is_known_) pass_.reset();
+  Look();
+}
+
+void Scrubber::Look() {
+  environment_.loop.Cancel(timer_);
+  // The clock may have been set back.
+  record_.began_ms = std::min(record_.began_ms, environment_.loop.WallNowMs());
+  record_.whole_ms = std::min(record_.whole_ms, environment_.loop.WallNowMs());
+  NoteDamaged();
+  if (environment_.held()) pass_.reset();
+  const std::int64_t wait_ms = pass_ || environment_.held() ? kMinuteMs : MsUntilPass();
+  if (wait_ms <= 0) damage_is_known_ ? BeginPass() : ReadDamagedAgain();
+  timer_ = environment_.loop.RunAfter(
+      std::chrono::milliseconds(wait_ms <= 0 ? kMinuteMs : std::min(wait_ms, kMinuteMs)),
+      [this] { Look(); });
+}
+
+// A broker that has just started has other things to read, and no peers yet.
+std::int64_t Scrubber::MsUntilPass() const {
+  const std::int64_t up_ms = (environment_.loop.Now() - started_) / std::chrono::milliseconds(1);
+  if (!damage_is_known_) return kDamagedAgainMs - up_ms;
+  if (options_.interval_ms == 0) return kMinuteMs;
+  const std::int64_t wait_ms =
+      record_.began_ms == 0
+          ? std::min(options_.interval_ms, kFirstPassMs) - AgeMs()
+          : options_.interval_ms - (environment_.loop.WallNowMs() - record_.began_ms);
+  return std::max(record_.next ? 0 : wait_ms, std::min(options_.interval_ms, kMinuteMs) - up_ms);
+}
+
+void Scrubber::ReadDamagedAgain() {
+  auto on_end = [this] {
+    damage_is_known_ = true;
+    pass_.reset();
+    Look();
+  };
+  pass_ = std::make_unique<ScrubPass>(
+      environment_, digests_,
+      ScrubPass::Plan{.groups = record_.damaged,
+                      .bytes_per_second = [this] { return options_.bytes_per_second; },
+                      .on_replica = std::bind_front(&Scrubber::Note, this),
+                      .on_end = std::move(on_end)});
+}
+
+void Scrubber::NoteDamaged() {
+  if (!damage_is_known_) return;
+  std::vector<GroupId> damaged = repairs_.DamagedGroups(ScrubRecord::kGroupsMax);
+  if (damaged == record_.damaged) return;
+  record_.damaged = std::move(damaged);
+  Store();
+}
+
+void Scrubber::BeginPass() {
+  if (!record_.next) {
+    record_.next = kMetadataGroup;
+    record_.began_ms = environment_.loop.WallNowMs();
+  }
+  auto on_replica = [this](GroupId group, BrokerId peer,
+                           const ReplicaComparison::Outcome& outcome) {
+    Note(group, peer, outcome);
+    not_compared_ += outcome.not_compared.empty() ? 0 : 1;
+    record_.next = GroupId{group.value + 1};
+    if (environment_.loop.Now() - stored_ >= std::chrono::minutes(1)) Store();
+  };
+  pass_ = std::make_unique<ScrubPass>(
+      environment_, digests_,
+      ScrubPass::Plan{.from = record_.next.value_or(kMetadataGroup),
+                      .bytes_per_second = [this] { return options_.bytes_per_second; },
+                      .on_replica = std::move(on_replica),
+                      .on_end = [this] { EndPass(); }});
+}
+
+void Scrubber::EndPass() {
+  record_.next.reset();
+  record_.whole_ms = environment_.loop.WallNowMs();
+  ++passes_;
+  environment_.log.Info(
+      "the scrubber's pass has ended; this process read {} replicas of it, {} bytes",
+      pass_->replicas_done(), pass_->bytes_read());
+  pass_.reset();
+  Store();
+  Look();
+}
+
+void Scrubber::Note(GroupId group, BrokerId peer, const ReplicaComparison::Outcome& outcome) {
+  NoteDamaged();
+  auto& differences = record_.differences;
+  const auto known = differences.find(group);
+  if (!outcome.differs_from) {
+    if (known == differences.end() || known->second.peer.broker != peer ||
+        !outcome.not_compared.empty())
+      return;
+    differences.erase(known);
+    return Store();
+  }
+  const metadata::ImagePtr image = environment_.image();
+  const metadata::GroupMembers* members = image->FindMembers(group);
+  if (members == nullptr) return;
+  const Difference found{members->ReplicaOf(environment_.self).incarnation,
+                         members->ReplicaOf(peer), *outcome.differs_from};
+  if (known != differences.end() && known->second == found) return;
+  const Finding finding = environment_.FindingOf(group, Finding::Kind::kDiffers);
+  environment_.log.Error(
+      "{}-{} differs from its replica on broker {}, from {} {} on, although the sums of both are "
+      "right. See \"Replicas that differ\" in check.md",
+      finding.topic, finding.partition, peer.value, group == kMetadataGroup ? "index" : "offset",
+      found.offset);
+  std::erase_if(differences, [this](const auto& each) { return !Stands(each.first, each.second); });
+  if (differences.size() < ScrubRecord::kGroupsMax) differences[group] = found;
+  Store();
+}
+
+bool Scrubber::Stands(GroupId group, const Difference& difference) const {
+  const metadata::ImagePtr image = environment_.image();
+  const metadata::GroupMembers* members = image->FindMembers(group);
+  return members != nullptr &&
+         members->ReplicaOf(environment_.self) ==
+             raft::ReplicaId{environment_.self, difference.own} &&
+         members->ReplicaOf(difference.peer.broker) == difference.peer;
+}
+
+std::vector<Finding> Scrubber::Differences() const {
+  std::vector<Finding> out;
+  for (const auto& [group, difference] : record_.differences) {
+    if (!Stands(group, difference)) continue;
+    out.push_back(environment_.FindingOf(group, Finding::Kind::kDiffers));
+    out.back().peer = difference.peer.broker;
+    out.back().offset = difference.offset;
+  }
+  return out;
+}
+
+std::int64_t Scrubber::AgeMs() const {
+  return std::max<std::int64_t>(0, environment_.loop.WallNowMs() - record_.whole_ms);
+}
+
+void Scrubber::Store() {
+  if (environment_.image()->format_version < metadata::kVersionOfScrubRecords ||
+      environment_.held())
+    return;
+  stored_ = environment_.loop.Now();
+  KvBatch batch;
+  batch.Put(std::string(kScrubKey), Encode(record_));
+  environment_.kv.Apply(std::move(batch), Durability::kBuffered, [](const Status&) {});
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,64 @@
+// Scrubber: the passes that a broker makes by itself, and the differences that any pass has found.
+//
+// 1. A pass begins an interval after the one before began; the first one within an hour. After a
+//    restart it goes on with the partition that it had reached a minute before.
+// 2. A difference stays, across restarts, until the two replicas are found equal or one of them is
+//    replaced. It is never repaired: nothing tells which of the two is right.
+// 3. Replicas whose damage was not repaired are read again first after a restart.
+#pragma once
+
+#include <memory>
+
+#include "broker/scrub/scrub_pass.h"
+#include "broker/scrub/scrub_record.h"
+
+namespace kronika::broker {
+
+struct ScrubOptions {
+  std::int64_t interval_ms = 0;  // 0: no passes
+  std::uint64_t bytes_per_second = 0;
+};
+
+class Scrubber {
+ public:
+  // Reads the store.
+  Scrubber(const ScrubEnvironment& environment, Digests& digests, const SegmentRepairs& repairs);
+  ~Scrubber() { environment_.loop.Cancel(timer_); }
+
+  // No pass begins before the first call.
+  void SetOptions(const ScrubOptions& options);
+  // The outcome of a comparison by any pass.
+  void Note(GroupId group, BrokerId peer, const ReplicaComparison::Outcome& outcome);
+
+  std::vector<Finding> Differences() const;
+  const ScrubOptions& options() const { return options_; }
+  std::uint64_t passes() const { return passes_; }
+  std::uint64_t replicas_not_compared() const { return not_compared_; }
+  // Since the last whole pass ended; before the first, since this broker could make one.
+  std::int64_t AgeMs() const;
+
+ private:
+  void Look();
+  std::int64_t MsUntilPass() const;
+  void ReadDamagedAgain();
+  void NoteDamaged();
+  void BeginPass();
+  void EndPass();
+  bool Stands(GroupId group, const Difference& difference) const;
+  void Store();
+
+  const ScrubEnvironment& environment_;
+  Digests& digests_;
+  const SegmentRepairs& repairs_;
+  ScrubOptions options_;
+  ScrubRecord record_;
+  Instant started_;
+  Instant stored_;
+  std::unique_ptr<ScrubPass> pass_;
+  bool damage_is_known_ = false;  // what the last life left was read again
+  std::uint64_t passes_ = 0;
+  std::uint64_t not_compared_ = 0;
+  TimerId timer_;
+};
+
+}  // namespace kronika::broker

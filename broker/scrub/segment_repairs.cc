@@ -1,0 +1,215 @@
+// See segment_repairs.h.
+#include "broker/scrub/segment_repairs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/cluster/calls.h"
+#include "broker/partition/replicas.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr Duration kFetchPatience = std::chrono::seconds(10);
+constexpr Duration kRetryMin = std::chrono::milliseconds(250);
+constexpr Duration kRetryMax = std::chrono::seconds(30);
+
+}  // namespace
+
+SegmentRepairs::SegmentRepairs(const ScrubEnvironment& environment) : environment_(environment) {
+  Serve();
+}
+
+SegmentRepairs::~SegmentRepairs() {
+  for (const auto& [group, damaged] : damaged_) environment_.loop.Cancel(damaged.retry);
+}
+
+void SegmentRepairs::Serve() {
+  auto handler = [this, alive = std::weak_ptr(alive_)](BrokerId, const raft::Call& call,
+                                                       Done<Slice> answer) {
+    const auto question = DecodeRangeQuestion(call.payload.bytes());
+    if (!question) return answer(std::unexpected(question.error()));
+    Replica* replica = alive.lock() ? environment_.FindOpen(question->partition) : nullptr;
+    if (replica == nullptr) return answer(Fail(ErrorCode::kUnavailable, "its replica is not open"));
+    wal::ReadForPeer(*replica->open_log(), question->range,
+                     [this, alive, group = replica->group_id(),
+                      answer = std::move(answer)](Result<wal::FetchedRange> read) mutable {
+                       if (read) return answer(Slice::CopyOf(Encode(*read)));
+                       const bool damaged = read.error().code == ErrorCode::kCorruption;
+                       if (damaged && alive.lock() && !damaged_.contains(group))
+                         Repair(group, FoundBy::kScrubber);
+                       answer(std::unexpected(std::move(read).error()));
+                     });
+  };
+  environment_.groups.calls().SetHandler(std::to_underlying(CallKind::kFetchRange),
+                                         std::move(handler));
+}
+
+void SegmentRepairs::Repair(GroupId group, FoundBy found_by, Done<void> done) {
+  const auto [place, is_new] = damaged_.try_emplace(group);
+  Damaged& damaged = place->second;
+  // Readers come back at once, and are no reason to try more often.
+  const bool urgent = done || found_by > damaged.found_by;
+  damaged.found_by = std::max(damaged.found_by, found_by);
+  if (done) damaged.waiting.push_back(std::move(done));
+  if (!is_new && (damaged.retry.value == 0 || !urgent)) return;
+  environment_.loop.Cancel(std::exchange(damaged.retry, {}));
+  queued_.push_back(group);
+  StartQueued();
+}
+
+void SegmentRepairs::StartQueued() {
+  for (; running_ < kAtOnceMax && !queued_.empty(); queued_.pop_front()) {
+    ++running_;
+    environment_.loop.Post([this, alive = std::weak_ptr(alive_), group = queued_.front()] {
+      if (alive.lock()) NextDamage(group);
+    });
+  }
+}
+
+void SegmentRepairs::NextDamage(GroupId group) {
+  Damaged& damaged = damaged_.at(group);
+  Replica* replica = environment_.FindOpen(group);
+  const auto damage =
+      replica != nullptr ? wal::FindDamage(*replica->open_log(), damaged.from) : std::nullopt;
+  if (!damage && replica != nullptr && damaged.unrepaired)
+    return GiveUp(group, *damaged.unrepaired);
+  if (!damage) return EndAttempt(group, {}, false);
+  damaged.offset = damage->offset;
+  if (damaged.finding.text.empty()) {
+    damaged.finding = environment_.FindingOf(group, Finding::Kind::kDamaged);
+    damaged.finding.offset = damage->offset;
+    damaged.finding.text = damage->error.Describe();
+    environment_.log.Warn("{}-{} is damaged from offset {} on, which is not served: {}",
+                          damaged.finding.topic, damaged.finding.partition, damage->offset,
+                          damaged.finding.text);
+  }
+  if (environment_.held()) return EndAttempt(group, std::unexpected(damage->error), true);
+  damaged.untried = environment_.PeersOf(group);
+  std::erase_if(damaged.untried, [this](BrokerId peer) { return !environment_.IsLive(peer); });
+  if (damaged.untried.empty()) damaged.untried.push_back(kNoBroker);  // side files need none
+  damaged.needs_new_copy.reset();
+  TryNextPeer(group);
+}
+
+void SegmentRepairs::TryNextPeer(GroupId group) {
+  Replica* replica = environment_.FindOpen(group);
+  if (replica == nullptr) return EndAttempt(group, {}, false);
+  std::vector<BrokerId>& untried = damaged_.at(group).untried;
+  const BrokerId peer = untried.front();
+  untried.erase(untried.begin());
+  wal::Repair(*replica->open_log(), damaged_.at(group).from, SourcesOf(group, peer),
+              [this, alive = std::weak_ptr(alive_), group, peer](const Status& outcome) {
+                if (alive.lock()) OnTried(group, peer, outcome);
+              });
+}
+
+wal::RepairSources SegmentRepairs::SourcesOf(GroupId group, BrokerId peer) {
+  auto fetch = [this, alive = std::weak_ptr(alive_), group, peer](wal::OffsetRange range,
+                                                                  Done<wal::FetchedRange> done) {
+    const auto partition = alive.lock() ? environment_.PartitionOf(group) : std::nullopt;
+    if (!partition || peer == kNoBroker)
+      return done(Fail(ErrorCode::kUnavailable, "no other replica can be asked"));
+    damaged_.at(group).finding.peer = peer;
+    // For a peer that cannot answer, a new copy is worth its price only once a reader is stuck.
+    const bool waits = damaged_.at(group).found_by == FoundBy::kScrubber;
+    environment_.groups.calls().Start(
+        peer, std::to_underlying(CallKind::kFetchRange),
+        Slice::CopyOf(Encode(RangeQuestion{*partition, range})), kFetchPatience,
+        [done = std::move(done), waits](Result<Slice> answer) mutable {
+          if (!answer && answer.error().code == ErrorCode::kUnsupported && waits)
+            return done(Fail(ErrorCode::kUnavailable, "the peer runs an earlier release"));
+          done(answer ? DecodeFetchedRange(answer->bytes()) : std::unexpected(answer.error()));
+        });
+  };
+  auto make_durable = [this, alive = std::weak_ptr(alive_), group](Done<void> done) {
+    Replica* replica = alive.lock() ? environment_.FindOpen(group) : nullptr;
+    if (replica == nullptr) return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
+    replica->MakeManifestDurable(std::move(done));
+  };
+  return {std::move(fetch), std::move(make_durable)};
+}
+
+void SegmentRepairs::OnTried(GroupId group, BrokerId peer, const Status& outcome) {
+  Damaged& damaged = damaged_.at(group);
+  if (outcome) {
+    ++repaired_;
+    ++damaged.repaired;
+    return NextDamage(group);
+  }
+  if (outcome.error().code == ErrorCode::kUnsupported && peer != kNoBroker)
+    damaged.needs_new_copy = outcome.error();
+  if (!damaged.untried.empty()) return TryNextPeer(group);
+  if (damaged.needs_new_copy) return GiveUp(group, *damaged.needs_new_copy);
+  // What lies behind it may be within reach.
+  damaged.unrepaired = outcome.error();
+  damaged.from = damaged.offset + 1;
+  NextDamage(group);
+}
+
+void SegmentRepairs::GiveUp(GroupId group, const Error& why) {
+  const Damaged& damaged = damaged_.at(group);
+  const Error left{ErrorCode::kCorruption,
+                   fmt::format("{}; it cannot be repaired: {}", damaged.finding.text, why.text)};
+  const bool alone = environment_.PeersOf(group).empty();
+  const bool fences = damaged.needs_new_copy || (alone && damaged.found_by == FoundBy::kReader);
+  Replica* replica = environment_.FindOpen(group);
+  if (fences && replica != nullptr) replica->Fence(left);
+  // It is told once, when it is clear that a moment's patience does not help.
+  if (!fences && damaged.pause == 8 * kRetryMin)
+    environment_.log.Error("{}-{}: {}", damaged.finding.topic, damaged.finding.partition,
+                           left.text);
+  EndAttempt(group, std::unexpected(left), !fences);
+}
+
+void SegmentRepairs::EndAttempt(GroupId group, const Status& outcome, bool again) {
+  Damaged& damaged = damaged_.at(group);
+  auto waiting = std::exchange(damaged.waiting, {});
+  damaged.from = 0;
+  damaged.unrepaired.reset();
+  if (std::exchange(damaged.repaired, 0) > 0 && outcome) {
+    Finding& finding = damaged.finding;
+    finding.kind = Finding::Kind::kRepaired;
+    environment_.log.Warn(
+        "{}-{} is repaired{}", finding.topic, finding.partition,
+        finding.peer == kNoBroker ? "" : fmt::format(" from broker {}", finding.peer.value));
+    last_repairs_.emplace_back(repaired_, std::move(finding));
+    if (last_repairs_.size() > CheckReport::kFindingsMax) last_repairs_.pop_front();
+  }
+  if (again) {
+    damaged.pause = std::clamp(damaged.pause * 2, kRetryMin, kRetryMax);
+    damaged.retry = environment_.loop.RunAfter(damaged.pause, [this, group] {
+      damaged_.at(group).retry = {};
+      queued_.push_back(group);
+      StartQueued();
+    });
+  } else {
+    damaged_.erase(group);
+  }
+  --running_;
+  StartQueued();
+  for (Done<void>& done : waiting) done(outcome);
+}
+
+std::vector<GroupId> SegmentRepairs::DamagedGroups(std::size_t limit) const {
+  std::vector<GroupId> out;
+  for (auto at = damaged_.begin(); at != damaged_.end() && out.size() < limit; ++at)
+    out.push_back(at->first);
+  return out;
+}
+
+std::vector<Finding> SegmentRepairs::Findings(std::uint64_t known) const {
+  std::vector<Finding> out;
+  for (const auto& [group, damaged] : damaged_) {
+    if (out.size() == CheckReport::kFindingsMax) break;
+    if (!damaged.finding.text.empty()) out.push_back(damaged.finding);
+  }
+  for (const auto& [number, finding] : last_repairs_) {
+    if (number > known) out.push_back(finding);
+  }
+  return out;
+}
+
+}  // namespace kronika::broker

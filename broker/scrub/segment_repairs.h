@@ -1,0 +1,73 @@
+// SegmentRepairs: damage that a read has found in this broker's segments is repaired from the other
+// replicas (wal/log/repair.h), and theirs from here.
+//
+//   each live peer in turn ─▶ repaired
+//                          ─▶ only a new copy can take its batches: the replica is fenced
+//                          ─▶ none has them now: tried again, less and less often
+//
+// A replica without peers is fenced only when a reader meets the damage. Until then the rest of it
+// is served.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "broker/scrub/scrub_environment.h"
+
+namespace kronika::broker {
+
+class SegmentRepairs {
+ public:
+  static constexpr std::size_t kAtOnceMax = 4;
+  enum class FoundBy : std::uint8_t { kScrubber, kReader };
+
+  // Answers other brokers from now on.
+  explicit SegmentRepairs(const ScrubEnvironment& environment);
+  ~SegmentRepairs();
+
+  // `done` runs after the next attempt. kCorruption: damage is left.
+  void Repair(GroupId group, FoundBy found_by, Done<void> done = nullptr);
+
+  // Chunks, side files and whole segments.
+  std::uint64_t repaired() const { return repaired_; }
+  std::size_t damaged_replicas() const { return damaged_.size(); }
+  std::vector<GroupId> DamagedGroups(std::size_t limit) const;
+  // What is damaged now, and the last repairs behind the first `known`.
+  std::vector<Finding> Findings(std::uint64_t known) const;
+
+ private:
+  struct Damaged {
+    FoundBy found_by = FoundBy::kScrubber;
+    std::vector<Done<void>> waiting = {};
+    Finding finding = {};
+    std::uint64_t repaired = 0;                      // by this attempt
+    std::int64_t from = 0;                           // it has tried what lies below
+    std::optional<Error> unrepaired = std::nullopt;  // of that
+    std::int64_t offset = 0;                         // of the damage in hand
+    std::vector<BrokerId> untried = {};
+    std::optional<Error> needs_new_copy = std::nullopt;
+    Duration pause = {};
+    TimerId retry = {};  // set while it neither runs nor is queued
+  };
+
+  void Serve();
+  void StartQueued();
+  void NextDamage(GroupId group);
+  void TryNextPeer(GroupId group);
+  void OnTried(GroupId group, BrokerId peer, const Status& outcome);
+  void GiveUp(GroupId group, const Error& why);
+  void EndAttempt(GroupId group, const Status& outcome, bool again);
+  wal::RepairSources SourcesOf(GroupId group, BrokerId peer);
+
+  const ScrubEnvironment& environment_;
+  std::map<GroupId, Damaged> damaged_;
+  std::deque<GroupId> queued_;
+  std::size_t running_ = 0;
+  std::uint64_t repaired_ = 0;
+  std::deque<std::pair<std::uint64_t, Finding>> last_repairs_;  // with repaired_ behind each
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace kronika::broker
