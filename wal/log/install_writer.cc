@@ -16,8 +16,8 @@ namespace {
 
 constexpr std::size_t kManifestBytesMax = 64 << 20;
 constexpr std::size_t kStagedPendingMax = 4 << 20;
-// What an interruption costs at most. Each time the staged files are synced.
-constexpr std::size_t kProgressBytesMax = 64 << 20;
+// What an interruption costs each partition at most, and what one sync of its staged files writes.
+constexpr std::size_t kProgressBytesMax = 8 << 20;
 
 std::unexpected<Error> Refuse(std::string text) {
   return Fail(ErrorCode::kCorruption, std::move(text), "install");
