@@ -361,6 +361,7 @@ Services Broker::MakeServices() {
       .transactions = &transaction_parts_->transactions,
       .confirmer = &transaction_parts_->confirmer,
       .data_directory = [this] { return RoomToTell(); },
+      .catch_ups = [this] { return groups_->CatchUps(); },
       .settings = settings_,
       .topic_defaults = config_.topic_defaults,
       .broker_configs = config_.broker_defaults,

@@ -1,4 +1,5 @@
 // The broker's own metrics; see broker_source.h. The names are an interface: they stay.
+#include <algorithm>
 #include <map>
 
 #include "broker/admin/long_answer.h"
@@ -94,6 +95,12 @@ constexpr MetricFamily kInstallsReceived{"kronika_installs_received_total", Metr
                                          "Installs that a replica here took."};
 constexpr MetricFamily kInstallsFailed{"kronika_installs_failed_total", MetricType::kCounter,
                                        "Installs from here that ended before their end."};
+constexpr MetricFamily kPartitionsLeft{"kronika_catch_up_partitions_left", MetricType::kGauge,
+                                       "Partitions led here that the peer awaits an install of."};
+constexpr MetricFamily kBytesLeft{"kronika_catch_up_bytes_left", MetricType::kGauge,
+                                  "Bytes of them that are still to be sent."};
+constexpr MetricFamily kSecondsLeft{"kronika_catch_up_seconds_left", MetricType::kGauge,
+                                    "How long that takes; -1: unknown, or producers are faster."};
 constexpr MetricFamily kConnected{"kronika_peer_connected", MetricType::kGauge,
                                   "1 while the peer's liveness stream is up."};
 constexpr MetricFamily kFramesIn{"kronika_peer_frames_received_total", MetricType::kCounter,
@@ -220,6 +227,18 @@ void CollectPeers(admin::MetricsText& out, const std::vector<raft::PeerSnapshot>
   PerPeer(out, kDamaged, peers, [](const Peer& peer) { return peer.counters.damaged; });
   PerPeer(out, kMisdirected, peers, [](const Peer& peer) { return peer.counters.misdirected; });
   PerPeer(out, kNotYet, peers, [](const Peer& peer) { return peer.counters.not_yet; });
+}
+
+void CollectCatchUps(admin::MetricsText& out, const std::vector<raft::PeerSnapshot>& peers,
+                     const std::vector<raft::CatchUp>& catch_ups) {
+  using Peer = raft::PeerSnapshot;
+  const auto of = [&](const Peer& peer) {
+    const auto found = std::ranges::find(catch_ups, peer.id, &raft::CatchUp::broker);
+    return found == catch_ups.end() ? raft::CatchUp{.seconds_left = 0} : *found;
+  };
+  PerPeer(out, kPartitionsLeft, peers, [&](const Peer& peer) { return of(peer).partitions; });
+  PerPeer(out, kBytesLeft, peers, [&](const Peer& peer) { return of(peer).bytes_left; });
+  PerPeer(out, kSecondsLeft, peers, [&](const Peer& peer) { return of(peer).seconds_left; });
 }
 
 void CollectJournal(admin::MetricsText& out, const wal::JournalStatus& journal) {
@@ -375,7 +394,9 @@ admin::HttpAnswer BrokerSource::Metrics() const {
   out.Single(kInstallsFailed, static_cast<double>(installs.failed));
   CollectCoordinators(out, broker_->group_coordinator().counters());
   CollectTransactions(out, broker_->transactions());
-  CollectPeers(out, broker_->groups().Peers());
+  const auto peers = broker_->groups().Peers();
+  CollectPeers(out, peers);
+  CollectCatchUps(out, peers, status.catching_up);
   return admin::AnswerInSteps(broker_->loop(), answering_, "/metrics",
                               std::make_shared<GrowingMetrics>(*broker_, std::move(out)));
 }

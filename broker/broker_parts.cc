@@ -294,6 +294,8 @@ void Broker::SetMoveRates(const metadata::Image& image) {
     if (peer != self && rate != raft::kNoRate) rates.to[peer] = rate;
   }
   groups_->move_limit().Set(std::move(rates));
+  groups_->SetCatchUpRate(
+      metadata::SettingsInForce(image, self, settings_).catch_up_bytes_per_second);
 }
 
 std::vector<Coordinated> Broker::CoordinatedHere() const {

@@ -51,6 +51,7 @@ admin::BrokerStatus BrokerSource::Overview() const {
   out.journal = Summarize(broker_->journal().status(), journal_io_);
   const auto& checkpoints = broker_->checkpointer().counters();
   out.checkpoints = {.completed = checkpoints.completed, .given_up = checkpoints.given_up};
+  out.catching_up = broker_->groups().CatchUps();
   for (const auto& peer : broker_->groups().Peers()) {
     out.peers.push_back({.id = peer.id,
                          .connected = peer.connected,

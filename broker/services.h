@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/log.h"
@@ -19,6 +20,7 @@
 #include "metadata/broker_configs.h"
 #include "metadata/config_definition.h"
 #include "metadata/image.h"
+#include "raft/catch_up.h"
 
 namespace kronika::broker {
 
@@ -64,6 +66,7 @@ struct Services {
   TransactionConfirmer* confirmer = nullptr;
   std::shared_ptr<FetchSessionTotals> fetch_sessions = std::make_shared<FetchSessionTotals>();
   std::function<DataDirectoryRoom()> data_directory = nullptr;
+  std::function<std::vector<raft::CatchUp>()> catch_ups = nullptr;
   metadata::BrokerSettings settings = {};
   metadata::ConfigMap topic_defaults = {};
   metadata::ConfigMap broker_configs = {};

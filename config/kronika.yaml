@@ -291,6 +291,10 @@ data_dir: /var/lib/kronika
 #   # their answer, and one request more. What exceeds it is not read yet. Of each connection as
 #   # much as its largest request, 4 KiB to 128 KiB, does not count.
 #   queued.max.request.bytes: 268435456
+#   # Most bytes that this broker sends in a second from its segments to each broker that catches
+#   # up. 0 means a share that leaves room for producers and is always more than they write. Not in
+#   # Kafka. Can be changed while the cluster runs.
+#   replica.catch.up.bytes.per.second: 0
 #   # A replica that has not caught up with its leader's end for this long leaves the ISR.
 #   replica.lag.time.max.ms: 10000
 #   # With RackAwareReplicaSelector, consumers that set client.rack read from a replica in that rack

@@ -244,6 +244,15 @@ constexpr ConfigDefinition kBrokerConfigs[] = {
          "Most bytes of requests that all client connections together hold, from their first byte "
          "to their answer, and one request more. What exceeds it is not read yet. Of each "
          "connection as much as its largest request, 4 KiB to 128 KiB, does not count."},
+    {.name = "replica.catch.up.bytes.per.second",
+     .type = ConfigType::kLong,
+     .default_value = "0",
+     .min = 0,
+     .max = kLongMax,
+     .documentation =
+         "Most bytes that this broker sends in a second from its segments to each broker that "
+         "catches up. 0 means a share that leaves room for producers and is always more than they "
+         "write. Not in Kafka. Can be changed while the cluster runs."},
     {.name = "replica.lag.time.max.ms",
      .type = ConfigType::kLong,
      .default_value = "10000",
@@ -378,6 +387,7 @@ BrokerSettings ResolveBrokerSettings(const ConfigMap& configs) {
           .delete_topic_grace_ms = number("delete.topic.grace.ms"),
           .move_bytes_sent_per_second = number("leader.replication.throttled.rate"),
           .move_bytes_received_per_second = number("follower.replication.throttled.rate"),
+          .catch_up_bytes_per_second = number("replica.catch.up.bytes.per.second"),
           .connections_max = small("max.connections"),
           .connections_per_address_max = small("max.connections.per.ip"),
           .connection_rate_max = small("max.connection.creation.rate"),

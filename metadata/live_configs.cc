@@ -15,6 +15,7 @@ constexpr std::array kDynamic = {std::string_view("delete.topic.grace.ms"),
                                  std::string_view("log.cleaner.dedupe.buffer.size"),
                                  std::string_view("log.cleaner.io.max.bytes.per.second"),
                                  std::string_view("producer.id.expiration.ms"),
+                                 std::string_view("replica.catch.up.bytes.per.second"),
                                  std::string_view("scrub.interval.ms"),
                                  std::string_view("scrub.io.max.bytes.per.second")};
 
@@ -73,6 +74,7 @@ BrokerSettings SettingsInForce(const Image& image, BrokerId broker, BrokerSettin
   take("log.cleaner.dedupe.buffer.size", node_file.cleaner_map_bytes);
   take("log.cleaner.io.max.bytes.per.second", node_file.cleaner_bytes_per_second);
   take("producer.id.expiration.ms", node_file.producer_id_expiration_ms);
+  take("replica.catch.up.bytes.per.second", node_file.catch_up_bytes_per_second);
   take("scrub.interval.ms", node_file.scrub_interval_ms);
   take("scrub.io.max.bytes.per.second", node_file.scrub_bytes_per_second);
   return node_file;

@@ -136,6 +136,8 @@ class GroupManager final : public GroupHost {
   Calls& calls() { return calls_; }
   LeaderStates& leader_states() { return leader_states_; }
   const InstallCounters& installs() const { return install_counters_; }
+  std::vector<CatchUp> CatchUps() const { return install_sender_.CatchUps(); }
+  void SetCatchUpRate(std::int64_t rate) { install_sender_.SetRate(rate); }
   // Of what goes to learners of partitions.
   MoveLimit& move_limit() { return move_limit_; }
   bool IsLive(BrokerId peer) const;
@@ -160,7 +162,7 @@ class GroupManager final : public GroupHost {
   void InstallWanted(Group& group, ReplicaId to) override;
   void StatusChanged(Group& group) override;
   Status Admit(std::size_t bytes, EntriesOf whose) const override;
-  void CountAdmitted(std::int64_t bytes) override { admitted_bytes_ += bytes; }
+  void CountAdmitted(std::int64_t bytes) override;
   void LeadershipGained(const Group& group) override;
   void CountUncommitted(std::int64_t bytes) override { uncommitted_bytes_ += bytes; }
   std::int64_t AgreedWallMs() const override { return clock_.NowMs(); }
@@ -209,6 +211,7 @@ class GroupManager final : public GroupHost {
   InstallReceiver::Hooks ReceiverHooks();
   bool NeedsInstall(const Group& group, const Message& append) const;
   bool IsMoving(const Group& group, ReplicaId to) const;
+  bool IsAwaited(const Group& group, ReplicaId to) const;
   bool SendChunk(BrokerId to, InstallChunk chunk);
   void EndInstallsWith(BrokerId peer);
   // group_manager_shifts.cc

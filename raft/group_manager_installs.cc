@@ -16,7 +16,8 @@ InstallSender::Hooks GroupManager::SenderHooks() {
               [this](const Group& group, ReplicaId to) {
                 return IsMoving(group, to) ? move_limit_.WaitFor(to.broker, loop_.Now())
                                            : Duration::zero();
-              }};
+              },
+          .awaited = std::bind_front(&GroupManager::IsAwaited, this)};
 }
 
 InstallReceiver::Hooks GroupManager::ReceiverHooks() {
@@ -45,6 +46,23 @@ bool GroupManager::NeedsInstall(const Group& group, const Message& append) const
 // A replica that is being added: nobody waits for it, and the rates are for what it is sent.
 bool GroupManager::IsMoving(const Group& group, ReplicaId to) const {
   return group.id() != kMetadataGroup && !group.status().membership.IsVoter(to);
+}
+
+// Producers gain nothing by a slow install if the group cannot commit without that replica.
+bool GroupManager::IsAwaited(const Group& group, ReplicaId to) const {
+  const auto lacks_majority = [&](const std::vector<ReplicaId>& voters) {
+    const auto others = std::ranges::count_if(
+        voters, [&](ReplicaId voter) { return voter != to && IsLive(voter.broker); });
+    return std::ranges::count(voters, to) > 0 && 2 * others <= std::ssize(voters);
+  };
+  const Membership& members = group.status().membership;
+  return group.id() == kMetadataGroup || lacks_majority(members.voters) ||
+         lacks_majority(members.outgoing);
+}
+
+void GroupManager::CountAdmitted(std::int64_t bytes) {
+  admitted_bytes_ += bytes;
+  if (bytes > 0) install_sender_.CountWritten(static_cast<std::size_t>(bytes));
 }
 
 void GroupManager::InstallWanted(Group& group, ReplicaId to) {

@@ -14,6 +14,12 @@ std::size_t BytesOf(const InstallSource::Chunk& chunk) {
   return chunk.header.size() + TotalSize(chunk.payload);
 }
 
+struct ChunkInFlight {
+  std::size_t bytes = 0;
+  std::size_t payload_bytes = 0;
+  Instant since;
+};
+
 }  // namespace
 
 struct InstallSender::Run {
@@ -21,15 +27,16 @@ struct InstallSender::Run {
   Incarnation from;
   ReplicaId to;
   std::uint64_t install = 0;
-  bool running = false;
+  Instant started = {};
   bool ended = false;  // another run may have its key by now
   std::unique_ptr<InstallSource> source = nullptr;
   bool reading = false;  // or waiting to, or waiting with `chunk`
   std::optional<InstallSource::Chunk> chunk = std::nullopt;
   bool all_sent = false;
   std::uint32_t window = 1;
-  std::uint64_t answered = 0;         // chunks
-  Queue<std::size_t> in_flight = {};  // the bytes of those behind them
+  std::uint64_t answered = 0;           // chunks
+  Queue<ChunkInFlight> in_flight = {};  // those behind them
+  std::uint64_t sent_bytes = 0;
   TimerId patience = {};
   TimerId pause = {};
 };
@@ -47,6 +54,7 @@ InstallSender::~InstallSender() {
     loop_.Cancel(run->patience);
     loop_.Cancel(run->pause);
   }
+  for (auto& [id, peer] : peers_) loop_.Cancel(peer.pause);
 }
 
 void InstallSender::Begin(Group& group, ReplicaId to) {
@@ -56,7 +64,10 @@ void InstallSender::Begin(Group& group, ReplicaId to) {
                                                .from = group.self().incarnation,
                                                .to = to,
                                                .install = next_install_++}));
-  peers_[to.broker].queued.insert(key);
+  Peer& peer = peers_[to.broker];
+  // A new catch-up: what was measured of an earlier one may be of any age.
+  if (!report_.IsUnderWay(to.broker)) peer.pace = {};
+  peer.queued.insert(key);
   report_.OnQueued(to.broker);
   StartSoon(to.broker);
 }
@@ -73,11 +84,11 @@ void InstallSender::StartQueued(BrokerId peer) {
   Peer& state = peers_[peer];
   state.starts_soon = false;
   SendWaiting(peer);
-  while (!state.queued.empty() &&
-         (state.running < state.running_max || state.queued.begin()->first == kMetadataGroup)) {
+  while (!state.queued.empty() && (state.running.size() < state.running_max ||
+                                   state.queued.begin()->first == kMetadataGroup)) {
     const RunPtr run = runs_.at(state.queued.extract(state.queued.begin()).value());
-    ++state.running;
-    run->running = true;
+    state.running.emplace(run->group, run->to);
+    run->started = loop_.Now();
     if (Group* group = hooks_.find(run->group)) {
       Start(run, *group);
     } else {
@@ -107,7 +118,8 @@ void InstallSender::ReadNext(const RunPtr& run) {
     if (!chunk) return End(run, std::unexpected(std::move(chunk).error()));
     run->chunk = std::move(*chunk);
     if (run->in_flight.empty()) loop_.Cancel(run->patience);  // nobody owes an answer
-    peers_[run->to.broker].with_chunk.push_back(run);
+    Peer& peer = peers_[run->to.broker];
+    (IsPaced(*run) ? peer.paced : peer.with_chunk).push_back(run);
     SendWaiting(run->to.broker);
   };
   run->source->Next(kInstallChunkBytes, std::move(read));
@@ -115,7 +127,7 @@ void InstallSender::ReadNext(const RunPtr& run) {
 
 void InstallSender::SendWaiting(BrokerId peer) {
   Peer& state = peers_[peer];
-  while (!state.with_chunk.empty()) {
+  while (!state.with_chunk.empty() || ReleasePaced(peer)) {
     const RunPtr run = state.with_chunk.front();
     const bool fits = run->ended || state.bytes_in_flight == 0 ||
                       state.bytes_in_flight + BytesOf(*run->chunk) <= kInstallBytesInFlightMax;
@@ -123,6 +135,27 @@ void InstallSender::SendWaiting(BrokerId peer) {
     state.with_chunk.pop_front();
     if (!run->ended) Send(run);
   }
+}
+
+bool InstallSender::IsPaced(const Run& run) const {
+  const Group* group = hooks_.find(run.group);
+  return group && !run.chunk->payload.empty() && !hooks_.awaited(*group, run.to);
+}
+
+// False: no chunk's time has come.
+bool InstallSender::ReleasePaced(BrokerId peer) {
+  Peer& state = peers_[peer];
+  if (state.paced.empty()) return false;
+  loop_.Cancel(state.pause);
+  const Duration wait = state.pace.Wait(demand_, loop_.Now());
+  if (wait > Duration::zero() && IsPaced(*state.paced.front())) {
+    state.pause = loop_.RunAfter(wait, [this, peer] { SendWaiting(peer); });
+    return false;
+  }
+  state.pace.OnSent(BytesOf(*state.paced.front()->chunk));
+  state.with_chunk.push_back(state.paced.front());
+  state.paced.pop_front();
+  return true;
 }
 
 void InstallSender::Send(const RunPtr& run) {
@@ -152,7 +185,8 @@ void InstallSender::Send(const RunPtr& run) {
   if (!hooks_.send(run->to.broker, std::move(out)))
     return End(run, Fail(ErrorCode::kUnavailable, "the peer is not connected"));
   if (run->in_flight.empty()) ExpectAnswer(run);
-  run->in_flight.push_back(bytes);
+  run->in_flight.push_back({bytes, TotalSize(chunk.payload), loop_.Now()});
+  run->sent_bytes += bytes;
   peers_[run->to.broker].bytes_in_flight += bytes;
   counters_.sent_bytes += bytes;
   report_.OnSent(run->to.broker, bytes);
@@ -179,7 +213,9 @@ void InstallSender::OnAnswer(BrokerId from, const InstallAnswer& answer) {
     run->source->TakeOffer(answer.offer);
     if (!peer.queued.empty()) StartSoon(from);
   }
-  peer.bytes_in_flight -= run->in_flight.front();
+  const ChunkInFlight& answered = run->in_flight.front();
+  peer.pace.OnAnswered(answered.payload_bytes, loop_.Now() - answered.since);
+  peer.bytes_in_flight -= answered.bytes;
   run->in_flight.pop_front();
   ExpectAnswer(run);
   if (run->in_flight.empty() && run->chunk) loop_.Cancel(run->patience);
@@ -197,13 +233,14 @@ void InstallSender::End(RunPtr run,
   loop_.Cancel(run->pause);
   Peer& peer = peers_[run->to.broker];
   peer.queued.erase(key);
-  peer.running -= run->running ? 1 : 0;
-  for (const std::size_t bytes : run->in_flight) peer.bytes_in_flight -= bytes;
+  peer.running.erase(key);
+  if (run->chunk) peer.paced.EraseIf([&](const RunPtr& other) { return other == run; });
+  for (const ChunkInFlight& chunk : run->in_flight) peer.bytes_in_flight -= chunk.bytes;
   if (outcome) {
     const std::string why_full = run->source->WhyFull();
     ++counters_.sent;
     counters_.sent_partial += why_full.empty() ? 1 : 0;
-    report_.OnDone(run->group, run->to.broker, why_full);
+    report_.OnDone(run->group, run->to.broker, why_full, run->sent_bytes);
   } else {
     ++counters_.failed;
     report_.OnFailed(run->group, run->to.broker, outcome.error());
@@ -213,6 +250,26 @@ void InstallSender::End(RunPtr run,
     hooks_.mark_dirty(*group);
   }
   StartSoon(run->to.broker);
+}
+
+std::vector<CatchUp> InstallSender::CatchUps() const {
+  std::vector<CatchUp> out;
+  for (const auto& [id, peer] : peers_) {
+    InstallReport::Open open{.installs = peer.queued.size() + peer.running.size()};
+    for (const Key& key : peer.running) {
+      const Run& run = *runs_.at(key);
+      if (run.group == kMetadataGroup) --open.installs;
+      const auto left = run.source ? run.source->Left() : std::nullopt;
+      if (!left) continue;
+      const std::chrono::duration<double> age = loop_.Now() - run.started;
+      ++open.measured;
+      open.sent_bytes += run.sent_bytes;
+      open.bytes_left += left->bytes + left->grown + (run.chunk ? BytesOf(*run.chunk) : 0);
+      open.growth_per_second += static_cast<double>(left->grown) / std::max(age.count(), 1.0);
+    }
+    if (open.installs > 0) out.push_back(report_.Estimate(id, open));
+  }
+  return out;
 }
 
 void InstallSender::OnPeerLost(BrokerId peer) {

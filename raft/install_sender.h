@@ -5,6 +5,7 @@
 //    which names no window, kInstallsPerOlderPeerMax with one chunk in flight each.
 // 3. The runs of a peer share kInstallBytesInFlightMax, in the order in which their chunks were
 //    read. A larger chunk goes alone, so the stream's queue takes every one.
+// 4. Chunks with records wait for the peer's pace (install_pace.h), unless the replica is awaited.
 #pragma once
 
 #include <cstdint>
@@ -13,10 +14,12 @@
 #include <memory>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/queue.h"
+#include "raft/install_pace.h"
 #include "raft/install_report.h"
 #include "raft/installs.h"
 #include "raft/super_frame.h"
@@ -38,6 +41,8 @@ class InstallSender {
     std::function<void(Group&)> mark_dirty;
     // How long the next chunk to that replica has to wait (move_limit.h).
     std::function<Duration(const Group&, ReplicaId to)> wait;
+    // Whether the group stands still until that replica has caught up.
+    std::function<bool(const Group&, ReplicaId to)> awaited;
   };
 
   // Installs are numbered from `first` on, which a broker draws anew in each life: an answer to an
@@ -50,16 +55,26 @@ class InstallSender {
   void OnPeerLost(BrokerId peer);
   void OnGroupGone(GroupId group);
 
+  // Bytes a second to each peer; 0: a share that leaves room for producers.
+  void SetRate(std::int64_t rate) { demand_.rate = rate; }
+  // Records that this broker took, as a leader or as a follower.
+  void CountWritten(std::size_t bytes) { demand_.written += bytes; }
+  // By broker. Looks only at the runs that are under way.
+  std::vector<CatchUp> CatchUps() const;
+
  private:
   struct Run;
   using RunPtr = std::shared_ptr<Run>;
   using Key = std::pair<GroupId, ReplicaId>;
   struct Peer {
     std::set<Key> queued;  // the metadata, group 0, stands first
-    std::size_t running = 0;
+    std::set<Key> running;
     std::size_t running_max = kInstallsPerOlderPeerMax;
     std::size_t bytes_in_flight = 0;
-    Queue<RunPtr> with_chunk;  // that was read, and waits for its share
+    Queue<RunPtr> paced;       // with a chunk that was read, and waits for its time
+    Queue<RunPtr> with_chunk;  // that waits for room among those in flight
+    InstallPace pace;
+    TimerId pause;
     bool starts_soon = false;
   };
 
@@ -68,6 +83,8 @@ class InstallSender {
   void Start(const RunPtr& run, Group& group);
   void ReadNext(const RunPtr& run);
   void SendWaiting(BrokerId peer);
+  bool IsPaced(const Run& run) const;
+  bool ReleasePaced(BrokerId peer);
   void Send(const RunPtr& run);
   void ExpectAnswer(const RunPtr& run);
   void End(RunPtr run, const Status& outcome);
@@ -76,6 +93,7 @@ class InstallSender {
   InstallReport report_;
   InstallCounters& counters_;
   Hooks hooks_;
+  InstallPace::Demand demand_;
   std::map<Key, RunPtr> runs_;
   std::map<BrokerId, Peer> peers_;
   std::uint64_t next_install_;

@@ -12,5 +12,5 @@ target_include_directories(kronika_raft_wire SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/g
 target_link_libraries(kronika_raft_wire PUBLIC protobuf::libprotobuf-lite)
 
 kronika_library(kronika_raft
-  SOURCES group.cc group_checkpoint.cc group_silence.cc group_manager.cc group_manager_frames.cc group_manager_installs.cc group_manager_shifts.cc group_manager_silence.cc group_manager_sleep.cc peer_link.cc agreed_clock.cc beats.cc sleep.cc calls.cc leader_states.cc install_sender.cc install_receiver.cc install_report.cc move_limit.cc frame_bytes.cc codec.cc peer_contact.cc peer_hello.cc life_bytes.cc replica_record.cc
+  SOURCES group.cc group_checkpoint.cc group_silence.cc group_manager.cc group_manager_frames.cc group_manager_installs.cc group_manager_shifts.cc group_manager_silence.cc group_manager_sleep.cc peer_link.cc agreed_clock.cc beats.cc sleep.cc calls.cc leader_states.cc install_sender.cc install_receiver.cc install_pace.cc install_report.cc move_limit.cc frame_bytes.cc codec.cc peer_contact.cc peer_hello.cc life_bytes.cc replica_record.cc
   DEPS kronika_raft_core kronika_base kronika_raft_wire)

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/kv.h"
@@ -31,6 +32,12 @@ class InstallSource {
   virtual void TakeOffer(std::string_view) {}
   // At the end: why the whole state was sent, one of a few texts; empty: only a part was.
   virtual std::string WhyFull() const { return "the metadata has no partial installs"; }
+  struct Rest {
+    std::uint64_t bytes = 0;  // that Next has not given yet
+    std::uint64_t grown = 0;  // by which the state has grown behind the stream's end
+  };
+  // None: not known before a payload was read.
+  virtual std::optional<Rest> Left() const { return std::nullopt; }
 };
 
 class InstallSink {

@@ -63,6 +63,14 @@ Json ToJson(const MoveSummary& move) {
           {"entries_left", move.entries_left}};
 }
 
+Json ToJson(const raft::CatchUp& catch_up) {
+  return {{"broker", catch_up.broker.value},
+          {"partitions", catch_up.partitions},
+          {"bytes_left", catch_up.bytes_left},
+          {"bytes_per_second", catch_up.bytes_per_second},
+          {"seconds_left", catch_up.seconds_left}};
+}
+
 Json ToJson(const StateSummary& broker) {
   return {{"id", broker.id.value},       {"state", broker.state},    {"leads", broker.leads},
           {"replicas", broker.replicas}, {"bytes", broker.bytes},    {"stuck", broker.stuck},
@@ -136,6 +144,7 @@ std::string ToJson(const BrokerStatus& status, const StatusQuery& query) {
   add_list("moves", status.moves);
   add_list("consumer_groups", status.consumer_groups);
   add_list("set_aside", status.set_aside);
+  add_list("catching_up", status.catching_up);
   out += "}\n";
   return out;
 }

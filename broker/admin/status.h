@@ -12,6 +12,7 @@
 
 #include "base/ids.h"
 #include "broker/admin/status_query.h"
+#include "raft/catch_up.h"
 
 namespace kronika::broker::admin {
 
@@ -124,6 +125,7 @@ struct BrokerStatus {
   std::vector<MoveSummary> moves;                     // by group
   std::vector<ConsumerGroupSummary> consumer_groups;  // by id
   std::vector<StateSummary> set_aside;                // by id; drained, leaving or gone
+  std::vector<raft::CatchUp> catching_up;             // by broker
 };
 
 // The members that are asked for.

@@ -12,8 +12,9 @@ namespace kronika::broker::admin {
 namespace {
 
 constexpr std::string_view kMembers[] = {
-    "broker", "brokers",          "controller", "journal",         "checkpoints", "peers",
-    "groups", "metadata_version", "moves",      "consumer_groups", "set_aside",   "generation"};
+    "broker",    "brokers",    "controller",       "journal", "checkpoints",
+    "peers",     "groups",     "metadata_version", "moves",   "consumer_groups",
+    "set_aside", "generation", "catching_up"};
 
 std::unexpected<Error> Refuse(std::string text) {
   return Fail(ErrorCode::kInvalidArgument, std::move(text));

@@ -52,6 +52,15 @@ class Listing {
   DescribeLogDirsResponse::Directory& out_;
 };
 
+void AddCatchUps(const Services& services, DescribeLogDirsResponse& response) {
+  for (const raft::CatchUp& each : services.catch_ups()) {
+    response.catch_ups.push_back({.broker_id = each.broker.value,
+                                  .partitions = static_cast<std::int64_t>(each.partitions),
+                                  .bytes_left = static_cast<std::int64_t>(each.bytes_left),
+                                  .seconds_left = each.seconds_left});
+  }
+}
+
 void Answer(const Services& services, const RequestContext&,
             Allowed<DescribeLogDirsRequest> request, Reply<DescribeLogDirsResponse> reply) {
   DescribeLogDirsResponse response;
@@ -60,6 +69,7 @@ void Answer(const Services& services, const RequestContext&,
   directory.log_dir = room.path;
   directory.total_bytes = room.total_bytes;
   directory.usable_bytes = room.usable_bytes;
+  if (request->include_catch_ups) AddCatchUps(services, response);
   Listing listing(services, directory);
   const auto image = services.metadata->Image();
   if (!request->topics) {

@@ -30,6 +30,10 @@ class Source final : public raft::InstallSource {
   }
   void TakeOffer(std::string_view offer) override { reader_->TakeOffer(offer); }
   std::string WhyFull() const override { return std::string(reader_->why_full()); }
+  std::optional<Rest> Left() const override {
+    const auto left = reader_->Left();
+    return left ? std::optional(Rest{left->bytes, left->grown}) : std::nullopt;
+  }
 
  private:
   const raft::LogStart start_;

@@ -51,6 +51,18 @@ Table ProblemTable(const Health& health) {
   return table;
 }
 
+Table CatchUpTable(const Health& health) {
+  Table table({{"BROKER", "broker", CellKind::kNumber},
+               {"PARTITIONS", "partitions", CellKind::kNumber},
+               {"BYTES", "bytes_left", CellKind::kNumber},
+               {"SECONDS", "seconds_left", CellKind::kNumber}});
+  for (const auto& each : health.catching_up) {
+    table.Add({std::to_string(each.broker), std::to_string(each.partitions),
+               std::to_string(each.bytes_left), std::to_string(each.seconds_left)});
+  }
+  return table;
+}
+
 std::size_t PartitionCount(const ClusterInfo& info) {
   std::size_t count = 0;
   for (const auto& topic : info.topics) count += topic.partitions.size();
@@ -140,6 +152,8 @@ void PrintHealthJson(Format format, const ClusterInfo& info, const Health& healt
   json.EndArray();
   json.Key("partitions");
   ProblemTable(health).ToJson(json);
+  json.Key("catching_up");
+  CatchUpTable(health).ToJson(json);
   json.Key("warnings");
   json.BeginArray();
   for (const auto& warning : warnings) json.Value(warning);
@@ -167,6 +181,7 @@ int ShowHealth(const Arguments& arguments, Cluster& cluster, Format format) {
   } else {
     PrintLine(health.reasons.empty() ? "healthy" : "unhealthy");
     for (const auto& reason : health.reasons) PrintLine("  " + reason);
+    for (const auto& each : health.catching_up) PrintLine("  " + DescribeCatchUp(each));
     if (!health.partitions.empty()) PrintLine("\n" + ProblemTable(health).ToText());
     TellWarnings(warnings);
   }

@@ -67,6 +67,28 @@ std::string HeldAdvice(std::int32_t broker) {
          "dump log`, and replace it";
 }
 
+// Leaders send side by side, so the slowest one tells the time.
+std::vector<CatchUp> SumByBroker(std::vector<CatchUp> told) {
+  std::ranges::sort(told, {}, &CatchUp::broker);
+  std::vector<CatchUp> out;
+  for (const CatchUp& each : told) {
+    if (out.empty() || out.back().broker != each.broker)
+      out.push_back({.broker = each.broker, .seconds_left = 0});
+    CatchUp& sum = out.back();
+    sum.partitions += each.partitions;
+    sum.bytes_left += each.bytes_left;
+    const bool known = sum.seconds_left >= 0 && each.seconds_left >= 0;
+    sum.seconds_left = known ? std::max(sum.seconds_left, each.seconds_left) : -1;
+  }
+  return out;
+}
+
+std::string RoundedTime(std::int64_t seconds) {
+  if (seconds < 120) return std::to_string(seconds) + " s";
+  if (seconds < 7200) return std::to_string((seconds + 30) / 60) + " min";
+  return std::to_string((seconds / 1800 + 1) / 2) + " h";
+}
+
 class Judgement {
  public:
   explicit Judgement(const HealthView& view) : view_(view), missing_(MissingOf(view)) {}
@@ -77,7 +99,8 @@ class Judgement {
     }
     Health out{.missing = {missing_.begin(), missing_.end()},
                .short_of_disk = {view_.short_of_disk.begin(), view_.short_of_disk.end()},
-               .partitions = std::move(problems_)};
+               .partitions = std::move(problems_),
+               .catching_up = SumByBroker(view_.catch_ups)};
     AddReasons(out);
     return out;
   }
@@ -242,6 +265,16 @@ std::vector<std::string> TopicsWithFewReplicas(const client::ClusterInfo& info) 
     if (HasFewReplicas(info, topic)) out.push_back(topic.name);
   }
   return out;
+}
+
+std::string DescribeCatchUp(const CatchUp& catch_up) {
+  const std::string out = "broker " + std::to_string(catch_up.broker) + " is catching up: " +
+                          Count(static_cast<std::size_t>(catch_up.partitions), "partition");
+  const std::string bytes = WithUnit(std::to_string(catch_up.bytes_left));
+  if (catch_up.seconds_left >= 0)
+    return out + ", " + bytes + " and about " + RoundedTime(catch_up.seconds_left) + " left";
+  if (catch_up.bytes_left == 0) return out + " left";
+  return out + " and " + bytes + " left; the time is not known yet, or producers write faster";
 }
 
 std::string DiskAdvice(std::int32_t broker) {

@@ -9,6 +9,7 @@
 #include "cmd/client/moves.h"
 #include "cmd/kronika/client_arguments.h"
 #include "metadata/topic_configs.h"
+#include "proto/kafka/describe_log_dirs.h"
 #include "proto/kafka/metadata.h"
 
 namespace kronika::cmd {
@@ -59,6 +60,19 @@ void ForgetAdded(client::Cluster& cluster, HealthView& view) {
       });
     }
   }
+}
+
+// Kafka's brokers, and Kronika's of earlier releases, tell of none.
+void AskForCatchUps(client::Cluster& cluster, std::int32_t leader, HealthView& view) {
+  const auto connection = cluster.To(leader);
+  if (!connection) return;
+  kafka::DescribeLogDirsRequest request;
+  request.topics.emplace();  // of no topic
+  request.include_catch_ups = true;
+  const auto answer = (*connection)->Call(request, client::Now() + kAnswerMax);
+  if (!answer) return cluster.Drop(leader);  // a late answer would be taken for the next request's
+  for (const auto& each : answer->catch_ups)
+    view.catch_ups.push_back({each.broker_id, each.partitions, each.bytes_left, each.seconds_left});
 }
 
 // None where the brokers do not note it: Kafka's, and Kronika's before metadata version 6.
@@ -125,6 +139,7 @@ HealthView LookAt(client::Cluster& cluster, client::ClusterInfo info,
     const auto usable = client::UsableBytes(cluster, broker.id, client::Now() + kAnswerMax);
     if (usable && *usable == 0) view.short_of_disk.insert(broker.id);
     if (client::IsDenied(usable)) view.denied = usable.error();
+    if (usable) AskForCatchUps(cluster, broker.id, view);
   }
   auto topics = TopicsInDoubt(view);
   if (topics.empty()) return view;

@@ -33,17 +33,6 @@ void AddCell(kafka::JsonText& json, CellKind kind, const std::string& cell) {
   json.EndArray();
 }
 
-// "512B", "1.5MiB".
-std::string WithUnit(const std::string& bytes) {
-  std::string out = bytes + "B";
-  double size = std::strtod(bytes.c_str(), nullptr);
-  for (const char* unit : {"KiB", "MiB", "GiB", "TiB"}) {
-    size /= 1024;
-    if (size >= 1) out = fmt::format("{:.1f}{}", size, unit);
-  }
-  return out;
-}
-
 std::string TextOf(const std::string& cell, CellKind kind, Format format) {
   if (cell.empty()) return "-";
   return kind == CellKind::kBytes && format == Format::kTable ? WithUnit(cell) : Printable(cell);
@@ -58,6 +47,16 @@ void WriteOutput(std::string_view bytes) {
 }
 
 }  // namespace
+
+std::string WithUnit(const std::string& bytes) {
+  std::string out = bytes + "B";
+  double size = std::strtod(bytes.c_str(), nullptr);
+  for (const char* unit : {"KiB", "MiB", "GiB", "TiB"}) {
+    size /= 1024;
+    if (size >= 1) out = fmt::format("{:.1f}{}", size, unit);
+  }
+  return out;
+}
 
 Result<Format> ParseFormat(std::string_view text) {
   if (text == "table") return Format::kTable;

@@ -51,6 +51,8 @@ class Table {
   std::vector<std::vector<std::string>> rows_;
 };
 
+// Of a number: "512B", "1.5MiB".
+std::string WithUnit(const std::string& bytes);
 // "1,2,3".
 std::string JoinNumbers(const std::vector<std::int32_t>& numbers);
 // `table` on the standard output in `format`.

@@ -43,6 +43,12 @@ class InstallReader {
   void TakeOffer(std::string_view offer);
   // Empty: the stream has only what the follower lacks.
   std::string_view why_full() const;
+  struct Rest {
+    std::uint64_t bytes = 0;  // that the stream has not given yet
+    std::uint64_t grown = 0;  // behind its end, by the average size of its records
+  };
+  // None before the first batches are read.
+  std::optional<Rest> Left() const;
 
  private:
   struct Run;

@@ -1,5 +1,6 @@
 // The leader's side of install.h.
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "base/bytes.h"
@@ -29,6 +30,11 @@ struct InstallReader::Run {
   std::int64_t last_given = 0;   // behind the last batch given
   // The highest tombstone or marker that compaction dropped since the stream began.
   std::shared_ptr<std::int64_t> removed = std::make_shared<std::int64_t>(kNothingRemoved);
+  struct Size {
+    std::uint64_t bytes_left = 0;
+    double bytes_per_offset = 0;
+  };
+  std::optional<Size> size;  // from the first chunk on
 
   void Next(std::shared_ptr<Run> self, Done<InstallPiece> done) {
     if (core->closed) return done(ShutDown());
@@ -90,10 +96,10 @@ struct InstallReader::Run {
   }
 
   InstallPiece NextOfManifest() {
-    const std::size_t size = std::min(kManifestPieceBytes, text.size() - text_sent);
-    const std::size_t from = std::exchange(text_sent, text_sent + size);
+    const std::size_t length = std::min(kManifestPieceBytes, text.size() - text_sent);
+    const std::size_t from = std::exchange(text_sent, text_sent + length);
     const char kind = text_sent < text.size() ? kManifestPart : kManifestPiece;
-    return {kind + text.substr(from, size), {}};
+    return {kind + text.substr(from, length), {}};
   }
 
   InstallPiece AtEnd() {
@@ -104,13 +110,26 @@ struct InstallReader::Run {
     return {header.Take(), {}};
   }
 
+  // What was written behind the stream's end by now is taken off by the average.
+  Size SizeFrom(const Segment& first, const Chunk& from) const {
+    std::uint64_t bytes = first.bytes() - from.position;
+    for (const auto& segment : core->segments)
+      bytes += segment->base_offset() > first.base_offset() ? segment->bytes() : 0;
+    const std::int64_t offsets = std::max<std::int64_t>(core->written_offset - from.base_offset, 1);
+    const double average = static_cast<double>(bytes) / static_cast<double>(offsets);
+    const auto wanted = static_cast<double>(manifest.end_offset - from.base_offset);
+    return {static_cast<std::uint64_t>(std::llround(average * wanted)), average};
+  }
+
   void ReadChunk(std::shared_ptr<Run> self, const std::shared_ptr<Segment>& segment,
                  Done<InstallPiece> done) {
     if (core->closed) return done(ShutDown());
     const std::size_t chunk = FindChunk(segment->chunks(), next_offset);
     const std::int64_t end = core->EndOfChunk(*segment, chunk);
+    if (!size) size = SizeFrom(*segment, segment->chunks()[chunk]);
     auto read = [this, self, end, done = std::move(done)](Result<Slice> bytes) mutable {
       if (!bytes) return done(std::unexpected(std::move(bytes).error()));
+      size->bytes_left -= std::min<std::uint64_t>(size->bytes_left, bytes->size());
       // The segment may be another one than when the stream began, with other chunks.
       BatchRange range{.next_offset = next_offset};
       TakeBatches(*bytes, {.bytes_max = SIZE_MAX, .offset_max = manifest.end_offset}, range);
@@ -145,6 +164,13 @@ void InstallReader::TakeOffer(std::string_view offer) {
 
 std::string_view InstallReader::why_full() const {
   return run_->why_full;
+}
+
+std::optional<InstallReader::Rest> InstallReader::Left() const {
+  if (!run_->size) return std::nullopt;
+  const std::int64_t offsets = run_->core->end_offset - run_->manifest.end_offset;
+  return Rest{run_->size->bytes_left, static_cast<std::uint64_t>(run_->size->bytes_per_offset *
+                                                                 static_cast<double>(offsets))};
 }
 
 std::unique_ptr<InstallReader> PartitionLog::OpenInstall(Manifest manifest) {

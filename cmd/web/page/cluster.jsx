@@ -4,12 +4,13 @@ import { useView } from "./api.js";
 import { UNKNOWN, count, size } from "./format.js";
 import { Answer, Badge, Check, Facts, Problem, Search, Table, TopicLink } from "./parts.jsx";
 
-function Health({ reasons }) {
+function Health({ reasons, catchingUp }) {
   const healthy = reasons.length === 0;
   return (
     <section class={`notice ${healthy ? "good" : "bad"}`} role="status" aria-label="Health">
       <strong>{healthy ? "Healthy" : "Unhealthy"}</strong>
       {healthy ? "All brokers answer, and all replicas are in sync." : reasons.join("\n")}
+      {catchingUp.map((line) => `\n${line}`)}
     </section>
   );
 }
@@ -72,7 +73,7 @@ export function Cluster({ page }) {
     <Answer of={useView("cluster", { page })}>
       {(data) => (
         <>
-          <Health reasons={data.reasons} />
+          <Health reasons={data.reasons} catchingUp={data.catching_up} />
           <Facts facts={clusterFacts(data)} />
           <h2>Brokers</h2>
           <Table label="Brokers" columns={brokerColumns(data)} rows={data.brokers} empty="No broker is known yet." />

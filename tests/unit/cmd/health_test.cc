@@ -33,6 +33,19 @@ TEST(Health, NothingIsWrong) {
   EXPECT_TRUE(TopicsInDoubt(Well()).empty());
 }
 
+TEST(Health, WhatLeadersHaveLeftToSendIsSummedByBroker) {
+  HealthView view = Well();
+  view.catch_ups = {{3, 4, 1 << 30, 20}, {2, 1, 0, -1}, {3, 2, 1 << 29, 200}};
+  const Health health = Judge(view);
+  EXPECT_TRUE(health.reasons.empty()) << "a replica that is being added is no fault";
+  ASSERT_EQ(health.catching_up.size(), 2U);
+  EXPECT_EQ(DescribeCatchUp(health.catching_up[0]), "broker 2 is catching up: 1 partition left");
+  EXPECT_EQ(DescribeCatchUp(health.catching_up[1]),
+            "broker 3 is catching up: 6 partitions, 1.5GiB and about 3 min left");
+  view.catch_ups.push_back({3, 1, 1, -1});
+  EXPECT_EQ(Judge(view).catching_up[1].seconds_left, -1);
+}
+
 TEST(Health, TooFewReplicasAreWarnedOfUnlessSomebodyChoseThem) {
   HealthView view = Well();
   EXPECT_TRUE(Warnings({.info = view.info, .default_replicas = {"t"}}).empty());

@@ -150,6 +150,7 @@ class InstallSenderTest : public GroupTest {
   }
 
   std::vector<InstallChunk> chunks_;
+  bool awaited_ = true;
   InstallCounters counters_;
   InstallSender sender_{
       loop_,
@@ -160,7 +161,8 @@ class InstallSenderTest : public GroupTest {
        .send = [this](BrokerId,
                       InstallChunk chunk) { return chunks_.push_back(std::move(chunk)), true; },
        .mark_dirty = [](Group&) {},
-       .wait = [](const Group&, ReplicaId) { return Duration::zero(); }}};
+       .wait = [](const Group&, ReplicaId) { return Duration::zero(); },
+       .awaited = [this](const Group&, ReplicaId) { return awaited_; }}};
 };
 
 TEST_F(InstallSenderTest, AsManyChunksAreInFlightAsTheReceiverNames) {
@@ -187,6 +189,23 @@ TEST_F(InstallSenderTest, AChunkBeyondTheBudgetGoesAlone) {
   EXPECT_EQ(chunks_.size(), 3U);
   Answer(2);
   EXPECT_TRUE(chunks_.back().last);
+}
+
+TEST_F(InstallSenderTest, ChunksWaitForTheRateUnlessTheReplicaIsAwaited) {
+  awaited_ = false;
+  sender_.SetRate(10);
+  Begin(std::deque<std::size_t>(100, 1000));
+  Answer(0, 8);
+  scheduler_.RunFor(2 * kInstallPatience);
+  EXPECT_EQ(chunks_.size(), 1U);
+  EXPECT_EQ(counters_.failed, 0U) << "nobody owes an answer";
+  ASSERT_EQ(sender_.CatchUps().size(), 1U);
+  EXPECT_EQ(sender_.CatchUps()[0].partitions, 1U);
+  awaited_ = true;
+  scheduler_.RunFor(std::chrono::seconds(1));
+  EXPECT_EQ(chunks_.size(), 9U);
+  sender_.OnPeerLost(kOther.broker);
+  EXPECT_TRUE(sender_.CatchUps().empty());
 }
 
 TEST_F(InstallSenderTest, ASilentReceiverIsGivenUp) {

@@ -75,6 +75,7 @@ TEST(AdminRoutes, StatusHasTheDocumentedNames) {
                               .bytes = 77,
                               .stuck = 1,
                               .reasons = {"t-0: why"}}};
+  source.status.catching_up = {{BrokerId{2}, 6, 900, 100, 9}};
   const auto answer = Answer({"GET", "/v1/status"}, source);
   EXPECT_EQ(answer.content_type, "application/json");
   EXPECT_EQ(
@@ -92,7 +93,8 @@ TEST(AdminRoutes, StatusHasTheDocumentedNames) {
       R"("removing":[3],"entries_left":17}],"consumer_groups":[{"id":"g","state":"Stable","protocol_type":"consumer",)"
       R"("protocol":"range","generation":4,"members":2,"partitions":6,"partitions_known":5,"lag":12,)"
       R"("lag_max":7,"lag_age_ms":900}],"set_aside":[{"id":3,"state":"leaving","leads":0,"replicas":5,)"
-      R"("bytes":77,"stuck":1,"alone":0,"reasons":["t-0: why"]}]})"
+      R"("bytes":77,"stuck":1,"alone":0,"reasons":["t-0: why"]}],"catching_up":[{"broker":2,)"
+      R"("partitions":6,"bytes_left":900,"bytes_per_second":100,"seconds_left":9}]})"
       "\n");
 }
 

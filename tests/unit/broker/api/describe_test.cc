@@ -194,6 +194,17 @@ TEST(DescribeLogDirs, TellsEveryReplicaHereWithItsSize) {
   }
 }
 
+TEST(DescribeLogDirs, TellsOfCatchUpsOnlyWhoAsks) {
+  FakeCluster cluster;
+  cluster.catch_ups = {{BrokerId{3}, 6, 90, 10, 9}};
+  kafka::DescribeLogDirsRequest request;
+  EXPECT_TRUE(cluster.Call(request, 5).catch_ups.empty());
+  request.include_catch_ups = true;
+  const auto response = cluster.Call(request, 5);
+  ASSERT_EQ(response.catch_ups.size(), 1U);
+  EXPECT_EQ(response.catch_ups[0].bytes_left, 90);
+}
+
 TEST(DescribeLogDirs, LeavesOutWhatIsNotHereAndTellsRepeatsOnce) {
   FakeCluster cluster;
   const Uuid first = cluster.AddTopic("a", 3);

@@ -40,7 +40,8 @@ FakeCluster::FakeCluster() : creator(loop, NullLog(), *this, metadata::BrokerSet
               .partitions = this,
               .admin = this,
               .creator = &creator,
-              .data_directory = [this] { return room; }};
+              .data_directory = [this] { return room; },
+              .catch_ups = [this] { return catch_ups; }};
   const Transactions::Environment here{
       loop, [this] { return image; },
       [this](const Uuid& topic, std::int32_t partition) { return Find(topic, partition); },

@@ -273,6 +273,7 @@ class FakeCluster final : public MetadataView,
   std::map<PartitionId, KafkaError> election_errors;
   KafkaError create_error = KafkaError::kNone;
   DataDirectoryRoom room{.path = "/data", .total_bytes = 1000, .usable_bytes = 400};
+  std::vector<raft::CatchUp> catch_ups;
   std::int64_t next_producer_id = 1000;
   std::vector<VersionCall> raised;
   Status raise_result;

@@ -39,6 +39,7 @@ class Pair {
         return follower.Wait<Manifest>([&](auto done) { writer->Finish(std::move(done)); });
       sent += TotalSize(piece->payload);
       KRONIKA_TRY(follower.Wait<void>([&](auto done) { writer->Write(*piece, std::move(done)); }));
+      if (const auto rest = reader->Left()) sizes_told.push_back(sent + rest->bytes);
       if (pieces == 0) reader->TakeOffer(writer->offer());
     }
     return Fail(ErrorCode::kShutdown, "interrupted");
@@ -76,6 +77,7 @@ class Pair {
   bool proven = true;
   std::unique_ptr<InstallWriter> writer;
   std::size_t sent = 0;
+  std::vector<std::size_t> sizes_told;  // after each piece: what was sent, and is said to be left
   std::string why_full;
 
  private:
@@ -99,6 +101,16 @@ TEST(PartialInstall, SendsAndWritesOnlyWhatTheFollowerLacks) {
     EXPECT_LT(pair.follower.disk().counters().bytes_written - written, 3 * pair.sent / 2);
     pair.ExpectEqual();
   }
+}
+
+TEST(PartialInstall, TellsWhatIsLeftOfWhatTheFollowerLacks) {
+  Pair pair;
+  pair.Fill(400);
+  pair.Replicate();
+  pair.Fill(300);
+  ASSERT_TRUE(pair.Install());
+  ASSERT_GT(pair.sizes_told.size(), 1U);
+  for (const std::size_t size : pair.sizes_told) EXPECT_EQ(size, pair.sent);
 }
 
 TEST(PartialInstall, MayBringNoRecordAtAll) {
