@@ -81,6 +81,7 @@ bool LogCore::Names(std::string_view file) const {
 void LogCore::CutLastSegment(Done<void> done) {
   auto self = shared_from_this();
   auto rebuild = std::make_shared<bool>(false);
+  if (!KRONIKA_PLANTED("old-indexes-never-synced")) segments.back()->MarkIndexesUnsynced();
   std::vector<Step> steps;
   steps.push_back(
       [self](Done<void> next) { self->WithChunks(self->segments.back(), std::move(next)); });

@@ -88,6 +88,8 @@ class Segment : public std::enable_shared_from_this<Segment> {
   // Something a manifest would name is not written or not synced.
   bool dirty() const { return log_unsynced_ || sums_unsynced_ || side_files_due(); }
   bool indexes_unsynced() const { return indexes_unsynced_; }
+  // An earlier life may have left them in the page cache alone.
+  void MarkIndexesUnsynced() { indexes_unsynced_ = true; }
   bool side_files_due() const;
 
   // Reads and checks the entries of `.sums`; nothing if they are there. kCorruption.

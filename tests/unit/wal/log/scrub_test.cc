@@ -146,6 +146,17 @@ TEST_F(Replicas, OneScrubFindsEveryDamagedChunkAlsoOfTheLastSegment) {
   ExpectFoundAndRepaired();
 }
 
+TEST_F(Replicas, IndexesOfAnEarlierLifeAreSyncedWhenTheirSegmentEnds) {
+  for (int i = 0; i < 10; ++i) own.Append(1, 400, 1000);  // only the first raises the largest time
+  ASSERT_TRUE(own.Checkpoint());
+  own.Restart();
+  own.Append(1, 5000, 1000);
+  ASSERT_TRUE(own.Checkpoint());
+  ASSERT_EQ(own.manifest().segments.size(), 2U);
+  own.Crash({.keep_block = 0});
+  EXPECT_TRUE(Scrub(own));
+}
+
 TEST_F(Replicas, AReaderFindsDamageToo) {
   Fill(100);
   ASSERT_TRUE(own.disk().Corrupt(PathOf(0, SegmentFile::kLog), 100));
