@@ -22,8 +22,6 @@ using std::chrono::seconds;
 
 namespace {
 
-using Brokers = std::vector<SimBroker*>;
-
 bool Serves(SimBroker* broker) {
   return broker->running() && broker->broker().NotReadyReason().empty();
 }
@@ -32,17 +30,9 @@ bool HasOtherHistory(SimBroker* broker) {
   return broker->running() && broker->broker().survivor().HasOtherHistory();
 }
 
-void Shuffle(Brokers& brokers, Rng& rng) {
+void Shuffle(std::vector<SimBroker*>& brokers, Rng& rng) {
   for (std::size_t i = brokers.size(); i > 1; --i) std::swap(brokers[i - 1], brokers[rng.Below(i)]);
 }
-
-// What of a group's log a broker had when it died: at least `durable`, at most `last`.
-struct KeptLog {
-  Index durable;
-  Index last;
-  raft::TermHistory terms;
-};
-using KeptLogs = std::map<GroupId, KeptLog>;
 
 KeptLogs LogsOf(SimBroker& broker) {
   KeptLogs out;
@@ -67,6 +57,15 @@ std::string WhatChanged(const KeptLogs& before, const KeptLogs& now) {
   return "";
 }
 
+// At the last durable entry of `one`, so that index and term are equal there.
+bool UseOneTermTwice(const KeptLog& one, const KeptLog& other) {
+  const auto last = one.terms.At(one.durable);
+  const auto there =
+      last && one.durable <= other.durable ? other.terms.At(one.durable) : std::nullopt;
+  return there && there->term == last->term &&
+         raft::IdentitiesDiffer(there->identity, last->identity);
+}
+
 }  // namespace
 
 void RecoveryWorld::AdmitCopy() {
@@ -86,7 +85,7 @@ void RecoveryWorld::AdmitCopy() {
   if (!Await([&] { return Serves(&copied); }, seconds(20)))
     return Violation("the original does not serve");
   Pass(milliseconds(1000 + rng_.Below(2000)));
-  std::map<BrokerId, KeptLogs> kept;
+  KeptByBroker kept;
   for (SimBroker* witness : witnesses) kept[witness->id()] = LogsOf(*witness);
   for (SimBroker* broker : all) broker->Crash({});
   log_->Info("DISASTER broker {} comes back from an older copy", copied.id().value);
@@ -98,6 +97,15 @@ void RecoveryWorld::AdmitCopy() {
   Count(while_it_runs ? "copy of a running broker let in" : "copy of a stopped broker let in");
   CreateTopic(1, 2);
   Pass(milliseconds(1000 + rng_.Below(3000)));
+  if (rng_.Chance(0.3)) return MeetUnawareOfTheCopy(witnesses, majority, kept);
+  MeetWitnesses(witnesses, majority, kept);
+}
+
+void RecoveryWorld::MeetWitnesses(const Brokers& witnesses, const Brokers& majority,
+                                  const KeptByBroker& kept) {
+  Brokers all = witnesses;
+  all.insert(all.end(), majority.begin(), majority.end());
+  const auto all_serve = [&] { return std::ranges::all_of(majority, Serves); };
   StartInAnyOrder(all);
   const auto parted = [&] {
     return all_serve() && std::ranges::all_of(witnesses, [&](SimBroker* witness) {
@@ -110,7 +118,7 @@ void RecoveryWorld::AdmitCopy() {
   if (!Await(parted, seconds(30)))
     return Violation("not exactly the witnesses are held, and named:" + DescribeGroups(members_));
   for (SimBroker* witness : witnesses) {
-    if (const std::string changed = WhatChanged(kept[witness->id()], LogsOf(*witness));
+    if (const std::string changed = WhatChanged(kept.at(witness->id()), LogsOf(*witness));
         !changed.empty())
       Violation(fmt::format("broker {} took entries before it was held: {}", witness->id().value,
                             changed));
@@ -120,10 +128,36 @@ void RecoveryWorld::AdmitCopy() {
   for (SimBroker* broker : all) broker->Crash({});
   for (SimBroker* broker : majority) broker->Start();
   if (!Await(all_serve, seconds(20))) return Violation("the majority does not serve again");
-  if (!copied.broker().survivor().IsHeld(witnesses.front()->id()))
+  if (!majority.front()->broker().survivor().IsHeld(witnesses.front()->id()))
     Violation("a restart has forgotten which broker is held");
   for (SimBroker* witness : witnesses) witness->Start();
   if (!Await(parted, seconds(30))) Violation("the witnesses are held no more");
+}
+
+// Hellos name sixteen lives. Behind so many starts of the copy only the terms' identities are left
+// to keep the histories apart, group by group.
+void RecoveryWorld::MeetUnawareOfTheCopy(const Brokers& witnesses, const Brokers& majority,
+                                         KeptByBroker kept) {
+  const KeptLogs others = LogsOf(*majority.front());
+  for (int start = 0; start < 17; ++start) {
+    Restart(*majority.front());
+    if (!Await([&] { return Serves(majority.front()); }, seconds(20)))
+      return Violation("the copy does not serve again");
+  }
+  for (SimBroker* witness : witnesses) witness->Start();
+  Pass(seconds(5));
+  for (SimBroker* witness : witnesses) {
+    if (!witness->running()) return Violation("a witness has ended: " + witness->end_reason());
+    KeptLogs& logs = kept[witness->id()];
+    std::erase_if(logs, [&](const auto& log) {
+      const auto other = others.find(log.first);
+      return other == others.end() || !UseOneTermTwice(log.second, other->second);
+    });
+    if (!logs.empty()) Count("terms used twice, unknown to hellos");
+    if (const std::string changed = WhatChanged(logs, LogsOf(*witness)); !changed.empty())
+      Violation(fmt::format("broker {} took entries of another history: {}", witness->id().value,
+                            changed));
+  }
 }
 
 // Some of those that run do not stop.

@@ -22,6 +22,14 @@ namespace kronika::sim {
 
 class SimLog;
 
+// What of a group's log a broker had when it died: at least `durable`, at most `last`.
+struct KeptLog {
+  Index durable;
+  Index last;
+  raft::TermHistory terms;
+};
+using KeptLogs = std::map<GroupId, KeptLog>;
+
 class RecoveryWorld {
  public:
   RecoveryWorld(std::uint64_t seed, SeedArguments::Log log);
@@ -52,7 +60,12 @@ class RecoveryWorld {
   void HoldAllAsCopies();
 
   // recovery_histories.cc
+  using Brokers = std::vector<SimBroker*>;
+  using KeptByBroker = std::map<BrokerId, KeptLogs>;
   void AdmitCopy();
+  // The copy is the first of `majority`.
+  void MeetWitnesses(const Brokers& witnesses, const Brokers& majority, const KeptByBroker& kept);
+  void MeetUnawareOfTheCopy(const Brokers& witnesses, const Brokers& majority, KeptByBroker kept);
   void StartInAnyOrder(std::vector<SimBroker*> brokers);
 
   // recovery_steps.cc

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Shows that the tests of the Raft core can fail: every bug that is planted in raft/core is found by a text script and by
 # a simulated seed. Prints the scripts and the seed that found each; exit code 1 if one is not found.
-# Neither forces a recovery, so the bugs of forced_change.cc are left to tests/planted/bugs.txt.
+# Neither forces a recovery or puts a copy back, so those bugs are left to tests/planted/bugs.txt and `kronika-sim recovery`.
 #
 #   tests/sim/planted_core.sh [BUILD_DIR] [LAST_SEED]
 set -uo pipefail
@@ -15,7 +15,7 @@ declare -A found_last=([lease-of-a-bystander]=953 [entries-of-another-place]=271
 hunt() { "$build/kronika-sim" core --seeds "$2" --bug "$1" 2>/dev/null | tail -1; }
 missed=0
 count=0
-for bug in $(grep -rhoP 'KRONIKA_PLANTED\("\K[^"]+' raft/core --exclude=forced_change.cc | sort -u); do
+for bug in $(grep -rhoP 'KRONIKA_PLANTED\("\K[^"]+' raft/core --exclude={forced_change,divergence,log_start_bytes}.cc | sort -u); do
   count=$((count + 1))
   scripts=$(PLANTED="$bug" "$build/tests/scripts/raft/raft_script_test" --gtest_brief=1 2>/dev/null)
   code=$?
