@@ -302,6 +302,10 @@ data_dir: /var/lib/kronika
 #   replica.selector.class: org.apache.kafka.common.replica.LeaderSelector
 #   # Largest request before login.
 #   sasl.server.max.receive.size: 65536
+#   # How often a broker reads and compares all of its replicas; 0: never.
+#   scrub.interval.ms: 604800000
+#   # Most bytes that a broker reads in a second for its passes and its peers'.
+#   scrub.io.max.bytes.per.second: 16777216
 #   # Largest request that a client may send.
 #   socket.request.max.bytes: 104857600
 #   # How often a coordinator looks for transactions whose time is up, and aborts them.
