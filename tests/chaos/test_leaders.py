@@ -117,13 +117,8 @@ class Leaders(ClusterTest):
         finally:
             heal(victim)
         self.all_listed()
-        wait_for(lambda: self.ends_agree(topic), 20, "the third replica has caught up")
+        wait_for(lambda: self.all_have_applied(topic), 20, "the third replica has caught up")
         bounds.within(NEW_LEADER_SECONDS_MAX, taken, f"{word}: a new leader, s")
-
-    def ends_agree(self, topic):
-        ends = [(group["last"], group["applied"]) for broker in range(3)
-                for group in self.cluster.status(broker)["groups"] if group["topic"] == topic]
-        return len(ends) == 3 and len(set(ends)) == 1
 
     @bounds.three_tries
     def test_a_killed_leader(self):
@@ -156,7 +151,7 @@ class Leaders(ClusterTest):
         self.assertEqual(0, producer.end(), "the others took every record")
         self.cluster.restart(victim)
         self.all_listed()
-        wait_for(lambda: self.ends_agree(topic), 20, "the third replica has caught up")
+        wait_for(lambda: self.all_have_applied(topic), 20, "the third replica has caught up")
         read = clients.kcat(self.cluster.bootstrap, "-C", "-t", topic, "-p", "0", "-o", "beginning", "-e", "-q")
         self.assertTrue([record(number) for number in range(producer.count)] == clients.lines(read))
 

@@ -15,11 +15,6 @@ COMPLAINTS = ("Found", "mismatch", "corrupt", "invalid")
 @clients.needs("kcat", "java")
 @clients.needs_kafka_python()
 class StoppedSegments(ClusterTest):
-    def all_have_applied(self, topic):
-        """A record is acknowledged when a majority has it; the third replica may not even be made by then."""
-        groups = [group for broker in range(self.BROKERS) for group in self.cluster.status(broker)["groups"] if group["topic"] == topic]
-        return [group["applied"] for group in groups] == [max(group["last"] for group in groups)] * self.BROKERS
-
     def test_dump_log(self):
         import kafka.admin
         topic = self.topic("dump")

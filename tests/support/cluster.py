@@ -255,6 +255,11 @@ class ClusterTest(unittest.TestCase):
         type(self)._names += 1
         return f"{word}-{type(self)._names}"
 
+    def all_have_applied(self, topic):
+        """Of a topic with one partition. A record is acknowledged when a majority has it, before the third replica may be made."""
+        groups = [group for broker in range(self.BROKERS) for group in self.cluster.status(broker)["groups"] if group["topic"] == topic]
+        return [group["applied"] for group in groups] == [max(group["last"] for group in groups)] * self.BROKERS
+
     def run(self, result=None):
         bad = len(result.failures) + len(result.errors)
         super().run(result)

@@ -121,9 +121,9 @@ class ClusterTest(unittest.TestCase):
         self.assertNotEqual(ending, self.pid(1))
 
     def test_start_waits_until_all_are_listed(self):
-        self.start()  # or the short timeout may end while broker 0 still starts
+        (self.dir / "node1").mkdir(parents=True)
         (self.dir / "node1" / "lists").write_text("[2]")
-        failed = self.cluster("start", "--timeout", "1", check=False)
+        failed = self.start("--timeout", "1", check=False)
         self.assertEqual(1, failed.returncode)
         self.assertIn("broker 1 is not ready", failed.stderr)
 
