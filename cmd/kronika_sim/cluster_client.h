@@ -39,7 +39,6 @@ struct ClientWorld {
   bool before_upgrade =
       false;  // the metadata version is too low for them, and no raise is asked for
   Log* log = nullptr;
-  bool producers_rest = false;  // they begin no new batch
 
   // Runs `next` after a pause in that range, by the seed.
   void After(std::uint64_t least_ms, std::uint64_t most_ms, Thunk next) const {

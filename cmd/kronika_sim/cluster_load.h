@@ -49,7 +49,6 @@ class ClusterLoad {
   void CreateTopics();
   bool created() const;
   void Start();
-  void RestProducers(bool rest) { world_.producers_rest = rest; }
   void Finish();
   void Stop();
   // Every producer was answered.

@@ -81,15 +81,13 @@ void SimProducer::Pump() {
     repeating_ = false;
     return RetryLater();
   }
-  const bool rests = client_.world().producers_rest;
-  if (rests && batches_.empty()) return RetryLater();
   const std::size_t window = known_ || !plan_.idempotent ? window_ : 1;
   // A broker remembers five batches of a producer, so one that is acknowledged before an earlier
   // one still takes its place (KIP-98, max.in.flight 5).
   const auto open = [&] {
     return batches_.empty() ? 0 : batches_made_ - batches_.front()->number + 1;
   };
-  while (!finishing_ && !rests && open() < window) batches_.push_back(NewBatch());
+  while (!finishing_ && open() < window) batches_.push_back(NewBatch());
   SendUnsent();
 }
 

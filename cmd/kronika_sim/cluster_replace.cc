@@ -80,18 +80,6 @@ void ClusterWorld::CheckImages() {
   }
 }
 
-// A copy of a whole log may take longer than a tiny journal keeps the entries that follow it. It is
-// then made again, until less is written (docs/operate.md, "Sizing").
-bool ClusterWorld::AwaitCatchUp(const std::function<bool()>& caught_up) {
-  if (scheduler_.RunUntilTrue(caught_up, seconds(60))) return true;
-  if (!report_.counts.contains("tiny journals")) return false;
-  Count("producers rested for a copy");
-  load_->RestProducers(true);
-  const bool done = scheduler_.RunUntilTrue(caught_up, seconds(20));
-  load_->RestProducers(false);
-  return done;
-}
-
 void ClusterWorld::LoseDisk() {
   HealFaults();
   scheduler_.RunFor(seconds(1));
@@ -99,7 +87,7 @@ void ClusterWorld::LoseDisk() {
   const auto level = [this] {
     return Failed() || (load_->mover().rests() && EveryReplicaLevel(brokers_) && NothingMoves());
   };
-  if (!AwaitCatchUp(level))
+  if (!scheduler_.RunUntilTrue(level, seconds(60)))
     return Violation("not every replica was level before a disk was lost:" + DescribeBrokers());
   if (Failed()) return;
   std::vector<SimBroker*> can_lose;
@@ -134,7 +122,7 @@ void ClusterWorld::LoseDisk() {
               return Renewed(*broker->broker().Image(), victim.id(), directory);
             }));
   };
-  if (!AwaitCatchUp(renewed))
+  if (!scheduler_.RunUntilTrue(renewed, seconds(60)))
     return Violation("the replacement did not end within 60 s:" + DescribeBrokers());
   if (!Failed()) CheckImages();
   Count("broker replaced");

@@ -123,7 +123,6 @@ class ClusterWorld {
   void StartCopy(SimBroker& victim, Others others);
   // cluster_replace.cc
   void LoseDisk();
-  bool AwaitCatchUp(const std::function<bool()>& caught_up);
   bool NothingMoves();
   void CheckImages();
   bool AskToReplace(BrokerId lost, const Uuid& directory);
