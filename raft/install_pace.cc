@@ -13,7 +13,7 @@ namespace {
 using Seconds = std::chrono::duration<double>;
 
 constexpr double kShareOfTime = 0.1;
-constexpr double kRateMin = 16 << 20;
+constexpr double kRateMin = 32 << 20;
 constexpr double kTimesWrittenMin = 1.5;
 constexpr double kFading = 15.0 / 16;
 constexpr Duration kIdleAfter = std::chrono::seconds(1);
