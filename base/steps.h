@@ -27,4 +27,12 @@ inline void RunInSteps(Loop& loop, std::weak_ptr<const void> owner, std::string_
   });
 }
 
+// The same for a step that owns all that it needs.
+inline void RunInSteps(Loop& loop, std::string_view name, NextStep step) {
+  loop.NameTurn(name);
+  if (step()) return;
+  loop.Post(
+      [&loop, name, step = std::move(step)]() mutable { RunInSteps(loop, name, std::move(step)); });
+}
+
 }  // namespace kronika

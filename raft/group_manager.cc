@@ -5,7 +5,9 @@
 
 #include "base/check.h"
 #include "base/planted.h"
+#include "base/steps.h"
 #include "raft/core/membership.h"
+#include "raft/group_walk.h"
 
 namespace kronika::raft {
 namespace {
@@ -80,12 +82,16 @@ void GroupManager::Start(StoreFailedHandler store_failed) {
   tick_timer_ = loop_.RunAfter(options_.tick, [this] { OnTick(); });
 }
 
-void GroupManager::Stop() {
-  if (stopped_) return;
-  stopped_ = true;
+void GroupManager::Halt() {
+  if (std::exchange(stopped_, true)) return;
   loop_.Cancel(tick_timer_);
   loop_.Cancel(flush_timer_);
+}
+
+void GroupManager::Stop() {
+  Halt();
   awake_.clear();
+  inactive_.clear();
   std::exchange(groups_, {});  // whom a closing group answers may look for another
 }
 
@@ -116,6 +122,8 @@ Group& GroupManager::AddGroup(GroupSpec spec, std::unique_ptr<StateMachine> stat
   if (stands_aside_) group->StandAside();
   if (draws_identities_) group->DrawIdentities();
   group->Hold(SilenceFor(id));
+  inactive_.insert(id);
+  if (added_) added_(id);
   group->Start();
   return *group;
 }
@@ -131,6 +139,7 @@ void GroupManager::CloseGroup(GroupId id) {
   auto group = found->second;  // its completions may still be on their way
   Wake(*group);
   awake_.erase(id);
+  inactive_.erase(id);
   groups_.erase(found);
   for (auto& [peer, link] : peers_) {
     link->beats_out.Forget(id);
@@ -146,8 +155,19 @@ Group* GroupManager::Find(GroupId id) {
   return found == groups_.end() ? nullptr : found->second.get();
 }
 
+Group* GroupManager::After(std::optional<GroupId> id) {
+  const auto next = id ? groups_.upper_bound(*id) : groups_.begin();
+  return next == groups_.end() ? nullptr : next->second.get();
+}
+
 void GroupManager::ForEach(const std::function<void(Group&)>& visit) {
   for (auto& [id, group] : groups_) visit(*group);
+}
+
+void GroupManager::ForEachInSteps(std::string_view name, std::function<void(Group&)> visit) {
+  RunInSteps(loop_, alive_, name, [this, walk = GroupWalk(), visit = std::move(visit)]() mutable {
+    return stopped_ || walk.Step(*this, visit);
+  });
 }
 
 void GroupManager::StandAside() {
@@ -168,6 +188,11 @@ bool GroupManager::IsLive(BrokerId peer) const {
   if (peer == self_) return true;
   auto found = peers_.find(peer);
   return found != peers_.end() && found->second->up(Lane::kLiveness);
+}
+
+bool GroupManager::TakesCalls(BrokerId peer) const {
+  const auto found = peers_.find(peer);
+  return found != peers_.end() && IsLive(peer) && found->second->up(Lane::kData);
 }
 
 bool GroupManager::HeardWithin(BrokerId peer, Duration duration) const {
@@ -285,15 +310,24 @@ void GroupManager::ScheduleTurnEnd() {
   });
 }
 
-void GroupManager::EndTurn() {
-  turn_end_scheduled_ = false;
-  for (int round = 0; round < kDirtyRoundsMax && !dirty_.empty(); ++round) {
-    std::vector<std::weak_ptr<Group>> dirty;
-    std::swap(dirty, dirty_);
-    for (auto& item : dirty) {
-      if (auto group = item.lock()) group->Process();
+void GroupManager::ProcessDirty() {
+  std::size_t left = options_.processed_groups_max;
+  for (int round = 0; round < kDirtyRoundsMax; ++round) {
+    for (std::size_t due = dirty_.size(); due > 0 && left > 0 && !stopped_; --due, --left) {
+      const auto group = dirty_.front().lock();
+      dirty_.pop_front();
+      if (group) group->Process();
     }
   }
+  // Its elections and commits wait behind no partitions.
+  if (left > 0 || stopped_) return;
+  if (const auto found = groups_.find(kMetadataGroup); found != groups_.end())
+    std::shared_ptr(found->second)->Process();
+}
+
+void GroupManager::EndTurn() {
+  turn_end_scheduled_ = false;
+  ProcessDirty();
   auto changes = leader_states_.TakeChanges();
   for (auto& [id, link] : peers_) {
     auto& leaders = link->Open(Lane::kLiveness).leaders;
@@ -360,6 +394,7 @@ void GroupManager::Send(Group& group, Message message) {
 }
 
 void GroupManager::StatusChanged(Group& group) {
+  if (group.active() && Find(group.id()) == &group) inactive_.erase(group.id());
   group.AwakeNode().SetElectionRank(Rank(group));
 }
 

@@ -2,14 +2,15 @@
 // worker's loop.
 //
 // 1. Stepping is event driven: whatever touches a group marks it dirty, and the dirty list is
-//    worked off before the turn's frames leave. The tick only ages timers; no commit waits for it.
+//    worked off before the turn's frames leave, up to `processed_groups_max` and the metadata group
+//    in a turn. The tick only ages timers; no commit waits for it.
 // 2. A gap longer than two ticks ages two ticks at most, and one longer than an election timeout
 //    makes every leadership prove itself again (SAFETY B7).
 // 3. A message for a replica that this broker's metadata does not know yet is answered "not yet";
 //    one for a replica that the metadata places here and that is not here is counted as
 //    misdirected, an error; all others are for replicas that are no more: stale (SAFETY B13). The
 //    metadata is the memory of what was removed here; nothing else is kept of it.
-// 4. A closed liveness stream is silence at once (SAFETY B8).
+// 4. A closed liveness stream is silence at once (SAFETY B8); a thousand groups hear of it a turn.
 // 5. A tick is for groups that are awake. Those at rest sleep (group_manager_sleep.cc): their ages
 //    are those of the link to the peer that they depend on, and a peer that falls silent wakes them
 //    before any of their timers could have run out.
@@ -22,8 +23,10 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
+#include "base/queue.h"
 #include "base/rarely.h"
 #include "raft/agreed_clock.h"
 #include "raft/calls.h"
@@ -45,6 +48,8 @@ struct ManagerOptions {
   std::size_t uncommitted_bytes_max = 128 << 20;
   // More groups that are awake share the ticks in shifts (group_manager_shifts.cc).
   std::size_t ticked_groups_max = 4096;
+  // More groups that are dirty wait for the next turn, in order.
+  std::size_t processed_groups_max = 1024;
 };
 
 // Leaderships that replicas here gained since the start.
@@ -73,6 +78,9 @@ class GroupManager final : public GroupHost {
 
   // Takes the transport's handlers and starts the tick. Waits for nobody.
   void Start(StoreFailedHandler store_failed);
+  // No tick, frame or dirty group is served from now on; the groups stay until they are closed.
+  void Halt();
+  // Halts, and closes all groups.
   void Stop();
 
   // The other brokers of the cluster; frames from others are not taken.
@@ -86,6 +94,12 @@ class GroupManager final : public GroupHost {
   // Ends the replica, which has to be replaced by a new incarnation; its records stay.
   void CloseGroup(GroupId id);
   Group* Find(GroupId id);
+  // The one with the least id above `id`, or of all; null behind the last. See group_walk.h.
+  Group* After(std::optional<GroupId> id);
+  // The record that creates some replica is not durable yet.
+  bool CreationsPending() const { return !inactive_.empty(); }
+  // Told of each group that is added.
+  void SetAdded(std::function<void(GroupId)> told) { added_ = std::move(told); }
   // For good: no replica here, nor one that is added later, leads anything that it does not lead
   // now.
   void StandAside();
@@ -116,7 +130,7 @@ class GroupManager final : public GroupHost {
   void SetGeneration(Generation generation) { generation_ = generation; }
   // Told when a peer's liveness stream closes.
   void SetPeerLost(std::function<void(BrokerId)> told) { peer_lost_ = std::move(told); }
-  // Calls `visit` for every group, in order of id.
+  // Calls `visit` for every group, in order of id and in this turn.
   void ForEach(const std::function<void(Group&)>& visit);
 
   // Without it no message counts as misdirected.
@@ -141,6 +155,8 @@ class GroupManager final : public GroupHost {
   // Of what goes to learners of partitions.
   MoveLimit& move_limit() { return move_limit_; }
   bool IsLive(BrokerId peer) const;
+  // A call that is started in this turn leaves: the data stream stands, too.
+  bool TakesCalls(BrokerId peer) const;
   // Its liveness stream stands, and something came on it so lately.
   bool HeardWithin(BrokerId peer, Duration duration) const;
   // How long this process stood still in all since Start(), now included: gaps that are longer than
@@ -185,6 +201,8 @@ class GroupManager final : public GroupHost {
  private:
   Silence SilenceFor(GroupId group) const;
   bool IsOfAnotherGeneration(const SuperFrame& frame) const;
+  // The first step runs inside the call, and none after Halt().
+  void ForEachInSteps(std::string_view name, std::function<void(Group&)> visit);
   void OnTick();
   void TellAll(std::uint64_t ticks);
   // Since the last tick.
@@ -195,6 +213,7 @@ class GroupManager final : public GroupHost {
   Status RoomOnDisk() const;
   void ScheduleTurnEnd();
   void EndTurn();
+  void ProcessDirty();
   void FlushLinks();
   void OnFrame(BrokerId from, Lane lane, Frame frame);
   void OnPeer(PeerState state);
@@ -252,6 +271,8 @@ class GroupManager final : public GroupHost {
   std::map<BrokerId, std::unique_ptr<PeerLink>> peers_;
   std::map<GroupId, std::shared_ptr<Group>> groups_;
   std::map<GroupId, Group*> awake_;  // all others sleep
+  std::set<GroupId> inactive_;
+  std::function<void(GroupId)> added_;
   std::uint64_t fallen_asleep_ = 0;
   PlacedHere placed_here_;
   std::function<DiskRoom()> disk_room_;
@@ -268,7 +289,7 @@ class GroupManager final : public GroupHost {
   LeadershipCounters leaderships_gained_;
   bool stands_aside_ = false;
   bool draws_identities_ = false;
-  std::vector<std::weak_ptr<Group>> dirty_;
+  Queue<std::weak_ptr<Group>> dirty_;
   std::uint64_t metadata_index_ = 0;
   std::int64_t uncommitted_bytes_ = 0;
   std::int64_t admitted_bytes_ = 0;

@@ -69,12 +69,12 @@ void GroupManager::OnPeer(PeerState state) {
 }
 
 void GroupManager::ResetProgress(BrokerId peer) {
-  for (auto& [id, group] : groups_) {
-    if (!group->active() || group->node().role() != Role::kLeader || !HasReplicaOn(*group, peer))
-      continue;
-    group->AwakeNode().ResetProgress(peer);
-    MarkDirty(*group);
-  }
+  ForEachInSteps("a peer's stream that came or went", [this, peer](Group& group) {
+    if (!group.active() || group.node().role() != Role::kLeader || !HasReplicaOn(group, peer))
+      return;
+    group.AwakeNode().ResetProgress(peer);
+    MarkDirty(group);
+  });
 }
 
 // One line for the first and one a minute for what follows: a bad link damages frame after frame.
@@ -92,19 +92,19 @@ void GroupManager::CountDamage(PeerLink& link) {
 void GroupManager::OnLivenessChanged(PeerLink& link) {
   link.disk_room = DiskRoom::kUnsaid;
   if (!link.up(Lane::kLiveness) && peer_lost_) peer_lost_(link.peer());
-  for (auto& [id, group] : groups_) {
-    if (!HasReplicaOn(*group, link.peer())) continue;
-    int rank = Rank(*group);
-    group->AwakeNode().SetElectionRank(rank);
-    if (!group->active()) continue;
-    if (!link.up(Lane::kLiveness)) {
-      group->AwakeNode().OnPeerSilent(link.peer());
-    } else if (!group->status().leader.valid() && rank == 0 &&
-               group->status().membership.IsVoter(group->self())) {
-      group->Campaign();  // a group without a leader has a new voter to ask
+  ForEachInSteps("a peer that came or went", [this, peer = link.peer()](Group& group) {
+    if (!HasReplicaOn(group, peer)) return;
+    int rank = Rank(group);
+    group.AwakeNode().SetElectionRank(rank);
+    if (!group.active()) return;
+    if (!IsLive(peer)) {
+      group.AwakeNode().OnPeerSilent(peer);
+    } else if (!group.status().leader.valid() && rank == 0 &&
+               group.status().membership.IsVoter(group.self())) {
+      group.Campaign();  // a group without a leader has a new voter to ask
     }
-    MarkDirty(*group);
-  }
+    MarkDirty(group);
+  });
 }
 
 // A broker without metadata is of no generation yet.

@@ -13,9 +13,9 @@ Silence GroupManager::SilenceFor(GroupId group) const {
 
 void GroupManager::ReleasePartitions() {
   if (std::exchange(partition_silence_, Silence::kNone) == Silence::kNone || frozen_) return;
-  for (auto& [id, group] : groups_) {
-    if (id != kMetadataGroup) group->Release();
-  }
+  ForEachInSteps("the release of the partitions", [this](Group& group) {
+    if (group.id() != kMetadataGroup && group.silent() && !frozen_) group.Release();
+  });
 }
 
 void GroupManager::ReleaseVotes() {

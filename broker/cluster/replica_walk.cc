@@ -13,13 +13,10 @@ std::string_view RoleOf(const raft::NodeStatus& status) {
 
 bool ReplicaWalk::Step(raft::GroupManager& groups, const metadata::Image& image,
                        const Visit& visit) {
-  if (ids_.empty()) groups.ForEach([this](raft::Group& group) { ids_.push_back(group.id()); });
-  for (const std::size_t end = std::min(ids_.size(), next_ + kPerStep); next_ < end; ++next_) {
-    const metadata::PartitionRef place = image.FindGroup(ids_[next_]);
-    if (place && place.topic->hidden) continue;
-    if (raft::Group* group = groups.Find(ids_[next_])) visit(*group, place);
-  }
-  return next_ == ids_.size();
+  return walk_.Step(groups, [&](raft::Group& group) {
+    const metadata::PartitionRef place = image.FindGroup(group.id());
+    if (!place || !place.topic->hidden) visit(group, place);
+  });
 }
 
 }  // namespace kronika::broker

@@ -1,16 +1,14 @@
 // ReplicaWalk: visits the Raft groups that have a replica on this broker, by id and in steps.
 //
-// On the broker's loop. Those of hidden topics are left out, and so are those that are added or
-// removed meanwhile.
+// On the broker's loop. Those of hidden topics are left out.
 #pragma once
 
 #include <cstddef>
 #include <functional>
 #include <string_view>
-#include <vector>
 
 #include "metadata/image.h"
-#include "raft/group_manager.h"
+#include "raft/group_walk.h"
 
 namespace kronika::broker {
 
@@ -19,7 +17,7 @@ std::string_view RoleOf(const raft::NodeStatus& status);
 
 class ReplicaWalk {
  public:
-  static constexpr std::size_t kPerStep = 1'000;
+  static constexpr std::size_t kPerStep = raft::GroupWalk::kPerStep;
   // The metadata group has no place, nor has a group that the image does not know yet.
   using Visit = std::function<void(raft::Group&, const metadata::PartitionRef& place)>;
 
@@ -27,8 +25,7 @@ class ReplicaWalk {
   bool Step(raft::GroupManager& groups, const metadata::Image& image, const Visit& visit);
 
  private:
-  std::vector<GroupId> ids_;  // as they were at the first step
-  std::size_t next_ = 0;
+  raft::GroupWalk walk_;
 };
 
 }  // namespace kronika::broker
