@@ -73,7 +73,7 @@ void Broker::MakeClusterParts() {
         controller_calls_->Handle(kind, payload, std::move(done));
       },
       config_.self.broker, [this] { return ControllerId(); },
-      [this](BrokerId peer) { return groups_->IsLive(peer); },
+      [this](BrokerId peer) { return groups_->TakesCalls(peer); },
       [this] { return Image()->format_version >= metadata::kVersionOfRights; }});
   MakeLeaderParts();
   admin_ = std::make_unique<Admin>(Admin::Environment{seams_.loop, *controller_link_, *leadership_,

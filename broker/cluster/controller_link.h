@@ -25,6 +25,7 @@ class ControllerLink {
     BrokerId self;
     // The metadata leader as far as this broker knows; kNoBroker.
     std::function<BrokerId()> controller;
+    // Whether a call to that broker leaves now. Its streams come up one by one.
     std::function<bool(BrokerId)> connected;
     // Whether every broker understands CallKind::kForCaller.
     std::function<bool()> names_callers = [] { return false; };
