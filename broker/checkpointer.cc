@@ -1,12 +1,15 @@
 #include "broker/checkpointer.h"
 
-#include <map>
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/planted.h"
+#include "base/steps.h"
 #include "broker/partition/log_failure.h"
 #include "broker/store_keys.h"
+#include "raft/group_walk.h"
 
 namespace kronika::broker {
 namespace {
@@ -18,16 +21,19 @@ constexpr Duration kRewritePatience = std::chrono::milliseconds(500);
 }  // namespace
 
 struct Checkpointer::Pass {
+  Instant began;
   wal::JournalPosition start;
-  std::vector<GroupId> groups;
-  std::map<GroupId, Incarnation> incarnations;  // of these, at the start
-  std::size_t next = 0;
+  raft::GroupWalk walk;
+  bool walked = false;
+  bool next_posted = false;
   std::size_t running = 0;
   Status status;
-  bool closing = false;  // the last one of this life: recorded in any case
+  bool closing = false;   // the last one of this life: recorded in any case
+  bool periodic = false;  // only if some group wrote
   bool rewrite_over = false;
   TimerId patience;
   std::vector<std::pair<GroupId, Index>> applied;
+  std::size_t released = 0;  // of these
   Done<void> done;
 };
 
@@ -49,9 +55,14 @@ Result<wal::CheckpointMark> DecodeMark(const std::optional<std::string>& value) 
 }
 
 Checkpointer::Checkpointer(Environment environment, wal::CheckpointMark last)
-    : environment_(std::move(environment)), last_(last) {}
+    : environment_(std::move(environment)), last_(last) {
+  environment_.groups.SetAdded([this](GroupId id) {
+    if (running_) added_.insert(id);
+  });
+}
 
 Checkpointer::~Checkpointer() {
+  environment_.groups.SetAdded(nullptr);
   environment_.loop.Cancel(timer_);
 }
 
@@ -73,18 +84,14 @@ void Checkpointer::OnTimer() {
     return environment_.groups.StoreFailed(*failure);
   }
   if (running_ || environment_.loop.Now() < not_before_) return;
-  if (!environment_.journal.WantsCheckpoint() && !Due()) return;
-  Run(Purpose::kRoom, [this](Status status) { OnOutcome(status); });
-}
-
-bool Checkpointer::Due() {
-  const Instant now = environment_.loop.Now();
-  if (now < due_ || KRONIKA_PLANTED("checkpoints-by-volume-only")) return false;
-  bool any = false;
-  environment_.groups.ForEach([&](raft::Group& group) { any |= group.wrote_since_checkpoint(); });
-  // An idle broker does not ask all of its groups at every look.
-  if (!any) due_ = now + kPeriodMax;
-  return any;
+  const bool wanted = environment_.journal.WantsCheckpoint();
+  const bool due =
+      environment_.loop.Now() >= due_ && !KRONIKA_PLANTED("checkpoints-by-volume-only");
+  if (!wanted && !due) return;
+  auto pass = std::make_shared<Pass>();
+  pass->periodic = !wanted;
+  pass->done = [this](const Status& status) { OnOutcome(status); };
+  Begin(pass);
 }
 
 // Damage is the business of its partition, which fences itself.
@@ -99,6 +106,10 @@ void Checkpointer::Run(Purpose purpose, Done<void> done) {
   auto pass = std::make_shared<Pass>();
   pass->closing = purpose == Purpose::kClosing;
   pass->done = std::move(done);
+  Begin(pass);
+}
+
+void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
   bool busy = running_;
   running_ = true;
   if (busy || environment_.creations_pending()) {
@@ -111,12 +122,9 @@ void Checkpointer::Run(Purpose purpose, Done<void> done) {
   }
   if (environment_.journal.status().checkpoint_id < last_.id) return RecordAgain(pass);
   pass->start = environment_.journal.CheckpointStart();  // 1
-  environment_.groups.ForEach([&](raft::Group& group) {
-    if (!group.wrote_since_checkpoint()) return;
-    pass->groups.push_back(group.id());
-    pass->incarnations.emplace(group.id(), group.self().incarnation);
-  });
-  NextGroups(pass);
+  pass->began = environment_.loop.Now();
+  added_.clear();
+  NextGroup(pass);
 }
 
 // The last life ended between the store's word and the journal's. The journal has to know before
@@ -131,26 +139,36 @@ void Checkpointer::RecordAgain(const std::shared_ptr<Pass>& pass) {
   });
 }
 
-void Checkpointer::NextGroups(const std::shared_ptr<Pass>& pass) {
-  while (pass->status && pass->running < kAtOnce && pass->next < pass->groups.size()) {
-    StartGroup(pass, pass->groups[pass->next++]);
+// A group that wrote before the pass's start still says so when the walk comes to it.
+void Checkpointer::NextGroup(const std::shared_ptr<Pass>& pass) {
+  const auto has_more = [&] { return pass->status && !pass->walked; };
+  for (std::size_t left = raft::GroupWalk::kPerStep; left > 0 && has_more(); --left) {
+    if (pass->running == kAtOnce) return;
+    raft::Group* group = pass->walk.Next(environment_.groups);
+    pass->walked = group == nullptr;
+    if (!group || !group->wrote_since_checkpoint() || added_.contains(group->id())) continue;
+    StartGroup(pass, *group);
+    break;
   }
-  if (pass->running == 0) Release(pass);
+  if (has_more()) return NextGroupLater(pass);
+  if (pass->running == 0 && !pass->next_posted) Release(pass);
 }
 
-// The log of a later replica begins behind the pass's start, and its indexes are its own.
-bool Checkpointer::HasSuccessor(const Pass& pass, GroupId id) const {
-  const raft::Group* group = environment_.groups.Find(id);
-  return group != nullptr && group->self().incarnation != pass.incarnations.at(id) &&
-         !KRONIKA_PLANTED("checkpoint-releases-successor");
+void Checkpointer::NextGroupLater(const std::shared_ptr<Pass>& pass) {
+  if (std::exchange(pass->next_posted, true)) return;
+  environment_.loop.Post([this, alive = std::weak_ptr(alive_), pass] {
+    if (!alive.lock()) return;
+    pass->next_posted = false;
+    environment_.loop.NameTurn("a checkpoint's capture");
+    NextGroup(pass);
+  });
 }
 
-void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, GroupId id) {
-  raft::Group* group = environment_.groups.Find(id);
-  if (!group || HasSuccessor(*pass, id)) return;  // removed meanwhile
+void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, raft::Group& group) {
+  const GroupId id = group.id();
   ++pass->running;
-  group->Checkpoint([this, alive = std::weak_ptr(alive_), pass,
-                     id](Result<raft::Group::Checkpointed> captured) {  // 2
+  group.Checkpoint([this, alive = std::weak_ptr(alive_), pass,
+                    id](Result<raft::Group::Checkpointed> captured) {  // 2
     if (!alive.lock()) return;
     if (!captured) return GroupFailed(pass, id, std::move(captured).error());
     pass->applied.emplace_back(id, captured->applied);
@@ -172,21 +190,38 @@ void Checkpointer::GroupDone(const std::shared_ptr<Pass>& pass, Status status) {
   --pass->running;
   ++counters_.groups;
   if (!status && pass->status) pass->status = std::move(status);
-  NextGroups(pass);
+  NextGroupLater(pass);
 }
 
 void Checkpointer::Release(const std::shared_ptr<Pass>& pass) {
-  if (!pass->status) {
-    // What the others captured lies in the store; nobody has released it.
-    for (const auto& [id, applied] : pass->applied) {
+  if (pass->periodic && pass->status && pass->applied.empty()) {
+    running_ = false;
+    due_ = environment_.loop.Now() + kPeriodMax;
+    return;
+  }
+  RunInSteps(environment_.loop, alive_, "a checkpoint's release", [this, pass] {
+    if (!ReleaseSome(*pass)) return false;
+    pass->status ? Rewrite(pass) : End(pass, pass->status);
+    return true;
+  });
+}
+
+bool Checkpointer::ReleaseSome(Pass& pass) {
+  const std::size_t end = std::min(pass.applied.size(), pass.released + raft::GroupWalk::kPerStep);
+  for (; pass.released < end; ++pass.released) {
+    const auto [id, applied] = pass.applied[pass.released];
+    if (!pass.status) {
+      // What it captured lies in the store; nobody has released it.
       raft::Group* group = environment_.groups.Find(id);
       if (group && !KRONIKA_PLANTED("given-up-pass-forgets")) group->CheckpointAgain();
+    } else if (!added_.contains(id) || KRONIKA_PLANTED("checkpoint-releases-successor")) {
+      environment_.journal.ReleaseTo(id, applied);  // 3
     }
-    return End(pass, pass->status);
   }
-  for (const auto& [group, applied] : pass->applied) {
-    if (!HasSuccessor(*pass, group)) environment_.journal.ReleaseTo(group, applied);  // 3
-  }
+  return pass.released == pass.applied.size();
+}
+
+void Checkpointer::Rewrite(const std::shared_ptr<Pass>& pass) {
   if (!environment_.journal.OldestIsPinned()) return Mark(pass);
   ++counters_.rewrites;
   // The rewritten entries may have to wait for room that only this checkpoint frees, so it does not
@@ -233,6 +268,11 @@ void Checkpointer::End(const std::shared_ptr<Pass>& pass, Status status) {
   const Instant now = environment_.loop.Now();
   (status ? due_ : not_before_) = now + (status ? kPeriodMax : kPauseAfterFailure);
   ++(status ? counters_.completed : counters_.given_up);
+  if (status) {
+    const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(now - pass->began);
+    environment_.log.Debug("a checkpoint of {} groups took {} ms", pass->applied.size(),
+                           took.count());
+  }
   pass->done(std::move(status));
 }
 

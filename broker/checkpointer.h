@@ -7,12 +7,13 @@
 //   Each step waits for the one before it; only the fourth is given up when it takes long.
 //
 // On the worker's loop. One checkpoint is under way at a time. Nothing in it is undone when a step
-// fails: the checkpoint is given up, and the next one begins anew.
+// fails: the checkpoint is given up, and the next one begins anew. A turn captures one group, or
+// passes over or releases a thousand.
 #pragma once
 
 #include <functional>
 #include <memory>
-#include <vector>
+#include <set>
 
 #include "base/kv.h"
 #include "base/log.h"
@@ -62,15 +63,18 @@ class Checkpointer {
  private:
   struct Pass;
   void OnTimer();
-  bool Due();
+  void Begin(const std::shared_ptr<Pass>& pass);
   void OnOutcome(const Status& status);
   void RecordAgain(const std::shared_ptr<Pass>& pass);
-  void NextGroups(const std::shared_ptr<Pass>& pass);
-  bool HasSuccessor(const Pass& pass, GroupId id) const;
-  void StartGroup(const std::shared_ptr<Pass>& pass, GroupId id);
+  void NextGroup(const std::shared_ptr<Pass>& pass);
+  void NextGroupLater(const std::shared_ptr<Pass>& pass);
+  void StartGroup(const std::shared_ptr<Pass>& pass, raft::Group& group);
   void GroupFailed(const std::shared_ptr<Pass>& pass, GroupId id, Error error);
   void GroupDone(const std::shared_ptr<Pass>& pass, Status status);
   void Release(const std::shared_ptr<Pass>& pass);
+  // True after the last group.
+  bool ReleaseSome(Pass& pass);
+  void Rewrite(const std::shared_ptr<Pass>& pass);
   void Mark(const std::shared_ptr<Pass>& pass);
   void End(const std::shared_ptr<Pass>& pass, Status status);
 
@@ -78,6 +82,8 @@ class Checkpointer {
   wal::CheckpointMark last_;
   TimerId timer_;
   bool running_ = false;
+  // Since the pass began. Their logs begin behind its start, and their indexes are their own.
+  std::set<GroupId> added_;
   Instant not_before_;
   Instant due_;
   CheckpointerCounters counters_;

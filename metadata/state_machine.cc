@@ -7,6 +7,8 @@
 
 #include "base/check.h"
 #include "base/planted.h"
+#include "base/steps.h"
+#include "metadata/change_steps.h"
 #include "metadata/codec.h"
 
 namespace kronika::metadata {
@@ -84,21 +86,29 @@ void StateMachine::OnStatus(const raft::NodeStatus& status) {
 void StateMachine::OnAdvance(const raft::NodeStatus&) {}
 
 void StateMachine::Checkpoint(raft::CheckpointPoint point, Done<KvBatch> done) {
-  Result<KvBatch> result;
   before_checkpoint_ = {checkpointed_, carried_out_};
   if (failed_ || point.applied != image_->applied) {
-    result = Fail(ErrorCode::kUnavailable, "the image is not at the point of the checkpoint",
-                  "metadata checkpoint");
-  } else {
-    AddChanges(checkpointed_ ? *checkpointed_ : Image{}, *image_, *result);
-    result->Put(ReplicaKey(), std::move(point.replica));
-    // No checkpoint begins while something is still to be carried out.
-    result->Delete(CarriedOutKey());
-    carried_out_.reset();
-    checkpointed_ = image_;
+    return loop_.Post([done = std::move(done)]() mutable {
+      done(Fail(ErrorCode::kUnavailable, "the image is not at the point of the checkpoint",
+                "metadata checkpoint"));
+    });
   }
-  loop_.Post(
-      [result = std::move(result), done = std::move(done)]() mutable { done(std::move(result)); });
+  KvBatch batch;
+  batch.Put(ReplicaKey(), std::move(point.replica));
+  // No checkpoint begins while something is still to be carried out.
+  batch.Delete(CarriedOutKey());
+  ChangeSteps steps(checkpointed_ ? *checkpointed_ : Image{}, *image_, batch);
+  carried_out_.reset();
+  checkpointed_ = image_;
+  NextStep step = [steps = std::move(steps), batch = std::move(batch),
+                   done = std::move(done)]() mutable {
+    if (!steps.AddSome(batch)) return false;
+    done(std::move(batch));
+    return true;
+  };
+  loop_.Post([&loop = loop_, step = std::move(step)]() mutable {
+    RunInSteps(loop, "a checkpoint of the metadata", std::move(step));
+  });
 }
 
 void StateMachine::CheckpointFailed() {

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "base/bytes.h"
+#include "metadata/change_steps.h"
 #include "metadata/codec.h"
 #include "metadata/delta.h"
 
@@ -230,29 +231,42 @@ Result<ImagePtr> LoadImage(const Pairs& pairs) {
   return loader.Finish();
 }
 
-void AddChanges(const Image& before, const Image& after, KvBatch& batch) {
-  const Delta delta = Diff(before, after);
+ChangeSteps::ChangeSteps(const Image& before, const Image& after, KvBatch& batch)
+    : delta_(Diff(before, after)) {
   batch.Put(Key(kState, ""), EncodeState(after));
-  for (const auto id : delta.brokers) {
+  for (const auto id : delta_.brokers) {
     const Broker* broker = after.FindBroker(id);
     broker ? batch.Put(BrokerKey(id), EncodeBroker(*broker)) : batch.Delete(BrokerKey(id));
   }
-  for (const auto& [topic_before, topic_after] : delta.topics) {
-    topic_after ? batch.Put(TopicKey(topic_after->id), EncodeTopic(*topic_after))
-                : batch.Delete(TopicKey(topic_before->id));
-  }
-  for (const auto& change : delta.groups) {
-    const PartitionPtr& partition = change.after.partition;
-    partition ? batch.Put(PartitionKey(partition->group),
-                          EncodePartition(change.after.topic->id, *partition))
-              : batch.Delete(PartitionKey(change.before.partition->group));
-  }
-  for (const auto& config : delta.broker_configs) {
+  for (const auto& config : delta_.broker_configs) {
     const std::string* value = after.broker_configs.Find(config);
     value ? batch.Put(ConfigKey(config), *value) : batch.Delete(ConfigKey(config));
   }
   AddAccessChanges(before, after, batch);
   AddNameFloorChanges(before, after, batch);
+  batch.ops.reserve(batch.ops.size() + delta_.topics.size() + delta_.groups.size());
+}
+
+bool ChangeSteps::AddSome(KvBatch& batch) {
+  std::size_t left = kPerStep;
+  for (; left > 0 && topics_added_ < delta_.topics.size(); --left) {
+    const auto [topic_before, topic_after] = std::move(delta_.topics[topics_added_++]);
+    topic_after ? batch.Put(TopicKey(topic_after->id), EncodeTopic(*topic_after))
+                : batch.Delete(TopicKey(topic_before->id));
+  }
+  for (; left > 0 && groups_added_ < delta_.groups.size(); --left) {
+    const GroupChange change = std::move(delta_.groups[groups_added_++]);
+    const PartitionPtr& partition = change.after.partition;
+    partition ? batch.Put(PartitionKey(partition->group),
+                          EncodePartition(change.after.topic->id, *partition))
+              : batch.Delete(PartitionKey(change.before.partition->group));
+  }
+  return left > 0;
+}
+
+void AddChanges(const Image& before, const Image& after, KvBatch& batch) {
+  ChangeSteps steps(before, after, batch);
+  while (!steps.AddSome(batch)) continue;
 }
 
 std::string EncodePairs(const Pairs& pairs) {

@@ -54,7 +54,7 @@ class CoordinatorPartition : public PartitionState {
 
   // PartitionState
   void OnLeadership(std::optional<Term> term) final;
-  Changes TakeChanges() final { return map_.TakeChanges(); }
+  TakenChanges TakeChanges() final { return TakenChanges(map_.TakeChanges()); }
   void ChangesLost() final { map_.ChangesLost(); }
   std::vector<std::string> Keys() const final { return map_.Keys(); }
 

@@ -165,13 +165,15 @@ std::optional<std::string> GroupMap::FirstGroupFrom(std::string_view from) const
   return out;
 }
 
-GroupMap::Changes GroupMap::TakeChanges() {
-  taken_ = std::exchange(changes_, {});
-  return taken_;
+TakenChanges GroupMap::TakeChanges() {
+  const auto earlier =
+      std::exchange(taken_, std::make_shared<Changes>(std::exchange(changes_, {})));
+  return {taken_, earlier.use_count() == 1 ? std::move(*earlier) : Changes{}};
 }
 
 void GroupMap::ChangesLost() {
-  for (auto& [key, value] : std::exchange(taken_, {})) changes_.try_emplace(key, std::move(value));
+  const auto lost = std::exchange(taken_, std::make_shared<Changes>());
+  changes_.insert(lost->begin(), lost->end());
 }
 
 template <class Visit>
@@ -190,7 +192,7 @@ void GroupMap::ForEachKey(Visit visit) const {
 void GroupMap::Clear() {
   ForEachKey([this](std::string key) { changes_[std::move(key)] = std::nullopt; });
   for (auto& [key, value] : changes_) value = std::nullopt;
-  for (const auto& [key, value] : taken_) changes_[key] = std::nullopt;
+  for (const auto& [key, value] : *taken_) changes_[key] = std::nullopt;
   groups_.clear();
   offsets_.clear();
   committed_.clear();
@@ -201,7 +203,7 @@ void GroupMap::Clear() {
 std::vector<std::string> GroupMap::Keys() const {
   std::vector<std::string> out;
   ForEachKey([&out](std::string key) { out.push_back(std::move(key)); });
-  for (const Changes* changes : {&changes_, &taken_}) {
+  for (const Changes* changes : {&changes_, &std::as_const(*taken_)}) {
     for (const auto& [key, value] : *changes) {
       if (!value) out.push_back(key);
     }

@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,6 +22,7 @@
 #include "broker/group/consumer_map.h"
 #include "broker/group/pending_offsets.h"
 #include "broker/group/records.h"
+#include "broker/partition/taken_changes.h"
 #include "broker/partition_id.h"
 
 namespace kronika::broker {
@@ -64,9 +66,9 @@ class GroupMap {
   // The least such name that is not below `from`.
   std::optional<std::string> FirstGroupFrom(std::string_view from) const;
 
-  // Changes since the last call, by record key: the new value, or none for a deletion.
-  using Changes = std::map<std::string, std::optional<std::string>, std::less<>>;
-  Changes TakeChanges();
+  // Changes since the last call, by record key; in constant time.
+  using Changes = StateChanges;
+  TakenChanges TakeChanges();
   // The changes that were taken last did not reach the store.
   void ChangesLost();
   // An install: everything goes, and every record of the new log follows.
@@ -95,8 +97,8 @@ class GroupMap {
   AllOffsets offsets_;
   CommittedCounts committed_;  // of offsets_
   PendingOffsets pending_;
-  Changes changes_;  // since the last TakeChanges
-  Changes taken_;    // by the last one
+  Changes changes_;                                               // since the last TakeChanges
+  std::shared_ptr<Changes> taken_ = std::make_shared<Changes>();  // by the last one, and shared
   std::uint64_t skipped_ = 0;
 };
 

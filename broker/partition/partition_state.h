@@ -11,7 +11,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,6 +20,7 @@
 #include "base/buffer.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "broker/partition/taken_changes.h"
 #include "wal/record_batch.h"
 
 namespace kronika::broker {
@@ -42,9 +42,8 @@ class PartitionState {
   // Told again and again; a term that ended in doubt may go on.
   virtual void OnLeadership(std::optional<Term> term) = 0;
 
-  // What changed since the last call: the value, or none for a key that is gone.
-  using Changes = std::map<std::string, std::optional<std::string>, std::less<>>;
-  virtual Changes TakeChanges() = 0;
+  // What changed since the last call.
+  virtual TakenChanges TakeChanges() = 0;
   // What was taken last did not reach the store.
   virtual void ChangesLost() = 0;
   // All keys that the store may hold.

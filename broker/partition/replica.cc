@@ -231,23 +231,15 @@ void Replica::Checkpoint(raft::CheckpointPoint point, Done<KvBatch> done) {
   }
   wal::CheckpointState state{point.applied, point.applied_term, point.append_time_ms,
                              std::move(point.replica), producers_.Encode()};
-  KvBatch changes;
-  AddStateChanges(changes);
-  if (KRONIKA_PLANTED("map-and-index-in-two-batches") && !changes.empty()) {
-    environment_.loop.RunAfter(
-        std::chrono::milliseconds(200),
-        [&kv = environment_.kv, late = std::exchange(changes, {})]() mutable {
-          kv.Apply(std::move(late), Durability::kBuffered, [](kronika::Status) {});
-        });
-  }
-  log_->Checkpoint(std::move(state),
-                   [staged = staged_, batch = std::move(changes), group = manifest_.group,
-                    done = std::move(done)](Result<wal::Manifest> manifest) mutable {
-                     if (!manifest) return done(std::unexpected(manifest.error()));
-                     batch.Put(PartitionKey(group), wal::EncodeManifest(*manifest));
-                     staged->ForgetTo(manifest->applied, batch);
-                     done(std::move(batch));
-                   });
+  log_->Checkpoint(std::move(state), [staged = staged_, group = manifest_.group,
+                                      done = WithStateChanges(std::move(done))](
+                                         Result<wal::Manifest> manifest) mutable {
+    if (!manifest) return done(std::unexpected(manifest.error()));
+    KvBatch batch;
+    batch.Put(PartitionKey(group), wal::EncodeManifest(*manifest));
+    staged->ForgetTo(manifest->applied, batch);
+    done(std::move(batch));
+  });
 }
 
 }  // namespace kronika::broker

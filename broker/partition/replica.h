@@ -62,6 +62,7 @@ class Replica final : public Partition, public raft::StateMachine {
   void OnTimer();
   // Nothing that was applied waits to be written.
   bool AllInSegments() const { return log_ && log_->pending_bytes() == 0; }
+  std::size_t segment_count() const { return log_ ? log_->segment_count() : 0; }
   // What compaction may and should do now; none where the topic's policy does not have it, or while
   // a pass is under way.
   std::optional<wal::CleaningPlan> PlanCompaction() const;
@@ -135,7 +136,8 @@ class Replica final : public Partition, public raft::StateMachine {
   void ReadStateAgain(std::int64_t offset, Done<void> done);
   void ApplyToState(const Slice& batches);
   void BeginToApply();
-  void AddStateChanges(KvBatch& batch) const;
+  // Takes the kept state's changes now; the result adds them to its batch, and then calls `done`.
+  Done<KvBatch> WithStateChanges(Done<KvBatch> done);
   void TellState();
   bool StateIsBehind() const;
 

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/planted.h"
+#include "base/steps.h"
 #include "broker/partition/replica.h"
 #include "broker/store_keys.h"
 #include "wal/log/directory.h"
@@ -133,15 +134,33 @@ void Replica::BeginToApply() {
   if (group_) OnAdvance(group_->status());
 }
 
-void Replica::AddStateChanges(KvBatch& batch) const {
-  if (!kept_state_) return;
-  for (auto& [key, value] : kept_state_->TakeChanges()) {
-    if (value) {
-      batch.Put(kept_state_prefix_ + key, *value);
-    } else {
-      batch.Delete(kept_state_prefix_ + key);
-    }
+Done<KvBatch> Replica::WithStateChanges(Done<KvBatch> done) {
+  if (!kept_state_) return done;
+  Loop& loop = environment_.loop;
+  TakenChanges changes = kept_state_->TakeChanges();
+  if (KRONIKA_PLANTED("map-and-index-in-two-batches") && changes.size() > 0) {
+    KvBatch late;
+    while (!changes.AddSome(kept_state_prefix_, late)) continue;
+    loop.RunAfter(std::chrono::milliseconds(200), [&kv = environment_.kv, late]() mutable {
+      kv.Apply(std::move(late), Durability::kBuffered, [](kronika::Status) {});
+    });
+    return done;
   }
+  return [&loop, alive = std::weak_ptr(alive_), prefix = kept_state_prefix_,
+          changes = std::move(changes), done = std::move(done)](Result<KvBatch> batch) mutable {
+    if (!batch) return done(std::move(batch));
+    batch->ops.reserve(batch->ops.size() + changes.size());
+    RunInSteps(loop, "a checkpoint's changes of a coordinator",
+               [alive, prefix, changes = std::move(changes), batch = std::move(batch),
+                done = std::move(done)]() mutable {
+                 // The store may have forgotten a replica that was removed meanwhile.
+                 if (IsClosed(alive))
+                   batch = Fail(ErrorCode::kShutdown, "the partition was closed");
+                 if (batch && !changes.AddSome(prefix, *batch)) return false;
+                 done(std::move(batch));
+                 return true;
+               });
+  };
 }
 
 void Replica::CheckpointFailed() {

@@ -143,6 +143,10 @@ const std::optional<Error>& PartitionLog::failure() const {
 std::size_t PartitionLog::pending_bytes() const {
   return core_->pending_bytes;
 }
+std::size_t PartitionLog::segment_count() const {
+  return core_->segments.size();
+}
+
 std::uint64_t PartitionLog::bytes() const {
   std::uint64_t out = core_->pending_bytes;
   for (const auto& segment : core_->segments) out += segment->bytes();

@@ -103,6 +103,7 @@ class PartitionLog {
   std::uint32_t aborted_removals() const;
   const std::optional<Error>& failure() const;
   std::size_t pending_bytes() const;
+  std::size_t segment_count() const;
   // Of all batches, those that are not in segments yet included.
   std::uint64_t bytes() const;
 

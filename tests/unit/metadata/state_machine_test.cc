@@ -5,6 +5,7 @@
 
 #include "base/fake_kv.h"
 #include "base/sim_loop.h"
+#include "metadata/change_steps.h"
 #include "metadata/codec.h"
 #include "tests/unit/metadata/world.h"
 
@@ -135,6 +136,30 @@ TEST_F(StateMachineTest, ARestartGoesOnWhereTheCheckpointEnded) {
   for (std::size_t i = 7; i < entries.size(); ++i) machine->Apply(entries[i]);
   EXPECT_TRUE(machine->image()->SameContent(*whole));
   EXPECT_EQ(machine->image()->applied, whole->applied);
+}
+
+TEST_F(StateMachineTest, ALargeCheckpointIsOfTheImageThatItBeganWith) {
+  auto machine = Make(Founding());
+  for (const auto& entry : Life(0)) machine->Apply(entry);
+  const auto create = [&](std::uint8_t topic, std::uint32_t first, std::uint32_t count) {
+    TopicCreated record{.name = "t" + std::to_string(topic), .topic = TestUuid(topic)};
+    for (std::uint32_t id = first; id < first + count; ++id)
+      record.partitions.push_back({GroupId{id}, {{BrokerId{1}, kPlacedHere}}});
+    machine->Apply(EntryOf(machine->image()->applied.value + 1, {record}));
+  };
+  constexpr std::uint32_t kLarge = 2 * ChangeSteps::kPerStep;
+  create(1, 1, kLarge);
+  const ImagePtr captured = machine->image();
+  ASSERT_EQ(captured->groups.size(), kLarge);
+  std::optional<Result<KvBatch>> batch;
+  machine->Checkpoint({.applied = captured->applied}, [&](auto made) { batch = std::move(made); });
+  scheduler_.Step();
+  EXPECT_FALSE(batch.has_value());
+  create(2, kLarge + 1, 1);
+  kv_->Apply(Wait(batch).value(), Durability::kBuffered, [](Status) {});
+  EXPECT_TRUE(StateMachine::Load(*kv_).value().value().image->SameContent(*captured));
+  Checkpoint(*machine);
+  EXPECT_EQ(StateMachine::Load(*kv_).value().value().image->groups.size(), kLarge + 1);
 }
 
 // The store had no room for a moment: the next batch holds what the lost one did.

@@ -5,11 +5,13 @@
 
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/fake_kv.h"
 #include "broker/store_keys.h"
 #include "raft/fake_transport.h"
+#include "raft/group_walk.h"
 #include "raft/journal_log_store.h"
 #include "tests/support/no_machine.h"
 #include "tests/unit/wal/journal/journal_world.h"
@@ -145,6 +147,54 @@ TEST_F(CheckpointerTest, APassReleasesNothingOfASuccessor) {
   held(KvBatch{});
   ASSERT_TRUE(world_.RunUntil([&] { return ended; }));
   EXPECT_GT(world_.journal().status().bytes_unreleased, 0U);
+}
+
+TEST_F(CheckpointerTest, ATurnCapturesOneGroup) {
+  const bool never = false;
+  for (std::uint32_t id = 1; id <= 20; ++id) Found(GroupId{id}, never);
+  const auto uncaptured = [this] {
+    int out = 0;
+    groups_->ForEach([&](raft::Group& group) { out += group.wrote_since_checkpoint() ? 1 : 0; });
+    return out;
+  };
+  checkpointer_->Run(Checkpointer::Purpose::kClosing, [](const Status&) {});
+  for (int before = 20; checkpointer_->running(); world_.scheduler().Step()) {
+    const int now = uncaptured();
+    ASSERT_LE(std::exchange(before, now) - now, 1);
+  }
+  EXPECT_EQ(uncaptured(), 0);
+  EXPECT_EQ(checkpointer_->counters().completed, 1U);
+}
+
+class CheckpointerOfMany : public CheckpointerTest {
+ protected:
+  CheckpointerOfMany() { world_.options().file_bytes = 16 << 20; }
+};
+
+TEST_F(CheckpointerOfMany, MoreGroupsThanAStepHasAreAllReleased) {
+  const bool never = false;
+  constexpr std::uint32_t kGroups = raft::GroupWalk::kPerStep + 1;
+  for (std::uint32_t id = 1; id <= kGroups; ++id) Found(GroupId{id}, never);
+  ASSERT_TRUE(Run());
+  EXPECT_EQ(world_.journal().status().bytes_unreleased, 0U);
+  ASSERT_TRUE(groups_->Find(GroupId{kGroups})->Propose(raft::EntryType::kData, Slice::CopyOf("x")));
+  world_.scheduler().RunFor(std::chrono::seconds(1));
+  ASSERT_TRUE(Run());
+  EXPECT_EQ(checkpointer_->counters().groups, kGroups + 1) << "only the last one again";
+  EXPECT_EQ(world_.journal().status().bytes_unreleased, 0U);
+}
+
+// The store may not have forgotten its predecessor yet, and would forget this one's manifest.
+TEST_F(CheckpointerTest, AGroupThatIsAddedAheadOfAPassIsLeftToTheNext) {
+  const bool never = false;
+  std::vector<Done<KvBatch>> held(Checkpointer::kAtOnce);
+  for (std::uint32_t id = 0; id < held.size(); ++id)
+    dynamic_cast<SomeState&>(Found(GroupId{id + 1}, never).state_machine()).HoldIn(held[id]);
+  checkpointer_->Run(Checkpointer::Purpose::kClosing, [](const Status&) {});
+  const raft::Group& added = Found(GroupId{100}, never);
+  for (auto& answer : held) answer(KvBatch{});
+  ASSERT_TRUE(world_.RunUntil([&] { return checkpointer_->counters().completed == 1; }));
+  EXPECT_TRUE(added.wrote_since_checkpoint());
 }
 
 // A topic of a few records a minute would have had no segment to roll, to compact or to dump for

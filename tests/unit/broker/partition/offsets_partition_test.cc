@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "broker/group/proposal_batch.h"
 #include "tests/unit/broker/partition/replica_world.h"
 
 namespace kronika::broker {
@@ -173,6 +174,58 @@ TEST_F(OffsetsPartitionTest, TimeThatTheProcessStoodStillIsNotTheMembers) {
   scheduler_.RunFor(seconds(2));
   EXPECT_EQ(offsets_->counters().expired_members, 1u);
   EXPECT_EQ(group_->status().last, Index{3});
+}
+
+class LargeCheckpoint : public OffsetsPartitionTest {
+ protected:
+  static constexpr std::int32_t kOffsets = 3 * TakenChanges::kPerStep;
+
+  void ApplyAll(std::int64_t offset) {
+    GroupProposal proposal;
+    for (std::int32_t partition = 0; partition < kOffsets; ++partition) {
+      proposal.records.push_back(
+          {EncodeKey(OffsetKey{"g", "t", partition}), EncodeValue(StoredOffset{.offset = offset})});
+    }
+    const Slice batch = ProposalBatch(proposal, 0);
+    offsets_->Apply(batch, *wal::ParseBatchHeader(batch.bytes()));
+  }
+  void Capture() {
+    made_.reset();
+    group_->Checkpoint([this](Result<raft::Group::Checkpointed> made) { made_ = std::move(made); });
+  }
+  // The changes of the captured batch that have this offset.
+  std::int64_t Captured(std::int64_t offset) {
+    EXPECT_TRUE(scheduler_.RunUntilTrue([this] { return made_.has_value(); }, seconds(1)));
+    return std::ranges::count(made_.value().value().batch.ops,
+                              EncodeValue(StoredOffset{.offset = offset}), &KvBatch::Op::value);
+  }
+
+  std::optional<Result<raft::Group::Checkpointed>> made_;
+};
+
+TEST_F(LargeCheckpoint, HasTheStateOfItsCaptureWhateverIsAppliedMeanwhile) {
+  LeadOffsets();
+  ApplyAll(1);
+  Capture();
+  while (!made_ && scheduler_.Step()) ApplyAll(2);
+  EXPECT_EQ(Captured(1), kOffsets);
+  Capture();
+  EXPECT_EQ(Captured(2), kOffsets);
+  group_->CheckpointFailed();
+  Capture();
+  EXPECT_EQ(Captured(2), kOffsets) << "what did not reach the store comes again";
+  Capture();
+  EXPECT_EQ(Captured(2), 0);
+}
+
+// Its batch would bring back what the store has forgotten of a removed replica.
+TEST_F(LargeCheckpoint, EndsWithItsReplica) {
+  LeadOffsets();
+  ApplyAll(1);
+  Capture();
+  partition_->Close();
+  Run();
+  EXPECT_EQ(made_.value().error().code, ErrorCode::kShutdown);
 }
 
 // Bytes of a log do not move the map that an older log made: it is made of the new one, and what

@@ -379,7 +379,7 @@ class FailingState final : public PartitionState {
   }
   void Clear() override {}
   void OnLeadership(std::optional<Term>) override {}
-  Changes TakeChanges() override { return {}; }
+  TakenChanges TakeChanges() override { return TakenChanges(); }
   void ChangesLost() override {}
   std::vector<std::string> Keys() const override { return {}; }
 
