@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "base/steps.h"
 #include "broker/cluster/discards.h"
 #include "broker/cluster/freshness.h"
 #include "broker/cluster/leader_wait.h"
@@ -55,17 +56,20 @@ Broker::~Broker() {
   checkpointer_.reset();
   if (transaction_parts_) transaction_parts_->calls.Stop();
   if (replicas_) replicas_->Stop();
-  if (groups_) StopGroups();
+  if (!groups_) return;
+  StopMetadata();
+  groups_->Stop();
 }
 
 // The loop runs on until the journal is closed: peers' hellos and timers still ask for the image.
-void Broker::StopGroups() {
-  if (raft::Group* metadata = groups_->Find(kMetadataGroup)) {
-    service_->Unbind();
-    machine_->Stop();
-    stopped_machine_ = metadata->ReleaseStateMachine();
-  }
-  groups_->Stop();
+void Broker::StopMetadata() {
+  groups_->Halt();
+  raft::Group* metadata = groups_->Find(kMetadataGroup);
+  if (!metadata) return;
+  service_->Unbind();
+  machine_->Stop();
+  stopped_machine_ = metadata->ReleaseStateMachine();
+  groups_->CloseGroup(kMetadataGroup);
 }
 
 const Transactions& Broker::transactions() const {
@@ -114,9 +118,15 @@ void Broker::Stop(Done<void> done) {
         transfers_->Stop();
         news_->Stop();
         membership_->Stop();
-        replicas_->Stop();
-        StopGroups();
-        journal_->Close(std::move(done));
+        // First: an image would make the replicas again that are closed already.
+        StopMetadata();
+        RunInSteps(seams_.loop, alive_, "closing the replicas",
+                   [this, done = std::move(done)]() mutable {
+                     if (!replicas_->StopSome()) return false;
+                     groups_->Stop();
+                     journal_->Close(std::move(done));
+                     return true;
+                   });
       });
 }
 

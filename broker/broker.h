@@ -199,7 +199,7 @@ class Broker {
   metadata::BrokerAbilities Abilities() const;
   DataDirectoryRoom RoomToTell() const;
   void Fatal(const Error& error);
-  void StopGroups();
+  void StopMetadata();
 
   BrokerSeams seams_;
   BrokerConfig config_;

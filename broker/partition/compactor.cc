@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "base/steps.h"
+
 namespace kronika::broker {
 namespace {
 
@@ -23,7 +25,7 @@ Compactor::~Compactor() {
 void Compactor::SetSettings(const metadata::BrokerSettings& settings) {
   const bool other_pause = environment_.settings.cleaner_backoff_ms != settings.cleaner_backoff_ms;
   environment_.settings = settings;
-  if (!other_pause || counters_.running) return;
+  if (!other_pause || counters_.running || search_) return;
   environment_.loop.Cancel(timer_);
   LookAfter(std::chrono::milliseconds(settings.cleaner_backoff_ms));
 }
@@ -33,33 +35,47 @@ void Compactor::LookAfter(Duration pause) {
 }
 
 void Compactor::Look() {
-  struct Choice {
-    GroupId group;
-    Replica* partition = nullptr;
-    wal::CleaningPlan plan;
-  } best;
+  search_.emplace();
+  RunInSteps(environment_.loop, alive_, "the search for a log to compact",
+             [this] { return Step(); });
+}
+
+bool Compactor::Step() {
   const Instant now = environment_.loop.Now();
-  environment_.each_partition([&](GroupId group, Replica& partition) {
-    auto plan = partition.PlanCompaction();
+  const auto weigh = [&](GroupId group, Replica& partition) {
+    const auto plan = partition.PlanCompaction();
     if (!plan || !plan->due) return;
     if (auto held = not_before_.find(group); held != not_before_.end() && now < held->second)
       return;
-    if (best.partition && plan->dirty_ratio() <= best.plan.dirty_ratio()) return;
-    best = {group, &partition, *plan};
-  });
-  if (!best.partition || (environment_.disk && environment_.disk->low()))
+    if (search_->dirtiest && plan->dirty_ratio() <= search_->dirty_ratio) return;
+    search_->dirtiest = group;
+    search_->dirty_ratio = plan->dirty_ratio();
+  };
+  if (!search_->walk.Step(environment_.first_from, weigh)) return false;
+  Begin(std::exchange(search_, std::nullopt)->dirtiest);
+  return true;
+}
+
+void Compactor::Begin(std::optional<GroupId> group) {
+  if (!group || (environment_.disk && environment_.disk->low()))
     return LookAfter(std::chrono::milliseconds(environment_.settings.cleaner_backoff_ms));
+  // Planned again: the log may have changed or gone since the search came by.
+  const auto found = environment_.first_from(*group);
+  Replica* partition = found && found->group == *group ? found->replica : nullptr;
+  const auto plan = partition ? partition->PlanCompaction() : std::nullopt;
+  if (!plan || !plan->due) return LookAfter(kBetweenPasses);
   Replica::CompactionBudget budget{
       .map_bytes_max = static_cast<std::size_t>(environment_.settings.cleaner_map_bytes),
       .bytes_per_second =
           static_cast<std::uint64_t>(environment_.settings.cleaner_bytes_per_second)};
   if (environment_.rng) budget.seed = {environment_.rng->Next(), environment_.rng->Next()};
-  auto ended = [this, alive = std::weak_ptr(alive_), group = best.group, began = now,
-                directory = best.partition->directory()](Result<wal::CompactionOutcome> outcome) {
+  auto ended = [this, alive = std::weak_ptr(alive_), group = *group,
+                began = environment_.loop.Now(),
+                directory = partition->directory()](Result<wal::CompactionOutcome> outcome) {
     if (alive.lock()) Ended(group, directory, began, outcome);
   };
   counters_.running = true;
-  best.partition->Compact(budget, best.plan, std::move(ended));
+  partition->Compact(budget, *plan, std::move(ended));
 }
 
 void Compactor::Ended(GroupId group, const std::string& directory, Instant began,

@@ -15,7 +15,7 @@
 
 #include "base/log.h"
 #include "base/rng.h"
-#include "broker/partition/replica.h"
+#include "broker/partition/log_walk.h"
 #include "metadata/broker_configs.h"
 
 namespace kronika::broker {
@@ -37,7 +37,7 @@ class Compactor {
     Rng* rng = nullptr;                 // none: hashes have no secret
     const DiskReserve* disk = nullptr;  // none: room is not looked at
     metadata::BrokerSettings settings;
-    std::function<void(const std::function<void(GroupId, Replica&)>&)> each_partition;
+    FirstReplicaFrom first_from;
   };
   explicit Compactor(Environment environment);
   ~Compactor();
@@ -47,14 +47,23 @@ class Compactor {
   void SetSettings(const metadata::BrokerSettings& settings);
 
  private:
+  struct Search {
+    LogWalk walk;
+    std::optional<GroupId> dirtiest;
+    double dirty_ratio = 0;
+  };
   void LookAfter(Duration pause);
   void Look();
+  // True: the search is over.
+  bool Step();
+  void Begin(std::optional<GroupId> group);
   void Ended(GroupId group, const std::string& directory, Instant began,
              const Result<wal::CompactionOutcome>& outcome);
 
   Environment environment_;
   CompactionCounters counters_;
   std::map<GroupId, Instant> not_before_;  // of logs that failed
+  std::optional<Search> search_;           // that is under way
   TimerId timer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -39,6 +39,18 @@ void Replicas::Stop() {
   }
 }
 
+bool Replicas::StopSome() {
+  environment_.loop.Cancel(timer_);
+  for (std::size_t work = 0; work < LogWalk::kPerStep && !partitions_.empty(); ++work) {
+    const auto [group, partition] = *partitions_.begin();
+    partitions_.erase(group);
+    work += partition->keeps_state() ? LogWalk::kPerStep : partition->segment_count();
+    partition->Close();
+    environment_.groups.CloseGroup(group);
+  }
+  return partitions_.empty();
+}
+
 void Replicas::RemoveAll() {
   std::vector<GroupId> all;
   for (const auto& [group, partition] : partitions_) all.push_back(group);
@@ -232,11 +244,7 @@ bool Replicas::StaysDue(GroupId id) {
 }
 
 bool Replicas::CreationsPending() const {
-  if (removals_pending_ > 0) return true;
-  return std::any_of(partitions_.begin(), partitions_.end(), [this](const auto& item) {
-    auto* group = environment_.groups.Find(item.first);
-    return group && !group->active();
-  });
+  return removals_pending_ > 0 || environment_.groups.CreationsPending();
 }
 
 bool Replicas::Expects(GroupId group, Incarnation incarnation) const {

@@ -68,6 +68,8 @@ class Replicas final : public Partitions, public metadata::Observer {
   // touched.
   void Recover(RecoveredReplicas recovered, const metadata::ImagePtr& image);
   void Stop();
+  // A part of Stop(), once no image comes any more. True: no replica is left.
+  bool StopSome();
   // The cluster has no replica here any more, and no record will say so of each: this broker is out
   // of the metadata group (SAFETY A14).
   void RemoveAll();

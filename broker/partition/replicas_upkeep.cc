@@ -17,10 +17,11 @@ bool Replicas::IsHidden(GroupId group) const {
 }
 
 std::unique_ptr<Compactor> Replicas::MakeCompactor() {
-  auto each = [this](const std::function<void(GroupId, Replica&)>& visit) {
-    for (auto& [group, partition] : partitions_) {
-      if (!fenced_.contains(group) && !IsHidden(group)) visit(group, *partition);
-    }
+  auto each = [this](GroupId from) -> std::optional<WalkedReplica> {
+    const auto next = partitions_.lower_bound(from);
+    if (next == partitions_.end()) return std::nullopt;
+    const auto [group, partition] = *next;
+    return WalkedReplica{group, fenced_.contains(group) || IsHidden(group) ? nullptr : partition};
   };
   return std::make_unique<Compactor>(
       Compactor::Environment{environment_.loop, environment_.log, environment_.rng,
@@ -42,10 +43,10 @@ std::string Replicas::WhyMetadataIsOld() const {
 }
 
 std::unique_ptr<Retention> Replicas::MakeRetention() {
-  auto each = [this](const std::function<void(Replica&)>& visit) {
-    for (auto& [group, partition] : partitions_) {
-      if (!IsHidden(group)) visit(*partition);
-    }
+  auto each = [this](GroupId from) -> std::optional<WalkedReplica> {
+    const auto next = partitions_.lower_bound(from);
+    if (next == partitions_.end()) return std::nullopt;
+    return WalkedReplica{next->first, IsHidden(next->first) ? nullptr : next->second};
   };
   auto clocks_ahead = [this] {
     std::vector<std::int64_t> out;

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/steps.h"
+
 namespace kronika::broker {
 namespace {
 
@@ -45,26 +47,34 @@ bool Retention::MayDecide() {
 
 void Retention::Look() {
   LookLater();
-  if (!MayDecide()) return;
-  std::size_t partitions = 0;
-  std::uint64_t untold_bytes = 0;
-  environment_.each_partition([&](Replica& partition) {
-    const auto expiry = partition.PlanRetention();
-    if (!expiry) return;
-    if (++partitions <= kToldMax) {
-      environment_.log.Info(
-          "{}: retention deletes the records below offset {}: {} segments of {} bytes, {} of them "
-          "for their age",
-          partition.directory(), expiry->before, expiry->segments, expiry->bytes, expiry->by_age);
-    } else {
-      untold_bytes += expiry->bytes;
-    }
-    Delete(partition, *expiry);
-  });
-  if (partitions > kToldMax) {
+  if (check_) return;
+  check_ = std::make_shared<Check>();
+  RunInSteps(environment_.loop, check_, "the check of retention", [this] { return Step(); });
+}
+
+bool Retention::Step() {
+  const auto expire = [this](GroupId, Replica& partition) { Expire(partition); };
+  if (MayDecide() && !check_->walk.Step(environment_.first_from, expire)) return false;
+  if (check_->partitions > kToldMax) {
     environment_.log.Info("retention deletes records of {} partitions more: {} bytes",
-                          partitions - kToldMax, untold_bytes);
+                          check_->partitions - kToldMax, check_->untold_bytes);
   }
+  check_.reset();
+  return true;
+}
+
+void Retention::Expire(Replica& partition) {
+  const auto expiry = partition.PlanRetention();
+  if (!expiry) return;
+  if (++check_->partitions <= kToldMax) {
+    environment_.log.Info(
+        "{}: retention deletes the records below offset {}: {} segments of {} bytes, {} of them "
+        "for their age",
+        partition.directory(), expiry->before, expiry->segments, expiry->bytes, expiry->by_age);
+  } else {
+    check_->untold_bytes += expiry->bytes;
+  }
+  Delete(partition, *expiry);
 }
 
 void Retention::Delete(Replica& partition, const wal::Expiry& expiry) {

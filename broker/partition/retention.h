@@ -18,7 +18,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "broker/partition/clock_doubt.h"
-#include "broker/partition/replica.h"
+#include "broker/partition/log_walk.h"
 
 namespace kronika::broker {
 
@@ -38,7 +38,7 @@ class Retention {
     // Why the metadata may be old; empty: it is what the cluster decided last.
     std::function<std::string()> old_metadata;
     std::function<std::vector<std::int64_t>()> clocks_ahead_ms;
-    std::function<void(const std::function<void(Replica&)>&)> each_partition;
+    FirstReplicaFrom first_from;
     // The disk is short of room: it is looked every 10 s at least.
     std::function<bool()> hurries = nullptr;
   };
@@ -48,16 +48,25 @@ class Retention {
   const RetentionCounters& counters() const { return counters_; }
 
  private:
+  struct Check {
+    LogWalk walk;
+    std::size_t partitions = 0;  // of which something goes
+    std::uint64_t untold_bytes = 0;
+  };
   void LookLater();
   void OnTimer();
   void Look();
   bool MayDecide();
+  // True: the check is over.
+  bool Step();
+  void Expire(Replica& partition);
   void Delete(Replica& partition, const wal::Expiry& expiry);
 
   Environment environment_;
   ClockDoubt doubt_;
   RetentionCounters counters_;
-  std::string told_;  // why nothing was decided last
+  std::string told_;              // why nothing was decided last
+  std::shared_ptr<Check> check_;  // that is under way
   Instant next_;
   TimerId timer_;
 };

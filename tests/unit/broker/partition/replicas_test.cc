@@ -98,6 +98,20 @@ class ReplicasTest : public testing::Test {
   std::optional<Replicas> replicas_;
 };
 
+TEST_F(ReplicasTest, AStopClosesManyReplicasInSteps) {
+  Recover(1, 1, {});
+  metadata::TopicCreated topic{.name = "t", .topic = Directory(100)};
+  for (std::uint32_t id = 1; id <= LogWalk::kPerStep + 1; ++id)
+    topic.partitions.push_back({GroupId{id}, {{BrokerId{1}, metadata::kPlacedHere}}});
+  Apply(6, topic);
+  manager_->Halt();
+  EXPECT_FALSE(replicas_->StopSome());
+  Run();
+  EXPECT_EQ(manager_->After(std::nullopt)->id().value, LogWalk::kPerStep + 1);
+  EXPECT_TRUE(replicas_->StopSome());
+  EXPECT_EQ(manager_->After(std::nullopt), nullptr);
+}
+
 // Broker 3 came back with another directory, was placed by record 8 and has acknowledged entries.
 // Then it crashed before its first checkpoint.
 TEST_F(ReplicasTest, ARecordFromBeforeAReplicaWasPlacedDoesNotRemoveIt) {

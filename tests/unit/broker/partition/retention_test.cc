@@ -53,7 +53,10 @@ class RetentionTest : public ReplicaTest {
         .allowed = [this] { return allowed_; },
         .old_metadata = [this] { return old_metadata_; },
         .clocks_ahead_ms = [this] { return clocks_; },
-        .each_partition = [this](const auto& visit) { visit(*partition_); }});
+        .first_from = [this](GroupId from) -> std::optional<WalkedReplica> {
+          if (from.value > passed_over_) return std::nullopt;
+          return WalkedReplica{from, from.value == passed_over_ ? &*partition_ : nullptr};
+        }});
   }
   // The followers have whatever was proposed by then.
   void PassACheck() {
@@ -66,6 +69,7 @@ class RetentionTest : public ReplicaTest {
   std::int64_t log_start() const { return partition_->Status().log_start_offset; }
 
   std::optional<Retention> retention_;
+  std::size_t passed_over_ = 2 * LogWalk::kPerStep;  // so that a check takes several steps
   bool allowed_ = true;
   std::string old_metadata_;
   std::vector<std::int64_t> clocks_{0, 0};
