@@ -5,14 +5,16 @@
 // 1. From its beginning nothing is taken over here, by election or by transfer.
 // 2. It ends when nothing is led here that somebody else could lead, when nobody else can lead
 //    anything, or at its limit.
+// 3. A round goes through all groups in steps, and pauses while no more transfers may begin.
 #pragma once
 
 #include <functional>
 #include <map>
-#include <string>
+#include <memory>
 
 #include "base/log.h"
 #include "broker/cluster/leader_transfers.h"
+#include "raft/group_walk.h"
 
 namespace kronika::broker {
 
@@ -32,23 +34,33 @@ class HandOver {
   void Begin(Duration limit, Thunk done);
 
  private:
-  struct Led {
+  // What a round has found so far.
+  struct Round {
+    raft::GroupWalk walk;
+    bool last = false;           // it began after the limit, and does not pause
     std::size_t partitions = 0;  // still led here, and somebody else may lead them
     std::size_t stay = 0;        // nobody else may
     bool metadata = false;       // led here, and somebody else may lead it
+    BrokerId metadata_to = kNoBroker;
   };
-  Led Look();
-  void Offer(raft::Group& group, BrokerId to);
-  void Round();
-  void End(const Led& led);
+  void BeginRound();
+  void Continue();
+  // True: the round is over, or pauses.
+  bool Step();
+  void Look(raft::Group& group, const SuccessorRules& rules);
+  void Offer(GroupId group, BrokerId to);
+  void EndRound();
+  void End();
 
   Environment environment_;
   Instant began_;
   Instant until_;
   std::size_t led_at_first_ = 0;
   std::map<GroupId, BrokerId> tried_;
+  Round round_;
   TimerId timer_;
   Thunk done_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace kronika::broker

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "base/steps.h"
 
 namespace kronika::broker {
 namespace {
@@ -19,6 +20,7 @@ void Relief::Start() {
 
 void Relief::Stop() {
   environment_.loop.Cancel(timer_);
+  round_.reset();
 }
 
 std::optional<TransferReason> Relief::Reason() const {
@@ -32,30 +34,35 @@ std::optional<TransferReason> Relief::Reason() const {
 void Relief::Look() {
   const auto reason = Reason();
   timer_ = environment_.loop.RunAfter(reason ? kReliefPoll : kLookForReason, [this] { Look(); });
+  if (round_) return;
   if (!reason) {
     tried_.clear();
     return Tell(0);
   }
   told_reason_ = *reason;
-  Tell(OfferAll(*reason));
+  round_ = std::make_shared<Round>();
+  RunInSteps(environment_.loop, round_, "offering leaderships to others",
+             [this, reason] { return OfferSome(*reason); });
 }
 
-std::size_t Relief::OfferAll(TransferReason reason) {
+bool Relief::OfferSome(TransferReason reason) {
   SuccessorRules rules = environment_.transfers.rules();
   // A broker that says nothing of its disk may be short, too, and would keep what it gets.
   rules.suited = [this, others = std::move(rules.suited)](BrokerId broker) {
     return others(broker) && environment_.groups.RoomOf(broker) == raft::DiskRoom::kEnough;
   };
-  std::size_t begun = 0;
-  environment_.groups.ForEach([&](raft::Group& group) {
-    if (group.id() != kMetadataGroup && Offer(group, reason, rules)) ++begun;
+  const bool walked = round_->walk.Step(environment_.groups, [&](raft::Group& group) {
+    if (group.id() != kMetadataGroup && Offer(group, reason, rules)) ++round_->begun;
   });
+  if (!walked) return false;
+  std::size_t begun = std::exchange(round_, nullptr)->begun;
   raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
   const bool last = begun == 0 && environment_.transfers.under_way(reason) == 0;
   if (reason == TransferReason::kDrain && metadata != nullptr && last &&
       Offer(*metadata, reason, rules))
     ++begun;
-  return begun;
+  Tell(begun);
+  return true;
 }
 
 bool Relief::Offer(raft::Group& group, TransferReason reason, const SuccessorRules& rules) {

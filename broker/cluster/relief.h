@@ -14,10 +14,12 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 
 #include "base/log.h"
 #include "broker/cluster/leader_transfers.h"
+#include "raft/group_walk.h"
 
 namespace kronika::broker {
 
@@ -39,10 +41,14 @@ class Relief {
   void Stop();
 
  private:
+  struct Round {
+    raft::GroupWalk walk;
+    std::size_t begun = 0;
+  };
   std::optional<TransferReason> Reason() const;
   void Look();
-  // How many were begun.
-  std::size_t OfferAll(TransferReason reason);
+  // True: the round is over.
+  bool OfferSome(TransferReason reason);
   // Whether that was begun.
   bool Offer(raft::Group& group, TransferReason reason, const SuccessorRules& rules);
   void Tell(std::size_t begun);
@@ -51,6 +57,7 @@ class Relief {
   std::map<GroupId, BrokerId> tried_;
   std::size_t begun_ = 0;  // since it became necessary or the last line about it
   TransferReason told_reason_ = TransferReason::kDisk;
+  std::shared_ptr<Round> round_;  // that is under way
   TimerId timer_;
 };
 

@@ -250,6 +250,20 @@ TEST_F(LeaderMoves, AStoppingBrokerHandsEverythingOver) {
       << At(stopping).log.lines.back();
 }
 
+TEST_F(LeaderMoves, AStopHandsOverMoreThanAStepHas) {
+  constexpr std::uint32_t kMore = raft::GroupWalk::kPerStep + 10;
+  const raft::Membership members{
+      .voters = {{BrokerId{1}, {}}, {BrokerId{2}, {}}, {BrokerId{3}, {}}}};
+  for (auto& node : nodes_) {
+    for (std::uint32_t i = 0; i < kMore; ++i)
+      AddGroup(*node, GroupId{100 + i}, members, {node->self, {}});
+  }
+  scheduler_.RunFor(seconds(2));
+  EXPECT_LT(Stop(1), seconds(2));
+  EXPECT_GT(At(1).transfers.counters().completed[std::to_underlying(TransferReason::kStop)], kMore);
+  EXPECT_NE(At(1).log.lines.back().find("; 0 stay"), std::string::npos) << At(1).log.lines.back();
+}
+
 TEST_F(LeaderMoves, NothingIsHandedToABrokerThatStops) {
   Stop(1);
   EXPECT_EQ(At(2).transfers.Start(GroupId{2}, BrokerId{1}, TransferReason::kElection),
