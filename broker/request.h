@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/loop.h"
 #include "broker/metrics/error_counts.h"
 #include "broker/net/request_sink.h"
 #include "broker/partition/wait_list.h"
@@ -90,10 +91,9 @@ class Reply {
   template <class Change>
   void Amend(Change change) {
     amended_ = [outer = std::move(amended_),
-                change = std::move(change)](const Response& made) mutable {
-      Response response = made;
+                change = std::move(change)](Response response) mutable {
       change(response);
-      if (outer) return outer(response);
+      if (outer) return outer(std::move(response));
       return response;
     };
   }
@@ -104,12 +104,19 @@ class Reply {
   }
   // In a version other than the request's; for ApiVersions alone.
   void Send(const Response& response, std::int16_t version) {
-    if (response.EncodedSize(version) > kAnswerBytesMax) {
-      return Close("an answer of more than 128 MiB; ask for less at once");
-    }
-    CountErrors(response, version);
-    const ResponseHeader header(Response::HeaderVersion(version), path_.correlation_id);
-    std::exchange(path_.done, {})(net::Outcome::Reply(response.Encode(version, header.bytes())));
+    Deliver(Encode(response, version, path_.correlation_id));
+  }
+  // For a large response that owns all its texts: another thread encodes and frees it.
+  void SendInBackground(Loop& loop, Response response) && {
+    if (amended_) response = amended_(std::move(response));
+    const auto encoded = std::make_shared<Encoded>();
+    Thunk work = [encoded, response = std::move(response), version = path_.version,
+                  id = path_.correlation_id]() mutable {
+      *encoded = Encode(std::exchange(response, {}), version, id);
+    };
+    loop.Background(std::move(work), [encoded, self = std::move(*this)]() mutable {
+      self.Deliver(std::move(*encoded));
+    });
   }
   // Produce with acks=0. It has failed if the gate refused a part of it.
   void Nothing() {
@@ -121,18 +128,36 @@ class Reply {
   }
   // Produce with acks=0 that failed: `unsent` says how.
   void Close(std::string reason, const Response& unsent) {
-    CountErrors(amended_ ? amended_(unsent) : unsent, path_.version);
+    CountErrors(kafka::ErrorsOf(amended_ ? amended_(unsent) : unsent, path_.version));
     Close(std::move(reason));
   }
 
  private:
-  void CountErrors(const Response& response, std::int16_t version) {
-    for (const kafka::KafkaError error : kafka::ErrorsOf(response, version))
-      ++(*path_.errors)[{Response::kApiKey, error}];
+  using Errors = decltype(kafka::ErrorsOf(std::declval<const Response&>(), 0));
+  struct Encoded {
+    bool too_large = false;
+    Slices bytes = {};
+    Errors errors = {};
+  };
+
+  // Any thread.
+  static Encoded Encode(const Response& response, std::int16_t version, std::int32_t id) {
+    if (response.EncodedSize(version) > kAnswerBytesMax) return {.too_large = true};
+    const ResponseHeader header(Response::HeaderVersion(version), id);
+    return {.bytes = response.Encode(version, header.bytes()),
+            .errors = kafka::ErrorsOf(response, version)};
+  }
+  void Deliver(Encoded encoded) {
+    if (encoded.too_large) return Close("an answer of more than 128 MiB; ask for less at once");
+    CountErrors(encoded.errors);
+    std::exchange(path_.done, {})(net::Outcome::Reply(std::move(encoded.bytes)));
+  }
+  void CountErrors(const Errors& errors) {
+    for (const kafka::KafkaError error : errors) ++(*path_.errors)[{Response::kApiKey, error}];
   }
 
   ReplyPath path_;
-  std::move_only_function<Response(const Response&)> amended_;
+  std::move_only_function<Response(Response)> amended_;
 };
 
 }  // namespace kronika::broker

@@ -10,11 +10,16 @@
 //
 // Unknown topics that are created on demand are answered UNKNOWN_TOPIC_OR_PARTITION; the client
 // asks again.
+//
+// A large answer is gathered in steps, from the image of its first one, and encoded in the
+// background. Each leader is that of its step.
 #include "proto/kafka/metadata.h"
 
 #include <algorithm>
-#include <iterator>
+#include <memory>
+#include <set>
 
+#include "base/steps.h"
 #include "broker/api/lookup.h"
 #include "broker/api/serve.h"
 #include "broker/topic_creator.h"
@@ -31,29 +36,48 @@ constexpr std::int16_t kNullMeansAll = 1;
 constexpr std::int16_t kListenerNotFoundFirst = 6;
 constexpr std::int16_t kAskedByIdFirst = 12;
 
+// Topics and partitions together.
+constexpr std::size_t kPerStep = 2'000;
+// A smaller answer is encoded in a few milliseconds, and does not wait behind background work.
+constexpr std::size_t kEncodedOnLoopMax = 20'000;
+
 class MetadataAnswer {
  public:
-  MetadataAnswer(const Services& services, const RequestContext& context,
-                 const MetadataRequest& request)
+  MetadataAnswer(const Services& services, RequestContext context, MetadataRequest request,
+                 Reply<MetadataResponse> reply)
       : services_(services),
-        context_(context),
-        request_(request),
-        image_(services.metadata->Image()) {}
-
-  MetadataResponse Make() {
-    AddBrokers();
+        context_(std::move(context)),
+        request_(std::move(request)),
+        reply_(std::move(reply)),
+        image_(services.metadata->Image()) {
     response_.cluster_id = image_->cluster.ToString();
-    response_.controller_id = services_.leadership->Controller().value;
     if (request_.include_cluster_authorized_operations) {
       response_.cluster_authorized_operations = kClusterOperations;
     }
-    if (WantsAll()) {
-      image_->topic_names.ForEach(
-          [this](const std::string& name, const Uuid&) { AddTopic(*image_->FindTopic(name)); });
-      return std::move(response_);
+    if (!WantsAll()) return;
+    auto& topics = request_.topics.emplace();
+    topics.reserve(image_->topic_names.size());
+    image_->topic_names.ForEach(
+        [&](const std::string& name, const Uuid&) { topics.push_back({.name = name}); });
+    each_once_ = true;
+  }
+
+  // True: it has answered.
+  bool Step() {
+    AddBrokers();
+    for (const std::size_t end = items_ + kPerStep; items_ < end; ++items_) {
+      if (topic_ && response_.topics.back().partitions.size() < topic_->partitions.size()) {
+        auto& partitions = response_.topics.back().partitions;
+        partitions.push_back(MakePartition(*topic_, *topic_->partitions[partitions.size()]));
+      } else if (next_ < request_.topics->size()) {
+        topic_ = nullptr;
+        AddAsked((*request_.topics)[next_++]);
+      } else {
+        Send();
+        return true;
+      }
     }
-    for (const auto& asked : *request_.topics) AddAsked(asked);
-    return std::move(response_);
+    return false;
   }
 
  private:
@@ -62,10 +86,18 @@ class MetadataAnswer {
            (context_.version < kNullMeansAll && request_.topics->empty());
   }
 
+  void Send() {
+    std::ranges::sort(response_.brokers, {}, &MetadataResponse::Broker::node_id);
+    response_.controller_id = services_.leadership->Controller().value;
+    if (items_ <= kEncodedOnLoopMax) return reply_(response_);
+    std::move(reply_).SendInBackground(*services_.loop, std::move(response_));
+  }
+
+  // At each step, so that every leader that is named is listed.
   void AddBrokers() {
     for (const BrokerId id : image_->RegisteredBrokers()) {
       const metadata::Listener* listener = FindListener(*image_, id, context_.listener);
-      if (listener == nullptr || !IsLive(services_, id)) continue;
+      if (listener == nullptr || !IsLive(services_, id) || !listed_.insert(id).second) continue;
       auto& broker = response_.brokers.emplace_back();
       broker.node_id = id.value;
       broker.host = listener->address.host;
@@ -76,13 +108,15 @@ class MetadataAnswer {
   }
 
   void AddAsked(const MetadataRequest::Topic& asked) {
+    if (!each_once_ && !AnswersRepeats() && !seen_.emplace(asked.name, asked.topic_id).second)
+      return;
     // Beside an id, Java's client sends an empty name and others send null.
     const bool by_id = !asked.name || (asked.name->empty() && asked.topic_id != Uuid{});
     if (by_id && context_.version < kAskedByIdFirst) {
       return AddError({}, asked.topic_id, KafkaError::kInvalidRequest);
     }
     const auto topic = by_id ? image_->FindTopic(asked.topic_id) : image_->FindTopic(*asked.name);
-    if (topic != nullptr) return AddTopic(*topic);
+    if (topic != nullptr) return BeginTopic(topic);
     if (by_id) return AddError({}, asked.topic_id, KafkaError::kUnknownTopicId);
     if (!IsValidTopicName(*asked.name)) {
       return AddError(*asked.name, {}, KafkaError::kInvalidTopicException);
@@ -101,7 +135,9 @@ class MetadataAnswer {
     if (name || context_.version < kAskedByIdFirst) topic.name = name.value_or(std::string_view{});
   }
 
-  void AddTopic(const metadata::Topic& known) {
+  void BeginTopic(metadata::TopicPtr found) {
+    topic_ = std::move(found);
+    const metadata::Topic& known = *topic_;
     Topic& topic = response_.topics.emplace_back();
     topic.name = known.name;
     topic.topic_id = known.id;
@@ -111,9 +147,6 @@ class MetadataAnswer {
       topic.topic_authorized_operations = kTopicOperations;
     }
     topic.partitions.reserve(known.partitions.size());
-    for (const auto& partition : known.partitions) {
-      topic.partitions.push_back(MakePartition(known, *partition));
-    }
   }
 
   AnsweredPartition MakePartition(const metadata::Topic& topic,
@@ -146,20 +179,24 @@ class MetadataAnswer {
   }
 
   const Services& services_;
-  const RequestContext& context_;
-  const MetadataRequest& request_;
+  const RequestContext context_;
+  MetadataRequest request_;  // its names may be views into the image
+  Reply<MetadataResponse> reply_;
   const metadata::ImagePtr image_;
   MetadataResponse response_;
+  std::set<BrokerId> listed_;
+  bool each_once_ = false;  // no topic of the request repeats
+  std::set<std::pair<std::optional<std::string_view>, Uuid>> seen_;
+  std::size_t next_ = 0;      // of the request's topics
+  metadata::TopicPtr topic_;  // the response's last one, if it exists
+  std::size_t items_ = 0;     // topics and partitions so far
 };
 
 void Answer(const Services& services, const RequestContext& context,
             Allowed<MetadataRequest> request, Reply<MetadataResponse> reply) {
-  if (request->topics) {
-    DropRepeats(*request->topics, [](const MetadataRequest::Topic& asked) {
-      return std::pair(asked.name, asked.topic_id);
-    });
-  }
-  reply(MetadataAnswer(services, context, *request).Make());
+  auto answer =
+      std::make_unique<MetadataAnswer>(services, context, std::move(*request), std::move(reply));
+  RunInSteps(*services.loop, "Metadata", [answer = std::move(answer)] { return answer->Step(); });
 }
 
 }  // namespace

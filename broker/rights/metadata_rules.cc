@@ -1,7 +1,7 @@
 // The rules of the APIs that describe topics and the cluster.
 //
 // The broker's loop. A request for all topics becomes one that names those which the caller may
-// see; the names are views into the image, which stays until the handler has answered in this turn.
+// see; the names are views into the image, which the handler keeps from this turn on.
 // Source: Kafka's KafkaApis and DescribeTopicPartitionsRequestHandler; KIP-430.
 #include <algorithm>
 

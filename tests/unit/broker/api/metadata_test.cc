@@ -47,6 +47,25 @@ TEST(Metadata, ListsLiveBrokersOnlyAndAlwaysItself) {
   EXPECT_EQ(response.brokers[1].node_id, 2);
 }
 
+TEST(Metadata, ALargeAnswerComesInStepsAndListsEveryLeader) {
+  FakeCluster cluster;
+  for (const char* name : {"a", "b", "c"}) cluster.AddTopic(name, 7'000);
+  cluster.down = {BrokerId{2}};
+  const std::size_t position = cluster.Send(ForAll(), 12);
+  EXPECT_FALSE(cluster.outcomes[position].has_value());
+  cluster.down = {BrokerId{3}};
+  cluster.AddTopic("later", 1);
+  cluster.scheduler.RunFor(std::chrono::seconds(1));
+  const auto response = cluster.Answer<MetadataRequest>(position, 12);
+  ASSERT_EQ(response.brokers.size(), 3u);
+  EXPECT_EQ(response.brokers[1].node_id, 2);
+  ASSERT_EQ(response.topics.size(), 3u);
+  for (const auto& topic : response.topics) {
+    ASSERT_EQ(topic.partitions.size(), 7'000u);
+    for (std::int32_t i = 0; i < 7'000; ++i) ASSERT_EQ(topic.partitions[i].partition_index, i);
+  }
+}
+
 TEST(Metadata, WhatIsAskedForTwiceIsAnsweredOnce) {
   FakeCluster cluster;
   cluster.AddTopic("a", 1);
