@@ -35,7 +35,7 @@ class BrokerSource final : public admin::Source {
   admin::HttpAnswer FoundingText() const override;
   admin::HttpAnswer ReplaceBroker(const ReplacementRequest& request,
                                   const metadata::Caller& caller) const override;
-  Result<std::vector<admin::BrokerEntry>> Brokers() const override;
+  void Brokers(Done<std::vector<admin::BrokerEntry>> done) const override;
   admin::HttpAnswer AddBroker(const AdditionRequest& request,
                               const metadata::Caller& caller) const override;
   std::optional<admin::StateSummary> StateOf(BrokerId broker) const override;

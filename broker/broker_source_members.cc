@@ -1,10 +1,12 @@
 // What the admin port tells of the cluster's brokers, and what an operator says of them; see
 // broker_source.h.
+#include "base/steps.h"
 #include "broker/broker_source.h"
 #include "broker/cluster/addition_check.h"
 #include "broker/cluster/broker_list.h"
 #include "broker/cluster/calls.h"
 #include "broker/cluster/state_report.h"
+#include "broker/metrics/partition_walk.h"
 #include "metadata/broker_states.h"
 #include "metadata/founding_advice.h"
 
@@ -34,24 +36,37 @@ std::string AdviceAfter(metadata::StateChange change, const metadata::Image& ima
   return stay == 2 ? metadata::AdviceOnTwo() + "\n" : "";
 }
 
-}  // namespace
-
-Result<std::vector<admin::BrokerEntry>> BrokerSource::Brokers() const {
-  if (!running()) return Fail(ErrorCode::kUnavailable, "not while starting");
-  if (broker_->decommissioned()) {
-    return Fail(
-        ErrorCode::kUnavailable,
-        "this broker was decommissioned, and hears of the cluster no more: ask another one");
-  }
-  auto brokers = ListBrokers(*broker_->Image(), broker_->leadership());
-  if (broker_->ControllerId() != kNoBroker) return brokers;
+std::vector<admin::BrokerEntry> EntriesOf(const BrokerList& list, Broker& broker) {
+  auto brokers = list.Entries(*broker.Image(), broker.leadership());
+  if (broker.ControllerId() != kNoBroker) return brokers;
   // Nobody tells who is alive: what this broker hears itself has to do.
-  const BrokerId self = broker_->config().self.broker;
+  const BrokerId self = broker.config().self.broker;
   for (auto& other : brokers) {
     other.alive =
-        other.id == self || broker_->groups().HeardWithin(other.id, metadata::Liveness::kLimit);
+        other.id == self || broker.groups().HeardWithin(other.id, metadata::Liveness::kLimit);
   }
   return brokers;
+}
+
+}  // namespace
+
+void BrokerSource::Brokers(Done<std::vector<admin::BrokerEntry>> done) const {
+  if (!running()) return done(Fail(ErrorCode::kUnavailable, "not while starting"));
+  if (broker_->decommissioned()) {
+    return done(
+        Fail(ErrorCode::kUnavailable,
+             "this broker was decommissioned, and hears of the cluster no more: ask another one"));
+  }
+  RunInSteps(broker_->loop(), answering_, "/v1/brokers",
+             [&broker = *broker_, walk = PartitionWalk(*broker_->Image()), list = BrokerList(),
+              done = std::move(done)]() mutable {
+               const auto count = [&](const metadata::TopicPtr& topic, SomePartitions partitions) {
+                 list.Count(*topic, partitions, broker.leadership());
+               };
+               if (!walk.Step(*broker.Image(), count)) return false;
+               done(EntriesOf(list, broker));
+               return true;
+             });
 }
 
 admin::HttpAnswer BrokerSource::AddBroker(const AdditionRequest& request,

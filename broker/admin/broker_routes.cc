@@ -120,11 +120,14 @@ HttpAnswer AboutOne(const HttpRequest& request, const Source& source,
 }  // namespace
 
 HttpAnswer AnswerBrokers(const HttpRequest&, const Source& source) {
-  const auto brokers = source.Brokers();
-  if (!brokers) return {.status = 503, .body = brokers.error().text + "\n"};
-  HttpAnswer out;
-  for (const auto& broker : *brokers) out.body += LineOf(broker);
-  return out;
+  return {.later = [&source](Tell tell) {
+    source.Brokers([tell = std::move(tell)](const Result<std::vector<BrokerEntry>>& brokers) {
+      if (!brokers) return tell({.status = 503, .body = brokers.error().text + "\n"});
+      HttpAnswer out;
+      for (const auto& broker : *brokers) out.body += LineOf(broker);
+      tell(std::move(out));
+    });
+  }};
 }
 
 HttpAnswer AnswerState(const HttpRequest& request, const Source& source) {

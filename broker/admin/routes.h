@@ -87,9 +87,9 @@ class Source {
   virtual HttpAnswer FoundingText() const {
     return {.status = 503, .body = "not while starting\n"};
   }
-  // The error is for people.
-  virtual Result<std::vector<BrokerEntry>> Brokers() const {
-    return Fail(ErrorCode::kUnavailable, "not while starting");
+  // Now or later; not at all if the broker stops meanwhile. The error is for people.
+  virtual void Brokers(Done<std::vector<BrokerEntry>> done) const {
+    done(Fail(ErrorCode::kUnavailable, "not while starting"));
   }
   virtual HttpAnswer AddBroker(const AdditionRequest&, const metadata::Caller&) const {
     return {.status = 503, .body = "not while starting\n"};

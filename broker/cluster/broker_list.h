@@ -1,6 +1,8 @@
 // The brokers that the cluster ever had, as this one knows them. Pure; on the worker's loop.
 #pragma once
 
+#include <map>
+#include <span>
 #include <vector>
 
 #include "broker/admin/broker_entry.h"
@@ -9,8 +11,21 @@
 
 namespace kronika::broker {
 
-// By id.
-std::vector<admin::BrokerEntry> ListBrokers(const metadata::Image& image,
-                                            const LeadershipView& leadership);
+// Takes the partitions in as many parts as its owner likes.
+class BrokerList {
+ public:
+  void Count(const metadata::Topic& topic, std::span<const metadata::PartitionPtr> partitions,
+             const LeadershipView& leadership);
+  // By id.
+  std::vector<admin::BrokerEntry> Entries(const metadata::Image& image,
+                                          const LeadershipView& leadership) const;
+
+ private:
+  struct Counts {
+    std::size_t replicas = 0;
+    std::size_t leads = 0;
+  };
+  std::map<BrokerId, Counts> counts_;
+};
 
 }  // namespace kronika::broker

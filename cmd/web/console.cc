@@ -153,17 +153,21 @@ HttpAnswer Console::AnswerView(std::string_view name, const HttpRequest& request
                    .version = version_,
                    .ready = readiness.ready,
                    .reason = readiness.reason};
-  // The list takes the loop a walk through all partitions, so it is made only where it is used.
-  if (route->view == &ShowCluster || !local.ready) {
-    if (auto brokers = source_->Brokers()) local.brokers = std::move(*brokers);
-  }
   Job job{.view = route->view,
           .form = std::string(request.body),
-          .local = local,
-          .brokers = WhomToAsk(options_, local, visitor.relay != nullptr),
-          .visitor = visitor};
+          .local = std::move(local),
+          .visitor = std::move(visitor)};
   return {.later = [this, job = std::move(job)](Tell tell) mutable {
-    Start(std::move(job), std::move(tell));
+    // The list takes the loop a walk through all partitions, so it is made only where it is used.
+    const bool lists = job.view == &ShowCluster || !job.local.ready;
+    auto start = [this, job = std::move(job), tell = std::move(tell)](
+                     Result<std::vector<broker::admin::BrokerEntry>> brokers) mutable {
+      if (waiting_.size() >= kRequestsMax) return tell(TooBusy());  // others came meanwhile
+      if (brokers) job.local.brokers = std::move(*brokers);
+      job.brokers = WhomToAsk(options_, job.local, job.visitor.relay != nullptr);
+      Start(std::move(job), std::move(tell));
+    };
+    lists ? source_->Brokers(std::move(start)) : start({});
   }};
 }
 

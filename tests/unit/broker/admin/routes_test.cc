@@ -159,22 +159,27 @@ TEST(AdminRoutes, ALossThatIsAcceptedIsPassedOn) {
 
 TEST(AdminRoutes, BrokersAreToldInAFixedOrder) {
   struct Telling final : FakeSource {
-    Result<std::vector<BrokerEntry>> Brokers() const override {
-      return {{{.id = BrokerId{1},
-                .address = "h:9092",
-                .state = "serving",
-                .alive = true,
-                .votes = true,
-                .replicas = 7,
-                .leads = 3,
-                .rack = "row 4"},
-               {.id = BrokerId{4}, .state = "joining"}}};
+    void Brokers(Done<std::vector<BrokerEntry>> done) const override {
+      done(std::vector<BrokerEntry>{{.id = BrokerId{1},
+                                     .address = "h:9092",
+                                     .state = "serving",
+                                     .alive = true,
+                                     .votes = true,
+                                     .replicas = 7,
+                                     .leads = 3,
+                                     .rack = "row 4"},
+                                    {.id = BrokerId{4}, .state = "joining"}});
     }
   } source;
-  EXPECT_EQ(Answer({"GET", "/v1/brokers"}, source).body,
+  const auto told_by = [](const Source& asked) {
+    HttpAnswer out;
+    Answer({"GET", "/v1/brokers"}, asked).later([&](HttpAnswer told) { out = std::move(told); });
+    return out;
+  };
+  EXPECT_EQ(told_by(source).body,
             "1 h:9092 serving yes yes 7 3 AAAAAAAAAAAAAAAAAAAAAA row 4\n"
             "4 - joining no no 0 0 AAAAAAAAAAAAAAAAAAAAAA -\n");
-  EXPECT_EQ(Answer({"GET", "/v1/brokers"}, FakeSource()).status, 503) << "not while starting";
+  EXPECT_EQ(told_by(FakeSource()).status, 503) << "not while starting";
 }
 
 TEST(AdminRoutes, ABrokerThatIsAddedIsPassedOn) {

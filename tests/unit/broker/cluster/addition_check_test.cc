@@ -102,7 +102,11 @@ TEST_F(AdditionCheckTest, TheListHasEveryBroker) {
   world_.Must({metadata::BrokerAdded{.broker = kFour, .directory = TestUuid(4)}});
   world_.Must(
       {metadata::BrokerStateSet{.broker = kThree, .state = metadata::BrokerState::kDrained}});
-  const auto list = ListBrokers(*world_.image, FakeLeadership());
+  const auto topic = world_.image->FindTopic("t");
+  BrokerList counted;
+  for (const auto& partition : topic->partitions)
+    counted.Count(*topic, {&partition, 1}, FakeLeadership());
+  const auto list = counted.Entries(*world_.image, FakeLeadership());
   ASSERT_EQ(list.size(), 4u);
   EXPECT_EQ(list[0].leads, 2u);
   EXPECT_EQ(list[0].replicas, 2u);
