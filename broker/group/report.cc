@@ -85,13 +85,4 @@ bool ConsumerGroupWalk::Step(const std::vector<Coordinated>& all, const metadata
   return false;
 }
 
-std::vector<ConsumerGroupSummary> SummarizeGroups(const std::vector<Coordinated>& all,
-                                                  const metadata::Image& image,
-                                                  const Watermarks& watermarks, Instant now) {
-  ConsumerGroupWalk walk;
-  while (!walk.Step(all, image, watermarks, now)) {
-  }
-  return walk.Take();
-}
-
 }  // namespace kronika::broker

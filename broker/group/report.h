@@ -44,9 +44,4 @@ class ConsumerGroupWalk {
   std::vector<admin::ConsumerGroupSummary> found_;
 };
 
-// A whole walk in one turn.
-std::vector<admin::ConsumerGroupSummary> SummarizeGroups(const std::vector<Coordinated>& all,
-                                                         const metadata::Image& image,
-                                                         const Watermarks& watermarks, Instant now);
-
 }  // namespace kronika::broker

@@ -26,6 +26,11 @@ class GroupReportTest : public testing::Test {
     world_.local[partition].status = {.leads = true, .high_watermark = high_watermark};
   }
   std::vector<Coordinated> all() const { return {{&coordinator_, &map_}}; }
+  std::vector<admin::ConsumerGroupSummary> Summaries(const std::vector<Coordinated>& of) const {
+    ConsumerGroupWalk walk;
+    while (!walk.Step(of, image_, watermarks_, loop_.Now())) continue;
+    return walk.Take();
+  }
 
   SeededRng rng_{1};
   SimScheduler scheduler_{rng_};
@@ -50,13 +55,13 @@ TEST_F(GroupReportTest, LagIsCountedWhereAHighWatermarkIsKnown) {
   Commit("other", 0, 40, topic_);
   Lead(0, 15);
   Lead(1, 13);
-  auto before = SummarizeGroups(all(), image_, watermarks_, loop_.Now());
+  auto before = Summaries(all());
   ASSERT_EQ(before.size(), 2u);
   EXPECT_EQ(before[1].partitions, 3u);
   EXPECT_EQ(before[1].partitions_known, 0u);
   EXPECT_EQ(before[1].lag_age_ms, -1);
   scheduler_.RunFor(seconds(12));
-  const auto groups = SummarizeGroups(all(), image_, watermarks_, loop_.Now());
+  const auto groups = Summaries(all());
   ASSERT_EQ(groups.size(), 2u);
   EXPECT_EQ(groups[0].id, "other");
   EXPECT_EQ(groups[0].lag, 0) << "an offset that was set beyond the end";
@@ -68,7 +73,7 @@ TEST_F(GroupReportTest, LagIsCountedWhereAHighWatermarkIsKnown) {
   EXPECT_EQ(groups[1].lag_age_ms, 2'000);
   const auto counted_of = [this](const metadata::Topic& topic) {
     image_.topics.Set(topic_, std::make_shared<const metadata::Topic>(topic));
-    return SummarizeGroups(all(), image_, watermarks_, loop_.Now())[1].partitions_known;
+    return Summaries(all())[1].partitions_known;
   };
   EXPECT_EQ(counted_of({.name = "t"}), 2u);
   EXPECT_EQ(counted_of({.name = "t", .hidden = metadata::Grace{}}), 0u);
@@ -84,7 +89,7 @@ TEST_F(GroupReportTest, MembersAreCounted) {
                           .members = {{.id = "a", .assignment = "x"}, {.id = "b"}}};
   map_.Apply(AsBytes(EncodeKey(GroupKey{"live"})), AsBytes(EncodeValue(group)));
   const Coordinator coordinator(map_, {}, {});
-  const auto groups = SummarizeGroups({{&coordinator, &map_}}, image_, watermarks_, loop_.Now());
+  const auto groups = Summaries({{&coordinator, &map_}});
   ASSERT_EQ(groups.size(), 1u);
   EXPECT_EQ(groups[0].state, "Stable");
   EXPECT_EQ(groups[0].protocol, "range");
