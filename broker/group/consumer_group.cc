@@ -241,9 +241,17 @@ void ConsumerGroup::OnTopicsChanged(const TopicChangesPtr& changes) {
   }
 }
 
-void ConsumerGroup::OnRightsChanged() {
-  if (draft_.named_patterns().empty() && !(job_ && job_->match)) return;
-  step_due_ = full_match_due_ = true;
+void ConsumerGroup::OnRightsChanged(const std::optional<Principals>& principals) {
+  const bool matching = job_ && job_->match;
+  if (draft_.named_patterns().empty() && !matching) return;
+  // The matches rest on the rights of those whom they were made for, and of nobody else.
+  const auto concerned = [&](const auto& pattern) {
+    return std::ranges::any_of(pattern.second.callers, [&](const metadata::Caller& caller) {
+      return principals->contains(caller.principal);
+    });
+  };
+  const bool known = principals && !matching && !matched_for_.empty();
+  if (!known || std::ranges::any_of(matched_for_, concerned)) step_due_ = full_match_due_ = true;
 }
 
 std::int64_t ConsumerGroup::NextStepMs() const {

@@ -58,7 +58,8 @@ class ConsumerGroup {
 
   void OnJobDone(std::uint64_t id);
   void OnTopicsChanged(const TopicChangesPtr& changes);
-  void OnRightsChanged();
+  // Of these principals; none: of anybody.
+  void OnRightsChanged(const std::optional<Principals>& principals);
   // When it needs a step even without a request; may lie in the past.
   std::int64_t NextStepMs() const;
   const StoredConsumerGroup& stored() const { return draft_.stored(); }

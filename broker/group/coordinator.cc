@@ -308,10 +308,12 @@ std::int64_t Coordinator::NextDeadline() const {
   std::int64_t out = next_expiry_ms_;
   if (!wakes_.empty()) out = std::min(out, wakes_.begin()->first);
   if (!sweeps_.empty()) out = std::min(out, next_sweep_ms_);
+  if (!telling_.empty()) out = std::min(out, next_telling_ms_);
   return out;
 }
 
 void Coordinator::Tick(GroupTime now) {
+  if (!telling_.empty() && now.steady_ms >= next_telling_ms_) TellSomeGroups(now);
   for (std::size_t woken = 0; woken < kWakesPerTickMax; ++woken) {
     if (wakes_.empty() || wakes_.begin()->first > now.steady_ms) break;
     const std::string name = wakes_.begin()->second;

@@ -73,6 +73,8 @@ class Coordinator {
  public:
   static constexpr std::size_t kWaitingMax = 10'000;    // requests of one group
   static constexpr std::size_t kWakesPerTickMax = 256;  // groups; the others stay due
+  // Groups that hear of new images in one call; the others do in the next ticks.
+  static constexpr std::size_t kToldAtOnceMax = 64;
 
   // `applied` outlives it and holds everything that earlier leaders wrote: the members of all
   // groups are taken over, and their session timers begin at `now`. No image: no topics.
@@ -119,6 +121,13 @@ class Coordinator {
   struct Sweep {
     std::set<Uuid> topics;  // that were deleted; empty: it looks for what has expired
     std::string from = {};  // the groups before it are done
+  };
+
+  // What an image means to groups of the consumer protocol.
+  struct News {
+    TopicChangesPtr changes;
+    bool other_mode = false;  // of rights
+    bool other_acls = false;  // while they are enforced
   };
 
   // coordinator.cc
@@ -169,6 +178,7 @@ class Coordinator {
 
   // coordinator_consumers.cc
   void TakeOverConsumers(GroupTime now);
+  void TellSomeGroups(GroupTime now);
   // False if the group has nothing to do under the consumer protocol.
   bool StepConsumers(ClassicGroup& group, GroupTime now);
   void HandleFirstHeartbeat(ClassicGroup& group, Ticket ticket, const ConsumerHeartbeatCall& call,
@@ -203,6 +213,10 @@ class Coordinator {
   std::int64_t next_expiry_ms_ = 0;
   std::deque<Sweep> sweeps_;  // the first is under way
   std::int64_t next_sweep_ms_ = 0;
+  std::vector<News> telling_;  // the groups before `tell_from_` have heard these
+  std::string tell_from_;
+  std::int64_t next_telling_ms_ = 0;
+  std::vector<News> untold_;  // for the walk after that one
   GroupOutput output_;
   CoordinatorCounters counters_;
 };

@@ -107,15 +107,30 @@ void Coordinator::ConsumerHeartbeat(Ticket ticket, ConsumerHeartbeatCall call, G
 void Coordinator::OnImage(metadata::ImagePtr image, const TopicChangesPtr& changes, GroupTime now) {
   const metadata::ImagePtr before = std::exchange(image_, std::move(image));
   const bool enforced = image_->rights == metadata::RightsMode::kEnforce;
-  const bool other_rights =
-      before->rights != image_->rights || (enforced && before->acls != image_->acls);
-  if (!other_rights && changes->names.empty()) return;
-  for (auto& [name, group] : groups_) {
+  const bool no_topic_acls = changes->principals && changes->principals->empty();
+  const News news{.changes = changes,
+                  .other_mode = before->rights != image_->rights,
+                  .other_acls = enforced && !no_topic_acls && before->acls != image_->acls};
+  if (!news.other_mode && !news.other_acls && changes->names.empty()) return;
+  (telling_.empty() ? telling_ : untold_).push_back(news);
+  TellSomeGroups(now);
+}
+
+void Coordinator::TellSomeGroups(GroupTime now) {
+  auto next = groups_.lower_bound(tell_from_);
+  for (std::size_t left = kToldAtOnceMax; left > 0 && next != groups_.end(); --left, ++next) {
+    ClassicGroup& group = next->second;
     if (!group.consumer) continue;
-    if (other_rights) group.consumer->OnRightsChanged();
-    group.consumer->OnTopicsChanged(changes);
+    for (const News& news : telling_) {
+      if (news.other_mode) group.consumer->OnRightsChanged(std::nullopt);
+      if (news.other_acls) group.consumer->OnRightsChanged(news.changes->principals);
+      group.consumer->OnTopicsChanged(news.changes);
+    }
     Arm(group, std::max(group.consumer->NextStepMs(), now.steady_ms));
   }
+  tell_from_ = next == groups_.end() ? "" : next->first;
+  if (next == groups_.end()) telling_ = std::exchange(untold_, {});
+  next_telling_ms_ = now.steady_ms + 1;
 }
 
 void Coordinator::OnJobDone(std::uint64_t job, GroupTime now) {

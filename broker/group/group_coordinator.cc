@@ -40,7 +40,9 @@ std::unique_ptr<PartitionState> GroupCoordinator::MakeState(const metadata::Part
 }
 
 void GroupCoordinator::OnImage(const metadata::Delta& delta) {
-  const TopicChangesPtr changes = TopicChangesOf(delta);
+  const auto before = std::exchange(last_image_, environment_.image());
+  const TopicChangesPtr changes = TopicChangesOf(
+      delta, before ? WithOtherTopicAcls(before->acls, last_image_->acls) : std::nullopt);
   for (OffsetsPartition* partition : Led()) partition->OnImage(changes);
 }
 

@@ -62,6 +62,7 @@ class GroupCoordinator : private CoordinatorPartitions<OffsetsPartition> {
 
  private:
   Environment environment_;
+  std::shared_ptr<const metadata::Image> last_image_;  // of OnImage
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

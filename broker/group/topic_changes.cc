@@ -1,11 +1,23 @@
 #include "broker/group/topic_changes.h"
 
+#include "metadata/acl_store.h"
 #include "metadata/delta.h"
 
 namespace kronika::broker {
 
-TopicChangesPtr TopicChangesOf(const metadata::Delta& delta) {
+std::optional<Principals> WithOtherTopicAcls(const metadata::AclStore& before,
+                                             const metadata::AclStore& after) {
+  Principals out;
+  metadata::AclStore::Diff(before, after, [&](const metadata::Acl& acl, bool) {
+    if (acl.type == metadata::ResourceType::kTopic) out.insert(acl.principal);
+  });
+  if (out.contains(metadata::kEveryUser)) return std::nullopt;
+  return out;
+}
+
+TopicChangesPtr TopicChangesOf(const metadata::Delta& delta, std::optional<Principals> principals) {
   auto out = std::make_shared<TopicChanges>();
+  out->principals = std::move(principals);
   for (const auto& [before, after] : delta.topics) {
     if (before && !after) out->deleted.insert(before->id);
     const bool was_seen = before && !before->hidden;

@@ -5,25 +5,35 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
 #include "base/ids.h"
 
 namespace kronika::metadata {
+class AclStore;
 struct Delta;
-}
+}  // namespace kronika::metadata
 
 namespace kronika::broker {
+
+using Principals = std::set<std::string, std::less<>>;
 
 struct TopicChanges {
   // Of topics that came, went or got more partitions. To be hidden is to go.
   std::set<std::string, std::less<>> names = {};
   bool some_came = false;
   std::set<Uuid> deleted = {};  // for good: their offsets go, too
+  // Whose ACLs on topics changed. None: anybody's may have.
+  std::optional<Principals> principals = {};
 };
 using TopicChangesPtr = std::shared_ptr<const TopicChanges>;
 
-TopicChangesPtr TopicChangesOf(const metadata::Delta& delta);
+TopicChangesPtr TopicChangesOf(const metadata::Delta& delta,
+                               std::optional<Principals> principals = {});
+// For TopicChanges::principals.
+std::optional<Principals> WithOtherTopicAcls(const metadata::AclStore& before,
+                                             const metadata::AclStore& after);
 
 }  // namespace kronika::broker

@@ -85,7 +85,8 @@ void GroupRig::SetTopic(const std::string& name, std::size_t partitions) {
 }
 
 void GroupRig::PublishImage() {
-  const auto changes = TopicChangesOf(metadata::Diff(published_, image));
+  const auto changes = TopicChangesOf(metadata::Diff(published_, image),
+                                      WithOtherTopicAcls(published_.acls, image.acls));
   published_ = image;
   coordinator->OnImage(std::make_shared<metadata::Image>(image), changes, now);
   Pass(0);

@@ -96,6 +96,47 @@ TEST_F(ChangedTopics, ANewTopicIsMatchedOnlyIfItsSubscribersMayDescribeIt) {
   EXPECT_EQ(stored()->MatchesOf("log-.*"), SubscribedNames{"log-1"});
 }
 
+TEST_F(ChangedTopics, OnlyTheTopicAclsOfItsSubscribersHaveAPatternMatchedAgain) {
+  image.rights = metadata::RightsMode::kEnforce;
+  PublishImage();
+  member.next.caller = {"User:bob"};
+  Subscribe("t.*");
+  const auto matches_again = [this](const metadata::Acl& acl) {
+    image.acls.Add(acl);
+    PublishImage();
+    const bool any = !jobs.empty();
+    Finish();
+    return any;
+  };
+  EXPECT_FALSE(matches_again({.name = "t", .principal = "User:alice"}));
+  EXPECT_FALSE(matches_again(
+      {.type = metadata::ResourceType::kGroup, .name = "t", .principal = "User:bob"}));
+  EXPECT_TRUE(matches_again({.name = "t", .principal = "User:bob"}));
+  EXPECT_EQ(stored()->MatchesOf("t.*"), SubscribedNames{"t"});
+  EXPECT_TRUE(matches_again(
+      {.name = "t", .principal = "User:*", .permission = metadata::Permission::kDeny}));
+  EXPECT_EQ(stored()->MatchesOf("t.*"), SubscribedNames{});
+}
+
+TEST_F(ChangedTopics, ManyGroupsHearOfAllImagesInSteps) {
+  // They come before "g".
+  for (std::size_t i = 0; i < Coordinator::kToldAtOnceMax; ++i) {
+    ConsumerHeartbeatCall call = Joining("m");
+    call.group = "early-" + std::to_string(i);
+    Ask(call);
+  }
+  Subscribe("log-.*");
+  SetTopic("log-1", 1);
+  EXPECT_TRUE(jobs.empty());
+  SetTopic("log-2", 1);
+  for (int tick = 0; tick < 3; ++tick) {
+    Pass(1);
+    Finish();
+  }
+  EXPECT_EQ(stored()->MatchesOf("log-.*"), (SubscribedNames{"log-1", "log-2"}));
+  EXPECT_GT(coordinator->NextDeadline(), now.steady_ms + 1);
+}
+
 TEST(TopicChangesOfADelta, AHiddenTopicHasGoneButKeepsItsOffsets) {
   const auto seen = std::make_shared<metadata::Topic>(metadata::Topic{.name = "t"});
   const auto hidden =
