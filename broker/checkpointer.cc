@@ -16,6 +16,8 @@ namespace {
 
 constexpr Duration kLook = std::chrono::milliseconds(50);
 constexpr Duration kPauseAfterFailure = std::chrono::milliseconds(200);
+constexpr Duration kBusyGroupPause = std::chrono::milliseconds(5);
+constexpr int kBusyGroupTries = 200;
 constexpr Duration kRewritePatience = std::chrono::milliseconds(500);
 
 }  // namespace
@@ -147,7 +149,8 @@ void Checkpointer::NextGroup(const std::shared_ptr<Pass>& pass) {
     raft::Group* group = pass->walk.Next(environment_.groups);
     pass->walked = group == nullptr;
     if (!group || !group->wrote_since_checkpoint() || added_.contains(group->id())) continue;
-    StartGroup(pass, *group);
+    ++pass->running;
+    StartGroup(pass, *group, kBusyGroupTries);
     break;
   }
   if (has_more()) return NextGroupLater(pass);
@@ -164,9 +167,20 @@ void Checkpointer::NextGroupLater(const std::shared_ptr<Pass>& pass) {
   });
 }
 
-void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, raft::Group& group) {
+void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, raft::Group& group, int tries) {
   const GroupId id = group.id();
-  ++pass->running;
+  // While a broker catches up some group is always swapping an install in, and no pass would end.
+  if (!group.may_checkpoint() && tries > 0 && !KRONIKA_PLANTED("swap-fails-the-checkpoint")) {
+    environment_.loop.RunAfter(kBusyGroupPause,
+                               [this, alive = std::weak_ptr(alive_), pass, id, tries] {
+                                 if (!alive.lock()) return;
+                                 raft::Group* again = environment_.groups.Find(id);
+                                 if (again == nullptr || added_.contains(id))
+                                   return GroupDone(pass, {});
+                                 StartGroup(pass, *again, tries - 1);
+                               });
+    return;
+  }
   group.Checkpoint([this, alive = std::weak_ptr(alive_), pass,
                     id](Result<raft::Group::Checkpointed> captured) {  // 2
     if (!alive.lock()) return;

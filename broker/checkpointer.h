@@ -68,7 +68,7 @@ class Checkpointer {
   void RecordAgain(const std::shared_ptr<Pass>& pass);
   void NextGroup(const std::shared_ptr<Pass>& pass);
   void NextGroupLater(const std::shared_ptr<Pass>& pass);
-  void StartGroup(const std::shared_ptr<Pass>& pass, raft::Group& group);
+  void StartGroup(const std::shared_ptr<Pass>& pass, raft::Group& group, int tries);
   void GroupFailed(const std::shared_ptr<Pass>& pass, GroupId id, Error error);
   void GroupDone(const std::shared_ptr<Pass>& pass, Status status);
   void Release(const std::shared_ptr<Pass>& pass);

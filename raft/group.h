@@ -189,6 +189,8 @@ class Group : public std::enable_shared_from_this<Group> {
   }
   // The checkpoint ended before the log was released as far as the last one captured.
   void CheckpointAgain() { wrote_since_checkpoint_ = true; }
+  // Else Checkpoint() is refused for the moment.
+  bool may_checkpoint() const { return !swapping_ && !capturing_; }
   // Whether anything was written to the log, or applied, since the last Checkpoint call.
   bool wrote_since_checkpoint() const { return wrote_since_checkpoint_; }
 

@@ -108,6 +108,24 @@ TEST_F(CheckpointerTest, APassThatIsGivenUpTakesItsGroupsAgain) {
   EXPECT_FALSE(closed.wrote_since_checkpoint());
 }
 
+TEST_F(CheckpointerTest, AGroupThatIsBusyForAMomentIsWaitedFor) {
+  const bool never = false;
+  Done<KvBatch> held;
+  raft::Group& busy = Found(GroupId{1}, never);
+  dynamic_cast<SomeState&>(busy.state_machine()).HoldIn(held);
+  busy.CheckpointBetween([](const Result<raft::Group::Checkpointed>&) {});
+  std::optional<Status> ended;
+  checkpointer_->Run(Checkpointer::Purpose::kClosing,
+                     [&](Status status) { ended = std::move(status); });
+  world_.scheduler().RunFor(std::chrono::milliseconds(50));
+  ASSERT_FALSE(ended);
+  std::exchange(held, nullptr)(KvBatch{});
+  ASSERT_TRUE(world_.RunUntil([&] { return held != nullptr; }));
+  held(KvBatch{});
+  ASSERT_TRUE(world_.RunUntil([&] { return ended.has_value(); }));
+  EXPECT_EQ(ended, std::optional(Status{}));
+}
+
 // The journal frees files by it, and after a power cut nothing else has what was in them.
 TEST_F(CheckpointerTest, WhatTheJournalIsToldOfIsOnTheDisk) {
   const bool never = false;
