@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -14,6 +15,7 @@
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/steps.h"
 #include "broker/admin_forwarder.h"
 #include "broker/leadership_view.h"
 #include "broker/partition/partition.h"
@@ -65,6 +67,8 @@ struct Services {
   Transactions* transactions = nullptr;
   TransactionConfirmer* confirmer = nullptr;
   std::shared_ptr<FetchSessionTotals> fetch_sessions = std::make_shared<FetchSessionTotals>();
+  // The next steps of Metadata answers that take more than one; only the first goes on.
+  std::shared_ptr<std::deque<NextStep>> large_answers = std::make_shared<std::deque<NextStep>>();
   std::function<DataDirectoryRoom()> data_directory = nullptr;
   std::function<std::vector<raft::CatchUp>()> catch_ups = nullptr;
   metadata::BrokerSettings settings = {};
@@ -76,10 +80,10 @@ struct Services {
   // How long ago the image was last known to be level with the metadata leader's; nothing: never
   // since this broker started.
   std::function<std::optional<Duration>()> metadata_age = nullptr;
-  // Whether that broker has said that it holds itself, as it has another history than the cluster.
   // Of this broker's replicas; see scrub/scrub_parts.h.
   std::function<std::size_t()> replicas_differing = [] { return 0; };
   std::function<std::size_t()> replicas_damaged = [] { return 0; };
+  // Whether that broker has said that it holds itself, as it has another history than the cluster.
   std::function<bool(BrokerId)> is_held = [](BrokerId) { return false; };
   std::function<void(LogLevel)> set_log_level = [](LogLevel) {};  // of `log`
 };

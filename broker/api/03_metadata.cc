@@ -196,7 +196,18 @@ void Answer(const Services& services, const RequestContext& context,
             Allowed<MetadataRequest> request, Reply<MetadataResponse> reply) {
   auto answer =
       std::make_unique<MetadataAnswer>(services, context, std::move(*request), std::move(reply));
-  RunInSteps(*services.loop, "Metadata", [answer = std::move(answer)] { return answer->Step(); });
+  if (answer->Step()) return;
+  // Side by side they would all be whole, and in memory, at the same time.
+  auto& waiting = *services.large_answers;
+  waiting.emplace_back([answer = std::move(answer)] { return answer->Step(); });
+  if (waiting.size() > 1) return;
+  services.loop->Post(
+      [&loop = *services.loop, &waiting, alive = std::weak_ptr(services.large_answers)] {
+        RunInSteps(loop, alive, "Metadata", [&waiting] {
+          if (waiting.front()()) waiting.pop_front();
+          return waiting.empty();
+        });
+      });
 }
 
 }  // namespace

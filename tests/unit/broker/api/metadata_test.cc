@@ -66,6 +66,20 @@ TEST(Metadata, ALargeAnswerComesInStepsAndListsEveryLeader) {
   }
 }
 
+TEST(Metadata, LargeAnswersAreGatheredOneAfterTheOther) {
+  FakeCluster cluster;
+  cluster.AddTopic("a", 9'000);
+  const std::size_t first = cluster.Send(ForAll(), 12), second = cluster.Send(ForAll(), 12);
+  const auto steps_until = [&](std::size_t position) {
+    int steps = 0;
+    while (!cluster.outcomes[position] && cluster.scheduler.Step()) ++steps;
+    return steps;
+  };
+  const int steps = steps_until(first);
+  EXPECT_GT(steps, 2);
+  EXPECT_EQ(steps_until(second), steps);
+}
+
 TEST(Metadata, WhatIsAskedForTwiceIsAnsweredOnce) {
   FakeCluster cluster;
   cluster.AddTopic("a", 1);
