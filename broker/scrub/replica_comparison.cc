@@ -186,6 +186,7 @@ void ReplicaComparison::End() {
     outcome_.differs_from = differing_.from;
     outcome_.exact = false;
   }
+  outcome_.read_whole = !own_is_gone_;
   ended_(std::move(outcome_));
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/partition/replicas.h"
 #include "metadata/format_version.h"
 
 namespace kronika::broker {
@@ -11,12 +12,11 @@ namespace {
 
 constexpr std::int64_t kFirstPassMs = 3'600'000;
 constexpr std::int64_t kMinuteMs = 60'000;
-constexpr std::int64_t kDamagedAgainMs = 5'000;
+constexpr Duration kSuspectsPause = std::chrono::seconds(5);
 
 }  // namespace
 
-Scrubber::Scrubber(const ScrubEnvironment& environment, Digests& digests,
-                   const SegmentRepairs& repairs)
+Scrubber::Scrubber(const ScrubEnvironment& environment, Digests& digests, SegmentRepairs& repairs)
     : environment_(environment),
       digests_(digests),
       repairs_(repairs),
@@ -25,12 +25,17 @@ Scrubber::Scrubber(const ScrubEnvironment& environment, Digests& digests,
   const auto stored = environment_.kv.Get(kScrubKey).value_or(std::nullopt);
   if (stored) record_ = DecodeScrubRecord(AsBytes(*stored)).value_or(ScrubRecord{});
   if (record_.whole_ms == 0) record_.whole_ms = environment_.loop.WallNowMs();
-  damage_is_known_ = record_.damaged.empty();
+  suspects_ = {record_.damaged.begin(), record_.damaged.end()};
+  suspects_due_ = started_ + kSuspectsPause;
+  repairs.SetOnUnsettled([this](GroupId group) {
+    suspects_.insert(group);
+    Look();
+  });
 }
 
 void Scrubber::SetOptions(const ScrubOptions& options) {
   options_ = options;
-  if (options_.interval_ms == 0 && damage_is_known_) pass_.reset();
+  if (options_.interval_ms == 0) pass_.reset();
   Look();
 }
 
@@ -40,18 +45,21 @@ void Scrubber::Look() {
   record_.began_ms = std::min(record_.began_ms, environment_.loop.WallNowMs());
   record_.whole_ms = std::min(record_.whole_ms, environment_.loop.WallNowMs());
   NoteDamaged();
-  if (environment_.held()) pass_.reset();
-  const std::int64_t wait_ms = pass_ || environment_.held() ? kMinuteMs : MsUntilPass();
-  if (wait_ms <= 0) damage_is_known_ ? BeginPass() : ReadDamagedAgain();
-  timer_ = environment_.loop.RunAfter(
-      std::chrono::milliseconds(wait_ms <= 0 ? kMinuteMs : std::min(wait_ms, kMinuteMs)),
-      [this] { Look(); });
+  const bool held = environment_.held();
+  if (held) pass_.reset();
+  if (!held && !pass_ && MsUntilPass() <= 0) BeginPass();
+  Duration wait =
+      std::chrono::milliseconds(held || pass_ ? kMinuteMs : std::min(MsUntilPass(), kMinuteMs));
+  if (!held && !suspects_.empty() && !pass_of_suspects_) {
+    if (environment_.loop.Now() >= suspects_due_) ReadSuspects();
+    wait = std::min(wait, kSuspectsPause);
+  }
+  timer_ = environment_.loop.RunAfter(wait, [this] { Look(); });
 }
 
 // A broker that has just started has other things to read, and no peers yet.
 std::int64_t Scrubber::MsUntilPass() const {
   const std::int64_t up_ms = (environment_.loop.Now() - started_) / std::chrono::milliseconds(1);
-  if (!damage_is_known_) return kDamagedAgainMs - up_ms;
   if (options_.interval_ms == 0) return kMinuteMs;
   const std::int64_t wait_ms =
       record_.began_ms == 0
@@ -60,23 +68,33 @@ std::int64_t Scrubber::MsUntilPass() const {
   return std::max(record_.next ? 0 : wait_ms, std::min(options_.interval_ms, kMinuteMs) - up_ms);
 }
 
-void Scrubber::ReadDamagedAgain() {
+void Scrubber::ReadSuspects() {
+  std::erase_if(suspects_, [this](GroupId group) {
+    return environment_.replicas.FindGroup(group) == nullptr;
+  });
+  auto on_replica = [this](GroupId group, BrokerId peer,
+                           const ReplicaComparison::Outcome& outcome) {
+    if (outcome.read_whole) suspects_.erase(group);
+    Note(group, peer, outcome);
+  };
   auto on_end = [this] {
-    damage_is_known_ = true;
-    pass_.reset();
+    suspects_due_ = environment_.loop.Now() + kSuspectsPause;
+    pass_of_suspects_.reset();
     Look();
   };
-  pass_ = std::make_unique<ScrubPass>(
+  pass_of_suspects_ = std::make_unique<ScrubPass>(
       environment_, digests_,
-      ScrubPass::Plan{.groups = record_.damaged,
+      ScrubPass::Plan{.groups = std::vector(suspects_.begin(), suspects_.end()),
                       .bytes_per_second = [this] { return options_.bytes_per_second; },
-                      .on_replica = std::bind_front(&Scrubber::Note, this),
+                      .on_replica = std::move(on_replica),
                       .on_end = std::move(on_end)});
 }
 
 void Scrubber::NoteDamaged() {
-  if (!damage_is_known_) return;
   std::vector<GroupId> damaged = repairs_.DamagedGroups(ScrubRecord::kGroupsMax);
+  for (const GroupId suspect : suspects_) {
+    if (damaged.size() < ScrubRecord::kGroupsMax) damaged.push_back(suspect);
+  }
   if (damaged == record_.damaged) return;
   record_.damaged = std::move(damaged);
   Store();

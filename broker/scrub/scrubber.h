@@ -4,10 +4,11 @@
 //    restart it goes on with the partition that it had reached a minute before.
 // 2. A difference stays, across restarts, until the two replicas are found equal or one of them is
 //    replaced. It is never repaired: nothing tells which of the two is right.
-// 3. Replicas whose damage was not repaired are read again first after a restart.
+// 3. Replicas whose damage was not repaired are read again after a restart or an install.
 #pragma once
 
 #include <memory>
+#include <set>
 
 #include "broker/scrub/scrub_pass.h"
 #include "broker/scrub/scrub_record.h"
@@ -22,7 +23,7 @@ struct ScrubOptions {
 class Scrubber {
  public:
   // Reads the store.
-  Scrubber(const ScrubEnvironment& environment, Digests& digests, const SegmentRepairs& repairs);
+  Scrubber(const ScrubEnvironment& environment, Digests& digests, SegmentRepairs& repairs);
   ~Scrubber() { environment_.loop.Cancel(timer_); }
 
   // No pass begins before the first call.
@@ -40,7 +41,7 @@ class Scrubber {
  private:
   void Look();
   std::int64_t MsUntilPass() const;
-  void ReadDamagedAgain();
+  void ReadSuspects();
   void NoteDamaged();
   void BeginPass();
   void EndPass();
@@ -55,7 +56,9 @@ class Scrubber {
   Instant started_;
   Instant stored_;
   std::unique_ptr<ScrubPass> pass_;
-  bool damage_is_known_ = false;  // what the last life left was read again
+  std::set<GroupId> suspects_;  // damaged in a log that is closed now; to be read again
+  std::unique_ptr<ScrubPass> pass_of_suspects_;
+  Instant suspects_due_;
   std::uint64_t passes_ = 0;
   std::uint64_t not_compared_ = 0;
   TimerId timer_;

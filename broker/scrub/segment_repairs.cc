@@ -74,9 +74,11 @@ void SegmentRepairs::NextDamage(GroupId group) {
   Replica* replica = environment_.FindOpen(group);
   const auto damage =
       replica != nullptr ? wal::FindDamage(*replica->open_log(), damaged.from) : std::nullopt;
+  damaged.needs_new_copy = false;
   if (!damage && replica != nullptr && damaged.unrepaired)
     return GiveUp(group, *damaged.unrepaired);
   if (!damage) return EndAttempt(group, {}, false);
+  damaged.log = replica->open_log()->InUse();
   damaged.offset = damage->offset;
   if (damaged.finding.text.empty()) {
     damaged.finding = environment_.FindingOf(group, Finding::Kind::kDamaged);
@@ -90,7 +92,7 @@ void SegmentRepairs::NextDamage(GroupId group) {
   damaged.untried = environment_.PeersOf(group);
   std::erase_if(damaged.untried, [this](BrokerId peer) { return !environment_.IsLive(peer); });
   if (damaged.untried.empty()) damaged.untried.push_back(kNoBroker);  // side files need none
-  damaged.needs_new_copy.reset();
+  damaged.needs_new_copy = true;
   TryNextPeer(group);
 }
 
@@ -139,10 +141,10 @@ void SegmentRepairs::OnTried(GroupId group, BrokerId peer, const Status& outcome
     ++damaged.repaired;
     return NextDamage(group);
   }
-  if (outcome.error().code == ErrorCode::kUnsupported && peer != kNoBroker)
-    damaged.needs_new_copy = outcome.error();
+  if (outcome.error().code != ErrorCode::kUnsupported || peer == kNoBroker)
+    damaged.needs_new_copy = false;
   if (!damaged.untried.empty()) return TryNextPeer(group);
-  if (damaged.needs_new_copy) return GiveUp(group, *damaged.needs_new_copy);
+  if (damaged.needs_new_copy) return GiveUp(group, outcome.error());
   // What lies behind it may be within reach.
   damaged.unrepaired = outcome.error();
   damaged.from = damaged.offset + 1;
@@ -175,7 +177,7 @@ void SegmentRepairs::EndAttempt(GroupId group, const Status& outcome, bool again
     environment_.log.Warn(
         "{}-{} is repaired{}", finding.topic, finding.partition,
         finding.peer == kNoBroker ? "" : fmt::format(" from broker {}", finding.peer.value));
-    last_repairs_.emplace_back(repaired_, std::move(finding));
+    last_repairs_.emplace_back(repaired_, finding);
     if (last_repairs_.size() > CheckReport::kFindingsMax) last_repairs_.pop_front();
   }
   if (again) {
@@ -186,7 +188,13 @@ void SegmentRepairs::EndAttempt(GroupId group, const Status& outcome, bool again
       StartQueued();
     });
   } else {
+    // An install keeps the files of the log that it replaces, but not what was known of them.
+    const Replica* replica = environment_.FindOpen(group);
+    const bool same =
+        replica != nullptr && replica->open_log()->InUse().lock() == damaged.log.lock();
+    const bool unsettled = !same && !damaged.finding.text.empty();
     damaged_.erase(group);
+    if (unsettled && on_unsettled_) on_unsettled_(group);
   }
   --running_;
   StartQueued();

@@ -2,7 +2,7 @@
 // replicas (wal/log/repair.h), and theirs from here.
 //
 //   each live peer in turn ─▶ repaired
-//                          ─▶ only a new copy can take its batches: the replica is fenced
+//                          ─▶ only a new copy can take their batches: the replica is fenced
 //                          ─▶ none has them now: tried again, less and less often
 //
 // A replica without peers is fenced only when a reader meets the damage. Until then the rest of it
@@ -30,6 +30,9 @@ class SegmentRepairs {
   // `done` runs after the next attempt. kCorruption: damage is left.
   void Repair(GroupId group, FoundBy found_by, Done<void> done = nullptr);
 
+  // Told of a replica whose log was closed or replaced before its damage was repaired.
+  void SetOnUnsettled(std::function<void(GroupId)> told) { on_unsettled_ = std::move(told); }
+
   // Chunks, side files and whole segments.
   std::uint64_t repaired() const { return repaired_; }
   std::size_t damaged_replicas() const { return damaged_.size(); }
@@ -47,7 +50,8 @@ class SegmentRepairs {
     std::optional<Error> unrepaired = std::nullopt;  // of that
     std::int64_t offset = 0;                         // of the damage in hand
     std::vector<BrokerId> untried = {};
-    std::optional<Error> needs_new_copy = std::nullopt;
+    bool needs_new_copy = false;  // by the word of every peer that was tried
+    std::weak_ptr<const void> log = {};
     Duration pause = {};
     TimerId retry = {};  // set while it neither runs nor is queued
   };
@@ -63,6 +67,7 @@ class SegmentRepairs {
 
   const ScrubEnvironment& environment_;
   std::map<GroupId, Damaged> damaged_;
+  std::function<void(GroupId)> on_unsettled_;
   std::deque<GroupId> queued_;
   std::size_t running_ = 0;
   std::uint64_t repaired_ = 0;

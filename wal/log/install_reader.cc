@@ -150,6 +150,7 @@ InstallReader::InstallReader(std::shared_ptr<LogCore> core, Manifest manifest)
   run_->manifest = std::move(manifest);
   run_->next_offset = run_->last_given = FirstOffset(run_->manifest);
   run_->dense_from = run_->core->dense_from;
+  run_->core->stream_offsets.emplace_back(std::shared_ptr<std::int64_t>(run_, &run_->next_offset));
   run_->core->removals_seen.push_back(run_->removed);
 }
 

@@ -171,6 +171,7 @@ struct LogCore : std::enable_shared_from_this<LogCore> {
   bool settling = false;            // files of the first of `replaced` are being removed or renamed
   bool compacting = false;
   std::vector<std::weak_ptr<std::int64_t>> removals_seen;  // by streams under way, each its horizon
+  std::vector<std::weak_ptr<const std::int64_t>> stream_offsets;  // each has sent all below
 };
 
 inline std::unexpected<Error> ShutDown() {

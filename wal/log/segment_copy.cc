@@ -2,7 +2,7 @@
 //
 // The two replicas may have compacted the range differently. Its batches fit between the own ones
 // if neither has dropped a tombstone or marker from the range's start on (SAFETY C7), and if the
-// peer has dropped no record for one that lies beyond the own closed segments.
+// peer has dropped no record for one that lies beyond the own segments.
 #include "wal/log/segment_copy.h"
 
 #include <algorithm>
@@ -13,8 +13,6 @@
 
 namespace kronika::wal {
 namespace {
-
-constexpr Duration kInstallEnds = std::chrono::milliseconds(50);
 
 std::unexpected<Error> NeedsNewCopy(std::string why) {
   return Fail(ErrorCode::kUnsupported, std::move(why));
@@ -75,8 +73,8 @@ class SegmentCopy : public std::enable_shared_from_this<SegmentCopy> {
     if (!MayContinueAt(std::max(peer.removal_horizon, core_->identity.removal_horizon),
                        range_.from))
       return NeedsNewCopy("compaction has removed tombstones or markers behind its start");
-    if (peer.compacted_to > core_->segments.back()->base_offset())
-      return NeedsNewCopy("the peer has compacted further than this replica could");
+    if (peer.compacted_to > core_->written_offset)
+      return Fail(ErrorCode::kBusy, "the peer has compacted further than this replica has written");
     return {};
   }
 
@@ -146,12 +144,12 @@ class SegmentCopy : public std::enable_shared_from_this<SegmentCopy> {
   }
 
   void SwapIn() {
-    // An install relies on the compaction that its manifest tells of. It ends at the damage.
-    if (core_->StreamsOpen()) {
-      core_->environment.loop.RunAfter(
-          kInstallEnds, [again = Then(&SegmentCopy::SwapIn)]() mutable { again({}); });
-      return;
-    }
+    // An install that has yet to send the range relies on the compaction that its manifest tells
+    // of. It ends, and the next one goes on from its progress.
+    core_->NoteRemoval(range_.to - 1);
+    // So the next life knows that compaction has reached into the last segment.
+    if (peer_compacted_to_ > core_->segments.back()->base_offset())
+      core_->segments.back()->MarkSparse();
     if (!fresh_) ++core_->identity.compactions;
     if (!KRONIKA_PLANTED("repair-keeps-cleaned-to"))
       core_->identity.cleaned_to = std::min(core_->identity.cleaned_to, range_.from);

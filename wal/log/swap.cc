@@ -82,17 +82,20 @@ bool LogCore::AllIsDeleted() const {
   return log_start_offset == end_offset && pending.empty() && !busy;
 }
 
-// A checkpoint under way has the earlier start; a compaction and the stream of an install need the
-// segments.
+// A checkpoint under way has the earlier start; a compaction needs the segments, and the stream of an
+// install those that it has not sent.
 void LogCore::TrimFront() {
-  if (checkpoint || compacting || closed || close || failure || StreamsOpen()) return;
+  if (checkpoint || compacting || closed || close || failure) return;
+  std::erase_if(stream_offsets, [](const auto& stream) { return stream.expired(); });
+  std::int64_t needed_from = log_start_offset;
+  for (const auto& stream : stream_offsets) needed_from = std::min(needed_from, *stream.lock());
   if (identity.aborted.KeepMarkersIn(log_start_offset, end_offset)) ++aborted_removals;
   Replaced run;
   for (std::size_t i = 0; i + 1 < segments.size(); ++i) {
-    if (segments[i + 1]->base_offset() > log_start_offset) break;
+    if (segments[i + 1]->base_offset() > needed_from) break;
     run.old.push_back(segments[i]);
   }
-  if (!segments.empty() && AllIsDeleted()) run.old = segments;
+  if (stream_offsets.empty() && AllIsDeleted()) run.old = segments;
   if (!run.old.empty()) Swap(std::move(run), -1);
 }
 

@@ -244,6 +244,36 @@ TEST_F(Replicas, ARangeWhoseTombstoneThePeerHasDroppedNeedsANewCopy) {
   EXPECT_EQ(repaired.error().code, ErrorCode::kUnsupported);
 }
 
+TEST_F(Replicas, AnInstallThatHasYetToSendACopiedSegmentEnds) {
+  Fill(100);
+  ASSERT_TRUE(own.disk().Corrupt(PathOf(3, SegmentFile::kSums), 40));
+  own.Restart();
+  CompactionWorld follower(3);
+  int piece = 0;
+  const Staged staged = Stream(own, follower, [&] {
+    if (++piece != 3) return;
+    ASSERT_FALSE(Scrub(own));
+    ASSERT_TRUE(RepairOnce());
+  });
+  ASSERT_FALSE(staged.manifest);
+  EXPECT_EQ(staged.manifest.error().code, ErrorCode::kUnavailable);
+}
+
+TEST_F(Replicas, RetentionTakesWhatAnInstallHasSent) {
+  Fill(100);
+  CompactionWorld follower(3);
+  const std::int64_t start = own.manifest().segments.back().base_offset;
+  std::set<std::int64_t> firsts;
+  const Staged staged = Stream(own, follower, [&] {
+    own.log().SetLogStart(start);
+    own.log().SettleCompacted();
+    firsts.insert(BoundsOf(own.log()).first);
+  });
+  ASSERT_TRUE(staged.manifest) << staged.manifest.error().Describe();
+  EXPECT_EQ(FirstOffset(*staged.manifest), 0);
+  EXPECT_EQ(firsts.size(), own.manifest().segments.size());
+}
+
 TEST_F(Replicas, APeerThatIsDamagedTooGivesNothing) {
   Fill(100);
   const std::string first = PathOf(0, SegmentFile::kLog);
