@@ -230,7 +230,7 @@ class GroupManager final : public GroupHost {
   InstallReceiver::Hooks ReceiverHooks();
   bool NeedsInstall(const Group& group, const Message& append) const;
   bool IsMoving(const Group& group, ReplicaId to) const;
-  bool IsAwaited(const Group& group, ReplicaId to) const;
+  bool IsAwaited(Group& group, ReplicaId to) const;
   bool SendChunk(BrokerId to, InstallChunk chunk);
   void EndInstallsWith(BrokerId peer);
   // group_manager_shifts.cc

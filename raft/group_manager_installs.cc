@@ -49,10 +49,16 @@ bool GroupManager::IsMoving(const Group& group, ReplicaId to) const {
 }
 
 // Producers gain nothing by a slow install if the group cannot commit without that replica.
-bool GroupManager::IsAwaited(const Group& group, ReplicaId to) const {
+bool GroupManager::IsAwaited(Group& group, ReplicaId to) const {
+  // A fenced replica is silent on a broker that lives.
+  const std::vector<ReplicaStatus> replicas = group.node().status().replicas;
+  const auto answers = [&](ReplicaId voter) {
+    const auto found = std::ranges::find(replicas, voter, &ReplicaStatus::id);
+    return IsLive(voter.broker) && found != replicas.end() && found->active;
+  };
   const auto lacks_majority = [&](const std::vector<ReplicaId>& voters) {
     const auto others = std::ranges::count_if(
-        voters, [&](ReplicaId voter) { return voter != to && IsLive(voter.broker); });
+        voters, [&](ReplicaId voter) { return voter != to && answers(voter); });
     return std::ranges::count(voters, to) > 0 && 2 * others <= std::ssize(voters);
   };
   const Membership& members = group.status().membership;

@@ -18,7 +18,7 @@ constexpr double kTimesWrittenMin = 1.5;
 constexpr double kFading = 15.0 / 16;
 constexpr Duration kIdleAfter = std::chrono::seconds(1);
 constexpr Duration kSampleEvery = std::chrono::seconds(1);
-// Makes up for a timer that is late.
+// What a pause saves up.
 constexpr Seconds kSavedMax = std::chrono::milliseconds(2);
 // The rate may have changed by then.
 constexpr Seconds kWaitMax = std::chrono::milliseconds(100);
@@ -29,8 +29,12 @@ Duration InstallPace::Wait(Demand demand, Instant now) {
   MeasureWrites(demand.written, now);
   const Seconds passed = now - std::exchange(budget_at_, now);
   const auto rate = Rate(demand.rate, now);
-  budget_ = rate ? std::min(budget_ + *rate * passed.count(), *rate * kSavedMax.count()) : 0;
-  if (budget_ >= 0) return Duration::zero();
+  const double earned = rate.value_or(0) * passed.count();
+  // A chunk that waited is owed its time, however late a busy loop comes back to it.
+  const double most = std::max(budget_, rate.value_or(0) * (waits_ ? kWaitMax : kSavedMax).count());
+  budget_ = rate ? std::min(budget_ + earned, most) : 0;
+  waits_ = budget_ < 0;
+  if (!waits_) return Duration::zero();
   return std::chrono::ceil<Duration>(std::min(Seconds((1 - budget_) / *rate), kWaitMax));
 }
 

@@ -46,6 +46,7 @@ class InstallPace {
   double busy_bytes_ = 0;
   double budget_ = 0;  // bytes; below zero after a chunk
   Instant budget_at_;
+  bool waits_ = false;
 };
 
 }  // namespace kronika::raft

@@ -10,6 +10,10 @@
 namespace kronika::raft {
 namespace {
 
+constexpr Duration kLookForAwaited = std::chrono::milliseconds(250);
+constexpr std::size_t kLookedAtOnce = 2'000;
+constexpr std::size_t kAwaitedInstallsMax = 32;  // beyond kInstallsPerPeerMax
+
 std::size_t BytesOf(const InstallSource::Chunk& chunk) {
   return chunk.header.size() + TotalSize(chunk.payload);
 }
@@ -54,7 +58,10 @@ InstallSender::~InstallSender() {
     loop_.Cancel(run->patience);
     loop_.Cancel(run->pause);
   }
-  for (auto& [id, peer] : peers_) loop_.Cancel(peer.pause);
+  for (auto& [id, peer] : peers_) {
+    loop_.Cancel(peer.pause);
+    loop_.Cancel(peer.look);
+  }
 }
 
 void InstallSender::Begin(Group& group, ReplicaId to) {
@@ -86,18 +93,35 @@ void InstallSender::StartQueued(BrokerId peer) {
   SendWaiting(peer);
   while (!state.queued.empty() && (state.running.size() < state.running_max ||
                                    state.queued.begin()->first == kMetadataGroup)) {
-    const RunPtr run = runs_.at(state.queued.extract(state.queued.begin()).value());
-    state.running.emplace(run->group, run->to);
-    run->started = loop_.Now();
-    if (Group* group = hooks_.find(run->group)) {
-      Start(run, *group);
-    } else {
-      End(run, Fail(ErrorCode::kUnavailable, "the group is gone"));
-    }
+    Start(state, *state.queued.begin());
   }
+  if (!state.queued.empty() && state.look.value == 0)
+    state.look = loop_.RunAfter(kLookForAwaited, [this, peer] { StartAwaited(peer); });
 }
 
-void InstallSender::Start(const RunPtr& run, Group& group) {
+// Paced runs keep their places for long, and a partition may lose its majority while it waits.
+void InstallSender::StartAwaited(BrokerId peer) {
+  Peer& state = peers_[peer];
+  state.look = {};
+  const std::size_t most =
+      state.running_max + (state.running_max == kInstallsPerPeerMax ? kAwaitedInstallsMax : 0);
+  for (std::size_t left = std::min(state.queued.size(), kLookedAtOnce);
+       left > 0 && !state.queued.empty() && state.running.size() < most; --left) {
+    const auto next = state.queued.upper_bound(state.looked_to);
+    state.looked_to = next == state.queued.end() ? *state.queued.begin() : *next;
+    Group* group = hooks_.find(state.looked_to.first);
+    if (group && hooks_.awaited(*group, state.looked_to.second)) Start(state, state.looked_to);
+  }
+  StartQueued(peer);
+}
+
+void InstallSender::Start(Peer& peer, Key key) {
+  const RunPtr run = runs_.at(key);
+  peer.queued.erase(key);
+  peer.running.insert(key);
+  run->started = loop_.Now();
+  Group* group = hooks_.find(run->group);
+  if (!group) return End(run, Fail(ErrorCode::kUnavailable, "the group is gone"));
   ++counters_.started;
   ExpectAnswer(run);
   auto opened = [this, alive = std::weak_ptr(alive_),
@@ -107,7 +131,7 @@ void InstallSender::Start(const RunPtr& run, Group& group) {
     run->source = std::move(*source);
     ReadNext(run);
   };
-  group.state_machine().OpenInstallSource(group.applied_start(), std::move(opened));
+  group->state_machine().OpenInstallSource(group->applied_start(), std::move(opened));
 }
 
 void InstallSender::ReadNext(const RunPtr& run) {
@@ -138,7 +162,7 @@ void InstallSender::SendWaiting(BrokerId peer) {
 }
 
 bool InstallSender::IsPaced(const Run& run) const {
-  const Group* group = hooks_.find(run.group);
+  Group* group = hooks_.find(run.group);
   return group && !run.chunk->payload.empty() && !hooks_.awaited(*group, run.to);
 }
 

@@ -1,8 +1,8 @@
 // InstallSender: the leader's half of installs.h. On the manager's loop.
 //
 // 1. A run that loses its stream, its leader or its patience ends, and the core asks for it again.
-// 2. A peer has at most kInstallsPerPeerMax runs beside the metadata's; one of an earlier release,
-//    which names no window, kInstallsPerOlderPeerMax with one chunk in flight each.
+// 2. A peer has at most kInstallsPerPeerMax runs beside those that are awaited; one of an earlier
+//    release, which names no window, kInstallsPerOlderPeerMax with one chunk in flight each.
 // 3. The runs of a peer share kInstallBytesInFlightMax, in the order in which their chunks were
 //    read. A larger chunk goes alone, so the stream's queue takes every one.
 // 4. Chunks with records wait for the peer's pace (install_pace.h), unless the replica is awaited.
@@ -42,7 +42,7 @@ class InstallSender {
     // How long the next chunk to that replica has to wait (move_limit.h).
     std::function<Duration(const Group&, ReplicaId to)> wait;
     // Whether the group stands still until that replica has caught up.
-    std::function<bool(const Group&, ReplicaId to)> awaited;
+    std::function<bool(Group&, ReplicaId to)> awaited;
   };
 
   // Installs are numbered from `first` on, which a broker draws anew in each life: an answer to an
@@ -75,12 +75,15 @@ class InstallSender {
     Queue<RunPtr> with_chunk;  // that waits for room among those in flight
     InstallPace pace;
     TimerId pause;
+    TimerId look;  // for awaited ones among those that are queued
+    Key looked_to;
     bool starts_soon = false;
   };
 
   void StartSoon(BrokerId peer);
   void StartQueued(BrokerId peer);
-  void Start(const RunPtr& run, Group& group);
+  void StartAwaited(BrokerId peer);
+  void Start(Peer& peer, Key key);
   void ReadNext(const RunPtr& run);
   void SendWaiting(BrokerId peer);
   bool IsPaced(const Run& run) const;

@@ -208,6 +208,20 @@ TEST_F(InstallSenderTest, ChunksWaitForTheRateUnlessTheReplicaIsAwaited) {
   EXPECT_TRUE(sender_.CatchUps().empty());
 }
 
+TEST_F(InstallSenderTest, AQueuedReplicaThatBecomesAwaitedPassesThePacedOnes) {
+  awaited_ = false;
+  sender_.SetRate(10);
+  Begin(std::deque<std::size_t>(100, 1000));
+  Answer(0, 8);
+  for (std::uint64_t i = 1; i <= kInstallsPerPeerMax; ++i)
+    sender_.Begin(*group_, {kOther.broker, kOther.incarnation + i});
+  scheduler_.RunFor(std::chrono::seconds(1));
+  EXPECT_EQ(counters_.started, kInstallsPerPeerMax);
+  awaited_ = true;
+  scheduler_.RunFor(std::chrono::seconds(1));
+  EXPECT_EQ(counters_.started, kInstallsPerPeerMax + 1);
+}
+
 TEST_F(InstallSenderTest, ASilentReceiverIsGivenUp) {
   Begin({10, 10, 10});
   Answer(0, 8);

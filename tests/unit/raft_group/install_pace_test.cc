@@ -37,6 +37,16 @@ struct Link {
   Instant now = {};
 };
 
+TEST(InstallPace, TheRateHoldsOnALoopThatComesBackLate) {
+  InstallPace pace;
+  std::size_t sent = 0;
+  for (Instant now; now < Instant{std::chrono::seconds(1)}; now = now + milliseconds(10)) {
+    for (; pace.Wait({.rate = 300'000'000}, now) == Duration::zero(); sent += kChunk)
+      pace.OnSent(kChunk);
+  }
+  EXPECT_NEAR(static_cast<double>(sent) / kMegabyte, 300, 5);
+}
+
 TEST(InstallPace, WithoutProducersNothingWaits) {
   Link link{.producers = 0};
   EXPECT_EQ(link.Run(), 5000);
