@@ -133,8 +133,21 @@ void SimKeyed::Next() {
       }
       batch_.push_back(std::move(write));
     }
+    AddRareWrite();
   }
   client_.Refresh(topic_, [this] { Send(); });
+}
+
+// A key that is written once and deleted once. No later write hides that a replica missed either.
+void SimKeyed::AddRareWrite() {
+  if (world_.rng.Chance(0.1)) {
+    rare_keys_.push_back(fmt::format("rare{}", ++values_));
+    batch_.push_back({.key = rare_keys_.back(), .value = "once"});
+  } else if (!rare_keys_.empty() && world_.rng.Chance(0.08)) {
+    std::swap(rare_keys_[world_.rng.Below(rare_keys_.size())], rare_keys_.back());
+    batch_.push_back({.key = std::move(rare_keys_.back())});
+    rare_keys_.pop_back();
+  }
 }
 
 void SimKeyed::Send() {

@@ -48,6 +48,7 @@ class SimKeyed {
   void FindId();
   void AskIdentity();
   void Next();
+  void AddRareWrite();
   void Send();
   void Answered(Result<kafka::ProduceResponse> answer);
   void Later(Duration pause, void (SimKeyed::*next)());
@@ -65,7 +66,8 @@ class SimKeyed {
   std::int16_t epoch_ = -1;
   std::int32_t sequence_ = 0;
   std::uint64_t values_ = 0;
-  std::vector<KeyedWrite> batch_;  // under way
+  std::vector<std::string> rare_keys_;  // not deleted yet
+  std::vector<KeyedWrite> batch_;       // under way
   std::vector<KeyedWrite> written_;
   std::string last_failure_;
   TimerId timer_;
