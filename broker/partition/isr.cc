@@ -7,6 +7,15 @@
 #include "base/planted.h"
 
 namespace kronika::broker {
+namespace {
+
+bool IsInSync(const raft::ReplicaStatus& replica, std::int64_t lag_ticks_max) {
+  const bool presumed = replica.match == Index{} && !KRONIKA_PLANTED("new-leader-presumes-in-sync");
+  return replica.ticks_since_caught_up <=
+         (presumed ? std::min(lag_ticks_max, kPresumedTicks) : lag_ticks_max);
+}
+
+}  // namespace
 
 std::vector<BrokerId> InSyncReplicas(const raft::NodeStatus& status, std::int64_t lag_ticks_max) {
   if (status.lost_quorum) return {status.self.broker};
@@ -16,7 +25,7 @@ std::vector<BrokerId> InSyncReplicas(const raft::NodeStatus& status, std::int64_
     const auto replica = std::ranges::find(status.replicas, voter, &raft::ReplicaStatus::id);
     const bool caught_up =
         voter == status.self ||
-        (replica != status.replicas.end() && replica->ticks_since_caught_up <= lag_ticks_max) ||
+        (replica != status.replicas.end() && IsInSync(*replica, lag_ticks_max)) ||
         KRONIKA_PLANTED("isr-never-shrinks");
     if (caught_up) out.push_back(voter.broker);
   }

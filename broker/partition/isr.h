@@ -6,6 +6,8 @@
 //    `lag_ticks_max` ticks (Kafka's last-caught-up rule, not match = last); the leader always is
 //    (SAFETY C9).
 // 2. Learners and replaced incarnations do not count. A leader without a quorum names itself alone.
+// 3. A new leader knows nothing of its followers. One that has acknowledged nothing after
+//    kPresumedTicks is away or needs an install, and may have been out of sync for days.
 #pragma once
 
 #include <cstddef>
@@ -15,6 +17,8 @@
 #include "raft/core/node.h"
 
 namespace kronika::broker {
+
+inline constexpr std::int64_t kPresumedTicks = 20;  // a second
 
 // In assignment order; empty on a replica that does not lead.
 std::vector<BrokerId> InSyncReplicas(const raft::NodeStatus& status, std::int64_t lag_ticks_max);

@@ -30,6 +30,14 @@ TEST(InSyncReplicas, CaughtUpWithinTheLagInAssignmentOrder) {
   EXPECT_EQ(InSyncReplicas(status, 10), (List{BrokerId{1}, BrokerId{2}}));
 }
 
+TEST(InSyncReplicas, ANewLeaderPresumesItOnlyForAMoment) {
+  auto status = Leader();
+  status.replicas[0].ticks_since_caught_up = status.replicas[1].ticks_since_caught_up =
+      kPresumedTicks + 1;
+  status.replicas[0].match = Index{1};
+  EXPECT_EQ(InSyncReplicas(status, 200), (List{BrokerId{1}, BrokerId{2}}));
+}
+
 TEST(InSyncReplicas, AnotherIncarnationDoesNotCount) {
   auto status = Leader();
   status.replicas[0].id = Replica(1, 9);
