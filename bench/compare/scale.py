@@ -1,22 +1,29 @@
 """One of three brokers is killed, misses records, and returns under a steady load; bench/scale.sh starts this.
 
 The time runs from its start until `kronika cluster health` finds every replica in sync. What it writes is the kernel's count for its
-process, less what the load makes a broker write in that time. The brokers share one disk.
+process, less what the load makes a broker write in that time. The brokers share one disk, so the load also feels the broker's start:
+its p99 is told apart until the broker listens for clients, and from then on.
 """
 
 import argparse
+import contextlib
+import functools
 import json
 import os
+import socket
 import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "support"))
 import cluster
 import processes
+import surroundings
 import systems
 from process import run, wait_for
 
@@ -24,7 +31,27 @@ TOPIC, MANY, PARTITIONS = "orders", "many", 6
 RECORD_BYTES = 1024
 AWAY = 2
 FILL_MB_PER_SECOND = 100
-LOAD_SECONDS = 10
+LOAD_SECONDS, START_LOAD_SECONDS = 10, 2
+# With its own fixed buffers a link with 50 ms each way carries 1 MB/s.
+KAFKA_OVER_SLOW_LINKS = ("socket.send.buffer.bytes=-1", "socket.receive.buffer.bytes=-1", "replica.socket.receive.buffer.bytes=-1")
+
+Delay = Callable[[], contextlib.AbstractContextManager[None]]
+
+
+@dataclass(frozen=True)
+class Row:
+    gib: float
+    partitions: int = 0
+    disk_percent: float = 0
+    delay_ms: float = 0
+
+    def __str__(self) -> str:
+        parts = ((self.gib, "{:g} GiB"), (self.partitions, "{:,} partitions"), (self.disk_percent, "disk {:g} % full"),
+                 (self.delay_ms, "link with {:g} ms of delay"))
+        return ", ".join(text.format(number) for number, text in parts if number)
+
+
+ROWS = [Row(1), Row(10), Row(10, disk_percent=80), Row(1, delay_ms=50), Row(1, partitions=10_000)]
 
 
 def command(brokers: systems.System, *words: str, check: bool = True) -> subprocess.CompletedProcess[str]:
@@ -51,13 +78,18 @@ def fill(brokers: systems.System, megabytes: float) -> float:
 
 def health(brokers: systems.System) -> str:
     told = command(brokers, "cluster", "health", "--expect-brokers", str(systems.BROKERS), check=False)
-    return "" if told.returncode == 0 else told.stdout + told.stderr
+    return "" if told.returncode == 0 and "is catching up" not in told.stdout else told.stdout + told.stderr
 
 
-def left_in_sync_replicas(brokers: systems.System) -> bool:
+def left_in_sync_replicas(brokers: systems.System, topic: str = TOPIC) -> bool:
     """A broker that returns sooner counts as in sync from its first moment."""
-    told = command(brokers, "topic", "describe", TOPIC, "--format", "json", check=False)
+    told = command(brokers, "topic", "describe", topic, "--format", "json", check=False)
     return told.returncode == 0 and all(len(each["isr"]) < systems.BROKERS for each in json.loads(told.stdout)["partitions"])
+
+
+def listens(brokers: systems.System) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", brokers.cluster.port(AWAY))) == 0
 
 
 def come_back(brokers: systems.System) -> tuple[float, int]:
@@ -68,50 +100,121 @@ def come_back(brokers: systems.System) -> tuple[float, int]:
     return time.monotonic() - began, processes.bytes_written([brokers.cluster.pid(AWAY)])
 
 
-def measure(brokers: systems.System, gib: float, words: argparse.Namespace) -> str:
-    brokers.create(TOPIC, PARTITIONS)
-    if words.partitions:
-        brokers.create(MANY, words.partitions)
-        wait_for(lambda: not health(brokers), 600, "all partitions have leaders", 1)
-    fill(brokers, gib * 2**30 / 1e6)
-    os.sync()
-    wrote = processes.bytes_written([brokers.cluster.pid(AWAY)])
-    alone = produce(brokers, LOAD_SECONDS, words.load_mb)
-    wrote_per_second = (processes.bytes_written([brokers.cluster.pid(AWAY)]) - wrote) / LOAD_SECONDS
+def restart_the_others(brokers: systems.System) -> None:
+    """Else Kronika's leaders have a partition's last few records in memory, and need no install for them."""
+    others = [broker for broker in range(systems.BROKERS) if broker != AWAY]
+    for broker in others:
+        brokers.cluster.kill(broker)
+    for broker in others:
+        brokers.cluster.restart(broker)
+
+    def all_led() -> bool:
+        told = command(brokers, "cluster", "health", "--format", "json", check=False).stdout
+        return bool(told) and "cannot be written" not in told
+    wait_for(all_led, 600, "all partitions have leaders again", 1)
+    for topic in (TOPIC, MANY):
+        wait_for(functools.partial(left_in_sync_replicas, brokers, topic), 120, "the new leaders miss the broker, too", 1)
+
+
+def miss_records(brokers: systems.System, row: Row, megabytes: float) -> float:
+    """How many megabytes it became."""
     brokers.cluster.kill(AWAY)
     wait_for(lambda: left_in_sync_replicas(brokers), 120, "the broker has left the in-sync replicas", 0.5)
     missed = 0.0
-    if words.partitions:
-        few = 3 * words.partitions * RECORD_BYTES / 1e6
-        missed += produce(brokers, LOAD_SECONDS, few / LOAD_SECONDS, topic=MANY)["records"] * RECORD_BYTES / 1e6
-    missed += fill(brokers, words.missed_mb)
+    if row.partitions:
+        few = 3 * row.partitions * RECORD_BYTES / 1e6
+        written = produce(brokers, LOAD_SECONDS, few / LOAD_SECONDS, "--batch-records", "1", "--outstanding", "1024", topic=MANY)
+        missed += written["records"] * RECORD_BYTES / 1e6
+    missed += fill(brokers, megabytes)
+    if row.partitions:
+        restart_the_others(brokers)
+    return missed
+
+
+def measure(brokers: systems.System, row: Row, words: argparse.Namespace, delayed: Delay) -> str:
+    def load(seconds: int = LOAD_SECONDS) -> float:
+        """Its p99. A producer needs larger batches for the same rate over a slow link."""
+        return produce(brokers, seconds, words.load_mb, "--batch-records", "128" if row.delay_ms else "16")["p99_ms"]
+
+    brokers.create(TOPIC, PARTITIONS)
+    if row.partitions:
+        brokers.create(MANY, row.partitions)
+        wait_for(lambda: not health(brokers), 600, "all partitions have leaders", 1)
+    fill(brokers, row.gib * 2**30 / 1e6)
     os.sync()
-    with ThreadPoolExecutor(1) as pool:
+    with delayed():
+        if row.delay_ms:
+            load()  # TCP learns of the delay
+        wrote, began = processes.bytes_written([brokers.cluster.pid(AWAY)]), time.monotonic()
+        alone = load()
+        wrote_per_second = (processes.bytes_written([brokers.cluster.pid(AWAY)]) - wrote) / (time.monotonic() - began)
+    missed = miss_records(brokers, row, words.missed_mb)
+    if row.disk_percent:
+        surroundings.fill_disk(brokers.cluster.data(AWAY).parent, row.disk_percent)
+    os.sync()
+    with delayed(), ThreadPoolExecutor(1) as pool:
+        if row.delay_ms:
+            load()
         back = pool.submit(come_back, brokers)
-        p99 = 0.0
+        starting = load(START_LOAD_SECONDS)
+        while not back.done() and not listens(brokers):
+            starting = max(starting, load(START_LOAD_SECONDS))
+        copying = load()
         while not back.done():
-            p99 = max(p99, produce(brokers, LOAD_SECONDS, words.load_mb)["p99_ms"])
+            copying = max(copying, load())
         seconds, written = back.result()
     times = (written - wrote_per_second * seconds) / 1e6 / missed
-    return f"{brokers.name:8} {gib:6g} {missed:10.0f} {times:13.2f} {seconds:10.1f} {alone['p99_ms']:12.1f} {p99:13.1f}"
+    installs = f"{brokers.cluster.metric(AWAY, 'kronika_installs_received_total'):.0f}" if brokers.name == "kronika" else "-"
+    return f"{brokers.name:8} {missed:10.0f} {times:13.2f} {installs:>9} {seconds:10.1f} {alone:13.1f} {starting:9.1f} {copying:12.1f}  {row}"
+
+
+def disk_bytes(row: Row, words: argparse.Namespace) -> int:
+    """What is free has to hold the missed records, the load and the broker's reserve; what is stored, a journal and a load."""
+    stored, free = (row.gib + 0.75) * 2**30, 1.25 * words.missed_mb * 1e6 + 1.5 * 2**30
+    return int(100 * max(stored / row.disk_percent, free / (100 - row.disk_percent)))
+
+
+def run_row(name: str, row: Row, words: argparse.Namespace) -> str:
+    with contextlib.ExitStack() as stack:
+        delayed: Delay = contextlib.nullcontext
+        if row.delay_ms:
+            delayed = stack.enter_context(surroundings.SlowLoopback(row.delay_ms)).delayed
+        home = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kronika-bench-")))
+        brokers = systems.of_name(name)(home)
+        if row.disk_percent:
+            stack.enter_context(surroundings.small_disk(brokers.cluster.data(AWAY).parent, disk_bytes(row, words), home / "disk"))
+        if name == "kronika":
+            brokers.cluster.found()
+            for broker in range(systems.BROKERS):
+                brokers.cluster.configure(broker, **cluster.USUAL_JOURNAL)
+        elif row.delay_ms:
+            brokers.cluster.PROPERTIES = KAFKA_OVER_SLOW_LINKS
+        return measure(stack.enter_context(brokers), row, words, delayed)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="scale.sh", description=__doc__)
-    parser.add_argument("--gib", type=float, action="append", help="that each broker holds before; 1 and 10")
+    parser.add_argument("--gib", type=float, action="append", help="that each broker holds before")
+    parser.add_argument("--partitions", type=int, default=0, help="so many more partitions miss three records each")
+    parser.add_argument("--disk-percent", type=float, default=0, help="its disk is so full when it returns; needs root")
+    parser.add_argument("--delay-ms", type=float, default=0, help="each way, between all brokers and their client; needs root")
     parser.add_argument("--missed-mb", type=float, default=600, help="written while one is away")
     parser.add_argument("--load-mb", type=float, default=5, help="MB/s of the load")
-    parser.add_argument("--partitions", type=int, default=0, help="so many more partitions miss three records each")
     parser.add_argument("--system", choices=("kronika", "kafka"), action="append", help="both")
     words = parser.parse_args()
-    sizes = words.gib or [1, 10]
-    if min(*sizes, words.missed_mb, words.load_mb) <= 0 or words.partitions < 0:
-        parser.error("all numbers are above 0")
-    print("system      GiB  missed MB  wrote/missed  in sync s  p99 ms alone  p99 ms during", flush=True)
-    for gib in sizes:
+    sizes, conditions = words.gib or [1], (words.partitions, words.disk_percent, words.delay_ms)
+    if min(*sizes, words.missed_mb, words.load_mb) <= 0 or min(conditions) < 0 or words.disk_percent >= 100:
+        parser.error("all numbers are above 0, and a disk is less than 100 % full")
+    rows = [Row(gib, *conditions) for gib in sizes] if words.gib or any(conditions) else ROWS
+    print("system    missed MB  wrote/missed  installs  in sync s  p99 ms alone  starting  catching up  row", flush=True)
+    for row in rows:
+        if (row.disk_percent or row.delay_ms) and os.geteuid() != 0:
+            print(f"only root can measure the row '{row}'", flush=True)
+            continue
         for name in words.system or ("kronika", "kafka"):
-            with tempfile.TemporaryDirectory(prefix="kronika-bench-") as home, systems.of_name(name)(Path(home)) as brokers:
-                print(measure(brokers, gib, words), flush=True)
+            # A thread of its own, as it may end in another network namespace.
+            with ThreadPoolExecutor(1) as thread:
+                print(thread.submit(run_row, name, row, words).result(), flush=True)
 
 
 if __name__ == "__main__":
