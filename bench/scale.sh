@@ -3,7 +3,8 @@
 #
 #   scale.sh [--gib N]... [--partitions N] [--disk-percent N] [--delay-ms MS] [--missed-mb MB] [--load-mb MB] [--system kronika|kafka]...
 #
-# The first four options describe a row; without them all five rows of README.md are measured. A full disk and a delay need root.
+# The first four options describe a row; without them five are measured: 1 GiB, 10 GiB, a full disk, a delay, and many
+# partitions. A full disk and a delay need root.
 # Nothing else should run meanwhile. Needs three times N GiB of disk in TMPDIR, and 4 GiB more.
 # Builds release if it is not built; Kafka needs Java and Maven. KRONIKA_BIN names another program.
 # Exit codes: 0 measured (whatever the figures), 1 failed, 2 usage.

@@ -165,7 +165,8 @@ def measure(brokers: systems.System, row: Row, words: argparse.Namespace, delaye
         seconds, written = back.result()
     times = (written - wrote_per_second * seconds) / 1e6 / missed
     installs = f"{brokers.cluster.metric(AWAY, 'kronika_installs_received_total'):.0f}" if brokers.name == "kronika" else "-"
-    return f"{brokers.name:8} {missed:10.0f} {times:13.2f} {installs:>9} {seconds:10.1f} {alone:13.1f} {starting:9.1f} {copying:12.1f}  {row}"
+    p99s = f"{alone:13.1f} {starting:9.1f} {copying:12.1f}"
+    return f"{brokers.name:8} {missed:10.0f} {times:13.2f} {installs:>9} {seconds:10.1f} {p99s}  {row}"
 
 
 def disk_bytes(row: Row, words: argparse.Namespace) -> int:
