@@ -184,11 +184,7 @@ def run_row(name: str, row: Row, words: argparse.Namespace) -> str:
         brokers = systems.of_name(name)(home)
         if row.disk_percent:
             stack.enter_context(surroundings.small_disk(brokers.cluster.data(AWAY).parent, disk_bytes(row, words), home / "disk"))
-        if name == "kronika":
-            brokers.cluster.found()
-            for broker in range(systems.BROKERS):
-                brokers.cluster.configure(broker, **cluster.USUAL_JOURNAL)
-        elif row.delay_ms:
+        if name == "kafka" and row.delay_ms:
             brokers.cluster.PROPERTIES = KAFKA_OVER_SLOW_LINKS
         return measure(stack.enter_context(brokers), row, words, delayed)
 

@@ -28,7 +28,8 @@ class System:
 
     def __init__(self, folder: Path, tuned: bool = False) -> None:
         self.tuned = tuned
-        self.cluster = self.cluster_class(BROKERS, {"broker_defaults": json.dumps(TUNED)} if tuned else {}, folder)
+        settings = cluster.USUAL_JOURNAL | ({"broker_defaults": json.dumps(TUNED)} if tuned else {})
+        self.cluster = self.cluster_class(BROKERS, settings, folder)
         self.bootstrap = ",".join(f"127.0.0.1:{self.cluster.port(i)}" for i in range(BROKERS))
 
     def __enter__(self):
