@@ -380,7 +380,10 @@ Services Broker::MakeServices() {
       .recent_rights = recent_rights_.get(),
       .metadata_age = [this] { return MetadataAge(); },
       .replicas_differing = [this] { return scrub_ ? scrub_->scrubber.Differences().size() : 0; },
-      .replicas_damaged = [this] { return scrub_ ? scrub_->repairs.damaged_replicas() : 0; },
+      .replicas_damaged =
+          [this] {
+            return replicas_->fenced().size() + (scrub_ ? scrub_->repairs.damaged_replicas() : 0);
+          },
       .is_held = [this](BrokerId peer) { return survivor_->IsHeld(peer); }};
 }
 

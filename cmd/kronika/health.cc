@@ -109,7 +109,8 @@ class Judgement {
   void Look(const std::string& topic, const client::PartitionInfo& partition) {
     PartitionProblem problem{.topic = topic, .partition = partition.index};
     Numbers in_sync, offline, short_of_disk;
-    std::size_t full = 0;  // takes nothing of its leader any more
+    std::size_t full = 0;     // takes nothing of its leader any more
+    std::size_t damaged = 0;  // out of sync on a broker that has damaged replicas
     for (const auto replica : partition.replicas) {
       const bool out = missing_.contains(replica) ||
                        std::ranges::find(partition.offline, replica) != partition.offline.end();
@@ -123,10 +124,14 @@ class Judgement {
         in_sync.push_back(replica);
       } else if (is_short) {
         ++full;
+      } else if (view_.damaged.contains(replica)) {
+        ++damaged;
       }
     }
-    LookAtLeader(partition, {.in_sync = in_sync.size(), .offline = offline.size(), .full = full},
-                 problem);
+    LookAtLeader(
+        partition,
+        {.in_sync = in_sync.size(), .offline = offline.size(), .full = full, .damaged = damaged},
+        problem);
     problem.in_sync = in_sync.size() == partition.replicas.size();
     if (!problem.in_sync) {
       AddText(problem, "in sync " + (in_sync.empty() ? "none" : JoinNumbers(in_sync)) + " of " +
@@ -141,6 +146,7 @@ class Judgement {
     std::size_t in_sync = 0;
     std::size_t offline = 0;
     std::size_t full = 0;
+    std::size_t damaged = 0;
   };
   void LookAtLeader(const client::PartitionInfo& partition, Replicas replicas,
                     PartitionProblem& problem) {
@@ -171,6 +177,10 @@ class Judgement {
       AddText(problem, "cannot be written: " + std::to_string(replicas.full) + " of " +
                            std::to_string(partition.replicas.size()) +
                            " replicas are short of disk: nothing commits");
+    } else if (replicas.damaged > 0 && 2 * replicas.in_sync <= partition.replicas.size()) {
+      AddText(problem,
+              "cannot be written: too few of its replicas are sound; if that lasts, `kronika "
+              "cluster recover --dry-run`");
     } else if (wanted != view_.min_in_sync.end() &&
                std::cmp_less(replicas.in_sync, wanted->second)) {
       AddText(problem, "cannot be written with acks=all: min.insync.replicas is " +

@@ -33,6 +33,17 @@ TEST(Health, NothingIsWrong) {
   EXPECT_TRUE(TopicsInDoubt(Well()).empty());
 }
 
+TEST(Health, DamagedAndDifferingReplicasCountWhileAllSeemInSync) {
+  HealthView view = Well();
+  view.min_in_sync.clear();
+  view.damaged = {{2, 1}, {3, 2}};
+  view.differing = {{1, 1}};
+  EXPECT_EQ(Judge(view).reasons.size(), 3U);
+  EXPECT_TRUE(Judge(view).partitions.empty());
+  First(view).in_sync = {1};
+  EXPECT_FALSE(Judge(view).partitions.at(0).writable);
+}
+
 TEST(Health, WhatLeadersHaveLeftToSendIsSummedByBroker) {
   HealthView view = Well();
   view.catch_ups = {{3, 4, 1 << 30, 20}, {2, 1, 0, -1}, {3, 2, 1 << 29, 200}};
