@@ -11,6 +11,8 @@ namespace kronika::broker {
 namespace {
 
 constexpr Duration kReportPatience = std::chrono::seconds(5);
+// A command asks twice a second, and waits kReportPatience for a broker that hangs.
+constexpr Duration kAbandoned = kReportPatience + std::chrono::seconds(2);
 // Most partitions are small, and wait for their peer's answers.
 constexpr std::size_t kReplicasAtOnce = 4;
 
@@ -54,7 +56,7 @@ void Checks::AskAll(const CheckQuestion& question, std::move_only_function<void(
   const auto round = std::make_shared<Round>();
   round->done = std::move(done);
   const metadata::ImagePtr image = environment_.image();
-  for (const BrokerId broker : image->RegisteredBrokers()) {
+  for (const BrokerId broker : image->ExpectedBrokers()) {
     if (broker == environment_.self ||
         image->FindBroker(broker)->state == metadata::BrokerState::kGone)
       continue;
@@ -75,6 +77,7 @@ Result<CheckReport> Checks::Answer(const CheckQuestion& question) {
   if (found == checks_.end())
     return Fail(ErrorCode::kNotFound, "it was away when the check began, or has restarted since");
   Check& check = found->second;
+  check.asked = environment_.loop.Now();
   environment_.loop.Cancel(check.forget);
   check.forget =
       environment_.loop.RunAfter(kForget, [this, id = question.id] { checks_.erase(id); });
@@ -85,11 +88,14 @@ Status Checks::Begin(const CheckQuestion& question) {
   const metadata::TopicPtr topic = environment_.image()->FindTopic(question.topic);
   if (!question.topic.empty() && !topic)
     return Fail(ErrorCode::kNotFound, "it knows no such topic");
-  const auto running = [](const auto& each) { return !each.second.report.done; };
-  if (std::cmp_greater_equal(std::ranges::count_if(checks_, running), kChecksMax)) {
-    return Fail(ErrorCode::kBusy,
-                "four checks are running; one that was interrupted ends after 30 seconds");
+  std::size_t running = 0;
+  for (auto at = checks_.begin(); at != checks_.end();) {
+    const bool abandoned = environment_.loop.Now() - at->second.asked > kAbandoned;
+    if (abandoned) environment_.loop.Cancel(at->second.forget);
+    running += abandoned || at->second.report.done ? 0 : 1;
+    at = abandoned ? checks_.erase(at) : std::next(at);
   }
+  if (running >= kChecksMax) return Fail(ErrorCode::kBusy, "four other checks are running");
   std::optional<std::vector<GroupId>> groups;
   if (topic) {
     groups.emplace();
@@ -137,7 +143,8 @@ CheckReport Checks::ReportOf(const Check& check) const {
   for (const auto& [group, fenced] : environment_.replicas.fenced()) {
     if (out.findings_left_out >= CheckReport::kFindingsMax) break;
     Finding finding = environment_.FindingOf(group, Finding::Kind::kDamaged);
-    finding.text = "it is fenced until it is copied anew: " + fenced.why;
+    finding.text =
+        "it is fenced, and the broker's log says whether it is copied anew: " + fenced.why;
     add(std::move(finding));
   }
   return out;

@@ -1,7 +1,8 @@
 // Checks: the passes that `kronika cluster check` asks for. The broker that it talks to passes each
 // question on to all others, and keeps nothing.
 //
-// A check ends on a broker when nobody has asked about it for kForget.
+// A check ends on a broker when nobody has asked about it for kForget, or for some seconds when
+// another one begins.
 #pragma once
 
 #include <map>
@@ -33,6 +34,7 @@ class Checks {
     CheckReport report = {};
     std::uint64_t repairs_before = 0;
     std::unique_ptr<ScrubPass> pass = nullptr;
+    Instant asked = {};
     TimerId forget = {};
   };
   Result<CheckReport> Answer(const CheckQuestion& question);

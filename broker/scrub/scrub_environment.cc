@@ -35,6 +35,16 @@ bool ScrubEnvironment::IsLive(BrokerId peer) const {
   return groups.IsLive(peer) && groups.HeardWithin(peer, std::chrono::seconds(2));
 }
 
+bool ScrubEnvironment::IsDispensable(GroupId group) const {
+  const raft::LeaderState* state = groups.leader_states().Find(group);
+  if (state == nullptr) return false;
+  const std::vector<BrokerId> peers = PeersOf(group);
+  const auto sound = std::ranges::count_if(peers, [&](BrokerId peer) {
+    return IsLive(peer) && std::ranges::count(state->isr, peer) > 0;
+  });
+  return 2 * sound > std::ssize(peers) + 1;
+}
+
 std::optional<PartitionId> ScrubEnvironment::PartitionOf(GroupId group) const {
   if (group == kMetadataGroup) return kMetadataPartition;
   const metadata::PartitionRef place = image()->FindGroup(group);

@@ -83,7 +83,7 @@ void SegmentRepairs::NextDamage(GroupId group) {
   if (damaged.finding.text.empty()) {
     damaged.finding = environment_.FindingOf(group, Finding::Kind::kDamaged);
     damaged.finding.offset = damage->offset;
-    damaged.finding.text = damage->error.Describe();
+    damaged.finding.text = damage->error.where + ": " + damage->error.text;
     environment_.log.Warn("{}-{} is damaged from offset {} on, which is not served: {}",
                           damaged.finding.topic, damaged.finding.partition, damage->offset,
                           damaged.finding.text);
@@ -144,7 +144,8 @@ void SegmentRepairs::OnTried(GroupId group, BrokerId peer, const Status& outcome
   if (outcome.error().code != ErrorCode::kUnsupported || peer == kNoBroker)
     damaged.needs_new_copy = false;
   if (!damaged.untried.empty()) return TryNextPeer(group);
-  if (damaged.needs_new_copy) return GiveUp(group, outcome.error());
+  if (damaged.needs_new_copy && environment_.IsDispensable(group))
+    return GiveUp(group, outcome.error());
   // What lies behind it may be within reach.
   damaged.unrepaired = outcome.error();
   damaged.from = damaged.offset + 1;
@@ -155,8 +156,7 @@ void SegmentRepairs::GiveUp(GroupId group, const Error& why) {
   const Damaged& damaged = damaged_.at(group);
   const Error left{ErrorCode::kCorruption,
                    fmt::format("{}; it cannot be repaired: {}", damaged.finding.text, why.text)};
-  const bool alone = environment_.PeersOf(group).empty();
-  const bool fences = damaged.needs_new_copy || (alone && damaged.found_by == FoundBy::kReader);
+  const bool fences = damaged.needs_new_copy;
   Replica* replica = environment_.FindOpen(group);
   if (fences && replica != nullptr) replica->Fence(left);
   // It is told once, when it is clear that a moment's patience does not help.

@@ -2,11 +2,10 @@
 // replicas (wal/log/repair.h), and theirs from here.
 //
 //   each live peer in turn ─▶ repaired
-//                          ─▶ only a new copy can take their batches: the replica is fenced
+//                          ─▶ only a new copy helps: it is fenced, if the others are a majority
 //                          ─▶ none has them now: tried again, less and less often
 //
-// A replica without peers is fenced only when a reader meets the damage. Until then the rest of it
-// is served.
+// Meanwhile the rest of the replica is served, also where it has no peer at all.
 #pragma once
 
 #include <deque>

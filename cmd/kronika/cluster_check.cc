@@ -84,11 +84,11 @@ Result<CheckState> AskState(const AdminAccess& admin, std::string_view request,
   if (!answer) return std::unexpected(answer.error());
   if (answer->status != 200) {
     const bool earlier = answer->status == 404 || answer->status == 405;
-    return Fail(
-        ErrorCode::kUnavailable,
-        earlier ? "this broker runs an earlier release, which cannot check"
-                : answer->body.substr(0, answer->body.find('\n')),
-        answer->status == 409 && !body.empty() ? std::string(body) : admin.address.Describe());
+    const std::string why = answer->body.substr(0, answer->body.find('\n'));
+    if (why.contains("no such topic")) return Fail(ErrorCode::kNotFound, why, std::string(body));
+    return Fail(ErrorCode::kUnavailable,
+                earlier ? "this broker runs an earlier release, which cannot check" : why,
+                admin.address.Describe());
   }
   CheckState state;
   std::istringstream lines(answer->body);
@@ -124,7 +124,7 @@ int Conclude(const CheckState& state, Format format) {
   const bool wrong = state.count("differs") + state.count("damaged") > 0;
   const bool whole = state.count("not-compared") + state.count("unreached") == 0;
   std::string_view verdict = "they are equal, and none is damaged";
-  if (!whole) verdict = "not all could be checked; run this again when `cluster health` is good";
+  if (!whole) verdict = "not all could be checked, for the reasons that are listed";
   if (wrong) verdict = "some differ or are damaged; check.md says what to do";
   std::string summary = fmt::format("{} replicas on {} brokers, {} bytes read: {}",
                                     state.replicas_done, state.brokers, state.bytes_read, verdict);
@@ -188,7 +188,7 @@ CommandList CheckCommands() {
                {{.name = "TOPIC", .value = "TOPIC", .help = "Only this one"},
                 {.name = "--rate",
                  .value = "BYTES",
-                 .help = "What each broker reads a second; without it, as fast as it goes"},
+                 .help = "What each broker reads a second, from 1048576; else as fast as it goes"},
                 {.name = "--held",
                  .value = "HOST:PORT",
                  .help = "The admin port of a held broker: list what it has and the cluster lacks"},

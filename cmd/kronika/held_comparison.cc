@@ -37,8 +37,10 @@ class PartitionComparison {
   // False: the cluster has all that the held broker has.
   Result<bool> Run(HeldPartition& out) const {
     const auto held = AskDigest(held_, {partition_});
-    if (!held) return std::unexpected(held.error());
-    const wal::LogBounds& own = held->bounds;
+    // It does not know that the partition's creation was committed; its survey names the end.
+    const bool unapplied = !held && held.error().code == ErrorCode::kNotFound;
+    if (!held && !unapplied) return std::unexpected(held.error());
+    const wal::LogBounds own = held ? held->bounds : wal::LogBounds{.end = out.end_offset};
     if (own.start >= own.end) return false;
     const auto cluster = AskDigest(cluster_, {partition_});
     if (!cluster && cluster.error().code != ErrorCode::kNotFound)
@@ -99,6 +101,12 @@ Result<broker::Survey> SurveyOfHeld(const AdminAccess& cluster, const HostPort& 
                 "--admin has to name a broker that serves; this one says: " +
                     ready->body.substr(0, ready->body.find('\n')),
                 cluster.address.Describe());
+  }
+  const auto founding = AskAdminPort(cluster.address, "GET /v1/founding", cluster.security);
+  if (founding && founding->status == 200 &&
+      !founding->body.contains(surveys->front().cluster.ToString())) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "the brokers of --admin and --held are of two clusters");
   }
   return std::move(surveys->front());
 }

@@ -109,6 +109,18 @@ class Scrub(ChaosTest):
                  "the others remember their damage, and repair it")
         self.assert_no_new_copy()
 
+    def test_the_only_replica_serves_on_and_is_trimmed_past_its_damage(self):
+        topic = self.written("alone")
+        self.cluster.command("partition", "move", f"{topic}:0", "--to", "1", "--wait")
+        flip_bit(self.file(0, topic, ".log"), 100)
+        self.cluster.command("topic", "consume", topic, "--timeout-ms", "300", check=False)
+        self.assertEqual([("damaged", 1, None, 0)], [row for row in self.pairs(self.check(10, topic)) if row[0] == "damaged"])
+        sound = int(self.file(0, topic, ".log", 1).stem)
+        self.cluster.command("topic", "trim", topic, "--before", str(sound))
+        self.assertEqual(RECORDS - sound, len(clients.kcat(self.cluster.bootstrap, "-C", "-t", topic, "-e", "-q").splitlines()))
+        wait_for(lambda: self.health().returncode == 0, 60, "the damage has gone with its segment")
+        self.assert_no_new_copy()
+
     def test_replicas_that_differ_are_reported_until_one_is_replaced(self):
         topic = self.written("altered")
         file = self.file(1, topic, ".log", 1)

@@ -76,8 +76,8 @@ inline std::int64_t FirstOffset(const Manifest& manifest) {
   return manifest.segments.empty() ? manifest.end_offset : manifest.segments.front().base_offset;
 }
 
-// Whether compaction may have taken anything from what it has now. The copy of a damaged segment has a compaction's
-// number, too.
+// Whether compaction may have taken anything from what it has now. The copy of a damaged segment
+// has a compaction's number, too.
 inline bool WasCompacted(const Manifest& manifest) {
   return manifest.compactions > 0 &&
          (manifest.cleaned_to > FirstOffset(manifest) ||

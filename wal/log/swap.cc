@@ -82,8 +82,8 @@ bool LogCore::AllIsDeleted() const {
   return log_start_offset == end_offset && pending.empty() && !busy;
 }
 
-// A checkpoint under way has the earlier start; a compaction needs the segments, and the stream of an
-// install those that it has not sent.
+// A checkpoint under way has the earlier start; a compaction needs the segments, and the stream of
+// an install those that it has not sent.
 void LogCore::TrimFront() {
   if (checkpoint || compacting || closed || close || failure) return;
   std::erase_if(stream_offsets, [](const auto& stream) { return stream.expired(); });
