@@ -150,7 +150,8 @@ class Hosts(unittest.TestCase):
         self.brokers[2][1].stop()
         self.start(2)
         self.wait_until_well(READY_WITHIN_S, "a broker that starts again finds those that moved")
-        self.kronika("host2", "cluster", "health", "--expect-brokers", "3", "-b", "host2:9092")
+        health = ["ip", "netns", "exec", self.network.namespace("host2"), BINARY, "cluster", "health", "--expect-brokers", "3"]
+        wait_for(lambda: run([*health, "-b", "host2:9092"], check=False).returncode == 0, 20, "it is in sync again")
 
     def move(self, number, host, port):
         self.brokers[number][1].stop()

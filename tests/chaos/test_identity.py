@@ -228,7 +228,7 @@ class Majority(DirectoryTest):
         self.start_all(1, 2)
         wait_for(lambda: self.ready(1) and self.ready(2), self.SECONDS, "nobody there knows better")
         self.start_all(0)
-        wait_for(lambda: "it had acknowledged up to" in self.log_of(0), self.SECONDS, "the broker that was away says so")
+        wait_for(lambda: "has let in an older copy" in self.log_of(0), self.SECONDS, "the broker that was away says so")
         self.assertFalse(self.ready(0), "it goes on with those who lost its records")
 
     def wait_until_told(self):

@@ -66,7 +66,7 @@ class CommandLine(ClusterTest):
             self.assertIn("offline 2", problem)
         self.cluster.restart(1)
         wait_for(lambda: self.health() == (OK, {"is_healthy": True, "unhealthy_reasons": [], "brokers_missing": [], "warnings": ANY,
-                                                "brokers_short_of_disk": [], "partitions": [],
+                                                "brokers_short_of_disk": [], "partitions": [], "catching_up": [],
                                                 "controller": self.cluster.status(0)["controller"]}), 30, "all is well again")
 
     def test_a_topic_that_is_not_there_is_told_at_once(self):

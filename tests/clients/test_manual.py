@@ -198,6 +198,7 @@ class Operate(ClusterTest):
         self.terminal.type("kronika topic create kept -p 4 -r 3; seq 100 | kronika topic produce kept")
         self.wait_until_healthy(3)
         self.follow("A rolling restart", start=lambda: self.cluster.restart(0))
+        self.follow("A broker that was away")
         self.follow("An upgrade")
         fourth = self.fourth_node_file()
         self.follow("One broker more", fourth,

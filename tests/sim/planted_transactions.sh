@@ -8,7 +8,7 @@ pending-offsets-not-loaded=14
 open-transaction-forgotten=13
 markers-before-decision=15
 marker-refused-on-low-disk=12
-confirmation-survives-marker=2
+confirmation-survives-marker=3
 marker-ends-its-own-epoch=3
 end-keeps-epoch=2
 markers-not-resent=8
@@ -24,5 +24,5 @@ pending-offset-is-stable=3
 assigned-before-released=2
 repeated-heartbeat-fenced=2
 older-epoch-commit-refused=2
-fold-counts-aborted=2
+fold-counts-aborted=1
 END
