@@ -2,6 +2,7 @@
 #include "broker/group/report.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -45,8 +46,10 @@ std::vector<PartitionId> CommittedPartitions(const std::vector<Coordinated>& all
       if (out.size() - known == limit || (known == limit && out[known - 1] < at->first)) break;
       out.push_back(at->first);
     }
-    std::ranges::inplace_merge(out, out.begin() + static_cast<std::ptrdiff_t>(known));
-    out.erase(std::ranges::unique(out).begin(), out.end());
+    std::vector<PartitionId> merged;
+    const auto added = out.begin() + static_cast<std::ptrdiff_t>(known);
+    std::set_union(out.begin(), added, added, out.end(), std::back_inserter(merged));
+    out = std::move(merged);
     out.resize(std::min(out.size(), limit));
   }
   return out;

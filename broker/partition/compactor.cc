@@ -35,7 +35,7 @@ void Compactor::LookAfter(Duration pause) {
 }
 
 void Compactor::Look() {
-  search_.emplace();
+  search_ = Search{};
   RunInSteps(environment_.loop, alive_, "the search for a log to compact",
              [this] { return Step(); });
 }
