@@ -246,7 +246,7 @@ TEST_F(Replicas, ARangeWhoseTombstoneThePeerHasDroppedNeedsANewCopy) {
 
 TEST_F(Replicas, AnInstallThatHasYetToSendACopiedSegmentEnds) {
   Fill(100);
-  ASSERT_TRUE(own.disk().Corrupt(PathOf(3, SegmentFile::kSums), 4));
+  ASSERT_TRUE(own.disk().Corrupt(PathOf(1, SegmentFile::kSums), 4));
   own.Restart();
   CompactionWorld follower(3);
   int piece = 0;
