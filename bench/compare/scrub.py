@@ -13,11 +13,18 @@ from pathlib import Path
 import scale
 import systems
 from cluster import BINARY
-from process import run
+from process import run, wait_for
 
 
 def read_bytes(brokers: systems.System) -> float:
     return float(sum(brokers.cluster.metric(broker, "kronika_scrub_read_bytes_total") for broker in range(systems.BROKERS)))
+
+
+def rests(brokers: systems.System) -> bool:
+    """A reading that was under way goes on for some seconds after passes are switched off."""
+    before = read_bytes(brokers)
+    time.sleep(0.5)
+    return read_bytes(brokers) == before
 
 
 def measure(brokers: systems.System, words: argparse.Namespace) -> None:
@@ -31,6 +38,8 @@ def measure(brokers: systems.System, words: argparse.Namespace) -> None:
     for number in range(2 * words.rounds):
         scrubs = number % 4 in (1, 2)
         scale.command(brokers, "config", "set", f"scrub.interval.ms={int(scrubs)}")
+        if not scrubs:
+            wait_for(lambda: rests(brokers), 60, "the scrubbers rest")
         before = read_bytes(brokers)
         p99[scrubs].append(scale.produce(brokers, words.seconds, words.load_mb)["p99_ms"])
         rate = (read_bytes(brokers) - before) / words.seconds / systems.BROKERS / 1e6
