@@ -145,12 +145,12 @@ class Scrub(ChaosTest):
         topic = self.written("compacted", keys=1500, **{"cleanup.policy": "compact"})
         self.cluster.command("config", "set", "log.cleaner.backoff.ms=100", "--broker", "1")
         self.addCleanup(self.cluster.command, "config", "set", "--reset", "log.cleaner.backoff.ms", "--broker", "1")
-        wait_for(lambda: b"<0>" not in b"".join(self.contents(0, topic)), 60, "broker 1 has compacted")
+        wait_for(lambda: b"<1200>" not in b"".join(self.contents(0, topic)), 60, "broker 1 has compacted")
         self.assertEqual([], self.check(0, topic))
         file, content = next((file, content) for file in (self.cluster.data(1) / "topics" / f"{topic}-0").glob("*.log")
-                             if b"<2200>" in (content := file.read_bytes()))
-        alter_under_right_sums(file, content.index(b"<2200>") + 50)
-        self.assertIn(("differs", 1, 2, 2200), self.pairs(self.check(10, topic)))
+                             if b"<1800>" in (content := file.read_bytes()))
+        alter_under_right_sums(file, content.index(b"<1800>") + 50)
+        self.assertIn(("differs", 1, 2, 1800), self.pairs(self.check(10, topic)))
 
     def test_a_broker_that_is_down_makes_the_check_incomplete(self):
         topic = self.written("down")
