@@ -172,7 +172,8 @@ class Operate(ClusterTest):
     def follow(self, heading, node_file=None, start=None):
         self.followed.append(heading)
         told = ""
-        for line in "".join(manual.under("operate.md", heading)).splitlines():
+        script = "".join(block.text for block in manual.blocks("operate.md") if (block.heading, block.language) == (heading, "sh"))
+        for line in script.splitlines():
             if line.startswith("systemctl"):
                 start()
                 continue
