@@ -48,8 +48,8 @@ void DurablePromises::OnAppend(const raft::GroupWrite& write) {
       group.durable->base = *issued.truncate_from - 1;
     } else if (!issued.entries.empty()) {
       group.durable->base = issued.entries.front().first - 1;
-    } else if (!issued.fresh && !issued.installed) {
-      group.durable.reset();
+    } else if (!issued.fresh) {
+      group.durable.reset();  // not even an install says what earlier lives have made durable
     }
   }
   if (issued.fresh) {
