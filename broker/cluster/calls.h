@@ -64,9 +64,10 @@ enum class CallKind : std::uint32_t {
   kConfirmTransactions = 41,  // from a partition's leader to the transactions' coordinator
   kWriteMarkers = 42,         // from the coordinator to the partitions' leader
   // Any broker answers these; the payloads are in scrub/messages.h.
-  kDigest = 43,      // DigestQuestion → DigestAnswer
-  kFetchRange = 44,  // RangeQuestion → FetchedRange
-  kCheck = 45,       // CheckQuestion → CheckReport
+  kDigest = 43,        // DigestQuestion → DigestAnswer
+  kFetchRange = 44,    // RangeQuestion → FetchedRange
+  kCheck = 45,         // CheckQuestion → CheckReport
+  kConfirmVoter = 46,  // group → nothing, or an error; see scrub/fence_check.h
 };
 
 // What a leader's broker says of handing a partition over.

@@ -134,6 +134,7 @@ void ControllerCalls::Route(const Requester& who, CallKind kind, const Slice& pa
     case CallKind::kDigest:
     case CallKind::kFetchRange:
     case CallKind::kCheck:
+    case CallKind::kConfirmVoter:
     case CallKind::kLiveBrokers:
     case CallKind::kWhoAmI:
     case CallKind::kHighWatermarks:

@@ -47,6 +47,7 @@ bool MayRepeat(CallKind kind) {
     case CallKind::kDigest:
     case CallKind::kFetchRange:
     case CallKind::kCheck:
+    case CallKind::kConfirmVoter:
       return false;
   }
   std::unreachable();

@@ -4,4 +4,5 @@ kronika_library(kronika_scrub_messages
   DEPS kronika_base)
 kronika_library(kronika_scrub
   SOURCES scrub_environment.cc segment_repairs.cc digests.cc scrub_pass.cc scrubber.cc checks.cc
+    fence_check.cc
   DEPS kronika_scrub_messages kronika_replicas)

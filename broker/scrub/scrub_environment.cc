@@ -35,14 +35,22 @@ bool ScrubEnvironment::IsLive(BrokerId peer) const {
   return groups.IsLive(peer) && groups.HeardWithin(peer, std::chrono::seconds(2));
 }
 
-bool ScrubEnvironment::IsDispensable(GroupId group) const {
+std::vector<BrokerId> ScrubEnvironment::PeersInSync(GroupId group) const {
   const raft::LeaderState* state = groups.leader_states().Find(group);
-  if (state == nullptr) return false;
-  const std::vector<BrokerId> peers = PeersOf(group);
-  const auto sound = std::ranges::count_if(peers, [&](BrokerId peer) {
-    return IsLive(peer) && std::ranges::count(state->isr, peer) > 0;
+  if (state == nullptr) return {};
+  std::vector<BrokerId> peers = PeersOf(group);
+  std::erase_if(peers, [&](BrokerId peer) {
+    return !IsLive(peer) || std::ranges::count(state->isr, peer) == 0;
   });
-  return 2 * sound > std::ssize(peers) + 1;
+  return peers;
+}
+
+bool ScrubEnvironment::IsOpenVoter(GroupId group) const {
+  const metadata::ImagePtr now = image();
+  const metadata::GroupMembers* members = now->FindMembers(group);
+  const raft::Group* own = groups.Find(group);
+  return members != nullptr && own != nullptr && FindOpen(group) != nullptr &&
+         std::ranges::count(members->voters, own->self()) > 0;
 }
 
 std::optional<PartitionId> ScrubEnvironment::PartitionOf(GroupId group) const {

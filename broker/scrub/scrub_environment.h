@@ -36,8 +36,9 @@ struct ScrubEnvironment {
   // the first peer of one other.
   std::vector<BrokerId> PeersOf(GroupId group) const;
   bool IsLive(BrokerId peer) const;
-  // Whether the live peers that are in sync are a majority without the replica here.
-  bool IsDispensable(GroupId group) const;
+  // Those of PeersOf that are live and in the ISR.
+  std::vector<BrokerId> PeersInSync(GroupId group) const;
+  bool IsOpenVoter(GroupId group) const;
   // None: the image has no such group.
   std::optional<PartitionId> PartitionOf(GroupId group) const;
   // With the topic's name and the partition's number.

@@ -18,7 +18,10 @@ constexpr Duration kRetryMax = std::chrono::seconds(30);
 
 }  // namespace
 
-SegmentRepairs::SegmentRepairs(const ScrubEnvironment& environment) : environment_(environment) {
+SegmentRepairs::SegmentRepairs(const ScrubEnvironment& environment)
+    : environment_(environment),
+      fence_check_(environment.groups.calls(),
+                   [&environment](GroupId group) { return environment.IsOpenVoter(group); }) {
   Serve();
 }
 
@@ -74,9 +77,8 @@ void SegmentRepairs::NextDamage(GroupId group) {
   Replica* replica = environment_.FindOpen(group);
   const auto damage =
       replica != nullptr ? wal::FindDamage(*replica->open_log(), damaged.from) : std::nullopt;
-  damaged.needs_new_copy = false;
   if (!damage && replica != nullptr && damaged.unrepaired)
-    return GiveUp(group, *damaged.unrepaired);
+    return TryLater(group, *damaged.unrepaired);
   if (!damage) return EndAttempt(group, {}, false);
   damaged.log = replica->open_log()->InUse();
   damaged.offset = damage->offset;
@@ -144,26 +146,45 @@ void SegmentRepairs::OnTried(GroupId group, BrokerId peer, const Status& outcome
   if (outcome.error().code != ErrorCode::kUnsupported || peer == kNoBroker)
     damaged.needs_new_copy = false;
   if (!damaged.untried.empty()) return TryNextPeer(group);
-  if (damaged.needs_new_copy && environment_.IsDispensable(group))
-    return GiveUp(group, outcome.error());
-  // What lies behind it may be within reach.
-  damaged.unrepaired = outcome.error();
+  if (damaged.needs_new_copy) return FenceOrSkip(group, outcome.error());
+  SkipDamage(group, outcome.error());
+}
+
+void SegmentRepairs::FenceOrSkip(GroupId group, const Error& why) {
+  const FenceCheck::Peers peers{environment_.PeersInSync(group),
+                                environment_.PeersOf(group).size() + 1};
+  fence_check_.Start(group, peers, [this, group, why](bool may_fence) {
+    Replica* replica = environment_.FindOpen(group);
+    const bool same =
+        replica != nullptr && replica->open_log()->InUse().lock() == damaged_.at(group).log.lock();
+    if (!may_fence || !same || environment_.held()) return SkipDamage(group, why);
+    const Error left = Unrepaired(group, why);
+    replica->Fence(left);
+    EndAttempt(group, std::unexpected(left), false);
+  });
+}
+
+// What lies behind it may be within reach.
+void SegmentRepairs::SkipDamage(GroupId group, const Error& why) {
+  Damaged& damaged = damaged_.at(group);
+  damaged.unrepaired = why;
   damaged.from = damaged.offset + 1;
   NextDamage(group);
 }
 
-void SegmentRepairs::GiveUp(GroupId group, const Error& why) {
+Error SegmentRepairs::Unrepaired(GroupId group, const Error& why) const {
+  return {ErrorCode::kCorruption,
+          fmt::format("{}; it cannot be repaired: {}", damaged_.at(group).finding.text, why.text)};
+}
+
+void SegmentRepairs::TryLater(GroupId group, const Error& why) {
   const Damaged& damaged = damaged_.at(group);
-  const Error left{ErrorCode::kCorruption,
-                   fmt::format("{}; it cannot be repaired: {}", damaged.finding.text, why.text)};
-  const bool fences = damaged.needs_new_copy;
-  Replica* replica = environment_.FindOpen(group);
-  if (fences && replica != nullptr) replica->Fence(left);
+  const Error left = Unrepaired(group, why);
   // It is told once, when it is clear that a moment's patience does not help.
-  if (!fences && damaged.pause == 8 * kRetryMin)
+  if (damaged.pause == 8 * kRetryMin)
     environment_.log.Error("{}-{}: {}", damaged.finding.topic, damaged.finding.partition,
                            left.text);
-  EndAttempt(group, std::unexpected(left), !fences);
+  EndAttempt(group, std::unexpected(left), true);
 }
 
 void SegmentRepairs::EndAttempt(GroupId group, const Status& outcome, bool again) {

@@ -2,7 +2,7 @@
 // replicas (wal/log/repair.h), and theirs from here.
 //
 //   each live peer in turn ─▶ repaired
-//                          ─▶ only a new copy helps: it is fenced, if the others are a majority
+//                          ─▶ only a new copy helps: it is fenced, if the others stay a majority
 //                          ─▶ none has them now: tried again, less and less often
 //
 // Meanwhile the rest of the replica is served, also where it has no peer at all.
@@ -13,6 +13,7 @@
 #include <memory>
 #include <vector>
 
+#include "broker/scrub/fence_check.h"
 #include "broker/scrub/scrub_environment.h"
 
 namespace kronika::broker {
@@ -60,11 +61,15 @@ class SegmentRepairs {
   void NextDamage(GroupId group);
   void TryNextPeer(GroupId group);
   void OnTried(GroupId group, BrokerId peer, const Status& outcome);
-  void GiveUp(GroupId group, const Error& why);
+  void FenceOrSkip(GroupId group, const Error& why);
+  void SkipDamage(GroupId group, const Error& why);
+  Error Unrepaired(GroupId group, const Error& why) const;
+  void TryLater(GroupId group, const Error& why);
   void EndAttempt(GroupId group, const Status& outcome, bool again);
   wal::RepairSources SourcesOf(GroupId group, BrokerId peer);
 
   const ScrubEnvironment& environment_;
+  FenceCheck fence_check_;
   std::map<GroupId, Damaged> damaged_;
   std::function<void(GroupId)> on_unsettled_;
   std::deque<GroupId> queued_;

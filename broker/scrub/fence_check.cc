@@ -1,0 +1,60 @@
+// See fence_check.h.
+#include "broker/scrub/fence_check.h"
+
+#include <utility>
+
+#include "base/planted.h"
+#include "broker/cluster/calls.h"
+#include "broker/cluster/payload_parts.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr std::uint32_t kFenceCheckKind = std::to_underlying(CallKind::kConfirmVoter);
+constexpr Duration kFenceCheckTimeout = std::chrono::seconds(2);
+
+struct Tally {
+  std::size_t unanswered = 0;
+  std::size_t confirmed = 0;
+  std::function<void(bool)> done;
+};
+
+}  // namespace
+
+FenceCheck::FenceCheck(raft::Calls& calls, std::function<bool(GroupId)> is_open_voter)
+    : calls_(calls) {
+  calls_.SetHandler(
+      kFenceCheckKind, [weak = std::weak_ptr(checking_), is_open_voter = std::move(is_open_voter)](
+                           BrokerId, const raft::Call& call, Done<Slice> answer) {
+        LeReader in(call.payload.bytes());
+        const GroupId read{in.Int<std::uint32_t>()};
+        const auto group = payload_parts::Whole(in, read, "a group's id");
+        if (!group) return answer(std::unexpected(group.error()));
+        const auto checking = weak.lock();
+        if (!checking || !is_open_voter(*group))
+          return answer(Fail(ErrorCode::kUnavailable, "its replica is no open voter"));
+        if (checking->contains(*group) && !KRONIKA_PLANTED("two-replicas-fenced-at-once"))
+          return answer(Fail(ErrorCode::kBusy, "its replica is damaged, too"));
+        answer(Slice());
+      });
+}
+
+void FenceCheck::Start(GroupId group, const Peers& peers, std::function<void(bool)> done) {
+  if (2 * peers.in_sync.size() <= peers.voters) return done(false);
+  checking_->insert(group);
+  const auto tally = std::make_shared<Tally>(Tally{peers.in_sync.size(), 0, std::move(done)});
+  auto count = [weak = std::weak_ptr(checking_), group, tally,
+                voters = peers.voters](const Result<Slice>& answer) {
+    // A broker of an earlier release does not know the call; the ISR has to do for it.
+    if (answer || answer.error().code == ErrorCode::kUnsupported) ++tally->confirmed;
+    const auto checking = weak.lock();
+    if (--tally->unanswered > 0 || !checking) return;
+    checking->erase(group);
+    tally->done(2 * tally->confirmed > voters);
+  };
+  const Slice payload = Slice::CopyOf(LeWriter().Int(group.value).Take());
+  for (const BrokerId peer : peers.in_sync)
+    calls_.Start(peer, kFenceCheckKind, payload, kFenceCheckTimeout, count);
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,36 @@
+// FenceCheck: a damaged replica is fenced only if the others stay a majority. The ISR cannot tell,
+// since it names a fenced replica for seconds longer, so the peers in it are asked.
+//
+// A peer does not count while it checks for itself. So of two replicas that check at the same time,
+// none relies on the other. On the broker's loop.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "base/ids.h"
+#include "raft/calls.h"
+
+namespace kronika::broker {
+
+class FenceCheck {
+ public:
+  struct Peers {
+    std::vector<BrokerId> in_sync;
+    std::size_t voters = 0;  // with the replica here
+  };
+
+  // Answers other brokers from now on.
+  FenceCheck(raft::Calls& calls, std::function<bool(GroupId)> is_open_voter);
+
+  // One at a time for a group. The caller fences inside `done`, or not at all; it may run at once.
+  void Start(GroupId group, const Peers& peers, std::function<void(bool may_fence)> done);
+
+ private:
+  raft::Calls& calls_;
+  std::shared_ptr<std::set<GroupId>> checking_ = std::make_shared<std::set<GroupId>>();
+};
+
+}  // namespace kronika::broker
