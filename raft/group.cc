@@ -410,4 +410,10 @@ void Group::ReadForFollower(const EntriesWanted& wanted) {
   store_.Read(id_, wanted.first, wanted.last, wanted.bytes_max, std::move(given));
 }
 
+std::vector<Entry> Group::DurableUnapplied() const {
+  std::vector<Entry> out = node_.Unapplied();
+  std::erase_if(out, [this](const Entry& entry) { return entry.index > status_.durable; });
+  return out;
+}
+
 }  // namespace kronika::raft

@@ -197,6 +197,8 @@ class Group : public std::enable_shared_from_this<Group> {
   GroupId id() const { return id_; }
   Generation generation() const { return generation_; }
   ReplicaId self() const { return self_; }
+  // The entries that are on this disk and not applied, committed or not.
+  std::vector<Entry> DurableUnapplied() const;
   // With the ages of now.
   const Node& node() {
     if (asleep()) host_.Age(*this);

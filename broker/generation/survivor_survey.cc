@@ -11,13 +11,6 @@
 namespace kronika::broker {
 namespace {
 
-std::vector<raft::Entry> DurableUnapplied(raft::Group& group) {
-  std::vector<raft::Entry> out = group.node().Unapplied();
-  std::erase_if(out,
-                [&](const raft::Entry& entry) { return entry.index > group.status().durable; });
-  return out;
-}
-
 // An entry that does not apply is void here as everywhere.
 metadata::ImagePtr WithAll(metadata::ImagePtr image, const std::vector<raft::Entry>& entries) {
   for (const raft::Entry& entry : entries) {
@@ -76,7 +69,7 @@ Uuid TopicOf(GroupId group, const metadata::Image& applied, const metadata::Imag
 metadata::ImagePtr Survivor::ImageOfLog() const {
   raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
   const metadata::ImagePtr& applied = environment_.machine.image();
-  return metadata ? WithAll(applied, DurableUnapplied(*metadata)) : applied;
+  return metadata ? WithAll(applied, metadata->DurableUnapplied()) : applied;
 }
 
 bool Survivor::Settled() const {
@@ -106,7 +99,7 @@ Survey Survivor::Describe() const {
   for (const auto& [group, why] : fenced) out.fenced.push_back(group);
   groups.ForEach([&](raft::Group& group) {
     out.term_max = std::max(out.term_max, group.status().term);
-    const auto unapplied = DurableUnapplied(group);
+    const auto unapplied = group.DurableUnapplied();
     SurveyedReplica replica = DescribeLog(group, unapplied);
     if (group.id() == kMetadataGroup) {
       out.image = WithAll(applied, unapplied);

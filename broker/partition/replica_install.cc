@@ -86,7 +86,7 @@ class Refusal final : public raft::InstallSink {
 
 wal::InstallBase BaseOf(const wal::PartitionLog& log, const raft::LogStart& own,
                         const raft::LogStart& leader) {
-  return {.own = log.AsInstallBase(),
+  return {.own = log.core(),
           .own_proven = raft::IsProvenPrefix(own, leader),
           .index = leader.index,
           .origin = raft::EncodeLogStart(leader),

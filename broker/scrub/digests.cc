@@ -34,10 +34,10 @@ bool CanBeCompared(const DigestQuestion& question, const DigestAnswer& log) {
 }
 
 // What a held broker has acknowledged and does not know as committed lies in its journal alone.
-Slices BatchesBehindTheLog(raft::Group& group) {
+Slices BatchesBehindTheLog(const raft::Group& group) {
   Slices out;
-  for (const raft::Entry& entry : group.node().Unapplied()) {
-    if (entry.type != raft::EntryType::kData || entry.index > group.status().durable) continue;
+  for (const raft::Entry& entry : group.DurableUnapplied()) {
+    if (entry.type != raft::EntryType::kData) continue;
     const auto header = wal::ParseBatchHeader(entry.payload.bytes());
     if (header && header->total_bytes == entry.payload.size()) out.push_back(entry.payload);
   }

@@ -54,7 +54,7 @@ void ReplicaComparison::Take(BrokerId from, Result<DigestAnswer> answer) {
   const Error& error = answer.error();
   own_is_gone_ = own_is_gone_ || (own && error.code != ErrorCode::kCorruption);
   if (own) own_.segment_end = -1;
-  const bool earlier = error.code == ErrorCode::kUnsupported && error.text.contains("kind of call");
+  const bool earlier = error.code == ErrorCode::kUnsupported;
   outcome_.not_compared = fmt::format("broker {}: {}", from.value,
                                       earlier ? "it runs an earlier release" : error.Describe());
 }

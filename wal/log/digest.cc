@@ -28,7 +28,7 @@ Result<bool> ForEachKeyed(const Slice& run, OffsetRange range, const AbortedInde
     RecordReader reader(batch, header);
     while (true) {
       const auto next = reader.Next();
-      if (!next) return Fail(ErrorCode::kUnsupported, next.error().Describe());
+      if (!next) return Fail(ErrorCode::kInvalidArgument, next.error().Describe());
       const RecordView* record = *next;
       if (record == nullptr) break;
       if (record->offset < range.from || record->offset >= range.to || !record->key) continue;

@@ -60,7 +60,7 @@ using StagingUsers = std::vector<std::weak_ptr<const void>>;
 
 // What a follower needs to make an offer, and to keep its progress.
 struct InstallBase {
-  std::weak_ptr<LogCore> own;  // PartitionLog::AsInstallBase()
+  std::weak_ptr<LogCore> own;  // PartitionLog::core()
   bool own_proven = false;     // to be the front of the leader's log
   Index index;                 // of the leader's state
   std::string origin;          // names that state to later installs

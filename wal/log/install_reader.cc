@@ -17,7 +17,7 @@ constexpr std::size_t kManifestPieceBytes = 256 << 10;
 
 }  // namespace
 
-struct InstallReader::Run {
+struct InstallReader::Run : LogCore::Stream {
   std::shared_ptr<LogCore> core;
   Manifest manifest;
   bool began = false;
@@ -25,11 +25,8 @@ struct InstallReader::Run {
   std::size_t text_sent = 0;
   std::optional<InstallOffer> offer;  // until it is answered
   std::string_view why_full = "the replica made no offer: see `kronika cluster upgrade`";
-  std::int64_t next_offset = 0;  // given so far, below
-  std::int64_t dense_from = 0;   // of the log, when the stream began
-  std::int64_t last_given = 0;   // behind the last batch given
-  // The highest tombstone or marker that compaction dropped since the stream began.
-  std::shared_ptr<std::int64_t> removed = std::make_shared<std::int64_t>(kNothingRemoved);
+  std::int64_t dense_from = 0;  // of the log, when the stream began
+  std::int64_t last_given = 0;  // behind the last batch given
   struct Size {
     std::uint64_t bytes_left = 0;
     double bytes_per_offset = 0;
@@ -89,7 +86,9 @@ struct InstallReader::Run {
     if (!WasCompacted(manifest) && core->dense_from != dense_from) {
       return kronika::Fail(ErrorCode::kUnavailable, "the log is compacted for the first time");
     }
-    if (MayContinueAt(*removed, next_offset) || KRONIKA_PLANTED("horizon-ignored")) return {};
+    if (!MayContinueAt(copied, next_offset))
+      return kronika::Fail(ErrorCode::kUnavailable, "a damaged segment was replaced by a peer's");
+    if (MayContinueAt(removed, next_offset) || KRONIKA_PLANTED("horizon-ignored")) return {};
     return kronika::Fail(
         ErrorCode::kUnavailable,
         "compaction dropped a deletion or a marker that the receiver is not told of");
@@ -150,8 +149,7 @@ InstallReader::InstallReader(std::shared_ptr<LogCore> core, Manifest manifest)
   run_->manifest = std::move(manifest);
   run_->next_offset = run_->last_given = FirstOffset(run_->manifest);
   run_->dense_from = run_->core->dense_from;
-  run_->core->stream_offsets.emplace_back(std::shared_ptr<std::int64_t>(run_, &run_->next_offset));
-  run_->core->removals_seen.push_back(run_->removed);
+  run_->core->streams.emplace_back(run_);
 }
 
 void InstallReader::Next(Done<InstallPiece> done) {

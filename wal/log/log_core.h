@@ -15,6 +15,7 @@
 #include "wal/log/in_order.h"
 #include "wal/log/install_plan.h"
 #include "wal/log/partition_log.h"
+#include "wal/log/removal_horizon.h"
 #include "wal/log/segment.h"
 
 namespace kronika::wal {
@@ -121,8 +122,15 @@ struct LogCore : std::enable_shared_from_this<LogCore> {
   void SettleReplaced();
   void FinalNames(std::shared_ptr<Segment> segment, Done<void> done);
 
-  // Tells streams that began earlier of a dropped tombstone (removal_horizon.h).
-  void NoteRemoval(std::int64_t tombstone);
+  // An install that is being sent from this log.
+  struct Stream {
+    std::int64_t next_offset = 0;  // it has sent all below
+    // Since it began: the highest tombstone or marker that compaction dropped (removal_horizon.h),
+    // and the highest offset of a segment that was copied from a peer.
+    std::int64_t removed = kNothingRemoved;
+    std::int64_t copied = kNothingRemoved;
+  };
+  std::vector<std::shared_ptr<Stream>> OpenStreams();
   bool StreamsOpen() const;
 
   // find_timestamp.cc
@@ -170,8 +178,7 @@ struct LogCore : std::enable_shared_from_this<LogCore> {
   std::uint64_t last_replaced = 0;  // the number of the last one so far
   bool settling = false;            // files of the first of `replaced` are being removed or renamed
   bool compacting = false;
-  std::vector<std::weak_ptr<std::int64_t>> removals_seen;  // by streams under way, each its horizon
-  std::vector<std::weak_ptr<const std::int64_t>> stream_offsets;  // each has sent all below
+  std::vector<std::weak_ptr<Stream>> streams;
 };
 
 inline std::unexpected<Error> ShutDown() {

@@ -160,9 +160,7 @@ class PartitionLog {
   // All that `manifest`, which a checkpoint of this log gave, describes, as a stream for an
   // InstallWriter.
   std::unique_ptr<InstallReader> OpenInstall(Manifest manifest);
-  // For an InstallWriter that goes on from this log.
-  std::weak_ptr<LogCore> AsInstallBase() const { return core_; }
-  // For the functions of digest.h and repair.h.
+  // For an InstallWriter that goes on from this log, and the functions of digest.h and repair.h.
   const std::shared_ptr<LogCore>& core() const { return core_; }
 
  private:

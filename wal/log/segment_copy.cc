@@ -146,7 +146,8 @@ class SegmentCopy : public std::enable_shared_from_this<SegmentCopy> {
   void SwapIn() {
     // An install that has yet to send the range relies on the compaction that its manifest tells
     // of. It ends, and the next one goes on from its progress.
-    core_->NoteRemoval(range_.to - 1);
+    for (const auto& stream : core_->OpenStreams())
+      stream->copied = std::max(stream->copied, range_.to - 1);
     // So the next life knows that compaction has reached into the last segment.
     if (peer_compacted_to_ > core_->segments.back()->base_offset())
       core_->segments.back()->MarkSparse();

@@ -65,7 +65,7 @@ void StagedFolder::Examine(Done<Found> done) {
     if (self->abandoned_) return done(ShutDown());
     if (!progress) return done(std::unexpected(std::move(progress).error()));
     self->Open(progress->manifest);
-    const auto core = self->log_->AsInstallBase().lock();
+    const auto core = self->log_->core();
     core->ReadLastBatch(core->end_offset,
                         [self, progress = std::move(*progress),
                          done = std::move(done)](Result<std::optional<LastBatch>> last) mutable {
@@ -113,7 +113,7 @@ void StagedFolder::Resume(Manifest manifest, Done<void> done) {
       [self = shared_from_this(), manifest = std::move(manifest)](Done<void> next) mutable {
         if (self->abandoned_) return next(ShutDown());
         self->Open(std::move(manifest));
-        self->log_->AsInstallBase().lock()->Checkpoint(
+        self->log_->core()->Checkpoint(
             {}, LastSegment::kEnds, [next = std::move(next)](const Result<Manifest>& cut) mutable {
               next(cut ? Status() : std::unexpected(cut.error()));
             });
@@ -128,7 +128,7 @@ void StagedFolder::Resume(Manifest manifest, Done<void> done) {
 }
 
 void StagedFolder::KeepProgress(InstallProgress progress, Done<void> done) {
-  const auto core = log_->AsInstallBase().lock();
+  const auto core = log_->core();
   auto synced = [self = shared_from_this(), progress = std::move(progress),
                  done = std::move(done)](Result<Manifest> staged) mutable {
     if (!staged) return done(std::unexpected(std::move(staged).error()));
@@ -145,7 +145,7 @@ void StagedFolder::KeepProgress(InstallProgress progress, Done<void> done) {
 }
 
 void StagedFolder::Close(Done<std::vector<SegmentManifest>> done) {
-  const auto core = log_->AsInstallBase().lock();
+  const auto core = log_->core();
   auto synced = [self = shared_from_this(),
                  done = std::move(done)](Result<Manifest> staged) mutable {
     if (!staged) return done(std::unexpected(std::move(staged).error()));

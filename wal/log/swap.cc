@@ -62,7 +62,8 @@ void LogCore::Swap(Replaced run, std::int64_t tombstone_removed) {
   }
   if (!KRONIKA_PLANTED("horizon-not-raised"))
     identity.removal_horizon = std::max(identity.removal_horizon, tombstone_removed);
-  NoteRemoval(tombstone_removed);
+  for (const auto& stream : OpenStreams())
+    stream->removed = std::max(stream->removed, tombstone_removed);
   run.number = ++last_replaced;
   run.durable = KRONIKA_PLANTED("replaced-segments-removed-early");
   replaced.push_back(std::move(run));
@@ -86,29 +87,25 @@ bool LogCore::AllIsDeleted() const {
 // an install those that it has not sent.
 void LogCore::TrimFront() {
   if (checkpoint || compacting || closed || close || failure) return;
-  std::erase_if(stream_offsets, [](const auto& stream) { return stream.expired(); });
   std::int64_t needed_from = log_start_offset;
-  for (const auto& stream : stream_offsets) needed_from = std::min(needed_from, *stream.lock());
+  for (const auto& stream : OpenStreams()) needed_from = std::min(needed_from, stream->next_offset);
   if (identity.aborted.KeepMarkersIn(log_start_offset, end_offset)) ++aborted_removals;
   Replaced run;
   for (std::size_t i = 0; i + 1 < segments.size(); ++i) {
     if (segments[i + 1]->base_offset() > needed_from) break;
     run.old.push_back(segments[i]);
   }
-  if (stream_offsets.empty() && AllIsDeleted()) run.old = segments;
+  if (!StreamsOpen() && AllIsDeleted()) run.old = segments;
   if (!run.old.empty()) Swap(std::move(run), -1);
 }
 
-void LogCore::NoteRemoval(std::int64_t tombstone) {
-  std::erase_if(removals_seen, [](const auto& stream) { return stream.expired(); });
-  for (const auto& stream : removals_seen) {
-    auto horizon = stream.lock();
-    *horizon = std::max(*horizon, tombstone);
-  }
+std::vector<std::shared_ptr<LogCore::Stream>> LogCore::OpenStreams() {
+  std::erase_if(streams, [](const auto& stream) { return stream.expired(); });
+  return {streams.begin(), streams.end()};
 }
 
 bool LogCore::StreamsOpen() const {
-  return std::ranges::any_of(removals_seen, [](const auto& stream) { return !stream.expired(); });
+  return std::ranges::any_of(streams, [](const auto& stream) { return !stream.expired(); });
 }
 
 void LogCore::ReplacedAreDurable(std::uint64_t last) {

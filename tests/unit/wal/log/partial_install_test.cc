@@ -29,7 +29,7 @@ class Pair {
     writer.reset();
     writer = std::make_unique<InstallWriter>(
         follower.environment(), follower.options(), GroupId{7}, kDirectory,
-        InstallBase{follower.log().AsInstallBase(), proven, leader.manifest().applied, "origin",
+        InstallBase{follower.log().core(), proven, leader.manifest().applied, "origin",
                     [this](std::string_view) { return proven; }, users_});
     for (std::size_t pieces = 0; pieces < pieces_max; ++pieces) {
       auto piece = leader.Wait<InstallPiece>([&](auto done) { reader->Next(std::move(done)); });
