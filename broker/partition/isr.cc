@@ -10,7 +10,7 @@ namespace kronika::broker {
 namespace {
 
 bool IsInSync(const raft::ReplicaStatus& replica, std::int64_t lag_ticks_max) {
-  const bool presumed = replica.match == Index{} && !KRONIKA_PLANTED("new-leader-presumes-in-sync");
+  const bool presumed = !replica.acknowledged && !KRONIKA_PLANTED("new-leader-presumes-in-sync");
   return replica.ticks_since_caught_up <=
          (presumed ? std::min(lag_ticks_max, kPresumedTicks) : lag_ticks_max);
 }

@@ -134,6 +134,7 @@ void Node::ReadStatus(NodeStatus& out) const {
     if (const auto at = node.leading->peers.find(id); at != node.leading->peers.end()) {
       const Progress& peer = at->second;
       replica.commit = peer.committed;
+      replica.acknowledged = peer.acknowledged;
       replica.active = node.now_ticks - peer.last_answer_tick < node.options.election_timeout_ticks;
       replica.ticks_since_caught_up = static_cast<int>(node.now_ticks - peer.caught_up_tick);
     }

@@ -85,6 +85,7 @@ struct ReplicaStatus {
   bool active = false;  // answered within the last election timeout (the leader itself: always)
   int ticks_since_caught_up =
       0;  // since match last reached this leader's last index of that moment (ISR, C9)
+  bool acknowledged = false;  // an entry in this term, though a new stream resets match
 };
 
 struct NodeStatus {

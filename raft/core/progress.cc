@@ -78,6 +78,7 @@ bool Progress::CanSend(const Options& options) const {
 bool Progress::Acknowledge(Index index) {
   if (index <= match) return false;
   match = index;
+  acknowledged = true;
   received = std::max(received, index);
   next = std::max(next, match + 1);
   window.FreeTo(index);

@@ -56,7 +56,8 @@ struct Progress {
   int paused_ticks = 0;     // it said "busy", or an install failed
 
   std::int64_t last_answer_tick = 0;
-  bool answered = false;  // since the leader's lease was reset (SAFETY B7)
+  bool answered = false;      // since the leader's lease was reset (SAFETY B7)
+  bool acknowledged = false;  // an entry, in this term; a new stream does not reset it
 
   std::optional<Index> wanted;  // entries from here on were asked of the log store
   struct Known {

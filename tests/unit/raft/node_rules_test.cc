@@ -320,6 +320,9 @@ TEST_F(NodeRules, InSyncIsWhoLatelyHadWhatTheLeaderHad) {
   ASSERT_EQ(node_->role(), Role::kLeader);
   EXPECT_EQ(lag(3), 0);
   EXPECT_GT(lag(2), 80) << "silence for more than an election timeout is no sign of being in sync";
+  node_->ResetProgress(BrokerId{2});
+  const NodeStatus status = node_->status();
+  EXPECT_TRUE(std::ranges::find(status.replicas, Replica(2), &ReplicaStatus::id)->acknowledged);
 }
 
 // While the log store reads, the follower's answers move what it is sent next (planted:

@@ -34,7 +34,7 @@ TEST(InSyncReplicas, ANewLeaderPresumesItOnlyForAMoment) {
   auto status = Leader();
   status.replicas[0].ticks_since_caught_up = status.replicas[1].ticks_since_caught_up =
       kPresumedTicks + 1;
-  status.replicas[0].match = Index{1};
+  status.replicas[0].acknowledged = true;
   EXPECT_EQ(InSyncReplicas(status, 200), (List{BrokerId{1}, BrokerId{2}}));
 }
 
