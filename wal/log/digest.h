@@ -56,7 +56,7 @@ struct FoldRange {
   std::size_t map_bytes_max = 64 << 20;  // more keys than fit take more readings
 };
 // Of the records in the range that have a value, and are the last of their key below `end`.
-// Errors as above; kUnsupported: there are records that cannot be read.
+// Errors as above; kInvalidArgument: there are records that cannot be read.
 void DigestFold(PartitionLog& log, const FoldRange& fold, ReadPace pace, Done<std::uint64_t> done);
 
 }  // namespace kronika::wal

@@ -165,8 +165,14 @@ void LogCore::RebuildIndexes(std::size_t chunk, Done<void> done) {
   if (chunk == segment->chunks().size()) return done({});
   auto read = [self = shared_from_this(), segment, chunk,
                done = std::move(done)](Result<Slice> bytes) mutable {
-    if (!bytes) return done(std::unexpected(std::move(bytes).error()));
-    segment->IndexAgain(*bytes, segment->chunks()[chunk].position);
+    // The read has noted the damage, which is repaired like any other.
+    const bool damaged = !bytes && bytes.error().code == ErrorCode::kCorruption &&
+                         !KRONIKA_PLANTED("damage-fails-the-reindexing");
+    if (!bytes && !damaged) return done(std::unexpected(std::move(bytes).error()));
+    if (damaged)
+      segment->IndexDamaged(segment->chunks()[chunk]);
+    else
+      segment->IndexAgain(*bytes, segment->chunks()[chunk].position);
     self->RebuildIndexes(chunk + 1, std::move(done));
   };
   segment->ReadChunk(environment.open_files, chunk, EndOfChunk(*segment, chunk), std::move(read));

@@ -253,6 +253,17 @@ void Segment::IndexAgain(const Slice& chunk_bytes, std::uint32_t position) {
   time_index_.pending += out.time_index;
 }
 
+void Segment::IndexDamaged(const Chunk& chunk) {
+  BatchHeader header{};
+  header.base_offset = chunk.base_offset;
+  header.max_timestamp = chunk.max_timestamp;
+  header.total_bytes = chunk.length;
+  IndexBytes out;
+  index_.Add(header, chunk.position, out);
+  offset_index_.pending += out.index;
+  time_index_.pending += out.time_index;
+}
+
 void Segment::WriteSideFile(OpenFiles& files, SegmentFile file, Done<void> done) {
   auto write = [self = shared_from_this(), file, done = std::move(done)](auto opened) mutable {
     if (!opened) return done(std::unexpected(std::move(opened).error()));

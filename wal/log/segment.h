@@ -114,6 +114,8 @@ class Segment : public std::enable_shared_from_this<Segment> {
   // `batches` on.
   void ResetIndexes();
   void IndexAgain(const Slice& chunk_bytes, std::uint32_t position);
+  // In its place for a chunk that cannot be read: its sums tell the first offset and largest time.
+  void IndexDamaged(const Chunk& chunk);
   SideFile& side(SegmentFile file);
 
  private:

@@ -146,6 +146,21 @@ TEST_F(Replicas, OneScrubFindsEveryDamagedChunkAlsoOfTheLastSegment) {
   ExpectFoundAndRepaired();
 }
 
+TEST_F(Replicas, ALogWhoseLastIndexesAreLostIsWrittenToInSpiteOfADamagedChunk) {
+  Fill(100);
+  const auto last = own.manifest().segments.back();
+  const std::size_t number = own.manifest().segments.size() - 1;
+  ASSERT_TRUE(own.disk().Corrupt(PathOf(number, SegmentFile::kLog), 3));
+  own.Stop();
+  own.disk().WriteAll(PathOf(number, SegmentFile::kIndex), "");
+  own.disk().WriteAll(PathOf(number, SegmentFile::kTimeIndex), "");
+  own.Start();
+  Fill(1);
+  EXPECT_TRUE(FindDamage(own.log())) << "the indexes were made again";
+  EXPECT_GE(own.manifest().segments[number].max_timestamp, last.max_timestamp);
+  ExpectFoundAndRepaired();
+}
+
 TEST_F(Replicas, IndexesOfAnEarlierLifeAreSyncedWhenTheirSegmentEnds) {
   for (int i = 0; i < 10; ++i) own.Append(1, 400, 1000);  // only the first raises the largest time
   ASSERT_TRUE(own.Checkpoint());
