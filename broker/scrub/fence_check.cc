@@ -21,8 +21,8 @@ struct Tally {
 
 }  // namespace
 
-FenceCheck::FenceCheck(raft::Calls& calls, std::function<bool(GroupId)> is_open_voter)
-    : calls_(calls) {
+FenceCheck::FenceCheck(Loop& loop, raft::Calls& calls, std::function<bool(GroupId)> is_open_voter)
+    : loop_(loop), calls_(calls) {
   calls_.SetHandler(
       kFenceCheckKind, [weak = std::weak_ptr(checking_), is_open_voter = std::move(is_open_voter)](
                            BrokerId, const raft::Call& call, Done<Slice> answer) {
@@ -43,14 +43,15 @@ void FenceCheck::Start(GroupId group, const Peers& peers, std::function<void(boo
   if (2 * peers.in_sync.size() <= peers.voters) return done(false);
   checking_->insert(group);
   const auto tally = std::make_shared<Tally>(Tally{peers.in_sync.size(), 0, std::move(done)});
-  auto count = [weak = std::weak_ptr(checking_), group, tally,
+  auto count = [&loop = loop_, weak = std::weak_ptr(checking_), group, tally,
                 voters = peers.voters](const Result<Slice>& answer) {
     // A broker of an earlier release does not know the call; the ISR has to do for it.
     if (answer || answer.error().code == ErrorCode::kUnsupported) ++tally->confirmed;
-    const auto checking = weak.lock();
-    if (--tally->unanswered > 0 || !checking) return;
-    checking->erase(group);
+    if (--tally->unanswered > 0 || weak.expired()) return;
     tally->done(2 * tally->confirmed > voters);
+    loop.Post([weak, group] {
+      if (const auto checking = weak.lock()) checking->erase(checking->find(group));
+    });
   };
   const Slice payload = Slice::CopyOf(LeWriter().Int(group.value).Take());
   for (const BrokerId peer : peers.in_sync)

@@ -23,14 +23,15 @@ class FenceCheck {
   };
 
   // Answers other brokers from now on.
-  FenceCheck(raft::Calls& calls, std::function<bool(GroupId)> is_open_voter);
+  FenceCheck(Loop& loop, raft::Calls& calls, std::function<bool(GroupId)> is_open_voter);
 
-  // One at a time for a group. The caller fences inside `done`, or not at all; it may run at once.
+  // `done` may run at once. The caller fences there, in a task that it posts there, or not at all.
   void Start(GroupId group, const Peers& peers, std::function<void(bool may_fence)> done);
 
  private:
+  Loop& loop_;
   raft::Calls& calls_;
-  std::shared_ptr<std::set<GroupId>> checking_ = std::make_shared<std::set<GroupId>>();
+  std::shared_ptr<std::multiset<GroupId>> checking_ = std::make_shared<std::multiset<GroupId>>();
 };
 
 }  // namespace kronika::broker

@@ -81,6 +81,7 @@ void ReplicaComparison::NextSegment() {
   left_.from = std::max(left_.from, own_.bounds.first);
   if (left_.empty()) {
     attempts_ = 0;
+    outcome_.read_whole = true;
     return BeginFold();
   }
   if (segment_end_ <= left_.from) return AskBounds();
@@ -186,7 +187,7 @@ void ReplicaComparison::End() {
     outcome_.differs_from = differing_.from;
     outcome_.exact = false;
   }
-  outcome_.read_whole = !own_is_gone_;
+  outcome_.read_whole = outcome_.read_whole || !own_is_gone_;
   ended_(std::move(outcome_));
 }
 

@@ -20,7 +20,7 @@ constexpr Duration kRetryMax = std::chrono::seconds(30);
 
 SegmentRepairs::SegmentRepairs(const ScrubEnvironment& environment)
     : environment_(environment),
-      fence_check_(environment.groups.calls(),
+      fence_check_(environment.loop, environment.groups.calls(),
                    [&environment](GroupId group) { return environment.IsOpenVoter(group); }) {
   Serve();
 }
@@ -95,6 +95,7 @@ void SegmentRepairs::NextDamage(GroupId group) {
   std::erase_if(damaged.untried, [this](BrokerId peer) { return !environment_.IsLive(peer); });
   if (damaged.untried.empty()) damaged.untried.push_back(kNoBroker);  // side files need none
   damaged.needs_new_copy = true;
+  damaged.sound_peer = kNoBroker;
   TryNextPeer(group);
 }
 
@@ -143,10 +144,14 @@ void SegmentRepairs::OnTried(GroupId group, BrokerId peer, const Status& outcome
     ++damaged.repaired;
     return NextDamage(group);
   }
-  if (outcome.error().code != ErrorCode::kUnsupported || peer == kNoBroker)
+  // A peer that is damaged there, too, is not waited for: it may be waiting for this replica.
+  if (outcome.error().code == ErrorCode::kUnsupported && peer != kNoBroker)
+    damaged.sound_peer = peer;
+  else if (outcome.error().code != ErrorCode::kCorruption)
     damaged.needs_new_copy = false;
   if (!damaged.untried.empty()) return TryNextPeer(group);
-  if (damaged.needs_new_copy) return FenceOrSkip(group, outcome.error());
+  if (damaged.needs_new_copy && damaged.sound_peer != kNoBroker)
+    return FenceOrSkip(group, outcome.error());
   SkipDamage(group, outcome.error());
 }
 
@@ -178,12 +183,19 @@ Error SegmentRepairs::Unrepaired(GroupId group, const Error& why) const {
 }
 
 void SegmentRepairs::TryLater(GroupId group, const Error& why) {
-  const Damaged& damaged = damaged_.at(group);
+  Damaged& damaged = damaged_.at(group);
   const Error left = Unrepaired(group, why);
   // It is told once, when it is clear that a moment's patience does not help.
   if (damaged.pause == 8 * kRetryMin)
     environment_.log.Error("{}-{}: {}", damaged.finding.topic, damaged.finding.partition,
                            left.text);
+  // Installs from here end at the damage. So a follower that needs one would never be in sync, and
+  // this replica never be fenced.
+  raft::Group* own = environment_.groups.Find(group);
+  const BrokerId successor = std::exchange(damaged.sound_peer, kNoBroker);
+  if (own != nullptr && own->status().serving && damaged.pause >= 4 * kRetryMin &&
+      std::ranges::count(environment_.PeersInSync(group), successor) > 0)
+    IgnoreError(own->TransferLeadership(successor), "the next attempt asks again");
   EndAttempt(group, std::unexpected(left), true);
 }
 

@@ -50,7 +50,8 @@ class SegmentRepairs {
     std::optional<Error> unrepaired = std::nullopt;  // of that
     std::int64_t offset = 0;                         // of the damage in hand
     std::vector<BrokerId> untried = {};
-    bool needs_new_copy = false;  // by the word of every peer that was tried
+    bool needs_new_copy = false;      // by the word of every peer that was tried
+    BrokerId sound_peer = kNoBroker;  // has the range, which only a new copy could take from it
     std::weak_ptr<const void> log = {};
     Duration pause = {};
     TimerId retry = {};  // set while it neither runs nor is queued

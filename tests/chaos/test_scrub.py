@@ -109,6 +109,36 @@ class Scrub(ChaosTest):
                  "the others remember their damage, and repair it")
         self.assert_no_new_copy()
 
+    def lose_newest_segment(self, broker, topic):
+        self.file(broker, topic, ".log", -1).unlink()
+
+    def wait_for_new_copies(self, topic, brokers):
+        wait_for(lambda: all(self.cluster.metric(broker, "kronika_replicas_repaired_total") > 0 for broker in brokers)
+                 and self.health().returncode == 0, 90, "the damaged replicas are copied anew")
+        self.assertEqual([], self.check(0, topic))
+
+    def start_check(self, topic, at):
+        run([BINARY, "cluster", "check", topic, "--admin", f"127.0.0.1:{self.cluster.admin_port(at)}"], check=False)
+
+    def test_two_replicas_that_need_a_new_copy_get_it_one_after_the_other(self):
+        topic = self.written("two")
+        damaged = self.leader_and_follower(topic)
+        for broker in damaged:
+            self.lose_newest_segment(broker, topic)
+        self.start_check(topic, 0)
+        self.wait_for_new_copies(topic, damaged)
+
+    def test_a_leader_that_cannot_be_fenced_yet_hands_over(self):
+        topic = self.written("leader")
+        leader, follower = self.leader_and_follower(topic)
+        self.cluster.kill(follower)
+        self.lose_newest_segment(leader, topic)
+        self.start_check(topic, leader)
+        wait_for(lambda: self.partitions(topic, leader)[0][1] not in (-1, leader + 1), 30, "the sound replica leads")
+        self.assertEqual(0, self.cluster.metric(leader, "kronika_replicas_fenced"))
+        self.cluster.restart(follower)
+        self.wait_for_new_copies(topic, [leader])
+
     def test_the_only_replica_serves_on_and_is_trimmed_past_its_damage(self):
         topic = self.written("alone")
         self.cluster.command("partition", "move", f"{topic}:0", "--to", "1", "--wait")

@@ -31,7 +31,8 @@ class FenceCheckTest : public testing::Test {
 
   void Upgrade(std::initializer_list<int> ids) {
     for (const int id : ids)
-      checks.try_emplace(id, calls.at(id), [this, id](GroupId) { return !fenced.contains(id); });
+      checks.try_emplace(id, loop, calls.at(id),
+                         [this, id](GroupId) { return !fenced.contains(id); });
   }
 
   // The ISR names all three throughout.
@@ -40,12 +41,13 @@ class FenceCheckTest : public testing::Test {
     for (const int id : damaged) {
       const FenceCheck::Peers peers{{BrokerId{id % 3 + 1}, BrokerId{(id + 1) % 3 + 1}}, 3};
       checks.at(id).Start(kChecked, peers, [&, id](bool may_fence) {
-        if (may_fence) fenced.insert(id);
+        if (may_fence) loop.Post([this, id] { fenced.insert(id); });
         ++ended;
       });
     }
     EXPECT_TRUE(
         scheduler.RunUntilTrue([&] { return ended == damaged.size(); }, std::chrono::minutes(1)));
+    scheduler.RunFor(std::chrono::seconds(1));
     return fenced;
   }
 
