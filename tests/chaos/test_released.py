@@ -8,16 +8,18 @@ Seen to fail: with the planted bug old-topics-expire (KRONIKA_BIN=build/dev/kron
 tests/released/metadata-4.tar.xz: one broker's directory with committed, aborted and open transactions, their offsets, and a group of
 KIP-848. metadata-5.tar.xz has the same, in a topic that is deleted and kept for 34 years. metadata-6.tar.xz has that
 topic beside two successors: one that was undeleted under another name, and one that has the name. metadata-7.tar.xz has the first
-with the identities of two terms. generation-2.tar.xz has the first after a recovery, and is held as a copy.
+with the identities of two terms and the scrubber's record. generation-2.tar.xz has the first after a recovery, and is held as a copy.
 The test makes each only where the file is missing and REWRITE=1 is set.
 """
 
 import hashlib
 import json
 import os
+import re
 import sys
 import tarfile
 import tempfile
+import time
 import unittest
 from pathlib import Path
 
@@ -221,6 +223,15 @@ class MetadataVersion7(MetadataVersion4):
         MetadataVersion4.fill(cluster)
         cluster.stop()  # the metadata's first term began before the version was set
         cluster.start()
+        cluster.command("config", "set", "scrub.interval.ms=1000")
+        wait_for(lambda: cluster.metric(0, "kronika_scrub_passes_total") > 0, 30, "a pass of the scrubber has ended")
+        cluster.command("config", "set", "scrub.interval.ms=0")
+
+    def test_the_scrubber_remembers_its_last_pass(self):
+        began = time.monotonic()
+        self.start()
+        age = re.search(r"^kronika_scrub_age_seconds (\S+)", self.get(0, "/metrics"), re.MULTILINE)
+        self.assertGreater(float(age[1]), time.monotonic() - began + 1)
 
 
 class Generation2(MetadataVersion4):
