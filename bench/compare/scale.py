@@ -28,6 +28,7 @@ import systems
 from process import run, wait_for
 
 TOPIC, MANY, PARTITIONS = "orders", "many", 6
+PARTITIONS_A_REQUEST = 2500  # Kafka refuses 10,000, and takes long over half as many
 RECORD_BYTES = 1024
 AWAY = 2
 FILL_MB_PER_SECOND = 100
@@ -51,7 +52,7 @@ class Row:
         return ", ".join(text.format(number) for number, text in parts if number)
 
 
-ROWS = [Row(1), Row(10), Row(10, disk_percent=80), Row(1, delay_ms=50), Row(1, partitions=10_000)]
+ROWS = [Row(1), Row(10), Row(1, disk_percent=80), Row(1, delay_ms=50), Row(1, partitions=10_000)]
 
 
 def command(brokers: systems.System, *words: str, check: bool = True) -> subprocess.CompletedProcess[str]:
@@ -79,6 +80,14 @@ def fill(brokers: systems.System, megabytes: float) -> float:
 def health(brokers: systems.System) -> str:
     told = command(brokers, "cluster", "health", "--expect-brokers", str(systems.BROKERS), check=False)
     return "" if told.returncode == 0 and "is catching up" not in told.stdout else told.stdout + told.stderr
+
+
+def create_many(brokers: systems.System, partitions: int) -> None:
+    brokers.create(MANY, min(partitions, PARTITIONS_A_REQUEST))
+    for count in range(PARTITIONS_A_REQUEST, partitions, PARTITIONS_A_REQUEST):
+        wait_for(lambda: not health(brokers), 600, "all partitions have leaders", 1)
+        command(brokers, "topic", "add-partitions", MANY, "--partitions", str(min(partitions, count + PARTITIONS_A_REQUEST)))
+    wait_for(lambda: not health(brokers), 600, "all partitions have leaders", 1)
 
 
 def left_in_sync_replicas(brokers: systems.System, topic: str = TOPIC) -> bool:
@@ -138,8 +147,7 @@ def measure(brokers: systems.System, row: Row, words: argparse.Namespace, delaye
 
     brokers.create(TOPIC, PARTITIONS)
     if row.partitions:
-        brokers.create(MANY, row.partitions)
-        wait_for(lambda: not health(brokers), 600, "all partitions have leaders", 1)
+        create_many(brokers, row.partitions)
     fill(brokers, row.gib * 2**30 / 1e6)
     os.sync()
     with delayed():

@@ -6,7 +6,8 @@
 #                                     pairs are server properties beside Kafka's defaults
 #   kafka.sh stop                     end exactly the recorded brokers; the data stays
 #   kafka.sh wipe                     stop, then delete the brokers' data
-#   kafka.sh kill I | restart I       kill -9 | start broker I (0..N-1) again
+#   kafka.sh kill I                   kill -9 broker I (0..N-1)
+#   kafka.sh restart I [KEY=VALUE...] start it again; the pairs of `start` are not remembered
 #   kafka.sh status                   per broker: process id, CPU seconds so far, resident MiB
 #   kafka.sh bootstrap                host:port of every broker, joined by commas
 #   kafka.sh tool NAME [ARGUMENT...]  a tool by its script's name without "kafka-" and ".sh", or by its class
@@ -212,5 +213,5 @@ case $command in
   status) for i in $(numbers); do status_of "$i"; done ;;
   bootstrap) for i in $(numbers); do echo "127.0.0.1:$((port + i))"; done | join ;;
   tool) (($# > 0)) || fail "tool needs a name" 2; fetch; in_place=exec; tool "$@" ;;  # whoever ends this process ends the tool
-  *) sed -n '2,20s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2 ;;
+  *) sed -n '2,18s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2 ;;
 esac

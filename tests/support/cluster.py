@@ -190,7 +190,7 @@ class Kafka:
         self._script("kill", str(broker))
 
     def restart(self, broker):
-        self._script("restart", str(broker))
+        self._script("restart", str(broker), *self.PROPERTIES)
 
     def pid(self, broker):
         return int((self.dir / f"node{broker}" / "pid").read_text())
