@@ -3,7 +3,7 @@
 Acknowledged is what the load was told until the cut, answers that were still in its sockets included. After each cut one
 broker stays away, a different one each round: any two have to have everything. Seen to fail: with followers that acknowledge
 before their disks have the bytes (the planted bugs ack-before-sync and journal-ack-before-sync), which
-test_an_early_acknowledgement_is_found repeats in every run.
+test_an_early_acknowledgement_is_found repeats in every run. It needs root, for ext4 on loop devices.
 """
 
 import sys

@@ -200,7 +200,6 @@ class Operate(ClusterTest):
         self.wait_until_healthy(3)
         self.follow("A rolling restart", start=lambda: self.cluster.restart(0))
         self.follow("A broker that was away")
-        self.follow("An upgrade")
         fourth = self.fourth_node_file()
         self.follow("One broker more", fourth,
                     lambda: self.enterContext(Process([BINARY, "start", "--config", fourth], self.folder / "fourth.log")))

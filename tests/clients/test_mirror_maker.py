@@ -1,7 +1,7 @@
 """Kafka's MirrorMaker 2 copies a topic from one cluster to another: its records, its configs and what groups have read of it.
 
 The short form copies between two clusters of Kronika, with short intervals. The long form also copies from Apache Kafka and to it,
-with MirrorMaker's defaults.
+with MirrorMaker's defaults, and cuts over as docs/from-kafka.md says.
 """
 
 import json
@@ -12,6 +12,7 @@ from typing import ClassVar
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
+import manual
 import members
 import results
 import wire
@@ -186,6 +187,16 @@ class BothWaysWithKafka(Mirroring):
         self.look_at_copy(at, "kafka", "kronika")
         self.look_at_copy(at, "kronika", "kafka")
         self.assertNotIn("ERROR org.apache.kafka.connect.mirror", self.mirror.output())
+
+    def test_the_cut_over_of_the_manual(self):
+        source, target, topic, group = self.start_kafka(), self.cluster.bootstrap, "payments", "ledger"
+        self.prepare(source, topic, group)
+        (settings,) = manual.under("from-kafka.md", "3. Copy the data")
+        self.start_mirror(settings.replace("kafka1:9092", source).replace("host1:9092", target))
+        offsets = self.wait(lambda: len(found := members.committed(target, group)) == PARTITIONS and found, "the group is in Kronika")
+        self.assertTrue(all(name == topic and 0 < offset <= 200 for (name, _), offset in offsets.items()), offsets)
+        self.assert_configs(target, topic)
+        self.copy_more(source, topic, target, topic)
 
     def look_at_copy(self, at, source, target):
         copy = f"{source}.orders"

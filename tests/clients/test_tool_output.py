@@ -1,6 +1,6 @@
 """What the tools for records and consumer groups print, beside what Kafka's own print against Apache Kafka (scenes.py).
 
-The links to `kronika` run the scenes; in the long form Kafka's own tools do, too.
+The links to `kronika` run the scenes; in the long form Kafka's own tools do, too. KRONIKA_TEST_PEER=kafka REWRITE=1 records them anew.
 """
 
 import datetime

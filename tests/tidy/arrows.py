@@ -50,7 +50,7 @@ HEAVY = {
                                                "broker/net/acceptor.h", "broker/net/listener.cc",
                                                "broker/admin/http.cc")),
     "CLI11": (r"CLI/", ("cmd/kronika/main.cc", "cmd/kronika_sim/main.cc", "cmd/kmsgc/main.cc")),
-    "nlohmann-json": (r"nlohmann/", ("broker/admin/status.cc", "cmd/kmsgc/parse.cc", "cmd/kronika/output.cc", "cmd/kafka_tools/partition_list.cc")),
+    "nlohmann-json": (r"nlohmann/", ("broker/admin/status.cc", "cmd/kronika/output.cc", "cmd/kafka_tools/partition_list.cc")),
     "liburing": (r"liburing", ("base/uring.h",)),
 }
 HEAVY_REASON = "its headers cost seconds in every file that includes them; include our wrapper instead"
