@@ -95,7 +95,6 @@ void SegmentRepairs::NextDamage(GroupId group) {
   std::erase_if(damaged.untried, [this](BrokerId peer) { return !environment_.IsLive(peer); });
   if (damaged.untried.empty()) damaged.untried.push_back(kNoBroker);  // side files need none
   damaged.needs_new_copy = true;
-  damaged.sound_peer = kNoBroker;
   TryNextPeer(group);
 }
 
@@ -144,14 +143,13 @@ void SegmentRepairs::OnTried(GroupId group, BrokerId peer, const Status& outcome
     ++damaged.repaired;
     return NextDamage(group);
   }
-  // A peer that is damaged there, too, is not waited for: it may be waiting for this replica.
-  if (outcome.error().code == ErrorCode::kUnsupported && peer != kNoBroker)
-    damaged.sound_peer = peer;
-  else if (outcome.error().code != ErrorCode::kCorruption)
+  // While a peer is damaged, too, this replica may have the last sound copy of another range.
+  if (outcome.error().code != ErrorCode::kUnsupported || peer == kNoBroker)
     damaged.needs_new_copy = false;
+  else if (std::ranges::count(environment_.PeersInSync(group), peer) > 0)
+    damaged.sound_peer = peer;
   if (!damaged.untried.empty()) return TryNextPeer(group);
-  if (damaged.needs_new_copy && damaged.sound_peer != kNoBroker)
-    return FenceOrSkip(group, outcome.error());
+  if (damaged.needs_new_copy) return FenceOrSkip(group, outcome.error());
   SkipDamage(group, outcome.error());
 }
 

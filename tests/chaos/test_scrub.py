@@ -120,13 +120,20 @@ class Scrub(ChaosTest):
     def start_check(self, topic, at):
         run([BINARY, "cluster", "check", topic, "--admin", f"127.0.0.1:{self.cluster.admin_port(at)}"], check=False)
 
-    def test_two_replicas_that_need_a_new_copy_get_it_one_after_the_other(self):
+    def test_two_replicas_that_lost_the_same_range_are_kept_until_the_operator_moves_them(self):
         topic = self.written("two")
         damaged = self.leader_and_follower(topic)
         for broker in damaged:
             self.lose_newest_segment(broker, topic)
         self.start_check(topic, 0)
-        self.wait_for_new_copies(topic, damaged)
+        (sound,) = (broker + 1 for broker in range(self.BROKERS) if broker not in damaged)
+        wait_for(lambda: self.partitions(topic)[0][1] == sound, 30, "the sound replica leads")
+        self.assertEqual(RECORDS, len(clients.kcat(self.cluster.bootstrap, "-C", "-t", topic, "-e", "-q").splitlines()))
+        self.assert_no_new_copy()
+        for brokers in (str(sound), "1,2,3"):
+            self.cluster.command("partition", "move", f"{topic}:0", "--to", brokers, "--wait")
+        wait_for(lambda: self.health().returncode == 0, 60, "the damage has gone with its replicas")
+        self.assertEqual([], self.check(0, topic))
 
     def test_a_leader_that_cannot_be_fenced_yet_hands_over(self):
         topic = self.written("leader")
