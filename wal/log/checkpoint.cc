@@ -12,6 +12,55 @@
 #include "wal/log/log_core.h"
 
 namespace kronika::wal {
+namespace {
+
+// Thousands of small segments, synced one after the other, take so long that the journal fills.
+constexpr std::size_t kSyncLanesMax = 32;
+constexpr std::size_t kSegmentsPerLaneMin = 16;
+
+// What writes and syncs the segments' files. The steps of one lane run in order; none is empty.
+std::vector<std::vector<Step>> SegmentSteps(LogCore& core, bool last_ends) {
+  std::vector<std::vector<Step>> lanes;
+  OpenFiles& files = core.environment.open_files;
+  std::size_t count = 0;
+  for (const auto& segment : core.segments) {
+    const bool last = segment == core.segments.back() && !last_ends;
+    const bool indexes = !last && (segment->indexes_unsynced() || segment->side_files_due());
+    const bool syncs =
+        (segment->dirty() || indexes) && !KRONIKA_PLANTED("manifest-before-segment-sync");
+    if (!syncs && !segment->side_files_due()) continue;
+    const std::size_t lane = count++ / kSegmentsPerLaneMin % kSyncLanesMax;
+    if (lane == lanes.size()) lanes.emplace_back();
+    if (segment->side_files_due()) {
+      lanes[lane].emplace_back(
+          [segment, &files](Done<void> next) { segment->WriteSideFiles(files, std::move(next)); });
+    }
+    if (!syncs) continue;
+    lanes[lane].emplace_back([segment, indexes, &files](Done<void> next) {
+      segment->Sync(files, indexes, std::move(next));
+    });
+  }
+  for (std::vector<Step>& lane : lanes) core.Guard(lane);
+  return lanes;
+}
+
+// `done` runs when all lanes have ended, with the first error.
+void RunSideBySide(std::vector<std::vector<Step>> lanes, Done<void> done) {
+  struct Running {
+    std::size_t lanes = 0;
+    Status status;
+    Done<void> done;
+  };
+  const auto running = std::make_shared<Running>(Running{lanes.size(), {}, std::move(done)});
+  for (std::vector<Step>& lane : lanes) {
+    InOrder::Run(std::move(lane), [running](Status status) {
+      if (running->status) running->status = std::move(status);
+      if (--running->lanes == 0) running->done(std::move(running->status));
+    });
+  }
+}
+
+}  // namespace
 
 void PartitionLog::Checkpoint(CheckpointState state, Done<Manifest> done) {
   core_->Checkpoint(std::move(state), LastSegment::kGrows, std::move(done));
@@ -65,22 +114,12 @@ void LogCore::SyncCheckpoint() {
   steps.emplace_back([self](Done<void> next) {
     self->environment.loop.Post([next = std::move(next)]() mutable { next({}); });
   });
-  OpenFiles& open_files = environment.open_files;
-  bool new_names = names_changed;
-  for (const auto& segment : segments) {
-    const bool last = segment == segments.back() && !ends;
-    if (segment->side_files_due()) {
-      steps.push_back([segment, &open_files](Done<void> next) {
-        segment->WriteSideFiles(open_files, std::move(next));
-      });
-    }
-    const bool indexes = !last && (segment->indexes_unsynced() || segment->side_files_due());
-    if (!segment->dirty() && !indexes) continue;
-    if (KRONIKA_PLANTED("manifest-before-segment-sync")) continue;
-    steps.push_back([segment, indexes, &open_files](Done<void> next) {
-      segment->Sync(open_files, indexes, std::move(next));
+  if (auto lanes = SegmentSteps(*this, ends); !lanes.empty()) {
+    steps.emplace_back([lanes = std::move(lanes)](Done<void> next) mutable {
+      RunSideBySide(std::move(lanes), std::move(next));
     });
   }
+  bool new_names = names_changed;
   if (epochs_on_disk != checkpoint->manifest.epochs && !segments.empty()) {
     steps.push_back([self](Done<void> next) { self->WriteEpochs(std::move(next)); });
     new_names = true;

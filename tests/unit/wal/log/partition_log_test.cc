@@ -144,6 +144,15 @@ TEST(PartitionLog, FindsRecordsByTime) {
       << "larger ones lie below the log start";
 }
 
+TEST(PartitionLog, ACheckpointOfHundredsOfNewSegmentsOutlastsAPowerCut) {
+  LogWorld world(6, SmallOptions());
+  for (int i = 0; i < 600; ++i) world.Append(1, world.options().segment_bytes, i);
+  ASSERT_TRUE(world.Checkpoint());
+  ASSERT_EQ(world.manifest().segments.size(), 600U);
+  world.Crash({.keep_block = 0});
+  EXPECT_TRUE(world.Verify());
+}
+
 // SAFETY A9: also the bytes of a batch's leader epoch, which lie outside of Kafka's own CRC.
 TEST(PartitionLog, EveryFlippedByteIsFound) {
   LogWorld world(6, SmallOptions());
