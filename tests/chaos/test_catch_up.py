@@ -116,8 +116,8 @@ class InterruptedCopy(CatchUpTest):
     PARTITIONS, SIZE, SEGMENT_BYTES = (6, 5120 * MIB, 1024 * MIB) if LONG_FORM else (2, 150 * MIB, MIB)
     INTERRUPTIONS, RECEIVER = 10, 2
 
-    def stored(self, broker):
-        return sum(path.stat().st_size for path in (self.cluster.data(broker) / "topics").glob("copied-*/*.log"))
+    def stored(self, broker, partition="*"):
+        return sum(path.stat().st_size for path in (self.cluster.data(broker) / "topics").glob(f"copied-{partition}/*.log"))
 
     def fill(self):
         self.cluster.command("topic", "create", "copied", "-p", str(self.PARTITIONS), "-r", "2",
@@ -130,11 +130,13 @@ class InterruptedCopy(CatchUpTest):
                                  "--value-bytes", str(RECORD_BYTES), "--rate", str(records // seconds))
         return self.stored(0)
 
-    def assert_the_rest_is_told(self, size):
+    def assert_the_rest_is_told(self):
         def all_told():
             return [each for each in self.health()["catching_up"] if each["seconds_left"] > 0 and each["partitions"] == self.PARTITIONS]
         told = wait_for(all_told, PATIENCE, "health tells the time left", 0.2)[0]
         self.assertEqual(self.RECEIVER + 1, told["broker"])
+        # Segments are written behind the acknowledgements. A leader has written all by the time that it sends them.
+        size = sum(max(self.stored(broker, partition) for broker in (0, 1)) for partition in range(self.PARTITIONS))
         listed = [each for leader in (0, 1) for each in self.cluster.status(leader)["catching_up"]]
         metric = sum(self.cluster.metric(leader, "kronika_catch_up_bytes_left") for leader in (0, 1))
         for left in (told["bytes_left"], sum(each["bytes_left"] for each in listed), metric):
@@ -152,7 +154,7 @@ class InterruptedCopy(CatchUpTest):
             return sum(broker["bytes"] for broker in counters.totals())
         self.cluster.command("config", "set", f"{RATE}={MIB}")
         self.cluster.command("partition", "move", "copied", "--to", "1,2,3")
-        self.assert_the_rest_is_told(size)
+        self.assert_the_rest_is_told()
         self.cluster.command("config", "set", f"{RATE}={(100 if LONG_FORM else 8) * MIB}")
         victims = itertools.cycle([self.RECEIVER, 0, self.RECEIVER, 1])
         for number in range(1, self.INTERRUPTIONS + 1):
