@@ -16,6 +16,7 @@
 #include "broker/transaction/transaction_parts.h"
 #include "metadata/additions.h"
 #include "metadata/broker_states.h"
+#include "metadata/directory_claim.h"
 #include "metadata/moves.h"
 
 namespace kronika::broker {

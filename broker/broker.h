@@ -43,6 +43,7 @@
 #include "broker/partition/ballast.h"
 #include "broker/partition/replicas.h"
 #include "broker/peer_guard.h"
+#include "broker/services.h"
 #include "broker/topic_creator.h"
 #include "metadata/directory_claim.h"
 #include "metadata/format_version.h"

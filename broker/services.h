@@ -18,6 +18,7 @@
 #include "base/steps.h"
 #include "broker/admin_forwarder.h"
 #include "broker/leadership_view.h"
+#include "broker/metadata_view.h"
 #include "broker/partition/partition.h"
 #include "metadata/broker_configs.h"
 #include "metadata/config_definition.h"
@@ -25,13 +26,6 @@
 #include "raft/catch_up.h"
 
 namespace kronika::broker {
-
-// The newest metadata image of this broker; never null.
-class MetadataView {
- public:
-  virtual ~MetadataView() = default;
-  virtual metadata::ImagePtr Image() const = 0;
-};
 
 // The data directory as clients are told of it.
 struct DataDirectoryRoom {

@@ -33,19 +33,6 @@ std::string IsThere(BrokerId broker, const Uuid& directory, const std::string& n
 
 }  // namespace
 
-std::string FormatToAdd(BrokerId broker) {
-  return fmt::format("kronika format --config FILE --from FOUNDING --add {}", broker.value);
-}
-
-std::string AddCommand(BrokerId broker) {
-  return fmt::format("kronika broker add {} --admin HOST:PORT", broker.value);
-}
-
-std::string ReplaceWith(BrokerId broker, const Uuid& directory) {
-  return fmt::format("kronika broker replace {} --uuid {} --admin HOST:PORT", broker.value,
-                     directory.ToString());
-}
-
 std::string CommandThatLetsIn(const Identity& identity) {
   // The founding text names every broker that can be replaced, and no new one.
   if (std::ranges::find(identity.contacts, identity.broker, &FoundingBroker::broker) ==

@@ -1,5 +1,5 @@
-// A broker that the cluster never had: the decision to let its directory in, and the commands that
-// people are told of.
+// A broker that the cluster never had: the decision to let its directory in, and the command that
+// it waits for.
 //
 // Pure; any thread. Source: safety rules A4 and A12: an id and a directory belong together for
 // good, so neither is given to another one, nor after its broker was taken out.
@@ -28,12 +28,6 @@ Status CheckNewId(const Image& image, BrokerId broker);
 // The same by the founding text, before anything is formatted; and whether other brokers would
 // reach the new one at the address that they are told.
 Status CheckNewcomer(const FoundingText& text, BrokerId broker, const HostPort& told);
-
-// Commands for an operator: the first on the new broker's machine, the second on a live broker's.
-std::string FormatToAdd(BrokerId broker);
-std::string AddCommand(BrokerId broker);
-// The same of a directory that takes the place of a lost one.
-std::string ReplaceWith(BrokerId broker, const Uuid& directory);
 
 // The command that a directory which joins waits for: it is new, or takes the place of a lost one.
 std::string CommandThatLetsIn(const Identity& identity);

@@ -9,7 +9,7 @@
 
 #include "base/buffer.h"
 #include "base/result.h"
-#include "metadata/controller.h"
+#include "metadata/broker_abilities.h"
 #include "metadata/image.h"
 #include "metadata/records.h"
 

@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "metadata/broker_abilities.h"
 #include "metadata/broker_configs.h"
 #include "metadata/image.h"
 
@@ -53,16 +54,6 @@ struct Refusal {
 inline Refusal Denial(RefusalCode code) {
   return {.code = code, .text = "Authorization failed."};
 }
-
-// Batch size of a broker that does not tell its own: earlier programs take that with a journal of
-// the default size.
-inline constexpr std::uint64_t kBatchBytesUnsaid = (std::uint64_t{8} << 20) - 4096;
-
-// Abilities that a broker tells of itself; earlier programs tell fewer, or none.
-struct BrokerAbilities {
-  std::uint32_t metadata_version = 1;
-  std::uint64_t batch_bytes_max = kBatchBytesUnsaid;
-};
 
 // The facts that a decision is made from.
 struct ControllerView {
@@ -137,6 +128,10 @@ inline constexpr std::int32_t kProducerIdBlock = 1000;
 Records AllocateProducerIds(const Image& image, BrokerId broker);
 
 // --- brokers and membership
+
+// The record that raises the cluster to `version`; none if it is there. kInvalidArgument names
+// every registered broker that does not know it, or is not there to say so.
+Result<Records> RaiseFormatVersion(const ControllerView& view, std::uint32_t version);
 
 // The first decision in a new cluster; empty once it was made.
 Records FoundCluster(const Image& image, Uuid cluster, const std::vector<FoundingVoter>& voters);

@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "base/planted.h"
-#include "metadata/additions.h"
 #include "metadata/losses.h"
 
 namespace kronika::metadata {
@@ -35,6 +34,19 @@ DirectoryClaim ClaimOf(const BrokerRegistered& registration) {
 
 std::string ReplaceCommand(BrokerId broker) {
   return fmt::format("kronika format --config FILE --from FOUNDING --replace {}", broker.value);
+}
+
+std::string FormatToAdd(BrokerId broker) {
+  return fmt::format("kronika format --config FILE --from FOUNDING --add {}", broker.value);
+}
+
+std::string AddCommand(BrokerId broker) {
+  return fmt::format("kronika broker add {} --admin HOST:PORT", broker.value);
+}
+
+std::string ReplaceWith(BrokerId broker, const Uuid& directory) {
+  return fmt::format("kronika broker replace {} --uuid {} --admin HOST:PORT", broker.value,
+                     directory.ToString());
 }
 
 std::string ReplaceAdvice(BrokerId broker) {

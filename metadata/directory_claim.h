@@ -42,6 +42,11 @@ DirectoryClaim ClaimOf(const BrokerRegistered& registration);
 // end of a sentence.
 std::string ReplaceCommand(BrokerId broker);
 std::string ReplaceAdvice(BrokerId broker);
+// Commands for an operator: the first on the new broker's machine, the second on a live broker's.
+std::string FormatToAdd(BrokerId broker);
+std::string AddCommand(BrokerId broker);
+// The same of a directory that takes the place of a lost one.
+std::string ReplaceWith(BrokerId broker, const Uuid& directory);
 // The sentence for a directory of which a part is gone; `what` is missing.
 std::string MissingPart(std::string_view what, BrokerId broker);
 

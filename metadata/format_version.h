@@ -10,7 +10,7 @@
 #include <cstdint>
 
 #include "base/result.h"
-#include "metadata/controller.h"
+#include "metadata/image.h"
 #include "metadata/records.h"
 
 namespace kronika::metadata {
@@ -59,10 +59,6 @@ Status CheckFormatVersion(std::uint32_t version);
 
 // A broker that says hello knows `known`. kUnsupported: too little for this cluster.
 Status CheckKnownVersion(const Image& image, BrokerId broker, std::uint32_t known);
-
-// The record that raises the cluster to `version`; none if it is there. kInvalidArgument names
-// every registered broker that does not know it, or is not there to say so.
-Result<Records> RaiseFormatVersion(const ControllerView& view, std::uint32_t version);
 
 // Whether what came with `needed` may be decided. kUnsupported with the way out.
 Status NeedsFormatVersion(const Image& image, std::uint32_t needed);

@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "base/crc32c.h"
 #include "base/planted.h"
-#include "metadata/additions.h"
+#include "metadata/directory_claim.h"
 
 namespace kronika::metadata {
 namespace {

@@ -41,8 +41,6 @@
 
 namespace kronika::metadata {
 
-inline constexpr std::size_t kMetadataVotersMax = 5;
-
 struct FoundingText {
   Uuid cluster;
   std::vector<FoundingVoter> voters;  // of the metadata group, by broker id

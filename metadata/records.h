@@ -27,6 +27,8 @@
 
 namespace kronika::metadata {
 
+inline constexpr std::size_t kMetadataVotersMax = 5;
+
 // Stands in a record for "the index of the entry that holds this record" (safety rule A4).
 inline constexpr Incarnation kPlacedHere{std::numeric_limits<std::uint64_t>::max()};
 

@@ -7,7 +7,6 @@
 #include "base/contains.h"
 #include "base/planted.h"
 #include "metadata/format_version.h"
-#include "metadata/identity.h"
 #include "metadata/losses.h"
 #include "raft/core/membership.h"
 

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/planted.h"
 #include "metadata/additions.h"
+#include "metadata/directory_claim.h"
 
 namespace kronika::broker {
 namespace {

@@ -16,7 +16,7 @@
 #include "broker/admin_forwarder.h"
 #include "broker/cluster/controller_link.h"
 #include "broker/cluster/elections.h"
-#include "broker/services.h"
+#include "broker/metadata_view.h"
 #include "broker/state_request.h"
 #include "raft/leader_states.h"
 

@@ -9,7 +9,7 @@
 #include <set>
 
 #include "broker/leadership_view.h"
-#include "broker/services.h"
+#include "broker/metadata_view.h"
 #include "raft/leader_states.h"
 
 namespace kronika::broker {

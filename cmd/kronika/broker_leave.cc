@@ -87,7 +87,7 @@ class RestPace {
 
 // Looks again and again what is left, until `done` says that it is over.
 template <class Done>
-Result<Rest> Await(const Target& target, Done&& done) {
+Result<Rest> AwaitRest(const Target& target, Done&& done) {
   Progress progress;
   RestPace pace;
   WaitNotice notice;
@@ -165,7 +165,7 @@ int Drain(const Arguments& arguments) {
                 target->broker.c_str());
     return kExitOk;
   }
-  const auto rest = Await(*target, Drained());
+  const auto rest = AwaitRest(*target, Drained());
   return rest ? TellDrained(target->broker, *rest) : OperationError(rest.error());
 }
 
@@ -209,7 +209,7 @@ int Decommission(const Arguments& arguments) {
     std::printf("broker %s leaves; the same command shows how far it is\n", broker);
     return kExitOk;
   }
-  const auto rest = Await(*target, [](const Rest& now) { return now.state != "leaving"; });
+  const auto rest = AwaitRest(*target, [](const Rest& now) { return now.state != "leaving"; });
   if (!rest) return OperationError(rest.error());
   if (rest->state != "gone") {
     std::fprintf(stderr, "kronika: broker %s stays: somebody took that back\n", broker);

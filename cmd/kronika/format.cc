@@ -23,6 +23,7 @@
 #include "cmd/kronika/output.h"
 #include "cmd/kronika/peer_addresses.h"
 #include "metadata/additions.h"
+#include "metadata/directory_claim.h"
 #include "metadata/founding_advice.h"
 #include "metadata/identity_file.h"
 
@@ -35,7 +36,7 @@ constexpr std::string_view kTlsUrl = "https://";
 // What becomes of the directory: a founder's, or one that joins under a UUID that nobody knows yet.
 enum class Purpose { kFounds, kReplaces, kAdds };
 
-int UsageError(std::string_view text) {
+int WrongUsage(std::string_view text) {
   std::fprintf(stderr, "kronika: %.*s\n", static_cast<int>(text.size()), text.data());
   return kExitUsage;
 }
@@ -54,13 +55,13 @@ Result<std::vector<metadata::FoundingBroker>> ParseFounders(const std::string& t
 
 int PrintText(const Arguments& arguments) {
   auto parsed = ParseFounders(arguments.Text("--brokers"));
-  if (!parsed) return UsageError("--brokers: " + parsed.error().Describe());
+  if (!parsed) return WrongUsage("--brokers: " + parsed.error().Describe());
   SeededRng rng(SystemEntropy());
   auto text = metadata::Found(std::move(*parsed), rng);
-  if (!text) return UsageError("--brokers: " + text.error().Describe());
+  if (!text) return WrongUsage("--brokers: " + text.error().Describe());
   const auto access = MakeFirstAdministrator(arguments);
   if (!access && access.error().code == ErrorCode::kInvalidArgument)
-    return UsageError(access.error().text);
+    return WrongUsage(access.error().text);
   if (!access) return PrintError(access.error());
   text->access = *access;
   std::fputs(metadata::PrintFoundingText(*text).c_str(), stdout);
@@ -215,16 +216,16 @@ Result<Purpose> ReadPurpose(const Arguments& arguments, BrokerId node) {
 int RunFormat(const Arguments& arguments) {
   const bool founds = arguments.Has("--brokers");
   if (founds == arguments.Has("--from") || founds == arguments.Has("--config")) {
-    return UsageError(
+    return WrongUsage(
         "give either --brokers, to print the founding text of a new cluster, or --config and "
         "--from, to format a broker's directory from it");
   }
   const auto format = ParseFormat(arguments.Text("--format"));
-  if (!format) return UsageError(format.error().Describe());
+  if (!format) return WrongUsage(format.error().Describe());
   if (founds) return PrintText(arguments);
   for (const Option& option : FirstAdministratorOptions()) {
     if (arguments.Has(option.name))
-      return UsageError(
+      return WrongUsage(
           fmt::format("{} goes with --brokers, which makes the founding text", option.name));
   }
   const auto options = LoadNodeFile(arguments);
@@ -233,7 +234,7 @@ int RunFormat(const Arguments& arguments) {
     return kExitUsage;
   }
   const auto purpose = ReadPurpose(arguments, options->node_id);
-  if (!purpose) return UsageError(purpose.error().text);
+  if (!purpose) return WrongUsage(purpose.error().text);
   const auto formatted = FormatFrom(*options, arguments, *purpose);
   if (!formatted) return PrintError(formatted.error());
   if (!ForPeople(*format)) {

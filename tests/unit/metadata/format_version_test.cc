@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "metadata/codec.h"
+#include "metadata/controller.h"
 #include "metadata/store.h"
 #include "metadata/topic_configs.h"
 #include "tests/unit/metadata/world.h"
