@@ -2,8 +2,8 @@
 #include <fmt/format.h>
 
 #include "config/options.h"
-#include "metadata/broker_configs.h"
-#include "metadata/topic_configs.h"
+#include "metadata/configs/broker_configs.h"
+#include "metadata/configs/topic_configs.h"
 
 namespace kronika::config {
 namespace {

@@ -8,8 +8,8 @@
 #include "config/security.h"
 #include "config/server_properties.h"
 #include "config/yaml.h"
-#include "metadata/broker_configs.h"
-#include "metadata/topic_configs.h"
+#include "metadata/configs/broker_configs.h"
+#include "metadata/configs/topic_configs.h"
 
 namespace kronika::config {
 namespace {

@@ -5,12 +5,12 @@
 #include <charconv>
 #include <optional>
 
-#include "base/utf8.h"
+#include "base/text/utf8.h"
 #include "config/options.h"
 #include "config/parts.h"
 #include "config/security.h"
-#include "metadata/broker_configs.h"
-#include "metadata/topic_configs.h"
+#include "metadata/configs/broker_configs.h"
+#include "metadata/configs/topic_configs.h"
 
 namespace kronika::config {
 namespace {

@@ -19,14 +19,14 @@
 #include <string_view>
 #include <vector>
 
-#include "base/host_port.h"
+#include "base/crypto/principal_rules.h"
+#include "base/crypto/security_protocol.h"
 #include "base/ids.h"
 #include "base/log.h"
-#include "base/principal_rules.h"
+#include "base/net/host_port.h"
 #include "base/result.h"
-#include "base/security_protocol.h"
-#include "metadata/config_definition.h"
-#include "metadata/records.h"
+#include "metadata/configs/config_definition.h"
+#include "metadata/image/records.h"
 
 namespace kronika::config {
 

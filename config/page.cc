@@ -2,8 +2,8 @@
 #include <fmt/format.h>
 
 #include "config/options.h"
-#include "metadata/live_configs.h"
-#include "metadata/refused_configs.h"
+#include "metadata/configs/live_configs.h"
+#include "metadata/configs/refused_configs.h"
 
 namespace kronika::config {
 namespace {

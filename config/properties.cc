@@ -4,7 +4,7 @@
 #include <charconv>
 #include <utility>
 
-#include "base/read_file.h"
+#include "base/disk/read_file.h"
 
 namespace kronika::config {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <map>
 
-#include "base/security_protocol.h"
+#include "base/crypto/security_protocol.h"
 #include "config/server_properties.h"
 
 namespace kronika::config {

@@ -8,9 +8,9 @@
 
 #include "config/parts.h"
 #include "config/security_properties.h"
-#include "metadata/broker_configs.h"
-#include "metadata/refused_configs.h"
-#include "metadata/topic_configs.h"
+#include "metadata/configs/broker_configs.h"
+#include "metadata/configs/refused_configs.h"
+#include "metadata/configs/topic_configs.h"
 
 namespace kronika::config {
 namespace {

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "metadata/config_definition.h"
+#include "metadata/configs/config_definition.h"
 
 namespace kronika::config {
 

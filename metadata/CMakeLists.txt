@@ -12,9 +12,13 @@ target_include_directories(kronika_metadata_wire SYSTEM PUBLIC ${CMAKE_BINARY_DI
 target_link_libraries(kronika_metadata_wire PUBLIC protobuf::libprotobuf-lite)
 
 kronika_library(kronika_metadata
-  SOURCES image.cc apply.cc delta.cc records.cc codec.cc codec_parts.cc stored_codec.cc config_definition.cc topic_configs.cc topic_config_table.cc broker_configs.cc
-          placement.cc topic_rules.cc create_topics.cc delete_topics.cc hidden_topics.cc candidates.cc create_partitions.cc broker_changes.cc additions.cc voters.cc liveness.cc wish.cc format_version.cc raise_version.cc
-          moves.cc alter_configs.cc live_configs.cc refused_configs.cc batch_limits.cc broker_states.cc departures.cc
-          acl.cc acl_store.cc caller.cc access_changes.cc access_codec.cc founding_access.cc
-          store.cc state_machine.cc install.cc identity.cc identity_file.cc life_book.cc directory_claim.cc founding_advice.cc losses.cc
+  SOURCES acl/acl.cc acl/acl_store.cc acl/caller.cc configs/config_definition.cc configs/topic_configs.cc configs/topic_config_table.cc
+    configs/broker_configs.cc configs/live_configs.cc configs/refused_configs.cc controller/placement.cc controller/topic_rules.cc
+    controller/create_topics.cc controller/delete_topics.cc controller/hidden_topics.cc controller/candidates.cc
+    controller/create_partitions.cc controller/broker_changes.cc controller/voters.cc controller/liveness.cc controller/raise_version.cc
+    controller/moves.cc controller/alter_configs.cc controller/batch_limits.cc controller/broker_states.cc controller/departures.cc
+    controller/access_changes.cc identity/additions.cc identity/founding_access.cc identity/identity.cc identity/identity_file.cc
+    identity/life_book.cc identity/founding_advice.cc image/image.cc image/apply.cc image/delta.cc image/records.cc image/wish.cc
+    image/format_version.cc image/directory_claim.cc image/losses.cc store/codec.cc store/codec_parts.cc store/stored_codec.cc
+    store/access_codec.cc store/store.cc store/state_machine.cc store/install.cc
   DEPS kronika_base kronika_raft_core kronika_metadata_wire fmt::fmt)

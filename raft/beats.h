@@ -19,7 +19,7 @@
 #include <optional>
 #include <vector>
 
-#include "raft/super_frame.h"
+#include "raft/wire/super_frame.h"
 
 namespace kronika::raft {
 

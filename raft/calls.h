@@ -13,7 +13,7 @@
 #include <optional>
 
 #include "base/loop.h"
-#include "raft/super_frame.h"
+#include "raft/wire/super_frame.h"
 
 namespace kronika::raft {
 

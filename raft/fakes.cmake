@@ -1,2 +1,2 @@
 # The simulator's network.
-kronika_library(kronika_raft_fakes SOURCES fake_transport.cc DEPS kronika_raft)
+kronika_library(kronika_raft_fakes SOURCES fake/fake_transport.cc DEPS kronika_raft)

@@ -30,12 +30,12 @@
 #include "base/rarely.h"
 #include "raft/agreed_clock.h"
 #include "raft/calls.h"
-#include "raft/group.h"
-#include "raft/install_receiver.h"
-#include "raft/install_sender.h"
+#include "raft/group/group.h"
 #include "raft/leader_states.h"
 #include "raft/move_limit.h"
 #include "raft/peer_link.h"
+#include "raft/snapshot/install_receiver.h"
+#include "raft/snapshot/install_sender.h"
 
 namespace kronika::raft {
 

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "raft/super_frame.h"
+#include "raft/wire/super_frame.h"
 
 namespace kronika::raft {
 

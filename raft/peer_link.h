@@ -22,7 +22,7 @@
 #include "base/loop.h"
 #include "raft/beats.h"
 #include "raft/sleep.h"
-#include "raft/super_frame.h"
+#include "raft/wire/super_frame.h"
 
 namespace kronika::raft {
 

@@ -1,6 +1,6 @@
 find_package(Protobuf REQUIRED)
 find_package(fmt REQUIRED)
-# raft.proto's generated code; only raft/codec.cc and raft/peer_hello.cc include it.
+# raft.proto's generated code; only raft/wire/codec.cc and raft/wire/peer_hello.cc include it.
 set(wire ${CMAKE_BINARY_DIR}/generated/proto)
 add_custom_command(
   OUTPUT ${wire}/raft.pb.cc ${wire}/raft.pb.h
@@ -12,5 +12,9 @@ target_include_directories(kronika_raft_wire SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/g
 target_link_libraries(kronika_raft_wire PUBLIC protobuf::libprotobuf-lite)
 
 kronika_library(kronika_raft
-  SOURCES group.cc group_checkpoint.cc group_silence.cc group_manager.cc group_manager_frames.cc group_manager_installs.cc group_manager_shifts.cc group_manager_silence.cc group_manager_sleep.cc peer_link.cc agreed_clock.cc beats.cc sleep.cc calls.cc leader_states.cc install_sender.cc install_receiver.cc install_pace.cc install_report.cc move_limit.cc frame_bytes.cc codec.cc peer_contact.cc peer_hello.cc life_bytes.cc replica_record.cc
+  SOURCES group_manager.cc group_manager_frames.cc group_manager_installs.cc group_manager_shifts.cc group_manager_silence.cc
+    group_manager_sleep.cc peer_link.cc agreed_clock.cc beats.cc sleep.cc calls.cc leader_states.cc move_limit.cc group/group.cc
+    group/group_checkpoint.cc group/group_silence.cc group/replica_record.cc snapshot/install_sender.cc snapshot/install_receiver.cc
+    snapshot/install_pace.cc snapshot/install_report.cc wire/frame_bytes.cc wire/codec.cc wire/peer_contact.cc wire/peer_hello.cc
+    wire/life_bytes.cc
   DEPS kronika_raft_core kronika_base kronika_raft_wire)

@@ -20,7 +20,7 @@
 #include <optional>
 #include <set>
 
-#include "raft/super_frame.h"
+#include "raft/wire/super_frame.h"
 
 namespace kronika::raft {
 

@@ -17,7 +17,7 @@
 #include <system_error>
 #include <utility>
 
-#include "base/worker_pool.h"
+#include "base/runtime/worker_pool.h"
 
 namespace kronika {
 namespace {

@@ -21,7 +21,7 @@
 #include <memory>
 #include <string>
 
-#include "base/kv.h"
+#include "base/disk/kv.h"
 #include "base/loop.h"
 
 namespace kronika {

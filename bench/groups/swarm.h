@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "cmd/client/cluster.h"
 #include "cmd/client/histogram.h"
+#include "cmd/client/net/cluster.h"
 
 namespace kronika::bench {
 

@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
-#include "base/asio_loop.h"
-#include "base/make_files.h"
+#include "base/disk/make_files.h"
+#include "base/runtime/asio_loop.h"
 #include "wal/journal/journal.h"
 
 namespace kronika {

@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
-#include "base/base64.h"
 #include "base/planted.h"
-#include "broker/login/password_check.h"
-#include "metadata/rights.h"
+#include "base/text/base64.h"
+#include "broker/kafka/login/password_check.h"
+#include "metadata/image/rights.h"
 
 namespace kronika::broker::admin {
 

@@ -15,13 +15,13 @@
 #include <string>
 #include <vector>
 
-#include "base/crypto_pool.h"
+#include "base/crypto/crypto_pool.h"
+#include "base/crypto/principal_rules.h"
+#include "base/crypto/scram.h"
 #include "base/loop.h"
-#include "base/principal_rules.h"
-#include "base/scram.h"
 #include "broker/admin/routes.h"
-#include "broker/login/audit_log.h"
-#include "metadata/image.h"
+#include "broker/model/audit_log.h"
+#include "metadata/image/image.h"
 
 namespace kronika::broker::admin {
 

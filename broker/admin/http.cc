@@ -13,9 +13,9 @@
 #include <sstream>
 #include <utility>
 
-#include "base/socket_stream.h"
-#include "base/tls_handshake.h"
-#include "base/tls_reloader.h"
+#include "base/crypto/tls_reloader.h"
+#include "base/net/socket_stream.h"
+#include "base/net/tls_handshake.h"
 #include "broker/net/acceptor.h"
 
 namespace kronika::broker::admin {

@@ -15,9 +15,9 @@
 #include <memory>
 #include <string>
 
+#include "base/crypto/security_protocol.h"
 #include "base/loop.h"
 #include "base/result.h"
-#include "base/security_protocol.h"
 #include "broker/admin/routes.h"
 
 namespace boost::asio {

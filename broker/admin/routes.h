@@ -22,14 +22,14 @@
 #include <vector>
 
 #include "base/result.h"
-#include "broker/addition_request.h"
-#include "broker/admin/broker_entry.h"
-#include "broker/admin/metrics.h"
-#include "broker/admin/status.h"
-#include "broker/admin/status_query.h"
-#include "broker/replacement_request.h"
-#include "broker/state_request.h"
-#include "metadata/caller.h"
+#include "broker/model/addition_request.h"
+#include "broker/model/broker_entry.h"
+#include "broker/model/metrics.h"
+#include "broker/model/replacement_request.h"
+#include "broker/model/state_request.h"
+#include "broker/model/status.h"
+#include "broker/model/status_query.h"
+#include "metadata/acl/caller.h"
 
 namespace kronika::broker::admin {
 

@@ -12,10 +12,10 @@
 #include <utility>
 #include <vector>
 
-#include "broker/api/java_hash.h"
 #include "broker/coordinator/coordinator_partition.h"
-#include "broker/partition_id.h"
-#include "metadata/image.h"
+#include "broker/model/java_hash.h"
+#include "broker/model/partition_id.h"
+#include "metadata/image/image.h"
 
 namespace kronika::broker {
 

@@ -33,8 +33,8 @@
 #include <vector>
 
 #include "base/buffer.h"
-#include "base/byte_stream.h"
-#include "base/frame_reader.h"
+#include "base/net/byte_stream.h"
+#include "base/net/frame_reader.h"
 #include "broker/net/request_memory.h"
 #include "broker/net/request_sink.h"
 #include "broker/net/request_times.h"

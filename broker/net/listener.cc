@@ -10,12 +10,12 @@
 #include <utility>
 #include <vector>
 
-#include "base/byte_stream.h"
+#include "base/crypto/tls_reloader.h"
+#include "base/net/byte_stream.h"
+#include "base/net/socket_stream.h"
+#include "base/net/tls_handshake.h"
 #include "base/planted.h"
 #include "base/rarely.h"
-#include "base/socket_stream.h"
-#include "base/tls_handshake.h"
-#include "base/tls_reloader.h"
 #include "broker/net/acceptor.h"
 
 namespace kronika::broker::net {

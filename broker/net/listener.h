@@ -17,9 +17,9 @@
 #include <memory>
 #include <string>
 
+#include "base/crypto/principal_rules.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "base/principal_rules.h"
 #include "base/result.h"
 #include "broker/net/connection.h"
 #include "broker/net/newcomers.h"

@@ -12,7 +12,7 @@
 #include <string>
 
 #include "base/buffer.h"
-#include "base/security_protocol.h"
+#include "base/crypto/security_protocol.h"
 
 namespace kronika::broker::net {
 

@@ -32,8 +32,8 @@
 #include "broker/partition/pending_appends.h"
 #include "broker/partition/producer_state.h"
 #include "broker/partition/replica_state.h"
-#include "metadata/topic_configs.h"
-#include "raft/group.h"
+#include "metadata/configs/topic_configs.h"
+#include "raft/group/group.h"
 
 namespace kronika::broker {
 

@@ -22,9 +22,9 @@
 
 #include "base/buffer.h"
 #include "base/ids.h"
-#include "broker/kafka_error.h"
-#include "broker/partition/active_producer.h"
-#include "broker/partition/transactional.h"
+#include "broker/model/active_producer.h"
+#include "broker/model/kafka_error.h"
+#include "broker/model/transactional.h"
 #include "broker/partition/wait_list.h"
 
 namespace kronika::broker {

@@ -5,7 +5,7 @@
 #include <functional>
 #include <optional>
 
-#include "base/kv.h"
+#include "base/disk/kv.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "broker/partition/disk_reserve.h"

@@ -10,7 +10,7 @@
 
 #include "base/buffer.h"
 #include "broker/partition/partition.h"
-#include "metadata/topic_configs.h"
+#include "metadata/configs/topic_configs.h"
 #include "wal/record_batch.h"
 
 namespace kronika::broker {

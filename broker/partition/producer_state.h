@@ -29,9 +29,9 @@
 #include "base/ids.h"
 #include "base/queue.h"
 #include "base/result.h"
-#include "broker/kafka_error.h"
-#include "broker/partition/active_producer.h"
-#include "broker/partition/transactional.h"
+#include "broker/model/active_producer.h"
+#include "broker/model/kafka_error.h"
+#include "broker/model/transactional.h"
 #include "wal/record_batch.h"
 
 namespace kronika::broker {

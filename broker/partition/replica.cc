@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "broker/model/store_keys.h"
 #include "broker/partition/log_failure.h"
-#include "broker/store_keys.h"
-#include "wal/log/repair.h"
+#include "wal/log/scrub/repair.h"
 
 namespace kronika::broker {
 wal::LogOptions Replica::log_options() const {

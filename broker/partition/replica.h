@@ -25,11 +25,11 @@
 #include "broker/partition/producer_state.h"
 #include "broker/partition/replica_state.h"
 #include "broker/partition/staged_installs.h"
-#include "metadata/topic_configs.h"
-#include "raft/group.h"
-#include "raft/state_machine.h"
-#include "wal/log/install.h"
+#include "metadata/configs/topic_configs.h"
+#include "raft/group/group.h"
+#include "raft/group/state_machine.h"
 #include "wal/log/partition_log.h"
+#include "wal/log/snapshot/install.h"
 
 namespace kronika::broker {
 

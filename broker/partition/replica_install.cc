@@ -5,8 +5,8 @@
 #include "base/planted.h"
 #include "broker/partition/replica.h"
 #include "raft/core/log_start_bytes.h"
-#include "wal/log/directory.h"
-#include "wal/log/install.h"
+#include "wal/log/segment/directory.h"
+#include "wal/log/snapshot/install.h"
 
 namespace kronika::broker {
 namespace {

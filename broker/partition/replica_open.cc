@@ -5,9 +5,9 @@
 #include "base/check.h"
 #include "base/planted.h"
 #include "base/steps.h"
+#include "broker/model/store_keys.h"
 #include "broker/partition/replica.h"
-#include "broker/store_keys.h"
-#include "wal/log/directory.h"
+#include "wal/log/segment/directory.h"
 
 namespace kronika::broker {
 namespace {

@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "base/crc32c.h"
 #include "base/planted.h"
-#include "broker/store_keys.h"
+#include "broker/model/store_keys.h"
 
 namespace kronika::broker {
 namespace {

@@ -23,10 +23,10 @@
 #include <set>
 #include <string>
 
+#include "base/disk/kv.h"
 #include "base/ids.h"
-#include "base/kv.h"
 #include "base/result.h"
-#include "wal/log/manifest.h"
+#include "wal/log/segment/manifest.h"
 
 namespace kronika::broker {
 

@@ -11,7 +11,7 @@
 #include <string>
 #include <utility>
 
-#include "base/kv.h"
+#include "base/disk/kv.h"
 
 namespace kronika::broker {
 

@@ -3,10 +3,10 @@
 
 #include <algorithm>
 
-#include "base/siphash.h"
-#include "broker/cluster/calls.h"
-#include "broker/partition/replicas.h"
-#include "metadata/store.h"
+#include "base/crypto/siphash.h"
+#include "broker/replicas/replicas.h"
+#include "broker/rpc/calls.h"
+#include "metadata/store/store.h"
 
 namespace kronika::broker {
 namespace {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/planted.h"
-#include "broker/cluster/calls.h"
-#include "broker/cluster/payload_parts.h"
+#include "broker/rpc/calls.h"
+#include "broker/rpc/payload_parts.h"
 
 namespace kronika::broker {
 namespace {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/cluster/payload_parts.h"
+#include "broker/rpc/payload_parts.h"
 
 namespace kronika::broker {
 namespace {

@@ -1,4 +1,4 @@
-// What brokers ask each other to compare and repair replicas, and its bytes (cluster/calls.h).
+// What brokers ask each other to compare and repair replicas, and its bytes (rpc/calls.h).
 //
 // Pure; any thread. Decoding trusts nothing (kCorruption).
 #pragma once
@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "broker/partition_id.h"
-#include "wal/log/repair.h"
+#include "broker/model/partition_id.h"
+#include "wal/log/scrub/repair.h"
 
 namespace kronika::broker {
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "broker/partition/replicas.h"
+#include "broker/replicas/replicas.h"
 
 namespace kronika::broker {
 

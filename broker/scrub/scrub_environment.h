@@ -4,11 +4,11 @@
 #include <functional>
 #include <vector>
 
-#include "base/kv.h"
+#include "base/disk/kv.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "broker/scrub/messages.h"
-#include "metadata/image.h"
+#include "metadata/image/image.h"
 
 namespace kronika::raft {
 class GroupManager;
@@ -27,7 +27,7 @@ struct ScrubEnvironment {
   Replicas& replicas;
   BrokerId self;
   std::function<metadata::ImagePtr()> image;
-  std::function<bool()> held;  // generation/survivor.h: nothing on this disk may change
+  std::function<bool()> held;  // recovery/survivor.h: nothing on this disk may change
 
   // Null: it is not here, or its log is not open.
   Replica* FindOpen(const PartitionId& partition) const;

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/partition/replicas.h"
+#include "broker/replicas/replicas.h"
 
 namespace kronika::broker {
 

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/partition/replicas.h"
-#include "metadata/format_version.h"
+#include "broker/replicas/replicas.h"
+#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
 namespace {

@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/cluster/calls.h"
-#include "broker/partition/replicas.h"
+#include "broker/replicas/replicas.h"
+#include "broker/rpc/calls.h"
 
 namespace kronika::broker {
 namespace {

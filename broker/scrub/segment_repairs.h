@@ -1,5 +1,5 @@
 // SegmentRepairs: damage that a read has found in this broker's segments is repaired from the other
-// replicas (wal/log/repair.h), and theirs from here.
+// replicas (wal/log/scrub/repair.h), and theirs from here.
 //
 //   each live peer in turn ─▶ repaired
 //                          ─▶ only a new copy helps: it is fenced, if the others stay a majority

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "cmd/backup/copy.h"
-#include "cmd/backup/manifest.h"
-#include "wal/log/names.h"
+#include "cmd/backup/formats/manifest.h"
+#include "wal/log/segment/names.h"
 
 namespace kronika::backup {
 namespace {

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "base/planted.h"
-#include "cmd/backup/sieve.h"
-#include "cmd/backup/words.h"
-#include "cmd/client/admin.h"
+#include "cmd/backup/formats/sieve.h"
+#include "cmd/backup/formats/words.h"
+#include "cmd/client/admin/admin.h"
 
 namespace kronika::backup {
 namespace {

@@ -11,8 +11,8 @@
 
 #include <functional>
 
+#include "cmd/backup/formats/log_writer.h"
 #include "cmd/backup/leaders.h"
-#include "cmd/backup/log_writer.h"
 
 namespace kronika::backup {
 

@@ -11,12 +11,12 @@
 
 #include "base/planted.h"
 #include "cmd/backup/copy.h"
-#include "cmd/backup/kafka_metadata.h"
-#include "cmd/backup/sieve.h"
+#include "cmd/backup/formats/kafka_metadata.h"
+#include "cmd/backup/formats/sieve.h"
 #include "cmd/backup/survey.h"
-#include "metadata/topic_configs.h"
-#include "wal/log/epochs.h"
-#include "wal/log/names.h"
+#include "metadata/configs/topic_configs.h"
+#include "wal/log/segment/epochs.h"
+#include "wal/log/segment/names.h"
 
 namespace kronika::backup {
 namespace {

@@ -12,10 +12,10 @@
 #include <string>
 #include <vector>
 
-#include "cmd/backup/kafka_directory.h"
+#include "cmd/backup/formats/kafka_directory.h"
+#include "cmd/backup/formats/segment_reader.h"
+#include "cmd/backup/formats/watcher.h"
 #include "cmd/backup/outcome.h"
-#include "cmd/backup/segment_reader.h"
-#include "cmd/backup/watcher.h"
 
 namespace kronika::backup {
 

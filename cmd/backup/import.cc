@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "cmd/backup/kafka_metadata.h"
-#include "cmd/backup/kafka_offsets.h"
-#include "metadata/topic_configs.h"
+#include "cmd/backup/formats/kafka_metadata.h"
+#include "cmd/backup/formats/kafka_offsets.h"
+#include "metadata/configs/topic_configs.h"
 
 namespace kronika::backup {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <span>
 
-#include "cmd/backup/kafka_directory.h"
+#include "cmd/backup/formats/kafka_directory.h"
 #include "cmd/backup/restore.h"
 
 namespace kronika::backup {

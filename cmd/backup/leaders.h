@@ -5,8 +5,8 @@
 
 #include <functional>
 
-#include "cmd/backup/watcher.h"
-#include "cmd/client/cluster.h"
+#include "cmd/backup/formats/watcher.h"
+#include "cmd/client/net/cluster.h"
 
 namespace kronika::backup {
 

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "cmd/backup/dense_reader.h"
+#include "cmd/backup/formats/dense_reader.h"
 #include "cmd/backup/leaders.h"
 
 namespace kronika::backup {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/backup/contents.h"
+#include "cmd/backup/formats/contents.h"
 
 namespace kronika::backup {
 

@@ -8,15 +8,15 @@
 
 #include "base/crc32c.h"
 #include "base/planted.h"
+#include "cmd/backup/formats/words.h"
 #include "cmd/backup/load.h"
 #include "cmd/backup/settings.h"
-#include "cmd/backup/words.h"
-#include "cmd/client/admin.h"
-#include "cmd/client/configs.h"
-#include "cmd/client/features.h"
-#include "cmd/client/topic_changes.h"
-#include "metadata/format_version.h"
-#include "metadata/topic_configs.h"
+#include "cmd/client/admin/admin.h"
+#include "cmd/client/admin/configs.h"
+#include "cmd/client/admin/features.h"
+#include "cmd/client/admin/topic_changes.h"
+#include "metadata/configs/topic_configs.h"
+#include "metadata/image/format_version.h"
 
 namespace kronika::backup {
 namespace {

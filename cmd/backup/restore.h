@@ -12,8 +12,8 @@
 #include <optional>
 #include <string>
 
+#include "cmd/backup/formats/watcher.h"
 #include "cmd/backup/outcome.h"
-#include "cmd/backup/watcher.h"
 
 namespace kronika::backup {
 

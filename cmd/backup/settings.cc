@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include "cmd/backup/survey.h"
-#include "cmd/client/configs.h"
-#include "cmd/client/lockout.h"
+#include "cmd/client/admin/configs.h"
+#include "cmd/client/admin/lockout.h"
 
 namespace kronika::backup {
 namespace {

@@ -4,8 +4,8 @@
 // first administrator keeps the password. So each step may be repeated.
 #pragma once
 
-#include "cmd/backup/contents.h"
-#include "cmd/backup/watcher.h"
+#include "cmd/backup/formats/contents.h"
+#include "cmd/backup/formats/watcher.h"
 
 namespace kronika::backup {
 

@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "cmd/backup/files.h"
+#include "cmd/backup/formats/files.h"
 #include "cmd/backup/leaders.h"
-#include "cmd/client/admin.h"
-#include "cmd/client/configs.h"
-#include "metadata/topic_configs.h"
+#include "cmd/client/admin/admin.h"
+#include "cmd/client/admin/configs.h"
+#include "metadata/configs/topic_configs.h"
 
 namespace kronika::backup {
 namespace {

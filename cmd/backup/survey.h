@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "cmd/backup/contents.h"
-#include "cmd/backup/watcher.h"
+#include "cmd/backup/formats/contents.h"
+#include "cmd/backup/formats/watcher.h"
 
 namespace kronika::backup {
 

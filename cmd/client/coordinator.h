@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "cmd/client/cluster.h"
+#include "cmd/client/net/cluster.h"
 
 namespace kronika::client {
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/client/cluster.h"
+#include "cmd/client/net/cluster.h"
 #include "wal/record_batch.h"
 #include "wal/record_reader.h"
 

@@ -26,8 +26,8 @@
 #include <string>
 #include <vector>
 
-#include "cmd/client/admin.h"
-#include "cmd/client/cluster.h"
+#include "cmd/client/admin/admin.h"
+#include "cmd/client/net/cluster.h"
 #include "wal/record_builder.h"
 
 namespace kronika::kafka {

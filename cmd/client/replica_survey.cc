@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "cmd/client/admin.h"
+#include "cmd/client/admin/admin.h"
 #include "cmd/client/fetcher.h"
 #include "proto/kafka/describe_log_dirs.h"
 #include "proto/kafka/list_offsets.h"

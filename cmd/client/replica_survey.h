@@ -8,8 +8,8 @@
 #include <optional>
 #include <vector>
 
-#include "cmd/client/cluster.h"
-#include "cmd/client/moves.h"
+#include "cmd/client/admin/moves.h"
+#include "cmd/client/net/cluster.h"
 
 namespace kronika::client {
 

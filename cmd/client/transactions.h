@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/client/admin.h"
+#include "cmd/client/admin/admin.h"
 #include "cmd/client/consumer_groups.h"
 
 namespace kronika::client {

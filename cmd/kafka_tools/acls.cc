@@ -6,15 +6,15 @@
 #include <iostream>
 #include <iterator>
 
-#include "cmd/client/access.h"
-#include "cmd/client/lockout.h"
+#include "cmd/cli/acl_words.h"
+#include "cmd/cli/lockout_question.h"
+#include "cmd/cli/terminal/input_lines.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/cli/terminal/printable.h"
+#include "cmd/client/admin/access.h"
+#include "cmd/client/admin/lockout.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/tool.h"
-#include "cmd/kronika/acl_words.h"
-#include "cmd/kronika/input_lines.h"
-#include "cmd/kronika/lockout_question.h"
-#include "cmd/kronika/output.h"
-#include "cmd/kronika/printable.h"
 
 namespace kronika::cmd {
 namespace {

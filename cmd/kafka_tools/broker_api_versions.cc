@@ -7,8 +7,8 @@
 #include <map>
 #include <ranges>
 
+#include "cmd/cli/terminal/output.h"
 #include "cmd/kafka_tools/tool.h"
-#include "cmd/kronika/output.h"
 
 namespace kronika::cmd {
 namespace {

@@ -1,18 +1,18 @@
 // kafka-configs.sh: describes and alters the configs of topics, brokers and users.
-#include "cmd/client/configs.h"
+#include "cmd/client/admin/configs.h"
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/cli/terminal/printable.h"
 #include "cmd/kafka_tools/configs_users.h"
 #include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/tool.h"
 #include "cmd/kafka_tools/tool_words.h"
-#include "cmd/kronika/client_arguments.h"
-#include "cmd/kronika/output.h"
-#include "cmd/kronika/printable.h"
 
 namespace kronika::cmd {
 namespace {

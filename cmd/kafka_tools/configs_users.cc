@@ -6,10 +6,10 @@
 
 #include <algorithm>
 
-#include "cmd/client/access.h"
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/terminal/printable.h"
+#include "cmd/client/admin/access.h"
 #include "cmd/kafka_tools/tool.h"
-#include "cmd/kronika/client_arguments.h"
-#include "cmd/kronika/printable.h"
 
 namespace kronika::cmd {
 namespace {

@@ -7,12 +7,12 @@
 #include <fmt/ranges.h>
 #include <algorithm>
 #include <set>
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/cli/terminal/printable.h"
 #include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/text_pattern.h"
-#include "cmd/kronika/client_arguments.h"
-#include "cmd/kronika/output.h"
-#include "cmd/kronika/printable.h"
 
 namespace kronika::cmd {
 namespace {

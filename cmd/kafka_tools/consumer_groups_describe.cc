@@ -4,11 +4,11 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <map>
-#include "cmd/client/admin.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/cli/terminal/printable.h"
+#include "cmd/client/admin/admin.h"
 #include "cmd/kafka_tools/consumer_groups.h"
 #include "cmd/kafka_tools/java_text.h"
-#include "cmd/kronika/output.h"
-#include "cmd/kronika/printable.h"
 
 namespace kronika::cmd {
 namespace {

@@ -6,14 +6,14 @@
 #include <algorithm>
 #include <array>
 #include <set>
-#include "cmd/client/admin.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/cli/terminal/printable.h"
+#include "cmd/cli/terminal/time_text.h"
+#include "cmd/client/admin/admin.h"
 #include "cmd/kafka_tools/consumer_groups.h"
 #include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/offsets_csv.h"
-#include "cmd/kronika/output.h"
-#include "cmd/kronika/printable.h"
-#include "cmd/kronika/time_text.h"
 
 namespace kronika::cmd {
 namespace {

@@ -3,11 +3,11 @@
 
 #include <map>
 
-#include "cmd/client/trim.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/client/admin/trim.h"
 #include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/partition_list.h"
 #include "cmd/kafka_tools/tool.h"
-#include "cmd/kronika/output.h"
 
 namespace kronika::cmd {
 namespace {

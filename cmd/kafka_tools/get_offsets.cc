@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <map>
 
-#include "cmd/client/admin.h"
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/client/admin/admin.h"
 #include "cmd/kafka_tools/matching_topics.h"
 #include "cmd/kafka_tools/tool.h"
-#include "cmd/kronika/client_arguments.h"
-#include "cmd/kronika/output.h"
 
 namespace kronika::cmd {
 namespace {

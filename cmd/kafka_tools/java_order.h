@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/api/java_hash.h"
+#include "broker/model/java_hash.h"
 
 namespace kronika::cmd {
 

@@ -7,7 +7,7 @@
 #include <cstdio>
 #include <utility>
 
-#include "cmd/kronika/printable.h"
+#include "cmd/cli/terminal/printable.h"
 
 namespace kronika::cmd {
 namespace {

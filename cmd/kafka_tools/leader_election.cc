@@ -5,11 +5,11 @@
 #include <map>
 #include <optional>
 
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/terminal/output.h"
 #include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/partition_list.h"
 #include "cmd/kafka_tools/tool.h"
-#include "cmd/kronika/client_arguments.h"
-#include "cmd/kronika/output.h"
 #include "proto/kafka/elect_leaders.h"
 
 namespace kronika::cmd {

@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <set>
 
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/terminal/output.h"
 #include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/log_dirs.h"
 #include "cmd/kafka_tools/tool.h"
-#include "cmd/kronika/client_arguments.h"
-#include "cmd/kronika/output.h"
 #include "proto/kafka/json.h"
 
 namespace kronika::cmd {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/client/cluster.h"
+#include "cmd/client/net/cluster.h"
 
 namespace kronika::cmd {
 

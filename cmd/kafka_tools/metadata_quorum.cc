@@ -2,10 +2,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <algorithm>
+#include "cmd/cli/terminal/output.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/tool.h"
 #include "cmd/kafka_tools/tool_words.h"
-#include "cmd/kronika/output.h"
 #include "proto/kafka/describe_quorum.h"
 
 namespace kronika::cmd {

@@ -2,9 +2,9 @@
 #include "cmd/kafka_tools/offsets_csv.h"
 #include <algorithm>
 #include <sstream>
-#include "base/read_file.h"
+#include "base/disk/read_file.h"
+#include "cmd/cli/client_arguments.h"
 #include "cmd/kafka_tools/java_text.h"
-#include "cmd/kronika/client_arguments.h"
 
 namespace kronika::cmd {
 namespace {

@@ -9,7 +9,7 @@
 #include <set>
 #include <sstream>
 
-#include "base/read_file.h"
+#include "base/disk/read_file.h"
 
 namespace kronika::cmd {
 namespace {

@@ -8,9 +8,9 @@
 #include <map>
 #include <string>
 #include <vector>
-#include "cmd/client/moves.h"
+#include "cmd/cli/command.h"
+#include "cmd/client/admin/moves.h"
 #include "cmd/kafka_tools/partition_list.h"
-#include "cmd/kronika/command.h"
 
 namespace kronika::cmd {
 

@@ -7,10 +7,10 @@
 #include <cstdio>
 #include <set>
 #include <tuple>
+#include "cmd/cli/terminal/output.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/reassign.h"
 #include "cmd/kafka_tools/tool.h"
-#include "cmd/kronika/output.h"
 
 namespace kronika::cmd {
 namespace {

@@ -3,12 +3,12 @@
 #include <fmt/ranges.h>
 #include <algorithm>
 #include <set>
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/terminal/output.h"
 #include "cmd/kafka_tools/log_dirs.h"
 #include "cmd/kafka_tools/reassign.h"
 #include "cmd/kafka_tools/tool.h"
-#include "cmd/kronika/client_arguments.h"
-#include "cmd/kronika/output.h"
-#include "metadata/placement.h"
+#include "metadata/controller/placement.h"
 #include "proto/kafka/json.h"
 
 namespace kronika::cmd {

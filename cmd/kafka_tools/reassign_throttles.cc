@@ -3,10 +3,10 @@
 #include <fmt/ranges.h>
 #include <algorithm>
 #include <set>
-#include "cmd/client/configs.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/client/admin/configs.h"
 #include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/reassign.h"
-#include "cmd/kronika/output.h"
 
 namespace kronika::cmd {
 namespace {

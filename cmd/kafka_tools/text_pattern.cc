@@ -2,7 +2,7 @@
 #include "cmd/kafka_tools/text_pattern.h"
 #include <re2/re2.h>
 
-#include "base/re2_syntax.h"
+#include "base/text/re2_syntax.h"
 
 namespace kronika::cmd {
 

@@ -7,12 +7,12 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "cmd/cli/build_info.h"
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/client_properties.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/cli/terminal/printable.h"
 #include "cmd/kafka_tools/tool_words.h"
-#include "cmd/kronika/build_info.h"
-#include "cmd/kronika/client_arguments.h"
-#include "cmd/kronika/client_properties.h"
-#include "cmd/kronika/output.h"
-#include "cmd/kronika/printable.h"
 
 namespace kronika::cmd {
 namespace {

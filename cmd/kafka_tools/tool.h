@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "cmd/client/cluster.h"
-#include "cmd/kronika/command.h"
+#include "cmd/cli/command.h"
+#include "cmd/client/net/cluster.h"
 #include "config/properties.h"
 
 namespace kronika::cmd {

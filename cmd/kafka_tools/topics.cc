@@ -6,12 +6,12 @@
 
 #include <algorithm>
 
-#include "cmd/client/admin.h"
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/offsets_deletion.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/client/admin/admin.h"
 #include "cmd/kafka_tools/matching_topics.h"
 #include "cmd/kafka_tools/tool.h"
-#include "cmd/kronika/client_arguments.h"
-#include "cmd/kronika/offsets_deletion.h"
-#include "cmd/kronika/output.h"
 #include "proto/kafka/create_partitions.h"
 #include "proto/kafka/create_topics.h"
 #include "proto/kafka/delete_topics.h"

@@ -6,8 +6,8 @@
 #include <expected>
 #include <string>
 
-#include "cmd/client/cluster.h"
-#include "cmd/kronika/command.h"
+#include "cmd/cli/command.h"
+#include "cmd/client/net/cluster.h"
 
 namespace kronika::cmd {
 

@@ -6,15 +6,15 @@
 #include <optional>
 #include <set>
 
-#include "cmd/client/configs.h"
-#include "cmd/client/moves.h"
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/cli/terminal/printable.h"
+#include "cmd/client/admin/configs.h"
+#include "cmd/client/admin/moves.h"
 #include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/matching_topics.h"
 #include "cmd/kafka_tools/tool.h"
 #include "cmd/kafka_tools/topics.h"
-#include "cmd/kronika/client_arguments.h"
-#include "cmd/kronika/output.h"
-#include "cmd/kronika/printable.h"
 #include "proto/kafka/describe_topic_partitions.h"
 
 namespace kronika::cmd {

@@ -1,4 +1,4 @@
-// Emits the gate's check of each API from its `needs` lines, in the words of broker/rights/check.h.
+// Emits the gate's check of each API from its `needs` lines, in the words of broker/kafka/rights/check.h.
 #include <algorithm>
 
 #include "cmd/kmsgc/emit.h"
@@ -71,7 +71,8 @@ void EmitAdmit(Code& out, const Schema& schema) {
 std::string EmitAdmitHeader(const std::vector<Schema>& schemas) {
   Code head;
   head.Line(kNeedsBanner).Line("#pragma once").Line();
-  head.Line("#include \"broker/request.h\"").Line("#include \"broker/services.h\"");
+  head.Line("#include \"broker/kafka/request/request.h\"")
+      .Line("#include \"broker/kafka/request/services.h\"");
   head.Line("#include \"proto/kafka/advertised.h\"");
   Code body;
   body.Line("// Takes out of `request` what is denied. False: it is answered already.");
@@ -84,7 +85,8 @@ std::string EmitAdmitHeader(const std::vector<Schema>& schemas) {
 std::string EmitNeedsHeader(const std::vector<Schema>& schemas) {
   Code head;
   head.Line(kNeedsBanner).Line("#pragma once").Line();
-  head.Line("#include \"broker/rights/check.h\"").Line("#include \"proto/kafka/advertised.h\"");
+  head.Line("#include \"broker/kafka/rights/check.h\"")
+      .Line("#include \"proto/kafka/advertised.h\"");
   Code body;
   for (const Schema& schema : schemas) {
     if (!schema.needs) continue;
@@ -103,8 +105,8 @@ std::string EmitNeedsHeader(const std::vector<Schema>& schemas) {
 
 std::string EmitNeedsSource(const std::vector<Schema>& schemas) {
   Code head;
-  head.Line(kNeedsBanner).Line("#include \"broker/rights/needs.h\"").Line();
-  head.Line("#include \"broker/rights/admit.h\"");
+  head.Line(kNeedsBanner).Line("#include \"broker/kafka/rights/needs.h\"").Line();
+  head.Line("#include \"broker/kafka/rights/admit.h\"");
   Code body;
   for (const Schema& schema : schemas) {
     if (!schema.needs) continue;

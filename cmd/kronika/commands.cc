@@ -1,5 +1,5 @@
 // The list of subcommands; see command.h.
-#include "cmd/kronika/command.h"
+#include "cmd/cli/command.h"
 
 namespace kronika::cmd {
 

@@ -8,7 +8,7 @@
 #include <set>
 #include <span>
 
-#include "cmd/kronika/profiles.h"
+#include "cmd/cli/profiles.h"
 
 namespace kronika::cmd {
 namespace {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cmd/kronika/command.h"
+#include "cmd/cli/command.h"
 
 namespace kronika::cmd {
 

@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <system_error>
 
+#include "cmd/cli/client_arguments.h"
 #include "cmd/kafka_tools/tool.h"
-#include "cmd/kronika/client_arguments.h"
 
 namespace kronika::cmd {
 namespace {

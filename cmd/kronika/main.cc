@@ -11,11 +11,11 @@
 #include <map>
 #include <span>
 
+#include "cmd/cli/build_info.h"
+#include "cmd/cli/command.h"
+#include "cmd/cli/profiles.h"
 #include "cmd/kafka_tools/tool.h"
-#include "cmd/kronika/build_info.h"
-#include "cmd/kronika/command.h"
 #include "cmd/kronika/completion.h"
-#include "cmd/kronika/profiles.h"
 
 namespace kronika::cmd {
 namespace {

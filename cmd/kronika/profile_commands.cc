@@ -5,8 +5,8 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "cmd/kronika/client_arguments.h"
-#include "cmd/kronika/profiles.h"
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/profiles.h"
 
 namespace kronika::cmd {
 namespace {

@@ -1,8 +1,8 @@
 // `kronika version`: which build this is.
 #include <cstdio>
 
-#include "cmd/kronika/build_info.h"
-#include "cmd/kronika/command.h"
+#include "cmd/cli/build_info.h"
+#include "cmd/cli/command.h"
 
 namespace kronika::cmd {
 namespace {

@@ -1,19 +1,23 @@
 # What simulated clusters of cores are made of; the text scripts of the core use it, too.
 kronika_library(kronika_sim_core
-  SOURCES core_replica.cc
+  SOURCES core/core_replica.cc
   DEPS kronika_raft_core)
 
 add_executable(kronika-sim main.cc)
-kronika_sources(kronika-sim seed_arguments.cc core.cc core_world.cc core_faults.cc core_phases.cc run_seeds.cc
-  cluster.cc cluster_broker.cc cluster_check.cc cluster_client.cc cluster_copies.cc cluster_damage.cc cluster_disks.cc cluster_faults.cc
-  cluster_group_oracle.cc cluster_groups.cc cluster_grower.cc cluster_growth.cc cluster_keyed.cc cluster_leaving.cc cluster_load.cc
-  cluster_member.cc cluster_mover.cc cluster_oracle.cc cluster_producer.cc cluster_promises.cc cluster_reader.cc
-  cluster_records.cc cluster_recycler.cc cluster_replace.cc cluster_schedules.cc cluster_stops.cc cluster_trimmer.cc cluster_wire.cc
-  cluster_world.cc operator_advice.cc operator_commands.cc operator_directories.cc operator_end.cc operator_model.cc
-  operator_namesake.cc operator_world.cc replica_levels.cc
-  recovery_check.cc recovery_disasters.cc recovery_histories.cc recovery_oracle.cc recovery_steps.cc recovery_world.cc
-  cluster_caller.cc consumer.cc consumer_classic.cc transaction_check.cc transaction_load.cc transaction_oracle.cc
-  transaction_producer.cc transaction_readers.cc transaction_schedules.cc transaction_writer.cc)
+kronika_sources(kronika-sim
+  brokers/cluster_broker.cc brokers/cluster_wire.cc brokers/replica_levels.cc clients/cluster_caller.cc clients/cluster_client.cc
+  clients/cluster_groups.cc clients/cluster_grower.cc clients/cluster_keyed.cc clients/cluster_load.cc clients/cluster_member.cc
+  clients/cluster_mover.cc clients/cluster_producer.cc clients/cluster_reader.cc clients/cluster_recycler.cc clients/cluster_trimmer.cc
+  clients/consumer.cc clients/consumer_classic.cc clients/transaction_load.cc clients/transaction_producer.cc
+  clients/transaction_readers.cc clients/transaction_writer.cc cluster/cluster.cc cluster/cluster_check.cc cluster/cluster_copies.cc
+  cluster/cluster_damage.cc cluster/cluster_disks.cc cluster/cluster_faults.cc cluster/cluster_growth.cc cluster/cluster_leaving.cc
+  cluster/cluster_replace.cc cluster/cluster_schedules.cc cluster/cluster_stops.cc cluster/cluster_world.cc cluster/transaction_check.cc
+  cluster/transaction_schedules.cc core/core.cc core/core_faults.cc core/core_phases.cc core/core_world.cc operator/operator_advice.cc
+  operator/operator_commands.cc operator/operator_directories.cc operator/operator_end.cc operator/operator_model.cc
+  operator/operator_namesake.cc operator/operator_world.cc oracles/cluster_group_oracle.cc oracles/cluster_oracle.cc
+  oracles/cluster_promises.cc oracles/cluster_records.cc oracles/recovery_oracle.cc oracles/transaction_oracle.cc
+  recovery/recovery_check.cc recovery/recovery_disasters.cc recovery/recovery_histories.cc recovery/recovery_steps.cc
+  recovery/recovery_world.cc seeds/run_seeds.cc seeds/seed_arguments.cc)
 target_link_libraries(kronika-sim PRIVATE kronika_sim_core kronika_broker_core kronika_raft_fakes kronika_fakes kronika_kafka_layouts)
 kronika_precompile(kronika-sim library)
 # A fifth of a seed's time is malloc's.

@@ -1,7 +1,7 @@
 // kronika-sim: whole clusters in one thread, from one seed; two runs of a seed are equal.
 #include <cstdio>
 
-#include "cmd/kronika_sim/subcommands.h"
+#include "cmd/kronika_sim/seeds/subcommands.h"
 
 namespace kronika::sim {
 namespace {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <set>
 
-#include "cmd/client/admin.h"
+#include "cmd/client/admin/admin.h"
 #include "cmd/client/consumer_groups.h"
 #include "cmd/verify/value.h"
 #include "wal/marker.h"

@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "base/read_file.h"
+#include "base/disk/read_file.h"
 
 namespace kronika::verify {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
-#include "cmd/client/admin.h"
+#include "cmd/client/admin/admin.h"
 #include "cmd/client/fetcher.h"
 
 namespace kronika::verify {

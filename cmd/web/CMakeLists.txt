@@ -16,6 +16,5 @@ kronika_library(kronika_web
   SOURCES access.cc form.cc excerpt.cc record_scan.cc inquiry.cc cluster_view.cc topics_view.cc groups_view.cc records_view.cc
     console.cc
   ALONE ${page_files}
-  DEPS kronika_client_commands kronika_config kronika_broker kronika_asio_loop fmt::fmt)
+  DEPS kronika_cli kronika_broker kronika_asio_loop fmt::fmt)
 target_link_libraries(kronika_web PRIVATE PkgConfig::ABSL_STRINGS)
-target_link_libraries(kronika PRIVATE kronika_web)

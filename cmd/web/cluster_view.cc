@@ -3,7 +3,7 @@
 
 #include <tuple>
 
-#include "cmd/client/configs.h"
+#include "cmd/client/admin/configs.h"
 #include "cmd/web/views.h"
 #include "proto/kafka/describe_log_dirs.h"
 

@@ -6,7 +6,7 @@
 #include "cmd/web/access.h"
 #include "cmd/web/page_files.h"
 #include "cmd/web/views.h"
-#include "metadata/rights.h"
+#include "metadata/image/rights.h"
 
 namespace kronika::web {
 namespace {

@@ -18,10 +18,10 @@
 #include <optional>
 #include <string_view>
 
-#include "base/worker_pool.h"
+#include "base/runtime/worker_pool.h"
 #include "broker/admin/routes.h"
-#include "broker/console_relay.h"
-#include "cmd/client/clock.h"
+#include "broker/node/console_relay.h"
+#include "cmd/client/net/clock.h"
 #include "config/options.h"
 
 namespace kronika::metadata {

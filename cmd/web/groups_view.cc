@@ -1,5 +1,5 @@
 // The views of consumer groups, their lag and their members; see views.h.
-#include "cmd/client/admin.h"
+#include "cmd/client/admin/admin.h"
 #include "cmd/web/views.h"
 #include "proto/kafka/list_groups.h"
 

@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "cmd/client/admin.h"
-#include "cmd/kronika/health_view.h"
+#include "cmd/cli/health_view.h"
+#include "cmd/client/admin/admin.h"
 #include "proto/kafka/describe_log_dirs.h"
 #include "proto/kafka/list_offsets.h"
 

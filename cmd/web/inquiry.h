@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "cmd/cli/health.h"
 #include "cmd/client/consumer_groups.h"
-#include "cmd/kronika/health.h"
 
 namespace kronika::web {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "base/utf8.h"
+#include "base/text/utf8.h"
 #include "proto/kafka/json.h"
 
 namespace kronika::web {

@@ -9,7 +9,7 @@
 
 #include <deque>
 
-#include "cmd/client/admin.h"
+#include "cmd/client/admin/admin.h"
 #include "cmd/client/fetcher.h"
 #include "cmd/web/record_scan.h"
 #include "cmd/web/views.h"

@@ -1,7 +1,7 @@
 // The views of all topics and of one topic's partitions; see views.h.
 #include <tuple>
 
-#include "cmd/client/admin.h"
+#include "cmd/client/admin/admin.h"
 #include "cmd/web/views.h"
 
 namespace kronika::web {

@@ -6,7 +6,7 @@
 
 #include <vector>
 
-#include "broker/admin/broker_entry.h"
+#include "broker/model/broker_entry.h"
 #include "cmd/web/form.h"
 #include "cmd/web/inquiry.h"
 #include "cmd/web/json.h"

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/planted.h"
-#include "base/utf8.h"
+#include "base/text/utf8.h"
 #include "proto/kafka/message.h"
 
 namespace kronika::kafka {

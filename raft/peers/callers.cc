@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "base/host_port.h"
+#include "base/net/host_port.h"
 #include "raft/peers/socket_peer_stream.h"
 
 namespace kronika::raft {

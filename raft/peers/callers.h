@@ -13,9 +13,9 @@
 #include <memory>
 #include <string>
 
-#include "base/asio_loop.h"
 #include "base/log.h"
 #include "base/rarely.h"
+#include "base/runtime/asio_loop.h"
 #include "raft/peers/listener.h"
 #include "raft/peers/peer_tls.h"
 

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
-#include "raft/frame_bytes.h"
+#include "raft/wire/frame_bytes.h"
 
 namespace kronika::raft {
 namespace {

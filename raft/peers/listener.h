@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "base/worker_pool.h"
+#include "base/runtime/worker_pool.h"
 #include "raft/peers/socket.h"
 
 namespace kronika::raft {

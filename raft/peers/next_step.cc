@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "raft/transport.h"
+#include "raft/wire/transport.h"
 
 namespace kronika::raft {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/certificate.h"
+#include "base/crypto/certificate.h"
 #include "base/ids.h"
 #include "base/result.h"
 

@@ -10,7 +10,7 @@
 
 #include "base/loop.h"
 #include "base/result.h"
-#include "raft/transport.h"
+#include "raft/wire/transport.h"
 
 namespace kronika {
 class TlsContext;

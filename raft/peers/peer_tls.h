@@ -11,10 +11,10 @@
 #include <map>
 #include <memory>
 
-#include "base/asio_loop.h"
-#include "base/crypto_pool.h"
-#include "base/tls_handshake.h"
-#include "base/tls_reloader.h"
+#include "base/crypto/crypto_pool.h"
+#include "base/crypto/tls_reloader.h"
+#include "base/net/tls_handshake.h"
+#include "base/runtime/asio_loop.h"
 #include "raft/peers/peer_tls_options.h"
 
 namespace kronika::raft {

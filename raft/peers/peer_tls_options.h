@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <string>
 
+#include "base/crypto/tls_context.h"
 #include "base/ids.h"
-#include "base/tls_context.h"
 
 namespace kronika::raft {
 

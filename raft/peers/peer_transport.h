@@ -21,12 +21,12 @@
 #include <memory>
 #include <string>
 
-#include "base/asio_loop.h"
 #include "base/log.h"
-#include "raft/peer_contact.h"
-#include "raft/peer_hello.h"
+#include "base/runtime/asio_loop.h"
 #include "raft/peers/peer_tls_options.h"
-#include "raft/transport.h"
+#include "raft/wire/peer_contact.h"
+#include "raft/wire/peer_hello.h"
+#include "raft/wire/transport.h"
 
 namespace kronika {
 class TlsReloader;

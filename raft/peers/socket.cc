@@ -18,7 +18,7 @@
 #include <system_error>
 #include <thread>
 
-#include "base/host_port.h"
+#include "base/net/host_port.h"
 #include "base/planted.h"
 
 namespace kronika::raft {

@@ -5,8 +5,8 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
-#include "base/tls_context.h"
-#include "raft/frame_bytes.h"
+#include "base/crypto/tls_context.h"
+#include "raft/wire/frame_bytes.h"
 
 namespace kronika::raft {
 namespace {

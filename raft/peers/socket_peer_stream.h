@@ -13,8 +13,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/frame_reader.h"
-#include "base/socket_stream.h"
+#include "base/net/frame_reader.h"
+#include "base/net/socket_stream.h"
 #include "raft/peers/peer_stream.h"
 
 namespace kronika::raft {

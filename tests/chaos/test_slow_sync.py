@@ -1,7 +1,7 @@
 """No acknowledgement before the disk: with every sync of two of three brokers delayed by a second, no answer is sooner.
 
 Where the journal writes with threads, strace delays fdatasync; it does not see what io_uring does, so there a test build delays
-its own syncs (base/faulty_files.h). The same load without the delay is at least five times sooner.
+its own syncs (base/fake/faulty_files.h). The same load without the delay is at least five times sooner.
 
 Records are sent at a pace that does not follow the answers. One that comes while a group commit is under way waits for that one
 and then for its own, which hides an early answer to its own behind the other's delay; so over more than a whole delay some record

@@ -7,9 +7,9 @@
 #include <fstream>
 
 #include "base/check.h"
-#include "broker/cluster/calls.h"
-#include "metadata/codec.h"
-#include "metadata/store.h"
+#include "broker/rpc/calls.h"
+#include "metadata/store/codec.h"
+#include "metadata/store/store.h"
 #include "tests/unit/metadata/acl_model.h"
 
 namespace kronika::metadata {

@@ -2,11 +2,11 @@
 // or a key set (k). Nobody has the private key, so no token passes.
 #include <algorithm>
 
-#include "base/base64.h"
 #include "base/check.h"
-#include "base/utf8.h"
-#include "broker/login/sasl_messages.h"
-#include "broker/login/token_check.h"
+#include "base/text/base64.h"
+#include "base/text/utf8.h"
+#include "broker/kafka/login/sasl_messages.h"
+#include "broker/kafka/login/token_check.h"
 #include "tests/fuzz/text_target.h"
 
 namespace kronika::fuzz {

@@ -1,7 +1,7 @@
 // Fuzz target: the message of PLAIN. Its parts, put together again, are the message.
 #include "base/check.h"
-#include "base/utf8.h"
-#include "broker/login/sasl_messages.h"
+#include "base/text/utf8.h"
+#include "broker/kafka/login/sasl_messages.h"
 #include "tests/fuzz/text_target.h"
 
 namespace kronika::fuzz {

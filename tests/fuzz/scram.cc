@@ -2,9 +2,9 @@
 //
 // No message logs an unknown user in. With the right proof behind it, a message logs in only if it
 // repeats header and nonce.
-#include "base/base64.h"
 #include "base/check.h"
-#include "broker/login/scram_server.h"
+#include "base/text/base64.h"
+#include "broker/kafka/login/scram_server.h"
 #include "tests/fuzz/text_target.h"
 
 namespace kronika::fuzz {

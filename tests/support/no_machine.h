@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "raft/state_machine.h"
+#include "raft/group/state_machine.h"
 
 namespace kronika::raft {
 

@@ -28,7 +28,7 @@ ARROW_REASON = ("layers point one way, so that a lower one can be understood, te
 # Standard headers that bring a clock, a thread, chance or a file into code that must stay a pure function.
 IMPURE = ("thread", "mutex", "shared_mutex", "condition_variable", "future", "stop_token", "semaphore", "latch",
           "barrier", "chrono", "ctime", "time.h", "random", "fstream", "iostream", "filesystem", "cstdio", "unistd.h",
-          "sys/time.h", "base/loop.h", "base/files.h", "base/kv.h")
+          "sys/time.h", "base/loop.h", "base/disk/files.h", "base/disk/kv.h")
 PURE_FOLDERS = ("raft/core",)
 PURE_REASON = ("the Raft core is a pure function of its inputs: no clock, thread, randomness or file, so that a "
                "script or a seed repeats it exactly")
@@ -44,14 +44,14 @@ HEAVY = {
     "gRPC": (r"grpc", ("raft/peers/grpc_streams.cc", "raft/peers/grpc_stream.h", "raft/peers/grpc_stream.cc",
                        "tests/unit/raft_group/older_brokers_test.cc")),
     "RocksDB": (r"rocksdb/", ("wal/rocks_kv.cc",)),
-    "spdlog": (r"spdlog/", ("base/spdlog_log.cc",)),
-    "yaml-cpp": (r"yaml-cpp/", ("config/yaml.cc", "cmd/kronika/yaml_text.cc")),
-    "Asio and Beast": (r"boost/(asio|beast)", ("base/asio_loop.cc", "base/socket_stream.cc", "base/tls_handshake.cc",
+    "spdlog": (r"spdlog/", ("base/runtime/spdlog_log.cc",)),
+    "yaml-cpp": (r"yaml-cpp/", ("config/yaml.cc", "cmd/cli/terminal/yaml_text.cc")),
+    "Asio and Beast": (r"boost/(asio|beast)", ("base/runtime/asio_loop.cc", "base/net/socket_stream.cc", "base/net/tls_handshake.cc",
                                                "broker/net/acceptor.h", "broker/net/listener.cc",
                                                "broker/admin/http.cc")),
     "CLI11": (r"CLI/", ("cmd/kronika/main.cc", "cmd/kronika_sim/main.cc", "cmd/kmsgc/main.cc")),
-    "nlohmann-json": (r"nlohmann/", ("broker/admin/status.cc", "cmd/kronika/output.cc", "cmd/kafka_tools/partition_list.cc")),
-    "liburing": (r"liburing", ("base/uring.h",)),
+    "nlohmann-json": (r"nlohmann/", ("broker/model/status.cc", "cmd/cli/terminal/output.cc", "cmd/kafka_tools/partition_list.cc")),
+    "liburing": (r"liburing", ("base/disk/uring.h",)),
 }
 HEAVY_REASON = "its headers cost seconds in every file that includes them; include our wrapper instead"
 # rapidcheck: one file in each folder of tests.

@@ -74,14 +74,14 @@ class Arrows(TreeTest):
     def test_clean(self):
         self.assertEqual([], self.problems(
             arrows, base__a_h="", wal__b_cc='#include "base/a.h"\n#include <vector>\n',
-            broker__c_cc='#include "metadata/image.h"\n// #include "cmd/x.h" and throw are only words here\n'))
+            broker__c_cc='#include "metadata/image/image.h"\n// #include "cmd/x.h" and throw are only words here\n'))
 
     def test_upwards(self):
-        self.assert_one(self.problems(arrows, wal__b_cc='// x\n#include "raft/group.h"\n'),
+        self.assert_one(self.problems(arrows, wal__b_cc='// x\n#include "raft/group/group.h"\n'),
                         "wal/b.cc:2: wal may not include raft: layers point one way")
 
     def test_core_includes_the_rest_of_raft(self):
-        self.assert_one(self.problems(arrows, raft__core__b_h='#include "raft/group.h"\n'),
+        self.assert_one(self.problems(arrows, raft__core__b_h='#include "raft/group/group.h"\n'),
                         "raft/core may not include raft")
 
     def test_clock_in_the_core(self):

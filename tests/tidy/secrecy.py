@@ -1,6 +1,6 @@
 """Secrets are compared in constant time and not logged (CVE-2021-38153, CVE-2019-12399).
 
-A Secret (base/secret.h) gives its bytes only through Reveal(), so this check reads the statements that call it.
+A Secret (base/crypto/secret.h) gives its bytes only through Reveal(), so this check reads the statements that call it.
 It does not follow the bytes through a variable.
 """
 
@@ -8,7 +8,7 @@ import re
 
 from tree import CODE, blank
 
-HOME = "base/secret.cc"
+HOME = "base/crypto/secret.cc"
 EQUALITY = re.compile(r"Secret::operator==[^}]*\bCRYPTO_memcmp\(")
 STATEMENT = re.compile(r"[^;{}]+")
 REFUSED = (

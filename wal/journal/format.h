@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/buffer.h"
-#include "base/files.h"
+#include "base/disk/files.h"
 #include "wal/journal/records.h"
 
 namespace kronika::wal {

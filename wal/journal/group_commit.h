@@ -6,7 +6,7 @@
 
 #include <vector>
 
-#include "base/kept_block.h"
+#include "base/net/kept_block.h"
 #include "wal/journal/format.h"
 
 namespace kronika::wal {

@@ -28,7 +28,7 @@
 #include <optional>
 #include <vector>
 
-#include "base/files.h"
+#include "base/disk/files.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "wal/journal/options.h"

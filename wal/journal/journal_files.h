@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "base/files.h"
+#include "base/disk/files.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "wal/journal/options.h"

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "wal/log/aborted_index.h"
+#include "wal/log/segment/aborted_index.h"
 #include "wal/record_batch.h"
 
 namespace kronika::wal {

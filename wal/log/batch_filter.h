@@ -29,9 +29,9 @@
 #include <set>
 #include <vector>
 
-#include "wal/log/aborted_index.h"
 #include "wal/log/offset_map.h"
 #include "wal/log/removal_horizon.h"
+#include "wal/log/segment/aborted_index.h"
 #include "wal/record_batch.h"
 
 namespace kronika::wal {

@@ -12,11 +12,11 @@
 
 #include "base/queue.h"
 #include "wal/log/cleaning_plan.h"
-#include "wal/log/in_order.h"
 #include "wal/log/install_plan.h"
 #include "wal/log/partition_log.h"
 #include "wal/log/removal_horizon.h"
-#include "wal/log/segment.h"
+#include "wal/log/segment/in_order.h"
+#include "wal/log/segment/segment.h"
 
 namespace kronika::wal {
 

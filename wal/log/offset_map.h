@@ -2,7 +2,7 @@
 // that offset.
 //
 // Pure; used from one thread at a time. Keys are told apart by a 128-bit hash with a secret seed
-// (base/siphash.h), so a key costs 24 bytes however long it is.
+// (base/crypto/siphash.h), so a key costs 24 bytes however long it is.
 // 1. Memory is taken once, at most `bytes_max`; nothing is taken while it is filled.
 // 2. A full map refuses new keys and takes newer offsets of the keys that it has. It then covers a
 //    prefix of the run, and the next pass takes the rest.
@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/siphash.h"
+#include "base/crypto/siphash.h"
 
 namespace kronika::wal {
 

@@ -20,14 +20,14 @@
 #include <memory>
 #include <optional>
 
-#include "base/files.h"
+#include "base/disk/files.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "wal/log/compaction.h"
-#include "wal/log/epochs.h"
 #include "wal/log/expiry.h"
-#include "wal/log/manifest.h"
-#include "wal/log/open_files.h"
+#include "wal/log/segment/epochs.h"
+#include "wal/log/segment/manifest.h"
+#include "wal/log/segment/open_files.h"
 #include "wal/record_reader.h"
 #include "wal/tail.h"
 

@@ -18,7 +18,7 @@
 #include "base/crc32c.h"
 #include "base/planted.h"
 #include "wal/log/log_core.h"
-#include "wal/log/small_file.h"
+#include "wal/log/segment/small_file.h"
 
 namespace kronika::wal {
 

@@ -5,9 +5,9 @@
 #include <memory>
 #include <optional>
 
-#include "base/asio_loop.h"
 #include "base/check.h"
-#include "base/thread_files.h"
+#include "base/disk/thread_files.h"
+#include "base/runtime/asio_loop.h"
 #include "wal/log/partition_log.h"
 #include "wal/record_builder.h"
 

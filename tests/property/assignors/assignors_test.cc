@@ -1,11 +1,11 @@
-// The promises of broker/group/assignor.h, for any members, subscriptions and earlier assignments.
+// The promises of broker/coordinator/group/state/assignor.h, for any members, subscriptions and earlier assignments.
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
 
 #include <algorithm>
 
-#include "broker/group/assignor.h"
+#include "broker/coordinator/group/state/assignor.h"
 
 namespace kronika::broker {
 namespace {

@@ -9,8 +9,8 @@
 #include <cstdlib>
 #include <vector>
 
-#include "base/asio_loop.h"
 #include "base/rng.h"
+#include "base/runtime/asio_loop.h"
 #include "broker/net/listener.h"
 #include "proto/kafka/metadata.h"
 #include "tests/unit/broker/api/fake_cluster.h"

@@ -11,10 +11,10 @@
 #include <algorithm>
 #include <set>
 
-#include "broker/cluster/absence_check.h"
-#include "metadata/departures.h"
-#include "metadata/moves.h"
-#include "metadata/voters.h"
+#include "broker/controller/absence_check.h"
+#include "metadata/controller/departures.h"
+#include "metadata/controller/moves.h"
+#include "metadata/controller/voters.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker {

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-#include "broker/group/group_map.h"
+#include "broker/coordinator/group/state/group_map.h"
 
 namespace kronika::broker {
 namespace {

@@ -23,7 +23,7 @@
 #include <set>
 #include <string>
 
-#include "broker/group/coordinator.h"
+#include "broker/coordinator/group/coordinator.h"
 
 namespace kronika::broker {
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/kronika_sim/core_replica.h"
+#include "cmd/kronika_sim/core/core_replica.h"
 
 namespace kronika::raft {
 

@@ -1,5 +1,5 @@
 // Faults chosen by an option string: delayed syncs, and the nth sync that fails and condemns.
-#include "base/faulty_files.h"
+#include "base/fake/faulty_files.h"
 
 #include <gtest/gtest.h>
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <utility>
 
-#include "base/fake_files.h"
-#include "base/uring_files.h"
+#include "base/disk/uring_files.h"
+#include "base/fake/fake_files.h"
 #include "tests/unit/base/world.h"
 
 namespace kronika {

@@ -4,7 +4,7 @@
 #include <latch>
 #include <vector>
 
-#include "base/fake_kv.h"
+#include "base/fake/fake_kv.h"
 #include "tests/unit/base/files_world.h"
 #include "wal/rocks_kv.h"
 

@@ -10,8 +10,8 @@
 #include <optional>
 
 #include "base/bytes.h"
-#include "base/frame_reader.h"
-#include "base/kept_block.h"
+#include "base/net/frame_reader.h"
+#include "base/net/kept_block.h"
 
 namespace kronika {
 namespace {

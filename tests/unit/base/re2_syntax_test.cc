@@ -1,5 +1,5 @@
 // Patterns of RE2 for Java, rewritten. tests/unit/broker/group has them matched.
-#include "base/re2_syntax.h"
+#include "base/text/re2_syntax.h"
 
 #include <gtest/gtest.h>
 

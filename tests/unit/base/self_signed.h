@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "base/openssl.h"
-#include "base/tls_context.h"
+#include "base/crypto/openssl.h"
+#include "base/crypto/tls_context.h"
 
 namespace kronika {
 

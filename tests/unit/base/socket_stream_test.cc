@@ -1,7 +1,7 @@
 // SocketStream over a pair of sockets, with and without writers.
 //
 // Seen to fail: where a path lets go of the owner too early, the text arrives damaged or never.
-#include "base/socket_stream.h"
+#include "base/net/socket_stream.h"
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>
@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "base/asio_loop.h"
-#include "base/worker_pool.h"
+#include "base/runtime/asio_loop.h"
+#include "base/runtime/worker_pool.h"
 
 namespace kronika {
 namespace {

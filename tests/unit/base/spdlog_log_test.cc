@@ -1,5 +1,5 @@
 // The real log: levels, both formats, and what happens when its queue is full.
-#include "base/spdlog_log.h"
+#include "base/runtime/spdlog_log.h"
 
 #include <gtest/gtest.h>
 

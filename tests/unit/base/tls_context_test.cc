@@ -1,13 +1,13 @@
 // Which sets of certificate and key are taken, how they are reloaded, and the names in them.
-#include "base/tls_context.h"
+#include "base/crypto/tls_context.h"
 
 #include <filesystem>
 #include <fstream>
 
-#include "base/principal_rules.h"
+#include "base/crypto/principal_rules.h"
+#include "base/crypto/tls_reloader.h"
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
-#include "base/tls_reloader.h"
 #include "tests/support/log_lines.h"
 #include "tests/unit/base/self_signed.h"
 

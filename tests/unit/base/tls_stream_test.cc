@@ -5,12 +5,12 @@
 
 #include <optional>
 
-#include "base/asio_loop.h"
-#include "base/crypto_pool.h"
-#include "base/socket_stream.h"
-#include "base/tls_handshake.h"
-#include "base/tls_records.h"
-#include "base/worker_pool.h"
+#include "base/crypto/crypto_pool.h"
+#include "base/crypto/tls_records.h"
+#include "base/net/socket_stream.h"
+#include "base/net/tls_handshake.h"
+#include "base/runtime/asio_loop.h"
+#include "base/runtime/worker_pool.h"
 #include "tests/unit/base/self_signed.h"
 
 namespace kronika::tls_stream_test {

@@ -1,5 +1,5 @@
 // The longest turn, and what the log says of a long one.
-#include "base/turn_meter.h"
+#include "base/runtime/turn_meter.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Which texts are UTF-8.
-#include "base/utf8.h"
+#include "base/text/utf8.h"
 
 #include <gtest/gtest.h>
 

@@ -6,9 +6,9 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
+#include "base/disk/make_files.h"
 #include "base/ids.h"
-#include "base/kept_block.h"
-#include "base/make_files.h"
+#include "base/net/kept_block.h"
 #include "base/planted.h"
 #include "base/rng.h"
 #include "tests/unit/base/files_world.h"

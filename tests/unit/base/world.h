@@ -9,9 +9,9 @@
 #include <optional>
 #include <utility>
 
-#include "base/asio_loop.h"
+#include "base/fake/sim_loop.h"
 #include "base/result.h"
-#include "base/sim_loop.h"
+#include "base/runtime/asio_loop.h"
 
 namespace kronika {
 

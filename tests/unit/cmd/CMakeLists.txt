@@ -2,14 +2,15 @@ kronika_test(verify_test LAYER unit
   SOURCES verify_checker_test.cc verify_history_test.cc verify_transactions_test.cc
   DEPS kronika_verify_core)
 kronika_test(command_line_test LAYER unit
-  SOURCES output_test.cc histogram_test.cc health_test.cc assignors_test.cc time_text_test.cc descriptors_test.cc
+  SOURCES output_test.cc histogram_test.cc health_test.cc assignors_test.cc time_text_test.cc
     profiles_test.cc progress_test.cc fetcher_test.cc
-  DEPS kronika_command_line kronika_profiles)
+  DEPS kronika_cli)
 kronika_test(input_lines_test LAYER unit
-  SOURCES input_lines_test.cc read_file_test.cc ${CMAKE_SOURCE_DIR}/cmd/kronika/input_lines.cc
+  SOURCES input_lines_test.cc read_file_test.cc ${CMAKE_SOURCE_DIR}/cmd/cli/terminal/input_lines.cc
   DEPS kronika_base)
-kronika_test(peer_addresses_test LAYER unit
-  SOURCES peer_addresses_test.cc ${CMAKE_SOURCE_DIR}/cmd/kronika/peer_addresses.cc
+kronika_test(daemon_test LAYER unit
+  SOURCES peer_addresses_test.cc descriptors_test.cc ${CMAKE_SOURCE_DIR}/cmd/daemon/peer_addresses.cc
+    ${CMAKE_SOURCE_DIR}/cmd/daemon/descriptors.cc
   DEPS kronika_config kronika_raft)
 kronika_test(backup_test LAYER unit
   SOURCES backup_files_test.cc backup_copy_test.cc backup_kafka_test.cc ${CMAKE_SOURCE_DIR}/tests/support/planted_environment.cc

@@ -1,6 +1,6 @@
 // The files of a backup: its manifest, its segments, and what a restore makes of them.
 #include "base/crc32c.h"
-#include "cmd/backup/manifest.h"
+#include "cmd/backup/formats/manifest.h"
 #include "cmd/backup/restore.h"
 #include "tests/unit/cmd/backup_world.h"
 

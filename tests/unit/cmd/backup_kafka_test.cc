@@ -3,9 +3,9 @@
 #include <fcntl.h>
 
 #include "cmd/backup/export.h"
+#include "cmd/backup/formats/kafka_metadata.h"
+#include "cmd/backup/formats/kafka_offsets.h"
 #include "cmd/backup/import.h"
-#include "cmd/backup/kafka_metadata.h"
-#include "cmd/backup/kafka_offsets.h"
 #include "proto/kafka/offset_commit_key.h"
 #include "proto/kafka/offset_commit_value.h"
 #include "proto/kafka/versioned.h"

@@ -1,7 +1,7 @@
 // What `kronika cluster health` names.
 //
 // Single thread.
-#include "cmd/kronika/health.h"
+#include "cmd/cli/health.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Text as people save it, read line by line.
-#include "cmd/kronika/input_lines.h"
+#include "cmd/cli/terminal/input_lines.h"
 
 #include <gtest/gtest.h>
 

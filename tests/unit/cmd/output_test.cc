@@ -3,9 +3,9 @@
 // Single thread.
 #include <gtest/gtest.h>
 
-#include "cmd/kronika/client_arguments.h"
-#include "cmd/kronika/output.h"
-#include "cmd/kronika/printable.h"
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/cli/terminal/printable.h"
 
 namespace kronika::cmd {
 namespace {

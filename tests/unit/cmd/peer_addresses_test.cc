@@ -1,5 +1,5 @@
 // Where brokers look for each other before the metadata log says so, and what is told of this one.
-#include "cmd/kronika/peer_addresses.h"
+#include "cmd/daemon/peer_addresses.h"
 
 #include <gtest/gtest.h>
 

@@ -1,14 +1,14 @@
 // Which address a command goes by: its option, a profile, or the environment.
 //
 // Single thread; the profiles are in a temporary folder.
-#include "cmd/kronika/profiles.h"
+#include "cmd/cli/profiles.h"
 
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 #include <filesystem>
 
-#include "cmd/kronika/small_files.h"
+#include "cmd/cli/small_files.h"
 
 namespace kronika::cmd {
 namespace {

@@ -1,7 +1,7 @@
 // The time left of long work.
 //
 // Single thread.
-#include "cmd/kronika/progress.h"
+#include "cmd/cli/terminal/progress.h"
 
 #include <gtest/gtest.h>
 

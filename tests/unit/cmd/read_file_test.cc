@@ -1,5 +1,5 @@
 // The limits and encodings of files that people name.
-#include "base/read_file.h"
+#include "base/disk/read_file.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -7,7 +7,7 @@
 #include <array>
 
 #include "base/descriptor.h"
-#include "base/text_encoding.h"
+#include "base/text/text_encoding.h"
 
 namespace kronika {
 namespace {

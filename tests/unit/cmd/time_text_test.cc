@@ -1,5 +1,5 @@
 // Times and durations of the command line.
-#include "cmd/kronika/time_text.h"
+#include "cmd/cli/terminal/time_text.h"
 
 #include <gtest/gtest.h>
 

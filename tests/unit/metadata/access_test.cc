@@ -3,13 +3,13 @@
 
 #include <fstream>
 
-#include "base/base64.h"
-#include "metadata/access_changes.h"
-#include "metadata/alter_configs.h"
-#include "metadata/codec.h"
-#include "metadata/founding_advice.h"
-#include "metadata/identity.h"
-#include "metadata/store.h"
+#include "base/text/base64.h"
+#include "metadata/controller/access_changes.h"
+#include "metadata/controller/alter_configs.h"
+#include "metadata/identity/founding_advice.h"
+#include "metadata/identity/identity.h"
+#include "metadata/store/codec.h"
+#include "metadata/store/store.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata {

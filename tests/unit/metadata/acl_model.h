@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <set>
 
-#include "metadata/acl.h"
-#include "metadata/caller.h"
+#include "metadata/acl/acl.h"
+#include "metadata/acl/caller.h"
 
 namespace kronika::metadata {
 

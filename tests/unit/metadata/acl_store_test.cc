@@ -1,5 +1,5 @@
 // The ACL store and its decision: Kafka's rules one by one, and against a model.
-#include "metadata/acl_store.h"
+#include "metadata/acl/acl_store.h"
 
 #include <gtest/gtest.h>
 

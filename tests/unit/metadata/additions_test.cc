@@ -1,11 +1,11 @@
 // Which brokers are let in, and the commands that are named where one is not (safety rules A4,
 // A12).
-#include "metadata/additions.h"
+#include "metadata/identity/additions.h"
 
 #include <gtest/gtest.h>
 
-#include "metadata/directory_claim.h"
-#include "metadata/founding_advice.h"
+#include "metadata/identity/founding_advice.h"
+#include "metadata/image/directory_claim.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata {

@@ -1,10 +1,10 @@
 // Configs that change while the cluster runs, and what Kafka's reassignment tool sends to clear
 // them.
-#include "metadata/alter_configs.h"
+#include "metadata/controller/alter_configs.h"
 
 #include <gtest/gtest.h>
 
-#include "metadata/live_configs.h"
+#include "metadata/configs/live_configs.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata {

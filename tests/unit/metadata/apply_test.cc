@@ -1,7 +1,7 @@
 // What each record does to the image, and which batches are void.
 #include <gtest/gtest.h>
 
-#include "metadata/delta.h"
+#include "metadata/image/delta.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata {

@@ -1,9 +1,9 @@
 // Which ceilings of batches the controller takes.
-#include "metadata/batch_limits.h"
+#include "metadata/controller/batch_limits.h"
 
 #include <gtest/gtest.h>
 
-#include "metadata/alter_configs.h"
+#include "metadata/controller/alter_configs.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata {

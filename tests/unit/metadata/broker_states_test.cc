@@ -1,11 +1,11 @@
 // What an operator wants of a broker: what is decided, what is refused with which way out, and
 // where new replicas go meanwhile.
-#include "metadata/broker_states.h"
+#include "metadata/controller/broker_states.h"
 
 #include <gtest/gtest.h>
 
-#include "metadata/moves.h"
-#include "metadata/store.h"
+#include "metadata/controller/moves.h"
+#include "metadata/store/store.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata {

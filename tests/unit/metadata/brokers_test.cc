@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/planted.h"
-#include "metadata/directory_claim.h"
+#include "metadata/image/directory_claim.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata::brokers_test {

@@ -1,6 +1,6 @@
 // The bytes of records: every kind comes back as it was, known bytes stay known, and rubbish is
 // refused.
-#include "metadata/codec.h"
+#include "metadata/store/codec.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <set>
 
-#include "metadata/store.h"
+#include "metadata/store/store.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata {

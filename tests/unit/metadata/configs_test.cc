@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "metadata/broker_configs.h"
-#include "metadata/liveness.h"
-#include "metadata/topic_configs.h"
+#include "metadata/configs/broker_configs.h"
+#include "metadata/configs/topic_configs.h"
+#include "metadata/controller/liveness.h"
 
 namespace kronika::metadata {
 namespace {

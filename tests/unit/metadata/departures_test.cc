@@ -1,12 +1,12 @@
 // A broker that leaves gets rid of its partitions: who moves when, where to, and when it is gone.
-#include "metadata/departures.h"
+#include "metadata/controller/departures.h"
 
 #include <gtest/gtest.h>
 
 #include <map>
 
-#include "metadata/broker_states.h"
-#include "metadata/moves.h"
+#include "metadata/controller/broker_states.h"
+#include "metadata/controller/moves.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata::departures_test {

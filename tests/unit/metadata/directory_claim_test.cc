@@ -1,7 +1,7 @@
 // Which directories may stand for a broker, and which replicas an image means in one: safety rules
 // A3, A4, A12 and D-8. Each test names the planted bug that it was seen to catch
 // (KRONIKA_PLANTED=name).
-#include "metadata/directory_claim.h"
+#include "metadata/image/directory_claim.h"
 
 #include "tests/unit/metadata/world.h"
 

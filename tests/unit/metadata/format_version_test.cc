@@ -1,12 +1,12 @@
 // How a cluster's metadata version rises, and who is told that he is too old.
-#include "metadata/format_version.h"
+#include "metadata/image/format_version.h"
 
 #include <gtest/gtest.h>
 
-#include "metadata/codec.h"
-#include "metadata/controller.h"
-#include "metadata/store.h"
-#include "metadata/topic_configs.h"
+#include "metadata/configs/topic_configs.h"
+#include "metadata/controller/controller.h"
+#include "metadata/store/codec.h"
+#include "metadata/store/store.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata {

@@ -1,5 +1,5 @@
 // What is said of a founding text before there is a cluster, and the text of one that runs.
-#include "metadata/founding_advice.h"
+#include "metadata/identity/founding_advice.h"
 
 #include <gtest/gtest.h>
 

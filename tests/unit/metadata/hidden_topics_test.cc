@@ -1,10 +1,10 @@
 // A deleted topic is hidden, comes back, or ends (decision 0034).
-#include "metadata/hidden_topics.h"
+#include "metadata/controller/hidden_topics.h"
 
 #include <gtest/gtest.h>
 
-#include "metadata/broker_states.h"
-#include "metadata/store.h"
+#include "metadata/controller/broker_states.h"
+#include "metadata/store/store.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata::hidden_topics_test {

@@ -1,5 +1,5 @@
 // Identity of a data directory: texts, founding, the file and its boot epoch, the lock.
-#include "metadata/identity.h"
+#include "metadata/identity/identity.h"
 
 #include <gtest/gtest.h>
 
@@ -7,11 +7,11 @@
 #include <set>
 #include <sstream>
 
-#include "base/fake_files.h"
-#include "base/lock_file.h"
-#include "base/sim_loop.h"
-#include "metadata/identity_file.h"
-#include "metadata/life_book.h"
+#include "base/disk/lock_file.h"
+#include "base/fake/fake_files.h"
+#include "base/fake/sim_loop.h"
+#include "metadata/identity/identity_file.h"
+#include "metadata/identity/life_book.h"
 
 namespace kronika::metadata {
 namespace {

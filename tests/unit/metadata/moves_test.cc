@@ -1,10 +1,10 @@
 // Moving partitions: what is decided, what is refused, and whose data stays until the group says
 // that it is done (safety rules A4, A13).
-#include "metadata/moves.h"
+#include "metadata/controller/moves.h"
 
 #include <gtest/gtest.h>
 
-#include "metadata/store.h"
+#include "metadata/store/store.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata::moves_test {

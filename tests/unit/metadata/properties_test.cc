@@ -6,8 +6,8 @@
 #include <map>
 #include <set>
 
-#include "metadata/placement.h"
-#include "metadata/store.h"
+#include "metadata/controller/placement.h"
+#include "metadata/store/store.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata {

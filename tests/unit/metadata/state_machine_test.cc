@@ -1,12 +1,12 @@
 // The metadata state machine over a store that forgets: images, checkpoints, restarts, installs.
-#include "metadata/state_machine.h"
+#include "metadata/store/state_machine.h"
 
 #include <gtest/gtest.h>
 
-#include "base/fake_kv.h"
-#include "base/sim_loop.h"
-#include "metadata/change_steps.h"
-#include "metadata/codec.h"
+#include "base/fake/fake_kv.h"
+#include "base/fake/sim_loop.h"
+#include "metadata/store/change_steps.h"
+#include "metadata/store/codec.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata::state_machine_test {

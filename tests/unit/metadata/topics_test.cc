@@ -1,8 +1,8 @@
 // CreateTopics, DeleteTopics and the offsets topic, by Kafka's rules.
 #include <gtest/gtest.h>
 
-#include "metadata/moves.h"
-#include "metadata/store.h"
+#include "metadata/controller/moves.h"
+#include "metadata/store/store.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata {

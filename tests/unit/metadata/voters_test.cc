@@ -1,5 +1,5 @@
 // Who votes on the metadata as a cluster grows, shrinks and loses brokers (safety rules A4, A13).
-#include "metadata/voters.h"
+#include "metadata/controller/voters.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // The steps of a membership wish as its group's leader takes them (safety rule A13).
-#include "metadata/wish.h"
+#include "metadata/image/wish.h"
 
 #include <gtest/gtest.h>
 

@@ -6,9 +6,9 @@
 #include <set>
 #include <string>
 
-#include "metadata/controller.h"
-#include "metadata/image.h"
-#include "metadata/voters.h"
+#include "metadata/controller/controller.h"
+#include "metadata/controller/voters.h"
+#include "metadata/image/image.h"
 
 namespace kronika::metadata {
 

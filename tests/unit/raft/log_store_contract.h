@@ -8,8 +8,8 @@
 #include <memory>
 #include <string>
 
-#include "base/sim_loop.h"
-#include "raft/log_store.h"
+#include "base/fake/sim_loop.h"
+#include "raft/group/log_store.h"
 
 namespace kronika::raft {
 

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
 
 namespace kronika::raft {
 namespace {

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
-#include "raft/super_frame.h"
+#include "raft/wire/super_frame.h"
 
 namespace kronika::raft {
 namespace {

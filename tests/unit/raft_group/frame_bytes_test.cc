@@ -1,6 +1,6 @@
 // A frame's bytes on a stream: the example of docs/internals/formats.md, and that no altered byte
 // gets by.
-#include "raft/frame_bytes.h"
+#include "raft/wire/frame_bytes.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Group: one driven replica over a fake log store: what reaches its state machine, and when.
-#include "raft/group.h"
+#include "raft/group/group.h"
 
 #include <gtest/gtest.h>
 
@@ -7,10 +7,10 @@
 #include <optional>
 #include <vector>
 
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
-#include "raft/fake_log_store.h"
-#include "raft/install_sender.h"
+#include "raft/fake/fake_log_store.h"
+#include "raft/snapshot/install_sender.h"
 
 namespace kronika::raft {
 namespace {

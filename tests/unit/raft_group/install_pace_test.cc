@@ -1,5 +1,5 @@
 // How fast the chunks of installs leave.
-#include "raft/install_pace.h"
+#include "raft/snapshot/install_pace.h"
 
 #include <gtest/gtest.h>
 

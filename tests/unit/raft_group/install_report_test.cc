@@ -1,10 +1,10 @@
 // Bytes and time that a peer's installs have left.
-#include "raft/install_report.h"
+#include "raft/snapshot/install_report.h"
 
 #include <gtest/gtest.h>
 
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
 
 namespace kronika::raft::install_report_test {
 namespace {

@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
-#include "raft/fake_log_store.h"
-#include "raft/fake_transport.h"
+#include "raft/fake/fake_log_store.h"
+#include "raft/fake/fake_transport.h"
 #include "raft/group_manager.h"
 
 namespace kronika::raft {

@@ -1,6 +1,6 @@
 // What is said of a peer that cannot be reached, where it is looked for, and how often people hear
 // of it.
-#include "raft/peer_contact.h"
+#include "raft/wire/peer_contact.h"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 // tests/chaos/test_peer_tls.py.
 #include <fstream>
 
-#include "cmd/kronika/cert_authority.h"
+#include "cmd/kronika/security/cert_authority.h"
 #include "raft/peers/peer_name.h"
 #include "tests/unit/base/files_world.h"
 #include "tests/unit/raft_group/transport_ends.h"

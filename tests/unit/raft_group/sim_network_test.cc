@@ -1,4 +1,4 @@
-// The simulator's network keeps the promises of raft/transport.h that the real one keeps.
+// The simulator's network keeps the promises of raft/wire/transport.h that the real one keeps.
 //
 // Seen to fail: while lanes came up before both sides had set their handlers, a frame was lost and
 // its lane stayed; a full install to a broker that was starting then waited for its patience.
@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
-#include "raft/fake_transport.h"
+#include "raft/fake/fake_transport.h"
 
 namespace kronika::raft::sim_network_test {
 namespace {

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "base/asio_loop.h"
+#include "base/runtime/asio_loop.h"
 #include "raft/peers/peer_transport.h"
 
 namespace kronika::raft {

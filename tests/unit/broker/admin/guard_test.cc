@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
-#include "base/asio_loop.h"
-#include "base/base64.h"
+#include "base/runtime/asio_loop.h"
+#include "base/text/base64.h"
 #include "tests/support/log_lines.h"
 
 namespace kronika::broker::admin {

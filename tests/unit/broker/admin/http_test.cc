@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/asio_loop.h"
+#include "base/runtime/asio_loop.h"
 #include "tests/unit/broker/net/socket_client.h"
 
 namespace kronika::broker::admin {

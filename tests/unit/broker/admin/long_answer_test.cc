@@ -5,7 +5,7 @@
 
 #include <thread>
 
-#include "base/asio_loop.h"
+#include "base/runtime/asio_loop.h"
 
 namespace kronika::broker::admin::long_answer_test {
 namespace {

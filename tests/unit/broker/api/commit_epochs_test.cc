@@ -2,7 +2,7 @@
 // one was read (safety rule C10).
 #include <gtest/gtest.h>
 
-#include "metadata/format_version.h"
+#include "metadata/image/format_version.h"
 #include "tests/unit/broker/api/groups_fixture.h"
 
 namespace kronika::broker {

@@ -2,7 +2,7 @@
 // such groups.
 #include <gtest/gtest.h>
 
-#include "metadata/format_version.h"
+#include "metadata/image/format_version.h"
 #include "proto/kafka/consumer_group_describe.h"
 #include "proto/kafka/consumer_group_heartbeat.h"
 #include "proto/kafka/delete_groups.h"

@@ -1,5 +1,5 @@
 // The dispatcher: what closes a connection, what is answered, what is counted.
-#include "broker/dispatcher.h"
+#include "broker/kafka/dispatcher.h"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 #include "tests/unit/broker/api/fake_cluster.h"
 
 #include "base/check.h"
-#include "broker/transaction/transaction_parts.h"
+#include "broker/coordinator/transaction/transaction_parts.h"
 
 namespace kronika::broker {
 namespace {

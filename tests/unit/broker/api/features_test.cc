@@ -1,5 +1,5 @@
 // Transactions and consumer groups before and after the metadata version that brings them.
-#include "broker/api/features.h"
+#include "broker/kafka/api/features.h"
 
 #include <gtest/gtest.h>
 

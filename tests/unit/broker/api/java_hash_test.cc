@@ -1,5 +1,5 @@
 // Java's hash of a text. The expected numbers are what java.lang.String.hashCode gives.
-#include "broker/api/java_hash.h"
+#include "broker/model/java_hash.h"
 
 #include <gtest/gtest.h>
 

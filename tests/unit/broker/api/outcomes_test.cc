@@ -1,7 +1,7 @@
 // An answer tells what happened: also with a timeout of 0, or when something is named twice.
 #include <gtest/gtest.h>
 
-#include "metadata/format_version.h"
+#include "metadata/image/format_version.h"
 #include "proto/kafka/alter_partition_reassignments.h"
 #include "proto/kafka/create_partitions.h"
 #include "proto/kafka/delete_groups.h"

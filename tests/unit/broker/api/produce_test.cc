@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/transaction/confirmer.h"
-#include "metadata/format_version.h"
+#include "broker/coordinator/transaction/confirmer.h"
+#include "metadata/image/format_version.h"
 #include "tests/unit/broker/api/fake_cluster.h"
 #include "wal/record_builder.h"
 

@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
 #include "proto/kafka/api_table.h"
 #include "tests/unit/broker/net/connection_fakes.h"
 #include "tests/unit/broker/net/socket_client.h"

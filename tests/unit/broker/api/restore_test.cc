@@ -1,8 +1,8 @@
 // Kronika's own fields for backups: who may restore a partition, and who gets users' verifiers.
 #include <gtest/gtest.h>
 
-#include "metadata/format_version.h"
-#include "metadata/topic_configs.h"
+#include "metadata/configs/topic_configs.h"
+#include "metadata/image/format_version.h"
 #include "proto/kafka/describe_user_scram_credentials.h"
 #include "proto/kafka/produce.h"
 #include "tests/unit/broker/api/fake_cluster.h"

@@ -4,7 +4,7 @@
 
 #include <type_traits>
 
-#include "broker/rights/gate.h"
+#include "broker/kafka/rights/gate.h"
 #include "proto/kafka/alter_partition_reassignments.h"
 #include "proto/kafka/create_topics.h"
 #include "proto/kafka/delete_groups.h"

@@ -2,7 +2,7 @@
 // its answer. DeleteRecords.
 #include <gtest/gtest.h>
 
-#include "metadata/format_version.h"
+#include "metadata/image/format_version.h"
 #include "proto/kafka/alter_configs.h"
 #include "proto/kafka/create_partitions.h"
 #include "proto/kafka/create_topics.h"

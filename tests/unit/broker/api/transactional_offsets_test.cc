@@ -2,7 +2,7 @@
 // and expiry. tests/property/offsets has the orders of records.
 #include <gtest/gtest.h>
 
-#include "metadata/format_version.h"
+#include "metadata/image/format_version.h"
 #include "proto/kafka/delete_groups.h"
 #include "proto/kafka/join_group.h"
 #include "proto/kafka/offset_commit.h"

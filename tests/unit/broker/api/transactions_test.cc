@@ -1,7 +1,7 @@
 // The transaction coordinator's handlers, and its calls to the leaders of partitions.
 #include <gtest/gtest.h>
 
-#include "broker/transaction/transaction_parts.h"
+#include "broker/coordinator/transaction/transaction_parts.h"
 #include "proto/kafka/add_offsets_to_txn.h"
 #include "proto/kafka/add_partitions_to_txn.h"
 #include "proto/kafka/describe_transactions.h"

@@ -1,11 +1,11 @@
 // What speaks against draining a broker or taking it out, and what is left of either: each
 // condition, and the way out that it names.
-#include "broker/cluster/absence_check.h"
+#include "broker/controller/absence_check.h"
 
 #include <gtest/gtest.h>
 
-#include "broker/cluster/state_report.h"
-#include "metadata/moves.h"
+#include "broker/admin/state_report.h"
+#include "metadata/controller/moves.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker {

@@ -1,9 +1,9 @@
 // Which directory is let in as a new broker, and what an operator is told who mistyped.
-#include "broker/cluster/addition_check.h"
+#include "broker/controller/addition_check.h"
 
 #include <gtest/gtest.h>
 
-#include "broker/cluster/broker_list.h"
+#include "broker/admin/broker_list.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker::addition_check_test {

@@ -1,14 +1,14 @@
 // Admission: when a broker that starts may vote, by whom it reached and who refuses it.
-#include "broker/cluster/admission.h"
+#include "broker/membership/admission.h"
 
 #include <gtest/gtest.h>
 
 #include <memory>
 
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
-#include "raft/fake_log_store.h"
-#include "raft/fake_transport.h"
+#include "raft/fake/fake_log_store.h"
+#include "raft/fake/fake_transport.h"
 
 namespace kronika::broker::admission_test {
 namespace {

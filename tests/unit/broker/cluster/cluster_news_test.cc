@@ -1,12 +1,12 @@
 // What a broker's log says of the others: which lines, when, and how many at most.
-#include "broker/cluster/cluster_news.h"
+#include "broker/admin/cluster_news.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
 #include "tests/support/log_lines.h"
 
 namespace kronika::broker::cluster_news_test {

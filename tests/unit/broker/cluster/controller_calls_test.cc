@@ -1,14 +1,14 @@
 // ControllerCalls: what brokers ask of a controller.
-#include "broker/cluster/controller_calls.h"
+#include "broker/controller/controller_calls.h"
 
 #include <gtest/gtest.h>
 
 #include <map>
 
-#include "base/fake_kv.h"
-#include "base/sim_loop.h"
-#include "metadata/codec.h"
-#include "raft/fake_log_store.h"
+#include "base/fake/fake_kv.h"
+#include "base/fake/sim_loop.h"
+#include "metadata/store/codec.h"
+#include "raft/fake/fake_log_store.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker::controller_calls_test {

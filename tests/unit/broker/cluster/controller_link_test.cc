@@ -1,13 +1,13 @@
 // Asking the controller: whom, when again, and when not.
-#include "broker/cluster/controller_link.h"
+#include "broker/rpc/controller_link.h"
 
 #include <gtest/gtest.h>
 
 #include <utility>
 #include <vector>
 
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
 
 namespace kronika::broker::controller_link_test {
 namespace {

@@ -1,10 +1,10 @@
 // Which hidden topics a broker gives up for room, and how it tells the controller.
-#include "broker/cluster/discards.h"
+#include "broker/replicas/discards.h"
 
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
-#include "broker/cluster/calls.h"
+#include "broker/rpc/calls.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker {

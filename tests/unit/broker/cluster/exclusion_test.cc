@@ -1,5 +1,5 @@
 // Exclusion: when a broker that runs has to end because the others refuse it.
-#include "broker/cluster/exclusion.h"
+#include "broker/membership/exclusion.h"
 
 #include <gtest/gtest.h>
 

@@ -1,9 +1,9 @@
 // Freshness: how old an image is said to be when the controller is away or ahead (safety rule C12).
-#include "broker/cluster/freshness.h"
+#include "broker/membership/freshness.h"
 
 #include <gtest/gtest.h>
 
-#include "base/sim_loop.h"
+#include "base/fake/sim_loop.h"
 
 namespace kronika::broker {
 namespace {

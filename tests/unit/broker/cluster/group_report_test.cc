@@ -1,11 +1,11 @@
 // What the admin port tells of consumer groups: their states, and the lag as far as high watermarks
 // are known.
-#include "broker/group/report.h"
+#include "broker/coordinator/group/report.h"
 
 #include <gtest/gtest.h>
 
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
 #include "tests/unit/broker/cluster/partition_world.h"
 
 namespace kronika::broker::group_report_test {

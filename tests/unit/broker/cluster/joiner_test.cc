@@ -1,11 +1,11 @@
 // Who is introduced to the controller by the broker that it speaks to.
-#include "broker/cluster/joiner.h"
+#include "broker/membership/joiner.h"
 
 #include <gtest/gtest.h>
 
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
-#include "broker/cluster/calls.h"
+#include "broker/rpc/calls.h"
 
 namespace kronika::broker {
 namespace {

@@ -1,5 +1,5 @@
 // Who may lead in a leader's place, and which leaders return: the decisions.
-#include "broker/cluster/leader_choice.h"
+#include "broker/leadership/leader_choice.h"
 
 #include <gtest/gtest.h>
 

@@ -1,12 +1,12 @@
 // Which partitions /readyz waits for after a start, and for how long.
-#include "broker/cluster/leader_wait.h"
+#include "broker/leadership/leader_wait.h"
 
 #include <gtest/gtest.h>
 
 #include <set>
 
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
 #include "tests/unit/broker/cluster/partition_world.h"
 #include "tests/unit/metadata/world.h"
 

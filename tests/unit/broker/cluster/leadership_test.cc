@@ -1,5 +1,5 @@
 // What is told of a partition's leader.
-#include "broker/cluster/leadership.h"
+#include "broker/leadership/leadership.h"
 
 #include <gtest/gtest.h>
 

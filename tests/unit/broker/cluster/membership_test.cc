@@ -1,5 +1,5 @@
 // ClusterMembership: when a broker that comes up knows enough to tell clients who leads.
-#include "broker/cluster/membership.h"
+#include "broker/membership/membership.h"
 
 #include <gtest/gtest.h>
 
@@ -7,12 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "base/fake_kv.h"
+#include "base/fake/fake_kv.h"
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
-#include "metadata/state_machine.h"
-#include "raft/fake_log_store.h"
-#include "raft/fake_transport.h"
+#include "metadata/store/state_machine.h"
+#include "raft/fake/fake_log_store.h"
+#include "raft/fake/fake_transport.h"
 #include "tests/support/log_lines.h"
 #include "tests/unit/metadata/world.h"
 

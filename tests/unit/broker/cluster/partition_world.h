@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "broker/leadership_view.h"
+#include "broker/model/leadership_view.h"
 #include "broker/partition/partition.h"
 
 namespace kronika::broker {

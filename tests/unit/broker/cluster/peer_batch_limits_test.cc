@@ -1,12 +1,12 @@
 // PeerBatchLimits: when a peer is asked, and what is known of one that is away.
-#include "broker/cluster/peer_batch_limits.h"
+#include "broker/membership/peer_batch_limits.h"
 
 #include <gtest/gtest.h>
 
-#include "base/fake_kv.h"
+#include "base/fake/fake_kv.h"
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
-#include "broker/cluster/calls.h"
+#include "broker/rpc/calls.h"
 
 namespace kronika::broker {
 namespace {

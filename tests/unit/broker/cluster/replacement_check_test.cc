@@ -1,5 +1,5 @@
 // What speaks against giving up a broker's directory: each condition, and the way out it names.
-#include "broker/cluster/replacement_check.h"
+#include "broker/controller/replacement_check.h"
 
 #include <gtest/gtest.h>
 

@@ -1,12 +1,12 @@
 // ReplicaRepairs: damaged replicas are copied anew where the others are a majority, one at a time,
 // and not for ever.
-#include "broker/cluster/replica_repairs.h"
+#include "broker/replicas/replica_repairs.h"
 
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
-#include "base/sim_loop.h"
-#include "broker/cluster/testimony.h"
+#include "base/fake/sim_loop.h"
+#include "broker/controller/testimony.h"
 #include "tests/support/log_lines.h"
 #include "tests/unit/metadata/world.h"
 

@@ -1,6 +1,6 @@
 // The high watermarks of partitions that others lead: whom a broker asks, how often, and what it
 // believes.
-#include "broker/cluster/watermarks.h"
+#include "broker/leadership/watermarks.h"
 
 #include <gtest/gtest.h>
 
@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
 #include "tests/unit/broker/cluster/partition_world.h"
 
 namespace kronika::broker::watermarks_test {

@@ -1,12 +1,12 @@
 // The plan of a recovery from hand-made surveys, and the bytes of surveys, images and holds.
-#include "broker/generation/plan.h"
+#include "broker/recovery/plan.h"
 
 #include <gtest/gtest.h>
 
-#include "broker/generation/next_image.h"
-#include "metadata/codec.h"
-#include "metadata/delta.h"
-#include "metadata/directory_claim.h"
+#include "broker/recovery/next_image.h"
+#include "metadata/image/delta.h"
+#include "metadata/image/directory_claim.h"
+#include "metadata/store/codec.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker {

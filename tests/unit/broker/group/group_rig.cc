@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "metadata/delta.h"
+#include "metadata/image/delta.h"
 #include "proto/kafka/consumer_protocol_assignment.h"
 #include "proto/kafka/consumer_protocol_subscription.h"
 #include "proto/kafka/versioned.h"

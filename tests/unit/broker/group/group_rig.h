@@ -6,8 +6,8 @@
 #include <deque>
 #include <initializer_list>
 
-#include "broker/group/coordinator.h"
-#include "metadata/image.h"
+#include "broker/coordinator/group/coordinator.h"
+#include "metadata/image/image.h"
 
 namespace kronika::broker {
 

@@ -1,9 +1,9 @@
 // Which changes of topics reach which groups, and which names a pattern is tried on.
-#include "broker/group/topic_changes.h"
+#include "broker/coordinator/group/topic_changes.h"
 
 #include <gtest/gtest.h>
 
-#include "metadata/delta.h"
+#include "metadata/image/delta.h"
 #include "tests/unit/broker/group/group_rig.h"
 
 namespace kronika::broker::topic_changes_test {

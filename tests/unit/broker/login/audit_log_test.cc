@@ -1,9 +1,9 @@
 // The audit log's lines and their allowance.
-#include "broker/login/audit_log.h"
+#include "broker/model/audit_log.h"
 
 #include <gtest/gtest.h>
 
-#include "base/sim_loop.h"
+#include "base/fake/sim_loop.h"
 #include "tests/support/log_lines.h"
 
 namespace kronika::broker {

@@ -1,11 +1,11 @@
 // Sessions on a simulated clock: their order of frames, their ends, and safety rule C12.
-#include "broker/login/logins.h"
+#include "broker/kafka/login/logins.h"
 
 #include <gtest/gtest.h>
 
-#include "base/base64.h"
-#include "base/sim_loop.h"
-#include "broker/rights/recent_rights.h"
+#include "base/fake/sim_loop.h"
+#include "base/text/base64.h"
+#include "broker/kafka/rights/recent_rights.h"
 #include "proto/kafka/api_versions.h"
 #include "proto/kafka/frame.h"
 #include "proto/kafka/list_config_resources.h"

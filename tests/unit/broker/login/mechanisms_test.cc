@@ -2,9 +2,9 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "base/base64.h"
-#include "broker/login/scram_server.h"
-#include "broker/login/token_check.h"
+#include "base/text/base64.h"
+#include "broker/kafka/login/scram_server.h"
+#include "broker/kafka/login/token_check.h"
 
 namespace kronika::broker::mechanisms_test {
 namespace {

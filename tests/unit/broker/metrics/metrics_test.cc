@@ -3,9 +3,9 @@
 
 #include <sstream>
 
-#include "broker/metrics/cluster_metrics.h"
-#include "broker/metrics/request_metrics.h"
-#include "broker/metrics/topic_metrics.h"
+#include "broker/admin/metrics/cluster_metrics.h"
+#include "broker/admin/metrics/request_metrics.h"
+#include "broker/admin/metrics/topic_metrics.h"
 #include "proto/kafka/fetch.h"
 #include "proto/kafka/find_coordinator.h"
 #include "proto/kafka/produce.h"

@@ -1,8 +1,8 @@
 // What holds for a connection until it has logged in, and for all such connections together.
 #include <gtest/gtest.h>
 
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
 #include "broker/net/newcomers.h"
 #include "tests/unit/broker/net/connection_fakes.h"
 #include "tests/unit/broker/net/socket_client.h"

@@ -1,5 +1,5 @@
 // FrameReader: cutting, and memory that follows what was received, never what was declared.
-#include "base/frame_reader.h"
+#include "base/net/frame_reader.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "base/asio_loop.h"
+#include "base/runtime/asio_loop.h"
 #include "tests/support/log_lines.h"
 #include "tests/unit/broker/net/socket_client.h"
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
 #include "tests/support/log_lines.h"
 #include "tests/unit/broker/net/connection_fakes.h"
 #include "tests/unit/broker/net/socket_client.h"

@@ -1,10 +1,10 @@
 // Room that is held for a full disk.
-#include "broker/partition/ballast.h"
+#include "broker/replicas/ballast.h"
 
 #include <gtest/gtest.h>
 
-#include "base/fake_files.h"
-#include "base/sim_loop.h"
+#include "base/fake/fake_files.h"
+#include "base/fake/sim_loop.h"
 
 namespace kronika::broker {
 namespace {

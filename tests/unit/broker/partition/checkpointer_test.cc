@@ -1,5 +1,5 @@
 // Checkpointer: a real journal, a store, and groups of one voter whose state answers as it is told.
-#include "broker/checkpointer.h"
+#include "broker/replicas/checkpointer.h"
 
 #include <gtest/gtest.h>
 
@@ -8,11 +8,11 @@
 #include <utility>
 #include <vector>
 
-#include "base/fake_kv.h"
-#include "broker/store_keys.h"
-#include "raft/fake_transport.h"
+#include "base/fake/fake_kv.h"
+#include "broker/model/store_keys.h"
+#include "raft/fake/fake_transport.h"
+#include "raft/group/journal_log_store.h"
 #include "raft/group_walk.h"
-#include "raft/journal_log_store.h"
 #include "tests/support/no_machine.h"
 #include "tests/unit/wal/journal/journal_world.h"
 

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "base/fake_files.h"
-#include "base/sim_loop.h"
+#include "base/fake/fake_files.h"
+#include "base/fake/sim_loop.h"
 
 namespace kronika::broker {
 namespace {

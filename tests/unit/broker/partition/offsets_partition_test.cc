@@ -1,12 +1,12 @@
 // OffsetsPartition beside its replica's log: a coordinator through moments of doubt and through
 // time that its process stood still, a map through an install.
-#include "broker/group/offsets_partition.h"
+#include "broker/coordinator/group/offsets_partition.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 
-#include "broker/group/proposal_batch.h"
+#include "broker/coordinator/group/proposal_batch.h"
 #include "tests/unit/broker/partition/replica_world.h"
 
 namespace kronika::broker {

@@ -1,12 +1,12 @@
 // Recovery: each row is what a disk may hold of one replica, and what becomes of it.
-#include "broker/partition/recovery.h"
+#include "broker/replicas/recovery.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <functional>
 
-#include "raft/replica_record.h"
+#include "raft/group/replica_record.h"
 
 namespace kronika::broker::recovery_test {
 namespace {

@@ -10,13 +10,13 @@
 #include <utility>
 #include <vector>
 
-#include "base/fake_disk.h"
-#include "base/fake_files.h"
-#include "base/fake_kv.h"
+#include "base/fake/fake_disk.h"
+#include "base/fake/fake_files.h"
+#include "base/fake/fake_kv.h"
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
 #include "broker/partition/replica.h"
-#include "raft/fake_log_store.h"
+#include "raft/fake/fake_log_store.h"
 #include "wal/record_builder.h"
 
 namespace kronika::broker {

@@ -1,20 +1,20 @@
 // Replicas: what is made, kept and fenced when metadata records are applied again after a restart.
-#include "broker/partition/replicas.h"
+#include "broker/replicas/replicas.h"
 
 #include <gtest/gtest.h>
 
 #include <optional>
 
-#include "base/fake_disk.h"
-#include "base/fake_files.h"
-#include "base/fake_kv.h"
+#include "base/fake/fake_disk.h"
+#include "base/fake/fake_files.h"
+#include "base/fake/fake_kv.h"
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
-#include "metadata/delta.h"
-#include "metadata/image.h"
-#include "raft/fake_log_store.h"
-#include "raft/fake_transport.h"
-#include "raft/replica_record.h"
+#include "metadata/image/delta.h"
+#include "metadata/image/image.h"
+#include "raft/fake/fake_log_store.h"
+#include "raft/fake/fake_transport.h"
+#include "raft/group/replica_record.h"
 #include "wal/record_builder.h"
 
 namespace kronika::broker::replicas_test {

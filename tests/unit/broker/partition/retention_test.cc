@@ -1,5 +1,5 @@
 // Retention: a leader lets old records go, and decides nothing by a clock or metadata in doubt.
-#include "broker/partition/retention.h"
+#include "broker/replicas/retention.h"
 
 #include "tests/unit/broker/partition/replica_world.h"
 

@@ -9,15 +9,15 @@
 #include <string>
 #include <vector>
 
-#include "base/fake_kv.h"
-#include "broker/partition/replicas.h"
-#include "broker/store_keys.h"
-#include "metadata/delta.h"
-#include "metadata/image.h"
-#include "raft/fake_log_store.h"
-#include "raft/fake_transport.h"
+#include "base/fake/fake_kv.h"
+#include "broker/model/store_keys.h"
+#include "broker/replicas/replicas.h"
+#include "metadata/image/delta.h"
+#include "metadata/image/image.h"
+#include "raft/fake/fake_log_store.h"
+#include "raft/fake/fake_transport.h"
 #include "tests/unit/wal/log/log_world.h"
-#include "wal/log/install.h"
+#include "wal/log/snapshot/install.h"
 
 namespace kronika::broker::staged_installs_test {
 namespace {

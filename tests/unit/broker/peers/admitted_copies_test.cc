@@ -1,5 +1,5 @@
 // What a broker concludes from the lives that a peer has let in (SAFETY A18).
-#include "broker/admitted_copies.h"
+#include "broker/membership/admitted_copies.h"
 
 #include <gtest/gtest.h>
 

@@ -1,10 +1,10 @@
 // Which hellos are refused, one test per sentence of safety rule D-8.
-#include "broker/peer_guard.h"
+#include "broker/membership/peer_guard.h"
 
 #include <gtest/gtest.h>
 
-#include "base/fake_kv.h"
-#include "base/sim_loop.h"
+#include "base/fake/fake_kv.h"
+#include "base/fake/sim_loop.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker {

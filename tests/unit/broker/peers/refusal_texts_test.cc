@@ -1,10 +1,10 @@
 // Refusals have codes, and keep the words by which brokers of earlier releases know them.
-#include "broker/refusal_texts.h"
+#include "broker/membership/refusal_texts.h"
 
 #include <gtest/gtest.h>
 
-#include "metadata/directory_claim.h"
-#include "raft/peer_hello.h"
+#include "metadata/image/directory_claim.h"
+#include "raft/wire/peer_hello.h"
 
 namespace kronika::broker::refusal_texts_test {
 namespace {

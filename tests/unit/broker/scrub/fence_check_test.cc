@@ -5,7 +5,7 @@
 
 #include <map>
 
-#include "base/sim_loop.h"
+#include "base/fake/sim_loop.h"
 
 namespace kronika::broker {
 namespace {

@@ -5,8 +5,8 @@
 
 #include <set>
 
+#include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "base/sim_loop.h"
 
 namespace kronika::broker {
 namespace {

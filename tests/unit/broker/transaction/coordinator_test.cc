@@ -1,9 +1,9 @@
 // The order of a transaction coordinator's records, markers and answers, its timers, and its map.
-#include "broker/transaction/coordinator.h"
+#include "broker/coordinator/transaction/coordinator.h"
 
 #include <gtest/gtest.h>
 
-#include "broker/transaction/peer_payloads.h"
+#include "broker/coordinator/transaction/peer_payloads.h"
 
 namespace kronika::broker {
 namespace {

@@ -1,6 +1,6 @@
 // The protocol's rules for one transactional id. Every state goes through its record's bytes, as it
 // does on its way to another coordinator.
-#include "broker/transaction/transitions.h"
+#include "broker/coordinator/transaction/transitions.h"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // The LogStore contract against the journal's store on a fake disk, and against the fake store.
-#include "base/fake_files.h"
-#include "raft/fake_log_store.h"
-#include "raft/journal_log_store.h"
+#include "base/fake/fake_files.h"
+#include "raft/fake/fake_log_store.h"
+#include "raft/group/journal_log_store.h"
 #include "tests/unit/raft/log_store_contract.h"
 
 namespace kronika::raft {

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/fake_files.h"
-#include "base/sim_loop.h"
+#include "base/fake/fake_files.h"
+#include "base/fake/sim_loop.h"
 #include "wal/journal/journal.h"
 
 namespace kronika::wal {

@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "compaction_world.h"
-#include "wal/log/names.h"
 #include "wal/log/removal_horizon.h"
+#include "wal/log/segment/names.h"
 
 namespace kronika::wal {
 namespace {

@@ -6,8 +6,8 @@
 #include <iterator>
 
 #include "compaction_world.h"
-#include "wal/log/names.h"
 #include "wal/log/removal_horizon.h"
+#include "wal/log/segment/names.h"
 
 namespace kronika::wal {
 namespace {

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "log_world.h"
-#include "wal/log/directory.h"
-#include "wal/log/install.h"
+#include "wal/log/segment/directory.h"
+#include "wal/log/snapshot/install.h"
 
 namespace kronika::wal {
 

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "log_world.h"
-#include "wal/log/names.h"
+#include "wal/log/segment/names.h"
 
 namespace kronika::wal {
 namespace {

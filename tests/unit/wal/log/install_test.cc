@@ -1,11 +1,11 @@
 // Full installs: staged beside the old folder, swapped, repeatable after a crash (SAFETY A8).
-#include "wal/log/install.h"
+#include "wal/log/snapshot/install.h"
 
 #include <gtest/gtest.h>
 
 #include "log_world.h"
-#include "wal/log/directory.h"
-#include "wal/log/names.h"
+#include "wal/log/segment/directory.h"
+#include "wal/log/segment/names.h"
 
 namespace kronika::wal {
 namespace {

@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "base/fake_disk.h"
-#include "base/fake_files.h"
-#include "base/sim_loop.h"
+#include "base/fake/fake_disk.h"
+#include "base/fake/fake_files.h"
+#include "base/fake/sim_loop.h"
 #include "wal/log/partition_log.h"
 #include "wal/record_builder.h"
 

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "compaction_world.h"
-#include "wal/log/install_merge.h"
-#include "wal/log/names.h"
+#include "wal/log/segment/names.h"
+#include "wal/log/snapshot/install_merge.h"
 
 namespace kronika::wal::partial_install_test {
 namespace {

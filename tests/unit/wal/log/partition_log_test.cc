@@ -7,8 +7,8 @@
 #include <algorithm>
 
 #include "log_world.h"
-#include "wal/log/directory.h"
-#include "wal/log/names.h"
+#include "wal/log/segment/directory.h"
+#include "wal/log/segment/names.h"
 
 namespace kronika::wal {
 namespace {

@@ -1,11 +1,11 @@
 // The pure parts of the partition log: names, epochs, chunk sums, manifest, index entries.
 #include <gtest/gtest.h>
 
-#include "wal/log/chunk_sums.h"
-#include "wal/log/epochs.h"
-#include "wal/log/index_builder.h"
-#include "wal/log/manifest.h"
-#include "wal/log/names.h"
+#include "wal/log/segment/chunk_sums.h"
+#include "wal/log/segment/epochs.h"
+#include "wal/log/segment/index_builder.h"
+#include "wal/log/segment/manifest.h"
+#include "wal/log/segment/names.h"
 
 namespace kronika::wal {
 namespace {

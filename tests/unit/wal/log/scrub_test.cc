@@ -2,9 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "compaction_world.h"
-#include "wal/log/digest.h"
-#include "wal/log/names.h"
-#include "wal/log/repair.h"
+#include "wal/log/scrub/digest.h"
+#include "wal/log/scrub/repair.h"
+#include "wal/log/segment/names.h"
 
 namespace kronika::wal {
 namespace {

@@ -1,0 +1,17 @@
+// What the admin port answers to the routes of admin/check_routes.h. On the broker's loop.
+#pragma once
+
+#include <memory>
+
+#include "broker/admin/routes.h"
+#include "broker/model/leadership_view.h"
+
+namespace kronika::broker {
+
+struct ScrubParts;
+
+// `parts` and `leadership` are there for as long as `owner` is.
+admin::HttpAnswer AnswerCheck(const admin::CheckRequest& request, ScrubParts& parts,
+                              const LeadershipView& leadership, std::weak_ptr<const void> owner);
+
+}  // namespace kronika::broker

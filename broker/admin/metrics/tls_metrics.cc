@@ -1,0 +1,45 @@
+// One sample for each set of files; see tls_metrics.h.
+#include "broker/admin/metrics/tls_metrics.h"
+
+namespace kronika::broker {
+namespace {
+
+using admin::MetricFamily;
+using admin::MetricType;
+
+constexpr MetricFamily kExpiry{"kronika_tls_certificate_expiry_timestamp_seconds",
+                               MetricType::kGauge,
+                               "When the first certificate of the chain in use expires."};
+constexpr MetricFamily kAuthorityExpiry{"kronika_tls_authority_expiry_timestamp_seconds",
+                                        MetricType::kGauge,
+                                        "When the first of the trusted authorities expires."};
+constexpr MetricFamily kRefused{
+    "kronika_tls_files_refused", MetricType::kGauge,
+    "1 while the files of certificate, key and authority are bad and older ones are in use."};
+constexpr MetricFamily kReloads{"kronika_tls_reloads_total", MetricType::kCounter,
+                                "Times that changed files were taken into use."};
+
+double Seconds(std::int64_t ms) {
+  return static_cast<double>(ms) / 1000;
+}
+
+}  // namespace
+
+void CollectCertificates(admin::MetricsText& out, std::span<const TlsReloader* const> sets) {
+  out.Family(kExpiry);
+  for (const auto* set : sets)
+    out.Sample({{"set", set->name()}}, Seconds(set->current()->chain_not_after_ms()));
+  out.Family(kAuthorityExpiry);
+  for (const auto* set : sets) {
+    if (const auto ms = set->current()->authority_not_after_ms())
+      out.Sample({{"set", set->name()}}, Seconds(*ms));
+  }
+  out.Family(kRefused);
+  for (const auto* set : sets)
+    out.Sample({{"set", set->name()}}, set->stats().refusal.empty() ? 0 : 1);
+  out.Family(kReloads);
+  for (const auto* set : sets)
+    out.Sample({{"set", set->name()}}, static_cast<double>(set->stats().reloads));
+}
+
+}  // namespace kronika::broker

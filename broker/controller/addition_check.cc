@@ -1,0 +1,179 @@
+#include "broker/controller/addition_check.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstring>
+#include <set>
+
+#include "base/bytes.h"
+#include "base/planted.h"
+#include "metadata/identity/additions.h"
+#include "metadata/image/directory_claim.h"
+
+namespace kronika::broker {
+namespace {
+
+using metadata::AddCommand;
+
+// What asks to join as a broker that the cluster does not have.
+struct Newcomer {
+  BrokerId broker;
+  Uuid directory;
+  auto operator<=>(const Newcomer&) const = default;
+};
+
+std::set<Newcomer> AllNewcomers(const metadata::Image& image,
+                                const std::vector<Witness>& witnesses) {
+  std::set<Newcomer> out;
+  for (const auto& witness : witnesses) {
+    if (!witness.testimony) continue;
+    for (const auto& join : witness.testimony->joins) {
+      if (!image.FindBroker(join.broker)) out.insert({join.broker, join.directory});
+    }
+  }
+  return out;
+}
+
+std::string CommandFor(const Newcomer& newcomer) {
+  return fmt::format("`kronika broker add {} --uuid {} --admin HOST:PORT`", newcomer.broker.value,
+                     newcomer.directory.ToString());
+}
+
+// The operator named a directory, which may start later.
+std::optional<Objection> ToDirectory(const AdditionRequest& request,
+                                     const std::set<Newcomer>& newcomers) {
+  const Newcomer wanted{request.broker, request.directory};
+  if (newcomers.contains(wanted)) return std::nullopt;
+  const auto same_directory = std::ranges::find(newcomers, wanted.directory, &Newcomer::directory);
+  if (same_directory != newcomers.end()) {
+    return Objection{fmt::format("directory {} asks to be broker {}, not {}: {}",
+                                 wanted.directory.ToString(), same_directory->broker.value,
+                                 wanted.broker.value, CommandFor(*same_directory))};
+  }
+  const auto same_id = std::ranges::find(newcomers, wanted.broker, &Newcomer::broker);
+  if (same_id == newcomers.end()) return std::nullopt;
+  return Objection{fmt::format("directory {} does not ask to be broker {}; {} does: {}",
+                               wanted.directory.ToString(), wanted.broker.value,
+                               same_id->directory.ToString(), CommandFor(*same_id)),
+                   true};
+}
+
+// The broker is of the cluster already, and some other directory comes with its id.
+std::optional<Objection> AsksAsAnother(AdditionRequest& request, const metadata::Broker& known,
+                                       const metadata::Image& image,
+                                       const std::vector<Witness>& witnesses) {
+  if (request.directory.IsZero()) request.directory = known.directory;
+  for (const auto& witness : witnesses) {
+    if (!witness.testimony) continue;
+    for (const auto& join : witness.testimony->joins) {
+      if (join.broker != known.id || join.directory == known.directory) continue;
+      return Objection{fmt::format("directory {} asks to be broker {}, and {}, with `{}` then",
+                                   join.directory.ToString(), known.id.value,
+                                   metadata::CheckNewId(image, known.id).error().text,
+                                   metadata::ReplaceWith(known.id, join.directory)),
+                       true};
+    }
+  }
+  return std::nullopt;
+}
+
+// The directory is the new one of a broker that lost its disk: once it is another broker's, it
+// could not take that one's place any more.
+std::optional<Objection> AsksToReplace(const AdditionRequest& request, const metadata::Image& image,
+                                       const std::vector<Witness>& witnesses) {
+  for (const auto& witness : witnesses) {
+    if (!witness.testimony) continue;
+    for (const auto& join : witness.testimony->joins) {
+      if (join.directory != request.directory || !image.FindBroker(join.broker)) continue;
+      return Objection{fmt::format("directory {} asks to be broker {}, not {}: {}",
+                                   join.directory.ToString(), join.broker.value,
+                                   request.broker.value, WayIn(join, image))};
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<Objection> NobodyAsks(BrokerId broker, const std::set<Newcomer>& newcomers) {
+  if (!newcomers.empty()) {
+    return Objection{
+        fmt::format("nobody asks to join as broker {}, but broker {} does: `{}`", broker.value,
+                    newcomers.begin()->broker.value, AddCommand(newcomers.begin()->broker)),
+        true};
+  }
+  return Objection{
+      fmt::format("nobody asks to join as broker {}: on its machine run `{}`, start it, and repeat "
+                  "this command while it runs",
+                  broker.value, metadata::FormatToAdd(broker)),
+      true};
+}
+
+}  // namespace
+
+std::optional<Objection> ObjectionTo(AdditionRequest& request, const metadata::Image& image,
+                                     const std::vector<Witness>& witnesses) {
+  if (const auto* known = image.FindBroker(request.broker))
+    return AsksAsAnother(request, *known, image, witnesses);
+  const auto newcomers = AllNewcomers(image, witnesses);
+  if (!request.directory.IsZero()) {
+    if (auto replaces = AsksToReplace(request, image, witnesses)) return replaces;
+    return ToDirectory(request, newcomers);
+  }
+  std::vector<Newcomer> asking;
+  std::ranges::copy_if(newcomers, std::back_inserter(asking),
+                       [&](const Newcomer& newcomer) { return newcomer.broker == request.broker; });
+  if (asking.empty()) return NobodyAsks(request.broker, newcomers);
+  if (asking.size() > 1 && !KRONIKA_PLANTED("any-of-two-let-in")) {
+    return Objection{
+        fmt::format("two directories ask to be broker {}, {} and {}: switch the wrong one off, or "
+                    "name the right one: {}",
+                    request.broker.value, asking[0].directory.ToString(),
+                    asking[1].directory.ToString(), CommandFor(asking[0])),
+        true};
+  }
+  request.directory = asking.front().directory;
+  return std::nullopt;
+}
+
+namespace {
+
+bool TakeUuid(LeReader& in, Uuid& uuid) {
+  const Bytes bytes = in.Take(uuid.bytes.size());
+  if (in.ok()) std::memcpy(uuid.bytes.data(), bytes.data(), bytes.size());
+  return in.ok();
+}
+
+}  // namespace
+
+std::string EncodeAddition(const AdditionRequest& request) {
+  LeWriter out;
+  out.Int(request.broker.value).Raw(std::as_bytes(std::span(request.directory.bytes)));
+  return out.Take();
+}
+
+Result<AdditionRequest> DecodeAddition(Bytes bytes) {
+  LeReader in(bytes);
+  AdditionRequest out{.broker = BrokerId{in.Int<std::int32_t>()}};
+  if (!TakeUuid(in, out.directory) || in.left() != 0)
+    return Fail(ErrorCode::kCorruption, "a broker and its directory are expected");
+  return out;
+}
+
+std::string EncodeAdditionOutcome(const AdditionOutcome& outcome) {
+  LeWriter out;
+  out.Raw(std::as_bytes(std::span(outcome.directory.bytes)))
+      .Int(static_cast<std::uint8_t>(outcome.was_there));
+  return out.Take();
+}
+
+Result<AdditionOutcome> DecodeAdditionOutcome(Bytes bytes) {
+  LeReader in(bytes);
+  AdditionOutcome out;
+  const bool whole = TakeUuid(in, out.directory);
+  out.was_there = in.Int<std::uint8_t>() != 0;
+  if (!whole || !in.ok() || in.left() != 0)
+    return Fail(ErrorCode::kCorruption, "a directory and a flag are expected");
+  return out;
+}
+
+}  // namespace kronika::broker

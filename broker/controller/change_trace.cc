@@ -1,0 +1,40 @@
+// The fields of a line; see change_trace.h.
+#include "broker/controller/change_trace.h"
+
+#include <span>
+
+namespace kronika::broker {
+namespace {
+
+// Of the records that know their topic only by an id; else null.
+metadata::TopicPtr TopicOf(const metadata::Image& image, const metadata::Record& record) {
+  if (const auto* deleted = std::get_if<metadata::TopicDeleted>(&record))
+    return image.FindStoredTopic(deleted->topic);
+  if (const auto* hidden = std::get_if<metadata::TopicHidden>(&record))
+    return image.FindStoredTopic(hidden->topic);
+  if (const auto* undeleted = std::get_if<metadata::TopicUndeleted>(&record))
+    return image.FindStoredTopic(undeleted->topic);
+  if (const auto* added = std::get_if<metadata::PartitionsAdded>(&record))
+    return image.FindTopic(added->topic);
+  if (const auto* moved = std::get_if<metadata::MembershipWished>(&record))
+    return image.FindGroup(moved->group).topic;
+  return nullptr;
+}
+
+}  // namespace
+
+void TraceChange(const metadata::Image& before, const metadata::Records& records, AuditLog& audit) {
+  const auto* author = records.empty() ? nullptr : std::get_if<metadata::AskedBy>(&records.front());
+  if (!author) return;
+  const std::string entry = std::to_string(before.applied.value + 1);
+  for (const metadata::Record& record : std::span(records).subspan(1)) {
+    const metadata::TopicPtr topic = TopicOf(before, record);
+    audit.Write(AuditEvent::kChange, {{"principal", author->principal},
+                                      {"address", author->address},
+                                      {"entry", entry},
+                                      {"topic", topic ? topic->name : ""},
+                                      {"change", metadata::Describe(record)}});
+  }
+}
+
+}  // namespace kronika::broker

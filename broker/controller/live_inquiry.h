@@ -1,0 +1,51 @@
+// LiveInquiry: one question to every other broker that is alive, and one judgement of all answers.
+// On the worker's loop.
+//
+//   begin ──▶ ask all ──▶ judge ──none──▶ done
+//     ▲                     │
+//     └──── a little later, while the objection may pass
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "broker/controller/replacement_check.h"
+#include "broker/rpc/calls.h"
+#include "raft/group_manager.h"
+
+namespace kronika::broker {
+
+class LiveInquiry {
+ public:
+  struct Round {
+    CallKind kind{};
+    Slice question;
+    BrokerId except = kNoBroker;  // is not asked
+    std::function<void(BrokerId, const Result<Slice>&)> take;
+    std::function<std::optional<Objection>()> judge;  // once everybody answered or was given up
+  };
+
+  LiveInquiry(Loop& loop, raft::GroupManager& groups) : loop_(loop), groups_(groups) {}
+
+  // `begin` is called for each attempt. kInvalidArgument with one line for people: the objection.
+  void Ask(std::function<Round()> begin, Duration patience, Done<void> done);
+
+ private:
+  struct Inquiry {
+    std::function<Round()> begin;
+    Instant deadline;
+    Done<void> done;
+    Round round{};
+    std::size_t awaited = 0;
+  };
+  using InquiryPtr = std::shared_ptr<Inquiry>;
+  void Start(const InquiryPtr& inquiry);
+  void Judge(const InquiryPtr& inquiry);
+
+  Loop& loop_;
+  raft::GroupManager& groups_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace kronika::broker

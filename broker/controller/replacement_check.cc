@@ -1,0 +1,233 @@
+#include "broker/controller/replacement_check.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cstring>
+#include <set>
+
+#include "base/bytes.h"
+#include "base/planted.h"
+#include "base/text/name_list.h"
+#include "metadata/identity/additions.h"
+#include "metadata/image/directory_claim.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr std::int64_t kSilentMs = 2000;
+
+std::string Command(BrokerId broker, const Uuid& directory) {
+  return "`" + metadata::ReplaceWith(broker, directory) + "`";
+}
+
+std::optional<Objection> Unheard(const std::vector<Witness>& witnesses) {
+  for (const auto& witness : witnesses) {
+    if (witness.testimony) continue;
+    const bool old = witness.testimony.error().code == ErrorCode::kUnsupported;
+    if (old) {
+      return Objection{
+          fmt::format("broker {} runs a version that cannot say whom it hears: "
+                      "upgrade it first",
+                      witness.broker.value)};
+    }
+    return Objection{fmt::format("broker {} is connected and does not say whom it hears: {}",
+                                 witness.broker.value, witness.testimony.error().text),
+                     true};
+  }
+  return std::nullopt;
+}
+
+std::vector<JoinRequest> AllJoins(const std::vector<Witness>& witnesses) {
+  std::vector<JoinRequest> out;
+  for (const auto& witness : witnesses) {
+    if (witness.testimony) std::ranges::copy(witness.testimony->joins, std::back_inserter(out));
+  }
+  return out;
+}
+
+// The directory was formatted for another broker: the number was mistyped.
+std::optional<Objection> AsksToBeAnother(const ReplacementRequest& request,
+                                         const metadata::Image& image,
+                                         const std::vector<JoinRequest>& joins) {
+  for (const auto& join : joins) {
+    if (join.directory != request.directory || join.broker == request.broker || !join.may_join())
+      continue;
+    return Objection{fmt::format("directory {} asks to be broker {}, not {}: {}",
+                                 join.directory.ToString(), join.broker.value, request.broker.value,
+                                 WayIn(join, image))};
+  }
+  return std::nullopt;
+}
+
+std::optional<Objection> Alive(const ReplacementRequest& request,
+                               const std::vector<Witness>& witnesses) {
+  for (const auto& witness : witnesses) {
+    const std::int64_t heard = witness.testimony->heard_ms;
+    if (heard < 0 || heard >= kSilentMs || KRONIKA_PLANTED("living-broker-replaced")) continue;
+    return Objection{fmt::format("broker {} is alive: broker {} heard it {} ms ago. Is another one "
+                                 "meant? A broker that shall give up its place is stopped first",
+                                 request.broker.value, witness.broker.value, heard),
+                     true};
+  }
+  return std::nullopt;
+}
+
+// `given_up`: the directory that the broker has and is to lose. It asked to join once, too.
+std::optional<Objection> DoesNotAsk(const ReplacementRequest& request, const Uuid& given_up,
+                                    const std::vector<JoinRequest>& joins) {
+  const JoinRequest wanted{request.broker, request.directory};
+  if (std::ranges::find(joins, wanted) != joins.end()) return std::nullopt;
+  for (const auto& join : joins) {
+    if (join.broker != request.broker || join.directory == given_up || !join.may_join()) continue;
+    return Objection{fmt::format("directory {} does not ask to be broker {}; {} does: {}",
+                                 request.directory.ToString(), join.broker.value,
+                                 join.directory.ToString(), Command(join.broker, join.directory)),
+                     true};
+  }
+  return Objection{fmt::format("directory {} does not ask to be broker {}: format it with `{}`, "
+                               "start it, and repeat this command while it runs",
+                               request.directory.ToString(), request.broker.value,
+                               metadata::ReplaceCommand(request.broker)),
+                   true};
+}
+
+// It was formatted without --replace, which gives the UUID of the founding again.
+std::optional<Objection> CannotJoin(const ReplacementRequest& request,
+                                    const std::vector<JoinRequest>& joins) {
+  const JoinRequest stale{request.broker, request.directory, true};
+  if (std::ranges::find(joins, stale) == joins.end()) return std::nullopt;
+  return Objection{fmt::format(
+      "directory {} was broker {}'s before, and what asks to join from it was formatted again "
+      "without --replace, or is an older copy: empty it, format it with `{}`, start it, and repeat "
+      "this command with the new UUID",
+      request.directory.ToString(), request.broker.value,
+      metadata::ReplaceCommand(request.broker))};
+}
+
+// The old disk was found again. `current`: the directory that took its place.
+std::optional<Objection> IsTheOldOne(const ReplacementRequest& request, const Uuid& current,
+                                     const std::vector<JoinRequest>& joins) {
+  const JoinRequest replaced{
+      .broker = request.broker, .directory = request.directory, .replaced = true};
+  if (request.directory == current || std::ranges::find(joins, replaced) == joins.end())
+    return std::nullopt;
+  return Objection{fmt::format(
+      "directory {} is one that broker {} had before {} took its place: start it from the newer "
+      "one. If that is lost, move the old one aside, format an empty one with `{}`, start it, and "
+      "repeat this command with the new UUID",
+      request.directory.ToString(), request.broker.value, current.ToString(),
+      metadata::ReplaceCommand(request.broker))};
+}
+
+struct Losses {
+  std::vector<std::string> partitions;
+  std::set<BrokerId> away;  // brokers whose return would save some
+  bool only_copies = true;
+};
+
+Losses LossesOf(const ReplacementRequest& request, const metadata::Image& image,
+                const std::vector<Witness>& witnesses) {
+  std::set<GroupId> safe;
+  std::set<BrokerId> live;
+  for (const auto& witness : witnesses) {
+    live.insert(witness.broker);
+    safe.insert(witness.testimony->led_without.begin(), witness.testimony->led_without.end());
+  }
+  Losses out;
+  image.groups.ForEach([&](GroupId id, const metadata::GroupPlace&) {
+    const auto place = image.FindGroup(id);
+    if (place.topic->hidden) return;
+    const metadata::GroupMembers& members = place.partition->members;
+    if (!members.ReplicaOf(request.broker).valid() || safe.contains(id)) return;
+    const bool only_copy = members.voters.size() == 1;
+    out.partitions.push_back(fmt::format("{}-{}{}", place.topic->name, place.partition->number,
+                                         only_copy ? " (the only copy)" : ""));
+    if (only_copy) return;
+    out.only_copies = false;
+    for (const auto& voter : members.voters) {
+      if (voter.broker != request.broker && !live.contains(voter.broker))
+        out.away.insert(voter.broker);
+    }
+  });
+  return out;
+}
+
+std::optional<Objection> Loses(const ReplacementRequest& request, const metadata::Image& image,
+                               const std::vector<Witness>& witnesses) {
+  const bool metadata_safe = std::ranges::any_of(witnesses, [](const Witness& witness) {
+    return std::ranges::find(witness.testimony->led_without, kMetadataGroup) !=
+           witness.testimony->led_without.end();
+  });
+  if (!metadata_safe) {
+    return Objection{fmt::format("the metadata group has no majority without broker {}: start the "
+                                 "other brokers that are down first",
+                                 request.broker.value),
+                     true};
+  }
+  Losses losses = LossesOf(request, image, witnesses);
+  const std::size_t count = losses.partitions.size();
+  if (count <= request.losses_accepted || KRONIKA_PLANTED("losses-not-counted"))
+    return std::nullopt;
+  std::vector<std::int32_t> away;
+  for (const BrokerId broker : losses.away) away.push_back(broker.value);
+  return Objection{
+      fmt::format("without broker {}'s old directory {} of its partitions ha{} no majority: {}. "
+                  "{}What is lost for good is given up with --accept-loss {}",
+                  request.broker.value, count, count == 1 ? "s" : "ve",
+                  FirstNames(std::move(losses.partitions)),
+                  away.empty()
+                      ? ""
+                      : fmt::format("Start what is down first: broker {}. ", fmt::join(away, ", ")),
+                  count),
+      !losses.only_copies};
+}
+
+}  // namespace
+
+std::string WayIn(const JoinRequest& join, const metadata::Image& image) {
+  const metadata::Broker* known = image.FindBroker(join.broker);
+  if (!known) return "`" + metadata::AddCommand(join.broker) + "`";
+  if (known->state == metadata::BrokerState::kGone)
+    return metadata::DecommissionedText(join.broker);
+  return Command(join.broker, join.directory);
+}
+
+std::optional<Objection> ObjectionTo(const ReplacementRequest& request,
+                                     const metadata::Image& image,
+                                     const std::vector<Witness>& witnesses) {
+  const metadata::Broker* known = image.FindBroker(request.broker);
+  if (known && known->state == metadata::BrokerState::kGone)
+    return Objection{metadata::DecommissionedText(request.broker)};
+  const std::vector<JoinRequest> joins = AllJoins(witnesses);
+  if (auto never = CannotJoin(request, joins)) return never;
+  if (auto old = IsTheOldOne(request, known ? known->directory : Uuid{}, joins)) return old;
+  if (known && known->directory == request.directory) return std::nullopt;  // said twice
+  if (auto unheard = Unheard(witnesses)) return unheard;
+  if (auto another = AsksToBeAnother(request, image, joins)) return another;
+  if (auto alive = Alive(request, witnesses)) return alive;
+  if (auto silent = DoesNotAsk(request, known ? known->directory : Uuid{}, joins)) return silent;
+  return Loses(request, image, witnesses);
+}
+
+std::string EncodeReplacement(const ReplacementRequest& request) {
+  LeWriter out;
+  out.Int(request.broker.value)
+      .Raw(std::as_bytes(std::span(request.directory.bytes)))
+      .Int(request.losses_accepted);
+  return out.Take();
+}
+
+Result<ReplacementRequest> DecodeReplacement(Bytes bytes) {
+  LeReader in(bytes);
+  ReplacementRequest out{.broker = BrokerId{in.Int<std::int32_t>()}};
+  const Bytes directory = in.Take(out.directory.bytes.size());
+  if (in.ok()) std::memcpy(out.directory.bytes.data(), directory.data(), directory.size());
+  out.losses_accepted = in.Int<std::uint32_t>();
+  if (!in.ok() || in.left() != 0)
+    return Fail(ErrorCode::kCorruption, "a broker, its new directory and a number are expected");
+  return out;
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,42 @@
+// The controller's own check; see requester.h.
+#include "broker/controller/requester.h"
+
+#include <algorithm>
+
+#include "base/planted.h"
+#include "metadata/image/format_version.h"
+#include "metadata/image/rights.h"
+#include "metadata/store/codec.h"
+
+namespace kronika::broker {
+
+using Decide = ControllerService::Decide;
+
+Decide Requester::Asks(Decide decide) const {
+  return [caller = caller_,
+          decide = std::move(decide)](metadata::ControllerView view) -> Result<metadata::Records> {
+    if (!caller && view.image.rights == metadata::RightsMode::kEnforce) {
+      // With this code the broker asks again, and names the caller once it has caught up.
+      return Fail(ErrorCode::kNotLeader, "this broker's metadata is behind the controller's");
+    }
+    if (!caller || view.image.format_version < metadata::kVersionOfRights) return decide(view);
+    view.caller = KRONIKA_PLANTED("controller-trusts-the-gate") ? metadata::TheCluster() : *caller;
+    const metadata::AskedBy author{.principal = caller->principal, .address = caller->address};
+    view.entry_bytes_max -=
+        std::min<std::uint64_t>(view.entry_bytes_max, metadata::EncodeRecords({author}).size());
+    auto records = decide(view);
+    if (records && !records->empty()) records->insert(records->begin(), author);
+    return records;
+  };
+}
+
+Decide Requester::Needs(metadata::Operation operation, Decide decide) const {
+  return Asks([operation, decide = std::move(decide)](
+                  const metadata::ControllerView& view) -> Result<metadata::Records> {
+    if (!metadata::IsAllowed(view.image, view.caller, operation, metadata::kClusterResource))
+      return Fail(ErrorCode::kDenied, "Cluster authorization failed.");
+    return decide(view);
+  });
+}
+
+}  // namespace kronika::broker

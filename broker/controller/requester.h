@@ -1,0 +1,32 @@
+// Requester: the client behind a forwarded call, as the controller sees it.
+//
+// On the worker's loop.
+// 1. Rights are checked on the very image that the decision is made from.
+// 2. While rights are enforced, no client's call is served without its caller.
+// 3. A decision's records begin with the caller's name.
+#pragma once
+
+#include <optional>
+#include <utility>
+
+#include "broker/controller/controller_service.h"
+
+namespace kronika::broker {
+
+class Requester {
+ public:
+  // Of a broker whose image is older than metadata version 3, and which names no callers.
+  Requester() = default;
+  explicit Requester(metadata::Caller caller) : caller_(std::move(caller)) {}
+
+  // For a decision that checks the view's caller itself, topic by topic.
+  ControllerService::Decide Asks(ControllerService::Decide decide) const;
+  // For one that needs a right on the cluster; kDenied without it.
+  ControllerService::Decide Needs(metadata::Operation operation,
+                                  ControllerService::Decide decide) const;
+
+ private:
+  std::optional<metadata::Caller> caller_;
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,36 @@
+// Testimony: what one broker knows that speaks for or against giving up another one's directory:
+// the evidence of replacement_check.h.
+//
+// On the worker's loop; the bytes are as those of calls.h.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "broker/controller/join_requests.h"
+#include "raft/group_manager.h"
+
+namespace kronika::broker {
+
+struct Testimony {
+  std::int64_t heard_ms = -1;        // since the broker was last heard here; -1: never
+  std::vector<JoinRequest> joins;    // what asked to join here lately
+  std::vector<GroupId> led_without;  // groups led here whose other voters are a live majority
+  bool operator==(const Testimony&) const = default;
+};
+
+// Whether the voters of the group that this leader leads are a majority without `absent`, counting
+// who answered within an election timeout.
+bool KeepsMajority(const raft::NodeStatus& leader, std::span<const BrokerId> absent);
+// The groups led here of which that is so.
+std::vector<GroupId> LedWithout(raft::GroupManager& groups, std::span<const BrokerId> absent);
+
+Testimony Testify(raft::GroupManager& groups, const JoinRequests& joins, BrokerId about,
+                  Instant now);
+
+std::string EncodeTestimony(const Testimony& testimony);
+Result<Testimony> DecodeTestimony(Bytes bytes);
+
+}  // namespace kronika::broker

@@ -1,0 +1,3 @@
+# What both coordinators share is in this folder's headers.
+add_subdirectory(transaction)
+add_subdirectory(group)

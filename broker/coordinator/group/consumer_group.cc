@@ -1,0 +1,262 @@
+// Steps, time limits and jobs of a consumer group; see consumer_group.h.
+#include "broker/coordinator/group/consumer_group.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "base/planted.h"
+
+namespace kronika::broker {
+namespace {
+
+// A heartbeat that is due sooner will probably come before the targets that are computed now.
+constexpr std::int64_t kAssigningMs = 20;
+// Changes that are kept while a job runs; beyond them all topics are tried.
+constexpr std::size_t kUnmatchedMax = 1'000;
+
+// Of a set or a map. Either side may be huge while the other has one name.
+template <class Names>
+bool HasAnyOf(const Names& mine, const TopicChanges& changes) {
+  if (changes.names.size() <= mine.size())
+    return std::ranges::any_of(changes.names,
+                               [&](const auto& name) { return mine.contains(name); });
+  return std::ranges::any_of(mine, [&](const auto& item) {
+    if constexpr (requires { item.first; }) {
+      return changes.names.contains(item.first);
+    } else {
+      return changes.names.contains(item);
+    }
+  });
+}
+
+}  // namespace
+
+ConsumerGroup::ConsumerGroup(ConsumerDraft draft, const GroupOptions& options,
+                             const metadata::ImagePtr& image, GroupTime now)
+    : draft_(std::move(draft)), options_(options), image_(image), now_(now) {
+  StartSessions();
+}
+
+// Makes the sessions agree with the records. Time limits that run already go on.
+void ConsumerGroup::StartSessions() {
+  std::erase_if(sessions_, [&](const auto& item) { return !stored().Find(item.first); });
+  for (const auto& [id, member] : stored().members) {
+    Session& session = sessions_.contains(id) ? sessions_.at(id) : Renew(id);
+    session.knows_assignment = false;
+    if (stored().ProgressOf(id).revoking.empty()) {
+      session.rebalance_deadline_ms = kNever;
+    } else {
+      StartRebalanceTimer(id);
+    }
+    earliest_deadline_ms_ = std::min(earliest_deadline_ms_, session.deadline_ms);
+  }
+}
+
+ConsumerGroup::Session& ConsumerGroup::Renew(const std::string& member) {
+  const auto& classic = stored().Find(member)->classic;
+  Session& session = sessions_[member];
+  session.deadline_ms = now_.steady_ms + (classic ? classic->session_timeout_ms
+                                                  : options_.consumer_session_timeout_ms);
+  earliest_deadline_ms_ = std::min(earliest_deadline_ms_, session.deadline_ms);
+  return session;
+}
+
+// A timer that runs already goes on.
+void ConsumerGroup::StartRebalanceTimer(const std::string& member) {
+  std::int64_t& deadline = sessions_.at(member).rebalance_deadline_ms;
+  deadline = std::min(deadline, now_.steady_ms + stored().Find(member)->rebalance_timeout_ms);
+  earliest_deadline_ms_ = std::min(earliest_deadline_ms_, deadline);
+}
+
+void ConsumerGroup::Remove(const std::string& member) {
+  draft_.Remove(member);
+  removed_.insert(sessions_.extract(member));
+  subscribers_changed_ = true;
+}
+
+std::size_t ConsumerGroup::RemoveExpired() {
+  if (now_.steady_ms < earliest_deadline_ms_) return 0;
+  earliest_deadline_ms_ = kNever;
+  std::vector<std::string> expired;
+  for (const auto& [id, session] : sessions_) {
+    const std::int64_t deadline = std::min(session.deadline_ms, session.rebalance_deadline_ms);
+    if (deadline <= now_.steady_ms) {
+      expired.push_back(id);
+    } else {
+      earliest_deadline_ms_ = std::min(earliest_deadline_ms_, deadline);
+    }
+  }
+  for (const auto& id : expired) Remove(id);
+  return expired.size();
+}
+
+bool ConsumerGroup::Begin(GroupTime now) {
+  now_ = now;
+  removed_.clear();
+  if (!job_ || !job_->done) return false;
+  const RunningJob job = *std::exchange(job_, std::nullopt);
+  if (job.outdated) return false;
+  if (job.match) {
+    for (auto& [pattern, matched] : job.match->matches) {
+      matched.timestamp_ms = now.wall_ms;
+      draft_.SetMatches(pattern, std::move(matched));
+    }
+    matched_for_ = std::move(job.match->subscribers);
+    return false;
+  }
+  if (job.assign->epoch != stored().epoch() && !KRONIKA_PLANTED("stale-targets-taken"))
+    return false;
+  for (auto& member : job.assign->members) draft_.SetTarget(member.id, std::move(member.target));
+  draft_.SealTargets(now.wall_ms);
+  return true;
+}
+
+std::size_t ConsumerGroup::End() {
+  const std::size_t expired = Pausing() ? 0 : RemoveExpired();
+  reviewed_ = !Pausing() && std::exchange(review_due_, false);
+  if (!Pausing()) step_due_ = false;
+  if (reviewed_ || draft_.epoch_raised()) {
+    std::set<std::string_view> names;
+    for (const auto& [name, count] : draft_.named_topics()) names.insert(name);
+    for (const auto& [pattern, matched] : stored().patterns)
+      names.insert(matched.topics.begin(), matched.topics.end());
+    draft_.SetTopicsHash(TopicsHash(names, *image_));
+  }
+  if (draft_.changed()) changed_ms_ = now_.steady_ms;
+  return expired;
+}
+
+bool ConsumerGroup::ShouldDowngrade() const {
+  if (!options_.consumer_downgrade || !draft_.AllClassic() || Pausing()) return false;
+  if (!draft_.changed() && !reviewed_) return false;
+  if (stored().members.empty() || std::ssize(stored().members) > options_.members_max) return false;
+  // A classic group has one generation. A member with another epoch would lose its partitions
+  // without a last commit.
+  return std::ranges::all_of(stored().progress, [&](const auto& item) {
+    return item.second.epoch == stored().target_epoch();
+  });
+}
+
+ByText<PatternSubscribers> ConsumerGroup::Subscribers() const {
+  ByText<PatternSubscribers> out;
+  if (draft_.named_patterns().empty()) return out;
+  for (const auto& [id, member] : stored().members) {
+    if (member->pattern.empty()) continue;
+    if (const auto& caller = sessions_.at(id).caller) {
+      out[member->pattern].callers.push_back(*caller);
+    } else {
+      out[member->pattern].all_known = false;
+    }
+  }
+  for (auto& [pattern, subscribers] : out) {
+    auto& callers = subscribers.callers;
+    std::ranges::sort(callers, {}, [](const metadata::Caller& caller) {
+      return std::tie(caller.principal, caller.address, caller.super_user);
+    });
+    callers.erase(std::ranges::unique(callers).begin(), callers.end());
+  }
+  return out;
+}
+
+std::shared_ptr<AssignJob> ConsumerGroup::MakeAssignJob() const {
+  auto job = std::make_shared<AssignJob>(
+      AssignJob{.image = image_,
+                .epoch = stored().epoch(),
+                .assignor = AssignorOf(stored(), options_.consumer_assignors),
+                .matches = stored().patterns});
+  job->members.reserve(stored().members.size());
+  for (const auto& [id, member] : stored().members) {
+    const std::int64_t in_ms = sessions_.at(id).next_heartbeat_ms - now_.steady_ms;
+    job->members.push_back(
+        {id, member, in_ms < kAssigningMs ? kNever : in_ms, stored().TargetOf(id)});
+  }
+  return job;
+}
+
+// Null: none is needed now. New subscribers are matched before anything is assigned to them. New
+// topics wait for an assignment that is due, so that a stream of them cannot hold it up.
+std::shared_ptr<MatchJob> ConsumerGroup::MakeMatchJob(bool assign_due) {
+  const bool subscribers_changed = std::exchange(subscribers_changed_, false);
+  const std::size_t patterns = draft_.named_patterns().size();
+  const bool anew = patterns != stored().patterns.size() ||
+                    (subscribers_changed && Subscribers() != matched_for_);
+  const bool outdated = full_match_due_ || !unmatched_.empty();
+  if (patterns > 0 && !anew && (!outdated || assign_due)) return nullptr;
+  auto changes = std::exchange(unmatched_, {});
+  if (std::exchange(full_match_due_, false) || anew) changes.clear();
+  if (patterns == 0) return nullptr;
+  return std::make_shared<MatchJob>(
+      MatchJob{image_, Subscribers(), stored().patterns, std::move(changes)});
+}
+
+std::optional<GroupJob> ConsumerGroup::StartJob(std::uint64_t id) {
+  if (job_ || Pausing() || stored().members.empty()) return std::nullopt;
+  const bool assign_due = stored().epoch() > stored().target_epoch();
+  if (const auto match = MakeMatchJob(assign_due)) {
+    job_ = RunningJob{.id = id, .match = match};
+    return GroupJob{id, [match] { match->Run(); }};
+  }
+  if (!assign_due) return std::nullopt;
+  auto assign = MakeAssignJob();
+  job_ = RunningJob{.id = id, .assign = assign};
+  return GroupJob{id, [assign] { assign->Run(); }};
+}
+
+void ConsumerGroup::RollBack(const StoredConsumerGroup& applied, GroupTime now) {
+  now_ = now;
+  draft_ = ConsumerDraft(applied);
+  sessions_.merge(removed_);
+  StartSessions();
+  if (job_) job_->outdated = true;
+  matched_for_.clear();
+  review_due_ = subscribers_changed_ = true;
+  pause_until_ms_ = now.steady_ms + options_.retry_ms;
+}
+
+void ConsumerGroup::OnJobDone(std::uint64_t id) {
+  if (job_ && job_->id == id) job_->done = true;
+}
+
+bool ConsumerGroup::SubscribesToAny(const TopicChanges& changes) const {
+  return HasAnyOf(draft_.named_topics(), changes) ||
+         std::ranges::any_of(stored().patterns, [&](const auto& item) {
+           return HasAnyOf(item.second.topics, changes);
+         });
+}
+
+void ConsumerGroup::OnTopicsChanged(const TopicChangesPtr& changes) {
+  if (changes->names.empty()) return;
+  const bool subscribed = SubscribesToAny(*changes);
+  if (subscribed) review_due_ = true;
+  // A match that runs may yet bring a topic that has just gone.
+  const bool matching = job_ && job_->match;
+  const bool has_patterns = !draft_.named_patterns().empty();
+  if (!matching && !(has_patterns && (subscribed || changes->some_came))) return;
+  step_due_ = true;
+  if (unmatched_.size() < kUnmatchedMax) {
+    unmatched_.push_back(changes);
+  } else {
+    full_match_due_ = true;
+  }
+}
+
+void ConsumerGroup::OnRightsChanged(const std::optional<Principals>& principals) {
+  const bool matching = job_ && job_->match;
+  if (draft_.named_patterns().empty() && !matching) return;
+  // The matches rest on the rights of those whom they were made for, and of nobody else.
+  const auto concerned = [&](const auto& pattern) {
+    return std::ranges::any_of(pattern.second.callers, [&](const metadata::Caller& caller) {
+      return principals->contains(caller.principal);
+    });
+  };
+  const bool known = principals && !matching && !matched_for_.empty();
+  if (!known || std::ranges::any_of(matched_for_, concerned)) step_due_ = full_match_due_ = true;
+}
+
+std::int64_t ConsumerGroup::NextStepMs() const {
+  if (review_due_ || step_due_ || (job_ && job_->done)) return pause_until_ms_;
+  return std::max(earliest_deadline_ms_, pause_until_ms_);
+}
+
+}  // namespace kronika::broker

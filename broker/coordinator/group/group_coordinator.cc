@@ -1,0 +1,101 @@
+#include "broker/coordinator/group/group_coordinator.h"
+
+#include <fmt/core.h>
+
+#include <limits>
+
+#include "base/text/utf8.h"
+#include "broker/model/topic_creator.h"
+#include "proto/kafka/wire.h"
+
+namespace kronika::broker {
+
+GroupOptions ToGroupOptions(const metadata::BrokerSettings& settings) {
+  constexpr std::int64_t kMinuteMs = 60'000;
+  GroupOptions out;
+  out.initial_rebalance_delay_ms = settings.group_initial_rebalance_delay_ms;
+  out.session_timeout_min_ms = settings.group_session_timeout_min_ms;
+  out.session_timeout_max_ms = settings.group_session_timeout_max_ms;
+  out.members_max = settings.group_members_max;
+  out.offsets_retention_ms = settings.offsets_retention_minutes * kMinuteMs;
+  out.offsets_check_interval_ms = settings.offsets_check_interval_ms;
+  out.consumer_session_timeout_ms = settings.consumer_session_timeout_ms;
+  out.consumer_heartbeat_interval_ms = settings.consumer_heartbeat_interval_ms;
+  out.consumer_members_max = settings.consumer_members_max;
+  out.consumer_assignors = settings.consumer_assignors;
+  out.consumer_upgrade = settings.consumer_upgrade;
+  out.consumer_downgrade = settings.consumer_downgrade;
+  return out;
+}
+
+GroupCoordinator::GroupCoordinator(Environment environment)
+    : CoordinatorPartitions(kOffsetsTopic, {environment.loop, environment.image,
+                                            environment.partition, environment.stood_still}),
+      environment_(std::move(environment)) {}
+
+std::unique_ptr<PartitionState> GroupCoordinator::MakeState(const metadata::PartitionRef& place) {
+  return CoordinatorPartitions::MakeState(
+      place,
+      OffsetsContext{environment_.log, ToGroupOptions(environment_.settings), environment_.image});
+}
+
+void GroupCoordinator::OnImage(const metadata::Delta& delta) {
+  const auto before = std::exchange(last_image_, environment_.image());
+  const TopicChangesPtr changes = TopicChangesOf(
+      delta, before ? WithOtherTopicAcls(before->acls, last_image_->acls) : std::nullopt);
+  for (OffsetsPartition* partition : Led()) partition->OnImage(changes);
+}
+
+void GroupCoordinator::Call(std::string_view group, OffsetsPartition::Ask ask, GroupDone done) {
+  CoordinatorPartitions::Call(group, std::move(ask), Duration::zero(), std::move(done));
+}
+
+void GroupCoordinator::CallInTime(std::string_view group, OffsetsPartition::Ask ask,
+                                  GroupDone done) {
+  const std::chrono::milliseconds limit(environment_.settings.offsets_commit_timeout_ms);
+  CoordinatorPartitions::Call(group, std::move(ask), limit, std::move(done));
+}
+
+void GroupCoordinator::CommitInTransaction(CommitCall call, TransactionConfirmer& confirmer,
+                                           ConfirmRequest confirm, GroupDone done) {
+  OffsetsPartition* partition = Find(call.from.group);
+  if (!partition) return done({0, KafkaError::kNotCoordinator});
+  const PartitionId place = *PlaceOf(call.from.group);
+  confirm.producer = *call.transaction;
+  confirm.topic = place.topic;
+  confirm.partition = place.number;
+  auto ask = [&confirmer, confirm](ProducerAndEpoch, ConfirmationDone answered) {
+    confirmer.Confirm(confirm, std::move(answered));
+  };
+  auto confirmed = [this, alive = std::weak_ptr(alive_), call = std::move(call),
+                    done = std::move(done)](KafkaError refusal) mutable {
+    if (!alive.lock()) refusal = KafkaError::kNotCoordinator;
+    if (refusal != KafkaError::kNone) return done({0, refusal});
+    const std::string group = call.from.group;
+    CallInTime(
+        group,
+        [call = std::move(call)](Coordinator& coordinator, Ticket ticket, GroupTime now) mutable {
+          coordinator.Commit(ticket, std::move(call), now);
+        },
+        std::move(done));
+  };
+  partition->ConfirmTransaction(confirm.producer, ask, std::move(confirmed));
+}
+
+CoordinatorCounters GroupCoordinator::counters() const {
+  CoordinatorCounters out;
+  for (const auto& [place, partition] : all()) out += partition->counters();
+  return out;
+}
+
+std::string GroupCoordinator::NewMemberId(std::string_view prefix) {
+  constexpr std::size_t kSuffixBytes = 37;
+  // A text that is too long would be cut where it is written, and the members were one.
+  prefix = prefix.substr(0, kafka::kTextBytesMax - kSuffixBytes);
+  while (!IsUtf8(prefix)) prefix.remove_suffix(1);  // three times at most
+  const std::uint64_t high = environment_.rng.Next(), low = environment_.rng.Next();
+  return fmt::format("{}-{:08x}-{:04x}-{:04x}-{:04x}-{:012x}", prefix, high >> 32,
+                     (high >> 16) & 0xffff, high & 0xffff, low >> 48, low & 0xffffffffffff);
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,69 @@
+// GroupCoordinator: this broker's part in coordinating groups: which partition of
+// __consumer_offsets a group belongs to, and the doors of the Kafka handlers to it.
+//
+// The broker's loop. A consumer group belongs to the partition that Java's hash of its id names;
+// that partition's leader answers.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <memory>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/rng.h"
+#include "broker/coordinator/coordinator_partitions.h"
+#include "broker/coordinator/group/offsets_partition.h"
+#include "broker/coordinator/transaction/confirmer.h"
+#include "metadata/configs/broker_configs.h"
+#include "metadata/image/delta.h"
+
+namespace kronika::broker {
+
+GroupOptions ToGroupOptions(const metadata::BrokerSettings& settings);
+
+class GroupCoordinator : private CoordinatorPartitions<OffsetsPartition> {
+ public:
+  struct Environment {
+    Loop& loop;
+    Log& log;
+    Rng& rng;
+    std::function<metadata::ImagePtr()> image;
+    std::function<Partition*(const Uuid& topic, std::int32_t partition)> partition;
+    std::function<Duration()> stood_still;  // as CoordinatorEnvironment's
+    metadata::BrokerSettings settings;
+  };
+  explicit GroupCoordinator(Environment environment);
+
+  // What a replica of `place` keeps beside its log; null if it is of another topic.
+  std::unique_ptr<PartitionState> MakeState(const metadata::PartitionRef& place);
+  // Subscriptions follow the image, and offsets of topics that were deleted go.
+  void OnImage(const metadata::Delta& delta);
+
+  // As OffsetsPartition's, for the group's partition.
+  void Call(std::string_view group, OffsetsPartition::Ask ask, GroupDone done);
+  // For commits and whatever else is only a record: with offsets.commit.timeout.ms.
+  void CallInTime(std::string_view group, OffsetsPartition::Ask ask, GroupDone done);
+  // A commit with `call.transaction`. The caller sets `confirm`'s transactional id and `add`.
+  void CommitInTransaction(CommitCall call, TransactionConfirmer& confirmer, ConfirmRequest confirm,
+                           GroupDone done);
+
+  using CoordinatorPartitions::Confirmed;
+  using CoordinatorPartitions::Led;
+  using CoordinatorPartitions::WhenLoaded;
+
+  // As counted in partitions that have a replica here.
+  CoordinatorCounters counters() const;
+
+  // A fresh id for a new member: `prefix`-UUID.
+  std::string NewMemberId(std::string_view prefix);
+  const metadata::BrokerSettings& settings() const { return environment_.settings; }
+
+ private:
+  Environment environment_;
+  std::shared_ptr<const metadata::Image> last_image_;  // of OnImage
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,59 @@
+// OffsetsPartition: one partition of __consumer_offsets on this broker. It gives its batches
+// to the map, turns its coordinator's proposals into batches, and runs its jobs off the loop.
+//
+// The broker's loop; coordinator_partition.h has the invariants.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "base/log.h"
+#include "base/rarely.h"
+#include "broker/coordinator/coordinator_partition.h"
+#include "broker/coordinator/group/coordinator.h"
+
+namespace kronika::broker {
+
+struct OffsetsContext {
+  Log& log;
+  GroupOptions options = {};
+  std::function<std::shared_ptr<const metadata::Image>()> image = [] { return nullptr; };
+};
+
+using GroupDone = std::move_only_function<void(GroupAnswer)>;
+
+extern template class CoordinatorPartition<Coordinator, GroupMap>;
+
+class OffsetsPartition final : public CoordinatorPartition<Coordinator, GroupMap> {
+ public:
+  OffsetsPartition(CoordinatorEnvironment environment, OffsetsContext context);
+  ~OffsetsPartition() override;
+
+  // PartitionState
+  void Load(std::string_view key, std::string_view value) override;
+  void Apply(const Slice& batch, const wal::BatchHeader& header) override;
+  Status Soundness() const override { return soundness_; }
+  void Clear() override;
+
+  // Has the transaction's coordinator confirm this partition, which the producer's commits need.
+  void ConfirmTransaction(ProducerAndEpoch producer, const AskCoordinator& ask,
+                          ConfirmationDone done);
+  // There is a new image.
+  void OnImage(const TopicChangesPtr& changes);
+  // Of all leaderships here.
+  CoordinatorCounters counters() const;
+
+ private:
+  std::unique_ptr<Coordinator> MakeCoordinator(Term term) override;
+  void OnCoordinatorEnds(const Coordinator& ending) override { past_ += ending.counters(); }
+  AppendRequest ToAppend(const GroupProposal& proposal) const override;
+  KafkaError OnRefusal(const GroupProposal& proposal, KafkaError error) override;
+  bool StartWork(GroupOutput& output) override;
+
+  OffsetsContext context_;
+  Status soundness_;          // the first pair or batch that the map could not take
+  CoordinatorCounters past_;  // of the coordinators before
+  Rarely too_large_;
+};
+
+}  // namespace kronika::broker

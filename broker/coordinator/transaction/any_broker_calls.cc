@@ -1,0 +1,47 @@
+#include "broker/coordinator/transaction/any_broker_calls.h"
+
+#include <utility>
+
+namespace kronika::broker {
+
+AnyBrokerCalls::AnyBrokerCalls(Loop& loop, raft::Calls& peers, BrokerId self)
+    : loop_(loop),
+      peers_(peers),
+      self_(self),
+      here_(loop, 1, [this](BrokerId, auto call, auto answer) {
+        return SendHere(std::move(call), std::move(answer));
+      }) {}
+
+bool AnyBrokerCalls::SendHere(std::optional<raft::Call> call,
+                              std::optional<raft::CallAnswer> answer) {
+  if (call) here_.OnCall(self_, *call);
+  if (answer) {
+    loop_.Post([this, alive = std::weak_ptr(alive_), answer = std::move(*answer)]() mutable {
+      if (alive.lock()) here_.OnAnswer(self_, std::move(answer));
+    });
+  }
+  return true;
+}
+
+void AnyBrokerCalls::SetHandler(CallKind kind, raft::Calls::Handler handler) {
+  const auto guarded = [alive = std::weak_ptr(alive_), handler = std::move(handler)](
+                           BrokerId from, const raft::Call& call, Done<Slice> answer) {
+    if (!alive.lock()) return answer(Fail(ErrorCode::kShutdown, "the broker is stopping"));
+    handler(from, call, std::move(answer));
+  };
+  peers_.SetHandler(std::to_underlying(kind), guarded);
+  here_.SetHandler(std::to_underlying(kind), guarded);
+}
+
+void AnyBrokerCalls::Start(BrokerId to, CallKind kind, Slice payload, Duration timeout,
+                           Done<Slice> done) {
+  if (!alive_) return;
+  raft::Calls& calls = to == self_ ? here_ : peers_;
+  calls.Start(
+      to, std::to_underlying(kind), std::move(payload), timeout,
+      [alive = std::weak_ptr(alive_), done = std::move(done)](Result<Slice> answer) mutable {
+        if (alive.lock()) done(std::move(answer));
+      });
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,32 @@
+// AnyBrokerCalls: raft::Calls whose target may be this broker. Such a call skips the network, and
+// has the same handler and time limit.
+//
+// The broker's loop. `done` never runs inside Start. Neither it nor a handler runs after Stop.
+#pragma once
+
+#include <memory>
+
+#include "broker/rpc/calls.h"
+#include "raft/calls.h"
+
+namespace kronika::broker {
+
+class AnyBrokerCalls {
+ public:
+  AnyBrokerCalls(Loop& loop, raft::Calls& peers, BrokerId self);
+
+  void SetHandler(CallKind kind, raft::Calls::Handler handler);
+  void Start(BrokerId to, CallKind kind, Slice payload, Duration timeout, Done<Slice> done);
+  void Stop() { alive_.reset(); }
+
+ private:
+  bool SendHere(std::optional<raft::Call> call, std::optional<raft::CallAnswer> answer);
+
+  Loop& loop_;
+  raft::Calls& peers_;
+  const BrokerId self_;
+  raft::Calls here_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,153 @@
+#include "broker/coordinator/transaction/marker_calls.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/planted.h"
+
+namespace kronika::broker {
+namespace {
+
+using namespace std::chrono_literals;
+
+// The time limit starts short, for a leader that hangs, and grows, for one whose disks are slow.
+constexpr Duration kPatienceFirst = 2s;
+constexpr Duration kPatienceMax = 16s;
+constexpr Duration kPauseStep = 10ms;
+// The pause grows up to this many steps. By then 12 s have passed, and the log is told.
+constexpr int kFailuresMax = 50;
+
+}  // namespace
+
+MarkerCalls::MarkerCalls(Environment environment) : environment_(std::move(environment)) {
+  environment_.calls.SetHandler(CallKind::kWriteMarkers,
+                                [this](BrokerId from, const raft::Call& call, Done<Slice> answer) {
+                                  const auto payload = DecodeMarkers(call.payload.bytes());
+                                  if (!payload) return answer(std::unexpected(payload.error()));
+                                  Write(from, *payload, std::move(answer));
+                                });
+}
+
+void MarkerCalls::Send(MarkerJob job) {
+  const std::set<PartitionId> partitions = job.order.partitions.Ids();
+  Route({.job = std::make_shared<const MarkerJob>(std::move(job)),
+         .partitions = {partitions.begin(), partitions.end()},
+         .patience = kPatienceFirst});
+}
+
+void MarkerCalls::Route(Attempt attempt) {
+  const auto job = attempt.job;
+  if (job->coordinator.expired()) return;
+  const metadata::ImagePtr image = environment_.image();
+  const bool proves_deletion = image->applied >= job->order.partitions.metadata_index ||
+                               KRONIKA_PLANTED("stale-image-skips-marker");
+  std::map<BrokerId, std::vector<MarkersPayload::Target>> by_leader;
+  std::vector<PartitionId> deleted;
+  std::vector<PartitionId> leaderless;
+  for (const PartitionId& partition : std::exchange(attempt.partitions, {})) {
+    const auto led = environment_.leadership.Find(partition.topic, partition.number);
+    const auto topic = KRONIKA_PLANTED("hidden-topic-gets-no-marker")
+                           ? image->FindTopic(partition.topic)
+                           : image->FindStoredTopic(partition.topic);
+    if (proves_deletion && !topic) {
+      deleted.push_back(partition);
+    } else if (led.leader == kNoBroker) {
+      leaderless.push_back(partition);
+    } else {
+      by_leader[led.leader].push_back({partition, led.leader_epoch});
+    }
+  }
+  for (auto& [leader, targets] : by_leader) Ask(leader, attempt, std::move(targets));
+  attempt.partitions = std::move(leaderless);
+  Retry(std::move(attempt), KafkaError::kLeaderNotAvailable);
+  if (!deleted.empty() && !job->coordinator.expired()) job->marked(deleted);
+}
+
+void MarkerCalls::Ask(BrokerId leader, Attempt attempt,
+                      std::vector<MarkersPayload::Target> targets) {
+  for (const auto& target : targets) attempt.partitions.push_back(target.partition);
+  const MarkersPayload payload{.process_nonce = environment_.process_nonce,
+                               .number = ++calls_sent_,
+                               .marker = attempt.job->order.marker,
+                               .targets = std::move(targets)};
+  const Duration patience = attempt.patience;
+  environment_.calls.Start(
+      leader, CallKind::kWriteMarkers, EncodeMarkers(payload), patience,
+      [this, attempt = std::move(attempt)](const Result<Slice>& answer) mutable {
+        OnAnswer(std::move(attempt), answer);
+      });
+}
+
+void MarkerCalls::OnAnswer(Attempt attempt, const Result<Slice>& answer) {
+  const auto job = attempt.job;
+  if (job->coordinator.expired()) return;
+  if (!answer && answer.error().code == ErrorCode::kTimedOut)
+    attempt.patience = std::min(2 * attempt.patience, kPatienceMax);
+  const auto asked = std::exchange(attempt.partitions, {});
+  const auto errors = DecodeErrors(answer, asked.size(), KafkaError::kBrokerNotAvailable);
+  std::vector<PartitionId> marked;
+  KafkaError why = KafkaError::kNone;
+  for (std::size_t i = 0; i < asked.size(); ++i) {
+    // A partition that knows a later epoch of the producer has nothing open of this one.
+    if (errors[i] == KafkaError::kNone || errors[i] == KafkaError::kInvalidProducerEpoch) {
+      marked.push_back(asked[i]);
+    } else {
+      attempt.partitions.push_back(asked[i]);
+      why = errors[i];
+    }
+  }
+  Retry(std::move(attempt), why);
+  if (!marked.empty()) job->marked(marked);
+}
+
+// `why` is the error of the attempt's last partition.
+void MarkerCalls::Retry(Attempt attempt, KafkaError why) {
+  if (attempt.partitions.empty()) return;
+  Loop& loop = environment_.loop;
+  attempt.failures = std::min(attempt.failures + 1, kFailuresMax);
+  if (attempt.failures == kFailuresMax && stuck_line_.Next(loop.Now())) {
+    const MarkerOrder& order = attempt.job->order;
+    const PartitionId partition = attempt.partitions.back();
+    environment_.log.Warn("the transaction of {:?} cannot end until {}-{} takes its marker: {}",
+                          order.transactional_id, order.partitions.topics.at(partition.topic).name,
+                          partition.number, Name(why));
+  }
+  const Duration pause = attempt.failures * kPauseStep;
+  loop.RunAfter(pause,
+                [this, alive = std::weak_ptr(alive_), attempt = std::move(attempt)]() mutable {
+                  if (alive.lock()) Route(std::move(attempt));
+                });
+}
+
+void MarkerCalls::Write(BrokerId from, const MarkersPayload& payload, Done<Slice> answer) {
+  const bool takes_late_calls = KRONIKA_PLANTED("late-marker-call-taken");
+  std::uint64_t& last = last_taken_[{from, payload.process_nonce}];
+  if (payload.number <= last && !takes_late_calls)
+    return answer(Fail(ErrorCode::kUnavailable, "a later call for markers came first"));
+  last = payload.number;
+
+  struct Gathered {
+    std::vector<KafkaError> errors;
+    std::size_t missing;
+    Done<Slice> answer;
+  };
+  const std::size_t count = payload.targets.size();
+  if (count == 0) return answer(Slice());
+  const auto gathered = std::make_shared<Gathered>(
+      Gathered{std::vector<KafkaError>(count), count, std::move(answer)});
+  for (std::size_t i = 0; i < count; ++i) {
+    auto done = [gathered, i](const AppendResult& result) {
+      gathered->errors[i] = result.error;
+      if (--gathered->missing == 0) gathered->answer(EncodeErrors(gathered->errors));
+    };
+    const auto& [place, leader_epoch] = payload.targets[i];
+    Partition* partition = environment_.partition(place.topic, place.number);
+    if (partition && (partition->Status().leader_epoch == leader_epoch || takes_late_calls)) {
+      partition->AppendMarker(payload.marker, std::move(done));
+    } else {
+      done({.error = KafkaError::kNotLeaderOrFollower});
+    }
+  }
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,30 @@
+// TransactionParts: the classes of this folder, put together for one broker. The broker's loop.
+#pragma once
+
+#include "broker/coordinator/transaction/confirm_calls.h"
+#include "broker/coordinator/transaction/marker_calls.h"
+#include "broker/model/admin_forwarder.h"
+#include "metadata/configs/broker_configs.h"
+
+namespace kronika::broker {
+
+struct TransactionParts {
+  struct Environment {
+    Transactions::Environment replicas;
+    Log& log;
+    raft::Calls& peers;
+    const LeadershipView& leadership;
+    AdminForwarder& admin;
+    const metadata::BrokerSettings& settings;
+    BrokerId self;
+    std::uint64_t process_nonce = 0;
+  };
+  explicit TransactionParts(const Environment& with);
+
+  AnyBrokerCalls calls;
+  MarkerCalls markers;
+  Transactions transactions;
+  ConfirmCalls confirmer;
+};
+
+}  // namespace kronika::broker

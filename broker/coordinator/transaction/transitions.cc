@@ -1,0 +1,157 @@
+#include "broker/coordinator/transaction/transitions.h"
+
+#include <utility>
+
+#include "base/check.h"
+#include "base/planted.h"
+
+namespace kronika::broker {
+namespace {
+
+using enum TransactionState;
+
+Transition Refuse(KafkaError error) {
+  return {.answer = TransactionAnswer{.error = error}};
+}
+
+StoredTransaction Following(const StoredTransaction& now, TransactionState state,
+                            std::int64_t wall_ms) {
+  StoredTransaction next = now;
+  next.state = state;
+  next.previous_producer_id = now.producer.id;
+  next.updated_ms = wall_ms;
+  return next;
+}
+
+ProducerAndEpoch ProducerAfter(const StoredTransaction& decided) {
+  return decided.next_producer_id < 0 ? decided.producer
+                                      : ProducerAndEpoch{decided.next_producer_id, 0};
+}
+
+// Whether the last raise of the epoch, or change of the id, was made for this producer.
+bool MissedLastRaise(ProducerAndEpoch producer, const StoredTransaction& now) {
+  const bool id_changed = now.last_epoch >= kLastProducerEpoch;
+  return now.last_epoch >= 0 && producer.epoch == now.last_epoch &&
+         producer.id == (id_changed ? now.previous_producer_id : now.producer.id);
+}
+
+// Whether the last transaction was this producer's, and its end raised the epoch.
+bool EndRaised(ProducerAndEpoch producer, const StoredTransaction& now) {
+  const bool complete = now.state == kCompleteCommit || now.state == kCompleteAbort;
+  return complete && now.second_version && MissedLastRaise(producer, now);
+}
+
+KafkaError CheckProducer(ProducerAndEpoch producer, const StoredTransaction& now) {
+  if (!now.known() || producer.id != now.producer.id) return KafkaError::kInvalidProducerIdMapping;
+  return producer.epoch == now.producer.epoch ? KafkaError::kNone : KafkaError::kProducerFenced;
+}
+
+Transition Prepare(const StoredTransaction& now, TransactionState decision, bool raise_epoch,
+                   const TransitionInputs& inputs) {
+  StoredTransaction next = Following(now, decision, inputs.wall_ms);
+  next.second_version = raise_epoch;
+  if (!now.ongoing()) next.started_ms = inputs.wall_ms;
+  if (!raise_epoch) return {.next = std::move(next)};
+  if (now.producer.epoch >= kLastProducerEpoch) {
+    if (inputs.fresh_producer_id < 0) return {.needs_producer_id = true};
+    next.next_producer_id = inputs.fresh_producer_id;
+  }
+  next.last_epoch = now.producer.epoch;
+  if (next.producer.epoch < INT16_MAX) ++next.producer.epoch;
+  return {.next = std::move(next)};
+}
+
+Transition Step(const StoredTransaction& now, const InitProducerCall& call,
+                const TransitionInputs& inputs) {
+  if (!now.known() && !inputs.room_for_id) return Refuse(KafkaError::kPolicyViolation);
+  const bool behind = now.known() && call.was && *call.was != now.producer;
+  if (behind && (now.ongoing() || !MissedLastRaise(*call.was, now)))
+    return Refuse(KafkaError::kProducerFenced);
+  if (now.ongoing()) return Fence(now, inputs);
+
+  StoredTransaction next = Following(now, kEmpty, inputs.wall_ms);
+  next.timeout_ms = call.timeout_ms;
+  next.started_ms = -1;
+  if (behind) {
+    next.previous_producer_id = now.previous_producer_id;  // this answer may be lost as well
+  } else {
+    next.last_epoch = call.was ? now.producer.epoch : std::int16_t{-1};
+    if (now.known() && now.producer.epoch < kLastProducerEpoch) {
+      ++next.producer.epoch;
+    } else if (inputs.fresh_producer_id >= 0) {
+      next.producer = {inputs.fresh_producer_id, 0};
+    } else {
+      return {.needs_producer_id = true};
+    }
+  }
+  if (!now.known()) next.previous_producer_id = next.producer.id;
+  const TransactionAnswer answer{.producer = next.producer};
+  return {.next = std::move(next), .answer = answer};
+}
+
+Transition Step(const StoredTransaction& now, const PartitionsCall& call,
+                const TransitionInputs& inputs) {
+  if (const KafkaError error = CheckProducer(call.producer, now); error != KafkaError::kNone)
+    return Refuse(error);
+  std::set<PartitionId> missing = call.partitions.Ids();
+  if (now.ongoing())
+    std::erase_if(missing, [&](PartitionId each) { return now.partitions.Contains(each); });
+  if (call.kind == PartitionsCall::Kind::kVerify || (now.ongoing() && missing.empty()))
+    return {.answer = TransactionAnswer{.missing = std::move(missing)}};
+
+  StoredTransaction next = Following(now, kOngoing, inputs.wall_ms);
+  next.partitions.Add(call.partitions);
+  if (!inputs.room_for_partitions || next.partitions.RecordBytes() > kTransactionBytesMax)
+    return Refuse(KafkaError::kPolicyViolation);
+  next.second_version = call.kind == PartitionsCall::Kind::kAddByLeader;
+  next.last_epoch = -1;  // the producer has shown that it knows its epoch
+  if (!now.ongoing()) next.started_ms = inputs.wall_ms;
+  return {.next = std::move(next), .answer = TransactionAnswer{}};
+}
+
+Transition Step(const StoredTransaction& now, const EndTransactionCall& call,
+                const TransitionInputs& inputs) {
+  if (Repeats(call, now)) return {.answer = TransactionAnswer{.producer = now.producer}};
+  if (call.second_version && EndRaised(call.producer, now))
+    return Refuse(KafkaError::kInvalidTxnState);
+  if (const KafkaError error = CheckProducer(call.producer, now); error != KafkaError::kNone)
+    return Refuse(error);
+  // In the second version a client cannot know whether one of its batches began the transaction.
+  const bool may_be_empty = call.second_version && !call.commit;
+  if (!now.ongoing() && !may_be_empty) return Refuse(KafkaError::kInvalidTxnState);
+  const bool raise_epoch = call.second_version && !KRONIKA_PLANTED("end-keeps-epoch");
+  Transition out = Prepare(now, call.commit ? kPrepareCommit : kPrepareAbort, raise_epoch, inputs);
+  if (out.next) out.answer = TransactionAnswer{.producer = ProducerAfter(*out.next)};
+  return out;
+}
+
+}  // namespace
+
+Transition Decide(const StoredTransaction& now, const TransactionCall& call,
+                  const TransitionInputs& inputs) {
+  KRONIKA_CHECK(!now.decided());
+  return std::visit([&](const auto& each) { return Step(now, each, inputs); }, call);
+}
+
+Transition Fence(const StoredTransaction& now, const TransitionInputs& inputs) {
+  return Prepare(now, kPrepareAbort, /*raise_epoch=*/true, inputs);
+}
+
+StoredTransaction Completed(const StoredTransaction& decided, std::int64_t wall_ms) {
+  StoredTransaction next = Following(
+      decided, decided.state == kPrepareCommit ? kCompleteCommit : kCompleteAbort, wall_ms);
+  next.producer = ProducerAfter(decided);
+  next.next_producer_id = -1;
+  next.partitions = {};
+  return next;
+}
+
+bool Repeats(const EndTransactionCall& call, const StoredTransaction& complete) {
+  if (complete.state != (call.commit ? kCompleteCommit : kCompleteAbort)) return false;
+  if (!call.second_version && call.producer == complete.producer) return true;
+  // A client that resumes a transaction, as Flink does, may repeat a commit in the first version.
+  // An abort in that version must fail here: its producer would go on with the old epoch.
+  return (call.second_version || call.commit) && EndRaised(call.producer, complete);
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,70 @@
+// OffsetCommit (key 8), versions 2-10: stores offsets for a consumer group, as its members or a
+// client outside of it ask.
+//
+//   v2-v4   a retention time, in place of offsets.retention.minutes; -1: that
+//   v6      the leader epoch of the last record that was consumed
+//   v7      static members
+//   v9      members of the new protocol, with their epochs; GROUP_ID_NOT_FOUND
+//   v10     topics by id
+//
+// offsets_to_commit.h says which offsets are refused.
+#include "proto/kafka/offset_commit.h"
+
+#include "base/text/utf8.h"
+#include "broker/kafka/api/group_answer.h"
+#include "broker/kafka/api/offsets_to_commit.h"
+#include "broker/kafka/api/serve.h"
+
+namespace kronika::broker {
+namespace {
+
+using kafka::OffsetCommitRequest;
+using kafka::OffsetCommitResponse;
+
+constexpr std::int16_t kMemberEpochsFirstVersion = 9;
+constexpr std::int16_t kCommitTopicIdsFirstVersion = 10;
+constexpr std::int64_t kRetentionOfTheBroker = -1;
+
+void Answer(const Services& services, const RequestContext&, Allowed<OffsetCommitRequest> request,
+            Reply<OffsetCommitResponse> reply) {
+  if (!IsUtf8(request->group_id))
+    return reply(MakeErrorResponse(*request, KafkaError::kInvalidGroupId));
+  OffsetCommitResponse response = MakeErrorResponse(*request, KafkaError::kNone);
+  CommitCall call{.from = ToMember(*request, request->generation_id_or_member_epoch),
+                  .retention_ms = {},
+                  .offsets = {}};
+  if (request->retention_time_ms != kRetentionOfTheBroker)
+    call.retention_ms = request->retention_time_ms;
+  call.knows_member_epochs = reply.version() >= kMemberEpochsFirstVersion;
+  const bool by_id = reply.version() >= kCommitTopicIdsFirstVersion;
+  const auto image = services.metadata->Image();
+  for (std::size_t t = 0; t < request->topics.size(); ++t) {
+    const auto& asked = request->topics[t];
+    const auto topic = by_id ? image->FindTopic(asked.topic_id) : image->FindTopic(asked.name);
+    for (std::size_t p = 0; p < asked.partitions.size(); ++p) {
+      response.topics[t].partitions[p].error_code =
+          by_id && !topic
+              ? KafkaError::kUnknownTopicId
+              : TakeOffset(services, *image, topic.get(), ToOffset(asked.partitions[p]), call);
+    }
+  }
+  auto done = [response = std::move(response),
+               reply = std::move(reply)](GroupAnswer answer) mutable {
+    KafkaError error = UnpackError(answer);
+    if (error == KafkaError::kGroupIdNotFound && reply.version() < kMemberEpochsFirstVersion)
+      error = KafkaError::kIllegalGeneration;
+    AnswerTaken(response, error);
+    reply(response);
+  };
+  services.groups->CallInTime(
+      request->group_id,
+      [call = std::move(call)](Coordinator& coordinator, Ticket ticket, GroupTime now) mutable {
+        coordinator.Commit(ticket, std::move(call), now);
+      },
+      std::move(done));
+}
+
+}  // namespace
+}  // namespace kronika::broker
+
+KRONIKA_SERVE_WITH(OffsetCommit, &broker::Answer)

@@ -1,0 +1,92 @@
+// ListGroups (key 16), versions 0-5: the groups that this broker coordinates.
+//
+//   v4   only those in some states, by name in any case
+//   v5   only those of some types: "classic" or "consumer"
+//
+// Clients ask every broker, and some give up at the first error. So a partition whose leader begins
+// is waited for, and only one that is not ready in time is COORDINATOR_LOAD_IN_PROGRESS; each
+// partition's leadership is confirmed by a quorum (safety rule C1), and the groups of one that is
+// led elsewhere by now are left out.
+#include "proto/kafka/list_groups.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "broker/kafka/api/group_answer.h"
+#include "broker/kafka/api/serve.h"
+
+namespace kronika::broker {
+namespace {
+
+using kafka::ListGroupsRequest;
+using kafka::ListGroupsResponse;
+
+// An election takes less, and clients wait longer for an answer.
+constexpr Duration kListGroupsTimeout = std::chrono::seconds(5);
+
+bool EqualNoCase(std::string_view a, std::string_view b) {
+  return std::ranges::equal(a, b, [](char x, char y) {
+    const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; };
+    return lower(x) == lower(y);
+  });
+}
+
+bool Passes(const std::vector<std::string_view>& filter, std::string_view value) {
+  return filter.empty() ||
+         std::ranges::any_of(filter, [&](auto wanted) { return EqualNoCase(wanted, value); });
+}
+
+class GroupListing : public std::enable_shared_from_this<GroupListing> {
+ public:
+  GroupListing(ListGroupsRequest request, Reply<ListGroupsResponse> reply)
+      : request_(std::move(request)), reply_(std::move(reply)) {}
+
+  void Start(GroupCoordinator& groups) {
+    groups.WhenLoaded(kListGroupsTimeout, [self = shared_from_this(), &groups](bool loaded) {
+      if (loaded) return self->Ask(groups);
+      self->reply_(MakeErrorResponse(self->request_, KafkaError::kCoordinatorLoadInProgress));
+    });
+  }
+
+ private:
+  void Ask(GroupCoordinator& groups) {
+    const auto led = groups.Led();
+    waiting_ = led.size();
+    if (waiting_ == 0) return reply_(response_);
+    for (OffsetsPartition* partition : led) {
+      partition->Confirmed([self = shared_from_this()](KafkaError error, const GroupMap*,
+                                                       const Coordinator* coordinator) {
+        if (error == KafkaError::kNone) self->Add(*coordinator);
+        if (--self->waiting_ == 0) self->reply_(self->response_);
+      });
+    }
+  }
+
+  void Add(const Coordinator& coordinator) {
+    for (const auto& [name, group] : coordinator.List()) {
+      const std::string_view type = group.consumer_state ? "consumer" : "classic";
+      if (!Passes(request_.types_filter, type)) continue;
+      if (!Passes(request_.states_filter, group.state_name())) continue;
+      auto& out = response_.groups.emplace_back();
+      out.group_id = name;
+      out.protocol_type = group.protocol_type;
+      out.group_state = group.state_name();
+      out.group_type = type;
+    }
+  }
+
+  const ListGroupsRequest request_;
+  Reply<ListGroupsResponse> reply_;
+  ListGroupsResponse response_;
+  std::size_t waiting_ = 0;
+};
+
+void Answer(const Services& services, const RequestContext&, Allowed<ListGroupsRequest> request,
+            Reply<ListGroupsResponse> reply) {
+  std::make_shared<GroupListing>(std::move(*request), std::move(reply))->Start(*services.groups);
+}
+
+}  // namespace
+}  // namespace kronika::broker
+
+KRONIKA_SERVE_WITH(ListGroups, &broker::Answer)

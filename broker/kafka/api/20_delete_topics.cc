@@ -1,0 +1,142 @@
+// DeleteTopics (key 20), versions 1-6: any broker takes it; the controller decides.
+//
+//   v1-v5   names
+//   v5      messages in the answer
+//   v6      names or ids; an entry has one of the two
+//           tagged, for `kronika topic`: the intent, and the list of hidden topics (decision 0034)
+#include "proto/kafka/delete_topics.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/check.h"
+#include "broker/kafka/api/serve.h"
+#include "metadata/controller/hidden_topics.h"
+#include "metadata/controller/topic_rules.h"
+#include "metadata/image/format_version.h"
+
+namespace kronika::broker {
+namespace {
+
+using kafka::DeleteTopicsRequest;
+using kafka::DeleteTopicsResponse;
+using Deleted = DeleteTopicsResponse::Topic;
+
+constexpr std::int16_t kIdsFirstVersion = 6;
+
+struct DeleteCall {
+  Reply<DeleteTopicsResponse> reply;
+  DeleteTopicsResponse response;
+  std::vector<TopicRef> topics;        // sent to the controller
+  std::vector<std::size_t> positions;  // where their results belong
+  const MetadataView* lists_hidden_of = nullptr;
+};
+
+void ListHidden(const metadata::Image& image, DeleteTopicsResponse& response) {
+  for (const auto& topic : metadata::HiddenTopics(image)) {
+    response.hidden_topics.push_back(
+        {.name = topic->name,
+         .topic_id = topic->id,
+         .partitions = static_cast<std::int32_t>(topic->partitions.size()),
+         .from_ms = topic->hidden->from_ms,
+         .until_ms = topic->hidden->until_ms});
+  }
+}
+
+void Finish(DeleteCall call, const std::vector<TopicOutcome>& outcomes) {
+  KRONIKA_CHECK(outcomes.size() == call.positions.size());
+  for (std::size_t i = 0; i < call.positions.size(); ++i) {
+    Deleted& out = call.response.responses[call.positions[i]];
+    const TopicOutcome& outcome = outcomes[i];
+    out.error_code = outcome.error;
+    if (!outcome.name.empty()) out.name = outcome.name;
+    if (!outcome.id.IsZero()) out.topic_id = outcome.id;
+    if (outcome.error != KafkaError::kNone) {
+      out.error_message =
+          outcome.text.empty() ? std::string(kafka::Text(outcome.error)) : outcome.text;
+    }
+  }
+  if (call.lists_hidden_of) ListHidden(*call.lists_hidden_of->Image(), call.response);
+  call.reply(call.response);
+}
+
+std::vector<TopicRef> ReadTopics(const DeleteTopicsRequest& request, std::int16_t version) {
+  std::vector<TopicRef> out;
+  if (version < kIdsFirstVersion) {
+    for (const auto name : request.topic_names) out.push_back({.name = std::string(name)});
+    return out;
+  }
+  // No topic's name is longer, and the controller refuses what is left of a longer one.
+  const auto new_name =
+      std::string_view(request.new_name).substr(0, metadata::kTopicNameBytesMax + 1);
+  for (const auto& topic : request.topics) {
+    out.push_back({.name = std::string(topic.name.value_or(std::string_view{})),
+                   .id = topic.topic_id,
+                   .intent = static_cast<metadata::DeleteIntent>(request.intent),
+                   .new_name = std::string(new_name)});
+  }
+  return out;
+}
+
+// A controller with an earlier program would refuse the call as malformed.
+Status CheckIntent(const metadata::Image& image, metadata::DeleteIntent intent) {
+  if (intent != metadata::DeleteIntent::kUndoAs) return {};
+  return metadata::NeedsFormatVersion(image, metadata::kVersionOfUndeleteAs);
+}
+
+void Add(DeleteCall& call, const metadata::Image& image, const TopicRef& topic, bool is_duplicate) {
+  const std::size_t position = call.response.responses.size();
+  Deleted& out = call.response.responses.emplace_back();
+  out.name.reset();
+  if (!topic.name.empty() || call.reply.version() < kIdsFirstVersion) out.name = topic.name;
+  out.topic_id = topic.id;
+  if (is_duplicate) {
+    out.error_code = KafkaError::kInvalidRequest;
+    out.error_message = "the topic is in the request more than once";
+  } else if (topic.name.empty() == topic.id.IsZero()) {
+    out.error_code = KafkaError::kInvalidRequest;
+    out.error_message = "give either a name or an id";
+  } else if (topic.intent > metadata::DeleteIntent::kUndoAs) {
+    out.error_code = KafkaError::kInvalidRequest;
+    out.error_message = "this broker does not know the request's intent: upgrade it";
+  } else if (const Status known = CheckIntent(image, topic.intent); !known) {
+    out.error_code = KafkaError::kUnsupportedVersion;
+    out.error_message = known.error().text;
+  } else {
+    call.positions.push_back(position);
+    call.topics.push_back(topic);
+  }
+}
+
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<DeleteTopicsRequest> request, Reply<DeleteTopicsResponse> reply) {
+  DeleteCall call{.reply = std::move(reply), .response = {}, .topics = {}, .positions = {}};
+  const auto topics = ReadTopics(*request, context.version);
+  std::map<std::pair<std::string, Uuid>, int> times;
+  for (const auto& topic : topics) ++times[{topic.name, topic.id}];
+  for (const auto& topic : topics) {
+    // Once by name and once by id is twice, too.
+    const auto known = services.metadata->Image()->FindTopic(topic.id);
+    if (!known || !topic.name.empty() || !times.contains({known->name, Uuid{}})) continue;
+    ++times[{known->name, Uuid{}}];
+    ++times[{topic.name, topic.id}];
+  }
+  const auto image = services.metadata->Image();
+  for (const auto& topic : topics) Add(call, *image, topic, times[{topic.name, topic.id}] > 1);
+  if (request->list_hidden) call.lists_hidden_of = services.metadata;
+  if (call.topics.empty()) return Finish(std::move(call), {});
+  const Instant deadline =
+      services.loop->Now() + std::chrono::milliseconds(std::max(request->timeout_ms, 0));
+  auto forwarded = call.topics;
+  services.admin->DeleteTopics(
+      std::move(forwarded), deadline, *context.caller,
+      [call = std::move(call)](std::vector<TopicOutcome> outcomes) mutable {
+        Finish(std::move(call), outcomes);
+      });
+}
+
+}  // namespace
+}  // namespace kronika::broker
+
+KRONIKA_SERVE_WITH(DeleteTopics, &broker::Answer)

@@ -1,0 +1,152 @@
+// DescribeAcls, CreateAcls and DeleteAcls (keys 29 to 31), versions 1-3.
+//
+// ACLs can be written in every rights mode, so that they are in place before they are enforced.
+// Before metadata version 3 the answer is SECURITY_DISABLED, as Kafka's is without an authorizer:
+// tools that copy a cluster go on then.
+#include <tuple>
+
+#include "broker/kafka/api/serve.h"
+#include "metadata/image/format_version.h"
+#include "proto/kafka/create_acls.h"
+#include "proto/kafka/delete_acls.h"
+#include "proto/kafka/describe_acls.h"
+
+namespace kronika::broker {
+namespace {
+
+using kafka::CreateAclsRequest;
+using kafka::CreateAclsResponse;
+using kafka::DeleteAclsRequest;
+using kafka::DeleteAclsResponse;
+using kafka::DescribeAclsRequest;
+using kafka::DescribeAclsResponse;
+using metadata::Acl;
+
+constexpr Duration kAclsTimeout =
+    std::chrono::seconds(20);  // the requests have no limit of their own
+
+// What is no address stays as it is.
+std::string ReadHost(std::string_view host) {
+  const std::string address = metadata::NormalAddress(host);
+  return address.empty() ? std::string(host) : address;
+}
+
+template <class Filter>
+metadata::AclFilter ReadFilter(const Filter& in) {
+  metadata::AclFilter out{.type = metadata::ResourceType{in.resource_type_filter},
+                          .pattern = metadata::PatternType{in.pattern_type_filter},
+                          .operation = metadata::Operation{in.operation},
+                          .permission = metadata::Permission{in.permission_type}};
+  if (in.resource_name_filter) out.name = *in.resource_name_filter;
+  if (in.principal_filter) out.principal = *in.principal_filter;
+  if (in.host_filter) out.host = ReadHost(*in.host_filter);
+  return out;
+}
+
+template <class Out>
+void TellResource(const Acl& acl, Out& out) {
+  out.resource_type = std::to_underlying(acl.type);
+  out.resource_name = acl.name;
+  out.pattern_type = std::to_underlying(acl.pattern);
+}
+
+template <class Out>
+void TellRule(const Acl& acl, Out& out) {
+  out.principal = acl.principal;
+  out.host = acl.host;
+  out.operation = std::to_underlying(acl.operation);
+  out.permission_type = std::to_underlying(acl.permission);
+}
+
+template <class Out>
+void TellError(const AccessOutcome& outcome, Out& out) {
+  out.error_code = outcome.error;
+  out.error_message.reset();
+  if (outcome.error != KafkaError::kNone) out.error_message = outcome.text;
+}
+
+AccessOutcome CheckVersion(const metadata::Image& image) {
+  const Status known = metadata::NeedsFormatVersion(image, metadata::kVersionOfRights);
+  return known ? AccessOutcome{} : AccessOutcome{KafkaError::kSecurityDisabled, known.error().text};
+}
+
+void Forward(const Services& services, const RequestContext& context,
+             std::vector<metadata::AccessChange> changes,
+             std::move_only_function<void(std::vector<AccessOutcome>)> done) {
+  const AccessOutcome version = CheckVersion(*services.metadata->Image());
+  if (version.error != KafkaError::kNone || changes.empty())
+    return done(std::vector(changes.size(), version));
+  services.admin->ChangeAccess({.changes = std::move(changes),
+                                .deadline = services.loop->Now() + kAclsTimeout,
+                                .caller = *context.caller},
+                               std::move(done));
+}
+
+void AnswerDescribe(const Services& services, const RequestContext&,
+                    Allowed<DescribeAclsRequest> request, Reply<DescribeAclsResponse> reply) {
+  const auto image = services.metadata->Image();
+  const metadata::AclFilter filter = ReadFilter(*request);
+  DescribeAclsResponse response;
+  TellError(CheckVersion(*image), response);
+  if (const auto wrong = metadata::CheckAccessChange(filter))
+    TellError({KafkaError::kInvalidRequest, wrong->text}, response);
+  if (response.error_code != KafkaError::kNone) return reply(response);
+  const std::vector<Acl> acls = image->acls.Find(filter);
+  const auto resource = [](const Acl& acl) { return std::tie(acl.type, acl.pattern, acl.name); };
+  for (std::size_t i = 0; i < acls.size(); ++i) {
+    if (i == 0 || resource(acls[i]) != resource(acls[i - 1]))
+      TellResource(acls[i], response.resources.emplace_back());
+    TellRule(acls[i], response.resources.back().acls.emplace_back());
+  }
+  reply(response);
+}
+
+void AnswerCreate(const Services& services, const RequestContext& context,
+                  Allowed<CreateAclsRequest> request, Reply<CreateAclsResponse> reply) {
+  std::vector<metadata::AccessChange> changes;
+  for (const auto& in : request->creations) {
+    const Acl acl{.type = metadata::ResourceType{in.resource_type},
+                  .pattern = metadata::PatternType{in.resource_pattern_type},
+                  .name = std::string(in.resource_name),
+                  .principal = std::string(in.principal),
+                  .host = ReadHost(in.host),
+                  .operation = metadata::Operation{in.operation},
+                  .permission = metadata::Permission{in.permission_type}};
+    changes.emplace_back(metadata::AclAdded{acl});
+  }
+  Forward(services, context, std::move(changes),
+          [reply = std::move(reply)](const std::vector<AccessOutcome>& outcomes) mutable {
+            CreateAclsResponse response;
+            for (const auto& outcome : outcomes)
+              TellError(outcome, response.results.emplace_back());
+            reply(response);
+          });
+}
+
+void AnswerDelete(const Services& services, const RequestContext& context,
+                  Allowed<DeleteAclsRequest> request, Reply<DeleteAclsResponse> reply) {
+  std::vector<metadata::AccessChange> changes;
+  for (const auto& filter : request->filters) changes.emplace_back(ReadFilter(filter));
+  Forward(services, context, std::move(changes),
+          [reply = std::move(reply)](const std::vector<AccessOutcome>& outcomes) mutable {
+            DeleteAclsResponse response;
+            for (const auto& outcome : outcomes) {
+              auto& result = response.filter_results.emplace_back();
+              TellError(outcome, result);
+              for (const Acl& acl : outcome.removed) {
+                auto& removed = result.matching_acls.emplace_back();
+                removed.error_message.reset();
+                TellResource(acl, removed);
+                TellRule(acl, removed);
+              }
+            }
+            reply(response);
+          });
+}
+
+}  // namespace
+}  // namespace kronika::broker
+
+KRONIKA_SERVE_WITH(DescribeAcls, &broker::AnswerDescribe)
+KRONIKA_SERVE_WITH(CreateAcls, &broker::AnswerCreate)
+KRONIKA_SERVE_WITH(DeleteAcls, &broker::AnswerDelete)

@@ -1,0 +1,69 @@
+// CreatePartitions (key 37), versions 0-3: topics get more partitions. Any broker takes it; the
+// controller decides, and the answer comes when the new partitions have leaders.
+//
+// Source: Kafka protocol guide; KIP-195.
+#include "proto/kafka/create_partitions.h"
+
+#include <algorithm>
+#include <map>
+
+#include "base/check.h"
+#include "broker/kafka/api/serve.h"
+
+namespace kronika::broker {
+namespace {
+
+using kafka::CreatePartitionsRequest;
+using kafka::CreatePartitionsResponse;
+
+TopicSpec SpecOf(const CreatePartitionsRequest::Topic& asked) {
+  TopicSpec spec{.name = std::string(asked.name), .partitions = asked.count};
+  if (!asked.assignments) return spec;
+  for (const auto& assignment : *asked.assignments) {
+    auto& replicas = spec.assignment.emplace_back();
+    for (const std::int32_t broker : assignment.broker_ids) replicas.push_back(BrokerId{broker});
+  }
+  return spec;
+}
+
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<CreatePartitionsRequest> request, Reply<CreatePartitionsResponse> reply) {
+  CreateTopicsCall call{.topics = {},
+                        .validate_only = request->validate_only,
+                        .deadline = services.loop->Now() +
+                                    std::chrono::milliseconds(std::max(request->timeout_ms, 0)),
+                        .caller = *context.caller};
+  std::map<std::string_view, int> times;
+  for (const auto& asked : request->topics) ++times[asked.name];
+  CreatePartitionsResponse response;
+  std::vector<std::size_t> positions;  // of the call's topics in the response
+  for (const auto& asked : request->topics) {
+    auto& out = response.results.emplace_back();
+    out.name = asked.name;
+    out.error_message.reset();
+    if (times[asked.name] > 1) {
+      out.error_code = KafkaError::kInvalidRequest;
+      out.error_message = "the topic is in the request more than once";
+    } else {
+      positions.push_back(response.results.size() - 1);
+      call.topics.push_back(SpecOf(asked));
+    }
+  }
+  if (call.topics.empty()) return reply(response);
+  services.admin->CreatePartitions(
+      std::move(call), [response = std::move(response), positions = std::move(positions),
+                        reply = std::move(reply)](std::vector<TopicOutcome> outcomes) mutable {
+        KRONIKA_CHECK(outcomes.size() == positions.size());
+        for (std::size_t i = 0; i < outcomes.size(); ++i) {
+          auto& out = response.results[positions[i]];
+          out.error_code = outcomes[i].error;
+          if (outcomes[i].error != KafkaError::kNone) out.error_message = outcomes[i].text;
+        }
+        reply(response);
+      });
+}
+
+}  // namespace
+}  // namespace kronika::broker
+
+KRONIKA_SERVE_WITH(CreatePartitions, &broker::Answer)

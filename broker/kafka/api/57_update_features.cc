@@ -1,0 +1,107 @@
+// UpdateFeatures (key 57), versions 0-2: any broker takes it; the controller raises the cluster's
+// metadata version once every registered broker knows it.
+//
+//   v1   only asks whether it can be done; the kind of the change
+//   v2   only the error of the whole request; before, each feature repeats it
+//
+// Kafka's features (features.h) are raised by raising the metadata version. Nothing is ever
+// lowered. Source: Kafka protocol guide; KIP-584.
+#include "proto/kafka/update_features.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/kafka/api/serve.h"
+#include "proto/kafka/features.h"
+
+namespace kronika::broker {
+namespace {
+
+using kafka::UpdateFeaturesRequest;
+using kafka::UpdateFeaturesResponse;
+
+constexpr std::int16_t kOneErrorFirst = 2;
+constexpr std::int8_t kUpgrade = 1;
+
+// What becomes of the whole request becomes of each of its features.
+UpdateFeaturesResponse Tell(const std::vector<std::string>& features, std::int16_t version,
+                            KafkaError error, const std::string& text) {
+  UpdateFeaturesResponse response;
+  std::optional<std::string> message;
+  if (error != KafkaError::kNone) message = text;
+  response.error_code = error;
+  response.error_message = message;
+  if (version >= kOneErrorFirst) return response;
+  for (const auto& feature : features) {
+    auto& result = response.results.emplace_back();
+    result.feature = feature;
+    result.error_code = error;
+    result.error_message = message;
+  }
+  return response;
+}
+
+KafkaError ToKafka(const Error& error) {
+  const bool refused =
+      error.code == ErrorCode::kInvalidArgument || error.code == ErrorCode::kUnsupported;
+  return refused ? KafkaError::kInvalidUpdateVersion : FromError(error);
+}
+
+// The metadata version at which the feature has the level that `update` asks for.
+Result<std::int16_t> VersionFor(const metadata::Image& image,
+                                const UpdateFeaturesRequest::Update& update) {
+  const auto refuse = [](std::string text) {
+    return Fail(ErrorCode::kInvalidArgument, std::move(text));
+  };
+  const std::int16_t level = update.max_version_level;
+  // The raise cannot be undone, so a request that calls itself a downgrade never causes it.
+  if (level < 1 || update.allow_downgrade || update.upgrade_type != kUpgrade)
+    return refuse("the metadata version is never lowered, nor is a feature that came with it");
+  if (update.feature == kafka::kMetadataVersionFeature) return level;
+  std::string names(kafka::kMetadataVersionFeature);
+  for (const FeatureLevel& feature : FeatureLevels()) {
+    names += fmt::format(", {}", feature.name);
+    if (feature.name != update.feature) continue;
+    if (level != feature.level)
+      return refuse(fmt::format("{} can only be raised to {}", feature.name, feature.level));
+    return static_cast<std::int16_t>(std::max(image.format_version, feature.metadata_version));
+  }
+  return refuse(fmt::format("there is no feature {} here; there are {}", update.feature, names));
+}
+
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<UpdateFeaturesRequest> request, Reply<UpdateFeaturesResponse> reply) {
+  std::vector<std::string> features;
+  for (const auto& update : request->feature_updates) features.emplace_back(update.feature);
+  const auto refuse = [&](KafkaError error, const std::string& text) {
+    reply(Tell(features, context.version, error, text));
+  };
+  if (features.empty()) return refuse(KafkaError::kInvalidRequest, "no feature is named");
+  std::int16_t wanted = 0;
+  for (const auto& update : request->feature_updates) {
+    const auto needed = VersionFor(*services.metadata->Image(), update);
+    if (!needed) return refuse(KafkaError::kInvalidUpdateVersion, needed.error().text);
+    if (wanted != 0 && *needed != wanted) {
+      return refuse(KafkaError::kInvalidUpdateVersion,
+                    "these levels belong to different metadata versions, and rise together");
+    }
+    wanted = *needed;
+  }
+  VersionCall call{.version = wanted,
+                   .validate_only = request->validate_only,
+                   .deadline = services.loop->Now() +
+                               std::chrono::milliseconds(std::max(request->timeout_ms, 0)),
+                   .caller = *context.caller};
+  services.admin->RaiseVersion(
+      call, [features, version = context.version, reply = std::move(reply)](Status raised) mutable {
+        reply(Tell(features, version, raised ? KafkaError::kNone : ToKafka(raised.error()),
+                   raised ? "" : raised.error().text));
+      });
+}
+
+}  // namespace
+}  // namespace kronika::broker
+
+KRONIKA_SERVE_WITH(UpdateFeatures, &broker::Answer)

@@ -1,0 +1,83 @@
+// What AlterConfigs and IncrementalAlterConfigs have in common: resources to the controller, and
+// its outcomes to the answer. On the broker's loop.
+#pragma once
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/check.h"
+#include "broker/kafka/api/logger_config.h"
+#include "broker/kafka/api/serve.h"
+
+namespace kronika::broker {
+
+// `read` makes the change of a resource, or says in one sentence why it cannot be understood.
+template <class Request, class Response, class Read>
+void AnswerAltered(const Services& services, const RequestContext& context, const Request& request,
+                   Reply<Response> reply, Read read) {
+  constexpr Duration kPatience = std::chrono::seconds(20);  // the request has no limit of its own
+  ConfigsCall call{.changes = {},
+                   .validate_only = request.validate_only,
+                   .deadline = services.loop->Now() + kPatience,
+                   .caller = *context.caller};
+  std::map<std::pair<std::int8_t, std::string_view>, int> times;
+  for (const auto& resource : request.resources)
+    ++times[{resource.resource_type, resource.resource_name}];
+  Response response;
+  std::vector<std::size_t> positions;
+  for (const auto& resource : request.resources) {
+    auto& out = response.responses.emplace_back();
+    out.resource_type = resource.resource_type;
+    out.resource_name = resource.resource_name;
+    if (times[{resource.resource_type, resource.resource_name}] > 1) {
+      out.error_code = KafkaError::kInvalidRequest;
+      out.error_message = "the resource is in the request more than once";
+      continue;
+    }
+    out.error_message.reset();
+    // As in Kafka, AlterConfigs knows no loggers.
+    const bool of_logger = resource.resource_type == kLoggerResource &&
+                           Request::kApiKey == kafka::ApiKey::kIncrementalAlterConfigs;
+    const bool has_configs = resource.resource_type == kTopicResource ||
+                             resource.resource_type == kBrokerResource || of_logger;
+    Result<metadata::AlterRequest> change =
+        has_configs ? read(resource)
+                    : Fail(ErrorCode::kInvalidArgument,
+                           "only topics and brokers have configs here, and IncrementalAlterConfigs "
+                           "sets a broker's logger");
+    if (!change) {
+      out.error_code = KafkaError::kInvalidRequest;
+      out.error_message = change.error().text;
+      continue;
+    }
+    change->subject = resource.resource_name;
+    if (of_logger) {
+      ChangeOutcome outcome = AlterLogger(services, call.caller, *change, call.validate_only);
+      out.error_code = outcome.error;
+      if (outcome.error != KafkaError::kNone) out.error_message = std::move(outcome.text);
+      continue;
+    }
+    change->scope = resource.resource_type == kTopicResource ? metadata::ConfigScope::kTopic
+                                                             : metadata::ConfigScope::kBroker;
+    positions.push_back(response.responses.size() - 1);
+    call.changes.push_back(std::move(*change));
+  }
+  if (call.changes.empty()) return reply(response);
+  services.admin->AlterConfigs(
+      std::move(call), [response = std::move(response), positions = std::move(positions),
+                        reply = std::move(reply)](std::vector<ChangeOutcome> outcomes) mutable {
+        KRONIKA_CHECK(outcomes.size() == positions.size());
+        for (std::size_t i = 0; i < outcomes.size(); ++i) {
+          if (outcomes[i].error == KafkaError::kNone) continue;
+          auto& out = response.responses[positions[i]];
+          out.error_code = outcomes[i].error;
+          out.error_message = std::move(outcomes[i].text);
+        }
+        reply(response);
+      });
+}
+
+}  // namespace kronika::broker

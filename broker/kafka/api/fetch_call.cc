@@ -1,0 +1,302 @@
+// Reading, waiting and answering; see fetch_call.h.
+#include "broker/kafka/api/fetch_call.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/planted.h"
+#include "broker/kafka/request/lookup.h"
+#include "broker/kafka/rights/needs.h"
+#include "broker/model/topic_traffic.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr std::int16_t kStorageErrorFirstVersion = 6;
+constexpr std::int16_t kAnyReplicaFirstVersion = 11;
+constexpr std::int16_t kFetchAnswerTopicIdsFirstVersion = 13;
+constexpr std::int16_t kFetchHintsFirstVersion = 16;
+
+std::size_t NotNegative(std::int32_t value) {
+  return static_cast<std::size_t>(std::max(value, 0));
+}
+
+// A client that calls itself a replica needs a broker's right (CVE-2018-1288).
+const rights::Right& RightOf(const kafka::FetchRequest& request) {
+  const bool as_replica = request.replica_id >= 0 || request.replica_state.replica_id >= 0;
+  return as_replica ? rights::FetchNeeds::kReplica : rights::FetchNeeds::kConsumer;
+}
+
+// Of a partition whose topic id is gone, while its session remembers the name. `successor` is the
+// topic that has the name now, if any.
+KafkaError ErrorOfDeleted(const Services& services, const metadata::TopicPtr& successor,
+                          std::int32_t partition) {
+  if (!successor) return KafkaError::kUnknownTopicOrPartition;
+  const FoundReplica replica = FindReplica(services, *successor, partition);
+  return replica.partition ? KafkaError::kInconsistentTopicId : replica.error;
+}
+
+}  // namespace
+
+void FetchCall::Start(const Services& services, const RequestContext& context,
+                      const kafka::FetchRequest& request, FetchDone done) {
+  const auto call = std::make_shared<FetchCall>(services, context, request, std::move(done));
+  context.connection->waiting.Join(call->connection_place_);
+  call->AddTargets(request);
+  call->ReadAll();
+}
+
+FetchCall::FetchCall(const Services& services, const RequestContext& context,
+                     const kafka::FetchRequest& request, FetchDone done)
+    : services_(services),
+      context_(context),
+      done_(std::move(done)),
+      response_(MakeErrorResponse(request, KafkaError::kNone)),
+      isolation_(request.isolation_level == 1 ? Isolation::kReadCommitted
+                                              : Isolation::kReadUncommitted),
+      rack_(request.rack_id),
+      bytes_max_(
+          std::min(NotNegative(request.max_bytes), NotNegative(services.settings.fetch_bytes_max))),
+      bytes_min_(std::min(NotNegative(request.min_bytes), bytes_max_)),
+      deadline_(services.loop->Now() + std::chrono::milliseconds(std::max(request.max_wait_ms, 0))),
+      right_(RightOf(request)) {}
+
+void FetchCall::AddTargets(const kafka::FetchRequest& request) {
+  const rights::Access access(services_, context_, kafka::FetchRequest::kApiKey);
+  const metadata::Image& image = access.image();
+  checked_at_ = image.applied;
+  const bool by_id = context_.version >= kFetchAnswerTopicIdsFirstVersion;
+  for (std::size_t t = 0; t < request.topics.size(); ++t) {
+    const auto& asked = request.topics[t];
+    const auto topic = by_id ? image.FindTopic(asked.topic_id) : image.FindTopic(asked.topic);
+    KafkaError error = KafkaError::kNone;
+    // An unknown id has no name that an ACL could match, unless a session remembers one.
+    const bool was_deleted = by_id && !topic && !asked.topic.empty();
+    const bool can_be_judged =
+        topic || !by_id || was_deleted || right_.type != metadata::ResourceType::kTopic;
+    if (can_be_judged && !access.Allows(right_, topic ? topic->name : asked.topic)) {
+      error = KafkaError::kTopicAuthorizationFailed;
+    } else if (topic == nullptr) {
+      error = by_id ? KafkaError::kUnknownTopicId : KafkaError::kUnknownTopicOrPartition;
+    }
+    for (std::size_t p = 0; p < asked.partitions.size(); ++p) {
+      const auto& partition = asked.partitions[p];
+      Target& target = targets_.emplace_back();
+      target.topic = topic != nullptr ? topic->id : Uuid{};
+      target.error = error;
+      if (error == KafkaError::kNone && !HasPartition(*topic, partition.partition))
+        target.error = KafkaError::kUnknownTopicOrPartition;
+      if (was_deleted && error == KafkaError::kUnknownTopicId)
+        target.error = ErrorOfDeleted(services_, image.FindTopic(asked.topic), partition.partition);
+      target.partition = partition.partition;
+      target.leader_epoch = partition.current_leader_epoch;
+      target.offset = partition.fetch_offset;
+      target.bytes_max = NotNegative(partition.partition_max_bytes);
+      target.out = &response_.responses[t].partitions[p];
+    }
+  }
+}
+
+void FetchCall::ReadAll() {
+  reading_ = 0;
+  bytes_read_ = 0;
+  bytes_grown_ = 0;
+  unstable_grown_ = false;
+  is_parked_ = false;
+  // What does not exist is told with the rest: a client that gets it at once asks again at once.
+  const bool nothing_to_read = std::ranges::none_of(
+      targets_, [](const Target& it) { return it.error == KafkaError::kNone; });
+  must_answer_ = changed_ || nothing_to_read || services_.loop->Now() >= deadline_;
+  places_.clear();
+  ReadOn();
+}
+
+// One partition after the other, because each takes from what is left of max_bytes. A read that
+// completes inside the call goes on in this loop, any other in OnRead.
+void FetchCall::ReadOn() {
+  in_read_on_ = true;
+  while (!finished_ && reading_ < targets_.size()) {
+    read_done_ = false;
+    ReadOne(targets_[reading_]);
+    if (!read_done_) break;
+    ++reading_;
+  }
+  in_read_on_ = false;
+  if (!finished_ && reading_ == targets_.size()) OnAllRead();
+}
+
+void FetchCall::ReadOne(Target& target) {
+  if (target.error != KafkaError::kNone) return Refuse(target, target.error);
+  const auto topic = services_.metadata->Image()->FindTopic(target.topic);
+  if (topic == nullptr) return Refuse(target, KafkaError::kUnknownTopicOrPartition);
+  const FoundReplica replica = FindReplica(services_, *topic, target.partition);
+  if (replica.error != KafkaError::kNone) return Refuse(target, replica.error);
+  const PartitionStatus status = replica.partition->Status();
+  const bool may_read =
+      status.leads || (status.readable && context_.version >= kAnyReplicaFirstVersion);
+  if (!may_read) return Refuse(target, KafkaError::kNotLeaderOrFollower);
+  const KafkaError epoch = CheckLeaderEpoch(target.leader_epoch, status.leader_epoch);
+  if (epoch != KafkaError::kNone) return Refuse(target, epoch);
+  target.out->preferred_read_replica = -1;
+  if (status.leads && !rack_.empty() && services_.settings.reads_in_rack &&
+      target.offset >= status.log_start_offset && target.offset <= status.high_watermark) {
+    const BrokerId nearer = FindReplicaInRack(services_, context_, rack_, *replica.partition);
+    if (nearer != kNoBroker) return SendElsewhere(target, nearer, status);
+  }
+  if (!must_answer_) replica.partition->waiters().Join(places_.emplace_back(this));
+  const std::size_t left = bytes_max_ - std::min(bytes_max_, bytes_read_);
+  replica.partition->Read({.offset = target.offset,
+                           .bytes_max = std::min(target.bytes_max, left),
+                           .first_batch_whole = bytes_read_ == 0,
+                           .isolation = isolation_},
+                          [self = shared_from_this(), &target](ReadResult result) {
+                            self->OnRead(target, std::move(result));
+                          });
+}
+
+void FetchCall::OnRead(Target& target, ReadResult result) {
+  if (finished_) return;
+  if (result.error != KafkaError::kNone) {
+    Refuse(target, result.error);
+  } else {
+    target.out->error_code = KafkaError::kNone;
+    bytes_read_ += TotalSize(result.records);
+    target.out->records = std::move(result.records);
+    read_done_ = true;
+  }
+  target.out->high_watermark = result.high_watermark;
+  target.out->last_stable_offset = result.last_stable_offset;
+  target.out->log_start_offset = result.log_start_offset;
+  target.out->aborted_transactions.reset();
+  if (isolation_ == Isolation::kReadCommitted) {
+    auto& told = target.out->aborted_transactions.emplace();
+    for (const AbortedFrom& aborted : result.aborted)
+      told.push_back({.producer_id = aborted.producer_id, .first_offset = aborted.first_offset});
+  }
+  if (in_read_on_) return;
+  ++reading_;
+  ReadOn();
+}
+
+void FetchCall::Refuse(Target& target, KafkaError error) {
+  if (error == KafkaError::kKafkaStorageError && context_.version < kStorageErrorFirstVersion) {
+    error = KafkaError::kNotLeaderOrFollower;
+  }
+  target.out->error_code = error;
+  target.out->records = Slices{};
+  const bool has_hint =
+      error == KafkaError::kNotLeaderOrFollower || error == KafkaError::kFencedLeaderEpoch;
+  if (has_hint && context_.version >= kFetchHintsFirstVersion) {
+    AddLeaderHint(services_, context_, services_.leadership->Find(target.topic, target.partition),
+                  target.out->current_leader, response_.node_endpoints);
+  }
+  const bool may_pass = error == KafkaError::kOffsetNotAvailable;
+  must_answer_ = must_answer_ || (target.error == KafkaError::kNone && !may_pass);
+  read_done_ = true;
+}
+
+// The consumer reads on from the replica in its own rack, until that one refuses (KIP-392).
+void FetchCall::SendElsewhere(Target& target, BrokerId nearer, const PartitionStatus& status) {
+  target.out->error_code = KafkaError::kNone;
+  target.out->preferred_read_replica = nearer.value;
+  target.out->high_watermark = status.high_watermark;
+  target.out->last_stable_offset = status.last_stable_offset;
+  target.out->log_start_offset = status.log_start_offset;
+  target.out->records = Slices{};
+  must_answer_ = true;
+  read_done_ = true;
+}
+
+void FetchCall::OnAllRead() {
+  if (must_answer_ || bytes_read_ >= bytes_min_) return Finish();
+  if (changed_ || bytes_read_ + bytes_grown_ >= bytes_min_) return ReadAgainSoon();
+  if (!connection_place_.waiting()) return Drop();  // the connection ended during a read
+  is_parked_ = true;
+  has_waited_ = true;
+  context_.connection->waiting.Join(connection_place_);
+  if (timer_.value == 0) {
+    timer_ = services_.loop->RunAt(deadline_, [self = shared_from_this()] { self->OnTimeOver(); });
+  }
+}
+
+void FetchCall::OnGrown(std::uint64_t bytes) {
+  bytes_grown_ += bytes;
+  if (KRONIKA_PLANTED("fetch-sleeps-on")) return;
+  if (is_parked_ && bytes_read_ + bytes_grown_ >= bytes_min_) ReadAgainSoon();
+}
+
+void FetchCall::OnUnstableGrown(std::uint64_t bytes) {
+  if (isolation_ == Isolation::kReadUncommitted) return OnGrown(bytes);
+  unstable_grown_ = true;
+}
+
+// Only a read tells whether there is enough now.
+void FetchCall::OnStableMoved() {
+  if (isolation_ == Isolation::kReadCommitted) OnGrown(bytes_min_);
+}
+
+void FetchCall::OnChanged() {
+  changed_ = true;
+  if (is_parked_) ReadAgainSoon();
+}
+
+void FetchCall::Hurry() {
+  if (!KRONIKA_PLANTED("fetch-waits-on-memory")) OnChanged();
+}
+
+void FetchCall::ReadAgainSoon() {
+  is_parked_ = false;
+  if (std::exchange(read_is_posted_, true)) return;
+  services_.loop->Post([self = shared_from_this()] {
+    self->read_is_posted_ = false;
+    if (!self->finished_) self->ReadAll();
+  });
+}
+
+// What was read last is the answer, unless there is more by now.
+void FetchCall::OnTimeOver() {
+  timer_ = {};
+  if (finished_ || !is_parked_) return;
+  if (bytes_grown_ == 0 && !unstable_grown_) return Finish();
+  ReadAgainSoon();
+}
+
+// What was read of a topic is dropped if the right to it ended while the fetch waited.
+void FetchCall::CheckRightsAgain() {
+  const rights::Access access(services_, context_, kafka::FetchRequest::kApiKey);
+  if (!access.is_enforced() || access.image().applied == checked_at_) return;
+  for (const Target& target : targets_) {
+    if (target.error != KafkaError::kNone) continue;
+    const auto topic = access.image().FindTopic(target.topic);
+    if (topic && access.Allows(right_, topic->name)) continue;
+    *target.out = {.partition_index = target.partition,
+                   .error_code = topic ? KafkaError::kTopicAuthorizationFailed
+                                       : KafkaError::kUnknownTopicOrPartition,
+                   .high_watermark = -1,
+                   .records = Slices{}};
+  }
+}
+
+void FetchCall::Finish() {
+  if (!KRONIKA_PLANTED("parked-fetch-keeps-its-right")) CheckRightsAgain();
+  finished_ = true;
+  services_.loop->Cancel(timer_);
+  places_.clear();
+  connection_place_.Leave();
+  for (const Target& target : targets_) {
+    const std::size_t bytes = target.out->records ? TotalSize(*target.out->records) : 0;
+    if (bytes > 0) context_.traffic->Of(target.topic).fetched_bytes += bytes;
+  }
+  done_(response_);
+}
+
+void FetchCall::Drop() {
+  // The timer may hold the last reference.
+  const auto keep_alive = shared_from_this();
+  finished_ = true;
+  services_.loop->Cancel(timer_);
+  timer_ = {};
+  for (auto& place : places_) place.Leave();
+}
+
+}  // namespace kronika::broker

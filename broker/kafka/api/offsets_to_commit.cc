@@ -1,0 +1,55 @@
+#include "broker/kafka/api/offsets_to_commit.h"
+
+#include "base/planted.h"
+#include "broker/kafka/request/lookup.h"
+
+namespace kronika::broker {
+namespace {
+
+// Whether the offset is of a topic that had the name before, or while this one was hidden, or of
+// one that got it since and that this broker's image does not know: a successor's epochs begin
+// above the floor (safety rule C10).
+bool IsOfAnother(const Services& services, const metadata::Topic& topic,
+                 const OffsetToCommit& asked) {
+  if (asked.offset.leader_epoch < 1 || KRONIKA_PLANTED("committed-epoch-ignored")) return false;
+  const auto epoch = static_cast<std::uint64_t>(asked.offset.leader_epoch);
+  const auto& partition = topic.partitions[static_cast<std::size_t>(asked.partition)];
+  const std::int32_t heard = services.leadership->Find(topic.id, asked.partition).leader_epoch;
+  const bool later =
+      heard >= 0 && epoch > static_cast<std::uint64_t>(heard) + metadata::kEpochFloorMargin;
+  const bool while_hidden = topic.floor_when_hidden != Term{} &&
+                            epoch > topic.floor_when_hidden.value &&
+                            epoch <= topic.epoch_floor.value;
+  return epoch <= partition->epoch_floor.value || while_hidden || later;
+}
+
+// As Kafka counts them: in units of UTF-16.
+std::size_t Letters(std::string_view text) {
+  std::size_t out = 0;
+  for (const char byte : text) {
+    const auto bits = static_cast<unsigned char>(byte);
+    out += (bits & 0xC0) == 0x80 ? 0 : bits >= 0xF0 ? 2 : 1;
+  }
+  return out;
+}
+
+}  // namespace
+
+KafkaError TakeOffset(const Services& services, const metadata::Image& image,
+                      const metadata::Topic* topic, OffsetToCommit asked, CommitCall& call) {
+  if (!topic || !HasPartition(*topic, asked.partition)) return KafkaError::kUnknownTopicOrPartition;
+  if (IsOfAnother(services, *topic, asked)) {
+    const bool member = call.from.generation >= 0 || !call.from.member.empty();
+    if (member) return KafkaError::kUnknownTopicOrPartition;
+    asked.offset.leader_epoch = -1;
+  }
+  const auto letters_max = static_cast<std::size_t>(services.settings.offsets_metadata_bytes_max);
+  if (Letters(asked.offset.metadata) > letters_max) return KafkaError::kOffsetMetadataTooLarge;
+  asked.topic = topic->name;
+  asked.offset.topic = topic->id;
+  asked.offset.metadata_index = image.applied;
+  call.offsets.push_back(std::move(asked));
+  return KafkaError::kNone;
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,49 @@
+// What the files of broker/api share.
+#pragma once
+
+#include <cstdint>
+#include <utility>
+
+#include "base/result.h"
+#include "broker/kafka/api/features.h"
+#include "broker/kafka/api/handlers.h"
+#include "broker/kafka/rights/gate.h"
+#include "broker/model/kafka_error.h"
+
+namespace kronika::broker {
+
+// What has configs, in Kafka's numbers.
+inline constexpr std::int8_t kTopicResource = 2;
+inline constexpr std::int8_t kBrokerResource = 4;
+
+template <class Request>
+using Handle = void (*)(const Services&, const RequestContext&, Allowed<Request>,
+                        Reply<typename Request::Response>);
+
+// Decodes `body`, and gives `handle` what the gate lets through, if the cluster has the feature.
+template <class Request>
+Status ServeDecoded(const Services& services, const RequestContext& context, Slice body,
+                    ReplyPath& path, Handle<Request> handle) {
+  auto request = Request::Decode(std::move(body), context.version);
+  if (!request) return std::unexpected(std::move(request).error());
+  Reply<typename Request::Response> reply(std::move(path));
+  if constexpr (constexpr auto feature = FeatureOf(Request::kApiKey); feature.has_value()) {
+    if (const auto missing = MissingFeature(services, *feature)) {
+      reply(MakeErrorResponse(*request, missing->error, missing->text));
+      return {};
+    }
+  }
+  auto allowed = Gate::Pass(services, context, std::move(*request), reply);
+  if (allowed) handle(services, context, std::move(*allowed), std::move(reply));
+  return {};
+}
+
+}  // namespace kronika::broker
+
+// Defines the Serve() of an API through its handler function.
+#define KRONIKA_SERVE_WITH(Api, handle)                                                          \
+  ::kronika::Status kronika::kafka::Handler<kronika::kafka::Api##Request>::Serve(                \
+      const broker::Services& services, const broker::RequestContext& context, Slice body,       \
+      broker::ReplyPath& path) {                                                                 \
+    return broker::ServeDecoded<Api##Request>(services, context, std::move(body), path, handle); \
+  }

@@ -1,0 +1,75 @@
+// Dispatcher: from a frame to a handler and back: request header, API table, decoding, answers that
+// need no handler.
+//
+//   frame ──> header ──> API table ──decode──> broker/api/NN_name.cc ──> Reply ──encode──> frame
+//
+// One loop. Real codecs on both sides, no sockets: the simulator enters here.
+// 1. An unknown key, a version that is not served, or a body that does not decode closes the
+//    connection, as Kafka does; ApiVersions in an unknown version is answered in version 0 with
+//    error 35 and its own row (KIP-511).
+// 2. Each (client software, key, version) that was refused is logged once, at most
+//    kRefusalsLoggedMax of them; all are counted. Malformed requests get a line a minute.
+// Source: Kafka protocol guide; KIP-482, KIP-511.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <tuple>
+
+#include "base/rarely.h"
+#include "broker/kafka/request/request.h"
+#include "broker/kafka/request/services.h"
+#include "broker/model/topic_traffic.h"
+#include "broker/net/request_sink.h"
+
+namespace kronika::broker {
+
+struct DispatcherStats {
+  static constexpr std::size_t kKeys = 128;
+  std::array<std::uint64_t, kKeys> requests = {};  // by API key
+  std::uint64_t refused = 0;                       // unknown key or version
+  std::uint64_t malformed = 0;
+};
+
+class Dispatcher final : public net::RequestSink {
+ public:
+  static constexpr std::size_t kRefusalsLoggedMax = 1000;
+
+  explicit Dispatcher(const Services& services) : services_(services) {}
+
+  // As User:ANONYMOUS, for the simulator. Listeners go through login/logins.h.
+  void Handle(const net::Peer& peer, Slice frame, net::Completion done) override;
+  // `caller` is never null; whoever passes it has checked it.
+  void HandleAs(std::shared_ptr<const metadata::Caller> caller, const net::Peer& peer, Slice frame,
+                net::Completion done);
+  void OnClosed(const net::Peer& peer) override { connections_.erase(peer.id); }
+  void OnHurry(const net::Peer& peer) override;
+
+  // For SASL's requests, which are answered in front of the dispatcher.
+  void CountRequest(kafka::ApiKey api) { ++stats_.requests.at(static_cast<std::size_t>(api)); }
+  void CountError(kafka::ApiKey api, kafka::KafkaError error) { ++(*errors_)[{api, error}]; }
+
+  const DispatcherStats& stats() const { return stats_; }
+  const FetchSessionTotals& fetch_sessions() const { return *services_.fetch_sessions; }
+  const ErrorCounts& errors() const { return *errors_; }
+  TopicTraffic& traffic() { return traffic_; }
+  const Services& services() const { return services_; }
+
+ private:
+  void Refuse(const net::Peer& peer, std::int16_t key, ReplyPath path);
+  void CloseMalformed(const net::Peer& peer, const std::string& why, ReplyPath& path);
+
+  const Services services_;
+  std::map<std::uint64_t, ConnectionState> connections_;
+  std::set<std::tuple<std::string, std::int16_t, std::int16_t>> refusals_logged_;
+  Rarely malformed_told_;
+  DispatcherStats stats_;
+  const std::shared_ptr<ErrorCounts> errors_ = std::make_shared<ErrorCounts>();
+  TopicTraffic traffic_;
+};
+
+}  // namespace kronika::broker

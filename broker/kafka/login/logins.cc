@@ -1,0 +1,77 @@
+// See logins.h.
+#include "broker/kafka/login/logins.h"
+
+#include <utility>
+
+#include "broker/kafka/login/sasl_session.h"
+
+namespace kronika::broker {
+
+Logins::Logins(Realm realm, Dispatcher& dispatcher)
+    : realm_(std::move(realm)), dispatcher_(dispatcher) {}
+
+Logins::~Logins() {
+  realm_.services.loop->Cancel(timer_);
+}
+
+void Logins::Handle(const net::Peer& peer, Slice frame, net::Completion done) {
+  if (UsesSasl(peer.protocol)) {
+    if (const auto session = SessionOf(peer))
+      return session->Handle(std::move(frame), std::move(done));
+  } else if (CallerPtr caller = CallerOf(peer)) {
+    return dispatcher_.HandleAs(std::move(caller), peer, std::move(frame), std::move(done));
+  }
+  realm_.Trace(AuditEvent::kLoginFailed, peer,
+               {.principal = peer.certificate_principal, .reason = kBehindReason});
+  done(net::Outcome::Close(std::string(kBehindReason)));
+}
+
+void Logins::OnClosed(const net::Peer& peer) {
+  callers_.erase(peer.id);
+  sessions_.erase(peer.id);
+  dispatcher_.OnClosed(peer);
+}
+
+std::shared_ptr<SaslSession> Logins::SessionOf(const net::Peer& peer) {
+  if (const auto found = sessions_.find(peer.id); found != sessions_.end()) return found->second;
+  if (realm_.IsBehind()) return nullptr;
+  ReviewLater();
+  return sessions_[peer.id] = std::make_shared<SaslSession>(realm_, dispatcher_, peer);
+}
+
+CallerPtr Logins::CallerOf(const net::Peer& peer) {
+  if (const auto found = callers_.find(peer.id); found != callers_.end()) return found->second;
+  const bool named = !peer.certificate_principal.empty();
+  const CallerPtr caller =
+      realm_.CallerOf(named ? peer.certificate_principal : std::string(metadata::kAnonymous), peer);
+  const bool enforced = realm_.services.metadata->Image()->rights == metadata::RightsMode::kEnforce;
+  if ((named || enforced) && !caller->super_user && realm_.IsBehind()) return nullptr;
+  if (named) {
+    realm_.Trace(AuditEvent::kLogin, peer,
+                 {.principal = caller->principal, .mechanism = "certificate"});
+  }
+  return callers_[peer.id] = caller;
+}
+
+void Logins::ReviewLater() {
+  if (timer_.value != 0) return;
+  timer_ = realm_.services.loop->RunAfter(std::chrono::seconds(1), [this] { Review(); });
+}
+
+void Logins::Review() {
+  timer_ = {};
+  const metadata::ImagePtr image = realm_.services.metadata->Image();
+  const auto keys = realm_.key_file != nullptr ? realm_.key_file->keys() : nullptr;
+  const bool changed = image != reviewed_image_.lock() || keys != reviewed_keys_;
+  reviewed_image_ = image;
+  reviewed_keys_ = keys;
+  // A review may close connections, which takes them out of the map.
+  for (auto next = sessions_.begin(); next != sessions_.end();) {
+    const auto [id, session] = *next;
+    session->Review(changed);
+    next = sessions_.upper_bound(id);
+  }
+  if (!sessions_.empty()) ReviewLater();
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,56 @@
+// Logins: stands between the listeners and the dispatcher, and says who sent each request.
+//
+//   connection ──frame──> Logins ──frame, Caller──> dispatcher
+//
+// One loop.
+// 1. The caller is the user of a SASL login (sasl_session.h), else the certificate's principal,
+//    else User:ANONYMOUS.
+// 2. A broker that is behind closes a new connection at its first frame (safety rule C12). Exempt
+//    are those whom the metadata does not judge: super users without SASL, and anonymous clients
+//    unless rights are enforced. Open connections go on.
+// 3. Sessions are reviewed every second; without a session there is no timer.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+
+#include "broker/kafka/dispatcher.h"
+#include "broker/kafka/login/realm.h"
+#include "broker/net/request_sink.h"
+
+namespace kronika::broker {
+
+class SaslSession;
+
+class Logins final : public net::RequestSink {
+ public:
+  // The dispatcher, and what the realm points to, outlive it.
+  Logins(Realm realm, Dispatcher& dispatcher);
+  ~Logins() override;
+  Logins(const Logins&) = delete;
+  Logins& operator=(const Logins&) = delete;
+
+  void Handle(const net::Peer& peer, Slice frame, net::Completion done) override;
+  void OnClosed(const net::Peer& peer) override;
+  void OnHurry(const net::Peer& peer) override { dispatcher_.OnHurry(peer); }
+
+  const Realm& realm() const { return realm_; }
+
+ private:
+  // Both are null while the broker is behind.
+  std::shared_ptr<SaslSession> SessionOf(const net::Peer& peer);
+  CallerPtr CallerOf(const net::Peer& peer);
+  void ReviewLater();
+  void Review();
+
+  const Realm realm_;
+  Dispatcher& dispatcher_;
+  std::map<std::uint64_t, CallerPtr> callers_;  // of connections without SASL
+  std::map<std::uint64_t, std::shared_ptr<SaslSession>> sessions_;
+  std::weak_ptr<const metadata::Image> reviewed_image_;
+  std::shared_ptr<const SigningKeys> reviewed_keys_;
+  TimerId timer_;
+};
+
+}  // namespace kronika::broker

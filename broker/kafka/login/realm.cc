@@ -1,0 +1,56 @@
+// See realm.h.
+#include "broker/kafka/login/realm.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/planted.h"
+#include "broker/kafka/login/freshness.h"
+
+namespace kronika::broker {
+
+std::vector<std::string> Realm::MechanismsFor(const net::Peer& peer) const {
+  std::vector<std::string> offered;
+  for (const std::string& name : mechanisms) {
+    const bool sends_secret = name == "PLAIN" || (name == "OAUTHBEARER" && key_file != nullptr);
+    if (ParseScramMechanism(name) || (sends_secret && UsesTls(peer.protocol)))
+      offered.push_back(name);
+  }
+  return offered;
+}
+
+CallerPtr Realm::CallerOf(std::string principal, const net::Peer& peer) const {
+  const bool super_user = std::ranges::find(super_users, principal) != super_users.end();
+  return std::make_shared<const metadata::Caller>(
+      metadata::Caller{.principal = std::move(principal),
+                       .address = metadata::NormalAddress(peer.host),
+                       .super_user = super_user});
+}
+
+bool Realm::IsBehind() const {
+  if (KRONIKA_PLANTED("login-on-old-metadata")) return false;
+  return !services.metadata_age || !IsFreshEnough(services.metadata_age());
+}
+
+std::string_view Realm::WhyRevoked(const Credential& credential) const {
+  if (credential.token) {
+    const SigningKeys& keys = *key_file->keys();
+    const bool kept =
+        std::ranges::find(keys, credential.token->jwk, &SigningKey::jwk) != keys.end();
+    return kept ? "" : "the token's key was taken out of oauth_keys";
+  }
+  const metadata::ImagePtr image = services.metadata->Image();
+  const ScramVerifier* now = image->FindVerifier(credential.user, credential.verifier->mechanism);
+  if (now == nullptr) return "the user was deleted";
+  return *now == *credential.verifier ? "" : "the password was changed";
+}
+
+void Realm::Trace(AuditEvent event, const net::Peer& peer, const LoginTrace& trace) const {
+  services.audit->Write(event, {{"principal", trace.principal},
+                                {"address", peer.host},
+                                {"listener", peer.listener},
+                                {"mechanism", trace.mechanism},
+                                {"reason", trace.reason}});
+}
+
+}  // namespace kronika::broker

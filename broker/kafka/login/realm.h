@@ -1,0 +1,59 @@
+// Realm: what all logins of one broker are judged by: mechanisms, users, signing keys, super users,
+// and whether the metadata is fresh enough.
+//
+// One loop.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/crypto/crypto_pool.h"
+#include "base/crypto/scram.h"
+#include "broker/kafka/login/key_file.h"
+#include "broker/kafka/request/services.h"
+#include "broker/model/audit_log.h"
+#include "broker/net/request_sink.h"
+#include "metadata/acl/caller.h"
+
+namespace kronika::broker {
+
+using CallerPtr = std::shared_ptr<const metadata::Caller>;
+
+// What a login rests on: a verifier or a token.
+struct Credential {
+  std::string user = {};
+  std::optional<ScramVerifier> verifier = {};
+  std::optional<TokenGrant> token = {};
+};
+
+// One line about a connection; what is empty is left out.
+struct LoginTrace {
+  std::string_view principal = {};
+  std::string_view mechanism = {};
+  std::string_view reason = {};
+};
+
+inline constexpr std::string_view kBehindReason =
+    "this broker has not heard from the metadata leader for 30 s";
+
+struct Realm {
+  const Services& services;
+  CryptoPool* threads = nullptr;
+  const KeyFile* key_file = nullptr;  // null without OAUTHBEARER
+  std::vector<std::string> mechanisms = {};
+  std::vector<std::string> super_users = {};
+
+  // PLAIN and OAUTHBEARER send the secret itself, so they need TLS.
+  std::vector<std::string> MechanismsFor(const net::Peer& peer) const;
+  CallerPtr CallerOf(std::string principal, const net::Peer& peer) const;
+  // Safety rule C12.
+  bool IsBehind() const;
+  // Empty while the user still has this password, or the token's key is still in the file.
+  std::string_view WhyRevoked(const Credential& credential) const;
+  void Trace(AuditEvent event, const net::Peer& peer, const LoginTrace& trace) const;
+};
+
+}  // namespace kronika::broker

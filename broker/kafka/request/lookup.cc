@@ -1,0 +1,81 @@
+// Topics, replicas and leaders; see lookup.h.
+#include "broker/kafka/request/lookup.h"
+
+#include "metadata/controller/moves.h"
+
+namespace kronika::broker {
+
+const metadata::Listener* FindListener(const metadata::Image& image, BrokerId broker,
+                                       std::string_view listener) {
+  const metadata::Broker* found = image.FindBroker(broker);
+  return found != nullptr && found->registered ? found->FindListener(listener) : nullptr;
+}
+
+bool IsLive(const Services& services, BrokerId broker) {
+  return broker == services.broker || services.leadership->IsLive(broker);
+}
+
+DescribedPartition DescribePartition(const Services& services, const metadata::Image& image,
+                                     std::string_view listener, const metadata::Topic& topic,
+                                     const metadata::Partition& partition) {
+  const PartitionLeadership led = services.leadership->Find(topic.id, partition.number);
+  DescribedPartition out{.leader_epoch = led.leader_epoch};
+  if (led.leader == kNoBroker || !IsLive(services, led.leader)) {
+    out.error = KafkaError::kLeaderNotAvailable;
+  } else if (FindListener(image, led.leader, listener) == nullptr) {
+    out.error = KafkaError::kListenerNotFound;
+  } else {
+    out.leader = led.leader;
+  }
+  for (const BrokerId replica : metadata::PlacesOf(partition.members).replicas) {
+    out.replicas.push_back(replica.value);
+    if (!IsLive(services, replica)) out.offline.push_back(replica.value);
+  }
+  for (const BrokerId broker : led.in_sync) out.in_sync.push_back(broker.value);
+  return out;
+}
+
+bool HasPartition(const metadata::Topic& topic, std::int32_t partition) {
+  return partition >= 0 && static_cast<std::size_t>(partition) < topic.partitions.size();
+}
+
+FoundReplica FindReplica(const Services& services, const metadata::Topic& topic,
+                         std::int32_t partition) {
+  if (!HasPartition(topic, partition)) return {.error = KafkaError::kUnknownTopicOrPartition};
+  Partition* found = services.partitions->Find(topic.id, partition);
+  if (found == nullptr) return {.error = KafkaError::kNotLeaderOrFollower};
+  return {.partition = found};
+}
+
+FoundReplica FindLeader(const Services& services, const metadata::Topic& topic,
+                        std::int32_t partition, std::int32_t client_epoch) {
+  FoundReplica out = FindReplica(services, topic, partition);
+  if (out.error != KafkaError::kNone) return out;
+  const PartitionStatus status = out.partition->Status();
+  out.error = status.leads ? CheckLeaderEpoch(client_epoch, status.leader_epoch)
+                           : KafkaError::kNotLeaderOrFollower;
+  return out;
+}
+
+BrokerId FindReplicaInRack(const Services& services, const RequestContext& context,
+                           std::string_view rack, const Partition& led) {
+  const auto image = services.metadata->Image();
+  const auto stands_there = [&](BrokerId id) {
+    const metadata::Broker* broker = image->FindBroker(id);
+    return broker != nullptr && broker->rack == rack;
+  };
+  if (stands_there(services.broker)) return kNoBroker;
+  for (const BrokerId replica : led.LevelReplicas()) {
+    const bool reachable =
+        IsLive(services, replica) && FindListener(*image, replica, context.listener) != nullptr;
+    if (reachable && stands_there(replica)) return replica;
+  }
+  return kNoBroker;
+}
+
+KafkaError CheckLeaderEpoch(std::int32_t client, std::int32_t ours) {
+  if (client < 0 || client == ours) return KafkaError::kNone;
+  return client < ours ? KafkaError::kFencedLeaderEpoch : KafkaError::kUnknownLeaderEpoch;
+}
+
+}  // namespace kronika::broker

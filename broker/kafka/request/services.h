@@ -1,0 +1,85 @@
+// Services: everything that the Kafka handlers use of the broker. Handlers keep no state of their
+// own.
+//
+// One broker's loop. All of it outlives the dispatcher.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/steps.h"
+#include "broker/model/admin_forwarder.h"
+#include "broker/model/leadership_view.h"
+#include "broker/model/metadata_view.h"
+#include "broker/partition/partition.h"
+#include "metadata/configs/broker_configs.h"
+#include "metadata/configs/config_definition.h"
+#include "metadata/image/image.h"
+#include "raft/snapshot/catch_up.h"
+
+namespace kronika::broker {
+
+// The data directory as clients are told of it.
+struct DataDirectoryRoom {
+  std::string path;                // absolute
+  std::int64_t total_bytes = -1;   // of its disk; -1: not known yet
+  std::int64_t usable_bytes = -1;  // until producers are refused; 0: they are
+};
+
+class AuditLog;
+class RecentRights;
+class TopicCreator;
+class GroupCoordinator;
+class TransactionConfirmer;
+class Transactions;
+
+// What all sessions of Fetch hold together (api/fetch_session.h).
+struct FetchSessionTotals {
+  std::int32_t last_id = 0;
+  std::size_t sessions = 0;
+  std::size_t partitions = 0;
+};
+
+struct Services {
+  BrokerId broker = kNoBroker;
+  Loop* loop = nullptr;
+  Log* log = nullptr;
+  const MetadataView* metadata = nullptr;
+  const LeadershipView* leadership = nullptr;
+  Partitions* partitions = nullptr;
+  AdminForwarder* admin = nullptr;
+  TopicCreator* creator = nullptr;
+  GroupCoordinator* groups = nullptr;
+  Transactions* transactions = nullptr;
+  TransactionConfirmer* confirmer = nullptr;
+  std::shared_ptr<FetchSessionTotals> fetch_sessions = std::make_shared<FetchSessionTotals>();
+  // The next steps of Metadata answers that take more than one; only the first goes on.
+  std::shared_ptr<std::deque<NextStep>> large_answers = std::make_shared<std::deque<NextStep>>();
+  std::function<DataDirectoryRoom()> data_directory = nullptr;
+  std::function<std::vector<raft::CatchUp>()> catch_ups = nullptr;
+  metadata::BrokerSettings settings = {};
+  metadata::ConfigMap topic_defaults = {};
+  metadata::ConfigMap broker_configs = {};
+  metadata::ConfigMap node_configs = {};  // see api/node_configs.h
+  AuditLog* audit = nullptr;
+  RecentRights* recent_rights = nullptr;
+  // How long ago the image was last known to be level with the metadata leader's; nothing: never
+  // since this broker started.
+  std::function<std::optional<Duration>()> metadata_age = nullptr;
+  // Of this broker's replicas; see scrub/scrub_parts.h.
+  std::function<std::size_t()> replicas_differing = [] { return 0; };
+  std::function<std::size_t()> replicas_damaged = [] { return 0; };
+  // Whether that broker has said that it holds itself, as it has another history than the cluster.
+  std::function<bool(BrokerId)> is_held = [](BrokerId) { return false; };
+  std::function<void(LogLevel)> set_log_level = [](LogLevel) {};  // of `log`
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,119 @@
+// See preferred_returns.h.
+#include "broker/leadership/preferred_returns.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/steps.h"
+#include "broker/leadership/replica_walk.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr Duration kLookMin = std::chrono::milliseconds(100);
+constexpr Duration kLookMax = std::chrono::seconds(1);
+
+}  // namespace
+
+struct PreferredReturns::Search {
+  ReplicaWalk walk;
+  std::map<GroupId, BrokerId> strays;
+};
+
+PreferredReturns::PreferredReturns(Environment environment)
+    : environment_(std::move(environment)),
+      look_every_(std::clamp(environment_.interval / 10, kLookMin, kLookMax)),
+      shortages_(environment_.interval) {}
+
+void PreferredReturns::Start() {
+  timer_ = environment_.loop.RunAfter(look_every_, [this] { Look(); });
+}
+
+void PreferredReturns::Stop() {
+  environment_.loop.Cancel(timer_);
+  search_.reset();
+}
+
+void PreferredReturns::OnPeerLost(BrokerId peer) {
+  std::erase_if(candidates_, [&](const auto& item) { return item.second.preferred == peer; });
+}
+
+void PreferredReturns::OnPeerDisk(BrokerId peer, raft::DiskRoom room) {
+  const Instant now = environment_.loop.Now();
+  if (raft::IsShort(room)) {
+    shortages_.OnShort(peer, now);
+    OnPeerLost(peer);
+  } else if (room == raft::DiskRoom::kEnough) {
+    shortages_.OnRoom(peer, now);
+  }
+}
+
+void PreferredReturns::FindStrays() {
+  auto image = environment_.image();
+  const auto& gained = environment_.groups.leaderships_gained();
+  const std::uint64_t leaderships = gained.by_election + gained.by_transfer;
+  if (search_ || (image == found_in_ && leaderships == found_after_)) return;
+  found_in_ = std::move(image);
+  found_after_ = leaderships;
+  search_ = std::make_shared<Search>();
+  RunInSteps(environment_.loop, search_, "the search for leaders that should return",
+             [this] { return StepSearch(); });
+}
+
+bool PreferredReturns::StepSearch() {
+  const auto visit = [this](raft::Group& group, const metadata::PartitionRef& place) {
+    // One that moves may be about to leave the preferred replica.
+    if (!place || group.status().role != raft::Role::kLeader || place.partition->members.wish)
+      return;
+    const BrokerId preferred = place.partition->members.voters.front().broker;
+    if (preferred != environment_.self) search_->strays.emplace(group.id(), preferred);
+  };
+  if (!search_->walk.Step(environment_.groups, *found_in_, visit)) return false;
+  strays_ = std::move(search_->strays);
+  search_.reset();
+  return true;
+}
+
+std::map<GroupId, BrokerId> PreferredReturns::Fit() {
+  FindStrays();
+  std::map<GroupId, BrokerId> out;
+  const auto rules = environment_.transfers.rules();
+  for (const auto& [id, preferred] : strays_) {
+    raft::Group* group = environment_.groups.Find(id);
+    if (!group || !group->status().serving) continue;
+    if (JudgeSuccessor(group->node().status(), preferred, rules) == Fitness::kFit)
+      out.emplace(id, preferred);
+  }
+  return out;
+}
+
+void PreferredReturns::Look() {
+  timer_ = environment_.loop.RunAfter(look_every_, [this] { Look(); });
+  const auto fit = Fit();
+  const Instant now = environment_.loop.Now();
+  std::erase_if(candidates_, [&](const auto& item) {
+    const auto still = fit.find(item.first);
+    return still == fit.end() || still->second != item.second.preferred;
+  });
+  std::vector<ReturnCandidate> waiting;
+  for (const auto& [group, preferred] : fit) {
+    candidates_.try_emplace(group, ReturnCandidate{group, preferred, now});
+    ReturnCandidate& candidate = candidates_.at(group);
+    candidate.patience = shortages_.PatienceWith(preferred);
+    if (!environment_.transfers.UnderWay(group)) waiting.push_back(candidate);
+  }
+  const ReturnRules rules{.settle = environment_.interval, .at_once_max = kAtOnceMax};
+  for (const auto& next :
+       PlanReturns(std::move(waiting), environment_.transfers.under_way(TransferReason::kReturn),
+                   rules, now)) {
+    const auto answer =
+        environment_.transfers.Start(next.group, next.preferred, TransferReason::kReturn);
+    if (answer != TransferAnswer::kStarted) continue;
+    // Should it end badly, it settles anew.
+    candidates_[next.group].fit_since = now;
+    environment_.log.Debug("group {}: its leadership returns to broker {}", next.group.value,
+                           next.preferred.value);
+  }
+}
+
+}  // namespace kronika::broker

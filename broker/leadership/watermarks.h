@@ -1,0 +1,82 @@
+// Watermarks: the high watermarks of partitions that other brokers lead, asked of their leaders, so
+// that a coordinator's broker can tell a consumer group's lag.
+//
+// On the worker's loop. For reports only: no decision rests on it.
+// 1. A leader is asked at most once in kEvery, for all its partitions together (kPerCall in one
+//    call), over the data lane. No leader is asked while no lag is wanted.
+// 2. Each watermark carries the time at which its leader told it; one that is not wanted any more
+//    is forgotten.
+// 3. One turn looks at kPerStep partitions.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "base/loop.h"
+#include "broker/model/leadership_view.h"
+#include "broker/partition/partition.h"
+#include "broker/rpc/calls.h"
+#include "raft/calls.h"
+
+namespace kronika::broker {
+
+struct KnownWatermark {
+  std::int64_t high_watermark = 0;
+  Instant at;
+};
+
+class Watermarks {
+ public:
+  static constexpr Duration kEvery = std::chrono::seconds(10);
+  static constexpr Duration kPatience = std::chrono::seconds(5);
+  static constexpr std::size_t kPerCall = 10'000;
+  static constexpr std::size_t kPerStep = 1'000;
+
+  struct Environment {
+    Loop& loop;
+    raft::Calls& calls;
+    BrokerId self;
+    const LeadershipView& leadership;
+    Partitions& partitions;
+    // The partitions whose high watermarks matter here at present: in order, the first
+    // `limit` that are not below `from`.
+    std::function<std::vector<PartitionId>(const PartitionId& from, std::size_t limit)> wanted;
+  };
+
+  explicit Watermarks(Environment environment) : environment_(std::move(environment)) {}
+  ~Watermarks() { Stop(); }
+
+  // Answers other brokers, and asks them from now on.
+  void Start();
+  void Stop();
+  // Null: nobody has said it yet.
+  const KnownWatermark* Find(const PartitionId& partition) const;
+
+ private:
+  // One pass through all that are wanted.
+  struct Round {
+    PartitionId from = {};
+    std::map<BrokerId, std::vector<PartitionId>> to_ask = {};
+  };
+
+  void OnTimer();
+  // True: the round is over.
+  bool Step(Round& round);
+  void Refresh(const PartitionId& partition, Round& round);
+  void Ask(BrokerId leader, std::vector<PartitionId> partitions);
+  void Take(const std::vector<PartitionId>& partitions, const Slice& answer);
+  // -1 where this broker does not lead.
+  std::int64_t Local(const PartitionId& partition) const;
+
+  Environment environment_;
+  std::map<PartitionId, KnownWatermark> known_;
+  TimerId timer_;
+  bool in_round_ = false;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,50 @@
+// One question at a time; see freshness.h.
+#include "broker/membership/freshness.h"
+
+#include "base/planted.h"
+#include "metadata/image/format_version.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr Duration kFreshnessPeriod = std::chrono::seconds(1);
+constexpr Duration kPeriodWhileOld = std::chrono::milliseconds(50);  // logins are refused then
+constexpr Duration kFreshnessTimeout = std::chrono::seconds(5);
+
+}  // namespace
+
+bool Freshness::AnswerIsApplied() const {
+  return answer_ &&
+         (environment_.image()->applied >= answer_->index || KRONIKA_PLANTED("fresh-while-behind"));
+}
+
+std::optional<Duration> Freshness::Age() const {
+  const Instant now = environment_.loop.Now();
+  if (AnswerIsApplied()) return now - answer_->asked;
+  if (confirmed_) return now - *confirmed_;
+  // The registration was committed after the start, and so behind all that was before.
+  if (environment_.registered()) return now - started_;
+  return std::nullopt;
+}
+
+void Freshness::OnTimer() {
+  const bool old = Age().value_or(kAgeMax) >= kAgeMax;
+  timer_ =
+      environment_.loop.RunAfter(old ? kPeriodWhileOld : kFreshnessPeriod, [this] { OnTimer(); });
+  const Instant now = environment_.loop.Now();
+  if (environment_.image()->format_version < metadata::kVersionOfRights) {
+    if (environment_.registered() && environment_.knows_controller()) confirmed_ = now;
+    return;
+  }
+  if (AnswerIsApplied()) confirmed_ = std::exchange(answer_, std::nullopt)->asked;
+  if (asking_ || answer_) return;
+  asking_ = true;
+  environment_.ask(now + kFreshnessTimeout,
+                   [this, alive = std::weak_ptr(alive_), now](Result<Index> index) {
+                     if (!alive.lock()) return;
+                     asking_ = false;
+                     if (index) answer_ = {.asked = now, .index = *index};
+                   });
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,124 @@
+// See peer_memory.h.
+#include "broker/membership/peer_memory.h"
+
+#include <cstring>
+#include <utility>
+
+#include "base/bytes.h"
+#include "broker/model/store_keys.h"
+#include "raft/wire/life_bytes.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr Duration kBetweenWrites = std::chrono::milliseconds(250);
+
+}  // namespace
+
+std::string EncodePeer(const RememberedPeer& peer) {
+  const metadata::DirectoryClaim& claim = peer.claim;
+  LeWriter out;
+  out.Int(claim.broker.value)
+      .Blob(AsText(Bytes(reinterpret_cast<const std::byte*>(claim.directory.bytes.data()),
+                         claim.directory.bytes.size())))
+      .Int(claim.format_nonce)
+      .Int(claim.boot_epoch)
+      .Int(claim.process_nonce)
+      .Int(peer.acknowledged)
+      .Blob(raft::EncodeLives(claim.lives));
+  return out.Take();
+}
+
+Result<RememberedPeer> DecodePeer(std::string_view value) {
+  LeReader in(AsBytes(value));
+  RememberedPeer out;
+  metadata::DirectoryClaim& claim = out.claim;
+  claim.broker = {in.Int<std::int32_t>()};
+  const Bytes directory = in.Blob();
+  const bool whole = directory.size() == claim.directory.bytes.size();
+  if (whole) std::memcpy(claim.directory.bytes.data(), directory.data(), directory.size());
+  claim.format_nonce = in.Int<std::uint64_t>();
+  claim.boot_epoch = in.Int<std::uint64_t>();
+  claim.process_nonce = in.Int<std::uint64_t>();
+  out.acknowledged = in.Int<std::uint64_t>();
+  auto lives = raft::DecodeLives(AsText(in.Blob()));
+  if (whole && lives && in.ok() && in.left() == 0) {
+    claim.lives = std::move(*lives);
+    return out;
+  }
+  return Fail(ErrorCode::kCorruption, "what is remembered of a peer is malformed", "store");
+}
+
+Status PeerMemory::Load() {
+  auto pairs = kv_.Scan(kPeerPrefix);
+  if (!pairs) return std::unexpected(pairs.error());
+  for (const auto& [key, value] : *pairs) {
+    auto peer = DecodePeer(value);
+    if (!peer) return std::unexpected(peer.error());
+    peers_[peer->claim.broker] = std::move(*peer);
+  }
+  return {};
+}
+
+const RememberedPeer* PeerMemory::Find(BrokerId peer) const {
+  const auto found = peers_.find(peer);
+  return found == peers_.end() ? nullptr : &found->second;
+}
+
+raft::Lives PeerMemory::LivesOf(BrokerId peer, std::uint64_t process_nonce) const {
+  const RememberedPeer* seen = Find(peer);
+  return seen && seen->claim.process_nonce == process_nonce ? seen->claim.lives : raft::Lives{};
+}
+
+void PeerMemory::Take(const metadata::DirectoryClaim& claim) {
+  RememberedPeer& peer = peers_[claim.broker];
+  if (peer.claim.process_nonce == claim.process_nonce && peer.claim.directory == claim.directory &&
+      peer.claim.boot_epoch == claim.boot_epoch)
+    return;  // another stream of it
+  peer = {.claim = claim};
+  changed_.insert(claim.broker);
+  Write();
+}
+
+void PeerMemory::Wrote(BrokerId peer, const raft::Life& life) {
+  const auto found = peers_.find(peer);
+  if (found == peers_.end() || found->second.claim.process_nonce != life.process_nonce) return;
+  const std::uint64_t sequence = life.journal_end.value_or(0);
+  if (sequence <= found->second.acknowledged) return;
+  found->second.acknowledged = sequence;
+  changed_.insert(peer);
+  WriteSoon();
+}
+
+void PeerMemory::Forget(BrokerId peer) {
+  if (peers_.erase(peer) == 0) return;
+  changed_.insert(peer);
+  Write();
+}
+
+void PeerMemory::WriteSoon() {
+  if (!timer_runs_) Write();
+}
+
+// The next rise waits for the timer, and goes then with all others.
+void PeerMemory::Write() {
+  KvBatch batch;
+  for (BrokerId id : std::exchange(changed_, {})) {
+    const RememberedPeer* peer = Find(id);
+    peer ? batch.Put(PeerKey(id), EncodePeer(*peer)) : batch.Delete(PeerKey(id));
+  }
+  if (batch.empty()) return;
+  kv_.Apply(std::move(batch), Durability::kSynced,
+            [this, alive = std::weak_ptr(alive_)](Status written) {
+              if (!alive.lock() || written) return;
+              log_.Warn("what this broker remembers of others is not on disk: {}",
+                        written.error().Describe());
+            });
+  if (std::exchange(timer_runs_, true)) return;
+  timer_ = loop_.RunAfter(kBetweenWrites, [this] {
+    timer_runs_ = false;
+    Write();
+  });
+}
+
+}  // namespace kronika::broker

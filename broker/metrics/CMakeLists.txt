@@ -1,4 +1,0 @@
-# What /metrics says of the cluster, topics, requests and the process.
-kronika_library(kronika_broker_metrics
-  SOURCES cluster_metrics.cc partition_walk.cc process_metrics.cc request_metrics.cc tls_metrics.cc topic_metrics.cc
-  DEPS kronika_broker_admin kronika_broker_net kronika_broker_partition kronika_metadata)

@@ -1,0 +1,265 @@
+// Broker: everything of one broker but sockets, gRPC, RocksDB files and the real clock: what the
+// daemon runs and what the simulator runs three of.
+//
+//   Loop Files Kv Transport Rng ──▶ journal ─▶ groups ─▶ metadata image ─▶ replicas ─▶ services
+//
+// On one loop.
+// 1. Start() waits for this broker's own disk, never for another broker.
+// 2. Recovery follows SAFETY §E: store, journal, metadata group, replicas.
+// 3. A failed journal ends it: on_fatal is called once, nothing is acknowledged any more, and the
+//    owner ends the process.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/disk/kv.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/rng.h"
+#include "broker/admin/cluster_news.h"
+#include "broker/controller/absence_inquiry.h"
+#include "broker/controller/additions.h"
+#include "broker/controller/admin.h"
+#include "broker/controller/controller_calls.h"
+#include "broker/controller/controller_service.h"
+#include "broker/controller/replacement_inquiry.h"
+#include "broker/coordinator/group/group_coordinator.h"
+#include "broker/coordinator/group/report.h"
+#include "broker/kafka/request/services.h"
+#include "broker/leadership/hand_over.h"
+#include "broker/leadership/leadership.h"
+#include "broker/leadership/preferred_returns.h"
+#include "broker/leadership/relief.h"
+#include "broker/leadership/watermarks.h"
+#include "broker/membership/admission.h"
+#include "broker/membership/exclusion.h"
+#include "broker/membership/joiner.h"
+#include "broker/membership/membership.h"
+#include "broker/membership/peer_guard.h"
+#include "broker/model/topic_creator.h"
+#include "broker/replicas/ballast.h"
+#include "broker/replicas/checkpointer.h"
+#include "broker/replicas/replica_repairs.h"
+#include "broker/replicas/replicas.h"
+#include "broker/rpc/controller_link.h"
+#include "metadata/identity/life_book.h"
+#include "metadata/image/directory_claim.h"
+#include "metadata/image/format_version.h"
+#include "metadata/store/state_machine.h"
+#include "raft/group/journal_log_store.h"
+#include "raft/group_manager.h"
+#include "wal/journal/journal.h"
+
+namespace kronika::broker {
+
+class AuditLog;
+class RecentRights;
+class Freshness;
+class LeaderWait;
+struct ScrubParts;
+class Survivor;
+class Transactions;
+struct TransactionParts;
+
+struct BrokerSeams {
+  Loop& loop;
+  Files& journal_files;
+  Files& segment_files;
+  Kv& kv;
+  raft::Transport& transport;
+  Rng& rng;
+  Log& log;
+};
+
+struct BrokerConfig {
+  metadata::Identity identity;      // as the directory was opened; this broker keeps its lives
+  metadata::BrokerRegistered self;  // id, directory, boot epoch, listeners, peer address, rack
+  Uuid cluster;
+  std::vector<metadata::FoundingVoter> founders;  // empty: this broker joins an existing cluster
+  std::vector<BrokerId>
+      first_contacts;  // whom a broker that joins listens to before it has an image
+  wal::JournalOptions journal;
+  raft::ManagerOptions groups;
+  metadata::ConfigMap topic_defaults;
+  metadata::ConfigMap broker_defaults;
+  metadata::ConfigMap node_configs = {};  // what else clients are told of the node file
+  std::size_t tail_cache_bytes = 256 << 20;
+  std::uint64_t disk_reserve_bytes = 0;  // broker/partition/disk_reserve.h
+  std::uint64_t ballast_bytes = 0;       // broker/replicas/ballast.h
+  std::size_t segment_descriptors = SIZE_MAX;
+  std::string data_directory = {};  // absolute; as clients are told
+  bool watches_freshness = true;    // false in simulations, where nobody logs in
+  std::uint32_t founding_version = metadata::kFormatVersion;  // lower in simulated upgrades
+};
+
+class Broker {
+ public:
+  struct Hooks {
+    std::function<void(const Error&)> on_fatal;
+    std::function<void(BrokerId, const HostPort&)> peer_address;
+    // Puts a watcher between the groups and their log store; null: none. For simulations.
+    std::function<std::unique_ptr<raft::LogStore>(std::unique_ptr<raft::LogStore>)> watch_log;
+    // This broker was taken out of the cluster while it ran: clients are to go elsewhere.
+    std::function<void()> on_decommissioned = {};
+  };
+
+  Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks);
+  ~Broker();
+
+  // Opens the journal and brings back what the disk holds. kFenced: this directory must not be used
+  // again.
+  void Start(Done<void> done);
+  // Before Stop, while clients are still served: others lead what was led here, within `limit` as
+  // far as they can.
+  void HandOverLeaderships(Duration limit, Thunk done);
+  // Checkpoints, so that the next start has little to replay, and closes the journal.
+  void Stop(Done<void> done);
+
+  bool started() const { return groups_ != nullptr && started_; }
+  // Why clients are not served yet; empty: they are.
+  std::string NotReadyReason() const;
+  // Why /readyz waits although clients are served (leadership/leader_wait.h); empty: it does not.
+  std::string AwaitedLeader() const;
+  // The brokers that this one cannot reach, with the reasons; empty: none.
+  std::string UnreachedPeers() const;
+  // What this life says to other brokers, once it has started, and whether one that says hello may
+  // be spoken to (D-8). kUnavailable while this one starts: ask again.
+  raft::PeerHello Hello() const;
+  raft::HelloVerdict CheckHello(const raft::PeerHello& peer);
+  // Another broker of this cluster does not take this one's hello.
+  void OnRefused(BrokerId by, const raft::Refusal& told);
+  // It has nothing any more, and can be switched off.
+  bool decommissioned() const { return decommissioned_; }
+  // Whether a broker that says hello is who the image knows. One that is not is remembered: it may
+  // be there to replace that broker.
+  Status CheckPeer(const metadata::DirectoryClaim& claim);
+
+  // Safety rule C12 (membership/freshness.h): how old the image may be, if that is known, and whether
+  // it is new enough to let somebody log in.
+  std::optional<Duration> MetadataAge() const;
+  bool MetadataIsFresh() const;
+  AuditLog& audit() { return *audit_; }
+
+  // After Start.
+  Services MakeServices();
+  raft::GroupManager& groups() { return *groups_; }
+  Survivor& survivor() { return *survivor_; }
+  Replicas& replicas() { return *replicas_; }
+  GroupCoordinator& group_coordinator() { return *group_coordinator_; }
+  const Transactions& transactions() const;
+  std::vector<Coordinated> CoordinatedHere() const;
+  const Watermarks& watermarks() const { return *watermarks_; }
+  Loop& loop() { return seams_.loop; }
+  ControllerLink& controller() { return *controller_link_; }
+  Admin& admin() { return *admin_; }
+  wal::Journal& journal() { return *journal_; }
+  Checkpointer& checkpointer() { return *checkpointer_; }
+  metadata::ImagePtr Image() const { return machine_ ? machine_->image() : nullptr; }
+  const LeaderTransfers& transfers() const { return *transfers_; }
+  const DiskReserve& disk() const { return disk_; }
+  const Leadership& leadership() const { return *leadership_; }
+  const ReplicaRepairs& repairs() const { return *repairs_; }
+  // Null once it stops.
+  ScrubParts* scrub() const { return scrub_.get(); }
+  const BrokerConfig& config() const { return config_; }
+  BrokerId ControllerId() const;
+
+ private:
+  struct Loaded;
+  class ImageObserver;
+  Status Load(Loaded& loaded);
+  void OpenJournal(std::shared_ptr<Loaded> loaded, Done<void> done);
+  void NoteJournal(std::shared_ptr<Loaded> loaded, wal::OpenedJournal opened, Done<void> done);
+  void TakeJournal(std::shared_ptr<Loaded> loaded, wal::OpenedJournal opened, Done<void> done);
+  void CheckSegments(const Loaded& loaded, Done<void> done);
+  void Assemble(Loaded& loaded, std::unique_ptr<metadata::StateMachine> machine);
+  void AddMetadataGroup(Loaded& loaded, std::unique_ptr<metadata::StateMachine> machine);
+  void MakeController();
+  void JoinAs(raft::ReplicaId replica);
+  void AskBeforeVoting();
+  // Whether it was.
+  bool StopIfReplaced(const metadata::Image& image);
+  Status CheckSelf(const metadata::Image& image) const;
+  bool IsNamed(BrokerId broker) const;
+  Status CheckStranger(const metadata::DirectoryClaim& claim, const metadata::Image& image);
+  void OnLives(const metadata::Image& image);
+  void TellState(const metadata::Image& image);
+  void OnDecommissioned(const std::string& why);
+  void MakeClusterParts();
+  void MakeCoordinators();
+  void MakeControllerCalls();
+  void MakeLeaderParts();
+  void SetMoveRates(const metadata::Image& image);
+  void MakeRepairs();
+  void SetScrubOptions(const metadata::Image& image);
+  void MakeJoiner();
+  void WatchFreshness();
+  metadata::BrokerAbilities Abilities() const;
+  DataDirectoryRoom RoomToTell() const;
+  void Fatal(const Error& error);
+  void StopMetadata();
+
+  BrokerSeams seams_;
+  BrokerConfig config_;
+  Hooks hooks_;
+  metadata::BrokerSettings settings_;
+  std::unique_ptr<AuditLog> audit_;
+  std::unique_ptr<RecentRights> recent_rights_;
+  metadata::LifeBook lives_;
+  PeerMemory peer_memory_;
+  PeerGuard guard_;
+  bool started_ = false;
+  bool fatal_ = false;
+  bool known_ = false;  // an image named this directory
+  bool decommissioned_ = false;
+  metadata::BrokerState told_state_ = metadata::BrokerState::kServing;
+
+  std::unique_ptr<wal::Journal> journal_;
+  std::unique_ptr<raft::LogStore> store_;
+  std::unique_ptr<raft::GroupManager> groups_;
+  // Owned by the metadata group; before there is one and after its end, by one of the next lines.
+  metadata::StateMachine* machine_ = nullptr;
+  std::unique_ptr<metadata::StateMachine> waiting_machine_;
+  std::unique_ptr<raft::StateMachine> stopped_machine_;
+  std::unique_ptr<Leadership> leadership_;
+  std::unique_ptr<ControllerService> service_;
+  JoinRequests join_requests_;
+  std::unique_ptr<ReplacementInquiry> inquiry_;
+  std::unique_ptr<Additions> additions_;
+  std::unique_ptr<AbsenceInquiry> absence_inquiry_;
+  std::unique_ptr<ControllerCalls> controller_calls_;
+  std::unique_ptr<ControllerLink> controller_link_;
+  std::unique_ptr<LeaderTransfers> transfers_;
+  std::unique_ptr<Elections> elections_;
+  std::unique_ptr<PreferredReturns> returns_;
+  std::unique_ptr<HandOver> hand_over_;
+  std::unique_ptr<Relief> relief_;
+  std::unique_ptr<ClusterNews> news_;
+  std::unique_ptr<Admin> admin_;
+  std::unique_ptr<TopicCreator> creator_;
+  std::unique_ptr<ClusterMembership> membership_;
+  mutable std::unique_ptr<LeaderWait> leader_wait_;  // from the moment it is ready otherwise
+  std::unique_ptr<Freshness> freshness_;
+  std::unique_ptr<Joiner> joiner_;
+  std::unique_ptr<Admission> admission_;  // until it may vote
+  Exclusion exclusion_{
+      [this](BrokerId peer) { return groups_->HeardWithin(peer, Exclusion::kSilence); }};
+  std::optional<raft::GroupSpec> founding_;  // of a founder with nothing on disk, until then
+  Ballast ballast_;
+  DiskReserve disk_;
+  std::unique_ptr<GroupCoordinator> group_coordinator_;
+  std::unique_ptr<TransactionParts> transaction_parts_;
+  std::unique_ptr<Replicas> replicas_;
+  std::unique_ptr<ReplicaRepairs> repairs_;
+  std::unique_ptr<Watermarks> watermarks_;
+  std::unique_ptr<Survivor> survivor_;
+  std::unique_ptr<ScrubParts> scrub_;
+  std::unique_ptr<metadata::Observer> observer_;
+  std::unique_ptr<Checkpointer> checkpointer_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace kronika::broker

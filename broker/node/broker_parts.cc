@@ -1,0 +1,309 @@
+// The parts of a broker and who may ask whom: made once, when its metadata is loaded; see broker.h.
+#include <utility>
+
+#include "broker/controller/change_trace.h"
+#include "broker/coordinator/transaction/transaction_parts.h"
+#include "broker/membership/freshness.h"
+#include "broker/membership/peer_batch_limits.h"
+#include "broker/node/broker.h"
+#include "broker/recovery/survivor.h"
+#include "broker/scrub/scrub_parts.h"
+#include "metadata/configs/live_configs.h"
+#include "metadata/controller/broker_states.h"
+#include "metadata/identity/additions.h"
+#include "metadata/image/format_version.h"
+#include "metadata/store/codec.h"
+
+namespace kronika::broker {
+namespace {
+
+// A broker that lives beats every 150 ms.
+constexpr Duration kSilence = std::chrono::seconds(2);
+
+// `groups` owns the object from here on.
+void AskForBatchLimits(const BrokerSeams& seams, raft::GroupManager& groups,
+                       const PeerMemory& memory) {
+  auto connected = [&groups, &memory] {
+    std::map<BrokerId, std::uint64_t> out;
+    for (const auto& peer : groups.Peers()) {
+      const RememberedPeer* known = memory.Find(peer.id);
+      if (peer.connected) out[peer.id] = known ? known->claim.process_nonce : 0;
+    }
+    return out;
+  };
+  const auto limits = std::make_shared<PeerBatchLimits>(PeerBatchLimits::Environment{
+      seams.loop, seams.kv, seams.log, groups.calls(), std::move(connected)});
+  groups.SetPeerEntryBytesMax([limits](BrokerId peer) { return limits->Of(peer); });
+}
+
+}  // namespace
+
+void Broker::MakeController() {
+  service_ = std::make_unique<ControllerService>(ControllerEnvironment{
+      seams_.loop, seams_.log, *machine_, settings_, config_.cluster, config_.founders,
+      config_.journal.SmallEntryBytesMax(), config_.groups.tick,
+      metadata::RecordsOf(config_.identity.access), config_.founding_version,
+      [this] { return groups_->AgreedWallMs(); },
+      [this](BrokerId broker) {
+        return raft::IsShort(broker == config_.self.broker ? disk_.room()
+                                                           : groups_->RoomOf(broker));
+      }});
+  machine_->SetStatusHandler([this](const raft::NodeStatus& status) {
+    service_->OnStatus(status);
+    if (admin_) admin_->OnNews();
+  });
+  machine_->SetOutcomeHandler([this](const raft::Entry& entry, const Status& outcome) {
+    service_->OnOutcome(entry, outcome);
+  });
+  machine_->SetRecordsHandler(
+      [this](const metadata::Image& before, const metadata::Records& records) {
+        TraceChange(before, records, *audit_);
+      });
+  machine_->SetFailureHandler([this](const Error& error) { Fatal(error); });
+}
+
+void Broker::MakeClusterParts() {
+  leadership_ = std::make_unique<Leadership>(
+      groups_->leader_states(), [this] { return machine_->image(); },
+      [this] { return ControllerId(); });
+  MakeControllerCalls();
+  controller_link_ = std::make_unique<ControllerLink>(ControllerLink::Environment{
+      seams_.loop, groups_->calls(),
+      [this](CallKind kind, const Slice& payload, Done<Slice> done) {
+        controller_calls_->Handle(kind, payload, std::move(done));
+      },
+      config_.self.broker, [this] { return ControllerId(); },
+      [this](BrokerId peer) { return groups_->TakesCalls(peer); },
+      [this] { return Image()->format_version >= metadata::kVersionOfRights; }});
+  MakeLeaderParts();
+  admin_ = std::make_unique<Admin>(Admin::Environment{seams_.loop, *controller_link_, *leadership_,
+                                                      groups_->leader_states(), config_.self.broker,
+                                                      *elections_});
+  groups_->leader_states().SetObserver([this](const raft::LeaderState& state) {
+    news_->OnLeaderState(state);
+    admin_->OnNews();
+  });
+  creator_ = std::make_unique<TopicCreator>(seams_.loop, seams_.log, *admin_, settings_);
+  membership_ = std::make_unique<ClusterMembership>(ClusterMembership::Environment{
+      seams_.loop, seams_.log, *groups_, *controller_link_, *service_, *leadership_, config_.self,
+      Abilities(), hooks_.peer_address});
+  AskForBatchLimits(seams_, *groups_, peer_memory_);
+  MakeJoiner();
+  auto report = [this](GroupId group, std::uint64_t metadata_index) {
+    metadata::Records statement{metadata::MembershipDone{group, metadata_index}};
+    controller_link_->Ask(CallKind::kReportMembership,
+                          Slice::CopyOf(metadata::EncodeRecords(statement)),
+                          seams_.loop.Now() + std::chrono::milliseconds(200), [](Result<Slice>) {});
+  };
+  MakeCoordinators();
+  auto make_state = [this](const metadata::PartitionRef& place) {
+    if (auto state = group_coordinator_->MakeState(place)) return state;
+    return transaction_parts_->transactions.MakeState(place);
+  };
+  auto repair = [this](GroupId group) {
+    if (scrub_) scrub_->repairs.Repair(group, SegmentRepairs::FoundBy::kReader);
+  };
+  replicas_ = std::make_unique<Replicas>(
+      ReplicasEnvironment{.loop = seams_.loop,
+                          .files = seams_.segment_files,
+                          .kv = seams_.kv,
+                          .groups = *groups_,
+                          .log = seams_.log,
+                          .self = config_.self.broker,
+                          .directory = config_.self.directory,
+                          .topic_defaults = config_.topic_defaults,
+                          .settings = settings_,
+                          .report_membership = std::move(report),
+                          .make_state = std::move(make_state),
+                          .disk = &disk_,
+                          .rng = &seams_.rng,
+                          .tail_cache_bytes = config_.tail_cache_bytes,
+                          .segment_descriptors = config_.segment_descriptors,
+                          .repair = std::move(repair)});
+  watermarks_ = std::make_unique<Watermarks>(
+      Watermarks::Environment{seams_.loop, groups_->calls(), config_.self.broker, *leadership_,
+                              *replicas_, [this](const PartitionId& from, std::size_t limit) {
+                                return CommittedPartitions(CoordinatedHere(), from, limit);
+                              }});
+  watermarks_->Start();
+  MakeRepairs();
+}
+
+void Broker::MakeCoordinators() {
+  auto image = [this] { return machine_->image(); };
+  auto partition = [this](const Uuid& topic, std::int32_t number) {
+    return replicas_->FindStored(topic, number);
+  };
+  auto stood_still = [this] { return groups_->StoodStill(); };
+  group_coordinator_ = std::make_unique<GroupCoordinator>(GroupCoordinator::Environment{
+      seams_.loop, seams_.log, seams_.rng, image, partition, stood_still, settings_});
+  transaction_parts_ = std::make_unique<TransactionParts>(
+      TransactionParts::Environment{.replicas = {seams_.loop, image, partition, stood_still},
+                                    .log = seams_.log,
+                                    .peers = groups_->calls(),
+                                    .leadership = *leadership_,
+                                    .admin = *admin_,
+                                    .settings = settings_,
+                                    .self = config_.self.broker,
+                                    .process_nonce = config_.self.process_nonce});
+}
+
+metadata::BrokerAbilities Broker::Abilities() const {
+  return {.metadata_version = metadata::kFormatVersion,
+          .batch_bytes_max = config_.journal.EntryBytesMax()};
+}
+
+void Broker::MakeJoiner() {
+  Joiner::Serve(groups_->calls(), [this] { return machine_->image(); });
+  Joiner::ServeStrangers(groups_->calls(),
+                         {.image = [this] { return machine_->image(); },
+                          .is_named = [this](BrokerId broker) { return IsNamed(broker); },
+                          .introduce =
+                              [this](const Slice& registration, Done<Slice> done) {
+                                controller_link_->Ask(CallKind::kRegister, registration,
+                                                      seams_.loop.Now() + std::chrono::seconds(1),
+                                                      std::move(done));
+                              }});
+  joiner_ = std::make_unique<Joiner>(Joiner::Environment{
+      seams_.loop, seams_.log, *groups_, config_.self.broker, config_.self.directory,
+      Slice::CopyOf(
+          metadata::EncodeStatement({.records = {config_.self}, .abilities = Abilities()})),
+      metadata::CommandThatLetsIn(config_.identity),
+      [this](raft::ReplicaId replica) { JoinAs(replica); }});
+}
+
+void Broker::WatchFreshness() {
+  auto ask = [this](Instant deadline, Done<Index> done) {
+    controller_link_->Ask(
+        CallKind::kConfirmedIndex, Slice(), deadline,
+        [done = std::move(done)](Result<Slice> answer) mutable {
+          done(answer ? DecodeIndex(answer->bytes()) : std::unexpected(answer.error()));
+        });
+  };
+  freshness_ = std::make_unique<Freshness>(
+      Freshness::Environment{.loop = seams_.loop,
+                             .image = [this] { return machine_->image(); },
+                             .registered = [this] { return membership_->registered(); },
+                             .knows_controller = [this] { return ControllerId() != kNoBroker; },
+                             .ask = ask});
+  freshness_->Start();
+}
+
+void Broker::MakeRepairs() {
+  auto fenced = [this] {
+    std::vector<GroupId> out;
+    for (const auto& [group, replica] : replicas_->fenced()) out.push_back(group);
+    return out;
+  };
+  repairs_ = std::make_unique<ReplicaRepairs>(ReplicaRepairs::Environment{
+      seams_.loop, seams_.log, groups_->calls(), *controller_link_, groups_->leader_states(),
+      [this] { return machine_->image(); }, std::move(fenced), config_.self.broker});
+  repairs_->Start();
+  scrub_ = std::make_unique<ScrubParts>(ScrubEnvironment{
+      seams_.loop, seams_.kv, seams_.log, *groups_, *replicas_, config_.self.broker,
+      [this] { return machine_->image(); }, [this] { return !survivor_->WhyHeld().empty(); }});
+}
+
+void Broker::SetScrubOptions(const metadata::Image& image) {
+  if (!scrub_) return;
+  const auto settings = metadata::SettingsInForce(image, config_.self.broker, settings_);
+  scrub_->scrubber.SetOptions(
+      {settings.scrub_interval_ms, static_cast<std::uint64_t>(settings.scrub_bytes_per_second)});
+}
+
+void Broker::MakeControllerCalls() {
+  inquiry_ = std::make_unique<ReplacementInquiry>(
+      ReplacementInquiry::Environment{seams_.loop, *groups_, join_requests_,
+                                      [this] { return machine_->image(); }, config_.self.broker});
+  inquiry_->Serve();
+  additions_ = std::make_unique<Additions>(
+      Additions::Environment{*service_, *inquiry_, [this] { return machine_->image(); }});
+  controller_calls_ = std::make_unique<ControllerCalls>(
+      *service_, seams_.rng, [this](const ReplacementRequest& request, Done<void> done) {
+        inquiry_->Ask(request, std::move(done));
+      });
+  absence_inquiry_ = std::make_unique<AbsenceInquiry>(AbsenceInquiry::Environment{
+      seams_.loop, *groups_, [this] { return machine_->image(); }, config_.self.broker});
+  absence_inquiry_->Serve();
+  controller_calls_->SetStateCheck([this](const StateRequest& request, Done<void> done) {
+    absence_inquiry_->Ask(request, std::move(done));
+  });
+  controller_calls_->SetAdditions(
+      [this](const Requester& who, const Slice& payload, Done<Slice> done) {
+        additions_->Handle(who, payload, std::move(done));
+      });
+  controller_calls_->SetLives([this](const metadata::BrokerRegistered& hello) {
+    return hello.broker == config_.self.broker
+               ? config_.self.lives
+               : peer_memory_.LivesOf(hello.broker, hello.process_nonce);
+  });
+  controller_calls_->Serve(groups_->calls());
+}
+
+void Broker::MakeLeaderParts() {
+  auto image = [this] { return machine_->image(); };
+  transfers_ = std::make_unique<LeaderTransfers>(LeaderTransfers::Environment{
+      seams_.loop, *groups_, *leadership_, image, config_.self.broker,
+      std::chrono::milliseconds(settings_.replica_lag_max_ms) / groups_->options().tick});
+  transfers_->Serve();
+  elections_ = std::make_unique<Elections>(Elections::Environment{
+      seams_.loop, groups_->calls(), *leadership_, image, config_.self.broker, *transfers_});
+  returns_ = std::make_unique<PreferredReturns>(PreferredReturns::Environment{
+      seams_.loop, seams_.log, *groups_, *transfers_, image, config_.self.broker,
+      std::chrono::seconds(settings_.leader_check_interval_s)});
+  if (settings_.leader_rebalance) returns_->Start();
+  news_ = std::make_unique<ClusterNews>(ClusterNews::Environment{
+      .loop = seams_.loop,
+      .log = seams_.log,
+      .self = config_.self.broker,
+      .peers =
+          [this] {
+            std::vector<BrokerId> out;
+            for (const auto& peer : groups_->Peers()) out.push_back(peer.id);
+            return out;
+          },
+      .heard = [this](BrokerId peer) { return groups_->HeardWithin(peer, kSilence); },
+      .connected = [this](BrokerId peer) { return groups_->IsLive(peer); },
+      .controller = [this] { return ControllerId(); },
+      .placed =
+          [image](GroupId group, std::optional<BrokerId> broker) {
+            const auto now = image();
+            const auto* members = now->FindMembers(group);
+            return members && (!broker || members->ReplicaOf(*broker).valid());
+          }});
+  groups_->SetPeerLost([this](BrokerId peer) {
+    transfers_->OnPeerLost(peer);
+    returns_->OnPeerLost(peer);
+  });
+  groups_->SetPeerDisk(
+      [this](BrokerId peer, raft::DiskRoom room) { returns_->OnPeerDisk(peer, room); });
+  relief_ = std::make_unique<Relief>(Relief::Environment{
+      seams_.loop, seams_.log, *groups_, *transfers_, [this] { return disk_.low(); },
+      [this] { return !metadata::ShouldLead(*machine_->image(), config_.self.broker); }});
+  relief_->Start();
+}
+
+// What was set while the cluster ran, else the node file's.
+void Broker::SetMoveRates(const metadata::Image& image) {
+  const BrokerId self = config_.self.broker;
+  raft::MoveRates rates{.all = metadata::NumberInForce(image, self, metadata::kSendingRate,
+                                                       settings_.move_bytes_sent_per_second)};
+  for (const BrokerId peer : image.RegisteredBrokers()) {
+    const auto rate = metadata::NumberInForce(image, peer, metadata::kReceivingRate,
+                                              settings_.move_bytes_received_per_second);
+    if (peer != self && rate != raft::kNoRate) rates.to[peer] = rate;
+  }
+  groups_->move_limit().Set(std::move(rates));
+  groups_->SetCatchUpRate(
+      metadata::SettingsInForce(image, self, settings_).catch_up_bytes_per_second);
+}
+
+std::vector<Coordinated> Broker::CoordinatedHere() const {
+  std::vector<Coordinated> out;
+  for (const OffsetsPartition* partition : group_coordinator_->Led()) {
+    out.push_back({partition->coordinator(), &partition->map()});
+  }
+  return out;
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,217 @@
+// Opening, stopping and counting; see server.h.
+#include "broker/node/server.h"
+
+#include "base/crypto/crypto_pool.h"
+#include "base/precise_clock.h"
+#include "broker/admin/metrics/login_metrics.h"
+#include "broker/admin/metrics/process_metrics.h"
+#include "broker/admin/metrics/request_metrics.h"
+#include "broker/admin/metrics/tls_metrics.h"
+#include "broker/admin/metrics/topic_metrics.h"
+#include "broker/kafka/login/logins.h"
+#include "broker/model/audit_log.h"
+#include "proto/kafka/api_table.h"
+
+namespace kronika::broker {
+namespace {
+
+using admin::MetricFamily;
+using admin::MetricType;
+
+constexpr MetricFamily kOpen{"kronika_connections", MetricType::kGauge, "Open client connections."};
+constexpr MetricFamily kAccepted{"kronika_connections_accepted_total", MetricType::kCounter,
+                                 "Client connections accepted."};
+constexpr MetricFamily kRefused{"kronika_connections_refused_total", MetricType::kCounter,
+                                "Client connections refused because too many were open or new."};
+constexpr MetricFamily kClosed{
+    "kronika_connections_closed_total", MetricType::kCounter,
+    "Client connections closed by the broker: malformed, unsupported, idle."};
+constexpr MetricFamily kBytesIn{"kronika_client_bytes_received_total", MetricType::kCounter,
+                                "Bytes received from clients."};
+constexpr MetricFamily kBytesOut{"kronika_client_bytes_sent_total", MetricType::kCounter,
+                                 "Bytes sent to clients."};
+constexpr MetricFamily kMemory{"kronika_request_memory_bytes", MetricType::kGauge,
+                               "Bytes of clients' requests that queued.max.request.bytes bounds."};
+constexpr MetricFamily kMemoryWaiting{"kronika_request_memory_waiting", MetricType::kGauge,
+                                      "Client connections that wait for memory to read into."};
+constexpr MetricFamily kMemoryWaits{"kronika_request_memory_waits_total", MetricType::kCounter,
+                                    "Times that a client connection had to wait for memory."};
+constexpr MetricFamily kMemoryClosed{
+    "kronika_request_memory_closed_total", MetricType::kCounter,
+    "Client connections closed because they began a request and sent no more, while others waited "
+    "for memory."};
+constexpr MetricFamily kRequests{"kronika_requests_total", MetricType::kCounter,
+                                 "Requests that a handler took, by API."};
+constexpr MetricFamily kFetchSessions{"kronika_fetch_sessions", MetricType::kGauge,
+                                      "Sessions of consumers' incremental fetches."};
+constexpr MetricFamily kFetchSessionPartitions{
+    "kronika_fetch_session_partitions", MetricType::kGauge,
+    "Partitions that all fetch sessions name; 1,000,000 at most."};
+constexpr MetricFamily kUnsupported{"kronika_requests_unsupported_total", MetricType::kCounter,
+                                    "Requests of an API or version that is not served."};
+constexpr MetricFamily kMalformed{"kronika_requests_malformed_total", MetricType::kCounter,
+                                  "Requests that did not decode."};
+constexpr MetricFamily kHandshakes{"kronika_tls_handshakes_total", MetricType::kCounter,
+                                   "TLS handshakes of clients, by listener and result."};
+constexpr MetricFamily kNewcomers{
+    "kronika_connections_before_login", MetricType::kGauge,
+    "Client connections that have not finished TLS handshake and login."};
+constexpr MetricFamily kNewcomersClosed{
+    "kronika_connections_closed_before_login_total", MetricType::kCounter,
+    "Client connections closed because their login took too long, or to make room."};
+constexpr MetricFamily kCryptoWaiting{
+    "kronika_crypto_jobs_waiting", MetricType::kGauge,
+    "Steps of clients' handshakes and logins that wait for a thread."};
+constexpr MetricFamily kCryptoRefused{
+    "kronika_crypto_jobs_refused_total", MetricType::kCounter,
+    "Handshakes and logins given up because too many waited for a thread."};
+
+}  // namespace
+
+Server::Server(Place place, ServerOptions options)
+    : place_(place),
+      options_(std::move(options)),
+      started_ms_(place.loop->WallNowMs()),
+      times_(&PreciseNow),
+      newcomers_(place.loop, options_.newcomers) {
+  if (place.tls != nullptr) ReportOn(*place.tls);
+}
+
+Server::~Server() {
+  Stop();
+}
+
+Result<std::unique_ptr<Server>> Server::Open(Place place, ServerOptions options) {
+  std::unique_ptr<Server> server(new Server(place, std::move(options)));
+  auto http = admin::HttpServer::Open({.io = &place.loop->context(),
+                                       .loop = place.loop,
+                                       .crypto = place.crypto,
+                                       .tls = place.tls,
+                                       .handshake_failed = place.admin_handshake_failed},
+                                      server->options_.admin, place.answer_admin);
+  if (!http) return std::unexpected(std::move(http).error());
+  server->http_ = std::move(*http);
+  server->memory_ =
+      std::make_shared<net::RequestMemory>(place.loop, place.log, server->options_.memory);
+  const auto descriptors = std::make_shared<net::ClientDescriptors>();
+  descriptors->connections_max = server->options_.connections_max;
+  // No client is accepted before Serve() has made the dispatcher.
+  const auto login_failed = [self = server.get()](const net::Peer& peer, const std::string& why) {
+    self->dispatcher_->services().audit->Write(AuditEvent::kLoginFailed,
+                                               {{"address", peer.host},
+                                                {"listener", peer.listener},
+                                                {"mechanism", "certificate"},
+                                                {"reason", why}});
+  };
+  for (const auto& options : server->options_.listeners) {
+    auto listener = net::Listener::Open({.io = &place.loop->context(),
+                                         .loop = place.loop,
+                                         .writers = place.writers,
+                                         .log = place.log,
+                                         .memory = server->memory_,
+                                         .descriptors = descriptors,
+                                         .times = &server->times_,
+                                         .newcomers = &server->newcomers_,
+                                         .crypto = place.crypto,
+                                         .tls = place.tls,
+                                         .login_failed = login_failed},
+                                        options);
+    if (!listener) return std::unexpected(std::move(listener).error());
+    server->listeners_.push_back(std::move(*listener));
+  }
+  return server;
+}
+
+Status Server::Serve(const Services& services) {
+  if (!dispatcher_) {
+    dispatcher_ = std::make_unique<Dispatcher>(services);
+    logins_ = std::make_unique<Logins>(Realm{.services = dispatcher_->services(),
+                                             .threads = place_.crypto,
+                                             .key_file = place_.oauth_keys,
+                                             .mechanisms = options_.sasl_mechanisms,
+                                             .super_users = options_.super_users},
+                                       *dispatcher_);
+  }
+  for (auto& listener : listeners_) KRONIKA_TRY(listener->Serve(*logins_));
+  serving_ = true;
+  return {};
+}
+
+void Server::StopServing() {
+  serving_ = false;
+  for (auto& listener : listeners_) listener->Stop();
+}
+
+void Server::Stop() {
+  StopServing();
+  if (http_ != nullptr) http_->Stop();
+}
+
+void Server::CollectSecurity(admin::MetricsText& out) const {
+  CollectCertificates(out, certificates_);
+  out.Family(kHandshakes);
+  for (std::size_t i = 0; i < listeners_.size(); ++i) {
+    const net::ListenerOptions& listener = options_.listeners[i];
+    if (!UsesTls(listener.protocol)) continue;
+    const net::ListenerStats stats = listeners_[i]->stats();
+    out.Sample({{"listener", listener.name}, {"result", "ok"}},
+               static_cast<double>(stats.handshakes));
+    out.Sample({{"listener", listener.name}, {"result", "failed"}},
+               static_cast<double>(stats.handshakes_failed));
+  }
+  const net::NewcomerStats& newcomers = newcomers_.stats();
+  out.Single(kNewcomers, static_cast<double>(newcomers.open));
+  out.Family(kNewcomersClosed);
+  out.Sample({{"reason", "timeout"}}, static_cast<double>(newcomers.timed_out));
+  out.Sample({{"reason", "displaced"}}, static_cast<double>(newcomers.displaced));
+  if (place_.crypto == nullptr) return;
+  out.Single(kCryptoWaiting, static_cast<double>(place_.crypto->waiting()));
+  out.Single(kCryptoRefused, static_cast<double>(place_.crypto->refused()));
+}
+
+void Server::Collect(admin::MetricsText& out) const {
+  net::ListenerStats sum;
+  for (const auto& listener : listeners_) {
+    const net::ListenerStats stats = listener->stats();
+    sum.open += stats.open;
+    sum.accepted += stats.accepted;
+    sum.refused += stats.refused;
+    sum.closed_by_us += stats.closed_by_us;
+    sum.bytes_in += stats.bytes_in;
+    sum.bytes_out += stats.bytes_out;
+  }
+  out.Single(kOpen, static_cast<double>(sum.open));
+  out.Single(kAccepted, static_cast<double>(sum.accepted));
+  out.Single(kRefused, static_cast<double>(sum.refused));
+  out.Single(kClosed, static_cast<double>(sum.closed_by_us));
+  out.Single(kBytesIn, static_cast<double>(sum.bytes_in));
+  out.Single(kBytesOut, static_cast<double>(sum.bytes_out));
+  const net::RequestMemoryStats memory = memory_->stats();
+  out.Single(kMemory, static_cast<double>(memory.charged));
+  out.Single(kMemoryWaiting, static_cast<double>(memory.waiting));
+  out.Single(kMemoryWaits, static_cast<double>(memory.waits));
+  out.Single(kMemoryClosed, static_cast<double>(memory.closed));
+  const DispatcherStats stats = dispatcher_ != nullptr ? dispatcher_->stats() : DispatcherStats{};
+  out.Family(kRequests);
+  for (const auto& api : kafka::ApiTable()) {
+    const auto count = stats.requests[static_cast<std::size_t>(api.key)];
+    if (count > 0) out.Sample({{"api", api.name}}, static_cast<double>(count));
+  }
+  const auto sessions =
+      dispatcher_ != nullptr ? dispatcher_->fetch_sessions() : FetchSessionTotals{};
+  out.Single(kFetchSessions, static_cast<double>(sessions.sessions));
+  out.Single(kFetchSessionPartitions, static_cast<double>(sessions.partitions));
+  out.Single(kUnsupported, static_cast<double>(stats.refused));
+  out.Single(kMalformed, static_cast<double>(stats.malformed));
+  CollectSecurity(out);
+  for (const auto& collect : collectors_) collect(out);
+  CollectProcess(out, started_ms_);
+  CollectTurns(out, place_.loop->turns());
+  if (dispatcher_ == nullptr) return;
+  CollectLogins(out, logins_->realm());
+  CollectRequestTimes(out, times_);
+  CollectRequestErrors(out, dispatcher_->errors());
+  CollectTopicTraffic(out, dispatcher_->traffic(), *dispatcher_->services().metadata->Image());
+}
+
+}  // namespace kronika::broker

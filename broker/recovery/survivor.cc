@@ -1,0 +1,336 @@
+// Holding a broker, and beginning a generation on it; see survivor.h. survivor_survey.cc describes
+// it.
+#include "broker/recovery/survivor.h"
+
+#include <fmt/format.h>
+
+#include <charconv>
+#include <utility>
+
+#include "base/planted.h"
+#include "broker/membership/refusal_texts.h"
+#include "broker/model/store_keys.h"
+#include "broker/recovery/next_image.h"
+#include "broker/replicas/replicas.h"
+#include "metadata/image/directory_claim.h"
+#include "metadata/image/format_version.h"
+#include "metadata/store/state_machine.h"
+#include "raft/group_manager.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr Duration kLookAgain = std::chrono::milliseconds(10);
+
+std::unexpected<Error> Unfit(std::string_view why) {
+  return Fail(ErrorCode::kInvalidArgument,
+              fmt::format("{}: run `kronika cluster recover` again", why));
+}
+
+}  // namespace
+
+struct Survivor::Beginning {
+  metadata::ImagePtr first;
+  Done<void> done;
+};
+
+Survivor::Survivor(const Environment& environment, std::optional<Hold> stored)
+    : environment_(environment), hold_(stored) {
+  LoadHeldPeers();
+  ReleaseIfBegun();
+  if (!hold_) return;
+  environment_.groups.Freeze();
+  environment_.log.Warn("{}", WhyHeld());
+}
+
+Generation Survivor::generation() const {
+  return environment_.machine.image()->generation;
+}
+
+std::string Survivor::WhyHeld() const {
+  if (!hold_) return "";
+  if (HasOtherHistory()) {
+    return "held: the cluster has let in an older copy of another broker, and this data directory "
+           "may be the only one with records that were acknowledged. Keep it, and see \"An older "
+           "copy was let in\" in recover.md";
+  }
+  if (hold_->generation <= generation()) {
+    return "held as a copy: this broker takes part in nothing until `kronika cluster recover` is "
+           "given the admin ports of all brokers that are left. If it is none, stop it: `kronika "
+           "cluster hold --undo`";
+  }
+  if (hold_->left_behind) {
+    return fmt::format(
+        "held: the cluster has gone on as generation {} without this broker. Move its data "
+        "directory "
+        "aside and bring it back with `{}`",
+        hold_->generation.value, metadata::ReplaceCommand(environment_.self.broker));
+  }
+  return fmt::format(
+      "held for generation {}: this broker takes part in nothing until `kronika cluster recover` "
+      "has ended. If it was interrupted, run it again",
+      hold_->generation.value);
+}
+
+// While a stream with that broker stands, this is another process.
+bool Survivor::IsKnown(const raft::PeerHello& peer) {
+  return environment_.machine.image()->FindBroker(peer.broker) != nullptr &&
+         !environment_.groups.IsLive(peer.broker) && environment_.guard.Check(peer);
+}
+
+bool Survivor::HasOtherHistory() const {
+  return hold_ && hold_->witness && hold_->generation <= generation();
+}
+
+// A copy and brokers that were behind made a majority. Its leaders would cut the logs here, which
+// may be the only ones with what the original acknowledged.
+void Survivor::HoldAsWitness(const std::string& finding) {
+  if (hold_) return;
+  Store({.witness = true}, [](const Status&) {});
+  environment_.log.Error("{}; {}", finding, WhyHeld());
+}
+
+void Survivor::OnDiverged(const raft::Divergence& found) {
+  const auto place = environment_.machine.image()->FindGroup(found.group);
+  const std::string what =
+      place ? fmt::format("{}-{}", place.topic->name, place.partition->number) : "the metadata";
+  HoldAsWitness(fmt::format("broker {} leads {} (group {}) with other entries from index {} on",
+                            found.peer.value, what, found.group.value, found.from.value));
+}
+
+std::vector<raft::AdmittedDirectory> Survivor::Admitted() const {
+  return AdmittedDirectories(environment_.guard.memory().all(), *ImageOfLog());
+}
+
+// Of a peer that the guard refuses. While it is refused it cannot register again, so another peer's
+// word counts, too, unless this broker has a majority without it.
+bool Survivor::WasLetIn(const raft::PeerHello& peer) const {
+  if (environment_.groups.IsLive(peer.broker)) return false;
+  const Fork fork = FindFork({peer.broker, peer.uuid, peer.lives},
+                             environment_.guard.memory().Find(peer.broker), *ImageOfLog());
+  if (peer.registered && fork == Fork::kLacksWrites) return true;
+  const raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
+  return fork != Fork::kNone && forked_.contains(peer.broker) && metadata &&
+         !metadata->status().leader.valid();
+}
+
+// Where neither side knows more, the directory in question decides when it returns.
+raft::HelloVerdict Survivor::CheckHistory(const raft::PeerHello& peer) {
+  if (Status checked = environment_.guard.Check(peer); !checked) {
+    if (WasLetIn(peer))
+      HoldAsWitness(fmt::format("broker {} runs from an older copy", peer.broker.value));
+    return checked;
+  }
+  NoteHeld(peer);
+  if (peer.held) return Fail(ErrorCode::kUnavailable, "the peer is held");
+  const metadata::ImagePtr image = ImageOfLog();
+  for (const raft::AdmittedDirectory& admitted : peer.admitted) {
+    const Fork fork = FindFork(admitted, environment_.guard.memory().Find(admitted.broker), *image);
+    if (fork == Fork::kNone || KRONIKA_PLANTED("admitted-copies-unread")) continue;
+    const std::string finding =
+        fmt::format("broker {} has let in another copy of broker {}'s data directory than this one",
+                    peer.broker.value, admitted.broker.value);
+    forked_.insert(admitted.broker);
+    // If the original speaks here, it was put back, and the peer is the one that was left behind.
+    if (fork == Fork::kLacksWrites && !environment_.groups.IsLive(admitted.broker)) {
+      HoldAsWitness(finding);
+    } else if (fork_told_.Next(environment_.loop.Now())) {
+      environment_.log.Error(
+          "{}. The two do not speak until one of them is held; see \"An older copy was let in\" in "
+          "recover.md",
+          finding);
+    }
+    return Fail(ErrorCode::kUnavailable, finding);
+  }
+  return {};
+}
+
+void Survivor::NoteHeld(const raft::PeerHello& peer) {
+  if (peer.held == IsHeld(peer.broker)) return;
+  KvBatch batch;
+  const std::string key = fmt::format("{}{}", kHeldPeerPrefix, peer.broker.value);
+  if (peer.held) {
+    held_peers_.insert(peer.broker);
+    if (environment_.machine.image()->format_version >= metadata::kVersionOfScrubRecords)
+      batch.Put(key, "");
+    environment_.log.Error(
+        "broker {} is held: it has another history than the cluster, and may be the only one with "
+        "records that were acknowledged. See \"An older copy was let in\" in recover.md",
+        peer.broker.value);
+  } else {
+    held_peers_.erase(peer.broker);
+    batch.Delete(key);
+  }
+  if (!batch.empty())
+    environment_.kv.Apply(std::move(batch), Durability::kSynced, [](const Status&) {});
+}
+
+// A held broker that is switched off says no hello, and still has the records.
+void Survivor::LoadHeldPeers() {
+  const auto stored = environment_.kv.Scan(kHeldPeerPrefix);
+  if (!stored || KRONIKA_PLANTED("held-peer-forgotten")) return;
+  for (const auto& [key, value] : *stored) {
+    BrokerId peer;
+    const auto parsed =
+        std::from_chars(key.data() + kHeldPeerPrefix.size(), key.data() + key.size(), peer.value);
+    if (parsed.ec == std::errc{}) held_peers_.insert(peer);
+  }
+}
+
+// A broker without a metadata log is of no generation yet.
+raft::HelloVerdict Survivor::CheckHello(const raft::PeerHello& peer) {
+  const raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
+  const bool both_have_one = metadata && metadata->status().last != Index{} &&
+                             peer.metadata_end != 0 && !KRONIKA_PLANTED("generations-mix");
+  // The ids of strangers would pile up.
+  const metadata::Broker* known = environment_.machine.image()->FindBroker(peer.broker);
+  if (known && peer.metadata_end != 0) greeted_[peer.broker] = environment_.loop.Now();
+  const bool later = both_have_one && peer.generation > generation();
+  if (later && IsKnown(peer)) Yield(peer.generation);
+  if (hold_) return Fail(ErrorCode::kUnavailable, "held");
+  if (!both_have_one || peer.generation == generation()) return CheckHistory(peer);
+  if (later) {  // a trial on a copy must not stop the cluster that it was copied from
+    return std::unexpected(RecoveredFromACopy(fmt::format(
+        "broker {} comes with generation {}, and is not the one that is known in generation {}",
+        peer.broker.value, peer.generation.value, generation().value)));
+  }
+  const std::string advice =
+      known && known->directory == peer.uuid
+          ? "`kronika cluster recover` has not reached it yet, or it is an older copy"
+          : fmt::format(
+                "it was given up. Move its data directory aside and bring it back with `{}`",
+                metadata::ReplaceCommand(peer.broker));
+  return std::unexpected(
+      RecoveredAs(generation(), environment_.self.directory,
+                  fmt::format("and broker {} is of generation {}: {}", peer.broker.value,
+                              peer.generation.value, advice)));
+}
+
+bool Survivor::TakeRefusal(BrokerId by, const raft::Refusal& why) {
+  if (why.code != raft::RefusalCode::kRecovered)
+    return hold_.has_value() || why.code == raft::RefusalCode::kOtherRecovery;
+  // A directory that was given up here may have been recovered on its own.
+  const metadata::Broker* known = environment_.machine.image()->FindBroker(by);
+  if (known && known->directory == why.directory) Yield(why.generation);
+  return true;
+}
+
+// Old members may be a majority among themselves. What they went on to acknowledge would be lost.
+void Survivor::Yield(Generation later) {
+  Hold hold = hold_.value_or(Hold{});
+  if (later <= std::max(generation(), hold.generation) || KRONIKA_PLANTED("old-members-go-on"))
+    return;
+  hold.generation = later;
+  hold.left_behind = true;
+  Store(hold, [](const Status&) {});
+  environment_.log.Error("{}", WhyHeld());
+}
+
+void Survivor::Store(const Hold& hold, Done<void> done) {
+  hold_ = hold;
+  environment_.groups.Freeze();
+  KvBatch batch;
+  if (!KRONIKA_PLANTED("hold-forgotten")) batch.Put(std::string(kHoldKey), EncodeHold(hold));
+  environment_.kv.Apply(std::move(batch), Durability::kSynced, std::move(done));
+}
+
+void Survivor::HoldFor(Generation generation, Done<void> done) {
+  Hold hold = hold_.value_or(Hold{});
+  if (begins_) return done(Fail(ErrorCode::kBusy, "a generation is beginning on this broker"));
+  if (!environment_.groups.Find(kMetadataGroup)) return done(Unfit("this broker has no metadata"));
+  if (generation <= std::max(this->generation(), hold.generation))
+    return done(Unfit("another recovery has reached this broker meanwhile"));
+  hold.generation = generation;
+  hold.left_behind = false;
+  Store(hold, std::move(done));
+  environment_.log.Warn("{}", WhyHeld());
+}
+
+Status Survivor::CheckFits(const metadata::Image& first) const {
+  if (!hold_ || hold_->generation != first.generation || first.generation <= generation())
+    return Unfit(fmt::format("this broker is not held for generation {}", first.generation.value));
+  const metadata::BrokerRegistered& self = environment_.self;
+  const metadata::Broker* named = first.FindBroker(self.broker);
+  const raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
+  if (first.cluster != environment_.cluster || !named || !metadata ||
+      !metadata::CheckLives(*named, metadata::ClaimOf(self)) ||
+      !first.metadata_group.Contains(metadata->self()) || first.applied <= metadata->status().last)
+    return Unfit("the plan is not made for this data directory");
+  for (const auto& [id, replica] : GoOnAloneAt(first, self.broker)) {
+    const raft::Group* group = environment_.groups.Find(id);
+    if (!group || group->self() != replica || environment_.replicas.fenced().contains(id))
+      return Unfit(fmt::format("the replica of group {} is damaged or gone", id.value));
+  }
+  return {};
+}
+
+void Survivor::Begin(metadata::ImagePtr first, Done<void> done) {
+  if (begins_) return done(Fail(ErrorCode::kBusy, "a generation is beginning on this broker"));
+  if (Status fits = CheckFits(*first); !fits) return done(std::move(fits));
+  begins_ = true;
+  auto beginning = std::make_shared<Beginning>(Beginning{std::move(first), std::move(done)});
+  Hold hold = hold_.value_or(Hold{});
+  hold.begun = true;
+  Store(hold, [this, alive = std::weak_ptr(alive_), beginning](Status stored) {
+    if (!alive.lock()) return;
+    if (!stored) return End(beginning, std::move(stored));
+    // Other survivors may be older states of what was heard here.
+    environment_.guard.ForgetAll();
+    WhenSettled(beginning, &Survivor::ForcePartitions);
+  });
+}
+
+void Survivor::WhenSettled(const std::shared_ptr<Beginning>& beginning, Step step) {
+  if (!Settled()) {
+    environment_.loop.RunAfter(kLookAgain, [this, alive = std::weak_ptr(alive_), beginning, step] {
+      if (alive.lock()) WhenSettled(beginning, step);
+    });
+    return;
+  }
+  if (Status fits = CheckFits(*beginning->first); !fits) return End(beginning, std::move(fits));
+  (this->*step)(beginning);
+}
+
+void Survivor::ForcePartitions(const std::shared_ptr<Beginning>& beginning) {
+  const metadata::Image& first = *beginning->first;
+  for (const auto& [id, replica] : GoOnAloneAt(first, environment_.self.broker)) {
+    raft::Group& group = *environment_.groups.Find(id);
+    // The same plan again, after a crash.
+    if (group.status().term >= first.epoch_floor)
+      return End(beginning, Unfit("this generation was begun here before"));
+    group.GoOnAlone(first.epoch_floor, NumberOfGoingOnAlone(first));
+  }
+  WhenSettled(beginning, &Survivor::InstallMetadata);
+}
+
+void Survivor::InstallMetadata(const std::shared_ptr<Beginning>& beginning) {
+  auto end = [this, alive = std::weak_ptr(alive_), beginning](Status outcome) {
+    if (alive.lock()) End(beginning, std::move(outcome));
+  };
+  environment_.machine.Stage(
+      *beginning->first, [this, alive = std::weak_ptr(alive_), beginning, end](Status staged) {
+        raft::Group* metadata = alive.lock() ? environment_.groups.Find(kMetadataGroup) : nullptr;
+        if (!metadata) return;
+        if (!staged) return end(std::move(staged));
+        metadata->AdoptInstall(MetadataStartOf(*beginning->first), "", end);
+      });
+}
+
+void Survivor::End(const std::shared_ptr<Beginning>& beginning, Status outcome) {
+  begins_ = false;
+  ReleaseIfBegun();
+  beginning->done(std::move(outcome));
+}
+
+void Survivor::ReleaseIfBegun() {
+  if (!hold_ || !hold_->begun || hold_->generation > generation()) return;
+  hold_.reset();
+  KvBatch batch;
+  batch.Delete(std::string(kHoldKey));
+  environment_.kv.Apply(std::move(batch), Durability::kSynced, [](const Status&) {});
+  environment_.log.Warn("generation {} begins at metadata index {}", generation().value,
+                        environment_.machine.image()->applied.value);
+  environment_.groups.Thaw();
+}
+
+}  // namespace kronika::broker

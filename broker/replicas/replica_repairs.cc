@@ -1,0 +1,139 @@
+#include "broker/replicas/replica_repairs.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/planted.h"
+#include "broker/controller/testimony.h"
+#include "metadata/image/directory_claim.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr Duration kRepairPeriod = std::chrono::seconds(1);
+constexpr Duration kRepairAnswerMax = std::chrono::seconds(2);
+constexpr Duration kDecisionMax = std::chrono::seconds(5);
+// A copy that takes longer does not hold up the next one.
+constexpr Duration kRepairTimeout = std::chrono::minutes(10);
+
+}  // namespace
+
+void ReplicaRepairs::Start() {
+  timer_ = environment_.loop.RunAfter(kRepairPeriod, [this] { Look(); });
+}
+
+void ReplicaRepairs::Look() {
+  Start();
+  if (asking_) return;
+  const std::vector<GroupId> fenced = environment_.fenced();
+  if (StillUnderWay(fenced)) return;
+  for (const GroupId group : fenced) {
+    const raft::ReplicaId damaged = Repairable(group);
+    const raft::LeaderState* state = environment_.leaders.Find(group);
+    if (!damaged.valid() || Exhausted(group)) continue;
+    if (!state || state->leader == kNoBroker || state->leader == environment_.self) {
+      Wait(group,
+           "its partition has no leader. If that lasts, most of its replicas are damaged or gone: "
+           "put back what was moved away, while the broker is stopped. If nothing was: `kronika "
+           "cluster recover --dry-run`");
+      continue;
+    }
+    return AskLeader({group, damaged, environment_.loop.Now()}, state->leader);
+  }
+}
+
+bool ReplicaRepairs::StillUnderWay(const std::vector<GroupId>& fenced) {
+  if (!under_way_) return false;
+  const Repair& repair = *under_way_;
+  const auto image = environment_.image();
+  const auto* members = image->FindMembers(repair.group);
+  const raft::ReplicaId now = members ? members->ReplicaOf(environment_.self) : raft::ReplicaId{};
+  const bool again =
+      now != repair.damaged && std::ranges::find(fenced, repair.group) != fenced.end();
+  const bool late = environment_.loop.Now() - repair.begun > kRepairTimeout;
+  if (now.valid() && !again && !late && (now == repair.damaged || members->wish)) return true;
+  if (now.valid() && !again && !late) {
+    ++completed_;
+    environment_.log.Info("group {}: the damaged replica was copied anew and votes again",
+                          repair.group.value);
+  }
+  under_way_.reset();
+  return false;
+}
+
+raft::ReplicaId ReplicaRepairs::Repairable(GroupId group) {
+  const auto image = environment_.image();
+  const auto* members = image->FindMembers(group);
+  if (!members || members->wish) return {};  // a change of members is carried out first
+  return members->ReplicaOf(environment_.self);
+}
+
+bool ReplicaRepairs::Exhausted(GroupId group) {
+  const Instant now = environment_.loop.Now();
+  while (!last_hour_.empty() && now - last_hour_.front() > std::chrono::hours(1))
+    last_hour_.pop_front();
+  const bool often = repairs_[group] >= kPerReplicaMax || last_hour_.size() >= kPerHourMax;
+  if (!often || KRONIKA_PLANTED("repaired-for-ever")) return false;
+  if (told_.emplace(group, "").second) {
+    environment_.log.Error(
+        "group {}: this replica stays fenced: replicas are damaged again after they were copied "
+        "anew, so the disk seems to fail. Replace it, then: {}",
+        group.value, metadata::ReplaceCommand(environment_.self));
+  }
+  return true;
+}
+
+// Its word is newer than whatever is known here.
+void ReplicaRepairs::AskLeader(const Repair& repair, BrokerId leader) {
+  asking_ = true;
+  LeWriter question;
+  question.Int(environment_.self.value);
+  environment_.calls.Start(
+      leader, std::to_underlying(CallKind::kTestify), Slice::CopyOf(question.Take()),
+      kRepairAnswerMax, [this, alive = std::weak_ptr(alive_), repair](Result<Slice> answer) {
+        if (!alive.lock()) return;
+        asking_ = false;
+        const auto said = answer ? DecodeTestimony(answer->bytes())
+                                 : Result<Testimony>(std::unexpected(answer.error()));
+        const bool safe =
+            said && std::ranges::find(said->led_without, repair.group) != said->led_without.end();
+        if (safe || KRONIKA_PLANTED("last-copy-given-up")) return AskController(repair);
+        if (said) return Wait(repair.group, "the others are no majority");
+        if (said.error().code == ErrorCode::kUnsupported)
+          Wait(repair.group, "its leader's broker has to be upgraded");
+      });
+}
+
+void ReplicaRepairs::AskController(const Repair& repair) {
+  asking_ = true;
+  LeWriter payload;
+  payload.Int(repair.group.value)
+      .Int(repair.damaged.broker.value)
+      .Int(repair.damaged.incarnation.value);
+  environment_.controller.Ask(
+      CallKind::kReplaceReplica, Slice::CopyOf(payload.Take()),
+      environment_.loop.Now() + kDecisionMax,
+      [this, alive = std::weak_ptr(alive_), repair](Result<Slice> answer) {
+        if (!alive.lock()) return;
+        asking_ = false;
+        if (!answer) {
+          return environment_.log.Debug("group {}: no new replica was placed: {}",
+                                        repair.group.value, answer.error().Describe());
+        }
+        ++begun_;
+        ++repairs_[repair.group];
+        last_hour_.push_back(environment_.loop.Now());
+        under_way_ = repair;
+        environment_.log.Info("group {}: the damaged replica is copied anew from the others",
+                              repair.group.value);
+      });
+}
+
+void ReplicaRepairs::Wait(GroupId group, const std::string& why) {
+  if (!told_.emplace(group, why).second) return;
+  environment_.log.Warn("group {}: the damaged replica waits to be copied anew: {}", group.value,
+                        why);
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,83 @@
+// ReplicaRepairs: a replica that is fenced here (its data is damaged or gone) is copied anew from
+// the others, without anybody's word. On the worker's loop.
+//
+//   fenced ─▶ its leader has a majority without it ─▶ the controller places a new one ─▶ empty,
+//   learns, votes
+//
+// 1. Only what the others have as a majority is given up: the damaged copy may be the last one.
+// 2. One replica at a time: the next when the one before has its vote again.
+// 3. A disk that damages its data again and again is not written to for ever: kPerReplicaMax
+//    repairs of a replica, kPerHourMax in all, then people are told.
+// Source: safety rules A4 and A11.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "base/log.h"
+#include "broker/rpc/controller_link.h"
+#include "metadata/image/image.h"
+#include "raft/leader_states.h"
+
+namespace kronika::broker {
+
+class ReplicaRepairs {
+ public:
+  static constexpr int kPerReplicaMax = 2;  // in this process's life
+  static constexpr std::size_t kPerHourMax = 20;
+
+  struct Environment {
+    Loop& loop;
+    Log& log;
+    raft::Calls& calls;
+    ControllerLink& controller;
+    const raft::LeaderStates& leaders;
+    std::function<metadata::ImagePtr()> image;
+    std::function<std::vector<GroupId>()> fenced;  // replicas here
+    BrokerId self;
+  };
+
+  explicit ReplicaRepairs(Environment environment) : environment_(std::move(environment)) {}
+  ~ReplicaRepairs() { Stop(); }
+
+  void Start();
+  void Stop() { environment_.loop.Cancel(timer_); }
+  // Replicas that the controller placed anew, and those of them that vote again.
+  std::uint64_t begun() const { return begun_; }
+  std::uint64_t completed() const { return completed_; }
+
+ private:
+  struct Repair {
+    GroupId group;
+    raft::ReplicaId damaged;
+    Instant begun;
+  };
+  void Look();
+  bool StillUnderWay(const std::vector<GroupId>& fenced);
+  // The replica that the image places here and that is fenced; not valid() if it may not be
+  // repaired now.
+  raft::ReplicaId Repairable(GroupId group);
+  bool Exhausted(GroupId group);
+  void AskLeader(const Repair& repair, BrokerId leader);
+  void AskController(const Repair& repair);
+  // Asked again with the next look; each reason is told once.
+  void Wait(GroupId group, const std::string& why);
+
+  Environment environment_;
+  TimerId timer_;
+  bool asking_ = false;
+  std::optional<Repair> under_way_;
+  std::uint64_t begun_ = 0;
+  std::uint64_t completed_ = 0;
+  std::map<GroupId, int> repairs_;
+  std::deque<Instant> last_hour_;
+  std::set<std::pair<GroupId, std::string>> told_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace kronika::broker

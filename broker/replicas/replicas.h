@@ -1,0 +1,192 @@
+// Replicas: the partitions of this broker: made, recovered and removed as the metadata image says
+// and the local disk allows.
+//
+//   image ──delta──▶ create / remove / settings
+//   journal, store and image of the last life ──recovery.h──▶ restart / create / fence / forget
+//
+// On the worker's loop.
+// 1. A replica that the loaded image places here and that the disk does not know has lost its data:
+//    it is fenced and never made again (SAFETY A3).
+// 2. Data is removed only on a committed removal that is newer than the replica (A14); what the
+//    image does not know is kept and not served.
+// 3. A folder belongs to one group at a time: a new partition of an old name opens its log when the
+//    old folder is out of the way.
+// 4. Of the lives of a replica that the disk holds traces of, the one with the newest incarnation
+//    counts; what the store says of earlier ones came back with a power loss (A4).
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/disk/kv.h"
+#include "broker/model/store_keys.h"
+#include "broker/partition/disk_reserve.h"
+#include "broker/partition/replica.h"
+#include "broker/replicas/compactor.h"
+#include "broker/replicas/fenced_partition.h"
+#include "broker/replicas/recovery.h"
+#include "broker/replicas/retention.h"
+#include "metadata/configs/broker_configs.h"
+#include "metadata/image/observer.h"
+#include "raft/group_manager.h"
+
+namespace kronika::broker {
+
+struct ReplicasEnvironment {
+  Loop& loop;
+  Files& files;  // of the segments
+  Kv& kv;
+  raft::GroupManager& groups;
+  Log& log;
+  BrokerId self;
+  Uuid directory;
+  metadata::ConfigMap topic_defaults;
+  metadata::BrokerSettings settings;
+  // Tells the controller that a group led here has carried out a wish; asked again until the image
+  // shows it.
+  std::function<void(GroupId, std::uint64_t metadata_index)> report_membership;
+  // What a partition's records add up to; null for most.
+  std::function<std::unique_ptr<PartitionState>(const metadata::PartitionRef& place)> make_state;
+  const DiskReserve* disk = nullptr;  // none: room is not looked at
+  Rng* rng = nullptr;                 // none: compaction hashes keys without a secret
+  std::size_t tail_cache_bytes = 256 << 20;
+  std::size_t open_files_max = 1000;           // of segments; above it who is idle is closed
+  std::size_t segment_descriptors = SIZE_MAX;  // above it nothing that is written waits for a sync
+  std::function<void(GroupId)> repair = nullptr;  // as PartitionEnvironment's
+};
+
+class Replicas final : public Partitions, public metadata::Observer {
+ public:
+  explicit Replicas(ReplicasEnvironment environment);
+  ~Replicas() override;
+
+  // Once, with the image that the store held, before any OnImage. The metadata group is not
+  // touched.
+  void Recover(RecoveredReplicas recovered, const metadata::ImagePtr& image);
+  void Stop();
+  // A part of Stop(), once no image comes any more. True: no replica is left.
+  bool StopSome();
+  // The cluster has no replica here any more, and no record will say so of each: this broker is out
+  // of the metadata group (SAFETY A14).
+  void RemoveAll();
+
+  Partition* Find(const Uuid& topic, std::int32_t partition) override;
+  // Also of a hidden topic.
+  Partition* FindStored(const Uuid& topic, std::int32_t partition);
+  void OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) override;
+
+  Replica* FindGroup(GroupId group);
+  // Of those that are not fenced.
+  std::size_t count() const { return partitions_.size(); }
+  std::optional<GroupId> FirstFrom(GroupId group) const {
+    const auto found = partitions_.lower_bound(group);
+    return found == partitions_.end() ? std::nullopt : std::optional(found->first);
+  }
+  // Whether the image places that replica in this directory, and it is not fenced. Until a broker
+  // is replaced everywhere, the groups' members are those of its lost directory: they are not here.
+  bool Expects(GroupId group, Incarnation incarnation) const;
+  const std::map<GroupId, FencedReplica>& fenced() const { return fenced_; }
+  const PartitionCounters& counters() const { return counters_; }
+  const CompactionCounters& compaction() const { return compactor_->counters(); }
+  const RetentionCounters& retention() const { return retention_->counters(); }
+  // Producers are refused: the disk is nearly full.
+  bool disk_low() const { return environment_.disk && environment_.disk->low(); }
+  // Some replica's creation or removal is not in the journal yet: metadata must not be checkpointed
+  // past its record (SAFETY A3), or the next life would find one that the image does not know.
+  bool CreationsPending() const;
+
+ private:
+  // replicas_recover.cc
+  void Restart(Recovery::Restart restart, const metadata::PartitionRef& place);
+  void ForgetStaged();
+  // `succeeds_fenced`: the records of the fenced replica are still in the journal.
+  void Create(const metadata::PartitionRef& place, raft::ReplicaId self, bool succeeds_fenced);
+  void Remove(GroupId group);
+  // replicas_remove.cc: what a replica leaves when its group is no more.
+  struct Leftovers {
+    GroupId group;
+    std::string directory = {};  // empty: it has no folder, or another replica has that one
+    std::shared_ptr<StagedInstalls> staged = nullptr;
+    std::vector<std::string> state_keys = {};
+    std::weak_ptr<const void> log = {};  // alive as long as something is under way in the folder
+  };
+  // No successor follows it here. Nothing, if the group is not fenced.
+  void RemoveFenced(GroupId group);
+  void RemoveFromJournal(Leftovers left);
+  void ForgetData(const Leftovers& left);
+  void Retire(const Leftovers& left, Instant latest);
+  // replicas_state.cc
+  void TakeStates(std::vector<std::pair<std::string, std::string>> pairs);
+  void ForgetUnknownStates();
+  void KeepState(Replica& partition, const metadata::PartitionRef& place);
+  // replicas_fence.cc
+  void Fence(GroupId group, const FencedReplica& replica);
+  void ForgetFence(GroupId group);
+  // For its successor, which takes its folder. Whether it was fenced.
+  bool Unfence(GroupId group);
+  // Whether what is fenced may be what the image names: no news of a later replica.
+  bool StaysFenced(GroupId group, const metadata::PartitionRef& place,
+                   const metadata::Image& image) const;
+  // Once, when every record of the last life was applied again.
+  void ForgetFencesOfOthers(const metadata::Image& image);
+  void FenceSoon(GroupId group, const Error& error);
+  // Its folder may be put back: fenced for this life alone.
+  void SetAside(GroupId group);
+  // What a replica begins its life here with.
+  struct Beginning {
+    raft::GroupSpec spec;
+    wal::Manifest manifest;
+    std::shared_ptr<StagedInstalls> staged;  // if an install's swap may be unfinished
+  };
+  void Add(Beginning beginning, const metadata::PartitionRef& place);
+  void Place(GroupId group, const metadata::PartitionRef& place);
+  void OpenWhenFree(GroupId group);
+  void LookForFolders(const std::set<std::string>& there);
+  void RemoveUnplaced(const metadata::Image& image);
+  void PursueWish(const metadata::PartitionRef& place);
+  // Whether the group is led here, in a term that is still too low for its topic's name.
+  bool RaiseEpoch(GroupId id, const metadata::Topic& topic);
+  Partition* FindIn(const metadata::TopicPtr& topic, std::int32_t partition);
+  void OnTimer();
+  bool StaysDue(GroupId id);
+  PartitionEnvironment MakeEnvironment();
+  // What was set for brokers while the cluster ran counts at once.
+  void TakeConfigs(const metadata::Image& image);
+  // replicas_upkeep.cc
+  std::unique_ptr<Compactor> MakeCompactor();
+  std::unique_ptr<Retention> MakeRetention();
+  std::string WhyMetadataIsOld() const;
+  bool IsHidden(GroupId group) const;
+
+  ReplicasEnvironment environment_;
+  wal::TailCache tail_cache_;
+  wal::OpenFiles open_files_{environment_.loop, environment_.files, environment_.open_files_max,
+                             environment_.segment_descriptors};
+  PartitionCounters counters_;
+  std::map<GroupId, Replica*> partitions_;  // owned by their groups
+  std::map<GroupId, FencedReplica> fenced_;
+  Index metadata_last_;    // as recovered
+  bool replayed_ = false;  // up to there
+  std::size_t removals_pending_ = 0;
+  // What the store held at the start, by StateKeyPrefix, until its partition is placed.
+  std::map<std::string, std::vector<std::pair<std::string, std::string>>, std::less<>> states_;
+  FencedPartition fenced_partition_;
+  std::set<std::string> retiring_;          // folders that their former replica still has to leave
+  std::map<std::string, GroupId> folders_;  // who writes a folder, or is being removed from it
+  bool awaits_image_ = false;  // some replica was placed by a record that the image has not reached
+  metadata::ImagePtr image_;
+  metadata::ConfigMap topic_defaults_;  // in force
+  std::unique_ptr<Compactor> compactor_ = MakeCompactor();
+  std::unique_ptr<Retention> retention_ = MakeRetention();
+  GroupId next_shift_;     // of the groups that are awake
+  std::set<GroupId> due_;  // something may be to be done: the next timer looks
+  GroupId swept_to_;
+  TimerId timer_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace kronika::broker

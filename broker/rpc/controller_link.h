@@ -1,0 +1,56 @@
+// ControllerLink: how a broker asks the controller, wherever that is. On the worker's loop.
+//
+// A question that was certainly not acted upon (no controller known, not the controller, not
+// connected) is asked again until its deadline. One whose outcome is unknown is asked again only if
+// that does no harm, as soon as its connection is lost or another controller is known: the one that
+// was asked may hang for as long as it likes.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "base/loop.h"
+#include "broker/rpc/calls.h"
+#include "raft/calls.h"
+
+namespace kronika::broker {
+
+class ControllerLink {
+ public:
+  struct Environment {
+    Loop& loop;
+    raft::Calls& calls;
+    // Where this broker is the controller itself.
+    std::function<void(CallKind kind, const Slice& payload, Done<Slice> done)> local;
+    BrokerId self;
+    // The metadata leader as far as this broker knows; kNoBroker.
+    std::function<BrokerId()> controller;
+    // Whether a call to that broker leaves now. Its streams come up one by one.
+    std::function<bool(BrokerId)> connected;
+    // Whether every broker understands CallKind::kForCaller.
+    std::function<bool()> names_callers = [] { return false; };
+  };
+
+  explicit ControllerLink(Environment environment) : environment_(std::move(environment)) {}
+
+  void Ask(CallKind kind, Slice payload, Instant deadline, Done<Slice> done);
+  // The same for a client, whose rights the controller checks. kDenied: they do not suffice.
+  void AskFor(const metadata::Caller& caller, CallKind kind, Slice payload, Instant deadline,
+              Done<Slice> done);
+
+ private:
+  struct Question;
+  struct Attempt {
+    BrokerId controller = kNoBroker;
+    std::uint64_t number = 0;
+  };
+  void Try(const std::shared_ptr<Question>& question);
+  void OnAnswer(const std::shared_ptr<Question>& question, Result<Slice> answer);
+  void Watch(const std::shared_ptr<Question>& question, Attempt attempt);
+  void TryLater(const std::shared_ptr<Question>& question, const Error& error);
+
+  Environment environment_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,79 @@
+// Contents: what a backup, or the log directories of an Apache Kafka, hold beside the batches.
+//
+//   cluster ──survey, copy──▶ folder ──manifest──▶ Contents ──restore──▶ cluster
+//                 └──export──▶ Kafka's directories ──import──▶┘
+//
+// Plain values. The batches stay in their segment files.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cmd/client/admin/access.h"
+#include "cmd/client/consumer_groups.h"
+#include "metadata/configs/config_definition.h"
+
+namespace kronika::backup {
+
+using metadata::ConfigMap;
+
+struct StoredSegment {
+  std::int64_t base_offset = 0;
+  std::uint64_t bytes = 0;
+  std::optional<std::uint32_t> crc = std::nullopt;  // of the whole file; Kafka keeps none
+  bool operator==(const StoredSegment&) const = default;
+};
+
+struct StoredLog {
+  std::string folder = {};
+  std::int64_t start = 0;
+  std::int64_t end = 0;
+  std::vector<StoredSegment> segments = {};  // by rising offset
+  bool operator==(const StoredLog&) const = default;
+};
+
+struct StoredTopic {
+  std::string name;
+  std::int16_t replication_factor = -1;  // -1: the cluster's default
+  ConfigMap configs = {};                // the topic's own
+  // Its cluster's defaults for kKeepingConfigs, where it has no value of its own.
+  ConfigMap inherited = {};
+  std::vector<StoredLog> partitions = {};  // by number
+  bool operator==(const StoredTopic&) const = default;
+
+  // Its own value, else the inherited one; empty if neither is known.
+  std::string InForce(std::string_view config) const {
+    if (const auto own = configs.find(config); own != configs.end()) return own->second;
+    const auto other = inherited.find(config);
+    return other == inherited.end() ? "" : other->second;
+  }
+};
+
+// What decides which records a topic keeps. Another cluster's defaults must not change that.
+inline constexpr std::string_view kKeepingConfigs[] = {"cleanup.policy", "delete.retention.ms",
+                                                       "retention.bytes", "retention.ms"};
+
+inline constexpr std::int32_t kAllBrokers = -1;
+
+// What belongs to the cluster as a whole.
+struct Settings {
+  std::map<std::int32_t, ConfigMap> configs = {};  // set while it ran; by broker, or kAllBrokers
+  std::vector<client::StoredUser> users = {};
+  client::Acls acls = {};
+  bool operator==(const Settings&) const = default;
+};
+
+using GroupOffsets = std::map<std::string, client::CommittedOffsets>;
+
+struct Contents {
+  std::string cluster_id = {};
+  std::int64_t taken_ms = 0;  // since 1970
+  Settings settings = {};
+  std::vector<StoredTopic> topics = {};  // by name
+  GroupOffsets groups = {};              // without leader epochs, which mean nothing elsewhere
+};
+
+}  // namespace kronika::backup

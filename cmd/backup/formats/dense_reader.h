@@ -1,0 +1,48 @@
+// DenseReader: a stored log as a partition takes it. Every offset from its start on is in a batch,
+// and no transaction stays open.
+//
+// One thread at a time; blocks. Two readers of the same files give the same batches, so a restore
+// can go on where another one ended.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+
+#include "cmd/backup/formats/sieve.h"
+#include "cmd/backup/formats/watcher.h"
+
+namespace kronika::backup {
+
+class DenseReader {
+ public:
+  // `log` outlives the reader.
+  explicit DenseReader(const StoredLog& log)
+      : log_(log), reader_(log), sieve_(log.start), next_offset_(log.start) {}
+  // None at the end. A gap comes as a batch without records, like those that compaction leaves.
+  Result<std::optional<Batch>> Next();
+
+ private:
+  Status ReadAhead();
+
+  const StoredLog& log_;
+  LogReader reader_;
+  Sieve sieve_;
+  std::deque<Batch> ahead_;
+  bool read_all_ = false;
+  std::int64_t next_offset_;
+};
+
+// What a DenseReader gives of a log.
+struct LogFacts {
+  std::int64_t end = 0;  // behind the markers that abort what the log left open
+  std::uint64_t bytes = 0;
+  std::size_t batch_bytes_max = 0;
+  std::uint32_t crc = 0;  // tells logs apart
+  std::int64_t oldest_ms = INT64_MAX;
+  bool has_gaps = false;
+};
+// Reads all of it.
+Result<LogFacts> CheckLog(const StoredLog& log, Watcher& watcher);
+
+}  // namespace kronika::backup

@@ -1,0 +1,94 @@
+// See kafka_offsets.h.
+#include "cmd/backup/formats/kafka_offsets.h"
+
+#include <utility>
+
+#include "base/planted.h"
+#include "cmd/backup/formats/segment_reader.h"
+#include "proto/kafka/offset_commit_key.h"
+#include "proto/kafka/offset_commit_value.h"
+#include "proto/kafka/versioned.h"
+#include "wal/marker.h"
+
+namespace kronika::backup {
+namespace {
+
+using Key = std::pair<std::string, client::TopicPartition>;
+struct Commit {
+  std::int64_t at = -1;                          // the record's offset: the latest one counts
+  std::optional<client::CommittedOffset> value;  // none: it was removed
+};
+using Commits = std::map<Key, Commit>;
+
+// Records about members and assignments are passed over. Keys of types 0 and 1 are alike.
+Status TakeRecord(const wal::RecordView& record, Commits& commits) {
+  const Slice bytes = Slice::CopyOf(record.key.value_or(Bytes{}));
+  const auto type = kafka::LeadingNumber(bytes);
+  if (!type || *type < 0 || *type > kafka::OffsetCommitKey::kRecordType) return {};
+  const auto key = kafka::OffsetCommitKey::Decode(bytes.Sub(2, bytes.size() - 2), 0);
+  if (!key) return std::unexpected(key.error());
+  Commit& commit = commits[{std::string(key->group), {std::string(key->topic), key->partition}}];
+  commit = {.at = record.offset};
+  if (!record.value) return {};
+  const auto value = kafka::DecodeVersioned<kafka::OffsetCommitValue>(Slice::CopyOf(*record.value));
+  if (!value) return std::unexpected(value.error());
+  commit.value = {.offset = value->offset, .metadata = std::string(value->metadata)};
+  return {};
+}
+
+class OffsetsReplay {
+ public:
+  Status Take(const Batch& batch) {
+    const wal::BatchHeader& header = batch.header;
+    if (header.record_count == 0) return {};
+    if (header.control()) return TakeMarker(batch);
+    Commits& into = header.transactional() ? pending_[header.producer_id] : commits_;
+    Status taken;
+    KRONIKA_TRY(
+        client::ReadRecords(batch.bytes, 0, [&](const auto&, const wal::RecordView& record) {
+          if (taken) taken = TakeRecord(record, into);
+        }));
+    return taken;
+  }
+
+  void AddTo(GroupOffsets& groups) const {
+    for (const auto& [key, commit] : commits_) {
+      if (commit.value && commit.value->offset >= 0) groups[key.first][key.second] = *commit.value;
+    }
+  }
+
+ private:
+  Status TakeMarker(const Batch& batch) {
+    const auto marker = wal::ParseMarker(batch.bytes.bytes(), batch.header);
+    if (!marker) return std::unexpected(marker.error());
+    const auto ended = pending_.extract(batch.header.producer_id);
+    if (!ended || (!marker->commit && !KRONIKA_PLANTED("aborted-offsets-imported"))) return {};
+    for (const auto& [key, commit] : ended.mapped()) {
+      if (Commit& present = commits_[key]; present.at < commit.at) present = commit;
+    }
+    return {};
+  }
+
+  Commits commits_;
+  std::map<std::int64_t, Commits> pending_;  // by producer id
+};
+
+}  // namespace
+
+Status ReadKafkaOffsets(const StoredLog& log, GroupOffsets& groups, Watcher& watcher) {
+  OffsetsReplay replay;
+  for (LogReader reader(log);;) {
+    const auto batch = reader.Next();
+    if (!batch) return std::unexpected(batch.error());
+    if (!*batch) break;
+    KRONIKA_TRY(watcher.Passed((*batch)->bytes.size(), 0));
+    if (const Status taken = replay.Take(**batch); !taken) {
+      return Fail(taken.error().code, taken.error().text + "; --no-groups leaves the groups out",
+                  log.folder);
+    }
+  }
+  replay.AddTo(groups);
+  return {};
+}
+
+}  // namespace kronika::backup

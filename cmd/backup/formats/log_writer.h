@@ -1,0 +1,39 @@
+// LogWriter: batches into the segment files of a new folder, named as Kafka names them.
+//
+// One thread at a time; blocks. The first segment is named by the log's start. Where the last batch
+// does not reach the log's end, an empty segment is named by that.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "cmd/backup/formats/segment_reader.h"
+
+namespace kronika::backup {
+
+class LogWriter {
+ public:
+  // `folder` is there, and empty.
+  LogWriter(std::string folder, Readers readers) : log_{std::move(folder)}, readers_(readers) {}
+
+  // Before the first batch; called again, it removes what was written.
+  Status Begin(std::int64_t start);
+  // Offsets rise.
+  Status Append(const Batch& batch);
+  // The files and their names are durable.
+  Result<StoredLog> Finish(std::int64_t end);
+
+ private:
+  std::string path() const { return PathOfSegment(log_.folder, log_.segments.back().base_offset); }
+  Status Roll(std::int64_t base_offset);
+  Status Flush();
+  Status Close();
+
+  StoredLog log_;
+  Readers readers_;
+  Descriptor file_;
+  std::string unwritten_;
+  std::uint32_t crc_ = 0;  // of the open segment
+};
+
+}  // namespace kronika::backup

@@ -1,0 +1,164 @@
+// Options of commands that connect; see client_arguments.h.
+#include "cmd/cli/client_arguments.h"
+
+#include <algorithm>
+
+#include "cmd/cli/client_properties.h"
+#include "config/parts.h"
+
+namespace kronika::cmd {
+
+std::vector<std::string_view> SplitAtCommas(std::string_view text) {
+  std::vector<std::string_view> out;
+  while (!text.empty()) {
+    out.push_back(text.substr(0, text.find(',')));
+    text.remove_prefix(std::min(text.size(), out.back().size() + 1));
+  }
+  return out;
+}
+
+Result<std::vector<HostPort>> ParseAddresses(std::string_view text, std::string_view option) {
+  std::vector<HostPort> out;
+  for (const std::string_view word : SplitAtCommas(text)) {
+    auto each = HostPort::Parse(word);
+    if (!each) return std::unexpected(std::move(each).error());
+    out.push_back(std::move(*each));
+  }
+  if (out.empty())
+    return Fail(ErrorCode::kInvalidArgument, "no broker is named", std::string(option));
+  return out;
+}
+
+Result<std::vector<HostPort>> ParseBrokers(std::string_view text, std::string_view option) {
+  std::string plain;
+  for (std::string_view word : config::PartsOf(text)) {
+    if (const auto scheme = word.find("://"); scheme != std::string_view::npos)
+      word.remove_prefix(scheme + 3);
+    const bool without_host = word.starts_with(':') && !word.substr(1).contains(':');
+    plain.append(without_host ? "127.0.0.1" : "").append(word).append(",");
+  }
+  return ParseAddresses(plain, option);
+}
+
+std::vector<Option> WithClientOptions(std::vector<Option> more) {
+  std::vector<Option> out = {
+      {.name = "--brokers",
+       .short_name = "-b",
+       .value = "HOST:PORT,...",
+       .help = "Where to ask for the cluster; else KRONIKA_BROKERS, or the profile in use",
+       .default_value = "127.0.0.1:9092"},
+      kProfileOption,
+      kCommandConfigOption,
+      {.name = "--timeout-ms",
+       .value = "MS",
+       .help = "How long one request may take; `topic produce` and `topic consume` "
+               "give up after three times that without success",
+       .default_value = "10000"},
+      kFormatOption};
+  for (auto& option : more) out.push_back(option);
+  return out;
+}
+
+Result<client::Security> ReadSecurity(const Arguments& arguments) {
+  const std::string& path = arguments.Text(kCommandConfigOption.name);
+  if (path.empty()) return client::Security{};
+  auto properties = ReadClientProperties(path);
+  if (!properties) return std::unexpected(properties.error());
+  auto security = TakeSecurity(*properties);
+  if (!security) security.error().where = path;
+  return security;
+}
+
+Result<ClientSetup> ReadClientSetup(const Arguments& arguments) {
+  auto brokers = ParseBrokers(arguments.Text("--brokers"), "--brokers");
+  if (!brokers) return std::unexpected(std::move(brokers).error());
+  auto format = ParseFormat(arguments.Text("--format"));
+  if (!format) return std::unexpected(std::move(format).error());
+  auto timeout = ReadNumber(arguments, "--timeout-ms", {.first = 1, .last = 3'600'000});
+  if (!timeout) return std::unexpected(std::move(timeout).error());
+  auto security = ReadSecurity(arguments);
+  if (!security) return std::unexpected(std::move(security).error());
+  ClientSetup setup{.options = {.brokers = std::move(*brokers), .security = std::move(*security)},
+                    .format = *format};
+  setup.options.request_timeout = client::Milliseconds(*timeout);
+  setup.options.metadata_timeout =
+      std::min(setup.options.metadata_timeout, setup.options.request_timeout);
+  return setup;
+}
+
+client::Milliseconds PatienceOf(const client::ClientOptions& options) {
+  return 3 * options.request_timeout;
+}
+
+Result<std::int64_t> ReadNumber(const Arguments& arguments, std::string_view name,
+                                NumberRange range) {
+  const std::string& text = arguments.Text(name);
+  const auto value = ParseWhole<std::int64_t>(text);
+  if (value && *value >= range.first && *value <= range.last) return *value;
+  std::string wanted = "a number from " + std::to_string(range.first);
+  if (range.last != INT64_MAX) wanted += " to " + std::to_string(range.last);
+  return Fail(ErrorCode::kInvalidArgument, "'" + text + "' is not " + wanted, std::string(name));
+}
+
+Result<wal::Codec> ReadCodec(const Arguments& arguments, std::string_view name) {
+  const std::string& text = arguments.Text(name);
+  for (int i = 0; i <= 4; ++i) {
+    const auto codec = static_cast<wal::Codec>(i);
+    if (text == wal::Name(codec)) return codec;
+  }
+  return Fail(ErrorCode::kInvalidArgument,
+              "'" + text + "' is none of none, gzip, snappy, lz4 and zstd", std::string(name));
+}
+
+Result<std::pair<std::string, std::string>> SplitPair(std::string_view text, char separator) {
+  const auto at = text.find(separator);
+  if (at == std::string_view::npos || at == 0) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "'" + std::string(text) + "' has no '" + separator + "' behind a name");
+  }
+  return std::pair(std::string(text.substr(0, at)), std::string(text.substr(at + 1)));
+}
+
+Result<std::vector<std::int32_t>> ParseNumbers(std::string_view text) {
+  std::vector<std::int32_t> out;
+  for (std::string_view rest = text;;) {
+    const std::string_view word = rest.substr(0, rest.find(','));
+    const auto number = ParseWhole<std::int32_t>(word);
+    if (!number || *number < 0) {
+      return Fail(ErrorCode::kInvalidArgument,
+                  "'" + std::string(text) + "' is no list of numbers like 1,2,4");
+    }
+    out.push_back(*number);
+    if (word.size() == rest.size()) return out;
+    rest.remove_prefix(word.size() + 1);
+  }
+}
+
+Result<std::vector<TopicChoice>> ReadChoices(const Arguments& arguments, std::string_view name) {
+  std::vector<TopicChoice> out;
+  for (const std::string_view text : arguments.List(name)) {
+    const auto colon = text.find(':');
+    auto& choice = out.emplace_back(TopicChoice{std::string(text.substr(0, colon)), {}});
+    Result<std::vector<std::int32_t>> partitions;
+    if (colon != std::string_view::npos) partitions = ParseNumbers(text.substr(colon + 1));
+    if (choice.topic.empty() || !partitions) {
+      return Fail(ErrorCode::kInvalidArgument,
+                  "'" + std::string(text) + "' is not TOPIC or TOPIC:PARTITION,...",
+                  std::string(name));
+    }
+    choice.partitions = std::move(*partitions);
+  }
+  return out;
+}
+
+int UsageError(const Error& error) {
+  PrintMessage(error.Describe());
+  return kExitUsage;
+}
+
+int OperationError(const Error& error) {
+  PrintMessage(error.Describe());
+  return kExitError;
+}
+
+}  // namespace kronika::cmd

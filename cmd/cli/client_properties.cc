@@ -1,0 +1,236 @@
+// See client_properties.h.
+#include "cmd/cli/client_properties.h"
+
+#include <absl/strings/ascii.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <sstream>
+
+#include "base/disk/read_file.h"
+#include "cmd/cli/jaas.h"
+#include "cmd/client/net/sasl.h"
+#include "cmd/client/net/tls_client.h"
+
+namespace kronika::cmd {
+namespace {
+
+namespace fs = std::filesystem;
+using config::Properties;
+using Names = std::initializer_list<const char*>;
+
+std::unexpected<Error> Invalid(std::string text) {
+  return Fail(ErrorCode::kInvalidArgument, std::move(text));
+}
+
+std::string Trimmed(std::string text) {
+  absl::StripAsciiWhitespace(&text);
+  return text;
+}
+
+// The first value that one of `names` has.
+std::string Take(Properties& properties, Names names) {
+  std::string out;
+  for (const char* name : names) {
+    if (auto node = properties.extract(name); node && out.empty()) out = Trimmed(node.mapped());
+  }
+  return out;
+}
+
+std::string TakeUpperCase(Properties& properties, Names names) {
+  return absl::AsciiStrToUpper(Take(properties, names));
+}
+
+// A wrong value is quoted only if it is one word: a lost line end may have put a secret into it.
+std::string InsteadOf(const std::string& value) {
+  if (value.starts_with('"')) return ", without quotes";
+  return value.empty() || value.find_first_of(" \t=:\"") != std::string::npos ? ""
+                                                                              : ", not " + value;
+}
+
+// librdkafka also takes a folder of certificates.
+Result<std::string> ReadStore(const std::string& path) {
+  constexpr ReadLimits kLimits{.bytes_max = std::size_t{16} << 20};
+  std::error_code error;
+  if (!fs::is_directory(path, error)) return ReadFileBytes(path, kLimits);
+  std::string out;
+  for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
+    // As in OpenSSL, only the names that `openssl rehash` makes count.
+    const std::string suffix = at->path().extension();
+    if (suffix.size() == 2 && absl::ascii_isdigit(suffix[1]))
+      out += ReadFileBytes(at->path(), kLimits).value_or("");
+  }
+  if (out.empty())
+    return Invalid(path + " is a folder; name the file, or run `openssl rehash` on it");
+  return out;
+}
+
+// The first of `names` that is set: a file if the name ends in "location", otherwise PEM text.
+Status TakeStore(Properties& properties, Names names, client::KeyStore& store) {
+  for (const char* name : names) {
+    const std::string value = Take(properties, {name});
+    if (value.empty() || !store.content.empty()) continue;
+    if (!std::string_view(name).ends_with("location") || value.contains("-----BEGIN")) {
+      store = {.content = value, .name = name};
+      continue;
+    }
+    const auto content = ReadStore(value);
+    if (!content && value.contains('='))
+      return Invalid(fmt::format("{} names no file; each property needs a line of its own", name));
+    if (!content) return Invalid(fmt::format("{}: {}", name, content.error().Describe()));
+    if (content->empty()) return Invalid(fmt::format("{}: {} is empty", name, value));
+    store = {.content = *content, .name = value};
+  }
+  return {};
+}
+
+Status TakeStores(Properties& properties, client::TlsSettings& out) {
+  // "probe" is librdkafka's word for the system's authorities.
+  if (const auto place = Take(properties, {"ssl.ca.location"}); place != "probe")
+    properties["ssl.ca.location"] = place;
+  KRONIKA_TRY(TakeStore(
+      properties,
+      {"ssl.truststore.certificates", "ssl.ca.pem", "ssl.ca.location", "ssl.truststore.location"},
+      out.trusted));
+  KRONIKA_TRY(TakeStore(properties,
+                        {"ssl.keystore.certificate.chain", "ssl.certificate.pem",
+                         "ssl.certificate.location", "ssl.keystore.location"},
+                        out.certificate));
+  KRONIKA_TRY(
+      TakeStore(properties, {"ssl.keystore.key", "ssl.key.pem", "ssl.key.location"}, out.key));
+  Take(properties, {"ssl.truststore.type", "ssl.keystore.type"});  // the content tells
+  out.trusted.password = Take(properties, {"ssl.truststore.password"});
+  out.key.password = Take(properties, {"ssl.key.password"});
+  out.certificate.password = Take(properties, {"ssl.keystore.password"});
+  if (out.certificate.password.empty()) out.certificate.password = out.key.password;
+  return {};
+}
+
+Result<std::shared_ptr<const client::TlsClient>> TakeTls(Properties& properties) {
+  if (TakeUpperCase(properties, {"enable.ssl.certificate.verification"}) == "FALSE") {
+    return Invalid(
+        "enable.ssl.certificate.verification=false is not supported; name the broker's certificate "
+        "or its authority in ssl.ca.location");
+  }
+  for (const char* name : {"ssl.crl.location", "ssl.engine.factory.class"}) {
+    if (!Take(properties, {name}).empty()) return Invalid(fmt::format("{} is not supported", name));
+  }
+  client::TlsSettings settings;
+  KRONIKA_TRY(TakeStores(properties, settings));
+  if (const char* name = "ssl.endpoint.identification.algorithm"; properties.contains(name)) {
+    const std::string algorithm = TakeUpperCase(properties, {name});
+    settings.verify_host_name = !algorithm.empty() && algorithm != "NONE";
+  }
+  const bool only_tls12 = TakeUpperCase(properties, {"ssl.protocol"}) == "TLSV1.2";
+  const std::string enabled = TakeUpperCase(properties, {"ssl.enabled.protocols"});
+  settings.allow_tls12 = enabled.empty() || enabled.contains("TLSV1.2");
+  settings.allow_tls13 = !only_tls12 && (enabled.empty() || enabled.contains("TLSV1.3"));
+  if (!settings.allow_tls12 && !settings.allow_tls13)
+    return Invalid("ssl.enabled.protocols and ssl.protocol must allow TLSv1.2 or TLSv1.3");
+  return client::TlsClient::Make(settings);
+}
+
+Result<client::Login> TakeTokenLogin(Properties& properties) {
+  Take(properties, {"sasl.jaas.config", "sasl.login.callback.handler.class"});
+  const std::string url = Take(properties, {"sasl.oauthbearer.token.endpoint.url"});
+  if (!url.starts_with("file:")) {
+    return Invalid(
+        "OAUTHBEARER needs the token in a file: set "
+        "sasl.oauthbearer.token.endpoint.url=file:/PATH");
+  }
+  const std::string path = url.substr(url.starts_with("file://") ? 7 : 5);
+  if (std::error_code ignored; !fs::exists(path, ignored))
+    return Invalid("sasl.oauthbearer.token.endpoint.url names no file that exists");
+  if (const auto token = client::ReadToken(path); !token) return Invalid(token.error().Describe());
+  return client::Login{.mechanism = "OAUTHBEARER", .token_file = path};
+}
+
+Result<client::Login> TakeLogin(Properties& properties) {
+  client::Login out{.mechanism = TakeUpperCase(properties, {"sasl.mechanism", "sasl.mechanisms"})};
+  if (out.mechanism == "OAUTHBEARER") return TakeTokenLogin(properties);
+  if (out.mechanism != "SCRAM-SHA-256" && out.mechanism != "SCRAM-SHA-512" &&
+      out.mechanism != "PLAIN") {
+    return Invalid("sasl.mechanism must be SCRAM-SHA-256, SCRAM-SHA-512, PLAIN or OAUTHBEARER" +
+                   InsteadOf(out.mechanism));
+  }
+  out.user = Take(properties, {"sasl.username"});
+  out.password = Secret(Take(properties, {"sasl.password"}));
+  if (const std::string jaas = Take(properties, {"sasl.jaas.config"}); !jaas.empty()) {
+    auto options = ParseJaas(jaas);
+    if (!options) return std::unexpected(options.error());
+    if (!out.user.empty() && out.user != (*options)["username"])
+      return Invalid("sasl.jaas.config and sasl.username name different users; keep one of them");
+    out.user = (*options)["username"];
+    out.password = Secret((*options)["password"]);
+  }
+  if (out.user.empty() || out.password.empty()) {
+    return Invalid(
+        "a login needs username and password in sasl.jaas.config (lines that go on end with a "
+        "backslash), or sasl.username and sasl.password");
+  }
+  return out;
+}
+
+// Only librdkafka has these two names, and its files know no escapes.
+std::string WithLiteralBackslashes(const std::string& text) {
+  std::string out;
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line); out += '\n') {
+    const std::string start = Trimmed(line);
+    const bool literal = start.starts_with("sasl.username") || start.starts_with("sasl.password");
+    for (const char letter : line) out.append(literal && letter == '\\' ? 2 : 1, letter);
+  }
+  return out;
+}
+
+}  // namespace
+
+Result<Properties> ReadClientProperties(const std::string& path) {
+  const auto text = ReadTextFile(path);
+  if (!text) return std::unexpected(text.error());
+  if (text->starts_with("-----BEGIN"))
+    return Invalid(path + ": this is PEM, not a properties file");
+  Properties out = config::ParseProperties(WithLiteralBackslashes(*text));
+  for (auto& [name, value] : out) {
+    if (!name.starts_with("ssl.") || !name.ends_with(".location") || value.empty()) continue;
+    const fs::path beside = fs::path(path).parent_path() / Trimmed(value);
+    if (std::error_code ignored; fs::exists(beside, ignored)) value = beside;
+  }
+  return out;
+}
+
+Result<client::Security> TakeSecurity(Properties& properties) {
+  const std::string protocol = TakeUpperCase(properties, {"security.protocol"});
+  if (protocol == "PLAINTEXT") return client::Security{};
+  for (const auto& [name, value] : properties) {
+    if (!name.starts_with("ssl.") && !name.starts_with("sasl.")) continue;
+    if (protocol.empty()) {
+      return Invalid(
+          "ssl.* and sasl.* have no effect without security.protocol; set it to SSL, SASL_SSL, "
+          "SASL_PLAINTEXT or PLAINTEXT");
+    }
+    if (value.contains("${") && properties.contains("config.providers"))
+      return Invalid(name + ": config.providers are not supported; write the value itself");
+  }
+  const bool encrypts = protocol == "SSL" || protocol == "SASL_SSL";
+  const bool logs_in = protocol == "SASL_PLAINTEXT" || protocol == "SASL_SSL";
+  if (!encrypts && !logs_in && !protocol.empty()) {
+    return Invalid("security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL" +
+                   InsteadOf(protocol));
+  }
+  client::Security out;
+  if (logs_in) {
+    auto login = TakeLogin(properties);
+    if (!login) return std::unexpected(login.error());
+    out.login = std::move(*login);
+  }
+  if (encrypts) {
+    auto tls = TakeTls(properties);
+    if (!tls) return std::unexpected(tls.error());
+    out.tls = std::move(*tls);
+  }
+  return out;
+}
+
+}  // namespace kronika::cmd

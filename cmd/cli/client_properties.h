@@ -1,0 +1,18 @@
+// Kafka's client.properties: TLS and login, under Java's names or librdkafka's.
+//
+// Main thread; reads files that the properties name. No error quotes a value that may be secret.
+#pragma once
+
+#include <string>
+
+#include "cmd/client/net/security.h"
+#include "config/properties.h"
+
+namespace kronika::cmd {
+
+// A relative path in it means the file beside it, if one exists. kNotFound, kIo, kInvalidArgument.
+Result<config::Properties> ReadClientProperties(const std::string& path);
+// Removes the properties that it understood. kInvalidArgument.
+Result<client::Security> TakeSecurity(config::Properties& properties);
+
+}  // namespace kronika::cmd

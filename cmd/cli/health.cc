@@ -1,0 +1,302 @@
+// See health.h.
+#include "cmd/cli/health.h"
+
+#include <algorithm>
+
+#include "cmd/cli/terminal/output.h"
+
+namespace kronika::cmd {
+namespace {
+
+using Numbers = std::vector<std::int32_t>;
+
+std::set<std::int32_t> MissingOf(const HealthView& view) {
+  std::set<std::int32_t> named, out = view.silent;
+  out.insert(view.away.begin(), view.away.end());
+  out.insert(view.held.begin(), view.held.end());
+  for (const auto& broker : view.info.brokers) named.insert(broker.id);
+  for (const auto& topic : view.info.topics) {
+    for (const auto& partition : topic.partitions) {
+      for (const auto replica : partition.replicas) {
+        if (!named.contains(replica)) out.insert(replica);
+      }
+    }
+  }
+  return out;
+}
+
+void AddText(PartitionProblem& problem, const std::string& text) {
+  if (!problem.text.empty()) problem.text += "; ";
+  problem.text += text;
+}
+
+// "1 partition", "2 partitions".
+std::string Count(std::size_t number, const std::string& what) {
+  return std::to_string(number) + " " + what + (number == 1 ? "" : "s");
+}
+
+constexpr std::size_t kReplicasToSurvive = 3;  // the loss of one broker
+
+// Of the partition that has the fewest; 0 if none is told.
+std::size_t FewestReplicas(const client::TopicInfo& topic) {
+  const auto count = [](const client::PartitionInfo& each) { return each.replicas.size(); };
+  const auto fewest = std::ranges::min_element(topic.partitions, {}, count);
+  return fewest == topic.partitions.end() ? 0 : count(*fewest);
+}
+
+bool HasFewReplicas(const client::ClusterInfo& info, const client::TopicInfo& topic) {
+  return info.brokers.size() >= kReplicasToSurvive && !topic.partitions.empty() &&
+         FewestReplicas(topic) < kReplicasToSurvive;
+}
+
+// The topic's present brokers first, so that little is copied.
+std::string MoveAdvice(const client::ClusterInfo& info, const client::TopicInfo& topic) {
+  Numbers brokers = topic.partitions.front().replicas;
+  for (const auto& broker : info.brokers) {
+    if (brokers.size() < kReplicasToSurvive && std::ranges::count(brokers, broker.id) == 0)
+      brokers.push_back(broker.id);
+  }
+  return "`kronika partition move " + topic.name + " --to " + JoinNumbers(brokers) + "`";
+}
+
+std::string HeldAdvice(std::int32_t broker) {
+  return "broker " + std::to_string(broker) +
+         " is held: the cluster has let in an older copy of a data directory, and this broker may "
+         "be the only one with records that were acknowledged. Keep its directory. Either stop the "
+         "others and `kronika cluster recover` from it, or stop it, save its records with `kronika "
+         "dump log`, and replace it";
+}
+
+// Leaders send side by side, so the slowest one tells the time.
+std::vector<CatchUp> SumByBroker(std::vector<CatchUp> told) {
+  std::ranges::sort(told, {}, &CatchUp::broker);
+  std::vector<CatchUp> out;
+  for (const CatchUp& each : told) {
+    if (out.empty() || out.back().broker != each.broker)
+      out.push_back({.broker = each.broker, .seconds_left = 0});
+    CatchUp& sum = out.back();
+    sum.partitions += each.partitions;
+    sum.bytes_left += each.bytes_left;
+    const bool known = sum.seconds_left >= 0 && each.seconds_left >= 0;
+    sum.seconds_left = known ? std::max(sum.seconds_left, each.seconds_left) : -1;
+  }
+  return out;
+}
+
+std::string RoundedTime(std::int64_t seconds) {
+  if (seconds < 120) return std::to_string(seconds) + " s";
+  if (seconds < 7200) return std::to_string((seconds + 30) / 60) + " min";
+  return std::to_string((seconds / 1800 + 1) / 2) + " h";
+}
+
+class Judgement {
+ public:
+  explicit Judgement(const HealthView& view) : view_(view), missing_(MissingOf(view)) {}
+
+  Health Make() {
+    for (const auto& topic : view_.info.topics) {
+      for (const auto& partition : topic.partitions) Look(topic.name, partition);
+    }
+    Health out{.missing = {missing_.begin(), missing_.end()},
+               .short_of_disk = {view_.short_of_disk.begin(), view_.short_of_disk.end()},
+               .partitions = std::move(problems_),
+               .catching_up = SumByBroker(view_.catch_ups)};
+    AddReasons(out);
+    return out;
+  }
+
+ private:
+  void Look(const std::string& topic, const client::PartitionInfo& partition) {
+    PartitionProblem problem{.topic = topic, .partition = partition.index};
+    Numbers in_sync, offline, short_of_disk;
+    std::size_t full = 0;     // takes nothing of its leader any more
+    std::size_t damaged = 0;  // out of sync on a broker that has damaged replicas
+    for (const auto replica : partition.replicas) {
+      const bool out = missing_.contains(replica) ||
+                       std::ranges::find(partition.offline, replica) != partition.offline.end();
+      if (out) {
+        offline.push_back(replica);
+        continue;
+      }
+      const bool is_short = view_.short_of_disk.contains(replica);
+      if (is_short) short_of_disk.push_back(replica);
+      if (std::ranges::find(partition.in_sync, replica) != partition.in_sync.end()) {
+        in_sync.push_back(replica);
+      } else if (is_short) {
+        ++full;
+      } else if (view_.damaged.contains(replica)) {
+        ++damaged;
+      }
+    }
+    LookAtLeader(
+        partition,
+        {.in_sync = in_sync.size(), .offline = offline.size(), .full = full, .damaged = damaged},
+        problem);
+    problem.in_sync = in_sync.size() == partition.replicas.size();
+    if (!problem.in_sync) {
+      AddText(problem, "in sync " + (in_sync.empty() ? "none" : JoinNumbers(in_sync)) + " of " +
+                           JoinNumbers(partition.replicas));
+    }
+    if (!offline.empty()) AddText(problem, "offline " + JoinNumbers(offline));
+    if (!short_of_disk.empty()) AddText(problem, "short of disk " + JoinNumbers(short_of_disk));
+    if (!problem.text.empty()) problems_.push_back(std::move(problem));
+  }
+
+  struct Replicas {
+    std::size_t in_sync = 0;
+    std::size_t offline = 0;
+    std::size_t full = 0;
+    std::size_t damaged = 0;
+  };
+  void LookAtLeader(const client::PartitionInfo& partition, Replicas replicas,
+                    PartitionProblem& problem) {
+    const auto wanted = view_.min_in_sync.find(problem.topic);
+    // Without one nothing is committed, whatever min.insync.replicas says.
+    const bool majority =
+        partition.replicas.empty() || 2 * replicas.offline < partition.replicas.size();
+    const std::string also = majority ? "" : "; no majority of its replicas is there";
+    const bool commits = partition.replicas.empty() ||
+                         2 * (replicas.offline + replicas.full) < partition.replicas.size();
+    if (partition.leader < 0) {
+      const bool all_there = replicas.offline == 0 && !partition.replicas.empty();
+      AddText(problem,
+              "cannot be written: no leader" + also +
+                  (all_there ? ", though its brokers answer; if that lasts, most of its "
+                               "replicas are damaged, as their logs say, or were given up with a "
+                               "lost disk"
+                             : ""));
+    } else if (missing_.contains(partition.leader)) {
+      AddText(problem, "cannot be written: its leader, broker " + std::to_string(partition.leader) +
+                           ", does not answer" + also);
+    } else if (!majority) {
+      AddText(problem, "cannot be written: no majority of its replicas is there");
+    } else if (view_.short_of_disk.contains(partition.leader)) {
+      AddText(problem, "cannot be written: its leader, broker " + std::to_string(partition.leader) +
+                           ", is short of disk");
+    } else if (!commits) {
+      AddText(problem, "cannot be written: " + std::to_string(replicas.full) + " of " +
+                           std::to_string(partition.replicas.size()) +
+                           " replicas are short of disk: nothing commits");
+    } else if (replicas.damaged > 0 && 2 * replicas.in_sync <= partition.replicas.size()) {
+      AddText(problem,
+              "cannot be written: too few of its replicas are sound; if that lasts, `kronika "
+              "cluster recover --dry-run`");
+    } else if (wanted != view_.min_in_sync.end() &&
+               std::cmp_less(replicas.in_sync, wanted->second)) {
+      AddText(problem, "cannot be written with acks=all: min.insync.replicas is " +
+                           std::to_string(wanted->second));
+    } else {
+      return;
+    }
+    problem.writable = false;
+  }
+
+  void AddReasons(Health& out) const {
+    if (view_.info.controller < 0) out.reasons.emplace_back("no controller");
+    for (const auto broker : out.missing) {
+      if (view_.held.contains(broker)) {
+        out.reasons.push_back(HeldAdvice(broker));
+        continue;
+      }
+      const bool named = view_.silent.contains(broker);
+      out.reasons.push_back("broker " + std::to_string(broker) +
+                            (named ? " does not answer" : " is missing"));
+    }
+    for (const auto broker : out.short_of_disk) out.reasons.push_back(DiskAdvice(broker));
+    for (const auto& [broker, count] : view_.differing) {
+      out.reasons.push_back("broker " + std::to_string(broker) + " has " + Count(count, "replica") +
+                            (count == 1 ? " that differs" : " that differ") +
+                            " from a peer's; `kronika cluster check` says where");
+    }
+    for (const auto& [broker, count] : view_.damaged) {
+      out.reasons.push_back("broker " + std::to_string(broker) + " has " +
+                            Count(count, "damaged replica") +
+                            ", not repaired yet; `kronika cluster check` says where");
+    }
+    const std::size_t there = view_.info.brokers.size() - view_.silent.size();
+    if (there < view_.brokers_expected) {
+      out.reasons.push_back(std::to_string(there) + " of " +
+                            std::to_string(view_.brokers_expected) + " brokers are there");
+    }
+    const auto unwritable = static_cast<std::size_t>(
+        std::ranges::count(out.partitions, false, &PartitionProblem::writable));
+    if (unwritable > 0)
+      out.reasons.push_back(Count(unwritable, "partition") + " cannot be written");
+    const auto others = static_cast<std::size_t>(std::ranges::count_if(
+        out.partitions, [](const auto& each) { return each.writable && !each.in_sync; }));
+    if (others > 0) {
+      out.reasons.push_back(Count(others, "partition") + (unwritable > 0 ? " more" : "") +
+                            " with replicas that are not in sync");
+    }
+  }
+
+  const HealthView& view_;
+  const std::set<std::int32_t> missing_;
+  std::vector<PartitionProblem> problems_;
+};
+
+}  // namespace
+
+Health Judge(const HealthView& view) {
+  return Judgement(view).Make();
+}
+
+std::vector<std::string> Warnings(const WarningView& view) {
+  std::vector<std::string> out;
+  for (const auto& topic : view.info.topics) {
+    const std::size_t replicas = FewestReplicas(topic);
+    const std::string has = "topic " + topic.name + " has " + Count(replicas, "replica");
+    const bool unchosen = topic.internal || view.default_replicas.contains(topic.name);
+    if (unchosen && HasFewReplicas(view.info, topic)) {
+      out.push_back(has + (topic.internal ? "" : " by default") +
+                    ", so the loss of one broker stops it; " + MoveAdvice(view.info, topic) +
+                    " gives it three");
+    }
+    if (view.restores.contains(topic.name)) {
+      out.push_back("topic " + topic.name +
+                    " takes no producer until its restore or import is complete; if that has "
+                    "stopped, run it again, or `kronika topic delete " +
+                    topic.name + " --now`");
+    }
+    const auto wanted = view.min_in_sync.find(topic.name);
+    if (replicas == 0 || wanted == view.min_in_sync.end()) continue;
+    if (std::cmp_less_equal(wanted->second, replicas)) continue;
+    out.push_back(has + " and min.insync.replicas=" + std::to_string(wanted->second) +
+                  ", so it takes no record with acks=all; give it more replicas, or `kronika topic "
+                  "alter " +
+                  topic.name + " -c min.insync.replicas=" + std::to_string(replicas) + "`");
+  }
+  return out;
+}
+
+std::vector<std::string> TopicsWithFewReplicas(const client::ClusterInfo& info) {
+  std::vector<std::string> out;
+  for (const auto& topic : info.topics) {
+    if (HasFewReplicas(info, topic)) out.push_back(topic.name);
+  }
+  return out;
+}
+
+std::string DescribeCatchUp(const CatchUp& catch_up) {
+  const std::string out = "broker " + std::to_string(catch_up.broker) + " is catching up: " +
+                          Count(static_cast<std::size_t>(catch_up.partitions), "partition");
+  const std::string bytes = WithUnit(std::to_string(catch_up.bytes_left));
+  if (catch_up.seconds_left >= 0)
+    return out + ", " + bytes + " and about " + RoundedTime(catch_up.seconds_left) + " left";
+  if (catch_up.bytes_left == 0) return out + " left";
+  return out + " and " + bytes + " left; the time is not known yet, or producers write faster";
+}
+
+std::string DiskAdvice(std::int32_t broker) {
+  return "broker " + std::to_string(broker) +
+         " is short of disk and refuses records: free some room there, or lower its "
+         "disk_reserve_bytes";
+}
+
+std::vector<std::string> TopicsInDoubt(const HealthView& view) {
+  std::set<std::string> out;
+  for (const auto& problem : Judge(view).partitions) out.insert(problem.topic);
+  return {out.begin(), out.end()};
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,76 @@
+// Health: the faults of a cluster, as a pure function of its metadata and of which brokers answer.
+// A broker that was just killed is still named, leads and counts as in sync until the others have
+// noticed; that it does not answer counts here at once.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "cmd/client/net/cluster.h"
+
+namespace kronika::cmd {
+
+// A broker that is sent what it missed from the segments of leaders.
+struct CatchUp {
+  std::int32_t broker = 0;
+  std::int64_t partitions = 0;
+  std::int64_t bytes_left = 0;
+  std::int64_t seconds_left = -1;  // -1: not known yet, or producers write faster
+};
+
+struct HealthView {
+  client::ClusterInfo info;
+  std::set<std::int32_t> away;           // brokers of the cluster that it does not hear of
+  std::set<std::int32_t> silent;         // brokers that the cluster names and that do not answer
+  std::set<std::int32_t> short_of_disk;  // brokers that refuse records for want of room
+  std::map<std::string, std::int32_t> min_in_sync;  // by topic, where it is known
+  std::size_t brokers_expected = 0;
+  std::optional<Error> denied = {};     // a refusal that leaves the view incomplete
+  std::set<std::int32_t> held = {};     // brokers with another history than the cluster
+  std::vector<CatchUp> catch_ups = {};  // as each leader tells of its own partitions
+  // By broker, how many of its replicas; none that has 0.
+  std::map<std::int32_t, std::size_t> differing = {};
+  std::map<std::int32_t, std::size_t> damaged = {};
+};
+
+struct PartitionProblem {
+  std::string topic;
+  std::int32_t partition = 0;
+  bool writable = true;  // with acks=all
+  bool in_sync = true;   // all of its replicas
+  std::string text;
+};
+
+struct Health {
+  std::vector<std::string> reasons;   // a line each; none: healthy
+  std::vector<std::int32_t> missing;  // brokers that do not answer, or hold replicas and are gone
+  std::vector<std::int32_t> short_of_disk;
+  std::vector<PartitionProblem> partitions;
+  std::vector<CatchUp> catching_up = {};  // by broker; no fault by itself
+};
+
+Health Judge(const HealthView& view);
+
+// What is well now, and was hardly meant to be as it is. It makes no cluster unhealthy.
+struct WarningView {
+  const client::ClusterInfo& info;
+  std::set<std::string> default_replicas = {};           // topics for which nobody chose the number
+  std::map<std::string, std::int32_t> min_in_sync = {};  // by topic, where it is known
+  std::map<std::string, std::string> restores = {};      // kronika.restore, by topic
+};
+// A line each, with the way out.
+std::vector<std::string> Warnings(const WarningView& view);
+// Topics that one lost broker would stop, if the cluster has enough brokers to change that.
+std::vector<std::string> TopicsWithFewReplicas(const client::ClusterInfo& info);
+
+// "broker 3 is catching up: 6 partitions, 1.5GiB and about 20 s left".
+std::string DescribeCatchUp(const CatchUp& catch_up);
+// "broker 2 is short of disk", with the way out.
+std::string DiskAdvice(std::int32_t broker);
+// Topics that have a replica which is not in sync: only there the number that must be matters.
+std::vector<std::string> TopicsInDoubt(const HealthView& view);
+
+}  // namespace kronika::cmd

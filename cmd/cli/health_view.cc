@@ -1,0 +1,177 @@
+// See health_view.h.
+#include "cmd/cli/health_view.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include "cmd/cli/client_arguments.h"
+#include "cmd/client/admin/admin.h"
+#include "cmd/client/admin/moves.h"
+#include "metadata/configs/topic_configs.h"
+#include "proto/kafka/describe_log_dirs.h"
+#include "proto/kafka/metadata.h"
+
+namespace kronika::cmd {
+namespace {
+
+constexpr std::size_t kPartitionsTold = 3;
+
+bool BrokersMayBeTheCause(ErrorCode code) {
+  return code == ErrorCode::kUnavailable || code == ErrorCode::kTimedOut ||
+         code == ErrorCode::kNotLeader || code == ErrorCode::kIo;
+}
+
+void PrintNotice(const std::string& line) {
+  std::fprintf(stderr, "kronika: %s\n", line.c_str());
+}
+
+std::string NamesOf(const std::vector<HostPort>& brokers) {
+  std::string out;
+  for (const auto& broker : brokers) out += (out.empty() ? "" : ", ") + broker.Describe();
+  return out;
+}
+
+void TellPartitions(const Health& health) {
+  std::size_t told = 0;
+  for (const auto& each : health.partitions) {
+    if (each.writable || ++told > kPartitionsTold) continue;
+    PrintNotice(each.topic + "-" + std::to_string(each.partition) + ": " + each.text);
+  }
+  if (told > kPartitionsTold)
+    PrintNotice("and " + std::to_string(told - kPartitionsTold) + " partitions more");
+}
+
+// What a partition on its way to other brokers is yet to get is not missing. A broker that it
+// waits for and that is not there is: one that a recovery gave up, say.
+void ForgetAdded(client::Cluster& cluster, HealthView& view) {
+  const auto moves = client::ListMoves(cluster);
+  if (!moves) return;  // not told: they count as missing
+  for (auto& topic : view.info.topics) {
+    for (auto& partition : topic.partitions) {
+      const auto move = moves->find({topic.name, partition.index});
+      if (move == moves->end()) continue;
+      for (const std::int32_t broker : move->second.adding) {
+        if (std::ranges::count(view.info.brokers, broker, &client::BrokerInfo::id) == 0)
+          view.away.insert(broker);
+      }
+      std::erase_if(partition.replicas, [&](std::int32_t replica) {
+        return std::ranges::find(move->second.adding, replica) != move->second.adding.end();
+      });
+    }
+  }
+}
+
+// Kafka's brokers, and Kronika's of earlier releases, tell of none.
+void AskForCatchUps(client::Cluster& cluster, std::int32_t leader, HealthView& view) {
+  const auto connection = cluster.To(leader);
+  if (!connection) return;
+  kafka::DescribeLogDirsRequest request;
+  request.topics.emplace();  // of no topic
+  request.include_catch_ups = true;
+  const auto answer = (*connection)->Call(request, client::Now() + kAnswerMax);
+  if (!answer) return cluster.Drop(leader);  // a late answer would be taken for the next request's
+  for (const auto& each : answer->catch_ups)
+    view.catch_ups.push_back({each.broker_id, each.partitions, each.bytes_left, each.seconds_left});
+}
+
+// None where the brokers do not note it: Kafka's, and Kronika's before metadata version 6.
+std::set<std::string> WithDefaultReplicas(client::Cluster& cluster,
+                                          const std::vector<std::string>& topics) {
+  if (topics.empty()) return {};
+  kafka::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.include_default_replicas = true;
+  request.topics.emplace();
+  for (const auto& topic : topics) request.topics->emplace_back().name = topic;
+  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  if (!answer) return {};
+  std::set<std::string> out;
+  for (const auto& topic : answer->topics) {
+    if (topic.default_replicas && topic.name) out.emplace(*topic.name);
+  }
+  return out;
+}
+
+void AddFindings(client::Cluster& cluster, std::int32_t broker, HealthView& view) {
+  const auto found = client::AskFindings(cluster, broker, client::Now() + kAnswerMax);
+  view.held.insert(found.held.begin(), found.held.end());
+  if (found.replicas_differing > 0)
+    view.differing[broker] = static_cast<std::size_t>(found.replicas_differing);
+  if (found.replicas_damaged > 0)
+    view.damaged[broker] = static_cast<std::size_t>(found.replicas_damaged);
+}
+
+}  // namespace
+
+std::vector<std::string> LookForWarnings(client::Cluster& cluster,
+                                         const client::ClusterInfo& info) {
+  constexpr std::size_t kTopicsPerRequest = 1000;  // a broker answers each in one turn of its loop
+  WarningView view{.info = info,
+                   .default_replicas = WithDefaultReplicas(cluster, TopicsWithFewReplicas(info))};
+  std::vector<std::string> names;
+  for (const auto& topic : info.topics) {
+    names.push_back(topic.name);
+    if (names.size() < kTopicsPerRequest && &topic != &info.topics.back()) continue;
+    auto told = client::DescribeMinInSync(cluster, names);
+    auto restores = client::DescribeOneConfig(cluster, names, metadata::kRestoreConfig);
+    if (!told || !restores) break;
+    view.min_in_sync.merge(*told);
+    view.restores.merge(*restores);
+    names.clear();
+  }
+  return Warnings(view);
+}
+
+HealthView LookAt(client::Cluster& cluster, client::ClusterInfo info,
+                  std::size_t brokers_expected) {
+  HealthView view{.info = std::move(info), .brokers_expected = brokers_expected};
+  const client::AbsentBrokers absent = client::ListAbsentBrokers(cluster);
+  view.away = {absent.fenced.begin(), absent.fenced.end()};
+  view.held = {absent.held.begin(), absent.held.end()};
+  for (const auto& broker : view.info.brokers) {
+    if (const auto connection = cluster.To(broker.id); !connection) {
+      view.silent.insert(broker.id);
+      if (client::IsDenied(connection)) view.denied = connection.error();
+      continue;
+    }
+    AddFindings(cluster, broker.id, view);
+    const auto usable = client::UsableBytes(cluster, broker.id, client::Now() + kAnswerMax);
+    if (usable && *usable == 0) view.short_of_disk.insert(broker.id);
+    if (client::IsDenied(usable)) view.denied = usable.error();
+    if (usable) AskForCatchUps(cluster, broker.id, view);
+  }
+  auto topics = TopicsInDoubt(view);
+  if (topics.empty()) return view;
+  ForgetAdded(cluster, view);
+  topics = TopicsInDoubt(view);
+  if (topics.empty()) return view;
+  // Not told: the rest of the judgement stands.
+  if (auto told = client::DescribeMinInSync(cluster, topics)) view.min_in_sync = std::move(*told);
+  return view;
+}
+
+int TopicError(client::ClientOptions options, const std::string& topic, const Error& error) {
+  const int code = OperationError(error);
+  if (!BrokersMayBeTheCause(error.code)) return code;
+  options.metadata_timeout = std::min(options.metadata_timeout, kAnswerMax);
+  options.request_timeout = std::min(options.request_timeout, 2 * kAnswerMax);
+  // A new one: connections of the old one may be to brokers that have died since.
+  client::Cluster cluster(options);
+  auto info = cluster.Describe(std::vector{topic});
+  if (!info) {
+    PrintNotice("no broker answers at " + NamesOf(options.brokers) + "; are they running?");
+    return code;
+  }
+  const Health health = Judge(LookAt(cluster, std::move(*info), 0));
+  TellPartitions(health);
+  for (const auto broker : health.short_of_disk) PrintNotice(DiskAdvice(broker));
+  if (health.missing.empty()) return code;
+  const bool one = health.missing.size() == 1;
+  PrintNotice(std::string(one ? "broker " : "brokers ") + JoinNumbers(health.missing) +
+              (one ? " does" : " do") + " not answer: start " + (one ? "it" : "them") +
+              " again; `kronika cluster health` tells when all is well");
+  return code;
+}
+
+}  // namespace kronika::cmd

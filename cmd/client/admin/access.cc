@@ -1,0 +1,247 @@
+// See access.h.
+#include "cmd/client/admin/access.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "cmd/client/admin/configs.h"
+#include "proto/kafka/alter_user_scram_credentials.h"
+#include "proto/kafka/create_acls.h"
+#include "proto/kafka/delete_acls.h"
+#include "proto/kafka/describe_acls.h"
+#include "proto/kafka/describe_user_scram_credentials.h"
+#include "proto/kafka/features.h"
+
+namespace kronika::client {
+namespace {
+
+using kafka::KafkaError;
+
+constexpr std::size_t kFiltersPerRequest = 1000;
+
+Status Check(const auto& part, const std::string& where) {
+  if (part.error_code == KafkaError::kNone) return {};
+  return std::unexpected(FromKafka(part.error_code, where, part.error_message.value_or("")));
+}
+
+Status CheckEach(const auto& parts, std::size_t expected, const std::string& where) {
+  for (const auto& part : parts) KRONIKA_TRY(Check(part, where));
+  if (parts.size() == expected) return {};
+  return Fail(ErrorCode::kCorruption, "the broker's answer is incomplete", where);
+}
+
+void SetFilter(auto& to, const metadata::AclFilter& filter) {
+  to.resource_type_filter = std::to_underlying(filter.type);
+  to.resource_name_filter = filter.name;
+  to.pattern_type_filter = std::to_underlying(filter.pattern);
+  to.principal_filter = filter.principal;
+  to.host_filter = filter.host;
+  to.operation = std::to_underlying(filter.operation);
+  to.permission_type = std::to_underlying(filter.permission);
+}
+
+Status ChangeCredential(Cluster& cluster, const std::string& user, const CredentialChange& change) {
+  kafka::AlterUserScramCredentialsRequest request;
+  const auto mechanism = std::to_underlying(change.mechanism);
+  if (change.password) {
+    const std::string salt = NewScramSalt();
+    const Secret salted = SaltPassword(change.mechanism, *change.password, salt, change.iterations);
+    request.upsertions.push_back({.name = user,
+                                  .mechanism = mechanism,
+                                  .iterations = change.iterations,
+                                  .salt = Slice::CopyOf(salt),
+                                  .salted_password = Slice::CopyOf(salted.Reveal())});
+  } else {
+    request.deletions.push_back({.name = user, .mechanism = mechanism});
+  }
+  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  // Even a refused login may come from a change that the broker asked before has made.
+  if (!answer) return Fail(ErrorCode::kTimedOut, answer.error().text, answer.error().where);
+  return CheckEach(answer->results, 1, "user " + user);
+}
+
+}  // namespace
+
+Result<std::map<std::string, Credentials>> DescribeUsers(Cluster& cluster,
+                                                         const std::vector<std::string>& names) {
+  kafka::DescribeUserScramCredentialsRequest request;
+  request.users.emplace();
+  for (const auto& name : names) request.users->emplace_back().name = name;
+  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  if (!answer) return std::unexpected(answer.error());
+  KRONIKA_TRY(Check(*answer, "users"));
+  std::map<std::string, Credentials> out;
+  for (const auto& user : answer->results) {
+    if (user.error_code == KafkaError::kResourceNotFound) continue;
+    KRONIKA_TRY(Check(user, "user " + user.user));
+    for (const auto& each : user.credential_infos) {
+      const ScramMechanism mechanism{each.mechanism};
+      if (std::ranges::count(kScramMechanisms, mechanism) == 0 || each.iterations < 1)
+        return Fail(ErrorCode::kUnsupported, "a credential is of an unknown kind",
+                    "user " + user.user);
+      out[user.user][mechanism] = each.iterations;
+    }
+  }
+  return out;
+}
+
+Status ChangeUser(Cluster& cluster, const std::string& user,
+                  std::vector<CredentialChange> changes) {
+  const Security& security = cluster.options().security;
+  if (!security.tls) {
+    return Fail(ErrorCode::kDenied,
+                "users are changed only over TLS, so nothing was sent; connect to an SSL or "
+                "SASL_SSL listener with --command-config");
+  }
+  KRONIKA_TRY(cluster.Describe(std::vector<std::string>{}));
+  // The credential of our own login goes last, so that a command that fails can be repeated.
+  std::ranges::partition(changes, [&](const auto& each) {
+    return !security.login || security.login->mechanism != Name(each.mechanism);
+  });
+  for (const auto& change : changes) {
+    Status changed = ChangeCredential(cluster, user, change);
+    if (changed) continue;
+    const Error& error = changed.error();
+    const bool refused =
+        error.code == ErrorCode::kDenied || error.code == ErrorCode::kInvalidArgument;
+    if (refused && &change == &changes.front()) return changed;
+    return Fail(
+        ErrorCode::kTimedOut,
+        error.text +
+            "; the user may be changed in part, so set the password or delete the user again",
+        error.where);
+  }
+  return {};
+}
+
+Result<std::vector<StoredUser>> CopyVerifiers(Cluster& cluster) {
+  kafka::DescribeUserScramCredentialsRequest request;
+  request.with_verifiers = true;
+  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  if (!answer) return std::unexpected(answer.error());
+  KRONIKA_TRY(Check(*answer, "users"));
+  std::vector<StoredUser> out;
+  for (const auto& user : answer->results) {
+    KRONIKA_TRY(Check(user, "user " + user.user));
+    for (const auto& each : user.credential_infos) {
+      const ScramMechanism mechanism{each.mechanism};
+      if (std::ranges::count(kScramMechanisms, mechanism) == 0 || each.stored_key.empty())
+        return Fail(ErrorCode::kUnsupported,
+                    "the broker gives out no verifier; --no-access leaves the users out",
+                    "user " + user.user);
+      out.push_back({user.user,
+                     {.mechanism = mechanism,
+                      .salt = std::string(each.salt.text()),
+                      .iterations = each.iterations,
+                      .stored_key = Secret(each.stored_key.text()),
+                      .server_key = Secret(each.server_key.text())}});
+    }
+  }
+  return out;
+}
+
+Status SetVerifier(Cluster& cluster, const StoredUser& user) {
+  if (!cluster.options().security.tls)
+    return Fail(ErrorCode::kDenied, "users are changed only over TLS, so nothing was sent");
+  const ScramVerifier& verifier = user.verifier;
+  kafka::AlterUserScramCredentialsRequest request;
+  request.upsertions.push_back({.name = user.name,
+                                .mechanism = std::to_underlying(verifier.mechanism),
+                                .iterations = verifier.iterations,
+                                .salt = Slice::CopyOf(verifier.salt),
+                                .stored_key = Slice::CopyOf(verifier.stored_key.Reveal()),
+                                .server_key = Slice::CopyOf(verifier.server_key.Reveal())});
+  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  if (!answer) return std::unexpected(answer.error());
+  return CheckEach(answer->results, 1, "user " + user.name);
+}
+
+Result<Acls> DescribeAcls(Cluster& cluster, const metadata::AclFilter& filter) {
+  kafka::DescribeAclsRequest request;
+  SetFilter(request, filter);
+  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  if (!answer) return std::unexpected(answer.error());
+  KRONIKA_TRY(Check(*answer, "ACLs"));
+  Acls out;
+  for (const auto& resource : answer->resources) {
+    for (const auto& each : resource.acls) {
+      out.insert({.type = metadata::ResourceType{resource.resource_type},
+                  .pattern = metadata::PatternType{resource.pattern_type},
+                  .name = resource.resource_name,
+                  .principal = each.principal,
+                  .host = each.host,
+                  .operation = metadata::Operation{each.operation},
+                  .permission = metadata::Permission{each.permission_type}});
+    }
+  }
+  return out;
+}
+
+Status CreateAcls(Cluster& cluster, const Acls& acls) {
+  kafka::CreateAclsRequest request;
+  for (const auto& acl : acls) {
+    request.creations.push_back({.resource_type = std::to_underlying(acl.type),
+                                 .resource_name = acl.name,
+                                 .resource_pattern_type = std::to_underlying(acl.pattern),
+                                 .principal = acl.principal,
+                                 .host = acl.host,
+                                 .operation = std::to_underlying(acl.operation),
+                                 .permission_type = std::to_underlying(acl.permission)});
+  }
+  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  if (!answer) return std::unexpected(answer.error());
+  return CheckEach(answer->results, acls.size(), "ACLs");
+}
+
+Status DeleteAcls(Cluster& cluster, const std::vector<metadata::AclFilter>& filters) {
+  for (std::span left(filters); !left.empty();) {
+    kafka::DeleteAclsRequest request;
+    const std::size_t count = std::min(left.size(), kFiltersPerRequest);
+    for (const auto& filter : left.first(count)) SetFilter(request.filters.emplace_back(), filter);
+    left = left.subspan(count);
+    const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+    if (!answer) return std::unexpected(answer.error());
+    KRONIKA_TRY(CheckEach(answer->filter_results, count, "ACLs"));
+    for (const auto& result : answer->filter_results) {
+      for (const auto& each : result.matching_acls) KRONIKA_TRY(Check(each, "ACLs"));
+    }
+  }
+  return {};
+}
+
+metadata::AclFilter FilterFor(const metadata::Acl& acl) {
+  return {acl.type, acl.pattern, acl.name, acl.principal, acl.host, acl.operation, acl.permission};
+}
+
+Result<std::string> DescribeRightsMode(Cluster& cluster) {
+  const auto configs = DescribeConfigs(cluster, {});
+  if (!configs) return std::unexpected(configs.error());
+  for (const auto& each : *configs) {
+    if (each.name == metadata::kRightsConfig && !each.is_null) return each.value;
+  }
+  kafka::ApiVersionsRequest request;
+  request.client_software_name = kClientId;
+  request.client_software_version = "1";
+  const auto versions = cluster.CallAny(request, cluster.options().request_timeout);
+  if (!versions) return std::unexpected(versions.error());
+  for (const auto& feature : versions->supported_features) {
+    if (feature.name == kafka::kMetadataVersionFeature) return "off";
+  }
+  return Fail(ErrorCode::kUnsupported,
+              "this cluster has no rights mode: it is not Kronika, or its program is too old");
+}
+
+void AwaitBrokers(Cluster& cluster, const std::function<bool(Cluster& one_broker)>& knows) {
+  if (!cluster.Describe(std::vector<std::string>{})) return;
+  ClientOptions options = cluster.options();
+  options.request_timeout = options.metadata_timeout;
+  const Moment deadline = Now() + options.metadata_timeout;
+  for (const auto& [id, broker] : cluster.brokers()) {
+    options.brokers = {broker.address};
+    Cluster one(options);
+    while (Now() < deadline && !knows(one)) Pause(options.retry_pause);
+  }
+}
+
+}  // namespace kronika::client

@@ -1,0 +1,59 @@
+// ApiVersions and UpdateFeatures; see features.h.
+#include "cmd/client/admin/features.h"
+
+#include "proto/kafka/features.h"
+#include "proto/kafka/update_features.h"
+
+namespace kronika::client {
+namespace {
+
+// From here on features are told; the next version asks for the broker's identity.
+constexpr kafka::VersionRange kWithFeatures = {3, 4};
+
+}  // namespace
+
+Result<std::vector<BrokerVersion>> DescribeVersions(Cluster& cluster) {
+  auto info = cluster.Describe(std::vector<std::string>{});
+  if (!info) return std::unexpected(std::move(info).error());
+  kafka::ApiVersionsRequest request;
+  request.client_software_name = kClientId;
+  request.client_software_version = "1";
+  std::vector<BrokerVersion> out;
+  for (const auto& broker : info->brokers) {
+    auto connection = cluster.To(broker.id);
+    if (!connection) return std::unexpected(std::move(connection).error());
+    auto answer =
+        (*connection)->Call(request, Now() + cluster.options().request_timeout, kWithFeatures);
+    if (!answer) return std::unexpected(std::move(answer).error());
+    BrokerVersion& version = out.emplace_back();
+    version.broker = broker.id;
+    version.address = broker.address;
+    for (const auto& feature : answer->supported_features) {
+      if (feature.name == kafka::kMetadataVersionFeature) version.known = feature.max_version;
+    }
+    for (const auto& feature : answer->finalized_features) {
+      if (feature.name == kafka::kMetadataVersionFeature) version.runs = feature.max_version_level;
+    }
+  }
+  return out;
+}
+
+Status RaiseMetadataVersion(Cluster& cluster, std::int32_t broker, std::int16_t version,
+                            bool validate_only) {
+  kafka::UpdateFeaturesRequest request;
+  const Milliseconds timeout = cluster.options().request_timeout;
+  request.timeout_ms = static_cast<std::int32_t>(timeout.count() * 9 / 10);
+  request.validate_only = validate_only;
+  auto& update = request.feature_updates.emplace_back();
+  update.feature = kafka::kMetadataVersionFeature;
+  update.max_version_level = version;
+  auto connection = cluster.To(broker);
+  if (!connection) return std::unexpected(std::move(connection).error());
+  auto answer = (*connection)->Call(request, Now() + timeout, {1, 2});
+  if (!answer) return std::unexpected(std::move(answer).error());
+  if (answer->error_code == kafka::KafkaError::kNone) return {};
+  return std::unexpected(
+      FromKafka(answer->error_code, "metadata version", answer->error_message.value_or("")));
+}
+
+}  // namespace kronika::client

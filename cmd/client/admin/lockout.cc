@@ -1,0 +1,102 @@
+// See lockout.h.
+#include "cmd/client/admin/lockout.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "metadata/acl/acl_store.h"
+
+namespace kronika::client {
+namespace {
+
+using metadata::Acl;
+using metadata::AclStore;
+
+constexpr std::size_t kCallersNamedMax = 5;
+
+// None: the broker makes it of a token or a certificate, by rules of its own.
+std::optional<std::string> OwnPrincipal(const Security& security) {
+  if (security.login && security.login->token_file.empty()) return "User:" + security.login->user;
+  if (security.login || security.tls) return std::nullopt;
+  return std::string(metadata::kAnonymous);
+}
+
+// Our commands read ACLs before they change them.
+bool MayChangeAcls(const AclStore& acls, const metadata::Caller& caller) {
+  return acls.Allows(caller, metadata::Operation::kAlter, metadata::kClusterResource) &&
+         acls.Allows(caller, metadata::Operation::kDescribe, metadata::kClusterResource);
+}
+
+// Such as "User:a" and "User:b at 10.0.0.1". The principal User:* and the address * stand for those
+// that no ACL names.
+std::vector<std::string> LockedOutCallers(const Acls& present, const AclChange& change,
+                                          const std::optional<std::string>& own) {
+  AclStore before;
+  for (const Acl& acl : present) before.Add(acl);
+  AclStore after = before;
+  for (const auto& filter : change.removed) {
+    for (const Acl& acl : before.Find(filter)) after.Remove(acl);
+  }
+  std::set<std::string> principals;
+  std::set<std::string> addresses{std::string(metadata::kWildcard)};
+  for (const Acl& acl : change.added) after.Add(acl);
+  for (const AclStore* store : {&before, &after}) {
+    for (const Acl& acl : store->Find({.type = metadata::ResourceType::kCluster})) {
+      principals.insert(acl.principal);
+      addresses.insert(acl.host);
+    }
+  }
+  if (own) principals = {*own};
+  std::vector<std::string> out;
+  for (const std::string& principal : principals) {
+    for (const std::string& address : addresses) {
+      const metadata::Caller caller{.principal = principal, .address = address};
+      if (!MayChangeAcls(before, caller) || MayChangeAcls(after, caller)) continue;
+      const bool anywhere = address == metadata::kWildcard;  // sorted before every address
+      out.push_back(anywhere ? principal : principal + " at " + address);
+      if (anywhere) break;
+    }
+  }
+  return out;
+}
+
+bool CanTakeClusterRights(const AclChange& change) {
+  using metadata::ResourceType;
+  const auto denies = [](const Acl& acl) {
+    return acl.type == ResourceType::kCluster && acl.permission == metadata::Permission::kDeny;
+  };
+  const auto removes = [](const metadata::AclFilter& filter) {
+    return filter.type == ResourceType::kCluster || filter.type == ResourceType::kAny;
+  };
+  return std::ranges::any_of(change.added, denies) || std::ranges::any_of(change.removed, removes);
+}
+
+}  // namespace
+
+std::optional<std::string> LockoutWarning(Cluster& cluster, const AclChange& change) {
+  if (!CanTakeClusterRights(change)) return std::nullopt;
+  const auto present = DescribeAcls(cluster, {.type = metadata::ResourceType::kCluster});
+  if (!present) return std::nullopt;
+  const auto own = OwnPrincipal(cluster.options().security);
+  auto callers = LockedOutCallers(*present, change, own);
+  if (callers.empty()) return std::nullopt;
+  // A cluster that tells no mode, such as Apache Kafka, enforces its ACLs.
+  const auto mode = DescribeRightsMode(cluster);
+  if (mode && *mode != NameOf(metadata::RightsMode::kEnforce)) return std::nullopt;
+  const bool certain = own && callers.front() == *own;
+  if (callers.size() > kCallersNamedMax) {
+    callers.resize(kCallersNamedMax);
+    callers.emplace_back("others");
+  }
+  return fmt::format(
+      "this {} you out: afterwards {} can no longer list or change ACLs, unless as a super user. "
+      "The way back is {} by another user with ALTER on the cluster; if there is none, name a "
+      "principal under super_users in the node files and restart the brokers one by one",
+      certain ? "locks" : "may lock", fmt::join(callers, ", "),
+      change.added.empty() ? "`kronika acl add --cluster`"
+                           : "`kronika acl remove --cluster --deny`");
+}
+
+}  // namespace kronika::client

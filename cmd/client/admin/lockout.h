@@ -1,0 +1,24 @@
+// Whether a change of ACLs would lock out the caller who makes it.
+//
+// Blocking, through a Cluster that the caller owns. The protocol tells a client neither its
+// principal nor its address, nor whether it is a super user. So every caller that it could be is
+// judged, and the warning says whom it holds for.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "cmd/client/admin/access.h"
+
+namespace kronika::client {
+
+struct AclChange {
+  Acls added = {};
+  std::vector<metadata::AclFilter> removed = {};
+};
+
+// The warning, with the way back. None: the caller keeps ALTER and DESCRIBE on the cluster, rights
+// are not enforced, or the ACLs cannot be read.
+std::optional<std::string> LockoutWarning(Cluster& cluster, const AclChange& change);
+
+}  // namespace kronika::client

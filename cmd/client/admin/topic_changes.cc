@@ -1,0 +1,122 @@
+#include "cmd/client/admin/topic_changes.h"
+
+#include <algorithm>
+
+#include "proto/kafka/create_partitions.h"
+#include "proto/kafka/delete_topics.h"
+
+namespace kronika::client {
+namespace {
+
+using kafka::KafkaError;
+
+// Intents of DeleteTopics.
+constexpr std::int8_t kForGood = 1;
+constexpr std::int8_t kDiscard = 2;
+constexpr std::int8_t kUndo = 3;
+constexpr std::int8_t kUndoAs = 4;
+
+struct HiddenAfterwards {
+  Uuid changed;  // the topic that the request named
+  std::vector<HiddenTopic> topics;
+};
+
+// `name` is for errors.
+Result<HiddenAfterwards> Ask(Cluster& cluster, kafka::DeleteTopicsRequest request,
+                             const std::string& name) {
+  request.timeout_ms = PatienceOfBroker(cluster);
+  request.list_hidden = true;
+  auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  if (!answer) return std::unexpected(std::move(answer).error());
+  for (const auto& each : answer->responses) {
+    if (each.error_code == KafkaError::kNone) continue;
+    return std::unexpected(
+        FromKafka(each.error_code, "topic " + name, each.error_message.value_or("")));
+  }
+  HiddenAfterwards out;
+  if (!answer->responses.empty()) out.changed = answer->responses.front().topic_id;
+  for (const auto& each : answer->hidden_topics)
+    out.topics.push_back({each.name, each.topic_id, each.partitions, each.from_ms, each.until_ms});
+  return out;
+}
+
+// A request whose answer is lost is sent again. By name, that would end a deleted topic of the same
+// name as well, so where there is one the request names its topic by id.
+Status SpareNamesakes(Cluster& cluster, kafka::DeleteTopicsRequest& request,
+                      const std::string& name) {
+  const auto hidden = ListHiddenTopics(cluster);
+  if (!hidden) return std::unexpected(hidden.error());
+  const auto last = std::ranges::find(*hidden, name, &HiddenTopic::name);
+  if (last == hidden->end()) return {};
+  const auto live = cluster.DescribeTopic(name);
+  if (!live && live.error().code != ErrorCode::kNotFound) return std::unexpected(live.error());
+  // Only the controller knows for sure that the name is free, and a repetition finds nothing more.
+  if (!live && std::ranges::count(*hidden, name, &HiddenTopic::name) == 1) return {};
+  request.topics = {{.name = std::nullopt, .topic_id = live ? live->id : last->id}};
+  if (!live) request.intent = kDiscard;
+  return {};
+}
+
+}  // namespace
+
+Status AddPartitions(Cluster& cluster, const std::string& topic, std::int32_t partitions,
+                     bool dry_run) {
+  kafka::CreatePartitionsRequest request;
+  request.validate_only = dry_run;
+  request.timeout_ms = PatienceOfBroker(cluster);
+  auto& wanted = request.topics.emplace_back();
+  wanted.name = topic;
+  wanted.count = partitions;
+  wanted.assignments.reset();
+  auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  if (!answer) return std::unexpected(std::move(answer).error());
+  for (const auto& each : answer->results) {
+    if (each.error_code == KafkaError::kNone) continue;
+    return std::unexpected(
+        FromKafka(each.error_code, "topic " + topic, each.error_message.value_or("")));
+  }
+  return {};
+}
+
+Result<std::vector<HiddenTopic>> ListHiddenTopics(Cluster& cluster) {
+  auto hidden = Ask(cluster, {}, "");
+  if (!hidden) return std::unexpected(std::move(hidden).error());
+  return std::move(hidden->topics);
+}
+
+Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const std::string& topic,
+                                               bool for_good) {
+  kafka::DeleteTopicsRequest request;
+  request.topics.emplace_back().name = topic;
+  request.topic_names.push_back(topic);
+  if (for_good) {
+    request.intent = kForGood;
+    KRONIKA_TRY(SpareNamesakes(cluster, request, topic));
+  }
+  const auto hidden = Ask(cluster, std::move(request), topic);
+  if (!hidden) return std::unexpected(hidden.error());
+  const auto kept = std::ranges::find(hidden->topics, hidden->changed, &HiddenTopic::id);
+  return kept == hidden->topics.end() ? std::nullopt : std::optional(*kept);
+}
+
+Status DiscardTopic(Cluster& cluster, const HiddenTopic& topic) {
+  kafka::DeleteTopicsRequest request;
+  request.topics.emplace_back().topic_id = topic.id;
+  request.intent = kDiscard;
+  const auto hidden = Ask(cluster, std::move(request), topic.name);
+  if (!hidden) return std::unexpected(hidden.error());
+  return {};
+}
+
+// By id: a broker that passes over the intent must not delete a topic of that name.
+Status UndeleteTopic(Cluster& cluster, const HiddenTopic& topic, const std::string& name) {
+  kafka::DeleteTopicsRequest request;
+  request.topics.emplace_back().topic_id = topic.id;
+  request.intent = name == topic.name ? kUndo : kUndoAs;
+  if (name != topic.name) request.new_name = name;
+  const auto hidden = Ask(cluster, std::move(request), topic.name);
+  if (!hidden) return std::unexpected(hidden.error());
+  return {};
+}
+
+}  // namespace kronika::client

@@ -1,0 +1,164 @@
+// See sasl.h.
+#include "cmd/client/net/sasl.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <charconv>
+#include <sstream>
+
+#include "base/crypto/scram.h"
+#include "base/disk/read_file.h"
+#include "base/text/base64.h"
+#include "proto/kafka/sasl_authenticate.h"
+#include "proto/kafka/sasl_handshake.h"
+
+namespace kronika::client {
+namespace {
+
+using kafka::KafkaError;
+using Answer = Result<kafka::SaslAuthenticateResponse>;
+
+constexpr std::size_t kNonceLetters = 32;
+// Far above what brokers ask for, and still computed within a second or so.
+constexpr std::int32_t kIterationsMax = 1'000'000;
+constexpr Milliseconds kLifetimeMax = std::chrono::hours(24 * 365);
+
+Result<kafka::SaslHandshakeResponse> Handshake(Connection& connection, const std::string& mechanism,
+                                               Moment deadline) {
+  kafka::SaslHandshakeRequest request;
+  request.mechanism = mechanism;
+  return connection.Call(request, deadline, {1, 1});
+}
+
+// Takes "`name`=VALUE," from the front of a SCRAM message; empty if something else stands there.
+std::string TakeField(std::string_view& message, char name) {
+  if (!message.starts_with(std::string{name, '='})) return {};
+  const std::string_view field = message.substr(0, message.find(','));
+  message.remove_prefix(std::min(message.size(), field.size() + 1));
+  return std::string(field.substr(2));
+}
+
+std::unexpected<Error> NotProved(std::string_view what) {
+  return Fail(ErrorCode::kDenied, fmt::format("the broker's SCRAM {} is wrong, so it may not be "
+                                              "the broker that you mean; check the address",
+                                              what));
+}
+
+class Exchange {
+ public:
+  Exchange(Connection& connection, const Login& login, Moment deadline)
+      : connection_(connection), login_(login), deadline_(deadline) {}
+
+  Answer Run() {
+    if (const auto scram = ParseScramMechanism(login_.mechanism)) return Scram(*scram);
+    if (login_.mechanism == "OAUTHBEARER") return Token();
+    return Say(fmt::format("{0}{1}{0}{2}", '\0', login_.user, login_.password.Reveal()));
+  }
+
+ private:
+  std::unexpected<Error> Refused(std::string_view why) const {
+    if (!login_.token_file.empty()) {
+      return Fail(
+          ErrorCode::kDenied,
+          fmt::format("the token in {} is refused ({}); check its expiry, issuer and audience",
+                      login_.token_file, why));
+    }
+    return Fail(ErrorCode::kDenied, fmt::format("the login of user {} is refused ({}); check user, "
+                                                "password and sasl.mechanism in --command-config",
+                                                login_.user, why));
+  }
+
+  Answer Say(std::string_view message) {
+    kafka::SaslAuthenticateRequest request;
+    request.auth_bytes = Slice::CopyOf(message);
+    auto answer = connection_.Call(request, deadline_);
+    if (!answer || answer->error_code == KafkaError::kNone) return answer;
+    const std::string why =
+        answer->error_message.value_or(std::string(kafka::Text(answer->error_code)));
+    if (kafka::IsRetriable(answer->error_code)) return Fail(ErrorCode::kUnavailable, why);
+    return Refused(why);
+  }
+
+  Answer Token() {
+    const auto token = ReadToken(login_.token_file);
+    if (!token) return std::unexpected(token.error());
+    auto answer = Say(fmt::format("n,,{0}auth=Bearer {1}{0}{0}", '\1', token->Reveal()));
+    if (!answer || answer->auth_bytes.empty()) return answer;
+    IgnoreError(Say("\1"), "the RFC's way to acknowledge a refusal");
+    return Refused(answer->auth_bytes.text());
+  }
+
+  Answer Scram(ScramMechanism mechanism) {
+    const std::string own_nonce = RandomLettersAndDigits(kNonceLetters);
+    const std::string first = fmt::format("n={},r={}", ToSaslName(login_.user), own_nonce);
+    auto challenge = Say("n,," + first);
+    if (!challenge) return challenge;
+    std::string_view fields = challenge->auth_bytes.text();
+    const std::string nonce = TakeField(fields, 'r');
+    const std::string salt = FromBase64(TakeField(fields, 's')).value_or("");
+    const std::string count = TakeField(fields, 'i');
+    std::int32_t iterations = 0;
+    std::from_chars(count.data(), count.data() + count.size(), iterations);
+    if (!nonce.starts_with(own_nonce) || nonce == own_nonce) return NotProved("nonce");
+    if (salt.empty()) return NotProved("salt");
+    if (iterations < kScramIterationsMin || iterations > kIterationsMax)
+      return NotProved("iteration count");
+
+    const Secret salted = SaltPassword(mechanism, login_.password, salt, iterations);
+    const std::string last = "c=biws,r=" + nonce;  // Base64 of "n,,"
+    const std::string all = fmt::format("{},{},{}", first, challenge->auth_bytes.text(), last);
+    auto verdict = Say(last + ",p=" + ToBase64(ClientProof(mechanism, salted, all).Reveal()));
+    if (!verdict) return verdict;
+    fields = verdict->auth_bytes.text();
+    if (const std::string why = TakeField(fields, 'e'); !why.empty()) return Refused(why);
+    const Secret signature(FromBase64(TakeField(fields, 'v')).value_or(""));
+    if (signature != ServerSignature(MakeVerifier(mechanism, salted, salt, iterations), all))
+      return NotProved("signature");
+    return verdict;
+  }
+
+  Connection& connection_;
+  const Login& login_;
+  Moment deadline_;
+};
+
+}  // namespace
+
+Result<Milliseconds> LogIn(Connection& connection, const Login& login, Moment deadline) {
+  const auto offer = Handshake(connection, login.mechanism, deadline);
+  if (!offer && offer.error().code != ErrorCode::kUnsupported)
+    return std::unexpected(offer.error());
+  if (offer && offer->error_code == KafkaError::kUnsupportedSaslMechanism) {
+    return Fail(ErrorCode::kDenied,
+                fmt::format("this listener does not offer {}; set sasl.mechanism to one of {}",
+                            login.mechanism, fmt::join(offer->mechanisms, ", ")));
+  }
+  if (!offer || offer->error_code != KafkaError::kNone) {
+    return Fail(ErrorCode::kDenied,
+                "this listener takes no login; connect to the port of a SASL listener, or change "
+                "security.protocol");
+  }
+  const auto last = Exchange(connection, login, deadline).Run();
+  if (!last) return std::unexpected(last.error());
+  return std::min(Milliseconds(last->session_lifetime_ms), kLifetimeMax);
+}
+
+std::string OfferedMechanisms(Connection& connection, Moment deadline) {
+  const auto offer = Handshake(connection, "SCRAM-SHA-512", deadline);
+  if (!offer || offer->error_code == KafkaError::kIllegalSaslState) return {};
+  return fmt::format("{}", fmt::join(offer->mechanisms, ", "));
+}
+
+Result<Secret> ReadToken(const std::string& path) {
+  const auto text = ReadTextFile(path);
+  if (!text) return Fail(ErrorCode::kDenied, "no token: " + text.error().text, path);
+  std::string token, more;
+  std::istringstream(*text) >> token >> more;
+  if (token.empty() || token.starts_with('{') || !more.empty())
+    return Fail(ErrorCode::kDenied, "the file must hold one token and nothing else", path);
+  return Secret(token);
+}
+
+}  // namespace kronika::client

@@ -1,0 +1,28 @@
+// Security: how a client encrypts its connections, and as whom it logs in.
+//
+// Immutable once it is made; the threads of a command share one.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/crypto/secret.h"
+
+namespace kronika::client {
+
+class TlsClient;  // tls_client.h
+
+struct Login {
+  std::string mechanism;  // SCRAM-SHA-256, SCRAM-SHA-512, PLAIN or OAUTHBEARER
+  std::string user = {};
+  Secret password = {};
+  std::string token_file = {};  // OAUTHBEARER; read at each login, so a new token is picked up
+};
+
+struct Security {
+  std::shared_ptr<const TlsClient> tls = {};  // null: no encryption
+  std::optional<Login> login = {};
+};
+
+}  // namespace kronika::client

@@ -1,0 +1,63 @@
+// See admin_service.h.
+#include "cmd/daemon/admin_service.h"
+
+#include "broker/kafka/login/freshness.h"
+#include "broker/node/broker.h"
+#include "cmd/web/console.h"
+
+namespace kronika::cmd {
+namespace {
+
+using broker::admin::HttpAnswer;
+using broker::admin::HttpRequest;
+
+broker::admin::GuardOptions GuardOptionsOf(const config::Options& options) {
+  const auto settings = metadata::ResolveBrokerSettings(options.broker_defaults);
+  return {.has_security = options.HasSecurity(),
+          .login_required = options.admin_login == config::AdminLogin::kRequired,
+          .super_users = options.super_users,
+          .principal_rules = options.tls_principal_rules,
+          .failure_delay = std::chrono::milliseconds(settings.failed_login_delay_ms)};
+}
+
+}  // namespace
+
+AdminService::AdminService(Parts parts, const config::Options& options)
+    : parts_(parts),
+      relay_(parts.broker),
+      guard_({.loop = parts.broker.loop(),
+              .crypto = parts.crypto,
+              .audit = parts.broker.audit(),
+              .known = [this] { return Known(); },
+              .admitted = [this](const HttpRequest& request) { return Route(request); }},
+             GuardOptionsOf(options)) {
+  parts_.console.Attach(parts_.broker.loop(), parts_.source, relay_);
+}
+
+AdminService::~AdminService() {
+  parts_.console.Detach();
+}
+
+void AdminService::Stop() {
+  stopped_ = true;
+  relay_.ServeWith(nullptr);
+}
+
+broker::admin::KnownRights AdminService::Known() const {
+  if (!parts_.broker.started()) return {};
+  const auto age = parts_.broker.MetadataAge();
+  return {.image = parts_.broker.Image(),
+          .caught_up = age.has_value(),
+          .fresh = broker::IsFreshEnough(age)};
+}
+
+HttpAnswer AdminService::Route(const HttpRequest& request) const {
+  if (stopped_) return {.status = 503, .body = "stopping\n"};
+  if (const auto* route = broker::admin::RouteOf(request))
+    parts_.broker.loop().NameTurn(route->path);
+  return broker::admin::Answer(request, parts_.source, [this](const HttpRequest& asked) {
+    return parts_.console.Answer(asked, parts_.broker.Image().get());
+  });
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,57 @@
+// AdminService: what answers a broker's admin port.
+//
+//   request ──▶ guard ──▶ table of routes ──▶ the broker's source, or the console ──▶ relay
+//
+// On the broker's loop; it lives as long as the loop turns.
+#pragma once
+
+#include "broker/admin/guard.h"
+#include "broker/node/console_relay.h"
+#include "config/options.h"
+
+namespace kronika {
+class CryptoPool;
+}
+
+namespace kronika::web {
+class Console;
+}
+
+namespace kronika::cmd {
+
+class AdminService {
+ public:
+  // All of it outlives the service.
+  struct Parts {
+    broker::Broker& broker;
+    const broker::admin::Source& source;
+    CryptoPool& crypto;
+    web::Console& console;
+  };
+
+  AdminService(Parts parts, const config::Options& options);
+  ~AdminService();
+  AdminService(const AdminService&) = delete;
+  AdminService& operator=(const AdminService&) = delete;
+
+  broker::admin::HttpAnswer Answer(const broker::admin::HttpRequest& request) {
+    return guard_.Answer(request);
+  }
+  void OnHandshakeFailed(const std::string& address, const Error& why) const {
+    guard_.TraceHandshake(address, why);
+  }
+  broker::ConsoleRelay& relay() { return relay_; }
+  // A request whose password is still being hashed reaches no route any more.
+  void Stop();
+
+ private:
+  broker::admin::KnownRights Known() const;
+  broker::admin::HttpAnswer Route(const broker::admin::HttpRequest& request) const;
+
+  const Parts parts_;
+  bool stopped_ = false;
+  broker::ConsoleRelay relay_;
+  broker::admin::Guard guard_;
+};
+
+}  // namespace kronika::cmd

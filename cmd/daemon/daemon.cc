@@ -1,0 +1,358 @@
+// The order of a broker's start and end; see daemon.h.
+#include "cmd/daemon/daemon.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstring>
+#include <filesystem>
+#include <set>
+
+#include "broker/kafka/login/key_file.h"
+#include "broker/recovery/survivor.h"
+#include "cmd/cli/build_info.h"
+#include "cmd/cli/command.h"
+#include "cmd/daemon/admin_service.h"
+#include "cmd/daemon/node_file.h"
+#include "cmd/daemon/peer_addresses.h"
+#include "cmd/daemon/peer_security.h"
+
+namespace kronika::cmd {
+namespace {
+
+// Together below what deploy/cluster.sh waits before it kills.
+constexpr Duration kHandOverMax = std::chrono::seconds(5);
+constexpr Duration kStopMax = std::chrono::seconds(5);
+constexpr Duration kReadyInterval = std::chrono::milliseconds(20);
+constexpr Duration kHeldInterval = std::chrono::milliseconds(200);
+
+constexpr broker::admin::MetricFamily kLinesDropped{
+    "kronika_log_lines_dropped_total", broker::admin::MetricType::kCounter,
+    "Log lines dropped because the log's file or pipe was too slow."};
+
+broker::ServerOptions ServerOptionsOf(const config::Options& options,
+                                      const metadata::BrokerSettings& settings,
+                                      std::size_t connections_max) {
+  broker::ServerOptions out{
+      .memory = {.bytes_max = static_cast<std::size_t>(settings.request_memory_bytes_max)},
+      .connections_max = connections_max,
+      .admin = {.host = options.admin_listener.host, .port = options.admin_listener.port}};
+  out.sasl_mechanisms = options.sasl_mechanisms;
+  out.super_users = options.super_users;
+  out.newcomers = {.time_max = std::chrono::seconds(options.login_timeout_seconds),
+                   .per_host_max = options.logins_per_address,
+                   .rate_per_host_max = options.login_rate_per_address};
+  out.admin.encrypted = options.admin_tls;
+  if (!options.tls_client_authority.empty()) out.admin.client_auth = ClientAuth::kRequested;
+  for (const auto& listener : options.listeners) {
+    out.listeners.push_back(
+        {.name = listener.name,
+         .host = listener.address.host,
+         .port = listener.address.port,
+         .limits = {.frame_bytes_max = static_cast<std::size_t>(settings.request_bytes_max),
+                    .login_bytes_max = static_cast<std::size_t>(settings.login_bytes_max)},
+         .connections_max = static_cast<std::size_t>(settings.connections_max),
+         .connections_per_host_max = static_cast<std::size_t>(settings.connections_per_address_max),
+         .idle_max = std::chrono::milliseconds(settings.connection_idle_ms_max),
+         .accept_rate_max = static_cast<std::size_t>(settings.connection_rate_max),
+         .protocol = options.ProtocolOf(listener.name),
+         .client_auth = options.ClientAuthOf(listener.name),
+         .principal_rules = options.tls_principal_rules});
+  }
+  return out;
+}
+
+wal::JournalOptions JournalOptionsOf(const config::Options& options, const Uuid& directory) {
+  wal::JournalOptions out{.files = options.journal_files, .file_bytes = options.journal_file_bytes};
+  std::memcpy(&out.directory_id, directory.bytes.data(), sizeof out.directory_id);
+  return out;
+}
+
+std::vector<BrokerId> FirstContactsOf(const config::Options& options,
+                                      const metadata::Identity& identity) {
+  std::set<BrokerId> out;
+  for (const auto& known : PeerAddressesOf(options, identity)) out.insert(known.broker);
+  return {out.begin(), out.end()};
+}
+
+std::string DataDirectoryOf(const config::Options& options) {
+  return std::filesystem::absolute(options.data_dir).lexically_normal();
+}
+
+// Under Kafka's names.
+metadata::ConfigMap NodeConfigsOf(const config::Options& options) {
+  const std::string id = std::to_string(options.node_id.value);
+  return {{"advertised.listeners", DescribeListeners(options.advertised_listeners)},
+          {"broker.id", id},
+          {"broker.rack", options.rack},
+          {"listeners", DescribeListeners(options.listeners)},
+          {"log.dir", DataDirectoryOf(options)},
+          {"log.dirs", DataDirectoryOf(options)},
+          {"node.id", id}};
+}
+
+broker::BrokerConfig BrokerConfigOf(const config::Options& options,
+                                    const metadata::Identity& identity,
+                                    const HostPort& peer_address, std::uint64_t process_nonce,
+                                    std::size_t segment_descriptors) {
+  return {.identity = identity,
+          .self = {.broker = options.node_id,
+                   .directory = identity.directory,
+                   .boot_epoch = identity.boot_epoch,
+                   .listeners = options.advertised_listeners,
+                   .peer = peer_address,
+                   .rack = options.rack,
+                   .format_nonce = identity.format_nonce,
+                   .process_nonce = process_nonce},
+          .cluster = identity.cluster,
+          .founders = identity.voters,
+          .first_contacts = FirstContactsOf(options, identity),
+          .journal = JournalOptionsOf(options, identity.directory),
+          .groups = {},
+          .topic_defaults = options.topic_defaults,
+          .broker_defaults = options.broker_defaults,
+          .node_configs = NodeConfigsOf(options),
+          .tail_cache_bytes = options.tail_cache_bytes,
+          .disk_reserve_bytes = options.disk_reserve_bytes,
+          .ballast_bytes = broker::Ballast::BytesFor(options.disk_reserve_bytes),
+          .segment_descriptors = segment_descriptors,
+          .data_directory = DataDirectoryOf(options)};
+}
+
+}  // namespace
+
+Daemon::Daemon(const config::Options& options, const DescriptorShares& descriptors,
+               std::unique_ptr<SpdlogLog> log, web::Console& console)
+    : options_(options),
+      descriptors_(descriptors),
+      settings_(metadata::ResolveBrokerSettings(options.broker_defaults)),
+      log_(std::move(log)),
+      writers_("writer", options.workers - 1),
+      rng_(SystemEntropy()),
+      process_nonce_(metadata::DrawNonce(rng_)),
+      source_(options.node_id, std::string(ThisBuild().version), std::string(ThisBuild().commit)),
+      console_(console) {}
+
+Daemon::~Daemon() {
+  admin_.reset();
+  // The broker goes before what it stands on, the server's handlers before the broker.
+  server_.reset();
+  broker_.reset();
+  transport_.reset();
+}
+
+int Daemon::Run(Signals& signals) {
+  loop_.turns().LogTo(*log_);
+  signals.Watch(loop_, {.stop = [this] { BeginStop(); }, .reopen_log = [this] { log_->Reopen(); }});
+  const Status opened = Open();
+  // The loop turns inside Open(), and may have used up the stop there.
+  if (opened && !stopping_) loop_.Run();
+  if (!opened && !stopping_) Tell(opened.error());
+  signals.StopWatching();
+  if (exit_code_ == kExitOk) log_->Info("stopped");
+  return exit_code_;
+}
+
+// The directory before the ports: a second process on both is told of the directory, which is the
+// cause.
+Status Daemon::Open() {
+  KRONIKA_TRY(OpenClientTls());
+  KRONIKA_TRY(OpenOauthKeys());
+  auto directory = DataDirectory::Open(options_, process_nonce_, loop_, *log_);
+  if (!directory) return std::unexpected(std::move(directory).error());
+  directory_ = std::move(*directory);
+  // Neither is called before the loop runs.
+  const auto answer = [this](const auto& request) { return admin_->Answer(request); };
+  const auto failed = [this](const auto& from, const auto& why) {
+    admin_->OnHandshakeFailed(from, why);
+  };
+  auto server = broker::Server::Open({.loop = &loop_,
+                                      .writers = Writers(),
+                                      .log = log_.get(),
+                                      .answer_admin = answer,
+                                      .admin_handshake_failed = failed,
+                                      .crypto = &crypto_,
+                                      .tls = client_tls_.get(),
+                                      .oauth_keys = oauth_keys_.get()},
+                                     ServerOptionsOf(options_, settings_, descriptors_.clients));
+  if (!server) return std::unexpected(std::move(server).error());
+  server_ = std::move(*server);
+  source_.Attach(server_.get());
+  server_->AlsoCollect(
+      [this](auto& out) { out.Single(kLinesDropped, static_cast<double>(log_->dropped())); });
+  const auto peer_address = OwnPeerAddress(options_, directory_->identity);
+  if (!peer_address) return std::unexpected(peer_address.error());
+  KRONIKA_TRY(OpenPeers());
+  MakeBroker(*peer_address);
+  admin_ = std::make_unique<AdminService>(AdminService::Parts{*broker_, source_, crypto_, console_},
+                                          options_);
+  broker_->Start([this](Status started) { OnStarted(std::move(started)); });
+  return {};
+}
+
+Status Daemon::OpenClientTls() {
+  const auto has_tls = [this](const auto& listener) {
+    return UsesTls(options_.ProtocolOf(listener.name));
+  };
+  if (!options_.admin_tls && std::ranges::none_of(options_.listeners, has_tls)) return {};
+  const auto check_names = [this, has_tls] {
+    for (const auto& listener : options_.advertised_listeners) {
+      if (!has_tls(listener) || client_tls_->current()->Names(listener.address.host)) continue;
+      log_->Warn("listener {} is advertised as {}, which {} does not name; clients will refuse it",
+                 listener.name, listener.address.host, options_.tls_certificate);
+    }
+  };
+  auto tls = TlsReloader::Open(loop_, *log_,
+                               {.name = "client",
+                                .files = {.certificate = options_.tls_certificate,
+                                          .key = options_.tls_key,
+                                          .authority = options_.tls_client_authority},
+                                .replaced = check_names});
+  if (!tls) return std::unexpected(std::move(tls).error());
+  client_tls_ = std::move(*tls);
+  check_names();
+  return {};
+}
+
+Status Daemon::OpenOauthKeys() {
+  if (options_.oauth_keys.empty()) return {};
+  auto keys = broker::KeyFile::Open(loop_, *log_, options_.oauth_keys,
+                                    {.issuer = options_.oauth_issuer,
+                                     .audience = options_.oauth_audience,
+                                     .algorithms = options_.oauth_algorithms,
+                                     .principal_claim = options_.oauth_principal_claim});
+  if (!keys) return std::unexpected(std::move(keys).error());
+  oauth_keys_ = std::move(*keys);
+  return {};
+}
+
+Status Daemon::OpenPeers() {
+  const metadata::Identity& identity = directory_->identity;
+  auto transport = raft::PeerTransport::Start(
+      loop_, *log_,
+      {.listen_address = options_.peer_listener.Describe(),
+       .self = options_.node_id,
+       .writers = Writers(),
+       .tls = PeerTlsOptionsOf(options_, identity.cluster)},
+      {.hello = [this] { return broker_->Hello(); },
+       .check = [this](const raft::PeerHello& peer) { return broker_->CheckHello(peer); },
+       .refused = [this](BrokerId by, const raft::Refusal& why) { broker_->OnRefused(by, why); }});
+  if (!transport) return std::unexpected(std::move(transport).error());
+  transport_ = std::move(*transport);
+  if (const TlsReloader* files = transport_->tls_files()) server_->ReportOn(*files);
+  server_->AlsoCollect([this](auto& out) { CollectPeerTls(out, transport_->TlsState()); });
+  for (const auto& known : PeerAddressesOf(options_, identity))
+    transport_->SetPeerAddress(known.broker, known.address.Describe(), known.from);
+  if (const auto why = WhyOutOfReach(options_, identity)) log_->Warn("{}", *why);
+  return {};
+}
+
+void Daemon::MakeBroker(const HostPort& peer_address) {
+  broker_ = std::make_unique<broker::Broker>(
+      broker::BrokerSeams{.loop = loop_,
+                          .journal_files = *directory_->journal.files,
+                          .segment_files = *directory_->segments,
+                          .kv = *directory_->store,
+                          .transport = *transport_,
+                          .rng = rng_,
+                          .log = *log_},
+      BrokerConfigOf(options_, directory_->identity, peer_address, process_nonce_,
+                     descriptors_.segment_files),
+      broker::Broker::Hooks{.on_fatal = [this](const Error&) { EndNow(kExitFatal); },
+                            .peer_address =
+                                [this](BrokerId peer, const HostPort& address) {
+                                  transport_->SetPeerAddress(peer, address.Describe(),
+                                                             raft::AddressFrom::kCluster);
+                                },
+                            .on_decommissioned = [this] { StopServing(); }});
+  source_.Attach(broker_.get(), directory_->journal.why);
+}
+
+void Daemon::OnStarted(Status started) {
+  if (stopping_) return;
+  if (!started) return GiveUp(started.error());
+  log_->Info("recovered");
+  admin_->relay().ListenToPeers();
+  ServeWhenReady();
+}
+
+// Until the metadata log says again what was committed, this broker knows no topics, and a client
+// that believed it would fail records instead of asking another broker.
+void Daemon::ServeWhenReady() {
+  if (stopping_) return;
+  // Rights may have been switched on while this broker was away (safety rule C12).
+  const bool behind = options_.HasSecurity() && !broker_->MetadataIsFresh();
+  if (behind || !broker_->NotReadyReason().empty()) {
+    loop_.RunAfter(kReadyInterval, [this] { ServeWhenReady(); });
+    return;
+  }
+  broker::Services services = broker_->MakeServices();
+  services.set_log_level = [this](LogLevel level) { log_->SetLevel(level); };
+  if (const Status served = server_->Serve(services); !served) return GiveUp(served.error());
+  admin_->relay().ServeWith(server_->dispatcher());
+  log_->Info("clients are listened for");
+  ServeUntilHeld();
+}
+
+// What a held broker knows of leaders and topics stands still, and would keep clients from asking
+// the brokers that go on.
+void Daemon::ServeUntilHeld() {
+  if (stopping_) return;
+  if (broker_->survivor().WhyHeld().empty()) {
+    loop_.RunAfter(kHeldInterval, [this] { ServeUntilHeld(); });
+    return;
+  }
+  StopServing();
+  ServeWhenReady();
+}
+
+void Daemon::StopServing() {
+  server_->StopServing();
+  admin_->relay().ServeWith(nullptr);
+}
+
+void Daemon::GiveUp(const Error& error) {
+  Tell(error);
+  loop_.Stop();
+}
+
+// The reason is the last that is read of this broker.
+void Daemon::Tell(const Error& error) {
+  if (!options_.log_file.empty()) log_->Error("{}", error.Describe());
+  log_->Flush();
+  exit_code_ = PrintError(error);
+}
+
+void Daemon::BeginStop() {
+  if (stopping_) return;
+  stopping_ = true;
+  log_->Info("stopping");
+  source_.SetStopping();
+  if (!broker_ || !broker_->started()) return EndService();
+  // Clients are served meanwhile: they learn the new leader of a partition that has moved.
+  broker_->HandOverLeaderships(kHandOverMax, [this] { EndService(); });
+}
+
+void Daemon::EndService() {
+  if (server_) server_->Stop();
+  if (admin_) admin_->Stop();
+  source_.EndAnswers();
+  if (!broker_ || !broker_->started()) return loop_.Stop();
+  loop_.RunAfter(kStopMax, [this] {
+    log_->Warn("the last checkpoint took too long; the next start replays the journal instead");
+    EndNow(kExitOk);
+  });
+  broker_->Stop([this](Status stopped) {
+    if (!stopped) log_->Warn("the journal was not closed: {}", stopped.error().Describe());
+    loop_.Stop();
+  });
+}
+
+// A disk that hangs would hold destructors for ever: nothing is destroyed but the log, which writes
+// its last lines.
+void Daemon::EndNow(int exit_code) {
+  log_.reset();
+  ::_exit(exit_code);
+}
+
+}  // namespace kronika::cmd

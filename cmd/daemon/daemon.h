@@ -1,0 +1,86 @@
+// Daemon: one broker as a process: ports, data directory, peers, clients, and an orderly end.
+//
+//   admin port ─▶ data directory ─▶ peer port ─▶ Broker::Start ─▶ Kafka listeners
+//                 (lock, identity, store)
+//
+// Main thread, which becomes the broker's loop. Invariants:
+// 1. A start waits for this broker's own disk only, never for another broker.
+// 2. When the broker can no longer trust its disk the process ends at once. It waits for nothing
+//    but the last lines of its log.
+#pragma once
+
+#include <memory>
+
+#include "base/crypto/crypto_pool.h"
+#include "base/crypto/tls_reloader.h"
+#include "base/rng.h"
+#include "base/runtime/asio_loop.h"
+#include "base/runtime/spdlog_log.h"
+#include "base/runtime/worker_pool.h"
+#include "broker/node/broker.h"
+#include "broker/node/broker_source.h"
+#include "broker/node/server.h"
+#include "cmd/daemon/data_directory.h"
+#include "cmd/daemon/descriptors.h"
+#include "cmd/daemon/signals.h"
+#include "raft/peers/peer_transport.h"
+
+namespace kronika::web {
+class Console;
+}
+
+namespace kronika::cmd {
+
+class AdminService;
+
+class Daemon {
+ public:
+  // `console` outlives the daemon.
+  Daemon(const config::Options& options, const DescriptorShares& descriptors,
+         std::unique_ptr<SpdlogLog> log, web::Console& console);
+  ~Daemon();
+
+  // Until the process is asked to end or cannot go on; the exit code.
+  int Run(Signals& signals);
+
+ private:
+  Status Open();
+  Status OpenClientTls();
+  Status OpenOauthKeys();
+  Status OpenPeers();
+  void MakeBroker(const HostPort& peer_address);
+  WorkerPool* Writers() { return options_.workers > 1 ? &writers_ : nullptr; }
+  void OnStarted(Status started);
+  void ServeWhenReady();
+  void ServeUntilHeld();
+  void StopServing();
+  // Hands leaderships over, ends the service of clients, then the broker.
+  void BeginStop();
+  void EndService();
+  void GiveUp(const Error& error);
+  void Tell(const Error& error);
+  [[noreturn]] void EndNow(int exit_code);
+
+  const config::Options options_;
+  const DescriptorShares descriptors_;
+  const metadata::BrokerSettings settings_;
+  std::unique_ptr<SpdlogLog> log_;
+  AsioLoop loop_;
+  WorkerPool writers_;  // the workers beside the loop
+  CryptoPool crypto_{loop_};
+  std::shared_ptr<broker::KeyFile> oauth_keys_;
+  std::unique_ptr<TlsReloader> client_tls_;  // none: no listener has TLS, nor has the admin port
+  SeededRng rng_;
+  const std::uint64_t process_nonce_;
+  broker::BrokerSource source_;
+  web::Console& console_;
+  std::unique_ptr<DataDirectory> directory_;
+  std::unique_ptr<raft::PeerTransport> transport_;
+  std::unique_ptr<broker::Broker> broker_;
+  std::unique_ptr<broker::Server> server_;
+  std::unique_ptr<AdminService> admin_;
+  bool stopping_ = false;
+  int exit_code_ = 0;
+};
+
+}  // namespace kronika::cmd

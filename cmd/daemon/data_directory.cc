@@ -1,0 +1,169 @@
+// Opening a data directory; see data_directory.h.
+#include "cmd/daemon/data_directory.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cctype>
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+
+#include "base/disk/thread_files.h"
+#include "base/fake/faulty_files.h"
+#include "broker/replicas/ballast.h"
+#include "metadata/identity/identity_file.h"
+#include "metadata/image/directory_claim.h"
+
+namespace kronika::cmd {
+namespace {
+
+constexpr std::size_t kSegmentThreads = 4;
+
+JournalIo IoOf(config::JournalIo io) {
+  switch (io) {
+    case config::JournalIo::kAuto:
+      return JournalIo::kAuto;
+    case config::JournalIo::kUring:
+      return JournalIo::kUring;
+    case config::JournalIo::kThread:
+      return JournalIo::kThread;
+  }
+  std::unreachable();
+}
+
+Status CheckFormatted(const std::string& data_dir, BrokerId broker) {
+  std::error_code error;
+  const auto path = std::filesystem::path(data_dir) / metadata::kIdentityFile;
+  if (std::filesystem::exists(path, error)) return {};
+  if (error) {
+    return Fail(ErrorCode::kIo,
+                fmt::format("the data directory cannot be read: {}", error.message()), data_dir);
+  }
+  return Fail(ErrorCode::kNotFound,
+              fmt::format("the data directory was never formatted for broker {0}, or its disk is "
+                          "not mounted: found a cluster with `kronika format`, then start. If the "
+                          "broker lost its disk: `{1}`",
+                          broker.value, metadata::ReplaceCommand(broker)),
+              data_dir);
+}
+
+// A broker that has had a journal finds all three folders, and the first two with something in
+// them. An empty one is where a disk should be mounted: to go on there is to vote with an empty
+// log. For topics, which may be empty, the store knows better (Broker::CheckSegments).
+Status CheckFolders(const std::string& root, const metadata::Identity& identity) {
+  if (!identity.journal_begun) return {};
+  for (const char* name : {"journal", "store", "topics"}) {
+    std::error_code error;
+    const auto path = std::filesystem::path(root) / name;
+    const bool there = std::filesystem::is_directory(path, error);
+    const bool may_be_empty = std::string_view(name) == "topics";
+    if (there && (may_be_empty || !std::filesystem::is_empty(path, error)) && !error) continue;
+    return Fail(ErrorCode::kFenced,
+                metadata::MissingPart(
+                    fmt::format("{} {}", path.string(), there ? "is empty" : "is not there"),
+                    identity.broker),
+                "data directory");
+  }
+  return {};
+}
+
+// A restore or a start by root leaves files that the broker's user cannot use. Partitions open
+// theirs only when they need them, so the broker would look healthy and fail its readers.
+Status CheckRights(const std::string& root) {
+  namespace fs = std::filesystem;
+  if (::geteuid() == 0) return {};
+  const auto check = [&](const fs::path& path) -> Status {
+    if (::access(path.c_str(), R_OK | W_OK) == 0 || errno != EACCES) return {};
+    return Fail(ErrorCode::kIo,
+                fmt::format("the broker's user may not read and write this; as root: `chown -R {0} "
+                            "{1} && chmod -R u+rwX {1}`",
+                            ::geteuid(), root),
+                path);
+  };
+  KRONIKA_TRY(check(fs::path(root) / metadata::kIdentityFile));
+  for (const std::string_view part : {"journal", "store", "topics"}) {
+    KRONIKA_TRY(check(fs::path(root) / part));
+    std::error_code error;  // told by whoever opens the folder
+    fs::recursive_directory_iterator at(fs::path(root) / part, error);
+    for (; !error && at != end(at); at.increment(error)) {
+      const std::string name = at->path().filename();
+      const bool numbered = std::isdigit(static_cast<unsigned char>(name.back())) != 0;
+      if (name == "lost+found" || (part == "topics" && at.depth() == 0 && !numbered)) {
+        at.disable_recursion_pending();  // not a partition's folder
+        continue;
+      }
+      KRONIKA_TRY(check(at->path()));
+    }
+  }
+  return {};
+}
+
+#if KRONIKA_TEST_BUILD
+// Test builds only: KRONIKA_FAULTS makes the journal's disk slow or fail. Its `while_exists` is
+// relative to the data directory.
+Status PlantFaults(ChosenFiles& chosen, const std::string& root, Loop& loop) {
+  const char* text = std::getenv("KRONIKA_FAULTS");
+  if (text == nullptr) return {};
+  auto faults = ParseFaultOptions(text);
+  if (!faults) return std::unexpected(std::move(faults).error());
+  if (!faults->while_exists.empty()) faults->while_exists.insert(0, root + "/");
+  chosen.files = MakeFaultyFiles(std::move(chosen.files), *faults, loop);
+  chosen.why += fmt::format("; with planted faults {}", text);
+  return {};
+}
+#else
+Status PlantFaults(ChosenFiles&, const std::string&, Loop&) {
+  return {};
+}
+#endif
+
+// A disk that is full to the last byte has no room for the life that would free some.
+void GiveBallastBack(const std::string& root, Log& log) {
+  constexpr std::uintmax_t kForAStart = std::uintmax_t{4} << 20;
+  std::error_code error;
+  const auto space = std::filesystem::space(root, error);
+  if (error || space.available >= kForAStart) return;
+  const auto ballast = std::filesystem::path(root) / broker::kBallastFile;
+  if (std::filesystem::remove(ballast, error) && !error)
+    log.Warn("the data directory's disk is full: the room that was held for this is free now");
+}
+
+}  // namespace
+
+Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options& options,
+                                                           std::uint64_t process_nonce,
+                                                           AsioLoop& loop, Log& log) {
+  const std::string& root = options.data_dir;
+  KRONIKA_TRY(CheckFormatted(root, options.node_id));
+  auto lock = LockFile::Acquire(fmt::format("{}/{}", root, metadata::kDirectoryLock));
+  if (!lock) return std::unexpected(std::move(lock).error());
+  KRONIKA_TRY(CheckRights(root));
+  GiveBallastBack(root, log);
+  auto journal = MakeFiles(IoOf(options.journal_io), {.root = root, .log = &log}, loop);
+  if (!journal) return std::unexpected(std::move(journal).error());
+  auto identity = Await<metadata::Identity>(loop, [&](auto done) {
+    metadata::OpenIdentity(*journal->files,
+                           {.node_id = options.node_id, .process_nonce = process_nonce},
+                           std::move(done));
+  });
+  if (!identity) return std::unexpected(std::move(identity).error());
+  KRONIKA_TRY(CheckFolders(root, *identity));
+  KRONIKA_TRY(PlantFaults(*journal, root, loop));
+  auto segments = ThreadFiles::Make(
+      {.root = root + "/topics", .threads = kSegmentThreads, .log = &log, .waits_for_room = true},
+      loop);
+  if (!segments) return std::unexpected(std::move(segments).error());
+  auto store = RocksKv::Open({.path = root + "/store"}, loop);
+  if (!store) return std::unexpected(std::move(store).error());
+  log.Info("broker {} of cluster {}, directory {}, boot epoch {}; journal through {} ({})",
+           identity->broker.value, identity->cluster.ToString(), identity->directory.ToString(),
+           identity->boot_epoch, Name(journal->io), journal->why);
+  return std::unique_ptr<DataDirectory>(new DataDirectory{.lock = std::move(*lock),
+                                                          .identity = std::move(*identity),
+                                                          .journal = std::move(*journal),
+                                                          .segments = std::move(*segments),
+                                                          .store = std::move(*store)});
+}
+
+}  // namespace kronika::cmd

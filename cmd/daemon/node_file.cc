@@ -1,0 +1,75 @@
+// The node file's sources; see node_file.h.
+#include "cmd/daemon/node_file.h"
+
+#include <fmt/format.h>
+
+#include <unistd.h>
+
+#include <cstdio>
+
+#include "base/disk/read_file.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/cli/terminal/printable.h"
+#include "config/server_properties.h"
+
+namespace kronika::cmd {
+namespace {
+
+std::map<std::string, std::string> ReadEnvironment() {
+  std::map<std::string, std::string> out;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view text(*entry);
+    const auto equals = text.find('=');
+    if (equals != std::string_view::npos) {
+      out.emplace(text.substr(0, equals), text.substr(equals + 1));
+    }
+  }
+  return out;
+}
+
+// A file of Apache Kafka says much that has no meaning here.
+void TellIgnored(const std::string& path, const std::string& text) {
+  const auto translated = config::FromServerProperties(config::ParseProperties(text));
+  if (!translated || translated->ignored.empty()) return;  // what is wrong is told by Load()
+  std::fprintf(stderr, "kronika: not taken from %s:\n", path.c_str());
+  for (const auto& [name, why] : translated->ignored)
+    std::fprintf(stderr, "  %s\n", Printable(name + ": " + why).c_str());
+}
+
+}  // namespace
+
+std::vector<Option> NodeFileOptions() {
+  return {{.name = "--config",
+           .value = "FILE",
+           .help = "The node file (YAML), or a server.properties of Apache Kafka",
+           .required = true},
+          {.name = "--set",
+           .value = "KEY=VALUE",
+           .help = "Replaces a key of the node file; may be given again",
+           .repeated = true}};
+}
+
+Result<config::Options> LoadNodeFile(const Arguments& arguments, std::string_view option) {
+  const std::string& path = arguments.Text(option);
+  const auto text = ReadTextFile(path);
+  if (!text) return std::unexpected(text.error());
+  if (config::IsPropertiesFile(path)) TellIgnored(path, *text);
+  return config::Load({.yaml = *text,
+                       .yaml_name = path,
+                       .environment = ReadEnvironment(),
+                       .overrides = arguments.List("--set")});
+}
+
+std::string DescribeListeners(const std::vector<metadata::Listener>& listeners) {
+  std::string out;
+  for (const auto& each : listeners)
+    out += fmt::format("{}{}://{}", out.empty() ? "" : ",", each.name, each.address.Describe());
+  return out;
+}
+
+int PrintError(const Error& error) {
+  PrintMessage(error.Describe());
+  return kExitError;
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,53 @@
+// See peer_security.h.
+#include "cmd/daemon/peer_security.h"
+
+#include <utility>
+
+namespace kronika::cmd {
+namespace {
+
+using broker::admin::MetricFamily;
+using broker::admin::MetricType;
+
+constexpr MetricFamily kStep{"kronika_peer_tls_step", MetricType::kGauge,
+                             "peer_tls: 0 off, 1 accept, 2 dial, 3 require."};
+constexpr MetricFamily kSafe{
+    "kronika_peer_tls_next_step_safe", MetricType::kGauge,
+    "0 while the next step of peer_tls could cut this broker off from another."};
+constexpr MetricFamily kPlain{"kronika_peer_plain_connections", MetricType::kGauge,
+                              "Connections with other brokers that have no TLS."};
+constexpr MetricFamily kRefused{"kronika_peer_callers_refused_total", MetricType::kCounter,
+                                "Callers at the peer port that were refused before their hello."};
+
+raft::PeerTlsStep StepOf(config::PeerTls value) {
+  switch (value) {
+    case config::PeerTls::kOff:
+      return raft::PeerTlsStep::kOff;
+    case config::PeerTls::kAccept:
+      return raft::PeerTlsStep::kAccept;
+    case config::PeerTls::kDial:
+      return raft::PeerTlsStep::kDial;
+    case config::PeerTls::kRequire:
+      return raft::PeerTlsStep::kRequire;
+  }
+  std::unreachable();
+}
+
+}  // namespace
+
+raft::PeerTlsOptions PeerTlsOptionsOf(const config::Options& options, const Uuid& cluster) {
+  return {.step = StepOf(options.peer_tls),
+          .files = {.certificate = options.peer_tls_certificate,
+                    .key = options.peer_tls_key,
+                    .authority = options.peer_tls_authority},
+          .cluster = cluster.ToString()};
+}
+
+void CollectPeerTls(broker::admin::MetricsText& out, const raft::PeerTlsState& state) {
+  out.Single(kStep, std::to_underlying(state.step));
+  out.Single(kSafe, state.next_step_safe ? 1 : 0);
+  out.Single(kPlain, static_cast<double>(state.plain_connections));
+  out.Single(kRefused, static_cast<double>(state.callers_refused));
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,104 @@
+// `kronika start`: reads the node file and runs the daemon until SIGTERM or SIGINT.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <cstdlib>
+#include <memory>
+#include <utility>
+
+#include "cmd/cli/build_info.h"
+#include "cmd/cli/command.h"
+#include "cmd/daemon/daemon.h"
+#include "cmd/daemon/descriptors.h"
+#include "cmd/daemon/node_file.h"
+#include "cmd/daemon/signals.h"
+#include "cmd/web/console.h"
+
+namespace kronika::cmd {
+namespace {
+
+std::string DescribeSecurity(const config::Options& options) {
+  std::string insecure = "this machine only";
+  if (options.allow_insecure) insecure = "on every address (allow_insecure)";
+  if (!options.allow_insecure_on.empty())
+    insecure = fmt::format("{} on every address (allow_insecure)",
+                           fmt::join(options.allow_insecure_on, " and "));
+  if (!options.HasSecurity()) return "none, " + insecure;
+  constexpr std::string_view kPeerTls[] = {"off", "accept", "dial", "require"};
+  std::string out;
+  for (const auto& listener : options.listeners)
+    out += fmt::format("{}:{}, ", listener.name, Name(options.ProtocolOf(listener.name)));
+  return out + fmt::format("peer_tls {}, admin_tls {}, insecure ports: {}",
+                           kPeerTls[std::to_underlying(options.peer_tls)], options.admin_tls,
+                           insecure);
+}
+
+void LogFirstLine(Log& log, const config::Options& options) {
+  const BuildInfo& build = ThisBuild();
+  log.Info(
+      "kronika {} commit {} built {}; broker {}; listeners {}; admin {}; data {}; durability {}; "
+      "security {}",
+      build.version, build.commit, build.time, options.node_id.value,
+      DescribeListeners(options.listeners), options.admin_listener.Describe(), options.data_dir,
+      options.durability, DescribeSecurity(options));
+}
+
+constexpr std::size_t kDescriptorsUsual = 1024;
+
+// The process's descriptors, shared out. A limit that cannot be read is taken for the usual one.
+DescriptorShares TakeDescriptors(Log& log, const config::Options& options) {
+  const auto limit = RaiseDescriptorLimit();
+  if (!limit) log.Warn("{}; {} are assumed", limit.error().Describe(), kDescriptorsUsual);
+  const std::size_t now = limit ? limit->now : kDescriptorsUsual;
+  const auto shares = ShareDescriptors(now, options.journal_files);
+  log.Info("{} files and connections may be open ({} when started): {} of clients, {} of segments",
+           now, limit ? limit->before : now, shares.clients, shares.segment_files);
+  if (now < kDescriptorsUsual) {
+    log.Warn(
+        "{} are few; raise the hard limit of open files (ulimit -Hn, LimitNOFILE=) to {} or more",
+        now, kDescriptorsUsual);
+  }
+  return shares;
+}
+
+int RunDaemon(const config::Options& options, Signals& signals) {
+  auto log = SpdlogLog::Make({.path = options.log_file,
+                              .level = options.log_level,
+                              .format = options.log_format == config::LogFormat::kJson
+                                            ? LogFormat::kJson
+                                            : LogFormat::kText});
+  if (!log) return PrintError(log.error());
+  LogFirstLine(**log, options);
+  const DescriptorShares descriptors = TakeDescriptors(**log, options);
+  web::Console console(options, ThisBuild().version);
+  if (options.console == config::ConsoleMode::kOpen) {
+    (*log)->Warn("the console is open: everybody who reaches {} can read all records",
+                 options.admin_listener.Describe());
+  }
+  const int exit_code = Daemon(options, descriptors, std::move(*log), console).Run(signals);
+  // The broker and its log are closed. A thread of the console may still wait for a silent broker.
+  if (console.busy()) std::_Exit(exit_code);
+  return exit_code;
+}
+
+int Start(const Arguments& arguments) {
+  // Before any thread exists, so that all of them inherit the blocked signals.
+  Signals signals;
+  const auto options = LoadNodeFile(arguments);
+  if (!options) {
+    PrintError(options.error());
+    return kExitUsage;
+  }
+  return RunDaemon(*options, signals);
+}
+
+}  // namespace
+
+CommandList StartCommands() {
+  return {{.noun = "start",
+           .help = "Run a broker until SIGTERM or SIGINT",
+           .options = NodeFileOptions(),
+           .run = &Start}};
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,199 @@
+// kafka-console-consumer.sh: its options and properties; console_reader.h does the work.
+#include <fmt/format.h>
+#include <algorithm>
+#include "cmd/cli/terminal/output.h"
+#include "cmd/kafka_tools/console/console.h"
+#include "cmd/kafka_tools/console/console_reader.h"
+#include "cmd/kafka_tools/java_order.h"
+#include "cmd/kafka_tools/java_text.h"
+
+namespace kronika::cmd {
+namespace {
+
+UseCheck CheckConsumerUse(const Arguments& arguments) {
+  if (arguments.Has("--topic") == arguments.Has("--include"))
+    return Misuse("Exactly one of the following arguments is required: [topic], [include]");
+  if (arguments.Has("--partition") && !arguments.Has("--topic"))
+    return Misuse("The topic is required when partition is specified.");
+  if (arguments.Has("--offset") && !arguments.Has("--partition"))
+    return Misuse("The partition is required when offset is specified.");
+  if (arguments.Has("--offset") && arguments.Has("--from-beginning"))
+    return Misuse("Options from-beginning and offset cannot be specified together.");
+  return Require(arguments, {"--bootstrap-server"});
+}
+
+Status ReadSource(const Arguments& arguments, ConsoleReading& out) {
+  out.topic = arguments.Text("--topic");
+  if (arguments.Has("--include")) {
+    const auto pattern = TextPattern::Compile(arguments.Text("--include"));
+    if (!pattern)
+      return BadInput("--include is no regular expression of RE2: " + pattern.error().text);
+    out.pattern = *pattern;
+  }
+  if (!arguments.Has("--partition")) return {};
+  const auto partition = ReadNumber(arguments, "--partition", {.last = INT32_MAX});
+  if (!partition) return BadInput("--partition: " + partition.error().text);
+  out.partition = static_cast<std::int32_t>(*partition);
+  const std::string offset = JavaLowerCase(arguments.Text("--offset"));
+  if (offset == "earliest" || arguments.Has("--from-beginning")) {
+    out.offset = client::kStartOfLog;
+  } else if (arguments.Has("--offset") && offset != "latest") {
+    out.offset = ParseWhole<std::int64_t>(offset).value_or(-1);
+    if (out.offset >= 0) return {};
+    return BadInput(
+        fmt::format("The provided offset value '{}' is incorrect. Valid values are 'earliest', "
+                    "'latest', or a non-negative long.",
+                    arguments.Text("--offset")));
+  }
+  return {};
+}
+
+Status ReadLimits(const Arguments& arguments, ConsoleReading& out) {
+  const auto records = OptionalNumber(arguments, "--max-messages", -1);
+  if (!records) return std::unexpected(records.error());
+  if (*records != -1) out.records_max = *records;
+  const auto ms = OptionalNumber(arguments, "--timeout-ms", -1);
+  if (!ms) return std::unexpected(ms.error());
+  if (*ms >= 0) out.silence_max = client::Milliseconds(std::min<std::int64_t>(*ms, INT32_MAX));
+  return {};
+}
+
+Status TakeGroup(const Arguments& arguments, ToolProperties& properties, ConsoleReading& out) {
+  out.group = properties.Take("group.id");
+  if (arguments.Has("--group")) {
+    const std::string& given = arguments.Text("--group");
+    if (out.group && *out.group != given) {
+      const auto both = InJavaOrder({given, *out.group});
+      return BadInput(
+          fmt::format("The group ids provided in different places (directly using '--group', via "
+                      "'--consumer-property', or via '--consumer.config') do not match. Detected "
+                      "group ids: '{}', '{}'",
+                      both[0], both[1]));
+    }
+    out.group = given;
+  }
+  if (!out.group) return {};
+  if (out.group->empty()) return BadInput("The group id must not be empty.");
+  if (out.partition) return BadInput("Options group and partition cannot be specified together.");
+  properties.TakeChoice("group.protocol", {"classic"});
+  out.member.assignors = {client::Assignor::kRange, client::Assignor::kSticky};
+  out.member.instance_id = properties.Take("group.instance.id");
+  out.member.session_timeout = properties.TakeTime("session.timeout.ms", 45'000);
+  out.member.rebalance_timeout = properties.TakeTime("max.poll.interval.ms", 300'000);
+  out.commits = properties.TakeChoice("enable.auto.commit", {"true", "false"}) == "true";
+  out.commit_interval = properties.TakeTime("auto.commit.interval.ms", 5'000);
+  return {};
+}
+
+Status TakeReset(const Arguments& arguments, ToolProperties& properties, ConsoleReading& out) {
+  if (arguments.Has("--from-beginning")) {
+    out.reset = client::kStartOfLog;
+    const std::string reset = properties.Take("auto.offset.reset").value_or("earliest");
+    if (reset == "earliest") return {};
+    return BadInput(
+        fmt::format("Can't simultaneously specify --from-beginning and 'auto.offset.reset={}', "
+                    "please remove one option",
+                    reset));
+  }
+  const std::string reset =
+      properties.TakeChoice("auto.offset.reset", {"latest", "earliest", "none"});
+  if (reset != "none") out.reset = reset == "latest" ? client::kEndOfLog : client::kStartOfLog;
+  return {};
+}
+
+Result<ConsoleReading> ReadConsumerSetup(const Arguments& arguments) {
+  auto properties = ToolProperties::Read(arguments, "--command-config", "--command-property");
+  if (!properties) return std::unexpected(properties.error());
+  const auto options = properties->TakeClientOptions(arguments);
+  if (!options) return std::unexpected(options.error());
+  const auto format = MessageFormat::Make(arguments);
+  if (!format) return std::unexpected(format.error());
+  ConsoleReading out{.client = *options,
+                     .format = *format,
+                     .skip_errors = arguments.Has("--skip-message-on-error")};
+  KRONIKA_TRY(ReadSource(arguments, out));
+  KRONIKA_TRY(ReadLimits(arguments, out));
+  KRONIKA_TRY(TakeGroup(arguments, *properties, out));
+  KRONIKA_TRY(TakeReset(arguments, *properties, out));
+  properties->Override(arguments, "--isolation-level", "isolation.level");
+  out.committed_only =
+      properties->TakeChoice("isolation.level", {"read_uncommitted", "read_committed"}) ==
+      "read_committed";
+  out.create_topic = properties->TakeFlag("allow.auto.create.topics", true);
+  out.with_internal = !properties->TakeFlag("exclude.internal.topics", true);
+  out.metadata_age = properties->TakeTime("metadata.max.age.ms", 5'000);
+  KRONIKA_TRY(properties->Finish());
+  return out;
+}
+
+ToolEnd RunConsumer(const Arguments& given) {
+  KRONIKA_TRY(CheckConsumerUse(given));
+  const auto arguments = WithNewNames(given,
+                                      {{"--consumer-property", "--command-property"},
+                                       {"--consumer.config", "--command-config"},
+                                       {"--property", "--formatter-property"}},
+                                      ConsoleWording::kConsumer);
+  if (!arguments) return std::unexpected(arguments.error());
+  const auto reading = ReadConsumerSetup(*arguments);
+  if (!reading) return FailTool(TextOf(reading.error()));
+  const int code = ReadToConsole(*reading);
+  if (given.Has("--enable-systest-events")) PrintLine("shutdown_complete");
+  return code;
+}
+
+}  // namespace
+
+Tool ConsoleConsumerTool() {
+  std::vector<Option> options = {
+      {.name = "--bootstrap-server", .value = "host:port,...", .help = "Where to ask; required"},
+      {.name = "--topic", .value = "name", .help = "The topic to read"},
+      {.name = "--include", .value = "regex", .help = "Read all topics that match"},
+      {.name = "--partition", .value = "n", .help = "Read only this partition"},
+      {.name = "--offset",
+       .value = "offset",
+       .help = "In --partition: a number, earliest or latest"},
+      {.name = "--group", .value = "name", .help = "Read as a member of this group, and commit"},
+      {.name = "--from-beginning", .help = "Without a committed offset begin at the start"},
+      {.name = "--max-messages", .value = "n", .help = "End after so many records"},
+      {.name = "--timeout-ms", .value = "ms", .help = "End when no record came for this long"},
+      {.name = "--isolation-level", .value = "level", .help = "read_uncommitted or read_committed"},
+      {.name = "--command-property",
+       .value = "key=value",
+       .help = "A property of the consumer",
+       .repeated = true},
+      {.name = "--command-config", .value = "file", .help = "A file of such properties"},
+      {.name = "--formatter-property",
+       .value = "key=value",
+       .help =
+           "print.timestamp, print.partition, print.offset, print.headers, print.key, print.value, "
+           "key.separator, line.separator, headers.separator, null.literal, headers.deserializer",
+       .repeated = true},
+      {.name = "--formatter-config", .value = "file", .help = "A file of such properties"},
+      {.name = "--formatter",
+       .value = "class",
+       .help = "Kafka's DefaultMessageFormatter or NoOpMessageFormatter"},
+      {.name = "--key-deserializer",
+       .value = "class",
+       .help = "Kafka's for String, ByteArray, UUID, Short, Integer or Long"},
+      {.name = "--value-deserializer", .value = "class", .help = "The same for values"},
+      {.name = "--skip-message-on-error",
+       .help = "Go on behind a record that a deserializer refuses"},
+      {.name = "--enable-systest-events", .help = "Print shutdown_complete at the end"},
+      {.name = "--property",
+       .value = "key=value",
+       .help = "The old name of --formatter-property",
+       .repeated = true},
+      {.name = "--consumer-property",
+       .value = "key=value",
+       .help = "The old name of --command-property",
+       .repeated = true},
+      {.name = "--consumer.config", .value = "file", .help = "The old name of --command-config"},
+  };
+  return {
+      .name = "kafka-console-consumer",
+      .about = "This tool helps to read data from Kafka topics and outputs it to standard output.",
+      .options = std::move(options),
+      .run = &RunConsumer};
+}
+
+}  // namespace kronika::cmd

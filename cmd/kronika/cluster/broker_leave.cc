@@ -1,0 +1,257 @@
+// `kronika broker drain`, `undrain` and `decommission`: a broker that is to be stopped for a while,
+// or to leave the cluster, told to any live broker's admin port.
+//
+// Main thread. The cluster goes on with it when the command has ended. The same command again is a
+// success, and shows how far the cluster is.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/terminal/progress.h"
+#include "cmd/cli/terminal/wait_notice.h"
+#include "cmd/kronika/cluster/admin_port.h"
+#include "cmd/kronika/cluster/broker_members.h"
+#include "cmd/kronika/cluster/broker_target.h"
+
+namespace kronika::cmd {
+namespace {
+
+using client::Milliseconds;
+
+constexpr Milliseconds kLeavePoll{250};
+// The broker that is asked may be stopped, or be started again.
+constexpr Milliseconds kLeaveSilenceMax{30'000};
+// A step that is stuck for so long needs the operator.
+constexpr Milliseconds kStuckMax{10'000};
+
+// As broker/admin/broker_routes.h tells it.
+struct Rest {
+  std::string state;
+  std::int64_t leads = 0;
+  std::int64_t replicas = 0;
+  std::int64_t bytes = 0;
+  std::int64_t stuck = 0;
+  std::int64_t alone = 0;
+  std::string reasons;  // lines
+};
+
+Result<Rest> AskRest(const Target& target) {
+  const auto answer =
+      AskAdminPort(target.admin.address, fmt::format("GET /v1/brokers/{}/state", target.broker),
+                   target.admin.security);
+  if (!answer) return std::unexpected(answer.error());
+  if (answer->status != 200) return Fail(ErrorCode::kUnavailable, answer->body);
+  Rest out;
+  char state[16] = "";
+  int read = 0;
+  long long leads = 0, replicas = 0, bytes = 0, stuck = 0, alone = 0;
+  const int values =
+      std::sscanf(answer->body.c_str(),
+                  "state %15s leads %lld replicas %lld bytes %lld stuck %lld alone %lld\n%n", state,
+                  &leads, &replicas, &bytes, &stuck, &alone, &read);
+  if (values != 6)
+    return Fail(ErrorCode::kUnsupported, "that broker's program tells nothing of it: upgrade it");
+  return Rest{.state = state,
+              .leads = leads,
+              .replicas = replicas,
+              .bytes = bytes,
+              .stuck = stuck,
+              .alone = alone,
+              .reasons = answer->body.substr(static_cast<std::size_t>(read))};
+}
+
+// A drain moves leaders; a decommission moves replicas, whose bytes take the time.
+class RestPace {
+ public:
+  std::vector<Fact> FactsOf(const Rest& rest) {
+    const bool copies = rest.state == "leaving" || rest.state == "gone";
+    bytes_.Note(rest.bytes, client::Now());
+    steps_.Note(copies ? rest.replicas : rest.leads - rest.alone, client::Now());
+    std::vector<Fact> out{{"led", std::to_string(rest.leads)},
+                          {"replicas", std::to_string(rest.replicas)},
+                          {"bytes", std::to_string(rest.bytes)}};
+    if (copies) {
+      out.emplace_back("bytes_moved", std::to_string(bytes_.done()));
+      out.emplace_back("mb_per_second", Decimal(bytes_.PerSecond() / 1e6));
+    }
+    (copies && rest.bytes > 0 ? bytes_ : steps_).AddTimeLeft(out);
+    return out;
+  }
+
+ private:
+  Pace bytes_;
+  Pace steps_;
+};
+
+// Looks again and again what is left, until `done` says that it is over.
+template <class Done>
+Result<Rest> AwaitRest(const Target& target, Done&& done) {
+  Progress progress;
+  RestPace pace;
+  WaitNotice notice;
+  client::Moment heard = client::Now();
+  for (;;) {
+    auto rest = AskRest(target);
+    if (rest) {
+      heard = client::Now();
+      const bool over = done(*rest);
+      const auto facts = pace.FactsOf(*rest);
+      if (progress.due() || over) progress.Show(facts);
+      if (over) {
+        progress.Finish();
+        return rest;
+      }
+      if (rest->stuck > 0) {
+        notice({ErrorCode::kUnavailable, rest->reasons.substr(0, rest->reasons.find('\n')),
+                fmt::format("{} cannot go on", rest->stuck)});
+      }
+    } else if (client::Now() - heard > kLeaveSilenceMax || client::IsDenied(rest) ||
+               rest.error().code == ErrorCode::kUnsupported) {
+      progress.Finish();
+      return rest;
+    } else {
+      notice(rest.error());
+    }
+    client::Pause(kLeavePoll);
+  }
+}
+
+// Over when it leads only what has no other replica, twice in a row, as somebody may just be
+// elected; when what is left cannot go on; or when somebody took it back.
+class Drained {
+ public:
+  bool operator()(const Rest& rest) {
+    const client::Moment now = client::Now();
+    handed_over_ = rest.leads == rest.alone ? handed_over_ + 1 : 0;
+    if (rest.leads > rest.stuck) stuck_since_ = now;
+    return rest.state != "drained" || handed_over_ == 2 || now - stuck_since_ > kStuckMax;
+  }
+
+ private:
+  int handed_over_ = 0;
+  client::Moment stuck_since_ = client::Now();
+};
+
+int TellDrained(const std::string& broker, const Rest& rest) {
+  if (rest.state != "drained") {
+    std::fprintf(stderr, "kronika: broker %s is %s: somebody took the drain back\n", broker.c_str(),
+                 rest.state.c_str());
+    return kExitError;
+  }
+  if (rest.leads > rest.alone) {
+    std::fprintf(stderr, "kronika: broker %s still leads what nobody can take over now:\n%s",
+                 broker.c_str(), rest.reasons.c_str());
+    return kExitError;
+  }
+  std::printf("broker %s %s and can be stopped; `kronika broker undrain %s` takes it back\n",
+              broker.c_str(),
+              rest.leads == 0 ? "leads nothing" : "leads only what has no other replica",
+              broker.c_str());
+  return kExitOk;
+}
+
+int Drain(const Arguments& arguments) {
+  const auto target = ReadTarget(arguments);
+  if (!target) return UsageError(target.error());
+  const auto offline = ReadNumber(arguments, "--accept-offline", {.last = UINT32_MAX});
+  if (!offline) return UsageError(offline.error());
+  if (arguments.Has("--dry-run")) return PreviewChange(*target, "hand over what it leads");
+  const std::string accepted = *offline > 0 ? fmt::format("?accept_offline={}", *offline) : "";
+  if (const auto told = Post(*target, "drain" + accepted); !told) return told.error();
+  if (arguments.Has("--no-wait")) {
+    std::printf("broker %s hands over what it leads; the same command shows how far that is\n",
+                target->broker.c_str());
+    return kExitOk;
+  }
+  const auto rest = AwaitRest(*target, Drained());
+  return rest ? TellDrained(target->broker, *rest) : OperationError(rest.error());
+}
+
+int Undrain(const Arguments& arguments) {
+  const auto target = ReadTarget(arguments);
+  if (!target) return UsageError(target.error());
+  if (arguments.Has("--dry-run"))
+    return PreviewChange(*target, "stay in the cluster and may lead again");
+  const auto before = AskRest(*target);
+  if (const auto told = Post(*target, "undrain"); !told) return told.error();
+  if (IsKnownDead(*target)) {
+    std::printf("broker %s may lead again, but it is not alive: start it\n",
+                target->broker.c_str());
+  } else {
+    std::printf(
+        "broker %s serves again; leaders return to it by themselves, or at once with `kronika "
+        "cluster elect-leaders`\n",
+        target->broker.c_str());
+  }
+  if (before && before->state == "leaving") {
+    std::printf(
+        "what is on its way to other brokers goes on, and what has left comes back with `kronika "
+        "partition move`\n");
+  }
+  return kExitOk;
+}
+
+int Decommission(const Arguments& arguments) {
+  const auto target = ReadTarget(arguments);
+  if (!target) return UsageError(target.error());
+  if (arguments.Has("--dry-run"))
+    return PreviewChange(*target, "give its replicas to others and leave for good");
+  const auto told = Post(*target, "decommission");
+  if (!told) return told.error();
+  const char* broker = target->broker.c_str();
+  if (const std::size_t advice = told->find('\n') + 1; advice < told->size()) {
+    std::fprintf(stderr, "kronika: note: %.*s\n",
+                 static_cast<int>(told->find('\n', advice) - advice), told->c_str() + advice);
+  }
+  if (arguments.Has("--no-wait")) {
+    std::printf("broker %s leaves; the same command shows how far it is\n", broker);
+    return kExitOk;
+  }
+  const auto rest = AwaitRest(*target, [](const Rest& now) { return now.state != "leaving"; });
+  if (!rest) return OperationError(rest.error());
+  if (rest->state != "gone") {
+    std::fprintf(stderr, "kronika: broker %s stays: somebody took that back\n", broker);
+    return kExitError;
+  }
+  std::printf(
+      "broker %s is decommissioned: nothing is on it any more, and it can be switched off\n",
+      broker);
+  return kExitOk;
+}
+
+std::vector<Option> WithTarget(std::vector<Option> options) {
+  options.insert(options.begin(), {.name = "BROKER", .help = "The broker's id", .required = true});
+  options.push_back(kDryRunOption);
+  return WithAdminOptions(std::move(options));
+}
+
+}  // namespace
+
+CommandList BrokerStateCommands() {
+  const Option no_wait{.name = "--no-wait", .help = "Do not wait until it is done"};
+  return {{.noun = "broker",
+           .verb = "drain",
+           .help = "Let others lead what a broker leads, so that it can be stopped for a while",
+           .options = WithTarget(
+               {{.name = "--accept-offline",
+                 .value = "N",
+                 .help = "So many partitions may be offline meanwhile: those that the refusal of "
+                         "this command named",
+                 .default_value = "0"},
+                no_wait}),
+           .run = &Drain},
+          {.noun = "broker",
+           .verb = "undrain",
+           .help = "Let a drained broker lead again, or one stay that is being decommissioned",
+           .options = WithTarget({}),
+           .run = &Undrain},
+          {.noun = "broker",
+           .verb = "decommission",
+           .help = "Move everything from a broker to others, and take it out of the cluster",
+           .options = WithTarget({no_wait}),
+           .run = &Decommission}};
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,60 @@
+// See broker_target.h.
+#include "cmd/kronika/cluster/broker_target.h"
+
+#include <fmt/format.h>
+
+#include <cstdint>
+#include <cstdio>
+#include <utility>
+
+#include "cmd/cli/client_arguments.h"
+#include "cmd/kronika/cluster/admin_port.h"
+
+namespace kronika::cmd {
+
+std::vector<Option> WithAdminOptions(std::vector<Option> options) {
+  options.push_back({.name = "--admin",
+                     .value = "HOST:PORT",
+                     .help = "The admin port of any live broker, which without enforced rights "
+                             "takes changes only from its "
+                             "own machine; else KRONIKA_ADMIN, or the profile in use",
+                     .default_value = "127.0.0.1:9644"});
+  options.push_back(kProfileOption);
+  options.push_back(kCommandConfigOption);
+  return options;
+}
+
+Result<AdminAccess> ReadAdmin(const Arguments& arguments) {
+  auto admin = HostPort::Parse(arguments.Text("--admin"));
+  if (!admin) return Fail(admin.error().code, admin.error().text, "--admin");
+  auto security = ReadSecurity(arguments);
+  if (!security) return std::unexpected(std::move(security).error());
+  return AdminAccess{std::move(*admin), std::move(*security)};
+}
+
+Result<Target> ReadTarget(const Arguments& arguments) {
+  auto id = ReadNumber(arguments, "BROKER", {.first = 1, .last = INT32_MAX});
+  if (!id) return std::unexpected(std::move(id).error());
+  const auto admin = ReadAdmin(arguments);
+  if (!admin) return std::unexpected(admin.error());
+  return Target{std::to_string(*id), *admin};
+}
+
+Result<Uuid> ReadDirectory(const Arguments& arguments) {
+  const std::string& text = arguments.Text("--uuid");
+  if (auto directory = Uuid::Parse(text); directory && !directory->IsZero()) return *directory;
+  return Fail(ErrorCode::kInvalidArgument,
+              "'" + text + "' is no UUID as `kronika format` prints it", "--uuid");
+}
+
+std::expected<std::string, int> Post(const Target& target, std::string_view what) {
+  auto answer =
+      AskAdminPort(target.admin.address, fmt::format("POST /v1/brokers/{}/{}", target.broker, what),
+                   target.admin.security);
+  if (!answer) return std::unexpected(OperationError(answer.error()));
+  if (answer->status == 200) return std::move(answer->body);
+  std::fprintf(stderr, "kronika: %s", answer->body.c_str());
+  return std::unexpected(kExitError);
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,270 @@
+// `kronika cluster`: what the brokers say of themselves, and whether it is well.
+//
+// Main thread. Exit code 10 of `health` means that the cluster answered and something is wrong.
+#include <algorithm>
+#include <cstdio>
+
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/health_view.h"
+#include "cmd/cli/watch.h"
+#include "cmd/client/admin/admin.h"
+#include "cmd/kronika/cluster/cluster_upgrade.h"
+
+namespace kronika::cmd {
+namespace {
+
+using client::Cluster;
+using client::ClusterInfo;
+
+Table BrokerTable(const ClusterInfo& info) {
+  Table table({{"BROKER", "broker", CellKind::kNumber},
+               {"ADDRESS", "address"},
+               {"RACK", "rack"},
+               {"ROLE", "role"},
+               {"LEADS", "leads", CellKind::kNumber},
+               {"REPLICAS", "replicas", CellKind::kNumber},
+               {"PREFERRED", "preferred", CellKind::kNumber, ShownIn::kWide}});
+  for (const auto& broker : info.brokers) {
+    std::size_t leads = 0;
+    std::size_t replicas = 0;
+    std::size_t preferred = 0;
+    for (const auto& topic : info.topics) {
+      for (const auto& partition : topic.partitions) {
+        leads += partition.leader == broker.id ? 1 : 0;
+        if (!partition.replicas.empty() && partition.replicas.front() == broker.id) ++preferred;
+        replicas += std::ranges::count(partition.replicas, broker.id);
+      }
+    }
+    table.Add({std::to_string(broker.id), broker.address.Describe(), broker.rack,
+               broker.id == info.controller ? "controller" : "", std::to_string(leads),
+               std::to_string(replicas), std::to_string(preferred)});
+  }
+  return table;
+}
+
+Table ProblemTable(const Health& health) {
+  Table table(
+      {{"TOPIC", "topic"}, {"PARTITION", "partition", CellKind::kNumber}, {"PROBLEM", "problem"}});
+  for (const auto& each : health.partitions) {
+    table.Add({each.topic, std::to_string(each.partition), each.text});
+  }
+  return table;
+}
+
+Table CatchUpTable(const Health& health) {
+  Table table({{"BROKER", "broker", CellKind::kNumber},
+               {"PARTITIONS", "partitions", CellKind::kNumber},
+               {"BYTES", "bytes_left", CellKind::kNumber},
+               {"SECONDS", "seconds_left", CellKind::kNumber}});
+  for (const auto& each : health.catching_up) {
+    table.Add({std::to_string(each.broker), std::to_string(each.partitions),
+               std::to_string(each.bytes_left), std::to_string(each.seconds_left)});
+  }
+  return table;
+}
+
+std::size_t PartitionCount(const ClusterInfo& info) {
+  std::size_t count = 0;
+  for (const auto& topic : info.topics) count += topic.partitions.size();
+  return count;
+}
+
+void PrintStatusJson(Format format, const ClusterInfo& info, const Health& health) {
+  kafka::JsonText json;
+  json.BeginObject();
+  json.Key("cluster");
+  json.Value(info.cluster_id);
+  json.Key("controller");
+  json.Value(info.controller);
+  json.Key("topics");
+  json.Value(info.topics.size());
+  json.Key("partitions");
+  json.Value(PartitionCount(info));
+  json.Key("brokers");
+  BrokerTable(info).ToJson(json);
+  json.Key("problems");
+  ProblemTable(health).ToJson(json);
+  json.EndObject();
+  PrintDocument(format, json.Take());
+}
+
+// Brokers leave the topics out that a client may not see, and do not say so. A name that no ACL
+// is written for shows whether one covers all topics.
+Result<Health> JudgeCluster(Cluster& cluster, const ClusterInfo& info,
+                            std::size_t brokers_expected) {
+  const auto any_topic = cluster.Describe(std::vector<std::string>{"-any-topic-"});
+  const HealthView view = LookAt(cluster, info, brokers_expected);
+  if (!view.denied && !client::IsDenied(any_topic)) return Judge(view);
+  const Error& why = view.denied ? *view.denied : any_topic.error();
+  return Fail(why.code, why.text + "; this command needs describe on --cluster and on --topic '*'",
+              view.denied ? why.where : "all topics");
+}
+
+int ShowStatus(const Arguments&, Cluster& cluster, Format format) {
+  auto info = cluster.Describe(std::nullopt);
+  if (!info) return OperationError(info.error());
+  const auto judged = JudgeCluster(cluster, *info, 0);
+  if (!judged) return OperationError(judged.error());
+  const Health& health = *judged;
+  if (!ForPeople(format)) {
+    PrintStatusJson(format, *info, health);
+    return kExitOk;
+  }
+  PrintLine("cluster " + info->cluster_id + ": " + std::to_string(info->brokers.size()) +
+            " brokers, " + std::to_string(info->topics.size()) + " topics, " +
+            std::to_string(PartitionCount(*info)) + " partitions, " +
+            std::to_string(health.partitions.size()) + " of them with a problem\n");
+  Print(format, BrokerTable(*info));
+  if (!health.reasons.empty())
+    std::fputs("kronika: the cluster is not healthy; `kronika cluster health` says why\n", stderr);
+  return kExitOk;
+}
+
+void TellWarnings(const std::vector<std::string>& warnings) {
+  constexpr std::size_t kTold = 10;
+  std::fflush(stdout);
+  for (std::size_t i = 0; i < std::min(warnings.size(), kTold); ++i)
+    std::fprintf(stderr, "kronika: warning: %s\n", warnings[i].c_str());
+  if (warnings.size() <= kTold) return;
+  std::fprintf(stderr, "kronika: and %zu more; --format json has all warnings\n",
+               warnings.size() - kTold);
+}
+
+void PrintHealthJson(Format format, const ClusterInfo& info, const Health& health,
+                     const std::vector<std::string>& warnings) {
+  kafka::JsonText json;
+  json.BeginObject();
+  json.Key("is_healthy");
+  json.Value(health.reasons.empty());
+  json.Key("unhealthy_reasons");
+  json.BeginArray();
+  for (const auto& reason : health.reasons) json.Value(reason);
+  json.EndArray();
+  json.Key("controller");
+  json.Value(info.controller);
+  json.Key("brokers_missing");
+  json.BeginArray();
+  for (const auto broker : health.missing) json.Value(broker);
+  json.EndArray();
+  json.Key("brokers_short_of_disk");
+  json.BeginArray();
+  for (const auto broker : health.short_of_disk) json.Value(broker);
+  json.EndArray();
+  json.Key("partitions");
+  ProblemTable(health).ToJson(json);
+  json.Key("catching_up");
+  CatchUpTable(health).ToJson(json);
+  json.Key("warnings");
+  json.BeginArray();
+  for (const auto& warning : warnings) json.Value(warning);
+  json.EndArray();
+  json.EndObject();
+  PrintDocument(format, json.Take());
+}
+
+// --expect-brokers is for clusters that do not tell of brokers which are away and hold nothing, as
+// Kafka before 4.0, and for such that were never there.
+int ShowHealth(const Arguments& arguments, Cluster& cluster, Format format) {
+  auto expected = ReadNumber(arguments, "--expect-brokers", {.last = 10'000});
+  if (!expected) return UsageError(expected.error());
+  client::ClientOptions impatient = cluster.options();
+  impatient.metadata_timeout = std::min(impatient.metadata_timeout, kAnswerMax);
+  cluster = Cluster(std::move(impatient));
+  auto info = cluster.Describe(std::nullopt);
+  if (!info) return OperationError(info.error());
+  const auto judged = JudgeCluster(cluster, *info, static_cast<std::size_t>(*expected));
+  if (!judged) return OperationError(judged.error());
+  const Health& health = *judged;
+  const auto warnings = LookForWarnings(cluster, *info);
+  if (!ForPeople(format)) {
+    PrintHealthJson(format, *info, health, warnings);
+  } else {
+    PrintLine(health.reasons.empty() ? "healthy" : "unhealthy");
+    for (const auto& reason : health.reasons) PrintLine("  " + reason);
+    for (const auto& each : health.catching_up) PrintLine("  " + DescribeCatchUp(each));
+    if (!health.partitions.empty()) PrintLine("\n" + ProblemTable(health).ToText());
+    TellWarnings(warnings);
+  }
+  return health.reasons.empty() ? kExitOk : kExitUnhealthy;
+}
+
+// The election's outcome as far as the metadata tells it. An empty `only` means all topics.
+Result<std::vector<client::ElectedPartition>> WouldElect(Cluster& cluster,
+                                                         const std::string& only) {
+  if (!only.empty()) KRONIKA_TRY(cluster.DescribeTopic(only));
+  const auto info =
+      cluster.Describe(only.empty() ? std::nullopt : std::optional(std::vector{only}));
+  if (!info) return std::unexpected(info.error());
+  std::vector<client::ElectedPartition> out;
+  for (const auto& topic : info->topics) {
+    for (const auto& each : topic.partitions) {
+      if (each.replicas.empty() || each.replicas.front() == each.leader) continue;
+      const std::int32_t first = each.replicas.front();
+      const bool able =
+          cluster.brokers().contains(first) && std::ranges::count(each.in_sync, first) > 0;
+      out.push_back({topic.name, each.index,
+                     able ? "" : "broker " + std::to_string(first) + " is away or not in sync"});
+    }
+  }
+  return out;
+}
+
+int ElectLeaders(const Arguments& arguments) {
+  auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  Cluster cluster(setup->options);
+  const std::string& topic = arguments.Text("--topic");
+  const bool dry_run = arguments.Has("--dry-run");
+  const std::string well = dry_run ? "would be elected" : "elected";
+  auto elected = dry_run ? WouldElect(cluster, topic)
+                         : client::ElectPreferredLeaders(
+                               cluster, topic.empty() ? std::nullopt : std::optional(topic));
+  if (!elected) return OperationError(elected.error());
+  Table table(
+      {{"TOPIC", "topic"}, {"PARTITION", "partition", CellKind::kNumber}, {"RESULT", "result"}});
+  bool all = true;
+  for (const auto& each : *elected) {
+    all = all && each.error.empty();
+    table.Add({each.topic, std::to_string(each.partition), each.error.empty() ? well : each.error});
+  }
+  if (table.empty() && ForPeople(setup->format)) {
+    PrintLine("every partition is led by its preferred replica");
+  } else {
+    Print(setup->format, table);
+  }
+  return all ? kExitOk : kExitError;
+}
+
+}  // namespace
+
+CommandList ClusterCommands() {
+  return {
+      {.noun = "cluster",
+       .verb = "status",
+       .help = "Show the brokers, the controller and who leads how much",
+       .options = WithClientOptions({kWatchOption}),
+       .run = &Watched<ShowStatus>},
+      {.noun = "cluster",
+       .verb = "health",
+       .help = "Name what is wrong; exit code 10 if anything is",
+       .options = WithClientOptions({{.name = "--expect-brokers",
+                                      .value = "N",
+                                      .help = "Fewer brokers than this are a problem",
+                                      .default_value = "0"},
+                                     kWatchOption}),
+       .run = &Watched<ShowHealth>},
+      {.noun = "cluster",
+       .verb = "elect-leaders",
+       .help = "Let preferred replicas, the first ones, lead their partitions",
+       .options = WithClientOptions(
+           {{.name = "--topic", .value = "TOPIC", .help = "Only of this topic"}, kDryRunOption}),
+       .run = &ElectLeaders},
+      {.noun = "cluster",
+       .verb = "upgrade",
+       .help = "Raise the metadata version, once every broker's program is upgraded",
+       .options =
+           WithClientOptions({{.name = "--dry-run", .help = "Only tell whether it can be done"}}),
+       .run = &UpgradeCluster}};
+}
+
+}  // namespace kronika::cmd

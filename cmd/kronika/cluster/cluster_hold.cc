@@ -1,0 +1,90 @@
+// `kronika cluster hold`: marks a data directory that was put back from a copy, so that its broker
+// forms no majority with other old states before `kronika cluster recover` has seen them all.
+//
+// Main thread; the broker is stopped. Only the store is written: the directory gets no new life.
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include "broker/recovery/hold.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/daemon/data_directory.h"
+#include "cmd/daemon/folder_owner.h"
+#include "cmd/daemon/node_file.h"
+#include "metadata/identity/identity_file.h"
+
+namespace kronika::cmd {
+namespace {
+
+Result<KvBatch> ChangeOf(std::optional<broker::Hold> stored, bool undo) {
+  const broker::Hold hold = stored.value_or(broker::Hold{});
+  KvBatch batch;
+  if (!undo) {
+    // A copy is doubted anyway, and a hold that has begun may have ended.
+    batch.Put(std::string(broker::kHoldKey),
+              broker::EncodeHold({.generation = hold.generation, .copy = true}));
+  } else if (hold.generation == Generation{0}) {
+    batch.Delete(std::string(broker::kHoldKey));
+  } else {
+    return Fail(ErrorCode::kInvalidArgument,
+                fmt::format("this broker is held for generation {}, which only `kronika cluster "
+                            "recover` ends",
+                            hold.generation.value));
+  }
+  return batch;
+}
+
+Status Mark(const std::string& root, bool undo) {
+  std::error_code error;
+  if (!std::filesystem::exists(std::filesystem::path(root) / metadata::kIdentityFile, error) ||
+      !std::filesystem::exists(root + "/store/CURRENT", error)) {
+    return Fail(ErrorCode::kNotFound,
+                "no broker has run on this data directory: put the copy there "
+                "first",
+                root);
+  }
+  KRONIKA_TRY(BecomeOwnerOf(root));
+  const auto lock = LockFile::Acquire(fmt::format("{}/{}", root, metadata::kDirectoryLock));
+  if (!lock) return Fail(lock.error().code, lock.error().text + "; stop the broker first", root);
+  AsioLoop loop;
+  const auto store = RocksKv::Open({.path = root + "/store"}, loop);
+  if (!store) return std::unexpected(store.error());
+  const auto stored = broker::LoadHold(**store);
+  if (!stored) return std::unexpected(stored.error());
+  auto change = ChangeOf(*stored, undo);
+  if (!change) return std::unexpected(change.error());
+  return Await<void>(loop, [&](auto done) {
+    (*store)->Apply(std::move(*change), Durability::kSynced, std::move(done));
+  });
+}
+
+int HoldDirectory(const Arguments& arguments) {
+  const auto options = LoadNodeFile(arguments);
+  if (!options) {
+    PrintError(options.error());
+    return kExitUsage;
+  }
+  const bool undo = arguments.Has("--undo");
+  if (const Status marked = Mark(options->data_dir, undo); !marked)
+    return PrintError(marked.error());
+  PrintLine(undo
+                ? options->data_dir + " is not held"
+                : options->data_dir +
+                      " is held as a copy. Start all brokers that are left, then: `kronika cluster "
+                      "recover --admin HOST:PORT,...`");
+  return kExitOk;
+}
+
+}  // namespace
+
+CommandList HoldCommands() {
+  std::vector<Option> options = NodeFileOptions();
+  options.push_back({.name = "--undo", .help = "Take the mark away, if no recovery has used it"});
+  return {{.noun = "cluster",
+           .verb = "hold",
+           .help = "Mark a stopped broker's data directory as a copy, before `cluster recover`",
+           .options = std::move(options),
+           .run = &HoldDirectory}};
+}
+
+}  // namespace kronika::cmd

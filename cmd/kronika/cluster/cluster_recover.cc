@@ -1,0 +1,116 @@
+// `kronika cluster recover`: a new generation from the brokers that are left (safety rule B14).
+//
+//   survey ─▶ plan ─▶ the operator's word ─▶ hold all ─▶ survey ─▶ plan ─▶ begin on each
+//
+// Main thread. Nothing changes before the operator's word. The second plan is made of brokers that
+// stand still; if it gives up more than the first, the operator is asked again.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <iostream>
+
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/terminal/input_lines.h"
+#include "cmd/kronika/cluster/broker_target.h"
+#include "cmd/kronika/cluster/recovery_report.h"
+#include "cmd/kronika/cluster/survivor_ports.h"
+
+namespace kronika::cmd {
+namespace {
+
+using broker::RecoveryPlan;
+
+void Tell(std::string_view text) {
+  std::fflush(stdout);
+  fmt::print(stderr, "kronika: {}\n", text);
+}
+
+Result<RecoveryPlan> PlanOf(const std::vector<broker::Survey>& surveys, Generation generation) {
+  SeededRng rng(SystemEntropy());
+  return broker::PlanRecovery(surveys, generation, rng);
+}
+
+Status CheckAllAreAsked(const RecoveryPlan& plan) {
+  if (plan.unasked.empty()) return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              fmt::format("broker {} is alive and was not asked: add its admin port to --admin, as "
+                          "in --admin HOST:PORT,HOST:PORT. If it is to be given up, stop it",
+                          IdList(plan.unasked)));
+}
+
+bool Confirms(const RecoveryPlan& plan, InputLines& input) {
+  const std::string words = plan.given_up.empty() ? "recover" : "give up " + IdList(plan.given_up);
+  std::fflush(stdout);
+  fmt::print(stderr, "\nThis cannot be undone. To go on, type: {}\n> ", words);
+  std::string typed;
+  if (!input.Next(typed).value_or(false)) std::fputc('\n', stderr);
+  const auto squeezed = [](std::string text) {
+    std::erase_if(text, [](char letter) { return letter == ' ' || letter == '\t'; });
+    return text;
+  };
+  return squeezed(typed) == squeezed(words);
+}
+
+int Interrupted(const Error& error) {
+  OperationError(error);
+  Tell("the recovery has not ended, and brokers may be held: run this command again");
+  return kExitError;
+}
+
+int CarryOut(SurvivorPorts& ports, const RecoveryPlan& confirmed, Format format,
+             InputLines& input) {
+  const Generation generation = confirmed.image->generation;
+  const auto surveys = ports.Hold(confirmed.survivors, generation);
+  if (!surveys) return Interrupted(surveys.error());
+  const auto plan = PlanOf(*surveys, generation);
+  if (!plan) return Interrupted(plan.error());
+  if (const std::string worse = broker::WhatGotWorse(confirmed, *plan); !worse.empty()) {
+    Tell("the brokers stand still now, and the plan has changed: " + worse);
+    PrintPlan(format, *plan, {});
+    if (!Confirms(*plan, input)) return Interrupted({ErrorCode::kInvalidArgument, "not confirmed"});
+  }
+  if (const Status begun = ports.Begin(plan->survivors, *plan->image); !begun)
+    return Interrupted(begun.error());
+  const std::string outcome = OutcomeOf(*plan);
+  ForPeople(format) ? PrintLine(outcome) : Tell(outcome);
+  return kExitOk;
+}
+
+int Recover(const Arguments& arguments) {
+  const auto addresses = ParseAddresses(arguments.Text("--admin"), "--admin");
+  if (!addresses) return UsageError(addresses.error());
+  const auto security = ReadSecurity(arguments);
+  if (!security) return UsageError(security.error());
+  const auto format = ParseFormat(arguments.Text("--format"));
+  if (!format) return UsageError(format.error());
+  SurvivorPorts ports(*addresses, *security);
+  const auto surveys = ports.SurveyAll();
+  if (!surveys) return OperationError(surveys.error());
+  const auto plan = PlanOf(*surveys, broker::NextGeneration(*surveys));
+  if (!plan) return OperationError(plan.error());
+  if (const Status all = CheckAllAreAsked(*plan); !all) return OperationError(all.error());
+  PrintPlan(*format, *plan, ports.unreached());
+  if (arguments.Has("--dry-run") || !plan->needed) return kExitOk;
+  InputLines input(std::cin, [](std::string_view) {});
+  if (Confirms(*plan, input)) return CarryOut(ports, *plan, *format, input);
+  Tell("not confirmed; nothing was changed");
+  return kExitError;
+}
+
+}  // namespace
+
+CommandList RecoverCommands() {
+  std::vector<Option> options = WithAdminOptions({kDryRunOption, kFormatOption});
+  Option& admin = *std::ranges::find(options, "--admin", &Option::name);
+  admin.value = "HOST:PORT,...";
+  admin.help =
+      "The admin ports of all brokers that are left; else KRONIKA_ADMIN, or the profile in use";
+  return {{.noun = "cluster",
+           .verb = "recover",
+           .help = "Go on from the brokers that are left when a majority is lost; may lose records",
+           .options = std::move(options),
+           .run = &Recover}};
+}
+
+}  // namespace kronika::cmd

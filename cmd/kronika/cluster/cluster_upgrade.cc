@@ -1,0 +1,103 @@
+// `kronika cluster upgrade`: the operator's word that all programs are upgraded, and the cluster
+// may write what earlier ones do not know.
+//
+// Main thread. Nothing is raised before every registered broker knows the version.
+#include "cmd/kronika/cluster/cluster_upgrade.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+
+#include "cmd/cli/client_arguments.h"
+#include "cmd/client/admin/features.h"
+#include "cmd/client/net/clock.h"
+
+namespace kronika::cmd {
+namespace {
+
+using client::BrokerVersion;
+
+// One line for each broker whose program has to be upgraded first.
+bool TellTooOld(const std::vector<BrokerVersion>& versions, std::int16_t newest) {
+  bool any = false;
+  for (const auto& each : versions) {
+    if (each.known >= newest) continue;
+    any = true;
+    std::fputs(
+        fmt::format("kronika: broker {} at {} knows up to metadata version {}, not {}: "
+                    "upgrade its program and start it again\n",
+                    each.broker, each.address.Describe(), std::max<int>(each.known, 1), newest)
+            .c_str(),
+        stderr);
+  }
+  return any;
+}
+
+// Clients keep what a broker told them for as long as their connection lasts, so one that starts
+// after this command must not meet the earlier version. The raise stands whatever happens here.
+void WaitUntilAllRun(client::Cluster& cluster, std::int16_t version) {
+  const client::Moment deadline = client::Now() + cluster.options().request_timeout;
+  const auto runs_it = [&](const BrokerVersion& each) { return each.runs >= version; };
+  while (client::Now() < deadline) {
+    const auto versions = client::DescribeVersions(cluster);
+    if (versions && std::ranges::all_of(*versions, runs_it)) return;
+    client::Pause(client::Milliseconds(20));
+  }
+  std::fputs("kronika: not every broker shows the new version yet; see `kronika cluster health`\n",
+             stderr);
+}
+
+void PrintVersions(Format format, std::int16_t runs, std::int16_t newest, std::string_view text) {
+  if (ForPeople(format)) return PrintLine(text);
+  kafka::JsonText json;
+  json.BeginObject();
+  json.Key("version");
+  json.Value(runs);
+  json.Key("newest");
+  json.Value(newest);
+  json.EndObject();
+  PrintDocument(format, json.Take());
+}
+
+}  // namespace
+
+int UpgradeCluster(const Arguments& arguments) {
+  auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  client::Cluster cluster(setup->options);
+  const auto versions = client::DescribeVersions(cluster);
+  if (!versions) return OperationError(versions.error());
+  const auto best = std::ranges::max_element(*versions, {}, &BrokerVersion::known);
+  if (best == versions->end() || best->known == 0) {
+    return OperationError({ErrorCode::kUnsupported,
+                           "no broker names a metadata version: upgrade their programs first"});
+  }
+  const std::int16_t newest = best->known;
+  if (TellTooOld(*versions, newest)) return kExitError;
+  const std::int16_t runs = std::ranges::max(*versions, {}, &BrokerVersion::runs).runs;
+  if (runs == newest) {
+    PrintVersions(setup->format, runs, newest,
+                  fmt::format("the cluster runs metadata version {}, the newest that its brokers "
+                              "know",
+                              runs));
+    return kExitOk;
+  }
+  const bool dry_run = arguments.Has("--dry-run");
+  const Status raised = client::RaiseMetadataVersion(cluster, best->broker, newest, dry_run);
+  if (!raised) return OperationError(raised.error());
+  const std::string change = fmt::format("metadata version {} ", runs);
+  if (dry_run) {
+    PrintVersions(setup->format, runs, newest,
+                  change + fmt::format("can be raised to {}; nothing was changed", newest));
+  } else {
+    WaitUntilAllRun(cluster, newest);
+    PrintVersions(
+        setup->format, newest, newest,
+        change +
+            fmt::format("was raised to {}; earlier programs cannot take part any more", newest));
+  }
+  return kExitOk;
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,80 @@
+// `kronika config`: looks at a node file without starting anything.
+#include <cstdio>
+
+#include "base/crypto/tls_context.h"
+#include "cmd/cli/command.h"
+#include "cmd/daemon/node_file.h"
+
+namespace kronika::cmd {
+namespace {
+
+// A node file may be checked on another machine, or by a user who may not read keys.
+Status CheckTlsFiles(const TlsFiles& files) {
+  if (files.certificate.empty()) return {};
+  const auto pem = ReadTlsFiles(files);
+  if (!pem) {
+    std::fprintf(stderr, "kronika: note: certificates are not checked: %s\n",
+                 pem.error().Describe().c_str());
+    return {};
+  }
+  const auto context = TlsContext::Make(*pem, files);
+  if (!context) return std::unexpected(context.error());
+  return (*context)->CheckChainValidNow(files.certificate);
+}
+
+Status CheckNodeFile(const Arguments& arguments, std::string_view given) {
+  const auto options = LoadNodeFile(arguments, given);
+  if (!options) return std::unexpected(options.error());
+  KRONIKA_TRY(CheckTlsFiles({.certificate = options->tls_certificate,
+                             .key = options->tls_key,
+                             .authority = options->tls_client_authority}));
+  return CheckTlsFiles({.certificate = options->peer_tls_certificate,
+                        .key = options->peer_tls_key,
+                        .authority = options->peer_tls_authority});
+}
+
+int Check(const Arguments& arguments) {
+  const std::string_view given = arguments.Has("FILE") ? "FILE" : "--config";
+  if (arguments.Has("FILE") == arguments.Has("--config")) {
+    PrintError({ErrorCode::kInvalidArgument, "needs one node file: kronika config check FILE"});
+    return kExitUsage;
+  }
+  if (const Status checked = CheckNodeFile(arguments, given); !checked) {
+    PrintError(checked.error());
+    return kExitUsage;
+  }
+  std::puts("the node file is right");
+  return kExitOk;
+}
+
+std::vector<Option> CheckOptions() {
+  std::vector<Option> out = NodeFileOptions();
+  out.front().required = false;  // --config FILE, as `start` has it
+  out.insert(out.begin(), {.name = "FILE", .help = "The node file (YAML)"});
+  return out;
+}
+
+int Help(const Arguments&) {
+  std::fputs(config::HelpText().c_str(), stdout);
+  return kExitOk;
+}
+
+int Example(const Arguments&) {
+  std::fputs(config::ExampleYaml().c_str(), stdout);
+  return kExitOk;
+}
+
+}  // namespace
+
+CommandList ConfigCommands() {
+  return {
+      {.noun = "config",
+       .verb = "check",
+       .help = "Check a node file; exit code 2 if it is wrong",
+       .options = CheckOptions(),
+       .run = &Check},
+      {.noun = "config", .verb = "keys", .help = "List the keys of the node file", .run = &Help},
+      {.noun = "config", .verb = "example", .help = "Print an example node file", .run = &Example}};
+}
+
+}  // namespace kronika::cmd

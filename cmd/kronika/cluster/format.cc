@@ -1,0 +1,283 @@
+// `kronika format`: founds a cluster. One call prints the founding text; each broker's directory is
+// formatted from it, also that of a broker that joins later.
+//
+// Main thread, before anything runs. Source: safety rule A12 (founding is an act). A formatted
+// directory is never overwritten; formatting it again from the same text is success.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+
+#include "base/disk/lock_file.h"
+#include "base/disk/read_file.h"
+#include "base/disk/thread_files.h"
+#include "base/rng.h"
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/command.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/daemon/data_directory.h"
+#include "cmd/daemon/folder_owner.h"
+#include "cmd/daemon/node_file.h"
+#include "cmd/daemon/peer_addresses.h"
+#include "cmd/kronika/cluster/first_administrator.h"
+#include "cmd/kronika/cluster/founding.h"
+#include "metadata/identity/additions.h"
+#include "metadata/identity/founding_advice.h"
+#include "metadata/identity/identity_file.h"
+#include "metadata/image/directory_claim.h"
+
+namespace kronika::cmd {
+namespace {
+
+constexpr std::string_view kUrl = "http://";
+constexpr std::string_view kTlsUrl = "https://";
+
+// What becomes of the directory: a founder's, or one that joins under a UUID that nobody knows yet.
+enum class Purpose { kFounds, kReplaces, kAdds };
+
+int WrongUsage(std::string_view text) {
+  std::fprintf(stderr, "kronika: %.*s\n", static_cast<int>(text.size()), text.data());
+  return kExitUsage;
+}
+
+// "1@HOST:PORT,2@HOST:PORT"
+Result<std::vector<metadata::FoundingBroker>> ParseFounders(const std::string& text) {
+  config::Options scratch;
+  for (const auto& option : config::OptionTable()) {
+    if (option.name == "cluster_peers") KRONIKA_TRY(option.set(scratch, text));
+  }
+  std::vector<metadata::FoundingBroker> out;
+  for (auto& peer : scratch.cluster_peers)
+    out.push_back({.broker = peer.broker, .peer = std::move(peer.address)});
+  return out;
+}
+
+int PrintText(const Arguments& arguments) {
+  auto parsed = ParseFounders(arguments.Text("--brokers"));
+  if (!parsed) return WrongUsage("--brokers: " + parsed.error().Describe());
+  SeededRng rng(SystemEntropy());
+  auto text = metadata::Found(std::move(*parsed), rng);
+  if (!text) return WrongUsage("--brokers: " + text.error().Describe());
+  const auto access = MakeFirstAdministrator(arguments);
+  if (!access && access.error().code == ErrorCode::kInvalidArgument)
+    return WrongUsage(access.error().text);
+  if (!access) return PrintError(access.error());
+  text->access = *access;
+  std::fputs(metadata::PrintFoundingText(*text).c_str(), stdout);
+  for (const auto& advice : metadata::AdviceOn(*text))
+    std::fprintf(stderr, "kronika: note: %s\n", advice.c_str());
+  return kExitOk;
+}
+
+// URL: the admin port of a broker that is alive.
+Result<std::string> AskForText(std::string_view url, const Arguments& arguments) {
+  const auto security = ReadSecurity(arguments);
+  if (!security) return std::unexpected(security.error());
+  const bool tls = url.starts_with(kTlsUrl);
+  if (tls && !security->tls)
+    return Fail(ErrorCode::kInvalidArgument, "https:// needs a --command-config with TLS");
+  url.remove_prefix((tls ? kTlsUrl : kUrl).size());
+  const auto admin = HostPort::Parse(url.substr(0, url.find('/')));
+  if (!admin) return std::unexpected(admin.error());
+  return AskFoundingText(*admin, *security);
+}
+
+Result<metadata::FoundingText> ReadText(const Arguments& arguments) {
+  const std::string& from = arguments.Text("--from");
+  Result<std::string> text;
+  if (from == "-") {
+    text = ReadStandardInput();
+  } else {
+    const bool is_url = from.starts_with(kUrl) || from.starts_with(kTlsUrl);
+    text = is_url ? AskForText(from, arguments) : ReadTextFile(from);
+  }
+  if (!text) return std::unexpected(text.error());
+  return metadata::ParseFoundingText(*text);
+}
+
+// Whether other brokers will reach this one.
+Status CheckNodeFile(const config::Options& options, const metadata::FoundingText& text,
+                     const metadata::Identity& identity, Purpose purpose) {
+  if (purpose == Purpose::kAdds) {
+    const auto told = OwnPeerAddress(options, identity);
+    if (!told) return std::unexpected(told.error());
+    return metadata::CheckNewcomer(text, options.node_id, *told);
+  }
+  return metadata::CheckReachable(text,
+                                  {.broker = options.node_id,
+                                   .listens = options.peer_listener,
+                                   .advertised = options.PeerAddress()},
+                                  purpose == Purpose::kReplaces);
+}
+
+Result<metadata::Identity> NewIdentity(const metadata::FoundingText& text,
+                                       const config::Options& options, Purpose purpose) {
+  SeededRng rng(SystemEntropy());
+  const BrokerId broker = options.node_id;
+  auto identity = purpose == Purpose::kFounds
+                      ? metadata::IdentityFrom(text, broker)
+                      : metadata::JoinerIdentity(text, broker, metadata::DrawUuid(rng));
+  if (!identity) return identity;
+  identity->format_nonce = metadata::DrawNonce(rng);
+  // An older text may not name the broker that is replaced. By its own line it knows which command
+  // lets it in.
+  const bool named =
+      std::ranges::find(identity->contacts, broker, &metadata::FoundingBroker::broker) !=
+      identity->contacts.end();
+  if (purpose == Purpose::kReplaces && !named)
+    identity->contacts.push_back({.broker = broker, .peer = options.PeerAddress()});
+  return identity;
+}
+
+// Its UUID was drawn then. One that was anything else is not used again.
+Result<Uuid> AddedBefore(Files& files, const metadata::Identity& wanted, AsioLoop& loop) {
+  const auto found = Await<metadata::Identity>(
+      loop, [&](auto done) { metadata::ReadIdentity(files, std::move(done)); });
+  if (!found) return std::unexpected(found.error());
+  if (found->cluster == wanted.cluster && found->broker == wanted.broker && !found->founds())
+    return found->directory;
+  return Fail(
+      ErrorCode::kAlreadyExists,
+      fmt::format("it is broker {}'s of cluster {}, and is not used for another one: name an "
+                  "empty directory as data_dir; nothing was changed",
+                  found->broker.value, found->cluster.ToString()),
+      "data directory");
+}
+
+// The directory's UUID.
+Result<Uuid> FormatFrom(const config::Options& options, const Arguments& arguments,
+                        Purpose purpose) {
+  const auto text = ReadText(arguments);
+  if (!text) return std::unexpected(text.error());
+  auto identity = NewIdentity(*text, options, purpose);
+  if (!identity) return std::unexpected(identity.error());
+  std::error_code ignored;
+  const bool formatted_before = std::filesystem::exists(
+      std::filesystem::path(options.data_dir) / metadata::kIdentityFile, ignored);
+  if (!formatted_before) {
+    KRONIKA_TRY(CheckNodeFile(options, *text, *identity, purpose));
+    KRONIKA_TRY(BecomeOwnerOf(options.data_dir));
+  }
+  AsioLoop loop;
+  auto files = ThreadFiles::Make({.root = options.data_dir}, loop);
+  if (!files) return std::unexpected(std::move(files).error());
+  const std::string lock_path = fmt::format("{}/{}", options.data_dir, metadata::kDirectoryLock);
+  const bool was_locked_before = std::filesystem::exists(lock_path);
+  auto lock = LockFile::Acquire(lock_path);
+  if (!lock) return std::unexpected(std::move(lock).error());
+  if (purpose == Purpose::kAdds && formatted_before) return AddedBefore(**files, *identity, loop);
+  const Status formatted = Await<void>(
+      loop, [&](auto done) { metadata::FormatDirectory(**files, *identity, std::move(done)); });
+  // A directory that is somebody else's stays as it was.
+  if (!formatted && !was_locked_before) std::filesystem::remove(lock_path);
+  if (!formatted) return std::unexpected(formatted.error());
+  if (formatted_before)
+    std::fputs("kronika: note: it was formatted from this text before; its data stays\n", stderr);
+  return identity->directory;
+}
+
+void PrintForPeople(const config::Options& options, const Uuid& directory, Purpose purpose) {
+  const auto broker = options.node_id.value;
+  PrintLine(fmt::format("formatted {} for broker {}", options.data_dir, broker));
+  PrintLine("directory " + directory.ToString());
+  if (purpose == Purpose::kFounds) return;
+  PrintLine(fmt::format("next: start it, and tell the cluster once: {}",
+                        purpose == Purpose::kAdds
+                            ? metadata::AddCommand(options.node_id)
+                            : metadata::ReplaceWith(options.node_id, directory)));
+}
+
+void PrintForPrograms(Format format, const config::Options& options, const Uuid& directory) {
+  Table table({{"DATA DIR", "data_dir"},
+               {"BROKER", "broker", CellKind::kNumber},
+               {"DIRECTORY", "directory"}});
+  table.Add({options.data_dir, std::to_string(options.node_id.value), directory.ToString()});
+  Print(format, table);
+}
+
+Result<Purpose> ReadPurpose(const Arguments& arguments, BrokerId node) {
+  const bool adds = arguments.Has("--add");
+  if (adds && arguments.Has("--replace")) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "--add is for a broker that the cluster never had, --replace for one that lost its "
+                "disk: give one of them");
+  }
+  for (const char* option : {"--replace", "--add"}) {
+    if (!arguments.Has(option) || arguments.Text(option) == std::to_string(node.value)) continue;
+    return Fail(ErrorCode::kInvalidArgument,
+                fmt::format("{}: the node file is broker {}'s, not broker {}'s", option, node.value,
+                            arguments.Text(option)));
+  }
+  if (adds) return Purpose::kAdds;
+  return arguments.Has("--replace") ? Purpose::kReplaces : Purpose::kFounds;
+}
+
+int RunFormat(const Arguments& arguments) {
+  const bool founds = arguments.Has("--brokers");
+  if (founds == arguments.Has("--from") || founds == arguments.Has("--config")) {
+    return WrongUsage(
+        "give either --brokers, to print the founding text of a new cluster, or --config and "
+        "--from, to format a broker's directory from it");
+  }
+  const auto format = ParseFormat(arguments.Text("--format"));
+  if (!format) return WrongUsage(format.error().Describe());
+  if (founds) return PrintText(arguments);
+  for (const Option& option : FirstAdministratorOptions()) {
+    if (arguments.Has(option.name))
+      return WrongUsage(
+          fmt::format("{} goes with --brokers, which makes the founding text", option.name));
+  }
+  const auto options = LoadNodeFile(arguments);
+  if (!options) {
+    PrintError(options.error());
+    return kExitUsage;
+  }
+  const auto purpose = ReadPurpose(arguments, options->node_id);
+  if (!purpose) return WrongUsage(purpose.error().text);
+  const auto formatted = FormatFrom(*options, arguments, *purpose);
+  if (!formatted) return PrintError(formatted.error());
+  if (!ForPeople(*format)) {
+    PrintForPrograms(*format, *options, *formatted);
+  } else {
+    PrintForPeople(*options, *formatted, *purpose);
+  }
+  return kExitOk;
+}
+
+std::vector<Option> FormatOptions() {
+  std::vector<Option> out = NodeFileOptions();
+  for (auto& option : out) option.required = false;
+  out.push_back({.name = "--brokers",
+                 .value = "ID@HOST:PORT,...",
+                 .help = "Print the founding text of a new cluster of these brokers, by their peer "
+                         "listeners"});
+  for (const Option& option : FirstAdministratorOptions()) out.push_back(option);
+  out.push_back({.name = "--from",
+                 .value = "FILE",
+                 .help = "Format the data directory of --config from this founding text; - reads "
+                         "the standard input, http://HOST:PORT asks a live broker's admin port"});
+  out.push_back({.name = "--add",
+                 .value = "ID",
+                 .help = "The broker is new in a cluster that runs: format an empty directory that "
+                         "joins once `kronika broker add` was run"});
+  out.push_back({.name = "--replace",
+                 .value = "ID",
+                 .help = "The broker lost its disk: format an empty directory that takes its place "
+                         "once `kronika broker replace` was run"});
+  out.push_back(kCommandConfigOption);
+  out.push_back(kFormatOption);
+  return out;
+}
+
+}  // namespace
+
+CommandList FormatCommands() {
+  return {{.noun = "format",
+           .help = "Found a cluster or let it grow: print a founding text, or format a data "
+                   "directory from one",
+           .options = FormatOptions(),
+           .run = &RunFormat}};
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,50 @@
+// `kronika cluster founding`: the founding text of a cluster that runs, from any of its brokers.
+//
+// Main thread. Source: safety rule A12. It is needed to bring a broker back, and files get lost.
+#include "cmd/kronika/cluster/founding.h"
+
+#include <cstdio>
+
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/command.h"
+#include "cmd/kronika/cluster/admin_port.h"
+#include "cmd/kronika/cluster/broker_target.h"
+
+namespace kronika::cmd {
+namespace {
+
+int PrintFounding(const Arguments& arguments) {
+  const auto admin = ReadAdmin(arguments);
+  if (!admin) return UsageError(admin.error());
+  const auto text = AskFoundingText(admin->address, admin->security);
+  if (!text) return OperationError(text.error());
+  std::fputs(text->c_str(), stdout);
+  return kExitOk;
+}
+
+}  // namespace
+
+Result<std::string> AskFoundingText(const HostPort& admin, const client::Security& security) {
+  auto answer = AskAdminPort(admin, "GET /v1/founding", security);
+  if (!answer) return std::unexpected(answer.error());
+  if (answer->status == 404) {
+    return Fail(ErrorCode::kUnsupported,
+                "the broker runs a version that does not tell it: ask an upgraded one",
+                admin.Describe());
+  }
+  if (answer->status == 200) return std::move(answer->body);
+  return Fail(ErrorCode::kUnavailable, answer->body.substr(0, answer->body.find('\n')),
+              admin.Describe());
+}
+
+CommandList FoundingCommands() {
+  return {{.noun = "cluster",
+           .verb = "founding",
+           .help =
+               "Print the founding text, from which `kronika format` formats directories of new "
+               "brokers and of such that lost theirs",
+           .options = WithAdminOptions({}),
+           .run = &PrintFounding}};
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,149 @@
+// See held_comparison.h.
+#include "cmd/kronika/cluster/held_comparison.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/scrub/messages.h"
+#include "cmd/cli/terminal/progress.h"
+#include "cmd/kronika/cluster/admin_port.h"
+#include "cmd/kronika/cluster/survivor_ports.h"
+
+namespace kronika::cmd {
+namespace {
+
+// kNotFound: no such partition is known there; kBusy: this one cannot be asked about now.
+Result<broker::DigestAnswer> AskDigest(const AdminAccess& admin,
+                                       const broker::DigestQuestion& question) {
+  const auto answer = AskAdminPort(admin.address, "POST /v1/check/digest", admin.security,
+                                   {.body = Encode(question)});
+  if (!answer) return std::unexpected(answer.error());
+  if (answer->status == 200) return broker::DecodeDigestAnswer(AsBytes(answer->body));
+  const std::string why = answer->body.substr(0, answer->body.find('\n'));
+  if (answer->status == 410) return Fail(ErrorCode::kNotFound, why);
+  if (answer->status == 503) return Fail(ErrorCode::kBusy, why, admin.address.Describe());
+  return Fail(ErrorCode::kUnsupported, answer->status == 405 ? "it runs an earlier release" : why,
+              admin.address.Describe());
+}
+
+class PartitionComparison {
+ public:
+  PartitionComparison(const AdminAccess& cluster, const AdminAccess& held,
+                      const broker::PartitionId& partition)
+      : cluster_(cluster), held_(held), partition_(partition) {}
+
+  // False: the cluster has all that the held broker has.
+  Result<bool> Run(HeldPartition& out) const {
+    const auto held = AskDigest(held_, {partition_});
+    // It does not know that the partition's creation was committed; its survey names the end.
+    const bool unapplied = !held && held.error().code == ErrorCode::kNotFound;
+    if (!held && !unapplied) return std::unexpected(held.error());
+    const wal::LogBounds own = held ? held->bounds : wal::LogBounds{.end = out.end_offset};
+    if (own.start >= own.end) return false;
+    const auto cluster = AskDigest(cluster_, {partition_});
+    if (!cluster && cluster.error().code != ErrorCode::kNotFound)
+      return std::unexpected(cluster.error());
+    if (!cluster || cluster->bounds.end <= own.start) {
+      out.differs_from = own.start;
+      out.text =
+          cluster ? "the cluster has none of these records" : "the cluster has no such partition";
+      return true;
+    }
+    const wal::LogBounds& other = cluster->bounds;
+    const wal::OffsetRange common{
+        std::max({own.start, own.dense_from, other.start, other.dense_from}),
+        std::min(own.end, other.end)};
+    if (common.empty())
+      return Fail(ErrorCode::kBusy, "the offsets of both are deleted or compacted");
+    const auto first = FirstDifference(common);
+    if (!first) return std::unexpected(first.error());
+    out.differs_from = *first;
+    out.text = *first == common.to ? "the cluster ends here" : "the cluster has other records";
+    if (*first == common.from && common.from > own.start)
+      out.text += ", perhaps from an earlier offset that is deleted or compacted";
+    return *first < own.end;
+  }
+
+ private:
+  // The range's end, if there is none.
+  Result<std::int64_t> FirstDifference(wal::OffsetRange range) const {
+    for (std::int64_t at = range.to - 1; !range.empty();
+         at = range.from + (range.to - range.from) / 2) {
+      const auto held = AskDigest(held_, {partition_, {at, at + 1}});
+      const auto cluster = held ? AskDigest(cluster_, {partition_, {at, at + 1}}) : held;
+      if (!cluster) return std::unexpected(cluster.error());
+      if (!held->digest || !cluster->digest)
+        return Fail(ErrorCode::kBusy, "the cluster deleted or compacted the offsets meanwhile");
+      held->digest == cluster->digest ? range.from = at + 1 : range.to = at;
+    }
+    return range.from;
+  }
+
+  const AdminAccess& cluster_;
+  const AdminAccess& held_;
+  const broker::PartitionId partition_;
+};
+
+Result<broker::Survey> SurveyOfHeld(const AdminAccess& cluster, const HostPort& held) {
+  auto surveys = SurvivorPorts({held}, cluster.security).SurveyAll();
+  if (!surveys) return std::unexpected(std::move(surveys).error());
+  if (!surveys->front().hold || !surveys->front().image) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "this broker is not held: check it with the others, without --held",
+                held.Describe());
+  }
+  const auto ready = AskAdminPort(cluster.address, "GET /readyz", cluster.security);
+  if (!ready) return std::unexpected(ready.error());
+  if (ready->status != 200) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "--admin has to name a broker that serves; this one says: " +
+                    ready->body.substr(0, ready->body.find('\n')),
+                cluster.address.Describe());
+  }
+  const auto founding = AskAdminPort(cluster.address, "GET /v1/founding", cluster.security);
+  if (founding && founding->status == 200 &&
+      !founding->body.contains(surveys->front().cluster.ToString())) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "the brokers of --admin and --held are of two clusters");
+  }
+  return std::move(surveys->front());
+}
+
+}  // namespace
+
+Result<std::vector<HeldPartition>> CompareHeld(const AdminAccess& cluster, const HostPort& held,
+                                               std::string_view topic) {
+  const auto survey = SurveyOfHeld(cluster, held);
+  if (!survey) return std::unexpected(survey.error());
+  if (!topic.empty() && !survey->image->FindTopic(topic))
+    return Fail(ErrorCode::kNotFound, "the held broker has no such topic", std::string(topic));
+  const AdminAccess held_access{held, cluster.security};
+  std::vector<HeldPartition> out;
+  Progress progress;
+  std::size_t done = 0;
+  for (const broker::SurveyedReplica& replica : survey->replicas) {
+    if (progress.due()) {
+      progress.Show({{"replicas_done", std::to_string(done)},
+                     {"replicas", std::to_string(survey->replicas.size())}});
+    }
+    ++done;
+    const metadata::PartitionRef place = survey->image->FindGroup(replica.group);
+    if (!place || (!topic.empty() && place.topic->name != topic)) continue;
+    HeldPartition row{place.topic->name, place.partition->number, -1, replica.end_offset};
+    const auto differs =
+        PartitionComparison(cluster, held_access, {place.topic->id, row.partition}).Run(row);
+    if (!differs) {
+      const ErrorCode code = differs.error().code;
+      if (code != ErrorCode::kBusy && code != ErrorCode::kNotFound)
+        return std::unexpected(differs.error());
+      row.text = "not compared: " + differs.error().Describe();
+    }
+    if (differs.value_or(true)) out.push_back(std::move(row));
+  }
+  progress.Finish();
+  return out;
+}
+
+}  // namespace kronika::cmd

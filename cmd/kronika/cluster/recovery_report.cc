@@ -1,0 +1,213 @@
+// The table and the sentences of a recovery; see recovery_report.h.
+#include "cmd/kronika/cluster/recovery_report.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "base/text/name_list.h"
+#include "metadata/image/directory_claim.h"
+
+namespace kronika::cmd {
+namespace {
+
+using broker::GroupFate;
+using broker::RecoveryPlan;
+using Kind = GroupFate::Kind;
+
+std::string_view NameOf(Kind kind) {
+  switch (kind) {
+    case Kind::kWhole:
+      return "whole";
+    case Kind::kInDoubt:
+      return "in doubt";
+    case Kind::kEmpty:
+      return "lost";
+  }
+  std::unreachable();
+}
+
+std::string WhatMayBeLost(const GroupFate& fate) {
+  if (fate.kind == Kind::kWhole) return "nothing";
+  if (fate.group == kMetadataGroup) return "later changes of topics, configs, users and ACLs";
+  if (fate.kind == Kind::kEmpty) return "all records";
+  std::string beyond = fmt::format("records from offset {} on", fate.end_offset);
+  if (fate.committed_offset == fate.end_offset) return beyond;
+  return fmt::format("{}; from {} on they may differ", beyond, fate.committed_offset);
+}
+
+bool IsInternal(const GroupFate& fate) {
+  return metadata::Topic{.name = fate.topic}.internal();
+}
+
+Table TableOf(const RecoveryPlan& plan, Format format) {
+  Table table({{"GROUP", "group", CellKind::kNumber, ShownIn::kWide},
+               {"TOPIC", "topic"},
+               {"PARTITION", "partition", CellKind::kNumber},
+               {"STATE", "state"},
+               {"LAST ENTRY", "last_index", CellKind::kNumber},
+               {"TERM", "last_term", CellKind::kNumber},
+               {"ON", "brokers", CellKind::kNumbers},
+               {"COMMITTED OFFSET", "committed_offset", CellKind::kNumber, ShownIn::kWide},
+               {"END OFFSET", "end_offset", CellKind::kNumber, ShownIn::kWide},
+               {"OPEN TRANSACTIONS", "open_transactions", CellKind::kNumber, ShownIn::kWide},
+               {"DROPPED ON", "dropped_on", CellKind::kNumbers, ShownIn::kWide},
+               {"MAY BE LOST", "may_be_lost"}});
+  std::vector<const GroupFate*> sorted;
+  for (const GroupFate& fate : plan.groups) {
+    if (format != Format::kTable || !IsInternal(fate)) sorted.push_back(&fate);
+  }
+  std::ranges::sort(sorted, {},
+                    [](const auto* fate) { return std::tie(fate->topic, fate->partition); });
+  for (const GroupFate* fate : sorted) {
+    const auto of_partition = [&](std::int64_t number) {
+      return fate->group == kMetadataGroup ? "" : std::to_string(number);
+    };
+    table.Add({std::to_string(fate->group.value),
+               fate->group == kMetadataGroup ? "(metadata)" : fate->topic,
+               of_partition(fate->partition), std::string(NameOf(fate->kind)),
+               std::to_string(fate->last.index.value), std::to_string(fate->last.term.value),
+               IdList(fate->holders), of_partition(fate->committed_offset),
+               of_partition(fate->end_offset), of_partition(fate->open_transactions),
+               IdList(fate->dropped), WhatMayBeLost(*fate)});
+  }
+  return table;
+}
+
+template <class Predicate>
+std::vector<std::string> PartitionsWhere(const RecoveryPlan& plan, Predicate is) {
+  std::vector<std::string> out;
+  for (const bool internal : {false, true}) {
+    for (const GroupFate& fate : plan.groups) {
+      if (fate.group != kMetadataGroup && IsInternal(fate) == internal && is(fate))
+        out.push_back(fate.Name());
+    }
+  }
+  return out;
+}
+
+std::vector<std::string> PartitionsThatAre(const RecoveryPlan& plan, Kind kind) {
+  return PartitionsWhere(plan, [kind](const GroupFate& fate) { return fate.kind == kind; });
+}
+
+std::vector<std::string> NotesOn(const RecoveryPlan& plan) {
+  if (!plan.needed && plan.given_up.empty())
+    return {"Nothing is to be recovered: every broker is there, and every group has its majority."};
+  if (!plan.needed) {
+    return {
+        fmt::format("Nothing is to be recovered: every group has its majority without broker "
+                    "{}. Start it, or if its disk is lost: `{}`",
+                    IdList(plan.given_up), metadata::ReplaceCommand(plan.given_up.front()))};
+  }
+  std::vector<std::string> out{fmt::format(
+      "Generation {} begins from broker {}. Partitions: {} whole, {} in doubt, {} lost.",
+      plan.image->generation.value, IdList(plan.survivors),
+      PartitionsThatAre(plan, Kind::kWhole).size(), PartitionsThatAre(plan, Kind::kInDoubt).size(),
+      PartitionsThatAre(plan, Kind::kEmpty).size())};
+  const auto note = [&](std::string_view sentence, const std::string& names) {
+    if (!names.empty()) out.push_back(fmt::format("{}: {}.", sentence, names));
+  };
+  for (const auto& [topic, holds] : {std::pair("__consumer_offsets", "consumer groups' offsets"),
+                                     std::pair("__transaction_state", "transactions' states")}) {
+    const auto count = [&](Kind kind) {
+      return std::ranges::count_if(plan.groups, [&](const GroupFate& fate) {
+        return fate.topic == topic && fate.kind == kind;
+      });
+    };
+    if (count(Kind::kInDoubt) + count(Kind::kEmpty) == 0) continue;
+    out.push_back(fmt::format("Of these, {} in doubt and {} lost hold {} ({}; --format wide).",
+                              count(Kind::kInDoubt), count(Kind::kEmpty), holds, topic));
+  }
+  note("These brokers are given up with their data. If one can still be started, start it instead",
+       IdList(plan.given_up));
+  note("These brokers answered, and have no data of the cluster yet", IdList(plan.strangers));
+  note("Only the best replica of each partition is kept, and copied to the others", plan.doubt);
+  if (!plan.doubt.empty()) {
+    out.emplace_back(
+        "If some of these brokers have served without the others, what only the others "
+        "acknowledged may be lost at any offset.");
+  }
+  note("These partitions have no sound replica left, and begin empty at offset 0",
+       FirstNames(PartitionsThatAre(plan, Kind::kEmpty)));
+  note("Damaged or longer replicas of these partitions are deleted (--format wide says where)",
+       FirstNames(PartitionsWhere(plan, [](const auto& fate) { return !fate.dropped.empty(); })));
+  note("The newest metadata does not have these topics, and their data is deleted",
+       FirstNames(plan.forgotten_topics));
+  return out;
+}
+
+void PutIds(kafka::JsonText& json, std::string_view key, const std::vector<BrokerId>& brokers) {
+  json.Key(key);
+  json.BeginArray();
+  for (const BrokerId broker : brokers) json.Value(broker.value);
+  json.EndArray();
+}
+
+void PutTexts(kafka::JsonText& json, std::string_view key, const std::vector<std::string>& texts) {
+  json.Key(key);
+  json.BeginArray();
+  for (const std::string& text : texts) json.Value(text);
+  json.EndArray();
+}
+
+}  // namespace
+
+std::string IdList(const std::vector<BrokerId>& brokers) {
+  std::vector<std::int32_t> ids;
+  for (const BrokerId broker : brokers) ids.push_back(broker.value);
+  return JoinNumbers(ids);
+}
+
+void PrintPlan(Format format, const RecoveryPlan& plan, const std::vector<std::string>& unreached) {
+  if (ForPeople(format)) {
+    Print(format, TableOf(plan, format));
+    PrintLine("");
+    for (const std::string& line : unreached) PrintLine("No answer at " + line);
+    for (const std::string& line : NotesOn(plan)) PrintLine(line);
+    return;
+  }
+  kafka::JsonText json;
+  json.BeginObject();
+  json.Key("needed");
+  json.Value(plan.needed);
+  json.Key("generation");
+  json.Value(plan.image->generation.value);
+  PutIds(json, "survivors", plan.survivors);
+  PutIds(json, "given_up", plan.given_up);
+  PutTexts(json, "unreached", unreached);
+  PutTexts(json, "forgotten_topics", plan.forgotten_topics);
+  PutTexts(json, "notes", NotesOn(plan));
+  json.Key("groups");
+  TableOf(plan, format).ToJson(json);
+  json.EndObject();
+  PrintDocument(format, json.Take());
+}
+
+std::string OutcomeOf(const RecoveryPlan& plan) {
+  std::string out = fmt::format("Generation {} has begun on broker {}.",
+                                plan.image->generation.value, IdList(plan.survivors));
+  if (!plan.given_up.empty()) {
+    out += fmt::format(
+        "\nPartitions lack replicas until broker {} is replaced or decommissioned. For each, with "
+        "an empty data directory: `{}`, start it, then `kronika broker replace`. Do that before "
+        "clients start: topics that are made meanwhile, those for groups and transactions too, "
+        "keep fewer replicas.",
+        IdList(plan.given_up), metadata::ReplaceCommand(plan.given_up.front()));
+  }
+  if (std::ranges::any_of(plan.groups,
+                          [](const auto& fate) { return fate.kind != Kind::kWhole; })) {
+    out +=
+        "\nA consumer group whose offset lies beyond a log's new end would skip records. Before "
+        "producers start: `kronika group reset-offsets GROUP --all-topics --to-current`.";
+  }
+  auto open = PartitionsWhere(plan, [](const auto& fate) { return fate.open_transactions > 0; });
+  if (!open.empty()) {
+    out += "\nTransactions were open in " + FirstNames(std::move(open)) +
+           ". One that its coordinator has forgotten holds up consumers: `kronika txn hanging`.";
+  }
+  return out;
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,116 @@
+// The requests of broker/admin/recovery_routes.h; see survivor_ports.h.
+#include "cmd/kronika/cluster/survivor_ports.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <cstdio>
+
+#include "cmd/cli/terminal/wait_notice.h"
+#include "cmd/kronika/cluster/admin_port.h"
+
+namespace kronika::cmd {
+namespace {
+
+constexpr std::size_t kPartBytes = 512 << 10;  // the port takes bodies of 1 MiB
+// Of a step that writes for each of very many partitions.
+constexpr auto kPatience = std::chrono::minutes(10);
+constexpr auto kLookAgain = std::chrono::milliseconds(100);
+
+}  // namespace
+
+Result<std::string> SurvivorPorts::Post(const HostPort& admin, std::string_view step,
+                                        std::string_view body) const {
+  AdminContent content{.body = body};
+  if (step == "begin") content.patience = kPatience;
+  auto answer = AskAdminPort(admin, fmt::format("POST /v1/recovery/{}", step), security_, content);
+  if (!answer) return std::unexpected(std::move(answer).error());
+  if (answer->status == 200) return std::move(answer->body);
+  if (answer->status == 404 || answer->status == 405) {
+    return Fail(ErrorCode::kUnsupported,
+                "this broker's program cannot recover: install this one there, and restart it",
+                admin.Describe());
+  }
+  return Fail(ErrorCode::kBusy, answer->body.substr(0, answer->body.find('\n')), admin.Describe());
+}
+
+Result<broker::Survey> SurvivorPorts::SurveyAt(const HostPort& admin) const {
+  const auto bytes = Post(admin, "survey");
+  if (!bytes) return std::unexpected(bytes.error());
+  auto survey = broker::DecodeSurvey(AsBytes(*bytes));
+  if (!survey) survey.error().where = admin.Describe();
+  return survey;
+}
+
+Result<std::vector<broker::Survey>> SurvivorPorts::SurveyAll() {
+  std::vector<broker::Survey> out;
+  for (const HostPort& admin : addresses_) {
+    auto survey = SurveyAt(admin);
+    if (survey) {
+      found_.emplace(survey->broker(), admin);
+      out.push_back(std::move(*survey));
+      continue;
+    }
+    const ErrorCode code = survey.error().code;
+    if (code != ErrorCode::kUnavailable && code != ErrorCode::kTimedOut)
+      return std::unexpected(std::move(survey).error());
+    unreached_.push_back(fmt::format("{}: {}", admin.Describe(), survey.error().text));
+  }
+  if (!out.empty()) return out;
+  return Fail(ErrorCode::kUnavailable,
+              fmt::format("no broker answers ({}). Start those that still have their data "
+                          "directory; they need no majority for this command",
+                          fmt::join(unreached_, "; ")));
+}
+
+Result<broker::Survey> SurvivorPorts::SurveyWhenSettled(BrokerId survivor,
+                                                        Generation generation) const {
+  const HostPort& admin = found_.at(survivor);
+  const Error writes{ErrorCode::kTimedOut, "the broker's disk is still writing", admin.Describe()};
+  WaitNotice notice;
+  for (const client::Moment end = client::Now() + kPatience; client::Now() < end;) {
+    auto survey = SurveyAt(admin);
+    if (!survey) return survey;
+    if (survey->broker() != survivor || !survey->hold || survey->hold->generation != generation) {
+      return Fail(ErrorCode::kInvalidArgument,
+                  "another recovery or another data directory is there now", admin.Describe());
+    }
+    if (survey->settled) return survey;
+    notice(writes);
+    client::Pause(kLookAgain);
+  }
+  return std::unexpected(writes);
+}
+
+Result<std::vector<broker::Survey>> SurvivorPorts::Hold(const std::vector<BrokerId>& survivors,
+                                                        Generation generation) {
+  for (const BrokerId survivor : survivors) {
+    fmt::print(stderr, "holding broker {}\n", survivor.value);
+    KRONIKA_TRY(Post(found_.at(survivor), fmt::format("hold/{}", generation.value)));
+  }
+  std::vector<broker::Survey> out;
+  for (const BrokerId survivor : survivors) {
+    auto survey = SurveyWhenSettled(survivor, generation);
+    if (!survey) return std::unexpected(std::move(survey).error());
+    out.push_back(std::move(*survey));
+  }
+  return out;
+}
+
+Status SurvivorPorts::Begin(const std::vector<BrokerId>& survivors, const metadata::Image& first) {
+  const std::string plan = broker::EncodeImage(first);
+  for (const BrokerId survivor : survivors) {
+    for (std::size_t at = 0; at < plan.size(); at += kPartBytes) {
+      KRONIKA_TRY(Post(found_.at(survivor), fmt::format("plan/{}", at),
+                       std::string_view(plan).substr(at, kPartBytes)));
+    }
+  }
+  for (const BrokerId survivor : survivors) {
+    fmt::print(stderr, "beginning generation {} on broker {}\n", first.generation.value,
+               survivor.value);
+    KRONIKA_TRY(Post(found_.at(survivor), "begin"));
+  }
+  return {};
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,140 @@
+// `kronika group`: lists, describes and deletes consumer groups. Their offsets: group_offsets.cc.
+//
+// Main thread.
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/name_filter.h"
+#include "cmd/cli/watch.h"
+#include "cmd/client/consumer_groups.h"
+#include "cmd/kronika/group/group_offsets.h"
+#include "cmd/kronika/group/group_report.h"
+
+namespace kronika::cmd {
+namespace {
+
+using client::Cluster;
+using client::Coordinator;
+
+int GroupList(const Arguments& arguments, Cluster& cluster, Format format) {
+  const auto named = ReadNameFilter(arguments, "GROUP");
+  if (!named) return UsageError(named.error());
+  const client::GroupFilter filter{.states = arguments.List("--state"),
+                                   .types = arguments.List("--type")};
+  auto groups = client::ListGroups(cluster, filter);
+  if (!groups) return OperationError(groups.error());
+  Table table({{"GROUP", "group"},
+               {"STATE", "state"},
+               {"TYPE", "type"},
+               {"PROTOCOL-TYPE", "protocol_type"},
+               {"COORDINATOR", "coordinator", CellKind::kNumber}});
+  for (const auto& each : *groups) {
+    if (!(*named)(each.group)) continue;
+    table.Add(
+        {each.group, each.state, each.type, each.protocol_type, std::to_string(each.coordinator)});
+  }
+  Print(format, table);
+  return kExitOk;
+}
+
+int GroupDescribe(const Arguments& arguments, Cluster& cluster, Format format) {
+  Coordinator coordinator(cluster, arguments.Text("GROUP"));
+  auto report = ReportGroup(coordinator, client::Now() + cluster.options().request_timeout);
+  if (!report) return OperationError(report.error());
+  Print(format, *report);
+  return kExitOk;
+}
+
+// What speaks against deleting the group, without deleting it.
+Status WouldDelete(Coordinator& coordinator, client::Moment deadline) {
+  auto info = client::DescribeGroup(coordinator, deadline);
+  if (!info) return std::unexpected(std::move(info).error());
+  const std::string where = "consumer group " + coordinator.group();
+  if (info->state == "Dead") {
+    return std::unexpected(client::FromKafka(kafka::KafkaError::kGroupIdNotFound, where));
+  }
+  if (info->members.empty()) return {};
+  return std::unexpected(client::FromKafka(kafka::KafkaError::kNonEmptyGroup, where));
+}
+
+Result<std::vector<std::string>> GroupsToDelete(const Arguments& arguments, Cluster& cluster,
+                                                const NameFilter& named) {
+  if (!arguments.Has("--regex")) return arguments.List("GROUP");
+  const auto groups = client::ListGroups(cluster, {});
+  if (!groups) return std::unexpected(groups.error());
+  std::vector<std::string> out;
+  for (const auto& each : *groups) {
+    if (named(each.group)) out.push_back(each.group);
+  }
+  if (!out.empty()) return out;
+  return Fail(ErrorCode::kNotFound, "no group's whole id matches; `kronika group list` names them");
+}
+
+int GroupDelete(const Arguments& arguments) {
+  auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  const bool dry_run = arguments.Has("--dry-run");
+  const auto named = ReadNameFilter(arguments, "GROUP");
+  if (!named) return UsageError(named.error());
+  Cluster cluster(setup->options);
+  const auto groups = GroupsToDelete(arguments, cluster, *named);
+  if (!groups) return OperationError(groups.error());
+  Table table({{"GROUP", "group"}, {"RESULT", "result"}});
+  bool good = true;
+  for (const auto& group : *groups) {
+    Coordinator coordinator(cluster, group);
+    const auto deadline = client::Now() + setup->options.request_timeout;
+    const Status done =
+        dry_run ? WouldDelete(coordinator, deadline) : client::DeleteGroup(coordinator, deadline);
+    good = good && done;
+    table.Add({group, !done ? done.error().text : dry_run ? "would be deleted" : "deleted"});
+  }
+  Print(setup->format, table);
+  return good ? kExitOk : kExitError;
+}
+
+constexpr Option kGroup{.name = "GROUP", .help = "The group's id", .required = true};
+
+}  // namespace
+
+CommandList GroupCommands() {
+  return {{.noun = "group",
+           .verb = "list",
+           .help = "List consumer groups",
+           .options =
+               WithClientOptions({{.name = "GROUP", .help = "Only these groups", .repeated = true},
+                                  kRegexOption,
+                                  {.name = "--state",
+                                   .value = "STATE",
+                                   .help = "Only groups in this state; may be given again",
+                                   .repeated = true},
+                                  {.name = "--type",
+                                   .value = "TYPE",
+                                   .help = "Only groups of this type; may be given again",
+                                   .repeated = true},
+                                  kWatchOption}),
+           .run = &Watched<GroupList>},
+          {.noun = "group",
+           .verb = "describe",
+           .help = "Show a group's state, its members, and the lag of each partition",
+           .options = WithClientOptions({kGroup, kWatchOption}),
+           .run = &Watched<GroupDescribe>},
+          {.noun = "group",
+           .verb = "reset-offsets",
+           .help = "Move the committed offsets of a group without members",
+           .options = WithClientOptions(ResetOptions(kGroup)),
+           .run = &RunGroupReset},
+          {.noun = "group",
+           .verb = "delete",
+           .help = "Delete groups that have no members, and their offsets",
+           .options = WithClientOptions(
+               {{.name = "GROUP", .help = "The groups' ids", .required = true, .repeated = true},
+                kRegexOption,
+                kDryRunOption}),
+           .run = &GroupDelete},
+          {.noun = "group",
+           .verb = "delete-offsets",
+           .help = "Delete a group's committed offsets of topics that it does not read",
+           .options = WithClientOptions(DeleteOffsetsOptions(kGroup)),
+           .run = &RunGroupDeleteOffsets}};
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,217 @@
+// `kronika acl`: who may do what.
+//
+// Main thread. Adding what is there is a success. Removing nothing is not: a right that was meant
+// to end would go on.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/lockout_question.h"
+#include "cmd/cli/watch.h"
+#include "cmd/client/admin/access.h"
+#include "cmd/client/admin/lockout.h"
+#include "cmd/kronika/security/acl_choice.h"
+
+namespace kronika::cmd {
+namespace {
+
+using client::Acls;
+using client::Cluster;
+using metadata::Acl;
+
+void PrintAcls(Format format, const Acls& acls, const std::string& result = {}) {
+  std::vector<Column> columns{{"PRINCIPAL", "principal"},   {"HOST", "host"},
+                              {"PERMISSION", "permission"}, {"OPERATION", "operation"},
+                              {"RESOURCE", "resource"},     {"NAME", "name"},
+                              {"PATTERN", "pattern"}};
+  if (!result.empty()) columns.push_back({"RESULT", "result"});
+  Table table(columns);
+  for (const Acl& acl : acls) {
+    std::vector<std::string> row{acl.principal,
+                                 acl.host,
+                                 AclWord(NameOf(acl.permission)),
+                                 AclWord(NameOf(acl.operation)),
+                                 AclWord(NameOf(acl.type)),
+                                 acl.name,
+                                 AclWord(NameOf(acl.pattern))};
+    if (!result.empty()) row.push_back(result);
+    table.Add(std::move(row));
+  }
+  Print(format, table);
+}
+
+void AwaitAcl(Cluster& cluster, const Acl& acl, bool present) {
+  client::AwaitBrokers(cluster, [&](Cluster& broker) {
+    const auto found = client::DescribeAcls(broker, client::FilterFor(acl));
+    return !found || found->empty() != present;
+  });
+}
+
+void TellIfNotEnforced(Cluster& cluster) {
+  const auto mode = client::DescribeRightsMode(cluster);
+  if (!mode || *mode == NameOf(metadata::RightsMode::kEnforce)) return;
+  std::fprintf(
+      stderr,
+      "kronika: note: rights are '%s', so ACLs refuse nobody until `kronika rights enforce`\n",
+      mode->c_str());
+}
+
+// A mistyped name in a denial or a removal leaves a right that was meant to end.
+void TellOfUnknownDenied(Cluster& cluster, const Acls& denials) {
+  const auto all = client::DescribeAcls(cluster, {});
+  if (!all) return;
+  std::set<std::string> unknown;
+  for (const Acl& acl : denials) unknown.insert(acl.principal);
+  unknown.erase("User:*");
+  for (const Acl& acl : *all) {
+    if (acl.permission == metadata::Permission::kAllow) unknown.erase(acl.principal);
+  }
+  for (const std::string& principal : unknown) {
+    PrintMessage("note: no ACL allows '" + principal + "' anything by name; check its spelling");
+  }
+}
+
+void TellOfMissing(const Acls& named, const Acls& found) {
+  for (const Acl& acl : named) {
+    if (found.contains(acl)) continue;
+    PrintMessage(fmt::format("note: there is no ACL for '{}' to {} {} '{}'", acl.principal,
+                             AclWord(NameOf(acl.operation)), AclWord(NameOf(acl.type)), acl.name));
+  }
+}
+
+int AclAdd(const Arguments& arguments) {
+  const auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  const auto choice = AclChoice::Read(arguments);
+  if (!choice) return UsageError(choice.error());
+  if (const Status usable = choice->CheckForAdding(); !usable) return UsageError(usable.error());
+  const Acls acls = choice->Combinations();
+  Cluster cluster(setup->options);
+  if (const Status wanted =
+          ConfirmLockout(arguments, client::LockoutWarning(cluster, {.added = acls}));
+      !wanted)
+    return OperationError(wanted.error());
+  if (arguments.Has("--dry-run")) {
+    PrintAcls(setup->format, acls, "would be added");
+    return kExitOk;
+  }
+  if (const Status made = client::CreateAcls(cluster, acls); !made)
+    return OperationError(made.error());
+  AwaitAcl(cluster, *acls.rbegin(), /*present=*/true);
+  PrintAcls(setup->format, acls, "added");
+  if (arguments.Has("--deny")) TellOfUnknownDenied(cluster, acls);
+  TellIfNotEnforced(cluster);
+  return kExitOk;
+}
+
+int Remove(const Arguments& arguments) {
+  const auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  const auto choice = AclChoice::Read(arguments);
+  if (!choice) return UsageError(choice.error());
+  Cluster cluster(setup->options);
+  auto acls = client::DescribeAcls(cluster, {});
+  if (!acls) return OperationError(acls.error());
+  const Acls exact = choice->Combinations();
+  std::erase_if(*acls, [&](const Acl& acl) {
+    return choice->complete() ? !exact.contains(acl)
+                              : !choice->Takes(acl, AclChoice::Reach::kNamed);
+  });
+  if (acls->empty()) {
+    return OperationError(
+        {ErrorCode::kNotFound,
+         "there is no such ACL; `kronika acl list` with the same options shows those that apply, "
+         "and denials are removed with --deny"});
+  }
+  if (choice->complete()) TellOfMissing(exact, *acls);
+  std::vector<metadata::AclFilter> filters;
+  for (const Acl& acl : *acls) filters.push_back(client::FilterFor(acl));
+  const auto lockout = client::LockoutWarning(cluster, {.removed = filters});
+  if (arguments.Has("--dry-run") || (!choice->complete() && !arguments.Has("--yes"))) {
+    PrintAcls(setup->format, *acls, "would be removed");
+    if (lockout) PrintMessage("warning: " + *lockout);
+    if (arguments.Has("--dry-run")) return kExitOk;
+    return UsageError({ErrorCode::kInvalidArgument,
+                       "nothing was removed: name user, resource and operations, or remove all of "
+                       "these with --yes"});
+  }
+  if (const Status wanted = ConfirmLockout(arguments, lockout); !wanted)
+    return OperationError(wanted.error());
+  if (const Status gone = client::DeleteAcls(cluster, filters); !gone)
+    return OperationError(gone.error());
+  AwaitAcl(cluster, *acls->rbegin(), /*present=*/false);
+  PrintAcls(setup->format, *acls, "removed");
+  TellIfNotEnforced(cluster);
+  return kExitOk;
+}
+
+int AclList(const Arguments& arguments, Cluster& cluster, Format format) {
+  const auto choice = AclChoice::Read(arguments);
+  if (!choice) return UsageError(choice.error());
+  auto acls = client::DescribeAcls(cluster, {});
+  if (!acls) return OperationError(acls.error());
+  std::erase_if(*acls,
+                [&](const Acl& acl) { return !choice->Takes(acl, AclChoice::Reach::kApplying); });
+  PrintAcls(format, *acls);
+  return kExitOk;
+}
+
+std::vector<Option> WithAclOptions(const std::vector<Option>& more) {
+  std::vector<Option> out = {
+      {.name = "--user", .value = "USER", .help = "Who; '*' is everybody", .repeated = true},
+      {.name = "--principal",
+       .value = "User:NAME",
+       .help = "The same, as logs write it",
+       .repeated = true},
+      {.name = "--topic", .value = "TOPIC", .help = "On this topic; '*' is all", .repeated = true},
+      {.name = "--group", .value = "GROUP", .help = "On this group; '*' is all", .repeated = true},
+      {.name = "--transactional-id",
+       .value = "ID",
+       .help = "On this id; '*' is all",
+       .repeated = true},
+      {.name = "--cluster", .help = "On the cluster"},
+      {.name = "--prefix", .help = "The names given are beginnings of names"},
+      {.name = "--operation",
+       .value = "all|read|write|create|delete|alter|describe|describe-configs|"
+                "alter-configs|cluster-action|idempotent-write",
+       .help = "One, or several with commas",
+       .repeated = true},
+      {.name = "--producer",
+       .help = "Write, describe and create on topics; write and describe on transactional ids"},
+      {.name = "--consumer", .help = "Read and describe on topics; read on groups"},
+      {.name = "--deny", .help = "ACLs that forbid; they go before those that allow"},
+      {.name = "--host",
+       .value = "ADDRESS",
+       .help = "Only from this IP address",
+       .repeated = true}};
+  out.insert(out.end(), more.begin(), more.end());
+  return WithClientOptions(std::move(out));
+}
+
+}  // namespace
+
+CommandList AclCommands() {
+  return {{.noun = "acl",
+           .verb = "add",
+           .help = "Allow or deny operations on topics, groups or the cluster",
+           .options = WithAclOptions({kForceLockoutOption, kDryRunOption}),
+           .run = &AclAdd},
+          {.noun = "acl",
+           .verb = "remove",
+           .help = "Remove the ACLs that `acl add` makes of the same options",
+           .options = WithAclOptions(
+               {{.name = "--yes",
+                 .help = "Where user, resource or operations are left out, remove all that match"},
+                kForceLockoutOption,
+                kDryRunOption}),
+           .run = &Remove},
+          {.noun = "acl",
+           .verb = "list",
+           .help = "List all ACLs, or those that apply to what the options name",
+           .options = WithAclOptions({kWatchOption}),
+           .run = &Watched<AclList>}};
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,164 @@
+// See acl_choice.h.
+#include "cmd/kronika/security/acl_choice.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cctype>
+
+#include "cmd/cli/client_arguments.h"
+#include "metadata/acl/caller.h"
+
+namespace kronika::cmd {
+namespace {
+
+using metadata::Acl;
+using metadata::PatternType;
+using metadata::Permission;
+using metadata::ResourceType;
+
+std::unexpected<Error> InvalidChoice(std::string text) {
+  return Fail(ErrorCode::kInvalidArgument, std::move(text));
+}
+
+Status CheckName(const Acl& resource) {
+  const std::string& name = resource.name;
+  if (name == metadata::kWildcard && resource.pattern == PatternType::kLiteral) return {};
+  if (name.ends_with('*')) {
+    return InvalidChoice(
+        "'" + name +
+        "': a star works only alone, without --prefix; for names that begin alike, give "
+        "their beginning and --prefix");
+  }
+  const bool fits_topic = std::ranges::all_of(name, [](unsigned char letter) {
+    return std::isalnum(letter) != 0 || letter == '.' || letter == '_' || letter == '-';
+  });
+  if (!name.empty() && (fits_topic || resource.type != ResourceType::kTopic)) return {};
+  return InvalidChoice(fmt::format("no {0} can have the name '{1}'; give --{0} once for each name",
+                                   AclWord(NameOf(resource.type)), name));
+}
+
+}  // namespace
+
+std::string AclWord(std::string_view name) {
+  std::string out;
+  for (const unsigned char letter : name)
+    out += letter == '_' ? '-' : static_cast<char>(std::tolower(letter));
+  return out;
+}
+
+Result<AclChoice> AclChoice::Read(const Arguments& arguments) {
+  AclChoice out(arguments);
+  KRONIKA_TRY(out.ReadCallers());
+  const auto pattern = arguments.Has("--prefix") ? PatternType::kPrefixed : PatternType::kLiteral;
+  for (const auto type :
+       {ResourceType::kTopic, ResourceType::kGroup, ResourceType::kTransactionalId}) {
+    for (const auto& name : arguments.List("--" + AclWord(NameOf(type))))
+      out.resources_.push_back({.type = type, .pattern = pattern, .name = name});
+  }
+  if (arguments.Has("--prefix") && out.resources_.empty())
+    return InvalidChoice("--prefix goes with --topic, --group or --transactional-id");
+  if (arguments.Has("--cluster"))
+    out.resources_.push_back(
+        {.type = ResourceType::kCluster, .name = std::string(metadata::kClusterResource.name)});
+  for (const auto& list : arguments.List("--operation")) {
+    if (list.empty()) return InvalidChoice("--operation is empty");
+    for (const auto word : SplitAtCommas(list)) {
+      const auto operation = ParseOperation(word);
+      if (!operation)
+        return InvalidChoice(fmt::format("'{}' is no operation; --help lists them", word));
+      out.operations_.insert(*operation);
+    }
+  }
+  return out;
+}
+
+Status AclChoice::ReadCallers() {
+  for (const auto& user : arguments_.List("--user")) {
+    if (user.empty() || user.starts_with("User:"))
+      return InvalidChoice("--user takes a name, without 'User:'");
+    principals_.insert("User:" + user);
+  }
+  for (const auto& principal : arguments_.List("--principal")) principals_.insert(principal);
+  for (const auto& host : arguments_.List("--host")) {
+    const std::string address = host == metadata::kWildcard ? host : metadata::NormalAddress(host);
+    if (address.empty())
+      return InvalidChoice("--host takes one IP address or '*', not '" + host + "'");
+    hosts_.insert(address);
+  }
+  return {};
+}
+
+bool AclChoice::names_operations() const {
+  return !operations_.empty() || arguments_.Has("--producer") || arguments_.Has("--consumer");
+}
+
+Operations AclChoice::OperationsOn(ResourceType type) const {
+  Operations out = OperationsOfRoles(arguments_, type);
+  out.insert(operations_.begin(), operations_.end());
+  return out;
+}
+
+std::set<Acl> AclChoice::Combinations() const {
+  const auto permission = arguments_.Has("--deny") ? Permission::kDeny : Permission::kAllow;
+  const auto hosts = hosts_.empty() ? std::set{std::string(metadata::kWildcard)} : hosts_;
+  std::set<Acl> out;
+  for (const Acl& on : resources_) {
+    for (const auto operation : OperationsOn(on.type)) {
+      for (const auto& principal : principals_) {
+        for (const auto& host : hosts)
+          out.insert({on.type, on.pattern, on.name, principal, host, operation, permission});
+      }
+    }
+  }
+  return out;
+}
+
+Status AclChoice::CheckForAdding() const {
+  if (principals_.empty()) return InvalidChoice("say who: --user or --principal");
+  if (resources_.empty())
+    return InvalidChoice("say on what: --topic, --group, --transactional-id or --cluster");
+  if (!names_operations())
+    return InvalidChoice("say which operations: --operation, --producer or --consumer");
+  if (arguments_.Has("--deny") && (arguments_.Has("--producer") || arguments_.Has("--consumer")))
+    return InvalidChoice(
+        "--deny takes --operation: producers and consumers share describe, so denying one would "
+        "stop both");
+  for (const auto& principal : principals_) {
+    if (!principal.starts_with("User:") || principal == "User:")
+      return InvalidChoice("a principal reads User:NAME, not '" + principal + "'");
+  }
+  for (const Acl& resource : resources_) {
+    KRONIKA_TRY(CheckName(resource));
+    const Operations wanted = OperationsOn(resource.type), possible = OperationsOf(resource.type);
+    if (!wanted.empty() && std::ranges::includes(possible, wanted)) continue;
+    std::vector<std::string> words;
+    for (const auto operation : possible) words.push_back(AclWord(NameOf(operation)));
+    return InvalidChoice(fmt::format("--{} takes the operations {}", AclWord(NameOf(resource.type)),
+                                     fmt::join(words, ", ")));
+  }
+  return {};
+}
+
+bool AclChoice::Takes(const Acl& acl, Reach reach) const {
+  const bool wide = reach == Reach::kApplying;
+  const auto among = [wide](const auto& named, const auto& value, const auto& wildcard) {
+    return named.empty() || named.contains(value) || (wide && value == wildcard);
+  };
+  const auto covers = [&](const Acl& resource) {
+    const bool widened = wide && resource.pattern == PatternType::kLiteral;
+    return metadata::Matches(
+        {resource.type, widened ? PatternType::kMatch : resource.pattern, resource.name}, acl);
+  };
+  const Operations operations = OperationsOn(acl.type);
+  if (names_operations() && operations.empty()) return false;
+  const bool denies = acl.permission == Permission::kDeny;
+  if (arguments_.Has("--deny") ? !denies : denies && !wide) return false;
+  return among(principals_, acl.principal, metadata::kEveryUser) &&
+         among(hosts_, acl.host, metadata::kWildcard) &&
+         among(operations, acl.operation, metadata::Operation::kAll) &&
+         (resources_.empty() || std::ranges::any_of(resources_, covers));
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,198 @@
+// `kronika backup`, `restore`, `import` and `export`: their options and results. cmd/backup does
+// the work.
+//
+// Main thread.
+#include "cmd/backup/backup.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "cmd/backup/export.h"
+#include "cmd/backup/formats/manifest.h"
+#include "cmd/backup/import.h"
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/terminal/wait_notice.h"
+#include "cmd/kronika/tools/copy_report.h"
+
+namespace kronika::cmd {
+namespace {
+
+using backup::Watcher;
+using client::Cluster;
+
+constexpr std::int64_t kMegabyte = 1'000'000;
+
+// `done` is the word for a topic that went well.
+int Run(const Arguments& arguments, std::string_view done,
+        const std::function<Result<backup::Outcomes>(Cluster&, Watcher&)>& work) {
+  auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  const auto rate = ReadNumber(arguments, "--rate", {.last = kMegabyte});
+  if (!rate) return UsageError(rate.error());
+  setup->options.waits = WaitNotice();
+  Cluster cluster(setup->options);
+  CopyReport report(*rate * kMegabyte);
+  const auto outcomes = work(cluster, report);
+  report.Finish();
+  if (!outcomes) return OperationError(outcomes.error());
+  Table table({{"TOPIC", "topic"},
+               {"PARTITIONS", "partitions", CellKind::kNumber},
+               {"OFFSETS", "offsets", CellKind::kNumber},
+               {"SIZE", "bytes", CellKind::kBytes},
+               {"GROUPS", "groups", CellKind::kNumber},
+               {"RESULT", "result"}});
+  for (const auto& each : *outcomes) {
+    table.Add({each.topic, std::to_string(each.partitions), std::to_string(each.offsets),
+               each.bytes ? std::to_string(*each.bytes) : "", std::to_string(each.groups),
+               std::string(arguments.Has("--dry-run") ? "dry run" : done)});
+  }
+  Print(setup->format, table);
+  return kExitOk;
+}
+
+std::vector<std::string> ReadTopics(const Arguments& arguments) {
+  const auto& given = arguments.List("--topic");
+  const std::set<std::string> once(given.begin(), given.end());
+  return {once.begin(), once.end()};
+}
+
+Result<backup::RestoreChoices> ReadRestoreChoices(const Arguments& arguments) {
+  backup::RestoreChoices out{.groups = !arguments.Has("--no-groups"),
+                             .access = !arguments.Has("--no-access"),
+                             .dry_run = arguments.Has("--dry-run")};
+  for (const std::string& text : ReadTopics(arguments)) {
+    const auto names = SplitPair(text, '=').value_or(std::pair(text, text));
+    if (!out.topics.insert(names).second)
+      return Fail(ErrorCode::kInvalidArgument, "'" + names.first + "' is given twice", "--topic");
+  }
+  for (const std::string& text : arguments.List("--config")) {
+    const auto config = SplitPair(text, '=');
+    if (!config) return std::unexpected(config.error());
+    out.configs[config->first] = config->second;
+  }
+  if (!arguments.Has("--replication-factor")) return out;
+  const auto replicas =
+      ReadNumber(arguments, "--replication-factor", {.first = 1, .last = INT16_MAX});
+  if (!replicas) return std::unexpected(replicas.error());
+  out.replication_factor = static_cast<std::int16_t>(*replicas);
+  return out;
+}
+
+int Backup(const Arguments& arguments) {
+  const backup::BackupTask task{.folder = arguments.Text("FOLDER"),
+                                .scope = {.topics = ReadTopics(arguments),
+                                          .access = !arguments.Has("--no-access"),
+                                          .groups = !arguments.Has("--no-groups")},
+                                .dry_run = arguments.Has("--dry-run")};
+  return Run(arguments, "copied", [&](Cluster& cluster, Watcher& watcher) {
+    return backup::TakeBackup(cluster, task, watcher);
+  });
+}
+
+int Restore(const Arguments& arguments) {
+  const auto choices = ReadRestoreChoices(arguments);
+  if (!choices) return UsageError(choices.error());
+  return Run(arguments, "restored",
+             [&](Cluster& cluster, Watcher& watcher) -> Result<backup::Outcomes> {
+               auto contents = backup::ReadManifest(arguments.Text("FOLDER"));
+               if (!contents) return std::unexpected(std::move(contents).error());
+               return backup::Restore(cluster, std::move(*contents), *choices, watcher);
+             });
+}
+
+int Import(const Arguments& arguments) {
+  const auto choices = ReadRestoreChoices(arguments);
+  if (!choices) return UsageError(choices.error());
+  return Run(arguments, "imported",
+             [&](Cluster& cluster, Watcher& watcher) -> Result<backup::Outcomes> {
+               const auto directories = backup::OpenKafkaDirectories(arguments.List("DIRECTORY"));
+               if (!directories) return std::unexpected(directories.error());
+               auto contents = backup::ReadKafka(*directories, *choices, watcher);
+               if (!contents) return std::unexpected(std::move(contents).error());
+               return backup::Restore(cluster, std::move(*contents), *choices, watcher);
+             });
+}
+
+int Export(const Arguments& arguments) {
+  return Run(
+      arguments, "exported", [&](Cluster& cluster, Watcher& watcher) -> Result<backup::Outcomes> {
+        const auto directories = backup::OpenKafkaDirectories(arguments.List("DIRECTORY"));
+        if (!directories) return std::unexpected(directories.error());
+        return backup::Export(
+            cluster, {*directories, ReadTopics(arguments), arguments.Has("--dry-run")}, watcher);
+      });
+}
+
+constexpr Option kDirectories{.name = "DIRECTORY",
+                              .help = "An entry of Kafka's log.dirs; may be given again",
+                              .required = true,
+                              .repeated = true};
+constexpr Option kStoredTopics{.name = "--topic",
+                               .value = "TOPIC[=NEW]",
+                               .help = "Only this one, or under a new name; may be given again",
+                               .repeated = true};
+constexpr Option kConfigs{.name = "--config",
+                          .short_name = "-c",
+                          .value = "KEY=VALUE",
+                          .help = "For each topic, in place of its own value; may be given again",
+                          .repeated = true};
+constexpr Option kReplicas{
+    .name = "--replication-factor", .short_name = "-r", .value = "N", .help = "Of each partition"};
+constexpr Option kNoGroups{.name = "--no-groups", .help = "Leave out the groups' offsets"};
+constexpr Option kNoAccess{.name = "--no-access",
+                           .help = "Leave out users, ACLs and the rights mode"};
+
+constexpr Option Rate(std::string_view default_value) {
+  return {.name = "--rate",
+          .value = "MB",
+          .help = "Megabytes a second at most; 0: as fast as it goes",
+          .default_value = default_value};
+}
+
+}  // namespace
+
+CommandList BackupCommands() {
+  return {
+      {.noun = "backup",
+       .help = "Copy topics, groups' offsets and metadata of a running cluster into a folder",
+       .options = WithClientOptions({{.name = "FOLDER", .help = "New or empty", .required = true},
+                                     {.name = "--topic",
+                                      .value = "TOPIC",
+                                      .help = "Only this one; may be given again",
+                                      .repeated = true},
+                                     kNoGroups,
+                                     kNoAccess,
+                                     Rate("50"),
+                                     kDryRunOption}),
+       .run = &Backup},
+      {.noun = "restore",
+       .help = "Bring a backup into a running cluster, with the same offsets",
+       .options = WithClientOptions(
+           {{.name = "FOLDER", .help = "What `kronika backup` wrote", .required = true},
+            kStoredTopics,
+            kConfigs,
+            kReplicas,
+            kNoGroups,
+            kNoAccess,
+            Rate("0"),
+            kDryRunOption}),
+       .run = &Restore},
+      {.noun = "import",
+       .help = "Make topics of a stopped Apache Kafka's log directories, with the same offsets",
+       .options = WithClientOptions(
+           {kDirectories, kStoredTopics, kConfigs, kReplicas, kNoGroups, Rate("0"), kDryRunOption}),
+       .run = &Import},
+      {.noun = "export",
+       .help = "Write topics into a stopped Apache Kafka's log directories",
+       .options = WithClientOptions({kDirectories,
+                                     {.name = "--topic",
+                                      .value = "TOPIC",
+                                      .help = "Created in Kafka, and empty; may be given again",
+                                      .required = true,
+                                      .repeated = true},
+                                     Rate("50"),
+                                     kDryRunOption}),
+       .run = &Export}};
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,294 @@
+// `kronika dev`: a cluster on 127.0.0.1 to try things on, whose brokers are child processes.
+//
+// Main thread. A broker that ends before all are ready ends the command, unless no new start would
+// help it. Later the others go on, since killing one is how people try a failure.
+#include <fmt/format.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <map>
+
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/interrupt.h"
+#include "cmd/cli/terminal/wait_notice.h"
+#include "cmd/kronika/cluster/admin_port.h"
+#include "cmd/kronika/tools/child_process.h"
+#include "cmd/kronika/tools/dev_folder.h"
+
+namespace kronika::cmd {
+namespace {
+
+using client::Milliseconds;
+
+constexpr std::int64_t kNodesMax = 9;
+constexpr Milliseconds kLookOften{20};
+constexpr Milliseconds kLookSeldom{100};
+// Brokers of a call that was just killed hold their ports a moment longer.
+constexpr Milliseconds kPortWaitMax{1'000};
+constexpr Milliseconds kReadyWaitMax{120'000};
+constexpr Milliseconds kStopWaitMax{10'000};
+
+constexpr std::pair<std::string_view, HostPort DevBroker::*> kPorts[] = {
+    {"--port", &DevBroker::kafka},
+    {"--peer-port", &DevBroker::peer},
+    {"--admin-port", &DevBroker::admin}};
+
+Result<std::vector<DevBroker>> ReadBrokers(const Arguments& arguments, std::size_t nodes_default) {
+  Result<std::int64_t> nodes = static_cast<std::int64_t>(nodes_default);
+  if (arguments.Has("--nodes"))
+    nodes = ReadNumber(arguments, "--nodes", {.first = 1, .last = kNodesMax});
+  if (!nodes) return std::unexpected(nodes.error());
+  std::vector<DevBroker> out;
+  for (int id = 1; id <= *nodes; ++id) out.push_back({.id = id});
+  std::map<std::uint16_t, std::string_view> taken;
+  for (const auto& [option, field] : kPorts) {
+    const auto first = ReadNumber(arguments, option, {.first = 1, .last = 65'536 - *nodes});
+    if (!first) return std::unexpected(first.error());
+    for (auto& broker : out) {
+      const auto port = static_cast<std::uint16_t>(*first + broker.id - 1);
+      broker.*field = {.host = "127.0.0.1", .port = port};
+      if (taken.emplace(port, option).second) continue;
+      return Fail(ErrorCode::kInvalidArgument,
+                  fmt::format("{} and {} both need port {}: keep them at least {} apart",
+                              taken[port], option, port, *nodes));
+    }
+  }
+  return out;
+}
+
+// The errno of listening at `port`; 0: it is free.
+int TryPort(std::uint16_t port) {
+  const int descriptor = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (descriptor < 0) return errno;
+  const int on = 1;
+  setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  const sockaddr_in address{
+      .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+  const bool bound =
+      bind(descriptor, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+  const int error = bound ? 0 : errno;
+  close(descriptor);
+  return error;
+}
+
+// Before any broker starts: another cluster at these ports would answer in its place.
+Status CheckPorts(const std::vector<DevBroker>& brokers) {
+  const client::Moment deadline = client::Now() + kPortWaitMax;
+  std::string problems;
+  for (const auto& [option, field] : kPorts) {
+    for (const auto& broker : brokers) {
+      const std::uint16_t port = (broker.*field).port;
+      while (TryPort(port) == EADDRINUSE && client::Now() < deadline) client::Pause(kLookOften);
+      const int error = TryPort(port);
+      if (error == 0) continue;
+      problems += fmt::format(
+          "{}port {} cannot be listened at ({}): choose another {}", problems.empty() ? "" : "; ",
+          port, error == EADDRINUSE ? "another process has it" : std::strerror(error), option);
+      break;
+    }
+  }
+  if (problems.empty()) return {};
+  return Fail(ErrorCode::kBusy, problems);
+}
+
+Status CheckReady(const DevBroker& broker) {
+  const std::string name = fmt::format("broker {}", broker.id);
+  const auto answer = AskAdminPort(broker.admin, "GET /readyz");
+  if (!answer) return Fail(ErrorCode::kUnavailable, "it is starting", name);
+  if (answer->status != 200)
+    return Fail(ErrorCode::kUnavailable, answer->body.substr(0, answer->body.find('\n')), name);
+  return {};
+}
+
+// Only when each broker tells clients of all does the next topic get all its replicas.
+Status CheckListsAll(const DevBroker& broker, const std::vector<DevBroker>& all) {
+  const auto info =
+      client::Cluster({.brokers = {broker.kafka}}).Describe(std::vector<std::string>{});
+  if (!info) return std::unexpected(info.error());
+  for (const auto& other : all) {
+    if (std::ranges::count(info->brokers, other.kafka, &client::BrokerInfo::address) == 0)
+      return Fail(ErrorCode::kUnavailable, fmt::format("it does not list broker {} yet", other.id),
+                  fmt::format("broker {}", broker.id));
+  }
+  return {};
+}
+
+class DevCluster {
+ public:
+  DevCluster(const DevFolder& folder, std::vector<DevBroker> brokers)
+      : folder_(folder), brokers_(std::move(brokers)) {}
+
+  int Run() {
+    Status status = Start();
+    if (status) status = AwaitReady();
+    if (status) status = Supervise();
+    Stop();
+    if (!status) return OperationError(status.error());
+    PrintLine("stopped; the data stays in " + folder_.path());
+    std::fflush(stdout);
+    return kExitOk;
+  }
+
+ private:
+  Status Start() {
+    KRONIKA_TRY(CheckPorts(brokers_));
+    KRONIKA_TRY(folder_.Prepare(brokers_));
+    for (const auto& broker : brokers_) {
+      const std::string log = folder_.LogOf(broker);
+      std::rename(log.c_str(), (log + ".1").c_str());
+      auto child = ChildProcess::Start(folder_.Words("start", broker, brokers_), log);
+      if (!child) return std::unexpected(child.error());
+      children_.emplace(broker.id, std::move(*child));
+    }
+    return {};
+  }
+
+  struct Ended {
+    int broker = 0;
+    bool for_good = false;  // decommissioned or replaced, or its disk has failed
+    std::string sentence;
+  };
+
+  // Forgets one broker that has ended.
+  std::optional<Ended> TakeEnded() {
+    const auto found =
+        std::ranges::find_if(children_, [](const auto& each) { return !each.second->Running(); });
+    if (found == children_.end()) return std::nullopt;
+    Ended ended{
+        .broker = found->first,
+        .for_good = found->second->EndedWith(kExitFatal),
+        .sentence = fmt::format("broker {} {}", found->first, found->second->DescribeEnd())};
+    children_.erase(found);
+    return ended;
+  }
+
+  Status CheckAllReady() const {
+    for (const auto& broker : brokers_) KRONIKA_TRY(CheckReady(broker));
+    for (const auto& broker : brokers_) KRONIKA_TRY(CheckListsAll(broker, brokers_));
+    return {};
+  }
+
+  Status AwaitReady() {
+    WaitNotice notice;
+    const client::Moment deadline = client::Now() + kReadyWaitMax;
+    for (; !interrupt_.Raised(); client::Pause(kLookOften)) {
+      const Status ready = CheckAllReady();
+      if (const auto ended = TakeEnded()) {
+        if (!ended->for_good || children_.empty())
+          return Fail(ErrorCode::kUnavailable, ended->sentence);
+        std::fprintf(stderr, "kronika: %s; the others start without it\n", ended->sentence.c_str());
+        std::erase_if(brokers_, [&](const DevBroker& each) { return each.id == ended->broker; });
+      } else if (ready) {
+        PrintReady();
+        break;
+      } else if (client::Now() > deadline) {
+        return Fail(ErrorCode::kTimedOut,
+                    ready.error().text + "; the logs are in " + folder_.path(),
+                    ready.error().where);
+      } else {
+        notice(ready.error());
+      }
+    }
+    return {};
+  }
+
+  void PrintReady() const {
+    std::string addresses, details;
+    for (const auto& broker : brokers_) {
+      addresses += (addresses.empty() ? "" : ",") + broker.kafka.Describe();
+      details += fmt::format("  broker {}: process {}, log {}\n", broker.id,
+                             children_.at(broker.id)->id(), folder_.LogOf(broker));
+    }
+    PrintLine(
+        fmt::format("ready: brokers {0}  admin {1}  page http://{1}/console/\n{2}Ctrl-C stops the "
+                    "cluster and keeps its data.",
+                    addresses, brokers_.front().admin.Describe(), details));
+    std::fflush(stdout);
+  }
+
+  Status Supervise() {
+    for (; !interrupt_.Raised(); client::Pause(kLookSeldom)) {
+      const auto ended = TakeEnded();
+      if (!ended) continue;
+      if (children_.empty())
+        return Fail(ErrorCode::kUnavailable, ended->sentence + "; no broker is left");
+      const bool majority = 2 * children_.size() > brokers_.size();
+      std::fprintf(stderr,
+                   "kronika: %s\nkronika: %zu of %zu brokers go on%s; Ctrl-C and the same command "
+                   "start all again\n",
+                   ended->sentence.c_str(), children_.size(), brokers_.size(),
+                   majority ? "" : ", which is no majority");
+    }
+    return {};
+  }
+
+  void Stop() {
+    for (const auto& [id, child] : children_) child->AskToStop();
+    const client::Moment deadline = client::Now() + kStopWaitMax;
+    for (const auto& [id, child] : children_) {
+      while (child->Running() && client::Now() < deadline) client::Pause(kLookOften);
+      if (child->Running())
+        std::fprintf(stderr, "kronika: broker %d does not stop and is killed\n", id);
+    }
+    children_.clear();
+  }
+
+  const DevFolder& folder_;
+  std::vector<DevBroker> brokers_;
+  Interrupt interrupt_;
+  std::map<int, std::unique_ptr<ChildProcess>> children_;  // by broker
+};
+
+int RunDev(const Arguments& arguments) {
+  // Wrong usage makes no folder.
+  if (const auto alone = ReadBrokers(arguments, 1); !alone) return UsageError(alone.error());
+  const auto folder = DevFolder::Open(arguments.Text("--dir"));
+  if (!folder) return OperationError(folder.error());
+  const auto founded = folder->CountBrokers();
+  if (!founded) return OperationError(founded.error());
+  auto brokers = ReadBrokers(arguments, std::max<std::size_t>(*founded, 1));
+  if (!brokers) return UsageError(brokers.error());
+  if (*founded != 0 && *founded != brokers->size()) {
+    return UsageError({ErrorCode::kInvalidArgument,
+                       fmt::format("{} holds a cluster of {}, not of {}: leave --nodes out to "
+                                   "start it, or name another --dir for a new one",
+                                   folder->path(), *founded, brokers->size()),
+                       "--nodes"});
+  }
+  return DevCluster(*folder, std::move(*brokers)).Run();
+}
+
+}  // namespace
+
+CommandList DevCommands() {
+  return {
+      {.noun = "dev",
+       .help = "Run a cluster on this machine until Ctrl-C; its data is kept for the next call",
+       .options = {{.name = "--nodes",
+                    .value = "N",
+                    .help = "Brokers, 1 to 9; by default as many as the folder has, or 1"},
+                   {.name = "--dir",
+                    .value = "DIR",
+                    .help = "Where data and logs are kept",
+                    .default_value = "./kronika-dev"},
+                   {.name = "--port",
+                    .value = "PORT",
+                    .help = "The first broker's port for clients; the others take the next ones",
+                    .default_value = "9092"},
+                   {.name = "--peer-port",
+                    .value = "PORT",
+                    .help = "The first broker's port for other brokers",
+                    .default_value = "9192"},
+                   {.name = "--admin-port",
+                    .value = "PORT",
+                    .help = "The first broker's admin port",
+                    .default_value = "9644"}},
+       .run = &RunDev}};
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,282 @@
+// `kronika dump`: prints what lies in a data directory, for people and programs. It only reads, and
+// needs no broker.
+//
+// Main thread. Exit code 1 when something is damaged. A file of a running broker may end in a batch
+// that is still being written: it is told as an incomplete end, not as damage.
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+#include <iostream>
+#include <optional>
+#include <sstream>
+
+#include "base/disk/read_file.h"
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/terminal/printable.h"
+#include "cmd/kronika/tools/journal_batches.h"
+#include "cmd/kronika/topic/record_printer.h"
+#include "wal/journal/describe.h"
+#include "wal/journal/journal_files.h"
+#include "wal/log/segment/names.h"
+#include "wal/record_reader.h"
+
+namespace kronika::cmd {
+namespace {
+
+namespace fs = std::filesystem;
+
+Result<std::string> ReadDumpedFile(const fs::path& path) {
+  auto content =
+      ReadFileBytes(path, {.bytes_max = std::size_t{4} << 30, .regular_file_only = true});
+  if (!content && content.error().code == ErrorCode::kNotFound) {
+    content.error().text +=
+        "; a partition's newest records are only in the journal, for five minutes at most while "
+        "its broker runs";
+  }
+  return content;
+}
+
+// The files of `folder` by name. kNotFound.
+Result<std::vector<fs::path>> FilesOf(const fs::path& folder) {
+  std::error_code error;
+  std::vector<fs::path> out;
+  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
+    if (at->is_regular_file(error)) out.push_back(at->path());
+  }
+  if (error) return Fail(ErrorCode::kNotFound, error.message(), folder.string());
+  std::ranges::sort(out);
+  return out;
+}
+
+struct LogDump {
+  Format format = Format::kTable;
+  bool records = false;
+};
+
+std::vector<std::pair<std::string_view, std::string>> FieldsOf(const wal::BatchHeader& header) {
+  return {{"base_offset", std::to_string(header.base_offset)},
+          {"last_offset", std::to_string(header.last_offset())},
+          {"records", std::to_string(header.record_count)},
+          {"bytes", std::to_string(header.total_bytes)},
+          {"leader_epoch", std::to_string(header.leader_epoch)},
+          {"base_timestamp", std::to_string(header.base_timestamp)},
+          {"max_timestamp", std::to_string(header.max_timestamp)},
+          {"producer_id", std::to_string(header.producer_id)},
+          {"producer_epoch", std::to_string(header.producer_epoch)},
+          {"base_sequence", std::to_string(header.base_sequence)}};
+}
+
+void PrintBatch(const wal::BatchHeader& header, std::size_t position, Format format) {
+  const std::string codec(header.has_known_codec() ? wal::Name(header.codec()) : "unknown");
+  if (ForPeople(format)) {
+    std::string line = fmt::format("position {}", position);
+    for (const auto& [name, value] : FieldsOf(header)) line += fmt::format(" {} {}", name, value);
+    line += fmt::format(" codec {} crc {:08x}", codec, header.crc);
+    if (header.transactional()) line += " transactional";
+    if (header.control()) line += " control";
+    return PrintLine(line);
+  }
+  std::string line = fmt::format("{{\"position\":{}", position);
+  for (const auto& [name, value] : FieldsOf(header)) line += fmt::format(",\"{}\":{}", name, value);
+  PrintDocument(
+      format,
+      line + fmt::format(R"(,"codec":"{}","crc":"{:08x}","transactional":{},"control":{}}})", codec,
+                         header.crc, header.transactional(), header.control()));
+}
+
+void PrintRecord(const wal::RecordView& record, Format format) {
+  kafka::JsonText json;
+  auto text = [&json, format](const std::string& name, const std::optional<Bytes>& value) {
+    if (!ForPeople(format)) return AddRecordBytes(json, name, value);
+    json.Key(name);
+    if (value) return json.Value(AsText(*value));
+    json.Null();
+  };
+  json.BeginObject();
+  json.Key("offset");
+  json.Value(record.offset);
+  json.Key("timestamp");
+  json.Value(record.timestamp);
+  text("key", record.key);
+  text("value", record.value);
+  json.Key("headers");
+  json.BeginArray();
+  for (const auto& header : wal::ParseHeaders(record)) {
+    json.BeginObject();
+    json.Key("key");
+    json.Value(header.key);
+    text("value", header.value);
+    json.EndObject();
+  }
+  json.EndArray();
+  json.EndObject();
+  if (ForPeople(format)) return PrintLine("  " + json.Take());
+  PrintDocument(format, json.Take());
+}
+
+// What is wrong with the records of a batch whose header is right.
+Status DumpRecords(Bytes batch, const wal::BatchHeader& header, const LogDump& dump) {
+  wal::RecordReader reader(batch, header);
+  for (;;) {
+    const auto record = reader.Next();
+    if (!record) return std::unexpected(record.error());
+    if (*record == nullptr) return {};
+    if (dump.records) PrintRecord(**record, dump.format);
+  }
+}
+
+void PrintNote(const LogDump& dump, std::string_view name, std::string_view what) {
+  if (ForPeople(dump.format)) return PrintLine(fmt::format("{}: {}", name, what));
+  kafka::JsonText json;
+  json.BeginObject();
+  json.Key("file");
+  json.Value(name);
+  json.Key("note");
+  json.Value(what);
+  json.EndObject();
+  PrintDocument(dump.format, json.Take());
+}
+
+// Whether every batch is right. After a damaged one nothing tells where the next begins.
+bool DumpSegment(const std::string& name, Bytes content, const LogDump& dump,
+                 std::int64_t& next_offset) {
+  PrintNote(dump, name, fmt::format("{} bytes", content.size()));
+  std::size_t position = 0;
+  while (position < content.size()) {
+    const Bytes left = content.subspan(position);
+    const auto size = wal::ParseBatchHeader(left);
+    const bool cut = size ? size->total_bytes > left.size() : left.size() < wal::kBatchHeaderBytes;
+    if (cut) {
+      PrintNote(dump, name,
+                fmt::format("incomplete end of {} bytes at position {}", left.size(), position));
+      return true;
+    }
+    const auto header = wal::ParseCheckedBatch(left);
+    Status status;
+    if (!header) {
+      status = std::unexpected(header.error());
+    } else if (header->base_offset < next_offset) {
+      status = Fail(ErrorCode::kCorruption, "its offsets go back");
+    } else {
+      PrintBatch(*header, position, dump.format);
+      status = DumpRecords(left.first(header->total_bytes), *header, dump);
+    }
+    if (!status) {
+      PrintNote(dump, name,
+                fmt::format("DAMAGED at position {}: {}", position, status.error().text));
+      return false;
+    }
+    next_offset = header->next_offset();
+    position += header->total_bytes;
+  }
+  return true;
+}
+
+// None: `path` is no partition's folder of a Kronika broker, whether it exists or not.
+std::optional<fs::path> DataDirectoryOf(const fs::path& path) {
+  std::error_code ignored;
+  const fs::path data = path.parent_path().parent_path();
+  const bool ours = path.parent_path().filename() == "topics" &&
+                    fs::is_directory(data / "journal", ignored) &&
+                    fs::exists(data / "store/CURRENT", ignored);
+  return ours ? std::optional(data) : std::nullopt;
+}
+
+// Those that no segment had.
+bool DumpJournalBatches(Slices batches, std::int64_t& next_offset, const LogDump& dump) {
+  std::erase_if(batches, [&](const Slice& batch) {
+    const auto header = wal::ParseBatchHeader(batch.bytes());
+    return header && header->base_offset < next_offset;
+  });
+  if (batches.empty()) return true;
+  PrintNote(dump, "journal", "the last of its batches may not have been committed");
+  return DumpSegment("journal", Flatten(batches).bytes(), dump, next_offset);
+}
+
+int RunDumpLog(const Arguments& arguments) {
+  auto format = ParseFormat(arguments.Text("--format"));
+  if (!format) return UsageError(format.error());
+  const LogDump dump{.format = *format, .records = arguments.Has("--records")};
+  const fs::path path = arguments.Text("PATH");
+  std::error_code ignored;
+  const fs::path whole = (fs::absolute(path, ignored) / "").lexically_normal().parent_path();
+  const auto data = DataDirectoryOf(whole);
+  const auto journal = data ? ReadJournalBatches(*data, whole.filename()) : Slices();
+  // The segments are worth reading all the same.
+  if (!journal)
+    std::fprintf(stderr, "kronika: the journal is left out: %s\n",
+                 Printable(journal.error().Describe()).c_str());
+  const bool in_journal = journal && !journal->empty();
+  std::vector<fs::path> files;
+  if (fs::is_directory(path, ignored)) {
+    auto found = FilesOf(path);
+    if (!found) return OperationError(found.error());
+    files = std::move(*found);
+    std::erase_if(files, [](const fs::path& each) {
+      return each.extension() != ".log" || !wal::ParseSegmentFileName(each.filename().string());
+    });
+    if (files.empty() && !in_journal) {
+      return OperationError(
+          {ErrorCode::kNotFound,
+           "no segments here; name a partition's folder, like DATA/topics/TOPIC-0", path.string()});
+    }
+  } else if (!in_journal) {
+    files = {path};
+  }
+  bool right = true;
+  std::int64_t end_offset = -1;
+  for (const auto& file : files) {
+    const auto content = ReadDumpedFile(file);
+    if (!content) return OperationError(content.error());
+    std::int64_t next_offset = -1;
+    right = DumpSegment(file.filename().string(), AsBytes(*content), dump, next_offset) && right;
+    end_offset = std::max(end_offset, next_offset);
+  }
+  if (in_journal) right = DumpJournalBatches(*journal, end_offset, dump) && right;
+  return right ? kExitOk : kExitError;
+}
+
+int RunDumpJournal(const Arguments& arguments) {
+  auto format = ParseFormat(arguments.Text("--format"));
+  if (!format) return UsageError(format.error());
+  const auto files = ReadJournalFiles(arguments.Text("DIR"));
+  if (!files) return OperationError(files.error());
+  const std::vector<wal::NamedJournalFile>& named = *files;
+  const bool any = std::ranges::any_of(
+      named, [](const auto& each) { return wal::ParseJournalFileName(each.name).has_value(); });
+  if (!any) {
+    return OperationError({ErrorCode::kNotFound,
+                           "no journal files here; name the folder, like DATA/journal",
+                           arguments.Text("DIR")});
+  }
+  const wal::DumpOptions options{.format = !ForPeople(*format) ? wal::DumpFormat::kJson
+                                                               : wal::DumpFormat::kText};
+  std::stringstream json;
+  const auto verdict =
+      wal::DescribeJournal(named, options, *format == Format::kYaml ? json : std::cout);
+  for (std::string line; std::getline(json, line);) PrintDocument(*format, line);
+  std::cout.flush();
+  return verdict.damages.empty() ? kExitOk : kExitError;
+}
+
+}  // namespace
+
+CommandList DumpCommands() {
+  return {{.noun = "dump",
+           .verb = "log",
+           .help = "Print and check the batches of a segment, or of all in a partition's folder",
+           .options = {{.name = "PATH", .help = "A .log file or its folder", .required = true},
+                       {.name = "--records", .help = "Their records, too"},
+                       kFormatOption},
+           .run = &RunDumpLog},
+          {.noun = "dump",
+           .verb = "journal",
+           .help = "Print and check the group commits of a journal",
+           .options = {{.name = "DIR", .help = "The journal's folder", .required = true},
+                       kFormatOption},
+           .run = &RunDumpJournal}};
+}
+
+}  // namespace kronika::cmd

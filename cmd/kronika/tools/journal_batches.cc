@@ -1,0 +1,97 @@
+// See journal_batches.h.
+#include "cmd/kronika/tools/journal_batches.h"
+
+#include <algorithm>
+#include <new>
+#include <optional>
+
+#include "base/disk/read_file.h"
+#include "base/runtime/asio_loop.h"
+#include "metadata/store/codec.h"
+#include "metadata/store/state_machine.h"
+#include "wal/log/segment/names.h"
+#include "wal/rocks_kv.h"
+
+namespace kronika::cmd {
+namespace {
+
+namespace fs = std::filesystem;
+
+Result<Slice> ReadJournalFile(const fs::path& path) {
+  const auto content =
+      ReadFileBytes(path, {.bytes_max = std::size_t{4} << 30, .regular_file_only = true});
+  if (!content) return std::unexpected(content.error());
+  try {
+    return Slice::CopyOf(*content);
+  } catch (const std::bad_alloc&) {
+    return Fail(ErrorCode::kIo, "the journal does not fit into the memory of this process", path);
+  }
+}
+
+bool IsData(const wal::JournalEntry& entry) {
+  return entry.type == std::to_underlying(raft::EntryType::kData);
+}
+
+// Before the first checkpoint the journal has the metadata from its founding on.
+Result<metadata::ImagePtr> ReadStoredImage(const fs::path& data) {
+  AsioLoop loop;
+  const auto store = RocksKv::Open({.path = data / "store", .read_only = true}, loop);
+  if (!store) return std::unexpected(store.error());
+  const auto stored = metadata::StateMachine::Load(**store);
+  if (!stored) return std::unexpected(stored.error());
+  return *stored ? (*stored)->image : std::make_shared<const metadata::Image>();
+}
+
+std::optional<GroupId> GroupOfFolder(const metadata::Image& image, const std::string& name) {
+  const Uuid* topic = image.folders.Find(name.substr(0, name.rfind('-')));
+  std::optional<GroupId> out;
+  if (topic == nullptr) return out;
+  image.groups.ForEach([&](GroupId group, const metadata::GroupPlace& place) {
+    if (place.topic != *topic) return;
+    const auto found = image.FindGroup(group);
+    if (found &&
+        wal::PartitionDirectory(found.topic->FolderPrefix(), found.partition->number) == name)
+      out = group;
+  });
+  return out;
+}
+
+}  // namespace
+
+Result<std::vector<wal::NamedJournalFile>> ReadJournalFiles(const fs::path& folder) {
+  std::error_code error;
+  std::vector<wal::NamedJournalFile> out;
+  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
+    if (!at->is_regular_file(error)) continue;
+    auto content = ReadJournalFile(at->path());
+    if (!content) return std::unexpected(std::move(content).error());
+    out.push_back({.name = at->path().filename().string(), .content = std::move(*content)});
+  }
+  if (error) return Fail(ErrorCode::kNotFound, error.message(), folder.string());
+  std::ranges::sort(out, {}, &wal::NamedJournalFile::name);
+  return out;
+}
+
+Result<Slices> ReadJournalBatches(const fs::path& data, const std::string& name) {
+  auto image = ReadStoredImage(data);
+  if (!image) return std::unexpected(std::move(image).error());
+  const auto files = ReadJournalFiles(data / "journal");
+  if (!files) return std::unexpected(files.error());
+  for (const wal::JournalEntry& entry : wal::EntriesOf(*files, kMetadataGroup)) {
+    if (entry.index <= (*image)->applied || !IsData(entry)) continue;
+    // An entry that does not apply is void here as everywhere.
+    if (const auto records = metadata::DecodeRecords(entry.payload.bytes()))
+      image = metadata::Apply(**image, entry.index, *records).value_or(*image);
+  }
+  const auto group = GroupOfFolder(**image, name);
+  if (!group)
+    return Fail(ErrorCode::kNotFound, "the broker's metadata has no partition with this folder",
+                name);
+  Slices out;
+  for (wal::JournalEntry& entry : wal::EntriesOf(*files, *group)) {
+    if (IsData(entry)) out.push_back(std::move(entry.payload));
+  }
+  return out;
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,398 @@
+// `kronika verify`: writes with many producers, reads everything back from every replica, says what
+// is wrong.
+//
+// Main thread; the producers have their own (client::Crew). Exit code 1 when anything is wrong.
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+
+#include "base/rng.h"
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/terminal/progress.h"
+#include "cmd/cli/terminal/wait_notice.h"
+#include "cmd/client/admin/admin.h"
+#include "cmd/client/admin/configs.h"
+#include "cmd/client/crew.h"
+#include "cmd/kronika/tools/verify_transactions.h"
+#include "cmd/verify/replica_scan.h"
+#include "cmd/verify/writer.h"
+
+namespace kronika::cmd {
+namespace {
+
+using client::Cluster;
+
+constexpr char kNothingAcknowledged[] = "no record was acknowledged, so nothing is verified";
+
+struct WriteSetup {
+  verify::WriteOptions writer;
+  std::size_t producers = 1;
+  std::size_t plain_producers = 0;
+  std::int64_t seconds = 0;
+  std::int32_t partitions = 0;
+  std::string history_path;
+  Format format = Format::kTable;
+  bool check_follows = false;  // whose result is the one that programs read
+};
+
+// The numbers of `names` in order, each 0 or more.
+Result<std::vector<std::int64_t>> ReadNumbers(const Arguments& arguments,
+                                              const std::vector<std::string_view>& names) {
+  std::vector<std::int64_t> out;
+  for (const auto name : names) {
+    auto number = ReadNumber(arguments, name, {.last = 1'000'000'000});
+    if (!number) return std::unexpected(std::move(number).error());
+    out.push_back(*number);
+  }
+  return out;
+}
+
+Result<WriteSetup> ReadWriteSetup(const Arguments& arguments, const ClientSetup& client) {
+  const auto numbers = ReadNumbers(
+      arguments, {"--producers", "--plain-producers", "--rate", "--seconds", "--value-bytes",
+                  "--batch-records", "--in-flight", "--partitions", "--delivery-timeout-ms"});
+  if (!numbers) return std::unexpected(numbers.error());
+  const auto& given = *numbers;
+  auto codec = ReadCodec(arguments, "--compression");
+  if (!codec) return std::unexpected(std::move(codec).error());
+  if (given[0] + given[1] == 0 || given[0] + given[1] > 1000 || given[5] == 0 || given[6] == 0) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "1 to 1000 producers, and at least one record a batch and one request in flight");
+  }
+  WriteSetup setup{.producers = static_cast<std::size_t>(given[0]),
+                   .plain_producers = static_cast<std::size_t>(given[1]),
+                   .seconds = given[3],
+                   .partitions = static_cast<std::int32_t>(given[7]),
+                   .history_path = arguments.Text("--history"),
+                   .format = client.format};
+  auto& writer = setup.writer;
+  writer.client = client.options;
+  writer.client.missing_patience = client.options.request_timeout;  // it may have to be made
+  writer.topic = arguments.Text("--topic");
+  writer.run = SystemEntropy();
+  writer.records_per_second =
+      static_cast<double>(given[2]) / static_cast<double>(given[0] + given[1]);
+  writer.value_bytes = static_cast<std::size_t>(given[4]);
+  writer.batch_records = static_cast<std::size_t>(given[5]);
+  writer.producer.in_flight_max = static_cast<std::size_t>(given[6]);
+  writer.producer.delivery_timeout = client::Milliseconds(given[8]);
+  writer.producer.codec = *codec;
+  return setup;
+}
+
+// Records of a compacted topic go for later ones of their key: none of them can be called lost.
+Status RefuseCompacted(Cluster& cluster, const std::string& topic) {
+  const auto configs = client::DescribeConfigs(cluster, client::ConfigOwner::Topic(topic));
+  if (!configs) return {};  // what a cluster does not tell shows when its answers are checked
+  for (const auto& config : *configs) {
+    if (config.name != "cleanup.policy" || config.value.find("compact") == std::string::npos)
+      continue;
+    return Fail(ErrorCode::kInvalidArgument,
+                "its records are compacted (cleanup.policy=" + config.value +
+                    "), so what is missing may not be lost; name another topic",
+                "topic " + topic);
+  }
+  return {};
+}
+
+// The topic as it is, or a new one. Where each partition ends now is where the run starts.
+Result<verify::History> PrepareTopic(Cluster& cluster, const WriteSetup& setup) {
+  const auto deadline = client::Now() + setup.writer.client.request_timeout;
+  auto topic = cluster.DescribeTopic(setup.writer.topic);
+  if (!topic && topic.error().code == ErrorCode::kNotFound) {
+    const client::NewTopic wanted{.name = setup.writer.topic,
+                                  .partitions = setup.partitions == 0 ? -1 : setup.partitions};
+    KRONIKA_TRY(client::CreateTopic(cluster, wanted));
+  }
+  topic = cluster.AwaitLeaders(setup.writer.topic, deadline);
+  if (!topic) return std::unexpected(std::move(topic).error());
+  const auto found = static_cast<std::int32_t>(topic->partitions.size());
+  if (setup.partitions != 0 && found != setup.partitions) {
+    return Fail(ErrorCode::kAlreadyExists,
+                "it has " + std::to_string(found) + " partitions; leave --partitions out to use it",
+                "topic " + setup.writer.topic);
+  }
+  KRONIKA_TRY(RefuseCompacted(cluster, topic->name));
+  auto starts = client::ListOffsets(cluster, topic->name, client::kEndOfLog, deadline);
+  if (!starts) return std::unexpected(std::move(starts).error());
+  return verify::History{.run = setup.writer.run, .topic = topic->name, .starts = *starts};
+}
+
+void ShowWriting(Progress& progress, const verify::WriteCounters& counters, std::uint64_t& before) {
+  const std::uint64_t bytes = counters.bytes;
+  progress.Show({{"acknowledged", std::to_string(counters.acknowledged)},
+                 {"unknown", std::to_string(counters.unknown)},
+                 {"mb_per_second", Decimal(static_cast<double>(bytes - before) / 1e6)},
+                 {"batches_repeated", std::to_string(counters.repeated)}});
+  before = bytes;
+}
+
+void PrintWritten(const WriteSetup& setup, const verify::WriteCounters& counters) {
+  const std::string acknowledged = std::to_string(counters.acknowledged);
+  const std::string unknown = std::to_string(counters.unknown);
+  const std::string ended = std::to_string(counters.ended_producers);
+  const std::string sentence = acknowledged + " records acknowledged, " + unknown +
+                               " without an answer to rely on, " + ended +
+                               " producers ended early; history in " + setup.history_path;
+  if (setup.check_follows && !ForPeople(setup.format)) {
+    std::fprintf(stderr, "%s\n", sentence.c_str());
+    return;
+  }
+  Table table({{"ACKNOWLEDGED", "acknowledged", CellKind::kNumber},
+               {"UNKNOWN", "unknown", CellKind::kNumber},
+               {"ENDED", "producers_ended", CellKind::kNumber},
+               {"HISTORY", "history"}});
+  table.Add({acknowledged, unknown, ended, setup.history_path});
+  PrintOutcome(setup.format, sentence, table);
+}
+
+// Batches may fail while brokers are killed on purpose. A run in which all did proves nothing.
+Status TellFailure(const std::vector<std::optional<Error>>& errors, bool any_acknowledged) {
+  for (const auto& each : errors) {
+    if (each && each->code == ErrorCode::kDenied) return std::unexpected(*each);
+  }
+  const auto first =
+      std::ranges::find_if(errors, [](const auto& each) { return each.has_value(); });
+  if (first == errors.end())
+    return any_acknowledged ? Status{} : Fail(ErrorCode::kUnavailable, kNothingAcknowledged);
+  const Error& why = **first;
+  if (any_acknowledged) {
+    std::fprintf(stderr, "kronika: note: a producer failed with: %s\n", why.Describe().c_str());
+    return {};
+  }
+  std::string text = std::string(kNothingAcknowledged) + ": " + why.text;
+  if (why.text.contains("TOO_LARGE"))
+    text += "; lower --value-bytes or --batch-records, or raise the topic's max.message.bytes";
+  return Fail(why.code, text, why.where);
+}
+
+Status WriteRecords(WriteSetup setup) {
+  Cluster cluster(setup.writer.client);
+  auto head = PrepareTopic(cluster, setup);
+  if (!head) return std::unexpected(std::move(head).error());
+  std::error_code ignored;
+  if (std::filesystem::exists(setup.history_path, ignored)) {
+    std::fprintf(stderr, "kronika: the history %s is written anew; what it held is gone\n",
+                 setup.history_path.c_str());
+  }
+  auto history = verify::HistoryFile::Create(setup.history_path, HeadLines(*head));
+  if (!history) return std::unexpected(std::move(history).error());
+  setup.writer.end = client::Now() + std::chrono::seconds(setup.seconds);
+  verify::WriteCounters counters;
+  const std::size_t count = setup.producers + setup.plain_producers;
+  counters.writers_left = count;
+  std::vector<std::optional<Error>> errors(count);  // by writer
+  {
+    const client::Crew crew(count, [&](std::size_t i) {
+      verify::WriteOptions options = setup.writer;
+      if (i >= setup.producers) {
+        options.producer.idempotent = false;
+        options.producer.repeat = false;
+      }
+      verify::Writer writer(std::move(options), **history, counters);
+      writer.Run();
+      errors[i] = writer.first_error();
+    });
+    Progress progress;
+    std::uint64_t before = 0;
+    while (counters.writers_left > 0) {
+      client::Pause(client::Milliseconds(50));
+      if (progress.due()) ShowWriting(progress, counters, before);
+    }
+    progress.Finish();
+  }
+  if ((*history)->failed()) {
+    return Fail(ErrorCode::kIo, "the history could not be written whole", setup.history_path);
+  }
+  PrintWritten(setup, counters);
+  return TellFailure(errors, counters.acknowledged > 0);
+}
+
+void PrintVerdict(const Verdict& verdict, Format format) {
+  const verify::Findings& findings = verdict.findings;
+  const bool with_topics = !findings.empty() && !findings.named.front().topic.empty();
+  Table table({{"FINDING", "finding"},
+               {"TOPIC", "topic", CellKind::kText, with_topics ? ShownIn::kAll : ShownIn::kWide},
+               {"PARTITION", "partition", CellKind::kNumber},
+               {"OFFSET", "offset", CellKind::kNumber},
+               {"RECORDS", "records", CellKind::kNumber, ShownIn::kWide},
+               {"BROKER", "broker", CellKind::kNumber},
+               {"WHAT", "what"}});
+  for (const auto& each : findings.named) {
+    table.Add({std::string(Name(each.kind)), each.topic, std::to_string(each.partition),
+               each.offset < 0 ? "" : std::to_string(each.offset), std::to_string(each.records),
+               with_topics && each.broker < 0 ? "" : std::to_string(each.broker), each.text});
+  }
+  if (!ForPeople(format) || !table.empty()) Print(format, table);
+  std::string summary = "verify: " + verdict.counts;
+  for (const auto& [kind, count] : findings.counts) {
+    summary += ", " + std::to_string(count) + " " + std::string(Name(kind));
+  }
+  summary += findings.empty() ? ": right" : ": WRONG";
+  std::fprintf(!ForPeople(format) ? stderr : stdout, "%s\n", summary.c_str());
+}
+
+Result<Verdict> CheckRecords(Cluster& cluster, const std::string& path,
+                             const verify::ScanOptions& options) {
+  const auto history = verify::ReadHistoryFile(path);
+  if (!history) return std::unexpected(history.error());
+  verify::Checker checker(*history);
+  Progress progress;
+  auto scanned = verify::ScanReplicas(
+      cluster, *history, options, checker, [&](const verify::ScanProgress& at) {
+        if (!progress.due()) return;
+        progress.Show({{"partition", std::to_string(at.partition)},
+                       {"broker", std::to_string(at.broker)},
+                       {"records_read", std::to_string(at.records)}});
+      });
+  progress.Finish();
+  if (!scanned) return std::unexpected(std::move(scanned).error());
+  const auto findings = checker.Finish();
+  if (findings.empty() && checker.acknowledged() == 0)
+    return Fail(ErrorCode::kInvalidArgument, kNothingAcknowledged, path);
+  return Verdict{.findings = findings,
+                 .counts = "topic " + history->topic + ": " +
+                           std::to_string(checker.acknowledged()) + " acknowledged, " +
+                           std::to_string(checker.unknown()) + " unacknowledged, " +
+                           std::to_string(checker.records_read()) + " read from all replicas"};
+}
+
+Result<verify::ScanOptions> ReadScanOptions(const Arguments& arguments) {
+  auto settle = ReadNumber(arguments, "--settle-seconds", {.last = 86'400});
+  if (!settle) return std::unexpected(std::move(settle).error());
+  return verify::ScanOptions{.settle = std::chrono::seconds(*settle),
+                             .leaders_only = arguments.Has("--leaders-only")};
+}
+
+int Check(const Arguments& arguments, const ClientSetup& setup, const std::string& path) {
+  auto options = ReadScanOptions(arguments);
+  if (!options) return UsageError(options.error());
+  client::ClientOptions telling = setup.options;
+  telling.waits = WaitNotice();
+  Cluster cluster(telling);
+  if (options->leaders_only) {
+    std::fputs("kronika: only leaders are read; what followers hold is not looked at\n", stderr);
+  }
+  const auto verdict = verify::IsTransactionHistoryFile(path)
+                           ? CheckTransactionHistory(cluster, path, *options)
+                           : CheckRecords(cluster, path, *options);
+  if (!verdict) return OperationError(verdict.error());
+  PrintVerdict(*verdict, setup.format);
+  return verdict->findings.empty() ? kExitOk : kExitError;
+}
+
+int RunCheck(const Arguments& arguments) {
+  auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  return Check(arguments, *setup, arguments.Text("HISTORY"));
+}
+
+int Write(const Arguments& arguments, bool check_follows) {
+  auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  auto write = ReadWriteSetup(arguments, *setup);
+  if (!write) return UsageError(write.error());
+  write->check_follows = check_follows;
+  if (auto written = WriteRecords(*write); !written) return OperationError(written.error());
+  return kExitOk;
+}
+
+int RunWrite(const Arguments& arguments) {
+  return Write(arguments, false);
+}
+
+int RunBoth(const Arguments& arguments) {
+  if (const int code = Write(arguments, true); code != kExitOk) return code;
+  auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  return Check(arguments, *setup, arguments.Text("--history"));
+}
+
+int RunTransactionsAndCheck(const Arguments& arguments) {
+  auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  if (auto options = ReadScanOptions(arguments); !options) return UsageError(options.error());
+  if (const int code = RunTransactions(arguments, *setup); code != kExitOk) return code;
+  return Check(arguments, *setup, arguments.Text("--history"));
+}
+
+std::vector<Option> WriteOptionList() {
+  return {
+      {.name = "--topic", .value = "TOPIC", .help = "Made if missing", .default_value = "verify"},
+      {.name = "--partitions",
+       .value = "N",
+       .help = "Of a new topic; 0: the cluster's default, or the topic as it is",
+       .default_value = "0"},
+      {.name = "--producers", .value = "N", .help = "Idempotent ones", .default_value = "4"},
+      {.name = "--plain-producers",
+       .value = "N",
+       .help = "Ones without idempotence, which send nothing twice",
+       .default_value = "0"},
+      {.name = "--rate",
+       .value = "N",
+       .help = "Records a second of all together; 0: as fast as it goes",
+       .default_value = "1000"},
+      {.name = "--seconds", .value = "N", .help = "How long to write", .default_value = "10"},
+      {.name = "--value-bytes", .value = "N", .help = "Of each record", .default_value = "256"},
+      {.name = "--batch-records", .value = "N", .help = "In each batch", .default_value = "10"},
+      {.name = "--in-flight",
+       .value = "N",
+       .help = "Requests to one broker without an answer",
+       .default_value = "5"},
+      {.name = "--compression",
+       .short_name = "-z",
+       .value = "CODEC",
+       .help = "none, gzip, snappy, lz4 or zstd",
+       .default_value = "none"},
+      {.name = "--delivery-timeout-ms",
+       .value = "MS",
+       .help = "When to give up on a batch",
+       .default_value = "60000"},
+      {.name = "--history",
+       .value = "FILE",
+       .help = "Where to write what was invoked and acknowledged",
+       .default_value = "kronika-verify.history"}};
+}
+
+std::vector<Option> CheckOptionList() {
+  return {{.name = "--settle-seconds",
+           .value = "N",
+           .help = "How long a replica may take to come up to the end",
+           .default_value = "30"},
+          {.name = "--leaders-only", .help = "Do not read from followers"}};
+}
+
+std::vector<Option> Both(std::vector<Option> first, const std::vector<Option>& second) {
+  first.insert(first.end(), second.begin(), second.end());
+  return first;
+}
+
+}  // namespace
+
+CommandList VerifyCommands() {
+  const Option history{.name = "HISTORY",
+                       .help = "The file that `verify write` or `verify transactions` made",
+                       .required = true};
+  return {{.noun = "verify",
+           .verb = "run",
+           .help = "Write, then check",
+           .options = WithClientOptions(Both(WriteOptionList(), CheckOptionList())),
+           .run = &RunBoth},
+          {.noun = "verify",
+           .verb = "write",
+           .help = "Write records and a history of what was acknowledged",
+           .options = WithClientOptions(WriteOptionList()),
+           .run = &RunWrite},
+          {.noun = "verify",
+           .verb = "transactions",
+           .help = "Read, transform and write in transactions, then check that it was exactly once",
+           .options = WithClientOptions(Both(TransactionOptionList(), CheckOptionList())),
+           .run = &RunTransactionsAndCheck},
+          {.noun = "verify",
+           .verb = "check",
+           .help = "Read all replicas and hold them against a history; exit code 1 if wrong",
+           .options = WithClientOptions(Both({history}, CheckOptionList())),
+           .run = &RunCheck}};
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,216 @@
+// See verify_transactions.h.
+#include "cmd/kronika/tools/verify_transactions.h"
+
+#include <fmt/core.h>
+
+#include <cstdio>
+#include <filesystem>
+
+#include "cmd/cli/terminal/progress.h"
+#include "cmd/client/crew.h"
+#include "cmd/client/transactions.h"
+#include "cmd/verify/committed_reader.h"
+#include "cmd/verify/transformer.h"
+
+namespace kronika::cmd {
+namespace {
+
+using client::Cluster;
+using verify::Outcome;
+using verify::Role;
+
+constexpr client::Milliseconds kSamplePause{250};
+constexpr char kNothingCommitted[] = "no transaction was committed, so nothing is verified";
+
+struct TransactionNumbers {
+  std::int64_t partitions = 0;
+  std::int64_t rate = 0;
+  std::int64_t seconds = 0;
+  std::int64_t abort_percent = 0;
+  std::int64_t timeout_ms = 0;
+};
+
+Result<TransactionNumbers> ReadTransactionNumbers(const Arguments& arguments) {
+  const auto read = [&](std::string_view name, NumberRange range, std::int64_t& to) -> Status {
+    const auto number = ReadNumber(arguments, name, range);
+    if (!number) return std::unexpected(number.error());
+    to = *number;
+    return {};
+  };
+  TransactionNumbers out;
+  KRONIKA_TRY(read("--partitions", {1, 100}, out.partitions));
+  KRONIKA_TRY(read("--rate", {0, 1'000'000}, out.rate));
+  KRONIKA_TRY(read("--seconds", {1, 1'000'000'000}, out.seconds));
+  KRONIKA_TRY(read("--abort-percent", {0, 99}, out.abort_percent));
+  KRONIKA_TRY(read("--transaction-timeout-ms", {1, INT32_MAX}, out.timeout_ms));
+  return out;
+}
+
+// Short times, so that compaction and retention are at work within a run.
+std::vector<std::pair<std::string, std::string>> ConfigsOf(Role role) {
+  if (role == Role::kCompacted) {
+    return {{"cleanup.policy", "compact"},
+            {"segment.ms", "2000"},
+            {"min.cleanable.dirty.ratio", "0.01"},
+            {"delete.retention.ms", "10000"}};
+  }
+  if (role == Role::kExpiring)
+    return {{"cleanup.policy", "delete"}, {"segment.ms", "2000"}, {"retention.ms", "5000"}};
+  return {{"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}};
+}
+
+// The topics as they are, or new ones. Where each partition ends now is where the run starts.
+Result<verify::TransactionRun> PrepareTopics(Cluster& cluster, const std::string& name,
+                                             std::int32_t partitions) {
+  verify::TransactionRun run{.number = client::WallMicroseconds(), .name = name};
+  for (const Role role : verify::kRoles) {
+    const std::string topic = run.TopicOf(role);
+    if (const auto found = cluster.DescribeTopic(topic);
+        !found && found.error().code == ErrorCode::kNotFound) {
+      const client::NewTopic wanted{
+          .name = topic, .partitions = partitions, .configs = ConfigsOf(role)};
+      KRONIKA_TRY(client::CreateTopic(cluster, wanted));
+    }
+    const auto ends = client::ListOffsets(cluster, topic, client::kEndOfLog,
+                                          client::Now() + PatienceOf(cluster.options()));
+    if (!ends) return std::unexpected(ends.error());
+    if (std::ssize(*ends) != partitions) {
+      return Fail(ErrorCode::kAlreadyExists,
+                  fmt::format("it has {0} partitions; give --partitions {0} or another --name",
+                              ends->size()),
+                  "topic " + topic);
+    }
+    for (const auto& [partition, end] : *ends) run.starts[{role, partition}] = end;
+  }
+  return run;
+}
+
+// Sets `run` to that of the history.
+Result<std::unique_ptr<verify::HistoryFile>> OpenHistory(const Arguments& arguments,
+                                                         Cluster& cluster, std::int64_t partitions,
+                                                         verify::TransactionRun& run) {
+  const std::string& path = arguments.Text("--history");
+  if (arguments.Has("--resume")) {
+    const auto history = verify::ReadTransactionHistoryFile(path);
+    if (!history) return std::unexpected(history.error());
+    run = history->run;
+    return verify::HistoryFile::Resume(path);
+  }
+  const auto prepared =
+      PrepareTopics(cluster, arguments.Text("--name"), static_cast<std::int32_t>(partitions));
+  if (!prepared) return std::unexpected(prepared.error());
+  run = *prepared;
+  if (std::error_code ignored; std::filesystem::exists(path, ignored))
+    std::fprintf(stderr, "kronika: the history %s is written anew; what it held is gone\n",
+                 path.c_str());
+  return verify::HistoryFile::Create(path, HeadLines(run));
+}
+
+// Transactions may fail while brokers are killed on purpose. A run in which all did proves nothing.
+Status RunLoad(Cluster& cluster, const verify::TransformOptions& options,
+               verify::HistoryFile& history, verify::TransformCounters& counters) {
+  std::vector<Status> ends(static_cast<std::size_t>(options.run.partitions()));
+  {
+    const client::Crew crew(ends.size(), [&](std::size_t i) {
+      ends[i] = verify::Transform(options, static_cast<std::int32_t>(i), history, counters);
+    });
+    Progress progress;
+    while (client::Now() < options.end && !counters.denied && !history.failed()) {
+      verify::SampleReplicas(cluster, options.run, history);
+      client::Pause(kSamplePause);
+      if (!progress.due()) continue;
+      progress.Show({{"committed", std::to_string(counters.committed)},
+                     {"aborted", std::to_string(counters.aborted)},
+                     {"failed", std::to_string(counters.failed)}});
+    }
+    progress.Finish();
+  }
+  if (history.failed()) return Fail(ErrorCode::kIo, "the history could not be written whole");
+  std::string why;
+  for (const Status& end : ends) {
+    if (client::IsDenied(end)) return end;
+    if (!end) why = ": " + end.error().Describe();
+  }
+  if (counters.committed == 0) return Fail(ErrorCode::kUnavailable, kNothingCommitted + why);
+  if (!why.empty())
+    std::fprintf(stderr, "kronika: note: a transaction failed with%s\n", why.c_str());
+  return {};
+}
+
+}  // namespace
+
+int RunTransactions(const Arguments& arguments, const ClientSetup& setup) {
+  const auto numbers = ReadTransactionNumbers(arguments);
+  if (!numbers) return UsageError(numbers.error());
+  verify::TransformOptions options{
+      .client = setup.options,
+      .rate = numbers->rate,
+      .abort_percent = numbers->abort_percent,
+      .transaction_timeout = client::Milliseconds(numbers->timeout_ms)};
+  options.client.missing_patience = PatienceOf(setup.options);  // topics may have to be made
+  Cluster cluster(options.client);
+  const auto version = client::TransactionVersion(cluster);
+  if (!version) return OperationError(version.error());
+  options.has_second_version = *version == 2;
+  const auto history = OpenHistory(arguments, cluster, numbers->partitions, options.run);
+  if (!history) return OperationError(history.error());
+  options.end = client::Now() + std::chrono::seconds(numbers->seconds);
+  verify::TransformCounters counters;
+  if (const Status ran = RunLoad(cluster, options, **history, counters); !ran)
+    return OperationError(ran.error());
+  return kExitOk;
+}
+
+Result<Verdict> CheckTransactionHistory(Cluster& cluster, const std::string& path,
+                                        const verify::ScanOptions& options) {
+  auto history = verify::ReadTransactionHistoryFile(path);
+  if (!history) return std::unexpected(history.error());
+  auto state = verify::ReadFinalState(cluster, options, *history);
+  if (!state) return std::unexpected(state.error());
+  verify::CheckTransactions(*history, state->offsets, state->findings);
+  std::map<Outcome, std::size_t> outcomes;
+  for (const auto& [number, each] : history->transactions) ++outcomes[each.outcome];
+  if (state->findings.empty() && outcomes[Outcome::kCommitted] == 0)
+    return Fail(ErrorCode::kInvalidArgument, kNothingCommitted, path);
+  std::size_t records = 0;
+  for (const auto& reading : history->readings) records += reading.records.size();
+  return Verdict{
+      .findings = std::move(state->findings),
+      .counts = fmt::format("transactions of {}: {} commits, {} aborts, {} unfinished, {} "
+                            "unanswered, {} cut off between their markers, {} records read",
+                            history->run.name, outcomes[Outcome::kCommitted],
+                            outcomes[Outcome::kAborted], outcomes[Outcome::kUnfinished],
+                            outcomes[Outcome::kCommitAsked], state->cut_off, records)};
+}
+
+std::vector<Option> TransactionOptionList() {
+  return {{.name = "--name",
+           .value = "NAME",
+           .help = "The four topics, the group and the transactional ids begin with it",
+           .default_value = "verify"},
+          {.name = "--partitions",
+           .value = "N",
+           .help = "Of each topic; also the number of producers",
+           .default_value = "5"},
+          {.name = "--rate",
+           .value = "N",
+           .help = "Transactions a second of all together; 0: as fast as it goes",
+           .default_value = "50"},
+          {.name = "--seconds", .value = "N", .help = "How long to run", .default_value = "10"},
+          {.name = "--abort-percent",
+           .value = "N",
+           .help = "Of the transactions are aborted on purpose",
+           .default_value = "10"},
+          {.name = "--transaction-timeout-ms",
+           .value = "MS",
+           .help = "After which the cluster aborts an open transaction",
+           .default_value = "10000"},
+          {.name = "--history",
+           .value = "FILE",
+           .help = "Where to write what was done and read",
+           .default_value = "kronika-verify.history"},
+          {.name = "--resume",
+           .help = "Go on with the history of a run that was killed, and with its topics"}};
+}
+
+}  // namespace kronika::cmd

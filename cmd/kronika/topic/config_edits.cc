@@ -1,0 +1,46 @@
+// See config_edits.h.
+#include "cmd/kronika/topic/config_edits.h"
+
+#include <algorithm>
+#include <string>
+
+#include "cmd/cli/client_arguments.h"
+
+namespace kronika::cmd {
+
+Result<std::vector<client::ConfigEdit>> ReadConfigEdits(const Arguments& arguments,
+                                                        std::string_view pairs) {
+  std::vector<client::ConfigEdit> out;
+  const auto add = [&](client::ConfigEdit edit) -> Status {
+    if (std::ranges::find(out, edit.name, &client::ConfigEdit::name) != out.end())
+      return Fail(ErrorCode::kInvalidArgument, "'" + edit.name + "' is given twice");
+    out.push_back(std::move(edit));
+    return {};
+  };
+  for (const auto& config : arguments.List(pairs)) {
+    auto pair = SplitPair(config, '=');
+    if (!pair) return std::unexpected(pair.error());
+    KRONIKA_TRY(add({std::move(pair->first), std::move(pair->second)}));
+  }
+  for (const auto& name : arguments.List("--reset")) KRONIKA_TRY(add({name, std::nullopt}));
+  if (!out.empty()) return out;
+  const std::string given =
+      pairs.starts_with('-') ? std::string(pairs) + " KEY=VALUE" : "KEY=VALUE";
+  return Fail(ErrorCode::kInvalidArgument, "give " + given + ", or --reset KEY for its default");
+}
+
+std::optional<int> ApplyConfigEdits(client::Cluster& cluster, const Arguments& arguments,
+                                    const client::ConfigOwner& owner,
+                                    const std::vector<client::ConfigEdit>& edits) {
+  const bool dry_run = arguments.Has("--dry-run");
+  if (auto altered = client::AlterConfigs(cluster, owner, edits, dry_run); !altered)
+    return OperationError(altered.error());
+  if (!dry_run) return std::nullopt;
+  Table table({{"OF", "of"}, {"KEY", "key"}, {"RESULT", "result"}});
+  for (const auto& edit : edits) table.Add({owner.Name(), edit.name, "not changed"});
+  PrintOutcome(ParseFormat(arguments.Text("--format")).value_or(Format::kTable),
+               "the cluster would take this; nothing was changed", table);
+  return kExitOk;
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,96 @@
+// `kronika topic alter` and `add-partitions`: a topic that is in use gets other configs, or more
+// partitions.
+//
+// Main thread.
+#include <algorithm>
+#include <cstdio>
+
+#include "cmd/cli/client_arguments.h"
+#include "cmd/client/admin/configs.h"
+#include "cmd/client/admin/topic_changes.h"
+#include "cmd/kronika/topic/config_edits.h"
+
+namespace kronika::cmd {
+namespace {
+
+using client::Cluster;
+
+int Alter(const Arguments& arguments) {
+  auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  const auto edits = ReadConfigEdits(arguments, "--config");
+  if (!edits) return UsageError(edits.error());
+  Cluster cluster(setup->options);
+  const auto owner = client::ConfigOwner::Topic(arguments.Text("TOPIC"));
+  if (const auto ended = ApplyConfigEdits(cluster, arguments, owner, *edits)) return *ended;
+  const auto configs = client::DescribeConfigs(cluster, owner);
+  if (!configs) return OperationError(configs.error());
+  Table table({{"KEY", "key"}, {"VALUE", "value"}, {"SOURCE", "source"}});
+  for (const auto& config : *configs) {
+    if (std::ranges::find(*edits, config.name, &client::ConfigEdit::name) != edits->end())
+      table.Add({config.name, config.value, config.source});
+  }
+  Print(setup->format, table);
+  return kExitOk;
+}
+
+int AddPartitions(const Arguments& arguments) {
+  auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  const auto partitions = ReadNumber(arguments, "--partitions", {.first = 1, .last = 100'000});
+  if (!partitions) return UsageError(partitions.error());
+  Cluster cluster(setup->options);
+  const std::string& topic = arguments.Text("TOPIC");
+  const bool dry_run = arguments.Has("--dry-run");
+  const auto added =
+      client::AddPartitions(cluster, topic, static_cast<std::int32_t>(*partitions), dry_run);
+  if (!added) return OperationError(added.error());
+  const std::string count = std::to_string(*partitions);
+  Table table(
+      {{"NAME", "name"}, {"PARTITIONS", "partitions", CellKind::kNumber}, {"RESULT", "result"}});
+  table.Add({topic, count, dry_run ? "not changed" : "changed"});
+  if (dry_run) {
+    PrintOutcome(setup->format, "the cluster would take this; nothing was changed", table);
+    return kExitOk;
+  }
+  PrintOutcome(setup->format, "topic " + topic + " has " + count + " partitions", table);
+  std::fprintf(stderr,
+               "kronika: note: records of one key may go to another partition from now on; what is "
+               "there stays where it is\n");
+  return kExitOk;
+}
+
+std::vector<Option> WithTopic(std::vector<Option> options) {
+  options.insert(options.begin(), {.name = "TOPIC", .help = "The topic's name", .required = true});
+  options.push_back({.name = "--dry-run", .help = "Only ask whether the cluster would take it"});
+  return WithClientOptions(std::move(options));
+}
+
+}  // namespace
+
+CommandList TopicChangeCommands() {
+  return {{.noun = "topic",
+           .verb = "alter",
+           .help = "Change a topic's configs; they count at once",
+           .options = WithTopic({{.name = "--config",
+                                  .short_name = "-c",
+                                  .value = "KEY=VALUE",
+                                  .help = "May be given again",
+                                  .repeated = true},
+                                 {.name = "--reset",
+                                  .value = "KEY",
+                                  .help = "Back to its default; may be given again",
+                                  .repeated = true}}),
+           .run = &Alter},
+          {.noun = "topic",
+           .verb = "add-partitions",
+           .help = "Give a topic more partitions",
+           .options = WithTopic({{.name = "--partitions",
+                                  .short_name = "-p",
+                                  .value = "N",
+                                  .help = "Their new number, not how many more",
+                                  .required = true}}),
+           .run = &AddPartitions}};
+}
+
+}  // namespace kronika::cmd

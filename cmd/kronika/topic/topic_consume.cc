@@ -1,0 +1,227 @@
+// `kronika topic consume`; see topic_records.h.
+//
+// 1. Records of one partition are printed in their order; partitions take turns.
+// 2. Without -f it ends at the end offsets that it found when it began; with --read-committed
+//    these are the last stable offsets.
+// 3. A partition that nobody leads keeps the others from nothing: they are printed, and the exit
+//    code tells that something is missing.
+#include <algorithm>
+#include <limits>
+
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/health_view.h"
+#include "cmd/cli/terminal/time_text.h"
+#include "cmd/cli/terminal/wait_notice.h"
+#include "cmd/client/admin/admin.h"
+#include "cmd/client/fetcher.h"
+#include "cmd/kronika/topic/record_printer.h"
+#include "cmd/kronika/topic/topic_records.h"
+
+namespace kronika::cmd {
+namespace {
+
+using client::Cluster;
+using Offsets = std::map<std::int32_t, std::int64_t>;
+
+struct ConsumeSetup {
+  std::string topic;
+  std::optional<std::int32_t> partition;
+  std::string from;  // "start", "end", a number, or "-N" records before the end
+  std::optional<std::int64_t> since = {};  // milliseconds since 1970; then `from` is "start"
+  std::uint64_t records_max = std::numeric_limits<std::uint64_t>::max();
+  bool follow = false;
+  bool committed_only = false;
+  RecordPrinter printer;
+};
+
+// Never negative: ListOffsets gives such timestamps other meanings.
+Result<std::int64_t> ReadSince(const std::string& text) {
+  // A shorter number is more likely seconds, or a date without its hyphens.
+  constexpr std::int64_t kMillisecondsMin = 100'000'000'000;
+  if (const auto number = ParseWhole<std::int64_t>(text); number >= kMillisecondsMin)
+    return *number;
+  if (const auto time = ParseDateTime(text)) return std::max<std::int64_t>(0, *time);
+  if (const auto ago = ParseDuration(text))
+    return std::max<std::int64_t>(0, client::WallMilliseconds() - *ago);
+  return Fail(ErrorCode::kInvalidArgument,
+              "'" + text +
+                  "' is no time like 2026-11-21T17:05, no duration like 15m or 2h, and no "
+                  "milliseconds since 1970 like 1795280700000",
+              "--since");
+}
+
+Result<ConsumeSetup> ReadConsumeSetup(const Arguments& arguments, Format format) {
+  auto printer = RecordPrinter::Read(arguments, format);
+  if (!printer) return std::unexpected(std::move(printer).error());
+  ConsumeSetup out{.topic = arguments.Text("TOPIC"),
+                   .from = arguments.Text("--offset"),
+                   .follow = arguments.Has("--follow"),
+                   .committed_only = arguments.Has("--read-committed"),
+                   .printer = std::move(*printer)};
+  if (arguments.Has("--partition")) {
+    auto partition = ReadNumber(arguments, "--partition", {.last = INT32_MAX});
+    if (!partition) return std::unexpected(std::move(partition).error());
+    out.partition = static_cast<std::int32_t>(*partition);
+  }
+  if (arguments.Has("--num")) {
+    auto records = ReadNumber(arguments, "--num", {.first = 1});
+    if (!records) return std::unexpected(std::move(records).error());
+    out.records_max = static_cast<std::uint64_t>(*records);
+  }
+  if (out.from != "start" && out.from != "end") {
+    auto offset = ReadNumber(arguments, "--offset", {.first = INT64_MIN});
+    if (!offset) return std::unexpected(std::move(offset).error());
+  }
+  if (arguments.Has("--since")) {
+    if (out.from != "start")
+      return Fail(ErrorCode::kInvalidArgument, "give either this or --offset", "--since");
+    auto since = ReadSince(arguments.Text("--since"));
+    if (!since) return std::unexpected(std::move(since).error());
+    out.since = *since;
+  }
+  return out;
+}
+
+// Where the partitions begin and end, as far as their leaders say.
+struct Extent {
+  Offsets starts;
+  Offsets ends;
+  std::optional<Error> missing;  // why not of all
+};
+
+Extent FindExtent(Cluster& cluster, const ConsumeSetup& setup, client::Moment deadline) {
+  const auto list = [&](std::int64_t timestamp) {
+    return client::ListKnownOffsets(cluster, setup.topic, timestamp, deadline);
+  };
+  client::KnownOffsets starts;
+  if (!setup.since) starts = list(client::kStartOfLog);
+  auto ends = list(client::EndOfLog(setup.committed_only));
+  // A partition without so late a record starts at its end. That was asked for first, so a record
+  // that comes between the two questions is not passed over.
+  if (setup.since) starts = list(*setup.since);
+  std::erase_if(starts.offsets, [&](const auto& at) { return !ends.offsets.contains(at.first); });
+  for (auto& [partition, offset] : starts.offsets) {
+    if (offset < 0) offset = ends.offsets.at(partition);
+  }
+  return {.starts = std::move(starts.offsets),
+          .ends = std::move(ends.offsets),
+          .missing = starts.error ? std::move(starts.error) : std::move(ends.error)};
+}
+
+Result<Offsets> StartingOffsets(const ConsumeSetup& setup, Offsets starts, const Offsets& ends) {
+  if (setup.from == "end") starts = ends;
+  for (auto& [partition, offset] : starts) {
+    if (setup.from == "start" || setup.from == "end") continue;
+    const std::int64_t number = std::stoll(setup.from);
+    offset = number >= 0 ? number : std::max(offset, ends.at(partition) + number);
+  }
+  if (!setup.partition) return starts;
+  if (!starts.contains(*setup.partition)) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "the topic has only " + std::to_string(starts.size()) + " partitions",
+                "--partition");
+  }
+  return Offsets{{*setup.partition, starts.at(*setup.partition)}};
+}
+
+bool Ended(const client::TopicReader& reader, const Offsets& ends) {
+  for (const auto& [partition, position] : reader.positions()) {
+    if (position < ends.at(partition)) return false;
+  }
+  return true;
+}
+
+// With -f it waits for a leader as long as it takes, otherwise for `patience`.
+Status Read(client::TopicReader& reader, const ConsumeSetup& setup, const Offsets& ends,
+            client::Milliseconds patience) {
+  std::uint64_t printed = 0;
+  while (printed < setup.records_max && (setup.follow || !Ended(reader, ends))) {
+    KRONIKA_TRY(reader.Round([&](std::int32_t partition, const auto&, const auto& record) {
+      if (printed >= setup.records_max) return;
+      if (!setup.follow && record.offset >= ends.at(partition)) return;
+      ++printed;
+      setup.printer.Print(partition, record);
+    }));
+    if (RecordPrinter::OutputIsGone()) break;
+    if (setup.follow) continue;
+    if (auto stuck = reader.StuckFor(patience)) return std::unexpected(std::move(*stuck));
+  }
+  return {};
+}
+
+}  // namespace
+
+int RunTopicConsume(const Arguments& arguments) {
+  if (arguments.Has("--group")) return RunTopicConsumeAsMember(arguments);
+  auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  auto consume = ReadConsumeSetup(arguments, setup->format);
+  if (!consume) return UsageError(consume.error());
+  setup->options.waits = WaitNotice();
+  const auto failed = [&](const Error& error) {
+    return TopicError(setup->options, consume->topic, error);
+  };
+  Cluster cluster(setup->options);
+  const auto deadline = client::Now() + setup->options.request_timeout;
+  auto extent = FindExtent(cluster, *consume, deadline);
+  const bool is_there =
+      consume->partition ? extent.starts.contains(*consume->partition) : !extent.starts.empty();
+  if (extent.missing && !is_there) return failed(*extent.missing);
+  auto positions = StartingOffsets(*consume, std::move(extent.starts), extent.ends);
+  if (!positions) return UsageError(positions.error());
+  if (consume->partition) extent.missing.reset();
+  if (extent.missing) {
+    PrintMessage("not every partition can be read: " + extent.missing->Describe());
+  }
+  client::TopicReader reader(cluster, consume->topic, std::move(*positions));
+  reader.limits.committed_only = consume->committed_only;
+  if (auto read = Read(reader, *consume, extent.ends, PatienceOf(setup->options)); !read) {
+    return failed(read.error());
+  }
+  return extent.missing ? failed(*extent.missing) : kExitOk;
+}
+
+std::vector<Option> ConsumeOptions(const Option& topic) {
+  return {topic,
+          {.name = "--partition", .value = "N", .help = "Only this partition"},
+          {.name = "--offset",
+           .short_name = "-o",
+           .value = "WHERE",
+           .help = "start, end, an offset, or -N: N offsets before the end",
+           .default_value = "start"},
+          {.name = "--since",
+           .value = "TIME",
+           .help = "Start at the first record from then on: 2026-11-21T17:05 (UTC), 15m ago as "
+                   "15m, or milliseconds since 1970"},
+          {.name = "--num", .short_name = "-n", .value = "N", .help = "End after N records"},
+          {.name = "--follow", .short_name = "-f", .help = "Wait for new records at the end"},
+          {.name = "--read-committed",
+           .help = "Leave out aborted transactions, and stay before the first open one"},
+          {.name = "--key-separator",
+           .short_name = "-K",
+           .value = "TEXT",
+           .help = "Print each record's key and this before its value"},
+          {.name = "--format-string",
+           .value = "TEXT",
+           .help = "Print each record so, as kcat -f: %k key, %s value, %K %S their sizes, %t "
+                   "topic, %p partition, %o offset, %T timestamp, %h headers, \\n"},
+          {.name = "--group",
+           .short_name = "-g",
+           .value = "GROUP",
+           .help = "Read as a member of this consumer group and commit what was printed; --offset "
+                   "start or end is for partitions without a committed offset"},
+          {.name = "--assignor",
+           .value = "range|sticky",
+           .help = "How the group shares the partitions; may be given again, the first that all "
+                   "members have is taken",
+           .repeated = true},
+          {.name = "--instance-id",
+           .value = "ID",
+           .help = "A static member: keeps its partitions when it is restarted in time"},
+          {.name = "--session-timeout-ms",
+           .value = "MS",
+           .help = "A member that is silent for longer is out of the group",
+           .default_value = "45000"}};
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,60 @@
+// AclStore: a set of ACLs, ordered for the question what one principal may do.
+//
+//   principal ──▶ (resource type, pattern type, name) ──▶ (host, operation, permission), sorted
+//
+// Any thread; copies share what they have in common (persistent_map.h). Invariants:
+// 1. No principal is without a pattern and no pattern without a rule: equal sets are equal stores.
+// 2. Allows and AllowsAny allocate nothing, and read only the ACLs of the caller and of User:*.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "metadata/acl/acl.h"
+#include "metadata/acl/caller.h"
+#include "metadata/persistent_map.h"
+
+namespace kronika::metadata {
+
+class AclStore {
+ public:
+  std::size_t size() const { return size_; }
+  bool Contains(const Acl& acl) const;
+  // False if the store is as before.
+  bool Add(const Acl& acl);
+  bool Remove(const Acl& acl);
+  // Sorted, so the ACLs of one resource stand together.
+  std::vector<Acl> Find(const AclFilter& filter) const;
+
+  // What the ACLs alone say; rights.h has the whole decision.
+  bool Allows(const Caller& caller, Operation operation, Resource resource) const;
+  bool AllowsAny(const Caller& caller, Operation operation, ResourceType type) const;
+
+  // Calls visit(acl, added) for each ACL that only one of the two has.
+  static void Diff(const AclStore& before, const AclStore& after,
+                   const std::function<void(const Acl&, bool)>& visit);
+  bool operator==(const AclStore&) const = default;
+
+ private:
+  struct Rule {
+    std::string host;
+    Operation operation;
+    Permission permission;
+    auto operator<=>(const Rule&) const = default;
+  };
+  using Rules = std::vector<Rule>;
+  using Pattern = std::tuple<ResourceType, PatternType, std::string>;
+  using Patterns = PersistentMap<Pattern, std::shared_ptr<const Rules>>;
+  class Search;
+
+  const Rules* RulesAt(const Acl& acl) const;
+  void SetRulesAt(const Acl& acl, Rules rules);
+
+  PersistentMap<std::string, Patterns> principals_;
+  std::size_t size_ = 0;
+};
+
+}  // namespace kronika::metadata

@@ -1,0 +1,48 @@
+// Broker configs that are set while the cluster runs, for one broker or for all, and what they come
+// to on a broker over its node file.
+//
+//   set for this broker ─▶ set for all brokers ─▶ its node file ─▶ the tables' defaults
+//
+// Pure functions; any thread. Source: Kafka's dynamic broker configs (KIP-226): what it changes
+// without a restart is changed so here, too.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "metadata/configs/broker_configs.h"
+#include "metadata/configs/topic_configs.h"
+#include "metadata/image/image.h"
+
+namespace kronika::metadata {
+
+inline constexpr std::string_view kSendingRate = "leader.replication.throttled.rate";
+inline constexpr std::string_view kReceivingRate = "follower.replication.throttled.rate";
+
+// Of a broker config of the tables: a broker's own, or under its broker's name the default of a
+// topic config. None: no table has it.
+std::optional<ConfigDefinition> FindBrokerConfig(std::string_view name);
+
+// Whether a change counts without a restart.
+bool IsDynamicBrokerConfig(std::string_view name);
+
+// The value that was set, and whether for this broker or for all. None: that of the node file
+// counts.
+struct DynamicValue {
+  std::string value;
+  ConfigSource source = ConfigSource::kDynamicBroker;
+};
+std::optional<DynamicValue> DynamicBrokerConfig(const Image& image, BrokerId broker,
+                                                std::string_view name);
+
+// The number in force; `node_file`: what the broker was started with.
+std::int64_t NumberInForce(const Image& image, BrokerId broker, std::string_view name,
+                           std::int64_t node_file);
+BrokerSettings SettingsInForce(const Image& image, BrokerId broker, BrokerSettings node_file);
+
+// Defaults on this broker for configs that a topic does not set, under the names of topic configs.
+TopicDefaults DynamicTopicDefaults(const Image& image, BrokerId broker);
+ConfigMap TopicDefaultsInForce(const Image& image, BrokerId broker, const ConfigMap& node_file);
+
+}  // namespace kronika::metadata

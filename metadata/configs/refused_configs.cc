@@ -1,0 +1,62 @@
+// The table; see refused_configs.h.
+#include "metadata/configs/refused_configs.h"
+
+#include <algorithm>
+
+namespace kronika::metadata {
+namespace {
+
+constexpr std::string_view kListeners =
+    "listeners are in the node file (listeners, advertised_listeners): change it and restart the "
+    "broker";
+constexpr std::string_view kThreads = "the broker has no such threads to count";
+constexpr std::string_view kBuffer =
+    "compaction has no such buffer: log.cleaner.dedupe.buffer.size "
+    "bounds its memory";
+
+constexpr RefusedConfig kRefusedConfigs[] = {
+    {"advertised.listeners", kListeners},
+    {"background.threads", kThreads},
+    {"listener.security.protocol.map", "set listener_protocols in the node file"},
+    {"listeners", kListeners},
+    {"log.cleaner.io.buffer.load.factor", kBuffer},
+    {"log.cleaner.io.buffer.size", kBuffer},
+    {"log.cleaner.threads", kThreads},
+    {"log.retention.hours", "set log.retention.ms"},
+    {"log.retention.minutes", "set log.retention.ms"},
+    {"log.roll.hours", "set log.roll.ms"},
+    {"max.connections.per.ip.overrides", "max.connections.per.ip holds for all addresses alike"},
+    {"max.incremental.fetch.session.cache.slots",
+     "every client connection may have a fetch session; none is evicted"},
+    {"metric.reporters", "metrics are read from /metrics at the admin port"},
+    {"num.io.threads", kThreads},
+    {"num.network.threads", kThreads},
+    {"num.recovery.threads.per.data.dir", kThreads},
+    {"num.replica.fetchers", kThreads},
+    {"principal.builder.class", "set tls_principal_rules in the node file"},
+    {"remote.log.*", "there is no tiered storage"},
+    {"sasl.*", "logins are set up in the node file (docs/login.md)"},
+    {"ssl.*", "TLS is set up in the node file (docs/encryption.md)"},
+    {"transaction.partition.verification.enable",
+     "leaders always ask the coordinator before they open a transaction"},
+};
+
+bool Means(std::string_view pattern, std::string_view name) {
+  if (!pattern.ends_with('*')) return pattern == name;
+  pattern.remove_suffix(1);
+  return name.starts_with(pattern);
+}
+
+}  // namespace
+
+std::span<const RefusedConfig> RefusedConfigs() {
+  return kRefusedConfigs;
+}
+
+const RefusedConfig* FindRefusedConfig(std::string_view name) {
+  const auto* found =
+      std::ranges::find_if(kRefusedConfigs, [&](const auto& row) { return Means(row.name, name); });
+  return found == std::end(kRefusedConfigs) ? nullptr : found;
+}
+
+}  // namespace kronika::metadata

@@ -1,0 +1,116 @@
+#include "metadata/configs/topic_configs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "base/check.h"
+#include "base/planted.h"
+
+namespace kronika::metadata {
+namespace {
+
+constexpr std::string_view kNoLimit = "-1";
+// Those that compression.type may name, at their numbers in Kafka's batches.
+constexpr std::array<std::string_view, 5> kCodecs = {"uncompressed", "gzip", "snappy", "lz4",
+                                                     "zstd"};
+
+// Not in the table, since it has no default that a node file or a broker could set.
+constexpr ConfigDefinition kRestore = {
+    .name = kRestoreConfig,
+    .documentation =
+        "Set by `kronika restore` and `kronika import` until the topic is whole. Meanwhile it "
+        "takes no producer, and is neither compacted nor expired."};
+
+// Whether the topic goes by no default there: nothing of it is deleted unasked.
+bool KeepsAll(const Topic& topic, std::string_view name) {
+  const bool limit = name == "retention.ms" || name == "retention.bytes";
+  return topic.keeps_all && limit && !topic.Config(name);
+}
+
+std::string_view ValueInForce(std::string_view name, const Topic& topic,
+                              const ConfigMap& defaults) {
+  if (const std::string* own = topic.Config(name)) return *own;
+  if (KeepsAll(topic, name)) return kNoLimit;
+  if (const auto found = defaults.find(name); found != defaults.end()) return found->second;
+  const ConfigDefinition* definition = FindConfig(TopicConfigs(), name);
+  KRONIKA_CHECK(definition != nullptr);
+  return definition->default_value;
+}
+
+}  // namespace
+
+const ConfigDefinition* FindTopicConfig(std::string_view name) {
+  return name == kRestoreConfig ? &kRestore : FindConfig(TopicConfigs(), name);
+}
+
+TopicSettings ResolveSettings(const Topic& topic, const ConfigMap& defaults) {
+  auto number = [&](std::string_view name) {
+    return ConfigAsInt(ValueInForce(name, topic, defaults));
+  };
+  const std::string_view policy = ValueInForce("cleanup.policy", topic, defaults);
+  const bool compacts = policy.find("compact") != std::string_view::npos;
+  const bool deletes = !topic.internal() && (!compacts || policy.contains("delete"));
+  const bool restoring = !topic.internal() && topic.Config(kRestoreConfig) != nullptr;
+  const bool cleans = !restoring || KRONIKA_PLANTED("cleaned-while-restored");
+  const std::string_view compression = ValueInForce("compression.type", topic, defaults);
+  const auto codec = std::ranges::find(kCodecs, compression);
+  const auto level = FindConfig(TopicConfigs(), fmt::format("compression.{}.level", compression));
+  return {
+      .min_insync_replicas = static_cast<std::int32_t>(number("min.insync.replicas")),
+      .message_bytes_max = static_cast<std::int32_t>(number("max.message.bytes")),
+      // A coordinator has to write its records also when its clock is wrong.
+      .timestamp_before_max_ms =
+          topic.internal() ? INT64_MAX : number("message.timestamp.before.max.ms"),
+      .timestamp_after_max_ms =
+          topic.internal() ? INT64_MAX : number("message.timestamp.after.max.ms"),
+      .log_append_time = ValueInForce("message.timestamp.type", topic, defaults) == "LogAppendTime",
+      .codec = static_cast<std::int8_t>(codec == kCodecs.end() ? -1 : codec - kCodecs.begin()),
+      .compression_level = level ? static_cast<std::int32_t>(number(level->name)) : 0,
+      .segment_bytes = number("segment.bytes"),
+      .segment_ms = number("segment.ms"),
+      .index_interval_bytes = static_cast<std::int32_t>(number("index.interval.bytes")),
+      .compacts = compacts && cleans,
+      .deletes = deletes && cleans,
+      .retention_ms = number("retention.ms"),
+      .retention_bytes = number("retention.bytes"),
+      .dirty_ratio_min = ConfigAsRatio(ValueInForce("min.cleanable.dirty.ratio", topic, defaults)),
+      .compaction_lag_min_ms = number("min.compaction.lag.ms"),
+      .compaction_lag_max_ms = number("max.compaction.lag.ms"),
+      .delete_retention_ms = number("delete.retention.ms"),
+      .restoring = restoring};
+}
+
+std::vector<DescribedConfig> DescribeTopicConfigs(const Topic& topic, const ConfigMap& node_file,
+                                                  const TopicDefaults& dynamic) {
+  std::vector<DescribedConfig> out;
+  for (const auto& definition : TopicConfigs()) {
+    DescribedConfig described{.definition = &definition};
+    auto add = [&](std::string_view name, std::string_view value, ConfigSource source) {
+      described.synonyms.push_back(
+          {.name = std::string(name), .value = std::string(value), .source = source});
+    };
+    if (const std::string* own = topic.Config(definition.name)) {
+      add(definition.name, *own, ConfigSource::kDynamicTopic);
+    } else if (KeepsAll(topic, definition.name)) {
+      add(definition.name, kNoLimit, ConfigSource::kDynamicTopic);
+    }
+    const auto add_default = [&](const ConfigMap& defaults, ConfigSource source) {
+      const auto found = defaults.find(definition.name);
+      if (found != defaults.end()) add(definition.synonym, found->second, source);
+    };
+    add_default(dynamic.of_broker, ConfigSource::kDynamicBroker);
+    add_default(dynamic.of_all, ConfigSource::kDynamicDefaultBroker);
+    add_default(node_file, ConfigSource::kStaticBroker);
+    add(definition.synonym, definition.default_value, ConfigSource::kDefault);
+    described.value = described.synonyms.front().value;
+    described.source = described.synonyms.front().source;
+    out.push_back(std::move(described));
+  }
+  if (const std::string* mark = topic.Config(kRestoreConfig))
+    out.push_back({.definition = &kRestore, .value = *mark, .source = ConfigSource::kDynamicTopic});
+  return out;
+}
+
+}  // namespace kronika::metadata

@@ -1,0 +1,206 @@
+// What is refused, and which records follow; see access_changes.h.
+#include "metadata/controller/access_changes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "base/text/utf8.h"
+#include "metadata/image/format_version.h"
+#include "metadata/image/rights.h"
+#include "metadata/store/codec.h"
+
+namespace kronika::metadata {
+namespace {
+
+constexpr std::size_t kTextBytesMax = 4096;  // of a name, a principal or a salt
+// Of one request; they bound the time that it takes on the loop.
+constexpr std::size_t kRecordsMax = 10'000;
+constexpr std::size_t kAclsSearchedMax = 2'000'000;
+
+Refusal Invalid(std::string text) {
+  return {.code = RefusalCode::kInvalidRequest, .text = std::move(text)};
+}
+
+Refusal Unacceptable(std::string text) {
+  return {.code = RefusalCode::kUnacceptableCredential, .text = std::move(text)};
+}
+
+bool IsName(std::string_view text) {
+  return !text.empty() && text.size() <= kTextBytesMax && IsUtf8(text) && !text.contains('\0');
+}
+
+std::string NameRule(std::string_view what) {
+  return fmt::format("{} must be 1 to {} bytes of UTF-8 text", what, kTextBytesMax);
+}
+
+template <class AclOrFilter>
+Refusal Malformed(std::string_view what, const AclOrFilter& in) {
+  return Invalid(fmt::format(
+      "Invalid {}: resource type {}, pattern type {}, operation {}, permission {}", what,
+      NameOf(in.type), NameOf(in.pattern), NameOf(in.operation), NameOf(in.permission)));
+}
+
+std::optional<Refusal> Check(const AclAdded& change) {
+  const Acl& acl = change.acl;
+  if (!IsWellFormed(acl)) return Malformed("ACL", acl);
+  if (acl.type == ResourceType::kCluster && acl.name != kClusterResource.name)
+    return Invalid(fmt::format("The cluster's name in an ACL is {}", kClusterResource.name));
+  if (!IsName(acl.name)) return Invalid(NameRule("A resource's name"));
+  if (!IsName(acl.principal)) return Invalid(NameRule("A principal"));
+  if (!acl.principal.contains(':'))
+    return Invalid(fmt::format("The principal lacks its type: write User:{}", acl.principal));
+  // Kafka takes any text, and a DENY with it denies nobody.
+  if (acl.host != kWildcard && (acl.host.empty() || NormalAddress(acl.host) != acl.host))
+    return Invalid("The host of an ACL is * or one IP address, not a name or a range");
+  return std::nullopt;
+}
+
+std::optional<Refusal> Check(const AclFilter& filter) {
+  if (!IsWellFormed(filter)) return Malformed("filter", filter);
+  return std::nullopt;
+}
+
+std::optional<Refusal> Check(const VerifierSet& change) {
+  const ScramVerifier& verifier = change.verifier;
+  if (auto wrong = CheckUser(change.user, verifier.mechanism)) return wrong;
+  if (verifier.iterations < kScramIterationsMin || verifier.iterations > kScramIterationsMax) {
+    return Unacceptable(fmt::format("Too {} iterations: give {} to {}",
+                                    verifier.iterations < kScramIterationsMin ? "few" : "many",
+                                    kScramIterationsMin, kScramIterationsMax));
+  }
+  if (verifier.salt.empty() || verifier.salt.size() > kTextBytesMax)
+    return Unacceptable(fmt::format("A salt must have 1 to {} bytes", kTextBytesMax));
+  const std::size_t bytes = ScramKeyBytes(verifier.mechanism);
+  if (verifier.stored_key.size() != bytes || verifier.server_key.size() != bytes)
+    return Unacceptable(
+        fmt::format("A salted password of {} must have {} bytes", Name(verifier.mechanism), bytes));
+  return std::nullopt;
+}
+
+std::optional<Refusal> Check(const VerifierRemoved& change) {
+  return CheckUser(change.user, change.mechanism);
+}
+
+class Planner {
+ public:
+  Planner(const Image& image, Records& records) : image_(image), records_(records) {}
+
+  AccessResult operator()(const AclAdded& change) {
+    searched_ += Neighbours(change.acl)++;
+    if (!image_.acls.Contains(change.acl) && acls_.insert(change.acl).second)
+      records_.emplace_back(change);
+    return {};
+  }
+
+  AccessResult operator()(const AclFilter& filter) {
+    AccessResult result{.removed = image_.acls.Find(filter)};
+    matched_ += result.removed.size();
+    searched_ += filter.IsNarrow()
+                     ? Neighbours({filter.type, filter.pattern, *filter.name, *filter.principal})
+                     : image_.acls.size();
+    for (const Acl& acl : result.removed) {
+      if (acls_.insert(acl).second) records_.emplace_back(AclRemoved{acl});
+    }
+    return result;
+  }
+
+  AccessResult operator()(const VerifierSet& change) {
+    records_.emplace_back(change);
+    return {};
+  }
+
+  AccessResult operator()(const VerifierRemoved& change) {
+    if (!image_.FindVerifier(change.user, change.mechanism)) {
+      return {.refusal =
+                  Refusal{.code = RefusalCode::kUnknownUser,
+                          .text = "Attempt to delete a user credential that does not exist"}};
+    }
+    if (removed_users_.emplace(change.user, change.mechanism).second) records_.emplace_back(change);
+    return {};
+  }
+
+  bool TooMuch() const {
+    return std::max(records_.size(), matched_) > kRecordsMax || searched_ > kAclsSearchedMax;
+  }
+
+ private:
+  // How many ACLs have this principal and resource: each change of one goes through them all.
+  std::size_t& Neighbours(const Acl& acl) {
+    const auto [place, is_new] =
+        neighbours_.try_emplace({acl.type, acl.pattern, acl.name, acl.principal});
+    if (is_new)
+      place->second = image_.acls.Find({acl.type, acl.pattern, acl.name, acl.principal}).size();
+    return place->second;
+  }
+
+  const Image& image_;
+  Records& records_;
+  std::set<Acl> acls_;  // that have a record
+  std::set<std::pair<std::string, ScramMechanism>> removed_users_;
+  std::map<Acl, std::size_t> neighbours_;
+  std::size_t matched_ = 0;
+  std::size_t searched_ = 0;
+};
+
+}  // namespace
+
+std::optional<Refusal> CheckUser(const std::string& user, ScramMechanism mechanism) {
+  if (!IsName(user)) return Unacceptable(NameRule("A user's name"));
+  if (std::ranges::count(kScramMechanisms, mechanism) == 0)
+    return Refusal{.code = RefusalCode::kUnknownMechanism, .text = "Unknown SCRAM mechanism"};
+  // Rights that are meant for such a user would go to everybody.
+  if (const std::string principal = "User:" + user;
+      principal == kEveryUser || principal == kAnonymous)
+    return Unacceptable(
+        fmt::format("{} has a meaning of its own in ACLs: choose another name", principal));
+  return std::nullopt;
+}
+
+std::optional<Refusal> CheckAccessChange(const AccessChange& change) {
+  return std::visit([](const auto& one) { return Check(one); }, change);
+}
+
+Result<AccessPlan> ChangeAccess(const ControllerView& view, std::span<const AccessChange> changes) {
+  KRONIKA_TRY(NeedsFormatVersion(view.image, kVersionOfRights));
+  AccessPlan plan;
+  Planner planner(view.image, plan.records);
+  for (const AccessChange& change : changes) {
+    const auto wrong = CheckAccessChange(change);
+    plan.results.push_back(wrong ? AccessResult{.refusal = wrong} : std::visit(planner, change));
+    if (planner.TooMuch()) break;
+  }
+  // A part is not done: it could hold an ALLOW without the DENY that was meant to narrow it.
+  if (planner.TooMuch() || EncodeRecords(plan.records).size() > view.entry_bytes_max) {
+    return Fail(
+        ErrorCode::kInvalidArgument,
+        "too much for one request, so nothing was changed: send fewer changes or narrower filters");
+  }
+  return plan;
+}
+
+std::optional<Refusal> CheckRightsMode(const ControllerView& view, std::string_view subject,
+                                       const std::optional<std::string>& value) {
+  if (!IsAllowed(view.image, view.caller, Operation::kAlter, kClusterResource))
+    return Denial(RefusalCode::kClusterDenied);
+  if (!subject.empty())
+    return Invalid(fmt::format(
+        "{} holds for the whole cluster: set it as the default of all brokers", kRightsConfig));
+  if (const Status known = NeedsFormatVersion(view.image, kVersionOfRights); !known)
+    return Refusal{.code = RefusalCode::kUnsupportedVersion, .text = known.error().text};
+  const auto has = [&](Operation operation) {
+    return HasRight(view.image, view.caller, operation, kClusterResource);
+  };
+  const bool could_undo = has(Operation::kAlter) && has(Operation::kAlterConfigs);
+  if (value != NameOf(RightsMode::kEnforce) || could_undo) return std::nullopt;
+  return Refusal{
+      .code = RefusalCode::kInvalidConfig,
+      .text = fmt::format("enforced rights would lock you out: {} lacks ALTER or ALTER_CONFIGS on "
+                          "the cluster. Log in as a super user, or as a user who has both "
+                          "(`kronika acl add --user NAME --cluster --operation all`)",
+                          view.caller.principal)};
+}
+
+}  // namespace kronika::metadata

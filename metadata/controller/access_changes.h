@@ -1,0 +1,41 @@
+// The controller's decisions about users, ACLs and the rights mode.
+//
+// Pure functions; any thread. Source: Kafka's CreateAcls, DeleteAcls and AlterUserScramCredentials.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "metadata/controller/controller.h"
+
+namespace kronika::metadata {
+
+// A filter stands for the removal of the ACLs that it matches.
+using AccessChange = std::variant<AclAdded, AclFilter, VerifierSet, VerifierRemoved>;
+
+struct AccessResult {
+  std::optional<Refusal> refusal = {};
+  std::vector<Acl> removed = {};  // by a filter
+};
+
+struct AccessPlan {
+  Records records;
+  std::vector<AccessResult> results;  // one a change, in order
+};
+
+// What is wrong with a change in any cluster. Only a change that passes can be encoded.
+std::optional<Refusal> CheckAccessChange(const AccessChange& change);
+std::optional<Refusal> CheckUser(const std::string& user, ScramMechanism mechanism);
+
+// Each change is judged by the image as it is, and all that pass are one batch. An error means that
+// nothing is done. kUnsupported: the metadata version; kInvalidArgument: too much at once.
+Result<AccessPlan> ChangeAccess(const ControllerView& view, std::span<const AccessChange> changes);
+
+// Whether the view's caller may give kRightsConfig of `subject` this value; none stands for "off".
+std::optional<Refusal> CheckRightsMode(const ControllerView& view, std::string_view subject,
+                                       const std::optional<std::string>& value);
+
+}  // namespace kronika::metadata

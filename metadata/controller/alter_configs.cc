@@ -1,0 +1,280 @@
+// Which change is taken, and what it becomes; see alter_configs.h.
+#include "metadata/controller/alter_configs.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <ranges>
+#include <set>
+
+#include "metadata/configs/broker_configs.h"
+#include "metadata/configs/live_configs.h"
+#include "metadata/configs/refused_configs.h"
+#include "metadata/controller/access_changes.h"
+#include "metadata/controller/batch_limits.h"
+#include "metadata/controller/moves.h"
+#include "metadata/controller/refuse.h"
+#include "metadata/controller/topic_rules.h"
+#include "metadata/image/rights.h"
+
+namespace kronika::metadata {
+namespace {
+
+constexpr std::string_view kMessageBytes = "message.max.bytes";
+// Kafka's reassignment tool clears it with the others. It is about moving between the directories
+// of one broker, of which there is one here.
+constexpr std::string_view kBetweenDirectories = "replica.alter.log.dirs.io.max.bytes.per.second";
+
+// With the nearest name that there is.
+Refusal RefuseUnknown(std::span<const ConfigDefinition> table, const std::string& name) {
+  return Refuse(RefusalCode::kInvalidConfig, CheckConfigs(table, {{name, ""}}).error().text);
+}
+
+// A broker's own configs, and the defaults of topics under its names for them.
+std::vector<ConfigDefinition> AllOfBroker() {
+  std::vector<ConfigDefinition> out(BrokerConfigs().begin(), BrokerConfigs().end());
+  for (const auto& config : TopicConfigs()) out.push_back({.name = config.synonym});
+  out.push_back({.name = kRightsConfig});
+  return out;
+}
+
+using TopicValues = std::map<std::string, std::string, std::less<>>;
+
+// The value that a list has after `change`: items are added once, and taken out wherever they are.
+std::string ChangedList(std::string_view now, const ConfigChange& change) {
+  std::vector<std::string> items;
+  for (const auto part : std::views::split(now, ',')) {
+    if (!part.empty()) items.emplace_back(part.begin(), part.end());
+  }
+  for (const auto part : std::views::split(*change.value, ',')) {
+    std::string item(part.begin(), part.end());
+    const bool there = std::ranges::find(items, item) != items.end();
+    if (change.operation == ConfigOperation::kSubtract) {
+      std::erase(items, item);
+    } else if (!there && !item.empty()) {
+      items.push_back(std::move(item));
+    }
+  }
+  return fmt::format("{}", fmt::join(items, ","));
+}
+
+// The value to check and keep, where the config is `now`; none: it goes back to its default.
+std::optional<Refusal> Change(const ConfigDefinition& known, const ConfigChange& change,
+                              std::string_view now, std::optional<std::string>& value) {
+  const bool edits = change.operation == ConfigOperation::kAppend ||
+                     change.operation == ConfigOperation::kSubtract;
+  if (change.operation == ConfigOperation::kDelete) return std::nullopt;
+  if (!change.value) {
+    return Refuse(RefusalCode::kInvalidConfig,
+                  fmt::format("Null value not supported for configs: {}", change.name));
+  }
+  if (edits && known.type != ConfigType::kList) {
+    return Refuse(RefusalCode::kInvalidConfig,
+                  fmt::format("{} is no list: it can be set or deleted", change.name));
+  }
+  value = edits ? ChangedList(now, change) : *change.value;
+  return std::nullopt;
+}
+
+// An internal topic is read by the last record of each key, so it has to stay compacted.
+std::optional<Refusal> CheckInternal(const Topic& topic, const TopicValues& values) {
+  const auto policy = values.find("cleanup.policy");
+  if (!topic.internal() || (policy != values.end() && policy->second == "compact"))
+    return std::nullopt;
+  return Refuse(RefusalCode::kInvalidConfig,
+                fmt::format("{} is an internal topic: its cleanup.policy stays compact, as the "
+                            "coordinators' state would be deleted",
+                            topic.name));
+}
+
+// Only a new topic gets the mark, and a tool that does not know it does not take it away.
+std::optional<Refusal> KeepRestoreMark(const Topic& topic, const AlterRequest& request,
+                                       TopicValues& values) {
+  const std::string* mark = topic.Config(kRestoreConfig);
+  if (mark && request.replaces_all) values.emplace(kRestoreConfig, *mark);
+  const auto wanted = values.find(kRestoreConfig);
+  if (wanted == values.end() || (mark && *mark == wanted->second)) return std::nullopt;
+  return Refuse(RefusalCode::kInvalidConfig,
+                fmt::format("{} is set only when a restore creates its topic", kRestoreConfig));
+}
+
+std::vector<std::vector<BrokerId>> PlacesOfAll(const Topic& topic) {
+  std::vector<std::vector<BrokerId>> out;
+  for (const auto& partition : topic.partitions)
+    out.push_back(PlacesOf(partition->members).replicas);
+  return out;
+}
+
+std::optional<Refusal> PlanTopic(const ControllerView& view, const Topic& topic,
+                                 const AlterRequest& request, Records& records) {
+  TopicValues own;
+  for (const auto& config : topic.configs) own[config.name] = config.value;
+  TopicValues wanted = request.replaces_all ? TopicValues() : own;
+  std::vector<std::pair<std::string, std::optional<std::string>>> given;
+  std::set<std::string_view> named;
+  for (const auto& change : request.changes) {
+    if (!named.insert(change.name).second) {
+      return Refuse(RefusalCode::kInvalidRequest,
+                    fmt::format("{} is in the request more than once", change.name));
+    }
+    std::optional<std::string> value;
+    const ConfigDefinition* known = FindTopicConfig(change.name);
+    if (!known) return RefuseUnknown(TopicConfigs(), change.name);
+    const auto now = own.find(change.name);
+    const std::string_view current = now == own.end() ? known->default_value : now->second;
+    if (auto wrong = Change(*known, change, current, value)) return wrong;
+    wanted.erase(change.name);
+    if (value) given.emplace_back(change.name, std::move(value));
+  }
+  CheckedConfigs checked = CheckTopicConfigs(given);
+  if (checked.refusal) return std::move(checked.refusal);
+  if (auto large = CheckBatchBytes(view, checked.configs, PlacesOfAll(topic))) return large;
+  for (auto& config : checked.configs) wanted[config.name] = std::move(config.value);
+  if (auto wrong = CheckInternal(topic, wanted)) return wrong;
+  if (auto wrong = KeepRestoreMark(topic, request, wanted)) return wrong;
+  const auto set = [&](const std::string& name, std::optional<std::string> value) {
+    records.emplace_back(ConfigSet{.scope = ConfigScope::kTopic,
+                                   .subject = topic.name,
+                                   .name = name,
+                                   .value = std::move(value)});
+  };
+  for (const auto& [name, value] : own) {
+    if (!wanted.contains(name)) set(name, std::nullopt);
+  }
+  for (const auto& [name, value] : wanted) {
+    const auto now = own.find(name);
+    if (now == own.end() || now->second != value) set(name, value);
+  }
+  return std::nullopt;
+}
+
+std::optional<Refusal> CheckBroker(const Image& image, const std::string& subject) {
+  if (subject.empty()) return std::nullopt;
+  std::int32_t id = -1;
+  const auto* end = subject.data() + subject.size();
+  const auto parsed = std::from_chars(subject.data(), end, id);
+  const Broker* broker =
+      parsed.ec == std::errc() && parsed.ptr == end ? image.FindBroker({id}) : nullptr;
+  if (broker && broker->registered) return std::nullopt;
+  return Refuse(RefusalCode::kInvalidRequest, fmt::format("There is no broker {}.", subject));
+}
+
+// Brings the new value into its normal form, or refuses it. A change without a value resets the
+// config.
+std::optional<Refusal> CheckBrokerValue(const ControllerView& view, const ConfigDefinition& known,
+                                        std::optional<std::string>& value) {
+  if (!value) return std::nullopt;
+  *value = NormalConfigValue(known, *value);
+  if (auto checked = CheckConfig(known, *value); !checked)
+    return Refuse(RefusalCode::kInvalidConfig, checked.error().text);
+  if (known.name != kMessageBytes) return std::nullopt;
+  return CheckBatchBytes(view, static_cast<std::uint64_t>(ConfigAsInt(*value)),
+                         view.image.RegisteredBrokers());
+}
+
+class BrokerPlanner {
+ public:
+  BrokerPlanner(const ControllerView& view, const AlterRequest& request)
+      : view_(view), request_(request) {}
+
+  std::optional<Refusal> Plan(Records& records) {
+    if (auto wrong = CheckBroker(view_.image, request_.subject)) return wrong;
+    for (const auto& change : request_.changes) {
+      if (!named_.insert(change.name).second) {
+        return Refuse(RefusalCode::kInvalidRequest,
+                      fmt::format("{} is in the request more than once", change.name));
+      }
+      if (auto wrong = Take(change)) return wrong;
+    }
+    if (request_.replaces_all) {
+      view_.image.broker_configs.ForEach([&](const auto& key, const std::string&) {
+        // A tool that does not know the rights mode must not switch it off by leaving it out.
+        if (key.second == kRightsConfig) return;
+        if (key.first == request_.subject && !named_.contains(key.second))
+          Set(key.second, std::nullopt);
+      });
+    }
+    records.insert(records.end(), planned_.begin(), planned_.end());
+    return std::nullopt;
+  }
+
+ private:
+  const std::string* Now(std::string_view name) const {
+    return view_.image.broker_configs.Find(std::pair(request_.subject, std::string(name)));
+  }
+
+  void Set(std::string_view name, std::optional<std::string> value) {
+    const std::string* now = Now(name);
+    if (value ? now && *now == *value : now == nullptr) return;
+    planned_.emplace_back(ConfigSet{.scope = ConfigScope::kBroker,
+                                    .subject = request_.subject,
+                                    .name = std::string(name),
+                                    .value = std::move(value)});
+  }
+
+  std::optional<Refusal> Take(const ConfigChange& change) {
+    if (change.name == kBetweenDirectories) {
+      if (change.operation == ConfigOperation::kDelete) return std::nullopt;
+      return Refuse(RefusalCode::kInvalidConfig,
+                    "a broker has one data directory: nothing moves between directories");
+    }
+    const auto known = FindBrokerConfig(change.name);
+    const auto* refused = FindRefusedConfig(change.name);
+    if (!known && refused) {
+      return Refuse(RefusalCode::kInvalidRequest,
+                    fmt::format("{} cannot be changed: {}", change.name, refused->why));
+    }
+    if (!known) return RefuseUnknown(AllOfBroker(), change.name);
+    if (!IsDynamicBrokerConfig(change.name)) {
+      return Refuse(RefusalCode::kInvalidRequest,
+                    fmt::format("{} is read when a broker starts: set it in the node files under "
+                                "broker_defaults and restart the brokers",
+                                change.name));
+    }
+    const std::string* now = Now(change.name);
+    std::optional<std::string> value;
+    const std::string_view current = now ? std::string_view(*now) : known->default_value;
+    if (auto wrong = Change(*known, change, current, value)) return wrong;
+    if (auto wrong = CheckBrokerValue(view_, *known, value)) return wrong;
+    if (change.name == kRightsConfig) {
+      if (auto wrong = CheckRightsMode(view_, request_.subject, value)) return wrong;
+    }
+    Set(change.name, std::move(value));
+    return std::nullopt;
+  }
+
+  const ControllerView& view_;
+  const AlterRequest& request_;
+  std::set<std::string, std::less<>> named_;
+  Records planned_;
+};
+
+}  // namespace
+
+AlterPlan AlterConfigs(const ControllerView& view, std::span<const AlterRequest> requests) {
+  AlterPlan plan;
+  for (const auto& request : requests) {
+    const bool of_broker = request.scope == ConfigScope::kBroker;
+    const Resource resource =
+        of_broker ? kClusterResource : Resource{ResourceType::kTopic, request.subject};
+    if (!IsAllowed(view.image, view.caller, Operation::kAlterConfigs, resource)) {
+      plan.refusals.emplace_back(
+          Denial(of_broker ? RefusalCode::kClusterDenied : RefusalCode::kTopicDenied));
+      continue;
+    }
+    if (of_broker) {
+      plan.refusals.push_back(BrokerPlanner(view, request).Plan(plan.records));
+      continue;
+    }
+    const TopicPtr topic = view.image.FindTopic(request.subject);
+    plan.refusals.push_back(
+        topic ? PlanTopic(view, *topic, request, plan.records)
+              : Refuse(RefusalCode::kUnknownTopic, "This server does not host this topic."));
+  }
+  return plan;
+}
+
+}  // namespace kronika::metadata

@@ -1,0 +1,23 @@
+// Which brokers may get replicas of new partitions. Pure; any thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "metadata/controller/controller.h"
+#include "metadata/controller/placement.h"
+
+namespace kronika::metadata {
+
+struct Candidates {
+  std::vector<PlacementBroker> brokers;
+  std::string left_out;  // registered brokers that are not among them, for people
+};
+Candidates CandidatesFor(const ControllerView& view);
+
+// New partitions with replicas on these brokers, as a record names them; `next` goes on behind
+// their groups.
+std::vector<PartitionPlaced> PlacedOn(const std::vector<std::vector<BrokerId>>& brokers,
+                                      GroupId& next);
+
+}  // namespace kronika::metadata

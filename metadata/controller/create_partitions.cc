@@ -1,0 +1,149 @@
+// CreatePartitions as a decision: a topic gets more partitions, with as many replicas as its first
+// one has; see controller.h.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "metadata/controller/batch_limits.h"
+#include "metadata/controller/candidates.h"
+#include "metadata/controller/controller.h"
+#include "metadata/controller/moves.h"
+#include "metadata/controller/placement.h"
+#include "metadata/controller/refuse.h"
+#include "metadata/image/format_version.h"
+#include "metadata/image/rights.h"
+
+namespace kronika::metadata {
+namespace {
+
+constexpr std::int32_t kAddedPerRequestMax = 10'000;
+
+std::size_t FactorOf(const Topic& topic) {
+  const GroupMembers& members = topic.partitions.front()->members;
+  return members.wish ? members.wish->voters.size() : members.voters.size();
+}
+
+class PartitionPlanner {
+ public:
+  explicit PartitionPlanner(const ControllerView& view)
+      : view_(view),
+        candidates_(CandidatesFor(view)),
+        load_(LoadOf(view.image)),
+        next_group_(view.image.next_group) {}
+
+  TopicResult Plan(const TopicRequest& request, Records& records) {
+    TopicResult result{.name = request.name, .id = {}};
+    const TopicPtr topic = view_.image.FindTopic(request.name);
+    if (!named_.insert(request.name).second) {
+      result.refusal = Refuse(RefusalCode::kInvalidRequest, "Duplicate topic name.");
+    } else if (!IsAllowed(view_.image, view_.caller, Operation::kAlter,
+                          {ResourceType::kTopic, request.name})) {
+      result.refusal = Denial(RefusalCode::kTopicDenied);
+    } else if (!topic) {
+      result.refusal = Refuse(RefusalCode::kUnknownTopic, "This server does not host this topic.");
+    } else {
+      result.refusal = Check(*topic, request);
+    }
+    if (result.refusal) return result;
+    const GroupId first = next_group_;
+    PartitionsAdded added = Add(*topic, request);
+    result.refusal = CheckBatches(*topic, added);
+    if (result.refusal) next_group_ = first;
+    if (result.refusal) return result;
+    result.id = topic->id;
+    result.partitions = request.partitions;
+    result.replication_factor = static_cast<std::int32_t>(FactorOf(*topic));
+    records.emplace_back(std::move(added));
+    return result;
+  }
+
+ private:
+  std::optional<Refusal> Check(const Topic& topic, const TopicRequest& request) {
+    if (auto known = NeedsFormatVersion(view_.image, kVersionOfPartitions); !known)
+      return Refuse(RefusalCode::kUnsupportedVersion, known.error().text);
+    if (topic.internal()) {
+      return Refuse(RefusalCode::kInvalidRequest,
+                    "The number of an internal topic's partitions is fixed: what is kept there is "
+                    "found by it.");
+    }
+    const auto now = static_cast<std::int32_t>(topic.partitions.size());
+    if (request.partitions <= now) {
+      return Refuse(RefusalCode::kInvalidPartitions,
+                    fmt::format("The topic currently has {} partition(s); {} would not be an "
+                                "increase.",
+                                now, request.partitions));
+    }
+    if (request.partitions - now > kAddedPerRequestMax) {
+      return Refuse(RefusalCode::kPolicyViolation,
+                    fmt::format("One request may add {} partitions at most.", kAddedPerRequestMax));
+    }
+    return request.assignment.empty() ? CheckBrokers(topic)
+                                      : CheckAssignment(topic, request, request.partitions - now);
+  }
+
+  std::optional<Refusal> CheckBrokers(const Topic& topic) const {
+    const std::size_t factor = FactorOf(topic);
+    const auto live = static_cast<std::size_t>(std::ranges::count_if(
+        candidates_.brokers,
+        [](const PlacementBroker& broker) { return broker.live && !broker.drained; }));
+    if (candidates_.brokers.size() >= factor && live >= factor / 2 + 1) return std::nullopt;
+    return Refuse(RefusalCode::kInvalidReplicationFactor,
+                  fmt::format("The topic's partitions have {} replica(s) each: {} broker(s) can "
+                              "take new ones, and {} of them are alive and not drained{}.",
+                              factor, candidates_.brokers.size(), live, candidates_.left_out));
+  }
+
+  std::optional<Refusal> CheckAssignment(const Topic& topic, const TopicRequest& request,
+                                         std::int32_t added) const {
+    const auto code = RefusalCode::kInvalidReplicaAssignment;
+    if (std::cmp_not_equal(request.assignment.size(), added)) {
+      return Refuse(code, fmt::format("{} partition(s) are added, and {} assignment(s) are given.",
+                                      added, request.assignment.size()));
+    }
+    for (const auto& replicas : request.assignment) {
+      const std::set<BrokerId> distinct(replicas.begin(), replicas.end());
+      if (replicas.empty() || distinct.size() != replicas.size())
+        return Refuse(code, "A partition has no replica, or two on one broker.");
+      if (replicas.size() != FactorOf(topic)) {
+        return Refuse(code, fmt::format("The topic's partitions have {} replica(s) each, and one "
+                                        "of the assignments has {}.",
+                                        FactorOf(topic), replicas.size()));
+      }
+      if (auto wrong = CheckPlaces(view_.image, replicas)) return wrong;
+    }
+    return std::nullopt;
+  }
+
+  std::optional<Refusal> CheckBatches(const Topic& topic, const PartitionsAdded& added) const {
+    std::vector<std::vector<BrokerId>> places;
+    for (const auto& partition : added.partitions) places.push_back(BrokersOf(partition.replicas));
+    return CheckBatchBytes(view_, topic.configs, places);
+  }
+
+  PartitionsAdded Add(const Topic& topic, const TopicRequest& request) {
+    const auto added = request.partitions - static_cast<std::int32_t>(topic.partitions.size());
+    const auto placed =
+        request.assignment.empty()
+            ? Place(candidates_.brokers, added, static_cast<std::int32_t>(FactorOf(topic)), load_)
+            : request.assignment;
+    return {.topic = topic.id, .partitions = PlacedOn(placed, next_group_)};
+  }
+
+  const ControllerView& view_;
+  const Candidates candidates_;
+  PlacementLoad load_;
+  GroupId next_group_;
+  std::set<std::string> named_;
+};
+
+}  // namespace
+
+TopicPlan CreatePartitions(const ControllerView& view, std::span<const TopicRequest> requests) {
+  PartitionPlanner planner(view);
+  TopicPlan plan;
+  for (const auto& request : requests) plan.results.push_back(planner.Plan(request, plan.records));
+  return plan;
+}
+
+}  // namespace kronika::metadata

@@ -1,0 +1,153 @@
+// DeleteTopics as a decision: a topic is hidden, ends, or comes back; see controller.h.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "base/planted.h"
+#include "metadata/controller/controller.h"
+#include "metadata/controller/hidden_topics.h"
+#include "metadata/controller/topic_rules.h"
+#include "metadata/image/format_version.h"
+#include "metadata/image/losses.h"
+#include "metadata/image/rights.h"
+
+namespace kronika::metadata {
+namespace {
+
+// Without their coordinators' records open transactions never end, and decided ones are torn. A
+// topic with a lost partition has no other way out.
+bool HoldsTransactions(const Image& image, const Topic& topic) {
+  const auto is_lost = [&](const auto& partition) { return IsLost(image, partition->members); };
+  return topic.name == "__transaction_state" && image.format_version >= kVersionOfTransactions &&
+         std::ranges::none_of(topic.partitions, is_lost);
+}
+
+// Null: there is none that the intent can mean.
+TopicPtr TopicOf(const Image& image, const DeleteRequest& request) {
+  const bool only_hidden = Undoes(request.intent) || request.intent == DeleteIntent::kDiscard;
+  TopicPtr topic = image.FindStoredTopic(request.id);
+  if (!request.name.empty()) {
+    topic = only_hidden ? nullptr : image.FindTopic(request.name);
+    if (!topic) topic = image.FindHiddenTopic(request.name);
+  }
+  if (!topic) return nullptr;
+  if (topic->hidden) return request.intent == DeleteIntent::kDelete ? nullptr : topic;
+  // It is this very topic, and the request came twice.
+  if (request.intent == DeleteIntent::kUndo) return topic;
+  if (request.intent == DeleteIntent::kUndoAs)
+    return topic->name == request.new_name ? topic : nullptr;
+  return only_hidden && !KRONIKA_PLANTED("discard-takes-undeleted-topic") ? nullptr : topic;
+}
+
+// Rights go by name, so a new name is as good as copying the records from one topic to another.
+bool MayRename(const ControllerView& view, const Topic& topic, std::string_view name) {
+  const auto may = [&](Operation operation, std::string_view on) {
+    return IsAllowed(view.image, view.caller, operation, {ResourceType::kTopic, on}) ||
+           KRONIKA_PLANTED("undelete-as-passes-rights");
+  };
+  return IsAllowedOnTopic(view.image, view.caller, Operation::kCreate, name) &&
+         may(Operation::kWrite, name) && (!topic.hidden || may(Operation::kRead, topic.name));
+}
+
+bool IsPermitted(const ControllerView& view, const DeleteRequest& request, const Topic* topic) {
+  const auto may = [&](Operation operation, std::string_view name) {
+    return IsAllowedOnTopic(view.image, view.caller, operation, name);
+  };
+  if (topic && request.intent == DeleteIntent::kUndoAs) {
+    return MayRename(view, *topic, request.new_name) &&
+           (!topic->hidden || may(Operation::kDelete, topic->name));
+  }
+  if (topic) {
+    const bool creates =
+        request.intent == DeleteIntent::kUndo && !KRONIKA_PLANTED("undelete-without-create");
+    return may(Operation::kDelete, topic->name) &&
+           (!creates || may(Operation::kCreate, topic->name));
+  }
+  // Only who may see a name learns that there is no such topic.
+  return request.name.empty() || may(Operation::kDelete, request.name) ||
+         IsAllowed(view.image, view.caller, Operation::kDescribe,
+                   {ResourceType::kTopic, request.name});
+}
+
+Record Deletion(const ControllerView& view, const DeleteRequest& request, const Topic& topic) {
+  if (topic.hidden) return RemovalOf(topic);
+  Term highest = std::max(request.highest_leader_epoch, topic.epoch_floor);
+  for (const auto& partition : topic.partitions)
+    highest = std::max(highest, partition->epoch_floor);
+  const Term floor = highest + kEpochFloorMargin;
+  const std::int64_t grace_ms = view.settings.delete_topic_grace_ms;
+  const bool kept = request.intent == DeleteIntent::kDelete && grace_ms > 0 && !topic.internal() &&
+                    view.image.format_version >= kVersionOfUndelete &&
+                    WhyNotKept(view, topic).empty();
+  if (!kept) return TopicDeleted{.topic = topic.id, .epoch_floor = floor};
+  return TopicHidden{.topic = topic.id,
+                     .epoch_floor = KRONIKA_PLANTED("hiding-leaves-epoch-floor") ? Term{} : floor,
+                     .grace = {.from_ms = view.wall_ms, .until_ms = view.wall_ms + grace_ms}};
+}
+
+class DeletionPlanner {
+ public:
+  explicit DeletionPlanner(const ControllerView& view) : view_(view), names_(view.image) {}
+
+  TopicResult Plan(const DeleteRequest& request, Records& records) {
+    const TopicPtr topic = TopicOf(view_.image, request);
+    if (auto refusal = Check(request, topic.get()))
+      return {.name = request.name, .id = request.id, .refusal = std::move(refusal)};
+    planned_.insert(topic->id);
+    const bool renames = request.intent == DeleteIntent::kUndoAs;
+    const std::string& name = renames ? request.new_name : topic->name;
+    if (!Undoes(request.intent)) {
+      records.push_back(Deletion(view_, request, *topic));
+    } else if (topic->hidden) {
+      names_.topic_names.Set(name, topic->id);
+      records.emplace_back(TopicUndeleted{.topic = topic->id, .name = renames ? name : ""});
+    }
+    return {.name = name, .id = topic->id};
+  }
+
+ private:
+  std::optional<Refusal> Check(const DeleteRequest& request, const Topic* topic) const {
+    if (!IsPermitted(view_, request, topic)) return Denial(RefusalCode::kTopicDenied);
+    if (!topic) {
+      return Refusal{
+          .code = request.name.empty() ? RefusalCode::kUnknownTopicId : RefusalCode::kUnknownTopic,
+          .text = "This server does not host this topic."};
+    }
+    if (planned_.contains(topic->id))
+      return Refusal{.code = RefusalCode::kInvalidRequest, .text = "The topic is named twice."};
+    if (request.intent == DeleteIntent::kUndoAs)
+      return topic->hidden ? CheckNewName(request.new_name) : std::nullopt;
+    // Its name may have been taken while it was hidden, or "a_b" made beside "a.b".
+    if (request.intent == DeleteIntent::kUndo)
+      return topic->hidden ? CheckTopicName(names_, topic->name) : std::nullopt;
+    if (!HoldsTransactions(view_.image, *topic)) return std::nullopt;
+    return Refusal{.code = RefusalCode::kInvalidRequest,
+                   .text =
+                       "The topic is not deleted, since open transactions would never end without "
+                       "it. `kronika txn abort` ends one."};
+  }
+
+  std::optional<Refusal> CheckNewName(const std::string& name) const {
+    if (auto known = NeedsFormatVersion(view_.image, kVersionOfUndeleteAs); !known)
+      return Refusal{.code = RefusalCode::kUnsupportedVersion, .text = known.error().text};
+    if (!Topic{.name = name}.internal()) return CheckTopicName(names_, name);
+    return Refusal{.code = RefusalCode::kInvalidTopicName,
+                   .text = fmt::format("'{}' is the name of an internal topic.", name)};
+  }
+
+  const ControllerView& view_;
+  Image names_;  // only its topic_names: with those that this request brings back
+  std::set<Uuid> planned_;
+};
+
+}  // namespace
+
+TopicPlan DeleteTopics(const ControllerView& view, std::span<const DeleteRequest> requests) {
+  DeletionPlanner planner(view);
+  TopicPlan plan;
+  for (const auto& request : requests) plan.results.push_back(planner.Plan(request, plan.records));
+  return plan;
+}
+
+}  // namespace kronika::metadata

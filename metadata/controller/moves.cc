@@ -1,0 +1,182 @@
+// The decisions; see moves.h.
+#include "metadata/controller/moves.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "base/contains.h"
+#include "metadata/controller/batch_limits.h"
+#include "metadata/controller/broker_states.h"
+#include "metadata/controller/refuse.h"
+#include "metadata/image/format_version.h"
+#include "metadata/image/losses.h"
+#include "metadata/store/codec.h"
+
+namespace kronika::metadata {
+namespace {
+
+std::optional<Refusal> CheckTarget(const Image& image, const std::vector<BrokerId>& target) {
+  const auto code = RefusalCode::kInvalidReplicaAssignment;
+  if (target.empty())
+    return Refuse(code, "The manual partition assignment includes an empty replica list.");
+  std::set<BrokerId> seen;
+  for (const BrokerId id : target) {
+    if (seen.insert(id).second) continue;
+    return Refuse(code, fmt::format("The manual partition assignment includes the broker {} more "
+                                    "than once.",
+                                    id.value));
+  }
+  return CheckPlaces(image, target);
+}
+
+// Somebody leaves the places where the partition is confirmed to be.
+std::optional<Refusal> CheckWayBack(const Image& image, const std::vector<BrokerId>& places) {
+  for (const BrokerId id : places) {
+    if (WhyNoReplicas(*image.FindBroker(id)).empty()) continue;
+    return Refuse(RefusalCode::kInvalidReplicaAssignment,
+                  fmt::format("The partition cannot go back to broker {0}, which is being "
+                              "decommissioned: `kronika broker undrain {0}` takes that back.",
+                              id.value));
+  }
+  return std::nullopt;
+}
+
+// A replica that was ever placed for the group and still has its data goes on as it is; one that is
+// new, or whose disk was lost, gets an incarnation of its own (safety rule A4).
+std::vector<raft::ReplicaId> ReplicasOn(const Image& image, const GroupMembers& members,
+                                        const std::vector<BrokerId>& target) {
+  std::vector<raft::ReplicaId> out;
+  for (const BrokerId id : target) {
+    raft::ReplicaId replica = members.ReplicaOf(id);
+    const bool kept =
+        replica.valid() && replica.incarnation.value > image.FindBroker(id)->replaced_at.value;
+    if (!kept) replica = {.broker = id, .incarnation = kPlacedHere};
+    out.push_back(replica);
+  }
+  return out;
+}
+
+class Mover {
+ public:
+  Mover(const ControllerView& view, bool factor_may_change)
+      : view_(view), factor_may_change_(factor_may_change) {}
+
+  std::optional<Refusal> Plan(const MoveRequest& request, Records& records) {
+    const TopicPtr topic = view_.image.FindTopic(request.topic);
+    const auto number = static_cast<std::size_t>(request.partition);
+    if (!topic || request.partition < 0 || number >= topic->partitions.size()) {
+      return Refuse(RefusalCode::kUnknownTopic,
+                    fmt::format("There is no partition {}-{}.", request.topic, request.partition));
+    }
+    const Partition& partition = *topic->partitions[number];
+    if (!planned_.insert(partition.group).second)
+      return Refuse(RefusalCode::kInvalidRequest, "The partition is named twice.");
+    std::vector<BrokerId> target = BrokersOf(partition.members.voters);
+    if (!request.replicas) {
+      if (!PlacesOf(partition.members).moving())
+        return Refuse(RefusalCode::kNoReassignment, "No partition reassignment is in progress.");
+      if (auto wrong = CheckWayBack(view_.image, target)) return wrong;
+    } else if (IsLost(view_.image, partition.members)) {
+      return Refuse(
+          RefusalCode::kInvalidRequest,
+          fmt::format("{}-{} cannot move: {}.", request.topic, request.partition, LostText()));
+    } else {
+      if (auto wrong = CheckTarget(view_.image, *request.replicas)) return wrong;
+      if (auto small = CheckBatchBytes(view_, topic->configs, {*request.replicas})) return small;
+      if (!factor_may_change_ && request.replicas->size() != target.size()) {
+        return Refuse(RefusalCode::kInvalidReplicationFactor,
+                      fmt::format("The replication factor would change from {} to {}.",
+                                  target.size(), request.replicas->size()));
+      }
+      target = *request.replicas;
+    }
+    return Wish(partition, target, records);
+  }
+
+ private:
+  std::optional<Refusal> Wish(const Partition& partition, const std::vector<BrokerId>& target,
+                              Records& records) {
+    const GroupMembers& members = partition.members;
+    MembershipWished wish = MoveTo(view_.image, partition, target);
+    // Asked for again: what is under way goes on.
+    if (wish.voters == (members.wish ? members.wish->voters : members.voters)) return std::nullopt;
+    bytes_ += EncodeRecords({wish}).size();
+    if (bytes_ > view_.entry_bytes_max) {
+      return Refuse(RefusalCode::kPolicyViolation,
+                    "The request needs too large a metadata entry: move fewer partitions at once.");
+    }
+    records.emplace_back(std::move(wish));
+    return std::nullopt;
+  }
+
+  const ControllerView& view_;
+  const bool factor_may_change_;
+  std::set<GroupId> planned_;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace
+
+MovePlan MovePartitions(const ControllerView& view, std::span<const MoveRequest> requests,
+                        bool factor_may_change) {
+  MovePlan plan;
+  const Status known = NeedsFormatVersion(view.image, kVersionOfMoves);
+  Mover mover(view, factor_may_change);
+  for (const auto& request : requests) {
+    plan.refusals.push_back(
+        known ? mover.Plan(request, plan.records)
+              : std::optional(Refuse(RefusalCode::kUnsupportedVersion, known.error().text)));
+  }
+  return plan;
+}
+
+ReplicaPlaces PlacesOf(const GroupMembers& members) {
+  const std::vector<BrokerId> confirmed = BrokersOf(members.voters);
+  if (!members.wish) return {.replicas = confirmed, .adding = {}, .removing = {}};
+  ReplicaPlaces out{.replicas = BrokersOf(members.wish->voters), .adding = {}, .removing = {}};
+  for (const BrokerId id : out.replicas) {
+    if (!Contains(confirmed, id)) out.adding.push_back(id);
+  }
+  std::ranges::sort(out.adding);
+  std::set<BrokerId> leaving(confirmed.begin(), confirmed.end());
+  for (const auto& replica : members.superseded) leaving.insert(replica.broker);
+  for (const BrokerId id : leaving) {
+    if (!Contains(out.replicas, id)) out.removing.push_back(id);
+  }
+  out.replicas.insert(out.replicas.end(), out.removing.begin(), out.removing.end());
+  return out;
+}
+
+std::vector<BrokerId> BrokersOf(const std::vector<raft::ReplicaId>& replicas) {
+  std::vector<BrokerId> out;
+  for (const auto& replica : replicas) out.push_back(replica.broker);
+  return out;
+}
+
+std::optional<Refusal> CheckPlaces(const Image& image, const std::vector<BrokerId>& places) {
+  const auto code = RefusalCode::kInvalidReplicaAssignment;
+  for (const BrokerId id : places) {
+    const Broker* known = image.FindBroker(id);
+    if ((known && TakesReplicas(*known)) || image.IsLateFounder(id)) continue;
+    const std::string_view why = known ? WhyNoReplicas(*known) : "";
+    return Refuse(
+        code, fmt::format(
+                  "The manual partition assignment includes broker {}, {}.", id.value,
+                  why.empty() ? "but no such broker is registered" : fmt::format("which {}", why)));
+  }
+  if (MostStayOn(image, places)) return std::nullopt;
+  return Refuse(code,
+                "Most replicas would be on brokers that are drained and may be stopped: `kronika "
+                "broker undrain` first.");
+}
+
+MembershipWished MoveTo(const Image& image, const Partition& partition,
+                        const std::vector<BrokerId>& target) {
+  return {.group = partition.group,
+          .voters = ReplicasOn(image, partition.members, target),
+          .learners = {}};
+}
+
+}  // namespace kronika::metadata

@@ -1,0 +1,32 @@
+// Rules for the names and configs in a request for a topic, as Kafka has them. Where the replicas
+// go is placement.h's.
+//
+// Pure functions; any thread. Source: Kafka's Topic name rules (1 to 249 of [a-zA-Z0-9._-], not "."
+// or "..", and no two names that differ only in '.' and '_', because metric names could not tell
+// them apart).
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "metadata/controller/controller.h"
+
+namespace kronika::metadata {
+
+inline constexpr std::size_t kTopicNameBytesMax = 249;
+
+// None = fine. Also refuses names that collide with an existing topic's.
+std::optional<Refusal> CheckTopicName(const Image& image, std::string_view name);
+
+// The configs to keep, checked and sorted by name.
+struct CheckedConfigs {
+  std::vector<ConfigValue> configs;
+  std::optional<Refusal> refusal;
+};
+CheckedConfigs CheckTopicConfigs(
+    const std::vector<std::pair<std::string, std::optional<std::string>>>& configs);
+
+}  // namespace kronika::metadata

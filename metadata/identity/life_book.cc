@@ -1,0 +1,75 @@
+// See life_book.h.
+#include "metadata/identity/life_book.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/planted.h"
+#include "metadata/identity/identity_file.h"
+#include "metadata/image/directory_claim.h"
+
+namespace kronika::metadata {
+namespace {
+
+constexpr std::ptrdiff_t kLivesForTheAbsent = 16;
+
+}  // namespace
+
+void LifeBook::NoteJournalEnd(std::uint64_t sequence, Done<void> done) {
+  bool changed = false;
+  for (raft::Life& life : identity_.lives) {
+    if (life.journal_end.value_or(0) > sequence) {
+      return done(
+          Fail(ErrorCode::kFenced,
+               fmt::format(
+                   "the journal ends at group commit {}, and boot epoch {} of this broker had "
+                   "written {}: it is an older copy, or its disk lost what it had made durable{}",
+                   sequence, life.boot_epoch, *life.journal_end, ReplaceAdvice(identity_.broker)),
+               "journal"));
+    }
+    if (life.journal_end || life.boot_epoch == identity_.boot_epoch) continue;
+    life.journal_end = sequence;
+    changed = true;
+  }
+  changed ? Write(std::move(done)) : done({});
+}
+
+void LifeBook::NoteJournalBegun(Done<void> done) {
+  if (std::exchange(identity_.journal_begun, true)) return done({});
+  Write(std::move(done));
+}
+
+bool LifeBook::Confirm(std::uint64_t boot_epoch, std::uint64_t process_nonce) {
+  const auto named = std::ranges::find_if(identity_.lives, [&](const raft::Life& life) {
+    return life.boot_epoch == boot_epoch && life.process_nonce == process_nonce;
+  });
+  if (named == identity_.lives.end() || named == identity_.lives.begin()) return false;
+  if (std::exchange(confirmed_, process_nonce) == process_nonce) return false;
+  const std::ptrdiff_t before = named - identity_.lives.begin();
+  const std::ptrdiff_t stay = KRONIKA_PLANTED("absent-peers-forgotten") ? 0 : kLivesForTheAbsent;
+  identity_.lives.erase(identity_.lives.begin(), named - std::min(before, stay));
+  Write([](Status) {});  // what stays too long is only longer; the next start writes it, too
+  return true;
+}
+
+// One after the other, as each replaces the whole file; what comes meanwhile goes together.
+void LifeBook::Write(Done<void> done) {
+  waiting_.push_back(std::move(done));
+  if (!writing_) WriteNext();
+}
+
+void LifeBook::WriteNext() {
+  writing_ = true;
+  auto written = [this, alive = std::weak_ptr(alive_),
+                  dones = std::exchange(waiting_, {})](Status status) mutable {
+    if (!alive.lock()) return;
+    writing_ = false;
+    if (!waiting_.empty()) WriteNext();
+    for (Done<void>& done : dones) done(status);
+  };
+  WriteIdentity(files_, identity_, std::move(written));
+}
+
+}  // namespace kronika::metadata

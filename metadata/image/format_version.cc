@@ -1,0 +1,34 @@
+// The comparisons and their words; see format_version.h.
+#include "metadata/image/format_version.h"
+
+#include <fmt/format.h>
+
+namespace kronika::metadata {
+
+Status CheckFormatVersion(std::uint32_t version) {
+  if (version <= kFormatVersion) return {};
+  return Fail(ErrorCode::kUnsupported,
+              fmt::format("the cluster runs metadata version {}, this program knows up to {}: "
+                          "upgrade this broker",
+                          version, kFormatVersion),
+              "metadata version");
+}
+
+Status CheckKnownVersion(const Image& image, BrokerId broker, std::uint32_t known) {
+  if (known >= image.format_version) return {};
+  return Fail(ErrorCode::kUnsupported,
+              fmt::format("broker {} knows up to metadata version {}, this cluster runs {}: "
+                          "upgrade the broker's program",
+                          broker.value, known, image.format_version),
+              "metadata version");
+}
+
+Status NeedsFormatVersion(const Image& image, std::uint32_t needed) {
+  if (image.format_version >= needed) return {};
+  return Fail(ErrorCode::kUnsupported,
+              fmt::format("this needs metadata version {}, the cluster runs {}: upgrade every "
+                          "broker's program, then `kronika cluster upgrade`",
+                          needed, image.format_version));
+}
+
+}  // namespace kronika::metadata

@@ -1,0 +1,66 @@
+// Metadata versions: what a cluster writes to its metadata log is known to each of its brokers.
+//
+//   version = 1 ──▶ programs are upgraded, one broker at a time ──▶ all know 2 ──▶ an operator
+//   raises it ──▶ records and rules of version 2
+//
+// Pure functions; any thread. A broker that meets a later version than it knows ends with a clear
+// line: to go on without a decision would make its image differ from everybody else's.
+#pragma once
+
+#include <cstdint>
+
+#include "base/result.h"
+#include "metadata/image/image.h"
+#include "metadata/image/records.h"
+
+namespace kronika::metadata {
+
+// Superseded wishes keep their replicas in the image until the group is done with them, and
+// partitions can be moved (decision 0013).
+inline constexpr std::uint32_t kVersionOfMoves = 2;
+// Brokers can be added and taken out, and who votes on the metadata changes with them.
+inline constexpr std::uint32_t kVersionOfGrowth = 2;
+
+// Partitions have control entries that move the start of their logs.
+inline constexpr std::uint32_t kVersionOfLogStarts = 2;
+
+// Topics can get more partitions.
+inline constexpr std::uint32_t kVersionOfPartitions = 2;
+
+// There are users, ACLs and a rights mode; forwarded calls and batches name who asked.
+inline constexpr std::uint32_t kVersionOfRights = 3;
+
+// Logs hold transactional batches and markers, and manifests the transactions of their partitions.
+inline constexpr std::uint32_t kVersionOfTransactions = 4;
+// __consumer_offsets holds the records of consumer groups (KIP-848).
+inline constexpr std::uint32_t kVersionOfConsumerGroups = 4;
+
+// A deleted topic stays for a while, and can be brought back.
+inline constexpr std::uint32_t kVersionOfUndelete = 5;
+// Partitions take the batches of a backup at their own offsets.
+inline constexpr std::uint32_t kVersionOfRestore = 5;
+
+// A deletion raises the epoch floor of the topic's name, not that of the cluster.
+inline constexpr std::uint32_t kVersionOfNameFloors = 6;
+// A hidden topic stays when its name is taken, and can come back under another one.
+inline constexpr std::uint32_t kVersionOfUndeleteAs = 6;
+// Founders get replicas before their first start, and topics note a default number of replicas.
+inline constexpr std::uint32_t kVersionOfLateFounders = 6;
+
+// Terms have identities, which checkpoints and installs keep.
+inline constexpr std::uint32_t kVersionOfTermIdentities = 7;
+// An install may bring only what a replica lacks, and keeps its progress on disk.
+inline constexpr std::uint32_t kVersionOfPartialInstalls = 7;
+// The store keeps how far the scrubber is, the differences that it found, and which peers are held.
+inline constexpr std::uint32_t kVersionOfScrubRecords = 7;
+
+// kUnsupported: this program does not know `version`, which the cluster runs.
+Status CheckFormatVersion(std::uint32_t version);
+
+// A broker that says hello knows `known`. kUnsupported: too little for this cluster.
+Status CheckKnownVersion(const Image& image, BrokerId broker, std::uint32_t known);
+
+// Whether what came with `needed` may be decided. kUnsupported with the way out.
+Status NeedsFormatVersion(const Image& image, std::uint32_t needed);
+
+}  // namespace kronika::metadata

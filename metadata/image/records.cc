@@ -1,0 +1,130 @@
+#include "metadata/image/records.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace kronika::metadata {
+namespace {
+
+std::string Join(const std::vector<raft::ReplicaId>& replicas) {
+  std::string out;
+  for (const auto& replica : replicas) {
+    if (!out.empty()) out += ' ';
+    out += fmt::format("{}", replica.broker.value);
+    if (replica.incarnation != kPlacedHere) out += fmt::format("#{}", replica.incarnation.value);
+  }
+  return out;
+}
+
+// The names come last, since a trace cuts what is too long.
+std::string Words(const Acl& acl) {
+  return fmt::format("{} {} from {} for {} on {} {} {}", NameOf(acl.permission),
+                     NameOf(acl.operation), acl.host, acl.principal, NameOf(acl.pattern),
+                     NameOf(acl.type), acl.name);
+}
+
+struct Describer {
+  std::string operator()(const ClusterFounded& record) const {
+    return fmt::format("cluster founded {} with {} voters", record.cluster.ToString(),
+                       record.voters.size());
+  }
+  std::string operator()(const FormatVersionSet& record) const {
+    return fmt::format("format version {}", record.version);
+  }
+  std::string operator()(const BrokerRegistered& record) const {
+    return fmt::format("broker {} registered, directory {}, boot epoch {}, peer {}",
+                       record.broker.value, record.directory.ToString(), record.boot_epoch,
+                       record.peer.Describe());
+  }
+  std::string operator()(const BrokerReplaced& record) const {
+    return fmt::format("broker {} replaced, directory {}", record.broker.value,
+                       record.directory.ToString());
+  }
+  std::string operator()(const TopicCreated& record) const {
+    std::string out = fmt::format("topic {} created, id {}", record.name, record.topic.ToString());
+    for (const auto& placed : record.partitions) {
+      out += fmt::format(", group {} on {}", placed.group.value, Join(placed.replicas));
+    }
+    for (const auto& config : record.configs)
+      out += fmt::format(", {}={}", config.name, config.value);
+    return out;
+  }
+  std::string operator()(const PartitionsAdded& record) const {
+    std::string out = fmt::format("topic {} has more partitions", record.topic.ToString());
+    for (const auto& placed : record.partitions)
+      out += fmt::format(", group {} on {}", placed.group.value, Join(placed.replicas));
+    return out;
+  }
+  std::string operator()(const TopicDeleted& record) const {
+    return fmt::format("topic {} deleted, epoch floor {}", record.topic.ToString(),
+                       record.epoch_floor.value);
+  }
+  std::string operator()(const TopicHidden& record) const {
+    return fmt::format("topic {} deleted and kept for {} ms, epoch floor {}",
+                       record.topic.ToString(), record.grace.until_ms - record.grace.from_ms,
+                       record.epoch_floor.value);
+  }
+  std::string operator()(const TopicUndeleted& record) const {
+    return fmt::format("topic {} undeleted{}{}", record.topic.ToString(),
+                       record.name.empty() ? "" : " as ", record.name);
+  }
+  std::string operator()(const ConfigSet& record) const {
+    const char* scope = record.scope == ConfigScope::kTopic ? "topic" : "broker";
+    return fmt::format("config of {} '{}': {} {}", scope, record.subject, record.name,
+                       record.value ? "= " + *record.value : "removed");
+  }
+  std::string operator()(const MembershipWished& record) const {
+    return fmt::format("group {} wished: voters {}, learners {}", record.group.value,
+                       Join(record.voters), Join(record.learners));
+  }
+  std::string operator()(const MembershipDone& record) const {
+    return fmt::format("group {} has done wish {}", record.group.value, record.metadata_index);
+  }
+  std::string operator()(const ProducerIdsAllocated& record) const {
+    return fmt::format("producer ids {}..{} for broker {}", record.first,
+                       record.first + record.count - 1, record.broker.value);
+  }
+  std::string operator()(const BrokerAdded& record) const {
+    return fmt::format("broker {} added, directory {}", record.broker.value,
+                       record.directory.ToString());
+  }
+  std::string operator()(const BrokerStateSet& record) const {
+    return fmt::format("broker {} is {}", record.broker.value, NameOf(record.state));
+  }
+  std::string operator()(const AskedBy& record) const {
+    return fmt::format("asked by {} from {}", record.principal, record.address);
+  }
+  std::string operator()(const VerifierSet& record) const {
+    return fmt::format("{} password set for user {}", Name(record.verifier.mechanism), record.user);
+  }
+  std::string operator()(const VerifierRemoved& record) const {
+    return fmt::format("{} password removed for user {}", Name(record.mechanism), record.user);
+  }
+  std::string operator()(const AclAdded& record) const { return "ACL added: " + Words(record.acl); }
+  std::string operator()(const AclRemoved& record) const {
+    return "ACL removed: " + Words(record.acl);
+  }
+};
+
+}  // namespace
+
+std::string_view NameOf(BrokerState state) {
+  switch (state) {
+    case BrokerState::kServing:
+      return "serving";
+    case BrokerState::kDrained:
+      return "drained";
+    case BrokerState::kLeaving:
+      return "leaving";
+    case BrokerState::kGone:
+      return "gone";
+  }
+  std::unreachable();
+}
+
+std::string Describe(const Record& record) {
+  return std::visit(Describer{}, record);
+}
+
+}  // namespace kronika::metadata

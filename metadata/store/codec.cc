@@ -1,0 +1,341 @@
+// The records of the metadata log; see codec.h.
+#include "metadata/store/codec.h"
+
+#include <algorithm>
+
+#include "metadata/store/codec_parts.h"
+
+namespace kronika::metadata {
+namespace {
+
+// Beside those of this file.
+using metadata::Put;
+using metadata::Take;
+
+void Put(wire::ClusterFounded& out, const ClusterFounded& record) {
+  Put(*out.mutable_cluster(), record.cluster);
+  for (const auto& voter : record.voters) {
+    auto& added = *out.add_voters();
+    added.set_broker(voter.broker.value);
+    Put(*added.mutable_peer(), voter.peer);
+    Put(*added.mutable_directory(), voter.directory);
+  }
+}
+
+bool Take(const wire::ClusterFounded& in, ClusterFounded& record) {
+  for (const auto& voter : in.voters()) {
+    auto& added = record.voters.emplace_back();
+    added.broker = {voter.broker()};
+    if (!Take(voter.peer(), added.peer) || !Take(voter.directory(), added.directory)) return false;
+  }
+  return Take(in.cluster(), record.cluster);
+}
+
+void Put(wire::FormatVersionSet& out, const FormatVersionSet& record) {
+  out.set_version(record.version);
+}
+
+bool Take(const wire::FormatVersionSet& in, FormatVersionSet& record) {
+  record.version = in.version();
+  return true;
+}
+
+void Put(wire::BrokerReplaced& out, const BrokerReplaced& record) {
+  out.set_broker(record.broker.value);
+  Put(*out.mutable_directory(), record.directory);
+}
+
+bool Take(const wire::BrokerReplaced& in, BrokerReplaced& record) {
+  record.broker = {in.broker()};
+  return Take(in.directory(), record.directory);
+}
+
+using WirePartitions = google::protobuf::RepeatedPtrField<wire::PartitionPlaced>;
+
+void Put(WirePartitions& out, const std::vector<PartitionPlaced>& partitions) {
+  for (const auto& partition : partitions) {
+    auto& added = *out.Add();
+    added.set_group(partition.group.value);
+    Put(*added.mutable_replicas(), partition.replicas);
+  }
+}
+
+void Take(const WirePartitions& in, std::vector<PartitionPlaced>& partitions) {
+  for (const auto& partition : in) {
+    auto& added = partitions.emplace_back();
+    added.group = {partition.group()};
+    Take(partition.replicas(), added.replicas);
+  }
+}
+
+void Put(wire::TopicCreated& out, const TopicCreated& record) {
+  out.set_name(record.name);
+  Put(*out.mutable_topic(), record.topic);
+  Put(*out.mutable_partitions(), record.partitions);
+  Put(*out.mutable_configs(), record.configs);
+  out.set_default_replicas(record.default_replicas);
+}
+
+bool Take(const wire::TopicCreated& in, TopicCreated& record) {
+  record.name = in.name();
+  record.default_replicas = in.default_replicas();
+  Take(in.partitions(), record.partitions);
+  return Take(in.configs(), record.configs) && Take(in.topic(), record.topic);
+}
+
+void Put(wire::PartitionsAdded& out, const PartitionsAdded& record) {
+  Put(*out.mutable_topic(), record.topic);
+  Put(*out.mutable_partitions(), record.partitions);
+}
+
+bool Take(const wire::PartitionsAdded& in, PartitionsAdded& record) {
+  Take(in.partitions(), record.partitions);
+  return Take(in.topic(), record.topic);
+}
+
+void Put(wire::TopicDeleted& out, const TopicDeleted& record) {
+  Put(*out.mutable_topic(), record.topic);
+  out.set_epoch_floor(record.epoch_floor.value);
+}
+
+bool Take(const wire::TopicDeleted& in, TopicDeleted& record) {
+  record.epoch_floor = {in.epoch_floor()};
+  return Take(in.topic(), record.topic);
+}
+
+void Put(wire::TopicHidden& out, const TopicHidden& record) {
+  Put(*out.mutable_topic(), record.topic);
+  out.set_epoch_floor(record.epoch_floor.value);
+  out.mutable_grace()->set_from_ms(record.grace.from_ms);
+  out.mutable_grace()->set_until_ms(record.grace.until_ms);
+}
+
+bool Take(const wire::TopicHidden& in, TopicHidden& record) {
+  record.epoch_floor = {in.epoch_floor()};
+  record.grace = {.from_ms = in.grace().from_ms(), .until_ms = in.grace().until_ms()};
+  return Take(in.topic(), record.topic);
+}
+
+void Put(wire::TopicUndeleted& out, const TopicUndeleted& record) {
+  Put(*out.mutable_topic(), record.topic);
+  out.set_name(record.name);
+}
+
+bool Take(const wire::TopicUndeleted& in, TopicUndeleted& record) {
+  record.name = in.name();
+  return Take(in.topic(), record.topic);
+}
+
+void Put(wire::ConfigSet& out, const ConfigSet& record) {
+  out.set_scope(std::to_underlying(record.scope));
+  out.set_subject(record.subject);
+  out.set_name(record.name);
+  if (record.value) out.set_value(*record.value);
+}
+
+bool Take(const wire::ConfigSet& in, ConfigSet& record) {
+  record.scope = static_cast<ConfigScope>(in.scope());
+  record.subject = in.subject();
+  record.name = in.name();
+  if (in.has_value()) record.value = in.value();
+  return in.scope() <= std::to_underlying(ConfigScope::kBroker);
+}
+
+void Put(wire::MembershipWished& out, const MembershipWished& record) {
+  out.set_group(record.group.value);
+  Put(*out.mutable_voters(), record.voters);
+  Put(*out.mutable_learners(), record.learners);
+}
+
+bool Take(const wire::MembershipWished& in, MembershipWished& record) {
+  record.group = {in.group()};
+  return Take(in.voters(), record.voters) && Take(in.learners(), record.learners);
+}
+
+void Put(wire::MembershipDone& out, const MembershipDone& record) {
+  out.set_group(record.group.value);
+  out.set_metadata_index(record.metadata_index);
+}
+
+bool Take(const wire::MembershipDone& in, MembershipDone& record) {
+  record = {.group = {in.group()}, .metadata_index = in.metadata_index()};
+  return true;
+}
+
+void Put(wire::ProducerIdsAllocated& out, const ProducerIdsAllocated& record) {
+  out.set_broker(record.broker.value);
+  out.set_first(record.first);
+  out.set_count(record.count);
+}
+
+bool Take(const wire::ProducerIdsAllocated& in, ProducerIdsAllocated& record) {
+  record = {.broker = {in.broker()}, .first = in.first(), .count = in.count()};
+  return true;
+}
+
+void Put(wire::BrokerAdded& out, const BrokerAdded& record) {
+  out.set_broker(record.broker.value);
+  Put(*out.mutable_directory(), record.directory);
+}
+
+bool Take(const wire::BrokerAdded& in, BrokerAdded& record) {
+  record.broker = {in.broker()};
+  return Take(in.directory(), record.directory);
+}
+
+void Put(wire::BrokerStateSet& out, const BrokerStateSet& record) {
+  out.set_broker(record.broker.value);
+  out.set_state(std::to_underlying(record.state));
+}
+
+bool Take(const wire::BrokerStateSet& in, BrokerStateSet& record) {
+  record.broker = {in.broker()};
+  return Take(in.state(), record.state);
+}
+
+bool Take(const wire::Acl& in, AclAdded& record) {
+  return Take(in, record.acl);
+}
+
+bool Take(const wire::Acl& in, AclRemoved& record) {
+  return Take(in, record.acl);
+}
+
+struct RecordEncoder {
+  wire::Record& out;
+  void operator()(const ClusterFounded& record) { Put(*out.mutable_cluster_founded(), record); }
+  void operator()(const FormatVersionSet& record) {
+    Put(*out.mutable_format_version_set(), record);
+  }
+  void operator()(const BrokerRegistered& record) { Put(*out.mutable_broker_registered(), record); }
+  void operator()(const BrokerReplaced& record) { Put(*out.mutable_broker_replaced(), record); }
+  void operator()(const TopicCreated& record) { Put(*out.mutable_topic_created(), record); }
+  void operator()(const TopicDeleted& record) { Put(*out.mutable_topic_deleted(), record); }
+  void operator()(const TopicHidden& record) { Put(*out.mutable_topic_hidden(), record); }
+  void operator()(const TopicUndeleted& record) { Put(*out.mutable_topic_undeleted(), record); }
+  void operator()(const ConfigSet& record) { Put(*out.mutable_config_set(), record); }
+  void operator()(const MembershipWished& record) { Put(*out.mutable_membership_wished(), record); }
+  void operator()(const MembershipDone& record) { Put(*out.mutable_membership_done(), record); }
+  void operator()(const ProducerIdsAllocated& record) {
+    Put(*out.mutable_producer_ids_allocated(), record);
+  }
+  void operator()(const BrokerAdded& record) { Put(*out.mutable_broker_added(), record); }
+  void operator()(const BrokerStateSet& record) { Put(*out.mutable_broker_state_set(), record); }
+  void operator()(const PartitionsAdded& record) { Put(*out.mutable_partitions_added(), record); }
+  void operator()(const AskedBy& record) { Put(*out.mutable_asked_by(), record); }
+  void operator()(const VerifierSet& record) { Put(*out.mutable_verifier_set(), record); }
+  void operator()(const VerifierRemoved& record) { Put(*out.mutable_verifier_removed(), record); }
+  void operator()(const AclAdded& record) { Put(*out.mutable_acl_added(), record.acl); }
+  void operator()(const AclRemoved& record) { Put(*out.mutable_acl_removed(), record.acl); }
+};
+
+template <class Fact, class Wire>
+bool TakeAs(const Wire& in, Records& records) {
+  return Take(in, std::get<Fact>(records.emplace_back(Fact{})));
+}
+
+Status TakeRecord(const wire::Record& in, Records& out) {
+  bool taken = false;
+  switch (in.kind_case()) {
+    case wire::Record::kClusterFounded:
+      taken = TakeAs<ClusterFounded>(in.cluster_founded(), out);
+      break;
+    case wire::Record::kFormatVersionSet:
+      taken = TakeAs<FormatVersionSet>(in.format_version_set(), out);
+      break;
+    case wire::Record::kBrokerRegistered:
+      taken = TakeAs<BrokerRegistered>(in.broker_registered(), out);
+      break;
+    case wire::Record::kBrokerReplaced:
+      taken = TakeAs<BrokerReplaced>(in.broker_replaced(), out);
+      break;
+    case wire::Record::kTopicCreated:
+      taken = TakeAs<TopicCreated>(in.topic_created(), out);
+      break;
+    case wire::Record::kTopicDeleted:
+      taken = TakeAs<TopicDeleted>(in.topic_deleted(), out);
+      break;
+    case wire::Record::kTopicHidden:
+      taken = TakeAs<TopicHidden>(in.topic_hidden(), out);
+      break;
+    case wire::Record::kTopicUndeleted:
+      taken = TakeAs<TopicUndeleted>(in.topic_undeleted(), out);
+      break;
+    case wire::Record::kConfigSet:
+      taken = TakeAs<ConfigSet>(in.config_set(), out);
+      break;
+    case wire::Record::kMembershipWished:
+      taken = TakeAs<MembershipWished>(in.membership_wished(), out);
+      break;
+    case wire::Record::kMembershipDone:
+      taken = TakeAs<MembershipDone>(in.membership_done(), out);
+      break;
+    case wire::Record::kProducerIdsAllocated:
+      taken = TakeAs<ProducerIdsAllocated>(in.producer_ids_allocated(), out);
+      break;
+    case wire::Record::kBrokerAdded:
+      taken = TakeAs<BrokerAdded>(in.broker_added(), out);
+      break;
+    case wire::Record::kBrokerStateSet:
+      taken = TakeAs<BrokerStateSet>(in.broker_state_set(), out);
+      break;
+    case wire::Record::kPartitionsAdded:
+      taken = TakeAs<PartitionsAdded>(in.partitions_added(), out);
+      break;
+    case wire::Record::kAskedBy:
+      taken = TakeAs<AskedBy>(in.asked_by(), out);
+      break;
+    case wire::Record::kVerifierSet:
+      taken = TakeAs<VerifierSet>(in.verifier_set(), out);
+      break;
+    case wire::Record::kVerifierRemoved:
+      taken = TakeAs<VerifierRemoved>(in.verifier_removed(), out);
+      break;
+    case wire::Record::kAclAdded:
+      taken = TakeAs<AclAdded>(in.acl_added(), out);
+      break;
+    case wire::Record::kAclRemoved:
+      taken = TakeAs<AclRemoved>(in.acl_removed(), out);
+      break;
+    case wire::Record::KIND_NOT_SET:
+      return Fail(ErrorCode::kUnsupported,
+                  "a metadata record of a kind that this version does not know", "metadata codec");
+  }
+  if (!taken) return Corrupt("a metadata record");
+  return {};
+}
+
+}  // namespace
+
+std::string EncodeRecords(const Records& records) {
+  wire::Batch batch;
+  for (const auto& record : records) std::visit(RecordEncoder{*batch.add_records()}, record);
+  return batch.SerializeAsString();
+}
+
+Result<Records> DecodeRecords(Bytes bytes) {
+  auto statement = DecodeStatement(bytes);
+  if (!statement) return std::unexpected(std::move(statement).error());
+  return std::move(statement->records);
+}
+
+std::string EncodeStatement(const Statement& statement) {
+  wire::Batch batch;
+  for (const auto& record : statement.records)
+    std::visit(RecordEncoder{*batch.add_records()}, record);
+  batch.set_known_version(statement.abilities.metadata_version);
+  batch.set_batch_bytes_max(statement.abilities.batch_bytes_max);
+  return batch.SerializeAsString();
+}
+
+Result<Statement> DecodeStatement(Bytes bytes) {
+  wire::Batch batch;
+  if (!Parse(batch, bytes)) return Corrupt("a batch of metadata records");
+  Statement out;
+  out.abilities.metadata_version = std::max(batch.known_version(), 1U);
+  if (batch.batch_bytes_max() > 0) out.abilities.batch_bytes_max = batch.batch_bytes_max();
+  for (const auto& record : batch.records()) KRONIKA_TRY(TakeRecord(record, out.records));
+  return out;
+}
+
+}  // namespace kronika::metadata

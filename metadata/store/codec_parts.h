@@ -1,0 +1,51 @@
+// What messages of the metadata log and of its stored image have in common. Private to the codecs.
+//
+// Values of a message go in by Put, come out by Take. A Take that finds what no Put makes says
+// false. Any thread.
+#pragma once
+
+#include <limits>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "metadata/image/records.h"
+#include "proto/metadata.pb.h"
+
+namespace kronika::metadata {
+
+using WireReplicas = google::protobuf::RepeatedPtrField<wire::Replica>;
+using WireConfigs = google::protobuf::RepeatedPtrField<wire::Config>;
+
+std::unexpected<Error> Corrupt(std::string_view what);
+
+void Put(std::string& out, const Uuid& uuid);
+bool Take(const std::string& in, Uuid& uuid);
+void Put(wire::HostPort& out, const HostPort& address);
+bool Take(const wire::HostPort& in, HostPort& address);
+void Put(WireReplicas& out, const std::vector<raft::ReplicaId>& replicas);
+bool Take(const WireReplicas& in, std::vector<raft::ReplicaId>& replicas);
+void Put(WireConfigs& out, const std::vector<ConfigValue>& configs);
+bool Take(const WireConfigs& in, std::vector<ConfigValue>& configs);
+void Put(wire::BrokerRegistered& out, const BrokerRegistered& record);
+bool Take(const wire::BrokerRegistered& in, BrokerRegistered& record);
+bool Take(std::uint32_t in, BrokerState& state);
+
+// In access_codec.cc.
+void Put(wire::AskedBy& out, const AskedBy& record);
+bool Take(const wire::AskedBy& in, AskedBy& record);
+void Put(wire::VerifierSet& out, const VerifierSet& record);
+bool Take(const wire::VerifierSet& in, VerifierSet& record);
+void Put(wire::VerifierRemoved& out, const VerifierRemoved& record);
+bool Take(const wire::VerifierRemoved& in, VerifierRemoved& record);
+void Put(wire::Acl& out, const Acl& acl);
+bool Take(const wire::Acl& in, Acl& acl);
+
+template <class Message>
+bool Parse(Message& message, Bytes bytes) {
+  return bytes.size() <= std::numeric_limits<int>::max() &&
+         message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+}
+
+}  // namespace kronika::metadata

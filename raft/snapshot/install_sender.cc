@@ -1,0 +1,313 @@
+// See install_sender.h.
+#include "raft/snapshot/install_sender.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "base/planted.h"
+
+namespace kronika::raft {
+namespace {
+
+constexpr Duration kLookForAwaited = std::chrono::milliseconds(250);
+constexpr std::size_t kLookedAtOnce = 2'000;
+constexpr std::size_t kAwaitedInstallsMax = 32;  // beyond kInstallsPerPeerMax
+
+std::size_t BytesOf(const InstallSource::Chunk& chunk) {
+  return chunk.header.size() + TotalSize(chunk.payload);
+}
+
+struct ChunkInFlight {
+  std::size_t bytes = 0;
+  std::size_t payload_bytes = 0;
+  Instant since;
+};
+
+}  // namespace
+
+struct InstallSender::Run {
+  GroupId group;
+  Incarnation from;
+  ReplicaId to;
+  std::uint64_t install = 0;
+  Instant started = {};
+  bool ended = false;  // another run may have its key by now
+  std::unique_ptr<InstallSource> source = nullptr;
+  bool reading = false;  // or waiting to, or waiting with `chunk`
+  std::optional<InstallSource::Chunk> chunk = std::nullopt;
+  bool all_sent = false;
+  std::uint32_t window = 1;
+  std::uint64_t answered = 0;           // chunks
+  Queue<ChunkInFlight> in_flight = {};  // those behind them
+  std::uint64_t sent_bytes = 0;
+  TimerId patience = {};
+  TimerId pause = {};
+};
+
+InstallSender::InstallSender(Loop& loop, Log& log, std::uint64_t first, InstallCounters& counters,
+                             Hooks hooks)
+    : loop_(loop),
+      report_(loop, log),
+      counters_(counters),
+      hooks_(std::move(hooks)),
+      next_install_(first) {}
+
+InstallSender::~InstallSender() {
+  for (auto& [key, run] : runs_) {
+    loop_.Cancel(run->patience);
+    loop_.Cancel(run->pause);
+  }
+  for (auto& [id, peer] : peers_) {
+    loop_.Cancel(peer.pause);
+    loop_.Cancel(peer.look);
+  }
+}
+
+void InstallSender::Begin(Group& group, ReplicaId to) {
+  const Key key{group.id(), to};
+  if (runs_.contains(key)) return;
+  runs_.emplace(key, std::make_shared<Run>(Run{.group = group.id(),
+                                               .from = group.self().incarnation,
+                                               .to = to,
+                                               .install = next_install_++}));
+  Peer& peer = peers_[to.broker];
+  // A new catch-up: what was measured of an earlier one may be of any age.
+  if (!report_.IsUnderWay(to.broker)) peer.pace = {};
+  peer.queued.insert(key);
+  report_.OnQueued(to.broker);
+  StartSoon(to.broker);
+}
+
+// Through the loop: in the middle of an Apply a state machine is ahead of its group.
+void InstallSender::StartSoon(BrokerId peer) {
+  if (std::exchange(peers_[peer].starts_soon, true)) return;
+  loop_.Post([this, alive = std::weak_ptr(alive_), peer] {
+    if (alive.lock()) StartQueued(peer);
+  });
+}
+
+void InstallSender::StartQueued(BrokerId peer) {
+  Peer& state = peers_[peer];
+  state.starts_soon = false;
+  SendWaiting(peer);
+  while (!state.queued.empty() && (state.running.size() < state.running_max ||
+                                   state.queued.begin()->first == kMetadataGroup)) {
+    Start(state, *state.queued.begin());
+  }
+  if (!state.queued.empty() && state.look.value == 0)
+    state.look = loop_.RunAfter(kLookForAwaited, [this, peer] { StartAwaited(peer); });
+}
+
+// Paced runs keep their places for long, and a partition may lose its majority while it waits.
+void InstallSender::StartAwaited(BrokerId peer) {
+  Peer& state = peers_[peer];
+  state.look = {};
+  const std::size_t most =
+      state.running_max + (state.running_max == kInstallsPerPeerMax ? kAwaitedInstallsMax : 0);
+  for (std::size_t left = std::min(state.queued.size(), kLookedAtOnce);
+       left > 0 && !state.queued.empty() && state.running.size() < most; --left) {
+    const auto next = state.queued.upper_bound(state.looked_to);
+    state.looked_to = next == state.queued.end() ? *state.queued.begin() : *next;
+    Group* group = hooks_.find(state.looked_to.first);
+    if (group && hooks_.awaited(*group, state.looked_to.second)) Start(state, state.looked_to);
+  }
+  StartQueued(peer);
+}
+
+void InstallSender::Start(Peer& peer, Key key) {
+  const RunPtr run = runs_.at(key);
+  peer.queued.erase(key);
+  peer.running.insert(key);
+  run->started = loop_.Now();
+  Group* group = hooks_.find(run->group);
+  if (!group) return End(run, Fail(ErrorCode::kUnavailable, "the group is gone"));
+  ++counters_.started;
+  ExpectAnswer(run);
+  auto opened = [this, alive = std::weak_ptr(alive_),
+                 run](Result<std::unique_ptr<InstallSource>> source) {
+    if (!alive.lock() || run->ended) return;
+    if (!source) return End(run, std::unexpected(std::move(source).error()));
+    run->source = std::move(*source);
+    ReadNext(run);
+  };
+  group->state_machine().OpenInstallSource(group->applied_start(), std::move(opened));
+}
+
+void InstallSender::ReadNext(const RunPtr& run) {
+  if (run->reading || run->all_sent || run->in_flight.size() >= run->window) return;
+  run->reading = true;
+  auto read = [this, alive = std::weak_ptr(alive_), run](Result<InstallSource::Chunk> chunk) {
+    if (!alive.lock() || run->ended) return;
+    if (!chunk) return End(run, std::unexpected(std::move(chunk).error()));
+    run->chunk = std::move(*chunk);
+    if (run->in_flight.empty()) loop_.Cancel(run->patience);  // nobody owes an answer
+    Peer& peer = peers_[run->to.broker];
+    (IsPaced(*run) ? peer.paced : peer.with_chunk).push_back(run);
+    SendWaiting(run->to.broker);
+  };
+  run->source->Next(kInstallChunkBytes, std::move(read));
+}
+
+void InstallSender::SendWaiting(BrokerId peer) {
+  Peer& state = peers_[peer];
+  while (!state.with_chunk.empty() || ReleasePaced(peer)) {
+    const RunPtr run = state.with_chunk.front();
+    const bool fits = run->ended || state.bytes_in_flight == 0 ||
+                      state.bytes_in_flight + BytesOf(*run->chunk) <= kInstallBytesInFlightMax;
+    if (!fits && !KRONIKA_PLANTED("chunks-overrun-the-stream")) return;
+    state.with_chunk.pop_front();
+    if (!run->ended) Send(run);
+  }
+}
+
+bool InstallSender::IsPaced(const Run& run) const {
+  Group* group = hooks_.find(run.group);
+  return group && !run.chunk->payload.empty() && !hooks_.awaited(*group, run.to);
+}
+
+// False: no chunk's time has come.
+bool InstallSender::ReleasePaced(BrokerId peer) {
+  Peer& state = peers_[peer];
+  if (state.paced.empty()) return false;
+  loop_.Cancel(state.pause);
+  const Duration wait = state.pace.Wait(demand_, loop_.Now());
+  if (wait > Duration::zero() && IsPaced(*state.paced.front())) {
+    state.pause = loop_.RunAfter(wait, [this, peer] { SendWaiting(peer); });
+    return false;
+  }
+  state.pace.OnSent(BytesOf(*state.paced.front()->chunk));
+  state.with_chunk.push_back(state.paced.front());
+  state.paced.pop_front();
+  return true;
+}
+
+void InstallSender::Send(const RunPtr& run) {
+  const Group* group = hooks_.find(run->group);
+  if (!group) return End(run, Fail(ErrorCode::kUnavailable, "the group is gone"));
+  if (const Duration wait = hooks_.wait(*group, run->to); wait > Duration::zero()) {
+    run->pause = loop_.RunAfter(wait, [this, run] {
+      peers_[run->to.broker].with_chunk.push_back(run);
+      SendWaiting(run->to.broker);
+    });
+    return;
+  }
+  InstallSource::Chunk chunk = *std::exchange(run->chunk, std::nullopt);
+  const std::size_t bytes = BytesOf(chunk);
+  run->reading = false;
+  run->all_sent = chunk.header.empty();
+  InstallChunk out{.group = run->group,
+                   .from = run->from,
+                   .to = run->to.incarnation,
+                   .term = group->status().term,
+                   .install = run->install,
+                   .sequence = run->answered + run->in_flight.size(),
+                   .header = std::move(chunk.header),
+                   .payload = Flatten(chunk.payload),
+                   .last = run->all_sent};
+  if (out.sequence == 0) out.start = run->source->start();
+  if (!hooks_.send(run->to.broker, std::move(out)))
+    return End(run, Fail(ErrorCode::kUnavailable, "the peer is not connected"));
+  if (run->in_flight.empty()) ExpectAnswer(run);
+  run->in_flight.push_back({bytes, TotalSize(chunk.payload), loop_.Now()});
+  run->sent_bytes += bytes;
+  peers_[run->to.broker].bytes_in_flight += bytes;
+  counters_.sent_bytes += bytes;
+  report_.OnSent(run->to.broker, bytes);
+  ReadNext(run);
+}
+
+void InstallSender::ExpectAnswer(const RunPtr& run) {
+  loop_.Cancel(run->patience);
+  run->patience = loop_.RunAfter(
+      kInstallPatience, [this, run] { End(run, Fail(ErrorCode::kTimedOut, "no answer in time")); });
+}
+
+void InstallSender::OnAnswer(BrokerId from, const InstallAnswer& answer) {
+  const auto found = runs_.find({answer.group, ReplicaId{from, answer.to}});
+  if (found == runs_.end() || found->second->install != answer.install) return;
+  const RunPtr run = found->second;
+  if (!answer.ok) return End(run, Fail(ErrorCode::kUnavailable, answer.error));
+  if (answer.sequence != run->answered || run->in_flight.empty()) return;
+  if (answer.done) return End(run, {});
+  Peer& peer = peers_[from];
+  if (run->answered++ == 0) {
+    run->window = std::clamp<std::uint32_t>(answer.window, 1, kInstallWindowChunks);
+    peer.running_max = answer.window > 0 ? kInstallsPerPeerMax : kInstallsPerOlderPeerMax;
+    run->source->TakeOffer(answer.offer);
+    if (!peer.queued.empty()) StartSoon(from);
+  }
+  const ChunkInFlight& answered = run->in_flight.front();
+  peer.pace.OnAnswered(answered.payload_bytes, loop_.Now() - answered.since);
+  peer.bytes_in_flight -= answered.bytes;
+  run->in_flight.pop_front();
+  ExpectAnswer(run);
+  if (run->in_flight.empty() && run->chunk) loop_.Cancel(run->patience);
+  ReadNext(run);
+  SendWaiting(from);
+}
+
+// By value: the map or a timer may hold the only other pointer.
+void InstallSender::End(RunPtr run,
+                        const Status& outcome) {  // NOLINT(performance-unnecessary-value-param)
+  if (std::exchange(run->ended, true)) return;
+  const Key key{run->group, run->to};
+  runs_.erase(key);
+  loop_.Cancel(run->patience);
+  loop_.Cancel(run->pause);
+  Peer& peer = peers_[run->to.broker];
+  peer.queued.erase(key);
+  peer.running.erase(key);
+  if (run->chunk) peer.paced.EraseIf([&](const RunPtr& other) { return other == run; });
+  for (const ChunkInFlight& chunk : run->in_flight) peer.bytes_in_flight -= chunk.bytes;
+  if (outcome) {
+    const std::string why_full = run->source->WhyFull();
+    ++counters_.sent;
+    counters_.sent_partial += why_full.empty() ? 1 : 0;
+    report_.OnDone(run->group, run->to.broker, why_full, run->sent_bytes);
+  } else {
+    ++counters_.failed;
+    report_.OnFailed(run->group, run->to.broker, outcome.error());
+  }
+  if (Group* group = hooks_.find(run->group)) {
+    group->AwakeNode().OnInstallSent(run->to, outcome ? run->source->start().index : Index{});
+    hooks_.mark_dirty(*group);
+  }
+  StartSoon(run->to.broker);
+}
+
+std::vector<CatchUp> InstallSender::CatchUps() const {
+  std::vector<CatchUp> out;
+  for (const auto& [id, peer] : peers_) {
+    InstallReport::Open open{.installs = peer.queued.size() + peer.running.size()};
+    for (const Key& key : peer.running) {
+      const Run& run = *runs_.at(key);
+      if (run.group == kMetadataGroup) --open.installs;
+      const auto left = run.source ? run.source->Left() : std::nullopt;
+      if (!left) continue;
+      const std::chrono::duration<double> age = loop_.Now() - run.started;
+      ++open.measured;
+      open.sent_bytes += run.sent_bytes;
+      open.bytes_left += left->bytes + left->grown + (run.chunk ? BytesOf(*run.chunk) : 0);
+      open.growth_per_second += static_cast<double>(left->grown) / std::max(age.count(), 1.0);
+    }
+    if (open.installs > 0) out.push_back(report_.Estimate(id, open));
+  }
+  return out;
+}
+
+void InstallSender::OnPeerLost(BrokerId peer) {
+  std::vector<RunPtr> lost;
+  for (const auto& [key, run] : runs_) {
+    if (key.second.broker == peer) lost.push_back(run);
+  }
+  for (const RunPtr& run : lost) End(run, Fail(ErrorCode::kUnavailable, "the stream was lost"));
+  peers_[peer].running_max = kInstallsPerOlderPeerMax;  // it may return with another program
+}
+
+void InstallSender::OnGroupGone(GroupId group) {
+  for (auto at = runs_.lower_bound({group, {}}); at != runs_.end() && at->first.first == group;)
+    End((at++)->second, Fail(ErrorCode::kUnavailable, "the group is gone"));
+}
+
+}  // namespace kronika::raft

@@ -1,0 +1,106 @@
+// InstallSender: the leader's half of installs.h. On the manager's loop.
+//
+// 1. A run that loses its stream, its leader or its patience ends, and the core asks for it again.
+// 2. A peer has at most kInstallsPerPeerMax runs beside those that are awaited; one of an earlier
+//    release, which names no window, kInstallsPerOlderPeerMax with one chunk in flight each.
+// 3. The runs of a peer share kInstallBytesInFlightMax, in the order in which their chunks were
+//    read. A larger chunk goes alone, so the stream's queue takes every one.
+// 4. Chunks with records wait for the peer's pace (install_pace.h), unless the replica is awaited.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/queue.h"
+#include "raft/snapshot/install_pace.h"
+#include "raft/snapshot/install_report.h"
+#include "raft/snapshot/installs.h"
+#include "raft/wire/super_frame.h"
+
+namespace kronika::raft {
+
+inline constexpr std::size_t kInstallsPerPeerMax = 32;
+inline constexpr std::size_t kInstallsPerOlderPeerMax = 4;
+inline constexpr std::size_t kInstallBytesInFlightMax = 12 << 20;
+// All runs of a peer may sync their staged files at about the same time.
+inline constexpr Duration kInstallPatience = std::chrono::seconds(30);
+
+class InstallSender {
+ public:
+  struct Hooks {
+    FindGroup find;
+    // False: the peer is not connected.
+    std::function<bool(BrokerId to, InstallChunk chunk)> send;
+    std::function<void(Group&)> mark_dirty;
+    // How long the next chunk to that replica has to wait (move_limit.h).
+    std::function<Duration(const Group&, ReplicaId to)> wait;
+    // Whether the group stands still until that replica has caught up.
+    std::function<bool(Group&, ReplicaId to)> awaited;
+  };
+
+  // Installs are numbered from `first` on, which a broker draws anew in each life: an answer to an
+  // earlier life is nobody's. `counters` outlives the object.
+  InstallSender(Loop& loop, Log& log, std::uint64_t first, InstallCounters& counters, Hooks hooks);
+  ~InstallSender();
+
+  void Begin(Group& group, ReplicaId to);
+  void OnAnswer(BrokerId from, const InstallAnswer& answer);
+  void OnPeerLost(BrokerId peer);
+  void OnGroupGone(GroupId group);
+
+  // Bytes a second to each peer; 0: a share that leaves room for producers.
+  void SetRate(std::int64_t rate) { demand_.rate = rate; }
+  // Records that this broker took, as a leader or as a follower.
+  void CountWritten(std::size_t bytes) { demand_.written += bytes; }
+  // By broker. Looks only at the runs that are under way.
+  std::vector<CatchUp> CatchUps() const;
+
+ private:
+  struct Run;
+  using RunPtr = std::shared_ptr<Run>;
+  using Key = std::pair<GroupId, ReplicaId>;
+  struct Peer {
+    std::set<Key> queued;  // the metadata, group 0, stands first
+    std::set<Key> running;
+    std::size_t running_max = kInstallsPerOlderPeerMax;
+    std::size_t bytes_in_flight = 0;
+    Queue<RunPtr> paced;       // with a chunk that was read, and waits for its time
+    Queue<RunPtr> with_chunk;  // that waits for room among those in flight
+    InstallPace pace;
+    TimerId pause;
+    TimerId look;  // for awaited ones among those that are queued
+    Key looked_to;
+    bool starts_soon = false;
+  };
+
+  void StartSoon(BrokerId peer);
+  void StartQueued(BrokerId peer);
+  void StartAwaited(BrokerId peer);
+  void Start(Peer& peer, Key key);
+  void ReadNext(const RunPtr& run);
+  void SendWaiting(BrokerId peer);
+  bool IsPaced(const Run& run) const;
+  bool ReleasePaced(BrokerId peer);
+  void Send(const RunPtr& run);
+  void ExpectAnswer(const RunPtr& run);
+  void End(RunPtr run, const Status& outcome);
+
+  Loop& loop_;
+  InstallReport report_;
+  InstallCounters& counters_;
+  Hooks hooks_;
+  InstallPace::Demand demand_;
+  std::map<Key, RunPtr> runs_;
+  std::map<BrokerId, Peer> peers_;
+  std::uint64_t next_install_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace kronika::raft

@@ -1,0 +1,68 @@
+// PeerHello: what a broker says of itself when a stream opens, and its bytes: the first message
+// each way.
+//
+// Pure; any thread. Source: safety rule D-8. A new field gets a number above all others: the
+// checksum is over the message as an older broker serializes it, with what it does not know last.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/buffer.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "raft/wire/life.h"
+#include "raft/wire/refusal.h"
+#include "raft/wire/transport.h"
+
+namespace kronika::raft {
+
+// Another broker's, with its lives up to the one that is registered.
+struct AdmittedDirectory {
+  BrokerId broker = kNoBroker;
+  Uuid directory;
+  Lives lives;
+  bool operator==(const AdmittedDirectory&) const = default;
+};
+
+struct PeerHello {
+  std::string cluster_id;
+  BrokerId broker = kNoBroker;
+  Uuid uuid;
+  std::uint64_t format_nonce = 0;
+  std::uint64_t boot_epoch = 0;
+  std::uint64_t process_nonce = 0;
+  Lives lives{};  // of its directory; empty: an older program, which keeps none
+  // The last index of its metadata log; 0: it was not let in yet, or an older program says nothing.
+  std::uint64_t metadata_end = 0;
+  Generation generation{1};                   // of that log (safety rule B14)
+  bool registered = false;                    // that log names this life
+  std::vector<AdmittedDirectory> admitted{};  // safety rule A18
+  bool held = false;  // it has another history than the cluster, and takes no stream
+};
+
+// What a transport asks of its broker whenever a stream opens, on the loop: what this life says of
+// itself, and whether a peer is who it claims to be.
+struct Greeting {
+  std::function<PeerHello()> hello;
+  std::function<HelloVerdict(const PeerHello& peer)> check;
+  // A broker of the same cluster did not take this one's hello; at every attempt. May be null.
+  std::function<void(BrokerId by, const Refusal& why)> refused = nullptr;
+};
+
+struct DecodedHello {
+  PeerHello peer;
+  Lane lane = Lane::kLiveness;
+  std::optional<Refusal> refusal;
+};
+
+// `refusal`: why the stream is being closed; none in a greeting.
+std::string EncodeHello(const PeerHello& self, Lane lane,
+                        const std::optional<Refusal>& refusal = std::nullopt);
+// kCorruption; kUnsupported: another version of the protocol.
+Result<DecodedHello> DecodeHello(const Slice& bytes);
+
+}  // namespace kronika::raft
