@@ -3,7 +3,7 @@ pkg_check_modules(URING REQUIRED IMPORTED_TARGET liburing)
 find_package(fmt REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
 kronika_library(kronika_base
-  SOURCES error.cc check.cc ids.cc buffer.cc rng.cc log.cc crc32c.cc planted.cc crypto/siphash.cc crypto/scram.cc crypto/secret.cc
+  SOURCES error.cc check.cc scope.cc ids.cc buffer.cc rng.cc log.cc crc32c.cc planted.cc crypto/siphash.cc crypto/scram.cc crypto/secret.cc
     disk/lock_file.cc disk/files.cc disk/read_file.cc net/host_port.cc net/frame_reader.cc net/kept_block.cc text/utf8.cc text/base64.cc
     text/text_encoding.cc text/re2_syntax.cc
   DEPS PkgConfig::ISAL fmt::fmt OpenSSL::Crypto Threads::Threads)

@@ -9,17 +9,17 @@
 #include <utility>
 
 #include "base/loop.h"
+#include "base/scope.h"
 
 namespace kronika {
 
 // True: it was the last.
 using NextStep = std::move_only_function<bool()>;
 
-// The first step runs inside the call; none runs after `owner` has expired. `name` is as for
+// The first step runs inside the call; none runs after `owner` has ended. `name` is as for
 // Loop::NameTurn().
-inline void RunInSteps(Loop& loop, std::weak_ptr<const void> owner, std::string_view name,
-                       NextStep step) {
-  if (owner.expired()) return;
+inline void RunInSteps(Loop& loop, Lifetime::Watch owner, std::string_view name, NextStep step) {
+  if (owner.ended()) return;
   loop.NameTurn(name);
   if (step()) return;
   loop.Post([&loop, owner = std::move(owner), name, step = std::move(step)]() mutable {
@@ -33,6 +33,11 @@ inline void RunInSteps(Loop& loop, std::string_view name, NextStep step) {
   if (step()) return;
   loop.Post(
       [&loop, name, step = std::move(step)]() mutable { RunInSteps(loop, name, std::move(step)); });
+}
+
+// The same for work that ends with a scope.
+inline void RunInSteps(Scope& scope, std::string_view name, NextStep step) {
+  if (!scope.ended()) RunInSteps(static_cast<Loop&>(scope), name, std::move(step));
 }
 
 }  // namespace kronika

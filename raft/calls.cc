@@ -26,9 +26,8 @@ void Calls::Start(BrokerId to, std::uint32_t kind, Slice payload, Duration timeo
   waiting_.emplace(correlation, Waiting{to, timer, std::move(done)});
   Call call{correlation, kind, static_cast<std::uint32_t>(timeout_ms), std::move(payload)};
   if (sender_(to, std::move(call), std::nullopt)) return;
-  loop_.Post([this, alive = std::weak_ptr(alive_), correlation] {
-    if (alive.lock())
-      End(correlation, Fail(ErrorCode::kUnavailable, "the other broker is not connected"));
+  scope_.Post([this, correlation] {
+    End(correlation, Fail(ErrorCode::kUnavailable, "the other broker is not connected"));
   });
 }
 
@@ -42,11 +41,11 @@ void Calls::End(std::uint64_t correlation, Result<Slice> result) {
 }
 
 void Calls::OnCall(BrokerId from, const Call& call) {
-  auto answer = [this, alive = std::weak_ptr(alive_), from,
+  auto answer = [this, owner = scope_.watch(), from,
                  correlation = call.correlation](Result<Slice> result) {
     // An answer that finds no way back is lost with the stream; the caller learns of that by
     // itself.
-    if (alive.lock()) sender_(from, std::nullopt, CallAnswer{correlation, std::move(result)});
+    if (!owner.ended()) sender_(from, std::nullopt, CallAnswer{correlation, std::move(result)});
   };
   auto handler = handlers_.find(call.kind);
   if (handler == handlers_.end()) {

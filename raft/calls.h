@@ -13,6 +13,7 @@
 #include <optional>
 
 #include "base/loop.h"
+#include "base/scope.h"
 #include "raft/wire/super_frame.h"
 
 namespace kronika::raft {
@@ -49,7 +50,7 @@ class Calls {
   std::map<std::uint32_t, Handler> handlers_;
   std::map<std::uint64_t, Waiting> waiting_;
   std::uint64_t next_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{loop_};
 };
 
 }  // namespace kronika::raft

@@ -165,7 +165,7 @@ void GroupManager::ForEach(const std::function<void(Group&)>& visit) {
 }
 
 void GroupManager::ForEachInSteps(std::string_view name, std::function<void(Group&)> visit) {
-  RunInSteps(loop_, alive_, name, [this, walk = GroupWalk(), visit = std::move(visit)]() mutable {
+  RunInSteps(scope_, name, [this, walk = GroupWalk(), visit = std::move(visit)]() mutable {
     return stopped_ || walk.Step(*this, visit);
   });
 }
@@ -305,9 +305,7 @@ void GroupManager::MarkDirty(Group& group) {
 void GroupManager::ScheduleTurnEnd() {
   if (turn_end_scheduled_ || stopped_) return;
   turn_end_scheduled_ = true;
-  loop_.Post([this, alive = std::weak_ptr(alive_)] {
-    if (alive.lock()) EndTurn();
-  });
+  scope_.Post([this] { EndTurn(); });
 }
 
 void GroupManager::ProcessDirty() {

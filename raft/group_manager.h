@@ -28,6 +28,7 @@
 
 #include "base/queue.h"
 #include "base/rarely.h"
+#include "base/scope.h"
 #include "raft/agreed_clock.h"
 #include "raft/calls.h"
 #include "raft/group/group.h"
@@ -313,8 +314,7 @@ class GroupManager final : public GroupHost {
   InstallCounters install_counters_;
   InstallSender install_sender_;
   InstallReceiver install_receiver_;
-  std::shared_ptr<bool> alive_ =
-      std::make_shared<bool>(true);  // thunks that outlive the manager look here
+  Scope scope_{loop_};
 };
 
 }  // namespace kronika::raft

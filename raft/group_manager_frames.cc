@@ -282,8 +282,7 @@ void GroupManager::AnswerBusy(GroupId group, const Message& append) {
                   .log_index = append.log_index,
                   .reject = true,
                   .busy = true};
-  loop_.Post([this, alive = std::weak_ptr(alive_), group, refusal = std::move(refusal)]() mutable {
-    if (!alive.lock()) return;
+  scope_.Post([this, group, refusal = std::move(refusal)]() mutable {
     if (Group* found = Find(group); found && found->self() == refusal.to)
       found->Step(std::move(refusal));
   });

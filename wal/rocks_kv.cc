@@ -200,13 +200,10 @@ Result<std::unique_ptr<RocksKv>> RocksKv::Open(const RocksKvOptions& options, Lo
 }
 
 RocksKv::RocksKv(std::shared_ptr<Store> store, Loop& loop)
-    : store_(std::move(store)),
-      loop_(loop),
-      alive_(std::make_shared<bool>(true)),
-      thread_(std::make_unique<WorkerPool>("store", 1)) {}
+    : store_(std::move(store)), loop_(loop), thread_(std::make_unique<WorkerPool>("store", 1)) {}
 
 RocksKv::~RocksKv() {
-  *alive_ = false;
+  scope_.End();
   thread_.reset();
   IgnoreError(store_->WriteQueued().second, "whoever needs the write waits for its completion");
   store_->db.reset();
@@ -221,29 +218,27 @@ void RocksKv::Apply(KvBatch batch, Durability durability, Done<void> done) {
 
 void RocksKv::StartWrite() {
   writing_ = true;
-  thread_->Submit([this] {
-    loop_.Post([this, alive = alive_, written = store_->WriteQueued()] {
-      if (*alive) OnWritten(written.first, written.second);
+  thread_->Submit([this, owner = scope_.watch()] {
+    loop_.Post([this, owner, written = store_->WriteQueued()] {
+      if (!owner.ended()) OnWritten(written.first, written.second);
     });
   });
 }
 
 void RocksKv::OnWritten(std::uint64_t last_over, const Status& status) {
-  const auto alive = alive_;  // a completion may destroy this object
+  const auto owner = scope_.watch();  // a completion may destroy this object
   if (last_over == 0 && !status) {
-    loop_.RunAfter(kPause, [this, alive] {
-      if (*alive) StartWrite();
-    });
+    scope_.RunAfter(kPause, [this] { StartWrite(); });
     return;
   }
   writing_ = false;
   auto& waiting = store_->waiting;
-  while (*alive && !waiting.empty() && waiting.front().first <= last_over) {
+  while (!owner.ended() && !waiting.empty() && waiting.front().first <= last_over) {
     auto done = std::move(waiting.front().second);
     waiting.pop_front();
     done(status);
   }
-  if (*alive && !writing_ && !waiting.empty()) StartWrite();
+  if (!owner.ended() && !writing_ && !waiting.empty()) StartWrite();
 }
 
 Result<std::optional<std::string>> RocksKv::Get(std::string_view key) const {

@@ -23,6 +23,7 @@
 
 #include "base/disk/kv.h"
 #include "base/loop.h"
+#include "base/scope.h"
 
 namespace kronika {
 
@@ -55,9 +56,9 @@ class RocksKv final : public Kv {
 
   const std::shared_ptr<Store> store_;
   Loop& loop_;
-  const std::shared_ptr<bool> alive_;  // belongs to the loop
   bool writing_ = false;
   std::unique_ptr<WorkerPool> thread_;
+  Scope scope_{loop_};
 };
 
 }  // namespace kronika

@@ -55,10 +55,10 @@ void CryptoPool::StartJobs() {
     }
     --waiting_;
     ++running_;
-    threads_->Submit([this, alive = std::weak_ptr(alive_), job = std::move(job)]() mutable {
+    threads_->Submit([this, owner = lifetime_.watch(), job = std::move(job)]() mutable {
       job.work();
-      loop_.Post([this, alive, job = std::move(job)]() mutable {
-        if (alive.expired()) return;
+      loop_.Post([this, owner, job = std::move(job)]() mutable {
+        if (owner.ended()) return;
         --running_;
         StartJobs();
         job.done();

@@ -15,6 +15,7 @@
 #include <memory>
 #include <string>
 
+#include "base/lifetime.h"
 #include "base/loop.h"
 
 namespace kronika {
@@ -57,7 +58,7 @@ class CryptoPool {
   std::size_t waiting_ = 0;
   std::size_t running_ = 0;
   std::uint64_t refused_ = 0;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
   std::unique_ptr<WorkerPool> threads_;
 };
 

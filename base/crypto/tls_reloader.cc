@@ -54,10 +54,6 @@ TlsReloader::TlsReloader(Loop& loop, Log& log, TlsReloaderOptions options)
       reading_(
           std::make_shared<Reading>(Reading{.files = options_.files, .check = options_.check})) {}
 
-TlsReloader::~TlsReloader() {
-  loop_.Cancel(timer_);
-}
-
 Result<std::unique_ptr<TlsReloader>> TlsReloader::Open(Loop& loop, Log& log,
                                                        TlsReloaderOptions options) {
   std::unique_ptr<TlsReloader> out(new TlsReloader(loop, log, std::move(options)));
@@ -70,11 +66,8 @@ Result<std::unique_ptr<TlsReloader>> TlsReloader::Open(Loop& loop, Log& log,
 }
 
 void TlsReloader::ReadAfter(Duration delay) {
-  timer_ = loop_.RunAfter(delay, [this] {
-    loop_.Background([reading = reading_] { reading->Read(); },
-                     [this, alive = std::weak_ptr(alive_)] {
-                       if (!alive.expired()) OnRead();
-                     });
+  scope_.RunAfter(delay, [this] {
+    loop_.Background([reading = reading_] { reading->Read(); }, scope_.Guard([this] { OnRead(); }));
   });
 }
 

@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rarely.h"
+#include "base/scope.h"
 
 namespace kronika {
 
@@ -39,7 +40,6 @@ class TlsReloader {
   // Blocks while it reads the first set. `loop` and `log` outlive the reloader. kInvalidArgument.
   static Result<std::unique_ptr<TlsReloader>> Open(Loop& loop, Log& log,
                                                    TlsReloaderOptions options);
-  ~TlsReloader();
   TlsReloader(const TlsReloader&) = delete;
   TlsReloader& operator=(const TlsReloader&) = delete;
 
@@ -64,8 +64,7 @@ class TlsReloader {
   std::shared_ptr<const TlsContext> current_;
   TlsReloaderStats stats_;
   Rarely expiry_told_{std::chrono::hours(24)};
-  TimerId timer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{loop_};
 };
 
 }  // namespace kronika

@@ -56,11 +56,10 @@ ThreadFiles::ThreadFiles(std::unique_ptr<PosixRoot> root, const RealFilesOptions
       pool_(std::make_shared<WorkerPool>("files", options.threads)),
       log_(options.log),
       waits_for_room_(options.waits_for_room),
-      root_(std::move(root)),
-      alive_(std::make_shared<bool>(true)) {}
+      root_(std::move(root)) {}
 
 ThreadFiles::~ThreadFiles() {
-  *alive_ = false;
+  scope_.End();
   pool_->WaitUntilIdle();
 }
 
@@ -71,12 +70,12 @@ std::unique_ptr<File> ThreadFiles::Wrap(std::shared_ptr<PosixFile> file) {
 // Runs `call` on the pool and completes on the loop, unless this object is gone by then.
 template <class T, class Call>
 void ThreadFiles::Run(Done<T> done, Call call) {
-  pool_->Submit([this, loop = &loop_, alive = alive_, root = root_, done = std::move(done),
+  pool_->Submit([this, loop = &loop_, owner = scope_.watch(), root = root_, done = std::move(done),
                  call = std::move(call)]() mutable {
     Result<T> result = call(*root);
-    loop->Post([this, alive = std::move(alive), done = std::move(done), call = std::move(call),
+    loop->Post([this, owner = std::move(owner), done = std::move(done), call = std::move(call),
                 result = std::move(result)]() mutable {
-      if (!*alive) return;
+      if (owner.ended()) return;
       if (!result && MayWait(result.error()))
         return TryAgain<T>(result.error(), std::move(done), std::move(call));
       done(std::move(result));
@@ -101,10 +100,10 @@ void ThreadFiles::TryAgain(const Error& why, Done<T> done, Call call) {
         "of open files (ulimit -Hn, LimitNOFILE=)",
         *waits, why.where, why.text);
   }
-  loop_.RunAfter(full ? kRoomPause : kDescriptorPause,
-                 [this, alive = alive_, done = std::move(done), call = std::move(call)]() mutable {
-                   if (*alive) Run<T>(std::move(done), std::move(call));
-                 });
+  scope_.RunAfter(full ? kRoomPause : kDescriptorPause,
+                  [this, done = std::move(done), call = std::move(call)]() mutable {
+                    Run<T>(std::move(done), std::move(call));
+                  });
 }
 
 void ThreadFiles::Open(std::string path, OpenOptions options, Done<std::unique_ptr<File>> done) {

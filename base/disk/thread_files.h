@@ -21,6 +21,7 @@
 #include "base/loop.h"
 #include "base/rarely.h"
 #include "base/runtime/worker_pool.h"
+#include "base/scope.h"
 
 namespace kronika {
 
@@ -75,7 +76,7 @@ class ThreadFiles : public Files {
   const bool waits_for_room_;
   Rarely descriptor_waits_;
   const std::shared_ptr<const PosixRoot> root_;
-  const std::shared_ptr<bool> alive_;  // belongs to the loop
+  Scope scope_{loop_};
 };
 
 // A File whose every call is a task on the pool.

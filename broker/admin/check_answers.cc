@@ -62,7 +62,7 @@ admin::HttpAnswer BeginCheck(const admin::CheckRequest& request, ScrubParts& par
 
 // A held broker answers for itself; any other for the cluster, from the partition's leader.
 admin::HttpAnswer Digest(std::string_view body, ScrubParts& parts, const LeadershipView& leadership,
-                         std::weak_ptr<const void> owner) {
+                         Lifetime::Watch owner) {
   const auto question = DecodeDigestQuestion(AsBytes(body));
   if (!question) return {.status = 400, .body = question.error().text + "\n"};
   const auto [topic, number] = question->partition;
@@ -83,7 +83,7 @@ admin::HttpAnswer Digest(std::string_view body, ScrubParts& parts, const Leaders
 }  // namespace
 
 admin::HttpAnswer AnswerCheck(const admin::CheckRequest& request, ScrubParts& parts,
-                              const LeadershipView& leadership, std::weak_ptr<const void> owner) {
+                              const LeadershipView& leadership, Lifetime::Watch owner) {
   switch (request.step) {
     case admin::CheckRequest::Step::kBegin:
       return BeginCheck(request, parts);

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "base/lifetime.h"
 #include "broker/admin/routes.h"
 #include "broker/model/leadership_view.h"
 
@@ -12,6 +13,6 @@ struct ScrubParts;
 
 // `parts` and `leadership` are there for as long as `owner` is.
 admin::HttpAnswer AnswerCheck(const admin::CheckRequest& request, ScrubParts& parts,
-                              const LeadershipView& leadership, std::weak_ptr<const void> owner);
+                              const LeadershipView& leadership, Lifetime::Watch owner);
 
 }  // namespace kronika::broker

@@ -18,6 +18,7 @@
 
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/scope.h"
 #include "raft/leader_states.h"
 
 namespace kronika::broker {
@@ -40,10 +41,8 @@ class ClusterNews {
   };
 
   explicit ClusterNews(Environment environment) : environment_(std::move(environment)) {}
-  ~ClusterNews() { Stop(); }
 
   void Start() { OnTimer(); }
-  void Stop() { environment_.loop.Cancel(timer_); }
   // As raft::LeaderStates::Observer.
   void OnLeaderState(const raft::LeaderState& state);
 
@@ -92,7 +91,6 @@ class ClusterNews {
   void TellController(Instant now);
 
   const Environment environment_;
-  TimerId timer_;
   std::map<BrokerId, Peer> peers_;
   std::map<GroupId, Known> known_;
   Instant forgot_;
@@ -105,6 +103,7 @@ class ClusterNews {
   Allowance vacant_lines_;
   BrokerId controller_ = kNoBroker;
   Allowance controller_lines_;
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

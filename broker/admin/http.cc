@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "base/crypto/tls_reloader.h"
+#include "base/lifetime.h"
 #include "base/net/socket_stream.h"
 #include "base/net/tls_handshake.h"
 #include "broker/net/acceptor.h"
@@ -113,7 +114,7 @@ class Server final : public HttpServer {
   std::map<std::uint64_t, std::shared_ptr<HttpSession>> sessions_;  // the oldest first
   std::uint64_t last_session_ = 0;
   TimerId accept_timer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 void HttpSession::Start(Descriptor socket) {
@@ -274,10 +275,8 @@ Status Server::Bind() {
 
 void Server::Accept() {
   // The operation owns the socket: it may end after this object did.
-  acceptor_.async_accept(
-      [this, alive = std::weak_ptr(alive_)](error_code error, tcp::socket socket) {
-        if (!alive.expired()) OnAccepted(error, std::move(socket));
-      });
+  acceptor_.async_accept(lifetime_.Guard(
+      [this](error_code error, tcp::socket socket) { OnAccepted(error, std::move(socket)); }));
 }
 
 void Server::OnAccepted(error_code error, tcp::socket socket) {

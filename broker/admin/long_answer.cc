@@ -16,7 +16,7 @@ void WriteAndTell(Loop& loop, std::shared_ptr<LongAnswer> answer, Tell tell) {
 
 }  // namespace
 
-HttpAnswer AnswerInSteps(Loop& loop, std::weak_ptr<const void> owner, std::string_view name,
+HttpAnswer AnswerInSteps(Loop& loop, Lifetime::Watch owner, std::string_view name,
                          std::shared_ptr<LongAnswer> answer) {
   return {.later = [&loop, owner = std::move(owner), name, answer = std::move(answer)](Tell tell) {
     RunInSteps(loop, owner, name, [&loop, answer = answer, tell = std::move(tell)]() mutable {

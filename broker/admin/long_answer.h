@@ -10,6 +10,7 @@
 #include <memory>
 #include <string_view>
 
+#include "base/lifetime.h"
 #include "base/loop.h"
 #include "broker/admin/routes.h"
 
@@ -28,8 +29,8 @@ class LongAnswer {
   virtual HttpAnswer Write() = 0;
 };
 
-// Nobody is told if `owner` expires before the facts are there. `name` is as for Loop::NameTurn().
-HttpAnswer AnswerInSteps(Loop& loop, std::weak_ptr<const void> owner, std::string_view name,
+// Nobody is told if `owner` ends before the facts are there. `name` is as for Loop::NameTurn().
+HttpAnswer AnswerInSteps(Loop& loop, Lifetime::Watch owner, std::string_view name,
                          std::shared_ptr<LongAnswer> answer);
 
 }  // namespace kronika::broker::admin

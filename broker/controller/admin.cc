@@ -27,10 +27,6 @@ TopicOutcome ToOutcome(const metadata::TopicResult& result) {
 
 }  // namespace
 
-Admin::~Admin() {
-  for (auto& waiting : waiting_) environment_.loop.Cancel(waiting->timer);
-}
-
 void Admin::CreateTopics(CreateTopicsCall call, Outcomes done) {
   MakePartitions(CallKind::kCreateTopics, std::move(call), std::move(done));
 }
@@ -53,10 +49,11 @@ void Admin::MakePartitions(CallKind kind, CreateTopicsCall call, Outcomes done) 
   }
   environment_.controller.AskFor(
       call.caller, kind, Slice::CopyOf(EncodeCreateTopics(payload)), call.deadline,
-      [this, alive = std::weak_ptr(alive_), asked = std::move(asked), deadline = call.deadline,
-       wait = !call.validate_only, done = std::move(done)](Result<Slice> answer) mutable {
-        if (alive.lock()) TopicsAnswered(std::move(answer), asked, deadline, wait, std::move(done));
-      });
+      scope_.Guard([this, asked = std::move(asked), deadline = call.deadline,
+                    wait = !call.validate_only,
+                    done = std::move(done)](Result<Slice> answer) mutable {
+        TopicsAnswered(std::move(answer), asked, deadline, wait, std::move(done));
+      }));
 }
 
 metadata::DeleteRequest Admin::ToRequest(const TopicRef& topic) const {
@@ -87,11 +84,10 @@ void Admin::DeleteTopics(std::vector<TopicRef> topics, Instant deadline,
   }
   environment_.controller.AskFor(
       caller, CallKind::kDeleteTopics, Slice::CopyOf(EncodeDeleteTopics(requests)), deadline,
-      [this, alive = std::weak_ptr(alive_), asked = std::move(asked), deadline,
-       done = std::move(done)](Result<Slice> answer) mutable {
-        if (alive.lock())
-          TopicsAnswered(std::move(answer), asked, deadline, false, std::move(done));
-      });
+      scope_.Guard([this, asked = std::move(asked), deadline,
+                    done = std::move(done)](Result<Slice> answer) mutable {
+        TopicsAnswered(std::move(answer), asked, deadline, false, std::move(done));
+      }));
 }
 
 void Admin::TopicsAnswered(Result<Slice> answer, const std::vector<TopicOutcome>& asked,
@@ -137,11 +133,10 @@ void Admin::WaitUntil(std::function<bool()> reached, Instant deadline,
   waiting->outcomes = std::move(outcomes);
   waiting->done = std::move(done);
   // A committed change is a success, even if a broker is late to show it.
-  waiting->timer =
-      environment_.loop.RunAt(std::max(deadline, environment_.loop.Now()), [this, waiting] {
-        waiting_.remove(waiting);
-        waiting->done(std::move(waiting->outcomes));
-      });
+  waiting->timer = scope_.RunAt(std::max(deadline, environment_.loop.Now()), [this, waiting] {
+    waiting_.remove(waiting);
+    waiting->done(std::move(waiting->outcomes));
+  });
   waiting_.push_back(waiting);
   OnNews();
 }
@@ -149,8 +144,7 @@ void Admin::WaitUntil(std::function<bool()> reached, Instant deadline,
 void Admin::OnNews() {
   if (news_posted_ || (waiting_.empty() && id_waiters_.empty())) return;
   news_posted_ = true;
-  environment_.loop.Post([this, alive = std::weak_ptr(alive_)] {
-    if (!alive.lock()) return;
+  scope_.Post([this] {
     news_posted_ = false;
     std::list<std::shared_ptr<Waiting>> ready;
     for (auto it = waiting_.begin(); it != waiting_.end();) {
@@ -159,7 +153,7 @@ void Admin::OnNews() {
       it = next;
     }
     for (auto& waiting : ready) {
-      environment_.loop.Cancel(waiting->timer);
+      scope_.Cancel(waiting->timer);
       waiting->done(std::move(waiting->outcomes));
     }
   });
@@ -183,8 +177,7 @@ void Admin::Refill() {
   refilling_ = true;
   LeWriter payload;
   payload.Int(environment_.self.value);
-  auto answered = [this, alive = std::weak_ptr(alive_)](Result<Slice> answer) {
-    if (!alive.lock()) return;
+  auto answered = scope_.Guard([this](Result<Slice> answer) {
     refilling_ = false;
     Result<ProducerIdBlock> block =
         answer ? DecodeProducerIdBlock(answer->bytes()) : std::unexpected(answer.error());
@@ -196,7 +189,7 @@ void Admin::Refill() {
     std::deque<std::move_only_function<void(ProducerIdentity)>> failed;
     std::swap(failed, id_waiters_);
     for (auto& done : failed) done({.error = KafkaError::kCoordinatorNotAvailable});
-  };
+  });
   environment_.controller.Ask(CallKind::kAllocateProducerIds, Slice::CopyOf(payload.Take()),
                               environment_.loop.Now() + kRefillPatience, std::move(answered));
 }

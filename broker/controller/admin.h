@@ -13,6 +13,7 @@
 #include <list>
 #include <memory>
 
+#include "base/scope.h"
 #include "broker/leadership/elections.h"
 #include "broker/model/admin_forwarder.h"
 #include "broker/model/metadata_view.h"
@@ -36,7 +37,6 @@ class Admin final : public AdminForwarder {
   };
 
   explicit Admin(Environment environment) : environment_(environment) {}
-  ~Admin() override;
 
   void CreateTopics(CreateTopicsCall call,
                     std::move_only_function<void(std::vector<TopicOutcome>)> done) override;
@@ -95,7 +95,7 @@ class Admin final : public AdminForwarder {
   std::int64_t producer_ids_left_ = 0;
   bool refilling_ = false;
   std::deque<std::move_only_function<void(ProducerIdentity)>> id_waiters_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

@@ -51,9 +51,9 @@ KafkaError ToKafka(metadata::RefusalCode code) {
 void Admin::Change(Question question, Done<Slice> done) {
   environment_.controller.AskFor(
       question.caller, question.kind, std::move(question.payload), question.deadline,
-      [this, alive = std::weak_ptr(alive_), deadline = question.deadline,
+      [this, owner = scope_.watch(), deadline = question.deadline,
        done = std::move(done)](Result<Slice> answer) mutable {
-        if (!alive.lock() || !answer) return done(std::move(answer));
+        if (owner.ended() || !answer) return done(std::move(answer));
         const std::size_t head = EncodeIndex({}).size();
         const auto index = DecodeIndex(answer->bytes().first(std::min(head, answer->size())));
         if (!index) return done(std::unexpected(index.error()));

@@ -97,14 +97,13 @@ void ControllerService::AnswerWhenConfirmed(Result<Index> outcome, Done<Index> d
   if (KRONIKA_PLANTED("deposed-controller-answers")) return done(std::move(outcome));
   const std::uint64_t number = ++last_unconfirmed_;
   unconfirmed_.emplace(number, std::move(done));
-  group_->ReadIndex([this, alive = std::weak_ptr(alive_), number,
-                     outcome = std::move(outcome)](const Result<Index>& confirmed) {
-    if (alive.expired()) return;
-    auto waiting = unconfirmed_.extract(number);
-    if (waiting.empty()) return;
-    if (confirmed) return waiting.mapped()(outcome);
-    waiting.mapped()(Fail(ErrorCode::kNotLeader, "this broker is no longer the controller"));
-  });
+  group_->ReadIndex(
+      scope_.Guard([this, number, outcome = std::move(outcome)](const Result<Index>& confirmed) {
+        auto waiting = unconfirmed_.extract(number);
+        if (waiting.empty()) return;
+        if (confirmed) return waiting.mapped()(outcome);
+        waiting.mapped()(Fail(ErrorCode::kNotLeader, "this broker is no longer the controller"));
+      }));
 }
 
 void ControllerService::OnOutcome(const raft::Entry& entry, const Status& outcome) {

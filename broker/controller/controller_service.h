@@ -21,6 +21,7 @@
 
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/scope.h"
 #include "broker/model/quorum.h"
 #include "metadata/controller/controller.h"
 #include "metadata/controller/liveness.h"
@@ -106,7 +107,7 @@ class ControllerService {
   std::map<std::uint64_t, Done<Index>> unconfirmed_;  // by number
   std::uint64_t last_unconfirmed_ = 0;
   Term led_term_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

@@ -30,13 +30,11 @@ void LiveInquiry::Start(const InquiryPtr& inquiry) {
   inquiry->awaited = others.size();
   if (others.empty()) return Judge(inquiry);
   for (const BrokerId other : others) {
-    groups_.calls().Start(
-        other, std::to_underlying(round.kind), round.question, kLiveAnswerMax,
-        [this, alive = std::weak_ptr(alive_), inquiry, other](Result<Slice> answer) {
-          if (!alive.lock()) return;
-          inquiry->round.take(other, answer);
-          if (--inquiry->awaited == 0) Judge(inquiry);
-        });
+    groups_.calls().Start(other, std::to_underlying(round.kind), round.question, kLiveAnswerMax,
+                          scope_.Guard([this, inquiry, other](Result<Slice> answer) {
+                            inquiry->round.take(other, answer);
+                            if (--inquiry->awaited == 0) Judge(inquiry);
+                          }));
   }
 }
 
@@ -47,9 +45,7 @@ void LiveInquiry::Judge(const InquiryPtr& inquiry) {
     return inquiry->done(
         Fail(ErrorCode::kInvalidArgument, std::move(objection->text), "nothing was changed"));
   }
-  loop_.RunAfter(kInquiryPause, [this, alive = std::weak_ptr(alive_), inquiry] {
-    if (alive.lock()) Start(inquiry);
-  });
+  scope_.RunAfter(kInquiryPause, [this, inquiry] { Start(inquiry); });
 }
 
 }  // namespace kronika::broker

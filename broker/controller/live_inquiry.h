@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 
+#include "base/scope.h"
 #include "broker/controller/replacement_check.h"
 #include "broker/rpc/calls.h"
 #include "raft/group_manager.h"
@@ -45,7 +46,7 @@ class LiveInquiry {
 
   Loop& loop_;
   raft::GroupManager& groups_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{loop_};
 };
 
 }  // namespace kronika::broker

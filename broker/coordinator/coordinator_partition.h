@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "base/loop.h"
+#include "base/scope.h"
 #include "broker/coordinator/ticket.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/partition_state.h"
@@ -133,7 +134,7 @@ class CoordinatorPartition : public PartitionState {
   bool pumping_ = false;
   TimerId timer_;
   std::int64_t timer_ms_ = INT64_MAX;  // by the coordinator's clock
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

@@ -9,7 +9,7 @@ namespace kronika::broker {
 
 template <class Machine, class Map>
 void CoordinatorPartition<Machine, Map>::Close() {
-  alive_.reset();
+  scope_.End();
   StepDown();
   environment_.loop.Cancel(timer_);
   environment_.loop.Cancel(undecided_timer_);
@@ -178,9 +178,9 @@ void CoordinatorPartition<Machine, Map>::ConfirmedUntil(Instant until, Read read
   if (KRONIKA_PLANTED("stale-coordinator-answers"))
     return read(KafkaError::kNone, &map_, coordinator_.get());
   partition->FindOffset({.kind = OffsetQuery::Kind::kLatest},
-                        [this, alive = std::weak_ptr(alive_), asker = life(), until,
+                        [this, owner = scope_.watch(), asker = life(), until,
                          read = std::move(read)](const OffsetAnswer& confirmed) mutable {
-                          if (!alive.lock())
+                          if (owner.ended())
                             return read(KafkaError::kNotCoordinator, nullptr, nullptr);
                           const bool same = !asker.expired();
                           if (same && confirmed.error == KafkaError::kNone)
@@ -198,8 +198,7 @@ template <class Machine, class Map>
 void CoordinatorPartition<Machine, Map>::ReadAgainSoon() {
   if (undecided_.empty()) return;
   environment_.loop.Cancel(undecided_timer_);
-  environment_.loop.Post([this, alive = std::weak_ptr(alive_)] {
-    if (!alive.lock()) return;
+  scope_.Post([this] {
     for (auto& [read, until] : std::exchange(undecided_, {}))
       ConfirmedUntil(until, std::move(read));
   });

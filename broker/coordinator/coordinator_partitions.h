@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/scope.h"
 #include "broker/coordinator/coordinator_partition.h"
 #include "broker/model/java_hash.h"
 #include "broker/model/partition_id.h"
@@ -36,14 +37,11 @@ class CoordinatorPartitions {
   std::unique_ptr<PartitionState> MakeState(const metadata::PartitionRef& place, More&&... more) {
     if (place.topic->name != topic_) return nullptr;
     const PartitionId where{place.topic->id, place.partition->number};
-    auto changed = [this, alive = std::weak_ptr(alive_)] {
-      if (alive.lock()) LookAgainSoon();
-    };
-    auto closed = [this, alive = std::weak_ptr(alive_), where](const PartitionState* state) {
-      if (!alive.lock()) return;
+    auto changed = scope_.Guard([this] { LookAgainSoon(); });
+    auto closed = scope_.Guard([this, where](const PartitionState* state) {
       const auto found = states_.find(where);
       if (found != states_.end() && found->second == state) states_.erase(found);
-    };
+    });
     auto partition = [this, where] { return environment_.partition(where.topic, where.number); };
     auto state =
         std::make_unique<State>(CoordinatorEnvironment{environment_.loop, partition,
@@ -97,12 +95,10 @@ class CoordinatorPartitions {
   void WhenLoaded(Duration patience, Loaded done) {
     if (!Loading()) return done(true);
     const std::uint64_t number = ++last_waiting_;
-    const TimerId limit =
-        environment_.loop.RunAfter(patience, [this, alive = std::weak_ptr(alive_), number] {
-          if (!alive.lock()) return;
-          auto late = waiting_.extract(number);
-          if (!late.empty()) late.mapped().done(!Loading());
-        });
+    const TimerId limit = scope_.RunAfter(patience, [this, number] {
+      auto late = waiting_.extract(number);
+      if (!late.empty()) late.mapped().done(!Loading());
+    });
     waiting_.emplace(number, Waiting{std::move(done), limit});
   }
 
@@ -121,8 +117,7 @@ class CoordinatorPartitions {
   // Who is told of a change stands in the middle of it.
   void LookAgainSoon() {
     if (waiting_.empty() || std::exchange(looks_again_, true)) return;
-    environment_.loop.Post([this, alive = std::weak_ptr(alive_)] {
-      if (!alive.lock()) return;
+    scope_.Post([this] {
       looks_again_ = false;
       if (Loading()) return;
       for (auto& [number, waiting] : std::exchange(waiting_, {})) {
@@ -138,7 +133,7 @@ class CoordinatorPartitions {
   std::map<std::uint64_t, Waiting> waiting_;  // for what is led here to be ready
   std::uint64_t last_waiting_ = 0;
   bool looks_again_ = false;  // in a turn of its own
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

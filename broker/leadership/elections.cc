@@ -26,16 +26,12 @@ ElectionOutcome Told(KafkaError error) {
 
 }  // namespace
 
-Elections::~Elections() {
-  for (auto& [round, timer] : rounds_) environment_.loop.Cancel(timer);
-}
-
 void Elections::ElectPreferred(const std::vector<PartitionId>& partitions, Instant deadline,
                                Done done) {
   auto round = std::make_shared<Round>(Round{.deadline = deadline, .done = std::move(done)});
   for (const auto& partition : partitions) round->items.push_back({.partition = partition});
   auto look = [this, round] { Look(round, true); };
-  rounds_[round] = environment_.loop.RunAfter(Duration{}, std::move(look));
+  scope_.RunAfter(Duration{}, std::move(look));
 }
 
 void Elections::Judge(Item& item, bool first,
@@ -75,15 +71,13 @@ void Elections::Look(const RoundPtr& round, bool first) {
   }
   if (std::ranges::all_of(round->items,
                           [](const Item& item) { return item.outcome.has_value(); })) {
-    rounds_.erase(round);
     std::vector<ElectionOutcome> outcomes;
     for (Item& item : round->items) outcomes.push_back(std::move(*item.outcome));
     return round->done(std::move(outcomes));
   }
   for (const auto& [leader, positions] : by_leader) Ask(round, leader, positions);
   auto look = [this, round] { Look(round, false); };
-  rounds_[round] =
-      environment_.loop.RunAt(std::min(now + kElectionPoll, round->deadline), std::move(look));
+  scope_.RunAt(std::min(now + kElectionPoll, round->deadline), std::move(look));
 }
 
 void Elections::Ask(const RoundPtr& round, BrokerId leader,
@@ -101,15 +95,14 @@ void Elections::Ask(const RoundPtr& round, BrokerId leader,
   environment_.calls.Start(
       leader, std::to_underlying(CallKind::kElectPreferred),
       Slice::CopyOf(EncodePartitions(partitions)), kElectTimeout,
-      [this, alive = std::weak_ptr(alive_), round, positions](Result<Slice> answer) {
-        if (!alive.lock()) return;
+      scope_.Guard([this, round, positions](Result<Slice> answer) {
         const auto answers = answer ? DecodeTransferAnswers(answer->bytes())
                                     : std::unexpected(std::move(answer).error());
         for (std::size_t i = 0; i < positions.size(); ++i) {
           const bool told = answers && i < answers->size();
           Take(round, positions[i], told ? (*answers)[i] : TransferAnswer::kNotLeader);
         }
-      });
+      }));
 }
 
 void Elections::Take(const RoundPtr& round, std::size_t position, TransferAnswer answer) const {

@@ -13,6 +13,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/scope.h"
 #include "broker/leadership/leader_transfers.h"
 #include "broker/model/admin_forwarder.h"
 
@@ -31,7 +32,6 @@ class Elections {
   };
 
   explicit Elections(Environment environment) : environment_(std::move(environment)) {}
-  ~Elections();
 
   void ElectPreferred(const std::vector<PartitionId>& partitions, Instant deadline, Done done);
 
@@ -55,8 +55,7 @@ class Elections {
   void Take(const RoundPtr& round, std::size_t position, TransferAnswer answer) const;
 
   Environment environment_;
-  std::map<RoundPtr, TimerId> rounds_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

@@ -14,22 +14,18 @@ constexpr std::string_view kTurnName = "the hand-over";
 
 }  // namespace
 
-HandOver::~HandOver() {
-  environment_.loop.Cancel(timer_);
-}
-
 void HandOver::Begin(Duration limit, Thunk done) {
   began_ = environment_.loop.Now();
   until_ = began_ + limit;
   done_ = std::move(done);
   environment_.transfers.SayStopping();
-  RunInSteps(environment_.loop, alive_, kTurnName, [this, walk = raft::GroupWalk()]() mutable {
+  RunInSteps(scope_, kTurnName, [this, walk = raft::GroupWalk()]() mutable {
     const auto count = [this](raft::Group& group) {
       led_at_first_ += group.status().role == raft::Role::kLeader ? 1 : 0;
     };
     if (!walk.Step(environment_.groups, count)) return false;
     // The others hear of it first: of several that stop together none hands over to another.
-    timer_ = environment_.loop.RunAfter(kRound, [this] { BeginRound(); });
+    scope_.RunAfter(kRound, [this] { BeginRound(); });
     return true;
   });
 }
@@ -40,7 +36,7 @@ void HandOver::BeginRound() {
 }
 
 void HandOver::Continue() {
-  RunInSteps(environment_.loop, alive_, kTurnName, [this] { return Step(); });
+  RunInSteps(scope_, kTurnName, [this] { return Step(); });
 }
 
 bool HandOver::Step() {
@@ -49,7 +45,7 @@ bool HandOver::Step() {
   const auto rules = environment_.transfers.rules();
   for (std::size_t left = raft::GroupWalk::kPerStep; left > 0; --left) {
     if (!round_.last && environment_.transfers.under_way() >= LeaderTransfers::kAtOnceMax) {
-      timer_ = environment_.loop.RunAfter(kRound, [this] { Continue(); });
+      scope_.RunAfter(kRound, [this] { Continue(); });
       return true;
     }
     raft::Group* group = round_.walk.Next(environment_.groups);
@@ -91,7 +87,7 @@ void HandOver::EndRound() {
   const bool done = round_.partitions == 0 && !round_.metadata &&
                     environment_.transfers.under_way(TransferReason::kStop) == 0;
   if (done || round_.last) return End();
-  timer_ = environment_.loop.RunAfter(kRound, [this] { BeginRound(); });
+  scope_.RunAfter(kRound, [this] { BeginRound(); });
 }
 
 void HandOver::End() {

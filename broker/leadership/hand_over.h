@@ -13,6 +13,7 @@
 #include <memory>
 
 #include "base/log.h"
+#include "base/scope.h"
 #include "broker/leadership/leader_transfers.h"
 #include "raft/group_walk.h"
 
@@ -28,7 +29,6 @@ class HandOver {
   };
 
   explicit HandOver(Environment environment) : environment_(environment) {}
-  ~HandOver();
 
   // `done` once, later.
   void Begin(Duration limit, Thunk done);
@@ -58,9 +58,8 @@ class HandOver {
   std::size_t led_at_first_ = 0;
   std::map<GroupId, BrokerId> tried_;
   Round round_;
-  TimerId timer_;
   Thunk done_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

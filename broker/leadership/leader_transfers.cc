@@ -50,11 +50,6 @@ void LeaderTransfers::Serve() {
                    });
 }
 
-void LeaderTransfers::Stop() {
-  if (timer_) environment_.loop.Cancel(*timer_);
-  timer_.reset();
-}
-
 bool LeaderTransfers::Reachable(BrokerId broker) const {
   return environment_.groups.IsLive(broker) && !stopping_.contains(broker);
 }
@@ -121,7 +116,7 @@ TransferAnswer LeaderTransfers::StartPreferred(const PartitionId& partition) {
 }
 
 void LeaderTransfers::LookLater() {
-  if (!timer_) timer_ = environment_.loop.RunAfter(kTransferPoll, [this] { Look(); });
+  if (!timer_) timer_ = scope_.RunAfter(kTransferPoll, [this] { Look(); });
 }
 
 void LeaderTransfers::Look() {

@@ -22,6 +22,7 @@
 #include <string_view>
 
 #include "base/loop.h"
+#include "base/scope.h"
 #include "broker/leadership/leader_choice.h"
 #include "broker/model/leadership_view.h"
 #include "broker/rpc/calls.h"
@@ -54,11 +55,9 @@ class LeaderTransfers {
   };
 
   explicit LeaderTransfers(Environment environment) : environment_(std::move(environment)) {}
-  ~LeaderTransfers() { Stop(); }
 
   // Lets other brokers ask.
   void Serve();
-  void Stop();
 
   // kStarted also if it is under way already.
   TransferAnswer Start(GroupId group, BrokerId to, TransferReason reason);
@@ -94,6 +93,7 @@ class LeaderTransfers {
   std::set<BrokerId> stopping_;
   TransferCounters counters_;
   std::optional<TimerId> timer_;
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

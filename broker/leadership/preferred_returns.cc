@@ -26,12 +26,7 @@ PreferredReturns::PreferredReturns(Environment environment)
       shortages_(environment_.interval) {}
 
 void PreferredReturns::Start() {
-  timer_ = environment_.loop.RunAfter(look_every_, [this] { Look(); });
-}
-
-void PreferredReturns::Stop() {
-  environment_.loop.Cancel(timer_);
-  search_.reset();
+  scope_.RunAfter(look_every_, [this] { Look(); });
 }
 
 void PreferredReturns::OnPeerLost(BrokerId peer) {
@@ -56,7 +51,7 @@ void PreferredReturns::FindStrays() {
   found_in_ = std::move(image);
   found_after_ = leaderships;
   search_ = std::make_shared<Search>();
-  RunInSteps(environment_.loop, search_, "the search for leaders that should return",
+  RunInSteps(scope_, Lifetime::Watch(search_), "the search for leaders that should return",
              [this] { return StepSearch(); });
 }
 
@@ -88,7 +83,7 @@ std::map<GroupId, BrokerId> PreferredReturns::Fit() {
 }
 
 void PreferredReturns::Look() {
-  timer_ = environment_.loop.RunAfter(look_every_, [this] { Look(); });
+  scope_.RunAfter(look_every_, [this] { Look(); });
   const auto fit = Fit();
   const Instant now = environment_.loop.Now();
   std::erase_if(candidates_, [&](const auto& item) {

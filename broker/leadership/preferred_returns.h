@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/log.h"
+#include "base/scope.h"
 #include "broker/leadership/leader_transfers.h"
 
 namespace kronika::broker {
@@ -31,10 +32,8 @@ class PreferredReturns {
   };
 
   explicit PreferredReturns(Environment environment);
-  ~PreferredReturns() { Stop(); }
 
   void Start();
-  void Stop();
   // Its replicas have to settle anew before they lead.
   void OnPeerLost(BrokerId peer);
   void OnPeerDisk(BrokerId peer, raft::DiskRoom room);
@@ -59,7 +58,7 @@ class PreferredReturns {
   std::shared_ptr<Search> search_;      // null: none is under way
   metadata::ImagePtr found_in_;
   std::uint64_t found_after_ = 0;  // leaderships
-  TimerId timer_;
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

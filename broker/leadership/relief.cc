@@ -15,12 +15,7 @@ constexpr Duration kLookForReason = std::chrono::milliseconds(500);
 }  // namespace
 
 void Relief::Start() {
-  timer_ = environment_.loop.RunAfter(kLookForReason, [this] { Look(); });
-}
-
-void Relief::Stop() {
-  environment_.loop.Cancel(timer_);
-  round_.reset();
+  scope_.RunAfter(kLookForReason, [this] { Look(); });
 }
 
 std::optional<TransferReason> Relief::Reason() const {
@@ -33,7 +28,7 @@ std::optional<TransferReason> Relief::Reason() const {
 
 void Relief::Look() {
   const auto reason = Reason();
-  timer_ = environment_.loop.RunAfter(reason ? kReliefPoll : kLookForReason, [this] { Look(); });
+  scope_.RunAfter(reason ? kReliefPoll : kLookForReason, [this] { Look(); });
   if (round_) return;
   if (!reason) {
     tried_.clear();
@@ -41,7 +36,7 @@ void Relief::Look() {
   }
   told_reason_ = *reason;
   round_ = std::make_shared<Round>();
-  RunInSteps(environment_.loop, round_, "offering leaderships to others",
+  RunInSteps(scope_, Lifetime::Watch(round_), "offering leaderships to others",
              [this, reason] { return OfferSome(*reason); });
 }
 

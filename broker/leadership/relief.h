@@ -18,6 +18,7 @@
 #include <optional>
 
 #include "base/log.h"
+#include "base/scope.h"
 #include "broker/leadership/leader_transfers.h"
 #include "raft/group_walk.h"
 
@@ -35,10 +36,8 @@ class Relief {
   };
 
   explicit Relief(Environment environment) : environment_(std::move(environment)) {}
-  ~Relief() { Stop(); }
 
   void Start();
-  void Stop();
 
  private:
   struct Round {
@@ -58,7 +57,7 @@ class Relief {
   std::size_t begun_ = 0;  // since it became necessary or the last line about it
   TransferReason told_reason_ = TransferReason::kDisk;
   std::shared_ptr<Round> round_;  // that is under way
-  TimerId timer_;
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

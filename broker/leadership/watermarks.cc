@@ -19,12 +19,7 @@ void Watermarks::Start() {
                                     watermarks.push_back(Local(each));
                                   answer(Slice::CopyOf(EncodeWatermarks(watermarks)));
                                 });
-  timer_ = environment_.loop.RunAfter(kEvery, [this] { OnTimer(); });
-}
-
-void Watermarks::Stop() {
-  environment_.loop.Cancel(timer_);
-  alive_.reset();
+  scope_.RunAfter(kEvery, [this] { OnTimer(); });
 }
 
 const KnownWatermark* Watermarks::Find(const PartitionId& partition) const {
@@ -40,9 +35,9 @@ std::int64_t Watermarks::Local(const PartitionId& partition) const {
 }
 
 void Watermarks::OnTimer() {
-  timer_ = environment_.loop.RunAfter(kEvery, [this] { OnTimer(); });
+  scope_.RunAfter(kEvery, [this] { OnTimer(); });
   if (std::exchange(in_round_, true)) return;
-  RunInSteps(environment_.loop, alive_, "the high watermarks for consumer groups' lag",
+  RunInSteps(scope_, "the high watermarks for consumer groups' lag",
              [this, round = Round{}]() mutable { return Step(round); });
 }
 
@@ -78,13 +73,12 @@ void Watermarks::Refresh(const PartitionId& partition, Round& round) {
 
 void Watermarks::Ask(BrokerId leader, std::vector<PartitionId> partitions) {
   Slice payload = Slice::CopyOf(EncodePartitions(partitions));
-  environment_.calls.Start(leader, static_cast<std::uint32_t>(CallKind::kHighWatermarks),
-                           std::move(payload), kPatience,
-                           [this, alive = std::weak_ptr(alive_),
-                            partitions = std::move(partitions)](Result<Slice> answer) {
-                             // Who does not answer is asked again in the next round.
-                             if (alive.lock() && answer) Take(partitions, *answer);
-                           });
+  environment_.calls.Start(
+      leader, static_cast<std::uint32_t>(CallKind::kHighWatermarks), std::move(payload), kPatience,
+      scope_.Guard([this, partitions = std::move(partitions)](Result<Slice> answer) {
+        // Who does not answer is asked again in the next round.
+        if (answer) Take(partitions, *answer);
+      }));
 }
 
 void Watermarks::Take(const std::vector<PartitionId>& partitions, const Slice& answer) {

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/loop.h"
+#include "base/scope.h"
 #include "broker/model/leadership_view.h"
 #include "broker/partition/partition.h"
 #include "broker/rpc/calls.h"
@@ -48,11 +49,9 @@ class Watermarks {
   };
 
   explicit Watermarks(Environment environment) : environment_(std::move(environment)) {}
-  ~Watermarks() { Stop(); }
 
   // Answers other brokers, and asks them from now on.
   void Start();
-  void Stop();
   // Null: nobody has said it yet.
   const KnownWatermark* Find(const PartitionId& partition) const;
 
@@ -74,9 +73,8 @@ class Watermarks {
 
   Environment environment_;
   std::map<PartitionId, KnownWatermark> known_;
-  TimerId timer_;
   bool in_round_ = false;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

@@ -29,8 +29,7 @@ std::optional<Duration> Freshness::Age() const {
 
 void Freshness::OnTimer() {
   const bool old = Age().value_or(kAgeMax) >= kAgeMax;
-  timer_ =
-      environment_.loop.RunAfter(old ? kPeriodWhileOld : kFreshnessPeriod, [this] { OnTimer(); });
+  scope_.RunAfter(old ? kPeriodWhileOld : kFreshnessPeriod, [this] { OnTimer(); });
   const Instant now = environment_.loop.Now();
   if (environment_.image()->format_version < metadata::kVersionOfRights) {
     if (environment_.registered() && environment_.knows_controller()) confirmed_ = now;
@@ -39,12 +38,10 @@ void Freshness::OnTimer() {
   if (AnswerIsApplied()) confirmed_ = std::exchange(answer_, std::nullopt)->asked;
   if (asking_ || answer_) return;
   asking_ = true;
-  environment_.ask(now + kFreshnessTimeout,
-                   [this, alive = std::weak_ptr(alive_), now](Result<Index> index) {
-                     if (!alive.lock()) return;
-                     asking_ = false;
-                     if (index) answer_ = {.asked = now, .index = *index};
-                   });
+  environment_.ask(now + kFreshnessTimeout, scope_.Guard([this, now](Result<Index> index) {
+    asking_ = false;
+    if (index) answer_ = {.asked = now, .index = *index};
+  }));
 }
 
 }  // namespace kronika::broker

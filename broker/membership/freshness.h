@@ -17,6 +17,7 @@
 
 #include "base/loop.h"
 #include "base/result.h"
+#include "base/scope.h"
 #include "metadata/image/image.h"
 
 namespace kronika::broker {
@@ -35,7 +36,6 @@ class Freshness {
 
   explicit Freshness(Environment environment)
       : environment_(std::move(environment)), started_(environment_.loop.Now()) {}
-  ~Freshness() { environment_.loop.Cancel(timer_); }
 
   void Start() { OnTimer(); }
   // The image holds all that was committed so long ago. None: not known since the start.
@@ -54,8 +54,7 @@ class Freshness {
   std::optional<Instant> confirmed_;
   std::optional<Answer> answer_;
   bool asking_ = false;
-  TimerId timer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

@@ -24,10 +24,6 @@ std::string Question(BrokerId self, const Uuid& directory) {
 
 }  // namespace
 
-Joiner::~Joiner() {
-  environment_.loop.Cancel(timer_);
-}
-
 void Joiner::Serve(raft::Calls& calls, std::function<metadata::ImagePtr()> image) {
   calls.SetHandler(
       std::to_underlying(CallKind::kWhoAmI),
@@ -71,18 +67,16 @@ void Joiner::Start() {
 }
 
 void Joiner::Ask() {
-  timer_ = environment_.loop.RunAfter(kJoinPeriod, [this] { Ask(); });
+  timer_ = scope_.RunAfter(kJoinPeriod, [this] { Ask(); });
   const Slice question = Slice::CopyOf(Question(environment_.self, environment_.directory));
   for (const auto& peer : environment_.groups.Peers()) {
     if (!peer.connected) continue;
     environment_.groups.calls().Start(peer.id, std::to_underlying(CallKind::kIntroduce),
                                       environment_.registration, kJoinTimeout,
                                       [](Result<Slice>) {});
-    environment_.groups.calls().Start(peer.id, std::to_underlying(CallKind::kWhoAmI), question,
-                                      kJoinTimeout,
-                                      [this, alive = std::weak_ptr(alive_)](Result<Slice> answer) {
-                                        if (alive.lock()) OnAnswer(answer);
-                                      });
+    environment_.groups.calls().Start(
+        peer.id, std::to_underlying(CallKind::kWhoAmI), question, kJoinTimeout,
+        scope_.Guard([this](Result<Slice> answer) { OnAnswer(answer); }));
   }
 }
 
@@ -92,7 +86,7 @@ void Joiner::OnAnswer(const Result<Slice>& answer) {
   const raft::ReplicaId replica{environment_.self, Incarnation{in.Int<std::uint64_t>()}};
   if (!in.ok() || in.left() != 0 || replica.incarnation == Incarnation{}) return;
   done_ = true;
-  environment_.loop.Cancel(timer_);
+  scope_.Cancel(timer_);
   environment_.log.Info("joining the metadata group as {}", replica.Describe());
   environment_.placed(replica);
 }

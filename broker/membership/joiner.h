@@ -15,6 +15,7 @@
 
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/scope.h"
 #include "metadata/image/image.h"
 #include "raft/group_manager.h"
 
@@ -35,7 +36,6 @@ class Joiner {
   };
 
   explicit Joiner(Environment environment) : environment_(std::move(environment)) {}
-  ~Joiner();
 
   void Start();
   // Lets other brokers ask: the answer is what `image` says.
@@ -57,7 +57,7 @@ class Joiner {
   Environment environment_;
   TimerId timer_;
   bool done_ = false;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

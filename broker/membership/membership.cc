@@ -15,10 +15,6 @@ constexpr auto kLeadersPatience = std::chrono::seconds(10);
 
 }  // namespace
 
-ClusterMembership::~ClusterMembership() {
-  environment_.loop.Cancel(timer_);
-}
-
 void ClusterMembership::Start(const metadata::ImagePtr& image) {
   environment_.groups.calls().SetHandler(
       std::to_underlying(CallKind::kLiveBrokers),
@@ -34,7 +30,7 @@ void ClusterMembership::Start(const metadata::ImagePtr& image) {
 }
 
 void ClusterMembership::OnTimer() {
-  timer_ = environment_.loop.RunAfter(kMembershipPeriod, [this] { OnTimer(); });
+  scope_.RunAfter(kMembershipPeriod, [this] { OnTimer(); });
   if (!registered_ && !asking_) Register();
   if (!environment_.service.leads()) return;
   environment_.service.PursueOwnWish(environment_.groups.LevelTicks());
@@ -53,10 +49,9 @@ void ClusterMembership::OnTimer() {
     if (!peer.connected) continue;
     environment_.groups.calls().Start(
         peer.id, std::to_underlying(CallKind::kLiveBrokers), payload, kMembershipPeriod,
-        [this, alive = std::weak_ptr(alive_), id = peer.id](Result<Slice> answer) {
-          if (alive.lock() && answer)
-            environment_.service.Can(id, DecodeAbilities(answer->bytes()));
-        });
+        scope_.Guard([this, id = peer.id](Result<Slice> answer) {
+          if (answer) environment_.service.Can(id, DecodeAbilities(answer->bytes()));
+        }));
   }
 }
 
@@ -66,16 +61,14 @@ void ClusterMembership::Register() {
                                       .abilities = environment_.abilities};
   environment_.controller.Ask(
       CallKind::kRegister, Slice::CopyOf(metadata::EncodeStatement(statement)),
-      environment_.loop.Now() + kMembershipTimeout,
-      [this, alive = std::weak_ptr(alive_)](Result<Slice> answer) {
-        if (!alive.lock()) return;
+      environment_.loop.Now() + kMembershipTimeout, scope_.Guard([this](Result<Slice> answer) {
         asking_ = false;
         if (answer) return;
         const ErrorCode code = answer.error().code;
         // Nobody to ask yet: the timer asks again.
         if (code == ErrorCode::kTimedOut || code == ErrorCode::kUnavailable) return;
         environment_.log.Warn("registration was refused: {}", answer.error().Describe());
-      });
+      }));
 }
 
 void ClusterMembership::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) {

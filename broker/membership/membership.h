@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "base/log.h"
+#include "base/scope.h"
 #include "broker/controller/controller_service.h"
 #include "broker/leadership/leadership.h"
 #include "broker/rpc/controller_link.h"
@@ -32,11 +33,8 @@ class ClusterMembership final : public metadata::Observer {
   };
 
   explicit ClusterMembership(Environment environment) : environment_(std::move(environment)) {}
-  ~ClusterMembership() override;
 
   void Start(const metadata::ImagePtr& image);
-  // Before the groups end, as the metadata group has the controller in it.
-  void Stop() { environment_.loop.Cancel(timer_); }
   void OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) override;
   bool registered() const { return registered_; }
   // Every broker that the controller calls live has once said what it leads, so that clients do not
@@ -50,12 +48,11 @@ class ClusterMembership final : public metadata::Observer {
   void LearnPeers(const metadata::Image& image);
 
   Environment environment_;
-  TimerId timer_;
   bool registered_ = false;
   bool knows_leaders_ = false;
   std::optional<Instant> leaders_awaited_since_;
   bool asking_ = false;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

@@ -19,7 +19,7 @@ constexpr std::uint8_t kLimitFormat = 1;
 
 PeerBatchLimits::PeerBatchLimits(Environment environment) : environment_(std::move(environment)) {
   Load();
-  timer_ = environment_.loop.RunAfter(kLimitsPeriod, [this] { OnTimer(); });
+  scope_.RunAfter(kLimitsPeriod, [this] { OnTimer(); });
 }
 
 std::optional<std::size_t> PeerBatchLimits::Of(BrokerId peer) const {
@@ -44,7 +44,7 @@ void PeerBatchLimits::Load() {
 }
 
 void PeerBatchLimits::OnTimer() {
-  timer_ = environment_.loop.RunAfter(kLimitsPeriod, [this] { OnTimer(); });
+  scope_.RunAfter(kLimitsPeriod, [this] { OnTimer(); });
   for (const auto& [peer, process] : environment_.connected()) {
     const auto asked = asked_.find(peer);
     if (asked == asked_.end() || asked->second != process) Ask(peer, process);
@@ -54,11 +54,10 @@ void PeerBatchLimits::OnTimer() {
 // Every program answers this call with its abilities, and takes no news from an empty one.
 void PeerBatchLimits::Ask(BrokerId peer, std::uint64_t process) {
   asked_[peer] = process;
-  auto answered = [this, alive = std::weak_ptr(alive_), peer](Result<Slice> answer) {
-    if (!alive.lock()) return;
+  auto answered = scope_.Guard([this, peer](Result<Slice> answer) {
     if (answer) return Take(peer, DecodeAbilities(answer->bytes()).batch_bytes_max);
     asked_.erase(peer);
-  };
+  });
   environment_.calls.Start(peer, std::to_underlying(CallKind::kLiveBrokers), Slice(),
                            kLimitsPatience, std::move(answered));
 }
@@ -69,11 +68,11 @@ void PeerBatchLimits::Take(BrokerId peer, std::size_t bytes) {
   KvBatch batch;
   batch.Put(BatchLimitKey(peer),
             LeWriter().Int(kLimitFormat).Int(peer.value).Int(std::uint64_t{bytes}).Take());
-  auto written = [this, alive = std::weak_ptr(alive_), peer](const Status& status) {
-    if (!alive.lock() || status) return;
+  auto written = scope_.Guard([this, peer](const Status& status) {
+    if (status) return;
     environment_.log.Warn("the batch limit of broker {} is not on disk: {}", peer.value,
                           status.error().Describe());
-  };
+  });
   environment_.kv.Apply(std::move(batch), Durability::kSynced, std::move(written));
 }
 

@@ -17,6 +17,7 @@
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/scope.h"
 #include "raft/calls.h"
 
 namespace kronika::broker {
@@ -33,7 +34,6 @@ class PeerBatchLimits {
   };
   // Reads the store, and begins to ask.
   explicit PeerBatchLimits(Environment environment);
-  ~PeerBatchLimits() { environment_.loop.Cancel(timer_); }
   PeerBatchLimits(const PeerBatchLimits&) = delete;
   PeerBatchLimits& operator=(const PeerBatchLimits&) = delete;
 
@@ -49,8 +49,7 @@ class PeerBatchLimits {
   Environment environment_;
   std::map<BrokerId, std::size_t> limits_;
   std::map<BrokerId, std::uint64_t> asked_;  // the process that has answered, or is being asked
-  TimerId timer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

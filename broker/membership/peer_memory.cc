@@ -108,14 +108,13 @@ void PeerMemory::Write() {
     peer ? batch.Put(PeerKey(id), EncodePeer(*peer)) : batch.Delete(PeerKey(id));
   }
   if (batch.empty()) return;
-  kv_.Apply(std::move(batch), Durability::kSynced,
-            [this, alive = std::weak_ptr(alive_)](Status written) {
-              if (!alive.lock() || written) return;
-              log_.Warn("what this broker remembers of others is not on disk: {}",
-                        written.error().Describe());
-            });
+  kv_.Apply(std::move(batch), Durability::kSynced, scope_.Guard([this](Status written) {
+    if (written) return;
+    log_.Warn("what this broker remembers of others is not on disk: {}",
+              written.error().Describe());
+  }));
   if (std::exchange(timer_runs_, true)) return;
-  timer_ = loop_.RunAfter(kBetweenWrites, [this] {
+  scope_.RunAfter(kBetweenWrites, [this] {
     timer_runs_ = false;
     Write();
   });

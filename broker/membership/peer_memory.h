@@ -15,6 +15,7 @@
 #include "base/disk/kv.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/scope.h"
 #include "metadata/image/directory_claim.h"
 
 namespace kronika::broker {
@@ -31,7 +32,6 @@ class PeerMemory {
  public:
   // All outlive it.
   PeerMemory(Loop& loop, Kv& kv, Log& log) : loop_(loop), kv_(kv), log_(log) {}
-  ~PeerMemory() { loop_.Cancel(timer_); }
 
   // What earlier lives remembered; may read the disk.
   Status Load();
@@ -53,9 +53,8 @@ class PeerMemory {
   Log& log_;
   std::map<BrokerId, RememberedPeer> peers_;
   std::set<BrokerId> changed_;
-  TimerId timer_;
   bool timer_runs_ = false;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{loop_};
 };
 
 }  // namespace kronika::broker

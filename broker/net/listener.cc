@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/crypto/tls_reloader.h"
+#include "base/lifetime.h"
 #include "base/net/byte_stream.h"
 #include "base/net/socket_stream.h"
 #include "base/net/tls_handshake.h"
@@ -131,7 +132,7 @@ class TcpListener final : public Listener {
   std::size_t accepted_this_second_ = 0;
   TimerId idle_timer_;
   TimerId accept_timer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 void Session::Start(Descriptor socket) {
@@ -246,10 +247,8 @@ Status TcpListener::Serve(RequestSink& sink) {
 
 void TcpListener::Accept() {
   // The operation owns the socket: it may end after this object did.
-  acceptor_.async_accept(
-      [this, alive = std::weak_ptr(alive_)](error_code error, tcp::socket socket) {
-        if (!alive.expired()) OnAccepted(error, std::move(socket));
-      });
+  acceptor_.async_accept(lifetime_.Guard(
+      [this](error_code error, tcp::socket socket) { OnAccepted(error, std::move(socket)); }));
 }
 
 void TcpListener::OnAccepted(error_code error, tcp::socket socket) {

@@ -52,10 +52,9 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
 }
 
 Broker::~Broker() {
-  alive_.reset();
+  scope_.End();
   survivor_.reset();
   checkpointer_.reset();
-  if (transaction_parts_) transaction_parts_->calls.Stop();
   if (replicas_) replicas_->Stop();
   if (!groups_) return;
   StopMetadata();
@@ -80,55 +79,44 @@ const Transactions& Broker::transactions() const {
 void Broker::Fatal(const Error& error) {
   if (std::exchange(fatal_, true)) return;
   seams_.log.Error("this broker stops: {}", error.Describe());
-  seams_.loop.Post([this, alive = std::weak_ptr(alive_), error] {
-    if (alive.lock() && hooks_.on_fatal) hooks_.on_fatal(error);
+  scope_.Post([this, error] {
+    if (hooks_.on_fatal) hooks_.on_fatal(error);
   });
 }
 
 void Broker::HandOverLeaderships(Duration limit, Thunk done) {
-  if (!started_ || fatal_ || KRONIKA_PLANTED("stop-without-handover"))
+  if (!started_ || fatal_ || running_.ended() || KRONIKA_PLANTED("stop-without-handover"))
     return seams_.loop.Post(std::move(done));
-  returns_->Stop();
-  relief_->Stop();
+  balancing_.End();
   hand_over_ = std::make_unique<HandOver>(
-      HandOver::Environment{seams_.loop, seams_.log, *groups_, *transfers_});
+      HandOver::Environment{running_, seams_.log, *groups_, *transfers_});
   hand_over_->Begin(limit, std::move(done));
 }
 
 void Broker::Stop(Done<void> done) {
   if (!started_ || fatal_)
     return seams_.loop.Post([done = std::move(done)]() mutable { done({}); });
-  checkpointer_->Run(
-      Checkpointer::Purpose::kClosing,
-      [this, alive = std::weak_ptr(alive_), done = std::move(done)](Status checkpointed) mutable {
-        if (!alive.lock()) return;
-        if (!checkpointed)
-          seams_.log.Info("stopping without a last checkpoint: {}",
-                          checkpointed.error().Describe());
-        checkpointer_->Stop();
-        transaction_parts_->calls.Stop();
-        disk_.SetTold(nullptr);
-        watermarks_->Stop();
-        repairs_->Stop();
-        scrub_.reset();
-        hand_over_.reset();
-        admission_.reset();
-        freshness_.reset();
-        returns_->Stop();
-        relief_->Stop();
-        transfers_->Stop();
-        news_->Stop();
-        membership_->Stop();
-        // First: an image would make the replicas again that are closed already.
-        StopMetadata();
-        RunInSteps(seams_.loop, alive_, "closing the replicas",
-                   [this, done = std::move(done)]() mutable {
-                     if (!replicas_->StopSome()) return false;
-                     groups_->Stop();
-                     journal_->Close(std::move(done));
-                     return true;
-                   });
-      });
+  checkpointer_->Run(Checkpointer::Purpose::kClosing,
+                     scope_.Guard([this, done = std::move(done)](Status checkpointed) mutable {
+                       if (!checkpointed)
+                         seams_.log.Info("stopping without a last checkpoint: {}",
+                                         checkpointed.error().Describe());
+                       checkpointer_->Stop();
+                       running_.End();
+                       disk_.SetTold(nullptr);
+                       scrub_.reset();
+                       admission_.reset();
+                       freshness_.reset();
+                       // First: an image would make the replicas again that are closed already.
+                       StopMetadata();
+                       RunInSteps(scope_, "closing the replicas",
+                                  [this, done = std::move(done)]() mutable {
+                                    if (!replicas_->StopSome()) return false;
+                                    groups_->Stop();
+                                    journal_->Close(std::move(done));
+                                    return true;
+                                  });
+                     }));
 }
 
 // Another directory took this one's place: whatever is held here counts no more and is kept for
@@ -206,11 +194,7 @@ void Broker::OnDecommissioned(const std::string& why) {
   decommissioned_ = true;
   seams_.log.Info("{}", why);
   groups_->StandAside();
-  returns_->Stop();
-  relief_->Stop();
-  repairs_->Stop();
-  news_->Stop();
-  membership_->Stop();
+  member_.End();
   replicas_->RemoveAll();
   if (hooks_.on_decommissioned) hooks_.on_decommissioned();
 }

@@ -19,6 +19,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
+#include "base/scope.h"
 #include "broker/admin/cluster_news.h"
 #include "broker/controller/absence_inquiry.h"
 #include "broker/controller/additions.h"
@@ -205,6 +206,12 @@ class Broker {
   BrokerSeams seams_;
   BrokerConfig config_;
   Hooks hooks_;
+  // The loops of the parts, each inside the one before. They outlive the parts, so the destructor
+  // ends them first.
+  Scope scope_{seams_.loop};
+  Scope running_{scope_};     // until the last checkpoint is made
+  Scope member_{running_};    // until this broker is decommissioned
+  Scope balancing_{member_};  // until it hands over its leaderships
   metadata::BrokerSettings settings_;
   std::unique_ptr<AuditLog> audit_;
   std::unique_ptr<RecentRights> recent_rights_;
@@ -259,7 +266,6 @@ class Broker {
   std::unique_ptr<ScrubParts> scrub_;
   std::unique_ptr<metadata::Observer> observer_;
   std::unique_ptr<Checkpointer> checkpointer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace kronika::broker

@@ -397,7 +397,7 @@ admin::HttpAnswer BrokerSource::Metrics() const {
   const auto peers = broker_->groups().Peers();
   CollectPeers(out, peers);
   CollectCatchUps(out, peers, status.catching_up);
-  return admin::AnswerInSteps(broker_->loop(), answering_, "/metrics",
+  return admin::AnswerInSteps(broker_->loop(), answering_.watch(), "/metrics",
                               std::make_shared<GrowingMetrics>(*broker_, std::move(out)));
 }
 

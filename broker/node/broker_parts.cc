@@ -84,9 +84,9 @@ void Broker::MakeClusterParts() {
     admin_->OnNews();
   });
   creator_ = std::make_unique<TopicCreator>(seams_.loop, seams_.log, *admin_, settings_);
-  membership_ = std::make_unique<ClusterMembership>(ClusterMembership::Environment{
-      seams_.loop, seams_.log, *groups_, *controller_link_, *service_, *leadership_, config_.self,
-      Abilities(), hooks_.peer_address});
+  membership_ = std::make_unique<ClusterMembership>(
+      ClusterMembership::Environment{member_, seams_.log, *groups_, *controller_link_, *service_,
+                                     *leadership_, config_.self, Abilities(), hooks_.peer_address});
   AskForBatchLimits(seams_, *groups_, peer_memory_);
   MakeJoiner();
   auto report = [this](GroupId group, std::uint64_t metadata_index) {
@@ -121,7 +121,7 @@ void Broker::MakeClusterParts() {
                           .segment_descriptors = config_.segment_descriptors,
                           .repair = std::move(repair)});
   watermarks_ = std::make_unique<Watermarks>(
-      Watermarks::Environment{seams_.loop, groups_->calls(), config_.self.broker, *leadership_,
+      Watermarks::Environment{running_, groups_->calls(), config_.self.broker, *leadership_,
                               *replicas_, [this](const PartitionId& from, std::size_t limit) {
                                 return CommittedPartitions(CoordinatedHere(), from, limit);
                               }});
@@ -139,6 +139,7 @@ void Broker::MakeCoordinators() {
       seams_.loop, seams_.log, seams_.rng, image, partition, stood_still, settings_});
   transaction_parts_ = std::make_unique<TransactionParts>(
       TransactionParts::Environment{.replicas = {seams_.loop, image, partition, stood_still},
+                                    .running = running_,
                                     .log = seams_.log,
                                     .peers = groups_->calls(),
                                     .leadership = *leadership_,
@@ -196,7 +197,7 @@ void Broker::MakeRepairs() {
     return out;
   };
   repairs_ = std::make_unique<ReplicaRepairs>(ReplicaRepairs::Environment{
-      seams_.loop, seams_.log, groups_->calls(), *controller_link_, groups_->leader_states(),
+      member_, seams_.log, groups_->calls(), *controller_link_, groups_->leader_states(),
       [this] { return machine_->image(); }, std::move(fenced), config_.self.broker});
   repairs_->Start();
   scrub_ = std::make_unique<ScrubParts>(ScrubEnvironment{
@@ -243,17 +244,17 @@ void Broker::MakeControllerCalls() {
 void Broker::MakeLeaderParts() {
   auto image = [this] { return machine_->image(); };
   transfers_ = std::make_unique<LeaderTransfers>(LeaderTransfers::Environment{
-      seams_.loop, *groups_, *leadership_, image, config_.self.broker,
+      running_, *groups_, *leadership_, image, config_.self.broker,
       std::chrono::milliseconds(settings_.replica_lag_max_ms) / groups_->options().tick});
   transfers_->Serve();
   elections_ = std::make_unique<Elections>(Elections::Environment{
       seams_.loop, groups_->calls(), *leadership_, image, config_.self.broker, *transfers_});
   returns_ = std::make_unique<PreferredReturns>(PreferredReturns::Environment{
-      seams_.loop, seams_.log, *groups_, *transfers_, image, config_.self.broker,
+      balancing_, seams_.log, *groups_, *transfers_, image, config_.self.broker,
       std::chrono::seconds(settings_.leader_check_interval_s)});
   if (settings_.leader_rebalance) returns_->Start();
   news_ = std::make_unique<ClusterNews>(ClusterNews::Environment{
-      .loop = seams_.loop,
+      .loop = member_,
       .log = seams_.log,
       .self = config_.self.broker,
       .peers =
@@ -278,7 +279,7 @@ void Broker::MakeLeaderParts() {
   groups_->SetPeerDisk(
       [this](BrokerId peer, raft::DiskRoom room) { returns_->OnPeerDisk(peer, room); });
   relief_ = std::make_unique<Relief>(Relief::Environment{
-      seams_.loop, seams_.log, *groups_, *transfers_, [this] { return disk_.low(); },
+      balancing_, seams_.log, *groups_, *transfers_, [this] { return disk_.low(); },
       [this] { return !metadata::ShouldLead(*machine_->image(), config_.self.broker); }});
   relief_->Start();
 }

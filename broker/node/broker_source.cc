@@ -72,7 +72,7 @@ admin::HttpAnswer BrokerSource::Describe(const admin::StatusQuery& query) const 
   admin::BrokerStatus status = Overview();
   if (!running()) return admin::StatusAnswer(status, query);
   if (query.Wants("set_aside")) status.set_aside = States(SetAside(*broker_->Image()));
-  return admin::AnswerInSteps(broker_->loop(), answering_, "/v1/status",
+  return admin::AnswerInSteps(broker_->loop(), answering_.watch(), "/v1/status",
                               std::make_shared<StatusLists>(*broker_, query, std::move(status)));
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/lifetime.h"
 #include "broker/admin/routes.h"
 #include "broker/node/broker.h"
 #include "broker/node/server.h"
@@ -27,7 +28,7 @@ class BrokerSource final : public admin::Source {
   }
   void SetStopping() { stopping_ = true; }
   // Before the broker stops: answers that are being gathered read its parts no more.
-  void EndAnswers() { answering_.reset(); }
+  void EndAnswers() { answering_.End(); }
 
   admin::Readiness Ready() const override;
   admin::HttpAnswer Describe(const admin::StatusQuery& query) const override;
@@ -58,7 +59,7 @@ class BrokerSource final : public admin::Source {
   const Server* server_ = nullptr;
   Broker* broker_ = nullptr;
   bool stopping_ = false;
-  std::shared_ptr<bool> answering_ = std::make_shared<bool>(true);
+  Lifetime answering_;
   mutable std::string plan_;  // of a recovery, as far as it has come
 };
 

@@ -57,7 +57,7 @@ void BrokerSource::Brokers(Done<std::vector<admin::BrokerEntry>> done) const {
         Fail(ErrorCode::kUnavailable,
              "this broker was decommissioned, and hears of the cluster no more: ask another one"));
   }
-  RunInSteps(broker_->loop(), answering_, "/v1/brokers",
+  RunInSteps(broker_->loop(), answering_.watch(), "/v1/brokers",
              [&broker = *broker_, walk = PartitionWalk(*broker_->Image()), list = BrokerList(),
               done = std::move(done)]() mutable {
                const auto count = [&](const metadata::TopicPtr& topic, SomePartitions partitions) {

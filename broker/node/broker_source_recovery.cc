@@ -33,7 +33,7 @@ Status TakePart(std::string& plan, const admin::RecoveryRequest& request, bool h
 admin::HttpAnswer BrokerSource::Check(const admin::CheckRequest& request) const {
   if (!running() || stopping_)
     return {.status = 503, .body = "this broker is starting or stopping: ask again\n"};
-  return AnswerCheck(request, *broker_->scrub(), broker_->leadership(), answering_);
+  return AnswerCheck(request, *broker_->scrub(), broker_->leadership(), answering_.watch());
 }
 
 admin::HttpAnswer BrokerSource::Recover(const admin::RecoveryRequest& request,

@@ -139,29 +139,27 @@ void Broker::OpenJournal(std::shared_ptr<Loaded> loaded, Done<void> done) {
   for (const auto& [group, manifest] : loaded->manifests) base.applied[group] = manifest.applied;
   if (loaded->metadata_replica)
     base.applied[kMetadataGroup] = loaded->metadata_replica->start.index;
-  base.on_end = [this, alive = std::weak_ptr(alive_)](std::uint64_t sequence, Done<void> noted) {
-    if (alive.lock()) lives_.NoteJournalEnd(sequence, std::move(noted));
-  };
-  wal::Journal::Open({seams_.loop, seams_.journal_files, seams_.log}, config_.journal,
-                     std::move(base),
-                     [this, alive = std::weak_ptr(alive_), loaded,
-                      done = std::move(done)](Result<wal::OpenedJournal> opened) mutable {
-                       if (!alive.lock()) return;
-                       if (!opened) return done(std::unexpected(opened.error()));
-                       NoteJournal(std::move(loaded), std::move(*opened), std::move(done));
-                     });
+  base.on_end = scope_.Guard([this](std::uint64_t sequence, Done<void> noted) {
+    lives_.NoteJournalEnd(sequence, std::move(noted));
+  });
+  wal::Journal::Open(
+      {seams_.loop, seams_.journal_files, seams_.log}, config_.journal, std::move(base),
+      scope_.Guard(
+          [this, loaded, done = std::move(done)](Result<wal::OpenedJournal> opened) mutable {
+            if (!opened) return done(std::unexpected(opened.error()));
+            NoteJournal(std::move(loaded), std::move(*opened), std::move(done));
+          }));
 }
 
 // Before anything is sent: from then on a directory without its journal has lost what was promised.
 void Broker::NoteJournal(std::shared_ptr<Loaded> loaded, wal::OpenedJournal opened,
                          Done<void> done) {
-  auto noted = [this, alive = std::weak_ptr(alive_), loaded = std::move(loaded),
-                opened = std::move(opened), done = std::move(done)](Status status) mutable {
-    if (!alive.lock()) return;
+  auto noted = scope_.Guard([this, loaded = std::move(loaded), opened = std::move(opened),
+                             done = std::move(done)](Status status) mutable {
     if (!status) return done(std::move(status));
     config_.self.lives = lives_.lives();
     TakeJournal(std::move(loaded), std::move(opened), std::move(done));
-  };
+  });
   lives_.NoteJournalBegun(std::move(noted));
 }
 
@@ -203,13 +201,12 @@ void Broker::TakeJournal(std::shared_ptr<Loaded> loaded, wal::OpenedJournal open
       metadata::StateMachine::Environment{seams_.loop, seams_.kv, seams_.log}, loaded->image,
       std::move(initial));
   machine_ = machine.get();
-  auto assemble = [this, alive = std::weak_ptr(alive_), loaded, machine = std::move(machine),
-                   done = std::move(done)](Status checked) mutable {
-    if (!alive.lock()) return;
-    if (!checked) return done(std::move(checked));
-    Assemble(*loaded, std::move(machine));
-    done({});
-  };
+  auto assemble = scope_.Guard(
+      [this, loaded, machine = std::move(machine), done = std::move(done)](Status checked) mutable {
+        if (!checked) return done(std::move(checked));
+        Assemble(*loaded, std::move(machine));
+        done({});
+      });
   auto go_on = [this, loaded, assemble = std::move(assemble)](Status adopted) mutable {
     if (!adopted) return assemble(std::move(adopted));
     CheckSegments(*loaded, std::move(assemble));

@@ -13,10 +13,6 @@ constexpr std::uint64_t kMargin = 8;  // a part of the reserve, so that it does 
 
 }  // namespace
 
-DiskReserve::~DiskReserve() {
-  loop_.Cancel(timer_);
-}
-
 void DiskReserve::Start() {
   Ask();
 }
@@ -34,15 +30,14 @@ std::uint64_t DiskReserve::usable_bytes() const {
 }
 
 void DiskReserve::Ask() {
-  files_.Space([this, alive = std::weak_ptr(alive_)](Result<SpaceInfo> space) {
-    if (!alive.lock()) return;
+  files_.Space(scope_.Guard([this](Result<SpaceInfo> space) {
     if (space) {
       space_ = *space;
       OnAnswer(space->free_bytes);
       if (told_) told_(space->free_bytes);
     }
-    timer_ = loop_.RunAfter(kPeriod, [this] { Ask(); });
-  });
+    scope_.RunAfter(kPeriod, [this] { Ask(); });
+  }));
 }
 
 void DiskReserve::OnAnswer(std::uint64_t free_bytes) {

@@ -22,6 +22,7 @@
 #include "base/disk/files.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/scope.h"
 #include "raft/wire/disk_room.h"
 
 namespace kronika::broker {
@@ -30,7 +31,6 @@ class DiskReserve {
  public:
   DiskReserve(Loop& loop, Files& files, Log& log, std::uint64_t reserve_bytes)
       : loop_(loop), files_(files), log_(log), reserve_bytes_(reserve_bytes) {}
-  ~DiskReserve();
 
   void Start();
   // Told each time how much is free.
@@ -56,8 +56,7 @@ class DiskReserve {
   bool low_ = false;
   bool nearly_full_ = false;
   std::function<void(std::uint64_t)> told_;
-  TimerId timer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{loop_};
 };
 
 }  // namespace kronika::broker

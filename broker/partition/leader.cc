@@ -99,8 +99,8 @@ void Leader::DeleteRecords(std::int64_t before, AppendDone done) {
       {*index,
        Acks::kAll,
        {},
-       [this, alive = std::weak_ptr(alive_), done = std::move(done)](AppendResult result) mutable {
-         if (alive.lock() && replica_.log)
+       [this, owner = lifetime_.watch(), done = std::move(done)](AppendResult result) mutable {
+         if (!owner.ended() && replica_.log)
            result.log_start_offset = replica_.log->log_start_offset();
          done(std::move(result));
        }});

@@ -26,6 +26,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/lifetime.h"
 #include "base/queue.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/partition_environment.h"
@@ -156,7 +157,7 @@ class Leader {
   TimerId room_timer_;
   std::shared_ptr<Confirmations> confirmations_;  // from the first transaction on
   std::vector<BrokerId> in_sync_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 // The answer to a batch on a replica that does not lead.

@@ -126,11 +126,10 @@ void Leader::Recompress(Checked checked) {
   };
   checked.recompressed = result;
   if (!Wait(std::move(checked))) return;
-  replica_.environment.loop.Background(std::move(work),
-                                       [this, alive = std::weak_ptr(alive_), result] {
-                                         result->is_there = true;
-                                         if (alive.lock()) AppendWaiting();
-                                       });
+  replica_.environment.loop.Background(std::move(work), [this, owner = lifetime_.watch(), result] {
+    result->is_there = true;
+    if (!owner.ended()) AppendWaiting();
+  });
 }
 
 std::optional<AppendResult> Leader::TakeRecompressed(Checked& checked) {
@@ -268,9 +267,9 @@ bool Leader::TryAppend(Checked& checked) {
 // knowing it lacks the batches that its successor took. So a quorum has to confirm this leader
 // before it says so (SAFETY C1).
 void Leader::ConfirmRefusal(Checked checked) {
-  replica_.group.ReadIndex([this, alive = std::weak_ptr(alive_),
+  replica_.group.ReadIndex([this, owner = lifetime_.watch(),
                             checked = std::move(checked)](Result<Index> confirmed) mutable {
-    if (!alive.lock() || !confirmed || !Serves()) {
+    if (owner.ended() || !confirmed || !Serves()) {
       return checked.done(
           Refused(KafkaError::kNotLeaderOrFollower, "leadership was not confirmed"));
     }

@@ -52,10 +52,10 @@ void Leader::AppendWhenConfirmed(Checked checked, std::int16_t produce_version,
   const ProducerAndEpoch producer = ProducerOf(checked.header);
   const std::int32_t sequence =
       produce_version >= kEpochPerTransactionFirstVersion ? 0 : checked.header.base_sequence;
-  auto confirmed = [this, alive = std::weak_ptr(alive_),
+  auto confirmed = [this, owner = lifetime_.watch(),
                     checked = std::move(checked)](AppendResult result) mutable {
     if (result.error != KafkaError::kNone) return checked.done(std::move(result));
-    if (!alive.lock()) return checked.done(NotLeading(false, checked.acks));
+    if (owner.ended()) return checked.done(NotLeading(false, checked.acks));
     if (auto refused = Refuse(checked.acks, checked.despite_low_disk))
       return checked.done(std::move(*refused));
     Admit(std::move(checked));

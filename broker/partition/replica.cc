@@ -40,7 +40,7 @@ std::weak_ptr<const void> Replica::LogInUse() const {
 }
 
 void Replica::Close() {
-  *alive_ = false;
+  open_.End();
   if (kept_state_) kept_state_->OnLeadership(std::nullopt);
   if (leader_) {
     leader_->FailUnanswered("the partition was removed from this broker");

@@ -18,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "base/lifetime.h"
 #include "broker/partition/leader.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/partition_environment.h"
@@ -195,7 +196,8 @@ class Replica final : public Partition, public raft::StateMachine {
   std::string kept_state_prefix_;
   bool noting_replaced_ = false;
   std::weak_ptr<const void> swap_in_use_;  // alive while an install's folder is put in place
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // false: closed
+  Lifetime open_;                          // until Close()
+  Lifetime lifetime_;
 };
 
 }  // namespace kronika::broker

@@ -36,13 +36,13 @@ void Replica::Compact(const CompactionBudget& budget, wal::CleaningPlan plan,
   task.seed = budget.seed;
   task.map_bytes_max = budget.map_bytes_max;
   task.bytes_per_second = budget.bytes_per_second;
-  task.make_durable = [this, alive = std::weak_ptr(alive_)](Done<void> next) {
-    if (!alive.lock()) return next(Fail(ErrorCode::kShutdown, "the partition was closed"));
+  task.make_durable = [this, owner = lifetime_.watch()](Done<void> next) {
+    if (owner.ended()) return next(Fail(ErrorCode::kShutdown, "the partition was closed"));
     MakeManifestDurable(std::move(next));
   };
-  log_->Compact(std::move(task), [this, alive = std::weak_ptr(alive_), done = std::move(done)](
+  log_->Compact(std::move(task), [this, owner = lifetime_.watch(), done = std::move(done)](
                                      Result<wal::CompactionOutcome> outcome) mutable {
-    if (!outcome && alive.lock()) RepairOrFence(outcome.error());
+    if (!outcome && !owner.ended()) RepairOrFence(outcome.error());
     done(std::move(outcome));
   });
 }
@@ -55,23 +55,23 @@ void Replica::MakeManifestDurable(Done<void> done) {
 // (SAFETY A5).
 void Replica::MakeManifestDurable(int tries, Done<void> done) {
   if (!group_ || !log_) return done(Fail(ErrorCode::kUnavailable, "the log is being replaced"));
-  group_->CheckpointBetween([this, alive = std::weak_ptr(alive_), tries, done = std::move(done)](
+  group_->CheckpointBetween([this, owner = lifetime_.watch(), tries, done = std::move(done)](
                                 Result<raft::Group::Checkpointed> made) mutable {
-    if (!alive.lock()) return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
+    if (owner.ended()) return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
     const bool soon = !made && (made.error().code == ErrorCode::kBusy ||
                                 made.error().code == ErrorCode::kUnavailable);
     if (soon && tries > 0 && log_) {
-      environment_.loop.RunAfter(kTryAgain, [this, alive, tries, done = std::move(done)]() mutable {
-        if (!alive.lock()) return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
+      environment_.loop.RunAfter(kTryAgain, [this, owner, tries, done = std::move(done)]() mutable {
+        if (owner.ended()) return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
         MakeManifestDurable(tries - 1, std::move(done));
       });
       return;
     }
     if (!made) return done(std::unexpected(std::move(made).error()));
     environment_.kv.Apply(std::move(made->batch), Durability::kSynced,
-                          [this, alive, done = std::move(done)](kronika::Status stored) mutable {
+                          [this, owner, done = std::move(done)](kronika::Status stored) mutable {
                             // What the batch took of the state is in no other one.
-                            if (!stored && alive.lock()) OnLogFailure(stored.error());
+                            if (!stored && !owner.ended()) OnLogFailure(stored.error());
                             done(std::move(stored));
                           });
   });
@@ -82,12 +82,11 @@ void Replica::MakeManifestDurable(int tries, Done<void> done) {
 void Replica::NoteReplaced() {
   log_->SettleCompacted();
   if (!log_->awaits_durable() || std::exchange(noting_replaced_, true)) return;
-  MakeManifestDurable(0, [this, alive = std::weak_ptr(alive_),
-                          let_go = log_->ReplacedSoFar()](kronika::Status durable) mutable {
-    if (!alive.lock()) return;
-    noting_replaced_ = false;
-    if (durable) let_go();
-  });
+  MakeManifestDurable(
+      0, lifetime_.Guard([this, let_go = log_->ReplacedSoFar()](kronika::Status durable) mutable {
+        noting_replaced_ = false;
+        if (durable) let_go();
+      }));
 }
 
 }  // namespace kronika::broker

@@ -108,13 +108,13 @@ void Replica::OpenInstallSource(raft::LogStart start,
   wal::CheckpointState state{
       .applied = start.index, .applied_term = start.term, .producers = producers_.Encode()};
   log_->Checkpoint(std::move(state),
-                   [this, alive = std::weak_ptr(alive_), start,
+                   [this, owner = lifetime_.watch(), start,
                     done = std::move(done)](Result<wal::Manifest> manifest) mutable {
-                     if (!alive.lock())
+                     if (owner.ended())
                        return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
                      if (!manifest) return done(std::unexpected(manifest.error()));
-                     auto damaged = [this, alive](const Error& error) {
-                       if (alive.lock()) RepairOrFence(error);
+                     auto damaged = [this, owner](const Error& error) {
+                       if (!owner.ended()) RepairOrFence(error);
                      };
                      done(std::make_unique<Source>(
                          std::move(start), log_->OpenInstall(std::move(*manifest)), damaged));
@@ -153,15 +153,15 @@ void Replica::AdoptInstall(raft::LogStart start, std::string record, Done<void> 
   if (staged_->continues() && state_ == ReplicaState::kOpen) own_end = log_->end_offset();
   state_ = ReplicaState::kSwapping;
   replaced_ = std::move(log_);
-  auto adopt = [this, alive = std::weak_ptr(alive_), manifest = std::move(*manifest), own_end,
+  auto adopt = [this, owner = lifetime_.watch(), manifest = std::move(*manifest), own_end,
                 done = std::move(done)](kronika::Status) mutable {
-    if (!alive.lock()) return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
+    if (owner.ended()) return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
     // What a failed close leaves open belongs to a folder that is about to be removed.
     replaced_.reset();
     manifest_ = std::move(manifest);
     environment_.open_files.ForgetFolder(manifest_.directory);
-    auto swapped = [this, alive, own_end, done = std::move(done)](kronika::Status adopted) mutable {
-      if (!alive.lock()) return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
+    auto swapped = [this, owner, own_end, done = std::move(done)](kronika::Status adopted) mutable {
+      if (owner.ended()) return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
       if (adopted) {
         if (KRONIKA_PLANTED("staged-manifest-forgotten-early")) {
           KvBatch batch;

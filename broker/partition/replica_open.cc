@@ -14,10 +14,6 @@ namespace {
 
 constexpr std::size_t kReadBytes = 1 << 20;
 
-bool IsClosed(const std::weak_ptr<bool>& alive) {
-  return alive.expired() || !*alive.lock();
-}
-
 }  // namespace
 
 void Replica::KeepState(std::unique_ptr<PartitionState> state, std::string prefix) {
@@ -49,8 +45,8 @@ void Replica::SwapFolders(Done<void> done) {
 
 void Replica::SwapAndOpen() {
   state_ = ReplicaState::kSwapping;
-  SwapFolders([this, alive = std::weak_ptr(alive_)](const kronika::Status& adopted) {
-    if (IsClosed(alive)) return;
+  SwapFolders([this, open = open_.watch()](const kronika::Status& adopted) {
+    if (open.ended()) return;
     if (adopted) return OpenInstalled(std::nullopt, [](const kronika::Status&) {});
     state_ = ReplicaState::kWaitsToSwap;
     environment_.log.Error("group {}: the installed segments could not be put in place: {}",
@@ -95,9 +91,9 @@ void Replica::ReadStateAgain(std::int64_t offset, Done<void> done) {
     return done({});
   }
   log_->Read(offset, {.bytes_max = kReadBytes},
-             [this, alive = std::weak_ptr(alive_), offset,
+             [this, open = open_.watch(), offset,
               done = std::move(done)](Result<wal::BatchRange> range) mutable {
-               if (IsClosed(alive))
+               if (open.ended())
                  return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
                if (range && range->next_offset <= offset) {
                  range = Fail(ErrorCode::kCorruption, "the installed log ends before its end");
@@ -146,16 +142,15 @@ Done<KvBatch> Replica::WithStateChanges(Done<KvBatch> done) {
     });
     return done;
   }
-  return [&loop, alive = std::weak_ptr(alive_), prefix = kept_state_prefix_,
-          changes = std::move(changes), done = std::move(done)](Result<KvBatch> batch) mutable {
+  return [&loop, open = open_.watch(), prefix = kept_state_prefix_, changes = std::move(changes),
+          done = std::move(done)](Result<KvBatch> batch) mutable {
     if (!batch) return done(std::move(batch));
     batch->ops.reserve(batch->ops.size() + changes.size());
     RunInSteps(loop, "a checkpoint's changes of a coordinator",
-               [alive, prefix, changes = std::move(changes), batch = std::move(batch),
+               [open, prefix, changes = std::move(changes), batch = std::move(batch),
                 done = std::move(done)]() mutable {
                  // The store may have forgotten a replica that was removed meanwhile.
-                 if (IsClosed(alive))
-                   batch = Fail(ErrorCode::kShutdown, "the partition was closed");
+                 if (open.ended()) batch = Fail(ErrorCode::kShutdown, "the partition was closed");
                  if (batch && !changes.AddSome(prefix, *batch)) return false;
                  done(std::move(batch));
                  return true;

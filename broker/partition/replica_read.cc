@@ -48,11 +48,11 @@ void Replica::Read(ReadRequest request, ReadDone done) {
 
 void Replica::ReadSegments(const ReadRequest& request, const wal::ReadLimits& limits,
                            ReadDone done) {
-  auto on_read = [this, alive = std::weak_ptr(alive_), request, start = log_->log_start_offset(),
+  auto on_read = [this, owner = lifetime_.watch(), request, start = log_->log_start_offset(),
                   removals = log_->aborted_removals(),
                   done = std::move(done)](Result<wal::BatchRange> read) mutable {
     // Without a log an install takes its place, and what is told of its end is older.
-    const bool open = alive.lock() && (log_ || KRONIKA_PLANTED("reads-during-a-swap"));
+    const bool open = !owner.ended() && (log_ || KRONIKA_PLANTED("reads-during-a-swap"));
     if (!open) return done({.error = KafkaError::kNotLeaderOrFollower});
     if (!read) {
       RepairOrFence(read.error());
@@ -88,9 +88,9 @@ void Replica::RefuseOffset(bool beyond_end, ReadResult out, ReadDone done) {
     out.error = KafkaError::kOffsetNotAvailable;
     return done(std::move(out));
   }
-  group_->ReadIndex([this, alive = std::weak_ptr(alive_), out = std::move(out),
+  group_->ReadIndex([this, owner = lifetime_.watch(), out = std::move(out),
                      done = std::move(done)](Result<Index> confirmed) mutable {
-    if (!confirmed || !alive.lock() || !leads()) out.error = KafkaError::kNotLeaderOrFollower;
+    if (!confirmed || owner.ended() || !leads()) out.error = KafkaError::kNotLeaderOrFollower;
     done(std::move(out));
   });
 }
@@ -111,9 +111,9 @@ void Replica::FindOffset(OffsetQuery query, OffsetDone done) {
     return FindConfirmedOffset(query, answer, std::move(done));
   // All others promise the latest: the end, the largest time, or that nothing so late is there. So
   // a quorum has to confirm this leader first (SAFETY C1).
-  group_->ReadIndex([this, alive = std::weak_ptr(alive_), query, answer,
+  group_->ReadIndex([this, owner = lifetime_.watch(), query, answer,
                      done = std::move(done)](Result<Index> confirmed) mutable {
-    if (confirmed && alive.lock() && leads())
+    if (confirmed && !owner.ended() && leads())
       return FindConfirmedOffset(query, answer, std::move(done));
     answer.error = KafkaError::kOffsetNotAvailable;
     done(answer);
@@ -130,15 +130,15 @@ void Replica::FindConfirmedOffset(OffsetQuery query, OffsetAnswer answer, Offset
   const std::int64_t end =
       query.isolation == Isolation::kReadCommitted ? last_stable_offset() : INT64_MAX;
   const auto tell_found = [&] {
-    return [this, alive = std::weak_ptr(alive_), answer, end,
+    return [this, owner = lifetime_.watch(), answer, end,
             done = std::move(done)](Result<std::optional<wal::OffsetAndTimestamp>> found) mutable {
       if (!found) {
-        if (alive.lock()) RepairOrFence(found.error());
+        if (!owner.ended()) RepairOrFence(found.error());
         answer.error = KafkaError::kKafkaStorageError;
       } else if (*found && (*found)->offset < end) {
         answer.offset = (*found)->offset;
         answer.timestamp_ms = (*found)->timestamp;
-        if (alive.lock()) answer.leader_epoch = EpochOf(answer.offset);
+        if (!owner.ended()) answer.leader_epoch = EpochOf(answer.offset);
       }
       done(answer);
     };

@@ -271,20 +271,17 @@ void Survivor::Begin(metadata::ImagePtr first, Done<void> done) {
   auto beginning = std::make_shared<Beginning>(Beginning{std::move(first), std::move(done)});
   Hold hold = hold_.value_or(Hold{});
   hold.begun = true;
-  Store(hold, [this, alive = std::weak_ptr(alive_), beginning](Status stored) {
-    if (!alive.lock()) return;
+  Store(hold, scope_.Guard([this, beginning](Status stored) {
     if (!stored) return End(beginning, std::move(stored));
     // Other survivors may be older states of what was heard here.
     environment_.guard.ForgetAll();
     WhenSettled(beginning, &Survivor::ForcePartitions);
-  });
+  }));
 }
 
 void Survivor::WhenSettled(const std::shared_ptr<Beginning>& beginning, Step step) {
   if (!Settled()) {
-    environment_.loop.RunAfter(kLookAgain, [this, alive = std::weak_ptr(alive_), beginning, step] {
-      if (alive.lock()) WhenSettled(beginning, step);
-    });
+    scope_.RunAfter(kLookAgain, [this, beginning, step] { WhenSettled(beginning, step); });
     return;
   }
   if (Status fits = CheckFits(*beginning->first); !fits) return End(beginning, std::move(fits));
@@ -304,12 +301,11 @@ void Survivor::ForcePartitions(const std::shared_ptr<Beginning>& beginning) {
 }
 
 void Survivor::InstallMetadata(const std::shared_ptr<Beginning>& beginning) {
-  auto end = [this, alive = std::weak_ptr(alive_), beginning](Status outcome) {
-    if (alive.lock()) End(beginning, std::move(outcome));
-  };
+  auto end =
+      scope_.Guard([this, beginning](Status outcome) { End(beginning, std::move(outcome)); });
   environment_.machine.Stage(
-      *beginning->first, [this, alive = std::weak_ptr(alive_), beginning, end](Status staged) {
-        raft::Group* metadata = alive.lock() ? environment_.groups.Find(kMetadataGroup) : nullptr;
+      *beginning->first, [this, owner = scope_.watch(), beginning, end](Status staged) mutable {
+        raft::Group* metadata = !owner.ended() ? environment_.groups.Find(kMetadataGroup) : nullptr;
         if (!metadata) return;
         if (!staged) return end(std::move(staged));
         metadata->AdoptInstall(MetadataStartOf(*beginning->first), "", end);

@@ -22,6 +22,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rarely.h"
+#include "base/scope.h"
 #include "broker/membership/admitted_copies.h"
 #include "broker/membership/peer_guard.h"
 #include "broker/recovery/survey.h"
@@ -110,7 +111,7 @@ class Survivor {
   Rarely fork_told_;
   std::set<BrokerId> forked_;  // of whose directories a peer has let in another copy
   bool begins_ = false;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

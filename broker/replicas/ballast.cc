@@ -23,13 +23,6 @@ std::string TemporaryPath() {
 
 }  // namespace
 
-template <class Function>
-auto Ballast::Guarded(Function function) {
-  return [alive = std::weak_ptr(alive_), function = std::move(function)](auto result) mutable {
-    if (!alive.expired()) function(std::move(result));
-  };
-}
-
 void Ballast::OnFree(std::uint64_t free_bytes) {
   if (bytes_ == 0 || KRONIKA_PLANTED("no-ballast")) return;
   if (state_ == State::kUnknown) return Find();
@@ -40,36 +33,35 @@ void Ballast::OnFree(std::uint64_t free_bytes) {
 
 void Ballast::Find() {
   state_ = State::kBusy;
-  files_.Open(Path(), {}, Guarded([this](Result<std::unique_ptr<File>> file) {
-                const bool whole = file && (*file)->Size() == bytes_;
-                if (whole) {
-                  state_ = State::kThere;
-                  return;
-                }
-                // None, the rest, or one of another disk_reserve_bytes, whose place it takes.
-                state_ = State::kMissing;
-              }));
+  files_.Open(Path(), {}, lifetime_.Guard([this](Result<std::unique_ptr<File>> file) {
+    const bool whole = file && (*file)->Size() == bytes_;
+    if (whole) {
+      state_ = State::kThere;
+      return;
+    }
+    // None, the rest, or one of another disk_reserve_bytes, whose place it takes.
+    state_ = State::kMissing;
+  }));
 }
 
 void Ballast::Make() {
   state_ = State::kBusy;
   // A crash may have left a part.
-  files_.Remove(TemporaryPath(), Guarded([this](const Status&) {
-                  files_.Create(TemporaryPath(), {},
-                                Guarded([this](Result<std::unique_ptr<File>> file) {
-                                  if (!file) return Made(std::unexpected(file.error()));
-                                  Write(std::move(*file), 0);
-                                }));
-                }));
+  files_.Remove(TemporaryPath(), lifetime_.Guard([this](const Status&) {
+    files_.Create(TemporaryPath(), {}, lifetime_.Guard([this](Result<std::unique_ptr<File>> file) {
+      if (!file) return Made(std::unexpected(file.error()));
+      Write(std::move(*file), 0);
+    }));
+  }));
 }
 
 void Ballast::Write(std::shared_ptr<File> file, std::uint64_t written) {
   if (written == bytes_) {
     File& whole = *file;
-    return whole.Sync(Guarded([this, file](Status synced) {
+    return whole.Sync(lifetime_.Guard([this, file](Status synced) {
       if (!synced) return Made(std::move(synced));
       files_.Rename(TemporaryPath(), Path(),
-                    Guarded([this](Status renamed) { Made(std::move(renamed)); }));
+                    lifetime_.Guard([this](Status renamed) { Made(std::move(renamed)); }));
     }));
   }
   Slice zeros = Slice::Allocate(std::min(kChunkBytes, bytes_ - written), kBlockBytes);
@@ -77,7 +69,7 @@ void Ballast::Write(std::shared_ptr<File> file, std::uint64_t written) {
   const std::uint64_t next = written + zeros.size();
   File& part = *file;
   part.Write(written, {std::move(zeros)}, Durability::kBuffered,
-             Guarded([this, file, next](Status status) {
+             lifetime_.Guard([this, file, next](Status status) {
                status ? Write(file, next) : Made(std::move(status));
              }));
 }
@@ -88,19 +80,20 @@ void Ballast::Made(Status status) {
     return;
   }
   log_.Warn("no room can be held on the data directory's disk: {}", status.error().Describe());
-  files_.Remove(TemporaryPath(), Guarded([this](const Status&) { state_ = State::kMissing; }));
+  files_.Remove(TemporaryPath(),
+                lifetime_.Guard([this](const Status&) { state_ = State::kMissing; }));
 }
 
 void Ballast::GiveBack() {
   state_ = State::kBusy;
   log_.Warn("the data directory's disk is full: {} bytes that were held for this are free now",
             bytes_);
-  files_.Open(Path(), {}, Guarded([this](Result<std::unique_ptr<File>> file) {
-                state_ = State::kMissing;
-                if (!file) return;
-                const std::shared_ptr<File> held = std::move(*file);
-                held->Truncate(std::min(kRestBytes, bytes_), [held](const Status&) {});
-              }));
+  files_.Open(Path(), {}, lifetime_.Guard([this](Result<std::unique_ptr<File>> file) {
+    state_ = State::kMissing;
+    if (!file) return;
+    const std::shared_ptr<File> held = std::move(*file);
+    held->Truncate(std::min(kRestBytes, bytes_), [held](const Status&) {});
+  }));
 }
 
 }  // namespace kronika::broker

@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "base/disk/files.h"
+#include "base/lifetime.h"
 #include "base/log.h"
 
 namespace kronika::broker {
@@ -45,15 +46,13 @@ class Ballast {
   void Write(std::shared_ptr<File> file, std::uint64_t written);
   void Made(Status status);
   void GiveBack();
-  template <class Function>
-  auto Guarded(Function function);
 
   Files& files_;
   Log& log_;
   const std::uint64_t bytes_;
   const std::uint64_t reserve_bytes_;
   State state_ = State::kUnknown;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace kronika::broker

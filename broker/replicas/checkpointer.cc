@@ -75,7 +75,7 @@ void Checkpointer::Start() {
 
 void Checkpointer::Stop() {
   environment_.loop.Cancel(timer_);
-  if (!KRONIKA_PLANTED("checkpoint-outlives-groups")) alive_.reset();
+  if (!KRONIKA_PLANTED("checkpoint-outlives-groups")) scope_.End();
 }
 
 void Checkpointer::OnTimer() {
@@ -115,8 +115,7 @@ void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
   bool busy = running_;
   running_ = true;
   if (busy || environment_.creations_pending()) {
-    environment_.loop.Post([this, alive = std::weak_ptr(alive_), pass, busy] {
-      if (!alive.lock()) return;
+    scope_.Post([this, pass, busy] {
       if (!busy) return End(pass, Fail(ErrorCode::kUnavailable, "a replica is being created"));
       pass->done(Fail(ErrorCode::kBusy, "a checkpoint is under way"));
     });
@@ -133,12 +132,10 @@ void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
 // the next checkpoint, or the store could run two ahead, which means a journal that was rolled back
 // (SAFETY A5).
 void Checkpointer::RecordAgain(const std::shared_ptr<Pass>& pass) {
-  environment_.journal.Checkpoint(last_, [this, alive = std::weak_ptr(alive_),
-                                          pass](Status recorded) {
-    if (!alive.lock()) return;
+  environment_.journal.Checkpoint(last_, scope_.Guard([this, pass](Status recorded) {
     if (!recorded) return End(pass, std::move(recorded));
     End(pass, Fail(ErrorCode::kUnavailable, "the last life's checkpoint had to be recorded first"));
-  });
+  }));
 }
 
 // A group that wrote before the pass's start still says so when the walk comes to it.
@@ -159,8 +156,7 @@ void Checkpointer::NextGroup(const std::shared_ptr<Pass>& pass) {
 
 void Checkpointer::NextGroupLater(const std::shared_ptr<Pass>& pass) {
   if (std::exchange(pass->next_posted, true)) return;
-  environment_.loop.Post([this, alive = std::weak_ptr(alive_), pass] {
-    if (!alive.lock()) return;
+  scope_.Post([this, pass] {
     pass->next_posted = false;
     environment_.loop.NameTurn("a checkpoint's capture");
     NextGroup(pass);
@@ -171,28 +167,23 @@ void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, raft::Group& gr
   const GroupId id = group.id();
   // While a broker catches up some group is always swapping an install in, and no pass would end.
   if (!group.may_checkpoint() && tries > 0 && !KRONIKA_PLANTED("swap-fails-the-checkpoint")) {
-    environment_.loop.RunAfter(kBusyGroupPause,
-                               [this, alive = std::weak_ptr(alive_), pass, id, tries] {
-                                 if (!alive.lock()) return;
-                                 raft::Group* again = environment_.groups.Find(id);
-                                 if (again == nullptr || added_.contains(id))
-                                   return GroupDone(pass, {});
-                                 StartGroup(pass, *again, tries - 1);
-                               });
+    scope_.RunAfter(kBusyGroupPause, [this, pass, id, tries] {
+      raft::Group* again = environment_.groups.Find(id);
+      if (again == nullptr || added_.contains(id)) return GroupDone(pass, {});
+      StartGroup(pass, *again, tries - 1);
+    });
     return;
   }
-  group.Checkpoint([this, alive = std::weak_ptr(alive_), pass,
-                    id](Result<raft::Group::Checkpointed> captured) {  // 2
-    if (!alive.lock()) return;
+  auto applied = [this, pass, id](Status status) {
+    if (!status) return GroupFailed(pass, id, std::move(status).error());
+    GroupDone(pass, {});
+  };
+  group.Checkpoint(scope_.Guard([this, pass, id,
+                                 applied](Result<raft::Group::Checkpointed> captured) {  // 2
     if (!captured) return GroupFailed(pass, id, std::move(captured).error());
     pass->applied.emplace_back(id, captured->applied);
-    environment_.kv.Apply(std::move(captured->batch), Durability::kBuffered,
-                          [this, alive, pass, id](Status applied) {
-                            if (!alive.lock()) return;
-                            if (!applied) return GroupFailed(pass, id, std::move(applied).error());
-                            GroupDone(pass, {});
-                          });
-  });
+    environment_.kv.Apply(std::move(captured->batch), Durability::kBuffered, scope_.Guard(applied));
+  }));
 }
 
 void Checkpointer::GroupFailed(const std::shared_ptr<Pass>& pass, GroupId id, Error error) {
@@ -213,7 +204,7 @@ void Checkpointer::Release(const std::shared_ptr<Pass>& pass) {
     due_ = environment_.loop.Now() + kPeriodMax;
     return;
   }
-  RunInSteps(environment_.loop, alive_, "a checkpoint's release", [this, pass] {
+  RunInSteps(scope_, "a checkpoint's release", [this, pass] {
     if (!ReleaseSome(*pass)) return false;
     pass->status ? Rewrite(pass) : End(pass, pass->status);
     return true;
@@ -240,15 +231,15 @@ void Checkpointer::Rewrite(const std::shared_ptr<Pass>& pass) {
   ++counters_.rewrites;
   // The rewritten entries may have to wait for room that only this checkpoint frees, so it does not
   // wait for them for long; what they pin then stays for the next one.
-  auto go_on = [this, alive = std::weak_ptr(alive_), pass](Status rewritten) {
-    if (!alive.lock() || std::exchange(pass->rewrite_over, true)) return;
+  auto go_on = scope_.Guard([this, pass](Status rewritten) {
+    if (std::exchange(pass->rewrite_over, true)) return;
     environment_.loop.Cancel(pass->patience);
     // Too much to rewrite now is no failure: the checkpoint then frees what lies before it.
     if (!rewritten && rewritten.error().code != ErrorCode::kBusy)
       return End(pass, std::move(rewritten));
     Mark(pass);
-  };
-  pass->patience = environment_.loop.RunAfter(kRewritePatience, [go_on] { go_on({}); });
+  });
+  pass->patience = scope_.RunAfter(kRewritePatience, [go_on]() mutable { go_on(Status()); });
   environment_.journal.RewriteForward(go_on);  // 4
 }
 
@@ -264,17 +255,13 @@ void Checkpointer::Mark(const std::shared_ptr<Pass>& pass) {
   batch.Put(std::string(kCheckpointKey), EncodeMark(mark));
   auto durability =
       KRONIKA_PLANTED("checkpoint-not-synced") ? Durability::kBuffered : Durability::kSynced;
-  environment_.kv.Apply(std::move(batch), durability,
-                        [this, alive = std::weak_ptr(alive_), pass, mark](Status stored) {  // 5
-                          if (!alive.lock()) return;
-                          if (!stored) return End(pass, std::move(stored));
-                          last_ = mark;
-                          environment_.journal.Checkpoint(
-                              mark, [this, alive, pass](Status recorded) {  // 6
-                                if (!alive.lock()) return;
-                                End(pass, std::move(recorded));
-                              });
-                        });
+  auto on_stored = [this, pass, mark](Status stored) {  // 5
+    if (!stored) return End(pass, std::move(stored));
+    last_ = mark;
+    auto recorded = [this, pass](Status status) { End(pass, std::move(status)); };  // 6
+    environment_.journal.Checkpoint(mark, scope_.Guard(recorded));
+  };
+  environment_.kv.Apply(std::move(batch), durability, scope_.Guard(on_stored));
 }
 
 void Checkpointer::End(const std::shared_ptr<Pass>& pass, Status status) {

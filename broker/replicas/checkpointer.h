@@ -18,6 +18,7 @@
 #include "base/disk/kv.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/scope.h"
 #include "raft/group_manager.h"
 #include "wal/journal/journal.h"
 
@@ -87,7 +88,7 @@ class Checkpointer {
   Instant not_before_;
   Instant due_;
   CheckpointerCounters counters_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 std::string EncodeMark(const wal::CheckpointMark& mark);

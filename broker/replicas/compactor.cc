@@ -36,8 +36,7 @@ void Compactor::LookAfter(Duration pause) {
 
 void Compactor::Look() {
   search_ = Search{};
-  RunInSteps(environment_.loop, alive_, "the search for a log to compact",
-             [this] { return Step(); });
+  RunInSteps(scope_, "the search for a log to compact", [this] { return Step(); });
 }
 
 bool Compactor::Step() {
@@ -69,11 +68,9 @@ void Compactor::Begin(std::optional<GroupId> group) {
       .bytes_per_second =
           static_cast<std::uint64_t>(environment_.settings.cleaner_bytes_per_second)};
   if (environment_.rng) budget.seed = {environment_.rng->Next(), environment_.rng->Next()};
-  auto ended = [this, alive = std::weak_ptr(alive_), group = *group,
-                began = environment_.loop.Now(),
-                directory = partition->directory()](Result<wal::CompactionOutcome> outcome) {
-    if (alive.lock()) Ended(group, directory, began, outcome);
-  };
+  auto ended = scope_.Guard(
+      [this, group = *group, began = environment_.loop.Now(), directory = partition->directory()](
+          Result<wal::CompactionOutcome> outcome) { Ended(group, directory, began, outcome); });
   counters_.running = true;
   partition->Compact(budget, *plan, std::move(ended));
 }

@@ -15,6 +15,7 @@
 
 #include "base/log.h"
 #include "base/rng.h"
+#include "base/scope.h"
 #include "broker/replicas/log_walk.h"
 #include "metadata/configs/broker_configs.h"
 
@@ -65,7 +66,7 @@ class Compactor {
   std::map<GroupId, Instant> not_before_;  // of logs that failed
   std::optional<Search> search_;           // that is under way
   TimerId timer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

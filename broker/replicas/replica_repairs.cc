@@ -20,7 +20,7 @@ constexpr Duration kRepairTimeout = std::chrono::minutes(10);
 }  // namespace
 
 void ReplicaRepairs::Start() {
-  timer_ = environment_.loop.RunAfter(kRepairPeriod, [this] { Look(); });
+  scope_.RunAfter(kRepairPeriod, [this] { Look(); });
 }
 
 void ReplicaRepairs::Look() {
@@ -91,8 +91,7 @@ void ReplicaRepairs::AskLeader(const Repair& repair, BrokerId leader) {
   question.Int(environment_.self.value);
   environment_.calls.Start(
       leader, std::to_underlying(CallKind::kTestify), Slice::CopyOf(question.Take()),
-      kRepairAnswerMax, [this, alive = std::weak_ptr(alive_), repair](Result<Slice> answer) {
-        if (!alive.lock()) return;
+      kRepairAnswerMax, scope_.Guard([this, repair](Result<Slice> answer) {
         asking_ = false;
         const auto said = answer ? DecodeTestimony(answer->bytes())
                                  : Result<Testimony>(std::unexpected(answer.error()));
@@ -102,7 +101,7 @@ void ReplicaRepairs::AskLeader(const Repair& repair, BrokerId leader) {
         if (said) return Wait(repair.group, "the others are no majority");
         if (said.error().code == ErrorCode::kUnsupported)
           Wait(repair.group, "its leader's broker has to be upgraded");
-      });
+      }));
 }
 
 void ReplicaRepairs::AskController(const Repair& repair) {
@@ -113,9 +112,7 @@ void ReplicaRepairs::AskController(const Repair& repair) {
       .Int(repair.damaged.incarnation.value);
   environment_.controller.Ask(
       CallKind::kReplaceReplica, Slice::CopyOf(payload.Take()),
-      environment_.loop.Now() + kDecisionMax,
-      [this, alive = std::weak_ptr(alive_), repair](Result<Slice> answer) {
-        if (!alive.lock()) return;
+      environment_.loop.Now() + kDecisionMax, scope_.Guard([this, repair](Result<Slice> answer) {
         asking_ = false;
         if (!answer) {
           return environment_.log.Debug("group {}: no new replica was placed: {}",
@@ -127,7 +124,7 @@ void ReplicaRepairs::AskController(const Repair& repair) {
         under_way_ = repair;
         environment_.log.Info("group {}: the damaged replica is copied anew from the others",
                               repair.group.value);
-      });
+      }));
 }
 
 void ReplicaRepairs::Wait(GroupId group, const std::string& why) {

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "base/log.h"
+#include "base/scope.h"
 #include "broker/rpc/controller_link.h"
 #include "metadata/image/image.h"
 #include "raft/leader_states.h"
@@ -43,10 +44,8 @@ class ReplicaRepairs {
   };
 
   explicit ReplicaRepairs(Environment environment) : environment_(std::move(environment)) {}
-  ~ReplicaRepairs() { Stop(); }
 
   void Start();
-  void Stop() { environment_.loop.Cancel(timer_); }
   // Replicas that the controller placed anew, and those of them that vote again.
   std::uint64_t begun() const { return begun_; }
   std::uint64_t completed() const { return completed_; }
@@ -69,7 +68,6 @@ class ReplicaRepairs {
   void Wait(GroupId group, const std::string& why);
 
   Environment environment_;
-  TimerId timer_;
   bool asking_ = false;
   std::optional<Repair> under_way_;
   std::uint64_t begun_ = 0;
@@ -77,7 +75,7 @@ class ReplicaRepairs {
   std::map<GroupId, int> repairs_;
   std::deque<Instant> last_hour_;
   std::set<std::pair<GroupId, std::string>> told_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

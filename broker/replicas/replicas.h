@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "base/disk/kv.h"
+#include "base/scope.h"
 #include "broker/model/store_keys.h"
 #include "broker/partition/disk_reserve.h"
 #include "broker/partition/replica.h"
@@ -186,7 +187,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   std::set<GroupId> due_;  // something may be to be done: the next timer looks
   GroupId swept_to_;
   TimerId timer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

@@ -8,8 +8,7 @@ namespace kronika::broker {
 
 // Found while the partition is at work: it lives on until the turn ends.
 void Replicas::FenceSoon(GroupId group, const Error& error) {
-  environment_.loop.Post([this, alive = std::weak_ptr(alive_), group, why = error.Describe()] {
-    if (!alive.lock()) return;
+  scope_.Post([this, group, why = error.Describe()] {
     const raft::Group* replica = environment_.groups.Find(group);
     if (replica != nullptr) Fence(group, {replica->self().incarnation, why});
   });

@@ -27,13 +27,12 @@ void Replicas::Recover(RecoveredReplicas recovered, const metadata::ImagePtr& im
   std::set<GroupId> here;
   for (const auto& [id, partition] : partitions_) here.insert(id);
   for (const auto& [id, fenced] : fenced_) here.insert(id);
-  wal::RemoveLeftovers(
-      environment_.files, std::move(here),
-      [this, alive = std::weak_ptr(alive_)](const Result<std::set<std::string>>& folders) {
-        if (!alive.lock()) return;
-        if (folders) return LookForFolders(*folders);
-        environment_.log.Warn("folders put aside stay: {}", folders.error().Describe());
-      });
+  wal::RemoveLeftovers(environment_.files, std::move(here),
+                       scope_.Guard([this](const Result<std::set<std::string>>& folders) {
+                         if (folders) return LookForFolders(*folders);
+                         environment_.log.Warn("folders put aside stay: {}",
+                                               folders.error().Describe());
+                       }));
 }
 
 // An install that the journal names, and no checkpoint has passed, has its manifest in the store.

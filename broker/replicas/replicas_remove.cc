@@ -47,12 +47,12 @@ void Replicas::RemoveFromJournal(Leftovers left) {
   const GroupId group = left.group;
   if (!left.directory.empty()) retiring_.insert(left.directory);
   ++removals_pending_;
-  environment_.groups.RemoveGroup(
-      group, [this, alive = std::weak_ptr(alive_), left = std::move(left)](Status removed) {
-        if (!alive.lock() || !removed) return;  // a failed journal ends the process
-        --removals_pending_;
-        ForgetData(left);
-      });
+  environment_.groups.RemoveGroup(group,
+                                  scope_.Guard([this, left = std::move(left)](Status removed) {
+                                    if (!removed) return;  // a failed journal ends the process
+                                    --removals_pending_;
+                                    ForgetData(left);
+                                  }));
 }
 
 // The journal says that the replica is no more: its manifest and its fence go, its folder is
@@ -73,22 +73,19 @@ void Replicas::ForgetData(const Leftovers& left) {
 void Replicas::Retire(const Leftovers& left, Instant latest) {
   const bool in_use = !left.log.expired() && !KRONIKA_PLANTED("folder-removed-in-use");
   if (in_use && environment_.loop.Now() < latest) {
-    environment_.loop.RunAfter(kLookAgain, [this, alive = std::weak_ptr(alive_), left, latest] {
-      if (alive.lock()) Retire(left, latest);
-    });
+    scope_.RunAfter(kLookAgain, [this, left, latest] { Retire(left, latest); });
     return;
   }
   const std::string& directory = left.directory;
   open_files_.ForgetFolder(directory);
   wal::RetireDirectory(environment_.files, directory, left.group,
-                       [this, alive = std::weak_ptr(alive_), directory](Status) {
-                         if (!alive.lock()) return;
+                       scope_.Guard([this, directory](Status) {
                          folders_.erase(directory);
                          retiring_.erase(directory);
                          for (auto& [id, partition] : partitions_) {
                            if (partition->directory() == directory) OpenWhenFree(id);
                          }
-                       });
+                       }));
 }
 
 }  // namespace kronika::broker

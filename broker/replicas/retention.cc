@@ -49,7 +49,8 @@ void Retention::Look() {
   LookLater();
   if (check_) return;
   check_ = std::make_shared<Check>();
-  RunInSteps(environment_.loop, check_, "the check of retention", [this] { return Step(); });
+  RunInSteps(environment_.loop, Lifetime::Watch(check_), "the check of retention",
+             [this] { return Step(); });
 }
 
 bool Retention::Step() {

@@ -76,10 +76,9 @@ void ControllerLink::AskFor(const metadata::Caller& caller, CallKind kind, Slice
 
 void ControllerLink::Try(const std::shared_ptr<Question>& question) {
   const Attempt attempt{environment_.controller(), ++question->attempts};
-  auto answered = [this, alive = std::weak_ptr(alive_), question,
-                   number = attempt.number](Result<Slice> answer) {
-    if (alive.lock() && question->attempts == number) OnAnswer(question, std::move(answer));
-  };
+  auto answered = scope_.Guard([this, question, number = attempt.number](Result<Slice> answer) {
+    if (question->attempts == number) OnAnswer(question, std::move(answer));
+  });
   CallKind kind = question->kind;
   Slice payload = question->payload;
   // Decided at each attempt: the metadata version may have risen since the last one.
@@ -108,8 +107,8 @@ void ControllerLink::OnAnswer(const std::shared_ptr<Question>& question, Result<
 }
 
 void ControllerLink::Watch(const std::shared_ptr<Question>& question, Attempt attempt) {
-  environment_.loop.RunAfter(kLinkPause, [this, alive = std::weak_ptr(alive_), question, attempt] {
-    if (!alive.lock() || question->attempts != attempt.number) return;
+  scope_.RunAfter(kLinkPause, [this, question, attempt] {
+    if (question->attempts != attempt.number) return;
     const BrokerId now = environment_.controller();
     const bool moved = now != attempt.controller && now != kNoBroker;
     if (moved && !KRONIKA_PLANTED("hanging-controller-waited-for")) return Try(question);
@@ -122,9 +121,7 @@ void ControllerLink::TryLater(const std::shared_ptr<Question>& question, const E
     return environment_.loop.Post(
         [question, error] { question->done(Fail(ErrorCode::kTimedOut, error.text)); });
   }
-  environment_.loop.RunAfter(kLinkPause, [this, alive = std::weak_ptr(alive_), question] {
-    if (alive.lock()) Try(question);
-  });
+  scope_.RunAfter(kLinkPause, [this, question] { Try(question); });
 }
 
 }  // namespace kronika::broker

@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "base/loop.h"
+#include "base/scope.h"
 #include "broker/rpc/calls.h"
 #include "raft/calls.h"
 
@@ -50,7 +51,7 @@ class ControllerLink {
   void TryLater(const std::shared_ptr<Question>& question, const Error& error);
 
   Environment environment_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

@@ -21,19 +21,15 @@ constexpr std::size_t kReplicasAtOnce = 4;
 Checks::Checks(const ScrubEnvironment& environment, Digests& digests, SegmentRepairs& repairs,
                Scrubber& scrubber)
     : environment_(environment), digests_(digests), repairs_(repairs), scrubber_(scrubber) {
-  auto handler = [this, alive = std::weak_ptr(alive_)](BrokerId, const raft::Call& call,
-                                                       Done<Slice> answer) {
-    if (!alive.lock()) return answer(Fail(ErrorCode::kUnavailable, "it is stopping"));
+  auto handler = [this, owner = scope_.watch()](BrokerId, const raft::Call& call,
+                                                Done<Slice> answer) {
+    if (owner.ended()) return answer(Fail(ErrorCode::kUnavailable, "it is stopping"));
     const auto question = DecodeCheckQuestion(call.payload.bytes());
     const auto report = question ? Answer(*question) : std::unexpected(question.error());
     if (!report) return answer(std::unexpected(report.error()));
     answer(Slice::CopyOf(Encode(*report)));
   };
   environment_.groups.calls().SetHandler(std::to_underlying(CallKind::kCheck), std::move(handler));
-}
-
-Checks::~Checks() {
-  for (const auto& [id, check] : checks_) environment_.loop.Cancel(check.forget);
 }
 
 std::uint64_t Checks::NextId() {
@@ -78,9 +74,8 @@ Result<CheckReport> Checks::Answer(const CheckQuestion& question) {
     return Fail(ErrorCode::kNotFound, "it was away when the check began, or has restarted since");
   Check& check = found->second;
   check.asked = environment_.loop.Now();
-  environment_.loop.Cancel(check.forget);
-  check.forget =
-      environment_.loop.RunAfter(kForget, [this, id = question.id] { checks_.erase(id); });
+  scope_.Cancel(check.forget);
+  check.forget = scope_.RunAfter(kForget, [this, id = question.id] { checks_.erase(id); });
   return ReportOf(check);
 }
 
@@ -91,7 +86,7 @@ Status Checks::Begin(const CheckQuestion& question) {
   std::size_t running = 0;
   for (auto at = checks_.begin(); at != checks_.end();) {
     const bool abandoned = environment_.loop.Now() - at->second.asked > kAbandoned;
-    if (abandoned) environment_.loop.Cancel(at->second.forget);
+    if (abandoned) scope_.Cancel(at->second.forget);
     running += abandoned || at->second.report.done ? 0 : 1;
     at = abandoned ? checks_.erase(at) : std::next(at);
   }

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 
+#include "base/scope.h"
 #include "broker/scrub/scrubber.h"
 
 namespace kronika::broker {
@@ -21,7 +22,6 @@ class Checks {
   // Answers other brokers from now on.
   Checks(const ScrubEnvironment& environment, Digests& digests, SegmentRepairs& repairs,
          Scrubber& scrubber);
-  ~Checks();
 
   // Unlike those of other brokers, and of earlier lives.
   std::uint64_t NextId();
@@ -49,7 +49,7 @@ class Checks {
   Scrubber& scrubber_;
   std::map<std::uint64_t, Check> checks_;
   std::uint64_t last_id_ = 0;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

@@ -60,11 +60,11 @@ Digests::Digests(const ScrubEnvironment& environment, SegmentRepairs& repairs)
     : environment_(environment),
       repairs_(repairs),
       next_number_(static_cast<std::uint64_t>(environment.loop.WallNowMs()) << 16) {
-  auto handler = [this, alive = std::weak_ptr(alive_)](BrokerId from, const raft::Call& call,
-                                                       Done<Slice> answer) {
+  auto handler = [this, owner = scope_.watch()](BrokerId from, const raft::Call& call,
+                                                Done<Slice> answer) {
     const auto question = DecodeDigestQuestion(call.payload.bytes());
     if (!question) return answer(std::unexpected(question.error()));
-    if (!alive.lock()) return answer(Fail(ErrorCode::kUnavailable, "it is stopping"));
+    if (owner.ended()) return answer(Fail(ErrorCode::kUnavailable, "it is stopping"));
     Answer({from, *question}, [answer = std::move(answer)](Result<DigestAnswer> made) mutable {
       if (!made) return answer(std::unexpected(std::move(made).error()));
       answer(Slice::CopyOf(Encode(*made)));
@@ -73,24 +73,20 @@ Digests::Digests(const ScrubEnvironment& environment, SegmentRepairs& repairs)
   environment_.groups.calls().SetHandler(std::to_underlying(CallKind::kDigest), std::move(handler));
 }
 
-Digests::~Digests() {
-  for (const auto& [key, reading] : readings_) environment_.loop.Cancel(reading->timer);
-}
-
-void Digests::Ask(BrokerId at, DigestQuestion question, std::weak_ptr<const void> owner,
+void Digests::Ask(BrokerId at, DigestQuestion question, Lifetime::Watch owner,
                   Done<DigestAnswer> done) {
   question.number = next_number_++;
   AskAgain(at, question, std::move(owner), std::move(done));
 }
 
-void Digests::AskAgain(BrokerId at, const DigestQuestion& question, std::weak_ptr<const void> owner,
+void Digests::AskAgain(BrokerId at, const DigestQuestion& question, Lifetime::Watch owner,
                        Done<DigestAnswer> done) {
-  auto answered = [this, alive = std::weak_ptr(alive_), at, question, owner = std::move(owner),
-                   done = std::move(done)](Result<DigestAnswer> answer) mutable {
-    if (!alive.lock() || owner.expired()) return;
+  auto answered = scope_.Guard([this, at, question, owner = std::move(owner),
+                                done = std::move(done)](Result<DigestAnswer> answer) mutable {
+    if (owner.ended()) return;
     if (answer || answer.error().code != ErrorCode::kBusy) return done(std::move(answer));
     AskAgain(at, question, std::move(owner), std::move(done));
-  };
+  });
   if (at == environment_.self) return Answer({at, question}, std::move(answered));
   environment_.groups.calls().Start(
       at, std::to_underlying(CallKind::kDigest), Slice::CopyOf(Encode(question)), kForget,
@@ -114,8 +110,8 @@ void Digests::Answer(const Key& key, Done<DigestAnswer> done) {
 
 // All answers leave from here, and so never inside the call that asked.
 void Digests::Wait(const ReadingPtr& reading, Duration time) {
-  environment_.loop.Cancel(reading->timer);
-  reading->timer = environment_.loop.RunAfter(time, [this, reading] {
+  scope_.Cancel(reading->timer);
+  reading->timer = scope_.RunAfter(time, [this, reading] {
     auto waiting = std::exchange(reading->waiting, nullptr);
     if (waiting && !reading->result) {
       Wait(reading, kForget);
@@ -135,13 +131,12 @@ void Digests::End(const ReadingPtr& reading, Result<DigestAnswer> result) {
 void Digests::ReadImage(const ReadingPtr& reading) {
   const metadata::ImagePtr image = environment_.image();
   const auto digest = std::make_shared<std::uint64_t>();
-  environment_.loop.Background([image, digest] { *digest = DigestOf(*image); },
-                               [this, alive = std::weak_ptr(alive_), reading, digest,
-                                index = static_cast<std::int64_t>(image->applied.value)] {
-                                 if (alive.lock())
-                                   End(reading,
-                                       DigestAnswer{.bounds = {.end = index}, .digest = *digest});
-                               });
+  environment_.loop.Background(
+      [image, digest] { *digest = DigestOf(*image); },
+      scope_.Guard(
+          [this, reading, digest, index = static_cast<std::int64_t>(image->applied.value)] {
+            End(reading, DigestAnswer{.bounds = {.end = index}, .digest = *digest});
+          }));
 }
 
 void Digests::ReadLog(const ReadingPtr& reading) {
@@ -168,10 +163,10 @@ void Digests::ReadLog(const ReadingPtr& reading) {
   // Batches that cannot be compared are read all the same, for their sums.
   if (question.range.empty() || (question.fold_end >= 0 && !answer.digest))
     return End(reading, answer);
-  auto done = [this, alive = std::weak_ptr(alive_), reading,
-               id = replica->group_id()](const Result<std::uint64_t>& digest) {
-    if (alive.lock()) OnRead(reading, id, digest);
-  };
+  auto done =
+      scope_.Guard([this, reading, id = replica->group_id()](const Result<std::uint64_t>& digest) {
+        OnRead(reading, id, digest);
+      });
   if (question.fold_end < 0)
     return wal::DigestBatches(log, question.range, PaceOf(reading), std::move(done));
   wal::DigestFold(log, {question.range, question.fold_end}, PaceOf(reading), std::move(done));
@@ -186,29 +181,26 @@ void Digests::OnRead(const ReadingPtr& reading, GroupId group,
   if (digest.error().code != ErrorCode::kCorruption)
     return End(reading, std::unexpected(digest.error()));
   repairs_.Repair(group, SegmentRepairs::FoundBy::kScrubber,
-                  [this, alive = std::weak_ptr(alive_), reading,
-                   found = digest.error()](const Status& repaired) {
-                    if (!alive.lock()) return;
+                  scope_.Guard([this, reading, found = digest.error()](const Status& repaired) {
                     if (!repaired || std::exchange(reading->repaired, true))
                       return End(reading, std::unexpected(repaired ? found : repaired.error()));
                     ReadLog(reading);
-                  });
+                  }));
 }
 
 wal::ReadPace Digests::PaceOf(const ReadingPtr& reading) {
-  return
-      [this, alive = std::weak_ptr(alive_), reading](std::size_t bytes) -> std::optional<Duration> {
-        if (!alive.lock() || reading->forgotten) return std::nullopt;
-        bytes_read_ += bytes;
-        reading->answer.bytes_read += bytes;
-        const std::uint64_t rate = reading->key.second.bytes_per_second;
-        if (rate == 0) return Duration{};
-        const Instant now = environment_.loop.Now();
-        const Instant begins = std::max(now, next_read_);
-        next_read_ = begins + Duration(std::max(bytes, kReadCostMin) * Duration::period::den /
-                                       std::max(rate, kScrubRateMin));
-        return begins - now;
-      };
+  return [this, owner = scope_.watch(), reading](std::size_t bytes) -> std::optional<Duration> {
+    if (owner.ended() || reading->forgotten) return std::nullopt;
+    bytes_read_ += bytes;
+    reading->answer.bytes_read += bytes;
+    const std::uint64_t rate = reading->key.second.bytes_per_second;
+    if (rate == 0) return Duration{};
+    const Instant now = environment_.loop.Now();
+    const Instant begins = std::max(now, next_read_);
+    next_read_ = begins + Duration(std::max(bytes, kReadCostMin) * Duration::period::den /
+                                   std::max(rate, kScrubRateMin));
+    return begins - now;
+  };
 }
 
 }  // namespace kronika::broker

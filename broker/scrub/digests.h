@@ -10,6 +10,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/scope.h"
 #include "broker/scrub/segment_repairs.h"
 
 namespace kronika::broker {
@@ -22,12 +23,10 @@ class Digests {
 
   // Answers other brokers from now on.
   Digests(const ScrubEnvironment& environment, SegmentRepairs& repairs);
-  ~Digests();
 
   // Of the replica on broker `at`, which may be this one; `done` does not run once `owner` has
   // expired. kUnavailable: it is not open there; kCorruption: it is damaged, and not repaired.
-  void Ask(BrokerId at, DigestQuestion question, std::weak_ptr<const void> owner,
-           Done<DigestAnswer> done);
+  void Ask(BrokerId at, DigestQuestion question, Lifetime::Watch owner, Done<DigestAnswer> done);
   std::uint64_t bytes_read() const { return bytes_read_; }
 
  private:
@@ -35,7 +34,7 @@ class Digests {
   using ReadingPtr = std::shared_ptr<Reading>;
   using Key = std::pair<BrokerId, DigestQuestion>;
 
-  void AskAgain(BrokerId at, const DigestQuestion& question, std::weak_ptr<const void> owner,
+  void AskAgain(BrokerId at, const DigestQuestion& question, Lifetime::Watch owner,
                 Done<DigestAnswer> done);
   void Answer(const Key& key, Done<DigestAnswer> done);
   void Wait(const ReadingPtr& reading, Duration time);
@@ -51,7 +50,7 @@ class Digests {
   std::uint64_t next_number_;
   Instant next_read_;
   std::uint64_t bytes_read_ = 0;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

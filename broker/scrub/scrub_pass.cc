@@ -11,9 +11,7 @@ namespace kronika::broker {
 ScrubPass::ScrubPass(const ScrubEnvironment& environment, Digests& digests, Plan plan)
     : environment_(environment), digests_(digests), plan_(std::move(plan)), next_(plan_.from) {
   replicas_ = plan_.groups ? plan_.groups->size() : environment_.replicas.count() + 1;
-  environment_.loop.Post([this, alive = std::weak_ptr(alive_)] {
-    if (alive.lock()) GoOn();
-  });
+  scope_.Post([this] { GoOn(); });
 }
 
 std::optional<GroupId> ScrubPass::TakeNext() {
@@ -39,15 +37,11 @@ void ScrubPass::Compare(GroupId group, const PartitionId& partition) {
   const auto live =
       std::ranges::find_if(peers, [this](BrokerId peer) { return environment_.IsLive(peer); });
   const BrokerId peer = live == peers.end() ? kNoBroker : *live;
-  const std::weak_ptr alive(alive_);
-  auto ask = [this, alive](BrokerId at, DigestQuestion question, Done<DigestAnswer> done) {
-    if (!alive.lock()) return;
+  auto ask = [this](BrokerId at, DigestQuestion question, Done<DigestAnswer> done) {
     question.bytes_per_second = plan_.bytes_per_second();
-    digests_.Ask(at, question, alive, std::move(done));
+    digests_.Ask(at, question, scope_.watch(), std::move(done));
   };
-  auto ended = [this, alive, group, peer,
-                has_peers = !peers.empty()](ReplicaComparison::Outcome outcome) {
-    if (!alive.lock()) return;
+  auto ended = [this, group, peer, has_peers = !peers.empty()](ReplicaComparison::Outcome outcome) {
     if (has_peers && peer == kNoBroker) outcome.not_compared = "no other replica's broker is live";
     --running_;
     ++replicas_done_;
@@ -58,9 +52,9 @@ void ScrubPass::Compare(GroupId group, const PartitionId& partition) {
                          {.partition = partition,
                           .self = environment_.self,
                           .peer = peer,
-                          .ask = std::move(ask),
+                          .ask = scope_.Guard(ask),
                           .on_read = [this](std::uint64_t bytes) { bytes_read_ += bytes; }},
-                         std::move(ended));
+                         scope_.Guard(ended));
 }
 
 }  // namespace kronika::broker

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 
+#include "base/scope.h"
 #include "broker/scrub/digests.h"
 #include "broker/scrub/replica_comparison.h"
 
@@ -42,7 +43,7 @@ class ScrubPass {
   std::uint64_t replicas_ = 0;
   std::uint64_t replicas_done_ = 0;
   std::uint64_t bytes_read_ = 0;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

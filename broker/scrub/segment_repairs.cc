@@ -25,23 +25,19 @@ SegmentRepairs::SegmentRepairs(const ScrubEnvironment& environment)
   Serve();
 }
 
-SegmentRepairs::~SegmentRepairs() {
-  for (const auto& [group, damaged] : damaged_) environment_.loop.Cancel(damaged.retry);
-}
-
 void SegmentRepairs::Serve() {
-  auto handler = [this, alive = std::weak_ptr(alive_)](BrokerId, const raft::Call& call,
-                                                       Done<Slice> answer) {
+  auto handler = [this, owner = scope_.watch()](BrokerId, const raft::Call& call,
+                                                Done<Slice> answer) {
     const auto question = DecodeRangeQuestion(call.payload.bytes());
     if (!question) return answer(std::unexpected(question.error()));
-    Replica* replica = alive.lock() ? environment_.FindOpen(question->partition) : nullptr;
+    Replica* replica = !owner.ended() ? environment_.FindOpen(question->partition) : nullptr;
     if (replica == nullptr) return answer(Fail(ErrorCode::kUnavailable, "its replica is not open"));
     wal::ReadForPeer(*replica->open_log(), question->range,
-                     [this, alive, group = replica->group_id(),
+                     [this, owner, group = replica->group_id(),
                       answer = std::move(answer)](Result<wal::FetchedRange> read) mutable {
                        if (read) return answer(Slice::CopyOf(Encode(*read)));
                        const bool damaged = read.error().code == ErrorCode::kCorruption;
-                       if (damaged && alive.lock() && !damaged_.contains(group))
+                       if (damaged && !owner.ended() && !damaged_.contains(group))
                          Repair(group, FoundBy::kScrubber);
                        answer(std::unexpected(std::move(read).error()));
                      });
@@ -58,7 +54,7 @@ void SegmentRepairs::Repair(GroupId group, FoundBy found_by, Done<void> done) {
   damaged.found_by = std::max(damaged.found_by, found_by);
   if (done) damaged.waiting.push_back(std::move(done));
   if (!is_new && (damaged.retry.value == 0 || !urgent)) return;
-  environment_.loop.Cancel(std::exchange(damaged.retry, {}));
+  scope_.Cancel(std::exchange(damaged.retry, {}));
   queued_.push_back(group);
   StartQueued();
 }
@@ -66,9 +62,7 @@ void SegmentRepairs::Repair(GroupId group, FoundBy found_by, Done<void> done) {
 void SegmentRepairs::StartQueued() {
   for (; running_ < kAtOnceMax && !queued_.empty(); queued_.pop_front()) {
     ++running_;
-    environment_.loop.Post([this, alive = std::weak_ptr(alive_), group = queued_.front()] {
-      if (alive.lock()) NextDamage(group);
-    });
+    scope_.Post([this, group = queued_.front()] { NextDamage(group); });
   }
 }
 
@@ -104,16 +98,15 @@ void SegmentRepairs::TryNextPeer(GroupId group) {
   std::vector<BrokerId>& untried = damaged_.at(group).untried;
   const BrokerId peer = untried.front();
   untried.erase(untried.begin());
-  wal::Repair(*replica->open_log(), damaged_.at(group).from, SourcesOf(group, peer),
-              [this, alive = std::weak_ptr(alive_), group, peer](const Status& outcome) {
-                if (alive.lock()) OnTried(group, peer, outcome);
-              });
+  wal::Repair(
+      *replica->open_log(), damaged_.at(group).from, SourcesOf(group, peer),
+      scope_.Guard([this, group, peer](const Status& outcome) { OnTried(group, peer, outcome); }));
 }
 
 wal::RepairSources SegmentRepairs::SourcesOf(GroupId group, BrokerId peer) {
-  auto fetch = [this, alive = std::weak_ptr(alive_), group, peer](wal::OffsetRange range,
-                                                                  Done<wal::FetchedRange> done) {
-    const auto partition = alive.lock() ? environment_.PartitionOf(group) : std::nullopt;
+  auto fetch = [this, owner = scope_.watch(), group, peer](wal::OffsetRange range,
+                                                           Done<wal::FetchedRange> done) {
+    const auto partition = !owner.ended() ? environment_.PartitionOf(group) : std::nullopt;
     if (!partition || peer == kNoBroker)
       return done(Fail(ErrorCode::kUnavailable, "no other replica can be asked"));
     damaged_.at(group).finding.peer = peer;
@@ -128,8 +121,8 @@ wal::RepairSources SegmentRepairs::SourcesOf(GroupId group, BrokerId peer) {
           done(answer ? DecodeFetchedRange(answer->bytes()) : std::unexpected(answer.error()));
         });
   };
-  auto make_durable = [this, alive = std::weak_ptr(alive_), group](Done<void> done) {
-    Replica* replica = alive.lock() ? environment_.FindOpen(group) : nullptr;
+  auto make_durable = [this, owner = scope_.watch(), group](Done<void> done) {
+    Replica* replica = !owner.ended() ? environment_.FindOpen(group) : nullptr;
     if (replica == nullptr) return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
     replica->MakeManifestDurable(std::move(done));
   };
@@ -213,7 +206,7 @@ void SegmentRepairs::EndAttempt(GroupId group, const Status& outcome, bool again
   }
   if (again) {
     damaged.pause = std::clamp(damaged.pause * 2, kRetryMin, kRetryMax);
-    damaged.retry = environment_.loop.RunAfter(damaged.pause, [this, group] {
+    damaged.retry = scope_.RunAfter(damaged.pause, [this, group] {
       damaged_.at(group).retry = {};
       queued_.push_back(group);
       StartQueued();

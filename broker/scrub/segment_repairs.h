@@ -13,6 +13,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/scope.h"
 #include "broker/scrub/fence_check.h"
 #include "broker/scrub/scrub_environment.h"
 
@@ -25,7 +26,6 @@ class SegmentRepairs {
 
   // Answers other brokers from now on.
   explicit SegmentRepairs(const ScrubEnvironment& environment);
-  ~SegmentRepairs();
 
   // `done` runs after the next attempt. kCorruption: damage is left.
   void Repair(GroupId group, FoundBy found_by, Done<void> done = nullptr);
@@ -77,7 +77,7 @@ class SegmentRepairs {
   std::size_t running_ = 0;
   std::uint64_t repaired_ = 0;
   std::deque<std::pair<std::uint64_t, Finding>> last_repairs_;  // with repaired_ behind each
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

@@ -62,13 +62,12 @@ void LifeBook::Write(Done<void> done) {
 
 void LifeBook::WriteNext() {
   writing_ = true;
-  auto written = [this, alive = std::weak_ptr(alive_),
-                  dones = std::exchange(waiting_, {})](Status status) mutable {
-    if (!alive.lock()) return;
-    writing_ = false;
-    if (!waiting_.empty()) WriteNext();
-    for (Done<void>& done : dones) done(status);
-  };
+  auto written =
+      lifetime_.Guard([this, dones = std::exchange(waiting_, {})](Status status) mutable {
+        writing_ = false;
+        if (!waiting_.empty()) WriteNext();
+        for (Done<void>& done : dones) done(status);
+      });
   WriteIdentity(files_, identity_, std::move(written));
 }
 

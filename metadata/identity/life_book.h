@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/disk/files.h"
+#include "base/lifetime.h"
 #include "metadata/identity/identity.h"
 
 namespace kronika::metadata {
@@ -42,7 +43,7 @@ class LifeBook {
   std::vector<Done<void>> waiting_;  // for the next write
   bool writing_ = false;
   std::uint64_t confirmed_ = 0;  // the process of the last life that was
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace kronika::metadata

@@ -93,7 +93,7 @@ class StateMachine::Source final : public raft::InstallSource {
 class StateMachine::Sink final : public raft::InstallSink {
  public:
   Sink(StateMachine& machine, raft::LogStart start)
-      : machine_(machine), machine_alive_(machine.alive_), start_(std::move(start)) {}
+      : machine_(machine), owner_(machine.lifetime_.watch()), start_(std::move(start)) {}
 
   void Write(raft::InstallSource::Chunk chunk, Done<void> done) override {
     machine_.loop_.Post(
@@ -119,9 +119,9 @@ class StateMachine::Sink final : public raft::InstallSink {
     batch.Put(StagedHeadKey(), EncodeStagedHead(head));
     for (std::uint32_t i = 0; i < count; ++i) batch.Put(StagedChunkKey(i), std::move(chunks_[i]));
     Staged staged{.image = std::move(*image), .chunks = count};
-    auto written = [&machine = machine_, alive = machine_alive_, staged = std::move(staged),
+    auto written = [&machine = machine_, owner = owner_, staged = std::move(staged),
                     done = std::move(done)](Status result) mutable {
-      if (!*alive) return;
+      if (owner.ended()) return;
       if (!result) return done(std::unexpected(std::move(result).error()));
       machine.staged_ = std::move(staged);
       done(std::string());  // what is staged is in the store, under its own keys
@@ -145,7 +145,7 @@ class StateMachine::Sink final : public raft::InstallSink {
   }
 
   StateMachine& machine_;
-  std::shared_ptr<bool> machine_alive_;
+  const Lifetime::Watch owner_;
   const raft::LogStart start_;
   Pairs pairs_;
   std::vector<std::string> chunks_;
@@ -172,8 +172,8 @@ void StateMachine::Stage(const Image& image, Done<void> done) {
   const raft::LogStart start{.index = image.applied};
   auto sink = std::make_shared<Sink>(*this, start);
   sink->Write(Source(loop_, start, image).MakeChunk(SIZE_MAX),
-              [sink, alive = alive_, done = std::move(done)](Status taken) mutable {
-                if (!*alive) return;
+              [sink, owner = lifetime_.watch(), done = std::move(done)](Status taken) mutable {
+                if (owner.ended()) return;
                 if (!taken) return done(std::move(taken));
                 sink->Finish([done = std::move(done)](Result<std::string> staged) mutable {
                   done(staged ? Status() : std::unexpected(std::move(staged).error()));
@@ -224,9 +224,9 @@ void StateMachine::AdoptInstall(raft::LogStart start, std::string /*manifest*/, 
   batch.Put(CarriedOutKey(), EncodeIndex(*carried_out_));
   batch.Delete(StagedHeadKey());
   for (std::uint32_t i = 0; i < staged->chunks; ++i) batch.Delete(StagedChunkKey(i));
-  auto swap = [this, alive = alive_, image = std::move(staged->image),
+  auto swap = [this, owner = lifetime_.watch(), image = std::move(staged->image),
                done = std::move(done)](Status written) mutable {
-    if (!*alive) return;
+    if (owner.ended()) return;
     if (written) {
       checkpointed_ = image;
       Publish(image);

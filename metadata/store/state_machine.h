@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "base/disk/kv.h"
+#include "base/lifetime.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "metadata/image/observer.h"
@@ -66,7 +67,7 @@ class StateMachine final : public raft::StateMachine {
   ~StateMachine() override;
 
   // Whatever is under way ends without an answer. The last image can still be read.
-  void Stop() { *alive_ = false; }
+  void Stop() { lifetime_.End(); }
 
   const ImagePtr& image() const { return image_; }
   // What the records up to here ask of this broker was durably carried out, or is in the journal.
@@ -126,7 +127,7 @@ class StateMachine final : public raft::StateMachine {
   RecordsHandler on_records_;
   StatusHandler on_status_;
   FailureHandler on_failure_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace kronika::metadata

@@ -88,9 +88,7 @@ void FakeLogStore::StartSync() {
   syncing_since_ = loop_.Now();
   syncing_ = std::move(waiting_);
   waiting_.clear();
-  loop_.RunAfter(options_.sync_delay, [this, alive = std::weak_ptr(alive_)] {
-    if (!alive.expired()) EndSync();
-  });
+  scope_.RunAfter(options_.sync_delay, [this] { EndSync(); });
 }
 
 void FakeLogStore::EndSync() {
@@ -105,14 +103,14 @@ void FakeLogStore::EndSync() {
     ++syncs_;
     for (const Waiting& waiting : ended) ApplyTo(disk_.groups_, waiting.write);
   }
-  const std::weak_ptr alive(alive_);
+  const auto owner = scope_.watch();
   for (Waiting& waiting : ended) {
-    if (alive.expired()) return;
+    if (owner.ended()) return;
     Status status;
     if (failure_) status = std::unexpected(*failure_);
     waiting.done(std::move(status));
   }
-  if (!alive.expired() && !waiting_.empty() && !sync_under_way_) StartSync();
+  if (!owner.ended() && !waiting_.empty() && !sync_under_way_) StartSync();
 }
 
 Status FakeLogStore::Admit(std::size_t bytes) const {

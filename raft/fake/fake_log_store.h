@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/loop.h"
+#include "base/scope.h"
 #include "raft/group/log_store.h"
 
 namespace kronika::raft {
@@ -77,7 +78,7 @@ class FakeLogStore final : public LogStore {
   bool fail_next_ = false;
   std::optional<Error> failure_;
   std::uint64_t syncs_ = 0;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{loop_};
 };
 
 }  // namespace kronika::raft

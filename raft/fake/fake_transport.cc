@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "base/scope.h"
 #include "raft/wire/frame_bytes.h"
 
 namespace kronika::raft {
@@ -34,21 +35,16 @@ class SimNetwork::End final : public Transport {
   void Reset(BrokerId peer, Lane lane) override { network_.Reset(KeyOf(self_, peer, lane)); }
 
   void Deliver(BrokerId from, Lane lane, Frame frame) {
-    loop_.Post(
-        [alive = std::weak_ptr(alive_), this, from, lane, frame = std::move(frame)]() mutable {
-          if (alive.lock()) on_frame_(from, lane, std::move(frame));
-        });
+    scope_.Post([this, from, lane, frame = std::move(frame)]() mutable {
+      on_frame_(from, lane, std::move(frame));
+    });
   }
   void Tell(PeerState state) {
-    loop_.Post([alive = std::weak_ptr(alive_), this, state] {
-      if (alive.lock()) on_peer_(state);
-    });
+    scope_.Post([this, state] { on_peer_(state); });
   }
   // In its own process, and never if that dies first.
   void Ask(Thunk question) {
-    loop_.Post([alive = std::weak_ptr(alive_), question = std::move(question)]() mutable {
-      if (alive.lock()) question();
-    });
+    scope_.Post([question = std::move(question)]() mutable { question(); });
   }
   void TellRefusal(BrokerId by, Refusal why) {
     if (!greeting_.refused) return;
@@ -64,7 +60,7 @@ class SimNetwork::End final : public Transport {
   const Greeting greeting_;
   FrameHandler on_frame_;
   PeerHandler on_peer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{loop_};
 };
 
 SimNetwork::SimNetwork(SimScheduler& scheduler, Rng& rng) : loop_(scheduler), rng_(rng) {}

@@ -22,9 +22,9 @@ Result<std::unique_ptr<Callers>> Callers::Listen(AsioLoop& loop, Log& log, std::
       new Callers(loop, log, std::move(address), tls, std::move(takers)));
   const std::string& own = callers->address_;
   auto listener = PeerListener::Start(
-      own, [self = callers.get(), alive = std::weak_ptr(callers->alive_)](Descriptor connected) {
-        self->loop_.Post([self, alive, connected = std::move(connected)]() mutable {
-          if (alive.lock()) self->OnConnected(std::move(connected));
+      own, [self = callers.get(), owner = callers->scope_.watch()](Descriptor connected) {
+        self->loop_.Post([self, owner, connected = std::move(connected)]() mutable {
+          if (!owner.ended()) self->OnConnected(std::move(connected));
         });
       });
   if (!listener) {
@@ -50,9 +50,7 @@ void Callers::OnConnected(Descriptor connected) {
   caller.connected = std::move(connected);
   caller.watch =
       loop_.WatchReadable(caller.connected.get(), [this, number] { OnFirstByte(number); });
-  loop_.RunAfter(kCallerPatience, [this, alive = std::weak_ptr(alive_), number] {
-    if (alive.lock()) callers_.erase(number);
-  });
+  scope_.RunAfter(kCallerPatience, [this, number] { callers_.erase(number); });
 }
 
 void Callers::MakeRoom() {
@@ -71,9 +69,7 @@ void Callers::OnFirstByte(std::uint64_t number) {
   if (recv(socket, &first, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN) return;
   // The watch lets go of the socket when this turn is over.
   callers_.at(number).watch.reset();
-  loop_.Post([this, alive = std::weak_ptr(alive_), number] {
-    if (alive.lock()) HandOn(number);
-  });
+  scope_.Post([this, number] { HandOn(number); });
 }
 
 void Callers::HandOn(std::uint64_t number) {

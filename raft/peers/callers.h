@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "base/rarely.h"
 #include "base/runtime/asio_loop.h"
+#include "base/scope.h"
 #include "raft/peers/listener.h"
 #include "raft/peers/peer_tls.h"
 
@@ -71,7 +72,7 @@ class Callers {
   Rarely steps_told_;
   Rarely handshakes_told_;
   Rarely crowds_told_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{loop_};
   std::unique_ptr<PeerListener> listener_;  // last, so that its thread ends first
 };
 

@@ -52,30 +52,23 @@ Status PeerTransportImpl::Listen() {
 
 PeerTransportImpl::~PeerTransportImpl() {
   callers_.reset();
-  alive_.reset();
-  for (auto& [key, lane] : lanes_) {
-    if (lane.redial) loop_.Cancel(*lane.redial);
-  }
+  scope_.End();
   lanes_.clear();  // no stream of gRPC may outlive it
   for (const auto& stream : std::exchange(streams_, {})) stream->Close();
 }
 
 PeerStreamEvents PeerTransportImpl::MakeEvents() {
-  std::weak_ptr alive(alive_);
-  return {.hello =
-              [this, alive](const StreamPtr& stream, Slice message) {
-                if (alive.lock()) OnHello(stream, std::move(message));
-              },
-          .frame =
-              [this, alive](const StreamPtr& stream, Result<Frame> frame) {
-                if (alive.lock()) OnFrame(stream, std::move(frame));
-              },
-          .end =
-              [this, alive](const StreamPtr& stream) {
-                if (!alive.lock()) return;
-                streams_.erase(stream);
-                OnEnd(stream);
-              }};
+  auto hello = [this](const StreamPtr& stream, Slice message) {
+    OnHello(stream, std::move(message));
+  };
+  auto frame = [this](const StreamPtr& stream, Result<Frame> read) {
+    OnFrame(stream, std::move(read));
+  };
+  auto end = [this](const StreamPtr& stream) {
+    streams_.erase(stream);
+    OnEnd(stream);
+  };
+  return {.hello = scope_.Guard(hello), .frame = scope_.Guard(frame), .end = scope_.Guard(end)};
 }
 
 PeerTransportImpl::StreamPtr PeerTransportImpl::OverSocket(PeerConnection connected) {
@@ -138,7 +131,7 @@ void PeerTransportImpl::DialAfter(Key key, Duration pause) {
     if (KRONIKA_PLANTED("only-lower-ids-dial")) return;
     due = std::max(due, lane.alone_since + options_.higher_id_waits);
   }
-  lane.redial = loop_.RunAt(due, [this, key] {
+  lane.redial = scope_.RunAt(due, [this, key] {
     lanes_[key].redial.reset();
     Dial(key);
   });
@@ -188,10 +181,9 @@ void PeerTransportImpl::OnConnected(Key key, const std::string& address,
   lane.dialling = stream;
   stream->SendHello(
       EncodeHello(greeting_.hello(), key.second, std::exchange(lane.untold_refusal, std::nullopt)));
-  loop_.RunAfter(kDialPatience, [this, alive = std::weak_ptr(alive_), key,
-                                 waiting = std::weak_ptr<PeerStream>(stream)] {
+  scope_.RunAfter(kDialPatience, [this, key, waiting = std::weak_ptr<PeerStream>(stream)] {
     const auto silent = waiting.lock();
-    if (!alive.lock() || !silent || lanes_[key].dialling != silent) return;
+    if (!silent || lanes_[key].dialling != silent) return;
     GiveUp(silent, "connected, but no broker answers there");
   });
 }
@@ -230,8 +222,8 @@ void PeerTransportImpl::Reset(BrokerId peer, Lane lane) {
   const StreamPtr stream = found == lanes_.end() ? nullptr : TakeDown(found->second);
   if (!stream) return;
   stream->Close();
-  loop_.Post([this, alive = std::weak_ptr(alive_), peer, lane] {
-    if (alive.lock() && on_peer_) on_peer_({.peer = peer, .lane = lane, .up = false});
+  scope_.Post([this, peer, lane] {
+    if (on_peer_) on_peer_({.peer = peer, .lane = lane, .up = false});
   });
 }
 

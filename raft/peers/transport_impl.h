@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/rarely.h"
+#include "base/scope.h"
 #include "raft/peers/callers.h"
 #include "raft/peers/grpc_streams.h"
 #include "raft/peers/next_step.h"
@@ -86,7 +87,7 @@ class PeerTransportImpl final : public PeerTransport {
   std::uint64_t dials_ = 0;
 
   std::set<StreamPtr> streams_;  // on sockets of the loop, until their end
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{loop_};
   std::unique_ptr<GrpcStreams> grpc_;
   std::unique_ptr<PeerTls> tls_;         // null at kOff
   std::unique_ptr<NextStep> next_step_;  // null at kOff and kRequire

@@ -70,15 +70,16 @@ void InstallReceiver::StageNext(const RunPtr& run) {
   InstallChunk& chunk = run->chunks.front();
   if (chunk.last) {
     run->finishing = true;
-    return run->sink->Finish([this, alive = std::weak_ptr(alive_),
-                              weak = std::weak_ptr(run)](Result<std::string> manifest) {
-      if (const auto held = weak.lock(); held && alive.lock()) Adopt(held, std::move(manifest));
-    });
+    return run->sink->Finish(
+        [this, owner = lifetime_.watch(), weak = std::weak_ptr(run)](Result<std::string> manifest) {
+          if (const auto held = weak.lock(); held && !owner.ended())
+            Adopt(held, std::move(manifest));
+        });
   }
   run->sink->Write(
       {std::move(chunk.header), {std::move(chunk.payload)}},
-      [this, alive = std::weak_ptr(alive_), weak = std::weak_ptr(run)](const Status& staged) {
-        if (const auto held = weak.lock(); held && alive.lock()) OnStaged(held, staged);
+      [this, owner = lifetime_.watch(), weak = std::weak_ptr(run)](const Status& staged) {
+        if (const auto held = weak.lock(); held && !owner.ended()) OnStaged(held, staged);
       });
 }
 
@@ -107,9 +108,7 @@ void InstallReceiver::Adopt(const RunPtr& run, Result<std::string> manifest) {
   if (!group || group->silent() || !group->MayInstall(run->sender, run->start))
     return End(run, RefuseChunk("no such replica here"));
   group->AdoptInstall(run->start, std::move(*manifest),
-                      [this, alive = std::weak_ptr(alive_), run](const Status& adopted) {
-                        if (alive.lock()) End(run, adopted);
-                      });
+                      lifetime_.Guard([this, run](const Status& adopted) { End(run, adopted); }));
 }
 
 void InstallReceiver::End(const RunPtr& run, const Status& outcome) {

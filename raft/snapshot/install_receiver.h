@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 
+#include "base/lifetime.h"
 #include "raft/snapshot/installs.h"
 #include "raft/wire/super_frame.h"
 
@@ -45,7 +46,7 @@ class InstallReceiver {
   InstallCounters& counters_;
   Hooks hooks_;
   std::map<GroupId, RunPtr> runs_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace kronika::raft

@@ -82,9 +82,7 @@ void InstallSender::Begin(Group& group, ReplicaId to) {
 // Through the loop: in the middle of an Apply a state machine is ahead of its group.
 void InstallSender::StartSoon(BrokerId peer) {
   if (std::exchange(peers_[peer].starts_soon, true)) return;
-  loop_.Post([this, alive = std::weak_ptr(alive_), peer] {
-    if (alive.lock()) StartQueued(peer);
-  });
+  scope_.Post([this, peer] { StartQueued(peer); });
 }
 
 void InstallSender::StartQueued(BrokerId peer) {
@@ -124,28 +122,27 @@ void InstallSender::Start(Peer& peer, Key key) {
   if (!group) return End(run, Fail(ErrorCode::kUnavailable, "the group is gone"));
   ++counters_.started;
   ExpectAnswer(run);
-  auto opened = [this, alive = std::weak_ptr(alive_),
-                 run](Result<std::unique_ptr<InstallSource>> source) {
-    if (!alive.lock() || run->ended) return;
+  auto opened = scope_.Guard([this, run](Result<std::unique_ptr<InstallSource>> source) {
+    if (run->ended) return;
     if (!source) return End(run, std::unexpected(std::move(source).error()));
     run->source = std::move(*source);
     ReadNext(run);
-  };
+  });
   group->state_machine().OpenInstallSource(group->applied_start(), std::move(opened));
 }
 
 void InstallSender::ReadNext(const RunPtr& run) {
   if (run->reading || run->all_sent || run->in_flight.size() >= run->window) return;
   run->reading = true;
-  auto read = [this, alive = std::weak_ptr(alive_), run](Result<InstallSource::Chunk> chunk) {
-    if (!alive.lock() || run->ended) return;
+  auto read = scope_.Guard([this, run](Result<InstallSource::Chunk> chunk) {
+    if (run->ended) return;
     if (!chunk) return End(run, std::unexpected(std::move(chunk).error()));
     run->chunk = std::move(*chunk);
     if (run->in_flight.empty()) loop_.Cancel(run->patience);  // nobody owes an answer
     Peer& peer = peers_[run->to.broker];
     (IsPaced(*run) ? peer.paced : peer.with_chunk).push_back(run);
     SendWaiting(run->to.broker);
-  };
+  });
   run->source->Next(kInstallChunkBytes, std::move(read));
 }
 

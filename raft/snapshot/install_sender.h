@@ -19,6 +19,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/queue.h"
+#include "base/scope.h"
 #include "raft/snapshot/install_pace.h"
 #include "raft/snapshot/install_report.h"
 #include "raft/snapshot/installs.h"
@@ -100,7 +101,7 @@ class InstallSender {
   std::map<Key, RunPtr> runs_;
   std::map<BrokerId, Peer> peers_;
   std::uint64_t next_install_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{loop_};
 };
 
 }  // namespace kronika::raft

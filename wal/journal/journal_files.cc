@@ -54,20 +54,8 @@ struct JournalFiles::Filling {
   Done<void> done;
 };
 
-// Drops a completion that comes after the owner's end.
-template <class Function>
-auto JournalFiles::Guarded(Function function) {
-  return [alive = std::weak_ptr(alive_), function = std::move(function)](auto... result) mutable {
-    if (!alive.expired()) function(std::move(result)...);
-  };
-}
-
 JournalFiles::JournalFiles(Loop& loop, Files& files, Log& log, const JournalOptions& options)
     : loop_(loop), files_(files), log_(log), options_(options) {}
-
-JournalFiles::~JournalFiles() {
-  loop_.Cancel(retry_timer_);
-}
 
 void JournalFiles::AddFree(JournalFile file) {
   NumberSeen(file.number);
@@ -100,9 +88,10 @@ void JournalFiles::Fill(std::uint64_t bytes, Done<void> done) {
     WriteZeros(filling);
   };
   // What an earlier attempt left would be in the way.
-  files_.Remove(path, Guarded([this, path, created = std::move(created)](Status status) mutable {
+  files_.Remove(path,
+                scope_.Guard([this, path, created = std::move(created)](Status status) mutable {
                   IgnoreError(status, "usually there is nothing to remove");
-                  files_.Create(path, {.direct = true}, Guarded(std::move(created)));
+                  files_.Create(path, {.direct = true}, scope_.Guard(std::move(created)));
                 }));
 }
 
@@ -112,7 +101,7 @@ void JournalFiles::WriteZeros(std::shared_ptr<Filling> filling) {
   const std::uint64_t size = std::min<std::uint64_t>(left, filling->zeros.size());
   Slices slices{filling->zeros.Sub(0, size)};
   filling->result.file->Write(filling->written, std::move(slices), Durability::kBuffered,
-                              Guarded([this, filling, size](Status status) {
+                              scope_.Guard([this, filling, size](Status status) {
                                 if (!status) return EndFilling(filling, std::move(status));
                                 filling->written += size;
                                 WriteZeros(filling);
@@ -122,16 +111,17 @@ void JournalFiles::WriteZeros(std::shared_ptr<Filling> filling) {
 void JournalFiles::FinishFilling(std::shared_ptr<Filling> filling) {
   auto named = [this, filling](Status status) {
     if (!status) return EndFilling(filling, std::move(status));
-    files_.SyncDir(options_.folder, Guarded([this, filling](Status synced) {
-                     EndFilling(filling, std::move(synced));
-                   }));
+    files_.SyncDir(options_.folder, scope_.Guard([this, filling](Status synced) {
+      EndFilling(filling, std::move(synced));
+    }));
   };
   auto written = [this, filling, named = std::move(named)](Status status) mutable {
     if (!status) return EndFilling(filling, std::move(status));
     const std::string name = JournalFileName(filling->result.number, filling->result.bytes);
-    files_.Rename(filling->temporary_path, options_.folder + "/" + name, Guarded(std::move(named)));
+    files_.Rename(filling->temporary_path, options_.folder + "/" + name,
+                  scope_.Guard(std::move(named)));
   };
-  filling->result.file->Sync(Guarded(std::move(written)));
+  filling->result.file->Sync(scope_.Guard(std::move(written)));
 }
 
 void JournalFiles::EndFilling(std::shared_ptr<Filling> filling, Status status) {
@@ -164,7 +154,7 @@ void JournalFiles::Maintain() {
   Fill(options_.file_bytes, [this](Status status) {
     if (status) return Maintain();
     log_.Warn("journal: no new file: {}", status.error().Describe());
-    retry_timer_ = loop_.RunAfter(options_.fill_retry_delay, Guarded([this] { Maintain(); }));
+    scope_.RunAfter(options_.fill_retry_delay, [this] { Maintain(); });
   });
 }
 
@@ -191,12 +181,12 @@ void JournalFiles::RemoveUnwanted() {
     const std::string path = options_.folder + "/" + JournalFileName(it->number, it->bytes);
     on_removed_(it->number);
     it = free_.erase(it);
-    files_.Remove(path, Guarded([this](Status status) {
-                    if (!status) return;
-                    files_.SyncDir(options_.folder, [](Status synced) {
-                      IgnoreError(synced, "a removed file that comes back is free again");
-                    });
-                  }));
+    files_.Remove(path, scope_.Guard([this](Status status) {
+      if (!status) return;
+      files_.SyncDir(options_.folder, [](Status synced) {
+        IgnoreError(synced, "a removed file that comes back is free again");
+      });
+    }));
   }
 }
 

@@ -17,6 +17,7 @@
 #include "base/disk/files.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/scope.h"
 #include "wal/journal/options.h"
 
 namespace kronika::wal {
@@ -45,7 +46,6 @@ bool IsFillingName(std::string_view name);
 class JournalFiles {
  public:
   JournalFiles(Loop& loop, Files& files, Log& log, const JournalOptions& options);
-  ~JournalFiles();
   JournalFiles(const JournalFiles&) = delete;
   JournalFiles& operator=(const JournalFiles&) = delete;
 
@@ -88,8 +88,6 @@ class JournalFiles {
   void RemoveUnwanted();
   bool Unwanted(const JournalFile& file) const;
   std::size_t CountConfigured() const;
-  template <class Function>
-  auto Guarded(Function function);
 
   Loop& loop_;
   Files& files_;
@@ -102,10 +100,9 @@ class JournalFiles {
   std::uint64_t recycled_ = 0;
   bool filling_ = false;
   bool keep_whole_ = false;
-  TimerId retry_timer_;
   std::move_only_function<void()> on_new_file_;
   std::move_only_function<void(std::uint32_t)> on_removed_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{loop_};
 };
 
 }  // namespace kronika::wal

@@ -67,9 +67,9 @@ void GroupCoordinator::CommitInTransaction(CommitCall call, TransactionConfirmer
   auto ask = [&confirmer, confirm](ProducerAndEpoch, ConfirmationDone answered) {
     confirmer.Confirm(confirm, std::move(answered));
   };
-  auto confirmed = [this, alive = std::weak_ptr(alive_), call = std::move(call),
+  auto confirmed = [this, owner = scope_.watch(), call = std::move(call),
                     done = std::move(done)](KafkaError refusal) mutable {
-    if (!alive.lock()) refusal = KafkaError::kNotCoordinator;
+    if (owner.ended()) refusal = KafkaError::kNotCoordinator;
     if (refusal != KafkaError::kNone) return done({0, refusal});
     const std::string group = call.from.group;
     CallInTime(

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/rng.h"
+#include "base/scope.h"
 #include "broker/coordinator/coordinator_partitions.h"
 #include "broker/coordinator/group/offsets_partition.h"
 #include "broker/coordinator/transaction/confirmer.h"
@@ -63,7 +64,7 @@ class GroupCoordinator : private CoordinatorPartitions<OffsetsPartition> {
  private:
   Environment environment_;
   std::shared_ptr<const metadata::Image> last_image_;  // of OnImage
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

@@ -16,17 +16,17 @@ bool AnyBrokerCalls::SendHere(std::optional<raft::Call> call,
                               std::optional<raft::CallAnswer> answer) {
   if (call) here_.OnCall(self_, *call);
   if (answer) {
-    loop_.Post([this, alive = std::weak_ptr(alive_), answer = std::move(*answer)]() mutable {
-      if (alive.lock()) here_.OnAnswer(self_, std::move(answer));
+    scope_.Post([this, answer = std::move(*answer)]() mutable {
+      here_.OnAnswer(self_, std::move(answer));
     });
   }
   return true;
 }
 
 void AnyBrokerCalls::SetHandler(CallKind kind, raft::Calls::Handler handler) {
-  const auto guarded = [alive = std::weak_ptr(alive_), handler = std::move(handler)](
+  const auto guarded = [owner = scope_.watch(), handler = std::move(handler)](
                            BrokerId from, const raft::Call& call, Done<Slice> answer) {
-    if (!alive.lock()) return answer(Fail(ErrorCode::kShutdown, "the broker is stopping"));
+    if (owner.ended()) return answer(Fail(ErrorCode::kShutdown, "the broker is stopping"));
     handler(from, call, std::move(answer));
   };
   peers_.SetHandler(std::to_underlying(kind), guarded);
@@ -35,13 +35,10 @@ void AnyBrokerCalls::SetHandler(CallKind kind, raft::Calls::Handler handler) {
 
 void AnyBrokerCalls::Start(BrokerId to, CallKind kind, Slice payload, Duration timeout,
                            Done<Slice> done) {
-  if (!alive_) return;
+  if (scope_.ended()) return;
   raft::Calls& calls = to == self_ ? here_ : peers_;
-  calls.Start(
-      to, std::to_underlying(kind), std::move(payload), timeout,
-      [alive = std::weak_ptr(alive_), done = std::move(done)](Result<Slice> answer) mutable {
-        if (alive.lock()) done(std::move(answer));
-      });
+  calls.Start(to, std::to_underlying(kind), std::move(payload), timeout,
+              scope_.Guard(std::move(done)));
 }
 
 }  // namespace kronika::broker

@@ -6,6 +6,7 @@
 
 #include <memory>
 
+#include "base/scope.h"
 #include "broker/rpc/calls.h"
 #include "raft/calls.h"
 
@@ -17,7 +18,6 @@ class AnyBrokerCalls {
 
   void SetHandler(CallKind kind, raft::Calls::Handler handler);
   void Start(BrokerId to, CallKind kind, Slice payload, Duration timeout, Done<Slice> done);
-  void Stop() { alive_.reset(); }
 
  private:
   bool SendHere(std::optional<raft::Call> call, std::optional<raft::CallAnswer> answer);
@@ -26,7 +26,7 @@ class AnyBrokerCalls {
   raft::Calls& peers_;
   const BrokerId self_;
   raft::Calls here_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{loop_};
 };
 
 }  // namespace kronika::broker

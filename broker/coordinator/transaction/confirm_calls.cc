@@ -32,14 +32,11 @@ ConfirmCalls::ConfirmCalls(Environment environment) : environment_(std::move(env
 void ConfirmCalls::Confirm(ConfirmRequest request, ConfirmationDone done) {
   const metadata::TopicPtr topic = environment_.image()->FindTopic(request.topic);
   if (!topic) {
-    return environment_.loop.Post(
-        [done = std::move(done), alive = std::weak_ptr(alive_)]() mutable {
-          if (alive.lock()) done(KafkaError::kCoordinatorNotAvailable);
-        });
+    return scope_.Post(
+        [done = std::move(done)]() mutable { done(KafkaError::kCoordinatorNotAvailable); });
   }
   if (unsent_.empty()) {
-    environment_.loop.Post([this, alive = std::weak_ptr(alive_)] {
-      if (!alive.lock()) return;
+    scope_.Post([this] {
       for (Question& question : std::exchange(unsent_, {})) Ask(std::move(question));
     });
   }

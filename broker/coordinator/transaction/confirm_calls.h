@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/scope.h"
 #include "broker/coordinator/transaction/any_broker_calls.h"
 #include "broker/coordinator/transaction/confirmer.h"
 #include "broker/coordinator/transaction/peer_payloads.h"
@@ -42,7 +43,7 @@ class ConfirmCalls final : public TransactionConfirmer {
 
   Environment environment_;
   std::vector<Question> unsent_;  // of this turn
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

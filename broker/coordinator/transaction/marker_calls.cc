@@ -113,10 +113,8 @@ void MarkerCalls::Retry(Attempt attempt, KafkaError why) {
                           partition.number, Name(why));
   }
   const Duration pause = attempt.failures * kPauseStep;
-  loop.RunAfter(pause,
-                [this, alive = std::weak_ptr(alive_), attempt = std::move(attempt)]() mutable {
-                  if (alive.lock()) Route(std::move(attempt));
-                });
+  scope_.RunAfter(pause,
+                  [this, attempt = std::move(attempt)]() mutable { Route(std::move(attempt)); });
 }
 
 void MarkerCalls::Write(BrokerId from, const MarkersPayload& payload, Done<Slice> answer) {

@@ -17,6 +17,7 @@
 
 #include "base/log.h"
 #include "base/rarely.h"
+#include "base/scope.h"
 #include "broker/coordinator/transaction/any_broker_calls.h"
 #include "broker/coordinator/transaction/peer_payloads.h"
 #include "broker/model/leadership_view.h"
@@ -59,7 +60,7 @@ class MarkerCalls {
   // By broker and process. Boot epochs would not do: those of a replaced broker begin anew.
   std::map<std::pair<BrokerId, std::uint64_t>, std::uint64_t> last_taken_;
   Rarely stuck_line_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

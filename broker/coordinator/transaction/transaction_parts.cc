@@ -21,7 +21,7 @@ TransactionContext MakeContext(const TransactionParts::Environment& with, Marker
 }  // namespace
 
 TransactionParts::TransactionParts(const Environment& with)
-    : calls(with.replicas.loop, with.peers, with.self),
+    : calls(with.running, with.peers, with.self),
       markers({with.replicas.loop, with.log, calls, with.leadership, with.replicas.image,
                with.replicas.partition, with.process_nonce}),
       transactions(with.replicas, MakeContext(with, markers)),

@@ -11,6 +11,7 @@ namespace kronika::broker {
 struct TransactionParts {
   struct Environment {
     Transactions::Environment replicas;
+    Scope& running;  // calls to and from brokers end with it
     Log& log;
     raft::Calls& peers;
     const LeadershipView& leadership;

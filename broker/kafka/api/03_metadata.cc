@@ -202,8 +202,8 @@ void Answer(const Services& services, const RequestContext& context,
   waiting.emplace_back([answer = std::move(answer)] { return answer->Step(); });
   if (waiting.size() > 1) return;
   services.loop->Post(
-      [&loop = *services.loop, &waiting, alive = std::weak_ptr(services.large_answers)] {
-        RunInSteps(loop, alive, "Metadata", [&waiting] {
+      [&loop = *services.loop, &waiting, owner = Lifetime::Watch(services.large_answers)] {
+        RunInSteps(loop, owner, "Metadata", [&waiting] {
           if (waiting.front()()) waiting.pop_front();
           return waiting.empty();
         });

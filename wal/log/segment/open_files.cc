@@ -15,18 +15,17 @@ void OpenFiles::Get(const std::string& path, Done<std::shared_ptr<File>> done) {
   }
   entry->second.waiting.push_back(std::move(done));
   if (!fresh) return;
-  files_.Open(path, {},
-              [this, path, alive = std::weak_ptr(alive_)](Result<std::unique_ptr<File>> file) {
-                if (!alive.expired()) Opened(path, std::move(file));
-              });
+  files_.Open(path, {}, lifetime_.Guard([this, path](Result<std::unique_ptr<File>> file) {
+    Opened(path, std::move(file));
+  }));
 }
 
 void OpenFiles::Create(const std::string& path, Done<std::shared_ptr<File>> done) {
   auto opened = [this, path, done = std::move(done),
-                 alive = std::weak_ptr(alive_)](Result<std::unique_ptr<File>> file) mutable {
+                 owner = lifetime_.watch()](Result<std::unique_ptr<File>> file) mutable {
     if (!file) return done(std::unexpected(std::move(file).error()));
     std::shared_ptr<File> shared = std::move(*file);
-    if (!alive.expired()) {
+    if (!owner.ended()) {
       open_[path].file = shared;
       open_[path].last_use = ++uses_;
       Shrink();

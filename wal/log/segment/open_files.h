@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/disk/files.h"
+#include "base/lifetime.h"
 #include "base/loop.h"
 
 namespace kronika::wal {
@@ -54,7 +55,7 @@ class OpenFiles {
   std::map<std::string, Entry, std::less<>> open_;
   std::uint64_t uses_ = 0;
   // Callbacks of opens under way outlive this object harmlessly.
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace kronika::wal

@@ -24,7 +24,7 @@ struct ThreeSteps final : LongAnswer {
 class LongAnswers : public testing::Test {
  protected:
   void Ask() {
-    AnswerInSteps(loop_, owner_, "/test", answer_).later([this](HttpAnswer told) {
+    AnswerInSteps(loop_, owner_.watch(), "/test", answer_).later([this](HttpAnswer told) {
       body_ = std::move(told.body);
     });
   }
@@ -33,7 +33,7 @@ class LongAnswers : public testing::Test {
   }
 
   AsioLoop loop_;
-  std::shared_ptr<bool> owner_ = std::make_shared<bool>(true);
+  Lifetime owner_;
   const std::shared_ptr<ThreeSteps> answer_ = std::make_shared<ThreeSteps>();
   std::string body_;
 };
@@ -56,7 +56,7 @@ TEST_F(LongAnswers, ALargeTextIsWrittenInTheBackground) {
 
 TEST_F(LongAnswers, NothingIsGatheredOnceTheOwnerHasGone) {
   Ask();
-  owner_.reset();
+  owner_.End();
   ASSERT_TRUE(RunUntil([&] { return answer_.use_count() == 1; }));
   EXPECT_EQ(answer_->steps, 1);
   EXPECT_EQ(body_, "");

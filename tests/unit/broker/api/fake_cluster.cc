@@ -49,7 +49,7 @@ FakeCluster::FakeCluster() : creator(loop, NullLog(), *this, metadata::BrokerSet
   groups = std::make_unique<GroupCoordinator>(GroupCoordinator::Environment{
       loop, NullLog(), rng, here.image, here.partition, here.stood_still, services.settings});
   transaction_parts = std::make_unique<TransactionParts>(TransactionParts::Environment{
-      here, NullLog(), peers, *this, *this, services.settings, services.broker});
+      here, running, NullLog(), peers, *this, *this, services.settings, services.broker});
   services.transactions = &transaction_parts->transactions;
   services.confirmer = &transaction_parts->confirmer;
   services.audit = &audit;

@@ -17,6 +17,7 @@
 #include "base/check.h"
 #include "base/fake/sim_loop.h"
 #include "base/rng.h"
+#include "base/scope.h"
 #include "broker/coordinator/group/group_coordinator.h"
 #include "broker/kafka/dispatcher.h"
 #include "broker/kafka/rights/recent_rights.h"
@@ -261,6 +262,7 @@ class FakeCluster final : public MetadataView,
   SeededRng rng{1};
   SimScheduler scheduler{rng};
   SimLoop loop{scheduler};
+  Scope running{loop};
   metadata::ImagePtr image;
   std::map<Key, PartitionLeadership> led;
   std::map<Key, std::unique_ptr<FakePartition>> replicas;
