@@ -3,6 +3,7 @@
 // Bugs are KRONIKA_CHECK (check.h), never an Error. A code exists only if somebody reacts to it.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,6 +35,7 @@ struct Error {
   ErrorCode code = ErrorCode::kIo;
   std::string text;
   std::string where = {};
+  std::int16_t kafka_code = 0;  // in a client: the error code of the broker's answer, if any
 
   std::string Describe() const;
   bool operator==(const Error&) const = default;

@@ -52,7 +52,7 @@ admin::HttpAnswer BeginCheck(const admin::CheckRequest& request, ScrubParts& par
   if (request.number != 0 && request.number < kScrubRateMin)
     return {.status = 400, .body = fmt::format("rate: at least {}\n", kScrubRateMin)};
   if (!request.body.empty() && !parts.environment.image()->FindTopic(request.body))
-    return {.status = 409, .body = "there is no such topic\n"};
+    return {.status = 410, .body = "there is no such topic\n"};
   return Reports({.id = parts.checks.NextId(),
                   .begins = true,
                   .topic = std::string(request.body),

@@ -21,8 +21,7 @@ constexpr int kReadingsMax = 10;
 Status ReadAccess(Cluster& cluster, Settings& out, Watcher& watcher) {
   auto acls = client::DescribeAcls(cluster, {});
   // So says an Apache Kafka without an authorizer.
-  const auto none = kafka::Name(kafka::KafkaError::kSecurityDisabled);
-  if (!acls && !acls.error().text.starts_with(none))
+  if (!acls && client::KafkaErrorOf(acls.error()) != kafka::KafkaError::kSecurityDisabled)
     return std::unexpected(std::move(acls).error());
   out.acls = std::move(acls).value_or(client::Acls());
   const auto names = client::DescribeUsers(cluster, {});

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cmd/cli/terminal/printable.h"
+#include "cmd/client/net/cluster.h"
 
 namespace kronika::cmd {
 namespace {
@@ -85,14 +86,14 @@ JavaException ExceptionOf(KafkaError error) {
 }
 
 std::optional<JavaException> ExceptionOf(const Error& error) {
-  for (const KnownException& known : kExceptions) {
-    const std::string name = fmt::format("{}: ", kafka::Name(known.error));
-    if (!error.text.starts_with(name)) continue;
-    const std::string message = error.text.substr(name.size());
-    return message == kafka::Text(known.error) ? ExceptionOf(known.error)
-                                               : JavaException{known.error, message};
-  }
-  return std::nullopt;
+  const kafka::KafkaError code = client::KafkaErrorOf(error);
+  if (std::ranges::find(kExceptions, code, &KnownException::error) == std::end(kExceptions))
+    return std::nullopt;
+  // Kafka's tools print the message without the code's name before it.
+  std::string message = error.text;
+  if (const std::string name = fmt::format("{}: ", kafka::Name(code)); message.starts_with(name))
+    message.erase(0, name.size());
+  return message == kafka::Text(code) ? ExceptionOf(code) : JavaException{code, message};
 }
 
 std::string DescribeAsJava(const Error& error) {

@@ -146,7 +146,8 @@ class FinalScan {
         continue;
       }
       const std::string& why = offset.error().text;
-      const bool pending = why.starts_with(kafka::Name(kafka::KafkaError::kUnstableOffsetCommit));
+      const bool pending =
+          client::KafkaErrorOf(offset.error()) == kafka::KafkaError::kUnstableOffsetCommit;
       state_.findings.Add({.kind = pending ? FindingKind::kHanging : FindingKind::kUnreadable,
                            .partition = partition,
                            .text = "the group's offset: " + why,

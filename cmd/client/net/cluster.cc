@@ -84,7 +84,7 @@ Error FromKafka(KafkaError error, std::string where, std::string_view detail) {
   if (!kafka::IsKnown(static_cast<std::int16_t>(error))) {
     text += " (code " + std::to_string(static_cast<std::int16_t>(error)) + ")";
   }
-  return {code, std::move(text), std::move(where)};
+  return {code, std::move(text), std::move(where), std::to_underlying(error)};
 }
 
 Result<ClusterInfo> Cluster::Describe(const std::optional<std::vector<std::string>>& topics) {

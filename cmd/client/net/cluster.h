@@ -83,6 +83,10 @@ struct ClusterInfo {
 
 // An error of the cluster as ours: code, Kafka's name, its meaning. kDenied for a missing right.
 Error FromKafka(kafka::KafkaError error, std::string where, std::string_view detail = {});
+// The code that FromKafka() was given; kNone for any other error.
+inline kafka::KafkaError KafkaErrorOf(const Error& error) {
+  return static_cast<kafka::KafkaError>(error.kafka_code);
+}
 
 // A login or a right is missing: asking again does not help.
 template <class T>

@@ -161,7 +161,9 @@ Status TellFailure(const std::vector<std::optional<Error>>& errors, bool any_ack
     return {};
   }
   std::string text = std::string(kNothingAcknowledged) + ": " + why.text;
-  if (why.text.contains("TOO_LARGE"))
+  const kafka::KafkaError answered = client::KafkaErrorOf(why);
+  if (answered == kafka::KafkaError::kMessageTooLarge ||
+      answered == kafka::KafkaError::kRecordListTooLarge)
     text += "; lower --value-bytes or --batch-records, or raise the topic's max.message.bytes";
   return Fail(why.code, text, why.where);
 }
