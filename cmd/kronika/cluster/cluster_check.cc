@@ -124,6 +124,7 @@ int Conclude(const CheckState& state, Format format) {
   const bool wrong = state.count("differs") + state.count("damaged") > 0;
   const bool whole = state.count("not-compared") + state.count("unreached") == 0;
   std::string_view verdict = "they are equal, and none is damaged";
+  if (state.count("repaired") > 0) verdict = "they are equal, and all damage is repaired";
   if (!whole) verdict = "not all could be checked, for the reasons that are listed";
   if (wrong) verdict = "some differ or are damaged; check.md says what to do";
   std::string summary = fmt::format("{} replicas on {} brokers, {} bytes read: {}",
