@@ -146,16 +146,19 @@ void SegmentRepairs::OnTried(GroupId group, BrokerId peer, const Status& outcome
   SkipDamage(group, outcome.error());
 }
 
+// Whether the replica is open, with the log in which the damage was found.
+bool SegmentRepairs::HasSameLog(GroupId group) const {
+  const Replica* replica = environment_.FindOpen(group);
+  return replica != nullptr && replica->open_log()->InUse().lock() == damaged_.at(group).log.lock();
+}
+
 void SegmentRepairs::FenceOrSkip(GroupId group, const Error& why) {
   const FenceCheck::Peers peers{environment_.PeersInSync(group),
                                 environment_.PeersOf(group).size() + 1};
   fence_check_.Start(group, peers, [this, group, why](bool may_fence) {
-    Replica* replica = environment_.FindOpen(group);
-    const bool same =
-        replica != nullptr && replica->open_log()->InUse().lock() == damaged_.at(group).log.lock();
-    if (!may_fence || !same || environment_.held()) return SkipDamage(group, why);
+    if (!may_fence || !HasSameLog(group) || environment_.held()) return SkipDamage(group, why);
     const Error left = Unrepaired(group, why);
-    replica->Fence(left);
+    environment_.FindOpen(group)->Fence(left);
     EndAttempt(group, std::unexpected(left), false);
   });
 }
@@ -213,10 +216,7 @@ void SegmentRepairs::EndAttempt(GroupId group, const Status& outcome, bool again
     });
   } else {
     // An install keeps the files of the log that it replaces, but not what was known of them.
-    const Replica* replica = environment_.FindOpen(group);
-    const bool same =
-        replica != nullptr && replica->open_log()->InUse().lock() == damaged.log.lock();
-    const bool unsettled = !same && !damaged.finding.text.empty();
+    const bool unsettled = !HasSameLog(group) && !damaged.finding.text.empty();
     damaged_.erase(group);
     if (unsettled && on_unsettled_) on_unsettled_(group);
   }

@@ -62,6 +62,7 @@ class SegmentRepairs {
   void NextDamage(GroupId group);
   void TryNextPeer(GroupId group);
   void OnTried(GroupId group, BrokerId peer, const Status& outcome);
+  bool HasSameLog(GroupId group) const;
   void FenceOrSkip(GroupId group, const Error& why);
   void SkipDamage(GroupId group, const Error& why);
   Error Unrepaired(GroupId group, const Error& why) const;

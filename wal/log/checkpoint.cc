@@ -15,12 +15,12 @@ namespace kronika::wal {
 namespace {
 
 // Thousands of small segments, synced one after the other, take so long that the journal fills.
-constexpr std::size_t kSyncLanesMax = 32;
-constexpr std::size_t kSegmentsPerLaneMin = 16;
+constexpr std::size_t kSyncQueuesMax = 32;
+constexpr std::size_t kSegmentsPerQueueMin = 16;
 
-// What writes and syncs the segments' files. The steps of one lane run in order; none is empty.
+// What writes and syncs the segments' files. The steps of one queue run in order; none is empty.
 std::vector<std::vector<Step>> SegmentSteps(LogCore& core, bool last_ends) {
-  std::vector<std::vector<Step>> lanes;
+  std::vector<std::vector<Step>> queues;
   OpenFiles& files = core.environment.open_files;
   std::size_t count = 0;
   for (const auto& segment : core.segments) {
@@ -29,33 +29,33 @@ std::vector<std::vector<Step>> SegmentSteps(LogCore& core, bool last_ends) {
     const bool syncs =
         (segment->dirty() || indexes) && !KRONIKA_PLANTED("manifest-before-segment-sync");
     if (!syncs && !segment->side_files_due()) continue;
-    const std::size_t lane = count++ / kSegmentsPerLaneMin % kSyncLanesMax;
-    if (lane == lanes.size()) lanes.emplace_back();
+    const std::size_t queue = count++ / kSegmentsPerQueueMin % kSyncQueuesMax;
+    if (queue == queues.size()) queues.emplace_back();
     if (segment->side_files_due()) {
-      lanes[lane].emplace_back(
+      queues[queue].emplace_back(
           [segment, &files](Done<void> next) { segment->WriteSideFiles(files, std::move(next)); });
     }
     if (!syncs) continue;
-    lanes[lane].emplace_back([segment, indexes, &files](Done<void> next) {
+    queues[queue].emplace_back([segment, indexes, &files](Done<void> next) {
       segment->Sync(files, indexes, std::move(next));
     });
   }
-  for (std::vector<Step>& lane : lanes) core.Guard(lane);
-  return lanes;
+  for (std::vector<Step>& queue : queues) core.Guard(queue);
+  return queues;
 }
 
-// `done` runs when all lanes have ended, with the first error.
-void RunSideBySide(std::vector<std::vector<Step>> lanes, Done<void> done) {
+// `done` runs when all queues have ended, with the first error.
+void RunSideBySide(std::vector<std::vector<Step>> queues, Done<void> done) {
   struct Running {
-    std::size_t lanes = 0;
+    std::size_t queues = 0;
     Status status;
     Done<void> done;
   };
-  const auto running = std::make_shared<Running>(Running{lanes.size(), {}, std::move(done)});
-  for (std::vector<Step>& lane : lanes) {
-    InOrder::Run(std::move(lane), [running](Status status) {
+  const auto running = std::make_shared<Running>(Running{queues.size(), {}, std::move(done)});
+  for (std::vector<Step>& queue : queues) {
+    InOrder::Run(std::move(queue), [running](Status status) {
       if (running->status) running->status = std::move(status);
-      if (--running->lanes == 0) running->done(std::move(running->status));
+      if (--running->queues == 0) running->done(std::move(running->status));
     });
   }
 }
@@ -114,9 +114,9 @@ void LogCore::SyncCheckpoint() {
   steps.emplace_back([self](Done<void> next) {
     self->environment.loop.Post([next = std::move(next)]() mutable { next({}); });
   });
-  if (auto lanes = SegmentSteps(*this, ends); !lanes.empty()) {
-    steps.emplace_back([lanes = std::move(lanes)](Done<void> next) mutable {
-      RunSideBySide(std::move(lanes), std::move(next));
+  if (auto queues = SegmentSteps(*this, ends); !queues.empty()) {
+    steps.emplace_back([queues = std::move(queues)](Done<void> next) mutable {
+      RunSideBySide(std::move(queues), std::move(next));
     });
   }
   bool new_names = names_changed;
