@@ -7,6 +7,7 @@ file's function without any warning. An alias may be repeated as it is.
 
 import re
 from collections import defaultdict
+from pathlib import PurePosixPath
 
 from compilations import INCLUDED
 from tree import blank
@@ -70,11 +71,17 @@ def headers_of(tree, names, seen):
     return seen
 
 
+def listed_in(tree, file):
+    """The nearest folder with a list of sources: files of its subfolders share its units."""
+    folders = [str(folder) for folder in PurePosixPath(file).parents]
+    return next((folder for folder in folders if f"{folder}/CMakeLists.txt" in tree.names), folders[0])
+
+
 def check(tree):
     folders = defaultdict(list)
     for file in tree.files((".cc",)):
         if not PROGRAM.search(tree.text(file)):
-            folders[file.rpartition("/")[0]].append(file)
+            folders[listed_in(tree, file)].append(file)
     public = {header: list(declarations(tree.text(header))) for header in tree.files((".h",))}
     for files in folders.values():
         known = defaultdict(list)  # name -> [(file, namespace, classes)]
