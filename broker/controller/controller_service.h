@@ -1,6 +1,6 @@
 // ControllerService: the metadata group's leader at work. Takes requests of all brokers (its own
-// included), decides with metadata/controller/controller.h's pure functions, proposes, and answers when the
-// records are applied.
+// included), decides with metadata/controller/controller.h's pure functions, proposes, and answers
+// when the records are applied.
 //
 // On the worker's loop.
 // 1. One decision is in flight: the next is made from the image that holds the last (else its

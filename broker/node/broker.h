@@ -138,8 +138,8 @@ class Broker {
   // be there to replace that broker.
   Status CheckPeer(const metadata::DirectoryClaim& claim);
 
-  // Safety rule C12 (membership/freshness.h): how old the image may be, if that is known, and whether
-  // it is new enough to let somebody log in.
+  // Safety rule C12 (membership/freshness.h): how old the image may be, if that is known, and
+  // whether it is new enough to let somebody log in.
   std::optional<Duration> MetadataAge() const;
   bool MetadataIsFresh() const;
   AuditLog& audit() { return *audit_; }

@@ -1,4 +1,5 @@
-// Emits the gate's check of each API from its `needs` lines, in the words of broker/kafka/rights/check.h.
+// Emits the gate's check of each API from its `needs` lines, in the words of
+// broker/kafka/rights/check.h.
 #include <algorithm>
 
 #include "cmd/kmsgc/emit.h"

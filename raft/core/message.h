@@ -44,8 +44,8 @@ struct Message {
   Index log_index;
   Term log_term;
   Index commit;
-  Index
-      hint_index;  // of an append: entries up to here lead to one that frees disk (raft/group/group.cc)
+  // Of an append: entries up to here lead to one that frees disk (raft/group/group.cc).
+  Index hint_index;
   Term hint_term;
   bool reject = false;
   bool busy = false;

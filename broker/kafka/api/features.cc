@@ -22,7 +22,8 @@ constexpr FeatureLevel kLevels[] = {{.name = kafka::kTransactionVersionFeature,
                                      .metadata_version = metadata::kVersionOfConsumerGroups,
                                      .words = "groups with group.protocol=consumer"}};
 
-// A broker that reaches its controller has its image confirmed every second (membership/freshness.h).
+// A broker that reaches its controller has its image confirmed every second
+// (membership/freshness.h).
 constexpr Duration kImageAgeMax = std::chrono::seconds(3);
 
 bool IsBehind(const Services& services) {

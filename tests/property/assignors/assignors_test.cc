@@ -1,4 +1,5 @@
-// The promises of broker/coordinator/group/state/assignor.h, for any members, subscriptions and earlier assignments.
+// The promises of broker/coordinator/group/state/assignor.h, for any members, subscriptions and
+// earlier assignments.
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
