@@ -1,6 +1,6 @@
 """Logins with passwords at real brokers: what passes, what is refused and how, and what the broker keeps and tells.
 
-States and times are in tests/unit/broker/login, other clients than kcat in test_matrix.py.
+States and times are in tests/unit/broker/kafka/login, other clients than kcat in test_matrix.py.
 """
 
 import base64

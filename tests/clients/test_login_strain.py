@@ -125,7 +125,7 @@ class Behind(SecuredTest):
         cluster.restart(1)
         wait_for(lambda: all(self.admits(*way) for way in ways), 60, "logins pass with a quorum")
 
-    @unittest.skipUnless(LONG_FORM, "waits 30 s: only in the long form; tests/unit/broker/login has the rule on a simulated clock")
+    @unittest.skipUnless(LONG_FORM, "waits 30 s: only in the long form; tests/unit/broker/kafka/login has the rule on a simulated clock")
     @clients.needs("java", "kcat")
     def test_no_login_after_30_seconds_and_clients_keep_trying(self):
         cluster = self.cluster

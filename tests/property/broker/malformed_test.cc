@@ -13,7 +13,7 @@
 #include "base/runtime/asio_loop.h"
 #include "broker/net/listener.h"
 #include "proto/kafka/metadata.h"
-#include "tests/unit/broker/api/fake_cluster.h"
+#include "tests/unit/broker/kafka/api/fake_cluster.h"
 #include "tests/unit/broker/net/socket_client.h"
 #include "tests/unit/proto/message_maker.h"
 

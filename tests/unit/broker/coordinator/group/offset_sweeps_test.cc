@@ -1,0 +1,72 @@
+// The walks through all groups, for offsets that expired or lost their topic.
+#include <fmt/core.h>
+#include <gtest/gtest.h>
+
+#include "tests/unit/broker/coordinator/group/group_rig.h"
+
+namespace kronika::broker::offset_sweeps_test {
+namespace {
+
+class OffsetSweeps : public testing::Test, public GroupRig {
+ protected:
+  static constexpr std::size_t kGroups = 300;
+
+  OffsetSweeps() {
+    options.offsets_retention_ms = options.offsets_check_interval_ms = 1'000;
+    proposals_max = kGroups;
+    FailOver();
+  }
+  void Store(const OffsetKey& key, std::uint8_t topic = 1) {
+    const StoredOffset offset{.commit_timestamp_ms = now.wall_ms, .topic = Uuid{{topic}}};
+    map.Apply(AsBytes(EncodeKey(key)), AsBytes(EncodeValue(offset)));
+  }
+  void PassSteps() {
+    for (int step = 0; step < 100; ++step) {
+      Finish();
+      Pass(1);
+    }
+  }
+};
+
+TEST_F(OffsetSweeps, ExpiryTakesSeveralTicksAndMissesNoGroup) {
+  Store({"", "t", 0});
+  for (std::size_t i = 1; i < kGroups; ++i) Store({std::to_string(i), "t", 0});
+  Pass(1'000);
+  EXPECT_GT(proposals.size(), 0U);
+  EXPECT_LT(proposals.size(), kGroups / 2);
+  PassSteps();
+  EXPECT_EQ(map.Describe(), "");
+  EXPECT_GT(coordinator->NextDeadline(), now.steady_ms + 1);
+}
+
+TEST_F(OffsetSweeps, TopicsThatAreDeletedDuringASweepAreForgottenByAllGroups) {
+  for (std::size_t i = 0; i < kGroups; ++i) {
+    for (const std::uint8_t topic : {1, 2, 3, 4})
+      Store({std::to_string(i), std::to_string(topic), 0}, topic);
+  }
+  for (const std::uint8_t topic : {1, 2, 3}) coordinator->ForgetTopics({Uuid{{topic}}}, now);
+  Pass(0);
+  EXPECT_LT(proposals.size(), kGroups / 2);
+  PassSteps();
+  for (std::size_t i = 0; i < kGroups; ++i) {
+    EXPECT_EQ(map.CountOffsets(std::to_string(i)), 1U);
+    EXPECT_TRUE(map.FindOffset({std::to_string(i), "4", 0}));
+  }
+}
+
+TEST_F(OffsetSweeps, OffsetsOfSubscribedTopicsStay) {
+  Member member{Joining("a")};
+  for (int i = 0; i < 20; ++i) {
+    const std::string topic = fmt::format("topic-{}", i);
+    if (i % 2 == 0) member.next.topics->insert(topic);
+    Store({"g", topic, 0});
+  }
+  Settle({&member});
+  Pass(1'000);
+  Finish();
+  for (int i = 0; i < 20; ++i)
+    EXPECT_EQ(map.FindOffset({"g", fmt::format("topic-{}", i), 0}) != nullptr, i % 2 == 0) << i;
+}
+
+}  // namespace
+}  // namespace kronika::broker::offset_sweeps_test
