@@ -1,4 +1,4 @@
-"""No private name of a file collides with a name of another file in its folder, or of the headers that they include.
+"""No private name of a file collides with a name of another file of its target, or of the headers that they include.
 
 The compiler reads many files as one unit (deploy/cmake/units.cmake), so their unnamed namespaces are one. Functions may share a name
 if their parameters differ in a class of ours. If they differ only in numbers, strings and the like, a call could reach the other
@@ -19,6 +19,7 @@ FUNCTION_OR_CONSTANT = re.compile(r"(?<![\w:~])(\w+)(?:\[\w*\])?(\(| =|\{|;)")
 PARAMETERS = re.compile(r"\((.*?)(?:\) (?:const )?\{|\);)", re.DOTALL)
 ANGLES = re.compile(r"<[^<>]*>")
 PROGRAM = re.compile(r'^(int main|extern "C" int LLVMFuzzer\w+)\(', re.MULTILINE)  # such a file is a unit of its own
+TARGET = re.compile(r"\bkronika_(?:library|test|sources|fuzz)\(([^)]*)\)")
 ANY, BORROWED = "any", "borrowed"
 
 
@@ -71,19 +72,22 @@ def headers_of(tree, names, seen):
     return seen
 
 
-def listed_in(tree, file):
-    """The nearest folder with a list of sources: files of its subfolders share its units."""
-    folders = [str(folder) for folder in PurePosixPath(file).parents]
-    return next((folder for folder in folders if f"{folder}/CMakeLists.txt" in tree.names), folders[0])
+def targets(tree):
+    """The source files of each library and program; those that no list names, by folder."""
+    sources = {file for file in tree.files((".cc",)) if not PROGRAM.search(tree.text(file))}
+    listed = []
+    for name in tree.files(("CMakeLists.txt", ".cmake")):
+        for call in TARGET.findall(tree.text(name)):
+            listed.append([file for word in call.split() if (file := str(PurePosixPath(name).parent / word)) in sources])
+    folders = defaultdict(list)
+    for file in sorted(sources.difference(*listed)):
+        folders[file.rpartition("/")[0]].append(file)
+    return listed + list(folders.values())
 
 
 def check(tree):
-    folders = defaultdict(list)
-    for file in tree.files((".cc",)):
-        if not PROGRAM.search(tree.text(file)):
-            folders[listed_in(tree, file)].append(file)
     public = {header: list(declarations(tree.text(header))) for header in tree.files((".h",))}
-    for files in folders.values():
+    for files in targets(tree):
         known = defaultdict(list)  # name -> [(file, namespace, classes)]
         for header in sorted(headers_of(tree, files, set())):
             for _, namespace, _, name, classes in public.get(header, ()):
