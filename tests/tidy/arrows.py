@@ -4,6 +4,7 @@
                         raft, broker -> wal -> base          config -> the options structs of every module
 """
 
+import graphlib
 import re
 
 from tree import CODE, blank
@@ -19,6 +20,13 @@ MAY_INCLUDE = {
     "broker": ("base", "wal", "raft", "metadata", "proto"),
     "config": ("base", "wal", "raft", "metadata", "broker"),
     "cmd": ("*",), "bench": ("*",), "tests": ("*",),
+}
+# The order inside a folder, from the top down: a subfolder includes only those behind it. No folders include each other in a circle.
+ORDER = {
+    "broker": ("node", "admin", "recovery", "kafka", "scrub", "replicas", "membership", "coordinator", "controller", "leadership",
+               "partition", "rpc", "net", "model"),
+    "cmd": ("kronika_sim", "kmsgc", "kronika", "kafka_tools", "daemon", "web", "backup", "verify", "cli", "client"),
+    "metadata": ("identity", "controller", "store", "configs", "image", "acl"),
 }
 ROOMS = ("base", "proto", "wal", "raft", "metadata", "broker", "config", "cmd", "bench", "tests")
 
@@ -88,6 +96,28 @@ def direction(name, target):
     return f"{source} may not include {destination}: {ARROW_REASON}"
 
 
+def order(name, target):
+    """Why `name` may not include `target` of the same top folder; None when it may."""
+    source, destination = name.split("/")[:-1], target.split("/")[:-1]
+    if min(len(source), len(destination)) < 2 or source[0] != destination[0] or source[0] not in ORDER:
+        return None
+    folders = ORDER[source[0]]
+    for folder in (source[1], destination[1]):
+        if folder not in folders:
+            return f"{source[0]}/{folder} has no place in ORDER of tests/tidy/arrows.py"
+    if folders.index(source[1]) > folders.index(destination[1]):
+        return f"{source[0]}/{source[1]} may not include {source[0]}/{destination[1]}: {ARROW_REASON}"
+    return None
+
+
+def circles(included):
+    """`included`: {folder: the other folders that it includes}."""
+    try:
+        graphlib.TopologicalSorter(included).prepare()
+    except graphlib.CycleError as circle:
+        yield f"folders include each other in a circle, {' <- '.join(circle.args[1])}: {ARROW_REASON}"
+
+
 def confinement(name, target):
     if name.startswith(PURE_FOLDERS) and target in IMPURE:
         return f"<{target}> in {name}: {PURE_REASON}"
@@ -111,18 +141,22 @@ def refused_code(name, code):
 
 
 def check(tree):
-    rapidcheck_files = {}
+    rapidcheck_files, included = {}, {}
     for name in tree.files(CODE):
         code = blank(tree.text(name), keep_strings=True)
         for match in INCLUDE.finditer(code):
             target, line = match.group(1), code.count("\n", 0, match.start()) + 1
-            for problem in (direction(name, target), confinement(name, target)):
+            for problem in (direction(name, target), order(name, target), confinement(name, target)):
                 if problem:
                     yield f"{name}:{line}: {problem}"
+            folder, other = name.rpartition("/")[0], target.rpartition("/")[0]
+            if folder != other:
+                included.setdefault(folder, set()).add(other)
             if RAPIDCHECK.match(target):
                 rapidcheck_files.setdefault(name.rpartition("/")[0], set()).add(name)
         for line, reason in refused_code(name, blank(code)):
             yield f"{name}:{line}: {reason}"
+    yield from circles(included)
     for folder, names in sorted(rapidcheck_files.items()):
         if len(names) > 1:
             yield f"{folder}: rapidcheck is included by {', '.join(sorted(names))}: one file a folder, {HEAVY_REASON}"

@@ -13,6 +13,7 @@ import changes  # noqa: E402
 import citations  # noqa: E402
 import clang  # noqa: E402
 import format as form  # noqa: E402
+import heaps  # noqa: E402
 import lint_cpp  # noqa: E402
 import lint_python  # noqa: E402
 import look  # noqa: E402
@@ -83,6 +84,17 @@ class Arrows(TreeTest):
     def test_core_includes_the_rest_of_raft(self):
         self.assert_one(self.problems(arrows, raft__core__b_h='#include "raft/group/group.h"\n'),
                         "raft/core may not include raft")
+
+    def test_order_inside_a_folder(self):
+        self.assertEqual([], self.problems(arrows, broker__node__a_cc='#include "broker/rpc/b.h"\n'))
+        self.assert_one(self.problems(arrows, broker__net__a_cc='#include "broker/rpc/b.h"\n'), "broker/net may not include broker/rpc")
+
+    def test_a_new_folder_needs_a_place(self):
+        self.assert_one(self.problems(arrows, cmd__mirror__a_cc='#include "cmd/cli/b.h"\n'), "cmd/mirror has no place")
+
+    def test_circle_of_folders(self):
+        self.assertEqual([], self.problems(arrows, base__a__x_h='#include "base/b/y.h"\n', base__b__y_h='#include "base/z.h"\n'))
+        self.assert_one(self.problems(arrows, base__z_cc='#include "base/a/x.h"\n'), "in a circle")
 
     def test_clock_in_the_core(self):
         self.assert_one(self.problems(arrows, raft__core__b_h="#include <chrono>\n"), "pure function")
@@ -170,6 +182,10 @@ class PrivateNames(TreeTest):
     def test_other_folders(self):
         self.assertEqual([], self.of_two("constexpr int kA = 1;", "constexpr int kA = 1;", "wal"))
 
+    def test_folders_of_one_library(self):
+        self.write("base/CMakeLists.txt", "kronika_library(base\n  SOURCES a.cc net/b.cc)\n")
+        self.assert_one(self.of_two("constexpr int kA = 1;", "constexpr int kA = 1;", "base__net"), "base/a.cc has a `kA`")
+
 
 class Clang(TreeTest):
     def compiled(self, text):
@@ -247,6 +263,28 @@ class Lint(TreeTest):
         self.commit(lint_python, "tests/a.py", "")
         untyped = "def f(x):\n    return x\n"
         self.assert_one(self.problems(lint_python, tests__b_py=untyped, bench__b_py=untyped), "bench/b.py:1:")
+
+
+class Heaps(TreeTest):
+    def members(self, count):
+        return "".join(f"void Big::F{number}() {{\n}}\n" for number in range(count))
+
+    def test_files_of_a_folder(self):
+        self.assertEqual([], self.problems(heaps, **{f"base__f{number}_h": "" for number in range(heaps.FILES_MAX)}))
+        self.assert_one(self.problems(heaps, base__more_h=""), "files of base: 41, at most 40")
+
+    def test_functions_of_a_class(self):
+        self.assertEqual([], self.problems(heaps, wal__a_cc=self.members(20), wal__b_cc=self.members(20)))
+        self.assert_one(self.problems(heaps, wal__b_cc=self.members(21)), "functions of wal:Big: 41")
+
+    def test_files_of_a_class(self):
+        self.assert_one(self.problems(heaps, **{f"wal__{name}_cc": self.members(1) for name in "abc"}), "source files of wal:Big: 3")
+
+    def test_a_listed_class_may_only_shrink(self):
+        with mock.patch.dict(heaps.LARGE_CLASSES, {"wal:Big": (50, 1)}):
+            self.assertEqual([], self.problems(heaps, wal__a_cc=self.members(50)))
+            self.assert_one(self.problems(heaps, wal__a_cc=self.members(51)), "at most 50")
+            self.assert_one(self.problems(heaps, wal__a_cc=self.members(45)), "lower its number")
 
 
 class Words(TreeTest):
