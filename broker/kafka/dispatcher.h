@@ -1,7 +1,8 @@
 // Dispatcher: from a frame to a handler and back: request header, API table, decoding, answers that
 // need no handler.
 //
-//   frame ──> header ──> API table ──decode──> broker/api/NN_name.cc ──> Reply ──encode──> frame
+// frame ──> header ──> API table ──decode──> broker/kafka/api/NN_name.cc ──> Reply ──encode──>
+// frame
 //
 // One loop. Real codecs on both sides, no sockets: the simulator enters here.
 // 1. An unknown key, a version that is not served, or a body that does not decode closes the

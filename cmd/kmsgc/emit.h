@@ -32,7 +32,7 @@ std::string EmitAdvertised(const std::vector<Schema>& schemas);
 std::string EmitResponseErrorsHeader(const std::vector<Schema>& schemas);
 std::string EmitResponseErrorsSource(const std::vector<Schema>& schemas);
 
-// admit.h, needs.h and needs.cc of broker/rights: the gate's check of each API.
+// admit.h, needs.h and needs.cc of broker/kafka/rights: the gate's check of each API.
 std::string EmitAdmitHeader(const std::vector<Schema>& schemas);
 std::string EmitNeedsHeader(const std::vector<Schema>& schemas);
 std::string EmitNeedsSource(const std::vector<Schema>& schemas);

@@ -112,7 +112,7 @@ struct Need {
   std::string cluster_operation;  // that will do instead; empty: none
   std::string field;              // of the request: the resource's name, or a list of resources
   std::string element_field;      // the name in an element of that list
-  std::string name;  // by which a rule in broker/rights knows it; then there is no field
+  std::string name;  // by which a rule in broker/kafka/rights knows it; then there is no field
 };
 
 // One .kmsg file.

@@ -1,6 +1,6 @@
 // SaslAuthenticate (key 36), versions 0-2, where it is out of place: ILLEGAL_SASL_STATE.
 //
-// The steps of a login do not come here: broker/login answers them.
+// The steps of a login do not come here: broker/kafka/login answers them.
 #include "proto/kafka/sasl_authenticate.h"
 
 #include "broker/kafka/api/serve.h"

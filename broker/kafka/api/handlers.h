@@ -1,5 +1,5 @@
-// The handlers, one per advertised API; each is defined in the file of broker/api that has its key
-// in the name.
+// The handlers, one per advertised API; each is defined in the file of broker/kafka/api that has
+// its key in the name.
 //
 // Called on the broker's loop. Serve() decodes the body and hands the request to the API's handler.
 // An error means that the body does not decode: `path` is then unused, and the dispatcher closes

@@ -1,4 +1,4 @@
-// What the files of broker/api share.
+// What the files of broker/kafka/api share.
 #pragma once
 
 #include <cstdint>
