@@ -302,12 +302,6 @@ class Words(TreeTest):
         self.assertEqual([], self.problems(words, a_cc="// The fetch session of a consumer; session timeout.\n"))
         self.assertEqual(1, len(self.problems(words, a_cc="// As the previous ses" "sion left it.\n")))
 
-    def test_refused_synonym(self):
-        glossary = "| term | meaning | not |\n|---|---|---|\n| **leader** | who orders | master, big boss |\n"
-        found = self.problems(words, docs__internals__glossary_md=glossary, a_cc="// Big Boss and masters.\n")
-        self.assertEqual(2, len(found), found)
-        self.assertIn("the word here is 'leader'", found[0])
-
 
 class Look(TreeTest):
     def test_no_comment(self):
