@@ -191,7 +191,8 @@ CONFIGS = [
     *config_cases("IncrementalAlterConfigs", 1),
 ]
 
-# One broker has no leader to elect and nowhere to move to: unit/broker/kafka/api/rights_test.cc shows that these change nothing when denied.
+# One broker has no leader to elect and nowhere to move to: unit/broker/kafka/api/rights_test.cc shows that these
+# change nothing when denied.
 CLUSTER = [
     Case("ApiVersions", (0,), lambda _: {}),
     Case("SaslHandshake", (1,), lambda _: {"mechanism": "PLAIN"}),
