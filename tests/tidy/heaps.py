@@ -24,7 +24,6 @@ LARGE_CLASSES = {
     "broker:Leader": (37, 4),
     "broker:Replica": (70, 7),
     "broker:Replicas": (46, 7),
-    "cmd:ClusterWorld": (110, 13),
     "cmd:CoreWorld": (50, 3),
     "cmd:OperatorWorld": (40, 4),
     "cmd:RecoveryWorld": (38, 5),

@@ -1,16 +1,16 @@
-// Whether a simulated cluster has come to rest, and whether every replica holds what was promised.
+#include "cmd/kronika_sim/cluster/cluster_check.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "cmd/kronika_sim/brokers/replica_levels.h"
-#include "cmd/kronika_sim/cluster/cluster_world.h"
 #include "cmd/kronika_sim/oracles/cluster_records.h"
 
 namespace kronika::sim {
 
-std::optional<std::vector<OracleRecord>> ClusterWorld::ReadReplica(SimBroker& broker,
-                                                                   const LogId& log) {
+std::optional<std::vector<OracleRecord>> FinalCheck::ReadReplica(SimBroker& broker,
+                                                                 const LogId& log) {
   std::vector<OracleRecord> records;
   const auto* there = broker.broker().replicas().Find(log.topic, log.partition);
   const std::int64_t start = there ? there->Status().log_start_offset : 0;
@@ -21,7 +21,7 @@ std::optional<std::vector<OracleRecord>> ClusterWorld::ReadReplica(SimBroker& br
     std::optional<broker::ReadResult> read;
     replica->Read({.offset = next, .bytes_max = 256 << 10, .first_batch_whole = true},
                   [&](broker::ReadResult result) { read = std::move(result); });
-    if (!scheduler_.RunUntilTrue([&] { return read.has_value(); }, std::chrono::seconds(10)))
+    if (!cluster_.RunUntilTrue([&] { return read.has_value(); }, std::chrono::seconds(10)))
       return std::nullopt;
     if (read->error != broker::KafkaError::kNone) return std::nullopt;
     if (read->records.empty()) return records;
@@ -29,27 +29,11 @@ std::optional<std::vector<OracleRecord>> ClusterWorld::ReadReplica(SimBroker& br
   }
 }
 
-std::string ClusterWorld::DescribeBrokers() {
-  std::string state = DescribeGroups(brokers_);
-  for (const auto& log : load_->Logs()) {
-    state += fmt::format("\n  {}-{}:", log.topic.ToString(), log.partition);
-    for (auto& broker : brokers_) {
-      auto* replica =
-          broker->running() ? broker->broker().replicas().Find(log.topic, log.partition) : nullptr;
-      if (!replica) continue;
-      const auto status = replica->Status();
-      state += fmt::format(" broker {} at {}{}", broker->id().value, status.high_watermark,
-                           status.readable ? "" : " (unreadable)");
-    }
-  }
-  return state + load_->Describe() + TransactionsUnrest();
-}
-
 // All replicas of a log are level, and its readers have come to its end.
-bool ClusterWorld::LogConverged(const LogId& log) {
+bool FinalCheck::LogConverged(const LogId& log) {
   std::int64_t high_watermark = -1;
   std::optional<std::int64_t> start;
-  for (auto& broker : brokers_) {
+  for (auto& broker : cluster_.brokers()) {
     if (!broker->broker().Image()->FindTopic(log.topic)) return false;
     auto* replica = broker->broker().replicas().Find(log.topic, log.partition);
     if (!replica) continue;
@@ -61,52 +45,55 @@ bool ClusterWorld::LogConverged(const LogId& log) {
     start = begins;
     high_watermark = mine;
   }
-  return high_watermark >= 0 && load_->ReadersAt(log, high_watermark);
+  return high_watermark >= 0 && cluster_.load().ReadersAt(log, high_watermark);
 }
 
 // Everybody serves, and every producer was answered.
-bool ClusterWorld::Converged() {
-  if (!load_->settled() || !NothingMoves()) return false;
-  for (auto& broker : brokers_) {
+bool FinalCheck::Converged() {
+  if (!cluster_.load().settled() || !cluster_.NothingMoves()) return false;
+  for (auto& broker : cluster_.brokers()) {
     if (!broker->running() || !broker->broker().NotReadyReason().empty()) return false;
     if (!broker->broker().replicas().fenced().empty()) return false;
     if (!Whole(*broker->broker().Image())) return false;
   }
-  if (!TransactionsUnrest().empty()) return false;
-  if (load_->keyed() && !LogConverged(load_->keyed()->log())) return false;
-  return std::ranges::all_of(load_->Logs(), [this](const LogId& log) { return LogConverged(log); });
+  if (!cluster_.TransactionsUnrest().empty()) return false;
+  if (cluster_.load().keyed() && !LogConverged(cluster_.load().keyed()->log())) return false;
+  return std::ranges::all_of(cluster_.load().Logs(),
+                             [this](const LogId& log) { return LogConverged(log); });
 }
 
 // On exactly the replicas that the image places.
-void ClusterWorld::CheckLog(const LogId& log) {
+void FinalCheck::CheckLog(const LogId& log) {
   std::optional<std::vector<OracleRecord>> first;
-  for (auto& broker : brokers_) {
+  for (auto& broker : cluster_.brokers()) {
     const auto where = fmt::format("{}-{} on broker {}: ", log.topic.ToString(), log.partition,
                                    broker->id().value);
     const auto topic = broker->broker().Image()->FindTopic(log.topic);
-    if (!topic) return Violation(where + "the topic is unknown");
+    if (!topic) return cluster_.Violation(where + "the topic is unknown");
     const auto& place = topic->partitions[static_cast<std::size_t>(log.partition)];
     if (!place->members.ReplicaOf(broker->id()).valid()) continue;
     auto records = ReadReplica(*broker, log);
-    if (!records) return Violation(where + "cannot be read");
+    if (!records) return cluster_.Violation(where + "cannot be read");
     const std::int64_t start =
         broker->broker().replicas().Find(log.topic, log.partition)->Status().log_start_offset;
-    if (auto wrong = oracle_.CheckReplica(log, start, *records); !wrong.empty())
-      return Violation(where + wrong);
+    if (auto wrong = cluster_.oracle().CheckReplica(log, start, *records); !wrong.empty())
+      return cluster_.Violation(where + wrong);
     if (!first) first = records;
     if (*first == *records) continue;
     std::size_t at = 0;
     while (at < first->size() && at < records->size() && (*first)[at] == (*records)[at]) ++at;
-    return Violation(where + fmt::format("differs from the first replica from offset {} on; it has "
-                                         "{} records, the other {}",
-                                         at, records->size(), first->size()));
+    return cluster_.Violation(
+        where + fmt::format("differs from the first replica from offset {} on; it has "
+                            "{} records, the other {}",
+                            at, records->size(), first->size()));
   }
-  if (!first) Violation(fmt::format("nobody has {}-{}", log.topic.ToString(), log.partition));
+  if (!first)
+    cluster_.Violation(fmt::format("nobody has {}-{}", log.topic.ToString(), log.partition));
 }
 
 // All that one replica of the compacted topic holds: not dense, and not the same on every replica.
-std::string ClusterWorld::CheckKeyed(SimBroker& broker) {
-  const SimKeyed& keyed = *load_->keyed();
+std::string FinalCheck::CheckKeyed(SimBroker& broker) {
+  const SimKeyed& keyed = *cluster_.load().keyed();
   const auto topic = broker.broker().Image()->FindTopic(keyed.log().topic);
   if (topic && !topic->partitions.front()->members.ReplicaOf(broker.id()).valid()) return "";
   std::vector<KeyedWrite> records;
@@ -116,7 +103,7 @@ std::string ClusterWorld::CheckKeyed(SimBroker& broker) {
     std::optional<broker::ReadResult> read;
     replica->Read({.offset = next, .bytes_max = 256 << 10, .first_batch_whole = true},
                   [&](broker::ReadResult result) { read = std::move(result); });
-    if (!scheduler_.RunUntilTrue([&] { return read.has_value(); }, std::chrono::seconds(10)) ||
+    if (!cluster_.RunUntilTrue([&] { return read.has_value(); }, std::chrono::seconds(10)) ||
         read->error != broker::KafkaError::kNone)
       return fmt::format("it cannot be read at {}", next);
     if (next == read->high_watermark) break;
@@ -124,34 +111,37 @@ std::string ClusterWorld::CheckKeyed(SimBroker& broker) {
     if (!ParseKeyed(read->records, next, records)) return fmt::format("malformed from {} on", next);
     if (next == before) return fmt::format("nothing at {} below {}", next, read->high_watermark);
   }
-  report_.counts["keyed records left"] += records.size();
-  return keyed.CheckReplica(records, scheduler_.Now());
+  cluster_.Count("keyed records left", records.size());
+  return keyed.CheckReplica(records, cluster_.scheduler().Now());
 }
 
 // Folders of replaced and removed replicas do not stay.
-void ClusterWorld::CheckFolders() {
-  for (auto& broker : brokers_) {
+void FinalCheck::CheckFolders() {
+  for (auto& broker : cluster_.brokers()) {
     auto none_put_aside = [&] {
       return std::ranges::none_of(broker->disk().Names(), [](const std::string& name) {
         return name.find("-delete/") != std::string::npos;
       });
     };
-    if (!scheduler_.RunUntilTrue(none_put_aside, std::chrono::seconds(10)))
-      return Violation(fmt::format("broker {} keeps a folder put aside", broker->id().value));
+    if (!cluster_.RunUntilTrue(none_put_aside, std::chrono::seconds(10)))
+      return cluster_.Violation(
+          fmt::format("broker {} keeps a folder put aside", broker->id().value));
   }
 }
 
-void ClusterWorld::CheckEverything() {
-  for (const auto& log : load_->Logs()) {
-    if (!Failed()) CheckLog(log);
+void FinalCheck::CheckEverything() {
+  for (const auto& log : cluster_.load().Logs()) {
+    if (!cluster_.Failed()) CheckLog(log);
   }
-  for (auto& broker : brokers_) {
-    if (Failed() || !load_->keyed()) break;
+  for (auto& broker : cluster_.brokers()) {
+    if (cluster_.Failed() || !cluster_.load().keyed()) break;
     if (auto wrong = CheckKeyed(*broker); !wrong.empty())
-      Violation(fmt::format("compacted topic on broker {}: {}", broker->id().value, wrong));
+      cluster_.Violation(
+          fmt::format("compacted topic on broker {}: {}", broker->id().value, wrong));
   }
-  if (load_->transactions()) CheckTransactions();
-  if (!Failed()) CheckFolders();  // last: it may have to wait, and what is converged moves on
+  if (cluster_.load().transactions()) CheckTransactions();
+  if (!cluster_.Failed())
+    CheckFolders();  // last: it may have to wait, and what is converged moves on
 }
 
 }  // namespace kronika::sim

@@ -7,7 +7,7 @@
 // The copy is never let in, and the original is, whatever the copy did meanwhile.
 #include <fmt/format.h>
 
-#include "cmd/kronika_sim/cluster/cluster_world.h"
+#include "cmd/kronika_sim/cluster/cluster_faults.h"
 
 namespace kronika::sim {
 
@@ -23,56 +23,58 @@ bool LetIn(SimBroker& broker) {
   return broker.running() && broker.broker().NotReadyReason().empty();
 }
 
+// What others do when the copy is started.
+enum class Others { kStay, kStartWithIt, kStartLater };
+
+void StartCopy(SimCluster& cluster, SimBroker& victim, Others others) {
+  const auto each_other = [&](auto&& act) {
+    for (auto& broker : cluster.brokers()) {
+      if (broker->id() != victim.id()) act(*broker);
+    }
+  };
+  if (others != Others::kStay) each_other([](SimBroker& broker) { broker.Kill(); });
+  victim.Start();
+  if (others == Others::kStartLater) cluster.RunFor(milliseconds(cluster.rng().Below(2000)));
+  if (others != Others::kStay) each_other([](SimBroker& broker) { broker.Start(); });
+  if (cluster.RunUntilTrue([&] { return LetIn(victim); },
+                           milliseconds(500 + cluster.rng().Below(3000))))
+    cluster.Violation(
+        fmt::format("an older copy of broker {}'s directory was let in", victim.id().value));
+  victim.Kill();
+}
+
 }  // namespace
 
-// What others do when the copy is started.
-enum class ClusterWorld::Others { kStay, kStartWithIt, kStartLater };
-
-bool ClusterWorld::RestoreCopy(SimBroker& victim) {
-  HealFaults();
-  if (!scheduler_.RunUntilTrue([&] { return LetIn(victim); }, std::chrono::seconds(10)))
-    return false;
-  const bool while_it_runs = rng_.Chance(0.6);
+bool RestoreCopy(SimCluster& cluster, SimBroker& victim) {
+  cluster.HealFaults();
+  if (!cluster.RunUntilTrue([&] { return LetIn(victim); }, std::chrono::seconds(10))) return false;
+  const bool while_it_runs = cluster.rng().Chance(0.6);
   if (!while_it_runs) victim.Kill();
   const SimBroker::Directory copy = victim.CopyDirectory();
   const std::uint64_t end = while_it_runs ? victim.broker().journal().status().sequence : 0;
   if (!while_it_runs) victim.Start();
-  scheduler_.RunFor(milliseconds(200 + rng_.Below(1500)));
-  if (rng_.Chance(0.3)) {
+  cluster.RunFor(milliseconds(200 + cluster.rng().Below(1500)));
+  if (cluster.rng().Chance(0.3)) {
     victim.Kill();
     victim.Start();
   }
   const auto has_more = [&] {
     return LetIn(victim) && victim.broker().journal().AcknowledgedSequence() > end;
   };
-  if (!scheduler_.RunUntilTrue(has_more, std::chrono::seconds(10))) return false;
-  scheduler_.RunFor(kUntilRemembered);
+  if (!cluster.RunUntilTrue(has_more, std::chrono::seconds(10))) return false;
+  cluster.RunFor(kUntilRemembered);
   victim.Kill();
   const SimBroker::Directory original = victim.CopyDirectory();
   victim.PutDirectory(copy);
-  const auto others = static_cast<Others>(rng_.Below(3));
-  for (std::uint64_t starts = 1 + rng_.Below(3); starts > 0 && !Failed(); --starts)
-    StartCopy(victim, others);
+  const auto others = static_cast<Others>(cluster.rng().Below(3));
+  for (std::uint64_t starts = 1 + cluster.rng().Below(3); starts > 0 && !cluster.Failed(); --starts)
+    StartCopy(cluster, victim, others);
   victim.Kill();
   victim.PutDirectory(original);
   victim.Start();
-  Count(while_it_runs ? "copy of a running broker refused" : "copy of a stopped broker refused");
+  cluster.Count(while_it_runs ? "copy of a running broker refused"
+                              : "copy of a stopped broker refused");
   return true;
-}
-
-void ClusterWorld::StartCopy(SimBroker& victim, Others others) {
-  const auto each_other = [&](auto&& act) {
-    for (auto& broker : brokers_) {
-      if (broker->id() != victim.id()) act(*broker);
-    }
-  };
-  if (others != Others::kStay) each_other([](SimBroker& broker) { broker.Kill(); });
-  victim.Start();
-  if (others == Others::kStartLater) scheduler_.RunFor(milliseconds(rng_.Below(2000)));
-  if (others != Others::kStay) each_other([](SimBroker& broker) { broker.Start(); });
-  if (scheduler_.RunUntilTrue([&] { return LetIn(victim); }, milliseconds(500 + rng_.Below(3000))))
-    Violation(fmt::format("an older copy of broker {}'s directory was let in", victim.id().value));
-  victim.Kill();
 }
 
 }  // namespace kronika::sim

@@ -1,5 +1,5 @@
-// Bits that flip in segments, and what scrubbers and checks say of replicas. No fault here makes
-// two replicas differ, and only FlipBit damages one: any other finding is a violation.
+#include "cmd/kronika_sim/cluster/cluster_damage.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,7 +7,6 @@
 
 #include "broker/scrub/scrub_parts.h"
 #include "cmd/kronika_sim/brokers/replica_levels.h"
-#include "cmd/kronika_sim/cluster/cluster_world.h"
 #include "wal/log/segment/names.h"
 
 namespace kronika::sim {
@@ -46,58 +45,80 @@ std::vector<SegmentFileOnDisk> SegmentFilesOf(SimBroker& broker) {
 
 }  // namespace
 
-bool ClusterWorld::FlipBit(SimBroker& victim) {
-  HealFaults();
-  load_->mover().Rest();
-  const auto sound = [this] { return Sound() && load_->mover().rests() && NothingMoves(); };
-  const auto files = !leaves_ && scheduler_.RunUntilTrue(sound, seconds(8))
+bool Corruption::FlipBit(SimBroker& victim) {
+  cluster_.HealFaults();
+  cluster_.load().mover().Rest();
+  const auto sound = [this] {
+    return cluster_.Sound() && cluster_.load().mover().rests() && cluster_.NothingMoves();
+  };
+  const auto files = !decommission_.begun() && cluster_.RunUntilTrue(sound, seconds(8))
                          ? SegmentFilesOf(victim)
                          : std::vector<SegmentFileOnDisk>();
   if (!files.empty()) {
-    const SegmentFileOnDisk& file = files[rng_.Below(files.size())];
-    const auto bit = static_cast<std::byte>(1U << rng_.Below(8));
-    IgnoreError(victim.disk().Corrupt(file.path, rng_.Below(file.bytes), bit), "it is there");
+    const SegmentFileOnDisk& file = files[cluster_.rng().Below(files.size())];
+    const auto bit = static_cast<std::byte>(1U << cluster_.rng().Below(8));
+    IgnoreError(victim.disk().Corrupt(file.path, cluster_.rng().Below(file.bytes), bit),
+                "it is there");
     const std::uint64_t copies = victim.repairs();
-    const bool interrupted = rng_.Chance(0.4);
+    const bool interrupted = cluster_.rng().Chance(0.4);
     if (interrupted) {
-      RunCheck(std::chrono::microseconds(rng_.Below(40'000)));
-      Lose(victim);
+      RunCheck(cluster_, std::chrono::microseconds(cluster_.rng().Below(40'000)));
+      cluster_.LosePower(victim);
       victim.Start();
     }
     AwaitRepair(victim);
     if (victim.repairs() > copies && !file.was_compacted && !file.path.ends_with(".sums"))
-      Violation(fmt::format("a bit in {} cost a new copy of the partition", file.path));
-    Count(victim.repairs() > copies ? "replicas copied anew for a bit" : "bits without a new copy");
+      cluster_.Violation(fmt::format("a bit in {} cost a new copy of the partition", file.path));
+    cluster_.Count(victim.repairs() > copies ? "replicas copied anew for a bit"
+                                             : "bits without a new copy");
   }
-  load_->mover().Resume();
+  cluster_.load().mover().Resume();
   return !files.empty();
 }
 
-void ClusterWorld::AwaitRepair(SimBroker& victim) {
+void Corruption::AwaitRepair(SimBroker& victim) {
   std::string found;
   for (int round = 0; round < 30; ++round) {
-    scheduler_.RunUntilTrue([this] { return Sound() && NothingMoves(); }, seconds(20));
-    found = RunCheck();
+    cluster_.RunUntilTrue([this] { return cluster_.Sound() && cluster_.NothingMoves(); },
+                          seconds(20));
+    found = RunCheck(cluster_);
     if (found.empty()) break;
-    scheduler_.RunFor(seconds(1));
+    cluster_.RunFor(seconds(1));
   }
-  if (!found.empty()) Violation("a flipped bit is not repaired:" + found);
+  if (!found.empty()) cluster_.Violation("a flipped bit is not repaired:" + found);
   flipped_[victim.id()] = victim.repairs();
 }
 
-std::string ClusterWorld::RunCheck(Duration patience) {
-  SimBroker& asked = *brokers_.front();
+// A repair would hide who did the damage.
+void Corruption::CheckScrubber(SimBroker& broker) {
+  const auto flipped = flipped_.find(broker.id());
+  if (broker.repairs() > (flipped == flipped_.end() ? 0 : flipped->second))
+    cluster_.Violation(fmt::format("broker {} had a replica fenced", broker.id().value));
+  const broker::ScrubParts* scrub = broker.running() ? broker.broker().scrub() : nullptr;
+  if (scrub == nullptr) return;
+  if (flipped == flipped_.end() &&
+      scrub->repairs.repaired() + scrub->repairs.damaged_replicas() > 0)
+    cluster_.Violation(fmt::format("broker {} has found damage", broker.id().value));
+  for (const broker::Finding& finding : scrub->scrubber.Differences()) {
+    cluster_.Violation(fmt::format("{}-{} differs between brokers {} and {} from {} on",
+                                   finding.topic, finding.partition, broker.id().value,
+                                   finding.peer.value, finding.offset));
+  }
+}
+
+std::string RunCheck(SimCluster& cluster, Duration patience) {
+  SimBroker& asked = *cluster.brokers().front();
   if (!asked.running()) return " broker 1 does not run";
   broker::Checks& checks = asked.broker().scrub()->checks;
   broker::CheckQuestion question{.id = checks.NextId(), .begins = true};
   const auto ended = [](const auto& each) { return !each.second || each.second->done; };
   const auto reports = std::make_shared<std::optional<broker::Checks::Reports>>();
-  for (const Instant end = scheduler_.Now() + patience;; question.begins = false) {
+  for (const Instant end = cluster.scheduler().Now() + patience;; question.begins = false) {
     reports->reset();
     checks.AskAll(question, [reports](broker::Checks::Reports all) { *reports = std::move(all); });
-    scheduler_.RunFor(std::min<Duration>(patience, milliseconds(100)));
-    if (scheduler_.Now() >= end) return " the check does not end";
-    scheduler_.RunUntilTrue([&] { return reports->has_value(); }, seconds(10));
+    cluster.RunFor(std::min<Duration>(patience, milliseconds(100)));
+    if (cluster.scheduler().Now() >= end) return " the check does not end";
+    cluster.RunUntilTrue([&] { return reports->has_value(); }, seconds(10));
     if (std::ranges::all_of(reports->value_or(broker::Checks::Reports()), ended)) break;
   }
   std::string out;
@@ -105,7 +126,7 @@ std::string ClusterWorld::RunCheck(Duration patience) {
     if (!report) out += fmt::format("\n  broker {}: {}", id.value, report.error().text);
     for (const broker::Finding& finding : report.value_or(broker::CheckReport{}).findings) {
       if (finding.kind == broker::Finding::Kind::kRepaired) {
-        Count("damage repaired in a check");
+        cluster.Count("damage repaired in a check");
         continue;
       }
       out += fmt::format("\n  broker {}: {}-{} {} at {}, with {}: {}", id.value, finding.topic,
@@ -114,23 +135,6 @@ std::string ClusterWorld::RunCheck(Duration patience) {
     }
   }
   return out;
-}
-
-// A repair would hide who did the damage.
-void ClusterWorld::CheckScrubber(SimBroker& broker) {
-  const auto flipped = flipped_.find(broker.id());
-  if (broker.repairs() > (flipped == flipped_.end() ? 0 : flipped->second))
-    Violation(fmt::format("broker {} had a replica fenced", broker.id().value));
-  const broker::ScrubParts* scrub = broker.running() ? broker.broker().scrub() : nullptr;
-  if (scrub == nullptr) return;
-  if (flipped == flipped_.end() &&
-      scrub->repairs.repaired() + scrub->repairs.damaged_replicas() > 0)
-    Violation(fmt::format("broker {} has found damage", broker.id().value));
-  for (const broker::Finding& finding : scrub->scrubber.Differences()) {
-    Violation(fmt::format("{}-{} differs between brokers {} and {} from {} on", finding.topic,
-                          finding.partition, broker.id().value, finding.peer.value,
-                          finding.offset));
-  }
 }
 
 }  // namespace kronika::sim

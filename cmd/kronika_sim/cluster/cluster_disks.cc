@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cmd/kronika_sim/brokers/replica_levels.h"
-#include "cmd/kronika_sim/cluster/cluster_world.h"
+#include "cmd/kronika_sim/cluster/cluster_faults.h"
 
 namespace kronika::sim {
 
@@ -15,7 +15,6 @@ using std::chrono::seconds;
 
 namespace {
 
-constexpr std::uint64_t kEnoughBytes = std::uint64_t{1} << 40;
 // A second until the disk is looked at, and as many transfers one after the other as there are.
 constexpr Duration kHandOverMax = seconds(6);
 
@@ -35,50 +34,44 @@ bool LeadsAnything(broker::Broker& broker, BrokerId drained = kNoBroker) {
 
 }  // namespace
 
-// Low, or so full that its replicas follow no more; never so that a write fails.
-void ClusterWorld::LeaveRoom(SimBroker& broker, std::uint64_t bytes) {
-  broker.disk().SetCapacity(bytes == 0 ? kEnoughBytes : broker.disk().used_bytes() + bytes);
-}
-
-bool ClusterWorld::ShortenDisk(SimBroker& victim) {
-  LeaveRoom(victim, rng_.Chance(0.5) ? kSimDiskReserve * 3 / 4 : kSimDiskReserve / 4);
+bool ShortenDisk(SimCluster& cluster, SimBroker& victim) {
+  LeaveRoom(victim, cluster.rng().Chance(0.5) ? kSimDiskReserve * 3 / 4 : kSimDiskReserve / 4);
   return victim.running();
 }
 
 // While the others have room.
-bool ClusterWorld::ShortenDiskWhileSound(SimBroker& victim) {
-  HealFaults();
-  if (!scheduler_.RunUntilTrue([this] { return Sound(); }, seconds(8))) return false;
+bool ShortenDiskWhileSound(SimCluster& cluster, SimBroker& victim, BrokerId drained) {
+  cluster.HealFaults();
+  if (!cluster.RunUntilTrue([&] { return cluster.Sound(); }, seconds(8))) return false;
   LeaveRoom(victim, kSimDiskReserve * 3 / 4);
   const auto low = [&] { return victim.running() && victim.broker().disk().low(); };
-  if (!scheduler_.RunUntilTrue(low, seconds(3))) return false;
+  if (!cluster.RunUntilTrue(low, seconds(3))) return false;
   const auto handed_over = [&] { return !low() || !LeadsAnything(victim.broker()); };
-  if (!scheduler_.RunUntilTrue(handed_over, kHandOverMax) &&
-      LeadsAnything(victim.broker(), drained_.value_or(kNoBroker))) {
-    Violation(fmt::format("the disk of broker {} is short of room, and it leads on:{}",
-                          victim.id().value, DescribeGroups(brokers_)));
+  if (!cluster.RunUntilTrue(handed_over, kHandOverMax) && LeadsAnything(victim.broker(), drained)) {
+    cluster.Violation(fmt::format("the disk of broker {} is short of room, and it leads on:{}",
+                                  victim.id().value, DescribeGroups(cluster.brokers())));
   }
-  scheduler_.RunFor(milliseconds(rng_.Below(3000)));
+  cluster.RunFor(milliseconds(cluster.rng().Below(3000)));
   return true;
 }
 
 // Every disk is nearly full: nothing is taken but what leads to a new start of the log, which would
 // free some (SAFETY B11).
-bool ClusterWorld::TrimOverFullDisks(SimBroker&) {
-  const auto log = load_->trimmed();
+bool TrimOverFullDisks(SimCluster& cluster, SimBroker&) {
+  const auto log = cluster.load().trimmed();
   if (!log) return false;
-  HealFaults();
-  if (!scheduler_.RunUntilTrue([this] { return Sound(); }, seconds(8))) return false;
-  for (auto& broker : brokers_) LeaveRoom(*broker, kSimDiskReserve / 4);
-  const auto full = [this] {
-    return std::ranges::all_of(brokers_, [](const auto& broker) {
+  cluster.HealFaults();
+  if (!cluster.RunUntilTrue([&] { return cluster.Sound(); }, seconds(8))) return false;
+  for (auto& broker : cluster.brokers()) LeaveRoom(*broker, kSimDiskReserve / 4);
+  const auto full = [&] {
+    return std::ranges::all_of(cluster.brokers(), [](const auto& broker) {
       return broker->running() && broker->broker().disk().nearly_full();
     });
   };
-  if (!scheduler_.RunUntilTrue(full, seconds(3))) return false;
+  if (!cluster.RunUntilTrue(full, seconds(3))) return false;
   const auto starts = [&] {
     std::vector<std::int64_t> out;
-    for (auto& broker : brokers_) {
+    for (auto& broker : cluster.brokers()) {
       const auto* replica =
           broker->running() ? broker->broker().replicas().Find(log->topic, 0) : nullptr;
       // One that was placed there meanwhile has nothing, and gets nothing before there is room.
@@ -88,10 +81,10 @@ bool ClusterWorld::TrimOverFullDisks(SimBroker&) {
     return out;
   };
   const auto before = starts();
-  if (before.empty() || oracle_.End(*log) <= std::ranges::max(before)) return false;
+  if (before.empty() || cluster.oracle().End(*log) <= std::ranges::max(before)) return false;
   const auto moved = [&] { return std::ranges::min(starts()) > std::ranges::max(before); };
-  if (!scheduler_.RunUntilTrue(moved, seconds(20)))
-    Violation("nothing can be deleted while the disks are full, so they stay full");
+  if (!cluster.RunUntilTrue(moved, seconds(20)))
+    cluster.Violation("nothing can be deleted while the disks are full, so they stay full");
   return true;
 }
 

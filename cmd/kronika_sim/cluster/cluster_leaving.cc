@@ -1,17 +1,11 @@
-// An operator who drains brokers and takes them back, and, in a share of the seeds, takes the
-// fourth one out of the cluster while everything else goes on.
-//
-//   four brokers ─▶ decommission (taken back, begun again) ─▶ gone ─▶ it knows, has nothing left,
-//   and is not let in again ─▶ three brokers
-//
-// A command that is refused, or not answered, because of other faults is given again later.
+#include "cmd/kronika_sim/cluster/cluster_leaving.h"
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 
 #include "broker/controller/absence_check.h"
-#include "cmd/kronika_sim/cluster/cluster_world.h"
 
 namespace kronika::sim {
 
@@ -36,120 +30,130 @@ bool LeadsWhatOthersCould(broker::Broker& broker) {
   return out;
 }
 
-}  // namespace
-
 // True once the controller has taken it.
-bool ClusterWorld::Command(BrokerId broker, StateChange change) {
+bool AskToChangeState(SimCluster& cluster, BrokerId broker, StateChange change) {
   std::vector<SimBroker*> asked;
-  for (auto& each : brokers_) {
+  for (auto& each : cluster.brokers()) {
     if (each->running() && !each->paused()) asked.push_back(each.get());
   }
   if (asked.empty()) return false;
   auto taken = std::make_shared<std::optional<bool>>();
   const std::string payload = broker::EncodeStateRequest({broker, change, kAnyNumber});
-  asked[rng_.Below(asked.size())]->broker().controller().Ask(
-      broker::CallKind::kChangeState, Slice::CopyOf(payload), scheduler_.Now() + seconds(6),
+  asked[cluster.rng().Below(asked.size())]->broker().controller().Ask(
+      broker::CallKind::kChangeState, Slice::CopyOf(payload),
+      cluster.scheduler().Now() + seconds(6),
       [taken](Result<Slice> answer) { *taken = answer.has_value(); });
-  scheduler_.RunUntilTrue([&] { return taken->has_value(); }, seconds(8));
+  cluster.RunUntilTrue([&] { return taken->has_value(); }, seconds(8));
   return taken->value_or(false);
 }
 
-bool ClusterWorld::Drain(SimBroker& victim) {
-  TakeBackDrained();
-  if (!Command(victim.id(), StateChange::kDrain)) return false;
+}  // namespace
+
+bool Drainer::Drain(SimBroker& victim) {
+  Undrain();
+  if (!AskToChangeState(cluster_, victim.id(), StateChange::kDrain)) return false;
   drained_ = victim.id();
   return true;
 }
 
-void ClusterWorld::TakeBackDrained() {
-  if (drained_ && Command(*drained_, StateChange::kUndrain)) drained_.reset();
+void Drainer::Undrain() {
+  if (drained_ && AskToChangeState(cluster_, *drained_, StateChange::kUndrain)) drained_.reset();
 }
 
 // It leads nothing within moments, nor after a restart, until it is taken back.
-bool ClusterWorld::DrainWhileSound(SimBroker& victim) {
-  HealFaults();
-  load_->mover().Rest();
-  const auto sound = [this] { return load_->mover().rests() && NothingMoves() && Sound(); };
-  const bool drained = scheduler_.RunUntilTrue(sound, seconds(8)) && Drain(victim);
+bool Drainer::DrainWhileSound(SimBroker& victim) {
+  cluster_.HealFaults();
+  cluster_.load().mover().Rest();
+  const auto sound = [this] {
+    return cluster_.load().mover().rests() && cluster_.NothingMoves() && cluster_.Sound();
+  };
+  const bool drained = cluster_.RunUntilTrue(sound, seconds(8)) && Drain(victim);
   const auto leads_nothing = [&] {
     return victim.running() && victim.broker().NotReadyReason().empty() &&
            !LeadsWhatOthersCould(victim.broker());
   };
-  for (int life = 0; drained && life < 2 && !Failed(); ++life) {
+  for (int life = 0; drained && life < 2 && !cluster_.Failed(); ++life) {
     if (life == 1) {
-      Stop(victim);
+      cluster_.Stop(victim);
       victim.Start();
     }
-    if (!scheduler_.RunUntilTrue(leads_nothing, kDrainMax) && drained_)
-      Violation(fmt::format("broker {} is drained, and it leads on", victim.id().value));
-    scheduler_.RunFor(milliseconds(rng_.Below(3000)));
+    if (!cluster_.RunUntilTrue(leads_nothing, kDrainMax) && drained_)
+      cluster_.Violation(fmt::format("broker {} is drained, and it leads on", victim.id().value));
+    cluster_.RunFor(milliseconds(cluster_.rng().Below(3000)));
   }
-  TakeBackDrained();
-  load_->mover().Resume();
+  Undrain();
+  cluster_.load().mover().Resume();
   return drained;
 }
 
-SimBroker* ClusterWorld::Leaver() {
-  const bool is_there = founders_ > kBrokersThatStay && brokers_.size() == founders_;
-  return is_there ? brokers_.back().get() : nullptr;
+SimBroker* Decommission::Leaver() const {
+  const std::size_t founders = cluster_.scenario().founders();
+  const bool is_there =
+      founders > Scenario::kBrokersThatStay && cluster_.brokers().size() == founders;
+  return is_there ? cluster_.brokers().back().get() : nullptr;
 }
 
-bool ClusterWorld::LeaverIsGone() {
-  return std::ranges::any_of(brokers_, [this](auto& broker) {
+bool Decommission::LeaverIsGone() {
+  return std::ranges::any_of(cluster_.brokers(), [this](auto& broker) {
     if (!broker->running()) return false;
     const auto* known = broker->broker().Image()->FindBroker(Leaver()->id());
     return known && known->state == BrokerState::kGone;
   });
 }
 
-// One step of it, whatever else is wrong.
-void ClusterWorld::PursueLeaving() {
+void Decommission::Pursue() {
   if (!Leaver()) return;
   if (leaves_ && LeaverIsGone()) return LetGo();
-  if (leaves_ && rng_.Chance(0.1) && Command(Leaver()->id(), StateChange::kUndrain)) {
-    Count("decommission taken back");
+  if (leaves_ && cluster_.rng().Chance(0.1) &&
+      AskToChangeState(cluster_, Leaver()->id(), StateChange::kUndrain)) {
+    cluster_.Count("decommission taken back");
     leaves_ = false;
-  } else if (!leaves_ && rng_.Chance(0.5) && Command(Leaver()->id(), StateChange::kDecommission)) {
-    Count("decommission begun");
+  } else if (!leaves_ && cluster_.rng().Chance(0.5) &&
+             AskToChangeState(cluster_, Leaver()->id(), StateChange::kDecommission)) {
+    cluster_.Count("decommission begun");
     leaves_ = true;
-    load_->BrokerLeaves();
+    cluster_.load().BrokerLeaves();
   }
 }
 
-void ClusterWorld::EndLeaving() {
-  if (!Leaver() || Failed()) return;
+void Decommission::Finish() {
+  if (!Leaver() || cluster_.Failed()) return;
   const auto begun = [this] {
-    return leaves_ || Command(Leaver()->id(), StateChange::kDecommission);
+    return leaves_ || AskToChangeState(cluster_, Leaver()->id(), StateChange::kDecommission);
   };
-  leaves_ = scheduler_.RunUntilTrue(begun, seconds(30));
-  load_->BrokerLeaves();
-  if (!leaves_) return Violation("the fourth broker may not leave:" + DescribeBrokers());
-  if (!scheduler_.RunUntilTrue([this] { return Failed() || LeaverIsGone(); }, seconds(90)))
-    return Violation("the fourth broker does not get rid of what it has:" + DescribeBrokers());
-  if (Failed()) return;
+  leaves_ = cluster_.RunUntilTrue(begun, seconds(30));
+  cluster_.load().BrokerLeaves();
+  if (!leaves_)
+    return cluster_.Violation("the fourth broker may not leave:" + cluster_.DescribeBrokers());
+  if (!cluster_.RunUntilTrue([this] { return cluster_.Failed() || LeaverIsGone(); }, seconds(90)))
+    return cluster_.Violation("the fourth broker does not get rid of what it has:" +
+                              cluster_.DescribeBrokers());
+  if (cluster_.Failed()) return;
   LetGo();
 }
 
-void ClusterWorld::LetGo() {
-  HealFaults();
+void Decommission::LetGo() {
+  cluster_.HealFaults();
   SimBroker& leaver = *Leaver();
   const auto knows = [&] {
     return leaver.ended() || (leaver.running() && leaver.broker().decommissioned());
   };
-  if (!scheduler_.RunUntilTrue(knows, seconds(20)))
-    return Violation("a broker that is out of the cluster does not know it:" + DescribeBrokers());
+  if (!cluster_.RunUntilTrue(knows, seconds(20)))
+    return cluster_.Violation("a broker that is out of the cluster does not know it:" +
+                              cluster_.DescribeBrokers());
   const auto is_empty = [&] { return leaver.ended() || !HoldsPartitions(leaver); };
-  if (!scheduler_.RunUntilTrue(is_empty, seconds(10)))
-    return Violation("a broker that is out of the cluster keeps partitions: " +
-                     fmt::format("{}", fmt::join(leaver.disk().Names(), " ")));
+  if (!cluster_.RunUntilTrue(is_empty, seconds(10)))
+    return cluster_.Violation("a broker that is out of the cluster keeps partitions: " +
+                              fmt::format("{}", fmt::join(leaver.disk().Names(), " ")));
   leaver.Kill();
   leaver.Start();
-  if (!scheduler_.RunUntilTrue([&] { return leaver.ended(); }, seconds(20)) ||
+  if (!cluster_.RunUntilTrue([&] { return leaver.ended(); }, seconds(20)) ||
       leaver.end_reason().find("was decommissioned") == std::string::npos)
-    return Violation("a broker that is out of the cluster is let in again: " + leaver.end_reason());
+    return cluster_.Violation("a broker that is out of the cluster is let in again: " +
+                              leaver.end_reason());
   leaver.Kill();
-  brokers_.pop_back();
-  Count("broker decommissioned");
+  cluster_.RemoveLastBroker();
+  cluster_.Count("broker decommissioned");
 }
 
 }  // namespace kronika::sim

@@ -9,7 +9,7 @@
 
 #include <algorithm>
 
-#include "cmd/kronika_sim/cluster/cluster_world.h"
+#include "cmd/kronika_sim/cluster/cluster_faults.h"
 
 namespace kronika::sim {
 
@@ -30,9 +30,7 @@ raft::Group* LedBy(SimBroker& broker, GroupId group) {
   return found && found->status().role == raft::Role::kLeader ? found : nullptr;
 }
 
-}  // namespace
-
-struct ClusterWorld::Roles {
+struct Roles {
   GroupId group;
   SimBroker* leader = nullptr;
   SimBroker* next = nullptr;
@@ -40,9 +38,9 @@ struct ClusterWorld::Roles {
 };
 
 // Of one partition that has three replicas and a leader; none: nobody serves one.
-std::optional<ClusterWorld::Roles> ClusterWorld::PickRoles() {
+std::optional<Roles> PickRoles(SimCluster& cluster) {
   std::vector<Roles> found;
-  for (auto& broker : brokers_) {
+  for (auto& broker : cluster.brokers()) {
     if (!broker->running() || broker->paused()) continue;
     broker->broker().groups().ForEach([&](raft::Group& group) {
       const auto& status = group.status();
@@ -51,61 +49,93 @@ std::optional<ClusterWorld::Roles> ClusterWorld::PickRoles() {
     });
   }
   if (found.empty()) return std::nullopt;
-  Roles out = found[rng_.Below(found.size())];
+  Roles out = found[cluster.rng().Below(found.size())];
   std::vector<SimBroker*> others;
   const auto voters = out.leader->broker().groups().Find(out.group)->status().membership.voters;
-  for (auto& broker : brokers_) {
+  for (auto& broker : cluster.brokers()) {
     const bool votes =
         std::ranges::find(voters, broker->id(), &raft::ReplicaId::broker) != voters.end();
     if (broker.get() != out.leader && votes) others.push_back(broker.get());
   }
-  const std::size_t next = rng_.Below(others.size());
+  const std::size_t next = cluster.rng().Below(others.size());
   out.next = others[next];
   out.behind = others[(next + 1) % others.size()];
   return out;
 }
 
-// One disk of two is slow, the third broker lacks the newest: the power of the slow one goes, and
-// the other of the two is away for a while. What was acknowledged was on the other's disk, then, or
-// on both; a leader or a follower that counts what it did not sync has lost it.
-bool ClusterWorld::LosePowerWithOneBehind(SimBroker&) {
-  HealFaults();
-  scheduler_.RunFor(seconds(1));
-  const auto roles = PickRoles();
-  if (!roles) return false;
-  SimBroker& slow = rng_.Chance(0.5) ? *roles->leader : *roles->next;
-  SimBroker& sound = &slow == roles->leader ? *roles->next : *roles->leader;
-  network_->Delay(roles->leader->id(), roles->behind->id(), kNever);
-  const std::uint64_t sync_ms = 100 + rng_.Below(400);
-  slow.disk().SetDelays(milliseconds(1), milliseconds(sync_ms));
-  scheduler_.RunFor(milliseconds(sync_ms / 2 + rng_.Below(2 * sync_ms)));
-  Lose(slow);
-  sound.Kill();
-  network_->HealAll();
-  slow.disk().SetDelays(kUsualCall, kUsualSync);
-  slow.Start();
-  scheduler_.RunFor(seconds(2) + milliseconds(rng_.Below(1500)));
-  sound.Start();
-  return true;
-}
-
 // Who of the two asks for votes first, once its wish is with `third`; what it sends to that one
 // from then on comes later. Null: nobody asks. The two are slow to answer each other, so that the
 // wish is there before its sender leads.
-SimBroker* ClusterWorld::AwaitWishForVote(GroupId group, SimBroker& one, SimBroker& other,
-                                          SimBroker& third) {
-  network_->Delay(one.id(), other.id(), kBetweenVoters);
-  network_->Delay(other.id(), one.id(), kBetweenVoters);
+SimBroker* AwaitWishForVote(SimCluster& cluster, GroupId group, SimBroker& one, SimBroker& other,
+                            SimBroker& third) {
+  cluster.network().Delay(one.id(), other.id(), kBetweenVoters);
+  cluster.network().Delay(other.id(), one.id(), kBetweenVoters);
   const auto asks = [group](SimBroker& broker) {
     raft::Group* found = broker.running() ? broker.broker().groups().Find(group) : nullptr;
     return found && found->status().role == raft::Role::kCandidate;
   };
-  if (!scheduler_.RunUntilTrue([&] { return asks(one) || asks(other); }, milliseconds(2500)))
+  if (!cluster.RunUntilTrue([&] { return asks(one) || asks(other); }, milliseconds(2500)))
     return nullptr;
   SimBroker& asking = asks(one) ? one : other;
-  scheduler_.RunFor(milliseconds(5));
-  network_->Delay(asking.id(), third.id(), kBehindTheWish);
+  cluster.RunFor(milliseconds(5));
+  cluster.network().Delay(asking.id(), third.id(), kBehindTheWish);
   return &asking;
+}
+
+// What it says of the ends of logs and of committed offsets, without a wire in between: nothing
+// that is older than what somebody was told before (SAFETY C1).
+void AskDirectly(SimCluster& cluster, SimBroker& broker) {
+  if (!broker.running()) return;
+  for (const LogId& log : cluster.load().Logs()) {
+    auto* replica = broker.broker().replicas().Find(log.topic, log.partition);
+    if (!replica) continue;
+    replica->FindOffset({.kind = broker::OffsetQuery::Kind::kLatest},
+                        [&cluster, id = broker.id(),
+                         floor = cluster.oracle().End(log)](const broker::OffsetAnswer& answer) {
+                          if (answer.error != broker::KafkaError::kNone) return;
+                          cluster.Count("ends told directly");
+                          if (answer.offset < floor)
+                            cluster.Violation(fmt::format(
+                                "broker {} says that a log ends at {}, and something lies at {}",
+                                id.value, answer.offset, floor - 1));
+                        });
+  }
+  cluster.load().AskGroups(broker.broker().group_coordinator());
+}
+
+// Clients are told that their connections to the other two are gone.
+void LeaveClientsOnly(SimCluster& cluster, SimBroker& broker) {
+  for (auto& other : cluster.brokers()) {
+    if (other.get() == &broker) continue;
+    cluster.wires().Break(other->id(), 1);
+    cluster.wires().Cut(other->id());
+  }
+}
+
+}  // namespace
+
+// One disk of two is slow, the third broker lacks the newest: the power of the slow one goes, and
+// the other of the two is away for a while. What was acknowledged was on the other's disk, then, or
+// on both; a leader or a follower that counts what it did not sync has lost it.
+bool LosePowerWithOneBehind(SimCluster& cluster, SimBroker&) {
+  cluster.HealFaults();
+  cluster.RunFor(seconds(1));
+  const auto roles = PickRoles(cluster);
+  if (!roles) return false;
+  SimBroker& slow = cluster.rng().Chance(0.5) ? *roles->leader : *roles->next;
+  SimBroker& sound = &slow == roles->leader ? *roles->next : *roles->leader;
+  cluster.network().Delay(roles->leader->id(), roles->behind->id(), kNever);
+  const std::uint64_t sync_ms = 100 + cluster.rng().Below(400);
+  slow.disk().SetDelays(milliseconds(1), milliseconds(sync_ms));
+  cluster.RunFor(milliseconds(sync_ms / 2 + cluster.rng().Below(2 * sync_ms)));
+  cluster.LosePower(slow);
+  sound.Kill();
+  cluster.network().HealAll();
+  slow.disk().SetDelays(kUsualCall, kUsualSync);
+  slow.Start();
+  cluster.RunFor(seconds(2) + milliseconds(cluster.rng().Below(1500)));
+  sound.Start();
+  return true;
 }
 
 // A follower stands still while entries of its leader come in, and behind them the wish of the next
@@ -114,139 +144,110 @@ SimBroker* ClusterWorld::AwaitWishForVote(GroupId group, SimBroker& one, SimBrok
 // of the old ones: until they are synced, too, nobody may count them, although something up to
 // their index and the term are durable (SAFETY A2). The others die in the order in which it would
 // be missed.
-bool ClusterWorld::OverwriteInFlight(SimBroker&) {
-  HealFaults();
-  scheduler_.RunFor(seconds(1));
-  const auto roles = PickRoles();
+bool OverwriteInFlight(SimCluster& cluster, SimBroker&) {
+  cluster.HealFaults();
+  cluster.RunFor(seconds(1));
+  const auto roles = PickRoles(cluster);
   if (!roles) return false;
   SimBroker &leader = *roles->leader, &next = *roles->next, &behind = *roles->behind;
-  const auto sync = kBehindTheWish + milliseconds(150 + rng_.Below(900));
-  network_->Delay(leader.id(), behind.id(), kNever);
+  const auto sync = kBehindTheWish + milliseconds(150 + cluster.rng().Below(900));
+  cluster.network().Delay(leader.id(), behind.id(), kNever);
   leader.disk().SetDelays(milliseconds(1), sync);
   // The old entries are on the follower's disk, or in one write with the news.
-  const auto entries = milliseconds(20 + rng_.Below(200));
-  if (rng_.Chance(0.5)) scheduler_.RunFor(entries);
+  const auto entries = milliseconds(20 + cluster.rng().Below(200));
+  if (cluster.rng().Chance(0.5)) cluster.RunFor(entries);
   next.Pause();
-  scheduler_.RunFor(entries);
-  Lose(leader);
-  network_->HealAll();
+  cluster.RunFor(entries);
+  cluster.LosePower(leader);
+  cluster.network().HealAll();
   leader.disk().SetDelays(kUsualCall, kUsualSync);
   next.disk().SetDelays(milliseconds(1), sync);
   leader.Start();
-  SimBroker* newer = AwaitWishForVote(roles->group, leader, behind, next);
+  SimBroker* newer = AwaitWishForVote(cluster, roles->group, leader, behind, next);
   const auto led = [&] { return newer && LedBy(*newer, roles->group); };
-  if (!newer || !scheduler_.RunUntilTrue(led, milliseconds(500))) {
-    HealFaults();
+  if (!newer || !cluster.RunUntilTrue(led, milliseconds(500))) {
+    cluster.HealFaults();
     return false;
   }
   SimBroker& helper = newer == &behind ? leader : behind;
   helper.Kill();
   next.Resume();
-  network_->HealAll();
-  scheduler_.RunFor(sync + milliseconds(20 + rng_.Below(600)));
-  Lose(next);
+  cluster.network().HealAll();
+  cluster.RunFor(sync + milliseconds(20 + cluster.rng().Below(600)));
+  cluster.LosePower(next);
   newer->Kill();
   next.disk().SetDelays(kUsualCall, kUsualSync);
   next.Start();
   helper.Start();
-  scheduler_.RunFor(seconds(2) + milliseconds(rng_.Below(1500)));
+  cluster.RunFor(seconds(2) + milliseconds(cluster.rng().Below(1500)));
   newer->Start();
   return true;
 }
 
-// What it says of the ends of logs and of committed offsets, without a wire in between: nothing
-// that is older than what somebody was told before (SAFETY C1).
-void ClusterWorld::AskDirectly(SimBroker& broker) {
-  if (!broker.running()) return;
-  for (const LogId& log : load_->Logs()) {
-    auto* replica = broker.broker().replicas().Find(log.topic, log.partition);
-    if (!replica) continue;
-    replica->FindOffset(
-        {.kind = broker::OffsetQuery::Kind::kLatest},
-        [this, id = broker.id(), floor = oracle_.End(log)](const broker::OffsetAnswer& answer) {
-          if (answer.error != broker::KafkaError::kNone) return;
-          Count("ends told directly");
-          if (answer.offset < floor)
-            Violation(fmt::format("broker {} says that a log ends at {}, and something lies at {}",
-                                  id.value, answer.offset, floor - 1));
-        });
-  }
-  load_->AskGroups(broker.broker().group_coordinator());
-}
-
-// Clients are told that their connections to the other two are gone.
-void ClusterWorld::LeaveClientsOnly(SimBroker& broker) {
-  for (auto& other : brokers_) {
-    if (other.get() == &broker) continue;
-    wires_->Break(other->id(), 1);
-    wires_->Cut(other->id());
-  }
-}
-
 // A leader does not know yet that others lead what it led: it stood still, or nobody reaches it.
 // Clients go on elsewhere meanwhile, and it is asked.
-bool ClusterWorld::AskTheDeposed(SimBroker&) {
-  HealFaults();
-  scheduler_.RunFor(seconds(1));
-  const auto roles = PickRoles();
+bool AskTheDeposed(SimCluster& cluster, SimBroker&) {
+  cluster.HealFaults();
+  cluster.RunFor(seconds(1));
+  const auto roles = PickRoles(cluster);
   if (!roles) return false;
   SimBroker& deposed = *roles->leader;
-  const bool stands_still = rng_.Chance(0.25);
-  Isolate(deposed);
-  wires_->Break(deposed.id(), 1);
+  const bool stands_still = cluster.rng().Chance(0.25);
+  cluster.Isolate(deposed);
+  cluster.wires().Break(deposed.id(), 1);
   if (stands_still) {
-    wires_->Cut(deposed.id());
+    cluster.wires().Cut(deposed.id());
     deposed.Pause();
-    scheduler_.RunFor(milliseconds(1500 + rng_.Below(1500)));
+    cluster.RunFor(milliseconds(1500 + cluster.rng().Below(1500)));
     deposed.Resume();
   } else {
-    network_->ResetAll(deposed.id());
+    cluster.network().ResetAll(deposed.id());
   }
   for (int times = 0; times < 60; ++times) {
-    AskDirectly(deposed);
-    scheduler_.RunFor(milliseconds(20));
+    AskDirectly(cluster, deposed);
+    cluster.RunFor(milliseconds(20));
     // Behind a silent cut clients would wait until it has stepped down.
-    wires_->Break(deposed.id(), 1);
+    cluster.wires().Break(deposed.id(), 1);
   }
   return true;
 }
 
 // A leader appends what it cannot replicate, another one leads for a moment in which no client
 // reaches it, and the first leads again: of what it had appended nothing is left (SAFETY C3).
-bool ClusterWorld::LeadAgain(SimBroker&) {
-  HealFaults();
-  scheduler_.RunFor(seconds(1));
-  const auto roles = PickRoles();
+bool LeadAgain(SimCluster& cluster, SimBroker&) {
+  cluster.HealFaults();
+  cluster.RunFor(seconds(1));
+  const auto roles = PickRoles(cluster);
   if (!roles) return false;
   SimBroker& leader = *roles->leader;
   const auto leads = [&](SimBroker& broker) {
     raft::Group* group = LedBy(broker, roles->group);
     return group && group->status().serving;
   };
-  LeaveClientsOnly(leader);
-  Isolate(leader);
-  scheduler_.RunFor(milliseconds(50 + rng_.Below(150)));
-  wires_->Break(leader.id(), 1);
-  wires_->Cut(leader.id());
-  network_->ResetAll(leader.id());
-  if (!scheduler_.RunUntilTrue([&] { return leads(*roles->next) || leads(*roles->behind); },
-                               milliseconds(2500)))
+  LeaveClientsOnly(cluster, leader);
+  cluster.Isolate(leader);
+  cluster.RunFor(milliseconds(50 + cluster.rng().Below(150)));
+  cluster.wires().Break(leader.id(), 1);
+  cluster.wires().Cut(leader.id());
+  cluster.network().ResetAll(leader.id());
+  if (!cluster.RunUntilTrue([&] { return leads(*roles->next) || leads(*roles->behind); },
+                            milliseconds(2500)))
     return false;
   SimBroker& newer = leads(*roles->next) ? *roles->next : *roles->behind;
   SimBroker& third = &newer == roles->next ? *roles->behind : *roles->next;
-  network_->HealAll();
-  scheduler_.RunFor(milliseconds(300 + rng_.Below(500)));
+  cluster.network().HealAll();
+  cluster.RunFor(milliseconds(300 + cluster.rng().Below(500)));
   newer.Kill();
   third.Pause();  // it votes, and does not run itself
   const auto runs = [&] {
     raft::Group* group = leader.running() ? leader.broker().groups().Find(roles->group) : nullptr;
     return group && group->status().role != raft::Role::kFollower;
   };
-  scheduler_.RunUntilTrue(runs, milliseconds(2500));
+  cluster.RunUntilTrue(runs, milliseconds(2500));
   third.Resume();
-  const bool again = scheduler_.RunUntilTrue([&] { return leads(leader); }, milliseconds(2500));
-  wires_->HealAll();
-  scheduler_.RunFor(milliseconds(500));
+  const bool again = cluster.RunUntilTrue([&] { return leads(leader); }, milliseconds(2500));
+  cluster.wires().HealAll();
+  cluster.RunFor(milliseconds(500));
   return again;
 }
 

@@ -1,0 +1,35 @@
+// Whether a simulated cluster has come to rest, and whether every replica holds what was promised.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cmd/kronika_sim/cluster/sim_cluster.h"
+
+namespace kronika::sim {
+
+struct TransactionalLog;
+
+class FinalCheck {
+ public:
+  explicit FinalCheck(SimCluster& cluster) : cluster_(cluster) {}
+
+  bool Converged();
+  // Once it has converged.
+  void CheckEverything();
+
+ private:
+  bool LogConverged(const LogId& log);
+  std::optional<std::vector<OracleRecord>> ReadReplica(SimBroker& broker, const LogId& log);
+  void CheckLog(const LogId& log);
+  std::string CheckKeyed(SimBroker& broker);
+  void CheckFolders();
+  // transaction_check.cc
+  void CheckCommitted(SimBroker& broker, const TransactionalLog& log);
+  void CheckTransactions();
+
+  SimCluster& cluster_;
+};
+
+}  // namespace kronika::sim

@@ -1,0 +1,126 @@
+#include "cmd/kronika_sim/cluster/fault_schedule.h"
+
+#include <utility>
+
+#include "cmd/kronika_sim/clients/transaction_load.h"
+
+namespace kronika::sim {
+namespace {
+
+// A seed draws a place in this list: another order is another run.
+std::vector<Fault> ClusterFaults(Drainer& drainer, Corruption& corruption) {
+  return {
+      {"kill", KillOne},
+      {"kill during start-up", KillDuringStart},
+      {"another address", ComeBackElsewhere},
+      {"power loss of one", PowerLossOfOne},
+      {"power loss of two", PowerLossOfTwo},
+      {"power loss of all", PowerLossOfAll},
+      {"power loss behind slow disks", PowerLossBehindSlowDisks},
+      {"long absence", LongAbsence},
+      {"crash in a checkpoint", CrashInCheckpoint},
+      {"power loss behind a slow store", PowerLossBehindSlowStore},
+      {"crash in an install", CrashInInstall},
+      {"pause", PauseOne},
+      {"one-way cut", CutOneWay},
+      {"isolation", IsolateOne},
+      {"loss", LoseFrames},
+      {"bytes altered", AlterFrames},
+      {"slow links", SlowLinks},
+      {"clients cut off", CutClients},
+      {"connections broken", BreakConnections},
+      {"failed sync", FailSync},
+      {"failed segment write", FailSegmentWrite},
+      {"slow disk", SlowDisk},
+      {"clock jump", JumpClock},
+      {"repeated frames", RepeatFrames},
+      {"lane overtaken", DelayLane},
+      {"reset and cut off", ResetAndCutOff},
+      {"power loss with one behind", LosePowerWithOneBehind},
+      {"overwritten in flight", OverwriteInFlight},
+      {"deposed leader asked", AskTheDeposed},
+      {"leads again", LeadAgain},
+      {"stop", StopOne},
+      {"stop of a sound cluster's broker", StopWhileSound},
+      {"disk short of room", ShortenDisk},
+      {"disk of a sound cluster's broker short of room",
+       [&](SimCluster& cluster, SimBroker& victim) {
+         return ShortenDiskWhileSound(cluster, victim, drainer.drained());
+       }},
+      {"log start moved over full disks", TrimOverFullDisks},
+      {"drained", [&](SimCluster&, SimBroker& victim) { return drainer.Drain(victim); }},
+      {"drained in a sound cluster",
+       [&](SimCluster&, SimBroker& victim) { return drainer.DrainWhileSound(victim); }},
+      {"restored copy", RestoreCopy},
+      {"flipped bit", [&](SimCluster&, SimBroker& victim) { return corruption.FlipBit(victim); }}};
+}
+
+}  // namespace
+
+FaultSchedule::FaultSchedule(SimCluster& cluster, Drainer& drainer, Corruption& corruption)
+    : cluster_(cluster),
+      faults_(ClusterFaults(drainer, corruption)),
+      transaction_faults_(TransactionFaults()) {
+  const auto [seed, workload] = cluster.scenario();
+  if (workload != Workload::kTransactions) return;
+  // The classes take turns, shifted each time round so that each meets every kind of cluster.
+  const std::size_t classes = transaction_faults_.size();
+  first_fault_ = &transaction_faults_[(seed + seed / classes) % classes];
+}
+
+void FaultSchedule::InjectNext() {
+  SimBroker& victim = cluster_.AnyBroker();
+  const bool aimed = cluster_.load().transactions() && cluster_.rng().Chance(0.1);
+  const auto& faults = aimed ? transaction_faults_ : faults_;
+  const Fault& chosen = first_fault_ ? *std::exchange(first_fault_, nullptr)
+                                     : faults[cluster_.rng().Below(faults.size())];
+  if (chosen.inject(cluster_, victim)) cluster_.Count(chosen.name);
+}
+
+std::set<std::string> FaultSchedule::RequiredCounts() const {
+  std::set<std::string> out;
+  if (cluster_.load().transactions()) {
+    for (const auto& name : TransactionLoad::RequiredCounts()) out.insert(name);
+    for (const Fault& fault : transaction_faults_) out.insert(fault.name);
+    return out;
+  }
+  out = {"power loss with unsynced batches",
+         "crash before a checkpoint's mark",
+         "crash before a checkpoint's record",
+         "crash behind a checkpoint",
+         "crash while an install is staged",
+         "crash behind an install",
+         "frames altered",
+         "slow disk of a leader",
+         "slow disk of a follower",
+         "disk lost",
+         "broker replaced",
+         "kill during a replacement",
+         "topics created again",
+         "topics undeleted",
+         "tiny journals",
+         "new broker refused",
+         "broker added",
+         "two joined",
+         "copy of a running broker refused",
+         "copy of a stopped broker refused",
+         "frames repeated",
+         "files recycled",
+         "leaderships handed over by a stop",
+         "leaders returned",
+         "installs",
+         "partial installs",
+         "segments expired",
+         "partitions added",
+         "decommission begun",
+         "decommission taken back",
+         "broker decommissioned",
+         "moves begun",
+         "moves taken back",
+         "targets changed on the way",
+         "groups fallen asleep"};
+  for (const Fault& fault : faults_) out.insert(fault.name);
+  return out;
+}
+
+}  // namespace kronika::sim

@@ -1,0 +1,29 @@
+// FaultSchedule: which fault comes next, and whom it hits, by the seed. One thread.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "cmd/kronika_sim/cluster/cluster_damage.h"
+#include "cmd/kronika_sim/cluster/cluster_faults.h"
+#include "cmd/kronika_sim/cluster/cluster_leaving.h"
+
+namespace kronika::sim {
+
+class FaultSchedule {
+ public:
+  FaultSchedule(SimCluster& cluster, Drainer& drainer, Corruption& corruption);
+
+  void InjectNext();
+  // Everything that a full run has to count above 0.
+  std::set<std::string> RequiredCounts() const;
+
+ private:
+  SimCluster& cluster_;
+  const std::vector<Fault> faults_;
+  const std::vector<Fault> transaction_faults_;
+  const Fault* first_fault_ = nullptr;  // if it is not drawn, and has not happened yet
+};
+
+}  // namespace kronika::sim

@@ -1,0 +1,34 @@
+// What the number of a seed decides about its cluster, before anything is drawn.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "base/ids.h"
+
+namespace kronika::sim {
+
+// Transactions come with the consumer groups of KIP-848, and with less of the plain load.
+enum class Workload { kPlain, kTransactions };
+
+struct Scenario {
+  static constexpr std::size_t kBrokersThatStay = 3;
+
+  std::uint64_t seed = 0;
+  Workload workload = Workload::kPlain;
+
+  // Two seeds of five have a compacted topic.
+  bool keyed() const { return workload == Workload::kPlain && seed % 5 < 2; }
+  // One of five has topics with retention, and clocks that jump.
+  bool expires() const { return seed % 5 == 3; }
+  // Brokers that join.
+  std::size_t newcomers() const { return seed % 4 == 0 ? 2 : 0; }
+  // A fourth one leaves.
+  std::size_t founders() const { return kBrokersThatStay + (seed % 4 == 3 ? 1 : 0); }
+  // The broker that comes back at other addresses.
+  BrokerId mover() const {
+    return BrokerId{static_cast<std::int32_t>(1 + seed % kBrokersThatStay)};
+  }
+};
+
+}  // namespace kronika::sim

@@ -1,0 +1,103 @@
+// SimCluster: the brokers of one seed with their network and clients, on one scheduler, and the
+// report of what happened to them. Faults and checks act on it; it knows none of them.
+//
+// One thread. 1. Brokers are in the order of their ids, from 1. 2. The first violation is kept.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "cmd/kronika_sim/brokers/cluster_broker.h"
+#include "cmd/kronika_sim/brokers/cluster_wire.h"
+#include "cmd/kronika_sim/brokers/replica_levels.h"
+#include "cmd/kronika_sim/clients/cluster_load.h"
+#include "cmd/kronika_sim/cluster/scenario.h"
+#include "cmd/kronika_sim/oracles/cluster_oracle.h"
+#include "cmd/kronika_sim/seeds/run_seeds.h"
+
+namespace kronika::sim {
+
+class SimLog;
+
+class SimCluster {
+ public:
+  SimCluster(const Scenario& scenario, SeedArguments::Log log);
+  ~SimCluster();
+
+  const Scenario& scenario() const { return scenario_; }
+  // Of faults and checks; the network, the clients and the scheduler have their own.
+  Rng& rng() { return rng_; }
+  SimScheduler& scheduler() { return scheduler_; }
+  raft::SimNetwork& network() { return *network_; }
+  SimWires& wires() { return *wires_; }
+  ClusterLoad& load() { return *load_; }
+  Oracle& oracle() { return oracle_; }
+  void RunFor(Duration duration) { scheduler_.RunFor(duration); }
+  bool RunUntilTrue(const std::function<bool()>& condition, Duration limit) {
+    return scheduler_.RunUntilTrue(condition, limit);
+  }
+
+  const SimBrokers& brokers() const { return brokers_; }
+  SimBroker& BrokerOf(BrokerId id) { return *brokers_[static_cast<std::size_t>(id.value - 1)]; }
+  SimBroker& AnyBroker() { return *brokers_[rng_.Below(brokers_.size())]; }
+  // Runs, and was not let in yet, as far as was heard; null: there is none.
+  SimBroker* joiner() { return joiner_.get(); }
+  void StartJoiner();
+  void AdmitJoiner() { brokers_.push_back(std::move(joiner_)); }
+  void RemoveLastBroker() { brokers_.pop_back(); }
+
+  void LosePower(SimBroker& broker);
+  // Until its process is gone. Whether it came that far within what the daemon takes.
+  bool Stop(SimBroker& victim);
+  // From the other brokers, both ways.
+  void Isolate(SimBroker& victim);
+  void RestartAtHeal(BrokerId id) { restart_at_heal_.insert(id); }
+  // Links and disks are as usual again, and every broker is started.
+  void HealFaults();
+
+  // Every broker is ready, and every group has a leader whose replicas are caught up.
+  bool Sound();
+  // No membership is about to change, as every broker that runs knows.
+  bool NothingMoves();
+  std::string TransactionsUnrest();  // what keeps their logs from rest; empty: nothing
+  std::string DescribeBrokers();
+
+  void Violation(const std::string& what);
+  bool Failed() const { return !report_.violation.empty(); }
+  void Count(const std::string& name, std::uint64_t times = 1) { report_.counts[name] += times; }
+  // Once, at the end: with the hash, and with the counters of the network and the brokers.
+  SeedReport TakeReport();
+
+ private:
+  void MakePlan();
+  void PlanTransactions(std::uint64_t seed);
+  SimPort* PortOf(BrokerId id);
+
+  static constexpr std::int32_t kCoordinatorPartitions = 2;  // of groups, and of transactions
+
+  const Scenario scenario_;
+  SeededRng rng_;
+  SeededRng network_rng_;
+  SeededRng clients_rng_;
+  SeededRng scheduler_rng_;
+  SimScheduler scheduler_;
+  std::unique_ptr<SimLog> log_;
+  ClusterPlan plan_;
+  std::unique_ptr<raft::SimNetwork> network_;
+  SimBrokers brokers_;
+  std::unique_ptr<SimBroker> joiner_;
+  std::unique_ptr<SimLoop> clients_;
+  Oracle oracle_;
+  SeedReport report_;
+  std::unique_ptr<SimWires> wires_;
+  std::unique_ptr<ClusterLoad> load_;
+  std::set<BrokerId> restart_at_heal_;
+};
+
+// Low, or so full that its replicas follow no more; never so that a write fails. 0: plenty.
+void LeaveRoom(SimBroker& broker, std::uint64_t bytes);
+
+}  // namespace kronika::sim
