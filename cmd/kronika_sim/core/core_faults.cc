@@ -1,30 +1,16 @@
-// What goes wrong in a simulated group, and what clients and operators ask of it.
-#include <algorithm>
+#include "cmd/kronika_sim/core/core_faults.h"
 
-#include "cmd/kronika_sim/core/core_world.h"
+#include <algorithm>
 
 namespace kronika::sim {
 
-void CoreWorld::DrawWeather() {
-  constexpr double kLoss[] = {0, 0, 0.02, 0.1, 0.3};
-  weather_.loss = kLoss[rng_.Below(5)];
-  weather_.repeat = rng_.Chance(0.5) ? 0.1 : 0;
-  weather_.delay_ms_max = rng_.Chance(0.5) ? 5 : 80;
-  weather_.straggle = rng_.Chance(0.5) ? 0.03 : 0;
-  weather_.disk_ms_max = rng_.Chance(0.5) ? 2 : 60;
-  weather_.apply_ms_max = rng_.Chance(0.7) ? 2 : 400;
-  weather_.read_ms_max = rng_.Chance(0.5) ? 2 : 150;
-  weather_.fault_ms_max = rng_.Chance(0.5) ? 600 : 2500;
-  options_.election_timeout_ticks = 12;
-  if (rng_.Chance(0.5)) options_.inflight_messages_max = 3;
-  if (rng_.Chance(0.5)) options_.append_bytes_max = 64;
-  if (rng_.Chance(0.5)) options_.inflight_bytes_max = 256;
-  if (rng_.Chance(0.5)) options_.tail_bytes_max = 200;
-  if (rng_.Chance(0.3)) options_.uncommitted_bytes_max = 300;
-  options_.beats_by_driver = rng_.Chance(0.25);
+void CoreFaults::Start(bool with_stops) {
+  group_.After(100, "request", {}, [this] { NextRequest(); });
+  group_.After(400, "fault", {}, [this] { NextFault(); });
+  if (with_stops) group_.After(700, "stop of one", {}, [this] { NextStop(); });
 }
 
-void CoreWorld::NextFault() {
+void CoreFaults::NextFault() {
   if (!storm_) return;
   if (rng_.Chance(0.4)) CheckpointOne();
   switch (rng_.Below(12)) {
@@ -59,166 +45,140 @@ void CoreWorld::NextFault() {
       CheckpointOne();
       break;
   }
-  After(
-      20 + static_cast<std::int64_t>(rng_.Below(static_cast<std::uint64_t>(weather_.fault_ms_max))),
-      "fault", {}, [this] { NextFault(); });
+  group_.After(20 + static_cast<std::int64_t>(
+                        rng_.Below(static_cast<std::uint64_t>(group_.weather().fault_ms_max))),
+               "fault", {}, [this] { NextFault(); });
 }
 
-void CoreWorld::CrashOne() {
-  const Id id = AnyHost();
-  CoreReplica& replica = *At(id).replica;
+void CoreFaults::CrashOne() {
+  const Id id = group_.AnyHost();
+  CoreReplica& replica = *group_.At(id).replica;
   if (!replica.alive()) return;
-  Note("crash " + id.Describe(), false);
-  ++report_.counts["crashes"];
-  Crash(id, rng_.Below(replica.writes_pending() + 1));
+  group_.Note("crash " + id.Describe(), false);
+  group_.Count("crashes");
+  group_.Crash(id, rng_.Below(replica.writes_pending() + 1));
   const auto delay = static_cast<std::int64_t>(rng_.Chance(0.3) ? 5 : 50 + rng_.Below(4000));
-  After(delay, "restart", id, [this, id] { Restart(id); });
-}
-
-void CoreWorld::Crash(Id id, std::size_t reached_disk) {
-  Host& host = At(id);
-  host.replica->Crash(reached_disk);
-  ++host.life;
-  host.disk_busy = false;
-  host.apply_busy = false;
-  host.read_busy = false;
-  host.paused_until = 0;
-  host.leads_up_to.reset();
+  group_.After(delay, "restart", id, [this, id] { group_.Restart(id); });
 }
 
 // As the daemon stops: it stands aside, hands over what it leads, and ends with everything written.
-void CoreWorld::StopOne() {
-  const Id id = rng_.Chance(0.5) ? AnyLeader() : AnyHost();
-  raft::Node* node = id.valid() ? NodeOf(id) : nullptr;
-  Host* host = node == nullptr ? nullptr : &At(id);
-  if (host == nullptr || host->paused_until > now_ms_ || host->leads_up_to) return;
-  Note("stop " + id.Describe(), false);
-  ++report_.counts["stops"];
+void CoreFaults::StopOne() {
+  const Id id = rng_.Chance(0.5) ? group_.AnyLeader() : group_.AnyHost();
+  raft::Node* node = id.valid() ? group_.NodeOf(id) : nullptr;
+  Host* host = node == nullptr ? nullptr : &group_.At(id);
+  if (host == nullptr || host->paused_until > group_.now_ms() || host->leads_up_to) return;
+  group_.Note("stop " + id.Describe(), false);
+  group_.Count("stops");
   host->leads_up_to = node->role() == raft::Role::kLeader ? node->term() : Term{};
   node->StandAside();
   HandOver(id);
-  After(static_cast<std::int64_t>(50 + rng_.Below(2000)), "stop", id, [this, id] { Stop(id); });
+  group_.After(static_cast<std::int64_t>(50 + rng_.Below(2000)), "stop", id,
+               [this, id] { group_.Stop(id); });
 }
 
-void CoreWorld::NextStop() {
+void CoreFaults::NextStop() {
   if (!storm_) return;
   StopOne();
-  After(500 + static_cast<std::int64_t>(rng_.Below(4000)), "stop of one", {},
-        [this] { NextStop(); });
+  group_.After(500 + static_cast<std::int64_t>(rng_.Below(4000)), "stop of one", {},
+               [this] { NextStop(); });
 }
 
-void CoreWorld::HandOver(Id id) {
-  raft::Node* node = NodeOf(id);
+void CoreFaults::HandOver(Id id) {
+  raft::Node* node = group_.NodeOf(id);
   if (node->role() == raft::Role::kLeader) {
     const std::vector<Id> voters = node->status().membership.voters;
     const auto result = node->TransferLeadership(voters[rng_.Below(voters.size())]);
-    if (result) ++report_.counts["hand-overs"];
+    if (result) group_.Count("hand-overs");
   }
-  Settle(id);
-  After(100, "hand over", id, [this, id] { HandOver(id); });
+  group_.Settle(id);
+  group_.After(100, "hand over", id, [this, id] { HandOver(id); });
 }
 
-void CoreWorld::Stop(Id id) {
-  Note("stopped " + id.Describe(), false);
-  Crash(id, At(id).replica->writes_pending());
-  After(static_cast<std::int64_t>(rng_.Below(1000)), "restart", id, [this, id] { Restart(id); });
-}
-
-void CoreWorld::Restart(Id id) {
-  Host& host = At(id);
-  if (host.replica->alive()) return;
-  Note("restart " + id.Describe(), false);
-  host.replica->Restart();
-  After(static_cast<std::int64_t>(rng_.Below(50)), "tick", id, [this, id] { Tick(id); });
-  for (auto& [other, peer] : hosts_) {
-    // Its streams are new (SAFETY D-11).
-    if (other != id && peer.replica->alive()) peer.replica->node().ResetProgress(id.broker);
-  }
-  Settle(id);
-}
-
-void CoreWorld::PauseOne() {
-  const Id id = AnyHost();
-  Host& host = At(id);
+void CoreFaults::PauseOne() {
+  const Id id = group_.AnyHost();
+  Host& host = group_.At(id);
   const auto gap = static_cast<std::int64_t>(100 + rng_.Below(3000));
-  host.paused_until = now_ms_ + gap;
-  Note("pause " + id.Describe() + " for " + std::to_string(gap), false);
-  ++report_.counts["pauses"];
-  After(gap, "resume", id, [this, id, gap] {
-    raft::Node* node = NodeOf(id);
+  host.paused_until = group_.now_ms() + gap;
+  group_.Note("pause " + id.Describe() + " for " + std::to_string(gap), false);
+  group_.Count("pauses");
+  group_.After(gap, "resume", id, [this, id, gap] {
+    raft::Node* node = group_.NodeOf(id);
     // A client that asks before the replica has read what happened meanwhile.
-    if (node != nullptr && rng_.Chance(0.5)) Read(id);
-    if (node != nullptr && gap > options_.election_timeout_ticks * 50) node->ResetLeases();
-    Settle(id);
+    if (node != nullptr && rng_.Chance(0.5)) group_.Read(id);
+    if (node != nullptr && gap > group_.options().election_timeout_ticks * 50) node->ResetLeases();
+    group_.Settle(id);
   });
 }
 
-void CoreWorld::CutSome() {
+void CoreFaults::CutSome() {
   const std::uint64_t kind = rng_.Below(3);
   std::set<Link> cut;
-  const Id one = AnyHost();
-  for (const auto& [id, host] : hosts_) {
-    for (const auto& [other, peer] : hosts_) {
+  const Id one = group_.AnyHost();
+  for (const auto& [id, host] : group_.hosts()) {
+    for (const auto& [other, peer] : group_.hosts()) {
       if (id == other) continue;
       const bool apart = (kind == 0 && rng_.Chance(0.3)) || (kind == 1 && id == one) ||
                          (kind == 2 && (id.broker.value % 2 != other.broker.value % 2));
       if (apart) cut.insert({id, other});
     }
   }
-  ++report_.counts["cuts"];
-  Note("cut, kind " + std::to_string(kind), false);
-  cuts_.insert(cut.begin(), cut.end());
-  After(static_cast<std::int64_t>(100 + rng_.Below(3000)), "heal", {}, [this, cut] {
+  group_.Count("cuts");
+  group_.Note("cut, kind " + std::to_string(kind), false);
+  for (const Link& link : cut) group_.Cut(link);
+  group_.After(static_cast<std::int64_t>(100 + rng_.Below(3000)), "heal", {}, [this, cut] {
     if (!storm_) return;  // all cuts of the storm are gone, those of the calm stay
-    for (const Link& link : cut) cuts_.erase(link);
-    Note("cut healed", false);
+    for (const Link& link : cut) group_.HealLink(link);
+    group_.Note("cut healed", false);
   });
 }
 
-void CoreWorld::SlowDisk() {
-  At(AnyHost()).disk_slow_until = now_ms_ + static_cast<std::int64_t>(500 + rng_.Below(3000));
-  ++report_.counts["slow disks"];
+void CoreFaults::SlowDisk() {
+  group_.At(group_.AnyHost()).disk_slow_until =
+      group_.now_ms() + static_cast<std::int64_t>(500 + rng_.Below(3000));
+  group_.Count("slow disks");
 }
 
-void CoreWorld::RefuseForAWhile() {
-  At(AnyHost()).refuse_until = now_ms_ + static_cast<std::int64_t>(100 + rng_.Below(1500));
-  ++report_.counts["busy periods"];
+void CoreFaults::RefuseForAWhile() {
+  group_.At(group_.AnyHost()).refuse_until =
+      group_.now_ms() + static_cast<std::int64_t>(100 + rng_.Below(1500));
+  group_.Count("busy periods");
 }
 
-void CoreWorld::ResetStream() {
-  const Id id = AnyHost();
-  const Id peer = AnyHost();
-  raft::Node* node = NodeOf(id);
-  if (node == nullptr || At(id).paused_until > now_ms_) return;
-  ++report_.counts["streams reset"];
+void CoreFaults::ResetStream() {
+  const Id id = group_.AnyHost();
+  const Id peer = group_.AnyHost();
+  raft::Node* node = group_.NodeOf(id);
+  if (node == nullptr || group_.At(id).paused_until > group_.now_ms()) return;
+  group_.Count("streams reset");
   node->ResetProgress(peer.broker);
   node->OnPeerSilent(peer.broker);
-  Settle(id);
+  group_.Settle(id);
 }
 
-void CoreWorld::Transfer() {
-  const Id leader = AnyLeader();
+void CoreFaults::Transfer() {
+  const Id leader = group_.AnyLeader();
   if (!leader.valid()) return;
-  ++report_.counts["transfers"];
-  IgnoreError(NodeOf(leader)->TransferLeadership(AnyHost()), "a refusal is an outcome, too");
-  Settle(leader);
+  group_.Count("transfers");
+  IgnoreError(group_.NodeOf(leader)->TransferLeadership(group_.AnyHost()),
+              "a refusal is an outcome, too");
+  group_.Settle(leader);
 }
 
-void CoreWorld::AddLearners(raft::Membership& target) {
+void CoreFaults::AddLearners(raft::Membership& target) {
   const std::uint64_t count = rng_.Chance(0.3) ? 3 : 1;
   const Incarnation incarnation{target.metadata_index + 1};
   const auto first = static_cast<std::int32_t>(rng_.Below(6));
-  for (std::uint64_t i = 0; i < count && hosts_.size() + i < 10; ++i) {
+  for (std::uint64_t i = 0; i < count && group_.hosts().size() + i < 10; ++i) {
     target.learners.push_back(
         {BrokerId{1 + (first + static_cast<std::int32_t>(i)) % 6}, incarnation});
   }
 }
 
 // Wishes for one replica more, one less, or another incarnation: as learners first, then as voters.
-void CoreWorld::ChangeMembership() {
-  const Id leader = AnyLeader();
+void CoreFaults::ChangeMembership() {
+  const Id leader = group_.AnyLeader();
   if (!leader.valid()) return;
-  const raft::Membership now = NodeOf(leader)->status().membership;
+  const raft::Membership now = group_.NodeOf(leader)->status().membership;
   raft::Membership target{.voters = now.voters, .learners = now.learners};
   target.metadata_index = ++metadata_index_;
   // Now and then an image that fell behind wishes what was wished before.
@@ -234,51 +194,48 @@ void CoreWorld::ChangeMembership() {
   } else {
     AddLearners(target);
   }
-  const auto result = NodeOf(leader)->ProposeMembership(target, now_ms_);
+  const auto result = group_.NodeOf(leader)->ProposeMembership(target, group_.now_ms());
   if (result) {
-    Note(leader.Describe() + " wishes " + target.Describe(), false);
-    ++report_.counts["configuration changes"];
+    group_.Note(leader.Describe() + " wishes " + target.Describe(), false);
+    group_.Count("configuration changes");
     for (const Id& id : target.learners) {
-      if (!hosts_.contains(id)) AddReplica(id, {});
+      if (!group_.hosts().contains(id)) group_.AddReplica(id, {});
     }
   }
-  Settle(leader);
+  group_.Settle(leader);
 }
 
-void CoreWorld::CheckpointOne() {
-  const Id id = AnyHost();
-  Host& host = At(id);
-  if (!host.replica->alive() || host.paused_until > now_ms_) return;
+void CoreFaults::CheckpointOne() {
+  const Id id = group_.AnyHost();
+  Host& host = group_.At(id);
+  if (!host.replica->alive() || host.paused_until > group_.now_ms()) return;
   host.replica->Checkpoint();
   const raft::NodeStatus status = host.replica->node().status();
   if (rng_.Chance(0.7))
     host.replica->Release(status.applied - rng_.Below(status.applied.value + 1));
-  ++report_.counts["checkpoints"];
-  Settle(id);
+  group_.Count("checkpoints");
+  group_.Settle(id);
 }
 
-void CoreWorld::Read(Id id) {
-  reads_[++next_read_] = {invariants_.committed(), false};
-  NodeOf(id)->ReadIndex(next_read_);
-}
-
-void CoreWorld::NextRequest() {
-  if (!requests_) return;
-  const Id id = rng_.Chance(0.2) ? AnyHost() : AnyLeader();
-  raft::Node* node = id.valid() ? NodeOf(id) : nullptr;
-  if (node != nullptr && At(id).paused_until <= now_ms_) {
+void CoreFaults::NextRequest() {
+  if (!storm_) return;
+  const Id id = rng_.Chance(0.2) ? group_.AnyHost() : group_.AnyLeader();
+  raft::Node* node = id.valid() ? group_.NodeOf(id) : nullptr;
+  if (node != nullptr && group_.At(id).paused_until <= group_.now_ms()) {
     if (rng_.Chance(0.2)) {
-      Read(id);
+      group_.Read(id);
     } else {
       for (std::uint64_t count = 1 + rng_.Below(4); count > 0; --count) {
         const std::string payload(1 + rng_.Below(40), static_cast<char>('a' + rng_.Below(26)));
-        const auto result = node->Propose(raft::EntryType::kData, Slice::CopyOf(payload), now_ms_);
-        ++report_.counts[result ? "proposals" : "proposals refused"];
+        const auto result =
+            node->Propose(raft::EntryType::kData, Slice::CopyOf(payload), group_.now_ms());
+        group_.Count(result ? "proposals" : "proposals refused");
       }
     }
-    Settle(id);
+    group_.Settle(id);
   }
-  After(10 + static_cast<std::int64_t>(rng_.Below(80)), "request", {}, [this] { NextRequest(); });
+  group_.After(10 + static_cast<std::int64_t>(rng_.Below(80)), "request", {},
+               [this] { NextRequest(); });
 }
 
 }  // namespace kronika::sim

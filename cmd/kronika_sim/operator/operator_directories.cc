@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "cmd/kronika_sim/operator/operator_world.h"
+#include "cmd/kronika_sim/operator/operator_cluster.h"
 #include "metadata/identity/additions.h"
 #include "metadata/identity/founding_advice.h"
 
@@ -20,7 +20,7 @@ constexpr std::size_t kNamesakesMax = 2;
 
 }  // namespace
 
-Uuid OperatorWorld::NewDirectory() {
+Uuid OperatorCluster::NewDirectory() {
   Uuid out;
   out.bytes[0] = static_cast<std::uint8_t>(directories_.size() + 1);
   directories_.push_back(out);
@@ -28,30 +28,32 @@ Uuid OperatorWorld::NewDirectory() {
 }
 
 // The one of the founding lies around somewhere; a live broker prints that of now.
-metadata::FoundingText OperatorWorld::AnyText() {
+metadata::FoundingText OperatorCluster::AnyText() {
   const metadata::FoundingText founding{
       .cluster = plan_.cluster, .voters = plan_.founders, .others = {}};
   if (rng_.Chance(0.3)) return founding;
   return metadata::FoundingTextOf(*newest_).value_or(founding);
 }
 
-metadata::Identity OperatorWorld::JoinerOf(BrokerId broker, const Uuid& directory) const {
+metadata::Identity OperatorCluster::JoinerOf(BrokerId broker, const Uuid& directory) const {
   return metadata::JoinerIdentity(*metadata::FoundingTextOf(*newest_), broker, directory);
 }
 
-void OperatorWorld::LoseDisk() {
+bool OperatorCluster::LoseDisk() {
   const bool all_are_there = std::ranges::all_of(
       model_.members(), [this](const auto& member) { return MachineOf(member.first) != nullptr; });
-  if (lost_ || !all_are_there) return TryCommand();
+  if (lost_ || !all_are_there) return false;
   for (auto& broker : brokers_) Restart(*broker);
   const auto level = [this] {
     return newest_->metadata_group.voters.size() >= 3 && EveryReplicaLevel(brokers_) &&
            !MembersChange(*newest_);
   };
-  if (!Await(level, seconds(60)))
-    return Violation("not every replica is level within 60 s of the last command:" +
-                     DescribeGroups(brokers_));
-  if (Failed()) return;
+  if (!Await(level, seconds(60))) {
+    Violation("not every replica is level within 60 s of the last command:" +
+              DescribeGroups(brokers_));
+    return true;
+  }
+  if (Failed()) return true;
   SimBroker& victim = *brokers_[rng_.Below(brokers_.size())];
   Count("disk lost");
   // Without --replace the text gives it a UUID that it had.
@@ -65,9 +67,10 @@ void OperatorWorld::LoseDisk() {
     victim.Reformat(JoinerOf(victim.id(), lost_->directory));
   }
   if (rng_.Chance(0.7)) victim.Start();  // else it is forgotten
+  return true;
 }
 
-void OperatorWorld::FormatNewcomer() {
+bool OperatorCluster::FormatNewcomer() {
   const auto last = static_cast<std::uint64_t>(model_.LastId().value);
   const BrokerId id{
       static_cast<std::int32_t>(rng_.Chance(0.6) ? last + 1 : 1 + rng_.Below(last + 2))};
@@ -79,27 +82,31 @@ void OperatorWorld::FormatNewcomer() {
     Look();
     if (!model_.Find(id) && newest_->FindBroker(id) == nullptr)
       Violation("--add with a free id is refused: " + may.error().text);
-    return;
+    return true;
   }
-  if (MachineOf(id) || model_.Find(id))
-    return StartNamesake(metadata::JoinerIdentity(text, id, NewDirectory()), false);
-  if (brokers_.size() + strangers_.size() + gone_.size() >= kMachinesMax) return TryCommand();
+  if (MachineOf(id) || model_.Find(id)) {
+    StartNamesake(metadata::JoinerIdentity(text, id, NewDirectory()), false);
+    return true;
+  }
+  if (brokers_.size() + strangers_.size() + gone_.size() >= kMachinesMax) return false;
   Count("newcomer formatted");
   strangers_.push_back(std::make_unique<SimBroker>(
       scheduler_, *network_, rng_, plan_, metadata::JoinerIdentity(text, id, NewDirectory())));
   if (rng_.Chance(0.8)) strangers_.back()->Start();
+  return true;
 }
 
-void OperatorWorld::FormatNamesake() {
+bool OperatorCluster::FormatNamesake() {
   const auto last = static_cast<std::uint64_t>(model_.LastId().value);
   const BrokerId id{static_cast<std::int32_t>(1 + rng_.Below(last + 1))};
   if (!MachineOf(id) && !model_.Find(id)) return FormatNewcomer();
   const auto again = metadata::IdentityFrom(AnyText(), id);
   const bool stale = again && rng_.Chance(0.4);
   StartNamesake(stale ? *again : JoinerOf(id, NewDirectory()), stale);
+  return true;
 }
 
-void OperatorWorld::StartNamesake(metadata::Identity identity, bool stale) {
+void OperatorCluster::StartNamesake(metadata::Identity identity, bool stale) {
   if (namesakes_.size() == kNamesakesMax) namesakes_.erase(namesakes_.begin());
   Count("second process with an id");
   identity.format_nonce = metadata::DrawNonce(rng_);
@@ -111,7 +118,7 @@ void OperatorWorld::StartNamesake(metadata::Identity identity, bool stale) {
 }
 
 // Who does not know the id may take it for a new one's, and who joins takes everybody.
-void OperatorWorld::OnKnock(const raft::PeerHello& hello) {
+void OperatorCluster::OnKnock(const raft::PeerHello& hello) {
   for (const BrokerId id : Running()) {
     broker::Broker& judge = MachineOf(id)->broker();
     if (id == hello.broker) continue;
@@ -124,7 +131,7 @@ void OperatorWorld::OnKnock(const raft::PeerHello& hello) {
   }
 }
 
-std::set<Applicant> OperatorWorld::Applicants() const {
+std::set<Applicant> OperatorCluster::Applicants() const {
   std::set<Applicant> out;
   for (const auto& namesake : namesakes_) out.insert(namesake->applicant());
   for (const auto& stranger : strangers_) {
@@ -137,13 +144,13 @@ std::set<Applicant> OperatorWorld::Applicants() const {
 }
 
 // Whatever was let in is of the cluster, and is started some time.
-void OperatorWorld::LetIn() {
+void OperatorCluster::LetIn() {
   for (const auto& [id, member] : model_.members()) {
     if (member.state != BrokerState::kGone) Welcome(id, member.directory);
   }
 }
 
-void OperatorWorld::Welcome(BrokerId broker, const Uuid& directory) {
+void OperatorCluster::Welcome(BrokerId broker, const Uuid& directory) {
   const Applicant let_in{broker, directory};
   if (lost_ == let_in) lost_.reset();
   const auto stranger =
@@ -163,6 +170,28 @@ void OperatorWorld::Welcome(BrokerId broker, const Uuid& directory) {
   if (stranger == strangers_.end() || machine->directory() != directory) return;
   brokers_.push_back(std::move(*stranger));
   strangers_.erase(stranger);
+}
+
+void OperatorCluster::StartRightProcesses() {
+  namesakes_.clear();
+  for (auto* machines : {&brokers_, &strangers_})
+    for (auto& machine : *machines) Restart(*machine);
+  // Formatted without --replace, or given to another broker by a slip.
+  if (lost_ && (lost_->stale || model_.OwnerOf(lost_->directory) != kNoBroker)) {
+    lost_ = {lost_->broker, NewDirectory()};
+    SimBroker& machine = *MachineOf(lost_->broker);
+    machine.Reformat(JoinerOf(lost_->broker, lost_->directory));
+    machine.Start();
+  }
+}
+
+void OperatorCluster::StartOnNewDirectory(SimBroker& stranger) {
+  stranger.Reformat(JoinerOf(stranger.id(), NewDirectory()));
+  stranger.Start();
+}
+
+void OperatorCluster::DropStranger(BrokerId id) {
+  std::erase_if(strangers_, [id](const auto& each) { return each->id() == id; });
 }
 
 }  // namespace kronika::sim

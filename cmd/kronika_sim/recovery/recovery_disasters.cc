@@ -1,11 +1,11 @@
-// The ways in which a simulated cluster loses its majorities; see recovery_world.h.
+#include "cmd/kronika_sim/recovery/recovery_disasters.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "broker/recovery/hold.h"
-#include "cmd/kronika_sim/recovery/recovery_world.h"
-#include "cmd/kronika_sim/seeds/sim_log.h"
+#include "broker/rpc/calls.h"
 
 namespace kronika::sim {
 
@@ -20,51 +20,70 @@ void PutBackHeld(SimBroker& broker, SimBroker::Directory copy) {
   broker.PutDirectory(copy);
 }
 
-}  // namespace
-
-void RecoveryWorld::Disaster() {
-  const std::uint64_t kind = rng_.Below(10);
-  if (kind == 0) {
-    DamageReplicas();
-  } else if (kind <= 2) {
-    RestoreCopies();
-  } else if (kind <= 4) {
-    AdmitCopy();
-    oracle_.Fork();
-    HoldAllAsCopies();
-  } else {
-    Unrest();
-    LoseBrokers();
+void MovePartition(RecoveryCluster& cluster) {
+  std::vector<BrokerId> target;
+  for (std::uint64_t draws = 1 + cluster.rng().Below(4); draws > 0; --draws) {
+    const BrokerId id = cluster.Any(cluster.members()).id();
+    if (std::ranges::count(target, id) == 0) target.push_back(id);
   }
-  network_->HealAll();
+  const auto topic = fmt::format("t{}", 1 + cluster.rng().Below(3));
+  cluster.Ask(broker::CallKind::kMovePartitions,
+              broker::EncodeMovePartitions({.moves = {{topic, 0, std::move(target)}}}));
+}
+
+// So that replicas differ, logs end in entries that were never committed, and members change.
+void Unrest(RecoveryCluster& cluster) {
+  for (std::uint64_t steps = 1 + cluster.rng().Below(5); steps > 0; --steps) {
+    SimBroker& victim = cluster.Any(cluster.members());
+    switch (cluster.rng().Below(6)) {
+      case 0:
+        for (auto& other : cluster.members()) cluster.network().Cut(victim.id(), other->id());
+        if (cluster.rng().Chance(0.5)) break;
+        [[fallthrough]];
+      case 1:
+        for (auto& other : cluster.members()) cluster.network().Cut(other->id(), victim.id());
+        break;
+      case 2:
+        cluster.Restart(victim);
+        break;
+      case 3:
+        cluster.CreateTopic(1, static_cast<std::int16_t>(2 + cluster.rng().Below(2)));
+        break;
+      case 4:
+        MovePartition(cluster);
+        break;
+      default:
+        cluster.network().HealAll();
+    }
+    cluster.Pass(milliseconds(1 + cluster.rng().Below(cluster.rng().Chance(0.5) ? 300 : 3000)));
+  }
 }
 
 // All but one at most. Some survivors lose power in the same moment.
-void RecoveryWorld::LoseBrokers() {
-  Count("brokers lost");
-  for (std::uint64_t left = 1 + rng_.Below(members_.size() - 1); members_.size() > left;) {
-    const auto lost = members_.begin() + static_cast<std::ptrdiff_t>(rng_.Below(members_.size()));
-    log_->Info("DISASTER broker {} is lost", (*lost)->id().value);
-    (*lost)->Crash({});
-    old_.push_back(std::move(*lost));
-    members_.erase(lost);
+void LoseBrokers(RecoveryCluster& cluster) {
+  cluster.Count("brokers lost");
+  for (std::uint64_t left = 1 + cluster.rng().Below(cluster.members().size() - 1);
+       cluster.members().size() > left;) {
+    const BrokerId lost = cluster.Any(cluster.members()).id();
+    cluster.log().Info("DISASTER broker {} is lost", lost.value);
+    cluster.LoseMember(lost);
   }
-  for (auto& survivor : members_) {
-    if (rng_.Chance(0.3)) Restart(*survivor);
+  for (auto& survivor : cluster.members()) {
+    if (cluster.rng().Chance(0.3)) cluster.Restart(*survivor);
   }
 }
 
 // Every broker lives on, and most of them have lost the folder of one partition.
-void RecoveryWorld::DamageReplicas() {
-  Count("replicas damaged");
-  for (auto& broker : members_) broker->BeginStop();
-  const auto stopped = [this] { return std::ranges::all_of(members_, &SimBroker::stopped); };
-  if (!Await(stopped, seconds(30))) return Violation("the brokers did not stop");
-  const SimBroker* spared = rng_.Chance(0.8) ? &Any(members_) : nullptr;
-  const std::string folder = fmt::format("t3-{}/", 1 + rng_.Below(2));
-  log_->Info("DISASTER {} is gone", folder);
+void DamageReplicas(RecoveryCluster& cluster) {
+  cluster.Count("replicas damaged");
+  for (auto& broker : cluster.members()) broker->BeginStop();
+  const auto stopped = [&] { return std::ranges::all_of(cluster.members(), &SimBroker::stopped); };
+  if (!cluster.Await(stopped, seconds(30))) return cluster.Violation("the brokers did not stop");
+  const SimBroker* spared = cluster.rng().Chance(0.8) ? &cluster.Any(cluster.members()) : nullptr;
+  const std::string folder = fmt::format("t3-{}/", 1 + cluster.rng().Below(2));
+  cluster.log().Info("DISASTER {} is gone", folder);
   std::vector<SimBroker::Directory> whole;
-  for (auto& broker : members_) {
+  for (auto& broker : cluster.members()) {
     broker->Kill();
     SimBroker::Directory directory = whole.emplace_back(broker->CopyDirectory());
     std::erase_if(directory.files,
@@ -72,39 +91,21 @@ void RecoveryWorld::DamageReplicas() {
     if (broker.get() != spared) broker->PutDirectory(directory);
     broker->Start();
   }
-  Pass(seconds(3));
+  cluster.Pass(seconds(3));
   // One that has no other partition takes its disk for unmounted, and asks for the folder.
-  for (std::size_t i = 0; i < members_.size(); ++i) {
-    SimBroker& broker = *members_[i];
+  for (std::size_t i = 0; i < cluster.members().size(); ++i) {
+    SimBroker& broker = *cluster.members()[i];
     if (!broker.ended() || !broker.end_reason().contains("nor any other partition")) continue;
-    Count("only folder put back");
+    cluster.Count("only folder put back");
     broker.Kill();
     broker.PutDirectory(whole[i]);
     broker.Start();
   }
 }
 
-// Each broker's copy is of another moment.
-void RecoveryWorld::RestoreCopies() {
-  Count("copies restored");
-  std::vector<SimBroker::Directory> copies;
-  const bool run = rng_.Chance(0.5);
-  for (auto& broker : members_) {
-    if (!run || broker == members_.front() || broker == members_.back()) Unrest();
-    copies.push_back(broker->CopyDirectory());
-  }
-  Unrest();
-  network_->HealAll();
-  log_->Info("DISASTER all brokers come back from copies");
-  for (auto& broker : members_) broker->Kill();
-  for (std::size_t i = 0; i < copies.size(); ++i) members_[i]->PutDirectory(copies[i]);
-  if (run) LetCopiesRun();
-  HoldAllAsCopies();
-}
-
-void RecoveryWorld::HoldAllAsCopies() {
-  for (auto& broker : members_) broker->Kill();
-  for (auto& broker : members_) {
+void HoldAllAsCopies(RecoveryCluster& cluster) {
+  for (auto& broker : cluster.members()) broker->Kill();
+  for (auto& broker : cluster.members()) {
     PutBackHeld(*broker, broker->CopyDirectory());
     broker->Start();
   }
@@ -112,17 +113,55 @@ void RecoveryWorld::HoldAllAsCopies() {
 
 // The operator forgets to hold them. All but the last are of one moment, so none of these refuses
 // another, and they write a second history beside that of the last.
-void RecoveryWorld::LetCopiesRun() {
-  Count("copies ran");
-  oracle_.Fork();
-  for (auto& broker : members_) {
-    if (broker != members_.back()) broker->Start();
+void LetCopiesRun(RecoveryCluster& cluster) {
+  cluster.Count("copies ran");
+  cluster.oracle().Fork();
+  for (auto& broker : cluster.members()) {
+    if (broker != cluster.members().back()) broker->Start();
   }
-  Pass(seconds(3));
-  CreateTopic(1, 2);
-  Pass(milliseconds(1 + rng_.Below(3000)));
-  for (auto& broker : members_) broker->Kill();
-  oracle_.Fork();
+  cluster.Pass(seconds(3));
+  cluster.CreateTopic(1, 2);
+  cluster.Pass(milliseconds(1 + cluster.rng().Below(3000)));
+  for (auto& broker : cluster.members()) broker->Kill();
+  cluster.oracle().Fork();
+}
+
+// Each broker's copy is of another moment.
+void RestoreCopies(RecoveryCluster& cluster) {
+  cluster.Count("copies restored");
+  std::vector<SimBroker::Directory> copies;
+  const bool run = cluster.rng().Chance(0.5);
+  for (auto& broker : cluster.members()) {
+    if (!run || broker == cluster.members().front() || broker == cluster.members().back())
+      Unrest(cluster);
+    copies.push_back(broker->CopyDirectory());
+  }
+  Unrest(cluster);
+  cluster.network().HealAll();
+  cluster.log().Info("DISASTER all brokers come back from copies");
+  for (auto& broker : cluster.members()) broker->Kill();
+  for (std::size_t i = 0; i < copies.size(); ++i) cluster.members()[i]->PutDirectory(copies[i]);
+  if (run) LetCopiesRun(cluster);
+  HoldAllAsCopies(cluster);
+}
+
+}  // namespace
+
+void CauseDisaster(RecoveryCluster& cluster) {
+  const std::uint64_t kind = cluster.rng().Below(10);
+  if (kind == 0) {
+    DamageReplicas(cluster);
+  } else if (kind <= 2) {
+    RestoreCopies(cluster);
+  } else if (kind <= 4) {
+    AdmitCopy(cluster);
+    cluster.oracle().Fork();
+    HoldAllAsCopies(cluster);
+  } else {
+    Unrest(cluster);
+    LoseBrokers(cluster);
+  }
+  cluster.network().HealAll();
 }
 
 }  // namespace kronika::sim

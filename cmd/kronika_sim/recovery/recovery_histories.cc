@@ -1,5 +1,4 @@
-// An older copy of one directory is let in, and makes a majority with brokers that were behind; see
-// recovery_world.h.
+// An older copy of one directory is let in, and makes a majority with brokers that were behind.
 //
 //   some fall behind ─▶ copy ─▶ the original and the witnesses go on ─▶ the copy and those behind
 //   go on ─▶ all start in any order
@@ -12,8 +11,7 @@
 #include <utility>
 
 #include "broker/recovery/survivor.h"
-#include "cmd/kronika_sim/recovery/recovery_world.h"
-#include "cmd/kronika_sim/seeds/sim_log.h"
+#include "cmd/kronika_sim/recovery/recovery_disasters.h"
 
 namespace kronika::sim {
 
@@ -21,6 +19,16 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 namespace {
+
+// What of a group's log a broker had when it died: at least `durable`, at most `last`.
+struct KeptLog {
+  Index durable;
+  Index last;
+  raft::TermHistory terms;
+};
+using KeptLogs = std::map<GroupId, KeptLog>;
+using KeptByBroker = std::map<BrokerId, KeptLogs>;
+using Brokers = std::vector<SimBroker*>;
 
 bool Serves(SimBroker* broker) {
   return broker->running() && broker->broker().NotReadyReason().empty();
@@ -66,47 +74,25 @@ bool UseOneTermTwice(const KeptLog& one, const KeptLog& other) {
          raft::IdentitiesDiffer(there->identity, last->identity);
 }
 
-}  // namespace
-
-void RecoveryWorld::AdmitCopy() {
-  Brokers all;
-  for (auto& member : members_) all.push_back(member.get());
-  Shuffle(all, rng_);
-  const auto half = std::ssize(all) / 2;
-  const Brokers witnesses(all.begin(), all.begin() + half), majority(all.begin() + half, all.end());
-  SimBroker& copied = *majority.front();
-  for (SimBroker* behind : majority | std::views::drop(1)) behind->Crash({});
-  const bool while_it_runs = rng_.Chance(0.6);
-  if (!while_it_runs) copied.Kill();
-  const SimBroker::Directory copy = copied.CopyDirectory();
-  if (!while_it_runs) copied.Start();
-  Pass(milliseconds(1000 + rng_.Below(3000)));
-  if (rng_.Chance(0.3)) Restart(copied);
-  if (!Await([&] { return Serves(&copied); }, seconds(20)))
-    return Violation("the original does not serve");
-  Pass(milliseconds(1000 + rng_.Below(2000)));
-  KeptByBroker kept;
-  for (SimBroker* witness : witnesses) kept[witness->id()] = LogsOf(*witness);
-  for (SimBroker* broker : all) broker->Crash({});
-  log_->Info("DISASTER broker {} comes back from an older copy", copied.id().value);
-  copied.PutDirectory(copy);
-  oracle_.Fork();
-  for (SimBroker* broker : majority) broker->Start();
-  const auto all_serve = [&] { return std::ranges::all_of(majority, Serves); };
-  if (!Await(all_serve, seconds(20))) return Violation("the copy is not let in");
-  Count(while_it_runs ? "copy of a running broker let in" : "copy of a stopped broker let in");
-  CreateTopic(1, 2);
-  Pass(milliseconds(1000 + rng_.Below(3000)));
-  if (rng_.Chance(0.3)) return MeetUnawareOfTheCopy(witnesses, majority, kept);
-  MeetWitnesses(witnesses, majority, kept);
+// Some of those that run do not stop.
+void StartInAnyOrder(RecoveryCluster& cluster, std::vector<SimBroker*> brokers) {
+  for (SimBroker* broker : brokers) {
+    if (cluster.rng().Chance(0.6)) broker->Crash({});
+  }
+  Shuffle(brokers, cluster.rng());
+  for (SimBroker* broker : brokers) {
+    if (!broker->alive()) broker->Start();
+    cluster.Pass(milliseconds(1 + cluster.rng().Below(4000)));
+  }
 }
 
-void RecoveryWorld::MeetWitnesses(const Brokers& witnesses, const Brokers& majority,
-                                  const KeptByBroker& kept) {
+// The copy is the first of `majority`.
+void MeetWitnesses(RecoveryCluster& cluster, const Brokers& witnesses, const Brokers& majority,
+                   const KeptByBroker& kept) {
   Brokers all = witnesses;
   all.insert(all.end(), majority.begin(), majority.end());
   const auto all_serve = [&] { return std::ranges::all_of(majority, Serves); };
-  StartInAnyOrder(all);
+  StartInAnyOrder(cluster, all);
   const auto parted = [&] {
     return all_serve() && std::ranges::all_of(witnesses, [&](SimBroker* witness) {
              return HasOtherHistory(witness) &&
@@ -115,61 +101,88 @@ void RecoveryWorld::MeetWitnesses(const Brokers& witnesses, const Brokers& major
                     });
            });
   };
-  if (!Await(parted, seconds(30)))
-    return Violation("not exactly the witnesses are held, and named:" + DescribeGroups(members_));
+  if (!cluster.Await(parted, seconds(30)))
+    return cluster.Violation("not exactly the witnesses are held, and named:" +
+                             DescribeGroups(cluster.members()));
   for (SimBroker* witness : witnesses) {
     if (const std::string changed = WhatChanged(kept.at(witness->id()), LogsOf(*witness));
         !changed.empty())
-      Violation(fmt::format("broker {} took entries before it was held: {}", witness->id().value,
-                            changed));
+      cluster.Violation(fmt::format("broker {} took entries before it was held: {}",
+                                    witness->id().value, changed));
   }
   // The finding outlasts the hellos that brought it.
-  Pass(milliseconds(100));
+  cluster.Pass(milliseconds(100));
   for (SimBroker* broker : all) broker->Crash({});
   for (SimBroker* broker : majority) broker->Start();
-  if (!Await(all_serve, seconds(20))) return Violation("the majority does not serve again");
+  if (!cluster.Await(all_serve, seconds(20)))
+    return cluster.Violation("the majority does not serve again");
   if (!majority.front()->broker().survivor().IsHeld(witnesses.front()->id()))
-    Violation("a restart has forgotten which broker is held");
+    cluster.Violation("a restart has forgotten which broker is held");
   for (SimBroker* witness : witnesses) witness->Start();
-  if (!Await(parted, seconds(30))) Violation("the witnesses are held no more");
+  if (!cluster.Await(parted, seconds(30))) cluster.Violation("the witnesses are held no more");
 }
 
 // Hellos name sixteen lives. Behind so many starts of the copy only the terms' identities are left
 // to keep the histories apart, group by group.
-void RecoveryWorld::MeetUnawareOfTheCopy(const Brokers& witnesses, const Brokers& majority,
-                                         KeptByBroker kept) {
+void MeetUnawareOfTheCopy(RecoveryCluster& cluster, const Brokers& witnesses,
+                          const Brokers& majority, KeptByBroker kept) {
   const KeptLogs others = LogsOf(*majority.front());
   for (int start = 0; start < 17; ++start) {
-    Restart(*majority.front());
-    if (!Await([&] { return Serves(majority.front()); }, seconds(20)))
-      return Violation("the copy does not serve again");
+    cluster.Restart(*majority.front());
+    if (!cluster.Await([&] { return Serves(majority.front()); }, seconds(20)))
+      return cluster.Violation("the copy does not serve again");
   }
   for (SimBroker* witness : witnesses) witness->Start();
-  Pass(seconds(5));
+  cluster.Pass(seconds(5));
   for (SimBroker* witness : witnesses) {
-    if (!witness->running()) return Violation("a witness has ended: " + witness->end_reason());
+    if (!witness->running())
+      return cluster.Violation("a witness has ended: " + witness->end_reason());
     KeptLogs& logs = kept[witness->id()];
     std::erase_if(logs, [&](const auto& log) {
       const auto other = others.find(log.first);
       return other == others.end() || !UseOneTermTwice(log.second, other->second);
     });
-    if (!logs.empty()) Count("terms used twice, unknown to hellos");
+    if (!logs.empty()) cluster.Count("terms used twice, unknown to hellos");
     if (const std::string changed = WhatChanged(logs, LogsOf(*witness)); !changed.empty())
-      Violation(fmt::format("broker {} took entries of another history: {}", witness->id().value,
-                            changed));
+      cluster.Violation(fmt::format("broker {} took entries of another history: {}",
+                                    witness->id().value, changed));
   }
 }
 
-// Some of those that run do not stop.
-void RecoveryWorld::StartInAnyOrder(std::vector<SimBroker*> brokers) {
-  for (SimBroker* broker : brokers) {
-    if (rng_.Chance(0.6)) broker->Crash({});
-  }
-  Shuffle(brokers, rng_);
-  for (SimBroker* broker : brokers) {
-    if (!broker->alive()) broker->Start();
-    Pass(milliseconds(1 + rng_.Below(4000)));
-  }
+}  // namespace
+
+void AdmitCopy(RecoveryCluster& cluster) {
+  Brokers all;
+  for (auto& member : cluster.members()) all.push_back(member.get());
+  Shuffle(all, cluster.rng());
+  const auto half = std::ssize(all) / 2;
+  const Brokers witnesses(all.begin(), all.begin() + half), majority(all.begin() + half, all.end());
+  SimBroker& copied = *majority.front();
+  for (SimBroker* behind : majority | std::views::drop(1)) behind->Crash({});
+  const bool while_it_runs = cluster.rng().Chance(0.6);
+  if (!while_it_runs) copied.Kill();
+  const SimBroker::Directory copy = copied.CopyDirectory();
+  if (!while_it_runs) copied.Start();
+  cluster.Pass(milliseconds(1000 + cluster.rng().Below(3000)));
+  if (cluster.rng().Chance(0.3)) cluster.Restart(copied);
+  if (!cluster.Await([&] { return Serves(&copied); }, seconds(20)))
+    return cluster.Violation("the original does not serve");
+  cluster.Pass(milliseconds(1000 + cluster.rng().Below(2000)));
+  KeptByBroker kept;
+  for (SimBroker* witness : witnesses) kept[witness->id()] = LogsOf(*witness);
+  for (SimBroker* broker : all) broker->Crash({});
+  cluster.log().Info("DISASTER broker {} comes back from an older copy", copied.id().value);
+  copied.PutDirectory(copy);
+  cluster.oracle().Fork();
+  for (SimBroker* broker : majority) broker->Start();
+  const auto all_serve = [&] { return std::ranges::all_of(majority, Serves); };
+  if (!cluster.Await(all_serve, seconds(20))) return cluster.Violation("the copy is not let in");
+  cluster.Count(while_it_runs ? "copy of a running broker let in"
+                              : "copy of a stopped broker let in");
+  cluster.CreateTopic(1, 2);
+  cluster.Pass(milliseconds(1000 + cluster.rng().Below(3000)));
+  if (cluster.rng().Chance(0.3)) return MeetUnawareOfTheCopy(cluster, witnesses, majority, kept);
+  MeetWitnesses(cluster, witnesses, majority, kept);
 }
 
 }  // namespace kronika::sim
