@@ -103,13 +103,14 @@ void LogScan::CheckSideFile(SegmentFile file, Done<void> done) {
   if (wanted.bytes == 0 || (sums ? !segment_->chunks_loaded() : grows) ||
       KRONIKA_PLANTED("side-files-not-scrubbed"))
     return done({});
-  auto compare = [self = shared_from_this(), file, sums, wanted,
+  auto compare = [self = shared_from_this(), file, sums, wanted, repairs = segment_->repairs(),
                   done = std::move(done)](Result<Slice> read) mutable {
     if (self->core_->closed) return done(ShutDown());
     if (!read && read.error().code != ErrorCode::kCorruption)
       return done(std::unexpected(read.error()));
     if (read && read->size() == wanted.bytes && crc32c::Value(read->bytes()) == wanted.crc)
       return done({});
+    if (repairs != self->segment_->repairs()) return self->CheckSideFile(file, std::move(done));
     const Error error = read ? Error{ErrorCode::kCorruption, "the file differs from the manifest",
                                      self->segment_->Path(file)}
                              : read.error();
@@ -157,6 +158,7 @@ void LogScan::ReadChunks() {
   if (read_to_ == chunk_) return NextSegment();
   part.position = chunks_[chunk_].position;
   Pause(part.length, [self = shared_from_this(), part] {
+    self->repairs_before_read_ = self->segment_->repairs();
     ReadFromDisk(self->core_, self->segment_, SegmentFile::kLog, part,
                  [self](Result<Slice> read) { self->OnChunks(std::move(read)); });
   });
@@ -172,6 +174,11 @@ void LogScan::OnChunks(Result<Slice> read) {
       [self, read = std::move(read), density] { self->CheckAndVisit(read, density); },
       [self] {
         if (!self->GoesOn()) return;
+        if (!self->damaged_chunks_.empty() &&
+            self->repairs_before_read_ != self->segment_->repairs()) {
+          self->read_to_ = self->damaged_chunks_.begin()->first;  // from which on none was visited
+          self->damaged_chunks_.clear();
+        }
         for (auto& [chunk, error] : std::exchange(self->damaged_chunks_, {})) {
           error.where = self->segment_->Path(SegmentFile::kLog);
           self->NoteDamage(error).chunks.insert(chunk);

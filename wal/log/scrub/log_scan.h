@@ -71,6 +71,7 @@ class LogScan : public std::enable_shared_from_this<LogScan> {
   std::size_t chunk_ = 0;
   std::size_t read_to_ = 0;                      // the chunks from chunk_ to here are read together
   std::map<std::size_t, Error> damaged_chunks_;  // among them
+  std::uint32_t repairs_before_read_ = 0;
   Result<bool> visited_ = true;
 };
 

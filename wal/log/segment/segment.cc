@@ -136,6 +136,7 @@ bool Segment::IsDamageOfLog(Error& error) const {
 }
 
 void Segment::ForgetRepaired() {
+  ++repairs_;
   if (damage_ && damage_->chunks.empty() && !damage_->sums && !damage_->indexes) damage_.reset();
 }
 
@@ -179,31 +180,38 @@ void Segment::LoadChunks(OpenFiles& files, Done<void> done) {
 void Segment::ReadChunk(OpenFiles& files, std::size_t number, std::int64_t next_offset,
                         Done<Slice> done) {
   KRONIKA_CHECK(chunks_loaded_ && number < chunks_.size());
+  auto read = [self = shared_from_this(), number, next_offset,
+               done = std::move(done)](Result<std::shared_ptr<File>> file) mutable {
+    if (file) return self->ReadChunkFrom(*file, number, next_offset, std::move(done));
+    if (file.error().code == ErrorCode::kNotFound)
+      file = Damaged("the manifest names it, and it is missing", self->Path(SegmentFile::kLog));
+    done(std::unexpected(self->ChunkFailed(number, std::move(file).error())));
+  };
+  OpenFile(files, SegmentFile::kLog, std::move(read));
+}
+
+void Segment::ReadChunkFrom(const std::shared_ptr<File>& file, std::size_t number,
+                            std::int64_t next_offset, Done<Slice> done) {
   const Chunk chunk = chunks_[number];
-  const std::string path = Path(SegmentFile::kLog);
-  auto verify = [self = shared_from_this(), chunk, number, next_offset, path,
+  auto verify = [self = shared_from_this(), file, chunk, number, next_offset, repairs = repairs_,
                  done = std::move(done)](Result<Slice> read) mutable {
     const Density density = self->sparse_ ? Density::kSparse : Density::kDense;
     const Status status = read ? VerifyChunk(chunk, next_offset, density, read->bytes()) : Status{};
-    if (!status)
-      read = Damaged(status.error().text + " at position " + std::to_string(chunk.position), path);
-    if (!read && self->IsDamageOfLog(read.error()))
-      self->NoteDamage(read.error()).chunks.insert(number);
+    if (!status && repairs != self->repairs_)
+      return self->ReadChunkFrom(file, number, next_offset, std::move(done));
+    if (!status) {
+      read = Damaged(status.error().text + " at position " + std::to_string(chunk.position),
+                     self->Path(SegmentFile::kLog));
+    }
+    if (!read) return done(std::unexpected(self->ChunkFailed(number, std::move(read).error())));
     done(std::move(read));
   };
-  auto read = [chunk, path, verify = std::move(verify)](auto file) mutable {
-    if (!file) {
-      return verify(file.error().code == ErrorCode::kNotFound
-                        ? Result<Slice>(Damaged("the manifest names it, and it is missing", path))
-                        : Result<Slice>(std::unexpected(file.error())));
-    }
-    auto held = *file;
-    held->Read(chunk.position, chunk.length,
-               [held, verify = std::move(verify)](Result<Slice> bytes) mutable {
-                 verify(std::move(bytes));
-               });
-  };
-  OpenFile(files, SegmentFile::kLog, std::move(read));
+  file->Read(chunk.position, chunk.length, std::move(verify));
+}
+
+Error Segment::ChunkFailed(std::size_t number, Error error) {
+  if (IsDamageOfLog(error)) NoteDamage(error).chunks.insert(number);
+  return error;
 }
 
 void Segment::Appended(const Slices& batches, std::shared_ptr<File> file) {

@@ -78,8 +78,10 @@ class Segment : public std::enable_shared_from_this<Segment> {
   // Null: none is known.
   SegmentDamage* damage() { return damage_.get(); }
   SegmentDamage& NoteDamage(const Error& error);
-  // If nothing is left of it.
+  // Counts a repair, and forgets the damage if nothing is left of it.
   void ForgetRepaired();
+  // A read that meets damage is done again if this has grown meanwhile: its bytes may be old.
+  std::uint32_t repairs() const { return repairs_; }
   // Replaced by a compaction; it ended at that offset.
   const std::optional<std::int64_t>& replaced_end() const { return replaced_end_; }
   void SetReplaced(std::int64_t end_offset) { replaced_end_ = end_offset; }
@@ -122,6 +124,9 @@ class Segment : public std::enable_shared_from_this<Segment> {
   // That of a segment which has left the log is not the log's, and becomes kUnavailable.
   bool IsDamageOfLog(Error& error) const;
   void OpenFile(OpenFiles& files, SegmentFile file, Done<std::shared_ptr<File>> done);
+  void ReadChunkFrom(const std::shared_ptr<File>& file, std::size_t number,
+                     std::int64_t next_offset, Done<Slice> done);
+  Error ChunkFailed(std::size_t number, Error error);
   void WriteSideFile(OpenFiles& files, SegmentFile file, Done<void> done);
   void SideFileWritten(SegmentFile file, const Slice& bytes, std::shared_ptr<File> opened);
 
@@ -138,6 +143,7 @@ class Segment : public std::enable_shared_from_this<Segment> {
   std::shared_ptr<File> log_unsynced_, sums_unsynced_;
   bool indexes_unsynced_ = false;
   std::uint32_t compaction_ = 0;
+  std::uint32_t repairs_ = 0;
   bool sparse_ = false;
   bool has_final_names_ = true;
   std::optional<std::int64_t> replaced_end_;

@@ -48,7 +48,7 @@ class LogWorld {
     loop_.reset();
   }
   void Start() {
-    loop_ = std::make_unique<SimLoop>(scheduler_);
+    loop_ = std::make_unique<SimLoop>(scheduler_, loop_options_);
     files_ = std::make_unique<FakeFiles>(disk_, *loop_);
     open_files_ = std::make_unique<OpenFiles>(*loop_, *files_, 8);
     cache_ = std::make_unique<TailCache>(cache_bytes);
@@ -70,6 +70,7 @@ class LogWorld {
   FakeDisk& disk() { return disk_; }
   SimScheduler& scheduler() { return scheduler_; }
   SimLoop& loop() { return *loop_; }
+  SimLoopOptions& loop_options() { return loop_options_; }  // of the next start
   FakeFiles& files() { return *files_; }
   OpenFiles& open_files() { return *open_files_; }
   SeededRng& rng() { return rng_; }
@@ -165,6 +166,7 @@ class LogWorld {
   LogOptions options_;
   Manifest manifest_;
   std::vector<LoggedBatch> journal_;
+  SimLoopOptions loop_options_;
   std::unique_ptr<SimLoop> loop_;
   std::unique_ptr<FakeFiles> files_;
   std::unique_ptr<OpenFiles> open_files_;

@@ -181,6 +181,23 @@ TEST_F(Replicas, AReaderFindsDamageToo) {
   own.ExpectSame();
 }
 
+TEST_F(Replicas, AScanThatARepairOvertakesFindsNoDamage) {
+  Fill(100);
+  own.loop_options().background_delay_max = std::chrono::seconds(1);  // where a scan checks sums
+  own.Restart();
+  const OffsetRange all{0, own.log().end_offset()};
+  const std::uint64_t sound = Digest(own, all).value();
+  ASSERT_TRUE(own.disk().Corrupt(PathOf(0, SegmentFile::kLog), 2000));
+  ASSERT_FALSE(Scrub(own));
+  const auto overtaken = own.Wait<std::uint64_t>([&](auto done) {
+    DigestBatches(own.log(), all, nullptr, std::move(done));
+    own.scheduler().RunFor(std::chrono::milliseconds(50));  // it has read the damaged bytes
+    EXPECT_TRUE(RepairOnce());
+  });
+  EXPECT_EQ(overtaken.value_or(0), sound);
+  EXPECT_FALSE(FindDamage(own.log()));
+}
+
 TEST_F(Replicas, IndexesAndLoadedSumsAreMadeAgainWithoutAPeer) {
   Fill(100);
   const std::string index = own.disk().ReadAll(PathOf(0, SegmentFile::kIndex)).value();
