@@ -161,7 +161,7 @@ class InterruptedCopy(CatchUpTest):
             mark = max(sent() + size / 50, number * size / (self.INTERRUPTIONS + 2))
             wait_for(lambda m=mark: sent() > m, PATIENCE, "the copy goes on")
             victim = next(victims)
-            self.assertTrue(any(self.cluster.status(leader)["moves"] for leader in (0, 1)), "the copy is over too soon")
+            self.assertLess(self.stored(self.RECEIVER), size, "the copy is over too soon")
             counters.note(victim)
             os.kill(self.cluster.pid(victim), signal.SIGKILL)
             wait_for(lambda v=victim: self.cluster.exit_code(v) is not None, PATIENCE, "it has ended")
