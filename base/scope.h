@@ -21,7 +21,7 @@ namespace kronika {
 class Scope final : public Loop, private Lifetime {
  public:
   explicit Scope(Loop& loop);
-  // A scope inside `outer`; no copy.
+  // NOLINTNEXTLINE(google-explicit-constructor): makes a scope inside `outer`, and no copy
   explicit Scope(Scope& outer) : Scope(static_cast<Loop&>(outer)) {}
   ~Scope() override { End(); }
 
