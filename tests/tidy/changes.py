@@ -6,7 +6,7 @@ clang-tidy takes seconds a file. When the layer `lint` nears its budget, move SI
 import re
 import subprocess
 
-SINCE = "f19c9006"
+SINCE = "7de98cb1"
 HUNK = re.compile(r"@@ \S+ \+(\d+)(?:,(\d+))? @@")
 
 
