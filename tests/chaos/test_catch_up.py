@@ -4,6 +4,7 @@ is interrupted ten times goes on where it was, while health, the status, the met
 The long form has the usual journal, a minute away for each broker under 45 MB/s, and a copy of 5 GiB.
 """
 
+import contextlib
 import itertools
 import json
 import os
@@ -117,7 +118,9 @@ class InterruptedCopy(CatchUpTest):
     INTERRUPTIONS, RECEIVER = 10, 2
 
     def stored(self, broker, partition="*"):
-        return sum(path.stat().st_size for path in (self.cluster.data(broker) / "topics").glob(f"copied-{partition}/*.log"))
+        while True:
+            with contextlib.suppress(FileNotFoundError):  # a staged folder got its final name meanwhile
+                return sum(path.stat().st_size for path in (self.cluster.data(broker) / "topics").glob(f"copied-{partition}/*.log"))
 
     def fill(self):
         self.cluster.command("topic", "create", "copied", "-p", str(self.PARTITIONS), "-r", "2",
