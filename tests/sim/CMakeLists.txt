@@ -31,7 +31,7 @@ if(KRONIKA_TEST_BUILD)
   add_test(NAME sim_recovery_repeatable
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} recovery 1 4)
   foreach(bug admitted-copies-unread generations-mix held-peer-forgotten hold-forgotten install-of-any-history old-members-go-on
-      survivors-never-doubted term-identity-unread)
+      survivors-never-doubted term-identity-unread terms-not-kept)
     add_test(NAME sim_recovery_${bug} COMMAND kronika-sim recovery --seeds 1..200 --bug ${bug})
     set_tests_properties(sim_recovery_${bug} PROPERTIES PASS_REGULAR_EXPRESSION "found by seed" LABELS sim)
   endforeach()

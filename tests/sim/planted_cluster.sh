@@ -44,4 +44,5 @@ log-start-ignored=4
 any-clock-deletes=3
 leaders-cleaned-to-taken=15
 partial-below-horizon=15
+moved-segments-not-synced=5
 END
