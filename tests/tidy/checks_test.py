@@ -68,7 +68,8 @@ class Secrecy(TreeTest):
         self.assert_one(self.problems(secrecy, broker__a_cc='log.Debug("got {}", a.Reveal());'), "a secret in a log line")
 
     def test_equality_is_openssls(self):
-        self.assert_one(self.problems(secrecy, base__crypto__secret_cc="bool Secret::operator==(X o) { return a == o.a; }"), "CRYPTO_memcmp")
+        code = "bool Secret::operator==(X o) { return a == o.a; }"
+        self.assert_one(self.problems(secrecy, base__crypto__secret_cc=code), "CRYPTO_memcmp")
 
 
 class Arrows(TreeTest):
