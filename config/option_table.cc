@@ -229,6 +229,15 @@ constexpr OptionDefinition kTable[] = {
     {"peer_listener", "address", "127.0.0.1:9192", "HOST:PORT",
      "Where other brokers are listened for; 0.0.0.0:9192 if they are on other hosts.",
      [](Options& o, std::string_view text) { return SetAddress(o.peer_listener, text); }},
+    {"peer_transport", "choice", "sockets", "sockets, accept_grpc, grpc",
+     "How other brokers are dialled. grpc passes proxies that route HTTP/2, and costs more. A "
+     "running cluster goes through accept_grpc, with a rolling restart for each step.",
+     [](Options& o, std::string_view text) {
+       return SetChoice(o.peer_transport, text,
+                        {{"sockets", PeerTransport::kSockets},
+                         {"accept_grpc", PeerTransport::kAcceptGrpc},
+                         {"grpc", PeerTransport::kGrpc}});
+     }},
     {"admin_listener", "address", "127.0.0.1:9644", "HOST:PORT",
      "Where /livez, /readyz, /metrics, /v1/status and /console/ are.",
      [](Options& o, std::string_view text) { return SetAddress(o.admin_listener, text); }},
@@ -404,7 +413,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 45);
+static_assert(std::size(kTable) == 46);
 
 struct ByteUnit {
   std::string_view name;

@@ -35,6 +35,7 @@ enum class LogFormat : std::uint8_t { kText, kJson };
 enum class ConsoleMode : std::uint8_t { kLocal, kOpen, kOff };
 // In the order in which a running cluster goes through them.
 enum class PeerTls : std::uint8_t { kOff, kAccept, kDial, kRequire };
+enum class PeerTransport : std::uint8_t { kSockets, kAcceptGrpc, kGrpc };
 enum class AdminLogin : std::uint8_t { kAuto, kRequired };
 
 struct Peer {
@@ -51,6 +52,7 @@ struct Options {
   std::vector<metadata::Listener>
       advertised_listeners;  // what clients are told; complete after Load()
   HostPort peer_listener;
+  PeerTransport peer_transport = PeerTransport::kSockets;
   HostPort admin_listener;
   ConsoleMode console = ConsoleMode::kLocal;
   std::vector<std::string> console_hosts;

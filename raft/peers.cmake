@@ -12,7 +12,7 @@ kronika_wraps_uninstrumented(kronika_grpc_streams)
 
 kronika_library(kronika_peer_transport
   SOURCES peers/peer_transport.cc peers/callers.cc peers/listener.cc peers/socket.cc peers/socket_peer_stream.cc
-  peers/transport_tls.cc peers/peer_tls.cc peers/peer_name.cc peers/next_step.cc
+  peers/transport_tls.cc peers/peer_tls.cc peers/peer_name.cc peers/next_step.cc peers/tls_relay.cc peers/grpc_connections.cc
   DEPS kronika_raft kronika_asio_loop)
 # Not its flags: with them no precompiled header would be taken.
 target_link_libraries(kronika_peer_transport PRIVATE $<LINK_ONLY:kronika_grpc_streams>)

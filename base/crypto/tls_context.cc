@@ -7,6 +7,7 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <span>
 
 #include "base/check.h"
 #include "base/crypto/openssl.h"
@@ -34,6 +35,8 @@ constexpr auto kCiphersOfTls13 =
 constexpr auto kGroups = "X25519:P-256:P-384:P-521";
 // The names of more authorities may not fit into a handshake message.
 constexpr std::size_t kNamedAuthoritiesMax = 32;
+// A list of ALPN: each name behind its length.
+constexpr unsigned char kHttp2[] = {2, 'h', '2'};
 
 std::unexpected<Error> Refuse(const std::string& name, std::string why) {
   ERR_clear_error();
@@ -116,6 +119,18 @@ Status ExpectHost(SSL* ssl, const TlsRole& role) {
   return Refuse("TLS", fmt::format("'{}' is no host that a certificate could name", role.host));
 }
 
+// A session that takes HTTP/2 has app data. Any other offer is passed over, not refused.
+int ChooseProtocol(SSL* ssl, const unsigned char** chosen, unsigned char* chosen_bytes,
+                   const unsigned char* offered, unsigned offered_bytes, void* /*unused*/) {
+  unsigned char* match = nullptr;
+  if (SSL_get_app_data(ssl) == nullptr ||
+      SSL_select_next_proto(&match, chosen_bytes, kHttp2, sizeof kHttp2, offered, offered_bytes) !=
+          OPENSSL_NPN_NEGOTIATED)
+    return SSL_TLSEXT_ERR_NOACK;
+  *chosen = match;
+  return SSL_TLSEXT_ERR_OK;
+}
+
 }  // namespace
 
 Result<TlsPem> ReadTlsFiles(const TlsFiles& files) {
@@ -134,6 +149,13 @@ std::optional<Certificate> TlsSession::PeerCertificate() const {
   const X509* const certificate = SSL_get0_peer_certificate(get());
   if (certificate == nullptr || SSL_get_verify_result(get()) != X509_V_OK) return std::nullopt;
   return DescribeCertificate(*certificate);
+}
+
+bool TlsSession::ChoseHttp2() const {
+  const unsigned char* name = nullptr;
+  unsigned bytes = 0;
+  SSL_get0_alpn_selected(get(), &name, &bytes);
+  return std::ranges::equal(std::span(name, bytes), std::span(kHttp2).subspan(1));
 }
 
 std::string TlsSession::Failure() const {
@@ -190,6 +212,7 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::Make(const TlsPem& pem,
   }
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_max_cert_list(context, kChainBytesMax);
+  SSL_CTX_set_alpn_select_cb(context, &ChooseProtocol, nullptr);
   if (!pem.certificate.empty() || !pem.key.empty()) KRONIKA_TRY(out->UsePair(pem, names));
   if (!pem.authority.empty()) KRONIKA_TRY(out->Trust(pem.authority, names.authority));
   if (pem.system_authorities && SSL_CTX_set_default_verify_paths(context) != 1)
@@ -304,8 +327,11 @@ Result<TlsSession> TlsContext::NewSession(const TlsRole& role) const {
   if (role.dials) {
     SSL_set_connect_state(session.get());
     KRONIKA_TRY(ExpectHost(session.get(), role));
+    if (role.http2 && SSL_set_alpn_protos(session.get(), kHttp2, sizeof kHttp2) != 0)
+      return Refuse("OpenSSL", TakeError());
   } else {
     SSL_set_accept_state(session.get());
+    if (role.http2) SSL_set_app_data(session.get(), session.get());
     if (role.client_auth == ClientAuth::kNone) verify = SSL_VERIFY_NONE;
     if (role.client_auth == ClientAuth::kRequired) verify |= SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
   }

@@ -50,6 +50,7 @@ struct TlsRole {
   // An end that dials always demands a certificate of a trusted authority.
   std::string host = {};   // name or IP address; a name is sent as SNI
   bool check_host = true;  // the certificate must name `host`
+  bool http2 = false;      // by ALPN (RFC 7301): an end that dials offers it, the other takes it
 };
 
 class TlsSession {
@@ -63,6 +64,8 @@ class TlsSession {
 
   // After the handshake: the other end's verified certificate, if it showed one.
   std::optional<Certificate> PeerCertificate() const;
+  // After the handshake: whether both ends agreed on HTTP/2.
+  bool ChoseHttp2() const;
   // Why an SSL_* call has just failed on this thread, for people. Empties OpenSSL's error queue.
   std::string Failure() const;
 

@@ -233,14 +233,20 @@ Status Daemon::OpenPeers() {
       {.listen_address = options_.peer_listener.Describe(),
        .self = options_.node_id,
        .writers = Writers(),
-       .tls = PeerTlsOptionsOf(options_, identity.cluster)},
+       .tls = PeerTlsOptionsOf(options_, identity.cluster),
+       .choice = TransportChoiceOf(options_.peer_transport),
+       .may_hold_older_brokers =
+           [this] {
+             const metadata::ImagePtr image = broker_->Image();
+             return !image || image->format_version <= 1;
+           }},
       {.hello = [this] { return broker_->Hello(); },
        .check = [this](const raft::PeerHello& peer) { return broker_->CheckHello(peer); },
        .refused = [this](BrokerId by, const raft::Refusal& why) { broker_->OnRefused(by, why); }});
   if (!transport) return std::unexpected(std::move(transport).error());
   transport_ = std::move(*transport);
   if (const TlsReloader* files = transport_->tls_files()) server_->ReportOn(*files);
-  server_->AlsoCollect([this](auto& out) { CollectPeerTls(out, transport_->TlsState()); });
+  server_->AlsoCollect([this](auto& out) { CollectPeerTransport(out, *transport_); });
   for (const auto& known : PeerAddressesOf(options_, identity))
     transport_->SetPeerAddress(known.broker, known.address.Describe(), known.from);
   if (const auto why = WhyOutOfReach(options_, identity)) log_->Warn("{}", *why);

@@ -18,6 +18,8 @@ constexpr MetricFamily kPlain{"kronika_peer_plain_connections", MetricType::kGau
                               "Connections with other brokers that have no TLS."};
 constexpr MetricFamily kRefused{"kronika_peer_callers_refused_total", MetricType::kCounter,
                                 "Callers at the peer port that were refused before their hello."};
+constexpr MetricFamily kGrpc{"kronika_peer_grpc_connections", MetricType::kGauge,
+                             "Connections with other brokers that gRPC carries."};
 
 raft::PeerTlsStep StepOf(config::PeerTls value) {
   switch (value) {
@@ -43,11 +45,25 @@ raft::PeerTlsOptions PeerTlsOptionsOf(const config::Options& options, const Uuid
           .cluster = cluster.ToString()};
 }
 
-void CollectPeerTls(broker::admin::MetricsText& out, const raft::PeerTlsState& state) {
+raft::TransportChoice TransportChoiceOf(config::PeerTransport value) {
+  switch (value) {
+    case config::PeerTransport::kSockets:
+      return raft::TransportChoice::kSockets;
+    case config::PeerTransport::kAcceptGrpc:
+      return raft::TransportChoice::kAcceptGrpc;
+    case config::PeerTransport::kGrpc:
+      return raft::TransportChoice::kGrpc;
+  }
+  std::unreachable();
+}
+
+void CollectPeerTransport(broker::admin::MetricsText& out, const raft::PeerTransport& transport) {
+  const raft::PeerTlsState state = transport.TlsState();
   out.Single(kStep, std::to_underlying(state.step));
   out.Single(kSafe, state.next_step_safe ? 1 : 0);
   out.Single(kPlain, static_cast<double>(state.plain_connections));
   out.Single(kRefused, static_cast<double>(state.callers_refused));
+  out.Single(kGrpc, static_cast<double>(transport.GrpcLanes()));
 }
 
 }  // namespace kronika::cmd

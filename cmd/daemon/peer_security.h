@@ -1,15 +1,16 @@
-// TLS between brokers as the daemon needs it: from the node file, and to the metrics.
+// Transport and TLS between brokers as the daemon needs them: from the node file, and to the metrics.
 //
 // Pure; the broker's loop.
 #pragma once
 
 #include "broker/model/metrics.h"
 #include "config/options.h"
-#include "raft/peers/peer_tls_options.h"
+#include "raft/peers/peer_transport.h"
 
 namespace kronika::cmd {
 
 raft::PeerTlsOptions PeerTlsOptionsOf(const config::Options& options, const Uuid& cluster);
-void CollectPeerTls(broker::admin::MetricsText& out, const raft::PeerTlsState& state);
+raft::TransportChoice TransportChoiceOf(config::PeerTransport value);
+void CollectPeerTransport(broker::admin::MetricsText& out, const raft::PeerTransport& transport);
 
 }  // namespace kronika::cmd

@@ -95,11 +95,18 @@ void Callers::HandOn(std::uint64_t number) {
                   "it speaks no TLS, and peer_tls is 'require' here; a broker needs 'dial' or "
                   "'require' to call this one");
   }
-  (first == kHttpBegins ? takers_.grpc : takers_.socket)({.socket = std::move(caller.connected)});
+  if (first == kHttpBegins) return HandToGrpc(caller.host, {.socket = std::move(caller.connected)});
+  takers_.socket({.socket = std::move(caller.connected)});
+}
+
+void Callers::HandToGrpc(const std::string& host, PeerConnection connected) {
+  if (const Status taken = takers_.grpc(std::move(connected)); !taken)
+    Refuse(grpc_refusals_, host, taken.error().text);
 }
 
 void Callers::OnHandshake(std::uint64_t number, Result<PeerConnection> made) {
   const auto found = callers_.extract(number);
+  if (made && made->session.ChoseHttp2()) return HandToGrpc(found.mapped().host, std::move(*made));
   if (made) return takers_.socket(std::move(*made));
   Refuse(handshakes_told_, found.mapped().host, "TLS: " + made.error().text);
 }

@@ -1,6 +1,6 @@
 // Callers: who connects to the port for brokers, sorted by how they speak. On the loop.
 //
-// 1. The first byte decides, and is left where it is. Whoever has said nothing, or not ended its
+// 1. The first byte decides, and is left where it is; within TLS, ALPN does. Whoever has said nothing, or not ended its
 //    handshake, after kCallerPatience is hung up on.
 // 2. A stranger, as a client of Kafka at the wrong port, is told of in the log.
 // 3. At PeerTlsStep::kRequire nobody is handed on without TLS.
@@ -29,8 +29,9 @@ class Callers {
  public:
   using Taker = std::function<void(PeerConnection)>;
   struct Takers {
-    Taker socket;  // today's brokers
-    Taker grpc;    // those of earlier releases
+    Taker socket;
+    // The error says why the caller was not taken.
+    std::function<Status(PeerConnection)> grpc;
   };
   // kAlreadyExists if the address is in use, kInvalidArgument if it is not of this machine.
   // `tls` is null, or outlives the callers.
@@ -55,6 +56,7 @@ class Callers {
   void OnConnected(Descriptor connected);
   void OnFirstByte(std::uint64_t number);
   void HandOn(std::uint64_t number);
+  void HandToGrpc(const std::string& host, PeerConnection connected);
   void MakeRoom();
   void OnHandshake(std::uint64_t number, Result<PeerConnection> made);
   void Refuse(Rarely& told, const std::string& host, std::string_view why);
@@ -72,6 +74,7 @@ class Callers {
   Rarely steps_told_;
   Rarely handshakes_told_;
   Rarely crowds_told_;
+  Rarely grpc_refusals_;
   Scope scope_{loop_};
   std::unique_ptr<PeerListener> listener_;  // last, so that its thread ends first
 };

@@ -145,7 +145,7 @@ void GrpcStream::OnEnded() {
 void DialledStream::Dial(const std::shared_ptr<grpc::Channel>& channel) {
   self_ = shared_from_this();
   stub_ = std::make_unique<grpc::GenericStub>(channel);
-  stub_->PrepareBidiStreamingCall(context_.get(), "/kronika.Peer/Stream", {}, this);
+  stub_->PrepareBidiStreamingCall(context_.get(), kStreamMethod, {}, this);
   AddHold();  // writes start outside of reactions
   StartCall();
   BeginReading();
@@ -153,7 +153,9 @@ void DialledStream::Dial(const std::shared_ptr<grpc::Channel>& channel) {
 
 // The connection goes before anybody hears of the end: gRPC's last one must not go on a thread of
 // its own, which would wait for itself.
-void DialledStream::OnDone(const grpc::Status&) {
+void DialledStream::OnDone(const grpc::Status& status) {
+  constexpr std::size_t kFailureBytesMax = 200;
+  grpc_failure = status.error_message().substr(0, kFailureBytesMax);
   Finished();
   context_.reset();
   stub_.reset();

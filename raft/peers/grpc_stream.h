@@ -1,5 +1,4 @@
-// GrpcStream: a PeerStream with a broker of an earlier release, either side of it. Included by the
-// two gRPC files only.
+// GrpcStream: a PeerStream over gRPC, either side of it. Included by the two gRPC files only.
 //
 // Message on the wire: a frame (frame_bytes.h). The first message is a wire.Hello instead.
 // Thread-safe; what gRPC's threads bring is handed over to the loop, in order. A frame is checked
@@ -20,11 +19,15 @@
 
 namespace kronika::raft {
 
+inline constexpr char kStreamMethod[] = "/kronika.Peer/Stream";
+
 class GrpcStream : public PeerStream, public std::enable_shared_from_this<GrpcStream> {
  public:
   // `told` runs on gRPC's threads.
   GrpcStream(PeerStreamEvents told, std::size_t queue_bytes_max)
-      : told_(std::move(told)), queue_bytes_max_(queue_bytes_max) {}
+      : told_(std::move(told)), queue_bytes_max_(queue_bytes_max) {
+    over_grpc = true;
+  }
 
   bool Send(const Frame& frame) override;
   bool SendHello(const std::string& bytes) override;

@@ -14,6 +14,17 @@
 namespace kronika::raft {
 namespace {
 
+// The kernel watches over the connection itself (socket.h). Pings find a proxy that stands still,
+// and keep those awake that end idle connections.
+constexpr int kPingEveryMs = 5000;
+constexpr int kPingTimeoutMs = 10000;
+constexpr std::pair<const char*, int> kKeepAlive[] = {
+    {GRPC_ARG_KEEPALIVE_TIME_MS, kPingEveryMs},
+    {GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kPingTimeoutMs},
+    {GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0},  // no limit
+    {GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0},
+};
+
 // What gRPC would print beside our own lines says the same in words that nobody here wrote; but not
 // why it ends the process.
 void KeepLastWords(gpr_log_func_args* line) {
@@ -24,8 +35,9 @@ void KeepLastWords(gpr_log_func_args* line) {
 
 class GrpcStreamsImpl final : public GrpcStreams, private grpc::CallbackGenericService {
  public:
-  GrpcStreamsImpl(Loop& loop, PeerStreamEvents events, PeerStreamLimits limits)
+  GrpcStreamsImpl(Loop& loop, PeerStreamEvents events, PeerStreamLimits limits, BrokerId certified)
       : limits_(limits),
+        certified_(certified),
         shared_(std::make_shared<Shared>(loop, std::move(events))),
         told_(MakeTold(shared_)) {}
   ~GrpcStreamsImpl() override;
@@ -34,7 +46,7 @@ class GrpcStreamsImpl final : public GrpcStreams, private grpc::CallbackGenericS
   void Accept(Descriptor connected) override {
     grpc::AddInsecureChannelFromFd(server_.get(), connected.Release());
   }
-  PeerStreamPtr Dial(Descriptor connected) override;
+  PeerStreamPtr Dial(Descriptor connected, const GrpcTarget& target) override;
 
  private:
   // gRPC's threads reach the loop through it, as long as there is one.
@@ -56,6 +68,7 @@ class GrpcStreamsImpl final : public GrpcStreams, private grpc::CallbackGenericS
       grpc::GenericCallbackServerContext* context) override;
 
   const PeerStreamLimits limits_;
+  const BrokerId certified_;
   const std::shared_ptr<Shared> shared_;
   const PeerStreamEvents told_;
   std::unique_ptr<grpc::Server> server_;
@@ -97,6 +110,7 @@ Status GrpcStreamsImpl::Start() {
   grpc::ServerBuilder builder;
   builder.SetMaxReceiveMessageSize(static_cast<int>(limits_.message_bytes_max));
   builder.SetMaxSendMessageSize(static_cast<int>(limits_.message_bytes_max));
+  for (const auto& [name, value] : kKeepAlive) builder.AddChannelArgument(name, value);
   builder.RegisterCallbackGenericService(this);
   server_ = builder.BuildAndStart();
   if (!server_) return Fail(ErrorCode::kIo, "gRPC does not start");
@@ -122,7 +136,10 @@ GrpcStreamsImpl::~GrpcStreamsImpl() {
 
 grpc::ServerGenericBidiReactor* GrpcStreamsImpl::CreateReactor(
     grpc::GenericCallbackServerContext* context) {
+  // The base class answers UNIMPLEMENTED.
+  if (context->method() != kStreamMethod) return CallbackGenericService::CreateReactor(context);
   auto stream = std::make_shared<AcceptedStream>(told_, limits_.queue_bytes_max, context);
+  stream->certified = certified_;
   bool stopping = false;
   {
     std::lock_guard lock(shared_->mutex);
@@ -134,11 +151,16 @@ grpc::ServerGenericBidiReactor* GrpcStreamsImpl::CreateReactor(
   return stream.get();
 }
 
-PeerStreamPtr GrpcStreamsImpl::Dial(Descriptor connected) {
+PeerStreamPtr GrpcStreamsImpl::Dial(Descriptor connected, const GrpcTarget& target) {
   grpc::ChannelArguments arguments;
+  arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, target.authority);
+  if (target.pings) {
+    for (const auto& [name, value] : kKeepAlive) arguments.SetInt(name, value);
+  }
   arguments.SetMaxReceiveMessageSize(static_cast<int>(limits_.message_bytes_max));
   arguments.SetMaxSendMessageSize(static_cast<int>(limits_.message_bytes_max));
   auto stream = std::make_shared<DialledStream>(told_, limits_.queue_bytes_max);
+  stream->certified = certified_;
   {
     std::lock_guard lock(shared_->mutex);
     shared_->streams.insert(stream);
@@ -150,8 +172,9 @@ PeerStreamPtr GrpcStreamsImpl::Dial(Descriptor connected) {
 }  // namespace
 
 Result<std::unique_ptr<GrpcStreams>> GrpcStreams::Start(Loop& loop, PeerStreamEvents events,
-                                                        PeerStreamLimits limits) {
-  auto streams = std::make_unique<GrpcStreamsImpl>(loop, std::move(events), limits);
+                                                        PeerStreamLimits limits,
+                                                        BrokerId certified) {
+  auto streams = std::make_unique<GrpcStreamsImpl>(loop, std::move(events), limits, certified);
   KRONIKA_TRY(streams->Start());
   return streams;
 }

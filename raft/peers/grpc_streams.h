@@ -1,11 +1,11 @@
-// GrpcStreams: streams with brokers of earlier releases, which speak gRPC on their peer port. Made
-// when the first of them is met; a cluster of today's brokers runs no thread of gRPC.
+// GrpcStreams: streams of the service kronika.Peer (proto/peer.proto), dialled and accepted.
 //
 // On the loop. gRPC is given connected sockets: its own listener never accepts again after it once
 // ran out of descriptors.
 #pragma once
 
 #include <memory>
+#include <string>
 
 #include "base/descriptor.h"
 #include "base/loop.h"
@@ -13,16 +13,22 @@
 
 namespace kronika::raft {
 
+struct GrpcTarget {
+  std::string authority;  // host:port, as it was dialled
+  bool pings = true;      // brokers of metadata version 1 hang up on them
+};
+
 class GrpcStreams {
  public:
+  // `certified` is that of all its streams.
   static Result<std::unique_ptr<GrpcStreams>> Start(Loop& loop, PeerStreamEvents events,
-                                                    PeerStreamLimits limits);
+                                                    PeerStreamLimits limits, BrokerId certified);
   // Ends all streams; nothing is told any more.
   virtual ~GrpcStreams() = default;
 
   // Of a peer that called: its stream shows itself by its hello.
   virtual void Accept(Descriptor connected) = 0;
-  virtual PeerStreamPtr Dial(Descriptor connected) = 0;
+  virtual PeerStreamPtr Dial(Descriptor connected, const GrpcTarget& target) = 0;
 };
 
 }  // namespace kronika::raft

@@ -57,7 +57,7 @@ void NextStep::Try(BrokerId peer, const std::string& address) {
   dialler_.Connect(address, kTrialPatience, [this, peer](Result<Descriptor> connected) {
     // A peer that cannot be dialled may still dial this broker.
     if (!connected) return EndTrial(peer, connected.error().text);
-    tls_.Dial(std::move(*connected), peer, kTrialPatience,
+    tls_.Dial(std::move(*connected), {.peer = peer, .timeout = kTrialPatience},
               [this, peer](const Result<PeerConnection>& made) {
                 trials_[peer].passed = made ? std::optional(loop_.Now()) : std::nullopt;
                 EndTrial(peer, made ? "" : made.error().text);

@@ -48,15 +48,19 @@ class PeerStream {
   BrokerId peer = kNoBroker;
   Lane lane = Lane::kLiveness;
   bool dialled = false;
-  bool turned_away = false;         // what still arrives is not looked at
-  bool speaks_http = false;         // a broker of an earlier release answered: gRPC reaches it
+  bool turned_away = false;  // what still arrives is not looked at
+  bool speaks_http = false;  // an HTTP/2 server answered: only gRPC reaches it
+  bool over_grpc = false;
   std::uint64_t boot_epoch = 0;     // of the peer
   std::uint64_t process_nonce = 0;  // of the peer
   std::string address;              // that was dialled
   Instant up_since;
-  std::shared_ptr<const TlsContext> checked_by;  // null: the stream has no TLS
+  std::shared_ptr<const TlsContext> checked_by;  // of a stream on a socket with TLS
   BrokerId certified = kNoBroker;                // whom the other end's certificate names
   std::string tls_failure;                       // why TLS ended the stream
+  std::string grpc_failure;  // why gRPC ended a dialled stream; read after `end`
+
+  bool encrypted() const { return certified != kNoBroker; }
 };
 
 }  // namespace kronika::raft

@@ -50,23 +50,24 @@ bool PeerTls::StillTrusts(const TlsContext& earlier) const {
 }
 
 std::unique_ptr<TlsHandshake> PeerTls::Accept(Descriptor connected, Done<PeerConnection> done) {
-  return Shake(std::move(connected), {.client_auth = ClientAuth::kRequired}, std::move(done));
+  return Shake(std::move(connected), {.client_auth = ClientAuth::kRequired, .http2 = true},
+               std::move(done));
 }
 
-void PeerTls::Dial(Descriptor connected, BrokerId peer, Duration patience,
-                   Done<PeerConnection> done) {
+void PeerTls::Dial(Descriptor connected, Target target, Done<PeerConnection> done) {
   const std::uint64_t number = ++last_number_;
   Dialled& dialled = dialled_[number];
-  dialled.peer = peer;
+  dialled.peer = target.peer;
   dialled.done = std::move(done);
-  dialled.timer = loop_.RunAfter(patience, [this, number] {
+  dialled.timer = loop_.RunAfter(target.timeout, [this, number] {
     EndDial(number, Fail(ErrorCode::kUnavailable, "no answer to the handshake in time"));
   });
-  dialled.handshake = Shake(std::move(connected), {.dials = true, .check_host = false},
-                            [this, number](Result<PeerConnection> made) {
-                              loop_.Cancel(dialled_.at(number).timer);
-                              EndDial(number, std::move(made));
-                            });
+  dialled.handshake =
+      Shake(std::move(connected), {.dials = true, .check_host = false, .http2 = target.http2},
+            [this, number](Result<PeerConnection> made) {
+              loop_.Cancel(dialled_.at(number).timer);
+              EndDial(number, std::move(made));
+            });
 }
 
 void PeerTls::EndDial(std::uint64_t number, Result<PeerConnection> made) {

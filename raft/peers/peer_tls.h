@@ -4,6 +4,7 @@
 //    end that was dialled names the broker that was meant.
 // 2. Files that do not name this broker, or that its own authority does not take, are never used.
 // 3. Handshakes have a thread of their own, so clients' logins cannot hold them up.
+// 4. A caller that offers HTTP/2 gets it; whether gRPC is accepted is decided after the handshake.
 #pragma once
 
 #include <cstdint>
@@ -29,6 +30,12 @@ struct PeerConnection {
 
 class PeerTls {
  public:
+  struct Target {
+    BrokerId peer;
+    Duration timeout;
+    bool http2 = false;  // is offered
+  };
+
   // `replaced` is called when new files are in use. kInvalidArgument.
   static Result<std::unique_ptr<PeerTls>> Open(AsioLoop& loop, Log& log, BrokerId self,
                                                const PeerTlsOptions& options,
@@ -38,7 +45,7 @@ class PeerTls {
   // The caller sets the time limit: destroying the result hangs up.
   std::unique_ptr<TlsHandshake> Accept(Descriptor connected, Done<PeerConnection> done);
   // `done` is not called after this object's end.
-  void Dial(Descriptor connected, BrokerId peer, Duration patience, Done<PeerConnection> done);
+  void Dial(Descriptor connected, Target target, Done<PeerConnection> done);
 
   // False once an authority of `earlier` has left the files.
   bool StillTrusts(const TlsContext& earlier) const;

@@ -1,6 +1,8 @@
 // Who dials whom, whose stream stays, and what comes of it; see peer_transport.h.
 #include "raft/peers/peer_transport.h"
 
+#include <algorithm>
+
 #include "base/planted.h"
 #include "raft/peers/socket_peer_stream.h"
 #include "raft/peers/transport_impl.h"
@@ -17,7 +19,16 @@ constexpr auto kRefusalReadWithin = std::chrono::seconds(1);
 
 std::string WhyUnanswered(const PeerStream& dialled) {
   if (!dialled.tls_failure.empty()) return "TLS: " + dialled.tls_failure;
-  if (dialled.checked_by) return "the broker there takes no stream yet";
+  if (dialled.speaks_http)
+    return "HTTP/2 answers there, as a proxy does: only 'peer_transport: grpc' passes it";
+  if (dialled.over_grpc) {
+    return fmt::format(
+        "whoever answers there takes no stream of gRPC: a broker that starts, one with "
+        "'peer_transport: sockets' or another peer_tls, or a proxy without its broker (gRPC says "
+        "{:?})",
+        dialled.grpc_failure);
+  }
+  if (dialled.encrypted()) return "the broker there takes no stream yet";
   return "whoever answers there takes no stream: a broker that starts, one with 'peer_tls: "
          "require', or no broker";
 }
@@ -35,16 +46,16 @@ Result<std::unique_ptr<PeerTransport>> PeerTransport::Start(AsioLoop& loop, Log&
 }
 
 Status PeerTransportImpl::Listen() {
-  Callers::Taker by_grpc = [this](PeerConnection connected) {
-    if (GrpcStreams* grpc = WithGrpc()) grpc->Accept(std::move(connected.socket));
-  };
-  Callers::Taker by_socket = [this](PeerConnection connected) {
+  if (options_.choice != TransportChoice::kSockets) KRONIKA_TRY(grpc_.Start());
+  const auto by_socket = [this](PeerConnection connected) {
+    if (options_.as_earlier_releases)
+      return IgnoreError(grpc_.Accept(std::move(connected)), "the caller tries again");
     if (next_step_ && connected.session) next_step_->OnHandshake(connected.certified);
     OverSocket(std::move(connected));
   };
   auto callers = Callers::Listen(
       loop_, log_, options_.listen_address, tls_.get(),
-      {.socket = options_.as_earlier_releases ? by_grpc : by_socket, .grpc = by_grpc});
+      {.socket = by_socket, .grpc = std::bind_front(&PeerTransportImpl::AcceptGrpc, this)});
   if (!callers) return std::unexpected(std::move(callers).error());
   callers_ = std::move(*callers);
   return {};
@@ -72,9 +83,8 @@ PeerStreamEvents PeerTransportImpl::MakeEvents() {
 }
 
 PeerTransportImpl::StreamPtr PeerTransportImpl::OverSocket(PeerConnection connected) {
-  const SocketPlace place{loop_.context(), loop_, options_.writers};
   auto stream = std::make_shared<SocketPeerStream>(
-      place, std::move(connected.socket), std::move(connected.session), MakeEvents(), Limits());
+      Place(), std::move(connected.socket), std::move(connected.session), MakeEvents(), Limits());
   stream->certified = connected.certified;
   stream->checked_by = std::move(connected.checked_by);
   streams_.insert(stream);
@@ -82,16 +92,23 @@ PeerTransportImpl::StreamPtr PeerTransportImpl::OverSocket(PeerConnection connec
   return stream;
 }
 
-// Null, and told, if gRPC does not start.
-GrpcStreams* PeerTransportImpl::WithGrpc() {
-  if (grpc_) return grpc_.get();
-  auto started = GrpcStreams::Start(loop_, MakeEvents(), Limits());
-  if (started) {
-    grpc_ = std::move(*started);
-  } else {
-    log_.Error("brokers of earlier releases are not reached: {}", started.error().Describe());
+// No stranger may start gRPC inside a broker that has no use for it.
+Status PeerTransportImpl::AcceptGrpc(PeerConnection connected) {
+  if (options_.choice == TransportChoice::kSockets) {
+    if (!on_frame_) return {};  // nobody knows the cluster yet, and the caller tries again
+    if (!options_.may_hold_older_brokers()) {
+      return Fail(
+          ErrorCode::kUnsupported,
+          "it speaks gRPC, and peer_transport is 'sockets' here; 'accept_grpc' or 'grpc' takes it");
+    }
   }
-  return grpc_.get();
+  if (next_step_ && connected.session) next_step_->OnHandshake(connected.certified);
+  return grpc_.Accept(std::move(connected));
+}
+
+std::size_t PeerTransportImpl::GrpcLanes() const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      lanes_, [](const auto& entry) { return entry.second.up && entry.second.up->over_grpc; }));
 }
 
 bool PeerTransportImpl::Send(BrokerId to, Lane lane, Frame frame) {
@@ -151,16 +168,17 @@ void PeerTransportImpl::Dial(Key key) {
     auto done = std::bind_front(&PeerTransportImpl::OnConnected, this, key, address);
     if (!connected) return done(std::unexpected(std::move(connected).error()));
     if (!DialsTls()) return done(PeerConnection{.socket = std::move(*connected)});
-    tls_->Dial(std::move(*connected), key.first, kDialPatience, std::move(done));
+    tls_->Dial(std::move(*connected),
+               {.peer = key.first, .timeout = kDialPatience, .http2 = DialsGrpc()},
+               std::move(done));
   });
 }
 
-PeerTransportImpl::StreamPtr PeerTransportImpl::OverConnected(LaneState& lane,
-                                                              PeerConnection connected) {
-  if (!std::exchange(lane.by_grpc, false) && !options_.as_earlier_releases)
-    return OverSocket(std::move(connected));
-  GrpcStreams* grpc = WithGrpc();
-  return grpc ? grpc->Dial(std::move(connected.socket)) : nullptr;
+Result<PeerStreamPtr> PeerTransportImpl::OverConnected(LaneState& lane, const std::string& address,
+                                                       PeerConnection connected) {
+  const bool older = std::exchange(lane.by_grpc, false) || options_.as_earlier_releases;
+  if (!older && !DialsGrpc()) return OverSocket(std::move(connected));
+  return grpc_.Dial(std::move(connected), {.authority = address, .pings = !older});
 }
 
 void PeerTransportImpl::OnConnected(Key key, const std::string& address,
@@ -168,12 +186,13 @@ void PeerTransportImpl::OnConnected(Key key, const std::string& address,
   LaneState& lane = lanes_[key];
   lane.connecting = false;
   if (lane.up) return;  // it was dialled meanwhile
-  if (!connected) {
-    DialFailed(key, address, connected.error().text);
+  const Result<StreamPtr> made = connected ? OverConnected(lane, address, std::move(*connected))
+                                           : std::unexpected(connected.error());
+  if (!made) {
+    DialFailed(key, address, made.error().text);
     return DialAgain(key);
   }
-  const StreamPtr stream = OverConnected(lane, std::move(*connected));
-  if (!stream) return DialAgain(key);
+  const StreamPtr& stream = *made;
   stream->peer = key.first;
   stream->lane = key.second;
   stream->dialled = true;
@@ -370,7 +389,9 @@ void PeerTransportImpl::OnEnd(const StreamPtr& stream) {
     TakeDown(lane);
     if (on_peer_) on_peer_({.peer = key.first, .lane = key.second, .up = false});
   }
-  if (lane.dialling == stream && stream->speaks_http && !DialsTls()) return DialByGrpc(key);
+  if (lane.dialling == stream && stream->speaks_http && !DialsTls() &&
+      options_.may_hold_older_brokers())
+    return DialByGrpc(key);
   if (lane.dialling == stream) GiveUp(stream, WhyUnanswered(*stream));
   DialAgain(key);
 }

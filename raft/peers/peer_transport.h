@@ -1,5 +1,5 @@
 // PeerTransport: the real Transport: three connections per pair of brokers, each one stream, on the
-// broker's own loop. With brokers of earlier releases the streams are gRPC's (grpc_streams.h).
+// broker's own loop or through gRPC (transport_choice.h).
 //
 // 1. A stream carries nothing before both sides accepted the other's hello (cluster, broker,
 //    directory UUID, boot epoch, process nonce: D-8); a refusal says why and is logged once per
@@ -24,6 +24,7 @@
 #include "base/log.h"
 #include "base/runtime/asio_loop.h"
 #include "raft/peers/peer_tls_options.h"
+#include "raft/peers/transport_choice.h"
 #include "raft/wire/peer_contact.h"
 #include "raft/wire/peer_hello.h"
 #include "raft/wire/transport.h"
@@ -44,6 +45,9 @@ struct PeerTransportOptions {
   WorkerPool* writers = nullptr;                       // of large frames; none: the loop itself
   bool as_earlier_releases = false;                    // speaks gRPC alone; for tests
   PeerTlsOptions tls = {};
+  TransportChoice choice = TransportChoice::kSockets;
+  // Whether the cluster may still hold a broker that speaks gRPC alone.
+  std::function<bool()> may_hold_older_brokers = [] { return false; };
 };
 
 class PeerTransport : public Transport {
@@ -57,6 +61,8 @@ class PeerTransport : public Transport {
   virtual void SetPeerAddress(BrokerId peer, std::string address,
                               AddressFrom from = AddressFrom::kCluster) = 0;
   virtual PeerTlsState TlsState() const = 0;
+  // How many lanes gRPC carries.
+  virtual std::size_t GrpcLanes() const = 0;
   // Null without TLS.
   virtual const TlsReloader* tls_files() const = 0;
 };

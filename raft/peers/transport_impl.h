@@ -7,7 +7,7 @@
 #include "base/rarely.h"
 #include "base/scope.h"
 #include "raft/peers/callers.h"
-#include "raft/peers/grpc_streams.h"
+#include "raft/peers/grpc_connections.h"
 #include "raft/peers/next_step.h"
 #include "raft/peers/peer_transport.h"
 #include "raft/peers/socket.h"
@@ -29,6 +29,7 @@ class PeerTransportImpl final : public PeerTransport {
   PeerReach Reach(BrokerId peer) const override;
   void Forget(BrokerId peer) override { contacts_[peer] = {}; }
   PeerTlsState TlsState() const override;
+  std::size_t GrpcLanes() const override;
   const TlsReloader* tls_files() const override { return tls_ ? &tls_->files() : nullptr; }
 
  private:
@@ -50,8 +51,11 @@ class PeerTransportImpl final : public PeerTransport {
   PeerStreamEvents MakeEvents();
   PeerStreamLimits Limits() const { return {options_.message_bytes_max, options_.queue_bytes_max}; }
   StreamPtr OverSocket(PeerConnection connected);
-  StreamPtr OverConnected(LaneState& lane, PeerConnection connected);
-  GrpcStreams* WithGrpc();
+  Result<StreamPtr> OverConnected(LaneState& lane, const std::string& address,
+                                  PeerConnection connected);
+  Status AcceptGrpc(PeerConnection connected);
+  bool DialsGrpc() const { return options_.choice == TransportChoice::kGrpc; }
+  SocketPlace Place() const { return {loop_.context(), loop_, options_.writers}; }
   void OnFrame(const StreamPtr& stream, Result<Frame> frame);
   void OnHello(const StreamPtr& stream, Slice message);
   void OnOwnHello(const StreamPtr& stream, Lane lane);
@@ -88,7 +92,7 @@ class PeerTransportImpl final : public PeerTransport {
 
   std::set<StreamPtr> streams_;  // on sockets of the loop, until their end
   Scope scope_{loop_};
-  std::unique_ptr<GrpcStreams> grpc_;
+  GrpcConnections grpc_{Place(), MakeEvents(), Limits()};
   std::unique_ptr<PeerTls> tls_;         // null at kOff
   std::unique_ptr<NextStep> next_step_;  // null at kOff and kRequire
   Dialler dialler_{loop_};

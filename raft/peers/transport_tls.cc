@@ -22,7 +22,7 @@ Status PeerTransportImpl::OpenTls() {
 
 // A stream lives for months: without this, a key that was stolen would outlast its authority.
 void PeerTransportImpl::CloseDistrusted() {
-  std::size_t closed = 0;
+  std::size_t closed = grpc_.CloseDistrusted(*tls_);
   for (const StreamPtr& stream : streams_) {
     if (!stream->checked_by || tls_->StillTrusts(*stream->checked_by)) continue;
     stream->Close();
@@ -33,7 +33,7 @@ void PeerTransportImpl::CloseDistrusted() {
 }
 
 bool PeerTransportImpl::MatchesCertificate(const PeerStream& stream, const PeerHello& hello) const {
-  if (!stream.checked_by) return options_.tls.step != PeerTlsStep::kRequire;
+  if (!stream.encrypted()) return options_.tls.step != PeerTlsStep::kRequire;
   if (KRONIKA_PLANTED("hello-not-held-to-certificate")) return true;
   return hello.broker == stream.certified && hello.cluster_id == options_.tls.cluster;
 }
@@ -45,7 +45,7 @@ std::vector<PeerLanes> PeerTransportImpl::LanesByPeer() const {
     for (Lane lane : {Lane::kLiveness, Lane::kData, Lane::kCatchUp}) {
       const auto found = lanes_.find({peer, lane});
       if (found == lanes_.end() || !found->second.up) continue;
-      ++(found->second.up->checked_by ? lanes.encrypted : lanes.plain);
+      ++(found->second.up->encrypted() ? lanes.encrypted : lanes.plain);
     }
     if (contact.known() || lanes.plain + lanes.encrypted > 0) out.push_back(std::move(lanes));
   }

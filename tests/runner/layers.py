@@ -21,6 +21,7 @@ class Layer:
     cases: str = "*"  # GoogleTest's filter
     program: str = ""  # preset with a sanitizer, whose kronika the tests run in place of the release's
     workers: int = 0  # of each broker whose test says nothing of it; 0: the default
+    peers: str = ""  # what brokers speak with each other in place of sockets: "grpc" or "grpc+tls"
 
 
 # What the short form runs under AddressSanitizer and UBSan: the code that reads bytes from disks and networks.
@@ -50,6 +51,8 @@ LAYERS = (
     Layer("clients", "^clients$", long_budget_seconds=3600, jobs=4, forms=("long",)),
     Layer("chaos", "^chaos$", short_budget_seconds=350, jobs=7, forms=("short",)),
     Layer("chaos", "^chaos$", long_budget_seconds=7200, jobs=4, forms=("long",)),
+    Layer("grpc", "^chaos$", long_budget_seconds=600, jobs=7, forms=("long",), peers="grpc"),
+    Layer("grpc_tls", "^chaos$", long_budget_seconds=600, jobs=7, forms=("long",), peers="grpc+tls"),
     Layer("asan_brokers", "^clients$", tests="^clients_tls$", short_budget_seconds=20, forms=("short",), program="asan_short"),
     Layer("asan_brokers", REAL_BROKERS, long_budget_seconds=2400, jobs=5, forms=("long",), program="asan"),
     Layer("tsan_brokers", REAL_BROKERS, long_budget_seconds=2400, jobs=5, forms=("long",), program="tsan", workers=1),

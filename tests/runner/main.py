@@ -18,6 +18,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent))
 import layers  # noqa: E402
 import sanitizers  # noqa: E402
 import tally  # noqa: E402
+import transports  # noqa: E402
 
 ROOT = Path(__file__).resolve().parents[2]
 # What tests/fetch.sh got, for the tests that look for it in their environment.
@@ -93,8 +94,9 @@ class Run:
         return self.step(f"build {tree}", command, budget, self.results / f"build-{tree}.log")
 
     def counts(self, layer):
-        """The form whose counts and cases the layer runs: sanitized brokers are too slow for the long one."""
-        return "short" if layer.program else self.form
+        """The form whose counts and cases the layer runs: sanitized brokers are too slow for the long one, and another transport
+        needs each kind of fault but not its repetitions."""
+        return "short" if layer.program or layer.peers else self.form
 
     def selection(self, layer):
         arguments = ["-L", layer.label]
@@ -139,6 +141,8 @@ class Run:
         environment |= dict(os.environ, GTEST_OUTPUT=f"xml:{folder}/", GTEST_FILTER=layer.cases, KRONIKA_TEST_FORM=self.counts(layer))
         if layer.program:
             environment |= sanitizers.environment(layer.program, folder)
+        if layer.peers:
+            environment |= transports.environment(layer.peers, folder)
         if layer.workers:
             environment["KRONIKA_TEST_WORKERS"] = str(layer.workers)
         junit, log = folder / "ctest.xml.junit", folder / "ctest.log"

@@ -3,7 +3,7 @@ kronika_test(raft_group_test LAYER unit
   DEPS kronika_raft kronika_fake_log_store kronika_fakes kronika_raft_fakes)
 kronika_test(peer_transport_test LAYER unit
   SOURCES peer_transport_test.cc damaged_frames_test.cc finding_peers_test.cc older_brokers_test.cc ${CMAKE_SOURCE_DIR}/tests/support/planted_environment.cc
-  peer_tls_test.cc ${CMAKE_SOURCE_DIR}/cmd/kronika/security/cert_authority.cc
+  transport_choice_test.cc peer_tls_test.cc ${CMAKE_SOURCE_DIR}/cmd/kronika/security/cert_authority.cc
   DEPS kronika_peer_transport kronika_grpc_streams)
 if(TARGET peer_transport_test)
   set_target_properties(peer_transport_test PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)  # as the library that it tests

@@ -14,7 +14,8 @@ TEST(OlderBrokers, AreReachedByGrpc) {
   for (const bool older_dials : {true, false}) {
     for (const bool older_is_lower : {true, false}) {
       End older(older_is_lower ? 1 : 2), newer(older_is_lower ? 2 : 1);
-      older.as_earlier_releases = true;
+      older.as_earlier_releases = older.may_hold_older_brokers = true;
+      newer.may_hold_older_brokers = true;
       older.higher_id_waits = newer.higher_id_waits = Duration{};
       ASSERT_TRUE(older.Start());
       ASSERT_TRUE(newer.Start());
@@ -39,7 +40,7 @@ TEST(OlderBrokers, AreReachedByGrpc) {
 // After its upgrade the same broker is reached without gRPC.
 TEST(OlderBrokers, SpeakAsOthersAfterTheirUpgrade) {
   End one(1), older(2);
-  older.as_earlier_releases = true;
+  older.as_earlier_releases = older.may_hold_older_brokers = one.may_hold_older_brokers = true;
   ASSERT_TRUE(one.Start());
   ASSERT_TRUE(older.Start());
   one.transport->SetPeerAddress(older.broker, older.address());
@@ -54,6 +55,18 @@ TEST(OlderBrokers, SpeakAsOthersAfterTheirUpgrade) {
     return sent;
   }));
   ASSERT_TRUE(RunUntil({&one, &upgraded}, [&] { return upgraded.received.size() == 1; }));
+}
+
+TEST(OlderBrokers, AreNotDialledByGrpcOnceTheClusterCanHoldNone) {
+  End one(1), older(2);
+  older.as_earlier_releases = true;
+  ASSERT_TRUE(one.Start());
+  ASSERT_TRUE(older.Start());
+  one.transport->SetPeerAddress(older.broker, older.address());
+  ASSERT_TRUE(RunUntil({&one, &older}, [&] {
+    return !one.up.empty() || one.transport->Reach(older.broker).problem.contains("HTTP/2 answers");
+  }));
+  EXPECT_TRUE(one.up.empty());
 }
 
 // A client that was given the port for brokers: whoever looks into the log finds it.
@@ -92,7 +105,7 @@ TEST(Strangers, ThatBeginAsBrokersDoAreHungUpOn) {
 // Else nobody would know why the broker is gone.
 TEST(OlderBrokers, TheReasonWhyGrpcEndsTheProcessIsKept) {
   AsioLoop loop;
-  const auto streams = GrpcStreams::Start(loop, {}, {});
+  const auto streams = GrpcStreams::Start(loop, {}, {}, kNoBroker);
   ASSERT_TRUE(streams);
   testing::internal::CaptureStderr();
   gpr_log(GPR_ERROR, "assertion failed: %s", "fd > 0");

@@ -10,7 +10,7 @@
 namespace kronika::raft {
 namespace {
 
-class PeerTlsTest : public testing::Test {
+class PeerTlsTest : public testing::TestWithParam<TransportChoice> {
  protected:
   // Its hello says that it is `claims`.
   void Start(End& end, PeerTlsStep step, BrokerId claims) {
@@ -29,7 +29,8 @@ class PeerTlsTest : public testing::Test {
          .self = end.broker,
          .tls = {.step = step,
                  .files = {.certificate = own, .key = own, .authority = own + ".ca"},
-                 .cluster = "c"}},
+                 .cluster = "c"},
+         .choice = GetParam()},
         {.hello = [hello] { return hello; }, .check = [](const PeerHello&) { return Status(); }});
     end.transport = std::move(made).value();
     end.transport->SetHandlers(
@@ -44,7 +45,7 @@ class PeerTlsTest : public testing::Test {
   cmd::CertAuthority authority_ = *cmd::CertAuthority::Open(*cmd::CertAuthority::Create("peers"));
 };
 
-TEST_F(PeerTlsTest, NeighbouringStepsReachEachOtherWhoeverDials) {
+TEST_P(PeerTlsTest, NeighbouringStepsReachEachOtherWhoeverDials) {
   using enum PeerTlsStep;
   for (const auto& steps : {std::pair{kOff, kAccept},
                             {kAccept, kOff},
@@ -58,6 +59,7 @@ TEST_F(PeerTlsTest, NeighbouringStepsReachEachOtherWhoeverDials) {
     one.transport->SetPeerAddress(two.broker, two.address());
     ASSERT_TRUE(RunUntil({&one, &two}, [&] { return one.AllUp(two.broker); }));
     EXPECT_EQ(steps.first < kDial ? 3U : 0U, two.transport->TlsState().plain_connections);
+    EXPECT_EQ(GetParam() == TransportChoice::kGrpc ? 3U : 0U, two.transport->GrpcLanes());
     ASSERT_TRUE(one.transport->Send(two.broker, Lane::kData,
                                     {.header = "h", .payload = {Pattern(700'000, 1)}}));
     ASSERT_TRUE(RunUntil({&one, &two}, [&] { return !two.received.empty(); }));
@@ -65,7 +67,7 @@ TEST_F(PeerTlsTest, NeighbouringStepsReachEachOtherWhoeverDials) {
   }
 }
 
-TEST_F(PeerTlsTest, AHelloHasToNameTheBrokerOfItsCertificate) {
+TEST_P(PeerTlsTest, AHelloHasToNameTheBrokerOfItsCertificate) {
   End one{1}, two{2};
   Start(one, PeerTlsStep::kRequire, BrokerId{3});
   Start(two, PeerTlsStep::kRequire, two.broker);
@@ -75,6 +77,21 @@ TEST_F(PeerTlsTest, AHelloHasToNameTheBrokerOfItsCertificate) {
   }));
   EXPECT_TRUE(two.up.empty());
 }
+
+// The end that dials holds the answer to the certificate, too.
+TEST_P(PeerTlsTest, AnAnswerHasToNameTheBrokerOfItsCertificate) {
+  End one{1}, two{2};
+  Start(one, PeerTlsStep::kRequire, one.broker);
+  Start(two, PeerTlsStep::kRequire, BrokerId{3});
+  one.transport->SetPeerAddress(two.broker, two.address());
+  ASSERT_TRUE(RunUntil({&one, &two}, [&] {
+    return !one.up.empty() || one.log.Say("its hello names another broker");
+  }));
+  EXPECT_TRUE(one.up.empty());
+}
+
+INSTANTIATE_TEST_SUITE_P(Transports, PeerTlsTest,
+                         testing::Values(TransportChoice::kSockets, TransportChoice::kGrpc));
 
 }  // namespace
 }  // namespace kronika::raft

@@ -66,7 +66,9 @@ struct End {
                               .self = broker,
                               .queue_bytes_max = 1 << 20,
                               .higher_id_waits = higher_id_waits,
-                              .as_earlier_releases = as_earlier_releases},
+                              .as_earlier_releases = as_earlier_releases,
+                              .choice = choice,
+                              .may_hold_older_brokers = [this] { return may_hold_older_brokers; }},
                              {.hello = [this] { return Hello(); }, .check = std::move(check)});
     if (!made) return std::unexpected(made.error());
     transport = std::move(*made);
@@ -89,6 +91,8 @@ struct End {
   const std::uint16_t port;
   Duration higher_id_waits = std::chrono::milliseconds(300);
   bool as_earlier_releases = false;
+  bool may_hold_older_brokers = false;
+  TransportChoice choice = TransportChoice::kSockets;
   AsioLoop loop;
   Lines log;
   std::vector<Received> received;

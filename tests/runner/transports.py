@@ -1,0 +1,16 @@
+"""Runs the tests with real brokers with another transport between these than the default one."""
+
+import subprocess
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+
+
+def environment(peers, folder):
+    """For tests whose brokers speak "grpc" or "grpc+tls"; certificates go into `folder`."""
+    chosen = {"KRONIKA_PEER_TRANSPORT": "grpc"}
+    if peers == "grpc":
+        return chosen
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-subj", "/CN=peers",
+                    "-keyout", folder / "ca.key", "-out", folder / "ca.pem"], check=True, capture_output=True)
+    return chosen | {"KRONIKA_BIN": str(ROOT / "tests" / "runner" / "with_peer_tls.sh"), "KRONIKA_TEST_PEER_AUTHORITY": str(folder)}
