@@ -1,8 +1,8 @@
 // Tool: one of Apache Kafka's command line tools under its own name. This program takes the tool's
 // flags and prints its text when it is started through a link like `kafka-topics.sh`.
 //
-// Main thread. What is printed is compared with Kafka's tools by tests/clients/test_kafka_names.py
-// and test_tool_output.py; docs/kafka-tools.md lists the differences.
+// Main thread. What is printed is compared with Kafka's tools by test_kafka_names.py and
+// test_tool_output.py of tests/clients/commands; docs/kafka-tools.md lists the differences.
 #pragma once
 
 #include <expected>

@@ -1,6 +1,6 @@
 # Real clients against real brokers. Each test_*.py starts a cluster of its own from build/release/kronika.
 if(KRONIKA_TEST_BUILD)
-  file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/test_*.py)
+  file(GLOB scripts CONFIGURE_DEPENDS test_*.py */test_*.py)
   foreach(script ${scripts})
     get_filename_component(name ${script} NAME_WE)
     string(REPLACE test_ clients_ name ${name})

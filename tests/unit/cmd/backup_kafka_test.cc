@@ -1,5 +1,5 @@
 // Kafka's log directories in states that a real Kafka is not easily brought into.
-// tests/clients/test_import_export.py has the real one.
+// tests/clients/commands/test_import_export.py has the real one.
 #include <fcntl.h>
 
 #include "cmd/backup/export.h"

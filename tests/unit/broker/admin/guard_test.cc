@@ -1,5 +1,5 @@
 // Guard: the cases that real brokers on one machine do not reach, or only after half a minute.
-// tests/clients/test_admin_login.py has every route with every right.
+// tests/clients/security/test_admin_login.py has every route with every right.
 #include "broker/admin/guard.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// The pure parts of SASL. Signed tokens are in tests/clients/test_login_tokens.py.
+// The pure parts of SASL. Signed tokens are in tests/clients/security/test_login_tokens.py.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 

@@ -1,0 +1,99 @@
+"""A disk that is really full: producers are refused or the broker ends cleanly, nothing acknowledged is lost, and with room
+again everything goes on. As root, on a small tmpfs in place of one broker's data directory; else skipped.
+
+disk_reserve_bytes is 0 here, so that nothing stands before ENOSPC; tests/clients/test_settings.py shows the reserve.
+
+Seen to fail: with failed-segments-ignored (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) the broker does not end, and stands
+still with room again, too.
+"""
+
+import os
+import shutil
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import clients  # noqa: E402
+import results  # noqa: E402
+from chaos import ChaosTest  # noqa: E402
+from cluster import SMALL_JOURNAL  # noqa: E402
+from process import run, wait_for  # noqa: E402
+
+DISK_BYTES = 640 * 2**20
+CLEAN_EXIT_CODES = (None, 3)  # it goes on, or it ends with the code of a failed disk
+
+
+@clients.needs("kcat", "mount")
+@clients.needs_kafka_python()
+class FullDisk(ChaosTest):
+    SETTINGS = SMALL_JOURNAL | {"journal_io": "thread"}
+    PARTITIONS = 6
+    VICTIM = 2
+
+    @classmethod
+    def setUpClass(cls):
+        if os.getuid() != 0:
+            raise cls.skipTest(cls(), "only root can mount a small tmpfs")
+        super().setUpClass()
+
+    def move_to_a_small_disk(self):
+        data = self.cluster.data(self.VICTIM)
+        self.cluster.kill(self.VICTIM)
+        kept = data.with_name("kept")
+        data.rename(kept)
+        data.mkdir()
+        done = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES}", "tmpfs", data], capture_output=True, text=True,
+                              check=False)
+        if done.returncode != 0:
+            self.skipTest(f"tmpfs cannot be mounted here: {done.stderr.strip()}")
+        self.addClassCleanup(subprocess.run, ["umount", "-l", str(data)], check=False)
+        shutil.copytree(kept, data, dirs_exist_ok=True)
+        self.cluster.restart(self.VICTIM)
+
+    def free(self):
+        return shutil.disk_usage(self.cluster.data(self.VICTIM)).free
+
+    def still(self):
+        """What the victim did of itself; a broker that ends says why."""
+        code = self.cluster.exit_code(self.VICTIM)
+        self.assertIn(code, CLEAN_EXIT_CODES, self.cluster.log(self.VICTIM)[-2000:])
+        if code is not None:
+            self.assertRegex(self.cluster.log(self.VICTIM).splitlines()[-1], "this broker stops: ")
+        return "goes on" if code is None else f"ended with exit code {code}"
+
+    def test_a_full_disk(self):
+        self.move_to_a_small_disk()
+        self.wait_until_ready(self.VICTIM)
+        topic = self.create("full")  # a third of it is led from the small disk
+        self.assertTrue(self.led_by(topic, self.VICTIM + 1))
+        load = self.load(topic, bytes_per_second=6_000_000, record_bytes=4096)
+        wait_for(lambda: len(load.read().acks) > 1000, 30, "the load is acknowledged")
+        ballast = self.cluster.data(self.VICTIM) / "ballast"
+
+        def nearly_filled():  # fails if a checkpoint takes the room first
+            ballast.unlink(missing_ok=True)
+            return run(["fallocate", "-l", str(self.free() - 32 * 2**20), ballast], check=False).returncode == 0
+        wait_for(nearly_filled, 20, "another file takes nearly all of the disk")
+        wait_for(lambda: self.free() < 2**20 or self.cluster.exit_code(self.VICTIM) is not None, 60, "the disk is full")
+        before, begin, led = len(load.read().acks), time.monotonic(), self.led_by(topic, self.VICTIM + 1, 0)
+        # The others hold a majority: they go on, whatever the full one does.
+        wait_for(lambda: len(load.read().acks) > before + 5000, 60, "the others acknowledge on")
+        print(f"with a full disk: broker {self.VICTIM}, which led {led}, {self.still()}; {len(load.acks) - before} records acknowledged in "
+              f"{time.monotonic() - begin:.1f} s", flush=True)
+        acks = list(load.acks)
+        self.assert_everything_is_there(load, acks, [i for i in range(self.BROKERS) if i != self.VICTIM], "with a full disk")
+        ballast.unlink()
+        load.finish()
+        self.assert_load_is_well(load)
+        told = [line for line in self.cluster.log(self.VICTIM).splitlines() if " info " not in line]
+        print(f"with room again: broker {self.VICTIM} {self.still()}: {told[-1:]}", flush=True)
+        self.cluster.start()  # if it ended
+        # Its disk holds no more than a part of all this; what it has must be whole.
+        self.wait_in_sync(topic, 60)
+        self.assert_everything_is_there(load, load.acks, range(self.BROKERS), "with room again")
+
+
+if __name__ == "__main__":
+    results.main()

@@ -1,0 +1,63 @@
+"""A leader whose disk hangs loses its leaderships: its process lives, but a beat stands for the disk, too (SAFETY B5).
+
+strace delays every fdatasync of the leader by 5 s, under load. Its partitions have another leader before the first of those syncs
+is done, and producers go on. The planted bug beats-over-a-hanging-disk is caught one layer below, in raft_group_test.
+"""
+
+import sys
+import time
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import bounds  # noqa: E402
+import clients  # noqa: E402
+import results  # noqa: E402
+from chaos import ChaosTest, now_ms  # noqa: E402
+from process import Process, wait_for  # noqa: E402
+
+DELAY_SECONDS = 5.0
+# Two seconds of patience, and the time of an election.
+TAKEN_OVER_SECONDS = 4.5
+
+
+@clients.needs("kcat", "strace")
+@clients.needs_kafka_python()
+class StuckSync(ChaosTest):
+    SETTINGS = {"journal_io": "thread", "disk_reserve_bytes": "0"}
+    PARTITIONS = 6
+
+    def hang_syncs(self, broker):
+        tracer = Process(["strace", "-f", "-p", self.cluster.pid(broker), "-e", "trace=fdatasync", "-o",
+                          self.folder / f"strace{broker}.calls", "-e",
+                          f"inject=fdatasync:delay_enter={int(DELAY_SECONDS * 1e6)}"], self.folder / f"strace{broker}.log")
+        self.addCleanup(tracer.stop)
+        wait_for(lambda: "attached" in tracer.output() or not tracer.running(), 20, "strace is attached")
+        if not tracer.running():
+            self.skipTest(f"strace cannot attach here: {tracer.output().strip().splitlines()[-1]}")
+        return tracer
+
+    @bounds.three_tries
+    def test_others_take_over(self):
+        topic = self.create("stuck")
+        load = self.load(topic, settings=("request.timeout.ms=2000", "socket.timeout.ms=2000"))
+        wait_for(lambda: len(load.read().acks) > 1000, 30, "the load is acknowledged")
+        victim = max(range(self.BROKERS), key=lambda i: len(self.led_by(topic, i + 1)))
+        led = self.led_by(topic, victim + 1)
+        other = (victim + 1) % self.BROKERS
+        tracer = self.hang_syncs(victim)
+        begin, begin_ms = time.monotonic(), now_ms()
+        wait_for(lambda: not self.led_by(topic, victim + 1, other) and self.all_led(topic, other), 20,
+                 f"broker {victim + 1} leads nothing")
+        taken = time.monotonic() - begin
+        first = self.first_ack_after(load, begin_ms, led, 20, sent_after_ms=now_ms())
+        tracer.stop()
+        self.wait_in_sync(topic)
+        load.finish()
+        print(f"stuck: {len(led)} partitions led by others after {taken:.1f} s, first acknowledgement after {first} ms", flush=True)
+        self.assertEqual([], load.fatal)
+        self.assert_everything_is_there(load, load.acks, range(self.BROKERS), "stuck")
+        bounds.within(TAKEN_OVER_SECONDS, taken, "stuck: led by others, s")
+
+
+if __name__ == "__main__":
+    results.main()

@@ -1,0 +1,200 @@
+"""A deleted topic is gone for clients at once, and `kronika topic undelete` brings it back until something ends it."""
+
+import contextlib
+import json
+import shutil
+import sys
+from pathlib import Path
+from typing import ClassVar
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import clients
+import results
+import stepped
+from cluster import BINARY, SMALL_JOURNAL, ClusterTest
+from process import run, wait_for
+from relay import Relay
+from schemas import APIS
+
+
+@clients.needs("kcat")
+@clients.needs_kafka_python()
+class Undelete(ClusterTest):
+    SETTINGS: ClassVar = SMALL_JOURNAL | {
+        "broker_defaults": "{auto.create.topics.enable: false, log.retention.check.interval.ms: 100, "
+                           "offsets.topic.num.partitions: 1, transaction.state.log.num.partitions: 1}"}
+
+    def kronika(self, *words):
+        return json.loads(self.cluster.command(*words, "--format", "json").stdout)
+
+    def refused(self, *words):
+        done = self.cluster.command(*words, check=False)
+        self.assertEqual(1, done.returncode, done.stdout)
+        return done.stderr
+
+    def filled(self, *options):
+        topic = self.topic()
+        self.kronika("topic", "create", topic, "-p", "1", *options)
+        clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, stdin="a\nb\n")
+        return topic
+
+    def records(self, topic):
+        return clients.lines(clients.kcat(self.cluster.bootstrap, "-C", "-t", topic, "-e", "-q", "-f", "%o %s\n"))
+
+    def kept(self, topic):
+        return self.kronika("topic", "list", "--deleted", topic)
+
+    def grace(self, ms):
+        self.cluster.command("config", "set", f"delete.topic.grace.ms={ms}")
+        self.addCleanup(self.cluster.command, "config", "set", "delete.topic.grace.ms=3600000")
+
+    def await_end(self, topic):
+        wait_for(lambda: not any(list(self.cluster.data(i).rglob(f"{topic}-0*")) for i in range(self.BROKERS))
+                 and not self.kept(topic), 20, "it is gone from the list and the disks")
+        self.assertIn("no deleted topic of that name is kept", self.refused("topic", "undelete", topic))
+
+    def restart(self, *brokers):
+        for broker in brokers:
+            self.cluster.kill(broker)
+        for broker in brokers:
+            self.cluster.restart(broker)
+        wait_for(lambda: all(self.cluster.ready(i) for i in range(self.BROKERS)), 30, "the brokers are ready")
+
+    def test_it_comes_back_after_a_restart_with_all_that_it_had(self):
+        import kafka
+        topic = self.filled("-c", "segment.ms=77777")
+        ports = [self.cluster.port(i) for i in range(self.BROKERS)]
+        stepped.Producer(ports, "first").offset("billing", topic, 1).end(commit=True)
+        committed = stepped.Producer(ports, "committed").write(topic, "k", "c")
+        aborted = stepped.Producer(ports, "aborted").write(topic, "k", "never")
+        before = self.kronika("topic", "list", topic)
+        admin = kafka.KafkaAdminClient(bootstrap_servers=self.cluster.bootstrap)
+        self.addCleanup(admin.close)
+        admin.delete_topics([topic])
+        wait_for(lambda: not any(topic in self.cluster.get(i, path) for i in range(self.BROKERS)
+                                 for path in ("/metrics", "/v1/status")), 10, "no broker tells of it")
+        self.assertNotIn(topic, admin.list_topics())
+        self.assertEqual({}, admin.list_consumer_group_offsets("billing"))
+        committed.end(commit=True)
+        aborted.end(commit=False)
+
+        self.restart(*range(self.BROKERS))
+        self.assertEqual([before[0]["id"]], [each["id"] for each in self.kept(topic)])
+        self.assertEqual(f"topic {topic} is back\n", self.cluster.command("topic", "undelete", topic).stdout)
+        wait_for(lambda: self.kronika("topic", "list", topic) == before, 10, "it is listed as before")
+        clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, stdin="d\n")
+        wait_for(lambda: self.records(topic) == ["0 a", "1 b", "2 c", "6 d"], 20, "no transaction is open")
+        self.assertEqual(1, stepped.stable_offset(ports, "billing", topic))
+        self.assertIn("77777", self.cluster.command("topic", "describe", topic).stdout)
+        self.assertRegex(self.cluster.log(0), f'audit event=change .*topic="{topic}" change=".* undeleted"')
+
+    def taken_name(self):
+        """A deleted topic with a committed offset, whose name a new topic with the record "new" has."""
+        topic = self.filled()
+        self.kronika("group", "reset-offsets", topic, "--topic", topic, "--to-offset", "1")
+        self.assertIn(f"`kronika topic undelete {topic}` brings it back until 2", self.cluster.command("topic", "delete", topic).stderr)
+        self.kronika("topic", "create", topic, "-p", "1")
+        clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, stdin="new\n")
+        return topic
+
+    def offset(self, group, topic):
+        return stepped.stable_offset([self.cluster.port(i) for i in range(self.BROKERS)], group, topic)
+
+    def epoch(self, topic):
+        told = stepped.partitions(self.cluster.port(0), topic)
+        return told[0]["leader_epoch"] if told else -1
+
+    def test_it_comes_back_beside_a_new_topic_of_its_name(self):
+        topic, other = self.taken_name(), self.topic()
+        self.assertIn(f"`kronika topic undelete {topic} --as NAME`", self.refused("topic", "undelete", topic))
+        self.assertIn("no committed offsets", self.cluster.command("topic", "undelete", topic, "--as", other).stderr)
+        clients.kcat(self.cluster.bootstrap, "-P", "-t", other, stdin="c\n")
+        self.restart(*range(self.BROKERS))
+        self.assertEqual([["0 new"], ["0 a", "1 b", "2 c"]], [self.records(topic), self.records(other)])
+        self.assertEqual([-1, -1], [self.offset(topic, topic), self.offset(topic, other)])
+        self.kronika("topic", "delete", "--now", other)
+        self.await_end(topic)
+        self.assertEqual(["0 new"], self.records(topic))
+
+    def test_it_gets_its_name_back(self):
+        topic = self.taken_name()
+        successor = self.epoch(topic)
+        self.kronika("topic", "delete", topic)
+        wait_for(lambda: len(self.kept(topic)) == 2, 10, "both are kept")
+        second, first = (f"--id={each['id']}" for each in self.kept(topic))
+        self.kronika("topic", "undelete", topic, first)
+        self.kronika("topic", "delete", topic, "--now", second)
+        wait_for(lambda: self.epoch(topic) > successor, 10, "its leader epoch is above its successor's")
+        self.assertEqual((["0 a", "1 b"], 1, []), (self.records(topic), self.offset(topic, topic), self.kept(topic)))
+
+    def test_now_spares_the_deleted_topic_although_the_request_comes_twice(self):
+        topic = self.taken_name()
+        kept = self.kept(topic)
+        relay = self.enterContext(contextlib.closing(Relay(self.cluster)))
+        relay.watch(APIS["DeleteTopics"], lambda exchange: (exchange.forward(), exchange.forward())[0])
+        relay.command("topic", "delete", topic, "--now")
+        self.assertEqual(kept, self.kept(topic))
+        self.kronika("topic", "undelete", topic)
+        self.assertEqual(["0 a", "1 b"], self.records(topic))
+
+    def test_a_deletion_says_which_topic_of_its_name_it_ends(self):
+        topic = self.taken_name()
+        self.assertIn("which clients use now", self.cluster.command("topic", "delete", topic, "--now", "--dry-run").stderr)
+        for _ in range(4):
+            self.assertNotIn("no more than", self.cluster.command("topic", "delete", topic).stderr)
+            self.kronika("topic", "create", topic)
+        ending = wait_for(lambda: len(kept := self.kept(topic)) == 5 and kept[1]["id"], 10, "five are kept")
+        self.assertIn(f"{ending} would end", self.cluster.command("topic", "delete", topic, "--dry-run").stderr)
+        self.assertIn(f"{ending} ends", self.cluster.command("topic", "delete", topic).stderr)
+        wait_for(lambda: ending not in [each["id"] for each in self.kept(topic)], 10, "it has ended")
+
+    def test_its_grace_passes(self):
+        self.grace(1000)
+        topic = self.filled()
+        self.assertTrue(self.kronika("topic", "delete", topic)[0]["kept_until"])
+        self.await_end(topic)
+        self.assertIn(f"{topic} is removed for good: its delete.topic.grace.ms", "".join(map(self.cluster.log, range(self.BROKERS))))
+
+    def test_now_is_for_good(self):
+        hidden, there = self.filled(), self.filled()
+        self.kronika("topic", "delete", hidden)
+        self.assertIn("UNKNOWN_TOPIC", self.refused("topic", "delete", hidden))
+        self.kronika("topic", "delete", "--now", "--dry-run", hidden)
+        self.assertTrue(self.kept(hidden))
+        told = self.kronika("topic", "delete", "--now", "-r", f"{hidden}|{there}")
+        self.assertEqual([("deleted", "")] * 2, [(each["result"], each["kept_until"]) for each in told])
+        self.await_end(hidden)
+        self.await_end(there)
+
+    def test_retention_waits(self):
+        """The records of a topic that stays are younger: when they have expired, the others were due."""
+        topic = self.filled("-c", "retention.ms=5000")
+        self.kronika("topic", "delete", topic)
+        witness = self.filled("-c", "retention.ms=5000")
+        wait_for(lambda: not self.records(witness), 20, "the other topic's records expire")
+        self.assertNotIn(f"{topic}-0: retention deletes", "".join(map(self.cluster.log, range(self.BROKERS))))
+
+    def test_its_only_replicas_hold_up_no_drain(self):
+        topic = self.topic()
+        self.kronika("topic", "create", topic, "-p", "3", "-r", "1")
+        broker = ["3", "--admin", f"127.0.0.1:{self.cluster.admin_port(0)}"]
+        self.assertIn("its only replica", run([BINARY, "broker", "drain", *broker], check=False).stderr)
+        self.kronika("topic", "delete", topic)
+        self.addCleanup(run, [BINARY, "broker", "undrain", *broker])
+        run([BINARY, "broker", "drain", *broker])
+        self.assertTrue(self.kept(topic))
+
+    def test_it_gives_way_before_a_disk_reaches_its_reserve(self):
+        topic = self.filled()
+        self.kronika("topic", "delete", topic)
+        self.addCleanup(self.restart, 2)
+        self.addCleanup(self.cluster.configure, 2, disk_reserve_bytes=0)
+        self.cluster.configure(2, disk_reserve_bytes=min(shutil.disk_usage(self.folder).free * 3 // 4, 1 << 40))
+        self.restart(2)
+        self.await_end(topic)
+        self.assertIn(f"the deleted topic {topic} is removed for good: the disk has", self.cluster.log(2))
+        self.assertNotIn("records are refused", self.cluster.log(2))
+
+
+if __name__ == "__main__":
+    results.main()
