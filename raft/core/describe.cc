@@ -1,8 +1,7 @@
 // One sentence per type, for logs, scripts and status pages.
 #include <string>
 
-#include "raft/core/membership.h"
-#include "raft/core/node_impl.h"
+#include "raft/core/node.h"
 #include "raft/core/number_text.h"
 
 namespace kronika::raft {
@@ -99,46 +98,6 @@ std::string NodeStatus::Describe() const {
            (replica.voter ? " voter" : " learner") + (replica.active ? "" : " silent");
   }
   return out;
-}
-
-NodeStatus Node::status() const {
-  NodeStatus out;
-  ReadStatus(out);
-  return out;
-}
-
-void Node::ReadStatus(NodeStatus& out) const {
-  const Impl& node = *impl_;
-  out.self = node.self;
-  out.role = node.role;
-  out.term = node.hard_state.term;
-  out.leader = node.leader;
-  out.transfer_to = node.leading ? node.leading->transfer_to.value_or(ReplicaId{}) : ReplicaId{};
-  out.by_transfer = node.leading && node.leading->by_transfer;
-  out.last = node.log.last();
-  out.commit = node.log.commit();
-  out.applied = node.log.applied();
-  out.durable = node.writes.durable_index();
-  out.first = node.log.start();
-  out.membership = node.membership;
-  out.leader_epoch = node.log.TermAt(node.log.applied()).value_or(Term{});
-  out.lost_quorum = node.lost_quorum;
-  out.confirmed = node.leading && node.leading->confirmed;
-  out.serving = out.confirmed && node.HasAppliedOwnTerm();
-  out.replicas.clear();
-  if (!node.leading) return;
-  for (const ReplicaId& id : AllReplicas(node.membership)) {
-    ReplicaStatus& replica = out.replicas.emplace_back(
-        ReplicaStatus{.id = id, .match = node.MatchOf(id), .active = true});
-    replica.voter = node.membership.IsVoter(id);
-    if (const auto at = node.leading->peers.find(id); at != node.leading->peers.end()) {
-      const Progress& peer = at->second;
-      replica.commit = peer.committed;
-      replica.acknowledged = peer.acknowledged;
-      replica.active = node.now_ticks - peer.last_answer_tick < node.options.election_timeout_ticks;
-      replica.ticks_since_caught_up = static_cast<int>(node.now_ticks - peer.caught_up_tick);
-    }
-  }
 }
 
 }  // namespace kronika::raft

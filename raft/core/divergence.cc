@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/planted.h"
-#include "raft/core/node_impl.h"
+#include "raft/core/follower.h"
 
 namespace kronika::raft {
 namespace {
@@ -40,38 +40,32 @@ std::optional<Index> OtherEntries(const Log& log, const Message& append) {
 }  // namespace
 
 // Its leader was deposed, and this replica has heard of that only through a commit.
-bool Node::Impl::IsOutdated(const Message& append) const {
-  return append.term < commit_told_in && OtherEntries(log, append).has_value();
+bool Follower::IsOutdated(const Message& append) const {
+  return append.term < commit_told_in_ && OtherEntries(state_.log, append).has_value();
 }
 
-std::optional<Index> Node::DivergenceFrom(const Message& message) const {
-  const Impl& node = *impl_;
-  if (message.to != node.self) return std::nullopt;
+std::optional<Index> Follower::DivergenceFrom(const Message& message) const {
+  const Log& log = state_.log;
+  if (message.to != state_.self) return std::nullopt;
   if (IsElection(message.type))
-    return OtherEntry(node.log, {message.hint_index, message.hint_term, message.log_identity});
-  const bool of_leader =
-      message.type == MessageType::kAppend || message.type == MessageType::kHeartbeat;
+    return OtherEntry(log, {message.hint_index, message.hint_term, message.log_identity});
   // A deposed leader may well have entries that were never committed.
-  if (!of_leader || message.term < node.hard_state.term) return std::nullopt;
-  if (const auto at = OtherIdentity(node.log, message.term, message.identity)) return at;
-  if (message.term == node.hard_state.term && IdentitiesDiffer(node.followed, message.identity))
-    return node.log.last() + 1;
-  if (message.type != MessageType::kAppend || node.IsOutdated(message)) return std::nullopt;
-  return OtherEntries(node.log, message);
+  if (!IsOfLeader(message.type) || message.term < state_.term()) return std::nullopt;
+  if (const auto at = OtherIdentity(log, message.term, message.identity)) return at;
+  if (message.term == state_.term() && IdentitiesDiffer(followed_, message.identity))
+    return log.last() + 1;
+  if (message.type != MessageType::kAppend || IsOutdated(message)) return std::nullopt;
+  return OtherEntries(log, message);
 }
 
-std::optional<Index> Node::DivergenceFrom(const LogStart& start) const {
-  const Log& log = impl_->log;
+std::optional<Index> Follower::DivergenceFrom(const LogStart& start) const {
+  const Log& log = state_.log;
   if (KRONIKA_PLANTED("install-of-any-history")) return std::nullopt;
   const Index committed = std::min(log.commit(), start.index);
   if (const auto at = FirstDifference(log.terms(), start.terms, committed)) return at;
   // Terms never fall within a log.
   if (start.index > log.commit() && log.TermAt(log.commit()) > start.term) return log.commit();
   return OtherTerm(log, start.index, start.term);
-}
-
-const TermHistory& Node::terms() const {
-  return impl_->log.terms();
 }
 
 }  // namespace kronika::raft

@@ -2,8 +2,6 @@
 //
 // The change is made of ordinary configuration entries, joint step included, so whoever copies this
 // log later arrives at the same members. Only their commitment is not Raft's.
-#include <limits>
-
 #include "base/check.h"
 #include "base/planted.h"
 #include "raft/core/membership.h"
@@ -13,13 +11,11 @@ namespace kronika::raft {
 
 void Node::Retreat() {
   impl_->BecomeFollower(impl_->hard_state.term, {});
-  impl_->campaign_when_applied = false;
+  impl_->election.CancelDeferredCampaign();
 }
 
 std::vector<Entry> Node::Unapplied() const {
-  const Log& log = impl_->log;
-  if (log.applied() == log.last()) return {};
-  return log.Range(log.applied() + 1, log.last(), std::numeric_limits<std::size_t>::max());
+  return impl_->log.Range(impl_->log.applied() + 1, impl_->log.last(), SIZE_MAX);
 }
 
 void Node::GoOnAlone(Term term, std::uint64_t number, std::int64_t append_time_ms) {

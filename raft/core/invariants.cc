@@ -34,7 +34,7 @@ std::string Invariants::CheckAlone(const Node& node) {
   if ((at.role == Role::kLeader) != at.leading.has_value()) return "half a leader";
   if (!at.leading) return {};
   if (at.leader != at.self) return "a leader that follows another";
-  for (const auto& [id, peer] : at.leading->peers) {
+  for (const auto& [id, peer] : at.leading->replication().peers()) {
     if (peer.match >= peer.next) return "match has passed next for " + id.Describe();
     if (peer.match > log.last()) return "more is acknowledged than exists, by " + id.Describe();
     // One message may exceed the bounds: an entry of any size can be sent.

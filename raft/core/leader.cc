@@ -1,207 +1,221 @@
-// A leader: taking office, answers of followers, commitment (Raft §5.3, §5.4.2), its timers.
+#include "raft/core/leader.h"
+
 #include <algorithm>
 
-#include "base/check.h"
 #include "base/planted.h"
 #include "raft/core/membership.h"
-#include "raft/core/node_impl.h"
+#include "raft/core/quorum.h"
 
 namespace kronika::raft {
 
-void Node::Impl::BecomeLeader() {
-  role = Role::kLeader;
-  leader = self;
-  votes.clear();
-  leading.emplace();
-  leading->by_transfer = handed_over;
-  leading->uncommitted_bytes = log.BytesAfter(log.commit());
-  if (log.last() > log.start()) leading->append_time_ms = log.At(log.last()).append_time_ms;
-  AlignPeers();
-  if (draws_identities) leading->identity = rng.Next() | 1;
-  Slice identity =
-      draws_identities ? Slice::CopyOf(EncodeTermIdentity(leading->identity)) : Slice();
-  AppendOwn(EntryType::kNoOp, std::move(identity), leading->append_time_ms);
+Leader::Leader(NodeState& state, TermIdentity identity, bool by_transfer)
+    : state_(state), replication_(state, identity), by_transfer_(by_transfer) {
+  const Log& log = state_.log;
+  uncommitted_bytes_ = log.BytesOf(log.commit(), log.last());
+  if (log.last() > log.start()) append_time_ms_ = log.At(log.last()).append_time_ms;
+  replication_.AlignPeers();
+  Slice payload = identity == kNoIdentity ? Slice() : Slice::CopyOf(EncodeTermIdentity(identity));
+  Append(EntryType::kNoOp, std::move(payload), append_time_ms_);
   MaybeLeaveJoint();
 }
 
-Index Node::Impl::AppendOwn(EntryType type, Slice payload, std::int64_t append_time_ms) {
-  leading->append_time_ms = std::max(leading->append_time_ms, append_time_ms);
-  leading->uncommitted_bytes += payload.size();
-  log.Append({.index = log.last() + 1,
-              .term = hard_state.term,
-              .type = type,
-              .append_time_ms = leading->append_time_ms,
-              .payload = std::move(payload)});
-  send_wanted = true;
-  return log.last();
+Index Leader::Append(EntryType type, Slice payload, std::int64_t append_time_ms) {
+  append_time_ms_ = std::max(append_time_ms_, append_time_ms);
+  uncommitted_bytes_ += payload.size();
+  state_.log.Append({.index = state_.log.last() + 1,
+                     .term = state_.term(),
+                     .type = type,
+                     .append_time_ms = append_time_ms_,
+                     .payload = std::move(payload)});
+  replication_.WantSend();
+  return state_.log.last();
 }
 
-bool Node::Impl::HasAppliedOwnTerm() const {
-  return role == Role::kLeader && log.TermAt(log.applied()) == hard_state.term;
-}
-
-Index Node::Impl::MatchOf(ReplicaId id) const {
-  if (id == self) {
-    return KRONIKA_PLANTED("leader-counts-unsynced") ? log.last() : writes.durable_index();
+Result<Index> Leader::Propose(EntryType type, Slice payload, std::int64_t append_time_ms) {
+  if (type == EntryType::kConfig || type == EntryType::kNoOp) {
+    return Fail(ErrorCode::kInvalidArgument, "the core makes such entries itself");
   }
-  const auto at = leading->peers.find(id);
-  return at == leading->peers.end() ? Index{} : at->second.match;
+  if (transfer_to_) return Fail(ErrorCode::kBusy, "the leadership is being transferred");
+  const std::size_t bytes = uncommitted_bytes_;
+  if (bytes > 0 && bytes + payload.size() > state_.options.uncommitted_bytes_max) {
+    return Fail(ErrorCode::kBusy, "too many bytes are not yet committed");
+  }
+  return Append(type, std::move(payload), append_time_ms);
+}
+
+Result<Index> Leader::ProposeMembership(const Membership& target, std::int64_t append_time_ms) {
+  const Membership& membership = state_.membership;
+  const Log& log = state_.log;
+  KRONIKA_TRY(ValidateTarget(target));
+  if (target.metadata_index <= membership.metadata_index && !KRONIKA_PLANTED("void-rule-ignored")) {
+    return Fail(ErrorCode::kInvalidArgument, "the wish is not newer than what is in force");
+  }
+  const bool waits = log.ConfigIn(log.applied(), log.last()).has_value() || membership.joint();
+  if (waits && !KRONIKA_PLANTED("second-change-overlaps")) {
+    return Fail(ErrorCode::kBusy, "another change of the configuration is not finished");
+  }
+  if (transfer_to_) return Fail(ErrorCode::kBusy, "the leadership is being transferred");
+  const std::string payload = EncodeMembership(BeginChange(membership, target));
+  return Append(EntryType::kConfig, Slice::CopyOf(payload), append_time_ms);
+}
+
+void Leader::OnMembershipApplied() {
+  replication_.AlignPeers();
+  MaybeCommit();
+  replication_.WantSend();
+  if (transfer_to_ && !state_.membership.IsVoter(*transfer_to_)) transfer_to_.reset();
+}
+
+void Leader::MaybeLeaveJoint() {
+  const Log& log = state_.log;
+  if (!state_.membership.joint() || log.ConfigIn(log.applied(), log.last())) return;
+  const std::string payload = EncodeMembership(LeaveJoint(state_.membership));
+  Append(EntryType::kConfig, Slice::CopyOf(payload), append_time_ms_);
+}
+
+void Leader::HandOver() {
+  replication_.SendCommit();
+  ReplicaId best;
+  for (const auto& [id, peer] : replication_.peers()) {
+    if (!state_.membership.IsVoter(id)) continue;
+    if (!best.valid() || peer.match > replication_.MatchOf(best)) best = id;
+  }
+  if (best.valid()) state_.Send({.type = MessageType::kTimeoutNow, .to = best});
+}
+
+Status Leader::TransferLeadership(ReplicaId to) {
+  if (to == state_.self) return {};
+  if (!state_.membership.IsVoter(to)) {
+    return Fail(ErrorCode::kInvalidArgument, "only a voter can lead");
+  }
+  if (transfer_to_) return Fail(ErrorCode::kBusy, "the leadership is being transferred");
+  transfer_to_ = to;
+  transfer_ticks_ = 0;
+  MaybeTransfer();
+  return {};
+}
+
+void Leader::MaybeTransfer() {
+  if (!transfer_to_) return;
+  const bool caught_up = replication_.MatchOf(*transfer_to_) == state_.log.last();
+  if (!caught_up && !KRONIKA_PLANTED("transfer-to-lagging")) return;
+  state_.Send({.type = MessageType::kTimeoutNow, .to = *transfer_to_});
 }
 
 // Only entries of its own term are committed by counting; older ones follow with them (§5.4.2).
-void Node::Impl::MaybeCommit() {
-  const Index before = log.commit();
-  const Index index = QuorumIndex(membership, [&](ReplicaId id) { return MatchOf(id); });
-  if (index <= before) return;
-  if (log.TermAt(index) != hard_state.term && !KRONIKA_PLANTED("commit-older-term")) return;
-  for (Index i = before + 1; i <= index; ++i) {
-    leading->uncommitted_bytes -= log.At(i).payload.size();
-  }
-  SetCommit(index);
-  send_wanted = true;
+void Leader::MaybeCommit() {
+  const Log& log = state_.log;
+  const Index index =
+      QuorumIndex(state_.membership, [&](ReplicaId id) { return replication_.MatchOf(id); });
+  if (index <= log.commit()) return;
+  if (log.TermAt(index) != state_.term() && !KRONIKA_PLANTED("commit-older-term")) return;
+  uncommitted_bytes_ -= log.BytesOf(log.commit(), index);
+  state_.SetCommit(index);
+  replication_.WantSend();
 }
 
-// The sender's progress, with this message as a sign of life; nullptr: not led by this replica, or
-// a stranger.
-Progress* Node::Impl::Answered(const Message& message) {
-  if (role != Role::kLeader) return nullptr;
-  const auto at = leading->peers.find(message.from);
-  if (at == leading->peers.end()) return nullptr;
-  at->second.last_answer_tick = now_ticks;
-  at->second.answered = true;
-  MaybeConfirm();
-  return &at->second;
-}
-
-void Node::Impl::MaybeConfirm() {
-  if (leading->confirmed) return;
-  leading->confirmed = HasQuorum(membership, [&](ReplicaId id) {
-    const auto at = leading->peers.find(id);
-    return id == self || (at != leading->peers.end() && at->second.answered);
-  });
-}
-
-void Node::Impl::HandleAppendAnswer(const Message& message) {
-  if (message.too_large) return HandleTooLarge(message.from);
-  Progress* peer = Answered(message);
-  if (peer == nullptr) return;
-  if (message.reject) return HandleRefusal(*peer, message);
-  HandleAccepted(message, *peer);
-}
-
-// It is no sign of the follower's life.
-void Node::Impl::HandleTooLarge(ReplicaId follower) {
-  if (role != Role::kLeader) return;
-  const auto at = leading->peers.find(follower);
-  if (at == leading->peers.end() || at->second.state == ProgressState::kInstall) return;
-  at->second.BecomeInstall();
-  out.installs_wanted.push_back(follower);
-}
-
-void Node::Impl::HandleRefusal(Progress& peer, const Message& message) {
-  const Index refused = message.log_index;
-  if (peer.state == ProgressState::kInstall) return;
-  if (message.busy) {
-    peer.BecomeProbe(std::min(peer.next, refused + 1));
-    peer.paused_ticks = options.busy_pause_ticks;
-    return;
-  }
-  // A late answer: what it refuses was accepted since, or is not what is being asked.
-  if (refused <= peer.match) return;
-  if (peer.state == ProgressState::kProbe && refused + 1 != peer.next) return;
-  const Index agreed = log.LastNotAbove(message.hint_index, message.hint_term);
-  peer.received = std::min(peer.received, agreed);
-  peer.BecomeProbe(std::min(refused, agreed + 1));
-  send_wanted = true;
-}
-
-void Node::Impl::HandleAccepted(const Message& message, Progress& peer) {
-  if (message.log_index > log.last() || message.hint_index > log.last()) return;
-  peer.received = std::max(peer.received, message.hint_index);
-  peer.committed = std::max(peer.committed, message.commit);
-  const bool news = peer.Acknowledge(message.log_index);
-  switch (peer.state) {
-    case ProgressState::kProbe:
-      if (peer.paused_ticks == 0 && peer.received + 1 >= peer.next) peer.BecomeReplicate();
-      break;
-    case ProgressState::kReplicate:
-      break;
-    case ProgressState::kInstall:
-      if (peer.match >= log.start()) peer.BecomeReplicate();
-      break;
-  }
-  peer.NoteCaughtUp(log.last(), now_ticks);
-  send_wanted = true;
-  if (!news) return;
+void Leader::OnMatchRose() {
   MaybeCommit();
   MaybeTransfer();
 }
 
-void Node::Impl::HandleHeartbeatAnswer(const Message& message) {
-  Progress* peer = Answered(message);
+template <class Counts>
+bool Leader::HasQuorumOf(Counts counts) const {
+  return HasQuorum(state_.membership, [this, &counts](ReplicaId id) {
+    const auto at = replication_.peers().find(id);
+    return id == state_.self || (at != replication_.peers().end() && counts(at->second));
+  });
+}
+
+void Leader::MaybeConfirm() {
+  if (!confirmed_) confirmed_ = HasQuorumOf([](const Progress& peer) { return peer.answered; });
+}
+
+void Leader::ResetLease() {
+  confirmed_ = false;
+  replication_.ForgetAnswers();
+  MaybeConfirm();
+}
+
+void Leader::HandleAppendAnswer(const Message& message) {
+  if (message.too_large) return replication_.HandleTooLarge(message.from);
+  Progress* peer = replication_.NoteAnswer(message.from);
   if (peer == nullptr) return;
+  MaybeConfirm();
+  if (message.reject) return replication_.HandleRefusal(message, *peer);
+  if (replication_.HandleAccepted(message, *peer)) OnMatchRose();
+}
+
+void Leader::HandleHeartbeatAnswer(const Message& message) {
+  Progress* peer = replication_.NoteAnswer(message.from);
+  if (peer == nullptr) return;
+  MaybeConfirm();
   if (message.read_context != 0) {
-    leading->reads.OnAnswer(message.from, message.read_context);
+    reads_.OnAnswer(message.from, message.read_context);
     ResumeReads();
   }
-  HandleAccepted(message, *peer);
-  if (role != Role::kLeader) return;
-  Probe(message.from, *peer);
+  if (replication_.HandleAccepted(message, *peer)) OnMatchRose();
+  replication_.Probe(message.from, *peer);
 }
 
-// Whatever was lost on the way shows in the answer to an empty append.
-void Node::Impl::Probe(ReplicaId to, Progress& peer) {
-  const bool waits = peer.state == ProgressState::kProbe && peer.probe_sent;
-  const bool lags = peer.state == ProgressState::kReplicate && peer.received + 1 < peer.next;
-  if (peer.paused_ticks > 0 || !(waits || lags)) return;
-  if (const auto term = PreviousTerm(peer)) {
-    SendAppend(to, peer, {peer.next - 1, *term}, {});
-  } else {
-    peer.probe_sent = false;
-    send_wanted = true;
-  }
-}
-
-void Node::Impl::ResumeReads() {
-  ReadRounds& reads = leading->reads;
+void Leader::ResumeReads() {
   const bool ready = HasAppliedOwnTerm() || KRONIKA_PLANTED("read-before-own-term");
-  if (reads.HasArrived() && ready) SendBeats(reads.Begin(log.commit()));
-  const std::vector<ReadGrant> grants = reads.TakeConfirmed(membership, self);
-  out.reads.insert(out.reads.end(), grants.begin(), grants.end());
+  if (reads_.HasArrived() && ready) replication_.SendHeartbeats(reads_.Begin(state_.log.commit()));
+  const std::vector<ReadGrant> grants = reads_.TakeConfirmed(state_.membership, state_.self);
+  state_.out.reads.insert(state_.out.reads.end(), grants.begin(), grants.end());
 }
 
-void Node::Impl::TickLeader(std::optional<std::uint64_t> shared) {
-  for (auto& [id, peer] : leading->peers) {
-    if (peer.paused_ticks > 0 && --peer.paused_ticks == 0) {
-      peer.BecomeProbe(peer.next);
-      send_wanted = true;
+bool Leader::Tick(std::optional<std::uint64_t> shared) {
+  const Options& options = state_.options;
+  replication_.Tick();
+  if (transfer_to_ && ++transfer_ticks_ >= options.election_timeout_ticks) transfer_to_.reset();
+  const std::uint64_t number = shared.value_or(++own_ticks_);
+  if (number % static_cast<std::uint64_t>(options.heartbeat_ticks) != 0) return true;
+  const std::uint64_t round = reads_.HasOpenRound() ? reads_.last_round() : 0;
+  if (!options.beats_by_driver || round != 0) replication_.SendHeartbeats(round);
+  // A leader without answers of its quorum for an election timeout stops acting as one (thesis
+  // §6.2; SAFETY C9 says what clients see).
+  return HasQuorumOf([this](const Progress& peer) { return replication_.IsActive(peer); }) ||
+         KRONIKA_PLANTED("no-check-quorum");
+}
+
+void Leader::Pass(std::int64_t ticks, const std::function<std::int64_t(BrokerId)>& silence) {
+  own_ticks_ += static_cast<std::uint64_t>(ticks);
+  replication_.Pass(silence);
+}
+
+bool Leader::AtRest() const {
+  return HasAppliedOwnTerm() && confirmed_ && !transfer_to_ && !reads_.HasArrived() &&
+         !reads_.HasOpenRound() && !state_.membership.joint() && replication_.AtRest();
+}
+
+bool Leader::HasReady() const {
+  return replication_.send_wanted() || (reads_.HasArrived() && HasAppliedOwnTerm());
+}
+
+void Leader::Flush() {
+  ResumeReads();
+  replication_.SendAppends();
+  replication_.SendCommit();
+}
+
+void Leader::ReadStatus(NodeStatus& out) const {
+  out.transfer_to = transfer_to_.value_or(ReplicaId{});
+  out.by_transfer = by_transfer_;
+  out.confirmed = confirmed_;
+  out.serving = confirmed_ && HasAppliedOwnTerm();
+  for (const ReplicaId& id : AllReplicas(state_.membership)) {
+    ReplicaStatus& replica = out.replicas.emplace_back(
+        ReplicaStatus{.id = id, .match = replication_.MatchOf(id), .active = true});
+    replica.voter = state_.membership.IsVoter(id);
+    if (const auto at = replication_.peers().find(id); at != replication_.peers().end()) {
+      const Progress& peer = at->second;
+      replica.commit = peer.committed;
+      replica.acknowledged = peer.acknowledged;
+      replica.active = replication_.IsActive(peer);
+      replica.ticks_since_caught_up = static_cast<int>(state_.now_ticks - peer.caught_up_tick);
     }
-    // Silence is no sign of having caught up, however idle the log is: a stopped follower has to
-    // leave the ISR.
-    const bool answers = now_ticks - peer.last_answer_tick < options.election_timeout_ticks;
-    if (answers || KRONIKA_PLANTED("silence-is-in-sync")) peer.NoteCaughtUp(log.last(), now_ticks);
   }
-  if (leading->transfer_to && ++leading->transfer_ticks >= options.election_timeout_ticks) {
-    leading->transfer_to.reset();
-  }
-  const std::uint64_t number = shared.value_or(++leading->own_ticks);
-  if (number % static_cast<std::uint64_t>(options.heartbeat_ticks) != 0) return;
-  const bool reading = leading->reads.HasOpenRound();
-  if (!options.beats_by_driver || reading) SendBeats(reading ? leading->reads.last_round() : 0);
-  CheckQuorum();
-}
-
-// A leader without answers of its quorum for an election timeout stops acting as one (thesis §6.2;
-// SAFETY C9 says what clients see).
-void Node::Impl::CheckQuorum() {
-  const bool quorum = HasQuorum(membership, [&](ReplicaId id) {
-    const auto at = leading->peers.find(id);
-    return id == self || (at != leading->peers.end() &&
-                          now_ticks - at->second.last_answer_tick < options.election_timeout_ticks);
-  });
-  if (quorum || KRONIKA_PLANTED("no-check-quorum")) return;
-  BecomeFollower(hard_state.term, {});
-  lost_quorum = true;
 }
 
 }  // namespace kronika::raft

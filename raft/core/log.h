@@ -40,10 +40,11 @@ class Log {
   bool Matches(Index index, Term term) const;
   // The entry at `index`, which lies in (start(), last()].
   const Entry& At(Index index) const;
-  // Entries [first, ...] up to `last` or `bytes_max` of payload, at least one; first > start().
+  // Entries [first, ...] up to `last` or `bytes_max` of payload, at least one unless `first` is
+  // above `last`; first > start().
   std::vector<Entry> Range(Index first, Index last, std::size_t bytes_max) const;
-  // Payload bytes of (after, last()].
-  std::size_t BytesAfter(Index after) const { return BytesOf(after, last()); }
+  // Payload bytes of (after, last].
+  std::size_t BytesOf(Index after, Index last) const;
   // The highest known index not above `index` whose term is not above `term`: where a probe goes
   // next.
   Index LastNotAbove(Index index, Term term) const;
@@ -76,8 +77,6 @@ class Log {
 
  private:
   void CutFrom(Index index);
-  // Payload bytes of (after, last].
-  std::size_t BytesOf(Index after, Index last) const;
 
   Index start_;
   Term start_term_;

@@ -36,6 +36,10 @@ constexpr bool IsElection(MessageType type) {
          type == MessageType::kVote || type == MessageType::kVoteResponse;
 }
 
+constexpr bool IsOfLeader(MessageType type) {
+  return type == MessageType::kAppend || type == MessageType::kHeartbeat;
+}
+
 struct Message {
   MessageType type = MessageType::kHeartbeat;
   ReplicaId from;

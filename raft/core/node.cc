@@ -1,192 +1,130 @@
-// The public calls, the rule of terms (Raft §5.1) and the election timer.
+// The public calls, each of which goes to the roles that it concerns, and the transitions between
+// the roles.
 #include "raft/core/node.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "base/planted.h"
+#include "raft/core/membership.h"
 #include "raft/core/node_impl.h"
 
 namespace kronika::raft {
 
-Node::Impl::Impl(ReplicaId self_id, Options node_options, Recovered recovered, Rng& node_rng)
-    : self(self_id),
-      options(node_options),
-      rng(node_rng),
-      log(recovered.start.index, recovered.start.term, std::move(recovered.entries),
-          std::move(recovered.start.terms)),
-      hard_state(recovered.hard_state),
-      writes(recovered.hard_state, log.last()),
-      membership(std::move(recovered.start.membership)) {
-  // A term in the log without its hard state: the entries were installed. The higher one is the
-  // truth.
-  hard_state.term = std::max(hard_state.term, log.last_term());
-  log.CommitTo(std::clamp(hard_state.commit, log.start(), log.last()));
-  reported_term = hard_state.term;
-  ResetElectionTimer();
-}
-
-void Node::Impl::Step(Message message, bool refuse) {
+void Node::Impl::Step(Message&& message, bool refuse) {
+  const MessageType type = message.type;
   if (message.to != self || message.from == self || message.term >= kTermEnd) return;
-  if (IsElection(message.type)) LearnCommit(message);
-  if (message.term > hard_state.term && !AcceptTerm(message)) return;
-  if (message.term < hard_state.term) return AnswerOlderTerm(message);
+  if (IsElection(type) && !leading) follower.LearnCommit(message);
+  if (message.term < term()) {
+    // Every refusal carries this replica's term, so that a sender that fell behind learns it
+    // (SAFETY B6).
+    if (type == MessageType::kPreVote || type == MessageType::kVote) election.Reject(message);
+    if (!IsOfLeader(type)) return;
+    return Send({.type = MessageType::kAppendResponse,
+                 .to = message.from,
+                 .log_index = message.log_index,
+                 .reject = true});
+  }
+  // A pre-vote and its grant name a term that does not exist yet.
+  const bool hypothetical =
+      type == MessageType::kPreVote || (type == MessageType::kPreVoteResponse && !message.reject);
+  if (message.term > term() && !hypothetical) {
+    // A replica that hears its leader does not help to depose it (§6, thesis §4.2.3).
+    if (type == MessageType::kVote && !message.transfer && LeaderAlive()) return;
+    BecomeFollower(message.term, IsOfLeader(type) ? message.from : ReplicaId{});
+  }
   Dispatch(std::move(message), refuse);
 }
 
-// A message of a newer term. False if it is dropped or already answered.
-bool Node::Impl::AcceptTerm(const Message& message) {
+void Node::Impl::Dispatch(Message&& message, bool refuse) {
   switch (message.type) {
     case MessageType::kPreVote:
-      HandlePreVote(message);
-      return false;
-    case MessageType::kPreVoteResponse:
-      if (!message.reject) {
-        HandleVoteAnswer(message);
-        return false;
-      }
-      break;
+      return election.HandlePreVote(message, LeaderAlive());
     case MessageType::kVote:
-      // A replica that hears its leader does not help to depose it (§6, thesis §4.2.3).
-      if (!message.transfer && LeaderAlive()) return false;
-      break;
-    case MessageType::kVoteResponse:
-    case MessageType::kAppend:
-    case MessageType::kAppendResponse:
-    case MessageType::kHeartbeat:
-    case MessageType::kHeartbeatResponse:
-    case MessageType::kInstallDone:
-    case MessageType::kTimeoutNow:
-      break;
-  }
-  const bool leads =
-      message.type == MessageType::kAppend || message.type == MessageType::kHeartbeat;
-  BecomeFollower(message.term, leads ? message.from : ReplicaId{});
-  return true;
-}
-
-// Every refusal carries this replica's term, so that a sender that fell behind learns it (SAFETY
-// B6).
-void Node::Impl::AnswerOlderTerm(const Message& message) {
-  Message answer = MakeVoteMessage(MessageType::kPreVoteResponse, message.from, hard_state.term);
-  answer.reject = true;
-  switch (message.type) {
-    case MessageType::kPreVote:
-      return Send(std::move(answer));
-    case MessageType::kVote:
-      answer.type = MessageType::kVoteResponse;
-      return Send(std::move(answer));
-    case MessageType::kAppend:
-    case MessageType::kHeartbeat:
-      answer = {.type = MessageType::kAppendResponse,
-                .from = self,
-                .to = message.from,
-                .term = hard_state.term,
-                .reject = true};
-      answer.log_index = message.log_index;
-      return Send(std::move(answer));
+      return election.HandleVote(message);
     case MessageType::kPreVoteResponse:
     case MessageType::kVoteResponse:
-    case MessageType::kAppendResponse:
-    case MessageType::kHeartbeatResponse:
-    case MessageType::kInstallDone:
+      return election.HandleVoteAnswer(message);
     case MessageType::kTimeoutNow:
+      return election.HandleTimeoutNow(message);
+    case MessageType::kAppend:
+      if (leading || !follower.Accepts(message)) return;
+      FollowLeader(message.from);
+      return follower.HandleAppend(std::move(message), refuse);
+    case MessageType::kHeartbeat:
+      if (leading) return;
+      FollowLeader(message.from);
+      return follower.HandleHeartbeat(message);
+    case MessageType::kAppendResponse:
+    case MessageType::kInstallDone:
+      if (leading) leading->HandleAppendAnswer(message);
+      return;
+    case MessageType::kHeartbeatResponse:
+      if (leading) leading->HandleHeartbeatAnswer(message);
       return;
   }
 }
 
-void Node::Impl::Dispatch(Message message, bool refuse) {
-  switch (message.type) {
-    case MessageType::kPreVote:
-      return HandlePreVote(message);
-    case MessageType::kVote:
-      return HandleVote(message);
-    case MessageType::kPreVoteResponse:
-    case MessageType::kVoteResponse:
-      return HandleVoteAnswer(message);
-    case MessageType::kAppend:
-      return HandleAppend(std::move(message), refuse);
-    case MessageType::kHeartbeat:
-      return HandleHeartbeat(message);
-    case MessageType::kAppendResponse:
-    case MessageType::kInstallDone:
-      return HandleAppendAnswer(message);
-    case MessageType::kHeartbeatResponse:
-      return HandleHeartbeatAnswer(message);
-    case MessageType::kTimeoutNow:
-      return HandleTimeoutNow(message);
-  }
-}
-
-void Node::Impl::SetTerm(Term term) {
-  if (term == hard_state.term) return;
-  KRONIKA_CHECK(term > hard_state.term, "the term would go back");
-  hard_state.term = term;
-  hard_state.vote = {};
-  lost_quorum = false;
-  matched = {};
-  acknowledged = {};
-  followed = kNoIdentity;
-  campaign_when_applied = false;
-  std::erase_if(held, [&](const Message& message) { return message.term < term; });
-}
-
-void Node::Impl::BecomeFollower(Term term, ReplicaId new_leader) {
-  LeaveLeadership();
-  SetTerm(term);
-  role = Role::kFollower;
-  leader = new_leader;
-  handed_over = false;
-  votes.clear();
-  if (leader.valid()) lost_quorum = false;
-  ResetElectionTimer();
-}
-
-void Node::Impl::LeaveLeadership() {
-  if (!leading) return;
-  const std::vector<ReadGrant> refused = leading->reads.Refuse();
-  out.reads.insert(out.reads.end(), refused.begin(), refused.end());
-  // What a leader wished from its driver is void; an answer to it is ignored.
-  out.entries_wanted.clear();
-  out.installs_wanted.clear();
-  leading.reset();
-  send_wanted = false;
-}
-
-void Node::Impl::ResetElectionTimer() {
-  const int half = options.election_timeout_ticks / 2;
-  const auto jitter = static_cast<std::uint64_t>(options.election_jitter_ticks_max) + 1;
-  elapsed_ticks = 0;
-  timeout_ticks = static_cast<int>(rng.Below(jitter));
-  if (refused_pauses > 0) {
-    timeout_ticks += half << std::min(refused_pauses - 1, options.pause_doublings_max);
-  } else {
-    timeout_ticks += options.election_timeout_ticks + election_rank * half;
-  }
+// Any message of the current term's leader, refused or not, is its sign of life (SAFETY B6).
+void Node::Impl::FollowLeader(ReplicaId from) {
+  if (role != Role::kFollower || leader != from) BecomeFollower(term(), from);
+  election.OnLeaderHeard();
 }
 
 bool Node::Impl::LeaderAlive() const {
   if (KRONIKA_PLANTED("no-lease")) return false;
-  if (role == Role::kLeader) return leading->confirmed;
-  return leader.valid() && !leader_silent && elapsed_ticks < options.election_timeout_ticks;
+  return leading ? leading->confirmed() : election.HearsLeader();
 }
 
-void Node::Impl::Send(Message message) {
-  out.messages.push_back(std::move(message));
+void Node::Impl::SetTerm(Term next) {
+  if (next == term()) return;
+  KRONIKA_CHECK(next > term(), "the term would go back");
+  hard_state.term = next;
+  hard_state.vote = {};
+  lost_quorum = false;
+  follower.OnNewTerm();
+  election.OnNewTerm();
 }
 
-void Node::Impl::SendWhenDurable(Message message) {
-  held.push_back(std::move(message));
-  ReleaseHeld();
-}
-
-void Node::Impl::SetCommit(Index index) {
-  if (index <= log.commit()) return;
-  log.CommitTo(index);
-  if (KRONIKA_PLANTED("forget-config-commit")) return;
-  if (const auto config = log.LastConfigTo(index); config > hard_state.commit) {
-    hard_state.commit = *config;
+void Node::Impl::BecomeFollower(Term next, ReplicaId new_leader) {
+  if (leading) {
+    const std::vector<ReadGrant> refused = leading->reads().Refuse();
+    out.reads.insert(out.reads.end(), refused.begin(), refused.end());
+    // What a leader asked of its driver is void; an answer to it is ignored.
+    out.entries_wanted.clear();
+    out.installs_wanted.clear();
+    leading.reset();
   }
+  SetTerm(next);
+  role = Role::kFollower;
+  leader = new_leader;
+  if (leader.valid()) lost_quorum = false;
+  election.OnBecameFollower();
+}
+
+void Node::Impl::BecomeLeader(bool by_transfer) {
+  role = Role::kLeader;
+  leader = self;
+  leading.emplace(*this, draws_identities ? rng.Next() | 1 : kNoIdentity, by_transfer);
+}
+
+void Node::Impl::StepDown() {
+  if (!leading) return;
+  leading->HandOver();
+  BecomeFollower(term(), {});
+}
+
+void Node::Impl::Adopt(Membership next) {
+  membership = std::move(next);
+  // Votes were asked of another electorate.
+  if (!leading) return election.Abandon();
+  leading->OnMembershipApplied();
+  if (!membership.IsVoter(self)) StepDown();
+}
+
+bool Node::Impl::RoleChanged() const {
+  return role != reported_role || term() != reported_term || leader != reported_leader;
 }
 
 Node::Node(ReplicaId self, Options options, Recovered recovered, Rng& rng)
@@ -195,48 +133,60 @@ Node::~Node() = default;
 
 void Node::Tick(std::optional<std::uint64_t> shared) {
   ++impl_->now_ticks;
-  if (impl_->role == Role::kLeader) {
-    impl_->TickLeader(shared);
-  } else {
-    impl_->TickElection();
-  }
+  if (!impl_->leading) return impl_->election.Tick();
+  if (impl_->leading->Tick(shared)) return;
+  impl_->BecomeFollower(term(), {});
+  impl_->lost_quorum = true;
 }
 
-void Node::Step(Message message) {
-  impl_->Step(std::move(message), false);
+bool Node::AtRest() const {
+  const Impl& node = *impl_;
+  const Index last = node.log.last();
+  return node.log.applied() == last && node.writes.durable_index() == last &&
+         !node.writes.Pending(node.log, node.hard_state) && node.election.AtRest() &&
+         (!node.leading || node.leading->AtRest());
 }
 
-void Node::Refuse(Message message) {
-  impl_->Step(std::move(message), true);
+void Node::Pass(std::int64_t ticks, const std::function<std::int64_t(BrokerId)>& silence) {
+  impl_->now_ticks += ticks;
+  if (impl_->leading) return impl_->leading->Pass(ticks, silence);
+  impl_->election.Pass(ticks, silence(leader().broker));
+}
+
+void Node::Miss(BrokerId broker, int ticks) {
+  if (impl_->leading) return impl_->leading->replication().Miss(broker, ticks);
+  if (leader().broker == broker) impl_->election.Miss(ticks);
+}
+
+std::optional<Index> Node::DivergenceFrom(const Message& message) const {
+  return impl_->follower.DivergenceFrom(message);
+}
+
+std::optional<Index> Node::DivergenceFrom(const LogStart& start) const {
+  return impl_->follower.DivergenceFrom(start);
+}
+
+void Node::Step(Message message, Entries entries) {
+  impl_->Step(std::move(message), entries == Entries::kRefuse);
 }
 
 Result<Index> Node::Propose(EntryType type, Slice payload, std::int64_t append_time_ms) {
-  if (impl_->role != Role::kLeader)
-    return Fail(ErrorCode::kNotLeader, "this replica does not lead");
-  if (type == EntryType::kConfig || type == EntryType::kNoOp) {
-    return Fail(ErrorCode::kInvalidArgument, "the core makes such entries itself");
-  }
-  const Leading& leading = *impl_->leading;
-  if (leading.transfer_to) return Fail(ErrorCode::kBusy, "the leadership is being transferred");
-  const std::size_t bytes = leading.uncommitted_bytes;
-  if (bytes > 0 && bytes + payload.size() > impl_->options.uncommitted_bytes_max) {
-    return Fail(ErrorCode::kBusy, "too many bytes are not yet committed");
-  }
-  return impl_->AppendOwn(type, std::move(payload), append_time_ms);
+  if (!impl_->leading) return Fail(ErrorCode::kNotLeader, "this replica does not lead");
+  return impl_->leading->Propose(type, std::move(payload), append_time_ms);
 }
 
 Result<Index> Node::ProposeMembership(Membership target, std::int64_t append_time_ms) {
-  return impl_->ProposeMembership(target, append_time_ms);
+  if (!impl_->leading) return Fail(ErrorCode::kNotLeader, "this replica does not lead");
+  return impl_->leading->ProposeMembership(target, append_time_ms);
 }
 
 Status Node::TransferLeadership(ReplicaId to) {
-  return impl_->TransferLeadership(to);
+  if (!impl_->leading) return Fail(ErrorCode::kNotLeader, "this replica does not lead");
+  return impl_->leading->TransferLeadership(to);
 }
 
 void Node::StandAside() {
-  impl_->stands_aside = true;
-  const bool campaigns = impl_->role == Role::kPreCandidate || impl_->role == Role::kCandidate;
-  if (campaigns) impl_->BecomeFollower(impl_->hard_state.term, {});
+  impl_->election.StandAside();
 }
 
 void Node::DrawIdentities() {
@@ -244,93 +194,135 @@ void Node::DrawIdentities() {
 }
 
 void Node::StepDown() {
-  if (impl_->role == Role::kLeader) impl_->HandOver();
+  impl_->StepDown();
 }
 
 // To the voters this is a transfer: the leader whose lease they respect has given it up itself.
 void Node::CampaignAbove(Term floor) {
-  if (impl_->role != Role::kLeader || impl_->hard_state.term > floor) return;
-  if (floor + 1 >= kTermEnd || !impl_->CanCampaign()) return;
+  if (!impl_->leading || term() > floor) return;
+  if (floor + 1 >= kTermEnd || !impl_->election.CanCampaign()) return;
   impl_->BecomeFollower(floor, {});
-  impl_->Campaign(true);
+  impl_->election.Campaign(true);
 }
 
 void Node::ReadIndex(std::uint64_t context) {
-  if (impl_->role != Role::kLeader) return impl_->out.reads.push_back({context, {}, false});
-  impl_->leading->reads.Add(context);
+  if (!impl_->leading) return impl_->out.reads.push_back({context, {}, false});
+  impl_->leading->reads().Add(context);
 }
 
 void Node::Campaign() {
-  if (impl_->role != Role::kLeader && impl_->CanCampaign()) impl_->StartPreVote();
+  impl_->election.MaybePreVote();
 }
 
 void Node::SetElectionRank(int rank) {
-  const int half = impl_->options.election_timeout_ticks / 2;
-  if (impl_->refused_pauses == 0) impl_->timeout_ticks += (rank - impl_->election_rank) * half;
-  impl_->election_rank = rank;
+  impl_->election.SetRank(rank);
 }
 
 void Node::OnPeerSilent(BrokerId peer) {
-  if (impl_->role != Role::kFollower || impl_->leader.broker != peer) return;
-  impl_->leader_silent = true;
-  if (impl_->election_rank == 0) return Campaign();
-  impl_->elapsed_ticks = std::max(impl_->elapsed_ticks, impl_->options.election_timeout_ticks);
+  if (role() == Role::kFollower && leader().broker == peer) impl_->election.OnLeaderSilent();
 }
 
 void Node::ResetLeases() {
-  impl_->elapsed_ticks = 0;
-  impl_->leader_silent = true;
-  if (!impl_->leading) return;
-  impl_->leading->confirmed = false;
-  for (auto& [id, peer] : impl_->leading->peers) {
-    peer.answered = false;
-    peer.last_answer_tick = impl_->now_ticks;
-  }
-  impl_->MaybeConfirm();
+  impl_->election.ResetLease();
+  if (impl_->leading) impl_->leading->ResetLease();
 }
 
 void Node::ResetProgress(BrokerId peer) {
-  if (!impl_->leading) return;
-  for (auto& [id, progress] : impl_->leading->peers) {
-    if (id.broker != peer) continue;
-    // The peer may be another process: what it has it says again. The first question goes to where
-    // it was known to be, or, if it said nothing yet, to where it was asked last: below that it
-    // would be asked for entries that no log store keeps, and be given a full install in vain.
-    const bool said = progress.match != Index{};
-    const Index next = said ? progress.match + 1 : progress.next;
-    progress.match = {};
-    progress.received = {};
-    progress.committed = {};
-    progress.told_commit = {};
-    progress.paused_ticks = 0;
-    progress.BecomeProbe(next);
-  }
-  impl_->send_wanted = true;
+  if (impl_->leading) impl_->leading->replication().ResetProgress(peer);
 }
 
 bool Node::HasReady() const {
-  return impl_->HasReady();
+  const Impl& node = *impl_;
+  return (node.leading && node.leading->HasReady()) ||
+         node.writes.Pending(node.log, node.hard_state) ||
+         node.log.delivered() < node.log.commit() || !node.out.messages.empty() ||
+         !node.out.reads.empty() || !node.out.entries_wanted.empty() ||
+         !node.out.installs_wanted.empty() || node.RoleChanged();
 }
+
 Ready Node::TakeReady() {
-  return impl_->TakeReady();
+  Impl& node = *impl_;
+  if (node.leading) node.leading->Flush();
+  Ready ready = std::exchange(node.out, {});
+  ready.write = node.writes.Take(node.log, node.hard_state);
+  ready.committed = node.log.Deliver();
+  ready.role_changed = node.RoleChanged();
+  node.reported_role = node.role;
+  node.reported_term = node.term();
+  node.reported_leader = node.leader;
+  return ready;
 }
+
 void Node::OnWritten(std::uint64_t write_id) {
-  impl_->OnWritten(write_id);
+  if (!impl_->writes.OnWritten(write_id, term())) return;
+  impl_->election.ReleaseHeld();
+  if (impl_->leading) return impl_->leading->OnMatchRose();
+  impl_->follower.OnWritten();
 }
+
 void Node::OnApplied(Index applied) {
-  impl_->OnApplied(applied);
+  Log& log = impl_->log;
+  const Index before = log.applied();
+  if (applied <= before) return;
+  log.ApplyTo(applied);
+  for (auto at = log.ConfigIn(before, applied); at; at = log.ConfigIn(*at, applied)) {
+    const Result<Membership> next = DecodeMembership(log.At(*at).payload.bytes());
+    // Committed bytes that do not decode are void on every replica alike.
+    if (next && TakesEffect(impl_->membership, *next)) impl_->Adopt(*next);
+  }
+  if (impl_->leading) impl_->leading->MaybeLeaveJoint();
+  impl_->election.OnApplied();
 }
+
 void Node::ProvideEntries(ReplicaId to, Index first, std::vector<Entry> entries) {
-  impl_->ProvideEntries(to, first, std::move(entries));
+  if (impl_->leading) impl_->leading->replication().ProvideEntries(to, first, std::move(entries));
 }
+
 void Node::OnInstallSent(ReplicaId to, Index index) {
-  impl_->OnInstallSent(to, index);
+  if (impl_->leading) impl_->leading->replication().OnInstallSent(to, index);
 }
+
 void Node::OnInstalled(LogStart start) {
-  impl_->OnInstalled(std::move(start));
+  if (start.index <= impl_->log.applied()) return;
+  // The installing leader's messages may still be on their way: its term is known by what it
+  // committed.
+  if (start.term > term()) impl_->BecomeFollower(start.term, {});
+  impl_->follower.OnInstalled(std::move(start));
 }
+
+void Node::Compact(Index index, std::size_t tail_bytes) {
+  impl_->log.Forget(std::min(index, impl_->writes.durable_index()),
+                    std::min(tail_bytes, impl_->options.tail_bytes_max));
+}
+
+NodeStatus Node::status() const {
+  NodeStatus out;
+  ReadStatus(out);
+  return out;
+}
+
+void Node::ReadStatus(NodeStatus& out) const {
+  const Impl& node = *impl_;
+  out.self = node.self;
+  out.role = node.role;
+  out.term = node.term();
+  out.leader = node.leader;
+  out.last = node.log.last();
+  out.commit = node.log.commit();
+  out.applied = node.log.applied();
+  out.durable = node.writes.durable_index();
+  out.first = node.log.start();
+  out.membership = node.membership;
+  out.leader_epoch = node.log.TermAt(node.log.applied()).value_or(Term{});
+  out.lost_quorum = node.lost_quorum;
+  out.transfer_to = {};
+  out.by_transfer = out.confirmed = out.serving = false;
+  out.replicas.clear();
+  if (node.leading) node.leading->ReadStatus(out);
+}
+
 Term Node::term() const {
-  return impl_->hard_state.term;
+  return impl_->term();
 }
 ReplicaId Node::leader() const {
   return impl_->leader;
@@ -344,9 +336,8 @@ Index Node::commit() const {
 std::optional<Term> Node::TermAt(Index index) const {
   return impl_->log.TermAt(index);
 }
-void Node::Compact(Index index, std::size_t tail_bytes) {
-  impl_->log.Forget(std::min(index, impl_->writes.durable_index()),
-                    std::min(tail_bytes, impl_->options.tail_bytes_max));
+const TermHistory& Node::terms() const {
+  return impl_->log.terms();
 }
 
 }  // namespace kronika::raft

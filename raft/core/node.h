@@ -75,8 +75,6 @@ struct Recovered {
   std::vector<Entry> entries;  // start.index + 1 ..., contiguous
 };
 
-struct Progress;  // progress.h
-
 struct ReplicaStatus {
   ReplicaId id;
   Index match;   // durable there, acknowledged in this term
@@ -129,15 +127,14 @@ class Node {
   // So many ticks were left out, and count only as silence of that broker. The next Tick() acts.
   void Miss(BrokerId broker, int ticks);
   // The index from which the sender's log is proven to be of another history than this one. The
-  // driver asks before Step, Refuse and an install, and passes on nothing of such a sender: a
+  // driver asks before Step and an install, and passes on nothing of such a sender: a
   // message that contradicts a committed entry is a CHECK (SAFETY A17).
   std::optional<Index> DivergenceFrom(const Message& message) const;
   std::optional<Index> DivergenceFrom(const LogStart& start) const;
-  void Step(Message message);
-  // Instead of Step, when an append of a leader cannot be taken now (memory, journal): its term,
-  // its sign of life and its commit index count, its entries are refused with "busy" (SAFETY B6,
-  // B9).
-  void Refuse(Message message);
+  // kRefuse is for an append of a leader that cannot be taken now (memory, journal): its term, its
+  // sign of life and its commit index count, its entries are refused with "busy" (SAFETY B6, B9).
+  enum class Entries : std::uint8_t { kTake, kRefuse };
+  void Step(Message message, Entries entries = Entries::kTake);
   // kNotLeader; kBusy beyond uncommitted_bytes_max or during a transfer. Returns the entry's index.
   Result<Index> Propose(EntryType type, Slice payload, std::int64_t append_time_ms);
   // Starts a change to `target` (voters and learners; `outgoing` must be empty): enters joint
@@ -189,7 +186,7 @@ class Node {
   void OnInstallSent(ReplicaId to, Index index);
   // Follower: a full install was made durable; the log now starts at `start` unless it already
   // matched there. From handing the installed record to the log store until this call the driver
-  // refuses appends (Refuse), and entries up to start.index that it took from earlier Readies are
+  // refuses appends (kRefuse), and entries up to start.index that it took from earlier Readies are
   // no longer to be applied.
   void OnInstalled(LogStart start);
   // Entries up to `index` can be had elsewhere (log store or installed state): memory may forget

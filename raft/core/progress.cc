@@ -27,18 +27,6 @@ bool Window::Full(const Options& options) const {
   return sent_.size() >= options.inflight_messages_max || bytes_ >= options.inflight_bytes_max;
 }
 
-std::string_view Name(ProgressState state) {
-  switch (state) {
-    case ProgressState::kProbe:
-      return "probe";
-    case ProgressState::kReplicate:
-      return "replicate";
-    case ProgressState::kInstall:
-      return "install";
-  }
-  return "?";
-}
-
 void Progress::BecomeProbe(Index next_index) {
   state = ProgressState::kProbe;
   next = std::max(next_index, match + 1);

@@ -42,7 +42,6 @@ class Window {
 };
 
 enum class ProgressState : std::uint8_t { kProbe, kReplicate, kInstall };
-std::string_view Name(ProgressState state);
 
 struct Progress {
   ProgressState state = ProgressState::kProbe;

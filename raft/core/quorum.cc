@@ -27,18 +27,6 @@ bool HalfAgrees(const Half& half, const std::function<bool(ReplicaId)>& counts) 
   return static_cast<std::size_t>(agreeing) >= Majority(half);
 }
 
-VoteOutcome HalfVotes(const Half& half, const std::function<Vote(ReplicaId)>& vote) {
-  std::size_t granted = 0;
-  std::size_t missing = 0;
-  for (const ReplicaId& id : half) {
-    const Vote given = vote(id);
-    granted += given == Vote::kGranted ? 1 : 0;
-    missing += given == Vote::kMissing ? 1 : 0;
-  }
-  if (granted >= Majority(half)) return VoteOutcome::kWon;
-  return granted + missing < Majority(half) ? VoteOutcome::kLost : VoteOutcome::kPending;
-}
-
 bool CountsOutgoing(const Membership& membership) {
   return membership.joint() && !KRONIKA_PLANTED("joint-counts-incoming-only");
 }
@@ -59,12 +47,11 @@ bool HasQuorum(const Membership& membership, const std::function<bool(ReplicaId)
 }
 
 VoteOutcome CountVotes(const Membership& membership, const std::function<Vote(ReplicaId)>& vote) {
-  if (membership.voters.empty()) return VoteOutcome::kLost;
-  const VoteOutcome incoming = HalfVotes(membership.voters, vote);
-  if (!CountsOutgoing(membership) || incoming == VoteOutcome::kLost) return incoming;
-  const VoteOutcome outgoing = HalfVotes(membership.outgoing, vote);
-  if (outgoing == VoteOutcome::kLost) return VoteOutcome::kLost;
-  return incoming == VoteOutcome::kWon ? outgoing : incoming;
+  if (HasQuorum(membership, [&](ReplicaId id) { return vote(id) == Vote::kGranted; })) {
+    return VoteOutcome::kWon;
+  }
+  const bool open = HasQuorum(membership, [&](ReplicaId id) { return vote(id) != Vote::kRefused; });
+  return open ? VoteOutcome::kPending : VoteOutcome::kLost;
 }
 
 }  // namespace kronika::raft

@@ -24,7 +24,6 @@ class Writes {
 
   Index durable_index() const { return durable_index_; }
   const HardState& durable_state() const { return durable_state_; }
-  Index issued_index() const { return issued_index_; }
   bool Pending(const Log& log, const HardState& hard_state) const;
 
   void OnCut(Index from);

@@ -143,7 +143,7 @@ void Group::Step(Message message) {
     return host_.Diverged({id_, message.from.broker, *from, !IsElection(message.type)});
   bool append = message.type == MessageType::kAppend;
   if (append && !MayTake(message)) {
-    AwakeNode().Refuse(std::move(message));
+    AwakeNode().Step(std::move(message), Node::Entries::kRefuse);
   } else {
     if (append) CountAdmitted(BytesToAdmit(store_, message.entries));
     AwakeNode().Step(std::move(message));

@@ -161,7 +161,7 @@ void CoreGroup::Arrive(const Message& message) {
   ++report_.counts["messages"];
   if (host.refuse_until > now_ms_ && message.type == MessageType::kAppend) {
     ++report_.counts["appends refused"];
-    host.replica->node().Refuse(message);
+    host.replica->node().Step(message, raft::Node::Entries::kRefuse);
   } else {
     host.replica->Deliver(message);
   }

@@ -144,7 +144,7 @@ void CoreReplica::FinishReads(std::size_t count) {
 
 void CoreReplica::Deliver(Message message) {
   if (installing_ && message.type == MessageType::kAppend) {
-    node_->Refuse(std::move(message));
+    node_->Step(std::move(message), raft::Node::Entries::kRefuse);
   } else {
     node_->Step(std::move(message));
   }

@@ -150,7 +150,7 @@ bool ScriptCluster::DeliverFrom(const Link& link, bool refuse, bool print) {
   if (lost) return true;
   sim::CoreReplica& to = *replicas_.at(link.second);
   if (refuse) {
-    to.node().Refuse(std::move(message));
+    to.node().Step(std::move(message), Node::Entries::kRefuse);
   } else {
     to.Deliver(std::move(message));
   }

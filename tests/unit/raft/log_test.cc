@@ -83,7 +83,7 @@ TEST(Log, RangeIsBoundedByBytesButNeverEmpty) {
   EXPECT_EQ(log.Range(Index{1}, Index{4}, 8).size(), 2u);
   EXPECT_EQ(log.Range(Index{2}, Index{4}, 1).size(), 1u);
   EXPECT_EQ(log.Range(Index{2}, Index{3}, 100).size(), 2u);
-  EXPECT_EQ(log.BytesAfter(Index{1}), 12u);
+  EXPECT_EQ(log.BytesOf(Index{1}, Index{4}), 12u);
 }
 
 TEST(Log, AnInstallKeepsTheSuffixOnlyWhereTheEntryMatches) {

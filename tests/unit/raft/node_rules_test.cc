@@ -236,11 +236,12 @@ TEST_F(NodeRules, ARestartKnowsTheCommittedConfiguration) {
 // entries do not.
 TEST_F(NodeRules, ARefusedAppendIsASignOfLife) {
   for (int tick = 0; tick < 19; ++tick) node_->Tick();
-  node_->Refuse({.type = MessageType::kAppend,
-                 .from = Replica(2),
-                 .to = Replica(1),
-                 .term = Term{3},
-                 .entries = {Data(1, 3)}});
+  node_->Step({.type = MessageType::kAppend,
+               .from = Replica(2),
+               .to = Replica(1),
+               .term = Term{3},
+               .entries = {Data(1, 3)}},
+              Node::Entries::kRefuse);
   node_->Tick();
   EXPECT_EQ(node_->role(), Role::kFollower);
   const std::vector<Message> answers = Serve();
