@@ -1,9 +1,8 @@
 # One broker but for sockets, gRPC, RocksDB files and the clock: the daemon's and the simulator's.
 kronika_library(kronika_broker_core
-  SOURCES broker.cc broker_start.cc broker_parts.cc
+  SOURCES broker.cc broker_parts.cc stored_state.cc
   DEPS kronika_survivor kronika_scrub kronika_broker_api kronika_broker_admin kronika_membership kronika_journal_log_store)
 # Its ports.
 kronika_library(kronika_broker
-  SOURCES broker_metrics.cc broker_source.cc broker_source_members.cc broker_source_recovery.cc console_relay.cc server.cc
-    status_lists.cc
+  SOURCES broker_metrics.cc broker_source.cc console_relay.cc server.cc status_lists.cc
   DEPS kronika_broker_core kronika_broker_metrics kronika_asio_loop)

@@ -1,6 +1,5 @@
 #include "broker/node/broker.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/planted.h"
@@ -11,19 +10,20 @@
 #include "broker/membership/freshness.h"
 #include "broker/membership/refusal_texts.h"
 #include "broker/model/audit_log.h"
+#include "broker/node/stored_state.h"
 #include "broker/recovery/survivor.h"
 #include "broker/replicas/discards.h"
 #include "broker/scrub/scrub_parts.h"
-#include "metadata/controller/broker_states.h"
-#include "metadata/controller/moves.h"
 #include "metadata/identity/additions.h"
-#include "metadata/image/directory_claim.h"
 
 namespace kronika::broker {
 namespace {
 
-// A leader beats every 150 ms.
-constexpr Duration kSpeaksWithin = std::chrono::milliseconds(500);
+void TellGroups(raft::GroupManager& groups, const metadata::Image& image) {
+  groups.SetMetadataIndex(image.applied.value);
+  groups.SetGeneration(image.generation);
+  if (image.format_version >= metadata::kVersionOfTermIdentities) groups.DrawIdentities();
+}
 
 }  // namespace
 
@@ -36,10 +36,8 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
       recent_rights_(std::make_unique<RecentRights>()),
       lives_(seams_.journal_files, config_.identity),
       peer_memory_(seams_.loop, seams_.kv, seams_.log),
-      guard_(
-          HelloOf(config_.self, config_.cluster), peer_memory_,
-          [this](const metadata::DirectoryClaim& claim) { return CheckPeer(claim); },
-          [this](BrokerId peer) { return groups_->HeardWithin(peer, kSpeaksWithin); }),
+      lifecycle_(config_.self, seams_.log,
+                 [this](BrokerId peer) { return groups_->HeardWithin(peer, Exclusion::kSilence); }),
       ballast_(seams_.journal_files, seams_.log, config_.ballast_bytes, config_.disk_reserve_bytes),
       disk_(seams_.loop, seams_.segment_files, seams_.log, config_.disk_reserve_bytes) {
   disk_.SetTold([this](std::uint64_t free_bytes) {
@@ -57,19 +55,140 @@ Broker::~Broker() {
   checkpointer_.reset();
   if (replicas_) replicas_->Stop();
   if (!groups_) return;
-  StopMetadata();
+  metadata_replica_->Stop();
   groups_->Stop();
 }
 
-// The loop runs on until the journal is closed: peers' hellos and timers still ask for the image.
-void Broker::StopMetadata() {
-  groups_->Halt();
-  raft::Group* metadata = groups_->Find(kMetadataGroup);
-  if (!metadata) return;
-  service_->Unbind();
-  machine_->Stop();
-  stopped_machine_ = metadata->ReleaseStateMachine();
-  groups_->CloseGroup(kMetadataGroup);
+void Broker::Start(Done<void> done) {
+  auto stored = std::make_shared<StoredState>(config_.self);
+  Status status = peer_memory_.Load();
+  if (status) status = stored->Load(seams_.kv);
+  if (status) return OpenJournal(std::move(stored), std::move(done));
+  seams_.loop.Post([done = std::move(done), status]() mutable { done(std::move(status)); });
+}
+
+void Broker::OpenJournal(std::shared_ptr<StoredState> stored, Done<void> done) {
+  wal::JournalBase base = stored->JournalBase();
+  base.on_end = scope_.Guard([this](std::uint64_t sequence, Done<void> noted) {
+    lives_.NoteJournalEnd(sequence, std::move(noted));
+  });
+  auto on_opened = [this, stored = std::move(stored),
+                    done = std::move(done)](Result<wal::OpenedJournal> opened) mutable {
+    if (!opened) return done(std::unexpected(opened.error()));
+    // Before anything is sent: from then on a directory without its journal has lost what was
+    // promised.
+    lives_.NoteJournalBegun(scope_.Guard(
+        [this, stored, opened = std::move(*opened), done = std::move(done)](Status status) mutable {
+          if (!status) return done(std::move(status));
+          config_.self.lives = lives_.lives();
+          TakeJournal(std::move(stored), std::move(opened), std::move(done));
+        }));
+  };
+  wal::Journal::Open({seams_.loop, seams_.journal_files, seams_.log}, config_.journal,
+                     std::move(base), scope_.Guard(std::move(on_opened)));
+}
+
+void Broker::TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal opened,
+                         Done<void> done) {
+  for (const auto& damage : opened.verdict.damages) seams_.log.Error("{}", damage.Describe());
+  journal_ = std::move(opened.journal);
+  if (Status usable = stored->Replay(opened); !usable) return done(std::move(usable));
+  MakeGroups(*stored);
+  auto assemble = scope_.Guard([this, stored, done = std::move(done)](Status checked) mutable {
+    if (checked) Assemble(*stored);
+    done(std::move(checked));
+  });
+  auto go_on = scope_.Guard([this, stored, assemble = std::move(assemble)](Status adopted) mutable {
+    if (!adopted) return assemble(std::move(adopted));
+    stored->CheckSegments(seams_.segment_files, std::move(assemble));
+  });
+  // An install whose swap the last life did not reach (SAFETY A8).
+  const auto& install = stored->metadata_group().install;
+  if (!install || install->start.index <= machine_->image()->applied) return go_on(Status());
+  machine_->AdoptInstall(install->start, install->manifest, std::move(go_on));
+}
+
+void Broker::Assemble(StoredState& stored) {
+  MakeController();
+  GroupStart& start = stored.metadata_group();
+  metadata_replica_->Start(
+      start.from == StartsFrom::kNothing ? std::nullopt : std::optional(std::move(start.spec)));
+  MakeClusterParts();
+  auto image = machine_->image();
+  if (Status own = lifecycle_.CheckNotReplaced(*image); !own) Fatal(own.error());
+  OnBrokersChanged(*image);
+  TellGroups(*groups_, *image);
+  survivor_ = std::make_unique<Survivor>(
+      Survivor::Environment{seams_.loop, seams_.kv, seams_.log, *groups_, *replicas_, *machine_,
+                            peer_admission_->guard(), config_.self, config_.cluster},
+      stored.hold());
+  groups_->SetDiverged([this](const raft::Divergence& found) { survivor_->OnDiverged(found); });
+  const raft::Group* metadata = groups_->Find(kMetadataGroup);
+  stored.replicas().carried_out = machine_->carried_out();
+  stored.replicas().metadata_last = metadata ? metadata->status().last : image->applied;
+  replicas_->Recover(std::move(stored.replicas()), image);
+  SetMoveRates(*image);
+  SetScrubOptions(*image);
+  groups_->SetDiskRoom([this] { return disk_.room(); });
+  groups_->SetJournal([this] {
+    return raft::Life{.boot_epoch = config_.self.boot_epoch,
+                      .process_nonce = config_.self.process_nonce,
+                      .journal_end = journal_->AcknowledgedSequence()};
+  });
+  groups_->SetPeerWrote(
+      [this](BrokerId peer, const raft::Life& life) { peer_memory_.Wrote(peer, life); });
+  groups_->SetPlacedHere([this](GroupId group, Incarnation incarnation) {
+    return replicas_->Expects(group, incarnation);
+  });
+  machine_->AddObserver(this);
+  auto creations_pending = [this] {
+    auto* group = groups_->Find(kMetadataGroup);
+    return !group || !group->active() || replicas_->CreationsPending();
+  };
+  checkpointer_ = std::make_unique<Checkpointer>(
+      Checkpointer::Environment{seams_.loop, seams_.kv, *journal_, *groups_, seams_.log,
+                                std::move(creations_pending)},
+      stored.mark());
+  for (const auto& founder : config_.founders) groups_->AddPeer(founder.broker);
+  for (BrokerId peer : config_.first_contacts) groups_->AddPeer(peer);
+  groups_->Start([this](const Error& error) { Fatal(error); });
+  membership_->Start(image);
+  if (config_.watches_freshness) WatchFreshness();
+  if (metadata_replica_->joining()) {
+    joiner_->Start();
+  } else {
+    metadata_replica_->AskBeforeVoting();
+  }
+  checkpointer_->Start();
+  disk_.Start();
+  news_->Start();
+  started_ = true;
+}
+
+// Hands each image to those who act on it, replicas first: what the rest tells clients is then true
+// here.
+void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) {
+  if (Status own = lifecycle_.CheckNotReplaced(*image); !own) return Fatal(own.error());
+  if (Status own = CheckOwnClaim(config_.self, *image); !own) return Fatal(own.error());
+  TellGroups(*groups_, *image);
+  if (!delta.broker_configs.empty() || !delta.brokers.empty()) SetMoveRates(*image);
+  if (!delta.broker_configs.empty()) SetScrubOptions(*image);
+  replicas_->OnImage(image, delta);
+  group_coordinator_->OnImage(delta);
+  membership_->OnImage(image, delta);
+  if (!delta.brokers.empty()) OnBrokersChanged(*image);
+  if (membership_->registered()) groups_->ReleasePartitions();
+  service_->OnImage();
+  admin_->OnNews();
+}
+
+void Broker::OnBrokersChanged(const metadata::Image& image) {
+  const auto* self = image.FindBroker(config_.self.broker);
+  if (self && self->directory == config_.self.directory &&
+      lives_.Confirm(self->boot_epoch, self->process_nonce))
+    config_.self.lives = lives_.lives();
+  peer_admission_->OnBrokersChanged(image);
+  lifecycle_.LogState(image);
 }
 
 const Transactions& Broker::transactions() const {
@@ -105,10 +224,9 @@ void Broker::Stop(Done<void> done) {
                        running_.End();
                        disk_.SetTold(nullptr);
                        scrub_.reset();
-                       admission_.reset();
                        freshness_.reset();
                        // First: an image would make the replicas again that are closed already.
-                       StopMetadata();
+                       metadata_replica_->Stop();
                        RunInSteps(scope_, "closing the replicas",
                                   [this, done = std::move(done)]() mutable {
                                     if (!replicas_->StopSome()) return false;
@@ -119,80 +237,22 @@ void Broker::Stop(Done<void> done) {
                      }));
 }
 
-// Another directory took this one's place: whatever is held here counts no more and is kept for
-// people to look at.
-bool Broker::StopIfReplaced(const metadata::Image& image) {
-  const auto* self = image.FindBroker(config_.self.broker);
-  if (!self) return false;
-  if (self->directory == config_.self.directory) known_ = true;
-  if (!known_ || self->directory == config_.self.directory) return false;
-  Fatal({ErrorCode::kFenced,
-         fmt::format("broker {} was replaced: directory {} took the place of {}", self->id.value,
-                     self->directory.ToString(), config_.self.directory.ToString())});
-  return true;
-}
-
-// Refused if the cluster heard of a later state of this directory, or of one that was formatted
-// anew: what is held here may lack what was promised since.
-Status Broker::CheckSelf(const metadata::Image& image) const {
-  const auto* self = image.FindBroker(config_.self.broker);
-  if (!self || self->directory != config_.self.directory) return {};
-  return metadata::CheckLives(*self, metadata::ClaimOf(config_.self));
-}
-
-// News of lives: this directory's own, and of peers that an older image let in. One that speaks to
-// nobody here is no copy: it was started again, and has not said so yet.
-void Broker::OnLives(const metadata::Image& image) {
-  const auto* self = image.FindBroker(config_.self.broker);
-  if (self && self->directory == config_.self.directory &&
-      lives_.Confirm(self->boot_epoch, self->process_nonce))
-    config_.self.lives = lives_.lives();
-  if (guard_.NoteRegistrations(image)) groups_->ResetStreams();
-  for (const auto& [peer, why] : guard_.JudgeAgain(image)) {
-    const bool gone = image.FindBroker(peer)->state == metadata::BrokerState::kGone;
-    if (groups_->IsLive(peer)) {
-      seams_.log.Write(
-          gone ? LogLevel::kInfo : LogLevel::kError,
-          fmt::format("the streams with broker {} are closed: {}", peer.value, why.Describe()));
-    }
-    for (raft::Lane lane : {raft::Lane::kLiveness, raft::Lane::kData, raft::Lane::kCatchUp})
-      seams_.transport.Reset(peer, lane);
-  }
-}
-
-// What the operator wants of this broker, once.
-void Broker::TellState(const metadata::Image& image) {
-  const auto* self = image.FindBroker(config_.self.broker);
-  if (!self || std::exchange(told_state_, self->state) == self->state) return;
-  const std::string why = metadata::WhyItLeadsNothing(image, self->id);
-  seams_.log.Info("{}", why.empty() ? "this broker serves again" : why);
-}
-
 void Broker::OnRefused(BrokerId by, const raft::Refusal& told) {
   const raft::Refusal refusal = WithCode(told, config_.self.broker);
   const std::string& why = refusal.error.text;
   if (survivor_ && survivor_->TakeRefusal(by, refusal)) return;
   if (refusal.code == raft::RefusalCode::kDecommissioned) return OnDecommissioned(why);
-  if (admission_) return admission_->OnRefused(by, why);
-  // Whoever waits to join is refused until it is let in.
-  if (!started_ || fatal_ || decommissioned_ || !known_) return;
-  const auto voters = metadata::BrokersOf(machine_->image()->metadata_group.voters);
-  if (!exclusion_.OnRefused(by, voters, seams_.loop.Now())) return;
-  Fatal({ErrorCode::kFenced, "the cluster goes on without this broker: " + why, "data directory"});
+  if (Admission* admission = metadata_replica_ ? metadata_replica_->admission() : nullptr)
+    return admission->OnRefused(by, why);
+  if (!started_ || fatal_) return;
+  if (Status own = lifecycle_.OnRefused(by, why, *Image(), seams_.loop.Now()); !own)
+    Fatal(own.error());
 }
 
-// Whoever was there to its end goes on to say so. One that comes later, or as an older copy, is not
-// let in again: it ends with the reason.
 void Broker::OnDecommissioned(const std::string& why) {
-  if (decommissioned_ || !started_ || fatal_) return;
-  const auto image = machine_->image();
-  const auto* self = image->FindBroker(config_.self.broker);
-  const bool saw_it = self && self->state == metadata::BrokerState::kLeaving;
-  if (!saw_it || !membership_->registered()) {
-    return Fatal({ErrorCode::kFenced, why, "data directory"});
-  }
-  decommissioned_ = true;
-  seams_.log.Info("{}", why);
+  if (decommissioned() || !started_ || fatal_) return;
+  if (Status left = lifecycle_.OnDecommissioned(why, *Image(), membership_->registered()); !left)
+    return Fatal(left.error());
   groups_->StandAside();
   member_.End();
   replicas_->RemoveAll();
@@ -215,7 +275,7 @@ BrokerId Broker::ControllerId() const {
 
 std::string Broker::UnreachedPeers() const {
   std::string out;
-  if (!started_ || decommissioned_) return out;
+  if (!started_ || decommissioned()) return out;
   constexpr std::int64_t kSilenceMsMax = 10'000;
   for (auto& peer : groups_->Peers()) {
     // The kernel of a frozen broker keeps its connections up.
@@ -230,18 +290,18 @@ std::string Broker::UnreachedPeers() const {
 
 std::string Broker::NotReadyReason() const {
   if (!started_) return "recovering from disk";
-  if (decommissioned_) return metadata::DecommissionedText(config_.self.broker);
+  if (decommissioned()) return metadata::DecommissionedText(config_.self.broker);
   if (std::string held = survivor_->WhyHeld(); !held.empty()) return held;
   const auto with_peers = [this](std::string reason) {
     const std::string peers = UnreachedPeers();
     return peers.empty() ? reason : std::move(reason) + "; " + peers;
   };
-  if (admission_ && !admission_->Refusal().empty()) return admission_->Refusal();
-  if (founding_)
+  const Admission* admission = metadata_replica_->admission();
+  if (admission && !admission->Refusal().empty()) return admission->Refusal();
+  if (metadata_replica_->founding())
     return with_peers("new, or formatted again: waiting for a majority of the founders");
-  if (waiting_machine_) {
+  if (metadata_replica_->joining())
     return with_peers("waiting to join: " + metadata::CommandThatLetsIn(config_.identity));
-  }
   if (ControllerId() == kNoBroker)
     return with_peers("waiting for quorum: the metadata group has no leader");
   if (!membership_->registered()) return with_peers("not registered yet");
@@ -271,7 +331,7 @@ raft::PeerHello Broker::Hello() const {
 
 raft::HelloVerdict Broker::CheckHello(const raft::PeerHello& peer) {
   if (!started_) return Fail(ErrorCode::kUnavailable, "starting");
-  if (peer.cluster_id != config_.cluster.ToString()) return guard_.Check(peer);
+  if (peer.cluster_id != config_.cluster.ToString()) return peer_admission_->guard().Check(peer);
   raft::HelloVerdict verdict = survivor_->CheckHello(peer);
   const metadata::Broker* known = machine_->image()->FindBroker(peer.broker);
   const bool gone = known && known->state == metadata::BrokerState::kGone;
@@ -280,69 +340,15 @@ raft::HelloVerdict Broker::CheckHello(const raft::PeerHello& peer) {
   return verdict;
 }
 
-// By the founding text. Those beyond the voters are nobody until they registered.
-bool Broker::IsNamed(BrokerId broker) const {
-  const auto& founding = config_.identity.contacts;
-  return std::ranges::find(founding, broker, &metadata::FoundingBroker::broker) != founding.end() ||
-         KRONIKA_PLANTED("stranger-let-in");
-}
-
-// A broker that the image does not have. Unless the founding text names it, one that is let in has
-// heard of it from the metadata log: where that goes on behind this image it may even lead the
-// group, and this broker needs its word.
-Status Broker::CheckStranger(const metadata::DirectoryClaim& claim, const metadata::Image& image) {
-  if (IsNamed(claim.broker) || claim.metadata_end > image.applied) {
-    groups_->AddPeer(claim.broker);
-    if (admission_) admission_->AlsoAsk(claim.broker);
-    return {};
-  }
-  join_requests_.Heard({.broker = claim.broker, .directory = claim.directory}, seams_.loop.Now());
-  return Fail(
-      ErrorCode::kFenced,
-      fmt::format("broker {} is not of this cluster, and asks to join with directory {}. If "
-                  "it is to: `{}`",
-                  claim.broker.value, claim.directory.ToString(),
-                  metadata::AddCommand(claim.broker)));
-}
-
-Status Broker::CheckPeer(const metadata::DirectoryClaim& claim) {
-  auto image = Image();
-  const auto* known = image->FindBroker(claim.broker);
-  // Who joins has nothing to lose and no image to judge by, and the founding text may not know who
-  // leads now; it takes a leader's word only as a learner.
-  if (config_.founders.empty() && image->format_version == 0) {
-    groups_->AddPeer(claim.broker);
-    return {};
-  }
-  if (!known) return CheckStranger(claim, *image);
-  Status checked = metadata::CheckLives(*known, claim);
-  if (!checked) {
-    const bool founded_it = std::ranges::any_of(config_.founders, [&](const auto& founder) {
-      return founder.broker == claim.broker && founder.directory == claim.directory;
-    });
-    join_requests_.Heard({.broker = claim.broker,
-                          .directory = claim.directory,
-                          .stale = known->directory == claim.directory || founded_it,
-                          .replaced = metadata::IsReplaced(*known, claim)},
-                         seams_.loop.Now());
-    if (groups_->HeardWithin(claim.broker, metadata::Liveness::kLimit)) {
-      return std::unexpected(
-          metadata::RefusedBesideTheLiving(std::move(checked).error(), claim.broker));
-    }
-  }
-  return checked;
-}
-
-DataDirectoryRoom Broker::RoomToTell() const {
-  DataDirectoryRoom out{.path = config_.data_directory};
-  if (const auto& space = disk_.space()) {
-    out.total_bytes = static_cast<std::int64_t>(space->total_bytes);
-    out.usable_bytes = static_cast<std::int64_t>(disk_.usable_bytes());
-  }
-  return out;
-}
-
 Services Broker::MakeServices() {
+  auto data_directory = [this] {
+    DataDirectoryRoom out{.path = config_.data_directory};
+    if (const auto& space = disk_.space()) {
+      out.total_bytes = static_cast<std::int64_t>(space->total_bytes);
+      out.usable_bytes = static_cast<std::int64_t>(disk_.usable_bytes());
+    }
+    return out;
+  };
   return {
       .broker = config_.self.broker,
       .loop = &seams_.loop,
@@ -355,7 +361,7 @@ Services Broker::MakeServices() {
       .groups = group_coordinator_.get(),
       .transactions = &transaction_parts_->transactions,
       .confirmer = &transaction_parts_->confirmer,
-      .data_directory = [this] { return RoomToTell(); },
+      .data_directory = data_directory,
       .catch_ups = [this] { return groups_->CatchUps(); },
       .settings = settings_,
       .topic_defaults = config_.topic_defaults,

@@ -35,11 +35,11 @@
 #include "broker/leadership/preferred_returns.h"
 #include "broker/leadership/relief.h"
 #include "broker/leadership/watermarks.h"
-#include "broker/membership/admission.h"
-#include "broker/membership/exclusion.h"
+#include "broker/membership/broker_lifecycle.h"
 #include "broker/membership/joiner.h"
 #include "broker/membership/membership.h"
-#include "broker/membership/peer_guard.h"
+#include "broker/membership/metadata_replica.h"
+#include "broker/membership/peer_admission.h"
 #include "broker/model/topic_creator.h"
 #include "broker/replicas/ballast.h"
 #include "broker/replicas/checkpointer.h"
@@ -47,7 +47,6 @@
 #include "broker/replicas/replicas.h"
 #include "broker/rpc/controller_link.h"
 #include "metadata/identity/life_book.h"
-#include "metadata/image/directory_claim.h"
 #include "metadata/image/format_version.h"
 #include "metadata/store/state_machine.h"
 #include "raft/group/journal_log_store.h"
@@ -61,6 +60,7 @@ class RecentRights;
 class Freshness;
 class LeaderWait;
 struct ScrubParts;
+class StoredState;
 class Survivor;
 class Transactions;
 struct TransactionParts;
@@ -96,7 +96,7 @@ struct BrokerConfig {
   std::uint32_t founding_version = metadata::kFormatVersion;  // lower in simulated upgrades
 };
 
-class Broker {
+class Broker final : private metadata::Observer {
  public:
   struct Hooks {
     std::function<void(const Error&)> on_fatal;
@@ -108,7 +108,7 @@ class Broker {
   };
 
   Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks);
-  ~Broker();
+  ~Broker() override;
 
   // Opens the journal and brings back what the disk holds. kFenced: this directory must not be used
   // again.
@@ -119,7 +119,7 @@ class Broker {
   // Checkpoints, so that the next start has little to replay, and closes the journal.
   void Stop(Done<void> done);
 
-  bool started() const { return groups_ != nullptr && started_; }
+  bool started() const { return started_; }
   // Why clients are not served yet; empty: they are.
   std::string NotReadyReason() const;
   // Why /readyz waits although clients are served (leadership/leader_wait.h); empty: it does not.
@@ -133,10 +133,7 @@ class Broker {
   // Another broker of this cluster does not take this one's hello.
   void OnRefused(BrokerId by, const raft::Refusal& told);
   // It has nothing any more, and can be switched off.
-  bool decommissioned() const { return decommissioned_; }
-  // Whether a broker that says hello is who the image knows. One that is not is remembered: it may
-  // be there to replace that broker.
-  Status CheckPeer(const metadata::DirectoryClaim& claim);
+  bool decommissioned() const { return lifecycle_.decommissioned(); }
 
   // Safety rule C12 (membership/freshness.h): how old the image may be, if that is known, and
   // whether it is new enough to let somebody log in.
@@ -169,26 +166,14 @@ class Broker {
   BrokerId ControllerId() const;
 
  private:
-  struct Loaded;
-  class ImageObserver;
-  Status Load(Loaded& loaded);
-  void OpenJournal(std::shared_ptr<Loaded> loaded, Done<void> done);
-  void NoteJournal(std::shared_ptr<Loaded> loaded, wal::OpenedJournal opened, Done<void> done);
-  void TakeJournal(std::shared_ptr<Loaded> loaded, wal::OpenedJournal opened, Done<void> done);
-  void CheckSegments(const Loaded& loaded, Done<void> done);
-  void Assemble(Loaded& loaded, std::unique_ptr<metadata::StateMachine> machine);
-  void AddMetadataGroup(Loaded& loaded, std::unique_ptr<metadata::StateMachine> machine);
-  void MakeController();
-  void JoinAs(raft::ReplicaId replica);
-  void AskBeforeVoting();
-  // Whether it was.
-  bool StopIfReplaced(const metadata::Image& image);
-  Status CheckSelf(const metadata::Image& image) const;
-  bool IsNamed(BrokerId broker) const;
-  Status CheckStranger(const metadata::DirectoryClaim& claim, const metadata::Image& image);
-  void OnLives(const metadata::Image& image);
-  void TellState(const metadata::Image& image);
+  void OpenJournal(std::shared_ptr<StoredState> stored, Done<void> done);
+  void TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal opened, Done<void> done);
+  void Assemble(StoredState& stored);
+  void OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) override;
+  void OnBrokersChanged(const metadata::Image& image);
   void OnDecommissioned(const std::string& why);
+  void MakeGroups(const StoredState& stored);
+  void MakeController();
   void MakeClusterParts();
   void MakeCoordinators();
   void MakeControllerCalls();
@@ -199,9 +184,7 @@ class Broker {
   void MakeJoiner();
   void WatchFreshness();
   metadata::BrokerAbilities Abilities() const;
-  DataDirectoryRoom RoomToTell() const;
   void Fatal(const Error& error);
-  void StopMetadata();
 
   BrokerSeams seams_;
   BrokerConfig config_;
@@ -217,23 +200,18 @@ class Broker {
   std::unique_ptr<RecentRights> recent_rights_;
   metadata::LifeBook lives_;
   PeerMemory peer_memory_;
-  PeerGuard guard_;
+  BrokerLifecycle lifecycle_;
   bool started_ = false;
   bool fatal_ = false;
-  bool known_ = false;  // an image named this directory
-  bool decommissioned_ = false;
-  metadata::BrokerState told_state_ = metadata::BrokerState::kServing;
 
   std::unique_ptr<wal::Journal> journal_;
   std::unique_ptr<raft::LogStore> store_;
   std::unique_ptr<raft::GroupManager> groups_;
-  // Owned by the metadata group; before there is one and after its end, by one of the next lines.
-  metadata::StateMachine* machine_ = nullptr;
-  std::unique_ptr<metadata::StateMachine> waiting_machine_;
-  std::unique_ptr<raft::StateMachine> stopped_machine_;
+  std::unique_ptr<MetadataReplica> metadata_replica_;
+  metadata::StateMachine* machine_ = nullptr;  // of metadata_replica_
+  std::unique_ptr<PeerAdmission> peer_admission_;
   std::unique_ptr<Leadership> leadership_;
   std::unique_ptr<ControllerService> service_;
-  JoinRequests join_requests_;
   std::unique_ptr<ReplacementInquiry> inquiry_;
   std::unique_ptr<Additions> additions_;
   std::unique_ptr<AbsenceInquiry> absence_inquiry_;
@@ -251,10 +229,6 @@ class Broker {
   mutable std::unique_ptr<LeaderWait> leader_wait_;  // from the moment it is ready otherwise
   std::unique_ptr<Freshness> freshness_;
   std::unique_ptr<Joiner> joiner_;
-  std::unique_ptr<Admission> admission_;  // until it may vote
-  Exclusion exclusion_{
-      [this](BrokerId peer) { return groups_->HeardWithin(peer, Exclusion::kSilence); }};
-  std::optional<raft::GroupSpec> founding_;  // of a founder with nothing on disk, until then
   Ballast ballast_;
   DiskReserve disk_;
   std::unique_ptr<GroupCoordinator> group_coordinator_;
@@ -264,7 +238,6 @@ class Broker {
   std::unique_ptr<Watermarks> watermarks_;
   std::unique_ptr<Survivor> survivor_;
   std::unique_ptr<ScrubParts> scrub_;
-  std::unique_ptr<metadata::Observer> observer_;
   std::unique_ptr<Checkpointer> checkpointer_;
 };
 

@@ -1,4 +1,5 @@
 // The parts of a broker and who may ask whom: made once, when its metadata is loaded; see broker.h.
+#include <algorithm>
 #include <utility>
 
 #include "broker/controller/change_trace.h"
@@ -6,6 +7,7 @@
 #include "broker/membership/freshness.h"
 #include "broker/membership/peer_batch_limits.h"
 #include "broker/node/broker.h"
+#include "broker/node/stored_state.h"
 #include "broker/recovery/survivor.h"
 #include "broker/scrub/scrub_parts.h"
 #include "metadata/configs/live_configs.h"
@@ -13,6 +15,7 @@
 #include "metadata/identity/additions.h"
 #include "metadata/image/format_version.h"
 #include "metadata/store/codec.h"
+#include "wal/journal/room.h"
 
 namespace kronika::broker {
 namespace {
@@ -37,6 +40,40 @@ void AskForBatchLimits(const BrokerSeams& seams, raft::GroupManager& groups,
 }
 
 }  // namespace
+
+void Broker::MakeGroups(const StoredState& stored) {
+  store_ = std::make_unique<raft::JournalLogStore>(*journal_);
+  if (hooks_.watch_log) store_ = hooks_.watch_log(std::move(store_));
+  const std::uint64_t uncommitted = wal::UncommittedBytesMax(config_.journal);
+  config_.groups.uncommitted_bytes_max = uncommitted;
+  // No group keeps all others from writing while its followers are away.
+  config_.groups.raft.uncommitted_bytes_max =
+      std::min<std::size_t>(config_.groups.raft.uncommitted_bytes_max, uncommitted / 2);
+  groups_ = std::make_unique<raft::GroupManager>(
+      raft::ManagerEnvironment{seams_.loop, seams_.transport, *store_, seams_.rng, seams_.log},
+      config_.self.broker, config_.groups);
+  groups_->HoldAll();
+  metadata_replica_ = std::make_unique<MetadataReplica>(
+      MetadataReplica::Environment{
+          {seams_.loop, seams_.kv, seams_.log},
+          *groups_,
+          config_.identity,
+          config_.self.broker,
+          config_.cluster,
+          config_.founders,
+          [this](raft::Group* group) { group ? service_->Bind(*group) : service_->Unbind(); },
+          [this](const Error& error) { Fatal(error); }},
+      stored.image());
+  machine_ = &metadata_replica_->machine();
+  auto also_ask = [this](BrokerId stranger) {
+    if (Admission* admission = metadata_replica_->admission()) admission->AlsoAsk(stranger);
+  };
+  peer_admission_ = std::make_unique<PeerAdmission>(
+      PeerAdmission::Environment{seams_.loop, seams_.log, *groups_, seams_.transport, peer_memory_,
+                                 [this] { return machine_->image(); }, config_.founders,
+                                 config_.identity.contacts, also_ask},
+      HelloOf(config_.self, config_.cluster));
+}
 
 void Broker::MakeController() {
   service_ = std::make_unique<ControllerService>(ControllerEnvironment{
@@ -156,21 +193,21 @@ metadata::BrokerAbilities Broker::Abilities() const {
 
 void Broker::MakeJoiner() {
   Joiner::Serve(groups_->calls(), [this] { return machine_->image(); });
-  Joiner::ServeStrangers(groups_->calls(),
-                         {.image = [this] { return machine_->image(); },
-                          .is_named = [this](BrokerId broker) { return IsNamed(broker); },
-                          .introduce =
-                              [this](const Slice& registration, Done<Slice> done) {
-                                controller_link_->Ask(CallKind::kRegister, registration,
-                                                      seams_.loop.Now() + std::chrono::seconds(1),
-                                                      std::move(done));
-                              }});
+  Joiner::ServeStrangers(
+      groups_->calls(),
+      {.image = [this] { return machine_->image(); },
+       .is_named = [this](BrokerId broker) { return peer_admission_->IsNamed(broker); },
+       .introduce =
+           [this](const Slice& registration, Done<Slice> done) {
+             controller_link_->Ask(CallKind::kRegister, registration,
+                                   seams_.loop.Now() + std::chrono::seconds(1), std::move(done));
+           }});
   joiner_ = std::make_unique<Joiner>(Joiner::Environment{
       seams_.loop, seams_.log, *groups_, config_.self.broker, config_.self.directory,
       Slice::CopyOf(
           metadata::EncodeStatement({.records = {config_.self}, .abilities = Abilities()})),
       metadata::CommandThatLetsIn(config_.identity),
-      [this](raft::ReplicaId replica) { JoinAs(replica); }});
+      [this](raft::ReplicaId replica) { metadata_replica_->JoinAs(replica); }});
 }
 
 void Broker::WatchFreshness() {
@@ -214,7 +251,7 @@ void Broker::SetScrubOptions(const metadata::Image& image) {
 
 void Broker::MakeControllerCalls() {
   inquiry_ = std::make_unique<ReplacementInquiry>(
-      ReplacementInquiry::Environment{seams_.loop, *groups_, join_requests_,
+      ReplacementInquiry::Environment{seams_.loop, *groups_, peer_admission_->join_requests(),
                                       [this] { return machine_->image(); }, config_.self.broker});
   inquiry_->Serve();
   additions_ = std::make_unique<Additions>(

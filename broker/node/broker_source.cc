@@ -1,10 +1,19 @@
-// Reading the broker's parts; see broker_source.h.
+// See broker_source.h; the metrics are in broker_metrics.cc.
 #include "broker/node/broker_source.h"
 
 #include <utility>
 
+#include "base/steps.h"
+#include "broker/admin/broker_list.h"
+#include "broker/admin/check_answers.h"
+#include "broker/admin/metrics/partition_walk.h"
 #include "broker/admin/state_report.h"
+#include "broker/controller/addition_check.h"
+#include "broker/model/audit_log.h"
 #include "broker/node/status_lists.h"
+#include "broker/recovery/survivor.h"
+#include "broker/rpc/calls.h"
+#include "metadata/controller/broker_states.h"
 #include "metadata/identity/founding_advice.h"
 
 namespace kronika::broker {
@@ -18,6 +27,60 @@ admin::JournalSummary Summarize(const wal::JournalStatus& journal, const std::st
           .files_free = journal.files_free,
           .files_recycled = journal.files_recycled,
           .bytes_unreleased = journal.bytes_unreleased};
+}
+
+// Longer than the controller looks for whoever asks to join.
+constexpr Duration kPatience = std::chrono::seconds(10);
+
+// 409: it is not to be done; 503: it may be asked again.
+admin::HttpAnswer Refusal(const Error& error) {
+  if (error.code == ErrorCode::kDenied) return {.status = 403, .body = error.text + "\n"};
+  const bool refused = error.code == ErrorCode::kNotFound ||
+                       error.code == ErrorCode::kInvalidArgument ||
+                       error.code == ErrorCode::kUnsupported;
+  return {.status = refused ? 409 : 503, .body = error.text + "\n"};
+}
+
+// A line, or nothing.
+std::string AdviceAfter(metadata::StateChange change, const metadata::Image& image) {
+  if (change != metadata::StateChange::kDecommission) return {};
+  std::size_t stay = 0;
+  image.brokers.ForEach([&](BrokerId, const metadata::Broker& broker) {
+    stay += metadata::TakesReplicas(broker) ? 1 : 0;
+  });
+  if (stay == 1) return metadata::AdviceOnOne() + "\n";
+  return stay == 2 ? metadata::AdviceOnTwo() + "\n" : "";
+}
+
+std::vector<admin::BrokerEntry> EntriesOf(const BrokerList& list, Broker& broker) {
+  auto brokers = list.Entries(*broker.Image(), broker.leadership());
+  if (broker.ControllerId() != kNoBroker) return brokers;
+  // Nobody tells who is alive: what this broker hears itself has to do.
+  const BrokerId self = broker.config().self.broker;
+  for (auto& other : brokers) {
+    other.alive =
+        other.id == self || broker.groups().HeardWithin(other.id, metadata::Liveness::kLimit);
+  }
+  return brokers;
+}
+
+// 100,000 partitions take about 15 MB.
+constexpr std::size_t kPlanBytesMax = std::size_t{512} << 20;
+
+// 409: it is not to be done; 503: it may be asked again.
+admin::HttpAnswer AnswerOf(const Status& outcome) {
+  if (outcome) return {.body = "ok\n"};
+  const int status = outcome.error().code == ErrorCode::kBusy ? 503 : 409;
+  return {.status = status, .body = outcome.error().text + "\n"};
+}
+
+Status TakePart(std::string& plan, const admin::RecoveryRequest& request, bool held) {
+  if (!held) return Fail(ErrorCode::kInvalidArgument, "this broker is not held");
+  if (request.position == 0) plan.clear();
+  if (request.position != plan.size() || plan.size() + request.bytes.size() > kPlanBytesMax)
+    return Fail(ErrorCode::kInvalidArgument, "the plan's parts are out of order, or too many");
+  plan += request.bytes;
+  return {};
 }
 
 }  // namespace
@@ -81,6 +144,145 @@ admin::HttpAnswer BrokerSource::FoundingText() const {
   const auto text = metadata::FoundingTextOf(*broker_->Image());
   if (!text) return {.status = 503, .body = text.error().text + "\n"};
   return {.body = metadata::PrintFoundingText(*text)};
+}
+
+void BrokerSource::Brokers(Done<std::vector<admin::BrokerEntry>> done) const {
+  if (!running()) return done(Fail(ErrorCode::kUnavailable, "not while starting"));
+  if (broker_->decommissioned()) {
+    return done(
+        Fail(ErrorCode::kUnavailable,
+             "this broker was decommissioned, and hears of the cluster no more: ask another one"));
+  }
+  RunInSteps(broker_->loop(), answering_.watch(), "/v1/brokers",
+             [&broker = *broker_, walk = PartitionWalk(*broker_->Image()), list = BrokerList(),
+              done = std::move(done)]() mutable {
+               const auto count = [&](const metadata::TopicPtr& topic, SomePartitions partitions) {
+                 list.Count(*topic, partitions, broker.leadership());
+               };
+               if (!walk.Step(*broker.Image(), count)) return false;
+               done(EntriesOf(list, broker));
+               return true;
+             });
+}
+
+admin::HttpAnswer BrokerSource::AddBroker(const AdditionRequest& request,
+                                          const metadata::Caller& caller) const {
+  if (!running()) return {.status = 503, .body = "not while starting\n"};
+  admin::HttpAnswer out;
+  out.later = [this, request, caller](admin::Tell tell) {
+    broker_->controller().AskFor(
+        caller, CallKind::kAddBroker, Slice::CopyOf(EncodeAddition(request)),
+        broker_->loop().Now() + kPatience, [tell = std::move(tell)](Result<Slice> answer) {
+          const auto outcome = answer ? DecodeAdditionOutcome(answer->bytes())
+                                      : Result<AdditionOutcome>(std::unexpected(answer.error()));
+          if (outcome) {
+            return tell({.body = (outcome->was_there ? "known " : "added ") +
+                                 outcome->directory.ToString() + "\n"});
+          }
+          tell(Refusal(outcome.error()));
+        });
+  };
+  return out;
+}
+
+std::vector<admin::StateSummary> BrokerSource::States(const std::vector<BrokerId>& brokers) const {
+  const auto image = broker_->Image();
+  const auto bytes_here = [this](GroupId group) -> std::uint64_t {
+    const auto* replica = broker_->replicas().FindGroup(group);
+    return replica ? replica->LogBytes() : 0;
+  };
+  auto out = DescribeStates({*image, broker_->leadership(), bytes_here}, brokers);
+  // Its metadata ends before the record that says so.
+  for (auto& each : out) {
+    if (each.id == id_ && broker_->decommissioned())
+      each = {.id = id_, .state = std::string(NameOf(metadata::BrokerState::kGone))};
+  }
+  return out;
+}
+
+std::optional<admin::StateSummary> BrokerSource::StateOf(BrokerId broker) const {
+  if (!running()) return std::nullopt;
+  auto states = States({broker});
+  return states.empty() ? std::nullopt : std::optional(std::move(states.front()));
+}
+
+admin::HttpAnswer BrokerSource::ChangeState(const StateRequest& request,
+                                            const metadata::Caller& caller) const {
+  if (!running()) return {.status = 503, .body = "not while starting\n"};
+  admin::HttpAnswer out;
+  out.later = [this, request, caller](admin::Tell tell) {
+    broker_->admin().ChangeState(
+        request, broker_->loop().Now() + kPatience, caller,
+        [this, request, tell = std::move(tell)](Status done) {
+          if (!done) return tell(Refusal(done.error()));
+          tell({.body = "ok\n" + AdviceAfter(request.change, *broker_->Image())});
+        });
+  };
+  return out;
+}
+
+admin::HttpAnswer BrokerSource::ReplaceBroker(const ReplacementRequest& request,
+                                              const metadata::Caller& caller) const {
+  if (!running()) return {.status = 503, .body = "not while starting\n"};
+  admin::HttpAnswer out;
+  out.later = [this, request, caller](admin::Tell tell) {
+    broker_->controller().AskFor(
+        caller, CallKind::kReplaceLostBroker, Slice::CopyOf(EncodeReplacement(request)),
+        broker_->loop().Now() + kPatience, [tell = std::move(tell)](Result<Slice> answer) {
+          const bool repeated = !answer && answer.error().code == ErrorCode::kAlreadyExists;
+          if (repeated) return tell({.body = "ok\nwas so before\n"});
+          if (answer) return tell({.body = "ok\n"});
+          if (answer.error().code == ErrorCode::kUnsupported) {
+            return tell({.status = 409,
+                         .body = "the controller runs a version that replaces a broker without "
+                                 "looking whether it is alive: upgrade every broker first\n"});
+          }
+          tell(Refusal(answer.error()));
+        });
+  };
+  return out;
+}
+
+admin::HttpAnswer BrokerSource::Check(const admin::CheckRequest& request) const {
+  if (!running() || stopping_)
+    return {.status = 503, .body = "this broker is starting or stopping: ask again\n"};
+  return AnswerCheck(request, *broker_->scrub(), broker_->leadership(), answering_.watch());
+}
+
+admin::HttpAnswer BrokerSource::Recover(const admin::RecoveryRequest& request,
+                                        const metadata::Caller& caller) const {
+  if (!running() || stopping_)
+    return {.status = 503, .body = "this broker is starting or stopping: ask again\n"};
+  Survivor& survivor = broker_->survivor();
+  const auto later = [&](std::string_view what, auto start) -> admin::HttpAnswer {
+    broker_->audit().Write(
+        AuditEvent::kChange,
+        {{"principal", caller.principal}, {"address", caller.address}, {"change", what}});
+    return {.later = [start](admin::Tell tell) {
+      start([tell = std::move(tell)](const Status& outcome) { tell(AnswerOf(outcome)); });
+    }};
+  };
+  switch (request.step) {
+    case admin::RecoveryRequest::Step::kSurvey:
+      return {.content_type = "application/octet-stream",
+              .body = EncodeSurvey(survivor.Describe())};
+    case admin::RecoveryRequest::Step::kHold:
+      return later("asked to hold this broker",
+                   [&survivor, generation = request.generation](Done<void> done) {
+                     survivor.HoldFor(generation, std::move(done));
+                   });
+    case admin::RecoveryRequest::Step::kPlan:
+      return AnswerOf(TakePart(plan_, request, !survivor.WhyHeld().empty()));
+    case admin::RecoveryRequest::Step::kBegin: {
+      if (plan_.empty()) return {.status = 409, .body = "no plan was given\n"};
+      const auto first = DecodeImage(AsBytes(std::exchange(plan_, {})));
+      if (!first) return AnswerOf(std::unexpected(first.error()));
+      return later("asked to begin a generation", [&survivor, first = *first](Done<void> done) {
+        survivor.Begin(first, std::move(done));
+      });
+    }
+  }
+  std::unreachable();
 }
 
 }  // namespace kronika::broker

@@ -50,7 +50,7 @@ Status CheckFormatted(const std::string& data_dir, BrokerId broker) {
 
 // A broker that has had a journal finds all three folders, and the first two with something in
 // them. An empty one is where a disk should be mounted: to go on there is to vote with an empty
-// log. For topics, which may be empty, the store knows better (Broker::CheckSegments).
+// log. For topics, which may be empty, the store knows better (StoredState::CheckSegments).
 Status CheckFolders(const std::string& root, const metadata::Identity& identity) {
   if (!identity.journal_begun) return {};
   for (const char* name : {"journal", "store", "topics"}) {

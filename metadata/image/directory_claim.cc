@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 
 #include "base/planted.h"
 #include "metadata/image/losses.h"
@@ -13,8 +14,16 @@ namespace {
 
 constexpr std::string_view kOneIdTwice = ". Two brokers with one id?";
 
-std::unexpected<Error> RefusedDirectory(std::string text) {
-  return Fail(ErrorCode::kFenced, std::move(text), "data directory");
+std::unexpected<Error> RefusedDirectory(BrokerId broker, bool alive, const std::string& finding,
+                                        std::string advice) {
+  if (alive) {
+    advice = fmt::format(
+        ". Broker {0} itself is alive, so nothing is to be replaced: is 'node_id: {0}' right in "
+        "the "
+        "node file of this one?",
+        broker.value);
+  }
+  return Fail(ErrorCode::kFenced, finding + advice, "data directory");
 }
 
 bool Differ(std::uint64_t known, std::uint64_t claimed) {
@@ -78,81 +87,78 @@ std::string OthersDirectoryText(const Uuid& directory, BrokerId owner, std::stri
       directory.ToString(), owner.value, format);
 }
 
-Error RefusedBesideTheLiving(Error refusal, BrokerId broker) {
-  std::string& text = refusal.text;
-  text.resize(std::min({text.size(), text.find(kOneIdTwice), text.find(ReplaceAdvice(broker))}));
-  text += fmt::format(
-      ". Broker {0} itself is alive, so nothing is to be replaced: is 'node_id: {0}' right in the "
-      "node file of this one?",
-      broker.value);
-  return refusal;
-}
-
 bool IsReplaced(const Broker& known, const DirectoryClaim& claim) {
   return known.directory != claim.directory && claim.metadata_end != Index{};
 }
 
-Status CheckClaim(const Broker& known, const DirectoryClaim& claim) {
+Status CheckClaim(const Broker& known, const DirectoryClaim& claim, bool alive) {
   const auto id = claim.broker.value;
-  if (known.state == BrokerState::kGone && !KRONIKA_PLANTED("gone-broker-let-in")) {
-    return RefusedDirectory(DecommissionedText(claim.broker));
-  }
+  const auto refused = std::bind_front(&RefusedDirectory, claim.broker, alive);
+  if (known.state == BrokerState::kGone && !KRONIKA_PLANTED("gone-broker-let-in"))
+    return refused(DecommissionedText(claim.broker), "");
   if (IsReplaced(known, claim)) {
-    return RefusedDirectory(fmt::format(
-        "broker {} has data directory {} now, and {} is one that it had before{} Start it from the "
-        "newer one. If that is lost, move this one aside and bring the broker back with `{}`",
-        id, known.directory.ToString(), claim.directory.ToString(), kOneIdTwice,
-        ReplaceCommand(claim.broker)));
+    return refused(
+        fmt::format("broker {} has data directory {} now, and {} is one that it had before", id,
+                    known.directory.ToString(), claim.directory.ToString()),
+        fmt::format("{} Start it from the newer one. If that is lost, move this one aside and "
+                    "bring the broker back with `{}`",
+                    kOneIdTwice, ReplaceCommand(claim.broker)));
   }
   if (known.directory != claim.directory) {
-    return RefusedDirectory(fmt::format(
-        "broker {} is known with data directory {}, not {}{} If its disk is gone, and this one was "
-        "formatted with --replace: {}",
-        id, known.directory.ToString(), claim.directory.ToString(), kOneIdTwice,
-        ReplaceWith(claim.broker, claim.directory)));
+    return refused(
+        fmt::format("broker {} is known with data directory {}, not {}", id,
+                    known.directory.ToString(), claim.directory.ToString()),
+        fmt::format("{} If its disk is gone, and this one was formatted with --replace: {}",
+                    kOneIdTwice, ReplaceWith(claim.broker, claim.directory)));
   }
   const std::string advice = ReplaceAdvice(claim.broker);
   if (Differ(known.format_nonce, claim.format_nonce) && !KRONIKA_PLANTED("formatted-again")) {
-    return RefusedDirectory(fmt::format(
-        "broker {} lost what it had promised: its directory was formatted again under UUID {}{}",
-        id, claim.directory.ToString(), advice));
+    return refused(
+        fmt::format(
+            "broker {} lost what it had promised: its directory was formatted again under UUID {}",
+            id, claim.directory.ToString()),
+        advice);
   }
   if (claim.boot_epoch < known.boot_epoch) {
-    return RefusedDirectory(
-        fmt::format("broker {} comes with boot epoch {} after {}: its directory was rolled back or "
-                    "copied{}",
-                    id, claim.boot_epoch, known.boot_epoch, advice));
+    return refused(
+        fmt::format(
+            "broker {} comes with boot epoch {} after {}: its directory was rolled back or copied",
+            id, claim.boot_epoch, known.boot_epoch),
+        advice);
   }
   if (claim.boot_epoch == known.boot_epoch && Differ(known.process_nonce, claim.process_nonce) &&
       !KRONIKA_PLANTED("rolled-back-by-one")) {
-    return RefusedDirectory(
-        fmt::format("another process was broker {} at boot epoch {}: its directory was rolled back "
-                    "or copied{}",
-                    id, claim.boot_epoch, advice));
+    return refused(fmt::format("another process was broker {} at boot epoch {}: its directory was "
+                               "rolled back or copied",
+                               id, claim.boot_epoch),
+                   advice);
   }
   return {};
 }
 
-Status CheckLives(const Broker& known, const DirectoryClaim& claim) {
-  KRONIKA_TRY(CheckClaim(known, claim));
+Status CheckLives(const Broker& known, const DirectoryClaim& claim, bool alive) {
+  KRONIKA_TRY(CheckClaim(known, claim, alive));
+  const auto refused = [&](const std::string& finding) {
+    return RefusedDirectory(claim.broker, alive, finding, ReplaceAdvice(claim.broker));
+  };
   // A registered broker had a journal, and a journal only grows.
   const bool emptied = std::ranges::any_of(claim.lives, [&](const raft::Life& later) {
     return later.boot_epoch >= known.boot_epoch && later.journal_end == 0;
   });
   if (known.registered && emptied) {
-    return RefusedDirectory(fmt::format(
+    return refused(fmt::format(
         "broker {} comes without the journal that it had at boot epoch {}: removed, or on a disk "
-        "that is not mounted{}",
-        claim.broker.value, known.boot_epoch, ReplaceAdvice(claim.broker)));
+        "that is not mounted",
+        claim.broker.value, known.boot_epoch));
   }
   const auto life = std::ranges::find(claim.lives, known.boot_epoch, &raft::Life::boot_epoch);
   if (life == claim.lives.end() || !Differ(life->process_nonce, known.process_nonce) ||
       KRONIKA_PLANTED("copy-started-twice"))
     return {};
-  return RefusedDirectory(fmt::format(
+  return refused(fmt::format(
       "broker {} comes with boot epoch {} and was another process at boot epoch {}: its "
-      "directory was rolled back or copied{}",
-      claim.broker.value, claim.boot_epoch, known.boot_epoch, ReplaceAdvice(claim.broker)));
+      "directory was rolled back or copied",
+      claim.broker.value, claim.boot_epoch, known.boot_epoch));
 }
 
 bool PlacedIn(const Image& image, raft::ReplicaId replica, Uuid directory) {

@@ -58,19 +58,16 @@ std::string DecommissionedText(BrokerId broker);
 // `format` makes the one that is meant.
 std::string OthersDirectoryText(const Uuid& directory, BrokerId owner, std::string_view format);
 
-// The refusal of a claim where the broker itself is alive: another process has its id by mistake,
-// and nothing is to be replaced.
-Error RefusedBesideTheLiving(Error refusal, BrokerId broker);
-
 // The broker has got another directory, and the claim's was a member of the cluster before that.
 bool IsReplaced(const Broker& known, const DirectoryClaim& claim);
 
-// kFenced with one line for people. `known` is the image's broker of the same id.
-Status CheckClaim(const Broker& known, const DirectoryClaim& claim);
+// kFenced with one line for people. `known` is the image's broker of the same id. If it is
+// `alive`, another process has its id by mistake, and the line does not advise to replace it.
+Status CheckClaim(const Broker& known, const DirectoryClaim& claim, bool alive = false);
 
 // As CheckClaim; and the directory has to have lived the life that is known, unless that is older
 // than all that it remembers: then this image is too old to judge.
-Status CheckLives(const Broker& known, const DirectoryClaim& claim);
+Status CheckLives(const Broker& known, const DirectoryClaim& claim, bool alive = false);
 
 // Whether the image means `replica` in this directory. An image that replays what was before the
 // directory became the broker's, or that waits for the replacement's next wish, still names the

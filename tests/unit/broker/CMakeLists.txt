@@ -21,7 +21,8 @@ kronika_test(unit_broker_cluster LAYER unit
     membership/exclusion_test.cc ${planted} controller/replacement_check_test.cc replicas/replica_repairs_test.cc
     admin/cluster_news_test.cc controller/addition_check_test.cc controller/absence_check_test.cc membership/joiner_test.cc
     leadership/leadership_test.cc membership/freshness_test.cc replicas/discards_test.cc leadership/leader_wait_test.cc
-    membership/peer_batch_limits_test.cc
+    membership/peer_batch_limits_test.cc membership/broker_lifecycle_test.cc membership/metadata_replica_test.cc
+    membership/peer_admission_test.cc
   DEPS kronika_group kronika_membership kronika_replicas kronika_broker_admin kronika_broker_partition kronika_fake_log_store kronika_fakes
        kronika_raft_fakes)
 kronika_test(unit_broker_generation LAYER unit
@@ -53,7 +54,7 @@ kronika_test(unit_replica_transactions LAYER unit
   SOURCES partition/replica_transactions_test.cc partition/replica_restore_test.cc ${planted}
   DEPS kronika_replicas kronika_fake_log_store kronika_raft_fakes kronika_fakes)
 kronika_test(unit_broker_checkpointer LAYER unit
-  SOURCES replicas/checkpointer_test.cc ${planted}
+  SOURCES replicas/checkpointer_test.cc node/stored_state_test.cc ${planted}
   DEPS kronika_broker_core kronika_raft_fakes kronika_fakes)
 kronika_test(unit_broker_peers LAYER unit
   SOURCES membership/admitted_copies_test.cc membership/peer_guard_test.cc membership/refusal_texts_test.cc ${planted}

@@ -142,7 +142,8 @@ TEST(RefusedBesideTheLiving, NothingIsToBeReplaced) {
     const Status refused = CheckClaim(*world.image->FindBroker(kTwo), ClaimOf(copied));
     ASSERT_FALSE(refused);
     ASSERT_NE(refused.error().text.find("replace"), std::string::npos);
-    const std::string text = RefusedBesideTheLiving(refused.error(), kTwo).text;
+    const std::string text =
+        CheckLives(*world.image->FindBroker(kTwo), ClaimOf(copied), /*alive=*/true).error().text;
     EXPECT_EQ(text.find("--replace"), std::string::npos) << text;
     EXPECT_EQ(text.find("broker replace"), std::string::npos) << text;
     EXPECT_NE(text.find("is 'node_id: 2' right"), std::string::npos) << text;
