@@ -129,6 +129,7 @@ supervise() {
 }
 
 # A broker that was decommissioned says so in its log: start passes over it, and nobody waits for it.
+# These words are frozen, as released brokers know them, too (DecommissionedText in metadata/image/directory_claim.h).
 has_left=()
 look_whether_left() {
   ! grep -qs "broker $(($1 + 1)) was decommissioned" "$dir/node$1"/kronika.log{,.1} || has_left[$1]=yes
@@ -216,7 +217,10 @@ client_port() {
   read_node_file "$1"
   if [[ $node_file =~ $first ]]; then echo "${BASH_REMATCH[1]}"; else kafka_port "$1"; fi
 }
-accepts() { (exec 3<>"/dev/tcp/127.0.0.1/$(client_port "$1")") 2>/dev/null; }
+is_open() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
+accepts() { is_open "$(client_port "$1")"; }
+# Of a broker that has ended: whether another process listens where it would.
+has_port_taken() { accepts "$1" || is_open "$(peer_port "$1")" || is_open "$(admin_port "$1")"; }
 ready() { answers "$1" /readyz && accepts "$1" && lists_all "$1"; }
 
 # Why broker $1 ended: its own sentence about that, which log lines may follow, else its last line.
@@ -226,7 +230,7 @@ last_words() {
   local code=""
   [[ -s $(node "$1")/exit_code ]] && code=" with exit code $(<"$(node "$1")/exit_code")"
   echo "cluster: broker $1 ended$code: $(reason_of "$1")" >&2
-  [[ $(reason_of "$1") != *"in use by another process"* ]] ||
+  ! has_port_taken "$1" ||
     echo "cluster: end what has the port, or use others: --dir with a new folder, and --base-port" >&2
   echo "cluster: the end of $(node "$1")/kronika.log:" >&2
   tail -n 15 "$(node "$1")/kronika.log" >&2

@@ -81,9 +81,8 @@ Result<Outcomes> TakeBackup(client::Cluster& cluster, const BackupTask& task, Wa
       ++at;
       continue;
     }
-    const Error& why = copied.error();
-    const bool deleted = why.code == ErrorCode::kNotFound && why.where == "topic " + topic.name;
-    if (!deleted || !task.scope.topics.empty()) return std::unexpected(why);
+    if (!leaders.topic_deleted() || !task.scope.topics.empty())
+      return std::unexpected(copied.error());
     survey->LeaveOut(at, watcher);
   }
   KRONIKA_TRY(WriteManifest(task.folder, survey->contents));

@@ -9,7 +9,6 @@
 #include "base/planted.h"
 #include "cmd/backup/formats/sieve.h"
 #include "cmd/backup/formats/words.h"
-#include "cmd/client/admin/admin.h"
 
 namespace kronika::backup {
 namespace {
@@ -63,8 +62,7 @@ class Copy {
   }
 
   Status BeginAnew() {
-    auto starts = client::ListOffsets(leaders_.cluster(), task_.topic.name, client::kStartOfLog,
-                                      client::Now() + PatienceOf(leaders_.cluster()));
+    auto starts = leaders_.ListStarts();
     if (!starts) return std::unexpected(std::move(starts).error());
     const std::int64_t start = (*starts)[task_.partition];
     if (start <= position_) {

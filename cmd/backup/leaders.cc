@@ -1,6 +1,8 @@
 // See leaders.h.
 #include "cmd/backup/leaders.h"
 
+#include "cmd/client/admin/admin.h"
+
 namespace kronika::backup {
 namespace {
 
@@ -34,10 +36,20 @@ Status Leaders::Call(std::int32_t partition, const Ask& ask) {
     KRONIKA_TRY(watcher_.Passed(0, 0));
     cluster_.PauseAfter(asked.error());
     auto now = cluster_.DescribeTopic(topic_.name);
-    if (now ? now->id != topic_.id : missing.Believed(now.error()))
+    topic_deleted_ = now ? now->id != topic_.id : missing.Believed(now.error());
+    if (topic_deleted_)
       return Fail(ErrorCode::kNotFound, "it was deleted meanwhile", "topic " + topic_.name);
     if (now) topic_ = std::move(*now);
   }
+}
+
+Result<std::map<std::int32_t, std::int64_t>> Leaders::ListStarts() {
+  auto starts = client::ListOffsets(cluster_, topic_.name, client::kStartOfLog,
+                                    client::Now() + PatienceOf(cluster_));
+  // With a Kafka code it is only one leader that does not know its partition.
+  topic_deleted_ = !starts && starts.error().code == ErrorCode::kNotFound &&
+                   client::KafkaErrorOf(starts.error()) == kafka::KafkaError::kNone;
+  return starts;
 }
 
 }  // namespace kronika::backup

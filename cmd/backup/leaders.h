@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 
 #include "cmd/backup/formats/watcher.h"
 #include "cmd/client/net/cluster.h"
@@ -28,6 +29,10 @@ class Leaders {
   // Repeats `ask` after errors that may heal, within PatienceOf(). kNotFound: the topic was
   // deleted, even if another one has its name now.
   Status Call(std::int32_t partition, const Ask& ask);
+  // Where each partition's log starts now.
+  Result<std::map<std::int32_t, std::int64_t>> ListStarts();
+  // Whether that is why one of these two has failed. A file that is missing is kNotFound, too.
+  bool topic_deleted() const { return topic_deleted_; }
 
  private:
   Status CallOnce(std::int32_t partition, const Ask& ask);
@@ -35,6 +40,7 @@ class Leaders {
   client::Cluster& cluster_;
   client::TopicInfo topic_;
   Watcher& watcher_;
+  bool topic_deleted_ = false;
 };
 
 }  // namespace kronika::backup

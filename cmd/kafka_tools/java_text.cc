@@ -89,11 +89,8 @@ std::optional<JavaException> ExceptionOf(const Error& error) {
   const kafka::KafkaError code = client::KafkaErrorOf(error);
   if (std::ranges::find(kExceptions, code, &KnownException::error) == std::end(kExceptions))
     return std::nullopt;
-  // Kafka's tools print the message without the code's name before it.
-  std::string message = error.text;
-  if (const std::string name = fmt::format("{}: ", kafka::Name(code)); message.starts_with(name))
-    message.erase(0, name.size());
-  return message == kafka::Text(code) ? ExceptionOf(code) : JavaException{code, message};
+  const std::string_view detail = client::DetailOf(error);
+  return detail.empty() ? ExceptionOf(code) : JavaException{code, std::string(detail)};
 }
 
 std::string DescribeAsJava(const Error& error) {

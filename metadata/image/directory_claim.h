@@ -51,7 +51,7 @@ std::string ReplaceWith(BrokerId broker, const Uuid& directory);
 std::string MissingPart(std::string_view what, BrokerId broker);
 
 // The refusal of a broker that was decommissioned. One of an earlier release knows its end by
-// these very words: they stay.
+// these very words, and so does deploy/cluster.sh: they stay.
 std::string DecommissionedText(BrokerId broker);
 
 // The refusal of a directory that another broker has, which may be alive: nothing is to be emptied.

@@ -87,6 +87,14 @@ Error FromKafka(KafkaError error, std::string where, std::string_view detail) {
   return {code, std::move(text), std::move(where), std::to_underlying(error)};
 }
 
+std::string_view DetailOf(const Error& error) {
+  const KafkaError code = KafkaErrorOf(error);
+  const std::string name = std::string(kafka::Name(code)) + ": ";
+  std::string_view text = error.text;
+  if (text.starts_with(name)) text.remove_prefix(name.size());
+  return text == kafka::Text(code) ? std::string_view() : text;
+}
+
 Result<ClusterInfo> Cluster::Describe(const std::optional<std::vector<std::string>>& topics) {
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = false;

@@ -83,6 +83,8 @@ struct ClusterInfo {
 
 // An error of the cluster as ours: code, Kafka's name, its meaning. kDenied for a missing right.
 Error FromKafka(kafka::KafkaError error, std::string where, std::string_view detail = {});
+// The text of such an error without the code's name; empty: it says no more than the code.
+std::string_view DetailOf(const Error& error);
 // The code that FromKafka() was given; kNone for any other error.
 inline kafka::KafkaError KafkaErrorOf(const Error& error) {
   return static_cast<kafka::KafkaError>(error.kafka_code);

@@ -8,6 +8,7 @@ test_one_that_was_killed_a_moment_ago_is_started_when_it_has_ended. With numbers
 
 import os
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -98,6 +99,13 @@ class ClusterTest(unittest.TestCase):
         self.assertIn(reason, failed.stderr)
         self.assertIn("was late", failed.stderr)
         self.assertIn(reason, self.cluster("status", check=False).stdout)
+
+    def test_a_port_that_is_taken_is_found_without_the_brokers_words(self):
+        (self.dir / "node1").mkdir(parents=True)
+        (self.dir / "node1" / "die").touch()
+        self.assertNotIn("end what has the port", self.start(check=False).stderr)
+        with socket.create_server(("127.0.0.1", self.port + 1)):
+            self.assertIn("end what has the port", self.start(check=False).stderr)
 
     def test_the_one_that_died_is_told_and_not_who_waits_for_it(self):
         for broker, file in ((0, "lists"), (1, "die")):
