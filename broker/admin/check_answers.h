@@ -1,4 +1,4 @@
-// What the admin port answers to the routes of admin/check_routes.h. On the broker's loop.
+// What the admin port answers to the routes /v1/check of routes.h. On the broker's loop.
 #pragma once
 
 #include <memory>

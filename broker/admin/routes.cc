@@ -1,12 +1,11 @@
-// The table of the admin port's routes; see routes.h.
+// The admin port's routes, and their table; see routes.h.
 #include "broker/admin/routes.h"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cctype>
-
-#include "broker/admin/broker_routes.h"
-#include "broker/admin/check_routes.h"
-#include "broker/admin/recovery_routes.h"
+#include <charconv>
 
 namespace kronika::broker::admin {
 namespace {
@@ -36,6 +35,173 @@ HttpAnswer Founding(const HttpRequest&, const Source& source) {
   return source.FoundingText();
 }
 
+using metadata::StateChange;
+
+constexpr std::string_view kBrokers = "/v1/brokers/";
+
+template <class T>
+bool ParseWhole(std::string_view text, T& out) {
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), out);
+  return parsed.ec == std::errc{} && parsed.ptr == text.data() + text.size();
+}
+
+// "N/verb?name=value&...", as it stands behind "/v1/brokers/".
+class Question {
+ public:
+  explicit Question(const HttpRequest& request) : caller_(request.caller) {
+    std::string_view words = request.target.substr(kBrokers.size());
+    const std::size_t mark = std::min(words.find('?'), words.size());
+    query_ = words.substr(std::min(mark + 1, words.size()));
+    words = words.substr(0, mark);
+    if (!ParseWhole(words.substr(0, words.rfind('/')), broker_.value) || broker_.value < 1)
+      broker_ = kNoBroker;
+  }
+
+  const metadata::Caller& caller() const { return caller_; }
+  BrokerId broker() const { return broker_; }  // kNoBroker: no id was given
+
+  std::optional<std::string_view> Value(std::string_view name) const {
+    for (std::string_view rest = query_; !rest.empty();) {
+      const std::string_view pair = rest.substr(0, rest.find('&'));
+      if (pair.starts_with(name) && pair.substr(name.size()).starts_with('='))
+        return pair.substr(name.size() + 1);
+      rest.remove_prefix(std::min(pair.size() + 1, rest.size()));
+    }
+    return std::nullopt;
+  }
+
+  // False if it is there and no number.
+  bool ReadNumber(std::string_view name, std::uint32_t& out) const {
+    const auto value = Value(name);
+    return !value || ParseWhole(*value, out);
+  }
+
+ private:
+  const metadata::Caller& caller_;
+  std::string_view query_;
+  BrokerId broker_ = kNoBroker;
+};
+
+HttpAnswer Refused(std::string_view why) {
+  return {.status = 400, .body = std::string(why) + "\n"};
+}
+
+std::string_view OrNone(const std::string& text) {
+  return text.empty() ? std::string_view("-") : text;
+}
+
+std::string LineOf(const BrokerEntry& broker) {
+  const auto yes = [](bool is) { return is ? "yes" : "no"; };
+  return fmt::format("{} {} {} {} {} {} {} {} {}\n", broker.id.value, OrNone(broker.address),
+                     broker.state, yes(broker.alive), yes(broker.votes), broker.replicas,
+                     broker.leads, broker.directory.ToString(), OrNone(broker.rack));
+}
+
+HttpAnswer State(const Question& question, const Source& source) {
+  const auto state = source.StateOf(question.broker());
+  if (!state) {
+    return {.status = 404, .body = fmt::format("there is no broker {}\n", question.broker().value)};
+  }
+  std::string out =
+      fmt::format("state {}\nleads {}\nreplicas {}\nbytes {}\nstuck {}\nalone {}\n", state->state,
+                  state->leads, state->replicas, state->bytes, state->stuck, state->alone);
+  for (const auto& reason : state->reasons) out += reason + "\n";
+  return {.body = std::move(out)};
+}
+
+HttpAnswer Add(const Question& question, const Source& source) {
+  AdditionRequest wish{.broker = question.broker()};
+  if (const auto named = question.Value("uuid")) {
+    const auto directory = Uuid::Parse(*named);
+    if (!directory) return Refused("uuid: a directory's UUID is expected");
+    wish.directory = *directory;
+  }
+  return source.AddBroker(wish, question.caller());
+}
+
+HttpAnswer Replace(const Question& question, const Source& source) {
+  const auto directory = Uuid::Parse(question.Value("uuid").value_or(""));
+  if (!directory) return Refused("uuid: a directory's UUID is expected");
+  ReplacementRequest wish{.broker = question.broker(), .directory = *directory};
+  if (!question.ReadNumber("accept_loss", wish.losses_accepted))
+    return Refused("accept_loss: a number of partitions is expected");
+  return source.ReplaceBroker(wish, question.caller());
+}
+
+template <StateChange kChange>
+HttpAnswer Change(const Question& question, const Source& source) {
+  StateRequest wish{.broker = question.broker(), .change = kChange};
+  if (!question.ReadNumber("accept_offline", wish.offline_accepted))
+    return Refused("accept_offline: a number of partitions is expected");
+  return source.ChangeState(wish, question.caller());
+}
+
+template <HttpAnswer (*kAnswer)(const Question&, const Source&)>
+HttpAnswer AboutOne(const HttpRequest& request, const Source& source) {
+  const Question question(request);
+  if (question.broker() == kNoBroker) return Refused("a broker's id is expected, from 1 on");
+  return kAnswer(question, source);
+}
+
+HttpAnswer AnswerBrokers(const HttpRequest&, const Source& source) {
+  return {.later = [&source](Tell tell) {
+    source.Brokers([tell = std::move(tell)](const Result<std::vector<BrokerEntry>>& brokers) {
+      if (!brokers) return tell({.status = 503, .body = brokers.error().text + "\n"});
+      HttpAnswer out;
+      for (const auto& broker : *brokers) out.body += LineOf(broker);
+      tell(std::move(out));
+    });
+  }};
+}
+
+bool ReadNumberBehind(std::string_view front, std::string_view text, std::uint64_t& out) {
+  return text.starts_with(front) && ParseWhole(text.substr(front.size()), out);
+}
+
+HttpAnswer AnswerBeginCheck(const HttpRequest& request, const Source& source) {
+  CheckRequest begin{.step = CheckRequest::Step::kBegin, .body = request.body};
+  const std::string_view query = request.target.substr(request.path().size());
+  if (!query.empty() && !ReadNumberBehind("?rate=", query, begin.number))
+    return Refused("only ?rate=BYTES_A_SECOND is known here");
+  return source.Check(begin);
+}
+
+HttpAnswer AnswerCheckReport(const HttpRequest& request, const Source& source) {
+  CheckRequest report{.step = CheckRequest::Step::kReport};
+  if (!ReadNumberBehind("/v1/check/", request.path(), report.number))
+    return Refused("the id of a check is expected");
+  return source.Check(report);
+}
+
+HttpAnswer AnswerDigest(const HttpRequest& request, const Source& source) {
+  return source.Check({.step = CheckRequest::Step::kDigest, .body = request.body});
+}
+
+std::string_view LastWord(const HttpRequest& request) {
+  return request.path().substr(request.path().rfind('/') + 1);
+}
+
+HttpAnswer AnswerSurvey(const HttpRequest& request, const Source& source) {
+  return source.Recover({.step = RecoveryRequest::Step::kSurvey}, request.caller);
+}
+
+HttpAnswer AnswerHold(const HttpRequest& request, const Source& source) {
+  RecoveryRequest hold{.step = RecoveryRequest::Step::kHold};
+  if (!ParseWhole(LastWord(request), hold.generation.value))
+    return Refused("a generation is expected");
+  return source.Recover(hold, request.caller);
+}
+
+HttpAnswer AnswerPlan(const HttpRequest& request, const Source& source) {
+  RecoveryRequest part{.step = RecoveryRequest::Step::kPlan, .bytes = request.body};
+  if (!ParseWhole(LastWord(request), part.position)) return Refused("a position is expected");
+  return source.Recover(part, request.caller);
+}
+
+HttpAnswer AnswerBegin(const HttpRequest& request, const Source& source) {
+  return source.Recover({.step = RecoveryRequest::Step::kBegin}, request.caller);
+}
+
 constexpr std::string_view kAnyMethod = "*";
 constexpr std::nullptr_t kConsole = nullptr;
 
@@ -48,12 +214,13 @@ constexpr Route kRoutes[] = {
     {"GET", "/v1/status", Need::kDescribe, &Describe},
     {"GET", "/v1/founding", Need::kAlter, &Founding},
     {"GET", "/v1/brokers", Need::kDescribe, &AnswerBrokers},
-    {"GET", "/v1/brokers/*/state", Need::kDescribe, &AnswerState},
-    {"POST", "/v1/brokers/*/add", Need::kAlter, &AnswerAdd},
-    {"POST", "/v1/brokers/*/replace", Need::kAlter, &AnswerReplace},
-    {"POST", "/v1/brokers/*/drain", Need::kAlter, &AnswerDrain},
-    {"POST", "/v1/brokers/*/undrain", Need::kAlter, &AnswerUndrain},
-    {"POST", "/v1/brokers/*/decommission", Need::kAlter, &AnswerDecommission},
+    {"GET", "/v1/brokers/*/state", Need::kDescribe, &AboutOne<State>},
+    {"POST", "/v1/brokers/*/add", Need::kAlter, &AboutOne<Add>},
+    {"POST", "/v1/brokers/*/replace", Need::kAlter, &AboutOne<Replace>},
+    {"POST", "/v1/brokers/*/drain", Need::kAlter, &AboutOne<Change<StateChange::kDrain>>},
+    {"POST", "/v1/brokers/*/undrain", Need::kAlter, &AboutOne<Change<StateChange::kUndrain>>},
+    {"POST", "/v1/brokers/*/decommission", Need::kAlter,
+     &AboutOne<Change<StateChange::kDecommission>>},
     {"POST", "/v1/check", Need::kAlter, &AnswerBeginCheck},
     {"POST", "/v1/check/digest", Need::kRecover, &AnswerDigest},
     {"GET", "/v1/check/*", Need::kDescribe, &AnswerCheckReport},

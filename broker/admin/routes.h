@@ -7,9 +7,28 @@
 //   GET /v1/status     JSON (status.h), all or a part (status_query.h)
 //   GET /metrics       Prometheus text (metrics.h)
 //   GET /v1/founding   the founding text of the cluster as it is now
-//   /v1/brokers...     broker_routes.h
-//   /v1/check...       check_routes.h
-//   /v1/recovery/...   recovery_routes.h
+// For `kronika broker`:
+//   GET  /v1/brokers               one line a broker, by id, with a word for each, "-" for none:
+//                                  id, address, state, alive (yes, no), votes (yes, no), replicas,
+//                                  leads, directory; the rack is the rest of the line
+//   GET  /v1/brokers/N/state       what is left to do, one word and its value a line: state, leads,
+//                                  replicas, bytes, stuck, alone; then the reasons of what is stuck
+//   POST /v1/brokers/N/add[?uuid=U]   the directory that asks to join as broker N is let in, or U;
+//                                  "added U" or "known U"
+//   POST /v1/brokers/N/replace?uuid=U[&accept_loss=P]   broker N lost its disk and is now directory
+//                                  U; P partitions may end with the old one
+//   POST /v1/brokers/N/drain[?accept_offline=P]   P partitions may be offline meanwhile
+//   POST /v1/brokers/N/undrain
+//   POST /v1/brokers/N/decommission
+// For `kronika cluster check`; docs/check.md has their answers:
+//   POST /v1/check?rate=N    begins a check on all brokers; the body names a topic, or is empty
+//   GET  /v1/check/ID        how far it is, and its findings
+//   POST /v1/check/digest    one digest; the bytes are those of scrub/messages.h
+// For `kronika cluster recover`, in this order. All are POST: a survey holds users' verifiers.
+//   /v1/recovery/survey     what the broker holds (broker/recovery/survey.h)
+//   /v1/recovery/hold/G     it takes part in nothing until generation G begins
+//   /v1/recovery/plan/P     the body is the part of that generation's first image from byte P on
+//   /v1/recovery/begin      it goes on with that image
 // The console, at / and /console/, is answered by cmd/web.
 #pragma once
 
@@ -59,7 +78,7 @@ struct HttpAnswer {
 HttpAnswer StatusAnswer(const BrokerStatus& status, const StatusQuery& query);
 HttpAnswer MetricsAnswer(MetricsText metrics);
 
-// One step of `kronika cluster recover` (recovery_routes.h).
+// One step of `kronika cluster recover`.
 struct RecoveryRequest {
   enum class Step : std::uint8_t { kSurvey, kHold, kPlan, kBegin };
   Step step = Step::kSurvey;
@@ -68,7 +87,7 @@ struct RecoveryRequest {
   std::string_view bytes = {};
 };
 
-// One step of `kronika cluster check` (check_routes.h).
+// One step of `kronika cluster check`.
 struct CheckRequest {
   enum class Step : std::uint8_t { kBegin, kReport, kDigest };
   Step step = Step::kBegin;
@@ -84,31 +103,17 @@ class Source {
   // StatusAnswer() and MetricsAnswer(), now or later.
   virtual HttpAnswer Describe(const StatusQuery& query) const = 0;
   virtual HttpAnswer Metrics() const = 0;
-  virtual HttpAnswer FoundingText() const {
-    return {.status = 503, .body = "not while starting\n"};
-  }
+  virtual HttpAnswer FoundingText() const = 0;
   // Now or later; not at all if the broker stops meanwhile. The error is for people.
-  virtual void Brokers(Done<std::vector<BrokerEntry>> done) const {
-    done(Fail(ErrorCode::kUnavailable, "not while starting"));
-  }
-  virtual HttpAnswer AddBroker(const AdditionRequest&, const metadata::Caller&) const {
-    return {.status = 503, .body = "not while starting\n"};
-  }
+  virtual void Brokers(Done<std::vector<BrokerEntry>> done) const = 0;
+  virtual HttpAnswer AddBroker(const AdditionRequest&, const metadata::Caller&) const = 0;
   // None: there is no such broker, or this one is starting.
-  virtual std::optional<StateSummary> StateOf(BrokerId) const { return std::nullopt; }
-  virtual HttpAnswer ChangeState(const StateRequest&, const metadata::Caller&) const {
-    return {.status = 503, .body = "not while starting\n"};
-  }
+  virtual std::optional<StateSummary> StateOf(BrokerId) const = 0;
+  virtual HttpAnswer ChangeState(const StateRequest&, const metadata::Caller&) const = 0;
   // The operator's word, passed on to the controller.
-  virtual HttpAnswer ReplaceBroker(const ReplacementRequest&, const metadata::Caller&) const {
-    return {.status = 503, .body = "not while starting\n"};
-  }
-  virtual HttpAnswer Check(const CheckRequest&) const {
-    return {.status = 503, .body = "not while starting\n"};
-  }
-  virtual HttpAnswer Recover(const RecoveryRequest&, const metadata::Caller&) const {
-    return {.status = 503, .body = "not while starting\n"};
-  }
+  virtual HttpAnswer ReplaceBroker(const ReplacementRequest&, const metadata::Caller&) const = 0;
+  virtual HttpAnswer Check(const CheckRequest&) const = 0;
+  virtual HttpAnswer Recover(const RecoveryRequest&, const metadata::Caller&) const = 0;
 };
 
 struct Login;  // guard.h

@@ -19,16 +19,6 @@
 namespace kronika::broker {
 namespace {
 
-admin::JournalSummary Summarize(const wal::JournalStatus& journal, const std::string& io) {
-  return {.io = io,
-          .commits = journal.commits,
-          .bytes_written = journal.bytes_written,
-          .files = journal.files,
-          .files_free = journal.files_free,
-          .files_recycled = journal.files_recycled,
-          .bytes_unreleased = journal.bytes_unreleased};
-}
-
 // Longer than the controller looks for whoever asks to join.
 constexpr Duration kPatience = std::chrono::seconds(10);
 
@@ -111,7 +101,14 @@ admin::BrokerStatus BrokerSource::Overview() const {
     if (id == id_ || broker_->leadership().IsLive(id)) out.brokers.push_back(id);
   }
   out.controller = broker_->ControllerId();
-  out.journal = Summarize(broker_->journal().status(), journal_io_);
+  const wal::JournalStatus journal = broker_->journal().status();
+  out.journal = {.io = journal_io_,
+                 .commits = journal.commits,
+                 .bytes_written = journal.bytes_written,
+                 .files = journal.files,
+                 .files_free = journal.files_free,
+                 .files_recycled = journal.files_recycled,
+                 .bytes_unreleased = journal.bytes_unreleased};
   const auto& checkpoints = broker_->checkpointer().counters();
   out.checkpoints = {.completed = checkpoints.completed, .given_up = checkpoints.given_up};
   out.catching_up = broker_->groups().CatchUps();
@@ -168,8 +165,7 @@ void BrokerSource::Brokers(Done<std::vector<admin::BrokerEntry>> done) const {
 admin::HttpAnswer BrokerSource::AddBroker(const AdditionRequest& request,
                                           const metadata::Caller& caller) const {
   if (!running()) return {.status = 503, .body = "not while starting\n"};
-  admin::HttpAnswer out;
-  out.later = [this, request, caller](admin::Tell tell) {
+  return {.later = [this, request, caller](admin::Tell tell) {
     broker_->controller().AskFor(
         caller, CallKind::kAddBroker, Slice::CopyOf(EncodeAddition(request)),
         broker_->loop().Now() + kPatience, [tell = std::move(tell)](Result<Slice> answer) {
@@ -181,8 +177,7 @@ admin::HttpAnswer BrokerSource::AddBroker(const AdditionRequest& request,
           }
           tell(Refusal(outcome.error()));
         });
-  };
-  return out;
+  }};
 }
 
 std::vector<admin::StateSummary> BrokerSource::States(const std::vector<BrokerId>& brokers) const {
@@ -209,23 +204,20 @@ std::optional<admin::StateSummary> BrokerSource::StateOf(BrokerId broker) const 
 admin::HttpAnswer BrokerSource::ChangeState(const StateRequest& request,
                                             const metadata::Caller& caller) const {
   if (!running()) return {.status = 503, .body = "not while starting\n"};
-  admin::HttpAnswer out;
-  out.later = [this, request, caller](admin::Tell tell) {
+  return {.later = [this, request, caller](admin::Tell tell) {
     broker_->admin().ChangeState(
         request, broker_->loop().Now() + kPatience, caller,
         [this, request, tell = std::move(tell)](Status done) {
           if (!done) return tell(Refusal(done.error()));
           tell({.body = "ok\n" + AdviceAfter(request.change, *broker_->Image())});
         });
-  };
-  return out;
+  }};
 }
 
 admin::HttpAnswer BrokerSource::ReplaceBroker(const ReplacementRequest& request,
                                               const metadata::Caller& caller) const {
   if (!running()) return {.status = 503, .body = "not while starting\n"};
-  admin::HttpAnswer out;
-  out.later = [this, request, caller](admin::Tell tell) {
+  return {.later = [this, request, caller](admin::Tell tell) {
     broker_->controller().AskFor(
         caller, CallKind::kReplaceLostBroker, Slice::CopyOf(EncodeReplacement(request)),
         broker_->loop().Now() + kPatience, [tell = std::move(tell)](Result<Slice> answer) {
@@ -239,8 +231,7 @@ admin::HttpAnswer BrokerSource::ReplaceBroker(const ReplacementRequest& request,
           }
           tell(Refusal(answer.error()));
         });
-  };
-  return out;
+  }};
 }
 
 admin::HttpAnswer BrokerSource::Check(const admin::CheckRequest& request) const {

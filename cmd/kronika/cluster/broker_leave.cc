@@ -26,7 +26,7 @@ constexpr Milliseconds kLeaveSilenceMax{30'000};
 // A step that is stuck for so long needs the operator.
 constexpr Milliseconds kStuckMax{10'000};
 
-// As broker/admin/broker_routes.h tells it.
+// As broker/admin/routes.h tells it.
 struct Rest {
   std::string state;
   std::int64_t leads = 0;

@@ -31,7 +31,7 @@ constexpr std::string_view kOnlyPreview =
     "nothing was changed; the cluster decides only on the command without --dry-run, and may "
     "refuse it";
 
-// As broker/admin/broker_routes.h tells it; "-" is empty.
+// As broker/admin/routes.h tells it; "-" is empty.
 struct Member {
   std::string id, address, state, alive, votes, replicas, leads, directory, rack;
   // It has registered, and the controller hears it.

@@ -1,4 +1,4 @@
-// The requests of broker/admin/recovery_routes.h; see survivor_ports.h.
+// The requests /v1/recovery of broker/admin/routes.h; see survivor_ports.h.
 #include "cmd/kronika/cluster/survivor_ports.h"
 
 #include <fmt/format.h>

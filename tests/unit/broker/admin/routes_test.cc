@@ -19,6 +19,24 @@ struct FakeSource : Source {
     out.Single({"kronika_up", MetricType::kGauge, "Up."}, 1);
     return MetricsAnswer(std::move(out));
   }
+  HttpAnswer FoundingText() const override { return {.status = 503}; }
+  void Brokers(Done<std::vector<BrokerEntry>> done) const override {
+    done(Fail(ErrorCode::kUnavailable, "not while starting"));
+  }
+  HttpAnswer AddBroker(const AdditionRequest&, const metadata::Caller&) const override {
+    return {.status = 503};
+  }
+  std::optional<StateSummary> StateOf(BrokerId) const override { return std::nullopt; }
+  HttpAnswer ChangeState(const StateRequest&, const metadata::Caller&) const override {
+    return {.status = 503};
+  }
+  HttpAnswer ReplaceBroker(const ReplacementRequest&, const metadata::Caller&) const override {
+    return {.status = 503};
+  }
+  HttpAnswer Check(const CheckRequest&) const override { return {.status = 503}; }
+  HttpAnswer Recover(const RecoveryRequest&, const metadata::Caller&) const override {
+    return {.status = 503};
+  }
   Readiness readiness;
   BrokerStatus status;
   mutable StatusQuery asked;
