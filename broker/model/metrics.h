@@ -40,6 +40,12 @@ class MetricsText {
   void Histogram(std::initializer_list<MetricLabel> labels, const HistogramValue& value);
   // A family with one sample.
   void Single(const MetricFamily& family, double value);
+  void Gauge(std::string_view name, auto value, std::string_view help) {
+    Single({name, MetricType::kGauge, help}, static_cast<double>(value));
+  }
+  void Counter(std::string_view name, auto value, std::string_view help) {
+    Single({name, MetricType::kCounter, help}, static_cast<double>(value));
+  }
 
   std::string Take() { return std::move(out_); }
 

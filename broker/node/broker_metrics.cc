@@ -19,82 +19,12 @@ using admin::MetricType;
 
 constexpr MetricFamily kBuild{"kronika_build_info", MetricType::kGauge,
                               "Always 1; the labels say which program runs."};
-constexpr MetricFamily kId{"kronika_broker_id", MetricType::kGauge, "This broker's node_id."};
-constexpr MetricFamily kIsController{"kronika_is_controller", MetricType::kGauge,
-                                     "1 while this broker leads the metadata group."};
-constexpr MetricFamily kReady{"kronika_ready", MetricType::kGauge, "1 while clients are served."};
-constexpr MetricFamily kController{"kronika_controller_id", MetricType::kGauge,
-                                   "The broker that leads the metadata group; -1: unknown here."};
-constexpr MetricFamily kBrokers{"kronika_brokers_listed", MetricType::kGauge,
-                                "Brokers that this one lists to clients."};
-constexpr MetricFamily kCommits{"kronika_journal_commits_total", MetricType::kCounter,
-                                "Group commits of the journal; as many syncs."};
-constexpr MetricFamily kWritten{"kronika_journal_bytes_written_total", MetricType::kCounter,
-                                "Bytes written to the journal."};
-constexpr MetricFamily kRecycled{"kronika_journal_files_recycled_total", MetricType::kCounter,
-                                 "Journal files that were freed to be written again."};
-constexpr MetricFamily kFiles{"kronika_journal_files", MetricType::kGauge, "Journal files."};
-constexpr MetricFamily kFilesFree{"kronika_journal_files_free", MetricType::kGauge,
-                                  "Journal files that hold nothing that is needed."};
-constexpr MetricFamily kUnreleased{"kronika_journal_bytes_unreleased", MetricType::kGauge,
-                                   "Bytes of entries that only the journal holds yet."};
-constexpr MetricFamily kWaiting{"kronika_journal_writes_waiting", MetricType::kGauge,
-                                "Writes that wait for the next group commit."};
-constexpr MetricFamily kCheckpoints{"kronika_checkpoints_total", MetricType::kCounter,
-                                    "Checkpoints that were completed."};
-constexpr MetricFamily kGivenUp{"kronika_checkpoints_given_up_total", MetricType::kCounter,
-                                "Checkpoints of which a step failed."};
 constexpr MetricFamily kGroups{"kronika_groups", MetricType::kGauge,
                                "Raft groups with a replica here, by its role."};
-constexpr MetricFamily kFenced{"kronika_replicas_fenced", MetricType::kGauge,
-                               "Replicas that are out of use because their data is damaged."};
-constexpr MetricFamily kRepaired{"kronika_replicas_repaired_total", MetricType::kCounter,
-                                 "Damaged replicas that were copied anew and vote again."};
-constexpr MetricFamily kDuplicates{"kronika_produce_duplicates_total", MetricType::kCounter,
-                                   "Retried batches that were answered from producer state."};
-constexpr MetricFamily kDiskLow{"kronika_disk_low", MetricType::kGauge,
-                                "1 while producers are refused because the disk is nearly full."};
-constexpr MetricFamily kDiskTotal{"kronika_disk_total_bytes", MetricType::kGauge,
-                                  "Size of the data directory's disk."};
-constexpr MetricFamily kDiskFree{"kronika_disk_free_bytes", MetricType::kGauge,
-                                 "What is free on it for the broker."};
-constexpr MetricFamily kPassRuns{"kronika_compaction_running", MetricType::kGauge,
-                                 "1 while a log is compacted."};
-constexpr MetricFamily kPasses{"kronika_compaction_passes_total", MetricType::kCounter,
-                               "Passes of compaction over a log that were completed."};
-constexpr MetricFamily kPassesFailed{"kronika_compaction_failed_total", MetricType::kCounter,
-                                     "Passes of compaction that were given up."};
-constexpr MetricFamily kBytesCompacted{"kronika_compaction_bytes_read_total", MetricType::kCounter,
-                                       "Bytes of the segments that compaction went through."};
-constexpr MetricFamily kBytesKept{"kronika_compaction_bytes_kept_total", MetricType::kCounter,
-                                  "Bytes that it left of them."};
-constexpr MetricFamily kRecordsRemoved{"kronika_compaction_records_removed_total",
-                                       MetricType::kCounter, "Records that it took out."};
-constexpr MetricFamily kSegmentsExpired{
-    "kronika_retention_segments_total", MetricType::kCounter,
-    "Segments that leaders here let go by retention.ms and retention.bytes."};
-constexpr MetricFamily kBytesExpired{"kronika_retention_bytes_total", MetricType::kCounter,
-                                     "Their bytes, in one replica."};
 constexpr MetricFamily kGained{"kronika_leaderships_gained_total", MetricType::kCounter,
                                "Leaderships that replicas here gained, by how."};
 constexpr MetricFamily kHandedOver{"kronika_leaderships_handed_over_total", MetricType::kCounter,
                                    "Leaderships that others took over from here, by why."};
-constexpr MetricFamily kNotTakenOver{"kronika_leadership_transfers_failed_total",
-                                     MetricType::kCounter,
-                                     "Transfers of leadership from here that were given up."};
-constexpr MetricFamily kInstallsSent{"kronika_installs_sent_total", MetricType::kCounter,
-                                     "Installs that a replica elsewhere took from here."};
-constexpr MetricFamily kInstallsPartial{
-    "kronika_installs_sent_partial_total", MetricType::kCounter,
-    "Installs from here that had only what the replica lacked."};
-constexpr MetricFamily kInstallBytes{"kronika_install_sent_bytes_total", MetricType::kCounter,
-                                     "Bytes of all installs from here."};
-constexpr MetricFamily kMoved{"kronika_move_bytes_sent_total", MetricType::kCounter,
-                              "Bytes that went from here to replicas that were being added."};
-constexpr MetricFamily kInstallsReceived{"kronika_installs_received_total", MetricType::kCounter,
-                                         "Installs that a replica here took."};
-constexpr MetricFamily kInstallsFailed{"kronika_installs_failed_total", MetricType::kCounter,
-                                       "Installs from here that ended before their end."};
 constexpr MetricFamily kPartitionsLeft{"kronika_catch_up_partitions_left", MetricType::kGauge,
                                        "Partitions led here that the peer awaits an install of."};
 constexpr MetricFamily kBytesLeft{"kronika_catch_up_bytes_left", MetricType::kGauge,
@@ -126,45 +56,29 @@ constexpr MetricFamily kLagMax{"kronika_consumer_group_lag_max", MetricType::kGa
                                "The same, of the partition that has the most."};
 constexpr MetricFamily kLagAge{"kronika_consumer_group_lag_age_seconds", MetricType::kGauge,
                                "Since the oldest high watermark in it was told."};
-constexpr MetricFamily kOffsetCommits{"kronika_consumer_group_commits_total", MetricType::kCounter,
-                                      "Commits of consumer groups."};
-constexpr MetricFamily kGenerations{"kronika_consumer_group_generations_total",
-                                    MetricType::kCounter, "Rebalances that were completed."};
-constexpr MetricFamily kMembersExpired{"kronika_consumer_group_members_expired_total",
-                                       MetricType::kCounter,
-                                       "Members that were silent for their session timeout."};
-constexpr MetricFamily kOffsetsExpired{"kronika_consumer_group_offsets_expired_total",
-                                       MetricType::kCounter,
-                                       "Committed offsets that nobody needed any more."};
 
-constexpr MetricFamily kTransactionalIds{"kronika_transactional_ids", MetricType::kGauge,
-                                         "Transactional ids that this broker coordinates."};
-constexpr MetricFamily kOpenTransactions{"kronika_transactions_open", MetricType::kGauge,
-                                         "Their transactions that are ongoing or lack markers."};
-constexpr MetricFamily kOldest{"kronika_transaction_oldest_seconds", MetricType::kGauge,
-                               "Age of the oldest open transaction."};
-constexpr MetricFamily kOverdue{"kronika_transaction_overdue_seconds", MetricType::kGauge,
-                                "Longest time that one is open after its decision or timeout."};
-constexpr MetricFamily kMarkersPending{"kronika_transaction_markers_pending", MetricType::kGauge,
-                                       "Markers that their partitions have not acknowledged."};
 constexpr MetricFamily kDecisions{"kronika_transactions_total", MetricType::kCounter,
                                   "Transactions that were decided here, by outcome."};
-constexpr MetricFamily kResumed{"kronika_transaction_decisions_resumed_total", MetricType::kCounter,
-                                "Decisions of earlier coordinators whose markers were sent again."};
 
 void CollectTransactions(admin::MetricsText& out, const Transactions& transactions) {
   const TransactionGauges gauges = transactions.Gauges();
-  out.Single(kTransactionalIds, static_cast<double>(gauges.ids));
-  out.Single(kOpenTransactions, static_cast<double>(gauges.open));
-  out.Single(kOldest, static_cast<double>(gauges.oldest_ms) / 1000);
-  out.Single(kOverdue, static_cast<double>(gauges.overdue_ms) / 1000);
-  out.Single(kMarkersPending, static_cast<double>(gauges.markers_pending));
+  out.Gauge("kronika_transactional_ids", gauges.ids,
+            "Transactional ids that this broker coordinates.");
+  out.Gauge("kronika_transactions_open", gauges.open,
+            "Their transactions that are ongoing or lack markers.");
+  out.Gauge("kronika_transaction_oldest_seconds", static_cast<double>(gauges.oldest_ms) / 1000,
+            "Age of the oldest open transaction.");
+  out.Gauge("kronika_transaction_overdue_seconds", static_cast<double>(gauges.overdue_ms) / 1000,
+            "Longest time that one is open after its decision or timeout.");
+  out.Gauge("kronika_transaction_markers_pending", gauges.markers_pending,
+            "Markers that their partitions have not acknowledged.");
   const TransactionCounters& counters = transactions.counters();
   out.Family(kDecisions);
   out.Sample({{"outcome", "commit"}}, static_cast<double>(counters.commits));
   out.Sample({{"outcome", "abort"}}, static_cast<double>(counters.aborts - counters.timeouts));
   out.Sample({{"outcome", "timeout"}}, static_cast<double>(counters.timeouts));
-  out.Single(kResumed, static_cast<double>(counters.resumed));
+  out.Counter("kronika_transaction_decisions_resumed_total", counters.resumed,
+              "Decisions of earlier coordinators whose markers were sent again.");
 }
 
 using ConsumerGroups = std::vector<admin::ConsumerGroupSummary>;
@@ -203,10 +117,14 @@ void CollectConsumerGroups(admin::MetricsText& out, const ConsumerGroups& groups
 }
 
 void CollectCoordinators(admin::MetricsText& out, const CoordinatorCounters& counters) {
-  out.Single(kOffsetCommits, static_cast<double>(counters.commits));
-  out.Single(kGenerations, static_cast<double>(counters.generations));
-  out.Single(kMembersExpired, static_cast<double>(counters.expired_members));
-  out.Single(kOffsetsExpired, static_cast<double>(counters.expired_offsets));
+  out.Counter("kronika_consumer_group_commits_total", counters.commits,
+              "Commits of consumer groups.");
+  out.Counter("kronika_consumer_group_generations_total", counters.generations,
+              "Rebalances that were completed.");
+  out.Counter("kronika_consumer_group_members_expired_total", counters.expired_members,
+              "Members that were silent for their session timeout.");
+  out.Counter("kronika_consumer_group_offsets_expired_total", counters.expired_offsets,
+              "Committed offsets that nobody needed any more.");
 }
 
 template <class Value>
@@ -242,13 +160,19 @@ void CollectCatchUps(admin::MetricsText& out, const std::vector<raft::PeerSnapsh
 }
 
 void CollectJournal(admin::MetricsText& out, const wal::JournalStatus& journal) {
-  out.Single(kCommits, static_cast<double>(journal.commits));
-  out.Single(kWritten, static_cast<double>(journal.bytes_written));
-  out.Single(kRecycled, static_cast<double>(journal.files_recycled));
-  out.Single(kFiles, static_cast<double>(journal.files));
-  out.Single(kFilesFree, static_cast<double>(journal.files_free));
-  out.Single(kUnreleased, static_cast<double>(journal.bytes_unreleased));
-  out.Single(kWaiting, static_cast<double>(journal.writes_waiting));
+  out.Counter("kronika_journal_commits_total", journal.commits,
+              "Group commits of the journal; as many syncs.");
+  out.Counter("kronika_journal_bytes_written_total", journal.bytes_written,
+              "Bytes written to the journal.");
+  out.Counter("kronika_journal_files_recycled_total", journal.files_recycled,
+              "Journal files that were freed to be written again.");
+  out.Gauge("kronika_journal_files", journal.files, "Journal files.");
+  out.Gauge("kronika_journal_files_free", journal.files_free,
+            "Journal files that hold nothing that is needed.");
+  out.Gauge("kronika_journal_bytes_unreleased", journal.bytes_unreleased,
+            "Bytes of entries that only the journal holds yet.");
+  out.Gauge("kronika_journal_writes_waiting", journal.writes_waiting,
+            "Writes that wait for the next group commit.");
 }
 
 void CollectLeaderships(admin::MetricsText& out, const raft::LeadershipCounters& gained,
@@ -262,16 +186,59 @@ void CollectLeaderships(admin::MetricsText& out, const raft::LeadershipCounters&
     out.Sample({{"why", Name(reason)}},
                static_cast<double>(transfers.completed[std::to_underlying(reason)]));
   }
-  out.Single(kNotTakenOver, static_cast<double>(transfers.failed));
+  out.Counter("kronika_leadership_transfers_failed_total", transfers.failed,
+              "Transfers of leadership from here that were given up.");
 }
 
 void CollectCompaction(admin::MetricsText& out, const CompactionCounters& counters) {
-  out.Single(kPassRuns, counters.running ? 1 : 0);
-  out.Single(kPasses, static_cast<double>(counters.passes));
-  out.Single(kPassesFailed, static_cast<double>(counters.failed));
-  out.Single(kBytesCompacted, static_cast<double>(counters.bytes_read));
-  out.Single(kBytesKept, static_cast<double>(counters.bytes_kept));
-  out.Single(kRecordsRemoved, static_cast<double>(counters.records_removed));
+  out.Gauge("kronika_compaction_running", counters.running ? 1 : 0, "1 while a log is compacted.");
+  out.Counter("kronika_compaction_passes_total", counters.passes,
+              "Passes of compaction over a log that were completed.");
+  out.Counter("kronika_compaction_failed_total", counters.failed,
+              "Passes of compaction that were given up.");
+  out.Counter("kronika_compaction_bytes_read_total", counters.bytes_read,
+              "Bytes of the segments that compaction went through.");
+  out.Counter("kronika_compaction_bytes_kept_total", counters.bytes_kept,
+              "Bytes that it left of them.");
+  out.Counter("kronika_compaction_records_removed_total", counters.records_removed,
+              "Records that it took out.");
+}
+
+void CollectReplicas(admin::MetricsText& out, Broker& broker) {
+  out.Gauge("kronika_replicas_fenced", broker.replicas().fenced().size(),
+            "Replicas that are out of use because their data is damaged.");
+  out.Counter("kronika_replicas_repaired_total", broker.repairs().completed(),
+              "Damaged replicas that were copied anew and vote again.");
+  if (const ScrubParts* scrub = broker.scrub()) CollectScrubber(out, *scrub);
+  out.Counter("kronika_produce_duplicates_total", broker.replicas().counters().duplicates,
+              "Retried batches that were answered from producer state.");
+  out.Gauge("kronika_disk_low", broker.replicas().disk_low() ? 1 : 0,
+            "1 while producers are refused because the disk is nearly full.");
+  if (const auto& space = broker.disk().space()) {
+    out.Gauge("kronika_disk_total_bytes", space->total_bytes, "Size of the data directory's disk.");
+    out.Gauge("kronika_disk_free_bytes", space->free_bytes, "What is free on it for the broker.");
+  }
+  CollectCompaction(out, broker.replicas().compaction());
+  const RetentionCounters& retention = broker.replicas().retention();
+  out.Counter("kronika_retention_segments_total", retention.segments,
+              "Segments that leaders here let go by retention.ms and retention.bytes.");
+  out.Counter("kronika_retention_bytes_total", retention.bytes, "Their bytes, in one replica.");
+}
+
+void CollectInstalls(admin::MetricsText& out, Broker& broker) {
+  const raft::InstallCounters& installs = broker.groups().installs();
+  out.Counter("kronika_installs_sent_total", installs.sent,
+              "Installs that a replica elsewhere took from here.");
+  out.Counter("kronika_installs_sent_partial_total", installs.sent_partial,
+              "Installs from here that had only what the replica lacked.");
+  out.Counter("kronika_install_sent_bytes_total", installs.sent_bytes,
+              "Bytes of all installs from here.");
+  out.Counter("kronika_move_bytes_sent_total", broker.groups().move_limit().bytes(),
+              "Bytes that went from here to replicas that were being added.");
+  out.Counter("kronika_installs_received_total", installs.received,
+              "Installs that a replica here took.");
+  out.Counter("kronika_installs_failed_total", installs.failed,
+              "Installs from here that ended before their end.");
 }
 
 // The controller says who is alive. Without one its last word grows old, and this broker goes by
@@ -360,38 +327,25 @@ admin::HttpAnswer BrokerSource::Metrics() const {
   admin::MetricsText out;
   out.Family(kBuild);
   out.Sample({{"version", version_}, {"commit", commit_}}, 1);
-  out.Single(kId, id_.value);
+  out.Gauge("kronika_broker_id", id_.value, "This broker's node_id.");
   if (server_ != nullptr) server_->Collect(out);
-  out.Single(kReady, Ready().ready ? 1 : 0);
+  out.Gauge("kronika_ready", Ready().ready ? 1 : 0, "1 while clients are served.");
   if (!running()) return admin::MetricsAnswer(std::move(out));
   const admin::BrokerStatus status = Overview();
-  out.Single(kController, status.controller.value);
-  out.Single(kIsController, status.controller == id_ ? 1 : 0);
-  out.Single(kBrokers, static_cast<double>(status.brokers.size()));
+  out.Gauge("kronika_controller_id", status.controller.value,
+            "The broker that leads the metadata group; -1: unknown here.");
+  out.Gauge("kronika_is_controller", status.controller == id_ ? 1 : 0,
+            "1 while this broker leads the metadata group.");
+  out.Gauge("kronika_brokers_listed", status.brokers.size(),
+            "Brokers that this one lists to clients.");
   CollectJournal(out, broker_->journal().status());
-  out.Single(kCheckpoints, static_cast<double>(status.checkpoints.completed));
-  out.Single(kGivenUp, static_cast<double>(status.checkpoints.given_up));
-  out.Single(kFenced, static_cast<double>(broker_->replicas().fenced().size()));
-  out.Single(kRepaired, static_cast<double>(broker_->repairs().completed()));
-  if (const ScrubParts* scrub = broker_->scrub()) CollectScrubber(out, *scrub);
-  out.Single(kDuplicates, static_cast<double>(broker_->replicas().counters().duplicates));
-  out.Single(kDiskLow, broker_->replicas().disk_low() ? 1 : 0);
-  if (const auto& space = broker_->disk().space()) {
-    out.Single(kDiskTotal, static_cast<double>(space->total_bytes));
-    out.Single(kDiskFree, static_cast<double>(space->free_bytes));
-  }
-  CollectCompaction(out, broker_->replicas().compaction());
-  const RetentionCounters& retention = broker_->replicas().retention();
-  out.Single(kSegmentsExpired, static_cast<double>(retention.segments));
-  out.Single(kBytesExpired, static_cast<double>(retention.bytes));
+  out.Counter("kronika_checkpoints_total", status.checkpoints.completed,
+              "Checkpoints that were completed.");
+  out.Counter("kronika_checkpoints_given_up_total", status.checkpoints.given_up,
+              "Checkpoints of which a step failed.");
+  CollectReplicas(out, *broker_);
   CollectLeaderships(out, broker_->groups().leaderships_gained(), broker_->transfers().counters());
-  const raft::InstallCounters& installs = broker_->groups().installs();
-  out.Single(kInstallsSent, static_cast<double>(installs.sent));
-  out.Single(kInstallsPartial, static_cast<double>(installs.sent_partial));
-  out.Single(kInstallBytes, static_cast<double>(installs.sent_bytes));
-  out.Single(kMoved, static_cast<double>(broker_->groups().move_limit().bytes()));
-  out.Single(kInstallsReceived, static_cast<double>(installs.received));
-  out.Single(kInstallsFailed, static_cast<double>(installs.failed));
+  CollectInstalls(out, *broker_);
   CollectCoordinators(out, broker_->group_coordinator().counters());
   CollectTransactions(out, broker_->transactions());
   const auto peers = broker_->groups().Peers();

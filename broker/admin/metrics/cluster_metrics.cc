@@ -9,31 +9,6 @@
 namespace kronika::broker {
 namespace {
 
-using admin::MetricFamily;
-using admin::MetricType;
-
-constexpr MetricFamily kBrokers{"kronika_cluster_brokers", MetricType::kGauge,
-                                "Brokers of the cluster, alive or not."};
-constexpr MetricFamily kAlive{"kronika_cluster_brokers_alive", MetricType::kGauge,
-                              "Brokers of the cluster that are alive."};
-constexpr MetricFamily kTopics{"kronika_cluster_topics", MetricType::kGauge,
-                               "Topics of the cluster."};
-constexpr MetricFamily kPartitions{"kronika_cluster_partitions", MetricType::kGauge,
-                                   "Partitions of the cluster."};
-constexpr MetricFamily kLeaderless{
-    "kronika_cluster_partitions_leaderless", MetricType::kGauge,
-    "Partitions without a leader that a majority of their replicas can follow."};
-constexpr MetricFamily kUnderReplicated{"kronika_cluster_partitions_under_replicated",
-                                        MetricType::kGauge,
-                                        "Partitions with a replica that is away or not in sync."};
-constexpr MetricFamily kAtMin{"kronika_cluster_partitions_at_min_isr", MetricType::kGauge,
-                              "Partitions with exactly min.insync.replicas replicas in sync."};
-constexpr MetricFamily kUnderMin{
-    "kronika_cluster_partitions_under_min_isr", MetricType::kGauge,
-    "Partitions with fewer than min.insync.replicas replicas in sync."};
-constexpr MetricFamily kUnwritable{"kronika_cluster_partitions_unwritable", MetricType::kGauge,
-                                   "Partitions that take no records with acks=all."};
-
 std::int64_t Majority(const metadata::Partition& partition) {
   return std::ssize(partition.members.voters) / 2 + 1;
 }
@@ -80,15 +55,20 @@ void CollectCluster(admin::MetricsText& out, const ClusterView& view,
     ++brokers;
     if (view.alive.contains(id)) ++alive;
   });
-  out.Single(kBrokers, brokers);
-  out.Single(kAlive, alive);
-  out.Single(kTopics, static_cast<double>(view.image.topic_names.size()));
-  out.Single(kPartitions, counts.all);
-  out.Single(kLeaderless, counts.leaderless);
-  out.Single(kUnderReplicated, counts.under_replicated);
-  out.Single(kAtMin, counts.at_min_isr);
-  out.Single(kUnderMin, counts.under_min_isr);
-  out.Single(kUnwritable, counts.unwritable);
+  out.Gauge("kronika_cluster_brokers", brokers, "Brokers of the cluster, alive or not.");
+  out.Gauge("kronika_cluster_brokers_alive", alive, "Brokers of the cluster that are alive.");
+  out.Gauge("kronika_cluster_topics", view.image.topic_names.size(), "Topics of the cluster.");
+  out.Gauge("kronika_cluster_partitions", counts.all, "Partitions of the cluster.");
+  out.Gauge("kronika_cluster_partitions_leaderless", counts.leaderless,
+            "Partitions without a leader that a majority of their replicas can follow.");
+  out.Gauge("kronika_cluster_partitions_under_replicated", counts.under_replicated,
+            "Partitions with a replica that is away or not in sync.");
+  out.Gauge("kronika_cluster_partitions_at_min_isr", counts.at_min_isr,
+            "Partitions with exactly min.insync.replicas replicas in sync.");
+  out.Gauge("kronika_cluster_partitions_under_min_isr", counts.under_min_isr,
+            "Partitions with fewer than min.insync.replicas replicas in sync.");
+  out.Gauge("kronika_cluster_partitions_unwritable", counts.unwritable,
+            "Partitions that take no records with acks=all.");
 }
 
 }  // namespace kronika::broker

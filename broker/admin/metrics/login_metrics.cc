@@ -10,10 +10,6 @@ constexpr MetricFamily kEvents{"kronika_audit_events_total", MetricType::kCounte
                                "Logins, denials and changes, whether or not a line was written."};
 constexpr MetricFamily kLeftOut{"kronika_audit_lines_left_out_total", MetricType::kCounter,
                                 "Audit events that were over the limit of lines."};
-constexpr MetricFamily kSuspended{"kronika_logins_suspended", MetricType::kGauge,
-                                  "1 while the metadata is too old to admit a login."};
-constexpr MetricFamily kKeysRefused{"kronika_oauth_keys_refused", MetricType::kGauge,
-                                    "1 while the file of oauth_keys cannot be used."};
 
 }  // namespace
 
@@ -25,8 +21,11 @@ void CollectLogins(admin::MetricsText& out, const Realm& realm) {
   out.Family(kLeftOut);
   for (const AuditEvent event : kAuditEvents)
     out.Sample({{"event", Name(event)}}, static_cast<double>(audit.counts(event).left_out));
-  out.Single(kSuspended, realm.IsBehind() ? 1 : 0);
-  out.Single(kKeysRefused, realm.key_file != nullptr && realm.key_file->refused() ? 1 : 0);
+  out.Gauge("kronika_logins_suspended", realm.IsBehind() ? 1 : 0,
+            "1 while the metadata is too old to admit a login.");
+  out.Gauge("kronika_oauth_keys_refused",
+            realm.key_file != nullptr && realm.key_file->refused() ? 1 : 0,
+            "1 while the file of oauth_keys cannot be used.");
 }
 
 }  // namespace kronika::broker

@@ -11,31 +11,6 @@
 namespace kronika::broker {
 namespace {
 
-using admin::MetricFamily;
-using admin::MetricType;
-
-constexpr MetricFamily kStart{"process_start_time_seconds", MetricType::kGauge,
-                              "When the broker started, since 1970."};
-constexpr MetricFamily kCpu{"process_cpu_seconds_total", MetricType::kCounter,
-                            "Processor time of all threads, user and system."};
-constexpr MetricFamily kWorkerCpu{
-    "kronika_worker_cpu_seconds_total", MetricType::kCounter,
-    "Processor time of the one thread that handles requests and replication."};
-constexpr MetricFamily kTurnMax{
-    "kronika_worker_turn_max_seconds", MetricType::kGauge,
-    "The longest turn of that thread's loop in the last one to two minutes."};
-constexpr MetricFamily kTurnCpuMax{"kronika_worker_turn_cpu_max_seconds", MetricType::kGauge,
-                                   "The most processor time that one of those turns took."};
-constexpr MetricFamily kLongTurns{"kronika_worker_long_turns_total", MetricType::kCounter,
-                                  "Turns that took more than 250 ms."};
-constexpr MetricFamily kResident{"process_resident_memory_bytes", MetricType::kGauge,
-                                 "Resident memory."};
-constexpr MetricFamily kVirtual{"process_virtual_memory_bytes", MetricType::kGauge,
-                                "Virtual memory."};
-constexpr MetricFamily kOpen{"process_open_fds", MetricType::kGauge, "Open files and connections."};
-constexpr MetricFamily kOpenMax{"process_max_fds", MetricType::kGauge,
-                                "The limit of open files and connections."};
-
 double CpuSeconds(const rusage& usage) {
   return static_cast<double>(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
          static_cast<double>(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
@@ -57,26 +32,35 @@ std::optional<std::int64_t> OpenDescriptors() {
 }  // namespace
 
 void CollectProcess(admin::MetricsText& out, std::int64_t started_ms) {
-  out.Single(kStart, static_cast<double>(started_ms) / 1000);
+  out.Gauge("process_start_time_seconds", static_cast<double>(started_ms) / 1000,
+            "When the broker started, since 1970.");
   rusage usage = {};
-  if (::getrusage(RUSAGE_THREAD, &usage) == 0) out.Single(kWorkerCpu, CpuSeconds(usage));
-  if (::getrusage(RUSAGE_SELF, &usage) == 0) out.Single(kCpu, CpuSeconds(usage));
+  if (::getrusage(RUSAGE_THREAD, &usage) == 0)
+    out.Counter("kronika_worker_cpu_seconds_total", CpuSeconds(usage),
+                "Processor time of the one thread that handles requests and replication.");
+  if (::getrusage(RUSAGE_SELF, &usage) == 0)
+    out.Counter("process_cpu_seconds_total", CpuSeconds(usage),
+                "Processor time of all threads, user and system.");
   double virtual_pages = 0, resident_pages = 0;
   if (std::ifstream statm("/proc/self/statm"); statm >> virtual_pages >> resident_pages) {
     const auto page_bytes = static_cast<double>(::sysconf(_SC_PAGESIZE));
-    out.Single(kResident, resident_pages * page_bytes);
-    out.Single(kVirtual, virtual_pages * page_bytes);
+    out.Gauge("process_resident_memory_bytes", resident_pages * page_bytes, "Resident memory.");
+    out.Gauge("process_virtual_memory_bytes", virtual_pages * page_bytes, "Virtual memory.");
   }
-  if (const auto open = OpenDescriptors()) out.Single(kOpen, static_cast<double>(*open));
+  if (const auto open = OpenDescriptors())
+    out.Gauge("process_open_fds", *open, "Open files and connections.");
   if (rlimit limit = {}; ::getrlimit(RLIMIT_NOFILE, &limit) == 0)
-    out.Single(kOpenMax, static_cast<double>(limit.rlim_cur));
+    out.Gauge("process_max_fds", limit.rlim_cur, "The limit of open files and connections.");
 }
 
 void CollectTurns(admin::MetricsText& out, const TurnMeter& turns) {
   using Seconds = std::chrono::duration<double>;
-  out.Single(kTurnMax, Seconds(turns.longest().elapsed).count());
-  out.Single(kTurnCpuMax, Seconds(turns.longest().cpu).count());
-  out.Single(kLongTurns, static_cast<double>(turns.long_turns()));
+  out.Gauge("kronika_worker_turn_max_seconds", Seconds(turns.longest().elapsed).count(),
+            "The longest turn of that thread's loop in the last one to two minutes.");
+  out.Gauge("kronika_worker_turn_cpu_max_seconds", Seconds(turns.longest().cpu).count(),
+            "The most processor time that one of those turns took.");
+  out.Counter("kronika_worker_long_turns_total", turns.long_turns(),
+              "Turns that took more than 250 ms.");
 }
 
 }  // namespace kronika::broker
