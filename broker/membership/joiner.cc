@@ -14,14 +14,6 @@ constexpr Duration kJoinPeriod = std::chrono::milliseconds(250);
 // Several questions may be on their way: an answer from afar takes longer than the next one waits.
 constexpr Duration kJoinTimeout = std::chrono::seconds(2);
 
-std::string Question(BrokerId self, const Uuid& directory) {
-  LeWriter out;
-  out.Int(self.value);
-  std::string bytes = out.Take();
-  bytes.append(reinterpret_cast<const char*>(directory.bytes.data()), directory.bytes.size());
-  return bytes;
-}
-
 }  // namespace
 
 void Joiner::Serve(raft::Calls& calls, std::function<metadata::ImagePtr()> image) {
@@ -38,9 +30,7 @@ void Joiner::Serve(raft::Calls& calls, std::function<metadata::ImagePtr()> image
         const raft::ReplicaId replica = metadata::MetadataReplicaFor(*image(), broker, directory);
         if (!replica.valid())
           return answer(Fail(ErrorCode::kUnavailable, "no replica is placed there yet"));
-        LeWriter out;
-        out.Int(replica.incarnation.value);
-        answer(Slice::CopyOf(out.Take()));
+        answer(Slice::CopyOf(LeWriter().Int(replica.incarnation.value).Take()));
       });
 }
 
@@ -68,7 +58,9 @@ void Joiner::Start() {
 
 void Joiner::Ask() {
   timer_ = scope_.RunAfter(kJoinPeriod, [this] { Ask(); });
-  const Slice question = Slice::CopyOf(Question(environment_.self, environment_.directory));
+  const Bytes directory = std::as_bytes(std::span(environment_.directory.bytes));
+  const Slice question =
+      Slice::CopyOf(LeWriter().Int(environment_.self.value).Raw(directory).Take());
   for (const auto& peer : environment_.groups.Peers()) {
     if (!peer.connected) continue;
     environment_.groups.calls().Start(peer.id, std::to_underlying(CallKind::kIntroduce),

@@ -19,8 +19,7 @@ std::string EncodePeer(const RememberedPeer& peer) {
   const metadata::DirectoryClaim& claim = peer.claim;
   LeWriter out;
   out.Int(claim.broker.value)
-      .Blob(AsText(Bytes(reinterpret_cast<const std::byte*>(claim.directory.bytes.data()),
-                         claim.directory.bytes.size())))
+      .Blob(std::as_bytes(std::span(claim.directory.bytes)))
       .Int(claim.format_nonce)
       .Int(claim.boot_epoch)
       .Int(claim.process_nonce)
@@ -87,17 +86,13 @@ void PeerMemory::Wrote(BrokerId peer, const raft::Life& life) {
   if (sequence <= found->second.acknowledged) return;
   found->second.acknowledged = sequence;
   changed_.insert(peer);
-  WriteSoon();
+  if (!timer_runs_) Write();
 }
 
 void PeerMemory::Forget(BrokerId peer) {
   if (peers_.erase(peer) == 0) return;
   changed_.insert(peer);
   Write();
-}
-
-void PeerMemory::WriteSoon() {
-  if (!timer_runs_) Write();
 }
 
 // The next rise waits for the timer, and goes then with all others.

@@ -46,7 +46,6 @@ class PeerMemory {
 
  private:
   void Write();
-  void WriteSoon();
 
   Loop& loop_;
   Kv& kv_;

@@ -19,8 +19,7 @@ std::unexpected<Error> RefusedDirectory(BrokerId broker, bool alive, const std::
   if (alive) {
     advice = fmt::format(
         ". Broker {0} itself is alive, so nothing is to be replaced: is 'node_id: {0}' right in "
-        "the "
-        "node file of this one?",
+        "the node file of this one?",
         broker.value);
   }
   return Fail(ErrorCode::kFenced, finding + advice, "data directory");
