@@ -1,20 +1,4 @@
 kronika_library(kronika_journal
-  SOURCES
-    chain.cc
-    commit.cc
-    describe.cc
-    format.cc
-    group_commit.cc
-    journal.cc
-    journal_files.cc
-    opening.cc
-    position_index.cc
-    read.cc
-    replay.cc
-    rewrite.cc
-    room.cc
-    room_of_journal.cc
-    scan.cc
-    verdict.cc
-    write_queue.cc
+  SOURCES chain.cc describe.cc format.cc group_commit.cc journal.cc journal_files.cc journal_reader.cc journal_rewriter.cc
+    journal_space.cc journal_writer.cc opening.cc position_index.cc replay.cc room.cc scan.cc verdict.cc write_queue.cc
   DEPS kronika_base)

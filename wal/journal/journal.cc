@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include "base/check.h"
 #include "base/planted.h"
-#include "wal/journal/journal_impl.h"
+#include "wal/journal/journal_parts.h"
 
 namespace kronika::wal {
 namespace {
@@ -80,18 +79,20 @@ std::size_t JournalOptions::CommitBytesMax() const {
   return std::max(std::min<std::size_t>(commit_bytes_max, smallest / 4), SmallCommitBytesMax());
 }
 
-Journal::Journal(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
+Journal::Journal(std::shared_ptr<JournalParts> parts)
+    : parts_(std::move(parts)), checkpoint_id_at_open_(parts_->writer.end().checkpoint_id) {}
 
 Journal::~Journal() {
-  impl_->loop.Cancel(impl_->seal_timer);
+  parts_->writer.CancelSeal();
 }
 
 void Journal::Append(JournalWrite write, Done<void> done) {
-  if (impl_->failure) return impl_->Answer(std::move(done), std::unexpected(*impl_->failure));
-  if (impl_->closing) {
-    return impl_->Answer(std::move(done), Fail(ErrorCode::kShutdown, "the journal is closing"));
+  JournalWriter& writer = parts_->writer;
+  if (writer.failure()) return parts_->Answer(std::move(done), std::unexpected(*writer.failure()));
+  if (writer.closing()) {
+    return parts_->Answer(std::move(done), Fail(ErrorCode::kShutdown, "the journal is closing"));
   }
-  const JournalOptions& options = impl_->options;
+  const JournalOptions& options = parts_->options;
   const std::size_t bytes_max =
       write.group == kMetadataGroup ? options.SmallEntryBytesMax() : options.EntryBytesMax();
   const auto too_large = [&](const JournalEntry& entry) {
@@ -102,115 +103,119 @@ void Journal::Append(JournalWrite write, Done<void> done) {
       write.installed->manifest.size() + write.installed->membership.size() + 64 >
           options.SmallEntryBytesMax();
   if (std::ranges::any_of(write.entries, too_large) || installed_too_large) {
-    return impl_->Answer(std::move(done), Fail(ErrorCode::kInvalidArgument,
-                                               "an entry is larger than the journal takes"));
+    return parts_->Answer(std::move(done), Fail(ErrorCode::kInvalidArgument,
+                                                "an entry is larger than the journal takes"));
   }
-  const std::uint32_t ticket = ++impl_->last_ticket;
-  ApplyTo(impl_->index, write, ticket);
-  impl_->queue.Push({.group = write.group,
-                     .ticket = ticket,
-                     .priority = PriorityOf(write),
-                     .records = RecordsOf(write),
-                     .done = std::move(done)});
-  impl_->Wake();
+  const std::uint32_t ticket = ++last_ticket_;
+  ApplyTo(parts_->index, write, ticket);
+  writer.queue().Push({.group = write.group,
+                       .ticket = ticket,
+                       .priority = PriorityOf(write),
+                       .records = RecordsOf(write),
+                       .done = std::move(done)});
+  writer.Wake();
+}
+
+void Journal::Read(GroupId group, EntryRange range, Done<std::vector<JournalEntry>> done) {
+  parts_->reader.Read(group, range, std::move(done));
 }
 
 Index Journal::FirstReadable(GroupId group) const {
-  return impl_->index.First(group);
+  return parts_->index.First(group);
 }
 
 void Journal::ReleaseTo(GroupId group, Index index) {
-  impl_->index.ReleaseTo(group, index);
+  parts_->index.ReleaseTo(group, index);
   if (KRONIKA_PLANTED("journal-recycle-before-checkpoint")) {
-    impl_->Recycle(CheckpointPosition(CheckpointStart()));
+    parts_->Recycle(CheckpointPosition(CheckpointStart()));
   }
 }
 
 Status Journal::Admit(std::size_t bytes) const {
-  if (impl_->failure) return std::unexpected(*impl_->failure);
-  if (impl_->HasRoomFor(bytes) && impl_->HasFilesFor(bytes)) return {};
+  if (parts_->writer.failure()) return std::unexpected(*parts_->writer.failure());
+  if (parts_->HasRoomFor(bytes, parts_->writer.queue()) && parts_->HasFilesFor(bytes)) return {};
   return Fail(ErrorCode::kBusy, "the journal waits for a checkpoint", "journal");
 }
 
 JournalPosition Journal::CheckpointStart() const {
-  return {impl_->sequence + 1};
+  return {parts_->writer.end().sequence + 1};
 }
 
 JournalPosition Journal::CheckpointPosition(JournalPosition start) const {
-  for (const JournalFile& file : impl_->files.live()) {
+  for (const JournalFile& file : parts_->files.live()) {
     if (file.first_sequence >= start.sequence) break;
-    if (impl_->index.FileIsNeeded(file.number)) return {file.first_sequence};
+    if (parts_->index.FileIsNeeded(file.number)) return {file.first_sequence};
   }
   return start;
 }
 
 bool Journal::WantsCheckpoint() const {
-  const std::uint64_t quarter = impl_->files.total_bytes() / 4;
-  if (impl_->bytes_since_checkpoint >= std::min(quarter, kCheckpointBytesMax)) return true;
+  const ChainEnd& end = parts_->writer.end();
+  const std::uint64_t quarter = parts_->files.total_bytes() / 4;
+  if (end.bytes_since_checkpoint >= std::min(quarter, kCheckpointBytesMax)) return true;
   // Appends are refused, so nothing more would be written that could ask for one.
-  const bool any_to_free = impl_->files.live().size() > 1;
-  if (any_to_free && !impl_->HasRoomFor(2 * impl_->options.EntryBytesMax())) return true;
-  if (impl_->LivesPiledUp()) return true;
-  return ShortOfFiles() && impl_->bytes_since_checkpoint >= quarter / 4;
+  const bool any_to_free = parts_->files.live().size() > 1;
+  if (any_to_free &&
+      !parts_->HasRoomFor(2 * parts_->options.EntryBytesMax(), parts_->writer.queue()))
+    return true;
+  // Every open begins a file, and a process that ends before it wrote much frees none.
+  const bool piled_up = parts_->files.live().size() > parts_->options.files;
+  if (piled_up && end.checkpoint_id == checkpoint_id_at_open_) return true;
+  return ShortOfFiles() && end.bytes_since_checkpoint >= quarter / 4;
 }
 
 bool Journal::ShortOfFiles() const {
-  return impl_->files.free_count() < 3 && impl_->files.live().size() > 1;
+  return parts_->files.free_count() < 3 && parts_->files.live().size() > 1;
 }
 
 void Journal::Checkpoint(CheckpointMark mark, Done<void> done) {
-  if (impl_->failure) return impl_->Answer(std::move(done), std::unexpected(*impl_->failure));
-  KRONIKA_CHECK(!impl_->checkpoint, "one checkpoint at a time");
-  KRONIKA_CHECK(mark.position.sequence <= impl_->sequence + 1, "a checkpoint past the end");
-  impl_->checkpoint = QueuedCheckpoint{.mark = mark, .done = std::move(done)};
-  impl_->Wake();
+  parts_->writer.Checkpoint(mark, std::move(done));
 }
 
 bool Journal::Frees(JournalPosition position) const {
-  const auto& live = impl_->files.live();
+  const auto& live = parts_->files.live();
   return live.size() > 1 && live.front().last_sequence < position.sequence;
 }
 
 bool Journal::OldestIsPinned() const {
-  const auto& live = impl_->files.live();
-  return live.size() > 1 && impl_->index.FileIsNeeded(live.front().number);
+  return parts_->OldestIsPinned();
+}
+
+void Journal::RewriteForward(Done<void> done) {
+  parts_->rewriter.RewriteOldest(std::move(done));
 }
 
 void Journal::Close(Done<void> done) {
-  if (impl_->failure) return impl_->Answer(std::move(done), std::unexpected(*impl_->failure));
-  impl_->closing = true;
-  impl_->close_done.push_back(std::move(done));
-  impl_->Wake();
+  parts_->writer.Close(std::move(done));
 }
 
 JournalStatus Journal::status() const {
-  const JournalFiles& files = impl_->files;
-  JournalStatus status{
-      .open_epoch = impl_->open_epoch,
-      .sequence = impl_->sequence,
-      .checkpoint_id = impl_->checkpoint_id,
-      .commits = impl_->commits,
-      .bytes_written = impl_->bytes_written,
-      .files = files.count(),
-      .files_free = files.free_count(),
-      .files_recycled = files.recycled(),
-      .bytes_total = files.total_bytes(),
-      .bytes_free = files.free_bytes() + impl_->CurrentRoom(),
-      .bytes_unreleased = impl_->index.needed().bytes,
-      .bytes_counted = impl_->index.needed().bytes + impl_->index.needed().large_bytes,
-      .bytes_moving = impl_->MovingBytes(),
-      .writes_waiting = impl_->queue.size()};
-  if (impl_->under_way) status.write_since = impl_->under_way->since;
-  status.failure = impl_->failure;
-  return status;
+  const JournalFiles& files = parts_->files;
+  const ChainEnd& end = parts_->writer.end();
+  return {.open_epoch = end.open_epoch,
+          .sequence = end.sequence,
+          .checkpoint_id = end.checkpoint_id,
+          .commits = end.commits,
+          .bytes_written = end.bytes_written,
+          .files = files.count(),
+          .files_free = files.free_count(),
+          .files_recycled = files.recycled(),
+          .bytes_total = files.total_bytes(),
+          .bytes_free = files.free_bytes() + parts_->CurrentRoom(),
+          .bytes_unreleased = parts_->index.needed().bytes,
+          .bytes_counted = parts_->index.needed().bytes + parts_->index.needed().large_bytes,
+          .bytes_moving = parts_->MovingBytes(),
+          .writes_waiting = parts_->writer.queue().size(),
+          .write_since = parts_->writer.write_since(),
+          .failure = parts_->writer.failure()};
 }
 
 std::uint64_t Journal::AcknowledgedSequence() const {
-  return impl_->acknowledged_sequence;
+  return parts_->writer.end().acknowledged_sequence;
 }
 
 const JournalOptions& Journal::options() const {
-  return impl_->options;
+  return parts_->options;
 }
 
 }  // namespace kronika::wal

@@ -69,6 +69,7 @@ struct EntryRange {
   std::size_t bytes_max = 0;
 };
 
+struct JournalParts;
 struct OpenedJournal;
 
 // What a journal runs on; all outlive it.
@@ -86,6 +87,7 @@ class Journal {
   // the owner fences the groups concerned.
   static void Open(JournalSeams seams, JournalOptions options, JournalBase base,
                    Done<OpenedJournal> done);
+  explicit Journal(std::shared_ptr<JournalParts> parts);
   ~Journal();
   Journal(const Journal&) = delete;
   Journal& operator=(const Journal&) = delete;
@@ -136,10 +138,9 @@ class Journal {
   const JournalOptions& options() const;
 
  private:
-  friend class JournalOpening;
-  struct Impl;
-  explicit Journal(std::shared_ptr<Impl> impl);
-  std::shared_ptr<Impl> impl_;  // completions under way hold it weakly
+  std::shared_ptr<JournalParts> parts_;
+  const std::uint64_t checkpoint_id_at_open_;  // the journal's or the store's, whichever is higher
+  std::uint32_t last_ticket_ = 0;
 };
 
 struct OpenedJournal {

@@ -9,8 +9,6 @@
 //    written to.
 //
 // Source: docs/internals/formats.md, "The journal"; SAFETY A1, A5, A11, E.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <ranges>
 #include <vector>
@@ -18,7 +16,7 @@
 #include "base/check.h"
 #include "base/planted.h"
 #include "wal/journal/chain.h"
-#include "wal/journal/journal_impl.h"
+#include "wal/journal/journal_parts.h"
 #include "wal/journal/replay.h"
 
 namespace kronika::wal {
@@ -48,8 +46,6 @@ std::vector<std::uint64_t> SequencesIn(const FileScan& scan) {
   return out;
 }
 
-}  // namespace
-
 class JournalOpening : public std::enable_shared_from_this<JournalOpening> {
  public:
   JournalOpening(JournalSeams seams, JournalOptions options, JournalBase base,
@@ -58,8 +54,7 @@ class JournalOpening : public std::enable_shared_from_this<JournalOpening> {
         log_(seams.log),
         base_(std::move(base)),
         done_(std::move(done)),
-        impl_(std::make_shared<Journal::Impl>(seams.loop, seams.files, seams.log,
-                                              std::move(options))) {}
+        parts_(std::make_shared<JournalParts>(seams, std::move(options))) {}
 
   void Start();
 
@@ -85,7 +80,7 @@ class JournalOpening : public std::enable_shared_from_this<JournalOpening> {
     };
   }
 
-  const JournalOptions& options() const { return impl_->options; }
+  const JournalOptions& options() const { return parts_->options; }
   std::string Path(const std::string& name) const { return options().folder + "/" + name; }
   void List();
   void TakeList(std::vector<DirEntry> entries);
@@ -105,10 +100,11 @@ class JournalOpening : public std::enable_shared_from_this<JournalOpening> {
   Log& log_;
   JournalBase base_;
   Done<OpenedJournal> done_;
-  std::shared_ptr<Journal::Impl> impl_;
+  std::shared_ptr<JournalParts> parts_;
   std::vector<std::string> leftovers_;
   std::vector<FoundFile> found_;
   std::vector<FileScan> scans_;  // of found_, in its order
+  ChainEnd end_;
   OpenedJournal opened_;
 };
 
@@ -184,12 +180,12 @@ void JournalOpening::ScanOne(const FoundFile& found, Slice content) {
   auto work = [request = std::move(request), content = std::move(content), scan] {
     *scan = ScanFile(request, content.bytes());
   };
-  impl_->loop.Background(std::move(work), Then([scan](JournalOpening& self) {
-                           const FoundFile& scanned = self.found_[self.scans_.size()];
-                           scan->size_is_right = scanned.file->Size() == scanned.identity.bytes;
-                           self.scans_.push_back(std::move(*scan));
-                           self.ScanNext();
-                         }));
+  parts_->loop.Background(std::move(work), Then([scan](JournalOpening& self) {
+                            const FoundFile& scanned = self.found_[self.scans_.size()];
+                            scan->size_is_right = scanned.file->Size() == scanned.identity.bytes;
+                            self.scans_.push_back(std::move(*scan));
+                            self.ScanNext();
+                          }));
 }
 
 void JournalOpening::Decide() {
@@ -207,18 +203,17 @@ void JournalOpening::Decide() {
   Replay replay(base_.applied);
   for (const ScannedCommit* commit : decision.commits) {
     replay.Apply(*commit);
-    impl_->bytes_since_checkpoint += std::uint64_t{commit->header.blocks} * kBlockBytes;
+    end_.bytes_since_checkpoint += std::uint64_t{commit->header.blocks} * kBlockBytes;
   }
-  Replay::Result replayed = replay.Finish(impl_->index);
+  Replay::Result replayed = replay.Finish(parts_->index);
   opened_.groups = std::move(replayed.groups);
   for (JournalDamage& hole : replayed.holes) opened_.verdict.damages.push_back(std::move(hole));
-  impl_->open_epoch = decision.next_epoch;
-  impl_->sequence = decision.next_sequence - 1;
-  impl_->previous_crc = decision.previous_crc;
+  end_.open_epoch = decision.next_epoch;
+  end_.sequence = decision.next_sequence - 1;
+  end_.previous_crc = decision.previous_crc;
   // The `opened` record makes up for a checkpoint's record that a crash prevented: else a second
   // such crash would look like a roll-back.
-  impl_->checkpoint_id = std::max(decision.checkpoint_id, base_.mark.id);
-  impl_->checkpoint_id_at_open = impl_->checkpoint_id;
+  end_.checkpoint_id = std::max(decision.checkpoint_id, base_.mark.id);
   HardenLast(decision);
 }
 
@@ -245,7 +240,7 @@ void JournalOpening::TellEnd() {
     self.FillFirst();
   });
   if (!base_.on_end) return go_on(Status());
-  base_.on_end(impl_->sequence, std::move(go_on));
+  base_.on_end(end_.sequence, std::move(go_on));
 }
 
 // A group that was removed and created again has a log of its own, of which the old manifest knows
@@ -273,7 +268,7 @@ void JournalOpening::SortFiles() {
   };
   std::vector<Sortable> all;
   for (std::size_t i = 0; i < found_.size(); ++i) {
-    impl_->files.NumberSeen(found_[i].identity.number);
+    parts_->files.NumberSeen(found_[i].identity.number);
     // Stays as it is, as evidence.
     if (!scans_[i].size_is_right) continue;
     Sortable item;
@@ -295,7 +290,7 @@ void JournalOpening::SortFiles() {
   std::ranges::sort(all, {}, [](const Sortable& s) { return std::pair(s.newest, s.file.number); });
   // A piece that was cut off has the sequence that the next life's first group commit takes again:
   // it must not outlast what lies before that one, or an entry behind it would pin both.
-  std::uint64_t next = impl_->sequence + 1;
+  std::uint64_t next = end_.sequence + 1;
   for (JournalFile& file : all | std::views::reverse | std::views::filter(&Sortable::live) |
                                std::views::transform(&Sortable::file)) {
     const bool only_cut_off = file.first_sequence >= next;
@@ -305,11 +300,11 @@ void JournalOpening::SortFiles() {
   }
   for (Sortable& item : all) {
     if (item.live) {
-      impl_->files.AddLive(std::move(item.file));
+      parts_->files.AddLive(std::move(item.file));
     } else {
       item.file.used_bytes = 0;
       // Files with the oldest leftovers first, so that what is kept stays connected.
-      impl_->files.AddFree(std::move(item.file));
+      parts_->files.AddFree(std::move(item.file));
     }
   }
   scans_.clear();
@@ -318,43 +313,42 @@ void JournalOpening::SortFiles() {
 // One file to write to and one in reserve, and as much as moving what is needed takes; the rest is
 // filled while the journal serves.
 void JournalOpening::FillFirst() {
-  const JournalFiles& files = impl_->files;
-  const RoomRules rules = impl_->Rules();
+  const JournalFiles& files = parts_->files;
+  const RoomRules rules = parts_->Rules();
   // The planted bug: it is believed that only a journal that is new lacks files.
   if (KRONIKA_PLANTED("only-a-new-journal-fills") && !files.live().empty()) return Begin();
   const bool usable = files.free_count() >= 2 || (files.free_count() == 1 && files.count() > 2);
   const std::uint64_t kept =
-      rules.reserves() + rules.MovingBytes(impl_->LiveFiles(), 0) + kBlockBytes;
+      rules.reserves() + rules.MovingBytes(parts_->LiveFiles(), 0) + kBlockBytes;
   if (usable && files.free_bytes() >= kept) return Begin();
   const std::uint64_t first = std::min(options().file_bytes, options().first_file_bytes);
   const std::uint64_t bytes = usable ? options().file_bytes : first;
-  impl_->files.Fill(bytes, Then([usable](JournalOpening& self, Status filled) {
-                      if (filled) return self.FillFirst();
-                      // A journal that is nearly full serves as well as it can.
-                      if (usable) return self.Begin();
-                      self.Finish(std::unexpected(std::move(filled).error()));
-                    }));
+  parts_->files.Fill(bytes, Then([usable](JournalOpening& self, Status filled) {
+                       if (filled) return self.FillFirst();
+                       // A journal that is nearly full serves as well as it can.
+                       if (usable) return self.Begin();
+                       self.Finish(std::unexpected(std::move(filled).error()));
+                     }));
 }
 
 void JournalOpening::Begin() {
-  impl_->WriteOpened(ThenIfOk([](JournalOpening& self, const Status&) {
-    const std::weak_ptr impl(self.impl_);
-    auto on_new_file = [impl] {
-      if (const auto alive = impl.lock()) alive->Wake();
-    };
-    auto on_removed = [impl](std::uint32_t number) {
-      if (const auto alive = impl.lock()) alive->index.DropFile(number);
-    };
-    self.impl_->files.KeepWhole(std::move(on_new_file), std::move(on_removed));
-    self.opened_.journal.reset(new Journal(self.impl_));
-    self.Finish(std::move(self.opened_));
-  }));
+  parts_->writer.Open(end_, ThenIfOk([](JournalOpening& self, const Status&) {
+                        JournalParts& parts = *self.parts_;
+                        parts.files.KeepWhole(parts.Guard([&parts] { parts.writer.Wake(); }),
+                                              parts.Guard([&parts](std::uint32_t number) {
+                                                parts.index.DropFile(number);
+                                              }));
+                        self.opened_.journal = std::make_unique<Journal>(self.parts_);
+                        self.Finish(std::move(self.opened_));
+                      }));
 }
 
 void JournalOpening::Finish(Result<OpenedJournal> result) {
   auto done = std::move(done_);
   done(std::move(result));
 }
+
+}  // namespace
 
 void Journal::Open(JournalSeams seams, JournalOptions options, JournalBase base,
                    Done<OpenedJournal> done) {

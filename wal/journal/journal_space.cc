@@ -1,21 +1,50 @@
-// How much the next group commit may take, and what is admitted: room.h's rules for the journal as
-// it is. See journal_impl.h.
+// See journal_space.h.
+#include "wal/journal/journal_space.h"
+
 #include <algorithm>
 
 #include "base/planted.h"
-#include "wal/journal/journal_impl.h"
 
 namespace kronika::wal {
 
-RoomRules Journal::Impl::Rules() const {
+JournalSpace::JournalSpace(JournalSeams seams, JournalOptions options_in)
+    : loop(seams.loop),
+      options(std::move(options_in)),
+      files(loop, seams.files, seams.log, options),
+      index(options.SmallEntryBytesMax() + kEntryHeaderBytes) {}
+
+void JournalSpace::Answer(Done<void> done, Status status) {
+  loop.Post(
+      [done = std::move(done), status = std::move(status)]() mutable { done(std::move(status)); });
+}
+
+void JournalSpace::Recycle(JournalPosition position) {
+  while (files.live().size() > 1) {
+    const JournalFile& oldest = files.live().front();
+    if (oldest.last_sequence >= position.sequence) return;
+    files.RecycleOldest();
+  }
+}
+
+// What the file held could be read until now; what comes must not be taken for it.
+void JournalSpace::TakeNextFile(std::size_t bytes) {
+  const std::uint32_t number = files.Advance(bytes);
+  if (!KRONIKA_PLANTED("journal-places-outlive-their-file")) index.DropFile(number);
+}
+
+bool JournalSpace::OldestIsPinned() const {
+  return files.live().size() > 1 && index.FileIsNeeded(files.live().front().number);
+}
+
+RoomRules JournalSpace::Rules() const {
   return {options, std::min(options.file_bytes, files.largest_bytes())};
 }
 
-std::uint64_t Journal::Impl::CurrentRoom() const {
+std::uint64_t JournalSpace::CurrentRoom() const {
   return files.live().empty() ? 0 : files.live().back().room();
 }
 
-std::size_t Journal::Impl::CommitRoom(std::uint64_t kept) const {
+std::size_t JournalSpace::CommitRoom(std::uint64_t kept) const {
   const std::uint64_t limit = options.CommitBytesMax();
   const std::uint64_t current = CurrentRoom();
   const auto beyond = [&](std::uint64_t room) { return room > kept ? room - kept : 0; };
@@ -25,14 +54,14 @@ std::size_t Journal::Impl::CommitRoom(std::uint64_t kept) const {
   return std::max(here, std::min(limit, beyond(files.free_bytes())));
 }
 
-std::size_t Journal::Impl::LargeRoom(std::uint64_t kept) const {
+std::size_t JournalSpace::LargeRoom(std::uint64_t kept) const {
   const auto beyond = [&](std::uint64_t room) { return room > kept ? room - kept : 0; };
   const std::uint64_t here = std::min(CurrentRoom(), beyond(TotalRoom()));
   const std::uint64_t next = std::min(files.largest_free_bytes(), beyond(files.free_bytes()));
   return std::min<std::uint64_t>(options.EntryCommitBytesMax(), std::max(here, next));
 }
 
-QueueRoom Journal::Impl::Room() const {
+QueueRoom JournalSpace::Room(const WriteQueue& queue) const {
   const RoomRules rules = Rules();
   const std::uint64_t awaited = rules.checkpoint() + MovingBytes();
   const std::uint64_t reserve = awaited + rules.awaited();
@@ -50,7 +79,7 @@ QueueRoom Journal::Impl::Room() const {
   return room;
 }
 
-std::uint64_t Journal::Impl::MovingBytes() const {
+std::uint64_t JournalSpace::MovingBytes() const {
   const RoomRules rules = Rules();
   const std::size_t count = files.live().size();
   if (count < 2 || KRONIKA_PLANTED("journal-moving-room-not-kept")) return 0;
@@ -60,7 +89,7 @@ std::uint64_t Journal::Impl::MovingBytes() const {
   return rules.MovingBytes(LiveFiles(), CurrentRoom());
 }
 
-std::vector<JournalFileUse> Journal::Impl::LiveFiles() const {
+std::vector<JournalFileUse> JournalSpace::LiveFiles() const {
   std::vector<JournalFileUse> out;
   out.reserve(files.live().size());
   for (const JournalFile& file : files.live()) {
@@ -69,11 +98,7 @@ std::vector<JournalFileUse> Journal::Impl::LiveFiles() const {
   return out;
 }
 
-bool Journal::Impl::LivesPiledUp() const {
-  return files.live().size() > options.files && checkpoint_id == checkpoint_id_at_open;
-}
-
-bool Journal::Impl::HasRoomFor(std::size_t entry_bytes) const {
+bool JournalSpace::HasRoomFor(std::size_t entry_bytes, const WriteQueue& queue) const {
   const RoomRules rules = Rules();
   // The ends of blocks that stay empty are not counted one by one.
   const std::uint64_t wanted = queue.ordinary_bytes() + entry_bytes;
@@ -89,7 +114,7 @@ bool Journal::Impl::HasRoomFor(std::size_t entry_bytes) const {
          rules.NeededMax(total, std::max<std::size_t>(files.count(), options.files));
 }
 
-bool Journal::Impl::HasFilesFor(std::size_t entry_bytes) const {
+bool JournalSpace::HasFilesFor(std::size_t entry_bytes) const {
   return entry_bytes <= 2 * options.SmallEntryBytesMax() ||
          files.smallest_free_bytes() >= options.EntryCommitBytesMax();
 }

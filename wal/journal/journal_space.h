@@ -1,0 +1,60 @@
+// JournalSpace: the journal's files, where each entry lies in them, and how much may still be
+// written by the rules of room.h. The writer, the reader and the rewriter all work on it.
+//
+// Called on the journal's loop. A shared pointer owns it together with those three.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "wal/journal/journal.h"
+#include "wal/journal/journal_files.h"
+#include "wal/journal/write_queue.h"
+
+namespace kronika::wal {
+
+class JournalSpace : public std::enable_shared_from_this<JournalSpace> {
+ public:
+  JournalSpace(JournalSeams seams, JournalOptions options_in);
+
+  // The next free file that holds `bytes` becomes the current one.
+  void TakeNextFile(std::size_t bytes);
+  // Frees the files that lie wholly below `position`.
+  void Recycle(JournalPosition position);
+  bool OldestIsPinned() const;
+
+  RoomRules Rules() const;
+  std::uint64_t CurrentRoom() const;
+  // How much the next group commit may take of `queue`.
+  QueueRoom Room(const WriteQueue& queue) const;
+  // What moving every needed entry out of the files takes, now and when the current one is full.
+  std::uint64_t MovingBytes() const;
+  std::vector<JournalFileUse> LiveFiles() const;
+  bool HasRoomFor(std::size_t entry_bytes, const WriteQueue& queue) const;
+  // While the first, small files are still there, one of them might be next for a large entry.
+  bool HasFilesFor(std::size_t entry_bytes) const;
+
+  // Runs `function` later unless this is gone by then. Unlike a Lifetime it keeps this alive during
+  // the call, because a completion may destroy the journal.
+  template <class Function>
+  auto Guard(Function function) {
+    return [weak = weak_from_this(), function = std::move(function)](auto... result) mutable {
+      if (const auto alive = weak.lock()) function(std::move(result)...);
+    };
+  }
+  void Answer(Done<void> done, Status status);
+
+  Loop& loop;
+  const JournalOptions options;
+  JournalFiles files;
+  PositionIndex index;
+
+ private:
+  std::uint64_t TotalRoom() const { return CurrentRoom() + files.free_bytes(); }
+  // Of one group commit that leaves `kept`.
+  std::size_t CommitRoom(std::uint64_t kept) const;
+  // The same of one with a large entry alone.
+  std::size_t LargeRoom(std::uint64_t kept) const;
+};
+
+}  // namespace kronika::wal
