@@ -332,15 +332,14 @@ void JournalOpening::FillFirst() {
 }
 
 void JournalOpening::Begin() {
-  parts_->writer.Open(end_, ThenIfOk([](JournalOpening& self, const Status&) {
-                        JournalParts& parts = *self.parts_;
-                        parts.files.KeepWhole(parts.Guard([&parts] { parts.writer.Wake(); }),
-                                              parts.Guard([&parts](std::uint32_t number) {
-                                                parts.index.DropFile(number);
-                                              }));
-                        self.opened_.journal = std::make_unique<Journal>(self.parts_);
-                        self.Finish(std::move(self.opened_));
-                      }));
+  auto durable = ThenIfOk([](JournalOpening& self, const Status&) {
+    JournalParts& parts = *self.parts_;
+    auto on_removed = [&parts](std::uint32_t number) { parts.index.DropFile(number); };
+    parts.files.KeepWhole(parts.Guard([&parts] { parts.writer.Wake(); }), parts.Guard(on_removed));
+    self.opened_.journal = std::make_unique<Journal>(self.parts_);
+    self.Finish(std::move(self.opened_));
+  });
+  parts_->writer.Open(end_, std::move(durable));
 }
 
 void JournalOpening::Finish(Result<OpenedJournal> result) {

@@ -132,11 +132,6 @@ Index PositionIndex::First(GroupId group) const {
   return {it == logs_.end() ? 1 : it->second.first};
 }
 
-Index PositionIndex::End(GroupId group) const {
-  const auto it = logs_.find(group);
-  return {it == logs_.end() ? 1 : it->second.end()};
-}
-
 bool PositionIndex::IsNeeded(GroupId group, Index index) const {
   const auto it = logs_.find(group);
   return it != logs_.end() && it->second.Has(index.value) && index.value > it->second.released;

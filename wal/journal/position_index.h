@@ -69,7 +69,6 @@ class PositionIndex {
 
   std::optional<EntryPlace> Find(GroupId group, Index index) const;
   Index First(GroupId group) const;  // last + 1 if the log is empty
-  Index End(GroupId group) const;    // last + 1
   bool IsNeeded(GroupId group, Index index) const;
   bool FileIsNeeded(std::uint32_t file) const;
   // In the order of their position.

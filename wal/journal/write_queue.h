@@ -69,7 +69,6 @@ struct ChosenWrites {
   std::vector<JournalRecord> records;
   std::vector<ChosenRecord> meanings;  // one per record
   std::vector<Done<void>> dones;       // of the writes that are complete with this commit
-  bool empty() const { return records.empty() && dones.empty(); }
 };
 
 class WriteQueue {
@@ -78,7 +77,6 @@ class WriteQueue {
   explicit WriteQueue(std::size_t small_bytes_max) : small_bytes_max_(small_bytes_max) {}
 
   void Push(QueuedWrite write);
-  bool empty() const { return writes_.empty(); }
   std::size_t size() const { return writes_.size(); }
   // Of ordinary writes that wait; large entries count twice.
   std::size_t ordinary_bytes() const { return ordinary_bytes_; }

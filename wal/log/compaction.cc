@@ -83,7 +83,6 @@ void CompactionRun::Start() {
       core_->environment.loop.RunAfter(kLookAgain, [self] { self->Start(); });
       return;
     }
-    core_->busy = true;
     return core_->PrepareNow([self](Status status) {
       if (!status) return self->End(std::move(status));
       self->core_->Idle();
@@ -224,25 +223,16 @@ void CompactionRun::ChunkFiltered() {
 }
 
 void CompactionRun::WriteOut(void (CompactionRun::*next)()) {
-  if (fresh_) {
-    return core_->environment.open_files.Get(
-        fresh_->Path(SegmentFile::kLog),
-        [self = shared_from_this(), next](Result<std::shared_ptr<File>> file) {
-          if (!file) return self->End(std::unexpected(std::move(file).error()));
-          if (self->GoesOn()) self->WriteTo(std::move(*file), next);
-        });
-  }
+  auto opened = [self = shared_from_this(), next](Result<std::shared_ptr<File>> file) {
+    if (!file) return self->End(std::unexpected(std::move(file).error()));
+    if (self->GoesOn()) self->WriteTo(std::move(*file), next);
+  };
+  OpenFiles& files = core_->environment.open_files;
+  if (fresh_) return files.Get(fresh_->Path(SegmentFile::kLog), std::move(opened));
   const Segment& first = *runs_.front().front();
-  fresh_ = std::make_shared<Segment>(
-      Segment::Place{core_->identity.directory, core_->identity.group,
-                     core_->options.index_interval_bytes},
-      first.base_offset(), first.first_append_time_ms(), ++core_->identity.compactions);
-  core_->environment.open_files.Create(
-      fresh_->Path(SegmentFile::kLog),
-      [self = shared_from_this(), next](Result<std::shared_ptr<File>> file) {
-        if (!file) return self->End(std::unexpected(std::move(file).error()));
-        if (self->GoesOn()) self->WriteTo(std::move(*file), next);
-      });
+  fresh_ = core_->NewSegment(first.base_offset(), first.first_append_time_ms(),
+                             ++core_->identity.compactions);
+  files.Create(fresh_->Path(SegmentFile::kLog), std::move(opened));
 }
 
 void CompactionRun::WriteTo(std::shared_ptr<File> file, void (CompactionRun::*next)()) {
@@ -292,7 +282,7 @@ void CompactionRun::SwapIn() {
   core_->dense_from = std::max(core_->dense_from, core_->EndOfSegment(*run.old.back()));
   core_->Swap(std::move(run), filtered_.tombstone_removed);
   if (runs_.empty()) core_->identity.cleaned_to = map_end_;
-  task_.make_durable([self = shared_from_this(), last = core_->last_replaced](Status status) {
+  task_.make_durable([self = shared_from_this(), last = core_->replaced.last()](Status status) {
     if (self->core_->closed) return self->End(Ended());
     if (!status) return self->End(std::move(status));
     self->core_->ReplacedAreDurable(last);
@@ -330,52 +320,18 @@ void CompactionRun::End(Status status) {
   if (!core_->closed && core_->close && !core_->busy) core_->Idle();
 }
 
-CleaningPlan PartitionLog::PlanCompaction(const CompactionRules& rules, std::int64_t now_ms) const {
-  const std::int64_t from = std::max(core_->identity.cleaned_to, core_->log_start_offset);
-  auto plan = PlanCleaning(core_->Facts(), from, rules, now_ms);
-  const auto damaged = [](const auto& segment) { return segment->damage() != nullptr; };
-  plan.due = plan.due && !core_->StreamsOpen() && std::ranges::none_of(core_->segments, damaged);
-  return plan;
-}
-
-void PartitionLog::Compact(CompactionTask task, Done<CompactionOutcome> done) {
-  LogCore& core = *core_;
-  const bool busy = core.compacting || !core.replaced.empty() || core.StreamsOpen();
+void StartCompaction(const std::shared_ptr<LogCore>& core, CompactionTask task,
+                     Done<CompactionOutcome> done) {
+  const bool busy = core->compacting || !core->replaced.empty() || core->StreamsOpen();
   if (busy || task.plan.dirty_bytes == 0) {
-    return core.environment.loop.Post([done = std::move(done)]() mutable {
+    return core->environment.loop.Post([done = std::move(done)]() mutable {
       done(kronika::Fail(ErrorCode::kBusy,
                          "the log is being compacted or installed, or there is nothing to do"));
     });
   }
-  core.compacting = true;
-  auto run = std::make_shared<CompactionRun>(core_, std::move(task), std::move(done));
-  core.environment.loop.Post([run] { run->Start(); });
-}
-
-void PartitionLog::SettleCompacted() {
-  core_->TrimFront();
-  core_->SettleReplaced();
-}
-
-bool PartitionLog::compacting() const {
-  return core_->compacting || !core_->replaced.empty();
-}
-
-bool PartitionLog::awaits_durable() const {
-  return !core_->compacting && !core_->replaced.empty() && !core_->replaced.back().durable;
-}
-
-Thunk PartitionLog::ReplacedSoFar() {
-  return [log = std::weak_ptr(core_), last = core_->last_replaced] {
-    if (const auto core = log.lock()) core->ReplacedAreDurable(last);
-  };
-}
-
-std::int64_t PartitionLog::cleaned_to() const {
-  return core_->identity.cleaned_to;
-}
-std::int64_t PartitionLog::removal_horizon() const {
-  return core_->identity.removal_horizon;
+  core->compacting = true;
+  auto run = std::make_shared<CompactionRun>(core, std::move(task), std::move(done));
+  core->environment.loop.Post([run] { run->Start(); });
 }
 
 }  // namespace kronika::wal

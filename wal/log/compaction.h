@@ -1,5 +1,5 @@
 // A pass of compaction over one log: what it needs, what comes of it. See cleaning_plan.h for when,
-// batch_filter.h for what is kept, swap.cc for how the result is put in place.
+// batch_filter.h for what is kept, replaced_segments.h for how the result is put in place.
 //
 //   keys of the dirty part ──▶ offset map, as far as its memory reaches: there the pass ends
 //   every segment below that end, in runs ──▶ new segments
@@ -20,6 +20,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 
 #include "base/result.h"
 #include "wal/log/batch_filter.h"
@@ -47,5 +48,10 @@ struct CompactionOutcome {
   std::uint64_t records_seen = 0;
   std::uint64_t records_kept = 0;
 };
+
+struct LogCore;
+// As PartitionLog::Compact.
+void StartCompaction(const std::shared_ptr<LogCore>& core, CompactionTask task,
+                     Done<CompactionOutcome> done);
 
 }  // namespace kronika::wal

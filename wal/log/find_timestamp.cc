@@ -1,10 +1,10 @@
-// Finding records by time: segments, then chunks, then batches are ruled out by their largest
-// timestamps; only what may hold the answer is read.
+// See find_timestamp.h.
+#include "wal/log/find_timestamp.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "base/check.h"
-#include "wal/log/log_core.h"
 
 namespace kronika::wal {
 namespace {
@@ -42,10 +42,10 @@ Result<std::int64_t> LargestFrom(Bytes run, std::int64_t offset) {
   return largest;
 }
 
-struct FindRun : std::enable_shared_from_this<FindRun> {
+struct TimestampSearch : std::enable_shared_from_this<TimestampSearch> {
   std::shared_ptr<LogCore> core;
   std::int64_t at_least = 0;
-  std::int64_t from;  // everything below was searched
+  std::int64_t from = 0;  // everything below was searched
   Done<Found> done;
 
   Result<Found> Search(Bytes run) const {
@@ -97,84 +97,77 @@ struct FindRun : std::enable_shared_from_this<FindRun> {
   }
 
   void SearchPending() {
-    for (const auto& batch : core->pending) {
+    for (const auto& batch : core->pending.batches()) {
       auto found = Search(batch.bytes.bytes());
       if (!found || *found) return done(std::move(found));
     }
     done(Found{});
   }
+
+  // Begins with the one chunk that has something below the log start and something at or above it.
+  // All other segments, chunks and batches are wholly below or wholly above.
+  void StartLargest() {
+    if (core->closed) return done(ShutDown());
+    const auto first = std::ranges::find_if(core->segments, [this](const auto& segment) {
+      return core->EndOfSegment(*segment) > core->log_start_offset;
+    });
+    if (first == core->segments.end() || (*first)->base_offset() >= core->log_start_offset)
+      return FindLargest(kNoTimestamp);
+    core->WithChunks(*first, [this, self = shared_from_this(), segment = *first](Status status) {
+      if (!status) return done(std::unexpected(std::move(status).error()));
+      if (core->closed) return done(ShutDown());
+      const std::size_t chunk = FindChunk(segment->chunks(), core->log_start_offset);
+      auto read = [self, offset = core->log_start_offset](const Result<Slice>& bytes) {
+        const auto claim =
+            bytes ? LargestFrom(bytes->bytes(), offset) : std::unexpected(bytes.error());
+        if (!claim) return self->done(std::unexpected(claim.error()));
+        self->FindLargest(*claim);
+      };
+      segment->ReadChunk(core->environment.open_files, chunk, core->EndOfChunk(*segment, chunk),
+                         std::move(read));
+    });
+  }
+
+  // `claim` is the largest timestamp in that chunk.
+  void FindLargest(std::int64_t claim) {
+    if (core->closed) return done(ShutDown());
+    from = core->log_start_offset;
+    for (const auto& segment : core->segments) {
+      if (segment->base_offset() >= from) claim = std::max(claim, segment->max_timestamp());
+      if (!segment->chunks_loaded()) continue;
+      for (const Chunk& chunk : segment->chunks()) {
+        if (chunk.base_offset >= from) claim = std::max(claim, chunk.max_timestamp);
+      }
+    }
+    for (const auto& batch : core->pending.batches()) {
+      const auto largest = LargestFrom(batch.bytes.bytes(), from);
+      if (!largest) return done(std::unexpected(largest.error()));
+      claim = std::max(claim, *largest);
+    }
+    at_least = claim;
+    Next();
+  }
 };
 
 }  // namespace
 
-void PartitionLog::FindTimestamp(std::int64_t at_least,
-                                 Done<std::optional<OffsetAndTimestamp>> done) {
-  auto run = std::make_shared<FindRun>();
-  run->core = core_;
+void SearchTimestamp(std::shared_ptr<LogCore> core, std::int64_t at_least, Done<Found> done) {
+  auto run = std::make_shared<TimestampSearch>();
   run->at_least = at_least;
-  run->from = core_->log_start_offset;
+  run->from = core->log_start_offset;
+  run->core = std::move(core);
   run->done = std::move(done);
-  core_->environment.loop.Post([run] { run->Next(); });
+  run->core->environment.loop.Post([run] { run->Next(); });
 }
 
-void PartitionLog::FindLargestTimestamp(Done<OffsetAndTimestamp> done) {
-  core_->environment.loop.Post([core = core_, done = std::move(done)]() mutable {
-    core->ClaimBehindLogStart([core, done = std::move(done)](Result<std::int64_t> claim) mutable {
-      if (!claim) return done(std::unexpected(std::move(claim).error()));
-      core->FindLargest(*claim, std::move(done));
-    });
-  });
-}
-
-// The largest timestamp of what lies at or above the log start in the one chunk that also has
-// something below it. All other segments, chunks and batches are wholly below or wholly above.
-void LogCore::ClaimBehindLogStart(Done<std::int64_t> done) {
-  if (closed) return done(ShutDown());
-  std::size_t segment = 0;
-  while (segment < segments.size() && EndOfSegment(*segments[segment]) <= log_start_offset)
-    ++segment;
-  if (segment == segments.size() || segments[segment]->base_offset() >= log_start_offset)
-    return done(kNoTimestamp);
-  const auto first = segments[segment];
-  WithChunks(first,
-             [self = shared_from_this(), first, done = std::move(done)](Status status) mutable {
-               if (!status) return done(std::unexpected(std::move(status).error()));
-               if (self->closed) return done(ShutDown());
-               const std::size_t chunk = FindChunk(first->chunks(), self->log_start_offset);
-               auto read = [offset = self->log_start_offset,
-                            done = std::move(done)](Result<Slice> bytes) mutable {
-                 if (!bytes) return done(std::unexpected(std::move(bytes).error()));
-                 done(LargestFrom(bytes->bytes(), offset));
-               };
-               first->ReadChunk(self->environment.open_files, chunk,
-                                self->EndOfChunk(*first, chunk), std::move(read));
-             });
-}
-
-void LogCore::FindLargest(std::int64_t claim, Done<OffsetAndTimestamp> done) {
-  if (closed) return done(ShutDown());
-  for (std::size_t i = 0; i < segments.size(); ++i) {
-    if (segments[i]->base_offset() >= log_start_offset)
-      claim = std::max(claim, segments[i]->max_timestamp());
-    if (!segments[i]->chunks_loaded()) continue;
-    for (const Chunk& chunk : segments[i]->chunks()) {
-      if (chunk.base_offset >= log_start_offset) claim = std::max(claim, chunk.max_timestamp);
-    }
-  }
-  for (const auto& batch : pending) {
-    const auto largest = LargestFrom(batch.bytes.bytes(), log_start_offset);
-    if (!largest) return done(std::unexpected(largest.error()));
-    claim = std::max(claim, *largest);
-  }
-  auto run = std::make_shared<FindRun>();
-  run->core = shared_from_this();
-  run->at_least = claim;
-  run->from = log_start_offset;
+void SearchLargestTimestamp(std::shared_ptr<LogCore> core, Done<OffsetAndTimestamp> done) {
+  auto run = std::make_shared<TimestampSearch>();
+  run->core = std::move(core);
   run->done = [done = std::move(done)](Result<Found> found) mutable {
     if (!found) return done(std::unexpected(std::move(found).error()));
     done(found->value_or(OffsetAndTimestamp{}));
   };
-  run->Next();
+  run->core->environment.loop.Post([run] { run->StartLargest(); });
 }
 
 }  // namespace kronika::wal

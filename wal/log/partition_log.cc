@@ -1,43 +1,14 @@
-// PartitionLog: appends and accessors; the operations are in files of their own. See
-// partition_log.h.
+// See partition_log.h.
 #include "wal/log/partition_log.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/check.h"
+#include "wal/log/find_timestamp.h"
 #include "wal/log/log_core.h"
 
 namespace kronika::wal {
-
-LogCore::LogCore(LogEnvironment e, LogOptions o, Manifest m)
-    : environment(e),
-      options(o),
-      epochs(m.epochs),
-      epochs_on_disk(m.epochs),
-      log_start_offset(m.log_start_offset),
-      end_offset(m.end_offset),
-      written_offset(m.end_offset),
-      last_index(m.applied),
-      last_append_time_ms(m.append_time_ms),
-      durable(m.applied),
-      tail(e.tail_cache),
-      directory_synced(!m.segments.empty()) {
-  const Segment::Place place{m.directory, m.group, options.index_interval_bytes};
-  for (const auto& segment : m.segments) {
-    segments.push_back(std::make_shared<Segment>(place, segment));
-    // Earlier releases did not mark a segment whose successor a compaction removed.
-    if (m.compactions > 0 && segment.base_offset < m.cleaned_to) segments.back()->MarkSparse();
-  }
-  if (WasCompacted(m) && !segments.empty()) {
-    // A pass ends before the last segment. One that is sparse came with an install.
-    compacted_to = segments.back()->sparse() ? end_offset : segments.back()->base_offset();
-    const auto sparse = std::find_if(segments.rbegin(), segments.rend(),
-                                     [](const auto& segment) { return segment->sparse(); });
-    dense_from = sparse == segments.rend() ? FirstOffset(m) : EndOfSegment(**sparse);
-  }
-  identity = std::move(m);
-}
 
 PartitionLog::PartitionLog(LogEnvironment environment, LogOptions options, Manifest manifest)
     : core_(std::make_shared<LogCore>(environment, options, std::move(manifest))) {}
@@ -65,8 +36,7 @@ Status PartitionLog::Append(Slice batch, Index index, std::int64_t append_time_m
   core.last_append_time_ms = append_time_ms;
   core.end_offset = header->next_offset();
   core.tail.Append(batch, header->base_offset, core.end_offset);
-  core.pending_bytes += batch.size();
-  core.pending.push_back(
+  core.pending.Push(
       {std::move(batch), *header, index, append_time_ms, core.environment.loop.Now()});
   core.Pump();
   return {};
@@ -95,8 +65,8 @@ void PartitionLog::BeginEpoch(std::int32_t epoch) {
 }
 
 void PartitionLog::SetDurable(Index index) {
-  if (index <= core_->durable) return;
-  core_->durable = index;
+  if (index <= core_->pending.durable()) return;
+  core_->pending.SetDurable(index);
   core_->Pump();
 }
 
@@ -141,20 +111,33 @@ const std::optional<Error>& PartitionLog::failure() const {
   return core_->failure;
 }
 std::size_t PartitionLog::pending_bytes() const {
-  return core_->pending_bytes;
+  return core_->pending.bytes();
 }
 std::size_t PartitionLog::segment_count() const {
   return core_->segments.size();
 }
 
 std::uint64_t PartitionLog::bytes() const {
-  std::uint64_t out = core_->pending_bytes;
+  std::uint64_t out = core_->pending.bytes();
   for (const auto& segment : core_->segments) out += segment->bytes();
   return out;
 }
 
 bool PartitionLog::ReadFromMemory(const ReadLimits& limits, BatchRange& range) {
   return core_->tail.Read(limits, range);
+}
+
+void PartitionLog::Read(std::int64_t offset, ReadLimits limits, Done<BatchRange> done) {
+  core_->Read(offset, limits, std::move(done));
+}
+
+void PartitionLog::FindTimestamp(std::int64_t at_least,
+                                 Done<std::optional<OffsetAndTimestamp>> done) {
+  SearchTimestamp(core_, at_least, std::move(done));
+}
+
+void PartitionLog::FindLargestTimestamp(Done<OffsetAndTimestamp> done) {
+  SearchLargestTimestamp(core_, std::move(done));
 }
 
 void PartitionLog::WhenPendingBelow(std::size_t bytes, Done<void> done) {
@@ -166,15 +149,15 @@ void PartitionLog::WhenPendingBelow(std::size_t bytes, Done<void> done) {
 Expiry PartitionLog::PlanExpiry(const RetentionRules& rules, std::int64_t now_ms) const {
   auto segments = core_->Facts();
   if (!core_->pending.empty()) {
-    const PendingBatch& first = core_->pending.front();
+    const PendingBatch& first = core_->pending.batches().front();
     if (segments.empty()) {
       segments.push_back(
           {.base_offset = first.header.base_offset, .first_append_time_ms = first.append_time_ms});
     }
     SegmentFacts& last = segments.back();
     last.end_offset = core_->end_offset;
-    last.bytes += static_cast<std::uint32_t>(core_->pending_bytes);
-    for (const PendingBatch& batch : core_->pending)
+    last.bytes += static_cast<std::uint32_t>(core_->pending.bytes());
+    for (const PendingBatch& batch : core_->pending.batches())
       last.max_timestamp = std::max(last.max_timestamp, batch.header.max_timestamp);
   }
   return wal::PlanExpiry(segments, core_->last_append_time_ms, rules, now_ms);
@@ -183,10 +166,53 @@ Expiry PartitionLog::PlanExpiry(const RetentionRules& rules, std::int64_t now_ms
 void PartitionLog::WriteAged() {
   LogCore& core = *core_;
   if (core.pending.empty()) return;
-  const Duration waited = core.environment.loop.Now() - core.pending.front().since;
-  if (waited < core.options.chunk_age && !core.RollIsPending()) return;
-  core.flush_to = core.end_offset;
+  const Duration waited = core.environment.loop.Now() - core.pending.batches().front().since;
+  if (waited < core.options.chunk_age && !core.pending.RollIsPending()) return;
+  core.pending.FlushTo(core.end_offset);
   core.Pump();
+}
+
+void PartitionLog::Checkpoint(CheckpointState state, Done<Manifest> done) {
+  core_->Checkpoint(std::move(state), LastSegment::kGrows, std::move(done));
+}
+
+CleaningPlan PartitionLog::PlanCompaction(const CompactionRules& rules, std::int64_t now_ms) const {
+  const std::int64_t from = std::max(core_->identity.cleaned_to, core_->log_start_offset);
+  auto plan = PlanCleaning(core_->Facts(), from, rules, now_ms);
+  const auto damaged = [](const auto& segment) { return segment->damage() != nullptr; };
+  plan.due = plan.due && !core_->StreamsOpen() && std::ranges::none_of(core_->segments, damaged);
+  return plan;
+}
+
+void PartitionLog::Compact(CompactionTask task, Done<CompactionOutcome> done) {
+  StartCompaction(core_, std::move(task), std::move(done));
+}
+
+void PartitionLog::SettleCompacted() {
+  core_->TrimFront();
+  core_->SettleReplaced();
+}
+
+bool PartitionLog::compacting() const {
+  return core_->compacting || !core_->replaced.empty();
+}
+
+bool PartitionLog::awaits_durable() const {
+  return !core_->compacting && !core_->replaced.empty() && !core_->replaced.runs().back().durable;
+}
+
+Thunk PartitionLog::ReplacedSoFar() {
+  return [log = std::weak_ptr(core_), last = core_->replaced.last()] {
+    if (const auto core = log.lock()) core->ReplacedAreDurable(last);
+  };
+}
+
+void PartitionLog::Close(Done<void> done) {
+  core_->close = std::move(done);
+  // Operations under way end first (invariant of Close).
+  core_->environment.loop.Post([core = core_] {
+    if (!core->busy && !core->closed) core->Idle();
+  });
 }
 
 }  // namespace kronika::wal

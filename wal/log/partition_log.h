@@ -148,11 +148,6 @@ class PartitionLog {
   // To be called once a manifest is durable that was made after this call: the files of what is
   // replaced by now may go then. What is replaced meanwhile may still be named by it, and stays.
   Thunk ReplacedSoFar();
-  std::int64_t cleaned_to() const;
-  std::int64_t removal_horizon() const;
-  // Compares sizes, chunk sums and batches of all segments with the manifest and what was written
-  // since, through the page cache. For tests; the scrubber asks digest.h.
-  void Verify(Done<void> done);
   // Writes index entries to the end of each segment (after a checkpoint) and lets go of the files.
   // A new log of the same folder is made only after this completed: a late write must not reach a
   // file that was cut.

@@ -1,8 +1,7 @@
-// Reading batches by offset, from memory or from checked chunks, and verifying all of them.
+// Reading batches by offset, from memory or from checked chunks.
 #include <algorithm>
 #include <utility>
 
-#include "base/check.h"
 #include "base/planted.h"
 #include "wal/log/log_core.h"
 
@@ -60,34 +59,6 @@ struct ReadRun : std::enable_shared_from_this<ReadRun> {
 
 }  // namespace
 
-std::size_t LogCore::SegmentOf(std::int64_t offset) const {
-  KRONIKA_CHECK(!segments.empty());
-  auto after = std::ranges::upper_bound(segments, offset, {},
-                                        [](const auto& s) { return s->base_offset(); });
-  return after == segments.begin() ? 0 : static_cast<std::size_t>(after - segments.begin()) - 1;
-}
-
-std::int64_t LogCore::EndOfSegment(const Segment& segment) const {
-  if (segment.replaced_end()) return *segment.replaced_end();
-  const std::size_t next = SegmentOf(segment.base_offset()) + 1;
-  return next < segments.size() ? segments[next]->base_offset() : written_offset;
-}
-
-std::int64_t LogCore::EndOfChunk(const Segment& segment, std::size_t chunk) const {
-  const auto& chunks = segment.chunks();
-  return chunk + 1 < chunks.size() ? chunks[chunk + 1].base_offset : EndOfSegment(segment);
-}
-
-void LogCore::WithChunks(const std::shared_ptr<Segment>& segment, Done<void> done) {
-  if (closed) return done(ShutDown());
-  if (segment->chunks_loaded()) return done({});
-  segment->LoadChunks(environment.open_files, std::move(done));
-}
-
-void PartitionLog::Read(std::int64_t offset, ReadLimits limits, Done<BatchRange> done) {
-  core_->Read(offset, limits, std::move(done));
-}
-
 void LogCore::ReadLastBatch(std::int64_t end, Done<std::optional<LastBatch>> done) {
   if (closed) return done(ShutDown());
   Read(end - 1, {.bytes_max = 1}, [done = std::move(done)](Result<BatchRange> range) mutable {
@@ -102,7 +73,7 @@ void LogCore::ReadLastBatch(std::int64_t end, Done<std::optional<LastBatch>> don
 
 void LogCore::Read(std::int64_t offset, ReadLimits limits, Done<BatchRange> done) {
   auto run = std::make_shared<ReadRun>();
-  run->core = shared_from_this();
+  run->core = Self();
   run->limits = limits;
   run->range.next_offset = offset;
   run->done = std::move(done);
@@ -111,34 +82,6 @@ void LogCore::Read(std::int64_t offset, ReadLimits limits, Done<BatchRange> done
     if (inside) return run->Next();
     run->done(kronika::Fail(ErrorCode::kInvalidArgument, "offset is outside of the log"));
   });
-}
-
-void PartitionLog::Verify(Done<void> done) {
-  std::vector<Step> steps;
-  for (const auto& segment : core_->segments) {
-    steps.push_back(
-        [core = core_, segment](Done<void> next) { core->WithChunks(segment, std::move(next)); });
-    steps.push_back([core = core_, segment](Done<void> next) {
-      core->VerifyChunksFrom(segment, 0, std::move(next));
-    });
-  }
-  core_->environment.loop.Post([steps = std::move(steps), done = std::move(done)]() mutable {
-    if (steps.empty()) return done({});
-    InOrder::Run(std::move(steps), std::move(done));
-  });
-}
-
-void LogCore::VerifyChunksFrom(std::shared_ptr<Segment> segment, std::size_t chunk,
-                               Done<void> done) {
-  if (closed) return done(ShutDown());
-  if (chunk >= segment->chunks().size()) return done({});
-  auto checked = [self = shared_from_this(), segment, chunk,
-                  done = std::move(done)](Result<Slice> bytes) mutable {
-    if (!bytes) return done(std::unexpected(std::move(bytes).error()));
-    self->VerifyChunksFrom(segment, chunk + 1, std::move(done));
-  };
-  segment->ReadChunk(environment.open_files, chunk, EndOfChunk(*segment, chunk),
-                     std::move(checked));
 }
 
 }  // namespace kronika::wal

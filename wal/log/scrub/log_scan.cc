@@ -59,7 +59,7 @@ LogScan::LogScan(std::shared_ptr<LogCore> core, OffsetRange range, ReadPace pace
       segments_.push_back(all[i]);
   }
   if (range.to <= written_offset_) return;
-  for (const PendingBatch& batch : core_->pending) {
+  for (const PendingBatch& batch : core_->pending.batches()) {
     if (range.Meets(batch.header)) pending_.push_back(batch.bytes);
   }
 }

@@ -180,8 +180,7 @@ class RepairRun : public std::enable_shared_from_this<RepairRun> {
           [self, file](Done<void> next) { self->WriteIndex(file, std::move(next)); });
     }
     steps.emplace_back([self](Done<void> next) { self->sources_.make_durable(std::move(next)); });
-    core_->Guard(steps);
-    InOrder::Run(std::move(steps), Then(&RepairRun::IndexesWritten));
+    core_->RunSteps(std::move(steps), Then(&RepairRun::IndexesWritten));
   }
   void WriteIndex(SegmentFile file, Done<void> done) {
     const std::string path = segment_->Path(file);

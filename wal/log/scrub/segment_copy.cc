@@ -33,7 +33,6 @@ class SegmentCopy : public std::enable_shared_from_this<SegmentCopy> {
   void Start() {
     core_->compacting = true;
     if (core_->prepared) return Fetch();
-    core_->busy = true;
     core_->PrepareNow([self = shared_from_this()](Status status) {
       if (!status) return self->End(std::move(status));
       self->core_->Idle();
@@ -113,10 +112,8 @@ class SegmentCopy : public std::enable_shared_from_this<SegmentCopy> {
     };
     OpenFiles& files = core_->environment.open_files;
     if (fresh_) return files.Get(fresh_->Path(SegmentFile::kLog), std::move(opened));
-    fresh_ = std::make_shared<Segment>(
-        Segment::Place{core_->identity.directory, core_->identity.group,
-                       core_->options.index_interval_bytes},
-        base_offset_, damaged_->first_append_time_ms(), ++core_->identity.compactions);
+    fresh_ = core_->NewSegment(base_offset_, damaged_->first_append_time_ms(),
+                               ++core_->identity.compactions);
     files.Create(fresh_->Path(SegmentFile::kLog), std::move(opened));
   }
 
@@ -158,11 +155,12 @@ class SegmentCopy : public std::enable_shared_from_this<SegmentCopy> {
     if (peer_compacted_to_ > 0) core_->dense_from = std::max(core_->dense_from, range_.to);
     core_->Swap({{std::exchange(damaged_, nullptr)}, std::exchange(fresh_, nullptr)},
                 kNothingRemoved);
-    sources_.make_durable([self = shared_from_this(), last = core_->last_replaced](Status status) {
-      if (!self->GoesOn(status)) return;
-      self->core_->ReplacedAreDurable(last);
-      self->End({});
-    });
+    sources_.make_durable(
+        [self = shared_from_this(), last = core_->replaced.last()](Status status) {
+          if (!self->GoesOn(status)) return;
+          self->core_->ReplacedAreDurable(last);
+          self->End({});
+        });
   }
 
   void End(Status status) {

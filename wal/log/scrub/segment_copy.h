@@ -1,5 +1,5 @@
 // Puts a copy of a peer's batches in the place of a closed segment, as a compaction would put its
-// own result there (swap.cc). Private to wal/log; on the partition's loop.
+// own result there (replaced_segments.h). Private to wal/log; on the partition's loop.
 #pragma once
 
 #include <memory>

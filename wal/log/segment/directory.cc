@@ -15,10 +15,7 @@ namespace {
 // A rename whose source may be missing.
 Step RenameIfThere(Files& files, std::string from, std::string to) {
   return [&files, from = std::move(from), to = std::move(to)](Done<void> next) {
-    files.Rename(from, to, [next = std::move(next)](Status status) mutable {
-      if (!status && status.error().code == ErrorCode::kNotFound) return next({});
-      next(std::move(status));
-    });
+    files.Rename(from, to, UnlessMissing(std::move(next)));
   };
 }
 

@@ -24,6 +24,8 @@ inline constexpr std::string_view kAppendedManifestName = "appended-manifest";
 inline constexpr std::string_view kProgressName = "install-progress";  // install_progress.h
 
 enum class SegmentFile { kLog, kIndex, kTimeIndex, kSums };
+inline constexpr SegmentFile kSegmentFiles[] = {SegmentFile::kLog, SegmentFile::kSums,
+                                                SegmentFile::kIndex, SegmentFile::kTimeIndex};
 
 std::string PartitionDirectory(std::string_view topic, std::int32_t partition);
 std::string DeletedDirectory(std::string_view directory, GroupId group);

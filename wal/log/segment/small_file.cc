@@ -12,18 +12,19 @@ namespace {
 
 constexpr std::string_view kUnfinishedName = "unfinished.tmp";
 
-void CreateSynced(Files& files, std::string path, Slice content, Done<void> done) {
-  auto created = [content = std::move(content),
+}  // namespace
+
+void CreateSmallFile(Files& files, std::string path, Slice content, Durability durability,
+                     Done<void> done) {
+  auto created = [content = std::move(content), durability,
                   done = std::move(done)](Result<std::unique_ptr<File>> file) mutable {
     if (!file) return done(std::unexpected(std::move(file).error()));
     const std::shared_ptr<File> held = std::move(*file);
-    held->Write(0, {content}, Durability::kSynced,
+    held->Write(0, {content}, durability,
                 [held, done = std::move(done)](Status status) mutable { done(std::move(status)); });
   };
   files.Create(std::move(path), {}, std::move(created));
 }
-
-}  // namespace
 
 void ReadSmallFile(Files& files, const SmallFile& file, Done<Slice> done) {
   files.Open(
@@ -43,7 +44,7 @@ void ReplaceSmallFile(Files& files, const SmallFile& file, Slice content, Done<v
     RemoveFileIfThere(files, unfinished.path(), std::move(next));
   });
   steps.emplace_back([&files, unfinished, content = std::move(content)](Done<void> next) {
-    CreateSynced(files, unfinished.path(), content, std::move(next));
+    CreateSmallFile(files, unfinished.path(), content, Durability::kSynced, std::move(next));
   });
   steps.emplace_back([&files, unfinished, file](Done<void> next) {
     files.Rename(unfinished.path(), file.path(), std::move(next));
@@ -54,10 +55,14 @@ void ReplaceSmallFile(Files& files, const SmallFile& file, Slice content, Done<v
 }
 
 void RemoveFileIfThere(Files& files, std::string path, Done<void> done) {
-  files.Remove(std::move(path), [done = std::move(done)](Status status) mutable {
-    const bool missing = !status && status.error().code == ErrorCode::kNotFound;
-    done(missing ? Status() : std::move(status));
-  });
+  files.Remove(std::move(path), UnlessMissing(std::move(done)));
+}
+
+Done<void> UnlessMissing(Done<void> done) {
+  return [done = std::move(done)](Status status) mutable {
+    if (!status && status.error().code == ErrorCode::kNotFound) return done({});
+    done(std::move(status));
+  };
 }
 
 }  // namespace kronika::wal

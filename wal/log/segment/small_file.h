@@ -1,4 +1,4 @@
-// Files that are read and written whole: what an install notes in its staged folder.
+// Files that are read and written whole: the leader epochs, and the notes of an install.
 //
 // Used from the loop of `files`, which outlives the calls.
 #pragma once
@@ -16,11 +16,16 @@ struct SmallFile {
   std::string path() const { return folder + "/" + std::string(name); }
 };
 
+// kAlreadyExists. Its name is not durable.
+void CreateSmallFile(Files& files, std::string path, Slice content, Durability durability,
+                     Done<void> done);
 // kNotFound.
 void ReadSmallFile(Files& files, const SmallFile& file, Done<Slice> done);
 // Durable when `done` runs. A crash before leaves what was there.
 void ReplaceSmallFile(Files& files, const SmallFile& file, Slice content, Done<void> done);
 // Any file. Not durable.
 void RemoveFileIfThere(Files& files, std::string path, Done<void> done);
+// A completion for which kNotFound is a success.
+Done<void> UnlessMissing(Done<void> done);
 
 }  // namespace kronika::wal

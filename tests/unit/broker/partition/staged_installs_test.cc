@@ -152,7 +152,7 @@ class World {
     wal::PartitionLog log({life_->loop, life_->files, open_files, cache}, wal::SmallOptions(),
                           *manifest());
     std::optional<Status> out;
-    log.Verify([&](Status status) { out = std::move(status); });
+    wal::VerifyLog(log, [&](Status status) { out = std::move(status); });
     scheduler_.RunUntilTrue([&] { return out.has_value(); }, std::chrono::seconds(10));
     return out.value_or(Fail(ErrorCode::kTimedOut, "never completed"));
   }

@@ -64,7 +64,7 @@ TEST(Install, ReplacesWhatWasThere) {
   }
   PartitionLog log(follower.environment(), SmallOptions(), *manifest);
   EXPECT_EQ(log.end_offset(), leader.manifest().end_offset);
-  EXPECT_TRUE(follower.Wait<void>([&](auto done) { log.Verify(std::move(done)); }));
+  EXPECT_TRUE(follower.Wait<void>([&](auto done) { VerifyLog(log, std::move(done)); }));
   std::string expected;
   for (std::size_t i = 0; i < 170; ++i) expected += leader.journal()[i].batch.text();
   EXPECT_TRUE(StoredBytes(follower, log) == expected);
@@ -89,7 +89,7 @@ TEST(Install, SurvivesACrashAtAnyPointOfTheSwap) {
     ASSERT_TRUE(follower.Wait<void>(
         [&](auto done) { AdoptStaged(follower.files(), *manifest, std::move(done)); }));
     PartitionLog log(follower.environment(), SmallOptions(), *manifest);
-    const auto verified = follower.Wait<void>([&](auto done) { log.Verify(std::move(done)); });
+    const auto verified = follower.Wait<void>([&](auto done) { VerifyLog(log, std::move(done)); });
     ASSERT_TRUE(verified) << verified.error().Describe();
     EXPECT_EQ(StoredBytes(follower, log), StoredBytes(leader, leader.log()));
   }
@@ -128,7 +128,7 @@ TEST(Install, ALaterStagedFolderIsNotTakenForTheRecordedOne) {
     follower.Crash();
     ASSERT_TRUE(follower.Wait<void>(adopt));
     PartitionLog log(follower.environment(), SmallOptions(), *manifest);
-    const auto verified = follower.Wait<void>([&](auto done) { log.Verify(std::move(done)); });
+    const auto verified = follower.Wait<void>([&](auto done) { VerifyLog(log, std::move(done)); });
     EXPECT_TRUE(verified) << verified.error().Describe();
   }
 }

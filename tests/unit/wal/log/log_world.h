@@ -15,7 +15,7 @@
 #include "base/fake/fake_disk.h"
 #include "base/fake/fake_files.h"
 #include "base/fake/sim_loop.h"
-#include "wal/log/partition_log.h"
+#include "wal/log/log_core.h"
 #include "wal/record_builder.h"
 
 namespace kronika::wal {
@@ -27,6 +27,36 @@ struct LoggedBatch {
   Index index;
   std::int64_t append_time_ms = 0;
 };
+
+inline void VerifyChunksFrom(const std::shared_ptr<LogCore>& core,
+                             const std::shared_ptr<Segment>& segment, std::size_t chunk,
+                             Done<void> done) {
+  if (core->closed) return done(ShutDown());
+  if (chunk >= segment->chunks().size()) return done({});
+  auto checked = [core, segment, chunk,
+                  done = std::move(done)](const Result<Slice>& bytes) mutable {
+    if (!bytes) return done(std::unexpected(bytes.error()));
+    VerifyChunksFrom(core, segment, chunk + 1, std::move(done));
+  };
+  segment->ReadChunk(core->environment.open_files, chunk, core->EndOfChunk(*segment, chunk),
+                     std::move(checked));
+}
+
+// Compares sizes, chunk sums and batches of all segments with the manifest and what was written
+// since, through the page cache.
+inline void VerifyLog(const PartitionLog& log, Done<void> done) {
+  const std::shared_ptr<LogCore> core = log.core();
+  std::vector<Step> steps;
+  for (const auto& segment : core->segments) {
+    steps.emplace_back(
+        [core, segment](Done<void> next) { core->WithChunks(segment, std::move(next)); });
+    steps.emplace_back(
+        [core, segment](Done<void> next) { VerifyChunksFrom(core, segment, 0, std::move(next)); });
+  }
+  core->environment.loop.Post([core, steps = std::move(steps), done = std::move(done)]() mutable {
+    core->RunSteps(std::move(steps), std::move(done));
+  });
+}
 
 class LogWorld {
  public:
@@ -132,7 +162,7 @@ class LogWorld {
         [&](auto done) { log_->FindLargestTimestamp(std::move(done)); });
   }
   Status Verify() {
-    return Wait<void>([&](Done<void> done) { log_->Verify(std::move(done)); });
+    return Wait<void>([&](Done<void> done) { VerifyLog(*log_, std::move(done)); });
   }
   Status Close() {
     return Wait<void>([&](Done<void> done) { log_->Close(std::move(done)); });

@@ -264,7 +264,7 @@ TEST_F(Replicas, ARangeWhoseTombstoneThePeerHasDroppedNeedsANewCopy) {
     Fill(60);
     peer.CompactAll();
   }
-  ASSERT_GE(peer.log().removal_horizon(), tombstone);
+  ASSERT_GE(peer.log().core()->identity.removal_horizon, tombstone);
   Fill(60);
   std::size_t segment = 0;
   while (own.manifest().segments[segment + 1].base_offset <= tombstone) ++segment;

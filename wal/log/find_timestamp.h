@@ -1,0 +1,14 @@
+// Finding records by time: segments, then chunks, then batches are ruled out by their largest
+// timestamps; only what may hold the answer is read. On the partition's loop.
+#pragma once
+
+#include "wal/log/log_core.h"
+
+namespace kronika::wal {
+
+// As PartitionLog::FindTimestamp and FindLargestTimestamp.
+void SearchTimestamp(std::shared_ptr<LogCore> core, std::int64_t at_least,
+                     Done<std::optional<OffsetAndTimestamp>> done);
+void SearchLargestTimestamp(std::shared_ptr<LogCore> core, Done<OffsetAndTimestamp> done);
+
+}  // namespace kronika::wal
