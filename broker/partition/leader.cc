@@ -1,38 +1,48 @@
-// A leader from its beginning to its end: its answers, its in-sync replicas, and where the log
-// starts. Producing is in leader_append.cc.
+// A leader from its beginning to its end: its answers, its in-sync replicas, where the log
+// starts, transactions and restores. Producing is in leader_append.cc.
 #include "broker/partition/leader.h"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <string>
 #include <utility>
 
 #include "base/planted.h"
+#include "broker/partition/confirmations.h"
 #include "broker/partition/control_entry.h"
 #include "broker/partition/isr.h"
+#include "broker/partition/restored_batches.h"
+#include "wal/record_builder.h"
 
 namespace kronika::broker {
 namespace {
 
 constexpr std::string_view kNoQuorum = "no quorum of replicas answers";
+constexpr std::int16_t kEpochPerTransactionFirstVersion = 12;  // of Produce
+
+ProducerAndEpoch ProducerOf(const wal::BatchHeader& header) {
+  return {header.producer_id, header.producer_epoch};
+}
 
 }  // namespace
 
-AppendResult NotLeading(bool lost_quorum, Acks acks) {
-  if (lost_quorum && acks == Acks::kAll)
+AppendResult NotLeading(const raft::Group* group, Acks acks) {
+  if (LostQuorum(group) && acks == Acks::kAll)
     return {.error = KafkaError::kNotEnoughReplicas, .text = std::string(kNoQuorum)};
   return {.error = KafkaError::kNotLeaderOrFollower,
           .text = "this broker does not lead the partition"};
 }
 
-Leader::Leader(const LedReplica& replica, Term term)
-    : replica_(replica), term_(term), appended_end_(replica.log->end_offset()) {}
+Leader::Leader(ReplicaLog& log, Term term)
+    : log_(log), term_(term), appended_end_(log.local()->end_offset()) {}
 
 Leader::~Leader() {
-  replica_.environment.loop.Cancel(room_timer_);
+  environment_.loop.Cancel(room_timer_);
 }
 
 bool Leader::Serves() const {
-  return replica_.state == ReplicaState::kOpen && replica_.group.status().serving;
+  return log_.is_open() && group_.status().serving;
 }
 
 void Leader::SetConfirmed(bool confirmed) {
@@ -41,12 +51,12 @@ void Leader::SetConfirmed(bool confirmed) {
 }
 
 bool Leader::HasSettled() const {
-  return replica_.log->end_offset() >= settled_at_;
+  return log_.local()->end_offset() >= settled_at_;
 }
 
 void Leader::FailUnanswered(std::string_view why) {
-  if (!KRONIKA_PLANTED("overlay-kept-at-step-down")) replica_.producers.DropAppended();
-  if (replica_.group.status().lost_quorum) {
+  if (!KRONIKA_PLANTED("overlay-kept-at-step-down")) log_.producers().DropAppended();
+  if (group_.status().lost_quorum) {
     unanswered_.FailAll(KafkaError::kNotEnoughReplicasAfterAppend, kNoQuorum);
   } else {
     unanswered_.FailAll(KafkaError::kNotLeaderOrFollower, why);
@@ -58,7 +68,7 @@ void Leader::Advance(const raft::NodeStatus& status) {
   // While the voters change this replica may be about to leave, with what nobody else has: acks=1
   // from the only replica of a partition would be no promise, then.
   const bool leaves = status.membership.joint() && !KRONIKA_PLANTED("leaver-acknowledges-alone");
-  const auto replicas_min = static_cast<std::size_t>(replica_.settings.min_insync_replicas);
+  const auto replicas_min = static_cast<std::size_t>(settings_.min_insync_replicas);
   unanswered_.Advance({status.applied,
                        leaves ? std::min(status.applied, status.durable) : status.durable,
                        ReplicatedIndex(status, replicas_min)});
@@ -77,18 +87,18 @@ std::vector<BrokerId> InSyncNow(const PartitionEnvironment& environment, raft::G
 }
 
 bool Leader::RefreshInSync() {
-  const auto before = std::exchange(in_sync_, InSyncNow(replica_.environment, replica_.group));
+  const auto before = std::exchange(in_sync_, InSyncNow(environment_, group_));
   return before != in_sync_;
 }
 
 void Leader::DeleteRecords(std::int64_t before, AppendDone done) {
-  const std::int64_t start = replica_.log->log_start_offset();
-  const std::int64_t end = replica_.log->end_offset();
+  const std::int64_t start = log_.local()->log_start_offset();
+  const std::int64_t end = log_.local()->end_offset();
   const std::int64_t wanted = before == Partition::kToTheEnd ? end : before;
   if (wanted < 0 || wanted > end) return done({.error = KafkaError::kOffsetOutOfRange});
   if (wanted <= start) return done({.log_start_offset = start});
   const auto index =
-      replica_.group.Propose(raft::EntryType::kControl, Encode({ControlKind::kLogStart, wanted}));
+      group_.Propose(raft::EntryType::kControl, Encode({ControlKind::kLogStart, wanted}));
   if (!index) {
     const bool deposed = index.error().code == ErrorCode::kNotLeader;
     return done(
@@ -100,10 +110,164 @@ void Leader::DeleteRecords(std::int64_t before, AppendDone done) {
        Acks::kAll,
        {},
        [this, owner = lifetime_.watch(), done = std::move(done)](AppendResult result) mutable {
-         if (!owner.ended() && replica_.log)
-           result.log_start_offset = replica_.log->log_start_offset();
+         if (!owner.ended() && log_.local())
+           result.log_start_offset = log_.local()->log_start_offset();
          done(std::move(result));
        }});
+}
+
+ProducerStanding Leader::StandingOf(std::int64_t producer_id) const {
+  return log_.producers().StandingOf(producer_id, environment_.producer_expiration_ms);
+}
+
+void Leader::ConfirmTransaction(ProducerAndEpoch producer, std::int32_t sequence,
+                                const AskCoordinator& ask, AppendDone done) {
+  if (!Serves()) return done(NotLeading(&group_, Acks::kAll));
+  const ProducerStanding standing = StandingOf(producer.id);
+  if (standing.HasOpen(producer.epoch)) return done({});
+  if (producer.epoch < standing.epoch) return done({.error = KafkaError::kInvalidProducerEpoch});
+  if (!log_.producers().HasRoomForTransaction()) {
+    return done({.error = KafkaError::kNotEnoughReplicas,
+                 .text = "too many transactions are open on this partition: try again"});
+  }
+  if (log_.local()->aborted().size() >= kAbortedMax) {
+    return done({.error = KafkaError::kPolicyViolation,
+                 .text = fmt::format("the partition holds {} aborted transactions and opens no "
+                                     "more: delete old records, or lower the topic's retention",
+                                     kAbortedMax)});
+  }
+  if (!confirmations_) confirmations_ = std::make_shared<Confirmations>();
+  confirmations_->Await({producer, sequence}, environment_.loop.Now(), ask, std::move(done));
+}
+
+void Leader::AppendWhenConfirmed(Checked checked, std::int16_t produce_version,
+                                 const AskCoordinator& ask) {
+  const ProducerAndEpoch producer = ProducerOf(checked.header);
+  const std::int32_t sequence =
+      produce_version >= kEpochPerTransactionFirstVersion ? 0 : checked.header.base_sequence;
+  auto confirmed = [this, owner = lifetime_.watch(),
+                    checked = std::move(checked)](AppendResult result) mutable {
+    if (result.error != KafkaError::kNone) return checked.done(std::move(result));
+    if (owner.ended()) return checked.done(NotLeading(nullptr, checked.acks));
+    if (auto refused = Refuse(checked.acks, checked.despite_low_disk))
+      return checked.done(std::move(*refused));
+    Admit(std::move(checked));
+  };
+  ConfirmTransaction(producer, sequence, ask, std::move(confirmed));
+}
+
+void Leader::AppendMarker(const TransactionMarker& marker, AppendDone done) {
+  if (marker.producer_id < 0 || marker.producer_epoch < 0) {
+    return done(
+        {.error = KafkaError::kInvalidRequest, .text = "a marker needs a producer id and epoch"});
+  }
+  const bool despite_low_disk = !KRONIKA_PLANTED("marker-refused-on-low-disk");
+  if (auto refused = Refuse(Acks::kAll, despite_low_disk)) return done(std::move(*refused));
+  Slice batch = wal::BuildTransactionMarker(
+      {.producer_id = marker.producer_id, .producer_epoch = marker.producer_epoch},
+      group_.AgreedWallMs(), marker.commit, marker.coordinator_epoch);
+  const wal::BatchHeader header = *wal::ParseBatchHeader(batch.bytes());
+  Admit({.batch = std::move(batch),
+         .header = header,
+         .done = std::move(done),
+         .despite_low_disk = despite_low_disk,
+         .marker = marker});
+}
+
+// Batches and markers are judged in the turn in which they are proposed. However long a batch
+// waited, it cannot open a transaction behind that transaction's marker (SAFETY T5).
+// These refusals need no quorum: they rest on what a coordinator said, not on the log's end.
+std::optional<AppendResult> Leader::RefuseTransactional(const Checked& checked) const {
+  const ProducerAndEpoch producer = ProducerOf(checked.header);
+  const ProducerStanding standing = StandingOf(producer.id);
+  if (checked.marker) {
+    const KafkaError error = standing.Check(*checked.marker);
+    return error == KafkaError::kNone ? std::nullopt : std::optional(AppendResult{.error = error});
+  }
+  if (standing.HasOpen(producer.epoch)) return std::nullopt;
+  if (producer.epoch < standing.epoch)
+    return AppendResult{.error = KafkaError::kInvalidProducerEpoch};
+  if (confirmations_ && confirmations_->IsConfirmed(producer)) return std::nullopt;
+  return AppendResult{.error = KafkaError::kInvalidTxnState,
+                      .text = "the batch is not part of an ongoing transaction"};
+}
+
+// A producer that is known here is held to its own last sequence instead.
+bool Leader::PassesFirstBatch(const wal::BatchHeader& header) const {
+  const ProducerAndEpoch producer = ProducerOf(header);
+  return confirmations_ && confirmations_->IsConfirmed(producer) &&
+         header.base_sequence > confirmations_->FirstSequence(producer) &&
+         !StandingOf(producer.id).known();
+}
+
+void Leader::NoteTransactional(const Checked& checked) {
+  if (!confirmations_) return;
+  if (checked.marker) return confirmations_->OnMarker(*checked.marker);
+  confirmations_->OnOpened(ProducerOf(checked.header));
+}
+
+// Restored batches keep their offsets (decision 0035). Only a restore writes to the log meanwhile,
+// and always the same batches, so the log's end says all about how far it came. Offsets stay dense:
+// the client fills gaps with empty batches.
+void Leader::Restore(const RestoreRequest& request, AppendDone done) {
+  if (auto refused = RefuseRestore(request)) return done(std::move(*refused));
+  auto batches =
+      CheckRestoredBatches(request, static_cast<std::size_t>(settings_.message_bytes_max));
+  if (!batches) return done(std::move(batches).error());
+  for (const Slice& batch : *batches) {
+    if (auto refused = RefuseLarge(batch.size())) return done(std::move(*refused));
+  }
+  const std::int64_t before = appended_end_;
+  const Status proposed = ProposeRestored(request, *batches);
+  // The client asks again for what found no room, unless the answer tells it that all is done.
+  if (!proposed && (appended_end_ == before || appended_end_ == request.log_end))
+    return done(NotProposed(proposed.error()));
+  const raft::NodeStatus& status = group_.status();
+  unanswered_.AddRetry({std::max(last_restored_, status.applied),
+                        Acks::kAll,
+                        {.base_offset = appended_end_, .log_start_offset = request.log_start},
+                        std::move(done)});
+  Advance(status);
+}
+
+std::optional<AppendResult> Leader::RefuseRestore(const RestoreRequest& request) const {
+  const auto refusal = [](std::string text) {
+    return AppendResult{.error = KafkaError::kPolicyViolation, .text = std::move(text)};
+  };
+  if (auto refused = RefuseAnyEntry(Acks::kAll, false)) return refused;
+  if (!settings_.restoring) return refusal("the topic is not being restored");
+  if (appended_end_ > request.log_end || (appended_end_ > 0 && appended_end_ < request.log_start))
+    return refusal(fmt::format("the partition holds another log, which ends at {}", appended_end_));
+  if (log_.local()->aborted().size() >= kAbortedMax || !log_.producers().HasRoomForTransaction())
+    return refusal("the log has more aborted or open transactions than a partition takes");
+  return std::nullopt;
+}
+
+Status Leader::ProposeRestored(const RestoreRequest& request, std::span<const Slice> batches) {
+  if (appended_end_ < request.log_start) {
+    KRONIKA_TRY(ProposeRestored(raft::EntryType::kControl,
+                                Encode({ControlKind::kRestoreBegins, request.log_start})));
+    appended_end_ = request.log_start;
+  }
+  for (const Slice& batch : batches) {
+    const wal::BatchHeader header = *wal::ParseBatchHeader(batch.bytes());
+    if (header.base_offset != appended_end_ && !KRONIKA_PLANTED("restored-twice")) continue;
+    // As a slice of the request, each batch would count with all of it in the tail cache.
+    Slice own = Slice::CopyOf(batch.bytes());
+    wal::StampBatch(own.mutable_bytes(), appended_end_, static_cast<std::int32_t>(term_.value));
+    KRONIKA_TRY(ProposeRestored(raft::EntryType::kData, std::move(own)));
+    appended_end_ += std::int64_t{header.last_offset_delta} + 1;
+  }
+  if (appended_end_ != request.log_end) return {};
+  return ProposeRestored(raft::EntryType::kControl,
+                         Encode({ControlKind::kRestoreEnds, request.log_end}));
+}
+
+Status Leader::ProposeRestored(raft::EntryType type, Slice payload) {
+  const auto index = group_.Propose(type, std::move(payload));
+  if (!index) return std::unexpected(index.error());
+  last_restored_ = *index;
+  return {};
 }
 
 }  // namespace kronika::broker

@@ -26,34 +26,19 @@
 #include <string_view>
 #include <vector>
 
-#include "base/lifetime.h"
 #include "base/queue.h"
 #include "broker/partition/partition.h"
-#include "broker/partition/partition_environment.h"
 #include "broker/partition/pending_appends.h"
-#include "broker/partition/producer_state.h"
-#include "broker/partition/replica_state.h"
-#include "metadata/configs/topic_configs.h"
-#include "raft/group/group.h"
+#include "broker/partition/replica_log.h"
 
 namespace kronika::broker {
 
 class Confirmations;
 
-// The parts of a replica that its leader works on.
-struct LedReplica {
-  const PartitionEnvironment& environment;
-  const metadata::TopicSettings& settings;
-  const ReplicaState& state;
-  const std::unique_ptr<wal::PartitionLog>& log;  // there while the state is kOpen
-  ProducerState& producers;                       // with the leader's own overlay
-  raft::Group& group;
-};
-
 class Leader {
  public:
-  // `replica` outlives the leader. Everything that earlier leaders left is applied.
-  Leader(const LedReplica& replica, Term term);
+  // `log` is open and outlives the leader. Everything that earlier leaders left is applied.
+  Leader(ReplicaLog& log, Term term);
   ~Leader();
 
   Term term() const { return term_; }
@@ -130,7 +115,6 @@ class Leader {
   void ConfirmRefusal(Checked checked);
   void AnswerDuplicate(const ProducerDuplicate& duplicate, Acks acks, AppendDone done);
 
-  // leader_transactions.cc
   ProducerStanding StandingOf(std::int64_t producer_id) const;
   void AppendWhenConfirmed(Checked checked, std::int16_t produce_version,
                            const AskCoordinator& ask);
@@ -140,12 +124,14 @@ class Leader {
   // It was proposed.
   void NoteTransactional(const Checked& checked);
 
-  // leader_restore.cc
   std::optional<AppendResult> RefuseRestore(const RestoreRequest& request) const;
   Status ProposeRestored(const RestoreRequest& request, std::span<const Slice> batches);
   Status ProposeRestored(raft::EntryType type, Slice payload);
 
-  const LedReplica replica_;
+  ReplicaLog& log_;
+  const PartitionEnvironment& environment_ = log_.environment();
+  const metadata::TopicSettings& settings_ = log_.settings();
+  raft::Group& group_ = *log_.group();
   const Term term_;
   std::int64_t appended_end_ = 0;
   std::int64_t settled_at_ = 0;  // the appended end when this leader was confirmed last
@@ -160,8 +146,12 @@ class Leader {
   Lifetime lifetime_;
 };
 
+// `group` is null until the replica is bound to it.
+inline bool LostQuorum(const raft::Group* group) {
+  return group != nullptr && group->status().lost_quorum;
+}
 // The answer to a batch on a replica that does not lead.
-AppendResult NotLeading(bool lost_quorum, Acks acks);
+AppendResult NotLeading(const raft::Group* group, Acks acks);
 
 // The replicas that were level with the leader within the last `lag_max`, in assignment order.
 // Without a quorum a replica names itself alone.

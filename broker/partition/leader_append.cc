@@ -49,18 +49,18 @@ AppendResult Leader::NotProposed(const Error& why) {
 
 // Clients try again: this broker may not have heard yet that the restore has ended.
 std::optional<AppendResult> Leader::Refuse(Acks acks, bool despite_low_disk) const {
-  if (Serves() && replica_.settings.restoring && !KRONIKA_PLANTED("producers-write-into-restore"))
+  if (Serves() && settings_.restoring && !KRONIKA_PLANTED("producers-write-into-restore"))
     return Refused(KafkaError::kNotEnoughReplicas, "the topic is being restored");
   return RefuseAnyEntry(acks, despite_low_disk);
 }
 
 std::optional<AppendResult> Leader::RefuseAnyEntry(Acks acks, bool despite_low_disk) const {
-  if (!Serves()) return NotLeading(replica_.group.status().lost_quorum, acks);
-  if (replica_.environment.disk && replica_.environment.disk->low() && !despite_low_disk) {
+  if (!Serves()) return NotLeading(&group_, acks);
+  if (environment_.disk && environment_.disk->low() && !despite_low_disk) {
     return Refused(KafkaError::kKafkaStorageError,
                    "less is free on the leader's disk than disk_reserve_bytes");
   }
-  const auto in_sync_min = static_cast<std::size_t>(replica_.settings.min_insync_replicas);
+  const auto in_sync_min = static_cast<std::size_t>(settings_.min_insync_replicas);
   if (acks == Acks::kAll && in_sync_.size() < in_sync_min) {
     return Refused(KafkaError::kNotEnoughReplicas,
                    "fewer replicas are in sync than min.insync.replicas asks for");
@@ -72,8 +72,8 @@ std::optional<AppendResult> Leader::RefuseLarge(std::size_t bytes) const {
   if (KRONIKA_PLANTED("followers-journals-ignored")) return std::nullopt;
   std::pair smallest(SIZE_MAX, kNoBroker);
   BrokerId unknown = kNoBroker;
-  for (const raft::ReplicaStatus& replica : replica_.group.status().replicas) {
-    const auto most = replica_.environment.batch_bytes_max(replica.id.broker);
+  for (const raft::ReplicaStatus& replica : group_.status().replicas) {
+    const auto most = environment_.batch_bytes_max(replica.id.broker);
     if (!most) unknown = replica.id.broker;
     if (most && *most < smallest.first) smallest = {*most, replica.id.broker};
   }
@@ -95,7 +95,7 @@ std::optional<AppendResult> Leader::RefuseLarge(std::size_t bytes) const {
 void Leader::Append(AppendRequest request, AppendDone done) {
   if (auto refused = Refuse(request.acks, request.despite_low_disk))
     return done(std::move(*refused));
-  auto produced = CheckProducedBatch(request, replica_.settings, replica_.group.AgreedWallMs());
+  auto produced = CheckProducedBatch(request, settings_, group_.AgreedWallMs());
   if (!produced) return done(std::move(produced).error());
   Checked checked{std::move(request.batch), produced->header, request.acks, std::move(done),
                   request.despite_low_disk};
@@ -105,8 +105,8 @@ void Leader::Append(AppendRequest request, AppendDone done) {
 }
 
 void Leader::Admit(Checked checked) {
-  checked.until = replica_.environment.loop.Now() + kWaitMax;
-  const std::int8_t codec = replica_.settings.codec;
+  checked.until = environment_.loop.Now() + kWaitMax;
+  const std::int8_t codec = settings_.codec;
   const bool keeps_codec =
       codec < 0 || checked.marker || codec == static_cast<std::int8_t>(checked.header.codec());
   const bool as_it_is = keeps_codec && !checked.misnumbered;
@@ -116,9 +116,8 @@ void Leader::Admit(Checked checked) {
 void Leader::Recompress(Checked checked) {
   const auto result = std::make_shared<Recompressed>();
   wal::Compression wanted{.codec = checked.header.codec()};
-  if (replica_.settings.codec >= 0)
-    wanted = {static_cast<wal::Codec>(replica_.settings.codec),
-              replica_.settings.compression_level};
+  if (settings_.codec >= 0)
+    wanted = {static_cast<wal::Codec>(settings_.codec), settings_.compression_level};
   auto work = [result, batch = checked.batch, header = checked.header, wanted,
                renumbers = checked.misnumbered] {
     result->batch = renumbers ? wal::Renumber(batch.bytes(), header, wanted)
@@ -126,7 +125,7 @@ void Leader::Recompress(Checked checked) {
   };
   checked.recompressed = result;
   if (!Wait(std::move(checked))) return;
-  replica_.environment.loop.Background(std::move(work), [this, owner = lifetime_.watch(), result] {
+  environment_.loop.Background(std::move(work), [this, owner = lifetime_.watch(), result] {
     result->is_there = true;
     if (!owner.ended()) AppendWaiting();
   });
@@ -141,9 +140,9 @@ std::optional<AppendResult> Leader::TakeRecompressed(Checked& checked) {
   waiting_bytes_ += checked.batch.size();
   checked.header = *wal::ParseBatchHeader(checked.batch.bytes());
   checked.header.max_timestamp = max_timestamp;
-  checked.until = replica_.environment.loop.Now() + kWaitMax;
+  checked.until = environment_.loop.Now() + kWaitMax;
   const auto bytes_max =
-      std::min<std::int64_t>(replica_.settings.message_bytes_max, replica_.settings.segment_bytes);
+      std::min<std::int64_t>(settings_.message_bytes_max, settings_.segment_bytes);
   if (static_cast<std::int64_t>(checked.batch.size()) <= bytes_max) return std::nullopt;
   return Refused(
       KafkaError::kMessageTooLarge,
@@ -169,12 +168,12 @@ bool Leader::Wait(Checked checked) {
 
 void Leader::LookForRoomSoon() {
   if (waiting_.empty() || waiting_.front().recompressed) return;
-  replica_.environment.loop.Cancel(room_timer_);
-  room_timer_ = replica_.environment.loop.RunAfter(kWaitLook, [this] { AppendWaiting(); });
+  environment_.loop.Cancel(room_timer_);
+  room_timer_ = environment_.loop.RunAfter(kWaitLook, [this] { AppendWaiting(); });
 }
 
 void Leader::AppendWaiting() {
-  Loop& loop = replica_.environment.loop;
+  Loop& loop = environment_.loop;
   loop.Cancel(room_timer_);
   while (!waiting_.empty()) {
     if (waiting_.front().recompressed && !waiting_.front().recompressed->is_there) break;
@@ -198,22 +197,21 @@ void Leader::AppendWaiting() {
 }
 
 void Leader::RefuseWaiting() {
-  replica_.environment.loop.Cancel(room_timer_);
+  environment_.loop.Cancel(room_timer_);
   waiting_bytes_ = 0;
   for (Checked& waiting : std::exchange(waiting_, {}))
-    waiting.done(NotLeading(replica_.group.status().lost_quorum, waiting.acks));
-  if (confirmations_)
-    confirmations_->RefuseWaiting(NotLeading(replica_.group.status().lost_quorum, Acks::kAll));
+    waiting.done(NotLeading(&group_, waiting.acks));
+  if (confirmations_) confirmations_->RefuseWaiting(NotLeading(&group_, Acks::kAll));
 }
 
 ProducerVerdict Leader::CheckProducer(const wal::BatchHeader& header) const {
   if (header.transactional() && PassesFirstBatch(header))
     return KafkaError::kOutOfOrderSequenceNumber;
-  return replica_.producers.Check(header, replica_.environment.producer_expiration_ms);
+  return log_.producers().Check(header, environment_.producer_expiration_ms);
 }
 
 bool Leader::TryAppend(Checked& checked) {
-  ProducerState& producers = replica_.producers;
+  ProducerState& producers = log_.producers();
   wal::BatchHeader& header = checked.header;
   Slice batch = checked.batch;
   if (auto refused = header.transactional() ? RefuseTransactional(checked) : std::nullopt) {
@@ -234,9 +232,9 @@ bool Leader::TryAppend(Checked& checked) {
     return true;
   }
   AppendResult success{.base_offset = appended_end_,
-                       .log_start_offset = replica_.log->log_start_offset()};
-  if (replica_.settings.log_append_time) {
-    success.log_append_time_ms = replica_.group.AgreedWallMs();
+                       .log_start_offset = log_.local()->log_start_offset()};
+  if (settings_.log_append_time) {
+    success.log_append_time_ms = group_.AgreedWallMs();
     wal::StampTimestamp(batch.mutable_bytes(), wal::TimestampType::kLogAppendTime,
                         success.log_append_time_ms);
   } else {
@@ -246,7 +244,7 @@ bool Leader::TryAppend(Checked& checked) {
   wal::StampBatch(batch.mutable_bytes(), appended_end_, static_cast<std::int32_t>(term_.value));
   header = *wal::ParseBatchHeader(batch.bytes());
   if (KRONIKA_PLANTED("sequence-moved-by-a-refused-proposal")) producers.Append(Index{}, header);
-  auto index = replica_.group.Propose(raft::EntryType::kData, std::move(batch));
+  auto index = group_.Propose(raft::EntryType::kData, std::move(batch));
   if (!index && index.error().code == ErrorCode::kBusy) return false;
   if (!index) {
     checked.done(NotProposed(index.error()));
@@ -267,8 +265,8 @@ bool Leader::TryAppend(Checked& checked) {
 // knowing it lacks the batches that its successor took. So a quorum has to confirm this leader
 // before it says so (SAFETY C1).
 void Leader::ConfirmRefusal(Checked checked) {
-  replica_.group.ReadIndex([this, owner = lifetime_.watch(),
-                            checked = std::move(checked)](Result<Index> confirmed) mutable {
+  group_.ReadIndex([this, owner = lifetime_.watch(),
+                    checked = std::move(checked)](Result<Index> confirmed) mutable {
     if (owner.ended() || !confirmed || !Serves()) {
       return checked.done(
           Refused(KafkaError::kNotLeaderOrFollower, "leadership was not confirmed"));
@@ -288,12 +286,11 @@ void Leader::ConfirmRefusal(Checked checked) {
 // applied is on as many voters as a first answer waits for (SAFETY C9). Only appended: its fate is
 // this retry's fate.
 void Leader::AnswerDuplicate(const ProducerDuplicate& duplicate, Acks acks, AppendDone done) {
-  ++replica_.environment.counters.duplicates;
-  AppendResult success{
-      .base_offset = duplicate.base_offset,
-      .log_append_time_ms = replica_.settings.log_append_time ? duplicate.timestamp : -1,
-      .log_start_offset = replica_.log->log_start_offset()};
-  const raft::NodeStatus& status = replica_.group.status();
+  ++environment_.counters.duplicates;
+  AppendResult success{.base_offset = duplicate.base_offset,
+                       .log_append_time_ms = settings_.log_append_time ? duplicate.timestamp : -1,
+                       .log_start_offset = log_.local()->log_start_offset()};
+  const raft::NodeStatus& status = group_.status();
   const bool applied = !duplicate.appended_at || *duplicate.appended_at <= status.applied;
   const bool answered = acks == Acks::kNone || (applied && acks == Acks::kLeader);
   if (answered || (applied && KRONIKA_PLANTED("duplicate-answered-when-applied")))

@@ -1,42 +1,37 @@
-// The replica as a state machine: what it applies, says of itself and makes durable. Opening its
-// log is in replica_open.cc, reading in replica_read.cc, installs in replica_install.cc, deleting
-// in replica_log_start.cc, transactions in replica_transactions.cc.
+// See replica.h.
 #include "broker/partition/replica.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <utility>
 
+#include "base/check.h"
 #include "base/planted.h"
+#include "base/steps.h"
 #include "broker/model/store_keys.h"
-#include "broker/partition/log_failure.h"
-#include "wal/log/scrub/repair.h"
+#include "broker/partition/control_entry.h"
+#include "wal/marker.h"
 
 namespace kronika::broker {
-wal::LogOptions Replica::log_options() const {
-  const std::int64_t segment_ms =
-      settings_.compacts ? std::min(settings_.segment_ms, settings_.compaction_lag_max_ms)
-                         : settings_.segment_ms;
-  return {.segment_bytes = static_cast<std::uint32_t>(settings_.segment_bytes),
-          .segment_ms = segment_ms,
-          .index_interval_bytes = static_cast<std::uint32_t>(settings_.index_interval_bytes)};
+namespace {
+
+constexpr std::size_t kReadBytes = 1 << 20;
+
+// Whole batches, one behind the other.
+void ApplyToState(PartitionState& state, const Slice& batches) {
+  for (std::size_t at = 0; at < batches.size();) {
+    const auto header = wal::ParseBatchHeader(batches.bytes().subspan(at));
+    if (!header || header->total_bytes > batches.size() - at) return;
+    state.Apply(batches.Sub(at, header->total_bytes), *header);
+    at += header->total_bytes;
+  }
 }
 
-Replica::Replica(PartitionEnvironment environment, wal::Manifest manifest,
-                 metadata::TopicSettings settings)
-    : environment_(environment),
-      manifest_(std::move(manifest)),
-      settings_(settings),
-      staged_(std::make_shared<StagedInstalls>(environment_.kv, manifest_.group)) {}
+}  // namespace
 
 Replica::~Replica() {
   Close();
-}
-
-std::weak_ptr<const void> Replica::LogInUse() const {
-  if (log_) return log_->InUse();
-  return replaced_ ? replaced_->InUse() : swap_in_use_;
+  log_.End();
 }
 
 void Replica::Close() {
@@ -49,67 +44,138 @@ void Replica::Close() {
   waiters_.NotifyChanged();
 }
 
-void Replica::RepairOrFence(const Error& error) {
-  if (error.code != ErrorCode::kCorruption || KRONIKA_PLANTED("damage-not-fenced")) return;
-  if (environment_.repair && open_log() != nullptr && wal::FindDamage(*log_))
-    return environment_.repair(manifest_.group);
-  Fence(error);
+void Replica::KeepState(std::unique_ptr<PartitionState> state, std::string prefix) {
+  KRONIKA_CHECK(!log_.local() && !kept_state_);
+  kept_state_ = std::move(state);
+  kept_state_prefix_ = std::move(prefix);
 }
 
-void Replica::Fence(const Error& damage) {
-  if (environment_.fence) std::exchange(environment_.fence, nullptr)(manifest_.group, damage);
+std::vector<std::string> Replica::StateKeys() const {
+  std::vector<std::string> out;
+  if (!kept_state_) return out;
+  for (const auto& key : kept_state_->Keys()) out.push_back(kept_state_prefix_ + key);
+  return out;
 }
 
-wal::PartitionLog* Replica::open_log() const {
-  return state_ == ReplicaState::kOpen && log_ && !log_->failure() ? log_.get() : nullptr;
+void Replica::OpenLog() {
+  if (log_.state() != ReplicaState::kWaitsToSwap) {
+    if (LoadLog()) BeginToApply();
+    return;
+  }
+  log_.set_state(ReplicaState::kSwapping);
+  snapshots_.SwapFolders([this, open = open_.watch()](const kronika::Status& adopted) {
+    if (open.ended()) return;
+    if (adopted) return OpenInstalled(std::nullopt, [](const kronika::Status&) {});
+    log_.set_state(ReplicaState::kWaitsToSwap);
+    log_.environment().log.Error("group {}: the installed segments could not be put in place: {}",
+                                 log_.group_id().value, adopted.error().Describe());
+    log_.OnLogFailure(adopted.error());
+  });
 }
 
-void Replica::SetSettings(const metadata::TopicSettings& settings) {
-  if (settings == settings_) return;
-  settings_ = settings;
-  if (log_) log_->SetOptions(log_options());
+bool Replica::LoadLog() {
+  const kronika::Status loaded = log_.Load();
+  if (!loaded) FenceUnreadable(loaded.error());
+  return loaded.has_value();
 }
 
-std::int64_t Replica::high_watermark() const {
-  return log_ ? log_->end_offset() : manifest_.end_offset;
+void Replica::AdoptInstall(raft::LogStart start, std::string record, Done<void> done) {
+  auto open = [this, done = std::move(done)](Result<std::optional<std::int64_t>> own_end) mutable {
+    if (!own_end) return done(std::unexpected(std::move(own_end).error()));
+    waiters_.NotifyChanged();
+    OpenInstalled(*own_end, std::move(done));
+  };
+  snapshots_.Adopt(start.index, record, std::move(open));
 }
 
-bool Replica::lost_quorum() const {
-  return group_ && group_->status().lost_quorum;
+void Replica::OpenInstalled(std::optional<std::int64_t> own_end, Done<void> done) {
+  if (!LoadLog()) return done({});  // an error would stop the whole broker
+  if (!kept_state_ || KRONIKA_PLANTED("install-keeps-old-state")) {
+    BeginToApply();
+    return done({});
+  }
+  const bool continues = own_end && *own_end >= log_.local()->log_start_offset();
+  if (!continues) kept_state_->Clear();
+  log_.set_state(ReplicaState::kReadingState);
+  ReadStateAgain(continues ? *own_end : log_.local()->log_start_offset(), std::move(done));
+}
+
+// Up to the log's end, which does not move meanwhile: entries wait.
+void Replica::ReadStateAgain(std::int64_t offset, Done<void> done) {
+  if (offset >= log_.local()->end_offset()) {
+    BeginToApply();
+    return done({});
+  }
+  auto apply = [this, open = open_.watch(), offset,
+                done = std::move(done)](Result<wal::BatchRange> range) mutable {
+    if (open.ended()) return done(PartitionClosed());
+    if (range && range->next_offset <= offset) {
+      range = Fail(ErrorCode::kCorruption, "the installed log ends before its end");
+    }
+    if (!range) {
+      log_.OnLogFailure(range.error());
+      return done(std::unexpected(std::move(range).error()));
+    }
+    for (const Slice& batches : range->batches) ApplyToState(*kept_state_, batches);
+    ReadStateAgain(range->next_offset, std::move(done));
+  };
+  log_.local()->Read(offset, {.bytes_max = kReadBytes}, std::move(apply));
+}
+
+bool Replica::CheckState() {
+  const kronika::Status sound = kept_state_->Soundness();
+  if (!sound) FenceUnreadable(sound.error());
+  return sound.has_value();
+}
+
+void Replica::BeginToApply() {
+  if (kept_state_ && !CheckState()) return;
+  log_.set_state(ReplicaState::kOpen);
+  for (const auto& entry : std::exchange(committed_not_open_, {})) Apply(entry);
+  if (group()) OnAdvance(group()->status());
 }
 
 // What it was ever told of as committed is here, then. A replica that still learns would tell a
 // reader who knows an earlier one on this broker that its offset is out of range.
 bool Replica::has_vote() const {
-  return !group_ || group_->status().membership.IsVoter(group_->self()) ||
+  return !group() || group()->status().membership.IsVoter(group()->self()) ||
          KRONIKA_PLANTED("learners-are-read");
 }
 
 PartitionStatus Replica::Status() const {
-  PartitionStatus out{
-      .leads = leads(),
-      .readable = log_ && state_ != ReplicaState::kDamaged && !log_->failure() && has_vote()};
-  if (group_) out.leader_epoch = static_cast<std::int32_t>(group_->status().leader_epoch.value);
-  out.log_start_offset = log_ ? log_->log_start_offset() : manifest_.log_start_offset;
-  out.high_watermark = high_watermark();
-  out.last_stable_offset = last_stable_offset();
+  PartitionStatus out{.leads = leads(),
+                      .readable = log_.local() && log_.state() != ReplicaState::kDamaged &&
+                                  !log_.local()->failure() && has_vote()};
+  if (group()) out.leader_epoch = static_cast<std::int32_t>(group()->status().leader_epoch.value);
+  out.log_start_offset =
+      log_.local() ? log_.local()->log_start_offset() : log_.manifest().log_start_offset;
+  out.high_watermark = log_.high_watermark();
+  out.last_stable_offset = log_.last_stable_offset();
   out.begins_to_lead =
-      group_ && group_->status().role == raft::Role::kLeader && (!out.leads || StateIsBehind());
+      group() && group()->status().role == raft::Role::kLeader && (!out.leads || StateIsBehind());
   return out;
 }
 
-std::uint64_t Replica::LogBytes() const {
-  if (log_) return log_->bytes();
-  std::uint64_t out = 0;
-  for (const auto& segment : manifest_.segments) out += segment.bytes;
-  return out;
+std::vector<BrokerId> Replica::LevelReplicas() const {
+  constexpr Duration kMoment = std::chrono::milliseconds(500);
+  if (!leads()) return {};
+  return LevelWithin(std::min(kMoment, log_.environment().replica_lag_max), log_.environment(),
+                     *group());
+}
+
+std::optional<wal::Expiry> Replica::PlanRetention() const {
+  const wal::RetentionRules rules{log_.settings().retention_ms, log_.settings().retention_bytes};
+  if (!leads() || !log_.settings().deletes || rules.keep_all()) return std::nullopt;
+  const wal::Expiry expiry = log_.local()->PlanExpiry(rules, log_.environment().loop.WallNowMs());
+  if (expiry.before <= log_.local()->log_start_offset()) return std::nullopt;
+  return expiry;
 }
 
 void Replica::Apply(const raft::Entry& entry) {
-  if (state_ == ReplicaState::kDamaged) return;
-  if (state_ != ReplicaState::kOpen) return committed_not_open_.push_back(entry);
+  if (log_.state() == ReplicaState::kDamaged) return;
+  if (!log_.is_open()) return committed_not_open_.push_back(entry);
   // A leader epoch begins with the first entry of its term, whatever it holds (SAFETY C10).
-  log_->BeginEpoch(static_cast<std::int32_t>(entry.term.value));
+  log_.local()->BeginEpoch(static_cast<std::int32_t>(entry.term.value));
   if (entry.type == raft::EntryType::kData) ApplyBatch(entry);
   if (entry.type == raft::EntryType::kControl) ApplyControl(entry);
 }
@@ -119,18 +185,59 @@ void Replica::ApplyBatch(const raft::Entry& entry) {
   if (!header) return FenceDamaged(entry, header.error());
   if (header->leader_epoch != static_cast<std::int32_t>(entry.term.value))
     return FenceDamaged(entry, {ErrorCode::kCorruption, "its batch has another leader epoch"});
-  const kronika::Status appended = log_->Append(entry.payload, entry.index, entry.append_time_ms);
+  const kronika::Status appended =
+      log_.local()->Append(entry.payload, entry.index, entry.append_time_ms);
   if (!appended) return FenceDamaged(entry, appended.error());
   if (header->control()) return ApplyMarker(entry, *header);
-  producers_.Apply(entry.index, *header, entry.append_time_ms);
+  log_.producers().Apply(entry.index, *header, entry.append_time_ms);
   TellApplied(entry.payload, *header);
+}
+
+// Which transactions are open and which were aborted is in the manifest, too (SAFETY T2).
+void Replica::ApplyMarker(const raft::Entry& entry, const wal::BatchHeader& header) {
+  const auto marker = wal::ParseMarker(entry.payload.bytes(), header);
+  if (!marker) return FenceDamaged(entry, marker.error());
+  const auto unstable_before = log_.producers().first_unstable_offset();
+  const auto first_offset = log_.producers().ApplyMarker(
+      entry.index, header, marker->coordinator_epoch, entry.append_time_ms);
+  if (first_offset && !marker->commit)
+    log_.local()->AddAborted({header.producer_id, *first_offset, header.base_offset});
+  TellApplied(entry.payload, header);
+  if (log_.producers().first_unstable_offset() != unstable_before) waiters_.NotifyStableMoved();
 }
 
 void Replica::TellApplied(const Slice& batch, const wal::BatchHeader& header) {
   if (kept_state_) kept_state_->Apply(batch, header);
   if (kept_state_ && !CheckState()) return;
-  if (producers_.first_unstable_offset()) return waiters_.NotifyUnstableAppended(batch.size());
+  if (log_.producers().first_unstable_offset())
+    return waiters_.NotifyUnstableAppended(batch.size());
   waiters_.NotifyAppended(batch.size());
+}
+
+void Replica::ApplyControl(const raft::Entry& entry) {
+  const auto control = DecodeControl(entry.payload.bytes());
+  if (!control) return FenceDamaged(entry, control.error());
+  switch (control->kind) {
+    case ControlKind::kLogStart:
+      return ApplyLogStart(entry, control->offset);
+    case ControlKind::kRestoreBegins:
+      if (log_.local()->end_offset() != 0)
+        return FenceDamaged(entry, {ErrorCode::kCorruption, "it begins a log that has begun"});
+      log_.local()->SkipEmptyTo(control->offset);
+      return ApplyLogStart(entry, control->offset);
+    case ControlKind::kRestoreEnds:
+      if (!KRONIKA_PLANTED("restored-producers-remembered")) log_.producers().ForgetIdle();
+      return;
+  }
+}
+
+void Replica::ApplyLogStart(const raft::Entry& entry, std::int64_t start) {
+  if (start > log_.local()->end_offset())
+    return FenceDamaged(entry, {ErrorCode::kCorruption, "it moves the log's start beyond its end"});
+  if (KRONIKA_PLANTED("log-start-ignored")) return;
+  log_.local()->SetLogStart(start);
+  waiters_.NotifyChanged();
+  if (leads_confirmed()) PublishLeadership();
 }
 
 // The leader checked the batch and a majority committed it; these are other bytes. Going on would
@@ -142,35 +249,53 @@ void Replica::FenceDamaged(const raft::Entry& damaged, const Error& why) {
 }
 
 void Replica::FenceUnreadable(const Error& why) {
-  state_ = ReplicaState::kDamaged;
+  log_.set_state(ReplicaState::kDamaged);
   if (leader_) leader_->FailUnanswered("this replica is damaged");
   TellState();
   Error damage = why;
   damage.code = ErrorCode::kCorruption;  // also where it is of an unknown version
-  RepairOrFence(damage);
+  log_.RepairOrFence(damage);
 }
 
 void Replica::Append(AppendRequest request, AppendDone done) {
-  if (!leader_) return done(NotLeading(lost_quorum(), request.acks));
+  if (!leader_) return done(NotLeading(group(), request.acks));
   leader_->Append(std::move(request), std::move(done));
 }
 
+void Replica::ConfirmTransaction(ProducerAndEpoch producer, const AskCoordinator& ask,
+                                 AppendDone done) {
+  if (!leader_) return done(NotLeading(group(), Acks::kAll));
+  leader_->ConfirmTransaction(producer, INT32_MAX, ask, std::move(done));
+}
+
+void Replica::AppendMarker(const TransactionMarker& marker, AppendDone done) {
+  if (!leader_) return done(NotLeading(group(), Acks::kAll));
+  leader_->AppendMarker(marker, std::move(done));
+}
+
+void Replica::DeleteRecords(std::int64_t before, AppendDone done) {
+  if (!leads()) return done({.error = KafkaError::kNotLeaderOrFollower});
+  leader_->DeleteRecords(before, std::move(done));
+}
+
+void Replica::Restore(const RestoreRequest& request, AppendDone done) {
+  if (!leader_) return done(NotLeading(group(), Acks::kAll));
+  leader_->Restore(request, std::move(done));
+}
+
 void Replica::OnStatus(const raft::NodeStatus& status) {
-  const bool serves = status.serving && state_ == ReplicaState::kOpen;
+  const bool serves = status.serving && log_.is_open();
   std::unique_ptr<Leader> former;
   if (leader_ && (status.role != raft::Role::kLeader || status.term != leader_->term())) {
     former = std::move(leader_);
     former->FailUnanswered("this broker no longer leads");
   }
-  if (serves && !leader_) {
-    leader_ = std::make_unique<Leader>(
-        LedReplica{environment_, settings_, state_, log_, producers_, *group_}, status.term);
-  }
+  if (serves && !leader_) leader_ = std::make_unique<Leader>(log_, status.term);
   if (leader_) {
     leader_->SetConfirmed(serves);
     leader_->RefreshInSync();
   }
-  if (log_) log_->ExpectReads(serves);
+  if (log_.local()) log_.local()->ExpectReads(serves);
   PublishLeadership();
   TellState();
   // Behind TellState: a coordinator answers for its own records.
@@ -180,66 +305,100 @@ void Replica::OnStatus(const raft::NodeStatus& status) {
 }
 
 void Replica::OnAdvance(const raft::NodeStatus& status) {
-  if (state_ != ReplicaState::kOpen) return;
-  log_->SetDurable(status.durable);
+  if (!log_.is_open()) return;
+  log_.local()->SetDurable(status.durable);
   if (status.serving && !leads_confirmed()) OnStatus(status);
   if (kept_state_) TellState();
   if (leader_) leader_->Advance(status);
 }
 
-void Replica::OnLogFailure(const Error& error) {
-  const LogFailure failure = JudgeLogFailure(error);
-  if (failure == LogFailure::kDamaged) RepairOrFence(error);
-  if (failure == LogFailure::kFinal && environment_.segments_failed)
-    std::exchange(environment_.segments_failed, nullptr)(error);
+// A leader that was in doubt goes on in its term with what it appended before: whoever begins anew
+// beside such a batch would not know of it.
+bool Replica::StateIsBehind() const {
+  return kept_state_ && !leader_->HasSettled() && !KRONIKA_PLANTED("state-goes-on-behind");
+}
+
+void Replica::TellState() {
+  if (!kept_state_) return;
+  kept_state_->OnLeadership(leads() && !StateIsBehind() ? std::optional(leader_->term())
+                                                        : std::nullopt);
 }
 
 void Replica::OnTimer() {
-  if (log_ && log_->failure()) OnLogFailure(*log_->failure());
-  if (log_ && log_->pending_bytes() > 0) log_->WriteAged();
-  if (group_) FreeWhatIsDeleted();
-  if (log_) NoteReplaced();
+  log_.OnTimer(leads_confirmed());
   if (leader_ && leader_->RefreshInSync()) PublishLeadership();
 }
 
 // Pushed by a leader once it serves; a replica that only knows of a newer term without a leader
 // says that locally.
 void Replica::PublishLeadership() {
-  if (!group_) return;
-  const raft::NodeStatus& status = group_->status();
-  raft::LeaderState state{group_->id(),
+  if (!group()) return;
+  const raft::NodeStatus& status = group()->status();
+  raft::LeaderState state{group()->id(),
                           status.term,
                           kNoBroker,
                           0,
-                          leader_ ? leader_->in_sync() : InSyncNow(environment_, *group_),
+                          leader_ ? leader_->in_sync() : InSyncNow(log_.environment(), *group()),
                           status.leader_epoch,
-                          log_ ? log_->log_start_offset() : 0};
+                          log_.local() ? log_.local()->log_start_offset() : 0};
   if (leads_confirmed() || status.lost_quorum) {
     state.leader = status.self.broker;
-    return environment_.leader_states.Publish(std::move(state), true);
+    return log_.environment().leader_states.Publish(std::move(state), true);
   }
-  environment_.leader_states.Yield(group_->id());
+  log_.environment().leader_states.Yield(group()->id());
   if (status.role == raft::Role::kCandidate)
-    environment_.leader_states.Publish(std::move(state), false);
+    log_.environment().leader_states.Publish(std::move(state), false);
 }
 
 void Replica::Checkpoint(raft::CheckpointPoint point, Done<KvBatch> done) {
-  if (state_ != ReplicaState::kOpen) {
-    return environment_.loop.Post([done = std::move(done)]() mutable {
+  if (!log_.is_open()) {
+    return log_.environment().loop.Post([done = std::move(done)]() mutable {
       done(Fail(ErrorCode::kUnavailable, "the log is not open yet, or about to be fenced"));
     });
   }
   wal::CheckpointState state{point.applied, point.applied_term, point.append_time_ms,
-                             std::move(point.replica), producers_.Encode()};
-  log_->Checkpoint(std::move(state), [staged = staged_, group = manifest_.group,
-                                      done = WithStateChanges(std::move(done))](
-                                         Result<wal::Manifest> manifest) mutable {
+                             std::move(point.replica), log_.producers().Encode()};
+  log_.local()->Checkpoint(std::move(state), [staged = snapshots_.staged(), group = log_.group_id(),
+                                              done = WithStateChanges(std::move(done))](
+                                                 Result<wal::Manifest> manifest) mutable {
     if (!manifest) return done(std::unexpected(manifest.error()));
     KvBatch batch;
     batch.Put(PartitionKey(group), wal::EncodeManifest(*manifest));
     staged->ForgetTo(manifest->applied, batch);
     done(std::move(batch));
   });
+}
+
+Done<KvBatch> Replica::WithStateChanges(Done<KvBatch> done) {
+  if (!kept_state_) return done;
+  Loop& loop = log_.environment().loop;
+  TakenChanges changes = kept_state_->TakeChanges();
+  if (KRONIKA_PLANTED("map-and-index-in-two-batches") && changes.size() > 0) {
+    KvBatch late;
+    while (!changes.AddSome(kept_state_prefix_, late)) continue;
+    loop.RunAfter(std::chrono::milliseconds(200), [&kv = log_.environment().kv, late]() mutable {
+      kv.Apply(std::move(late), Durability::kBuffered, [](kronika::Status) {});
+    });
+    return done;
+  }
+  return [&loop, open = open_.watch(), prefix = kept_state_prefix_, changes = std::move(changes),
+          done = std::move(done)](Result<KvBatch> batch) mutable {
+    if (!batch) return done(std::move(batch));
+    batch->ops.reserve(batch->ops.size() + changes.size());
+    RunInSteps(loop, "a checkpoint's changes of a coordinator",
+               [open, prefix, changes = std::move(changes), batch = std::move(batch),
+                done = std::move(done)]() mutable {
+                 // The store may have forgotten a replica that was removed meanwhile.
+                 if (open.ended()) batch = PartitionClosed();
+                 if (batch && !changes.AddSome(prefix, *batch)) return false;
+                 done(std::move(batch));
+                 return true;
+               });
+  };
+}
+
+void Replica::CheckpointFailed() {
+  if (kept_state_) kept_state_->ChangesLost();
 }
 
 }  // namespace kronika::broker

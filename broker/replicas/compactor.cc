@@ -42,7 +42,7 @@ void Compactor::Look() {
 bool Compactor::Step() {
   const Instant now = environment_.loop.Now();
   const auto weigh = [&](GroupId group, Replica& partition) {
-    const auto plan = partition.PlanCompaction();
+    const auto plan = partition.log().PlanCompaction();
     if (!plan || !plan->due) return;
     if (auto held = not_before_.find(group); held != not_before_.end() && now < held->second)
       return;
@@ -61,9 +61,9 @@ void Compactor::Begin(std::optional<GroupId> group) {
   // Planned again: the log may have changed or gone since the search came by.
   const auto found = environment_.first_from(*group);
   Replica* partition = found && found->group == *group ? found->replica : nullptr;
-  const auto plan = partition ? partition->PlanCompaction() : std::nullopt;
+  const auto plan = partition ? partition->log().PlanCompaction() : std::nullopt;
   if (!plan || !plan->due) return LookAfter(kBetweenPasses);
-  Replica::CompactionBudget budget{
+  ReplicaLog::CompactionBudget budget{
       .map_bytes_max = static_cast<std::size_t>(environment_.settings.cleaner_map_bytes),
       .bytes_per_second =
           static_cast<std::uint64_t>(environment_.settings.cleaner_bytes_per_second)};
@@ -72,7 +72,7 @@ void Compactor::Begin(std::optional<GroupId> group) {
       [this, group = *group, began = environment_.loop.Now(), directory = partition->directory()](
           Result<wal::CompactionOutcome> outcome) { Ended(group, directory, began, outcome); });
   counters_.running = true;
-  partition->Compact(budget, *plan, std::move(ended));
+  partition->log().Compact(budget, *plan, std::move(ended));
 }
 
 void Compactor::Ended(GroupId group, const std::string& directory, Instant began,

@@ -32,7 +32,7 @@ class LogWalk {
       if (!next) return true;
       from_ = GroupId{next->group.value + 1};
       if (!next->replica) continue;
-      work += next->replica->segment_count();
+      work += next->replica->log().segment_count();
       visit(next->group, *next->replica);
     }
     return false;

@@ -44,7 +44,7 @@ bool Replicas::StopSome() {
   for (std::size_t work = 0; work < LogWalk::kPerStep && !partitions_.empty(); ++work) {
     const auto [group, partition] = *partitions_.begin();
     partitions_.erase(group);
-    work += partition->keeps_state() ? LogWalk::kPerStep : partition->segment_count();
+    work += partition->keeps_state() ? LogWalk::kPerStep : partition->log().segment_count();
     partition->Close();
     environment_.groups.CloseGroup(group);
   }
@@ -127,7 +127,7 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
     for (const auto& partition : change.after->partitions) {
       Replica* replica = FindGroup(partition->group);
       if (!replica) continue;
-      replica->SetSettings(settings);
+      replica->log().SetSettings(settings);
       if (change.after->hidden && !KRONIKA_PLANTED("fetch-waits-on-hidden-topic"))
         replica->waiters().NotifyChanged();
       if (RaiseEpoch(partition->group, *change.after)) due_.insert(partition->group);
@@ -162,7 +162,7 @@ void Replicas::Add(Beginning beginning, const metadata::PartitionRef& place) {
   auto machine =
       std::make_unique<Replica>(MakeEnvironment(), std::move(beginning.manifest), settings);
   Replica* partition = machine.get();
-  if (beginning.staged) partition->SwapBeforeOpening(std::move(beginning.staged));
+  if (beginning.staged) partition->snapshots().SwapBeforeOpening(std::move(beginning.staged));
   partitions_[id] = partition;
   partition->Bind(environment_.groups.AddGroup(std::move(beginning.spec), std::move(machine)));
   if (place) Place(id, place);
@@ -172,8 +172,8 @@ void Replicas::Add(Beginning beginning, const metadata::PartitionRef& place) {
 void Replicas::Place(GroupId group, const metadata::PartitionRef& place) {
   Replica* partition = FindGroup(group);
   if (!partition || !partition->waits_for_folder()) return;
-  if (partition->directory().empty()) partition->SetDirectory(FolderOf(place));
-  partition->SetSettings(metadata::ResolveSettings(*place.topic, topic_defaults_));
+  if (partition->directory().empty()) partition->log().SetDirectory(FolderOf(place));
+  partition->log().SetSettings(metadata::ResolveSettings(*place.topic, topic_defaults_));
   KeepState(*partition, place);
   OpenWhenFree(group);
 }
@@ -240,7 +240,7 @@ bool Replicas::StaysDue(GroupId id) {
   const bool wished = place && place.partition->members.wish;
   if (wished) PursueWish(place);
   const bool too_low = place && RaiseEpoch(id, *place.topic);
-  return wished || too_low || !partition->AllInSegments();
+  return wished || too_low || !partition->log().AllInSegments();
 }
 
 bool Replicas::CreationsPending() const {

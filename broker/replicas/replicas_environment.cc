@@ -35,9 +35,9 @@ void Replicas::TakeConfigs(const metadata::Image& image) {
   const auto settings = metadata::SettingsInForce(image, self, environment_.settings);
   compactor_->SetSettings(settings);
   for (auto& [group, partition] : partitions_) {
-    partition->SetProducerExpiration(settings.producer_id_expiration_ms);
+    partition->log().SetProducerExpiration(settings.producer_id_expiration_ms);
     if (const auto place = image.FindGroup(group))
-      partition->SetSettings(metadata::ResolveSettings(*place.topic, topic_defaults_));
+      partition->log().SetSettings(metadata::ResolveSettings(*place.topic, topic_defaults_));
   }
 }
 

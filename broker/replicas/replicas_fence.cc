@@ -36,7 +36,7 @@ void Replicas::Fence(GroupId group, const FencedReplica& replica) {
 void Replicas::LookForFolders(const std::set<std::string>& there) {
   for (const auto& [group, partition] : partitions_) {
     if (partition->LogBytes() == 0 || there.contains(partition->directory())) continue;
-    if (partition->AllInSegments()) {
+    if (partition->log().AllInSegments()) {
       SetAside(group);
       continue;
     }

@@ -56,7 +56,8 @@ void Replicas::Restart(Recovery::Restart restart, const metadata::PartitionRef& 
 // Staged for installs that a crash ended, or that a checkpoint has passed.
 void Replicas::ForgetStaged() {
   std::set<std::string> named;
-  for (const auto& [id, partition] : partitions_) named.merge(partition->staged()->keys());
+  for (const auto& [id, partition] : partitions_)
+    named.merge(partition->snapshots().staged()->keys());
   std::set<GroupId> fenced;
   for (const auto& [id, replica] : fenced_) fenced.insert(id);
   if (auto status = ForgetUnnamed(environment_.kv, named, fenced); !status)

@@ -24,9 +24,9 @@ void Replicas::Remove(GroupId group) {
     directory.clear();  // it never had the folder
   Leftovers left{.group = group,
                  .directory = directory,
-                 .staged = partition->staged(),
+                 .staged = partition->snapshots().staged(),
                  .state_keys = partition->StateKeys(),
-                 .log = partition->LogInUse()};
+                 .log = partition->snapshots().FolderInUse()};
   partition->Close();
   partitions_.erase(group);
   fenced_.erase(group);  // it was set aside

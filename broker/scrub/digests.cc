@@ -141,7 +141,7 @@ void Digests::ReadImage(const ReadingPtr& reading) {
 
 void Digests::ReadLog(const ReadingPtr& reading) {
   const DigestQuestion& question = reading->key.second;
-  Replica* replica = environment_.FindOpen(question.partition);
+  ReplicaLog* replica = environment_.FindOpen(question.partition);
   if (replica == nullptr)
     return End(reading, Fail(ErrorCode::kUnavailable, "its replica is not open"));
   wal::PartitionLog& log = *replica->open_log();

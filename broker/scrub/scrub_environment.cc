@@ -7,16 +7,16 @@
 
 namespace kronika::broker {
 
-Replica* ScrubEnvironment::FindOpen(const PartitionId& partition) const {
+ReplicaLog* ScrubEnvironment::FindOpen(const PartitionId& partition) const {
   const metadata::TopicPtr topic = image()->FindStoredTopic(partition.topic);
   const auto number = static_cast<std::size_t>(partition.number);
   if (!topic || number >= topic->partitions.size()) return nullptr;
   return FindOpen(topic->partitions[number]->group);
 }
 
-Replica* ScrubEnvironment::FindOpen(GroupId group) const {
+ReplicaLog* ScrubEnvironment::FindOpen(GroupId group) const {
   Replica* replica = replicas.FindGroup(group);
-  return replica != nullptr && replica->open_log() != nullptr ? replica : nullptr;
+  return replica != nullptr && replica->log().open_log() != nullptr ? &replica->log() : nullptr;
 }
 
 std::vector<BrokerId> ScrubEnvironment::PeersOf(GroupId group) const {

@@ -16,7 +16,7 @@ class GroupManager;
 
 namespace kronika::broker {
 
-class Replica;
+class ReplicaLog;
 class Replicas;
 
 struct ScrubEnvironment {
@@ -30,8 +30,8 @@ struct ScrubEnvironment {
   std::function<bool()> held;  // recovery/survivor.h: nothing on this disk may change
 
   // Null: it is not here, or its log is not open.
-  Replica* FindOpen(const PartitionId& partition) const;
-  Replica* FindOpen(GroupId group) const;
+  ReplicaLog* FindOpen(const PartitionId& partition) const;
+  ReplicaLog* FindOpen(GroupId group) const;
   // The group's voters on other brokers, from the next higher id on and round. So each replica is
   // the first peer of one other.
   std::vector<BrokerId> PeersOf(GroupId group) const;

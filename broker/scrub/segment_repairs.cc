@@ -30,7 +30,7 @@ void SegmentRepairs::Serve() {
                                                 Done<Slice> answer) {
     const auto question = DecodeRangeQuestion(call.payload.bytes());
     if (!question) return answer(std::unexpected(question.error()));
-    Replica* replica = !owner.ended() ? environment_.FindOpen(question->partition) : nullptr;
+    ReplicaLog* replica = !owner.ended() ? environment_.FindOpen(question->partition) : nullptr;
     if (replica == nullptr) return answer(Fail(ErrorCode::kUnavailable, "its replica is not open"));
     wal::ReadForPeer(*replica->open_log(), question->range,
                      [this, owner, group = replica->group_id(),
@@ -68,7 +68,7 @@ void SegmentRepairs::StartQueued() {
 
 void SegmentRepairs::NextDamage(GroupId group) {
   Damaged& damaged = damaged_.at(group);
-  Replica* replica = environment_.FindOpen(group);
+  ReplicaLog* replica = environment_.FindOpen(group);
   const auto damage =
       replica != nullptr ? wal::FindDamage(*replica->open_log(), damaged.from) : std::nullopt;
   if (!damage && replica != nullptr && damaged.unrepaired)
@@ -93,7 +93,7 @@ void SegmentRepairs::NextDamage(GroupId group) {
 }
 
 void SegmentRepairs::TryNextPeer(GroupId group) {
-  Replica* replica = environment_.FindOpen(group);
+  ReplicaLog* replica = environment_.FindOpen(group);
   if (replica == nullptr) return EndAttempt(group, {}, false);
   std::vector<BrokerId>& untried = damaged_.at(group).untried;
   const BrokerId peer = untried.front();
@@ -122,7 +122,7 @@ wal::RepairSources SegmentRepairs::SourcesOf(GroupId group, BrokerId peer) {
         });
   };
   auto make_durable = [this, owner = scope_.watch(), group](Done<void> done) {
-    Replica* replica = !owner.ended() ? environment_.FindOpen(group) : nullptr;
+    ReplicaLog* replica = !owner.ended() ? environment_.FindOpen(group) : nullptr;
     if (replica == nullptr) return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
     replica->MakeManifestDurable(std::move(done));
   };
@@ -148,7 +148,7 @@ void SegmentRepairs::OnTried(GroupId group, BrokerId peer, const Status& outcome
 
 // Whether the replica is open, with the log in which the damage was found.
 bool SegmentRepairs::HasSameLog(GroupId group) const {
-  const Replica* replica = environment_.FindOpen(group);
+  const ReplicaLog* replica = environment_.FindOpen(group);
   return replica != nullptr && replica->open_log()->InUse().lock() == damaged_.at(group).log.lock();
 }
 

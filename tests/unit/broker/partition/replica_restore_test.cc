@@ -58,7 +58,7 @@ class ReplicaRestore : public ReplicaTest {
  protected:
   void SetUp() override {
     Begin({.voters = {kSelf}});
-    partition_->SetSettings(settings_);
+    partition_->log().SetSettings(settings_);
   }
 
   AppendResult Restore(const Slices& batches, std::int64_t end = kFar + 1) {
@@ -70,7 +70,7 @@ class ReplicaRestore : public ReplicaTest {
   }
   void EndRestore() {
     settings_.restoring = false;
-    partition_->SetSettings(settings_);
+    partition_->log().SetSettings(settings_);
   }
   ReadResult Read(Replica& replica, std::int64_t offset = kStart) {
     ReadResult out{.error = kRequestTimedOut};
@@ -161,8 +161,8 @@ TEST_F(ReplicaRestore, CompactionTakesTheEmptyBatchesAway) {
   settings_.compacts = true;
   EndRestore();
   Checkpoint();
-  partition_->Compact({.map_bytes_max = 1 << 16}, partition_->PlanCompaction().value(),
-                      [](const auto& outcome) { EXPECT_TRUE(outcome); });
+  partition_->log().Compact({.map_bytes_max = 1 << 16}, partition_->log().PlanCompaction().value(),
+                            [](const auto& outcome) { EXPECT_TRUE(outcome); });
   scheduler_.RunFor(std::chrono::seconds(2));
   const Slice left = Flatten(Read(*partition_).records);
   EXPECT_EQ(wal::ParseBatchHeader(left.bytes())->base_offset, 111);
@@ -207,7 +207,7 @@ TEST_F(ReplicaRestore, ANewProducerWithARestoredIdIsNoDuplicate) {
   EXPECT_EQ(Produce()->value().base_offset, kFar + 1);
   // As a leader would that has not heard yet that the restore ended.
   settings_.restoring = true;
-  partition_->SetSettings(settings_);
+  partition_->log().SetSettings(settings_);
   EXPECT_EQ(Restore({}).error, kPolicyViolation);
   EXPECT_EQ(partition_->Producers().size(), 1U);
 }

@@ -104,7 +104,7 @@ TEST_F(ReplicaTest, TheSmallestJournalAmongTheReplicasLimitsABatch) {
 
 TEST_F(ReplicaTest, AJournalOfUnknownSizeHoldsUpOnlyLargeBatchesAndOnlyForNow) {
   Lead(1);
-  partition_->SetSettings({.message_bytes_max = INT32_MAX, .segment_bytes = 1 << 30});
+  partition_->log().SetSettings({.message_bytes_max = INT32_MAX, .segment_bytes = 1 << 30});
   journals_[kThird.broker] = std::nullopt;
   const auto small = Append(BatchOf(wal::Codec::kNone, 0, 1 << 20));
   const auto early = Append(BatchOf(wal::Codec::kNone, 1, 6 << 20));
@@ -269,12 +269,12 @@ TEST_F(ReplicaTest, WhileTheVotersChangeOneAcknowledgementIsNotEnough) {
 // Kafka's bounds around now: a time in microseconds would keep its segment for ever.
 TEST_F(ReplicaTest, RecordsFarOffTheClockAreRefused) {
   Lead(1);
-  partition_->SetSettings({.message_bytes_max = 1 << 20,
-                           .timestamp_before_max_ms = 1000,
-                           .timestamp_after_max_ms = 2000,
-                           .segment_bytes = 1 << 20,
-                           .segment_ms = 1'000'000,
-                           .index_interval_bytes = 4096});
+  partition_->log().SetSettings({.message_bytes_max = 1 << 20,
+                                 .timestamp_before_max_ms = 1000,
+                                 .timestamp_after_max_ms = 2000,
+                                 .segment_bytes = 1 << 20,
+                                 .segment_ms = 1'000'000,
+                                 .index_interval_bytes = 4096});
   const std::int64_t now = loop_.WallNowMs();
   for (const auto& [timestamp, expected] : {std::pair(now - 1500, KafkaError::kInvalidTimestamp),
                                             std::pair(now + 2500, KafkaError::kInvalidTimestamp),

@@ -358,14 +358,14 @@ TEST_F(ReplicaTransactions, CompactionStopsAtTheOldestOpenTransaction) {
                                    .segment_ms = 1'000'000,
                                    .index_interval_bytes = 4096};
   settings.compacts = true;
-  partition_->SetSettings(settings);
+  partition_->log().SetSettings(settings);
   Write(kProducer, 0);
   End(kCommit);
   for (int sequence = 1; sequence < 4; ++sequence) Write(kProducer, sequence);
   Checkpoint();
-  EXPECT_EQ(partition_->PlanCompaction().value().uncleanable_from, 2);
+  EXPECT_EQ(partition_->log().PlanCompaction().value().uncleanable_from, 2);
   End(kCommit);
-  EXPECT_EQ(partition_->PlanCompaction().value().uncleanable_from, 4);
+  EXPECT_EQ(partition_->log().PlanCompaction().value().uncleanable_from, 4);
 }
 
 // It can read so many pairs and batches.

@@ -52,30 +52,34 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
     return Make({.group = kGroup, .directory = std::move(directory)}, min_insync_replicas);
   }
   std::unique_ptr<Replica> Make(wal::Manifest manifest, std::int32_t min_insync_replicas = 1) {
-    const metadata::TopicSettings settings{.min_insync_replicas = min_insync_replicas,
-                                           .message_bytes_max = 1 << 20,
-                                           .codec = codec_,
-                                           .segment_bytes = 1 << 20,
-                                           .segment_ms = 1'000'000,
-                                           .index_interval_bytes = 4096};
-    return std::make_unique<Replica>(
-        PartitionEnvironment{.loop = loop_,
-                             .files = files_,
-                             .kv = kv_,
-                             .open_files = open_files_,
-                             .tail_cache = tail_cache_,
-                             .leader_states = leader_states_,
-                             .log = NullLog(),
-                             .counters = counters_,
-                             .tick = std::chrono::milliseconds(50),
-                             .fence = [this](GroupId, const Error& why) { fences_.push_back(why); },
-                             .segments_failed = nullptr,
-                             .disk = &reserve_,
-                             .batch_bytes_max =
-                                 [this](BrokerId broker) {
-                                   return journals_.try_emplace(broker, SIZE_MAX).first->second;
-                                 }},
-        std::move(manifest), settings);
+    return std::make_unique<Replica>(Environment(), std::move(manifest),
+                                     Settings(min_insync_replicas));
+  }
+  metadata::TopicSettings Settings(std::int32_t min_insync_replicas = 1) const {
+    return {.min_insync_replicas = min_insync_replicas,
+            .message_bytes_max = 1 << 20,
+            .codec = codec_,
+            .segment_bytes = 1 << 20,
+            .segment_ms = 1'000'000,
+            .index_interval_bytes = 4096};
+  }
+  PartitionEnvironment Environment() {
+    return {.loop = loop_,
+            .files = files_,
+            .kv = kv_,
+            .open_files = open_files_,
+            .tail_cache = tail_cache_,
+            .leader_states = leader_states_,
+            .log = NullLog(),
+            .counters = counters_,
+            .tick = std::chrono::milliseconds(50),
+            .fence = [this](GroupId, const Error& why) { fences_.push_back(why); },
+            .segments_failed = nullptr,
+            .disk = &reserve_,
+            .batch_bytes_max =
+                [this](BrokerId broker) {
+                  return journals_.try_emplace(broker, SIZE_MAX).first->second;
+                }};
   }
   wal::Manifest Checkpoint() {
     wal::Manifest out;

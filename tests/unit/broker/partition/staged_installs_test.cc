@@ -307,7 +307,8 @@ TEST(StagedInstalls, NewsOfThePartitionOpenNoLogDuringASwap) {
     world.RunFor(microseconds(step * 250));
     if (world.partition()->Status().readable) continue;
     ++swaps;
-    EXPECT_FALSE(world.partition()->LogInUse().expired()) << "a removal has to wait for the swap";
+    EXPECT_FALSE(world.partition()->snapshots().FolderInUse().expired())
+        << "a removal has to wait for the swap";
     world.WishForOtherMembers();
     EXPECT_FALSE(world.partition()->Status().readable);
     world.RunFor(milliseconds(500));

@@ -41,11 +41,11 @@ class RetentionTest : public ReplicaTest {
  protected:
   void Start() {
     Lead(1);
-    partition_->SetSettings({.message_bytes_max = 1 << 20,
-                             .segment_bytes = 1 << 20,
-                             .segment_ms = 1'000'000,
-                             .index_interval_bytes = 4096,
-                             .retention_ms = 1000});
+    partition_->log().SetSettings({.message_bytes_max = 1 << 20,
+                                   .segment_bytes = 1 << 20,
+                                   .segment_ms = 1'000'000,
+                                   .index_interval_bytes = 4096,
+                                   .retention_ms = 1000});
     retention_.emplace(Retention::Environment{
         .loop = loop_,
         .log = NullLog(),

@@ -1,0 +1,160 @@
+// See replica_log.h.
+#include "broker/partition/replica_log.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "base/planted.h"
+#include "broker/partition/log_failure.h"
+#include "wal/log/scrub/repair.h"
+
+namespace kronika::broker {
+
+wal::LogOptions ReplicaLog::options() const {
+  const std::int64_t segment_ms =
+      settings_.compacts ? std::min(settings_.segment_ms, settings_.compaction_lag_max_ms)
+                         : settings_.segment_ms;
+  return {.segment_bytes = static_cast<std::uint32_t>(settings_.segment_bytes),
+          .segment_ms = segment_ms,
+          .index_interval_bytes = static_cast<std::uint32_t>(settings_.index_interval_bytes)};
+}
+
+void ReplicaLog::SetSettings(const metadata::TopicSettings& settings) {
+  if (settings == settings_) return;
+  settings_ = settings;
+  if (local_) local_->SetOptions(options());
+}
+
+Status ReplicaLog::Load() {
+  const bool none = manifest_.producers.empty() || KRONIKA_PLANTED("producers-not-kept");
+  auto producers = none ? ProducerState() : ProducerState::Decode(manifest_.producers);
+  // Without them, records of open transactions would be read as committed.
+  if (!producers) return std::unexpected(std::move(producers).error());
+  producers_ = std::move(*producers);
+  local_ = std::make_unique<wal::PartitionLog>(
+      wal::LogEnvironment{environment_.loop, environment_.files, environment_.open_files,
+                          environment_.tail_cache},
+      options(), manifest_);
+  manifest_.aborted = {};  // the log has them now
+  return {};
+}
+
+// Retention may have deleted the beginning of an open transaction.
+std::int64_t ReplicaLog::last_stable_offset() const {
+  const auto first = producers_.first_unstable_offset();
+  return first && local_ ? std::max(*first, local_->log_start_offset()) : high_watermark();
+}
+
+std::uint64_t ReplicaLog::bytes() const {
+  if (local_) return local_->bytes();
+  std::uint64_t out = 0;
+  for (const auto& segment : manifest_.segments) out += segment.bytes;
+  return out;
+}
+
+void ReplicaLog::RepairOrFence(const Error& error) {
+  if (error.code != ErrorCode::kCorruption || KRONIKA_PLANTED("damage-not-fenced")) return;
+  if (environment_.repair && open_log() != nullptr && wal::FindDamage(*local_))
+    return environment_.repair(manifest_.group);
+  Fence(error);
+}
+
+void ReplicaLog::Fence(const Error& damage) {
+  if (environment_.fence) std::exchange(environment_.fence, nullptr)(manifest_.group, damage);
+}
+
+void ReplicaLog::OnLogFailure(const Error& error) {
+  const LogFailure failure = JudgeLogFailure(error);
+  if (failure == LogFailure::kDamaged) RepairOrFence(error);
+  if (failure == LogFailure::kFinal && environment_.segments_failed)
+    std::exchange(environment_.segments_failed, nullptr)(error);
+}
+
+void ReplicaLog::OnTimer(bool leads) {
+  if (local_ && local_->failure()) OnLogFailure(*local_->failure());
+  if (local_ && local_->pending_bytes() > 0) local_->WriteAged();
+  if (group_ && !leads) FreeWhatIsDeleted();
+  if (local_) NoteReplaced();
+}
+
+// A replica that is behind takes nothing on a nearly full disk, and would never hear of the entry
+// that lets it free some. What its leader says is committed, so it may go before that.
+void ReplicaLog::FreeWhatIsDeleted() {
+  if (!environment_.disk || !environment_.disk->nearly_full() || !local_) return;
+  const raft::LeaderState* told = environment_.leader_states.Find(group_->id());
+  if (!told || told->leader == group_->self().broker) return;
+  local_->SetLogStart(std::min(told->log_start, local_->end_offset()));
+}
+
+std::optional<wal::CleaningPlan> ReplicaLog::PlanCompaction() const {
+  if (!settings_.compacts || !open_log() || local_->compacting()) return std::nullopt;
+  const std::int64_t stable =
+      KRONIKA_PLANTED("compaction-passes-stable-offset") ? high_watermark() : last_stable_offset();
+  return local_->PlanCompaction({settings_.dirty_ratio_min, settings_.compaction_lag_min_ms,
+                                 settings_.compaction_lag_max_ms, stable},
+                                environment_.loop.WallNowMs());
+}
+
+void ReplicaLog::Compact(const CompactionBudget& budget, wal::CleaningPlan plan,
+                         Done<wal::CompactionOutcome> done) {
+  KRONIKA_CHECK(local_ != nullptr, "planned in this turn");
+  wal::CompactionTask task;
+  task.plan = plan;
+  task.now_ms = environment_.loop.WallNowMs();
+  task.delete_retention_ms = settings_.delete_retention_ms;
+  task.last_batches = producers_.LastBatches();
+  task.seed = budget.seed;
+  task.map_bytes_max = budget.map_bytes_max;
+  task.bytes_per_second = budget.bytes_per_second;
+  task.make_durable = [this, owner = lifetime_.watch()](Done<void> next) {
+    if (owner.ended()) return next(PartitionClosed());
+    MakeManifestDurable(std::move(next));
+  };
+  local_->Compact(std::move(task), [this, owner = lifetime_.watch(), done = std::move(done)](
+                                       Result<wal::CompactionOutcome> outcome) mutable {
+    if (!outcome && !owner.ended()) RepairOrFence(outcome.error());
+    done(std::move(outcome));
+  });
+}
+
+// What it does not name any more may be removed. Checkpoints of the journal know nothing of it
+// (SAFETY A5).
+void ReplicaLog::MakeManifestDurable(Done<void> done, int tries) {
+  // While another checkpoint of this group is under way, or entries are not durable here yet.
+  static constexpr Duration kTryAgain = std::chrono::milliseconds(20);
+  if (!group_ || !local_) return done(Fail(ErrorCode::kUnavailable, "the log is being replaced"));
+  group_->CheckpointBetween([this, owner = lifetime_.watch(), tries, done = std::move(done)](
+                                Result<raft::Group::Checkpointed> made) mutable {
+    if (owner.ended()) return done(PartitionClosed());
+    const bool soon = !made && (made.error().code == ErrorCode::kBusy ||
+                                made.error().code == ErrorCode::kUnavailable);
+    if (soon && tries > 0 && local_) {
+      environment_.loop.RunAfter(kTryAgain, [this, owner, tries, done = std::move(done)]() mutable {
+        if (owner.ended()) return done(PartitionClosed());
+        MakeManifestDurable(std::move(done), tries - 1);
+      });
+      return;
+    }
+    if (!made) return done(std::unexpected(std::move(made).error()));
+    environment_.kv.Apply(std::move(made->batch), Durability::kSynced,
+                          [this, owner, done = std::move(done)](Status stored) mutable {
+                            // What the batch took of the state is in no other one.
+                            if (!stored && !owner.ended()) OnLogFailure(stored.error());
+                            done(std::move(stored));
+                          });
+  });
+}
+
+// What a pass left: files that a reader held, and segments put in place whose manifest it could not
+// make durable.
+void ReplicaLog::NoteReplaced() {
+  local_->SettleCompacted();
+  if (!local_->awaits_durable() || std::exchange(noting_replaced_, true)) return;
+  auto release = [this, let_go = local_->ReplacedSoFar()](const Status& durable) mutable {
+    noting_replaced_ = false;
+    if (durable) let_go();
+  };
+  MakeManifestDurable(lifetime_.Guard(std::move(release)), 0);
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,126 @@
+// ReplicaLog: the committed records of one replica: its local log, the producer state and the
+// offsets that follow from them, and the upkeep of its segments.
+//
+//   kWaitsForFolder ─────────────────────────────▶ kOpen ─▶ kDamaged
+//   kWaitsToSwap ─▶ kSwapping ─▶ kReadingState ──────▲
+//                       ▲─────────── a full install ─┘
+//
+// On the worker's loop.
+// 1. Damage that cannot be repaired fences this replica, and no other (SAFETY A11).
+// 2. Each replica compacts its own files by itself: which records are left may differ between
+//    replicas, what a reader of them knows in the end does not.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/lifetime.h"
+#include "broker/partition/partition_environment.h"
+#include "broker/partition/producer_state.h"
+#include "metadata/configs/topic_configs.h"
+#include "raft/group/group.h"
+
+namespace kronika::broker {
+
+// Committed entries wait in every state before kOpen. The log exists from kReadingState on.
+enum class ReplicaState : std::uint8_t {
+  kWaitsForFolder,  // which its former owner has not left yet, or whose name is not known
+  kWaitsToSwap,     // the same; the journal names an install whose segments go there first
+  kSwapping,        // the segments of an install take the place of the old ones
+  kReadingState,    // what the installed records add up to is made anew (partition_state.h)
+  kOpen,
+  kDamaged,  // an entry or the manifest was: nothing more is applied, served or checkpointed
+};
+
+inline std::unexpected<Error> PartitionClosed() {
+  return Fail(ErrorCode::kShutdown, "the partition was closed");
+}
+
+class ReplicaLog {
+ public:
+  ReplicaLog(PartitionEnvironment environment, wal::Manifest manifest,
+             metadata::TopicSettings settings)
+      : environment_(std::move(environment)), manifest_(std::move(manifest)), settings_(settings) {}
+
+  void Bind(raft::Group& group) { group_ = &group; }
+  void SetDirectory(std::string directory) { manifest_.directory = std::move(directory); }
+  void SetSettings(const metadata::TopicSettings& settings);
+  void SetProducerExpiration(std::int64_t ms) { environment_.producer_expiration_ms = ms; }
+  // Makes the local log and the producer state of the manifest. Fails if the latter is unreadable.
+  Status Load();
+  // A snapshot takes the place of the local log, and then that of the manifest.
+  std::unique_ptr<wal::PartitionLog> ReleaseLocal() { return std::move(local_); }
+  void set_manifest(wal::Manifest manifest) { manifest_ = std::move(manifest); }
+  void set_state(ReplicaState state) { state_ = state; }
+  // The callbacks of all parts of the replica watch this lifetime, and its destructor ends it.
+  Lifetime::Watch watch() const { return lifetime_.watch(); }
+  void End() { lifetime_.End(); }
+
+  const PartitionEnvironment& environment() const { return environment_; }
+  const metadata::TopicSettings& settings() const { return settings_; }
+  const wal::Manifest& manifest() const { return manifest_; }
+  wal::LogOptions options() const;
+  raft::Group* group() const { return group_; }
+  GroupId group_id() const { return manifest_.group; }
+  const std::string& directory() const { return manifest_.directory; }
+  ReplicaState state() const { return state_; }
+  bool is_open() const { return state_ == ReplicaState::kOpen; }
+  wal::PartitionLog* local() const { return local_.get(); }
+  // For who compares and repairs it, in this turn. Null: it is not open, or has failed.
+  wal::PartitionLog* open_log() const {
+    return is_open() && local_ && !local_->failure() ? local() : nullptr;
+  }
+  ProducerState& producers() { return producers_; }
+  const ProducerState& producers() const { return producers_; }
+  std::int64_t high_watermark() const {
+    return local_ ? local_->end_offset() : manifest_.end_offset;
+  }
+  // Every transaction that began below it has ended.
+  std::int64_t last_stable_offset() const;
+  std::uint64_t bytes() const;
+  std::size_t segment_count() const { return local_ ? local_->segment_count() : 0; }
+  // Nothing that was applied waits to be written.
+  bool AllInSegments() const { return local_ && local_->pending_bytes() == 0; }
+
+  // Ages chunks that wait to be written, and frees files that were deleted or replaced.
+  void OnTimer(bool leads);
+  // What compaction may and should do now; none where the topic's policy does not have it, or while
+  // a pass is under way.
+  std::optional<wal::CleaningPlan> PlanCompaction() const;
+  struct CompactionBudget {
+    SipSeed seed;
+    std::size_t map_bytes_max = 0;
+    std::uint64_t bytes_per_second = 0;
+  };
+  // One pass, as planned in this turn.
+  void Compact(const CompactionBudget& budget, wal::CleaningPlan plan,
+               Done<wal::CompactionOutcome> done);
+  // The manifest of now, durable in the store on its own account.
+  void MakeManifestDurable(Done<void> done, int tries = kTriesMax);
+  // Its data is damaged beyond repair.
+  void Fence(const Error& damage);
+  // If `error` says that this replica's data is damaged.
+  void RepairOrFence(const Error& error);
+  void OnLogFailure(const Error& error);
+
+ private:
+  static constexpr int kTriesMax = 500;
+
+  void FreeWhatIsDeleted();
+  void NoteReplaced();
+
+  PartitionEnvironment environment_;
+  wal::Manifest manifest_;  // as opened; its identity stays true
+  metadata::TopicSettings settings_;
+  raft::Group* group_ = nullptr;
+  ReplicaState state_ = ReplicaState::kWaitsForFolder;
+  bool noting_replaced_ = false;
+  std::unique_ptr<wal::PartitionLog> local_;  // from kReadingState on
+  ProducerState producers_;                   // with the overlay of the leader, while there is one
+  Lifetime lifetime_;
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,197 @@
+// See snapshot_installer.h.
+#include "broker/partition/snapshot_installer.h"
+
+#include <utility>
+
+#include "base/planted.h"
+#include "raft/core/log_start_bytes.h"
+#include "wal/log/segment/directory.h"
+
+namespace kronika::broker {
+namespace {
+
+class Source final : public raft::InstallSource {
+ public:
+  // `damaged` is told when this replica's own segments turn out to be.
+  Source(raft::LogStart start, std::unique_ptr<wal::InstallReader> reader,
+         std::function<void(const Error&)> damaged)
+      : start_(std::move(start)), reader_(std::move(reader)), damaged_(std::move(damaged)) {}
+  const raft::LogStart& start() const override { return start_; }
+  void Next(std::size_t, Done<Chunk> done) override {
+    reader_->Next(
+        [damaged = damaged_, done = std::move(done)](Result<wal::InstallPiece> piece) mutable {
+          if (!piece) {
+            damaged(piece.error());
+            return done(std::unexpected(piece.error()));
+          }
+          done(Chunk{std::move(piece->header), std::move(piece->payload)});
+        });
+  }
+  void TakeOffer(std::string_view offer) override { reader_->TakeOffer(offer); }
+  std::string WhyFull() const override { return std::string(reader_->why_full()); }
+  std::optional<Rest> Left() const override {
+    const auto left = reader_->Left();
+    return left ? std::optional(Rest{left->bytes, left->grown}) : std::nullopt;
+  }
+
+ private:
+  const raft::LogStart start_;
+  const std::unique_ptr<wal::InstallReader> reader_;
+  const std::function<void(const Error&)> damaged_;
+};
+
+class Sink final : public raft::InstallSink {
+ public:
+  Sink(Index index, std::unique_ptr<wal::InstallWriter> writer,
+       std::shared_ptr<StagedInstalls> staged)
+      : index_(index), writer_(std::move(writer)), staged_(std::move(staged)) {}
+  void Write(raft::InstallSource::Chunk chunk, Done<void> done) override {
+    writer_->Write({std::move(chunk.header), std::move(chunk.payload)}, std::move(done));
+  }
+  std::string Offer() const override { return writer_->offer(); }
+  void Finish(Done<std::string> done) override {
+    writer_->Finish([index = index_, staged = staged_, continues = writer_->continues(),
+                     done = std::move(done)](Result<wal::Manifest> manifest) mutable {
+      if (!manifest) return done(std::unexpected(manifest.error()));
+      staged->SetContinues(continues);
+      staged->Stage(index, *manifest, std::move(done));
+    });
+  }
+
+ private:
+  const Index index_;
+  const std::unique_ptr<wal::InstallWriter> writer_;
+  const std::shared_ptr<StagedInstalls> staged_;
+};
+
+template <class T>
+void FailSoon(Loop& loop, Error error, Done<T> done) {
+  loop.Post([error = std::move(error), done = std::move(done)]() mutable {
+    done(std::unexpected(std::move(error)));
+  });
+}
+
+// The leader asks again, if it still has to.
+class Refusal final : public raft::InstallSink {
+ public:
+  Refusal(Loop& loop, std::string why)
+      : loop_(loop), why_{ErrorCode::kUnavailable, std::move(why)} {}
+  void Write(raft::InstallSource::Chunk, Done<void> done) override {
+    FailSoon(loop_, why_, std::move(done));
+  }
+  void Finish(Done<std::string> done) override { FailSoon(loop_, why_, std::move(done)); }
+
+ private:
+  Loop& loop_;
+  const Error why_;
+};
+
+wal::InstallBase BaseOf(const wal::PartitionLog& log, const raft::LogStart& own,
+                        const raft::LogStart& leader) {
+  return {.own = log.core(),
+          .own_proven = raft::IsProvenPrefix(own, leader),
+          .index = leader.index,
+          .origin = raft::EncodeLogStart(leader),
+          .proves = [leader](std::string_view origin) {
+            const auto earlier = raft::DecodeLogStart(origin);
+            return earlier && raft::IsProvenPrefix(*earlier, leader);
+          }};
+}
+
+}  // namespace
+
+void SnapshotInstaller::SwapBeforeOpening(std::shared_ptr<StagedInstalls> staged) {
+  log_.set_state(ReplicaState::kWaitsToSwap);
+  staged_ = std::move(staged);
+}
+
+void SnapshotInstaller::OpenSource(raft::LogStart start,
+                                   Done<std::unique_ptr<raft::InstallSource>> done) {
+  if (!log_.is_open()) {
+    return FailSoon(log_.environment().loop, {ErrorCode::kUnavailable, "the log is not open yet"},
+                    std::move(done));
+  }
+  wal::CheckpointState state{
+      .applied = start.index, .applied_term = start.term, .producers = log_.producers().Encode()};
+  auto open = [this, owner = log_.watch(), start,
+               done = std::move(done)](Result<wal::Manifest> manifest) mutable {
+    if (owner.ended()) return done(PartitionClosed());
+    if (!manifest) return done(std::unexpected(manifest.error()));
+    auto damaged = [this, owner](const Error& error) {
+      if (!owner.ended()) log_.RepairOrFence(error);
+    };
+    done(std::make_unique<Source>(std::move(start), log_.local()->OpenInstall(std::move(*manifest)),
+                                  damaged));
+  };
+  log_.local()->Checkpoint(std::move(state), std::move(open));
+}
+
+std::unique_ptr<raft::InstallSink> SnapshotInstaller::OpenSink(const raft::LogStart& start) {
+  const PartitionEnvironment& environment = log_.environment();
+  if (!log_.local()) return std::make_unique<Refusal>(environment.loop, "the log is not open yet");
+  const raft::LogStart own = log_.group() ? log_.group()->applied_start() : raft::LogStart{};
+  if (own.index > start.index)
+    return std::make_unique<Refusal>(environment.loop, "the replica has caught up meanwhile");
+  std::optional<wal::InstallBase> base;
+  if (environment.partial_installs()) {
+    base = BaseOf(*log_.local(), own, start);
+    base->users = staging_users_;
+    if (!log_.is_open()) base->own.reset();
+  }
+  auto writer = std::make_unique<wal::InstallWriter>(
+      wal::LogEnvironment{environment.loop, environment.files, environment.open_files,
+                          environment.tail_cache},
+      log_.options(), log_.group_id(), log_.directory(), std::move(base));
+  return std::make_unique<Sink>(start.index, std::move(writer), staged_);
+}
+
+void SnapshotInstaller::Adopt(Index index, std::string_view record,
+                              Done<std::optional<std::int64_t>> done) {
+  auto manifest = staged_->Take(index, AsBytes(record));
+  if (!manifest) return FailSoon(log_.environment().loop, manifest.error(), std::move(done));
+  manifest->generation = log_.manifest().generation;
+  manifest->incarnation = log_.manifest().incarnation;
+  manifest->directory = log_.directory();
+  std::optional<std::int64_t> own_end;
+  if (staged_->continues() && log_.is_open()) own_end = log_.local()->end_offset();
+  log_.set_state(ReplicaState::kSwapping);
+  replaced_ = log_.ReleaseLocal();
+  auto adopt = [this, owner = log_.watch(), manifest = std::move(*manifest), own_end,
+                done = std::move(done)](Status) mutable {
+    if (owner.ended()) return done(PartitionClosed());
+    // What a failed close leaves open belongs to a folder that is about to be removed.
+    replaced_.reset();
+    log_.set_manifest(std::move(manifest));
+    log_.environment().open_files.ForgetFolder(log_.directory());
+    auto swapped = [this, owner, own_end, done = std::move(done)](Status adopted) mutable {
+      if (owner.ended()) return done(PartitionClosed());
+      if (!adopted) return done(std::unexpected(std::move(adopted).error()));
+      if (KRONIKA_PLANTED("staged-manifest-forgotten-early")) {
+        KvBatch batch;
+        staged_->ForgetAll(batch);
+        log_.environment().kv.Apply(std::move(batch), Durability::kSynced, [](Status) {});
+      }
+      done(own_end);
+    };
+    if (KRONIKA_PLANTED("install-not-swapped-in")) return swapped({});
+    SwapFolders(std::move(swapped));
+  };
+  if (!replaced_)
+    return log_.environment().loop.Post([adopt = std::move(adopt)]() mutable { adopt({}); });
+  replaced_->Close(std::move(adopt));
+}
+
+void SnapshotInstaller::SwapFolders(Done<void> done) {
+  const auto in_use = std::make_shared<bool>();
+  swap_in_use_ = in_use;
+  wal::AdoptStaged(
+      log_.environment().files, log_.manifest(),
+      [in_use, done = std::move(done)](Status adopted) mutable { done(std::move(adopted)); });
+}
+
+std::weak_ptr<const void> SnapshotInstaller::FolderInUse() const {
+  if (log_.local()) return log_.local()->InUse();
+  return replaced_ ? replaced_->InUse() : swap_in_use_;
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,49 @@
+// SnapshotInstaller: the snapshots of a partition: a checkpoint of this replica's log as a stream,
+// and a leader's stream as the new log or as the rest of this one.
+//
+// On the worker's loop. It lives until its log has ended.
+// 1. The old log is closed before its folder is touched.
+// 2. A swap that a crash cut short is repeated before the log opens (SAFETY A8).
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "broker/partition/replica_log.h"
+#include "broker/partition/staged_installs.h"
+#include "wal/log/snapshot/install.h"
+
+namespace kronika::broker {
+
+class SnapshotInstaller {
+ public:
+  explicit SnapshotInstaller(ReplicaLog& log)
+      : log_(log),
+        staged_(std::make_shared<StagedInstalls>(log.environment().kv, log.group_id())) {}
+
+  // The journal names an install whose swap the last life may not have reached: opening the log
+  // begins with it.
+  void SwapBeforeOpening(std::shared_ptr<StagedInstalls> staged);
+  // As raft::StateMachine's.
+  void OpenSource(raft::LogStart start, Done<std::unique_ptr<raft::InstallSource>> done);
+  std::unique_ptr<raft::InstallSink> OpenSink(const raft::LogStart& start);
+  // Puts the snapshot that `record` names in place, after which the log has to be loaded again.
+  // Yields the end of the old log, if the snapshot continues that log.
+  void Adopt(Index index, std::string_view record, Done<std::optional<std::int64_t>> done);
+  // Puts the staged segments that the log's manifest describes into its folder.
+  void SwapFolders(Done<void> done);
+  // Expires when nothing is under way in the log's folder any more, after this object's end.
+  std::weak_ptr<const void> FolderInUse() const;
+  const std::shared_ptr<StagedInstalls>& staged() const { return staged_; }
+
+ private:
+  ReplicaLog& log_;
+  std::unique_ptr<wal::PartitionLog> replaced_;  // by an install, while it closes
+  std::shared_ptr<StagedInstalls> staged_;
+  std::shared_ptr<wal::StagingUsers> staging_users_ = std::make_shared<wal::StagingUsers>();
+  std::weak_ptr<const void> swap_in_use_;  // alive while an install's folder is put in place
+};
+
+}  // namespace kronika::broker
