@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "metadata/configs/live_configs.h"
 #include "metadata/image/directory_claim.h"
+#include "metadata/image/format_version.h"
 #include "metadata/image/wish.h"
 #include "wal/log/segment/names.h"
 
@@ -14,9 +16,23 @@ namespace {
 constexpr Duration kTimerPeriod = std::chrono::milliseconds(250);
 constexpr std::size_t kSweepPeriods = 120;  // 30 s
 constexpr std::size_t kSweptMin = 20;
+constexpr Duration kHeardLately = std::chrono::seconds(2);
 
 std::string FolderOf(const metadata::PartitionRef& place) {
   return wal::PartitionDirectory(place.topic->FolderPrefix(), place.partition->number);
+}
+
+// Only a broker that hears the controller, and has applied all that it told, knows what is wanted
+// now.
+std::string WhyMetadataIsOld(raft::GroupManager& groups, BrokerId self) {
+  const raft::Group* metadata = groups.Find(kMetadataGroup);
+  if (!metadata) return "this broker has not joined the cluster yet";
+  const raft::NodeStatus& status = metadata->status();
+  const BrokerId controller = status.leader.broker;
+  const bool heard =
+      controller == self ? status.serving : groups.HeardWithin(controller, kHeardLately);
+  if (!heard) return "no controller is heard, so limits may have changed";
+  return status.applied < status.commit ? "the metadata is not applied to its end" : "";
 }
 
 }  // namespace
@@ -51,39 +67,6 @@ bool Replicas::StopSome() {
   return partitions_.empty();
 }
 
-void Replicas::RemoveAll() {
-  std::vector<GroupId> all;
-  for (const auto& [group, partition] : partitions_) all.push_back(group);
-  for (const GroupId group : all) Remove(group);
-  for (const auto& [group, fenced] : std::map(fenced_)) RemoveFenced(group);
-}
-
-// An install of the metadata may have passed the removal of a replica without its being carried
-// out.
-void Replicas::RemoveUnplaced(const metadata::Image& image) {
-  std::vector<GroupId> gone;
-  std::map<std::string, int> users;
-  awaits_image_ = false;
-  for (const auto& [id, partition] : partitions_) {
-    ++users[partition->directory()];
-    const auto* group = environment_.groups.Find(id);
-    if (!group) continue;
-    if (WasUnplaced(id, group->self(), image)) gone.push_back(id);
-    if (group->self().incarnation.value <= image.applied.value) continue;
-    awaits_image_ = true;
-    // Records that are applied again may make a deleted topic of its name, and delete it again.
-    if (!partition->directory().empty() && !KRONIKA_PLANTED("replay-takes-successors-folder"))
-      folders_.try_emplace(partition->directory(), id);
-  }
-  for (GroupId id : gone) {
-    environment_.log.Info("group {}: its replica here was removed meanwhile", id.value);
-    // Its folder goes, too, unless a successor has the name already.
-    const std::string directory = FindGroup(id)->directory();
-    if (!directory.empty() && users[directory] == 1) folders_.try_emplace(directory, id);
-    Remove(id);
-  }
-}
-
 void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) {
   image_ = image;
   if (!delta.broker_configs.empty()) TakeConfigs(*image);
@@ -102,13 +85,13 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
       Remove(id);  // gone, or replaced by a newer incarnation of this broker
       local = nullptr;
     }
-    if (StaysFenced(id, place, *image)) continue;
+    if (fences_.StaysFenced(id, place, *image, metadata_last_)) continue;
     if (!place || !self.valid() ||
         (!local && !metadata::PlacedIn(*image, self, environment_.directory))) {
       RemoveFenced(id);
       continue;
     }
-    if (!local && (!fenced_.contains(id) || !change.before ||
+    if (!local && (!fences_.contains(id) || !change.before ||
                    change.before.partition->members.ReplicaOf(environment_.self) != self)) {
       const bool fenced = Unfence(id);
       Create(place, self, fenced);
@@ -175,15 +158,14 @@ void Replicas::Place(GroupId group, const metadata::PartitionRef& place) {
   if (partition->directory().empty()) partition->log().SetDirectory(FolderOf(place));
   partition->log().SetSettings(metadata::ResolveSettings(*place.topic, topic_defaults_));
   KeepState(*partition, place);
-  OpenWhenFree(group);
+  if (folders_.Acquire(partition->directory(), group)) partition->OpenLog();
 }
 
-void Replicas::OpenWhenFree(GroupId group) {
-  Replica* partition = FindGroup(group);
-  if (!partition || !partition->waits_for_folder()) return;
-  if (retiring_.contains(partition->directory())) return;
-  auto [owner, free] = folders_.try_emplace(partition->directory(), group);
-  if (free || owner->second == group) partition->OpenLog();
+void Replicas::OnFolderFree(const std::string& folder) {
+  for (const auto& [id, partition] : partitions_) {
+    if (partition->directory() != folder || !partition->waits_for_folder()) continue;
+    if (folders_.Acquire(folder, id)) partition->OpenLog();
+  }
 }
 
 // The metadata record is the wish, the group's own log the fact (SAFETY A13): its leader proposes,
@@ -249,7 +231,7 @@ bool Replicas::CreationsPending() const {
 
 bool Replicas::Expects(GroupId group, Incarnation incarnation) const {
   const auto* members = image_ ? image_->FindMembers(group) : nullptr;
-  if (!members || fenced_.contains(group)) return false;
+  if (!members || fences_.contains(group)) return false;
   // A record that is applied again may have removed it in the last life.
   if (image_->applied < metadata_last_) return false;
   const raft::ReplicaId self = members->ReplicaOf(environment_.self);
@@ -274,8 +256,91 @@ Partition* Replicas::FindIn(const metadata::TopicPtr& topic, std::int32_t partit
   if (!topic || partition < 0 || static_cast<std::size_t>(partition) >= topic->partitions.size())
     return nullptr;
   GroupId group = topic->partitions[static_cast<std::size_t>(partition)]->group;
-  if (fenced_.contains(group)) return &fenced_partition_;
+  if (fences_.contains(group)) return &fenced_partition_;
   return FindGroup(group);
+}
+
+PartitionEnvironment Replicas::MakeEnvironment() {
+  // Damage is found while the partition is at work: it lives on until the turn ends.
+  auto fence_soon = [this](GroupId group, const Error& error) {
+    scope_.Post([this, group, why = error.Describe()] {
+      const raft::Group* replica = environment_.groups.Find(group);
+      if (replica != nullptr) Fence(group, {replica->self().incarnation, why});
+    });
+  };
+  return {environment_.loop,
+          environment_.files,
+          environment_.kv,
+          open_files_,
+          tail_cache_,
+          environment_.groups.leader_states(),
+          environment_.log,
+          counters_,
+          environment_.groups.options().tick,
+          std::move(fence_soon),
+          [this](const Error& error) { environment_.groups.StoreFailed(error); },
+          std::chrono::milliseconds(environment_.settings.replica_lag_max_ms),
+          metadata::SettingsInForce(*image_, environment_.self, environment_.settings)
+              .producer_id_expiration_ms,
+          environment_.disk,
+          [this](BrokerId broker) {
+            return environment_.groups.RoomOf(broker) == raft::DiskRoom::kNearlyFull;
+          },
+          [this](BrokerId broker) { return environment_.groups.EntryBytesMaxOf(broker); },
+          [this] { return image_->format_version >= metadata::kVersionOfPartialInstalls; },
+          environment_.repair};
+}
+
+void Replicas::TakeConfigs(const metadata::Image& image) {
+  const BrokerId self = environment_.self;
+  topic_defaults_ = metadata::TopicDefaultsInForce(image, self, environment_.topic_defaults);
+  const auto settings = metadata::SettingsInForce(image, self, environment_.settings);
+  compactor_->SetSettings(settings);
+  for (auto& [group, partition] : partitions_) {
+    partition->log().SetProducerExpiration(settings.producer_id_expiration_ms);
+    if (const auto place = image.FindGroup(group))
+      partition->log().SetSettings(metadata::ResolveSettings(*place.topic, topic_defaults_));
+  }
+}
+
+// A hidden topic comes back as it was, so nothing of it is compacted or expires meanwhile.
+std::optional<WalkedReplica> Replicas::WalkFrom(GroupId from) const {
+  const auto next = partitions_.lower_bound(from);
+  if (next == partitions_.end()) return std::nullopt;
+  const bool any_hidden = image_ && !image_->hidden_names.empty();
+  const auto place = any_hidden ? image_->FindGroup(next->first) : metadata::PartitionRef{};
+  return WalkedReplica{next->first, place && place.topic->hidden ? nullptr : next->second};
+}
+
+std::unique_ptr<Compactor> Replicas::MakeCompactor() {
+  auto each = [this](GroupId from) {
+    auto next = WalkFrom(from);
+    if (next && fences_.contains(next->group)) next->replica = nullptr;
+    return next;
+  };
+  return std::make_unique<Compactor>(
+      Compactor::Environment{environment_.loop, environment_.log, environment_.rng,
+                             environment_.disk, environment_.settings, std::move(each)});
+}
+
+std::unique_ptr<Retention> Replicas::MakeRetention() {
+  auto clocks_ahead = [this] {
+    std::vector<std::int64_t> out;
+    for (const auto& peer : environment_.groups.Peers()) {
+      if (environment_.groups.HeardWithin(peer.id, kHeardLately))
+        out.push_back(peer.clock_ahead_ms);
+    }
+    return out;
+  };
+  auto allowed = [this] {
+    return image_ && metadata::NeedsFormatVersion(*image_, metadata::kVersionOfLogStarts);
+  };
+  return std::make_unique<Retention>(Retention::Environment{
+      environment_.loop, environment_.log, environment_.settings.retention_check_interval_ms,
+      std::move(allowed),
+      [this] { return WhyMetadataIsOld(environment_.groups, environment_.self); },
+      std::move(clocks_ahead), [this](GroupId from) { return WalkFrom(from); },
+      [this] { return disk_low(); }});
 }
 
 }  // namespace kronika::broker

@@ -9,9 +9,7 @@
 //    it is fenced and never made again (SAFETY A3).
 // 2. Data is removed only on a committed removal that is newer than the replica (A14); what the
 //    image does not know is kept and not served.
-// 3. A folder belongs to one group at a time: a new partition of an old name opens its log when the
-//    old folder is out of the way.
-// 4. Of the lives of a replica that the disk holds traces of, the one with the newest incarnation
+// 3. Of the lives of a replica that the disk holds traces of, the one with the newest incarnation
 //    counts; what the store says of earlier ones came back with a power loss (A4).
 #pragma once
 
@@ -22,13 +20,11 @@
 #include <string>
 #include <vector>
 
-#include "base/disk/kv.h"
 #include "base/scope.h"
-#include "broker/model/store_keys.h"
-#include "broker/partition/disk_reserve.h"
 #include "broker/partition/replica.h"
 #include "broker/replicas/compactor.h"
-#include "broker/replicas/fenced_partition.h"
+#include "broker/replicas/fences.h"
+#include "broker/replicas/folder_table.h"
 #include "broker/replicas/recovery.h"
 #include "broker/replicas/retention.h"
 #include "metadata/configs/broker_configs.h"
@@ -60,6 +56,9 @@ struct ReplicasEnvironment {
   std::function<void(GroupId)> repair = nullptr;  // as PartitionEnvironment's
 };
 
+// What the store held of the partitions' states (partition_state.h), by StateKeyPrefix.
+using StoredStates = std::map<std::string, std::vector<std::pair<std::string, std::string>>>;
+
 class Replicas final : public Partitions, public metadata::Observer {
  public:
   explicit Replicas(ReplicasEnvironment environment);
@@ -90,7 +89,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   // Whether the image places that replica in this directory, and it is not fenced. Until a broker
   // is replaced everywhere, the groups' members are those of its lost directory: they are not here.
   bool Expects(GroupId group, Incarnation incarnation) const;
-  const std::map<GroupId, FencedReplica>& fenced() const { return fenced_; }
+  const std::map<GroupId, FencedReplica>& fenced() const { return fences_.all(); }
   const PartitionCounters& counters() const { return counters_; }
   const CompactionCounters& compaction() const { return compactor_->counters(); }
   const RetentionCounters& retention() const { return retention_->counters(); }
@@ -101,13 +100,12 @@ class Replicas final : public Partitions, public metadata::Observer {
   bool CreationsPending() const;
 
  private:
-  // replicas_recover.cc
   void Restart(Recovery::Restart restart, const metadata::PartitionRef& place);
   void ForgetStaged();
   // `succeeds_fenced`: the records of the fenced replica are still in the journal.
   void Create(const metadata::PartitionRef& place, raft::ReplicaId self, bool succeeds_fenced);
   void Remove(GroupId group);
-  // replicas_remove.cc: what a replica leaves when its group is no more.
+  // What a replica leaves when its group is no more.
   struct Leftovers {
     GroupId group;
     std::string directory = {};  // empty: it has no folder, or another replica has that one
@@ -119,22 +117,13 @@ class Replicas final : public Partitions, public metadata::Observer {
   void RemoveFenced(GroupId group);
   void RemoveFromJournal(Leftovers left);
   void ForgetData(const Leftovers& left);
-  void Retire(const Leftovers& left, Instant latest);
-  // replicas_state.cc
-  void TakeStates(std::vector<std::pair<std::string, std::string>> pairs);
   void ForgetUnknownStates();
   void KeepState(Replica& partition, const metadata::PartitionRef& place);
-  // replicas_fence.cc
   void Fence(GroupId group, const FencedReplica& replica);
-  void ForgetFence(GroupId group);
   // For its successor, which takes its folder. Whether it was fenced.
   bool Unfence(GroupId group);
-  // Whether what is fenced may be what the image names: no news of a later replica.
-  bool StaysFenced(GroupId group, const metadata::PartitionRef& place,
-                   const metadata::Image& image) const;
   // Once, when every record of the last life was applied again.
   void ForgetFencesOfOthers(const metadata::Image& image);
-  void FenceSoon(GroupId group, const Error& error);
   // Its folder may be put back: fenced for this life alone.
   void SetAside(GroupId group);
   // What a replica begins its life here with.
@@ -145,7 +134,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   };
   void Add(Beginning beginning, const metadata::PartitionRef& place);
   void Place(GroupId group, const metadata::PartitionRef& place);
-  void OpenWhenFree(GroupId group);
+  void OnFolderFree(const std::string& folder);
   void LookForFolders(const std::set<std::string>& there);
   void RemoveUnplaced(const metadata::Image& image);
   void PursueWish(const metadata::PartitionRef& place);
@@ -157,11 +146,9 @@ class Replicas final : public Partitions, public metadata::Observer {
   PartitionEnvironment MakeEnvironment();
   // What was set for brokers while the cluster ran counts at once.
   void TakeConfigs(const metadata::Image& image);
-  // replicas_upkeep.cc
   std::unique_ptr<Compactor> MakeCompactor();
   std::unique_ptr<Retention> MakeRetention();
-  std::string WhyMetadataIsOld() const;
-  bool IsHidden(GroupId group) const;
+  std::optional<WalkedReplica> WalkFrom(GroupId from) const;
 
   ReplicasEnvironment environment_;
   wal::TailCache tail_cache_;
@@ -169,15 +156,14 @@ class Replicas final : public Partitions, public metadata::Observer {
                              environment_.segment_descriptors};
   PartitionCounters counters_;
   std::map<GroupId, Replica*> partitions_;  // owned by their groups
-  std::map<GroupId, FencedReplica> fenced_;
+  Fences fences_{environment_.kv, environment_.log, environment_.self, environment_.directory};
   Index metadata_last_;    // as recovered
   bool replayed_ = false;  // up to there
   std::size_t removals_pending_ = 0;
-  // What the store held at the start, by StateKeyPrefix, until its partition is placed.
-  std::map<std::string, std::vector<std::pair<std::string, std::string>>, std::less<>> states_;
+  StoredStates states_;  // from the start until their partitions are placed
   FencedPartition fenced_partition_;
-  std::set<std::string> retiring_;          // folders that their former replica still has to leave
-  std::map<std::string, GroupId> folders_;  // who writes a folder, or is being removed from it
+  FolderTable folders_{environment_.loop, environment_.files, open_files_,
+                       [this](const std::string& folder) { OnFolderFree(folder); }};
   bool awaits_image_ = false;  // some replica was placed by a record that the image has not reached
   metadata::ImagePtr image_;
   metadata::ConfigMap topic_defaults_;  // in force

@@ -51,7 +51,8 @@ kronika_test(unit_broker_replicas LAYER unit
     partition/staged_installs_test.cc replicas/retention_test.cc ${planted}
   DEPS kronika_replicas kronika_group kronika_fake_log_store kronika_raft_fakes kronika_fakes)
 kronika_test(unit_replica_transactions LAYER unit
-  SOURCES partition/replica_transactions_test.cc partition/replica_restore_test.cc partition/replica_log_test.cc ${planted}
+  SOURCES partition/replica_transactions_test.cc partition/replica_restore_test.cc partition/replica_log_test.cc
+    replicas/folders_and_fences_test.cc ${planted}
   DEPS kronika_replicas kronika_fake_log_store kronika_raft_fakes kronika_fakes)
 kronika_test(unit_broker_checkpointer LAYER unit
   SOURCES replicas/checkpointer_test.cc node/stored_state_test.cc ${planted}

@@ -1,0 +1,39 @@
+// See fences.h.
+#include "broker/replicas/fences.h"
+
+#include "base/planted.h"
+#include "metadata/image/directory_claim.h"
+
+namespace kronika::broker {
+
+void Fences::AddAndStore(GroupId group, const FencedReplica& replica) {
+  log_.Error(
+      "group {}: this replica is fenced and answers nothing: {}; it is copied anew once the others "
+      "are a majority without it",
+      group.value, replica.why);
+  fenced_[group] = replica;
+  KvBatch batch;
+  batch.Put(FencedKey(group), EncodeFenced(replica));
+  kv_.Apply(std::move(batch), Durability::kBuffered, [](Status) {});
+}
+
+void Fences::RemoveStored(GroupId group) {
+  KvBatch batch;
+  batch.Delete(FencedKey(group));
+  kv_.Apply(std::move(batch), Durability::kBuffered, [](Status) {});
+}
+
+// A crash may have left the image behind the record that placed the replica, which is then applied
+// again: made once more under its old incarnation it would vote without what it had acknowledged
+// (SAFETY A3). That the partition was deleted is final.
+bool Fences::StaysFenced(GroupId group, const metadata::PartitionRef& place,
+                         const metadata::Image& image, Index metadata_last) const {
+  if (!place || !fenced_.contains(group) || KRONIKA_PLANTED("fenced-replica-founded-again"))
+    return false;
+  const raft::ReplicaId self = place.partition->members.ReplicaOf(self_);
+  const bool same =
+      metadata::PlacedIn(image, self, directory_) && self.incarnation.value <= metadata_last.value;
+  return same || image.applied <= metadata_last;
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,81 @@
+// Fences: the replicas here that may answer nothing any more, because their data is damaged or gone
+// (SAFETY A11), and their records in the Kv store.
+//
+// On the worker's loop. A fenced replica does not vote, acknowledge, lead or serve reads until the
+// controller gives it a new incarnation (replica_repairs.h), which begins with an empty folder.
+#pragma once
+
+#include <map>
+#include <utility>
+
+#include "base/disk/kv.h"
+#include "base/log.h"
+#include "broker/model/store_keys.h"
+#include "broker/partition/partition.h"
+#include "metadata/image/image.h"
+
+namespace kronika::broker {
+
+// What the Kafka handlers see of a fenced replica: it refuses, and says why by its code.
+class FencedPartition final : public Partition {
+ public:
+  PartitionStatus Status() const override { return {}; }
+  std::uint64_t LogBytes() const override { return 0; }
+  std::vector<ActiveProducer> Producers() const override { return {}; }
+  std::vector<BrokerId> LevelReplicas() const override { return {}; }
+  void Append(AppendRequest, AppendDone done) override {
+    done({.error = KafkaError::kNotLeaderOrFollower, .text = "this replica is fenced"});
+  }
+  void ConfirmTransaction(ProducerAndEpoch, const AskCoordinator&, AppendDone done) override {
+    done({.error = KafkaError::kNotLeaderOrFollower});
+  }
+  void AppendMarker(const TransactionMarker&, AppendDone done) override {
+    done({.error = KafkaError::kNotLeaderOrFollower});
+  }
+  void Read(ReadRequest, ReadDone done) override {
+    done({.error = KafkaError::kKafkaStorageError});
+  }
+  void FindOffset(OffsetQuery, OffsetDone done) override {
+    done({.error = KafkaError::kNotLeaderOrFollower});
+  }
+  void DeleteRecords(std::int64_t, AppendDone done) override {
+    done({.error = KafkaError::kNotLeaderOrFollower});
+  }
+  void Restore(const RestoreRequest&, AppendDone done) override {
+    done({.error = KafkaError::kNotLeaderOrFollower});
+  }
+  WaitList& waiters() override { return waiters_; }
+
+ private:
+  WaitList waiters_;
+};
+
+class Fences {
+ public:
+  // `self` and `directory` are this broker's.
+  Fences(Kv& kv, Log& log, BrokerId self, const Uuid& directory)
+      : kv_(kv), log_(log), self_(self), directory_(directory) {}
+
+  const std::map<GroupId, FencedReplica>& all() const { return fenced_; }
+  bool contains(GroupId group) const { return fenced_.contains(group); }
+  // In memory only: the next start decides anew.
+  void Add(GroupId group, FencedReplica replica) { fenced_[group] = std::move(replica); }
+  // Also logs the fence, and keeps it in the store.
+  void AddAndStore(GroupId group, const FencedReplica& replica);
+  // In memory only. Returns whether the replica was fenced.
+  bool Remove(GroupId group) { return fenced_.erase(group) > 0; }
+  void RemoveStored(GroupId group);
+  // Whether what is fenced may be what the image names: no news of a later replica. Records up to
+  // `metadata_last` are applied again after a start.
+  bool StaysFenced(GroupId group, const metadata::PartitionRef& place, const metadata::Image& image,
+                   Index metadata_last) const;
+
+ private:
+  Kv& kv_;
+  Log& log_;
+  const BrokerId self_;
+  const Uuid directory_;
+  std::map<GroupId, FencedReplica> fenced_;
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,244 @@
+// How replicas come back when the broker starts, as recovery.h decides, and how they are fenced or
+// leave it; see replicas.h.
+#include <utility>
+
+#include "base/planted.h"
+#include "broker/replicas/replicas.h"
+#include "wal/log/segment/directory.h"
+
+namespace kronika::broker {
+namespace {
+
+StoredStates ByPrefix(std::vector<std::pair<std::string, std::string>> pairs) {
+  const std::size_t prefix_bytes = StateKeyPrefix(GroupId{}, Incarnation{}).size();
+  StoredStates out;
+  for (auto& [key, value] : pairs) {
+    const std::string prefix = key.substr(0, prefix_bytes);
+    out[prefix].emplace_back(key.substr(prefix.size()), std::move(value));
+  }
+  return out;
+}
+
+}  // namespace
+
+void Replicas::Recover(RecoveredReplicas recovered, const metadata::ImagePtr& image) {
+  image_ = image;
+  TakeConfigs(*image);
+  metadata_last_ = recovered.metadata_last;
+  states_ = ByPrefix(std::move(recovered.states));
+  Recovery recovery = broker::Recover(recovered, *image, environment_.self, environment_.directory);
+  for (const GroupId id : recovery.forget_fences) fences_.RemoveStored(id);
+  for (const auto& [id, folder] : recovery.forget) ForgetData({.group = id, .directory = folder});
+  for (auto& [id, fenced] : recovery.fence) fences_.Add(id, std::move(fenced));
+  for (auto& [id, restart] : recovery.restart) Restart(std::move(restart), image->FindGroup(id));
+  ForgetStaged();
+  ForgetUnknownStates();
+  RemoveUnplaced(*image);
+  for (const auto& [id, self] : recovery.create) {
+    if (!fences_.contains(id)) Create(image->FindGroup(id), self, false);
+  }
+  // Remembered: what showed the damage may be gone at the next start.
+  for (const auto& [id, fenced] : std::map(fences_.all())) Fence(id, fenced);
+  std::set<GroupId> here;
+  for (const auto& [id, partition] : partitions_) here.insert(id);
+  for (const auto& [id, fenced] : fences_.all()) here.insert(id);
+  wal::RemoveLeftovers(environment_.files, std::move(here),
+                       scope_.Guard([this](const Result<std::set<std::string>>& folders) {
+                         if (folders) return LookForFolders(*folders);
+                         environment_.log.Warn("folders put aside stay: {}",
+                                               folders.error().Describe());
+                       }));
+}
+
+// An install that the journal names, and no checkpoint has passed, has its manifest in the store.
+void Replicas::Restart(Recovery::Restart restart, const metadata::PartitionRef& place) {
+  const GroupId id = restart.spec.id;
+  std::shared_ptr<StagedInstalls> staged;
+  if (restart.install) {
+    staged = std::make_shared<StagedInstalls>(environment_.kv, id);
+    auto manifest = staged->Take(restart.install->start.index, AsBytes(restart.install->manifest));
+    if (!manifest) {
+      fences_.Add(id, {restart.spec.self.incarnation, manifest.error().Describe()});
+      return;
+    }
+    manifest->generation = restart.spec.generation;
+    manifest->incarnation = restart.spec.self.incarnation;
+    restart.manifest = std::move(*manifest);
+  }
+  Add({std::move(restart.spec), std::move(restart.manifest), std::move(staged)}, place);
+}
+
+// Staged for installs that a crash ended, or that a checkpoint has passed.
+void Replicas::ForgetStaged() {
+  std::set<std::string> named;
+  for (const auto& [id, partition] : partitions_)
+    named.merge(partition->snapshots().staged()->keys());
+  std::set<GroupId> fenced;
+  for (const auto& [id, replica] : fences_.all()) fenced.insert(id);
+  if (auto status = ForgetUnnamed(environment_.kv, named, fenced); !status)
+    environment_.log.Warn("staged manifests stay: {}", status.error().Describe());
+}
+
+// Of replicas that are no more, or came back as new ones.
+void Replicas::ForgetUnknownStates() {
+  std::set<std::string> known;
+  for (const auto& [id, partition] : partitions_) {
+    if (const auto* group = environment_.groups.Find(id))
+      known.insert(StateKeyPrefix(id, group->self().incarnation));
+  }
+  KvBatch batch;
+  std::erase_if(states_, [&](const auto& state) {
+    if (known.contains(state.first)) return false;
+    for (const auto& [key, value] : state.second) batch.Delete(state.first + key);
+    return true;
+  });
+  if (!batch.empty()) environment_.kv.Apply(std::move(batch), Durability::kBuffered, [](Status) {});
+}
+
+void Replicas::KeepState(Replica& partition, const metadata::PartitionRef& place) {
+  const auto* group = environment_.groups.Find(place.partition->group);
+  if (!group || partition.keeps_state() || !environment_.make_state) return;
+  auto state = environment_.make_state(place);
+  if (!state) return;
+  const std::string prefix = StateKeyPrefix(group->id(), group->self().incarnation);
+  if (auto stored = states_.find(prefix); stored != states_.end()) {
+    for (const auto& [key, value] : stored->second) state->Load(key, value);
+    states_.erase(stored);
+  }
+  partition.KeepState(std::move(state), prefix);
+}
+
+// A folder that was removed while the broker was off would count as a copy until somebody reads it.
+void Replicas::LookForFolders(const std::set<std::string>& there) {
+  for (const auto& [group, partition] : partitions_) {
+    if (partition->LogBytes() == 0 || there.contains(partition->directory())) continue;
+    if (partition->log().AllInSegments()) {
+      SetAside(group);
+      continue;
+    }
+    // What the reading finds fences the replica.
+    partition->Read(
+        {.offset = partition->Status().log_start_offset, .bytes_max = 1, .first_batch_whole = true},
+        [](const ReadResult&) {});
+  }
+}
+
+// Moved by hand, or on a disk that is not mounted. All that it promised is in that folder and in
+// the journal, which keeps it for as long as the group is there.
+void Replicas::SetAside(GroupId group) {
+  raft::Group* replica = environment_.groups.Find(group);
+  const std::string& folder = FindGroup(group)->directory();
+  environment_.log.Error(
+      "group {0}: the folder {1} is gone, and this replica answers nothing: put it back while this "
+      "broker is stopped; else it is copied anew once the others are a majority without it",
+      group.value, folder);
+  fences_.Add(group, {replica->self().incarnation, folder + " is gone"});
+  replica->SetAside();
+}
+
+void Replicas::Fence(GroupId group, const FencedReplica& replica) {
+  fences_.AddAndStore(group, replica);
+  if (Replica* partition = FindGroup(group)) {
+    partition->Close();
+    partitions_.erase(group);
+  }
+  environment_.groups.CloseGroup(group);
+}
+
+// Until then StaysFenced() kept them: also those of replicas that had left this broker, with their
+// data, before it crashed.
+void Replicas::ForgetFencesOfOthers(const metadata::Image& image) {
+  for (const auto& [group, replica] : std::map(fences_.all())) {
+    const auto* members = image.FindMembers(group);
+    const bool here = members && members->ReplicaOf(environment_.self).valid();
+    if (!here && !environment_.groups.Find(group)) RemoveFenced(group);
+  }
+}
+
+bool Replicas::Unfence(GroupId group) {
+  if (!fences_.Remove(group)) return false;
+  ForgetData({.group = group});  // the manifest of the fenced one, if it had a checkpoint
+  return true;
+}
+
+void Replicas::RemoveAll() {
+  std::vector<GroupId> all;
+  for (const auto& [group, partition] : partitions_) all.push_back(group);
+  for (const GroupId group : all) Remove(group);
+  for (const auto& [group, fenced] : std::map(fences_.all())) RemoveFenced(group);
+}
+
+// An install of the metadata may have passed the removal of a replica without its being carried
+// out.
+void Replicas::RemoveUnplaced(const metadata::Image& image) {
+  std::vector<GroupId> gone;
+  std::map<std::string, int> users;
+  awaits_image_ = false;
+  for (const auto& [id, partition] : partitions_) {
+    ++users[partition->directory()];
+    const auto* group = environment_.groups.Find(id);
+    if (!group) continue;
+    if (WasUnplaced(id, group->self(), image)) gone.push_back(id);
+    if (group->self().incarnation.value <= image.applied.value) continue;
+    awaits_image_ = true;
+    // Records that are applied again may make a deleted topic of its name, and delete it again.
+    if (!partition->directory().empty() && !KRONIKA_PLANTED("replay-takes-successors-folder"))
+      folders_.Reserve(partition->directory(), id);
+  }
+  for (GroupId id : gone) {
+    environment_.log.Info("group {}: its replica here was removed meanwhile", id.value);
+    // Its folder goes, too, unless a successor has the name already.
+    const std::string directory = FindGroup(id)->directory();
+    if (!directory.empty() && users[directory] == 1) folders_.Reserve(directory, id);
+    Remove(id);
+  }
+}
+
+void Replicas::Remove(GroupId group) {
+  Replica* partition = FindGroup(group);
+  if (!partition) return;
+  const std::string& folder = partition->directory();
+  Leftovers left{.group = group,
+                 .directory = folders_.Owns(group, folder) ? folder : "",
+                 .staged = partition->snapshots().staged(),
+                 .state_keys = partition->StateKeys(),
+                 .log = partition->snapshots().FolderInUse()};
+  partition->Close();
+  partitions_.erase(group);
+  fences_.Remove(group);  // it was set aside
+  RemoveFromJournal(std::move(left));
+}
+
+// Its entries would stay in the journal for ever, and the next topic of its name would wait for its
+// folder.
+void Replicas::RemoveFenced(GroupId group) {
+  if (KRONIKA_PLANTED("fenced-replica-stays") && Unfence(group)) return;
+  if (!fences_.Remove(group)) return;
+  RemoveFromJournal({.group = group, .directory = folders_.FolderOf(group)});
+}
+
+void Replicas::RemoveFromJournal(Leftovers left) {
+  const GroupId group = left.group;
+  if (!left.directory.empty()) folders_.MarkRetiring(left.directory);
+  ++removals_pending_;
+  environment_.groups.RemoveGroup(group,
+                                  scope_.Guard([this, left = std::move(left)](Status removed) {
+                                    if (!removed) return;  // a failed journal ends the process
+                                    --removals_pending_;
+                                    ForgetData(left);
+                                  }));
+}
+
+// The journal says that the replica is no more: its manifest and its fence go, its folder is
+// renamed, then emptied.
+void Replicas::ForgetData(const Leftovers& left) {
+  KvBatch batch;
+  batch.Delete(PartitionKey(left.group));
+  if (!fences_.contains(left.group)) batch.Delete(FencedKey(left.group));
+  if (left.staged) left.staged->ForgetAll(batch);
+  for (const auto& key : left.state_keys) batch.Delete(key);
+  environment_.kv.Apply(std::move(batch), Durability::kBuffered, [](Status) {});
+  if (!left.directory.empty()) folders_.Retire(left.directory, left.group, left.log);
+}
+
+}  // namespace kronika::broker
