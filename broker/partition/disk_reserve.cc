@@ -13,10 +13,6 @@ constexpr std::uint64_t kMargin = 8;  // a part of the reserve, so that it does 
 
 }  // namespace
 
-void DiskReserve::Start() {
-  Ask();
-}
-
 raft::DiskRoom DiskReserve::room() const {
   if (!space_) return raft::DiskRoom::kUnsaid;
   if (nearly_full_) return raft::DiskRoom::kNearlyFull;

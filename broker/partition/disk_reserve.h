@@ -32,7 +32,7 @@ class DiskReserve {
   DiskReserve(Loop& loop, Files& files, Log& log, std::uint64_t reserve_bytes)
       : loop_(loop), files_(files), log_(log), reserve_bytes_(reserve_bytes) {}
 
-  void Start();
+  void Start() { Ask(); }
   // Told each time how much is free.
   void SetTold(std::function<void(std::uint64_t free_bytes)> told) { told_ = std::move(told); }
   bool low() const { return low_; }

@@ -9,10 +9,10 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "broker/partition/batch_validation.h"
 #include "broker/partition/confirmations.h"
 #include "broker/partition/control_entry.h"
 #include "broker/partition/isr.h"
-#include "broker/partition/restored_batches.h"
 #include "wal/record_builder.h"
 
 namespace kronika::broker {

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "broker/partition/batch_validation.h"
 #include "broker/partition/confirmations.h"
 #include "broker/partition/leader.h"
-#include "broker/partition/produced_batch.h"
 #include "wal/journal/options.h"
 #include "wal/recompress.h"
 

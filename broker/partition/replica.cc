@@ -59,7 +59,7 @@ std::vector<std::string> Replica::StateKeys() const {
 
 void Replica::OpenLog() {
   if (log_.state() != ReplicaState::kWaitsToSwap) {
-    if (LoadLog()) BeginToApply();
+    if (CheckReadable(log_.Load())) BeginToApply();
     return;
   }
   log_.set_state(ReplicaState::kSwapping);
@@ -73,12 +73,6 @@ void Replica::OpenLog() {
   });
 }
 
-bool Replica::LoadLog() {
-  const kronika::Status loaded = log_.Load();
-  if (!loaded) FenceUnreadable(loaded.error());
-  return loaded.has_value();
-}
-
 void Replica::AdoptInstall(raft::LogStart start, std::string record, Done<void> done) {
   auto open = [this, done = std::move(done)](Result<std::optional<std::int64_t>> own_end) mutable {
     if (!own_end) return done(std::unexpected(std::move(own_end).error()));
@@ -89,7 +83,7 @@ void Replica::AdoptInstall(raft::LogStart start, std::string record, Done<void> 
 }
 
 void Replica::OpenInstalled(std::optional<std::int64_t> own_end, Done<void> done) {
-  if (!LoadLog()) return done({});  // an error would stop the whole broker
+  if (!CheckReadable(log_.Load())) return done({});  // an error would stop the whole broker
   if (!kept_state_ || KRONIKA_PLANTED("install-keeps-old-state")) {
     BeginToApply();
     return done({});
@@ -122,14 +116,13 @@ void Replica::ReadStateAgain(std::int64_t offset, Done<void> done) {
   log_.local()->Read(offset, {.bytes_max = kReadBytes}, std::move(apply));
 }
 
-bool Replica::CheckState() {
-  const kronika::Status sound = kept_state_->Soundness();
-  if (!sound) FenceUnreadable(sound.error());
-  return sound.has_value();
+bool Replica::CheckReadable(const kronika::Status& read) {
+  if (!read) FenceUnreadable(read.error());
+  return read.has_value();
 }
 
 void Replica::BeginToApply() {
-  if (kept_state_ && !CheckState()) return;
+  if (kept_state_ && !CheckReadable(kept_state_->Soundness())) return;
   log_.set_state(ReplicaState::kOpen);
   for (const auto& entry : std::exchange(committed_not_open_, {})) Apply(entry);
   if (group()) OnAdvance(group()->status());
@@ -208,7 +201,7 @@ void Replica::ApplyMarker(const raft::Entry& entry, const wal::BatchHeader& head
 
 void Replica::TellApplied(const Slice& batch, const wal::BatchHeader& header) {
   if (kept_state_) kept_state_->Apply(batch, header);
-  if (kept_state_ && !CheckState()) return;
+  if (kept_state_ && !CheckReadable(kept_state_->Soundness())) return;
   if (log_.producers().first_unstable_offset())
     return waiters_.NotifyUnstableAppended(batch.size());
   waiters_.NotifyAppended(batch.size());

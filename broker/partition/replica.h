@@ -90,8 +90,6 @@ class Replica final : public Partition, public raft::StateMachine {
   const std::vector<raft::Entry>& committed_not_open() const { return committed_not_open_; }
 
  private:
-  // False: the manifest's producers are unreadable, and the replica is fenced.
-  bool LoadLog();
   // `done` runs when entries are applied to the log whose segments were installed. The kept state
   // has the records below `own_end` already.
   void OpenInstalled(std::optional<std::int64_t> own_end, Done<void> done);
@@ -109,8 +107,8 @@ class Replica final : public Partition, public raft::StateMachine {
   void ApplyLogStart(const raft::Entry& entry, std::int64_t start);
   void FenceDamaged(const raft::Entry& damaged, const Error& why);
   void FenceUnreadable(const Error& why);
-  // False: the kept state is unreadable, and the replica is fenced.
-  bool CheckState();
+  // False: `read` is an error, and the replica is fenced for it.
+  bool CheckReadable(const kronika::Status& read);
   void PublishLeadership();
   bool leads() const { return leader_ && leader_->Serves(); }
   // As of the last news of the group's status.

@@ -19,7 +19,7 @@ void Waiter::Leave() {
 
 WaitList::~WaitList() {
   if (!empty()) NotifyChanged();
-  DropAll();
+  while (first_ != nullptr) first_->Leave();
 }
 
 void WaitList::Join(Waiter& waiter) {
@@ -59,10 +59,6 @@ void WaitList::NotifyStableMoved() {
 
 void WaitList::NotifyChanged() {
   Wake([](Waiter& waiter) { waiter.OnChanged(); });
-}
-
-void WaitList::DropAll() {
-  while (first_ != nullptr) first_->Leave();
 }
 
 }  // namespace kronika::broker

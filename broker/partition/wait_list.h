@@ -60,7 +60,6 @@ class WaitList {
   friend class Waiter;
   template <class Call>
   void Wake(Call call);
-  void DropAll();
 
   Waiter* first_ = nullptr;
 };

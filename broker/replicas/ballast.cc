@@ -34,13 +34,8 @@ void Ballast::OnFree(std::uint64_t free_bytes) {
 void Ballast::Find() {
   state_ = State::kBusy;
   files_.Open(Path(), {}, lifetime_.Guard([this](Result<std::unique_ptr<File>> file) {
-    const bool whole = file && (*file)->Size() == bytes_;
-    if (whole) {
-      state_ = State::kThere;
-      return;
-    }
-    // None, the rest, or one of another disk_reserve_bytes, whose place it takes.
-    state_ = State::kMissing;
+    // If there is none, the rest, or one of another disk_reserve_bytes, a new one takes its place.
+    state_ = file && (*file)->Size() == bytes_ ? State::kThere : State::kMissing;
   }));
 }
 

@@ -18,20 +18,16 @@ Compactor::Compactor(Environment environment) : environment_(std::move(environme
   LookAfter(std::chrono::milliseconds(environment_.settings.cleaner_backoff_ms));
 }
 
-Compactor::~Compactor() {
-  environment_.loop.Cancel(timer_);
-}
-
 void Compactor::SetSettings(const metadata::BrokerSettings& settings) {
   const bool other_pause = environment_.settings.cleaner_backoff_ms != settings.cleaner_backoff_ms;
   environment_.settings = settings;
   if (!other_pause || counters_.running || search_) return;
-  environment_.loop.Cancel(timer_);
+  scope_.Cancel(timer_);
   LookAfter(std::chrono::milliseconds(settings.cleaner_backoff_ms));
 }
 
 void Compactor::LookAfter(Duration pause) {
-  timer_ = environment_.loop.RunAfter(pause, [this] { Look(); });
+  timer_ = scope_.RunAfter(pause, [this] { Look(); });
 }
 
 void Compactor::Look() {

@@ -41,7 +41,6 @@ class Compactor {
     FirstReplicaFrom first_from;
   };
   explicit Compactor(Environment environment);
-  ~Compactor();
 
   const CompactionCounters& counters() const { return counters_; }
   // From now on, also for a pause that has begun.

@@ -1,9 +1,13 @@
 // See retention.h.
 #include "broker/replicas/retention.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
+#include "base/planted.h"
 #include "base/steps.h"
 
 namespace kronika::broker {
@@ -14,6 +18,26 @@ constexpr std::size_t kToldMax = 20;
 constexpr Duration kInAHurry = std::chrono::seconds(10);
 
 }  // namespace
+
+std::string ClockDoubt::Look(Instant now, std::int64_t wall_ms,
+                             const std::vector<std::int64_t>& ahead_ms) {
+  if (last_) {
+    const auto passed = std::chrono::duration_cast<std::chrono::milliseconds>(now - last_->at);
+    const std::int64_t by_ms = wall_ms - last_->wall_ms - passed.count();
+    if (std::abs(by_ms) > kAgreeMs) jump_ = {now, by_ms};
+  }
+  last_ = {now, wall_ms};
+  if (KRONIKA_PLANTED("any-clock-deletes")) return {};
+  const auto agree = std::ranges::count_if(
+      ahead_ms, [](std::int64_t ahead) { return std::abs(ahead) <= kAgreeMs; });
+  if (2 * (static_cast<std::size_t>(agree) + 1) <= ahead_ms.size() + 1) {
+    return fmt::format(
+        "the clocks of {} of {} other brokers differ from this one's by more than {} s",
+        ahead_ms.size() - static_cast<std::size_t>(agree), ahead_ms.size(), kAgreeMs / 1000);
+  }
+  if (!jump_ || now - jump_->at >= kSettles) return {};
+  return fmt::format("this broker's clock jumped by {} s", jump_->by_ms / 1000);
+}
 
 Retention::Retention(Environment environment) : environment_(std::move(environment)) {
   LookLater();
@@ -75,15 +99,11 @@ void Retention::Expire(Replica& partition) {
   } else {
     check_->untold_bytes += expiry->bytes;
   }
-  Delete(partition, *expiry);
-}
-
-void Retention::Delete(Replica& partition, const wal::Expiry& expiry) {
-  counters_.segments += expiry.segments;
-  counters_.bytes += expiry.bytes;
+  counters_.segments += expiry->segments;
+  counters_.bytes += expiry->bytes;
   // What fails is decided again at the next check, here or by another leader.
-  partition.DeleteRecords(expiry.before, [&log = environment_.log, name = partition.directory()](
-                                             const AppendResult& result) {
+  partition.DeleteRecords(expiry->before, [&log = environment_.log, name = partition.directory()](
+                                              const AppendResult& result) {
     if (result.error == KafkaError::kNone) return;
     log.Debug("{}: retention deleted nothing: {}", name, result.text);
   });

@@ -4,7 +4,7 @@
 // Source: SAFETY C6, C11.
 // 1. Only a leader decides, by moving its log's start; that is an entry as any other, and every
 //    replica frees its files by itself.
-// 2. Nothing is decided while the wall clock is in doubt (clock_doubt.h), or by metadata that may
+// 2. Nothing is decided while the wall clock is in doubt (ClockDoubt), or by metadata that may
 //    be old: somebody may have raised a limit.
 // 3. The log says what goes before it does.
 #pragma once
@@ -12,15 +12,44 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/log.h"
 #include "base/loop.h"
-#include "broker/replicas/clock_doubt.h"
 #include "broker/replicas/log_walk.h"
 
 namespace kronika::broker {
+
+// Whether this broker's wall clock may decide what is old enough to be deleted. A clock that is wrong
+// for a minute would delete for good what nobody wanted to lose; records that stay an hour longer
+// harm nobody.
+// 1. A majority of the clocks that are heard now, this one included, agree with it.
+// 2. For kSettles after it jumped, against the steady clock, it decides nothing, whoever agrees:
+//    brokers of one machine jump together.
+class ClockDoubt {
+ public:
+  static constexpr std::int64_t kAgreeMs = 60'000;
+  static constexpr Duration kSettles = std::chrono::hours(1);
+
+  // To be asked before each decision: a jump is seen between two calls. `ahead_ms`: by how much the
+  // clocks of other brokers are ahead of this one. Empty: there is no doubt; else the reason, for
+  // people.
+  std::string Look(Instant now, std::int64_t wall_ms, const std::vector<std::int64_t>& ahead_ms);
+
+ private:
+  struct Reading {
+    Instant at;
+    std::int64_t wall_ms = 0;
+  };
+  struct Jump {
+    Instant at;
+    std::int64_t by_ms = 0;
+  };
+  std::optional<Reading> last_;
+  std::optional<Jump> jump_;
+};
 
 struct RetentionCounters {
   std::uint64_t segments = 0;  // that leaders here let go
@@ -60,7 +89,6 @@ class Retention {
   // True: the check is over.
   bool Step();
   void Expire(Replica& partition);
-  void Delete(Replica& partition, const wal::Expiry& expiry);
 
   Environment environment_;
   ClockDoubt doubt_;

@@ -1,10 +1,15 @@
-// See produced_batch.h.
-#include "broker/partition/produced_batch.h"
+// See batch_validation.h.
+#include "broker/partition/batch_validation.h"
 
+#include <fmt/core.h>
+
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "base/planted.h"
+#include "wal/marker.h"
 #include "wal/record_reader.h"
 
 namespace kronika::broker {
@@ -56,6 +61,25 @@ wal::RecordRules RulesOf(const metadata::TopicSettings& settings, std::int64_t n
   return out;
 }
 
+Status CheckContent(Bytes batch, const wal::BatchHeader& header) {
+  if (header.control() && !header.transactional())
+    return Fail(ErrorCode::kCorruption, "a control batch is no marker of a transaction");
+  if (header.transactional() && (header.producer_id < 0 || header.producer_epoch < 0))
+    return Fail(ErrorCode::kCorruption, "a transaction has no producer");
+  if (header.control() && !KRONIKA_PLANTED("restored-marker-unchecked"))
+    KRONIKA_TRY(wal::ParseMarker(batch, header));
+  wal::RecordReader reader(batch, header);
+  for (std::int32_t last = -1;;) {
+    const auto record = reader.Next();
+    if (!record) return std::unexpected(record.error());
+    if (*record == nullptr) return {};
+    const std::int32_t delta = (*record)->offset_delta;
+    if (delta <= last || delta > header.last_offset_delta)
+      return Fail(ErrorCode::kCorruption, "the offsets of its records are out of order");
+    last = delta;
+  }
+}
+
 }  // namespace
 
 std::expected<ProducedBatch, AppendResult> CheckProducedBatch(
@@ -86,6 +110,32 @@ std::expected<ProducedBatch, AppendResult> CheckProducedBatch(
   auto out = InvalidBatch(ToKafka(records.verdict), wal::Name(records.verdict));
   for (auto index : records.bad_records)
     out.error().records.push_back({index, std::string(wal::Name(records.verdict))});
+  return out;
+}
+
+std::expected<Slices, AppendResult> CheckRestoredBatches(const RestoreRequest& request,
+                                                         std::size_t bytes_max) {
+  if (request.log_start < 0 || request.log_end < request.log_start)
+    return InvalidBatch(KafkaError::kInvalidRequest, "the log's start and end are impossible");
+  Slices out;
+  std::optional<std::int64_t> next;
+  for (std::size_t at = 0; at < request.batches.size(); at += out.back().size()) {
+    const auto header = wal::ParseCheckedBatch(request.batches.bytes().subspan(at));
+    if (!header) return InvalidBatch(KafkaError::kInvalidRecord, header.error().Describe());
+    const auto refuse = [&](KafkaError error, std::string_view why) {
+      return InvalidBatch(error,
+                          fmt::format("the batch at offset {}: {}", header->base_offset, why));
+    };
+    if (header->base_offset != next.value_or(header->base_offset) ||
+        header->base_offset < request.log_start || header->next_offset() > request.log_end)
+      return refuse(KafkaError::kInvalidRecord, "it is out of its place");
+    if (header->total_bytes > bytes_max)
+      return refuse(KafkaError::kMessageTooLarge, "it is larger than max.message.bytes");
+    out.push_back(request.batches.Sub(at, header->total_bytes));
+    if (const Status sound = CheckContent(out.back().bytes(), *header); !sound)
+      return refuse(KafkaError::kInvalidRecord, sound.error().text);
+    next = header->next_offset();
+  }
   return out;
 }
 

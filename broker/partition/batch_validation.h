@@ -1,5 +1,4 @@
-// Whether a producer's batch may enter a topic's log: its bytes and its records, checked in Kafka's
-// order.
+// Whether a batch may enter a topic's log: its bytes and its records.
 //
 // Pure. One CRC and one pass over the records; nothing is copied. What a producer sent before is
 // producer_state.h's business.
@@ -20,8 +19,14 @@ struct ProducedBatch {
   bool misnumbered = false;  // its records' offset deltas have to be assigned anew, as Kafka does
 };
 
-// `now_ms` is the wall clock that most brokers agree on.
+// Checks in Kafka's order. `now_ms` is the wall clock that most brokers agree on.
 std::expected<ProducedBatch, AppendResult> CheckProducedBatch(
     const AppendRequest& request, const metadata::TopicSettings& settings, std::int64_t now_ms);
+
+// The request's batches, a slice each; or the refusal of all. `bytes_max` is max.message.bytes.
+// They were in a log before, so they may be what no producer sends: markers, and batches that
+// compaction has thinned out or emptied. Every replica can apply, read and compact what passes.
+std::expected<Slices, AppendResult> CheckRestoredBatches(const RestoreRequest& request,
+                                                         std::size_t bytes_max);
 
 }  // namespace kronika::broker
