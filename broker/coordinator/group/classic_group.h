@@ -1,32 +1,21 @@
-// ClassicGroup: what a coordinator knows of a consumer group beside the written records: which
-// members are joining, which wait for assignments, and until when each one has to be heard of.
+// ClassicGroup: the leader's state machine of one group under the classic protocol: which members
+// are joining, which wait for assignments, and until when each one has to be heard of.
 //
 //   Empty ──join──▶ Preparing ──all have joined, or time──▶ Completing ──assignments──▶ Stable
 //     ▲                 ▲  generation + 1 is written           │                          │
 //     └─last one left───┴──── join, leave, expiry ─────────────┴──────────────────────────┘
 //
-// Pure; owned by a Coordinator. Soft state: it is gone with the leadership, and a new leader makes
-// it anew from the applied map, with all session timers started again (safety rule C4).
-// Source: Kafka's classic group protocol.
+// Pure; owned by a Group. Soft state: it is gone with the leadership, and a new leader makes it
+// anew from the applied map, with all session timers started again (safety rule C4).
+// 1. A member whose time is over is removed by a record; then the others have to join again (C4).
+// 2. A generation number is written before any member hears of it, so that none is used twice.
+//
+// Source: Kafka's classic group protocol; KIP-62, KIP-134, KIP-345, KIP-394.
 #pragma once
 
-#include <algorithm>
-#include <deque>
-#include <map>
-#include <memory>
-#include <optional>
-#include <set>
-#include <string>
-#include <variant>
-#include <vector>
-
-#include "broker/coordinator/group/state/calls.h"
-#include "broker/coordinator/group/state/group_options.h"
-#include "broker/coordinator/group/state/stored.h"
+#include "broker/coordinator/group/group_queue.h"
 
 namespace kronika::broker {
-
-class ConsumerGroup;
 
 enum class GroupState : std::uint8_t { kEmpty, kPreparing, kCompleting, kStable };
 // As clients are told.
@@ -41,110 +30,111 @@ struct GroupMember {
   bool synced = false;    // of this generation, or its time to has not begun
   bool written = false;   // part of the group's last record
   bool restored = false;  // known by its record alone: what else it offers is not known
+
+  void Renew(GroupTime now) { session_deadline_ms = now.steady_ms + stored.session_timeout_ms; }
 };
+using ClassicMembers = std::map<std::string, GroupMember, std::less<>>;
 
-// Offsets that the coordinator removes by itself.
-struct ForgetOffsets {
-  std::vector<OffsetKey> keys;
-  bool group_too = false;      // if nothing of it is left then
-  std::set<Uuid> topics = {};  // deleted ones, if the offsets go with their topics
-};
-struct DeleteGroupCall {
-  std::string group;
-};
-
-struct GroupRequest {
-  Ticket ticket = 0;  // 0: nobody waits
-  std::variant<JoinCall, SyncCall, MemberRef, LeaveCall, CommitCall, DeleteOffsetsCall,
-               DeleteGroupCall, ForgetOffsets, ConsumerHeartbeatCall>
-      call;
-};
-
-// A record that is on its way, and what happens when it is applied.
-struct InFlight {
-  enum class Kind : std::uint8_t {
-    kGeneration,  // the next generation, or an empty group
-    kAssignments,
-    kRemoval,      // of members
-    kReplacement,  // of a static member by its successor
-    kOffsets,
-    kDeletion,  // of the group
-    kConsumerStep,
-    kUpgrade,    // to the consumer protocol
-    kDowngrade,  // to the classic protocol
-  };
-  Kind kind = Kind::kOffsets;
-  std::uint64_t proposal = 0;
-  StoredGroup next;                  // not of kOffsets
-  std::vector<GroupAnswer> answers;  // when it is applied
-  std::vector<std::string> removed;  // kRemoval: member ids
-  // kGeneration: who did not join again.
-  std::map<std::string, GroupMember, std::less<>> left_out;
-  std::string replaced, replacement;  // kReplacement: member ids
-  std::optional<JoinCall> join;       // kReplacement; kDowngrade of an empty group
-};
-
-struct ClassicGroup {
-  std::string name;
-  GroupState state = GroupState::kEmpty;
-  std::int32_t generation = 0;
-  std::string protocol_type;
-  std::optional<std::string> protocol;
-  std::optional<std::string> leader;
-  std::map<std::string, GroupMember, std::less<>> members;
-  std::map<std::string, std::string, std::less<>> statics;   // instance → member id
-  std::map<std::string, std::int64_t, std::less<>> pending;  // ids handed out, with their deadlines
-  // Preparing: until when members may join.
-  std::int64_t join_deadline_ms = 0;
-  bool first_delay = false;  // of an empty group: nobody completes it early
-  bool joined_in_delay = false;
-  std::int64_t delay_left_ms = 0;
-  // Completing and Stable: members that did not sync by then are removed.
-  std::int64_t sync_deadline_ms = 0;
-  std::optional<InFlight> in_flight;
-  std::vector<InFlight> beside;  // more commits in flight: each transaction has its own batch
-  std::deque<GroupRequest> waiting;
-  std::int64_t wake_ms = INT64_MAX;  // no deadline lies before it
-  // Set while the group has members under the consumer protocol. Only the name and the four fields
-  // above are in use then.
-  std::shared_ptr<ConsumerGroup> consumer;
-
-  GroupMember* Find(std::string_view member) {
-    const auto found = members.find(member);
-    return found == members.end() ? nullptr : &found->second;
-  }
-  std::size_t JoiningCount() const {
-    return static_cast<std::size_t>(
-        std::ranges::count_if(members, [](const auto& m) { return m.second.joining.has_value(); }));
-  }
-  std::int32_t RebalanceTimeoutMs() const;
-  // Nothing that a record or a new look at the map would not say.
-  bool Idle() const {
-    return state == GroupState::kEmpty && members.empty() && pending.empty() && !in_flight &&
-           waiting.empty() && !consumer;
-  }
-};
-
-// A group as its last record has it, taken over at `now_ms`.
-ClassicGroup FromStored(const std::string& name, const StoredGroup& stored, std::int64_t now_ms);
-
-// Whether a member with these protocols can be in the group.
-bool SupportsProtocols(const ClassicGroup& group, const JoinCall& call);
 // The protocol that most members want most of those that all of them have; there is one.
-std::string SelectProtocol(const ClassicGroup& group);
+std::string SelectProtocol(const ClassicMembers& members);
 // What `member` offers for `protocol`; empty if it does not.
 std::string MetadataFor(const GroupMember& member, std::string_view protocol);
-
-// Whether a member that joins again offers what it offered.
-bool OffersTheSame(const ClassicGroup& group, const GroupMember& member, const JoinCall& call);
-
-// Whether the member may speak for itself: kNone, kUnknownMemberId, kFencedInstanceId.
-KafkaError CheckMember(const ClassicGroup& group, const MemberRef& from);
 
 // Of the groups whose members' metadata are subscriptions.
 inline constexpr std::string_view kConsumerType = "consumer";
 
-// The topics that members of a consumer group subscribe to, sorted; none: they cannot be told.
-std::optional<std::vector<std::string>> SubscribedTopics(const ClassicGroup& group);
+class ClassicGroup {
+ public:
+  // A group as its last record has it, taken over at `now_ms`.
+  ClassicGroup(GroupContext& context, GroupQueue& queue, const StoredGroup& stored,
+               std::int64_t now_ms);
+
+  // Join takes only a call that Admit has let through.
+  KafkaError Admit(const JoinCall& call);
+  void Join(Ticket ticket, JoinCall call, GroupTime now);
+  void Sync(Ticket ticket, const SyncCall& call, GroupTime now);
+  void Heartbeat(Ticket ticket, const MemberRef& from, GroupTime now);
+  void Leave(Ticket ticket, const LeaveCall& call, GroupTime now);
+  // A member's commit also renews its session.
+  KafkaError CheckCommit(const CommitCall& call, GroupTime now);
+
+  // The outcome of any proposal of the group.
+  void OnApplied(InFlight& done, GroupTime now);
+  void OnRefused(const InFlight& refused, KafkaError error, GroupTime now);
+  void OnDeadline(GroupTime now);
+  std::int64_t EarliestDeadline() const;
+  // These answer the members that wait.
+  void FailJoins(KafkaError error);
+  void FailSyncs(KafkaError error);
+
+  GroupState state() const { return state_; }
+  std::int32_t generation() const { return generation_; }
+  const std::string& protocol_type() const { return protocol_type_; }
+  const std::optional<std::string>& protocol() const { return protocol_; }
+  const ClassicMembers& members() const { return members_; }
+  bool has_pending() const { return !pending_.empty(); }
+  bool Empty() const { return state_ == GroupState::kEmpty && members_.empty(); }
+  // Neither the map nor this leader knows anything of the group.
+  bool Absent() const {
+    return members_.empty() && pending_.empty() && !context_.applied.Knows(queue_.name());
+  }
+  // The topics that members of a consumer group subscribe to, sorted; none: they cannot be told.
+  std::optional<std::vector<std::string>> SubscribedTopics() const;
+
+ private:
+  GroupMember* Find(std::string_view member) {
+    const auto found = members_.find(member);
+    return found == members_.end() ? nullptr : &found->second;
+  }
+
+  // classic_join.cc
+  bool Accepts(const JoinCall& call) const;
+  void JoinNew(Ticket ticket, JoinCall& call, GroupTime now);
+  void JoinKnown(Ticket ticket, JoinCall& call, GroupTime now);
+  void AddMember(Ticket ticket, JoinCall& call, GroupTime now);
+  void ReplaceStatic(Ticket ticket, JoinCall& call, GroupTime now);
+  void Replaced(InFlight& done, GroupTime now);
+  JoinAnswer CurrentAnswer(const std::string& id) const;
+  // Begins a rebalance, or goes on with the one that is under way.
+  void Rebalance(GroupTime now);
+  void Prepare(GroupTime now);
+  void MaybeComplete(GroupTime now);
+  void Complete(GroupTime now);
+  void BeginGeneration(InFlight& done, GroupTime now);
+  void OnJoinDeadline(GroupTime now);
+
+  // classic_group.cc
+  std::int32_t RebalanceTimeoutMs() const;
+  // Whether the member may speak for itself: kNone, kUnknownMemberId, kFencedInstanceId.
+  KafkaError CheckMember(const MemberRef& from) const;
+  // Writes `flight.next`.
+  void Propose(InFlight flight);
+  void ProposeAssignments(const SyncCall& call, GroupTime now);
+  void Assigned(InFlight& done, GroupTime now);
+  // Takes members out; `answers` leave when that is written, if it has to be.
+  void Remove(std::vector<std::string> members, std::vector<GroupAnswer> answers, GroupTime now);
+  void Removed(InFlight& done, GroupTime now);
+  void Drop(const std::string& id, KafkaError error);
+  void RemoveExpired(GroupTime now);
+
+  GroupContext& context_;
+  GroupQueue& queue_;
+  GroupState state_;
+  std::int32_t generation_;
+  std::string protocol_type_;
+  std::optional<std::string> protocol_;
+  std::optional<std::string> leader_;
+  ClassicMembers members_;
+  ClassicMembers left_out_;  // of the generation that is in flight: they did not join again
+  std::map<std::string, std::string, std::less<>> statics_;   // instance → member id
+  std::map<std::string, std::int64_t, std::less<>> pending_;  // ids handed out, with deadlines
+  // Preparing: until when members may join.
+  std::int64_t join_deadline_ms_ = 0;
+  bool first_delay_ = false;  // of an empty group: nobody completes it early
+  bool joined_in_delay_ = false;
+  std::int64_t delay_left_ms_ = 0;
+  // Completing and Stable: members that did not sync by then are removed.
+  std::int64_t sync_deadline_ms_ = 0;
+};
 
 }  // namespace kronika::broker

@@ -30,6 +30,17 @@ bool HasAnyOf(const Names& mine, const TopicChanges& changes) {
   });
 }
 
+std::size_t RequestBytes(const GroupRequest& request) {
+  if (const auto* call = std::get_if<ConsumerHeartbeatCall>(&request.call))
+    return RecordBytes(*call);
+  std::size_t out = kRecordOverheadBytes;
+  if (const auto* call = std::get_if<JoinCall>(&request.call)) {
+    // The topics are stored once more beside the metadata.
+    for (const auto& protocol : call->protocols) out += 2 * protocol.metadata.size();
+  }
+  return out;
+}
+
 }  // namespace
 
 ConsumerGroup::ConsumerGroup(ConsumerDraft draft, const GroupOptions& options,
@@ -110,6 +121,42 @@ bool ConsumerGroup::Begin(GroupTime now) {
   for (auto& member : job.assign->members) draft_.SetTarget(member.id, std::move(member.target));
   draft_.SealTargets(now.wall_ms);
   return true;
+}
+
+// Heartbeats also pass the commits of other members; otherwise a queue in which both alternate
+// would cost a batch for each.
+std::vector<GroupAnswer> ConsumerGroup::Serve(std::deque<GroupRequest>& waiting) {
+  using What = decltype(GroupAnswer::what);
+  const Overloaded serve{
+      [&](const ConsumerHeartbeatCall& call) -> What { return Heartbeat(call); },
+      [&](const JoinCall& call) -> What { return Join(call); },
+      [&](const SyncCall& call) -> What { return Sync(call); },
+      [&](const MemberRef& from) -> What { return Heartbeat(from); },
+      [&](const LeaveCall& call) -> What { return Leave(call); },
+      [](const auto&) -> What { return KafkaError::kUnknownServerError; },
+  };
+  std::vector<GroupAnswer> answers;
+  std::vector<GroupRequest> commits, heartbeats;  // left for later
+  std::set<std::string> committers;
+  for (std::size_t bytes = 0; !waiting.empty(); waiting.pop_front()) {
+    GroupRequest& request = waiting.front();
+    const auto* heartbeat = std::get_if<ConsumerHeartbeatCall>(&request.call);
+    if (const auto* commit = std::get_if<CommitCall>(&request.call)) {
+      committers.insert(commit->from.member);
+      commits.push_back(std::move(request));
+    } else if (heartbeat && committers.contains(heartbeat->member)) {
+      heartbeats.push_back(std::move(request));
+    } else {
+      if (!heartbeat && (!request.IsOfMembers() || !commits.empty())) break;
+      bytes += RequestBytes(request);
+      if (bytes > options_.commit_bytes_per_proposal && !answers.empty()) break;
+      answers.push_back({request.ticket, std::visit(serve, std::as_const(request.call))});
+    }
+  }
+  for (auto* left : {&heartbeats, &commits}) {
+    for (; !left->empty(); left->pop_back()) waiting.push_front(std::move(left->back()));
+  }
+  return answers;
 }
 
 std::size_t ConsumerGroup::End() {

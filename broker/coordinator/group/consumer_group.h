@@ -3,9 +3,8 @@
 //   members, subscriptions or topics change ─▶ group epoch + 1 ─▶ job ─▶ targets of that epoch
 //   each member, by its heartbeats:  release ─▶ take the target's epoch ─▶ take what is free
 //
-// Pure; owned by a Coordinator, which drives it in steps: Begin, any number of requests, End. The
-// records of a step are one batch. Its answers leave, and the next step begins, when that is
-// applied.
+// Pure; owned by a Group, which drives it in steps: Begin, any number of requests, End. The records
+// of a step are one batch. Its answers leave, and the next step begins, when that is applied.
 // 1. A member gets a partition only when no other member holds it. A member holds a partition until
 //    it reports that it has released it, leaves or is removed.
 // 2. A heartbeat that is repeated after a lost answer gets that answer again.
@@ -20,7 +19,7 @@
 
 #include "broker/coordinator/group/consumer_draft.h"
 #include "broker/coordinator/group/consumer_jobs.h"
-#include "broker/coordinator/group/state/group_options.h"
+#include "broker/coordinator/group/group_queue.h"
 
 namespace kronika::broker {
 
@@ -40,11 +39,8 @@ class ConsumerGroup {
   // Takes in the result of a job. True if that gave new targets.
   bool Begin(GroupTime now);
   ConsumerHeartbeatAnswer Heartbeat(const ConsumerHeartbeatCall& call);
-  // The requests of classic members. An administrator's LeaveGroup removes any member.
-  JoinAnswer Join(const JoinCall& call);
-  SyncAnswer Sync(const SyncCall& call);
-  KafkaError Heartbeat(const MemberRef& from);
-  ManyAnswer Leave(const LeaveCall& call);
+  // Serves the members' requests at the front of the queue.
+  std::vector<GroupAnswer> Serve(std::deque<GroupRequest>& waiting);
   // Removes members whose time is over, and returns their number; follows changes of topics.
   std::size_t End();
 
@@ -112,7 +108,13 @@ class ConsumerGroup {
   // With `news` the answer has the assignment in any case.
   ConsumerHeartbeatAnswer AnswerTo(const ConsumerHeartbeatCall& call, bool news);
 
-  // consumer_classic.cc
+  // Classic members; none of them leads. A join reports what the member owns and moves it towards
+  // its target, a sync fetches its assignment, and a heartbeat tells it when to join again. Its
+  // generation is its member epoch. An administrator's LeaveGroup removes any member.
+  JoinAnswer Join(const JoinCall& call);
+  SyncAnswer Sync(const SyncCall& call);
+  KafkaError Heartbeat(const MemberRef& from);
+  ManyAnswer Leave(const LeaveCall& call);
   bool SharesProtocol(const JoinCall& call) const;
   KafkaError CheckClassic(const MemberRef& from) const;
   bool CanTakeMore(const std::string& member) const;

@@ -136,26 +136,26 @@ bool Offers(const MemberDetails& member, std::string_view protocol) {
 std::expected<ConsumerDraft, std::string_view> Upgrade(const ClassicGroup& group,
                                                        const GroupOptions& options,
                                                        const metadata::Image& image) {
-  if (group.members.empty()) return ConsumerDraft();
+  if (group.members().empty()) return ConsumerDraft();
   if (!options.consumer_upgrade)
     return std::unexpected("online upgrade is disabled by group.consumer.migration.policy");
-  if (group.protocol_type != kConsumerType)
+  if (group.protocol_type() != kConsumerType)
     return std::unexpected("the group does not use the consumer embedded protocol");
-  if (std::ssize(group.members) > options.consumer_members_max)
+  if (std::ssize(group.members()) > options.consumer_members_max)
     return std::unexpected("the group size exceeds group.consumer.max.size");
-  const std::int32_t epoch = std::max(group.generation, StoredConsumerGroup::kFirstEpoch);
+  const std::int32_t epoch = std::max(group.generation(), StoredConsumerGroup::kFirstEpoch);
   StoredConsumerGroup stored{.head = StoredConsumerGroup::Head{epoch},
                              .target_head = StoredConsumerGroup::TargetHead{epoch}};
   std::set<std::string_view> names;
-  for (const auto& [id, member] : group.members) {
+  for (const auto& [id, member] : group.members()) {
     // A member that waits for its first generation holds nothing, and will join again.
     if (!member.written) continue;
-    const auto added = AddMember(stored, member, group.protocol.value_or(""), image);
+    const auto added = AddMember(stored, member, group.protocol().value_or(""), image);
     if (!added) return std::unexpected(added.error());
     names.insert(stored.Find(id)->topics.begin(), stored.Find(id)->topics.end());
   }
   stored.head->topics_hash = TopicsHash(names, image);
-  const bool complete = group.state == GroupState::kStable && CoversTopics(stored, names, image);
+  const bool complete = group.state() == GroupState::kStable && CoversTopics(stored, names, image);
   ConsumerDraft out(std::move(stored));
   out.TouchAll();
   if (!complete) out.RaiseEpoch();
@@ -163,9 +163,8 @@ std::expected<ConsumerDraft, std::string_view> Upgrade(const ClassicGroup& group
 }
 
 StoredGroup Downgrade(const StoredConsumerGroup& group, const metadata::Image& image) {
-  ClassicGroup voters;
-  for (const auto& [id, member] : group.members)
-    voters.members[id].protocols = member->classic->protocols;
+  ClassicMembers voters;
+  for (const auto& [id, member] : group.members) voters[id].protocols = member->classic->protocols;
   StoredGroup out{.protocol_type = std::string(kConsumerType),
                   .generation = group.target_epoch(),
                   .protocol = SelectProtocol(voters),
@@ -178,7 +177,7 @@ StoredGroup Downgrade(const StoredConsumerGroup& group, const metadata::Image& i
          .client_host = member->client_host,
          .rebalance_timeout_ms = member->rebalance_timeout_ms,
          .session_timeout_ms = member->classic->session_timeout_ms,
-         .subscription = MetadataFor(voters.members[id], *out.protocol),
+         .subscription = MetadataFor(voters[id], *out.protocol),
          .assignment = WriteAssignment(group.ProgressOf(id).assigned, *member, image)});
   }
   return out;

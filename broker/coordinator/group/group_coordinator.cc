@@ -9,6 +9,15 @@
 #include "proto/kafka/wire.h"
 
 namespace kronika::broker {
+namespace {
+
+OffsetsPartition::Ask Submitting(GroupCall call) {
+  return [call = std::move(call)](Coordinator& coordinator, Ticket ticket, GroupTime now) mutable {
+    coordinator.Submit(ticket, std::move(call), now);
+  };
+}
+
+}  // namespace
 
 GroupOptions ToGroupOptions(const metadata::BrokerSettings& settings) {
   constexpr std::int64_t kMinuteMs = 60'000;
@@ -46,14 +55,14 @@ void GroupCoordinator::OnImage(const metadata::Delta& delta) {
   for (OffsetsPartition* partition : Led()) partition->OnImage(changes);
 }
 
-void GroupCoordinator::Call(std::string_view group, OffsetsPartition::Ask ask, GroupDone done) {
-  CoordinatorPartitions::Call(group, std::move(ask), Duration::zero(), std::move(done));
+void GroupCoordinator::Call(std::string_view group, GroupCall call, GroupDone done) {
+  CoordinatorPartitions::Call(group, Submitting(std::move(call)), Duration::zero(),
+                              std::move(done));
 }
 
-void GroupCoordinator::CallInTime(std::string_view group, OffsetsPartition::Ask ask,
-                                  GroupDone done) {
+void GroupCoordinator::CallInTime(std::string_view group, GroupCall call, GroupDone done) {
   const std::chrono::milliseconds limit(environment_.settings.offsets_commit_timeout_ms);
-  CoordinatorPartitions::Call(group, std::move(ask), limit, std::move(done));
+  CoordinatorPartitions::Call(group, Submitting(std::move(call)), limit, std::move(done));
 }
 
 void GroupCoordinator::CommitInTransaction(CommitCall call, TransactionConfirmer& confirmer,
@@ -72,12 +81,7 @@ void GroupCoordinator::CommitInTransaction(CommitCall call, TransactionConfirmer
     if (owner.ended()) refusal = KafkaError::kNotCoordinator;
     if (refusal != KafkaError::kNone) return done({0, refusal});
     const std::string group = call.from.group;
-    CallInTime(
-        group,
-        [call = std::move(call)](Coordinator& coordinator, Ticket ticket, GroupTime now) mutable {
-          coordinator.Commit(ticket, std::move(call), now);
-        },
-        std::move(done));
+    CallInTime(group, std::move(call), std::move(done));
   };
   partition->ConfirmTransaction(confirm.producer, ask, std::move(confirmed));
 }

@@ -120,7 +120,7 @@ void OffsetsPartition::OnImage(const TopicChangesPtr& changes) {
   if (!coordinator()) return;
   Tell([&](Coordinator& machine, GroupTime now) {
     machine.OnImage(context_.image(), changes, now);
-    if (!changes->deleted.empty()) machine.ForgetTopics(changes->deleted, now);
+    if (!changes->deleted.empty()) machine.offsets().ForgetTopics(changes->deleted, now);
   });
 }
 

@@ -56,12 +56,7 @@ void Answer(const Services& services, const RequestContext&, Allowed<OffsetCommi
     AnswerTaken(response, error);
     reply(response);
   };
-  services.groups->CallInTime(
-      request->group_id,
-      [call = std::move(call)](Coordinator& coordinator, Ticket ticket, GroupTime now) mutable {
-        coordinator.Commit(ticket, std::move(call), now);
-      },
-      std::move(done));
+  services.groups->CallInTime(request->group_id, std::move(call), std::move(done));
 }
 
 }  // namespace

@@ -81,13 +81,7 @@ void Answer(const Services& services, const RequestContext& context,
     if (joined.member.empty()) joined.member = member;
     reply(ToResponse(std::move(joined), reply.version()));
   };
-  services.groups->Call(
-      request->group_id,
-      [call = ToCall(services, context, *request)](Coordinator& coordinator, Ticket ticket,
-                                                   GroupTime now) mutable {
-        coordinator.Join(ticket, std::move(call), now);
-      },
-      std::move(done));
+  services.groups->Call(request->group_id, ToCall(services, context, *request), std::move(done));
 }
 
 }  // namespace

@@ -39,12 +39,7 @@ void Answer(const Services& services, const RequestContext& context,
     if (response.error_code != KafkaError::kNone) response.members.clear();
     reply(response);
   };
-  services.groups->Call(
-      request->group_id,
-      [call = std::move(call)](Coordinator& coordinator, Ticket ticket, GroupTime now) mutable {
-        coordinator.Leave(ticket, std::move(call), now);
-      },
-      std::move(done));
+  services.groups->Call(request->group_id, std::move(call), std::move(done));
 }
 
 }  // namespace

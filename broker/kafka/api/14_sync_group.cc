@@ -27,22 +27,18 @@ void Answer(const Services& services, const RequestContext&, Allowed<SyncGroupRe
                 .assignments = {}};
   for (const auto& item : request->assignments)
     call.assignments.emplace_back(item.member_id, item.assignment.text());
-  services.groups->Call(
-      request->group_id,
-      [call = std::move(call)](Coordinator& coordinator, Ticket ticket, GroupTime now) mutable {
-        coordinator.Sync(ticket, std::move(call), now);
-      },
-      [reply = std::move(reply)](GroupAnswer&& answer) mutable {
-        SyncAnswer synced = Unpack<SyncAnswer>(answer);
-        SyncGroupResponse response;
-        response.error_code = synced.error;
-        if (synced.error == KafkaError::kNone) {
-          response.protocol_type = std::move(synced.protocol_type);
-          response.protocol_name = std::move(synced.protocol);
-        }
-        response.assignment = Slice::CopyOf(synced.assignment);
-        reply(response);
-      });
+  services.groups->Call(request->group_id, std::move(call),
+                        [reply = std::move(reply)](GroupAnswer&& answer) mutable {
+                          SyncAnswer synced = Unpack<SyncAnswer>(answer);
+                          SyncGroupResponse response;
+                          response.error_code = synced.error;
+                          if (synced.error == KafkaError::kNone) {
+                            response.protocol_type = std::move(synced.protocol_type);
+                            response.protocol_name = std::move(synced.protocol);
+                          }
+                          response.assignment = Slice::CopyOf(synced.assignment);
+                          reply(response);
+                        });
 }
 
 }  // namespace

@@ -39,10 +39,7 @@ void Answer(const Services& services, const RequestContext&, Allowed<DeleteGroup
     std::string group(request->groups_names[i]);
     call->response.results[i].group_id = group;
     services.groups->CallInTime(
-        request->groups_names[i],
-        [group = std::move(group)](Coordinator& coordinator, Ticket ticket, GroupTime now) {
-          coordinator.DeleteGroup(ticket, group, now);
-        },
+        request->groups_names[i], DeleteGroupCall{std::move(group)},
         [call, i](const GroupAnswer& answer) { call->Set(i, UnpackError(answer)); });
   }
 }

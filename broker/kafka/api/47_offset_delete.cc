@@ -46,12 +46,7 @@ void Answer(const Services& services, const RequestContext&, Allowed<OffsetDelet
     }
     reply(response);
   };
-  services.groups->CallInTime(
-      request->group_id,
-      [call = std::move(call)](Coordinator& coordinator, Ticket ticket, GroupTime now) mutable {
-        coordinator.DeleteOffsets(ticket, std::move(call), now);
-      },
-      std::move(done));
+  services.groups->CallInTime(request->group_id, std::move(call), std::move(done));
 }
 
 }  // namespace

@@ -81,15 +81,10 @@ void Answer(const Services& services, const RequestContext& context,
     return reply(ToResponse({.error = KafkaError::kInvalidRequest,
                              .text = "Ids, names and expressions must be valid UTF-8."}));
   }
-  services.groups->CallInTime(
-      request->group_id,
-      [call = ToCall(services, context, *request)](Coordinator& coordinator, Ticket ticket,
-                                                   GroupTime now) mutable {
-        coordinator.ConsumerHeartbeat(ticket, std::move(call), now);
-      },
-      [reply = std::move(reply)](GroupAnswer&& answer) mutable {
-        reply(ToResponse(Unpack<ConsumerHeartbeatAnswer>(answer)));
-      });
+  services.groups->CallInTime(request->group_id, ToCall(services, context, *request),
+                              [reply = std::move(reply)](GroupAnswer&& answer) mutable {
+                                reply(ToResponse(Unpack<ConsumerHeartbeatAnswer>(answer)));
+                              });
 }
 
 }  // namespace

@@ -10,16 +10,16 @@
 
 namespace kronika::broker {
 
+inline KafkaError UnpackError(const GroupAnswer& answer) {
+  const auto* error = std::get_if<KafkaError>(&answer.what);
+  return error ? *error : KafkaError::kUnknownServerError;
+}
+
 // The coordinator's answer in the API's own words; an error alone is an answer, too.
 template <class T>
 T Unpack(GroupAnswer& answer) {
   if (auto* given = std::get_if<T>(&answer.what)) return std::move(*given);
-  return T{.error = std::get<KafkaError>(answer.what)};
-}
-
-inline KafkaError UnpackError(const GroupAnswer& answer) {
-  const auto* error = std::get_if<KafkaError>(&answer.what);
-  return error ? *error : KafkaError::kUnknownServerError;
+  return T{.error = UnpackError(answer)};
 }
 
 inline std::optional<std::string> Own(const std::optional<std::string_view>& text) {

@@ -17,9 +17,9 @@ namespace {
 
 using kafka::ConsumerGroupDescribeRequest;
 using kafka::ConsumerGroupDescribeResponse;
-using Group = ConsumerGroupDescribeResponse::Group;
+using DescribedPart = ConsumerGroupDescribeResponse::Group;
 
-bool AllowsAssignedTopics(const Access& access, const Group& group) {
+bool AllowsAssignedTopics(const Access& access, const DescribedPart& group) {
   std::set<std::string_view> topics;
   for (const auto& member : group.members) {
     for (const auto* assignment : {&member.assignment, &member.target_assignment}) {
@@ -31,12 +31,12 @@ bool AllowsAssignedTopics(const Access& access, const Group& group) {
   });
 }
 
-void AmendGroup(const Access& access, Group& group) {
+void AmendGroup(const Access& access, DescribedPart& group) {
   if (AllowsAssignedTopics(access, group)) {
     return access.KeepAllowed(group.authorized_operations,
                               {metadata::ResourceType::kGroup, group.group_id});
   }
-  Group refused;
+  DescribedPart refused;
   refused.group_id = std::move(group.group_id);
   refused.error_code = KafkaError::kTopicAuthorizationFailed;
   refused.error_message = "the group reads a topic that the caller may not describe";
@@ -58,7 +58,7 @@ void ApplyRule(Check<ConsumerGroupDescribeRequest>& check) {
   check.DemandOfEach(ConsumerGroupDescribeNeeds::kGroup, &ConsumerGroupDescribeRequest::group_ids,
                      &ConsumerGroupDescribeResponse::groups, std::identity());
   check.Amend([access = check.access()](ConsumerGroupDescribeResponse& response) {
-    for (Group& group : response.groups) AmendGroup(access, group);
+    for (DescribedPart& group : response.groups) AmendGroup(access, group);
   });
 }
 

@@ -105,10 +105,9 @@ void GroupScript::Do(const std::string& command, const std::string& name, const 
   if (command == "sync") return Sync(name, words);
   if (command == "commit") return Commit(name, words);
   if (command == "leave") return Leave(name, words);
-  if (command == "heartbeat")
-    return coordinator_->Heartbeat(++last_ticket_, From(name, words), now_);
-  if (command == "delete") return coordinator_->DeleteGroup(++last_ticket_, name, now_);
-  if (command == "forget-topic") return coordinator_->ForgetTopics({TopicId(name)}, now_);
+  if (command == "heartbeat") return coordinator_->Submit(++last_ticket_, From(name, words), now_);
+  if (command == "delete") return coordinator_->Submit(++last_ticket_, DeleteGroupCall{name}, now_);
+  if (command == "forget-topic") return coordinator_->offsets().ForgetTopics({TopicId(name)}, now_);
   if (command == "wait") return Wait(std::stoll(name));
   if (command == "hold") return void(hold_ = true);
   if (command == "apply") return Apply(name.empty() ? held_.size() : std::stoul(name));
@@ -134,7 +133,7 @@ void GroupScript::Do(const std::string& command, const std::string& name, const 
       const auto item = ParseOffset(text);
       call.partitions.emplace_back(item.topic, item.partition);
     }
-    return coordinator_->DeleteOffsets(++last_ticket_, std::move(call), now_);
+    return coordinator_->Submit(++last_ticket_, std::move(call), now_);
   }
   if (command == "options") {
     const auto number = [&](const char* key, auto& to) {
@@ -180,7 +179,7 @@ void GroupScript::Join(const std::string& group, const Words& words) {
     call.protocols.push_back({text.substr(0, colon), Metadata(text.substr(colon + 1))});
   }
   out_ += fmt::format("#{}\n", last_ticket_ + 1);
-  coordinator_->Join(++last_ticket_, std::move(call), now_);
+  coordinator_->Submit(++last_ticket_, std::move(call), now_);
 }
 
 void GroupScript::Sync(const std::string& group, const Words& words) {
@@ -193,7 +192,7 @@ void GroupScript::Sync(const std::string& group, const Words& words) {
     call.assignments.emplace_back(text.substr(0, colon), text.substr(colon + 1));
   }
   out_ += fmt::format("#{}\n", last_ticket_ + 1);
-  coordinator_->Sync(++last_ticket_, std::move(call), now_);
+  coordinator_->Submit(++last_ticket_, std::move(call), now_);
 }
 
 void GroupScript::Commit(const std::string& group, const Words& words) {
@@ -205,7 +204,7 @@ void GroupScript::Commit(const std::string& group, const Words& words) {
     item.offset.topic = TopicId(Or(words, "id", "1"));
     call.offsets.push_back(std::move(item));
   }
-  coordinator_->Commit(++last_ticket_, std::move(call), now_);
+  coordinator_->Submit(++last_ticket_, std::move(call), now_);
 }
 
 void GroupScript::Leave(const std::string& group, const Words& words) {
@@ -215,7 +214,7 @@ void GroupScript::Leave(const std::string& group, const Words& words) {
     if (call.members.empty()) call.members.push_back({});
     call.members.back().instance = instance;
   }
-  coordinator_->Leave(++last_ticket_, std::move(call), now_);
+  coordinator_->Submit(++last_ticket_, std::move(call), now_);
 }
 
 void GroupScript::Wait(std::int64_t ms) {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -111,6 +112,20 @@ struct DeleteOffsetsCall {
   std::string group;
   std::vector<std::pair<std::string, std::int32_t>> partitions;
 };
+
+struct DeleteGroupCall {
+  std::string group;
+};
+
+// The coordinator's own call: it removes the offsets of deleted topics, or those that have expired.
+struct ForgetOffsetsCall {
+  std::string group;
+  std::set<Uuid> topics;  // empty: what has expired
+};
+
+// A MemberRef alone is a heartbeat of the classic protocol.
+using GroupCall = std::variant<JoinCall, SyncCall, MemberRef, LeaveCall, ConsumerHeartbeatCall,
+                               CommitCall, DeleteOffsetsCall, DeleteGroupCall, ForgetOffsetsCall>;
 
 // Of Leave and DeleteOffsets: one for each that was named, and one for all of them.
 struct ManyAnswer {

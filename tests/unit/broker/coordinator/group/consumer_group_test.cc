@@ -28,11 +28,9 @@ class Consumers : public testing::Test, public GroupRig {
   }
   // Members "0", "1", ... join at once, and all reach their targets.
   void Crowd(int count) {
-    for (int i = 0; i < count; ++i)
-      Send(&Coordinator::ConsumerHeartbeat, Joining(std::to_string(i)));
+    for (int i = 0; i < count; ++i) Send(Joining(std::to_string(i)));
     Finish();
-    for (int i = 0; i < count; ++i)
-      Send(&Coordinator::ConsumerHeartbeat, Joining(std::to_string(i)));
+    for (int i = 0; i < count; ++i) Send(Joining(std::to_string(i)));
     Finish();
   }
   ConsumerHeartbeatCall Steady(const std::string& id) const {
@@ -58,7 +56,7 @@ TEST_F(Consumers, AMemberIsAskedBackSoonUntilTheGroupHasSettled) {
   EXPECT_EQ(steady.interval_ms, 5'000);
   Leave(a);
   EXPECT_EQ(state(), "Empty");
-  EXPECT_EQ(Ask<KafkaError>(&Coordinator::DeleteGroup, std::string("g")), kNone);
+  EXPECT_EQ(Ask<KafkaError>(DeleteGroupCall{"g"}), kNone);
   EXPECT_TRUE(store.empty());
 }
 
@@ -270,7 +268,7 @@ TEST_F(Consumers, APatternMatchesOnlyWhatItsSubscribersMayDescribe) {
   b.next.caller = {"User:bob"};
   Settle({&a});
   EXPECT_EQ(a.assigned.size(), 2u);
-  Send(&Coordinator::ConsumerHeartbeat, b.next);
+  Send(b.next);
   while (!proposals.empty() || !jobs.empty()) {
     proposals.empty() ? RunJob() : Apply();
     EXPECT_FALSE(stored()->TargetOf("b").contains(image.FindTopic("secret")->id));
@@ -287,7 +285,7 @@ TEST_F(Consumers, APatternMatchesOnlyWhatItsSubscribersMayDescribe) {
 
 TEST_F(Consumers, TargetsOfAnOlderEpochAreDropped) {
   for (const Member* member : {&a, &b}) {
-    Send(&Coordinator::ConsumerHeartbeat, member->next);
+    Send(member->next);
     Apply();
   }
   ASSERT_EQ(jobs.size(), 1u);
@@ -300,7 +298,7 @@ TEST_F(Consumers, TargetsOfAnOlderEpochAreDropped) {
 
 TEST_F(Consumers, AReleaseCountsOnlyOnceItIsWritten) {
   BeginHandOver();
-  const Ticket release = Send(&Coordinator::ConsumerHeartbeat, a.next);
+  const Ticket release = Send(a.next);
   EXPECT_FALSE(answers.contains(release));
   Refuse();
   EXPECT_EQ(std::get<KafkaError>(answers.at(release).what), kCoordinatorNotAvailable);
@@ -314,8 +312,8 @@ TEST_F(Consumers, JoinsPassCommitsButNoMemberPassesItsOwn) {
   const std::size_t before = batches;
   Ticket commit = 0;
   for (int i = 0; i < 20; ++i) {
-    Send(&Coordinator::ConsumerHeartbeat, Joining(std::to_string(i)));
-    commit = Send(&Coordinator::Commit, Committing("a", 2, {0}));
+    Send(Joining(std::to_string(i)));
+    commit = Send(Committing("a", 2, {0}));
   }
   Leave(a);
   EXPECT_EQ(std::get<KafkaError>(answers.at(commit).what), kNone);
@@ -347,7 +345,7 @@ TEST_F(Consumers, ASteadyHeartbeatCostsNoMoreInALargeGroup) {
     std::clock_t best = std::numeric_limits<std::clock_t>::max();
     for (int round = 0; round < 10; ++round) {
       const std::clock_t start = std::clock();
-      for (int i = 0; i < 1'000; ++i) coordinator->ConsumerHeartbeat(1, call, now);
+      for (int i = 0; i < 1'000; ++i) coordinator->Submit(1, call, now);
       best = std::min(best, std::clock() - start);
       const GroupOutput output = coordinator->Take();
       EXPECT_EQ(output.answers.size(), 1'000u);

@@ -12,7 +12,7 @@ using enum KafkaError;
 class Migration : public testing::Test, public GroupRig {
  protected:
   JoinAnswer Join(const JoinCall& call) {
-    auto answer = Ask<JoinAnswer>(&Coordinator::Join, call);
+    auto answer = Ask<JoinAnswer>(call);
     if (answer.error == kNone) old = {"g", answer.generation, answer.member, call.instance};
     return answer;
   }
@@ -22,10 +22,9 @@ class Migration : public testing::Test, public GroupRig {
     return Join(call);
   }
   SyncAnswer Sync(const std::string& assignment = "") {
-    return Ask<SyncAnswer>(&Coordinator::Sync,
-                           SyncCall{.from = old, .assignments = {{"old", assignment}}});
+    return Ask<SyncAnswer>(SyncCall{.from = old, .assignments = {{"old", assignment}}});
   }
-  KafkaError Heartbeat() { return Ask<KafkaError>(&Coordinator::Heartbeat, old); }
+  KafkaError Heartbeat() { return Ask<KafkaError>(old); }
   void BeginClassic(const JoinCall& call = ClassicJoining("old"),
                     const std::string& assignment = AssignmentBytes({0, 1, 2, 3}, "echo")) {
     ASSERT_EQ(Join(call).leader, "old");
@@ -46,7 +45,7 @@ class Migration : public testing::Test, public GroupRig {
 
 TEST_F(Migration, AClassicMemberGoesOnThroughBothChanges) {
   BeginClassic();
-  Send(&Coordinator::ConsumerHeartbeat, modern.next);
+  Send(modern.next);
   Apply();
   ASSERT_EQ(stored()->members.size(), 2u) << "after one batch";
   FailOver();
@@ -63,7 +62,7 @@ TEST_F(Migration, AClassicMemberGoesOnThroughBothChanges) {
   EXPECT_EQ(Heartbeat(), kNone);
   EXPECT_EQ(Commit("old", 1, {3}), kIllegalGeneration);
 
-  Send(&Coordinator::ConsumerHeartbeat, {"g", "modern", kLeaveEpoch});
+  Send(ConsumerHeartbeatCall{"g", "modern", kLeaveEpoch});
   Apply();
   EXPECT_EQ(state(), "PreparingRebalance") << "after one batch";
   FailOver();
@@ -77,7 +76,7 @@ TEST_F(Migration, AClassicMemberGoesOnThroughBothChanges) {
 TEST_F(Migration, WhatAMemberOwnsDuringAClassicRebalanceStaysItsOwn) {
   BeginClassic();
   Rejoin({0, 1, 2, 3});
-  const Ticket waiting = Send(&Coordinator::Join, ClassicJoining("newcomer"));
+  const Ticket waiting = Send(ClassicJoining("newcomer"));
   Beat(modern);
   EXPECT_EQ(std::get<JoinAnswer>(answers.at(waiting).what).error, kRebalanceInProgress);
   Beat(modern);
@@ -119,7 +118,7 @@ TEST_F(Migration, AStaticMemberComesBackWithTheOtherProtocol) {
 
 TEST_F(Migration, ARefusedUpgradeLeavesTheClassicGroup) {
   BeginClassic();
-  const Ticket join = Send(&Coordinator::ConsumerHeartbeat, modern.next);
+  const Ticket join = Send(modern.next);
   Refuse(kInvalidCommitOffsetSize);
   EXPECT_TRUE(
       std::get<ConsumerHeartbeatAnswer>(answers.at(join).what).text.contains("max.message.bytes"));
@@ -152,11 +151,10 @@ TEST_F(Migration, OnlyEmptyGroupsChangeWhenItIsDisabled) {
   BeginClassic();
   EXPECT_EQ(Commit("old", 1, {0}), kNone);
   ExpectNoUpgrade("group.consumer.migration.policy");
-  Ask<ManyAnswer>(&Coordinator::Leave, LeaveCall{"g", {{"old"}}});
+  Ask<ManyAnswer>(LeaveCall{"g", {{"old"}}});
   Settle({&modern});
   EXPECT_EQ(Join(ClassicJoining("old")).error, kInconsistentGroupProtocol);
-  const auto removed =
-      Ask<ManyAnswer>(&Coordinator::Leave, LeaveCall{"g", {{"modern"}, {"modern"}}});
+  const auto removed = Ask<ManyAnswer>(LeaveCall{"g", {{"modern"}, {"modern"}}});
   EXPECT_EQ(removed.each, std::vector({kNone, kUnknownMemberId}));
   BeginClassic();
   EXPECT_NE(map.FindOffset({"g", "t", 0}), nullptr);

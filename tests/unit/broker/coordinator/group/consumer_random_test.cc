@@ -108,10 +108,10 @@ class World : public GroupRig {
     const MemberRef& self = last.self;
     if (Fault(0.1)) return;  // it crashes
     if (!last.classic) {
-      Send(&Coordinator::ConsumerHeartbeat,
-           {"g", self.member, self.instance ? kStaticLeaveEpoch : kLeaveEpoch, self.instance});
+      Send(ConsumerHeartbeatCall{"g", self.member, self.instance ? kStaticLeaveEpoch : kLeaveEpoch,
+                                 self.instance});
     } else if (!self.instance) {
-      Send(&Coordinator::Leave, {"g", {{self.member}}});
+      Send(LeaveCall{"g", {{self.member}}});
     }
   }
 
@@ -136,7 +136,7 @@ class World : public GroupRig {
     call.topics = client.by_pattern ? SubscribedNames{} : SubscribedNames{"t"};
     call.pattern = client.by_pattern ? "t+" : "";
     if (rng_.Chance(0.7)) call.owned = Of(client.owned);
-    return Send(&Coordinator::ConsumerHeartbeat, call);
+    return Send(call);
   }
 
   void Receive(Client& client, const ConsumerHeartbeatAnswer& answer) {
@@ -151,9 +151,9 @@ class World : public GroupRig {
   Ticket SendClassic(Client& client) {
     if (client.next == Client::Next::kHeartbeat && client.owned == client.assigned &&
         (stored() || client.partitions_seen == partitions_))
-      return Send(&Coordinator::Heartbeat, client.self);
+      return Send(client.self);
     if (std::exchange(client.next, Client::Next::kJoin) == Client::Next::kSync)
-      return Send(&Coordinator::Sync, Lead(client));
+      return Send(Lead(client));
     client.owned = client.assigned;
     client.partitions_seen = partitions_;
     JoinCall call = ClassicJoining(NewId());
@@ -161,7 +161,7 @@ class World : public GroupRig {
     call.instance = client.self.instance;
     call.id_required = true;
     call.protocols.front().metadata = SubscriptionBytes(client.owned, call.new_member);
-    return Send(&Coordinator::Join, call);
+    return Send(call);
   }
 
   // Round robin, without the partitions that another member still owns.

@@ -106,11 +106,11 @@ CommitCall GroupRig::Committing(const std::string& member, std::int32_t epoch,
 }
 
 ConsumerHeartbeatAnswer GroupRig::Ask(const ConsumerHeartbeatCall& call) {
-  return Ask<ConsumerHeartbeatAnswer>(&Coordinator::ConsumerHeartbeat, call);
+  return Ask<ConsumerHeartbeatAnswer>(call);
 }
 
 KafkaError GroupRig::Commit(const std::string& member, std::int32_t epoch, const Numbers& numbers) {
-  return Ask<KafkaError>(&Coordinator::Commit, Committing(member, epoch, numbers));
+  return Ask<KafkaError>(Committing(member, epoch, numbers));
 }
 
 ConsumerHeartbeatAnswer GroupRig::Beat(Member& member) {

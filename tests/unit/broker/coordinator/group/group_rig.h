@@ -45,16 +45,15 @@ class GroupRig {
   const StoredConsumerGroup* stored() const { return map.consumers().Find("g"); }
   std::string_view state() const { return coordinator->Describe("g").value().state_name(); }
 
-  template <class Call>
-  Ticket Send(void (Coordinator::*method)(Ticket, Call, GroupTime), Call call) {
-    ((*coordinator).*method)(++last_ticket_, std::move(call), now);
+  Ticket Send(GroupCall call) {
+    coordinator->Submit(++last_ticket_, std::move(call), now);
     Collect();
     return last_ticket_;
   }
   // Sends, finishes everything and returns the answer.
-  template <class Answer, class Call>
-  Answer Ask(void (Coordinator::*method)(Ticket, Call, GroupTime), Call call) {
-    const Ticket ticket = Send(method, std::move(call));
+  template <class Answer>
+  Answer Ask(GroupCall call) {
+    const Ticket ticket = Send(std::move(call));
     Finish();
     return std::get<Answer>(answers.at(ticket).what);
   }

@@ -44,7 +44,8 @@ TEST_F(OffsetSweeps, TopicsThatAreDeletedDuringASweepAreForgottenByAllGroups) {
     for (const std::uint8_t topic : {1, 2, 3, 4})
       Store({std::to_string(i), std::to_string(topic), 0}, topic);
   }
-  for (const std::uint8_t topic : {1, 2, 3}) coordinator->ForgetTopics({Uuid{{topic}}}, now);
+  for (const std::uint8_t topic : {1, 2, 3})
+    coordinator->offsets().ForgetTopics({Uuid{{topic}}}, now);
   Pass(0);
   EXPECT_LT(proposals.size(), kGroups / 2);
   PassSteps();

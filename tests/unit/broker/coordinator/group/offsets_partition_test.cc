@@ -50,7 +50,7 @@ class OffsetsPartitionTest : public ReplicaTest {
     auto out = std::make_shared<std::optional<KafkaError>>();
     offsets_->Call(
         [call = std::move(call)](Coordinator& coordinator, Ticket ticket, GroupTime now) mutable {
-          coordinator.Commit(ticket, std::move(call), now);
+          coordinator.Submit(ticket, std::move(call), now);
         },
         Duration::zero(), [out](GroupAnswer answer) { *out = std::get<KafkaError>(answer.what); });
     scheduler_.RunFor(milliseconds(1));
@@ -67,7 +67,7 @@ class OffsetsPartitionTest : public ReplicaTest {
                   .protocol_type = "consumer",
                   .protocols = {{"range", ""}}};
     offsets_->Call([&](Coordinator& coordinator, Ticket ticket,
-                       GroupTime now) { coordinator.Join(ticket, std::move(call), now); },
+                       GroupTime now) { coordinator.Submit(ticket, std::move(call), now); },
                    Duration::zero(),
                    [&](GroupAnswer answer) { error = std::get<JoinAnswer>(answer.what).error; });
     scheduler_.RunFor(seconds(4));  // the first join waits for company

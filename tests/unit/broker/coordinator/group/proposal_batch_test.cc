@@ -28,7 +28,7 @@ TEST(ProposalBatch, CommitsThatWaitTogetherDoNotOutgrowIt) {
   rig.proposals_max = 10;
   CommitCall call = rig.Committing("", -1, {0, 1, 2, 3});
   for (auto& item : call.offsets) item.offset.metadata.assign(4000, 'm');
-  for (int i = 0; i < 100; ++i) rig.Send(&Coordinator::Commit, call);
+  for (int i = 0; i < 100; ++i) rig.Send(call);
   while (!rig.proposals.empty()) {
     const Slice batch = ProposalBatch(rig.proposals.front(), 1);
     EXPECT_EQ(wal::ParseBatchHeader(batch.bytes()).value().codec(), wal::Codec::kNone);

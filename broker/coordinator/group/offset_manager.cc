@@ -1,10 +1,10 @@
-// Committed offsets: storing, removing, expiring; and the end of groups.
+#include "broker/coordinator/group/offset_manager.h"
+
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
 #include "base/planted.h"
-#include "broker/coordinator/group/coordinator.h"
 
 namespace kronika::broker {
 namespace {
@@ -51,74 +51,53 @@ std::vector<OffsetKey> KeysWhere(const GroupMap& map, const std::string& group, 
   return out;
 }
 
-ForgetOffsets FindOfTopics(const GroupMap& map, const std::string& group,
-                           const std::set<Uuid>& topics) {
-  const auto is_of_them = [&](const StoredOffset& offset) { return topics.contains(offset.topic); };
-  return {.keys = KeysWhere(map, group, is_of_them)};
-}
-
-// Tombstones for at most `offsets_max` offsets. The group's own follow only the last of them.
-std::vector<GroupRecord> ToTombstones(const GroupMap& map, const std::string& group,
-                                      const ForgetOffsets& forget, std::size_t offsets_max) {
-  std::vector<GroupRecord> out;
-  for (const OffsetKey& key : forget.keys) {
-    if (out.size() == offsets_max) return out;
-    out.push_back({EncodeKey(key), std::nullopt});
-  }
-  if (!forget.group_too) return out;
-  if (map.FindGroup(group)) out.push_back({EncodeKey(GroupKey{group}), std::nullopt});
-  if (const auto* consumers = map.consumers().Find(group))
-    std::ranges::move(Tombstones(group, *consumers), std::back_inserter(out));
-  return out;
-}
-
 }  // namespace
 
-KafkaError Coordinator::CheckCommit(ClassicGroup& group, const CommitCall& call,
-                                    GroupTime now) const {
-  if (const auto* consumers = applied_.consumers().Find(group.name))
-    return CheckConsumerCommit(*consumers, call);
-  const MemberRef& from = call.from;
-  const bool outside = from.member.empty() && !from.instance;
-  if (Absent(group)) return from.generation < 0 ? KafkaError::kNone : KafkaError::kGroupIdNotFound;
-  // A consumer that assigns partitions by hand may send an instance id all the same.
-  if (from.generation < 0 && group.members.empty()) return KafkaError::kNone;
-  // Producers before KIP-447 do not say for which member they commit.
-  if (from.generation < 0 && outside)
-    return call.transaction ? KafkaError::kNone : KafkaError::kUnknownMemberId;
-  if (const KafkaError error = CheckMember(group, from); error != KafkaError::kNone) return error;
-  if (from.generation != group.generation) return KafkaError::kIllegalGeneration;
-  // A producer does not understand the next error, and its commit is no sign of the member's life.
-  if (call.transaction) return KafkaError::kNone;
-  if (group.state == GroupState::kCompleting) return KafkaError::kRebalanceInProgress;
-  GroupMember& member = *group.Find(from.member);
-  member.session_deadline_ms = now.steady_ms + member.stored.session_timeout_ms;
-  return KafkaError::kNone;
+OffsetManager::OffsetManager(GroupContext& context, Groups& groups, GroupTime now)
+    : applied_(context.applied),
+      options_(context.options),
+      counters_(context.counters),
+      groups_(groups),
+      next_expiry_ms_(now.steady_ms + options_.offsets_check_interval_ms) {}
+
+// As many offsets as one proposal may remove. The group's own records follow only the last of them.
+std::vector<GroupRecord> OffsetManager::ToTombstones(const std::string& name,
+                                                     const Removal& removal) const {
+  std::vector<GroupRecord> out;
+  for (const OffsetKey& key : removal.keys) {
+    if (out.size() == options_.removals_per_proposal) return out;
+    out.push_back({EncodeKey(key), std::nullopt});
+  }
+  if (!removal.group_too) return out;
+  if (applied_.FindGroup(name)) out.push_back({EncodeKey(GroupKey{name}), std::nullopt});
+  if (const auto* consumers = applied_.consumers().Find(name))
+    std::ranges::move(Tombstones(name, *consumers), std::back_inserter(out));
+  return out;
 }
 
 // A batch has one producer, so a new one begins wherever the transaction changes. All are proposed
 // at once: the producers of a group do not wait for each other's syncs.
-void Coordinator::HandleCommits(ClassicGroup& group, std::vector<GroupRequest> requests,
-                                GroupTime now) {
-  InFlight flight{.kind = InFlight::Kind::kOffsets, .next = {}, .answers = {}};
+void OffsetManager::Commit(GroupQueue& queue, ClassicGroup* classic, Commits commits,
+                           GroupTime now) {
+  const auto* consumers = applied_.consumers().Find(queue.name());
+  InFlight flight;
   std::vector<GroupRecord> records;
   std::optional<ProducerAndEpoch> transaction;
   std::size_t batch_bytes = 0;
   const auto propose = [&] {
     if (records.empty()) return;
     batch_bytes = 0;
-    Propose(group, std::exchange(flight, {.kind = InFlight::Kind::kOffsets}),
-            std::exchange(records, {}));
-    output_.proposals.back().transaction = transaction;
+    queue.Propose(std::exchange(flight, {}), std::exchange(records, {}), transaction);
   };
-  for (auto& request : requests) {
-    CommitCall& call = std::get<CommitCall>(request.call);
-    const KafkaError error = CheckCommit(group, call, now);
+  for (auto& [ticket, call] : commits) {
+    const KafkaError error = consumers ? CheckConsumerCommit(*consumers, call)
+                             : classic ? classic->CheckCommit(call, now)
+                                       : KafkaError::kGroupIdNotFound;
     if (error != KafkaError::kNone || call.offsets.empty()) {
-      Answer({request.ticket, error});
+      queue.Answer({ticket, error});
       continue;
     }
-    const std::size_t bytes = CommitBytes(group.name, call);
+    const std::size_t bytes = CommitBytes(queue.name(), call);
     if (call.transaction != transaction || batch_bytes + bytes > kSharedBatchBytesMax) propose();
     batch_bytes += bytes;
     transaction = call.transaction;
@@ -126,71 +105,65 @@ void Coordinator::HandleCommits(ClassicGroup& group, std::vector<GroupRequest> r
     for (auto& item : call.offsets) {
       item.offset.commit_timestamp_ms = now.wall_ms;
       item.offset.expire_timestamp_ms = ExpireTimestamp(call, now);
-      records.push_back(
-          {EncodeKey(OffsetKey{group.name, item.topic, item.partition}), EncodeValue(item.offset)});
+      records.push_back({EncodeKey(OffsetKey{queue.name(), item.topic, item.partition}),
+                         EncodeValue(item.offset)});
     }
     if (KRONIKA_PLANTED("commit-answered-before-durable")) {
-      Answer({request.ticket, KafkaError::kNone, true});
+      queue.Answer({ticket, KafkaError::kNone, true});
     } else {
-      flight.answers.push_back({request.ticket, KafkaError::kNone});
+      flight.answers.push_back({ticket, KafkaError::kNone});
     }
   }
   propose();
 }
 
-void Coordinator::HandleDeleteOffsets(ClassicGroup& group, Ticket ticket,
-                                      const DeleteOffsetsCall& call) {
+void OffsetManager::DeleteOffsets(GroupQueue& queue, const ClassicGroup* classic, Ticket ticket,
+                                  const DeleteOffsetsCall& call) {
   ManyAnswer out;
   std::optional<std::vector<std::string>> subscribed = std::vector<std::string>{};
-  if (Absent(group)) {
+  if (classic && classic->Absent()) {
     out.error = KafkaError::kGroupIdNotFound;
-  } else if (const auto* consumers = applied_.consumers().Find(group.name)) {
+  } else if (const auto* consumers = applied_.consumers().Find(queue.name())) {
     subscribed = SubscribedTopics(*consumers);
-  } else if (!group.members.empty()) {
-    subscribed = SubscribedTopics(group);
-    if (group.protocol_type != kConsumerType) out.error = KafkaError::kNonEmptyGroup;
+  } else if (classic && !classic->members().empty()) {
+    subscribed = classic->SubscribedTopics();
+    if (classic->protocol_type() != kConsumerType) out.error = KafkaError::kNonEmptyGroup;
   }
-  if (out.error != KafkaError::kNone) return Answer({ticket, std::move(out)});
-  InFlight flight{.kind = InFlight::Kind::kOffsets, .next = {}, .answers = {}};
+  if (out.error != KafkaError::kNone) return queue.Answer({ticket, std::move(out)});
+  InFlight flight;
   std::vector<GroupRecord> records;
   for (const auto& [topic, partition] : call.partitions) {
     // Consumers whose subscriptions cannot be read may use any topic.
     const bool in_use = !subscribed || std::ranges::binary_search(*subscribed, topic);
     out.each.push_back(in_use ? KafkaError::kGroupSubscribedToTopic : KafkaError::kNone);
-    const OffsetKey key{group.name, topic, partition};
+    const OffsetKey key{queue.name(), topic, partition};
     const bool exists = applied_.FindOffset(key) || applied_.pending().Has(key);
     if (!in_use && exists) records.push_back({EncodeKey(key), std::nullopt});
   }
-  if (records.empty()) return Answer({ticket, std::move(out)});
+  if (records.empty()) return queue.Answer({ticket, std::move(out)});
   flight.answers.push_back({ticket, std::move(out)});
-  Propose(group, std::move(flight), std::move(records));
+  queue.Propose(std::move(flight), std::move(records));
 }
 
-void Coordinator::HandleDeleteGroup(ClassicGroup& group, Ticket ticket) {
-  if (Absent(group)) return Answer({ticket, KafkaError::kGroupIdNotFound});
-  const auto* consumers = applied_.consumers().Find(group.name);
-  if (group.state != GroupState::kEmpty || !group.members.empty() ||
-      (consumers && !consumers->members.empty()))
-    return Answer({ticket, KafkaError::kNonEmptyGroup});
-  std::vector<GroupAnswer> answers;
-  answers.push_back({ticket, KafkaError::kNone});
-  GoOnDeleting(group, std::move(answers));
+void OffsetManager::DeleteGroup(GroupQueue& queue, const ClassicGroup* classic, Ticket ticket) {
+  if (classic && classic->Absent()) return queue.Answer({ticket, KafkaError::kGroupIdNotFound});
+  const auto* consumers = applied_.consumers().Find(queue.name());
+  if ((classic && !classic->Empty()) || (consumers && !consumers->members.empty()))
+    return queue.Answer({ticket, KafkaError::kNonEmptyGroup});
+  GoOnDeleting(queue, {GroupAnswer{ticket, KafkaError::kNone}});
 }
 
 // Offsets first, by parts that fit into one batch each; then the group itself.
-void Coordinator::GoOnDeleting(ClassicGroup& group, std::vector<GroupAnswer> answers) {
-  InFlight flight{.kind = InFlight::Kind::kDeletion, .next = {}, .answers = std::move(answers)};
-  const ForgetOffsets all{.keys = KeysWhere(applied_, group.name, [](const auto&) { return true; }),
-                          .group_too = true};
-  auto records = ToTombstones(applied_, group.name, all, options_.removals_per_proposal);
-  if (records.empty()) {  // it was only ever in this leader's memory
-    for (auto& answer : flight.answers) Answer(std::move(answer));
-    return;
-  }
-  Propose(group, std::move(flight), std::move(records));
+void OffsetManager::GoOnDeleting(GroupQueue& queue, std::vector<GroupAnswer> answers) {
+  InFlight flight{.kind = InFlight::Kind::kDeletion, .answers = std::move(answers)};
+  const Removal all{.keys = KeysWhere(applied_, queue.name(), [](const auto&) { return true; }),
+                    .group_too = true};
+  auto records = ToTombstones(queue.name(), all);
+  if (records.empty()) return queue.AnswerAll(flight);  // it was only in this leader's memory
+  queue.Propose(std::move(flight), std::move(records));
 }
 
-void Coordinator::ForgetTopics(const std::set<Uuid>& topics, GroupTime now) {
+void OffsetManager::ForgetTopics(const std::set<Uuid>& topics, GroupTime now) {
   if (KRONIKA_PLANTED("offsets-kept-by-name")) return;
   // One that has not begun can take them along, which bounds the sweeps that wait.
   if (sweeps_.size() > 1 && !sweeps_.back().topics.empty()) {
@@ -202,25 +175,27 @@ void Coordinator::ForgetTopics(const std::set<Uuid>& topics, GroupTime now) {
 
 // The offsets are looked for again, because the call may have waited behind commits. What does not
 // fit into one batch expires later.
-void Coordinator::HandleForget(ClassicGroup& group, const ForgetOffsets& call, GroupTime now) {
-  const ForgetOffsets found = call.topics.empty() ? FindExpired(group.name, now)
-                                                  : FindOfTopics(applied_, group.name, call.topics);
-  auto records = ToTombstones(applied_, group.name, found, options_.removals_per_proposal);
+void OffsetManager::Forget(GroupQueue& queue, const ForgetOffsetsCall& call, GroupTime now) {
+  const Removal found = Find(call.group, call.topics, now);
+  auto records = ToTombstones(call.group, found);
   counters_.expired_offsets += std::min(found.keys.size(), options_.removals_per_proposal);
-  if (!records.empty()) Propose(group, {.kind = InFlight::Kind::kOffsets}, std::move(records));
+  if (!records.empty()) queue.Propose({}, std::move(records));
 }
 
-void Coordinator::ExpireOffsets(GroupTime now) {
+void OffsetManager::Tick(GroupTime now) {
+  if (!sweeps_.empty() && now.steady_ms >= next_sweep_ms_) StepSweep(now);
+  if (now.steady_ms < next_expiry_ms_) return;
+  next_expiry_ms_ = now.steady_ms + options_.offsets_check_interval_ms;
   const auto expires = [](const Sweep& sweep) { return sweep.topics.empty(); };
   if (std::ranges::none_of(sweeps_, expires)) StartSweep({}, now);
 }
 
-void Coordinator::StartSweep(std::set<Uuid> topics, GroupTime now) {
+void OffsetManager::StartSweep(std::set<Uuid> topics, GroupTime now) {
   sweeps_.push_back({.topics = std::move(topics)});
   if (sweeps_.size() == 1) StepSweep(now);
 }
 
-void Coordinator::StepSweep(GroupTime now) {
+void OffsetManager::StepSweep(GroupTime now) {
   next_sweep_ms_ = now.steady_ms + 1;
   Sweep& sweep = sweeps_.front();
   for (std::size_t looked_at = 0; looked_at < options_.offsets_per_step;) {
@@ -228,20 +203,26 @@ void Coordinator::StepSweep(GroupTime now) {
     if (!name) return sweeps_.pop_front();
     sweep.from = NameAfter(*name);
     looked_at += kGroupAsOffsets + applied_.CountOffsets(*name);
-    const ForgetOffsets found = sweep.topics.empty() ? FindExpired(*name, now)
-                                                     : FindOfTopics(applied_, *name, sweep.topics);
+    const Removal found = Find(*name, sweep.topics, now);
     if (found.keys.empty() && !found.group_too) continue;
     looked_at += kProposalAsOffsets;
-    Submit(*name, {0, ForgetOffsets{.topics = sweep.topics}}, now);
+    groups_.Submit(0, ForgetOffsetsCall{*name, sweep.topics}, now);
   }
+}
+
+OffsetManager::Removal OffsetManager::Find(const std::string& name, const std::set<Uuid>& topics,
+                                           GroupTime now) const {
+  if (topics.empty()) return FindExpired(name, now);
+  const auto is_of_them = [&](const StoredOffset& offset) { return topics.contains(offset.topic); };
+  return {.keys = KeysWhere(applied_, name, is_of_them)};
 }
 
 // Kafka's rules (KIP-211): of an empty group some time after its last member went, of a group that
 // never had members some time after the commit, and of a consumer group what it does not subscribe
 // to. A commit in an old version may name the time itself. Under the consumer protocol the time
 // always counts from the commit. An offset that a transaction is about to replace stays.
-ForgetOffsets Coordinator::FindExpired(const std::string& name, GroupTime now) const {
-  ForgetOffsets out;
+OffsetManager::Removal OffsetManager::FindExpired(const std::string& name, GroupTime now) const {
+  Removal out;
   const StoredGroup* stored = applied_.FindGroup(name);
   const auto* consumers = applied_.consumers().Find(name);
   const bool has_members =
@@ -249,11 +230,10 @@ ForgetOffsets Coordinator::FindExpired(const std::string& name, GroupTime now) c
   std::optional<std::vector<std::string>> subscribed = std::vector<std::string>{};
   if (consumers) {
     subscribed = SubscribedTopics(*consumers);
-  } else if (const auto soft = groups_.find(name); soft != groups_.end()) {
-    const ClassicGroup& group = soft->second;
-    const bool unused = group.state == GroupState::kEmpty && group.pending.empty();
-    if (has_members ? group.state != GroupState::kStable : !unused) return out;
-    if (has_members) subscribed = SubscribedTopics(group);
+  } else if (const ClassicGroup* classic = groups_.FindClassic(name)) {
+    const bool unused = classic->state() == GroupState::kEmpty && !classic->has_pending();
+    if (has_members ? classic->state() != GroupState::kStable : !unused) return out;
+    if (has_members) subscribed = classic->SubscribedTopics();
   } else if (has_members) {
     return out;
   }

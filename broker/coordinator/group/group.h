@@ -1,0 +1,68 @@
+// Group: one group at its coordinator: a queue, and the protocol that its members speak. It gives
+// each request to that protocol or to the OffsetManager, and changes the protocol.
+//
+// Pure; owned by a Coordinator, on the partition's loop. A further protocol is a further
+// alternative of `protocol_`, with its calls in Handle or its steps in Drain.
+// 1. A group has the records of one protocol at a time: a change of protocol is one proposal, and
+//    the old protocol stays until that is applied. A group without members is a ClassicGroup.
+// 2. Under the consumer protocol, the members' requests that wait become one step.
+// 3. A refused proposal leaves the group as it was. A member that asked for it gets an error; a
+//    step that a timer asked for is tried again.
+//
+// Source: KIP-848, online migration.
+#pragma once
+
+#include "broker/coordinator/group/consumer_group.h"
+#include "broker/coordinator/group/offset_manager.h"
+
+namespace kronika::broker {
+
+class Group {
+ public:
+  // A classic group as the map has it. The members' time limits begin at `now_ms`.
+  Group(const std::string& name, GroupContext& context, GroupEffects& effects,
+        OffsetManager& offsets, std::int64_t now_ms);
+  Group(const Group&) = delete;
+  Group& operator=(const Group&) = delete;
+
+  // Goes on with the members that an earlier leader wrote.
+  void TakeOver(GroupTime now);
+  void Submit(GroupRequest request, GroupTime now);
+  void OnApplied(std::uint64_t proposal, GroupTime now);
+  void OnRefused(std::uint64_t proposal, KafkaError error, GroupTime now);
+  void OnJobDone(std::uint64_t job, GroupTime now);
+  void OnDeadline(GroupTime now);
+  // Whether it knows nothing that the map does not say.
+  bool Idle();
+
+  GroupQueue& queue() { return queue_; }
+  // Each is null under another protocol. While an upgrade is in flight the group has both.
+  ClassicGroup* classic() { return std::get_if<ClassicGroup>(&protocol_); }
+  const ClassicGroup* classic() const { return std::get_if<ClassicGroup>(&protocol_); }
+  ConsumerGroup* consumer() {
+    return upgrade_ ? upgrade_.get() : std::get_if<ConsumerGroup>(&protocol_);
+  }
+
+ private:
+  void Handle(GroupRequest request, GroupTime now);
+  void Drain(GroupTime now);
+  void Join(ClassicGroup& group, Ticket ticket, JoinCall call, GroupTime now);
+  void FirstHeartbeat(const ClassicGroup& group, Ticket ticket, const ConsumerHeartbeatCall& call,
+                      GroupTime now);
+  // False if the group has nothing to do under the consumer protocol.
+  bool Step(GroupTime now);
+  void EndStep(ConsumerGroup& group, InFlight step);
+  void ProposeDowngrade(InFlight step);
+  void StepRefused(const InFlight& refused, KafkaError error, GroupTime now);
+  const StoredConsumerGroup* stored_consumers() const {
+    return context_.applied.consumers().Find(queue_.name());
+  }
+
+  GroupContext& context_;
+  OffsetManager& offsets_;
+  GroupQueue queue_;
+  std::variant<ClassicGroup, ConsumerGroup> protocol_;
+  std::unique_ptr<ConsumerGroup> upgrade_;  // the next protocol, while its records are in flight
+};
+
+}  // namespace kronika::broker
