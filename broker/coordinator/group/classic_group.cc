@@ -98,7 +98,8 @@ KafkaError ClassicGroup::CheckMember(const MemberRef& from) const {
     if (holder == statics_.end()) return KafkaError::kUnknownMemberId;
     if (holder->second != from.member) return KafkaError::kFencedInstanceId;
   }
-  return members_.contains(from.member) ? KafkaError::kNone : KafkaError::kUnknownMemberId;
+  if (!members_.contains(from.member)) return KafkaError::kUnknownMemberId;
+  return from.generation == generation_ ? KafkaError::kNone : KafkaError::kIllegalGeneration;
 }
 
 std::optional<std::vector<std::string>> ClassicGroup::SubscribedTopics() const {
@@ -125,7 +126,6 @@ KafkaError ClassicGroup::CheckCommit(const CommitCall& call, GroupTime now) {
   if (from.generation < 0 && outside)
     return call.transaction ? KafkaError::kNone : KafkaError::kUnknownMemberId;
   if (const KafkaError error = CheckMember(from); error != KafkaError::kNone) return error;
-  if (from.generation != generation_) return KafkaError::kIllegalGeneration;
   // A producer does not understand the next error, and its commit is no sign of the member's life.
   if (call.transaction) return KafkaError::kNone;
   if (state_ == GroupState::kCompleting) return KafkaError::kRebalanceInProgress;
@@ -201,7 +201,6 @@ void ClassicGroup::Sync(Ticket ticket, const SyncCall& call, GroupTime now) {
   };
   if (const KafkaError error = CheckMember(call.from); error != KafkaError::kNone)
     return refuse(error);
-  if (call.from.generation != generation_) return refuse(KafkaError::kIllegalGeneration);
   if ((call.protocol_type && *call.protocol_type != protocol_type_) ||
       (call.protocol && call.protocol != protocol_))
     return refuse(KafkaError::kInconsistentGroupProtocol);
@@ -277,8 +276,6 @@ void ClassicGroup::FailSyncs(KafkaError error) {
 
 void ClassicGroup::Heartbeat(Ticket ticket, const MemberRef& from, GroupTime now) {
   KafkaError error = CheckMember(from);
-  if (error == KafkaError::kNone && from.generation != generation_)
-    error = KafkaError::kIllegalGeneration;
   if (error == KafkaError::kNone) {
     Find(from.member)->Renew(now);
     if (state_ == GroupState::kPreparing) error = KafkaError::kRebalanceInProgress;

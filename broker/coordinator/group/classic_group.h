@@ -105,7 +105,8 @@ class ClassicGroup {
 
   // classic_group.cc
   std::int32_t RebalanceTimeoutMs() const;
-  // Whether the member may speak for itself: kNone, kUnknownMemberId, kFencedInstanceId.
+  // Whether the member may speak for itself: kNone, kUnknownMemberId, kFencedInstanceId,
+  // kIllegalGeneration.
   KafkaError CheckMember(const MemberRef& from) const;
   // Writes `flight.next`.
   void Propose(InFlight flight);

@@ -16,7 +16,6 @@
 #include "proto/kafka/list_offsets.h"
 
 #include <map>
-#include <memory>
 #include <optional>
 
 #include "broker/kafka/api/gathered_answer.h"
@@ -90,20 +89,18 @@ void Answer(const Services& services, const RequestContext& context,
   const Terms terms{.version = context.version,
                     .isolation = request->isolation_level == 1 ? Isolation::kReadCommitted
                                                                : Isolation::kReadUncommitted};
-  const auto gathered = std::make_shared<GatheredAnswer<ListOffsetsResponse>>(
-      *services.loop, std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
+  const auto gathered =
+      Gather(std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
   for (std::size_t t = 0; t < request->topics.size(); ++t) {
     const auto& asked = request->topics[t];
     const auto topic = image->FindTopic(asked.name);
     std::map<std::int32_t, int> times;
     for (const auto& partition : asked.partitions) ++times[partition.partition_index];
     for (std::size_t p = 0; p < asked.partitions.size(); ++p) {
-      gathered->Expect();
-      OffsetDone done = [gathered, t, p, version = context.version](const OffsetAnswer& answer) {
-        gathered->Take([&](ListOffsetsResponse& response) {
-          Fill(response.topics[t].partitions[p], answer, version);
-        });
-      };
+      OffsetDone done = gathered->Expect(
+          [t, p, version = context.version](auto& response, const OffsetAnswer& answer) {
+            Fill(response.topics[t].partitions[p], answer, version);
+          });
       if (times[asked.partitions[p].partition_index] > 1) {
         done({.error = KafkaError::kInvalidRequest});
       } else if (!topic) {
@@ -113,7 +110,7 @@ void Answer(const Services& services, const RequestContext& context,
       }
     }
   }
-  gathered->SendWithin(LimitOf(*request, context.version));
+  gathered->SendWithin(*services.loop, LimitOf(*request, context.version));
 }
 
 }  // namespace

@@ -100,10 +100,7 @@ class MetadataAnswer {
       if (listener == nullptr || !IsLive(services_, id) || !listed_.insert(id).second) continue;
       auto& broker = response_.brokers.emplace_back();
       broker.node_id = id.value;
-      broker.host = listener->address.host;
-      broker.port = listener->address.port;
-      const std::string& rack = image_->FindBroker(id)->rack;
-      if (!rack.empty()) broker.rack = rack;
+      SetAddress(broker, *image_->FindBroker(id), *listener);
     }
   }
 

@@ -29,25 +29,12 @@ void Answer(const Services& services, const RequestContext&, Allowed<OffsetCommi
             Reply<OffsetCommitResponse> reply) {
   if (!IsUtf8(request->group_id))
     return reply(MakeErrorResponse(*request, KafkaError::kInvalidGroupId));
-  OffsetCommitResponse response = MakeErrorResponse(*request, KafkaError::kNone);
-  CommitCall call{.from = ToMember(*request, request->generation_id_or_member_epoch),
-                  .retention_ms = {},
-                  .offsets = {}};
+  CommitCall call{.from = ToMember(*request, request->generation_id_or_member_epoch)};
   if (request->retention_time_ms != kRetentionOfTheBroker)
     call.retention_ms = request->retention_time_ms;
   call.knows_member_epochs = reply.version() >= kMemberEpochsFirstVersion;
   const bool by_id = reply.version() >= kCommitTopicIdsFirstVersion;
-  const auto image = services.metadata->Image();
-  for (std::size_t t = 0; t < request->topics.size(); ++t) {
-    const auto& asked = request->topics[t];
-    const auto topic = by_id ? image->FindTopic(asked.topic_id) : image->FindTopic(asked.name);
-    for (std::size_t p = 0; p < asked.partitions.size(); ++p) {
-      response.topics[t].partitions[p].error_code =
-          by_id && !topic
-              ? KafkaError::kUnknownTopicId
-              : TakeOffset(services, *image, topic.get(), ToOffset(asked.partitions[p]), call);
-    }
-  }
+  OffsetCommitResponse response = TakeOffsets(services, *request, by_id, call);
   auto done = [response = std::move(response),
                reply = std::move(reply)](GroupAnswer answer) mutable {
     KafkaError error = UnpackError(answer);

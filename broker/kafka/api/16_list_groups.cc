@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "broker/kafka/api/gathered_answer.h"
 #include "broker/kafka/api/group_answer.h"
 #include "broker/kafka/api/serve.h"
 
@@ -36,54 +37,36 @@ bool Passes(const std::vector<std::string_view>& filter, std::string_view value)
          std::ranges::any_of(filter, [&](auto wanted) { return EqualNoCase(wanted, value); });
 }
 
-class GroupListing : public std::enable_shared_from_this<GroupListing> {
- public:
-  GroupListing(ListGroupsRequest request, Reply<ListGroupsResponse> reply)
-      : request_(std::move(request)), reply_(std::move(reply)) {}
-
-  void Start(GroupCoordinator& groups) {
-    groups.WhenLoaded(kListGroupsTimeout, [self = shared_from_this(), &groups](bool loaded) {
-      if (loaded) return self->Ask(groups);
-      self->reply_(MakeErrorResponse(self->request_, KafkaError::kCoordinatorLoadInProgress));
-    });
+void AddGroups(const ListGroupsRequest& request, const Coordinator& coordinator,
+               ListGroupsResponse& response) {
+  for (const auto& [name, group] : coordinator.List()) {
+    const std::string_view type = group.consumer_state ? "consumer" : "classic";
+    if (!Passes(request.types_filter, type)) continue;
+    if (!Passes(request.states_filter, group.state_name())) continue;
+    auto& out = response.groups.emplace_back();
+    out.group_id = name;
+    out.protocol_type = group.protocol_type;
+    out.group_state = group.state_name();
+    out.group_type = type;
   }
-
- private:
-  void Ask(GroupCoordinator& groups) {
-    const auto led = groups.Led();
-    waiting_ = led.size();
-    if (waiting_ == 0) return reply_(response_);
-    for (OffsetsPartition* partition : led) {
-      partition->Confirmed([self = shared_from_this()](KafkaError error, const GroupMap*,
-                                                       const Coordinator* coordinator) {
-        if (error == KafkaError::kNone) self->Add(*coordinator);
-        if (--self->waiting_ == 0) self->reply_(self->response_);
-      });
-    }
-  }
-
-  void Add(const Coordinator& coordinator) {
-    for (const auto& [name, group] : coordinator.List()) {
-      const std::string_view type = group.consumer_state ? "consumer" : "classic";
-      if (!Passes(request_.types_filter, type)) continue;
-      if (!Passes(request_.states_filter, group.state_name())) continue;
-      auto& out = response_.groups.emplace_back();
-      out.group_id = name;
-      out.protocol_type = group.protocol_type;
-      out.group_state = group.state_name();
-      out.group_type = type;
-    }
-  }
-
-  const ListGroupsRequest request_;
-  Reply<ListGroupsResponse> reply_;
-  ListGroupsResponse response_;
-  std::size_t waiting_ = 0;
-};
+}
 
 void Answer(const Services& services, const RequestContext&, Allowed<ListGroupsRequest> request,
             Reply<ListGroupsResponse> reply) {
-  std::make_shared<GroupListing>(std::move(*request), std::move(reply))->Start(*services.groups);
+  const auto asked = std::make_shared<ListGroupsRequest>(std::move(*request));
+  const auto add = [asked](ListGroupsResponse& response, KafkaError error, const GroupMap*,
+                           const Coordinator* coordinator) {
+    if (error == KafkaError::kNone) AddGroups(*asked, *coordinator, response);
+  };
+  auto list = [groups = services.groups, asked, add,
+               reply = std::move(reply)](bool loaded) mutable {
+    if (!loaded) return reply(MakeErrorResponse(*asked, KafkaError::kCoordinatorLoadInProgress));
+    const auto led = groups->Led();
+    const auto gathered = Gather(std::move(reply), ListGroupsResponse());
+    gathered->SendAfter(led.size());
+    for (OffsetsPartition* partition : led) partition->Confirmed(gathered->Expect(add));
+  };
+  services.groups->WhenLoaded(kListGroupsTimeout, std::move(list));
 }
 
 }  // namespace

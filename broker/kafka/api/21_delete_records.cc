@@ -4,8 +4,6 @@
 // Only leaders do it. Refused: internal topics (17), and topics that are compacted alone (44).
 #include "proto/kafka/delete_records.h"
 
-#include <memory>
-
 #include "broker/kafka/api/gathered_answer.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/api/time_limit.h"
@@ -44,20 +42,17 @@ void Answer(const Services& services, const RequestContext&, Allowed<DeleteRecor
   KeepLastOfEachPartition(request->topics);
   bool has_local_write = false;
   const auto image = services.metadata->Image();
-  const auto gathered = std::make_shared<GatheredAnswer<DeleteRecordsResponse>>(
-      *services.loop, std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
+  const auto gathered =
+      Gather(std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
   for (std::size_t t = 0; t < request->topics.size(); ++t) {
     const auto topic = image->FindTopic(request->topics[t].name);
     const KafkaError refused = CheckTopic(services, *image, topic.get());
     for (std::size_t p = 0; p < request->topics[t].partitions.size(); ++p) {
-      gathered->Expect();
-      AppendDone done = [gathered, t, p](const AppendResult& result) {
-        gathered->Take([&](DeleteRecordsResponse& response) {
-          auto& out = response.topics[t].partitions[p];
-          out.error_code = result.error;
-          if (result.error == KafkaError::kNone) out.low_watermark = result.log_start_offset;
-        });
-      };
+      AppendDone done = gathered->Expect([t, p](auto& response, const AppendResult& result) {
+        auto& out = response.topics[t].partitions[p];
+        out.error_code = result.error;
+        if (result.error == KafkaError::kNone) out.low_watermark = result.log_start_offset;
+      });
       if (refused != KafkaError::kNone) {
         done({.error = refused});
       } else {
@@ -69,7 +64,7 @@ void Answer(const Services& services, const RequestContext&, Allowed<DeleteRecor
       }
     }
   }
-  gathered->SendWithin(WriteTimeLimit(request->timeout_ms, has_local_write));
+  gathered->SendWithin(*services.loop, WriteTimeLimit(request->timeout_ms, has_local_write));
 }
 
 }  // namespace

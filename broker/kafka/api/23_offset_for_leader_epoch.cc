@@ -6,8 +6,6 @@
 // Only the leader answers. -1 and -1 say that the epoch is above all that are known.
 #include "proto/kafka/offset_for_leader_epoch.h"
 
-#include <memory>
-
 #include "broker/kafka/api/gathered_answer.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/request/lookup.h"
@@ -36,24 +34,21 @@ void Answer(const Services& services, const RequestContext&,
             Allowed<OffsetForLeaderEpochRequest> request,
             Reply<OffsetForLeaderEpochResponse> reply) {
   const auto image = services.metadata->Image();
-  const auto gathered = std::make_shared<GatheredAnswer<OffsetForLeaderEpochResponse>>(
-      *services.loop, std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
+  const auto gathered =
+      Gather(std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
   for (std::size_t t = 0; t < request->topics.size(); ++t) {
     const auto topic = image->FindTopic(request->topics[t].topic);
     for (std::size_t p = 0; p < request->topics[t].partitions.size(); ++p) {
-      gathered->Expect();
       Ask(services, topic.get(), request->topics[t].partitions[p],
-          [gathered, t, p](const OffsetAnswer& answer) {
-            gathered->Take([&](OffsetForLeaderEpochResponse& response) {
-              auto& out = response.topics[t].partitions[p];
-              out.error_code = answer.error;
-              out.leader_epoch = answer.leader_epoch;
-              out.end_offset = answer.offset;
-            });
-          });
+          gathered->Expect([t, p](auto& response, const OffsetAnswer& answer) {
+            auto& out = response.topics[t].partitions[p];
+            out.error_code = answer.error;
+            out.leader_epoch = answer.leader_epoch;
+            out.end_offset = answer.offset;
+          }));
     }
   }
-  gathered->SendWithin(kLimit);
+  gathered->SendWithin(*services.loop, kLimit);
 }
 
 }  // namespace

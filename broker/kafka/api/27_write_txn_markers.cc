@@ -7,7 +7,7 @@
 #include "proto/kafka/write_txn_markers.h"
 
 #include <algorithm>
-#include <memory>
+
 #include "broker/kafka/api/gathered_answer.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/request/lookup.h"
@@ -17,8 +17,6 @@ namespace {
 
 using kafka::WriteTxnMarkersRequest;
 using kafka::WriteTxnMarkersResponse;
-
-using Gathered = GatheredAnswer<WriteTxnMarkersResponse>;
 
 constexpr Duration kMarkersTimeout = std::chrono::seconds(30);
 constexpr std::int8_t kSecondVersion = 2;
@@ -34,7 +32,7 @@ TransactionMarker WithoutRaisedEpoch(TransactionMarker marker, const Partition& 
 }
 
 void Write(const Services& services, const WriteTxnMarkersRequest::Marker& asked, std::size_t m,
-           const std::shared_ptr<Gathered>& gathered) {
+           GatheredAnswer<WriteTxnMarkersResponse>& gathered) {
   const TransactionMarker marker{.producer_id = asked.producer_id,
                                  .producer_epoch = asked.producer_epoch,
                                  .coordinator_epoch = asked.coordinator_epoch,
@@ -44,12 +42,9 @@ void Write(const Services& services, const WriteTxnMarkersRequest::Marker& asked
     const auto topic = services.metadata->Image()->FindTopic(asked.topics[t].name);
     const auto& numbers = asked.topics[t].partition_indexes;
     for (std::size_t p = 0; p < numbers.size(); ++p) {
-      gathered->Expect();
-      auto done = [gathered, m, t, p](const AppendResult& result) {
-        gathered->Take([&](WriteTxnMarkersResponse& response) {
-          response.markers[m].topics[t].partitions[p].error_code = result.error;
-        });
-      };
+      AppendDone done = gathered.Expect([m, t, p](auto& response, const AppendResult& result) {
+        response.markers[m].topics[t].partitions[p].error_code = result.error;
+      });
       const FoundReplica found = topic
                                      ? FindReplica(services, *topic, numbers[p])
                                      : FoundReplica{.error = KafkaError::kUnknownTopicOrPartition};
@@ -65,11 +60,11 @@ void Write(const Services& services, const WriteTxnMarkersRequest::Marker& asked
 
 void Answer(const Services& services, const RequestContext&,
             Allowed<WriteTxnMarkersRequest> request, Reply<WriteTxnMarkersResponse> reply) {
-  const auto gathered = std::make_shared<Gathered>(
-      *services.loop, std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
+  const auto gathered =
+      Gather(std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
   for (std::size_t m = 0; m < request->markers.size(); ++m)
-    Write(services, request->markers[m], m, gathered);
-  gathered->SendWithin(kMarkersTimeout);
+    Write(services, request->markers[m], m, *gathered);
+  gathered->SendWithin(*services.loop, kMarkersTimeout);
 }
 
 }  // namespace

@@ -53,21 +53,10 @@ void Answer(const Services& services, const RequestContext& context,
     return reply(MakeErrorResponse(*request, KafkaError::kInvalidProducerIdMapping));
   if (request->producer_epoch < 0)
     return reply(MakeErrorResponse(*request, KafkaError::kInvalidProducerEpoch));
-  TxnOffsetCommitResponse response = MakeErrorResponse(*request, KafkaError::kNone);
   CommitCall call{.from = ToMember(*request, request->generation_id)};
   call.transaction = ProducerAndEpoch{request->producer_id, request->producer_epoch};
   const bool by_id = context.version >= kTxnCommitTopicIdsFirstVersion;
-  const auto image = services.metadata->Image();
-  for (std::size_t t = 0; t < request->topics.size(); ++t) {
-    const auto& asked = request->topics[t];
-    const auto topic = by_id ? image->FindTopic(asked.topic_id) : image->FindTopic(asked.name);
-    for (std::size_t p = 0; p < asked.partitions.size(); ++p) {
-      response.topics[t].partitions[p].error_code =
-          by_id && !topic
-              ? KafkaError::kUnknownTopicId
-              : TakeOffset(services, *image, topic.get(), ToOffset(asked.partitions[p]), call);
-    }
-  }
+  TxnOffsetCommitResponse response = TakeOffsets(services, *request, by_id, call);
   if (call.offsets.empty()) return reply(response);
   services.groups->CommitInTransaction(
       std::move(call), *services.confirmer,

@@ -26,31 +26,22 @@ using kafka::DescribeLogDirsResponse;
 
 constexpr std::int64_t kLagUnknown = -1;
 
-class Listing {
- public:
-  Listing(const Services& services, DescribeLogDirsResponse::Directory& out)
-      : services_(services), out_(out) {}
-
-  // The replicas of `topic` that are here; of `wanted`, unless that is null.
-  void Add(const metadata::Topic& topic, const std::set<std::int32_t>* wanted) {
-    DescribeLogDirsResponse::Topic listed{.name = topic.name};
-    for (const auto& partition : topic.partitions) {
-      if (wanted != nullptr && !wanted->contains(partition->number)) continue;
-      const FoundReplica replica = FindReplica(services_, topic, partition->number);
-      if (replica.partition == nullptr) continue;
-      auto& described = listed.partitions.emplace_back();
-      described.partition_index = partition->number;
-      described.partition_size = static_cast<std::int64_t>(replica.partition->LogBytes());
-      // A log holds committed batches only: its end is never below its high watermark.
-      described.offset_lag = replica.partition->Status().readable ? 0 : kLagUnknown;
-    }
-    if (!listed.partitions.empty()) out_.topics.push_back(std::move(listed));
+// The replicas of `topic` that are here; of `wanted`, unless that is null.
+void AddReplicas(const Services& services, const metadata::Topic& topic,
+                 const std::set<std::int32_t>* wanted, DescribeLogDirsResponse::Directory& out) {
+  DescribeLogDirsResponse::Topic listed{.name = topic.name};
+  for (const auto& partition : topic.partitions) {
+    if (wanted != nullptr && !wanted->contains(partition->number)) continue;
+    const FoundReplica replica = FindReplica(services, topic, partition->number);
+    if (replica.partition == nullptr) continue;
+    auto& described = listed.partitions.emplace_back();
+    described.partition_index = partition->number;
+    described.partition_size = static_cast<std::int64_t>(replica.partition->LogBytes());
+    // A log holds committed batches only: its end is never below its high watermark.
+    described.offset_lag = replica.partition->Status().readable ? 0 : kLagUnknown;
   }
-
- private:
-  const Services& services_;
-  DescribeLogDirsResponse::Directory& out_;
-};
+  if (!listed.partitions.empty()) out.topics.push_back(std::move(listed));
+}
 
 void AddCatchUps(const Services& services, DescribeLogDirsResponse& response) {
   for (const raft::CatchUp& each : services.catch_ups()) {
@@ -70,11 +61,10 @@ void Answer(const Services& services, const RequestContext&,
   directory.total_bytes = room.total_bytes;
   directory.usable_bytes = room.usable_bytes;
   if (request->include_catch_ups) AddCatchUps(services, response);
-  Listing listing(services, directory);
   const auto image = services.metadata->Image();
   if (!request->topics) {
     image->topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
-      if (!topic->hidden) listing.Add(*topic, nullptr);
+      if (!topic->hidden) AddReplicas(services, *topic, nullptr, directory);
     });
     return reply(response);
   }
@@ -82,7 +72,8 @@ void Answer(const Services& services, const RequestContext&,
   for (const auto& topic : *request->topics)
     wanted[topic.topic].insert(topic.partitions.begin(), topic.partitions.end());
   for (const auto& [name, partitions] : wanted) {
-    if (const auto topic = image->FindTopic(name)) listing.Add(*topic, &partitions);
+    if (const auto topic = image->FindTopic(name))
+      AddReplicas(services, *topic, &partitions, directory);
   }
   reply(response);
 }

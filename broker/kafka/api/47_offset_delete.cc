@@ -7,6 +7,7 @@
 
 #include "broker/kafka/api/group_answer.h"
 #include "broker/kafka/api/serve.h"
+#include "broker/kafka/request/lookup.h"
 
 namespace kronika::broker {
 namespace {
@@ -23,9 +24,7 @@ void Answer(const Services& services, const RequestContext&, Allowed<OffsetDelet
     const auto topic = image->FindTopic(request->topics[t].name);
     for (std::size_t p = 0; p < request->topics[t].partitions.size(); ++p) {
       const std::int32_t number = request->topics[t].partitions[p].partition_index;
-      const bool known =
-          topic && number >= 0 && static_cast<std::size_t>(number) < topic->partitions.size();
-      if (known) {
+      if (topic && HasPartition(*topic, number)) {
         call.partitions.emplace_back(request->topics[t].name, number);
       } else {
         response.topics[t].partitions[p].error_code = KafkaError::kUnknownTopicOrPartition;

@@ -16,16 +16,6 @@ using kafka::DescribeClusterResponse;
 constexpr std::int8_t kBrokerEndpoints = 1;
 constexpr std::int8_t kControllerEndpoints = 2;
 
-void AddBroker(DescribeClusterResponse& response, const metadata::Broker& known,
-               const metadata::Listener& listener, bool is_fenced) {
-  auto& broker = response.brokers.emplace_back();
-  broker.broker_id = known.id.value;
-  broker.host = listener.address.host;
-  broker.port = listener.address.port;
-  if (!known.rack.empty()) broker.rack = known.rack;
-  broker.is_fenced = is_fenced;
-}
-
 void Answer(const Services& services, const RequestContext& context,
             Allowed<DescribeClusterRequest> request, Reply<DescribeClusterResponse> reply) {
   if (request->endpoint_type != kBrokerEndpoints) {
@@ -48,9 +38,11 @@ void Answer(const Services& services, const RequestContext& context,
     if (listener == nullptr) return;
     const bool is_fenced = !IsLive(services, id);
     if (is_fenced && !request->include_fenced_brokers) return;
-    AddBroker(response, known, *listener, is_fenced);
-    response.brokers.back().is_held =
-        known.state != metadata::BrokerState::kGone && services.is_held(id);
+    auto& broker = response.brokers.emplace_back();
+    broker.broker_id = known.id.value;
+    SetAddress(broker, known, *listener);
+    broker.is_fenced = is_fenced;
+    broker.is_held = known.state != metadata::BrokerState::kGone && services.is_held(id);
   });
   reply(response);
 }

@@ -3,7 +3,6 @@
 // still lack their markers.
 #include "proto/kafka/describe_transactions.h"
 
-#include <memory>
 #include "broker/coordinator/transaction/transactions.h"
 #include "broker/kafka/api/gathered_answer.h"
 #include "broker/kafka/api/serve.h"
@@ -47,26 +46,22 @@ void Answer(const Services& services, const RequestContext&,
             Allowed<DescribeTransactionsRequest> request,
             Reply<DescribeTransactionsResponse> reply) {
   auto& ids = request->transactional_ids;
-  DropRepeats(ids, [](std::string_view id) { return id; });
-  const auto gathered = std::make_shared<GatheredAnswer<DescribeTransactionsResponse>>(
-      *services.loop, std::move(reply),
-      MakeErrorResponse(*request, KafkaError::kCoordinatorNotAvailable));
+  DropRepeats(ids, std::identity());
+  const auto gathered =
+      Gather(std::move(reply), MakeErrorResponse(*request, KafkaError::kCoordinatorNotAvailable));
   for (std::size_t i = 0; i < ids.size(); ++i) {
-    gathered->Expect();
-    auto read = [gathered, i](KafkaError error, const TransactionMap* map,
-                              const TransactionCoordinator* coordinator) {
-      gathered->Take([&](DescribeTransactionsResponse& response) {
-        DescribedTransaction& out = response.transaction_states[i];
-        out.error_code = map && coordinator ? Fill(out, *map, *coordinator) : error;
-      });
-    };
+    auto read = gathered->Expect([i](auto& response, KafkaError error, const TransactionMap* map,
+                                     const TransactionCoordinator* coordinator) {
+      DescribedTransaction& out = response.transaction_states[i];
+      out.error_code = map && coordinator ? Fill(out, *map, *coordinator) : error;
+    });
     if (ids[i].empty()) {
       read(KafkaError::kInvalidRequest, nullptr, nullptr);
     } else {
       services.transactions->Confirmed(ids[i], std::move(read));
     }
   }
-  gathered->SendWithin(kDescribeTransactionsTimeout);
+  gathered->SendWithin(*services.loop, kDescribeTransactionsTimeout);
 }
 
 }  // namespace

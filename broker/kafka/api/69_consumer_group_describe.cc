@@ -71,7 +71,7 @@ void Answer(const Services& services, const RequestContext&,
     } else if (out.group_id.empty()) {
       out.error_code = KafkaError::kInvalidGroupId;
     } else {
-      const bool classic = coordinator.Describe(out.group_id).has_value();
+      const bool classic = coordinator.Facts(out.group_id).has_value();
       out.error_code = KafkaError::kGroupIdNotFound;
       out.error_message = fmt::format("Group {} {}.", out.group_id,
                                       classic ? "is not a consumer group" : "not found");

@@ -16,41 +16,53 @@ namespace kronika::broker {
 template <class Response>
 class GatheredAnswer : public std::enable_shared_from_this<GatheredAnswer<Response>> {
  public:
-  GatheredAnswer(Loop& loop, Reply<Response> reply, Response response)
-      : loop_(loop), reply_(std::move(reply)), response_(std::move(response)) {}
+  GatheredAnswer(Reply<Response> reply, Response response)
+      : reply_(std::move(reply)), response_(std::move(response)) {}
 
-  // One more part is to come.
-  void Expect() { ++missing_; }
-
-  // A part that was expected has come; `fill` writes it.
+  // One more part is to come. Returns its completion, which calls `fill(response, arguments...)`.
   template <class Fill>
-  void Take(Fill&& fill) {
-    if (sent_) return;
-    fill(response_);
-    if (--missing_ == 0 && complete_) Send();
+  auto Expect(Fill fill) {
+    ++expected_;
+    return [self = this->shared_from_this(), fill = std::move(fill)](const auto&... arguments) {
+      if (self->sent_) return;
+      fill(self->response_, arguments...);
+      if (++self->filled_ == self->total_) self->Send();
+    };
   }
 
+  // There are `total` parts, each of which comes within a time limit of its own.
+  void SendAfter(std::size_t total) {
+    total_ = total;
+    if (filled_ == total_) Send();
+  }
   // Nothing more will be expected.
-  void SendWithin(Duration limit) {
-    complete_ = true;
-    if (missing_ == 0) return Send();
-    timer_ = loop_.RunAfter(limit, [self = this->shared_from_this()] { self->Send(); });
+  void SendWithin(Loop& loop, Duration limit) {
+    SendAfter(expected_);
+    if (sent_) return;
+    loop_ = &loop;
+    timer_ = loop.RunAfter(limit, [self = this->shared_from_this()] { self->Send(); });
   }
 
  private:
   void Send() {
     if (std::exchange(sent_, true)) return;
-    loop_.Cancel(timer_);
+    if (loop_) loop_->Cancel(timer_);
     reply_(response_);
   }
 
-  Loop& loop_;
   Reply<Response> reply_;
   Response response_;
-  std::size_t missing_ = 0;
-  bool complete_ = false;
+  std::size_t expected_ = 0;
+  std::size_t filled_ = 0;
+  std::size_t total_ = SIZE_MAX;
   bool sent_ = false;
+  Loop* loop_ = nullptr;  // of the timer
   TimerId timer_;
 };
+
+template <class Response>
+auto Gather(Reply<Response> reply, Response response) {
+  return std::make_shared<GatheredAnswer<Response>>(std::move(reply), std::move(response));
+}
 
 }  // namespace kronika::broker

@@ -20,14 +20,27 @@ namespace kronika::broker {
 KafkaError TakeOffset(const Services& services, const metadata::Image& image,
                       const metadata::Topic* topic, OffsetToCommit asked, CommitCall& call);
 
-// A partition of either request, without its topic.
-template <class Asked>
-OffsetToCommit ToOffset(const Asked& asked) {
-  return {.topic = {},
+// Adds the offsets of either request to `call`. The response says which ones were refused.
+template <class Request>
+auto TakeOffsets(const Services& services, const Request& request, bool by_id, CommitCall& call) {
+  auto response = MakeErrorResponse(request, KafkaError::kNone);
+  const auto image = services.metadata->Image();
+  for (std::size_t t = 0; t < request.topics.size(); ++t) {
+    const auto& named = request.topics[t];
+    const auto topic = by_id ? image->FindTopic(named.topic_id) : image->FindTopic(named.name);
+    for (std::size_t p = 0; p < named.partitions.size(); ++p) {
+      const auto& asked = named.partitions[p];
+      OffsetToCommit item{
           .partition = asked.partition_index,
           .offset = {.offset = asked.committed_offset,
                      .leader_epoch = asked.committed_leader_epoch,
                      .metadata = std::string(asked.committed_metadata.value_or(""))}};
+      response.topics[t].partitions[p].error_code =
+          by_id && !topic ? KafkaError::kUnknownTopicId
+                          : TakeOffset(services, *image, topic.get(), std::move(item), call);
+    }
+  }
+  return response;
 }
 
 // Gives the coordinator's answer to the partitions that were not refused before.

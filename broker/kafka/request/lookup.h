@@ -64,6 +64,14 @@ bool HasPartition(const metadata::Topic& topic, std::int32_t partition);
 // The client's idea of the leader epoch against ours; -1 is no idea.
 KafkaError CheckLeaderEpoch(std::int32_t client, std::int32_t ours);
 
+// Of a broker in any response that names brokers.
+template <class Endpoint>
+void SetAddress(Endpoint& out, const metadata::Broker& broker, const metadata::Listener& listener) {
+  out.host = listener.address.host;
+  out.port = listener.address.port;
+  if (!broker.rack.empty()) out.rack = broker.rack;
+}
+
 // Tells a client that asked the wrong broker who leads (KIP-951): fills `leader` and adds the
 // leader's endpoint to `endpoints` once.
 template <class Leader, class Endpoint>
@@ -81,10 +89,7 @@ void AddLeaderHint(const Services& services, const RequestContext& context,
   if (listener == nullptr) return;
   auto& endpoint = endpoints.emplace_back();
   endpoint.node_id = led.leader.value;
-  endpoint.host = listener->address.host;
-  endpoint.port = listener->address.port;
-  const std::string& rack = image->FindBroker(led.leader)->rack;
-  if (!rack.empty()) endpoint.rack = rack;
+  SetAddress(endpoint, *image->FindBroker(led.leader), *listener);
 }
 
 }  // namespace kronika::broker

@@ -15,7 +15,6 @@ struct GroupOptions {
   std::int32_t members_max = INT32_MAX;  // group.max.size
   std::int64_t offsets_retention_ms = 7LL * 24 * 3600 * 1000;
   std::int64_t offsets_check_interval_ms = 600'000;
-  std::size_t metadata_bytes_max = 4096;  // offset.metadata.max.bytes
   // A member that was never part of a generation and waits to join is given up after this time.
   std::int32_t new_member_timeout_ms = 300'000;
   // Until a record that was refused for want of replicas or room is tried again.

@@ -19,17 +19,6 @@ constexpr std::int16_t kGroupVersion = 3;
 // Kafka wrote offsets under two record types; their keys are alike.
 constexpr std::int16_t kOldOffsetType = 0;
 
-std::optional<std::string_view> View(const std::optional<std::string>& text) {
-  if (!text) return std::nullopt;
-  return std::string_view(*text);
-}
-
-template <class Text>
-std::optional<std::string> Own(const std::optional<Text>& text) {
-  if (!text) return std::nullopt;
-  return std::string(*text);
-}
-
 }  // namespace
 
 GroupPhase StoredGroup::Phase() const {
@@ -59,13 +48,13 @@ std::string EncodeValue(const StoredGroup& group) {
   kafka::GroupMetadataValue out;
   out.protocol_type = group.protocol_type;
   out.generation = group.generation;
-  out.protocol = View(group.protocol);
-  out.leader = View(group.leader);
+  out.protocol = group.protocol;
+  out.leader = group.leader;
   out.current_state_timestamp = group.state_timestamp_ms;
   for (const StoredMember& member : group.members) {
     auto& to = out.members.emplace_back();
     to.member_id = member.id;
-    to.group_instance_id = View(member.instance);
+    to.group_instance_id = member.instance;
     to.client_id = member.client_id;
     to.client_host = member.client_host;
     to.rebalance_timeout = member.rebalance_timeout_ms;
@@ -111,13 +100,13 @@ Result<StoredGroup> DecodeGroup(Bytes value) {
   if (!in) return std::unexpected(std::move(in).error());
   StoredGroup out{.protocol_type = std::string(in->protocol_type),
                   .generation = in->generation,
-                  .protocol = Own(in->protocol),
-                  .leader = Own(in->leader),
+                  .protocol = std::optional<std::string>(in->protocol),
+                  .leader = std::optional<std::string>(in->leader),
                   .state_timestamp_ms = in->current_state_timestamp,
                   .members = {}};
   for (const auto& member : in->members) {
     out.members.push_back({.id = std::string(member.member_id),
-                           .instance = Own(member.group_instance_id),
+                           .instance = std::optional<std::string>(member.group_instance_id),
                            .client_id = std::string(member.client_id),
                            .client_host = std::string(member.client_host),
                            .rebalance_timeout_ms = member.rebalance_timeout,
