@@ -58,6 +58,11 @@ class CoordinatorPartition : public PartitionState {
   TakenChanges TakeChanges() final { return TakenChanges(map_.TakeChanges()); }
   void ChangesLost() final { map_.ChangesLost(); }
   std::vector<std::string> Keys() const final { return map_.Keys(); }
+  Status Soundness() const final { return soundness_; }
+  void Clear() final {
+    map_.Clear();
+    soundness_ = {};
+  }
 
   // kNone: this broker is the coordinator; kNotCoordinator, kCoordinatorLoadInProgress.
   KafkaError Availability() const;
@@ -98,6 +103,7 @@ class CoordinatorPartition : public PartitionState {
   // Expires with the present coordinator.
   std::weak_ptr<const void> life() const { return life_; }
   Map& mutable_map() { return map_; }
+  Status& soundness() { return soundness_; }
   const CoordinatorEnvironment& environment() const { return environment_; }
 
  private:
@@ -124,6 +130,7 @@ class CoordinatorPartition : public PartitionState {
 
   CoordinatorEnvironment environment_;
   Map map_;
+  Status soundness_;  // the first pair or batch that the map could not take
   std::unique_ptr<Machine> coordinator_;
   std::shared_ptr<bool> life_;  // of the coordinator
   Term term_;                   // of the last coordinator

@@ -2,7 +2,8 @@
 
 #include <fmt/core.h>
 
-#include <limits>
+#include <chrono>
+#include <utility>
 
 #include "base/text/utf8.h"
 #include "broker/model/topic_creator.h"

@@ -5,12 +5,8 @@
 // that partition's leader answers.
 #pragma once
 
-#include <chrono>
-#include <map>
 #include <memory>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 #include "base/rng.h"
 #include "base/scope.h"

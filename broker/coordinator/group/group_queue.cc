@@ -6,9 +6,7 @@
 #include "base/planted.h"
 
 namespace kronika::broker {
-namespace {
 
-// What its records take, roughly.
 std::size_t RecordBytes(const CommitCall& call) {
   std::size_t out = 0;
   for (const auto& item : call.offsets) {
@@ -17,8 +15,6 @@ std::size_t RecordBytes(const CommitCall& call) {
   }
   return out;
 }
-
-}  // namespace
 
 bool GroupRequest::IsOfMembers() const {
   return std::holds_alternative<ConsumerHeartbeatCall>(call) ||

@@ -9,7 +9,6 @@
 
 #include <deque>
 #include <map>
-#include <memory>
 #include <utility>
 
 #include "broker/coordinator/group/state/calls.h"
@@ -65,6 +64,9 @@ struct GroupRequest {
   // Whether the group's protocol serves it. The others concern offsets or the whole group.
   bool IsOfMembers() const;
 };
+
+// No less than its records take in a batch.
+std::size_t RecordBytes(const CommitCall& call);
 
 using Commits = std::vector<std::pair<Ticket, CommitCall>>;
 

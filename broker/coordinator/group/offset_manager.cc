@@ -16,15 +16,6 @@ constexpr std::size_t kSharedBatchBytesMax = 256 << 10;
 constexpr std::size_t kGroupAsOffsets = 8;
 constexpr std::size_t kProposalAsOffsets = 128;
 
-// No less than its records take in a batch.
-std::size_t CommitBytes(const std::string& group, const CommitCall& call) {
-  constexpr std::size_t kBesideTexts = 80;
-  std::size_t out = 0;
-  for (const OffsetToCommit& item : call.offsets)
-    out += kBesideTexts + group.size() + item.topic.size() + item.offset.metadata.size();
-  return out;
-}
-
 std::int64_t ExpireTimestamp(const CommitCall& call, GroupTime now) {
   if (!call.retention_ms || KRONIKA_PLANTED("commit-retention-ignored")) return -1;
   const std::int64_t kept = std::max<std::int64_t>(*call.retention_ms, 0);
@@ -97,7 +88,7 @@ void OffsetManager::Commit(GroupQueue& queue, ClassicGroup* classic, Commits com
       queue.Answer({ticket, error});
       continue;
     }
-    const std::size_t bytes = CommitBytes(queue.name(), call);
+    const std::size_t bytes = RecordBytes(call);
     if (call.transaction != transaction || batch_bytes + bytes > kSharedBatchBytesMax) propose();
     batch_bytes += bytes;
     transaction = call.transaction;

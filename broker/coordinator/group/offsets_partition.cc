@@ -73,17 +73,12 @@ OffsetsPartition::~OffsetsPartition() {
 }
 
 void OffsetsPartition::Load(std::string_view key, std::string_view value) {
-  if (soundness_) soundness_ = mutable_map().Load(key, value);
-}
-
-void OffsetsPartition::Clear() {
-  mutable_map().Clear();
-  soundness_ = {};
+  if (soundness()) soundness() = mutable_map().Load(key, value);
 }
 
 void OffsetsPartition::Apply(const Slice& batch, const wal::BatchHeader& header) {
   if (header.transactional() || header.control()) {
-    if (soundness_) soundness_ = ApplyTransactional(mutable_map(), batch, header);
+    if (soundness()) soundness() = ApplyTransactional(mutable_map(), batch, header);
     return;
   }
   if (!header.has_known_codec()) return;

@@ -32,8 +32,6 @@ class OffsetsPartition final : public CoordinatorPartition<Coordinator, GroupMap
   // PartitionState
   void Load(std::string_view key, std::string_view value) override;
   void Apply(const Slice& batch, const wal::BatchHeader& header) override;
-  Status Soundness() const override { return soundness_; }
-  void Clear() override;
 
   // Has the transaction's coordinator confirm this partition, which the producer's commits need.
   void ConfirmTransaction(ProducerAndEpoch producer, const AskCoordinator& ask,
@@ -51,7 +49,6 @@ class OffsetsPartition final : public CoordinatorPartition<Coordinator, GroupMap
   bool StartWork(GroupOutput& output) override;
 
   OffsetsContext context_;
-  Status soundness_;          // the first pair or batch that the map could not take
   CoordinatorCounters past_;  // of the coordinators before
   Rarely too_large_;
 };

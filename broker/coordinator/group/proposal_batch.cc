@@ -16,11 +16,8 @@ wal::RecordBuilder BuilderWith(const GroupProposal& proposal, std::int64_t wall_
                               .producer_id = producer.id,
                               .producer_epoch = producer.epoch,
                               .transactional = proposal.transaction.has_value()});
-  for (const auto& record : proposal.records) {
-    std::optional<std::string_view> value;
-    if (record.value) value = *record.value;
-    builder.Add({.timestamp = wall_ms, .key = record.key, .value = value, .headers = {}});
-  }
+  for (const auto& record : proposal.records)
+    builder.Add({.timestamp = wall_ms, .key = record.key, .value = record.value, .headers = {}});
   return builder;
 }
 

@@ -4,7 +4,6 @@
 // lag.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 

@@ -4,8 +4,6 @@
 // The broker's loop. `done` never runs inside Start. Neither it nor a handler runs after Stop.
 #pragma once
 
-#include <memory>
-
 #include "base/scope.h"
 #include "broker/rpc/calls.h"
 #include "raft/calls.h"

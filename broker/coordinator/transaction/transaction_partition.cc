@@ -32,17 +32,12 @@ Status ApplyRecords(TransactionMap& map, const Slice& batch, const wal::BatchHea
 template class CoordinatorPartition<TransactionCoordinator, TransactionMap>;
 
 void TransactionPartition::Load(std::string_view key, std::string_view value) {
-  if (soundness_) soundness_ = mutable_map().Apply(AsBytes(key), AsBytes(value));
+  if (soundness()) soundness() = mutable_map().Apply(AsBytes(key), AsBytes(value));
   mutable_map().ForgetChanges();
 }
 
-void TransactionPartition::Clear() {
-  mutable_map().Clear();
-  soundness_ = {};
-}
-
 void TransactionPartition::Apply(const Slice& batch, const wal::BatchHeader& header) {
-  if (soundness_ && !header.control()) soundness_ = ApplyRecords(mutable_map(), batch, header);
+  if (soundness() && !header.control()) soundness() = ApplyRecords(mutable_map(), batch, header);
 }
 
 std::unique_ptr<TransactionCoordinator> TransactionPartition::MakeCoordinator(Term term) {

@@ -38,8 +38,6 @@ class TransactionPartition final
   // PartitionState
   void Load(std::string_view key, std::string_view value) override;
   void Apply(const Slice& batch, const wal::BatchHeader& header) override;
-  Status Soundness() const override { return soundness_; }
-  void Clear() override;
 
  private:
   std::unique_ptr<TransactionCoordinator> MakeCoordinator(Term term) override;
@@ -49,7 +47,6 @@ class TransactionPartition final
   void WriteLogLines(const TransactionOutput& output);
 
   TransactionContext& context_;
-  Status soundness_;  // the first stored pair that could not be read
 };
 
 }  // namespace kronika::broker

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <memory>
-#include <string>
 
 #include "broker/coordinator/coordinator_partitions.h"
 #include "broker/coordinator/transaction/transaction_partition.h"

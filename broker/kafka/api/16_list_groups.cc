@@ -61,10 +61,7 @@ void Answer(const Services& services, const RequestContext&, Allowed<ListGroupsR
   auto list = [groups = services.groups, asked, add,
                reply = std::move(reply)](bool loaded) mutable {
     if (!loaded) return reply(MakeErrorResponse(*asked, KafkaError::kCoordinatorLoadInProgress));
-    const auto led = groups->Led();
-    const auto gathered = Gather(std::move(reply), ListGroupsResponse());
-    gathered->SendAfter(led.size());
-    for (OffsetsPartition* partition : led) partition->Confirmed(gathered->Expect(add));
+    GatherFrom(groups->Led(), std::move(reply), ListGroupsResponse(), add);
   };
   services.groups->WhenLoaded(kListGroupsTimeout, std::move(list));
 }

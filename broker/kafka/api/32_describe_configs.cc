@@ -9,7 +9,6 @@
 #include "proto/kafka/describe_configs.h"
 
 #include <algorithm>
-#include <optional>
 
 #include "broker/kafka/api/logger_config.h"
 #include "broker/kafka/api/node_configs.h"

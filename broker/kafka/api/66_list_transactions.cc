@@ -12,6 +12,7 @@
 #include <memory>
 #include "base/text/re2_syntax.h"
 #include "broker/coordinator/transaction/transactions.h"
+#include "broker/kafka/api/gathered_answer.h"
 #include "broker/kafka/api/serve.h"
 
 namespace kronika::broker {
@@ -25,64 +26,27 @@ constexpr Duration kListTransactionsTimeout = std::chrono::seconds(5);
 constexpr std::int64_t kPatternBytesMax = 256 << 10;
 constexpr int kPatternStepsMax = 1000;
 
-class TransactionListing : public std::enable_shared_from_this<TransactionListing> {
+// Which transactional ids a request asks for.
+class TransactionFilter {
  public:
-  TransactionListing(ListTransactionsRequest request, Reply<ListTransactionsResponse> reply,
-                     std::int64_t wall_ms)
-      : request_(std::move(request)), reply_(std::move(reply)), wall_ms_(wall_ms) {}
-
-  void Start(Transactions& transactions) {
-    if (const auto text = request_.transactional_id_pattern.value_or(""); !text.empty()) {
-      RE2::Options options(RE2::Quiet);
-      options.set_max_mem(kPatternBytesMax);
-      pattern_.emplace(ToRe2Syntax(text), options);
-      if (!pattern_->ok() || pattern_->ProgramSize() > kPatternStepsMax)
-        return Refuse(KafkaError::kInvalidRegularExpression);
-    }
-    for (const auto name : request_.state_filters) {
-      if (states_.insert(name).second && !IsTransactionStateName(name))
-        response_.unknown_state_filters.emplace_back(name);
-    }
+  TransactionFilter(ListTransactionsRequest request, std::int64_t wall_ms)
+      : request_(std::move(request)),
+        wall_ms_(wall_ms),
+        states_(request_.state_filters.begin(), request_.state_filters.end()) {
     std::ranges::sort(request_.producer_id_filters);
-    transactions.WhenLoaded(kListTransactionsTimeout,
-                            [self = shared_from_this(), &transactions](bool loaded) {
-                              if (!loaded)
-                                return self->Refuse(KafkaError::kCoordinatorLoadInProgress);
-                              self->Ask(transactions.Led());
-                            });
+    const auto text = request_.transactional_id_pattern.value_or("");
+    if (text.empty()) return;
+    RE2::Options options(RE2::Quiet);
+    options.set_max_mem(kPatternBytesMax);
+    pattern_.emplace(ToRe2Syntax(text), options);
   }
 
- private:
-  void Refuse(KafkaError error) { reply_(MakeErrorResponse(request_, error)); }
-
-  void Ask(const std::vector<TransactionPartition*>& led) {
-    waiting_ = led.size();
-    if (waiting_ == 0) return reply_(response_);
-    for (TransactionPartition* partition : led) {
-      partition->Confirmed(
-          [self = shared_from_this()](KafkaError, const TransactionMap* map,
-                                      const TransactionCoordinator*) { self->Take(map); });
-    }
+  bool ok() const {
+    return !pattern_ || (pattern_->ok() && pattern_->ProgramSize() <= kPatternStepsMax);
   }
-
-  void Take(const TransactionMap* map) {
-    if (map) Add(*map);
-    whole_ = whole_ && map != nullptr;
-    if (--waiting_ > 0) return;
-    if (!whole_) return Refuse(KafkaError::kCoordinatorLoadInProgress);
-    reply_(response_);
+  ListTransactionsResponse Refusal(KafkaError error) const {
+    return MakeErrorResponse(request_, error);
   }
-
-  void Add(const TransactionMap& map) {
-    for (const auto& [id, stored] : map.ids()) {
-      if (!Passes(id, stored)) continue;
-      auto& out = response_.transaction_states.emplace_back();
-      out.transactional_id = id;
-      out.producer_id = stored.producer.id;
-      out.transaction_state = Name(stored.state);
-    }
-  }
-
   bool Passes(const std::string& id, const StoredTransaction& stored) const {
     const auto& producers = request_.producer_id_filters;
     const std::int64_t age_min_ms = request_.duration_filter;
@@ -92,21 +56,42 @@ class TransactionListing : public std::enable_shared_from_this<TransactionListin
            (!pattern_ || RE2::FullMatch(id, *pattern_));
   }
 
+ private:
   ListTransactionsRequest request_;
-  Reply<ListTransactionsResponse> reply_;
   const std::int64_t wall_ms_;
-  std::set<std::string_view> states_;
+  const std::set<std::string_view> states_;
   std::optional<RE2> pattern_;
-  ListTransactionsResponse response_;
-  std::size_t waiting_ = 0;
-  bool whole_ = true;
 };
 
 void Answer(const Services& services, const RequestContext&,
             Allowed<ListTransactionsRequest> request, Reply<ListTransactionsResponse> reply) {
-  std::make_shared<TransactionListing>(std::move(*request), std::move(reply),
-                                       services.loop->WallNowMs())
-      ->Start(*services.transactions);
+  ListTransactionsResponse empty;
+  std::set<std::string_view> unknown;
+  for (const auto name : request->state_filters) {
+    if (!IsTransactionStateName(name) && unknown.insert(name).second)
+      empty.unknown_state_filters.emplace_back(name);
+  }
+  const auto filter =
+      std::make_shared<TransactionFilter>(std::move(*request), services.loop->WallNowMs());
+  if (!filter->ok()) return reply(filter->Refusal(KafkaError::kInvalidRegularExpression));
+  const auto add = [filter](ListTransactionsResponse& response, KafkaError,
+                            const TransactionMap* map, const TransactionCoordinator*) {
+    if (!map) response = filter->Refusal(KafkaError::kCoordinatorLoadInProgress);
+    if (!map || response.error_code != KafkaError::kNone) return;
+    for (const auto& [id, stored] : map->ids()) {
+      if (!filter->Passes(id, stored)) continue;
+      auto& out = response.transaction_states.emplace_back();
+      out.transactional_id = id;
+      out.producer_id = stored.producer.id;
+      out.transaction_state = Name(stored.state);
+    }
+  };
+  auto list = [all = services.transactions, filter, add, empty,
+               reply = std::move(reply)](bool loaded) mutable {
+    if (!loaded) return reply(filter->Refusal(KafkaError::kCoordinatorLoadInProgress));
+    GatherFrom(all->Led(), std::move(reply), std::move(empty), add);
+  };
+  services.transactions->WhenLoaded(kListTransactionsTimeout, std::move(list));
 }
 
 }  // namespace

@@ -65,4 +65,13 @@ auto Gather(Reply<Response> reply, Response response) {
   return std::make_shared<GatheredAnswer<Response>>(std::move(reply), std::move(response));
 }
 
+// Each of a coordinator's `partitions` gives a part, after a quorum confirmed its leader.
+template <class Partitions, class Response, class Fill>
+void GatherFrom(const Partitions& partitions, Reply<Response> reply, Response response,
+                const Fill& fill) {
+  const auto gathered = Gather(std::move(reply), std::move(response));
+  gathered->SendAfter(partitions.size());
+  for (auto* partition : partitions) partition->Confirmed(gathered->Expect(fill));
+}
+
 }  // namespace kronika::broker

@@ -23,7 +23,6 @@
 
 namespace kronika::broker {
 
-inline constexpr std::string_view kUniformAssignor = "uniform";
 inline constexpr std::string_view kRangeAssignor = "range";
 
 // Partitions by topic id. No topic stands in it without a partition.
