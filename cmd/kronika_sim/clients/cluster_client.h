@@ -46,9 +46,7 @@ struct ClientWorld {
     loop.RunAfter(std::chrono::milliseconds(pause_ms), std::move(next));
   }
   void Count(const std::string& name) const { ++report.counts[name]; }
-  void Violation(const std::string& what) const {
-    if (report.violation.empty()) report.violation = what;
-  }
+  void Violation(const std::string& what) const { report.Violation(what); }
   // A version of [first, last], by the seed.
   std::int16_t Version(std::int16_t first, std::int16_t last) const {
     return static_cast<std::int16_t>(first +

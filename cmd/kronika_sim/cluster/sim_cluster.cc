@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "cmd/kronika_sim/clients/transaction_load.h"
-#include "cmd/kronika_sim/seeds/sim_log.h"
 #include "metadata/image/format_version.h"
 
 namespace kronika::sim {
@@ -46,13 +45,7 @@ std::string Unrest(SimBroker& broker, std::string_view topic, std::int32_t parti
 }  // namespace
 
 SimCluster::SimCluster(const Scenario& scenario, SeedArguments::Log log)
-    : scenario_(scenario),
-      rng_(scenario.seed),
-      network_rng_(rng_.Next()),
-      clients_rng_(rng_.Next()),
-      scheduler_rng_(rng_.Next()),
-      scheduler_(scheduler_rng_),
-      log_(std::make_unique<SimLog>(scheduler_, log)) {
+    : SimEnvironment(scenario.seed, log, /*with_clients=*/true), scenario_(scenario) {
   const auto [seed, workload] = scenario;
   MakePlan();
   const bool undeletes = seed % 13 >= 11 && workload == Workload::kPlain;
@@ -60,10 +53,9 @@ SimCluster::SimCluster(const Scenario& scenario, SeedArguments::Log log)
   if (workload == Workload::kTransactions) PlanTransactions(seed);
   if (seed % 7 < 2) plan_.broker_defaults["scrub.interval.ms"] = "2500";
   if (seed % 9 == 8) plan_.groups.ticked_groups_max = 4;
-  network_ = std::make_unique<raft::SimNetwork>(scheduler_, network_rng_);
   clients_ = std::make_unique<SimLoop>(scheduler_);
   for (std::size_t i = 0; i < scenario_.founders(); ++i) {
-    brokers_.push_back(std::make_unique<SimBroker>(scheduler_, *network_, rng_, plan_, i));
+    brokers_.push_back(std::make_unique<SimBroker>(scheduler_, network_, rng_, plan_, i));
   }
   wires_ = std::make_unique<SimWires>(*clients_, clients_rng_,
                                       [this](BrokerId id) { return PortOf(id); });
@@ -82,7 +74,7 @@ SimCluster::SimCluster(const Scenario& scenario, SeedArguments::Log log)
                   .undeletes = undeletes,
                   .transactions = workload == Workload::kTransactions,
                   .before_upgrade = plan_.founding_version < metadata::kVersionOfTransactions,
-                  .log = log_.get()});
+                  .log = &log_});
 }
 
 SimCluster::~SimCluster() {
@@ -114,7 +106,7 @@ void SimCluster::MakePlan() {
   plan_.journal = {.files = tiny ? 4 : static_cast<std::uint32_t>(4 + rng_.Below(3)),
                    .file_bytes = file_bytes,
                    .first_file_bytes = file_bytes};
-  plan_.log = log_.get();
+  plan_.log = &log_;
   plan_.violate = [this](const std::string& what) { Violation(what); };
   if (scenario_.keyed()) plan_.broker_defaults["log.cleaner.backoff.ms"] = "150";
 }
@@ -142,7 +134,7 @@ void SimCluster::StartJoiner() {
   const metadata::FoundingText founding{
       .cluster = plan_.cluster, .voters = plan_.founders, .others = {}};
   joiner_ =
-      std::make_unique<SimBroker>(scheduler_, *network_, rng_, plan_,
+      std::make_unique<SimBroker>(scheduler_, network_, rng_, plan_,
                                   metadata::JoinerIdentity(founding, BrokerId{number}, directory));
   joiner_->Start();
 }
@@ -172,15 +164,15 @@ bool SimCluster::Stop(SimBroker& victim) {
 void SimCluster::Isolate(SimBroker& victim) {
   for (auto& broker : brokers_) {
     if (broker->id() == victim.id()) continue;
-    network_->Cut(victim.id(), broker->id());
-    network_->Cut(broker->id(), victim.id());
+    network_.Cut(victim.id(), broker->id());
+    network_.Cut(broker->id(), victim.id());
   }
 }
 
 void SimCluster::HealFaults() {
-  network_->HealAll();
+  network_.HealAll();
   wires_->HealAll();
-  network_->options = raft::SimNetworkOptions{};
+  network_.options = raft::SimNetworkOptions{};
   for (auto& broker : brokers_) {
     broker->disk().ClearFaults();
     LeaveRoom(*broker, 0);
@@ -249,20 +241,16 @@ std::string SimCluster::DescribeBrokers() {
   return state + load_->Describe() + TransactionsUnrest();
 }
 
-void SimCluster::Violation(const std::string& what) {
-  if (report_.violation.empty()) report_.violation = what;
-}
-
 SeedReport SimCluster::TakeReport() {
   report_.events = scheduler_.events_run();
-  report_.hash = scheduler_.Digest() ^ network_->digest() ^ wires_->digest();
-  report_.counts["frames delivered"] += network_->counters().delivered;
-  report_.counts["frames lost"] += network_->counters().lost;
-  report_.counts["frames altered"] += network_->counters().altered;
+  report_.hash = scheduler_.Digest() ^ network_.digest() ^ wires_->digest();
+  report_.counts["frames delivered"] += network_.counters().delivered;
+  report_.counts["frames lost"] += network_.counters().lost;
+  report_.counts["frames altered"] += network_.counters().altered;
   report_.counts["client bytes delivered"] += wires_->delivered();
-  report_.counts["frames repeated"] += network_->counters().repeated;
-  report_.counts["lane resets"] += network_->counters().resets;
-  report_.counts["peers looked for in vain"] += network_->counters().not_found;
+  report_.counts["frames repeated"] += network_.counters().repeated;
+  report_.counts["lane resets"] += network_.counters().resets;
+  report_.counts["peers looked for in vain"] += network_.counters().not_found;
   for (auto& broker : brokers_) {
     report_.counts["leaders returned"] += broker->returned();
     if (!broker->running()) continue;

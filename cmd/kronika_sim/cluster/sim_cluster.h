@@ -1,7 +1,7 @@
 // SimCluster: the brokers of one seed with their network and clients, on one scheduler, and the
 // report of what happened to them. Faults and checks act on it; it knows none of them.
 //
-// One thread. 1. Brokers are in the order of their ids, from 1. 2. The first violation is kept.
+// One thread. 1. Brokers are in the order of their ids, from 1.
 #pragma once
 
 #include <cstdint>
@@ -16,22 +16,16 @@
 #include "cmd/kronika_sim/clients/cluster_load.h"
 #include "cmd/kronika_sim/cluster/scenario.h"
 #include "cmd/kronika_sim/oracles/cluster_oracle.h"
-#include "cmd/kronika_sim/seeds/run_seeds.h"
+#include "cmd/kronika_sim/seeds/sim_environment.h"
 
 namespace kronika::sim {
 
-class SimLog;
-
-class SimCluster {
+class SimCluster : public SimEnvironment {
  public:
   SimCluster(const Scenario& scenario, SeedArguments::Log log);
   ~SimCluster();
 
   const Scenario& scenario() const { return scenario_; }
-  // Of faults and checks; the network, the clients and the scheduler have their own.
-  Rng& rng() { return rng_; }
-  SimScheduler& scheduler() { return scheduler_; }
-  raft::SimNetwork& network() { return *network_; }
   SimWires& wires() { return *wires_; }
   ClusterLoad& load() { return *load_; }
   Oracle& oracle() { return oracle_; }
@@ -65,9 +59,6 @@ class SimCluster {
   std::string TransactionsUnrest();  // what keeps their logs from rest; empty: nothing
   std::string DescribeBrokers();
 
-  void Violation(const std::string& what);
-  bool Failed() const { return !report_.violation.empty(); }
-  void Count(const std::string& name, std::uint64_t times = 1) { report_.counts[name] += times; }
   // Once, at the end: with the hash, and with the counters of the network and the brokers.
   SeedReport TakeReport();
 
@@ -79,19 +70,11 @@ class SimCluster {
   static constexpr std::int32_t kCoordinatorPartitions = 2;  // of groups, and of transactions
 
   const Scenario scenario_;
-  SeededRng rng_;
-  SeededRng network_rng_;
-  SeededRng clients_rng_;
-  SeededRng scheduler_rng_;
-  SimScheduler scheduler_;
-  std::unique_ptr<SimLog> log_;
   ClusterPlan plan_;
-  std::unique_ptr<raft::SimNetwork> network_;
   SimBrokers brokers_;
   std::unique_ptr<SimBroker> joiner_;
   std::unique_ptr<SimLoop> clients_;
   Oracle oracle_;
-  SeedReport report_;
   std::unique_ptr<SimWires> wires_;
   std::unique_ptr<ClusterLoad> load_;
   std::set<BrokerId> restart_at_heal_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <string_view>
+#include <utility>
 
 namespace kronika::sim {
 
@@ -117,9 +118,7 @@ void CoreGroup::Settle(Id id) {
   CheckReads(id, output.reads);
   for (const Id& to : output.installs_wanted) StartInstall(id, to);
   FinishInstalls(id, output.installs_finished);
-  StartDisk(id);
-  StartApply(id);
-  StartRead(id);
+  StartPendingWork(id);
 }
 
 bool CoreGroup::IsCut(Id from, Id to) const {
@@ -168,47 +167,37 @@ void CoreGroup::Arrive(const Message& message) {
   Settle(message.to);
 }
 
-void CoreGroup::StartDisk(Id id) {
+void CoreGroup::StartWork(Id id, const char* kind, bool Host::* busy, int delay_ms_max,
+                          const std::function<void(CoreReplica&)>& finish) {
   Host& host = At(id);
-  if (host.disk_busy || host.replica->writes_pending() == 0) return;
-  host.disk_busy = true;
-  auto delay =
-      static_cast<std::int64_t>(rng_.Below(static_cast<std::uint64_t>(weather_.disk_ms_max) + 1));
-  if (host.disk_slow_until > now_ms_) delay += static_cast<std::int64_t>(rng_.Below(1500));
-  After(delay, "disk", id, [this, id] {
-    Host& here = At(id);
-    here.disk_busy = false;
-    here.replica->FinishWrites(1 + rng_.Below(here.replica->writes_pending() + 1));
+  if (std::exchange(host.*busy, true)) return;
+  auto delay = static_cast<std::int64_t>(rng_.Below(static_cast<std::uint64_t>(delay_ms_max) + 1));
+  if (busy == &Host::disk_busy && host.disk_slow_until > now_ms_)
+    delay += static_cast<std::int64_t>(rng_.Below(1500));
+  After(delay, kind, id, [this, id, busy, finish] {
+    At(id).*busy = false;
+    finish(*At(id).replica);
     Settle(id);
   });
 }
 
-void CoreGroup::StartApply(Id id) {
-  Host& host = At(id);
-  if (host.apply_busy || host.replica->applies_pending() == 0) return;
-  host.apply_busy = true;
-  const auto delay =
-      static_cast<std::int64_t>(rng_.Below(static_cast<std::uint64_t>(weather_.apply_ms_max) + 1));
-  After(delay, "apply", id, [this, id] {
-    Host& here = At(id);
-    here.apply_busy = false;
-    here.replica->Apply(1 + rng_.Below(8));
-    Settle(id);
-  });
-}
-
-void CoreGroup::StartRead(Id id) {
-  Host& host = At(id);
-  if (host.read_busy || host.replica->reads_pending() == 0) return;
-  host.read_busy = true;
-  const auto delay =
-      static_cast<std::int64_t>(rng_.Below(static_cast<std::uint64_t>(weather_.read_ms_max) + 1));
-  After(delay, "read", id, [this, id] {
-    At(id).read_busy = false;
-    ++report_.counts["reads of the log store"];
-    At(id).replica->FinishReads(1);
-    Settle(id);
-  });
+void CoreGroup::StartPendingWork(Id id) {
+  const CoreReplica& now = *At(id).replica;
+  if (now.writes_pending() > 0) {
+    StartWork(id, "disk", &Host::disk_busy, weather_.disk_ms_max, [this](CoreReplica& replica) {
+      replica.FinishWrites(1 + rng_.Below(replica.writes_pending() + 1));
+    });
+  }
+  if (now.applies_pending() > 0) {
+    StartWork(id, "apply", &Host::apply_busy, weather_.apply_ms_max,
+              [this](CoreReplica& replica) { replica.Apply(1 + rng_.Below(8)); });
+  }
+  if (now.reads_pending() > 0) {
+    StartWork(id, "read", &Host::read_busy, weather_.read_ms_max, [this](CoreReplica& replica) {
+      Count("reads of the log store");
+      replica.FinishReads(1);
+    });
+  }
 }
 
 void CoreGroup::StartInstall(Id from, Id to) {

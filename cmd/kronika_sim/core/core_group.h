@@ -102,9 +102,10 @@ class CoreGroup {
   void Fire(Event& event);
   void Send(raft::Message message);
   void Arrive(const raft::Message& message);
-  void StartDisk(Id id);
-  void StartApply(Id id);
-  void StartRead(Id id);
+  // Unless the host is `busy` with such work already, `finish` runs after a random delay.
+  void StartWork(Id id, const char* kind, bool Host::* busy, int delay_ms_max,
+                 const std::function<void(CoreReplica&)>& finish);
+  void StartPendingWork(Id id);
   void StartInstall(Id from, Id to);
   void FinishInstalls(Id id, const std::vector<Index>& indexes);
   void CheckCommitted(Id id);

@@ -19,34 +19,25 @@ constexpr Duration kHeardWithin = seconds(3);
 }  // namespace
 
 OperatorCluster::OperatorCluster(std::uint64_t seed, SeedArguments::Log log)
-    : rng_(seed),
-      network_rng_(rng_.Next()),
-      scheduler_rng_(rng_.Next()),
-      scheduler_(scheduler_rng_),
-      log_(std::make_unique<SimLog>(scheduler_, log)),
+    : SimEnvironment(seed, log, /*with_clients=*/false),
       plan_(SmallPlan(rng_.Chance(0.5) ? 3 : 5)),
       model_(plan_.founders) {
-  plan_.log = log_.get();
+  plan_.log = &log_;
   // Nobody puts back an older directory here.
-  log_->watch = [this](const std::string& text) {
+  log_.watch = [this](const std::string& text) {
     if (text.starts_with("the streams with") && text.find("rolled back") != std::string::npos)
       Violation("a healthy broker is called a copy: " + text);
   };
   plan_.violate = [this](const std::string& what) { Violation(what); };
-  network_ = std::make_unique<raft::SimNetwork>(scheduler_, network_rng_);
   for (std::size_t i = 0; i < plan_.founders.size(); ++i) {
     directories_.push_back(plan_.founders[i].directory);
-    brokers_.push_back(std::make_unique<SimBroker>(scheduler_, *network_, rng_, plan_, i));
+    brokers_.push_back(std::make_unique<SimBroker>(scheduler_, network_, rng_, plan_, i));
   }
 }
 
 OperatorCluster::~OperatorCluster() {
   namesakes_.clear();
   for (auto* machines : {&brokers_, &strangers_, &gone_}) machines->clear();
-}
-
-void OperatorCluster::Violation(const std::string& what) {
-  if (report_.violation.empty()) report_.violation = what;
 }
 
 bool OperatorCluster::Await(const std::function<bool()>& condition, Duration limit) {
@@ -110,7 +101,7 @@ void OperatorCluster::Look() {
 
 void OperatorCluster::Restart(SimBroker& broker) {
   if (broker.alive() && !broker.ended()) return;
-  log_->Info("OPERATOR starts broker {}", broker.id().value);
+  log_.Info("OPERATOR starts broker {}", broker.id().value);
   broker.Start();
 }
 
@@ -141,7 +132,7 @@ void OperatorCluster::LookAfter(Surroundings& around) {
 
 SeedReport OperatorCluster::TakeReport() {
   report_.events = scheduler_.events_run();
-  report_.hash = scheduler_.Digest() ^ network_->digest();
+  report_.hash = scheduler_.Digest() ^ network_.digest();
   return std::move(report_);
 }
 

@@ -2,7 +2,6 @@
 // model of what the cluster should be.
 //
 // One thread. 1. Only Look() moves a machine among strangers, brokers and those that are gone.
-// 2. The first violation is kept.
 #pragma once
 
 #include <functional>
@@ -16,19 +15,15 @@
 #include "cmd/kronika_sim/brokers/replica_levels.h"
 #include "cmd/kronika_sim/operator/operator_model.h"
 #include "cmd/kronika_sim/operator/operator_namesake.h"
-#include "cmd/kronika_sim/seeds/run_seeds.h"
-#include "cmd/kronika_sim/seeds/sim_log.h"
+#include "cmd/kronika_sim/seeds/sim_environment.h"
 
 namespace kronika::sim {
 
-class OperatorCluster {
+class OperatorCluster : public SimEnvironment {
  public:
   OperatorCluster(std::uint64_t seed, SeedArguments::Log log);
   ~OperatorCluster();
 
-  Rng& rng() { return rng_; }
-  SimScheduler& scheduler() { return scheduler_; }
-  Log& log() { return *log_; }
   OperatorModel& model() { return model_; }
   // What all commands that were taken, and the steps that followed, have made of the cluster.
   void Look();
@@ -60,9 +55,6 @@ class OperatorCluster {
   const std::vector<Uuid>& directories() const { return directories_; }
   const std::optional<Applicant>& lost() const { return lost_; }
 
-  void Violation(const std::string& what);
-  void Count(const std::string& what, std::uint64_t times = 1) { report_.counts[what] += times; }
-  bool Failed() const { return !report_.violation.empty(); }
   // Once, at the end.
   SeedReport TakeReport();
 
@@ -80,18 +72,11 @@ class OperatorCluster {
   void LetIn();
   void Welcome(BrokerId broker, const Uuid& directory);
 
-  SeededRng rng_;
-  SeededRng network_rng_;
-  SeededRng scheduler_rng_;
-  SimScheduler scheduler_;
-  std::unique_ptr<SimLog> log_;
   ClusterPlan plan_;
-  std::unique_ptr<raft::SimNetwork> network_;
   SimBrokers brokers_;    // of the cluster, also with a new disk
   SimBrokers strangers_;  // that ask to join
   SimBrokers gone_;
   std::vector<std::unique_ptr<Namesake>> namesakes_;
-  SeedReport report_;
   OperatorModel model_;
   metadata::ImagePtr newest_;
   std::vector<Uuid> directories_;  // all that there ever were

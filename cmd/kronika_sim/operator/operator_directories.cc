@@ -91,7 +91,7 @@ bool OperatorCluster::FormatNewcomer() {
   if (brokers_.size() + strangers_.size() + gone_.size() >= kMachinesMax) return false;
   Count("newcomer formatted");
   strangers_.push_back(std::make_unique<SimBroker>(
-      scheduler_, *network_, rng_, plan_, metadata::JoinerIdentity(text, id, NewDirectory())));
+      scheduler_, network_, rng_, plan_, metadata::JoinerIdentity(text, id, NewDirectory())));
   if (rng_.Chance(0.8)) strangers_.back()->Start();
   return true;
 }

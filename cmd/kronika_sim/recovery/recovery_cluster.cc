@@ -22,26 +22,17 @@ constexpr Duration kHeardOfLate = seconds(1);
 }  // namespace
 
 RecoveryCluster::RecoveryCluster(std::uint64_t seed, SeedArguments::Log log)
-    : rng_(seed),
-      network_rng_(rng_.Next()),
-      scheduler_rng_(rng_.Next()),
-      scheduler_(scheduler_rng_),
-      log_(std::make_unique<SimLog>(scheduler_, log)),
+    : SimEnvironment(seed, log, /*with_clients=*/false),
       plan_(SmallPlan(rng_.Chance(0.5) ? 3 : 5)) {
-  plan_.log = log_.get();
+  plan_.log = &log_;
   plan_.violate = [this](const std::string& what) { Violation(what); };
-  network_ = std::make_unique<raft::SimNetwork>(scheduler_, network_rng_);
   for (std::size_t i = 0; i < plan_.founders.size(); ++i)
-    members_.push_back(std::make_unique<SimBroker>(scheduler_, *network_, rng_, plan_, i));
+    members_.push_back(std::make_unique<SimBroker>(scheduler_, network_, rng_, plan_, i));
 }
 
 RecoveryCluster::~RecoveryCluster() {
   old_.clear();
   members_.clear();
-}
-
-void RecoveryCluster::Violation(const std::string& what) {
-  if (report_.violation.empty()) report_.violation = what;
 }
 
 void RecoveryCluster::Pass(Duration duration) {
@@ -112,7 +103,7 @@ void RecoveryCluster::LoseMember(BrokerId id) {
 void RecoveryCluster::StartReplacement(BrokerId id, const Uuid& directory) {
   const metadata::FoundingText text{
       .cluster = plan_.cluster, .voters = plan_.founders, .others = {}};
-  members_.push_back(std::make_unique<SimBroker>(scheduler_, *network_, rng_, plan_,
+  members_.push_back(std::make_unique<SimBroker>(scheduler_, network_, rng_, plan_,
                                                  metadata::JoinerIdentity(text, id, directory)));
   members_.back()->Start();
 }
@@ -151,7 +142,7 @@ std::optional<std::vector<OracleRecord>> RecoveryCluster::Read(SimBroker& broker
 
 SeedReport RecoveryCluster::TakeReport() {
   report_.events = scheduler_.events_run();
-  report_.hash = scheduler_.Digest() ^ network_->digest();
+  report_.hash = scheduler_.Digest() ^ network_.digest();
   report_.counts["records acknowledged"] += oracle_.acknowledged();
   return std::move(report_);
 }

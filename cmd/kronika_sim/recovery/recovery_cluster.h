@@ -1,7 +1,7 @@
 // RecoveryCluster: the brokers of one seed, those that it has lost, and the records that are
 // written to all of them. Disasters, the recovery and the check act on it.
 //
-// One thread. 1. No member of a new generation hears an old one. 2. The first violation is kept.
+// One thread. 1. No member of a new generation hears an old one.
 #pragma once
 
 #include <functional>
@@ -12,20 +12,15 @@
 
 #include "cmd/kronika_sim/brokers/replica_levels.h"
 #include "cmd/kronika_sim/oracles/recovery_oracle.h"
-#include "cmd/kronika_sim/seeds/run_seeds.h"
-#include "cmd/kronika_sim/seeds/sim_log.h"
+#include "cmd/kronika_sim/seeds/sim_environment.h"
 
 namespace kronika::sim {
 
-class RecoveryCluster {
+class RecoveryCluster : public SimEnvironment {
  public:
   RecoveryCluster(std::uint64_t seed, SeedArguments::Log log);
   ~RecoveryCluster();
 
-  Rng& rng() { return rng_; }
-  SimScheduler& scheduler() { return scheduler_; }
-  raft::SimNetwork& network() { return *network_; }
-  Log& log() { return *log_; }
   RecoveryOracle& oracle() { return oracle_; }
   // Whoever leads is written to all the while, old members too. A violation ends the wait as true.
   bool Await(const std::function<bool()>& condition, Duration limit);
@@ -50,9 +45,6 @@ class RecoveryCluster {
   // None: it has no such replica, or that one cannot be read.
   std::optional<std::vector<OracleRecord>> Read(SimBroker& broker, const LogId& log);
 
-  void Violation(const std::string& what);
-  void Count(const std::string& what) { ++report_.counts[what]; }
-  bool Failed() const { return !report_.violation.empty(); }
   // Once, at the end.
   SeedReport TakeReport();
 
@@ -60,17 +52,10 @@ class RecoveryCluster {
   void Write(SimBroker& broker, bool is_member);
   void CheckApart();
 
-  SeededRng rng_;
-  SeededRng network_rng_;
-  SeededRng scheduler_rng_;
-  SimScheduler scheduler_;
-  std::unique_ptr<SimLog> log_;
   ClusterPlan plan_;
-  std::unique_ptr<raft::SimNetwork> network_;
   SimBrokers members_;
   SimBrokers old_;  // lost, with their disks as they were; one of an id runs at a time
   RecoveryOracle oracle_;
-  SeedReport report_;
   bool writes_ = true;
   bool begun_ = false;  // by some survivor of this disaster: the promise stands from then on
   int topics_ = 0;

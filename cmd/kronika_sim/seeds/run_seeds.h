@@ -19,6 +19,11 @@ struct SeedReport {
   std::uint64_t events = 0;
   std::map<std::string, std::uint64_t> counts;  // of faults and of what happened
   std::set<std::string> required;  // counts that a run of kFullRunSeeds has to have above 0
+
+  // The first one is kept.
+  void Violation(const std::string& what) {
+    if (violation.empty()) violation = what;
+  }
 };
 
 using RunSeed = std::function<SeedReport(std::uint64_t seed, SeedArguments::Log log)>;
