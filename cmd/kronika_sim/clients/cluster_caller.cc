@@ -30,11 +30,10 @@ void SimCaller::Find(const Target& target, const std::function<void(BrokerId)>& 
   kafka::FindCoordinatorRequest request;
   request.key_type = target.kind == Target::kGroup ? 0 : 1;
   request.coordinator_keys.push_back(target.name);
-  client_.Ask<kafka::FindCoordinatorRequest>(
-      world_.AnyBroker(), request, world_.Version(4, 5), [learn](const auto& answer) {
-        const bool named = answer && answer->coordinators.at(0).error_code == KafkaError::kNone;
-        learn(named ? BrokerId{answer->coordinators[0].node_id} : kNoBroker);
-      });
+  client_.Ask(world_.AnyBroker(), request, world_.Version(4, 5), [learn](const auto& answer) {
+    const bool named = answer && answer->coordinators.at(0).error_code == KafkaError::kNone;
+    learn(named ? BrokerId{answer->coordinators[0].node_id} : kNoBroker);
+  });
 }
 
 bool SimCaller::NoteFailure(const Target& target, std::string_view request, KafkaError error) {

@@ -3,14 +3,17 @@
 
 #include <utility>
 
+#include "proto/kafka/init_producer_id.h"
+
 namespace kronika::sim {
 
-using std::chrono::milliseconds;
+using kafka::KafkaError;
 
 SimClient::SimClient(ClientWorld& world, std::string name)
     : world_(world), name_(std::move(name)), metadata_version_(world.Version(10, 13)) {}
 
 void SimClient::Stop() {
+  CancelTimer();
   stopped_ = true;
   for (auto& [broker, link] : links_) {
     for (auto& pending : link->pending) world_.loop.Cancel(pending.timer);
@@ -91,7 +94,33 @@ void SimClient::Refresh(const std::string& topic, Thunk done) {
     }
     (*done)();
   };
-  Ask<kafka::MetadataRequest>(world_.AnyBroker(), request, metadata_version_, std::move(answered));
+  Ask(world_.AnyBroker(), request, metadata_version_, std::move(answered));
+}
+
+void SimClient::CreateTopic(kafka::CreateTopicsRequest::Topic topic,
+                            std::function<void(bool exists)> done) {
+  kafka::CreateTopicsRequest request;
+  request.timeout_ms = 1000;
+  request.topics.push_back(std::move(topic));
+  Ask(world_.AnyBroker(), request, world_.Version(2, 7),
+      [done = std::move(done)](Result<kafka::CreateTopicsResponse> answer) {
+        done(answer && answer->topics.size() == 1 &&
+             (answer->topics[0].error_code == KafkaError::kNone ||
+              answer->topics[0].error_code == KafkaError::kTopicAlreadyExists));
+      });
+}
+
+void SimClient::AskProducerId(std::function<void(std::int64_t id, std::int16_t epoch)> done) {
+  kafka::InitProducerIdRequest request;
+  request.transactional_id = std::nullopt;
+  Ask(world_.AnyBroker(), request, world_.Version(0, 5),
+      [this, done = std::move(done)](Result<kafka::InitProducerIdResponse> answer) {
+        if (!answer || answer->error_code != KafkaError::kNone) return done(-1, -1);
+        if (!world_.oracle.TakeProducerId(answer->producer_id))
+          return world_.Violation(
+              fmt::format("producer id {} is given twice", answer->producer_id));
+        done(answer->producer_id, answer->producer_epoch);
+      });
 }
 
 }  // namespace kronika::sim

@@ -16,6 +16,7 @@
 #include "cmd/kronika_sim/brokers/cluster_wire.h"
 #include "cmd/kronika_sim/oracles/cluster_oracle.h"
 #include "cmd/kronika_sim/seeds/run_seeds.h"
+#include "proto/kafka/create_topics.h"
 #include "proto/kafka/frame.h"
 #include "proto/kafka/metadata.h"
 
@@ -81,6 +82,14 @@ class SimClient {
   kafka::KafkaError topic_error() const { return topic_error_; }
   // The number of the connection that the next request to `broker` takes; connected if it was not.
   std::uint64_t Connect(BrokerId broker);
+  // Asks a random broker for the topic. `exists`: it was created, now or before.
+  void CreateTopic(kafka::CreateTopicsRequest::Topic topic, std::function<void(bool exists)> done);
+  // Asks a random broker for a producer id, which nobody may have had before. -1: none was given.
+  void AskProducerId(std::function<void(std::int64_t id, std::int16_t epoch)> done);
+
+  // The owner's next step. CancelTimer() and Stop() cancel the one that was set last.
+  void After(Duration pause, Thunk step) { timer_ = world_.loop.RunAfter(pause, std::move(step)); }
+  void CancelTimer() { world_.loop.Cancel(timer_); }
   void Stop();
   ClientWorld& world() { return world_; }
   const std::string& name() const { return name_; }
@@ -112,6 +121,7 @@ class SimClient {
   std::int32_t last_correlation_ = 0;
   std::uint64_t last_link_ = 0;
   bool stopped_ = false;
+  TimerId timer_;
 };
 
 template <class Request>

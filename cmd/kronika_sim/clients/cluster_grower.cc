@@ -13,13 +13,8 @@ using std::chrono::milliseconds;
 SimGrower::SimGrower(ClientWorld& world, std::string topic, std::function<void()> grown)
     : world_(world), client_(world, "grower"), topic_(std::move(topic)), grown_(std::move(grown)) {}
 
-void SimGrower::Stop() {
-  world_.loop.Cancel(timer_);
-  client_.Stop();
-}
-
 void SimGrower::Later() {
-  timer_ = world_.loop.RunAfter(milliseconds(300 + world_.rng.Below(4000)), [this] { Add(); });
+  client_.After(milliseconds(300 + world_.rng.Below(4000)), [this] { Add(); });
 }
 
 void SimGrower::Add() {
@@ -29,7 +24,7 @@ void SimGrower::Add() {
   topic.name = topic_;
   topic.count = partitions_ + 1;
   topic.assignments.reset();
-  client_.Ask<kafka::CreatePartitionsRequest>(
+  client_.Ask(
       world_.AnyBroker(), request, world_.Version(0, 3),
       [this](Result<kafka::CreatePartitionsResponse> answer) { Answered(std::move(answer)); });
 }

@@ -19,7 +19,7 @@ class SimGrower {
   // `grown`: there is one partition more.
   SimGrower(ClientWorld& world, std::string topic, std::function<void()> grown);
   void Start() { Later(); }
-  void Stop();
+  void Stop() { client_.Stop(); }
 
  private:
   void Later();
@@ -31,7 +31,6 @@ class SimGrower {
   const std::string topic_;
   const std::function<void()> grown_;
   std::int32_t partitions_ = 1;
-  TimerId timer_;
 };
 
 }  // namespace kronika::sim

@@ -61,36 +61,22 @@ SimKeyed::SimKeyed(ClientWorld& world, std::string topic)
       delete_retention_ms_(kRetentions[world.rng.Below(3)]),
       keys_(1 + world.rng.Below(40)) {}
 
-void SimKeyed::Stop() {
-  world_.loop.Cancel(timer_);
-  client_.Stop();
-}
-
 void SimKeyed::Later(Duration pause, void (SimKeyed::*next)()) {
-  timer_ = world_.loop.RunAfter(pause, [this, next] { (this->*next)(); });
+  client_.After(pause, [this, next] { (this->*next)(); });
 }
 
 void SimKeyed::Create() {
-  kafka::CreateTopicsRequest request;
-  request.timeout_ms = kKeyedRequestMs;
-  auto& topic = request.topics.emplace_back();
-  topic.name = topic_;
-  topic.num_partitions = 1;
-  topic.replication_factor = 3;
-  topic.configs.push_back({.name = "cleanup.policy", .value = "compact"});
-  topic.configs.push_back({.name = "min.insync.replicas", .value = "2"});
-  topic.configs.push_back({.name = "segment.ms", .value = "100"});
-  topic.configs.push_back({.name = "min.cleanable.dirty.ratio", .value = "0.01"});
   const std::string retention = std::to_string(delete_retention_ms_);
-  topic.configs.push_back({.name = "delete.retention.ms", .value = retention});
-  client_.Ask<kafka::CreateTopicsRequest>(
-      world_.AnyBroker(), request, world_.Version(2, 7),
-      [this](Result<kafka::CreateTopicsResponse> answer) {
-        const bool known = answer && answer->topics.size() == 1 &&
-                           (answer->topics[0].error_code == KafkaError::kNone ||
-                            answer->topics[0].error_code == KafkaError::kTopicAlreadyExists);
-        Later(kKeyedPause, known ? &SimKeyed::FindId : &SimKeyed::Create);
-      });
+  kafka::CreateTopicsRequest::Topic topic{
+      .name = topic_, .num_partitions = 1, .replication_factor = 3};
+  topic.configs = {{"cleanup.policy", "compact"},
+                   {"min.insync.replicas", "2"},
+                   {"segment.ms", "100"},
+                   {"min.cleanable.dirty.ratio", "0.01"},
+                   {"delete.retention.ms", retention}};
+  client_.CreateTopic(std::move(topic), [this](bool exists) {
+    Later(kKeyedPause, exists ? &SimKeyed::FindId : &SimKeyed::Create);
+  });
 }
 
 void SimKeyed::FindId() {
@@ -103,20 +89,13 @@ void SimKeyed::FindId() {
 }
 
 void SimKeyed::AskIdentity() {
-  kafka::InitProducerIdRequest request;
-  request.transactional_id = std::nullopt;
-  client_.Ask<kafka::InitProducerIdRequest>(
-      world_.AnyBroker(), request, world_.Version(0, 5),
-      [this](Result<kafka::InitProducerIdResponse> answer) {
-        if (!answer || answer->error_code != KafkaError::kNone)
-          return Later(kKeyedPause, &SimKeyed::AskIdentity);
-        producer_ = answer->producer_id;
-        epoch_ = answer->producer_epoch;
-        if (!world_.oracle.TakeProducerId(producer_))
-          return world_.Violation(fmt::format("producer id {} is given twice", producer_));
-        creating_ = false;
-        Next();
-      });
+  client_.AskProducerId([this](std::int64_t id, std::int16_t epoch) {
+    if (id < 0) return Later(kKeyedPause, &SimKeyed::AskIdentity);
+    producer_ = id;
+    epoch_ = epoch;
+    creating_ = false;
+    Next();
+  });
 }
 
 void SimKeyed::Next() {
@@ -167,9 +146,8 @@ void SimKeyed::Send() {
   auto& partition = topic.partition_data.emplace_back();
   partition.index = 0;
   partition.records = builder.Build();
-  client_.Ask<kafka::ProduceRequest>(
-      leader, request, version_,
-      [this](Result<kafka::ProduceResponse> answer) { Answered(std::move(answer)); });
+  client_.Ask(leader, request, version_,
+              [this](Result<kafka::ProduceResponse> answer) { Answered(std::move(answer)); });
 }
 
 void SimKeyed::Answered(Result<kafka::ProduceResponse> answer) {

@@ -36,7 +36,7 @@ class SimKeyed {
   void Start() { Create(); }
   // Writes nothing new; what is under way is repeated until it is acknowledged.
   void Finish() { finishing_ = true; }
-  void Stop();
+  void Stop() { client_.Stop(); }
   bool settled() const { return finishing_ && !topic_id_.IsZero() && batch_.empty() && !creating_; }
   LogId log() const { return {topic_id_, 0}; }
   // What is wrong with all that one replica holds; empty: nothing.
@@ -70,7 +70,6 @@ class SimKeyed {
   std::vector<KeyedWrite> batch_;       // under way
   std::vector<KeyedWrite> written_;
   std::string last_failure_;
-  TimerId timer_;
 };
 
 }  // namespace kronika::sim

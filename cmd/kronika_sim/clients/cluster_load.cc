@@ -61,24 +61,15 @@ bool ClusterLoad::created() const {
 
 void ClusterLoad::Create(std::size_t number) {
   const TopicPlan& plan = topics_[number].plan;
-  kafka::CreateTopicsRequest request;
-  request.timeout_ms = 1000;
-  auto& topic = request.topics.emplace_back();
-  topic.name = plan.name;
-  topic.num_partitions = plan.partitions;
-  topic.replication_factor = plan.replicas;
+  kafka::CreateTopicsRequest::Topic topic{
+      .name = plan.name, .num_partitions = plan.partitions, .replication_factor = plan.replicas};
   topic.configs.push_back({.name = "min.insync.replicas", .value = plan.min_insync});
   for (const auto& [name, value] : plan.configs)
     topic.configs.push_back({.name = name, .value = value});
-  admin_.Ask<kafka::CreateTopicsRequest>(
-      world_.AnyBroker(), request, world_.Version(2, 7),
-      [this, number](Result<kafka::CreateTopicsResponse> answer) {
-        const bool known = answer && answer->topics.size() == 1 &&
-                           (answer->topics[0].error_code == KafkaError::kNone ||
-                            answer->topics[0].error_code == KafkaError::kTopicAlreadyExists);
-        world_.loop.RunAfter(kAdminPause,
-                             [this, number, known] { known ? FindId(number) : Create(number); });
-      });
+  admin_.CreateTopic(std::move(topic), [this, number](bool exists) {
+    world_.loop.RunAfter(kAdminPause,
+                         [this, number, exists] { exists ? FindId(number) : Create(number); });
+  });
 }
 
 void ClusterLoad::FindId(std::size_t number) {

@@ -31,13 +31,8 @@ SimMember::SimMember(ClientWorld& world, GroupOracle& oracle, MemberPlan plan, s
       after_find_(&SimMember::Join) {}
 
 void SimMember::Later(Step next, Duration pause) {
-  world_.loop.Cancel(timer_);
-  timer_ = world_.loop.RunAfter(pause, [this, next] { (this->*next)(); });
-}
-
-void SimMember::Stop() {
-  world_.loop.Cancel(timer_);
-  client_.Stop();
+  client_.CancelTimer();
+  client_.After(pause, [this, next] { (this->*next)(); });
 }
 
 void SimMember::Finish() {
@@ -91,14 +86,13 @@ void SimMember::Find() {
   doing_ = "looking for the coordinator";
   kafka::FindCoordinatorRequest request;
   request.coordinator_keys.push_back(plan_.group);
-  client_.Ask<kafka::FindCoordinatorRequest>(
-      world_.AnyBroker(), request, world_.Version(4, 5),
-      [this](Result<kafka::FindCoordinatorResponse> answer) {
-        if (!answer || answer->coordinators.at(0).error_code != KafkaError::kNone)
-          return Later(&SimMember::Find, milliseconds(80));
-        coordinator_ = BrokerId{answer->coordinators[0].node_id};
-        (this->*after_find_)();
-      });
+  client_.Ask(world_.AnyBroker(), request, world_.Version(4, 5),
+              [this](Result<kafka::FindCoordinatorResponse> answer) {
+                if (!answer || answer->coordinators.at(0).error_code != KafkaError::kNone)
+                  return Later(&SimMember::Find, milliseconds(80));
+                coordinator_ = BrokerId{answer->coordinators[0].node_id};
+                (this->*after_find_)();
+              });
 }
 
 void SimMember::Join() {
@@ -113,7 +107,7 @@ void SimMember::Join() {
   request.protocol_type = kProtocol;
   request.protocols.push_back({kProtocol, Slice::CopyOf(name_)});
   const std::int32_t floor = oracle_.generation_floor();
-  client_.Ask<kafka::JoinGroupRequest>(
+  client_.Ask(
       coordinator_, request, join_version_,
       [this, floor](Result<kafka::JoinGroupResponse> answer) { Joined(floor, std::move(answer)); });
 }
@@ -155,18 +149,18 @@ void SimMember::Sync(const kafka::JoinGroupResponse& joined) {
            Slice::CopyOf(GroupOracle::MakeAssignment(generation_, identities[i], partitions))});
     }
   }
-  client_.Ask<kafka::SyncGroupRequest>(
-      coordinator_, request, world_.Version(3, 5), [this](Result<kafka::SyncGroupResponse> answer) {
-        if (!answer) return Lost(&SimMember::Join);
-        if (!Passes(answer->error_code, &SimMember::Join)) return;
-        const std::string assignment(answer->assignment.text());
-        Check(oracle_.Assigned(generation_, Identity(member_), assignment));
-        owned_.clear();
-        for (std::size_t at = assignment.rfind('/') + 1; at < assignment.size(); at += 2)
-          owned_.push_back(assignment[at] - '0');
-        world_.Count("assignments");
-        Fetch();
-      });
+  client_.Ask(coordinator_, request, world_.Version(3, 5),
+              [this](Result<kafka::SyncGroupResponse> answer) {
+                if (!answer) return Lost(&SimMember::Join);
+                if (!Passes(answer->error_code, &SimMember::Join)) return;
+                const std::string assignment(answer->assignment.text());
+                Check(oracle_.Assigned(generation_, Identity(member_), assignment));
+                owned_.clear();
+                for (std::size_t at = assignment.rfind('/') + 1; at < assignment.size(); at += 2)
+                  owned_.push_back(assignment[at] - '0');
+                world_.Count("assignments");
+                Fetch();
+              });
 }
 
 void SimMember::Live() {
@@ -188,19 +182,18 @@ void SimMember::Haunt() {
   request.group_id = plan_.group;
   request.generation_id = ghost_generation_;
   request.member_id = ghost_;
-  client_.Ask<kafka::HeartbeatRequest>(
-      coordinator_, request, 4, [this](Result<kafka::HeartbeatResponse> answer) {
-        if (!answer) return Lost(&SimMember::Haunt);
-        const KafkaError error = answer->error_code;
-        const bool known = error == KafkaError::kNone || error == KafkaError::kIllegalGeneration ||
-                           error == KafkaError::kRebalanceInProgress;
-        if (known && ghost_told_)
-          Check("member " + ghost_ + " was told that it is unknown, and is known again");
-        ghost_told_ = ghost_told_ || error == KafkaError::kUnknownMemberId;
-        world_.Count("ghosts of members");
-        if (!known && error != KafkaError::kUnknownMemberId) return Lost(&SimMember::Haunt);
-        Later(&SimMember::Haunt, milliseconds(100 + world_.rng.Below(300)));
-      });
+  client_.Ask(coordinator_, request, 4, [this](Result<kafka::HeartbeatResponse> answer) {
+    if (!answer) return Lost(&SimMember::Haunt);
+    const KafkaError error = answer->error_code;
+    const bool known = error == KafkaError::kNone || error == KafkaError::kIllegalGeneration ||
+                       error == KafkaError::kRebalanceInProgress;
+    if (known && ghost_told_)
+      Check("member " + ghost_ + " was told that it is unknown, and is known again");
+    ghost_told_ = ghost_told_ || error == KafkaError::kUnknownMemberId;
+    world_.Count("ghosts of members");
+    if (!known && error != KafkaError::kUnknownMemberId) return Lost(&SimMember::Haunt);
+    Later(&SimMember::Haunt, milliseconds(100 + world_.rng.Below(300)));
+  });
 }
 
 void SimMember::Heartbeat() {
@@ -209,13 +202,13 @@ void SimMember::Heartbeat() {
   request.generation_id = generation_;
   request.member_id = member_;
   if (plan_.is_static) request.group_instance_id = name_;
-  client_.Ask<kafka::HeartbeatRequest>(
-      coordinator_, request, world_.Version(3, 4), [this](Result<kafka::HeartbeatResponse> answer) {
-        if (!answer) return Lost(&SimMember::Live);
-        if (!Passes(answer->error_code, &SimMember::Live)) return;
-        world_.Count("heartbeats");
-        Later(&SimMember::Live, milliseconds(20 + world_.rng.Below(200)));
-      });
+  client_.Ask(coordinator_, request, world_.Version(3, 4),
+              [this](Result<kafka::HeartbeatResponse> answer) {
+                if (!answer) return Lost(&SimMember::Live);
+                if (!Passes(answer->error_code, &SimMember::Live)) return;
+                world_.Count("heartbeats");
+                Later(&SimMember::Live, milliseconds(20 + world_.rng.Below(200)));
+              });
 }
 
 void SimMember::Commit() {
@@ -230,15 +223,15 @@ void SimMember::Commit() {
   auto& topic = request.topics.emplace_back();
   topic.name = plan_.topic;
   topic.partitions.push_back({.partition_index = partition, .committed_offset = offset});
-  client_.Ask<kafka::OffsetCommitRequest>(
-      coordinator_, request, world_.Version(7, 8),
-      [this, partition, offset](Result<kafka::OffsetCommitResponse> answer) {
-        if (!answer) return Lost(&SimMember::Live);
-        if (!Passes(answer->topics.at(0).partitions.at(0).error_code, &SimMember::Live)) return;
-        oracle_.Committed(partition, offset);
-        world_.Count("offsets committed");
-        Later(&SimMember::Live, milliseconds(5 + world_.rng.Below(100)));
-      });
+  client_.Ask(coordinator_, request, world_.Version(7, 8),
+              [this, partition, offset](Result<kafka::OffsetCommitResponse> answer) {
+                if (!answer) return Lost(&SimMember::Live);
+                if (!Passes(answer->topics.at(0).partitions.at(0).error_code, &SimMember::Live))
+                  return;
+                oracle_.Committed(partition, offset);
+                world_.Count("offsets committed");
+                Later(&SimMember::Live, milliseconds(5 + world_.rng.Below(100)));
+              });
 }
 
 void SimMember::Fetch() {
@@ -255,11 +248,10 @@ void SimMember::Fetch() {
   }
   // A broker that is not the coordinator any more, and may not know, is asked, too.
   const BrokerId to = world_.rng.Chance(0.4) && !finishing_ ? world_.AnyBroker() : coordinator_;
-  client_.Ask<kafka::OffsetFetchRequest>(
-      to, request, 8,
-      [this, floors = std::move(floors)](Result<kafka::OffsetFetchResponse> answer) {
-        Fetched(floors, std::move(answer));
-      });
+  client_.Ask(to, request, 8,
+              [this, floors = std::move(floors)](Result<kafka::OffsetFetchResponse> answer) {
+                Fetched(floors, std::move(answer));
+              });
 }
 
 void SimMember::Fetched(const std::vector<std::int64_t>& floors,
@@ -284,16 +276,14 @@ void SimMember::Leave() {
   auto& member = request.members.emplace_back();
   member.member_id = member_;
   if (plan_.is_static) member.group_instance_id = name_;
-  client_.Ask<kafka::LeaveGroupRequest>(coordinator_, request, world_.Version(3, 5),
-                                        [this](const Result<kafka::LeaveGroupResponse>& answer) {
-                                          if (!answer) return Lost(&SimMember::Join);
-                                          if (!Passes(answer->error_code, &SimMember::Leave))
-                                            return;
-                                          world_.Count("members that left");
-                                          member_.clear();
-                                          Later(&SimMember::Join,
-                                                milliseconds(100 + world_.rng.Below(1000)));
-                                        });
+  client_.Ask(coordinator_, request, world_.Version(3, 5),
+              [this](const Result<kafka::LeaveGroupResponse>& answer) {
+                if (!answer) return Lost(&SimMember::Join);
+                if (!Passes(answer->error_code, &SimMember::Leave)) return;
+                world_.Count("members that left");
+                member_.clear();
+                Later(&SimMember::Join, milliseconds(100 + world_.rng.Below(1000)));
+              });
 }
 
 // A static member comes back before anybody misses it, or after; another one after its session.

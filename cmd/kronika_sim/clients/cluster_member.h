@@ -35,7 +35,7 @@ class SimMember {
   void Start() { Later(&SimMember::Find); }
   // Fetches every offset once more and is done.
   void Finish();
-  void Stop();
+  void Stop() { client_.Stop(); }
   bool settled() const { return settled_; }
   std::string Describe() const;
 
@@ -79,7 +79,6 @@ class SimMember {
   Step after_find_;
   const char* doing_ = "nothing";
   std::string last_error_;
-  TimerId timer_;
 };
 
 }  // namespace kronika::sim

@@ -23,7 +23,7 @@ SimMover::SimMover(ClientWorld& world) : world_(world), client_(world, "mover") 
 
 void SimMover::Later(void (SimMover::*next)()) {
   const Duration pause = resting_ ? kLookAgain : milliseconds(100 + world_.rng.Below(1500));
-  timer_ = world_.loop.RunAfter(pause, [this, next] { (this->*next)(); });
+  client_.After(pause, [this, next] { (this->*next)(); });
 }
 
 void SimMover::Start() {
@@ -41,38 +41,31 @@ void SimMover::Resume() {
   if (std::exchange(rests_, false)) Start();
 }
 
-void SimMover::Stop() {
-  world_.loop.Cancel(timer_);
-  client_.Stop();
-}
-
 // Topics come and go; what any broker lists now.
 void SimMover::LearnTopics() {
   kafka::MetadataRequest request;
   request.topics.reset();
-  client_.Ask<kafka::MetadataRequest>(
-      world_.AnyBroker(), request, world_.Version(4, 12),
-      [this](Result<kafka::MetadataResponse> answer) {
-        if (!answer) return Later(&SimMover::LearnTopics);
-        places_.clear();
-        for (const auto& topic : answer->topics) {
-          for (const auto& partition : topic.partitions) {
-            places_.push_back({.topic = topic.name.value_or(""),
-                               .partition = partition.partition_index,
-                               .replicas = topic.name == "s" ? 1 : kReplicas});
-          }
-        }
-        Look();
-      });
+  client_.Ask(world_.AnyBroker(), request, world_.Version(4, 12),
+              [this](Result<kafka::MetadataResponse> answer) {
+                if (!answer) return Later(&SimMover::LearnTopics);
+                places_.clear();
+                for (const auto& topic : answer->topics) {
+                  for (const auto& partition : topic.partitions) {
+                    places_.push_back({.topic = topic.name.value_or(""),
+                                       .partition = partition.partition_index,
+                                       .replicas = topic.name == "s" ? 1 : kReplicas});
+                  }
+                }
+                Look();
+              });
 }
 
 void SimMover::Look() {
   kafka::ListPartitionReassignmentsRequest request;
-  client_.Ask<kafka::ListPartitionReassignmentsRequest>(
-      world_.AnyBroker(), request, 0,
-      [this](Result<kafka::ListPartitionReassignmentsResponse> answer) {
-        Looked(std::move(answer));
-      });
+  client_.Ask(world_.AnyBroker(), request, 0,
+              [this](Result<kafka::ListPartitionReassignmentsResponse> answer) {
+                Looked(std::move(answer));
+              });
 }
 
 void SimMover::Looked(Result<kafka::ListPartitionReassignmentsResponse> answer) {
@@ -141,13 +134,12 @@ void SimMover::Ask(const Moves& moves, bool home) {
     topic.name = place->topic;
     topic.partitions.push_back({.partition_index = place->partition, .replicas = replicas});
   }
-  client_.Ask<kafka::AlterPartitionReassignmentsRequest>(
-      world_.AnyBroker(), request, world_.Version(0, 1),
-      [this, home](Result<kafka::AlterPartitionReassignmentsResponse> answer) {
-        const bool taken = answer && Taken(*answer);
-        if (resting_ && home) home_ = taken;
-        Later(&SimMover::LearnTopics);
-      });
+  client_.Ask(world_.AnyBroker(), request, world_.Version(0, 1),
+              [this, home](Result<kafka::AlterPartitionReassignmentsResponse> answer) {
+                const bool taken = answer && Taken(*answer);
+                if (resting_ && home) home_ = taken;
+                Later(&SimMover::LearnTopics);
+              });
 }
 
 // A topic may be gone by now, and a move may be over.

@@ -28,7 +28,7 @@ class SimMover {
   bool rests() const { return rests_; }
   // Goes on after a rest.
   void Resume();
-  void Stop();
+  void Stop() { client_.Stop(); }
   std::string Describe() const;
 
  private:
@@ -56,7 +56,6 @@ class SimMover {
   bool home_ = false;  // the cluster has taken the way home
   bool rests_ = false;
   std::string last_failure_ = "none";
-  TimerId timer_;
 };
 
 }  // namespace kronika::sim

@@ -40,31 +40,19 @@ void SimProducer::Start() {
 }
 
 void SimProducer::AskIdentity() {
-  auto& world = client_.world();
   if (finishing_) {
     settled_ = true;
     return;
   }
-  kafka::InitProducerIdRequest request;
-  request.transactional_id = std::nullopt;
-  client_.Ask<kafka::InitProducerIdRequest>(
-      world.AnyBroker(), request, world.Version(0, 5),
-      [this](Result<kafka::InitProducerIdResponse> answer) {
-        auto& shared = client_.world();
-        if (!answer || answer->error_code != KafkaError::kNone) {
-          timer_ = shared.loop.RunAfter(kRetryPause, [this] { AskIdentity(); });
-          return;
-        }
-        id_ = answer->producer_id;
-        epoch_ = answer->producer_epoch;
-        if (!shared.oracle.TakeProducerId(id_))
-          return shared.Violation(fmt::format("producer id {} is given twice", id_));
-        RetryLater();
-      });
+  client_.AskProducerId([this](std::int64_t id, std::int16_t epoch) {
+    if (id < 0) return client_.After(kRetryPause, [this] { AskIdentity(); });
+    id_ = id;
+    epoch_ = epoch;
+    RetryLater();
+  });
 }
 
 void SimProducer::GiveUp() {
-  client_.world().loop.Cancel(timer_);
   client_.Stop();
   batches_.clear();
   settled_ = true;
@@ -104,7 +92,7 @@ void SimProducer::SendUnsent() {
 // Asks for the leader first, as a client with stale metadata does.
 void SimProducer::RetryLater() {
   if (std::exchange(waiting_, true)) return;
-  timer_ = client_.world().loop.RunAfter(kRetryPause, [this] {
+  client_.After(kRetryPause, [this] {
     client_.Refresh(plan_.topic, [this] {
       waiting_ = false;
       // Requests name the topic, so what is shown must be the topic that is meant.
@@ -162,9 +150,9 @@ bool SimProducer::Send(const BatchPtr& batch) {
   partition.index = plan_.partition;
   partition.records = Build(*batch);
   batch->in_flight = true;
-  client_.Ask<kafka::ProduceRequest>(
-      leader, request, version_,
-      [this, batch](Result<kafka::ProduceResponse> answer) { Answered(batch, std::move(answer)); });
+  client_.Ask(leader, request, version_, [this, batch](Result<kafka::ProduceResponse> answer) {
+    Answered(batch, std::move(answer));
+  });
   return true;
 }
 
@@ -215,7 +203,7 @@ void SimProducer::Acknowledge(const BatchPtr& batch, std::int64_t base_offset) {
   if (plan_.crowd && next_value_ < kCrowdRush) return;
   if (!world.rng.Chance(kPauseChance)) return;
   waiting_ = true;
-  timer_ = world.loop.RunAfter(milliseconds(world.rng.Below(kPauseMs)), [this] {
+  client_.After(milliseconds(world.rng.Below(kPauseMs)), [this] {
     waiting_ = false;
     Pump();
   });

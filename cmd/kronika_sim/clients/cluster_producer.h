@@ -51,7 +51,6 @@ class SimProducer {
     std::int32_t sequence = 0;
     std::vector<std::string> values;
     bool in_flight = false;
-    std::uint64_t round = 0;
     std::uint64_t number = 0;  // counts the producer's batches
   };
   using BatchPtr = std::shared_ptr<Batch>;
@@ -85,7 +84,6 @@ class SimProducer {
   bool finishing_ = false;
   bool settled_ = false;
   std::string last_failure_;
-  TimerId timer_;
 };
 
 }  // namespace kronika::sim

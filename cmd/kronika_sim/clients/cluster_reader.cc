@@ -63,14 +63,8 @@ SimReader::SimReader(ClientWorld& world, ReaderPlan plan, std::uint64_t number)
       plan_(std::move(plan)),
       version_(world.Version(FirstVersion(plan_), kLastVersion)) {}
 
-void SimReader::Stop() {
-  client_.world().loop.Cancel(timer_);
-  client_.Stop();
-}
-
 void SimReader::RetryLater() {
-  timer_ = client_.world().loop.RunAfter(
-      kFetchRetryPause, [this] { client_.Refresh(plan_.topic, [this] { Fetch(); }); });
+  client_.After(kFetchRetryPause, [this] { client_.Refresh(plan_.topic, [this] { Fetch(); }); });
 }
 
 void SimReader::Fetch() {
@@ -85,10 +79,10 @@ void SimReader::Fetch() {
   if (from == leader.broker && world.rng.Chance(0.3)) asked.epoch = leader.epoch;
   told_start_ = world.oracle.ToldStart({plan_.topic_id, plan_.partition});
   const std::uint64_t link = client_.Connect(from);
-  client_.Ask<kafka::FetchRequest>(from, MakeFetch(plan_, asked), version_,
-                                   [this, from, link](Result<kafka::FetchResponse> answer) {
-                                     Answered(from, link, std::move(answer));
-                                   });
+  client_.Ask(from, MakeFetch(plan_, asked), version_,
+              [this, from, link](Result<kafka::FetchResponse> answer) {
+                Answered(from, link, std::move(answer));
+              });
 }
 
 void SimReader::Answered(BrokerId from, std::uint64_t link, Result<kafka::FetchResponse> answer) {
@@ -175,15 +169,10 @@ std::string SimReader::Describe() const {
 SimProber::SimProber(ClientWorld& world, ReaderPlan plan, std::uint64_t number)
     : client_(world, fmt::format("prober-{}", number)), plan_(std::move(plan)) {}
 
-void SimProber::Stop() {
-  client_.world().loop.Cancel(timer_);
-  client_.Stop();
-}
-
 void SimProber::AskLater() {
   auto& world = client_.world();
-  timer_ = world.loop.RunAfter(milliseconds(20 + world.rng.Below(300)),
-                               [this] { client_.Refresh(plan_.topic, [this] { AskEnd(); }); });
+  client_.After(milliseconds(20 + world.rng.Below(300)),
+                [this] { client_.Refresh(plan_.topic, [this] { AskEnd(); }); });
 }
 
 void SimProber::AskEnd() {
@@ -199,11 +188,10 @@ void SimProber::AskEnd() {
   topic.name = plan_.topic;
   topic.partitions.push_back({.partition_index = plan_.partition, .timestamp = -1});
   const std::int64_t floor = world.oracle.End({plan_.topic_id, plan_.partition});
-  client_.Ask<kafka::ListOffsetsRequest>(
-      leader, request, world.Version(4, 10),
-      [this, leader, floor](Result<kafka::ListOffsetsResponse> answer) {
-        TakeEnd(leader, floor, std::move(answer));
-      });
+  client_.Ask(leader, request, world.Version(4, 10),
+              [this, leader, floor](Result<kafka::ListOffsetsResponse> answer) {
+                TakeEnd(leader, floor, std::move(answer));
+              });
 }
 
 void SimProber::TakeEnd(BrokerId leader, std::int64_t floor,
@@ -231,11 +219,10 @@ void SimProber::TakeEnd(BrokerId leader, std::int64_t floor,
 
 void SimProber::AskRecord(BrokerId leader, std::int32_t epoch, std::int64_t offset) {
   const FetchAsked asked{.offset = offset, .epoch = epoch, .bytes_max = 1};
-  client_.Ask<kafka::FetchRequest>(leader, MakeFetch(plan_, asked),
-                                   client_.world().Version(9, kLastVersion),
-                                   [this, offset](Result<kafka::FetchResponse> answer) {
-                                     TakeRecord(offset, std::move(answer));
-                                   });
+  client_.Ask(leader, MakeFetch(plan_, asked), client_.world().Version(9, kLastVersion),
+              [this, offset](Result<kafka::FetchResponse> answer) {
+                TakeRecord(offset, std::move(answer));
+              });
 }
 
 void SimProber::TakeRecord(std::int64_t offset, Result<kafka::FetchResponse> answer) {

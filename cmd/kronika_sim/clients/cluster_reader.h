@@ -31,7 +31,7 @@ class SimReader {
  public:
   SimReader(ClientWorld& world, ReaderPlan plan, std::uint64_t number);
   void Start() { RetryLater(); }
-  void Stop();
+  void Stop() { client_.Stop(); }
   std::int64_t next() const { return next_; }
   const ReaderPlan& plan() const { return plan_; }
   std::string Describe() const;
@@ -51,14 +51,13 @@ class SimReader {
   std::uint64_t high_watermark_link_ = 0;
   std::int64_t high_watermark_ = -1;
   std::string last_failure_;
-  TimerId timer_;
 };
 
 class SimProber {
  public:
   SimProber(ClientWorld& world, ReaderPlan plan, std::uint64_t number);
   void Start() { AskLater(); }
-  void Stop();
+  void Stop() { client_.Stop(); }
 
  private:
   void AskLater();
@@ -69,7 +68,6 @@ class SimProber {
 
   SimClient client_;
   const ReaderPlan plan_;
-  TimerId timer_;
 };
 
 }  // namespace kronika::sim

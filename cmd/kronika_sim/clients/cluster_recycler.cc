@@ -26,26 +26,16 @@ SimRecycler::SimRecycler(ClientWorld& world, std::string name)
     : world_(world), name_(std::move(name)), admin_(world, "recycler") {}
 
 void SimRecycler::Later(Duration pause, void (SimRecycler::*next)()) {
-  timer_ = world_.loop.RunAfter(pause, [this, next] { (this->*next)(); });
+  admin_.After(pause, [this, next] { (this->*next)(); });
 }
 
 void SimRecycler::Create() {
   doing_ = "creating";
   partitions_ = 1;
-  kafka::CreateTopicsRequest request;
-  request.timeout_ms = 1000;
-  auto& topic = request.topics.emplace_back();
-  topic.name = name_;
-  topic.num_partitions = partitions_;
-  topic.replication_factor = 3;
-  admin_.Ask<kafka::CreateTopicsRequest>(
-      world_.AnyBroker(), request, world_.Version(2, 7),
-      [this](Result<kafka::CreateTopicsResponse> answer) {
-        const bool known = answer && answer->topics.size() == 1 &&
-                           (answer->topics[0].error_code == KafkaError::kNone ||
-                            answer->topics[0].error_code == KafkaError::kTopicAlreadyExists);
-        Later(kRecyclePause, known ? &SimRecycler::FindId : &SimRecycler::Create);
-      });
+  admin_.CreateTopic({.name = name_, .num_partitions = partitions_, .replication_factor = 3},
+                     [this](bool exists) {
+                       Later(kRecyclePause, exists ? &SimRecycler::FindId : &SimRecycler::Create);
+                     });
 }
 
 void SimRecycler::FindId() {
@@ -86,22 +76,21 @@ void SimRecycler::Delete() {
   request.timeout_ms = 1000;
   request.topics.push_back({.topic_id = topic_id_});
   if (undone_) request.intent = std::to_underlying(metadata::DeleteIntent::kForGood);
-  admin_.Ask<kafka::DeleteTopicsRequest>(
-      world_.AnyBroker(), request, 6, [this](Result<kafka::DeleteTopicsResponse> answer) {
-        const bool gone = answer && answer->responses.size() == 1 &&
-                          (answer->responses[0].error_code == KafkaError::kNone ||
-                           answer->responses[0].error_code == KafkaError::kUnknownTopicId);
-        if (!gone) return Later(kRecyclePause, &SimRecycler::Delete);
-        if (world_.undeletes && !std::exchange(undone_, false) && world_.rng.Chance(0.6))
-          return Later(milliseconds(world_.rng.Below(1000)), &SimRecycler::Undelete);
-        world_.Count("topics deleted");
-        for (std::int32_t partition = 0; partition < partitions_; ++partition) {
-          epoch_floor_ = std::max(epoch_floor_, world_.oracle.LastEpoch({topic_id_, partition}));
-        }
-        StopWorkers();
-        gone_.insert(std::exchange(topic_id_, Uuid{}));
-        Later(milliseconds(world_.rng.Below(300)), &SimRecycler::Create);
-      });
+  admin_.Ask(world_.AnyBroker(), request, 6, [this](Result<kafka::DeleteTopicsResponse> answer) {
+    const bool gone = answer && answer->responses.size() == 1 &&
+                      (answer->responses[0].error_code == KafkaError::kNone ||
+                       answer->responses[0].error_code == KafkaError::kUnknownTopicId);
+    if (!gone) return Later(kRecyclePause, &SimRecycler::Delete);
+    if (world_.undeletes && !std::exchange(undone_, false) && world_.rng.Chance(0.6))
+      return Later(milliseconds(world_.rng.Below(1000)), &SimRecycler::Undelete);
+    world_.Count("topics deleted");
+    for (std::int32_t partition = 0; partition < partitions_; ++partition) {
+      epoch_floor_ = std::max(epoch_floor_, world_.oracle.LastEpoch({topic_id_, partition}));
+    }
+    StopWorkers();
+    gone_.insert(std::exchange(topic_id_, Uuid{}));
+    Later(milliseconds(world_.rng.Below(300)), &SimRecycler::Create);
+  });
 }
 
 void SimRecycler::Undelete() {
@@ -110,14 +99,12 @@ void SimRecycler::Undelete() {
   request.timeout_ms = 1000;
   request.topics.push_back({.topic_id = topic_id_});
   request.intent = std::to_underlying(metadata::DeleteIntent::kUndo);
-  admin_.Ask<kafka::DeleteTopicsRequest>(
-      world_.AnyBroker(), request, 6, [this](Result<kafka::DeleteTopicsResponse> answer) {
-        const bool back = answer && answer->responses.size() == 1 &&
-                          answer->responses[0].error_code == KafkaError::kNone;
-        if (back) world_.Count("topics undeleted");
-        Later(back ? milliseconds(300 + world_.rng.Below(2000)) : kRecyclePause,
-              &SimRecycler::Delete);
-      });
+  admin_.Ask(world_.AnyBroker(), request, 6, [this](Result<kafka::DeleteTopicsResponse> answer) {
+    const bool back = answer && answer->responses.size() == 1 &&
+                      answer->responses[0].error_code == KafkaError::kNone;
+    if (back) world_.Count("topics undeleted");
+    Later(back ? milliseconds(300 + world_.rng.Below(2000)) : kRecyclePause, &SimRecycler::Delete);
+  });
 }
 
 void SimRecycler::StopWorkers() {
@@ -130,12 +117,11 @@ void SimRecycler::StopWorkers() {
 void SimRecycler::Finish() {
   finishing_ = true;
   if (topic_id_.IsZero() || doing_ == std::string_view("deleting")) return;
-  world_.loop.Cancel(timer_);
+  admin_.CancelTimer();
   for (auto& producer : producers_) producer->Finish();
 }
 
 void SimRecycler::Stop() {
-  world_.loop.Cancel(timer_);
   admin_.Stop();
   StopWorkers();
 }

@@ -57,7 +57,6 @@ class SimRecycler {
   bool finishing_ = false;
   bool undone_ = false;  // the topic that is there was asked to come back
   const char* doing_ = "nothing";
-  TimerId timer_;
 };
 
 }  // namespace kronika::sim

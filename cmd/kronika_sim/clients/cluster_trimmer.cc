@@ -12,14 +12,9 @@ using std::chrono::milliseconds;
 SimTrimmer::SimTrimmer(ClientWorld& world, std::string topic, LogId log)
     : world_(world), client_(world, "trimmer"), topic_(std::move(topic)), log_(log) {}
 
-void SimTrimmer::Stop() {
-  world_.loop.Cancel(timer_);
-  client_.Stop();
-}
-
 void SimTrimmer::Later() {
-  timer_ = world_.loop.RunAfter(milliseconds(50 + world_.rng.Below(800)),
-                                [this] { client_.Refresh(topic_, [this] { Trim(); }); });
+  client_.After(milliseconds(50 + world_.rng.Below(800)),
+                [this] { client_.Refresh(topic_, [this] { Trim(); }); });
 }
 
 void SimTrimmer::Trim() {
@@ -35,11 +30,10 @@ void SimTrimmer::Trim() {
   topic.name = topic_;
   topic.partitions.push_back({.partition_index = log_.partition, .offset = asked});
   world_.oracle.MayTrim(log_, asked);
-  client_.Ask<kafka::DeleteRecordsRequest>(
-      leader, request, world_.Version(0, 2),
-      [this, asked](Result<kafka::DeleteRecordsResponse> answer) {
-        Answered(asked, std::move(answer));
-      });
+  client_.Ask(leader, request, world_.Version(0, 2),
+              [this, asked](Result<kafka::DeleteRecordsResponse> answer) {
+                Answered(asked, std::move(answer));
+              });
 }
 
 void SimTrimmer::Answered(std::int64_t asked, Result<kafka::DeleteRecordsResponse> answer) {

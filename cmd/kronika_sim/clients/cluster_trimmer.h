@@ -17,7 +17,7 @@ class SimTrimmer {
   SimTrimmer(ClientWorld& world, std::string topic, LogId log);
   void Start() { Later(); }
   // What is under way may still arrive.
-  void Stop();
+  void Stop() { client_.Stop(); }
 
  private:
   void Later();
@@ -28,7 +28,6 @@ class SimTrimmer {
   SimClient client_;
   const std::string topic_;
   const LogId log_;
-  TimerId timer_;
 };
 
 }  // namespace kronika::sim

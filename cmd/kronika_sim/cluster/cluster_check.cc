@@ -52,7 +52,7 @@ bool FinalCheck::LogConverged(const LogId& log) {
 bool FinalCheck::Converged() {
   if (!cluster_.load().settled() || !cluster_.NothingMoves()) return false;
   for (auto& broker : cluster_.brokers()) {
-    if (!broker->running() || !broker->broker().NotReadyReason().empty()) return false;
+    if (!broker->ready()) return false;
     if (!broker->broker().replicas().fenced().empty()) return false;
     if (!Whole(*broker->broker().Image())) return false;
   }

@@ -19,10 +19,6 @@ namespace {
 // later.
 constexpr Duration kUntilRemembered = milliseconds(700);
 
-bool LetIn(SimBroker& broker) {
-  return broker.running() && broker.broker().NotReadyReason().empty();
-}
-
 // What others do when the copy is started.
 enum class Others { kStay, kStartWithIt, kStartLater };
 
@@ -36,7 +32,7 @@ void StartCopy(SimCluster& cluster, SimBroker& victim, Others others) {
   victim.Start();
   if (others == Others::kStartLater) cluster.RunFor(milliseconds(cluster.rng().Below(2000)));
   if (others != Others::kStay) each_other([](SimBroker& broker) { broker.Start(); });
-  if (cluster.RunUntilTrue([&] { return LetIn(victim); },
+  if (cluster.RunUntilTrue([&] { return victim.ready(); },
                            milliseconds(500 + cluster.rng().Below(3000))))
     cluster.Violation(
         fmt::format("an older copy of broker {}'s directory was let in", victim.id().value));
@@ -47,7 +43,7 @@ void StartCopy(SimCluster& cluster, SimBroker& victim, Others others) {
 
 bool RestoreCopy(SimCluster& cluster, SimBroker& victim) {
   cluster.HealFaults();
-  if (!cluster.RunUntilTrue([&] { return LetIn(victim); }, std::chrono::seconds(10))) return false;
+  if (!cluster.RunUntilTrue([&] { return victim.ready(); }, std::chrono::seconds(10))) return false;
   const bool while_it_runs = cluster.rng().Chance(0.6);
   if (!while_it_runs) victim.Kill();
   const SimBroker::Directory copy = victim.CopyDirectory();
@@ -59,7 +55,7 @@ bool RestoreCopy(SimCluster& cluster, SimBroker& victim) {
     victim.Start();
   }
   const auto has_more = [&] {
-    return LetIn(victim) && victim.broker().journal().AcknowledgedSequence() > end;
+    return victim.ready() && victim.broker().journal().AcknowledgedSequence() > end;
   };
   if (!cluster.RunUntilTrue(has_more, std::chrono::seconds(10))) return false;
   cluster.RunFor(kUntilRemembered);

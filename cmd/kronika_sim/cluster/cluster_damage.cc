@@ -48,9 +48,7 @@ std::vector<SegmentFileOnDisk> SegmentFilesOf(SimBroker& broker) {
 bool Corruption::FlipBit(SimBroker& victim) {
   cluster_.HealFaults();
   cluster_.load().mover().Rest();
-  const auto sound = [this] {
-    return cluster_.Sound() && cluster_.load().mover().rests() && cluster_.NothingMoves();
-  };
+  const auto sound = [this] { return cluster_.SoundAndAtRest(); };
   const auto files = !decommission_.begun() && cluster_.RunUntilTrue(sound, seconds(8))
                          ? SegmentFilesOf(victim)
                          : std::vector<SegmentFileOnDisk>();

@@ -29,22 +29,16 @@ bool Expansion::Grown() {
 
 // True once the controller has taken it. The operator names the directory, or lets it be found.
 bool Expansion::AskToAdd(const SimBroker& joiner) {
-  std::vector<SimBroker*> asked;
-  for (auto& broker : cluster_.brokers()) {
-    if (broker->running() && !broker->paused()) asked.push_back(broker.get());
-  }
+  const std::vector<SimBroker*> asked = cluster_.Responsive();
   if (asked.empty()) return false;
   asked_for_joiner_ = true;
   broker::AdditionRequest request{.broker = joiner.id()};
   if (cluster_.rng().Chance(0.5))
     request.directory.bytes[0] = static_cast<std::uint8_t>(request.broker.value);
-  auto taken = std::make_shared<std::optional<bool>>();
-  asked[cluster_.rng().Below(asked.size())]->broker().controller().Ask(
-      broker::CallKind::kAddBroker, Slice::CopyOf(broker::EncodeAddition(request)),
-      cluster_.scheduler().Now() + seconds(6),
-      [taken](Result<Slice> answer) { *taken = answer.has_value(); });
-  cluster_.RunUntilTrue([&] { return taken->has_value(); }, seconds(8));
-  return taken->value_or(false);
+  SimBroker& chosen = *asked[cluster_.rng().Below(asked.size())];
+  return cluster_
+      .AskController(chosen, broker::CallKind::kAddBroker, broker::EncodeAddition(request))
+      .has_value();
 }
 
 void Expansion::TakeIn() {

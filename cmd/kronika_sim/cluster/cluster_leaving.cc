@@ -32,19 +32,11 @@ bool LeadsWhatOthersCould(broker::Broker& broker) {
 
 // True once the controller has taken it.
 bool AskToChangeState(SimCluster& cluster, BrokerId broker, StateChange change) {
-  std::vector<SimBroker*> asked;
-  for (auto& each : cluster.brokers()) {
-    if (each->running() && !each->paused()) asked.push_back(each.get());
-  }
+  const std::vector<SimBroker*> asked = cluster.Responsive();
   if (asked.empty()) return false;
-  auto taken = std::make_shared<std::optional<bool>>();
+  SimBroker& chosen = *asked[cluster.rng().Below(asked.size())];
   const std::string payload = broker::EncodeStateRequest({broker, change, kAnyNumber});
-  asked[cluster.rng().Below(asked.size())]->broker().controller().Ask(
-      broker::CallKind::kChangeState, Slice::CopyOf(payload),
-      cluster.scheduler().Now() + seconds(6),
-      [taken](Result<Slice> answer) { *taken = answer.has_value(); });
-  cluster.RunUntilTrue([&] { return taken->has_value(); }, seconds(8));
-  return taken->value_or(false);
+  return cluster.AskController(chosen, broker::CallKind::kChangeState, payload).has_value();
 }
 
 }  // namespace
@@ -64,13 +56,10 @@ void Drainer::Undrain() {
 bool Drainer::DrainWhileSound(SimBroker& victim) {
   cluster_.HealFaults();
   cluster_.load().mover().Rest();
-  const auto sound = [this] {
-    return cluster_.load().mover().rests() && cluster_.NothingMoves() && cluster_.Sound();
-  };
+  const auto sound = [this] { return cluster_.SoundAndAtRest(); };
   const bool drained = cluster_.RunUntilTrue(sound, seconds(8)) && Drain(victim);
   const auto leads_nothing = [&] {
-    return victim.running() && victim.broker().NotReadyReason().empty() &&
-           !LeadsWhatOthersCould(victim.broker());
+    return victim.ready() && !LeadsWhatOthersCould(victim.broker());
   };
   for (int life = 0; drained && life < 2 && !cluster_.Failed(); ++life) {
     if (life == 1) {

@@ -26,25 +26,13 @@ bool HoldsSingleReplica(const metadata::Image& image, BrokerId broker) {
 
 // True once the controller has taken the operator's word.
 bool Replacement::AskToReplace(BrokerId lost, const Uuid& directory) {
-  SimBroker* asked = nullptr;
-  for (auto& broker : cluster_.brokers()) {
-    if (broker->id() != lost && broker->running() && !broker->paused()) asked = broker.get();
-  }
-  if (!asked) return false;
+  std::vector<SimBroker*> asked = cluster_.Responsive();
+  std::erase_if(asked, [&](const SimBroker* broker) { return broker->id() == lost; });
+  if (asked.empty()) return false;
   metadata::Records word{metadata::BrokerReplaced{.broker = lost, .directory = directory}};
-  auto taken = std::make_shared<std::optional<Status>>();
-  asked->broker().controller().Ask(
-      broker::CallKind::kReplaceBroker, Slice::CopyOf(metadata::EncodeRecords(word)),
-      cluster_.scheduler().Now() + seconds(6), [taken](Result<Slice> answer) {
-        if (answer) {
-          taken->emplace();
-        } else {
-          taken->emplace(std::unexpected(answer.error()));
-        }
-      });
-  cluster_.RunUntilTrue([&] { return taken->has_value(); }, seconds(8));
-  if (!taken->has_value()) return false;
-  return **taken || (**taken).error().code == ErrorCode::kAlreadyExists;
+  const Status taken = cluster_.AskController(*asked.back(), broker::CallKind::kReplaceBroker,
+                                              metadata::EncodeRecords(word));
+  return taken || taken.error().code == ErrorCode::kAlreadyExists;
 }
 
 // The same log makes the same image, whatever a broker began with.

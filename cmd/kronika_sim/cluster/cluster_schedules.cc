@@ -38,14 +38,15 @@ struct Roles {
 };
 
 // Of one partition that has three replicas and a leader; none: nobody serves one.
-std::optional<Roles> PickRoles(SimCluster& cluster) {
+std::optional<Roles> HealAndPickRoles(SimCluster& cluster) {
+  cluster.HealFaults();
+  cluster.RunFor(seconds(1));
   std::vector<Roles> found;
-  for (auto& broker : cluster.brokers()) {
-    if (!broker->running() || broker->paused()) continue;
+  for (SimBroker* broker : cluster.Responsive()) {
     broker->broker().groups().ForEach([&](raft::Group& group) {
       const auto& status = group.status();
       if (group.id() != kMetadataGroup && status.serving && status.membership.voters.size() == 3)
-        found.push_back({.group = group.id(), .leader = broker.get()});
+        found.push_back({.group = group.id(), .leader = broker});
     });
   }
   if (found.empty()) return std::nullopt;
@@ -118,9 +119,7 @@ void LeaveClientsOnly(SimCluster& cluster, SimBroker& broker) {
 // the other of the two is away for a while. What was acknowledged was on the other's disk, then, or
 // on both; a leader or a follower that counts what it did not sync has lost it.
 bool LosePowerWithOneBehind(SimCluster& cluster, SimBroker&) {
-  cluster.HealFaults();
-  cluster.RunFor(seconds(1));
-  const auto roles = PickRoles(cluster);
+  const auto roles = HealAndPickRoles(cluster);
   if (!roles) return false;
   SimBroker& slow = cluster.rng().Chance(0.5) ? *roles->leader : *roles->next;
   SimBroker& sound = &slow == roles->leader ? *roles->next : *roles->leader;
@@ -145,9 +144,7 @@ bool LosePowerWithOneBehind(SimCluster& cluster, SimBroker&) {
 // their index and the term are durable (SAFETY A2). The others die in the order in which it would
 // be missed.
 bool OverwriteInFlight(SimCluster& cluster, SimBroker&) {
-  cluster.HealFaults();
-  cluster.RunFor(seconds(1));
-  const auto roles = PickRoles(cluster);
+  const auto roles = HealAndPickRoles(cluster);
   if (!roles) return false;
   SimBroker &leader = *roles->leader, &next = *roles->next, &behind = *roles->behind;
   const auto sync = kBehindTheWish + milliseconds(150 + cluster.rng().Below(900));
@@ -187,9 +184,7 @@ bool OverwriteInFlight(SimCluster& cluster, SimBroker&) {
 // A leader does not know yet that others lead what it led: it stood still, or nobody reaches it.
 // Clients go on elsewhere meanwhile, and it is asked.
 bool AskTheDeposed(SimCluster& cluster, SimBroker&) {
-  cluster.HealFaults();
-  cluster.RunFor(seconds(1));
-  const auto roles = PickRoles(cluster);
+  const auto roles = HealAndPickRoles(cluster);
   if (!roles) return false;
   SimBroker& deposed = *roles->leader;
   const bool stands_still = cluster.rng().Chance(0.25);
@@ -215,9 +210,7 @@ bool AskTheDeposed(SimCluster& cluster, SimBroker&) {
 // A leader appends what it cannot replicate, another one leads for a moment in which no client
 // reaches it, and the first leads again: of what it had appended nothing is left (SAFETY C3).
 bool LeadAgain(SimCluster& cluster, SimBroker&) {
-  cluster.HealFaults();
-  cluster.RunFor(seconds(1));
-  const auto roles = PickRoles(cluster);
+  const auto roles = HealAndPickRoles(cluster);
   if (!roles) return false;
   SimBroker& leader = *roles->leader;
   const auto leads = [&](SimBroker& broker) {

@@ -62,9 +62,7 @@ bool StopWhileSound(SimCluster& cluster, SimBroker&) {
   bool all = true;
   cluster.load().mover().Rest();
   for (auto& broker : cluster.brokers()) {
-    const auto sound = [&] {
-      return cluster.load().mover().rests() && cluster.NothingMoves() && cluster.Sound();
-    };
+    const auto sound = [&] { return cluster.SoundAndAtRest(); };
     if (!cluster.RunUntilTrue(sound, seconds(8))) {
       cluster.load().mover().Resume();
       return false;

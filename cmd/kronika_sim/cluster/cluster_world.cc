@@ -30,11 +30,7 @@ SeedReport ClusterWorld::Run() {
 
 bool ClusterWorld::StartAndCreateTopics() {
   for (auto& broker : cluster_.brokers()) broker->Start();
-  auto ready = [this] {
-    return std::all_of(cluster_.brokers().begin(), cluster_.brokers().end(), [](auto& broker) {
-      return broker->running() && broker->broker().NotReadyReason().empty();
-    });
-  };
+  const auto ready = [this] { return std::ranges::all_of(cluster_.brokers(), &SimBroker::ready); };
   if (!cluster_.RunUntilTrue(ready, seconds(20))) {
     cluster_.Violation("the cluster did not start within 20 s:" + cluster_.DescribeBrokers());
     return false;

@@ -85,7 +85,7 @@ SimCluster::~SimCluster() {
 }
 
 void SimCluster::MakePlan() {
-  plan_.cluster.bytes[0] = 7;
+  plan_ = SmallPlan(scenario_.founders());
   plan_.broker_defaults = {
       {"delete.topic.grace.ms", "0"},
       {"group.initial.rebalance.delay.ms", "50"},
@@ -93,13 +93,6 @@ void SimCluster::MakePlan() {
       {"leader.imbalance.check.interval.seconds", "1"},
       {"log.retention.check.interval.ms", "200"},
       {"offsets.topic.num.partitions", std::to_string(kCoordinatorPartitions)}};
-  for (std::size_t i = 0; i < scenario_.founders(); ++i) {
-    Uuid directory;
-    directory.bytes[0] = static_cast<std::uint8_t>(i + 1);
-    plan_.founders.push_back({BrokerId{static_cast<std::int32_t>(i + 1)},
-                              {"sim", static_cast<std::uint16_t>(9192 + i)},
-                              directory});
-  }
   const bool tiny = rng_.Chance(0.15);
   if (tiny) Count("tiny journals");
   const std::uint64_t file_bytes = std::uint64_t{tiny ? 256U : 1024U} << 10;
@@ -186,12 +179,32 @@ void SimCluster::HealFaults() {
   restart_at_heal_.clear();
 }
 
+std::vector<SimBroker*> SimCluster::Responsive() const {
+  std::vector<SimBroker*> out;
+  for (const auto& broker : brokers_) {
+    if (broker->running() && !broker->paused()) out.push_back(broker.get());
+  }
+  return out;
+}
+
+Status SimCluster::AskController(SimBroker& asked, broker::CallKind kind,
+                                 const std::string& payload) {
+  auto answer = std::make_shared<std::optional<Result<Slice>>>();
+  asked.broker().controller().Ask(
+      kind, Slice::CopyOf(payload), scheduler_.Now() + seconds(6),
+      [answer](Result<Slice> said) { answer->emplace(std::move(said)); });
+  RunUntilTrue([&] { return answer->has_value(); }, seconds(8));
+  if (!answer->has_value()) return Fail(ErrorCode::kTimedOut, "no answer");
+  KRONIKA_TRY(**answer);
+  return {};
+}
+
 bool SimCluster::Sound() {
   std::size_t replicas = 0;
   std::size_t led = 0;  // replicas of groups that have a leader
   bool sound = true;
   for (auto& broker : brokers_) {
-    if (!broker->running() || !broker->broker().NotReadyReason().empty()) return false;
+    if (!broker->ready()) return false;
     broker->broker().groups().ForEach([&](raft::Group& group) {
       ++replicas;
       if (group.node().status().role != raft::Role::kLeader) return;

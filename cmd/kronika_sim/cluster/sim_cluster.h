@@ -9,6 +9,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "cmd/kronika_sim/brokers/cluster_broker.h"
 #include "cmd/kronika_sim/brokers/cluster_wire.h"
@@ -52,10 +53,17 @@ class SimCluster : public SimEnvironment {
   // Links and disks are as usual again, and every broker is started.
   void HealFaults();
 
+  // Those that run and are not paused.
+  std::vector<SimBroker*> Responsive() const;
+  // An operator's call through `asked`; the cluster runs until the answer comes, or its timeout.
+  Status AskController(SimBroker& asked, broker::CallKind kind, const std::string& payload);
+
   // Every broker is ready, and every group has a leader whose replicas are caught up.
   bool Sound();
   // No membership is about to change, as every broker that runs knows.
   bool NothingMoves();
+  // Both, and the mover begins no reassignment.
+  bool SoundAndAtRest() { return load_->mover().rests() && NothingMoves() && Sound(); }
   std::string TransactionsUnrest();  // what keeps their logs from rest; empty: nothing
   std::string DescribeBrokers();
 

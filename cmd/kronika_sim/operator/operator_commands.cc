@@ -11,7 +11,6 @@
 
 namespace kronika::sim {
 
-using metadata::BrokerState;
 using metadata::StateChange;
 using std::chrono::seconds;
 using Verb = OperatorCommand::Verb;

@@ -30,10 +30,6 @@ using KeptLogs = std::map<GroupId, KeptLog>;
 using KeptByBroker = std::map<BrokerId, KeptLogs>;
 using Brokers = std::vector<SimBroker*>;
 
-bool Serves(SimBroker* broker) {
-  return broker->running() && broker->broker().NotReadyReason().empty();
-}
-
 bool HasOtherHistory(SimBroker* broker) {
   return broker->running() && broker->broker().survivor().HasOtherHistory();
 }
@@ -91,7 +87,7 @@ void MeetWitnesses(RecoveryCluster& cluster, const Brokers& witnesses, const Bro
                    const KeptByBroker& kept) {
   Brokers all = witnesses;
   all.insert(all.end(), majority.begin(), majority.end());
-  const auto all_serve = [&] { return std::ranges::all_of(majority, Serves); };
+  const auto all_serve = [&] { return std::ranges::all_of(majority, &SimBroker::ready); };
   StartInAnyOrder(cluster, all);
   const auto parted = [&] {
     return all_serve() && std::ranges::all_of(witnesses, [&](SimBroker* witness) {
@@ -129,7 +125,7 @@ void MeetUnawareOfTheCopy(RecoveryCluster& cluster, const Brokers& witnesses,
   const KeptLogs others = LogsOf(*majority.front());
   for (int start = 0; start < 17; ++start) {
     cluster.Restart(*majority.front());
-    if (!cluster.Await([&] { return Serves(majority.front()); }, seconds(20)))
+    if (!cluster.Await([&] { return majority.front()->ready(); }, seconds(20)))
       return cluster.Violation("the copy does not serve again");
   }
   for (SimBroker* witness : witnesses) witness->Start();
@@ -165,7 +161,7 @@ void AdmitCopy(RecoveryCluster& cluster) {
   if (!while_it_runs) copied.Start();
   cluster.Pass(milliseconds(1000 + cluster.rng().Below(3000)));
   if (cluster.rng().Chance(0.3)) cluster.Restart(copied);
-  if (!cluster.Await([&] { return Serves(&copied); }, seconds(20)))
+  if (!cluster.Await([&] { return copied.ready(); }, seconds(20)))
     return cluster.Violation("the original does not serve");
   cluster.Pass(milliseconds(1000 + cluster.rng().Below(2000)));
   KeptByBroker kept;
@@ -175,7 +171,7 @@ void AdmitCopy(RecoveryCluster& cluster) {
   copied.PutDirectory(copy);
   cluster.oracle().Fork();
   for (SimBroker* broker : majority) broker->Start();
-  const auto all_serve = [&] { return std::ranges::all_of(majority, Serves); };
+  const auto all_serve = [&] { return std::ranges::all_of(majority, &SimBroker::ready); };
   if (!cluster.Await(all_serve, seconds(20))) return cluster.Violation("the copy is not let in");
   cluster.Count(while_it_runs ? "copy of a running broker let in"
                               : "copy of a stopped broker let in");
