@@ -71,7 +71,6 @@ class FakeDisk {
   std::vector<std::string> Names() const;
   std::size_t UnsyncedBlocks() const;
   std::uint64_t used_bytes() const { return used_bytes_; }
-  std::uint64_t capacity_bytes() const { return capacity_bytes_; }
   const DiskCounters& counters() const { return counters_; }
 
  private:

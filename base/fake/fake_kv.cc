@@ -47,7 +47,7 @@ void FakeKvStore::Kill() {
 void FakeKv::Apply(KvBatch batch, Durability durability, Done<void> done) {
   if (!*life_) return;
   Status status;
-  if (store_.fail_every_ || std::exchange(store_.fail_next_, false)) {
+  if (std::exchange(store_.fail_next_, false)) {
     status = Fail(ErrorCode::kIo, "injected fault", "kv");
   }
   const std::uint64_t number = ++store_.last_number_;

@@ -35,9 +35,8 @@ class FakeKvStore {
   void Kill();
   std::size_t unsynced_batches() const { return unsynced_.size(); }
 
-  // The next Apply, or every one, fails with kIo before it changes anything.
+  // The next Apply fails with kIo before it changes anything.
   void FailNextApply() { fail_next_ = true; }
-  void FailEveryApply(bool fail) { fail_every_ = fail; }
   // Completions take a random time within [0, max].
   void SetDelay(Duration max) { delay_max_ = max; }
 
@@ -60,7 +59,6 @@ class FakeKvStore {
   Instant last_completion_;
   Duration delay_max_ = std::chrono::microseconds(300);
   bool fail_next_ = false;
-  bool fail_every_ = false;
 };
 
 class FakeKv final : public Kv {

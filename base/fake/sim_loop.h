@@ -102,7 +102,6 @@ class SimLoop final : public Loop {
   // Drops every thunk of this loop, without running it, now and for ever.
   void Kill();
   bool paused() const { return paused_; }
-  bool killed() const { return killed_; }
   void SetWallClockOffsetMs(std::int64_t offset) { options_.wall_clock_offset_ms = offset; }
   // A number from 1, in the order the loops of this scheduler were made.
   std::uint32_t id() const { return id_; }

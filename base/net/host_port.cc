@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
+#include "base/text/parse_number.h"
 
 namespace kronika {
 
@@ -24,10 +24,9 @@ Result<HostPort> HostPort::Parse(std::string_view text) {
   } else if (host.find(':') != std::string_view::npos) {
     return refuse();  // an IPv6 address without brackets: which colon starts the port is a guess
   }
-  std::uint16_t port = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
-  if (host.empty() || error != std::errc{} || end != digits.data() + digits.size()) return refuse();
-  return HostPort{.host = std::string(host), .port = port};
+  const auto port = ParseWhole<std::uint16_t>(digits);
+  if (host.empty() || !port) return refuse();
+  return HostPort{.host = std::string(host), .port = *port};
 }
 
 bool HostPort::loopback() const {

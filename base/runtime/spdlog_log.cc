@@ -106,22 +106,6 @@ std::string_view Name(LogLevel level) {
   std::unreachable();
 }
 
-Result<LogLevel> ParseLogLevel(std::string_view text) {
-  for (auto level : kLevels) {
-    if (text == Name(level)) return level;
-  }
-  return Fail(ErrorCode::kInvalidArgument,
-              "expected trace, debug, info, warn, error or off, not '" + std::string(text) + "'",
-              "log_level");
-}
-
-Result<LogFormat> ParseLogFormat(std::string_view text) {
-  if (text == "text") return LogFormat::kText;
-  if (text == "json") return LogFormat::kJson;
-  return Fail(ErrorCode::kInvalidArgument, "expected text or json, not '" + std::string(text) + "'",
-              "log_format");
-}
-
 struct SpdlogLog::Impl {
   Impl(spdlog::sink_ptr sink, const SpdlogOptions& options_in)
       : options(options_in), logger("kronika", std::move(sink)), level(options_in.level) {

@@ -26,10 +26,6 @@ namespace kronika {
 enum class LogFormat { kText, kJson };
 
 std::string_view Name(LogLevel level);
-// "trace", "debug", "info", "warn", "error" or "off"; kInvalidArgument.
-Result<LogLevel> ParseLogLevel(std::string_view text);
-// "text" or "json"; kInvalidArgument.
-Result<LogFormat> ParseLogFormat(std::string_view text);
 
 struct SpdlogOptions {
   std::string path = {};  // a file that is appended to; empty: standard error

@@ -4,12 +4,12 @@
 // Main thread. An error of these functions is the user's: exit code 2.
 #pragma once
 
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string_view>
 #include <vector>
 
+#include "base/text/parse_number.h"
 #include "cmd/cli/command.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/client/net/cluster.h"
@@ -22,14 +22,6 @@ std::vector<Option> WithClientOptions(std::vector<Option> more);
 
 // The parts of "a,b,c"; none of an empty text.
 std::vector<std::string_view> SplitAtCommas(std::string_view text);
-// A text that is a number and nothing else.
-template <class Number>
-std::optional<Number> ParseWhole(std::string_view text) {
-  Number out{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return out;
-}
 // "HOST:PORT,...", as given for `option`; at least one. kInvalidArgument.
 Result<std::vector<HostPort>> ParseAddresses(std::string_view text, std::string_view option);
 // The same as Kafka's bootstrap.servers: also with blanks and empty parts, with a listener's name

@@ -269,7 +269,6 @@ Status TopicReader::Take(const Fetched& fetched, const OnPartitionRecord& on_rec
                 where);
   }
   if (fetched.error != KafkaError::kNone) return std::unexpected(FromKafka(fetched.error, where));
-  high_watermarks_[fetched.partition] = fetched.high_watermark;
   bytes_ += fetched.records.size();
   std::int64_t& position = positions_[fetched.partition];
   auto read = ReadVisibleRecords(fetched, position, [&](const auto& header, const auto& record) {

@@ -82,8 +82,6 @@ class TopicReader {
   Status Round(const OnPartitionRecord& on_record);
 
   const std::map<std::int32_t, std::int64_t>& positions() const { return positions_; }
-  // As far as was told; a partition without an entry was not answered yet.
-  const std::map<std::int32_t, std::int64_t>& high_watermarks() const { return high_watermarks_; }
   std::uint64_t bytes() const { return bytes_; }
   // Why some partition could not be read in any round of the last `patience`; none: all could.
   std::optional<Error> StuckFor(Milliseconds patience) const;
@@ -102,7 +100,6 @@ class TopicReader {
   Cluster& cluster_;
   std::string topic_;
   std::map<std::int32_t, std::int64_t> positions_;
-  std::map<std::int32_t, std::int64_t> high_watermarks_;
   TopicInfo info_;
   bool stale_ = true;
   std::uint64_t bytes_ = 0;

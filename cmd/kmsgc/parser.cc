@@ -1,9 +1,9 @@
 // The parser of .kmsg texts: lines, indentation, then one field at a time. See parser.h.
 #include "cmd/kmsgc/parser.h"
 
-#include <charconv>
 #include <map>
 
+#include "base/text/parse_number.h"
 #include "cmd/kmsgc/lines.h"
 #include "cmd/kmsgc/needs.h"
 #include "cmd/kmsgc/validate.h"
@@ -11,29 +11,22 @@
 namespace kronika::kmsgc {
 namespace {
 
-std::optional<int> ToInt(const std::string& text) {
-  int value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
-
 // "4..17", "4..", "..17" or "4".
 std::optional<Versions> ToVersions(const std::string& text) {
   const auto dots = text.find("..");
   if (dots == std::string::npos) {
-    const auto only = ToInt(text);
+    const auto only = ParseWhole<int>(text);
     if (!only) return std::nullopt;
     return Versions{*only, *only};
   }
   Versions out;
   if (dots > 0) {
-    const auto first = ToInt(text.substr(0, dots));
+    const auto first = ParseWhole<int>(text.substr(0, dots));
     if (!first) return std::nullopt;
     out.first = *first;
   }
   if (dots + 2 < text.size()) {
-    const auto last = ToInt(text.substr(dots + 2));
+    const auto last = ParseWhole<int>(text.substr(dots + 2));
     if (!last) return std::nullopt;
     out.last = *last;
   }
@@ -82,8 +75,8 @@ class Parser {
     const Line& head = lines_[at_++];
     schema_.comment = head.comment;
     if (head.indent == 0 && head.words.size() == 3 && head.words[0] == "api" &&
-        ToInt(head.words[1])) {
-      schema_.key = ToInt(head.words[1]);
+        ParseWhole<int>(head.words[1])) {
+      schema_.key = ParseWhole<int>(head.words[1]);
       schema_.name = head.words[2];
     } else if (head.indent == 0 && head.words.size() == 2 && head.words[0] == "message") {
       schema_.name = head.words[1];
@@ -108,10 +101,10 @@ class Parser {
       schema_.advertise = versions;
     } else if (name == "flexible" && (versions || value == "none")) {
       if (versions) schema_.flexible_first = versions->first;
-    } else if (name == "record" && ToInt(value) && !schema_.key) {
-      schema_.record_type = ToInt(value);
-    } else if (name == "response_header" && ToInt(value)) {
-      schema_.response_header = ToInt(value);
+    } else if (name == "record" && ParseWhole<int>(value) && !schema_.key) {
+      schema_.record_type = ParseWhole<int>(value);
+    } else if (name == "response_header" && ParseWhole<int>(value)) {
+      schema_.response_header = ParseWhole<int>(value);
     } else if (name == "refusal" && value == "bare") {
       schema_.bare_refusal = true;
     } else if (name == "trace" && value == "changes") {
@@ -217,8 +210,8 @@ class Parser {
       field.versions = *versions;
     } else if (word == "null" && versions) {
       field.nullable = *versions;
-    } else if (word == "tag" && ToInt(value)) {
-      field.tag = ToInt(value);
+    } else if (word == "tag" && ParseWhole<int>(value)) {
+      field.tag = ParseWhole<int>(value);
     } else if (word == "=") {
       field.default_value = value;
     } else if (word == "failed") {

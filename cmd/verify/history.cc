@@ -6,6 +6,7 @@
 #include <charconv>
 #include <optional>
 
+#include "base/text/parse_number.h"
 #include "cmd/verify/value.h"
 
 namespace kronika::verify {
@@ -23,18 +24,11 @@ std::vector<std::string_view> Words(std::string_view line) {
   return out;
 }
 
-std::optional<std::int64_t> Number(std::string_view text) {
-  std::int64_t out = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return out;
-}
-
 bool TakeEvent(EventKind kind, const std::vector<std::string_view>& words, History& history) {
   if (words.size() != (kind == EventKind::kAck ? 7U : 6U)) return false;
   std::vector<std::int64_t> numbers;
   for (std::size_t i = 1; i < words.size(); ++i) {
-    const auto number = Number(words[i]);
+    const auto number = ParseWhole<std::int64_t>(words[i]);
     if (!number) return false;
     numbers.push_back(*number);
   }
@@ -60,14 +54,14 @@ bool TakeHead(const std::vector<std::string_view>& words, History& history) {
     return error == std::errc() && end == words[1].data() + words[1].size();
   }
   if (words.size() != 3) return false;
-  const auto number = Number(words[1]);
+  const auto number = ParseWhole<std::int64_t>(words[1]);
   if (!number) return false;
   const auto id = static_cast<std::int32_t>(*number);
   if (key == "producer") {
     history.idempotent[id] = words[2] == "idempotent";
     return words[2] == "idempotent" || words[2] == "plain";
   }
-  const auto offset = Number(words[2]);
+  const auto offset = ParseWhole<std::int64_t>(words[2]);
   if (key != "start" || !offset) return false;
   history.starts[id] = *offset;
   return true;

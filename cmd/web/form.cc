@@ -4,9 +4,10 @@
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
-#include <charconv>
 #include <cstring>
 #include <ranges>
+
+#include "base/text/parse_number.h"
 
 namespace kronika::web {
 namespace {
@@ -76,11 +77,8 @@ Status Set(Form& form, std::string_view name, const std::string& value) {
 }  // namespace
 
 std::optional<std::int64_t> ParseNatural(std::string_view text) {
-  std::int64_t out = -1;  // stays on an error
-  const char* end = text.data() + text.size();
-  if (std::from_chars(text.data(), text.data() + text.size(), out).ptr != end || out < 0)
-    return std::nullopt;
-  return out;
+  const auto number = ParseWhole<std::int64_t>(text);
+  return number && *number >= 0 ? number : std::nullopt;
 }
 
 Filter::Filter(std::string text) : lower_(std::move(text)) {

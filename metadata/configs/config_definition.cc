@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 
 #include "base/check.h"
+#include "base/text/parse_number.h"
 #include "base/text/utf8.h"
 
 namespace kronika::metadata {
@@ -15,14 +15,6 @@ namespace {
 // The longest text of Kafka's protocol. A list can grow beyond it by APPEND.
 constexpr std::size_t kValueBytesMax = 32'767;
 constexpr std::size_t kShownBytesMax = 200;
-
-template <class Number>
-std::optional<Number> ParseNumber(std::string_view text) {
-  Number value{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc{} || end != text.data() + text.size() || text.empty()) return std::nullopt;
-  return value;
-}
 
 std::vector<std::string_view> Split(std::string_view text) {
   std::vector<std::string_view> parts;
@@ -66,7 +58,7 @@ Status CheckOneOf(const ConfigDefinition& definition, std::string_view value,
 }
 
 Status CheckRange(const ConfigDefinition& definition, std::string_view value) {
-  const auto number = ParseNumber<std::int64_t>(value);
+  const auto number = ParseWhole<std::int64_t>(value);
   if (!number) return Refuse(definition, value, "it must be a whole number");
   if (*number >= definition.min && *number <= definition.max) return {};
   if (definition.min == definition.max) return RefuseAllBut(definition, value);
@@ -75,7 +67,7 @@ Status CheckRange(const ConfigDefinition& definition, std::string_view value) {
 }
 
 Status CheckRatio(const ConfigDefinition& definition, std::string_view value) {
-  const auto number = ParseNumber<double>(value);
+  const auto number = ParseWhole<double>(value);
   if (number && *number >= 0.0 && *number <= 1.0) return {};
   return Refuse(definition, value, "it must be a number between 0 and 1");
 }
@@ -178,7 +170,7 @@ std::string_view NearestName(std::span<const std::string_view> names, std::strin
 }
 
 std::int64_t ConfigAsInt(std::string_view value) {
-  const auto number = ParseNumber<std::int64_t>(value);
+  const auto number = ParseWhole<std::int64_t>(value);
   KRONIKA_CHECK(number.has_value(), "a value that CheckConfig has passed");
   return *number;
 }
@@ -188,7 +180,7 @@ bool ConfigAsBool(std::string_view value) {
 }
 
 double ConfigAsRatio(std::string_view value) {
-  const auto number = ParseNumber<double>(value);
+  const auto number = ParseWhole<double>(value);
   KRONIKA_CHECK(number.has_value(), "a value that CheckConfig has passed");
   return *number;
 }

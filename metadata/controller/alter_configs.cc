@@ -5,11 +5,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <ranges>
 #include <set>
 
+#include "base/text/parse_number.h"
 #include "metadata/configs/broker_configs.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/configs/refused_configs.h"
@@ -153,11 +153,8 @@ std::optional<Refusal> PlanTopic(const ControllerView& view, const Topic& topic,
 
 std::optional<Refusal> CheckBroker(const Image& image, const std::string& subject) {
   if (subject.empty()) return std::nullopt;
-  std::int32_t id = -1;
-  const auto* end = subject.data() + subject.size();
-  const auto parsed = std::from_chars(subject.data(), end, id);
-  const Broker* broker =
-      parsed.ec == std::errc() && parsed.ptr == end ? image.FindBroker({id}) : nullptr;
+  const auto id = ParseWhole<std::int32_t>(subject);
+  const Broker* broker = id ? image.FindBroker({*id}) : nullptr;
   if (broker && broker->registered) return std::nullopt;
   return Refuse(RefusalCode::kInvalidRequest, fmt::format("There is no broker {}.", subject));
 }

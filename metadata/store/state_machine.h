@@ -74,9 +74,8 @@ class StateMachine final : public raft::StateMachine {
   // Behind the image after an install that no checkpoint has followed yet: its swap comes before
   // anybody acts on it.
   Index carried_out() const { return carried_out_.value_or(image_->applied); }
-  // Told of every image from now on; must outlive this object or be removed.
+  // Told of every image from now on; must outlive this object.
   void AddObserver(Observer* observer) { observers_.push_back(observer); }
-  void RemoveObserver(Observer* observer) { std::erase(observers_, observer); }
   void SetOutcomeHandler(OutcomeHandler handler) { on_outcome_ = std::move(handler); }
   void SetRecordsHandler(RecordsHandler handler) { on_records_ = std::move(handler); }
   void SetStatusHandler(StatusHandler handler) { on_status_ = std::move(handler); }

@@ -2,7 +2,6 @@
 //
 // Main thread. Exit code 1: some partition was not trimmed.
 #include <algorithm>
-#include <charconv>
 
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/time_text.h"
@@ -24,10 +23,7 @@ struct Limit {
 
 Result<Limit> ReadLimit(const std::string& text) {
   if (text == "end") return Limit{};
-  std::int64_t offset = 0;
-  const char* end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, offset);
-  if (error == std::errc{} && stop == end && offset >= 0)
+  if (const auto offset = ParseWhole<std::int64_t>(text); offset && *offset >= 0)
     return Limit{.offset = offset, .time = {}};
   const auto time = ParseDateTime(text);
   if (time && *time > client::WallMilliseconds()) {

@@ -1,24 +1,21 @@
 // Which seeds a run covers, read from the command line; see subcommands.h.
-#include <charconv>
 #include <cstdio>
 
+#include "base/text/parse_number.h"
 #include "cmd/kronika_sim/seeds/subcommands.h"
 
 namespace kronika::sim {
 namespace {
 
-bool ParseNumber(std::string_view text, std::uint64_t& out) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return error == std::errc{} && end == text.data() + text.size() && !text.empty();
-}
-
 bool ParseRange(std::string_view text, SeedArguments& out) {
   const auto dots = text.find("..");
-  if (dots == std::string_view::npos) {
-    return ParseNumber(text, out.first) && ParseNumber(text, out.last);
-  }
-  return ParseNumber(text.substr(0, dots), out.first) &&
-         ParseNumber(text.substr(dots + 2), out.last);
+  const auto first = ParseWhole<std::uint64_t>(text.substr(0, dots));
+  const auto last =
+      dots == std::string_view::npos ? first : ParseWhole<std::uint64_t>(text.substr(dots + 2));
+  if (!first || !last) return false;
+  out.first = *first;
+  out.last = *last;
+  return true;
 }
 
 bool ParseOne(const std::string& name, const std::string& value, SeedArguments& out) {

@@ -160,12 +160,5 @@ TEST(SpdlogLog, AFileThatCannotBeOpenedAgainIsKept) {
   EXPECT_TRUE(lines[1].ends_with("after"));
 }
 
-TEST(SpdlogLog, NamesAreParsed) {
-  EXPECT_EQ(ParseLogLevel("warn"), LogLevel::kWarn);
-  EXPECT_FALSE(ParseLogLevel("warning"));
-  EXPECT_EQ(ParseLogFormat("json"), LogFormat::kJson);
-  EXPECT_FALSE(ParseLogFormat("xml"));
-}
-
 }  // namespace
 }  // namespace kronika
