@@ -126,7 +126,7 @@ Result<StoredLog> WriteDraft(Leaders& leaders, const CopyTask& copy, const Targe
 
 Status Replace(client::Cluster& cluster, const Survey& survey, std::span<const Target> targets,
                Outcomes& outcomes, Watcher& watcher) {
-  const client::Moment transactions_until = client::Now() + cluster.options().request_timeout;
+  const client::Moment transactions_until = cluster.RequestDeadline();
   for (const Target& target : targets) {
     Leaders leaders(cluster, survey.infos[target.topic], watcher);
     const CopyTask copy{survey.contents.topics[target.topic], target.partition, transactions_until,

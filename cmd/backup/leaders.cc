@@ -21,7 +21,7 @@ Status Leaders::CallOnce(std::int32_t partition, const Ask& ask) {
   }
   const auto leader = cluster_.To(found->leader);
   if (!leader) return std::unexpected(leader.error());
-  Status asked = ask(**leader, client::Now() + cluster_.options().request_timeout);
+  Status asked = ask(**leader, cluster_.RequestDeadline());
   if (!asked) cluster_.Drop(found->leader);
   return asked;
 }

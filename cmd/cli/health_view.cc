@@ -84,7 +84,7 @@ std::set<std::string> WithDefaultReplicas(client::Cluster& cluster,
   request.include_default_replicas = true;
   request.topics.emplace();
   for (const auto& topic : topics) request.topics->emplace_back().name = topic;
-  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  const auto answer = cluster.CallAny(request);
   if (!answer) return {};
   std::set<std::string> out;
   for (const auto& topic : answer->topics) {

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <span>
 
+#include "cmd/client/assignors.h"
 #include "proto/kafka/consumer_group_describe.h"
 #include "proto/kafka/consumer_protocol_assignment.h"
 #include "proto/kafka/delete_groups.h"
@@ -28,25 +29,13 @@ constexpr std::size_t kOffsetsRequestBytes = 256 << 10;
 // What a record of that batch has beside its texts.
 constexpr std::size_t kOffsetRecordBytes = 64;
 
-// Of another protocol type than "consumer" nobody but its members can read the assignment.
-std::vector<TopicPartition> AssignedIn(const Slice& bytes) {
-  std::vector<TopicPartition> out;
-  const auto assignment = kafka::DecodeVersionedOrLater<kafka::ConsumerProtocolAssignment>(bytes);
-  if (!assignment) return out;
-  for (const auto& topic : assignment->assigned_partitions) {
-    for (const auto partition : topic.partitions) {
-      out.push_back({std::string(topic.topic), partition});
-    }
-  }
-  std::ranges::sort(out);
-  return out;
-}
-
 GroupMemberInfo MemberOf(const kafka::DescribeGroupsResponse::Member& from, bool consumers) {
   GroupMemberInfo member{
       .member_id = from.member_id, .client_id = from.client_id, .host = from.client_host};
   if (from.group_instance_id) member.instance_id = std::string(*from.group_instance_id);
-  if (consumers) member.assigned = AssignedIn(from.member_assignment);
+  // Of another protocol type than "consumer" nobody but its members can read the assignment.
+  if (consumers)
+    member.assigned = DecodeAssignment(from.member_assignment).value_or(member.assigned);
   return member;
 }
 
@@ -114,7 +103,7 @@ PartitionErrors ErrorsIn(const Topics& topics) {
 
 // Every broker tells the groups that it coordinates.
 Result<std::vector<ListedGroup>> AskForGroups(Cluster& cluster, const GroupFilter& filter) {
-  auto info = cluster.Describe(std::vector<std::string>{});
+  auto info = cluster.DescribeBrokers();
   if (!info) return std::unexpected(std::move(info).error());
   kafka::ListGroupsRequest request;
   for (const auto& state : filter.states) request.states_filter.emplace_back(state);
@@ -168,10 +157,7 @@ Status DescribeAsConsumerType(Coordinator& coordinator, Moment deadline, GroupIn
   if (found.error_code == KafkaError::kGroupIdNotFound ||
       found.error_code == KafkaError::kUnsupportedVersion)
     return {};
-  if (found.error_code != KafkaError::kNone) {
-    return std::unexpected(
-        FromKafka(found.error_code, coordinator.Describe(), found.error_message.value_or("")));
-  }
+  KRONIKA_TRY(CheckPart(found, coordinator.Describe()));
   info.state = found.group_state;
   info.protocol_type = "consumer";
   info.protocol = found.assignor_name;
@@ -233,15 +219,7 @@ Result<PartitionErrors> WriteInParts(const Coordinator& coordinator,
 }  // namespace
 
 Result<std::vector<ListedGroup>> ListGroups(Cluster& cluster, const GroupFilter& filter) {
-  const Moment deadline = Now() + cluster.options().request_timeout;
-  while (true) {
-    auto listed = AskForGroups(cluster, filter);
-    // A broker that was killed is still named for a moment, and its groups have no coordinator yet.
-    const bool may_heal = !listed && (listed.error().code == ErrorCode::kIo ||
-                                      listed.error().code == ErrorCode::kUnavailable);
-    if (!may_heal || Now() >= deadline) return listed;
-    cluster.PauseAfter(listed.error());
-  }
+  return cluster.RetryWhileUnavailable([&] { return AskForGroups(cluster, filter); });
 }
 
 Result<GroupInfo> DescribeGroup(Coordinator& coordinator, Moment deadline) {
@@ -263,10 +241,7 @@ Result<GroupInfo> DescribeGroup(Coordinator& coordinator, Moment deadline) {
     KRONIKA_TRY(DescribeAsConsumerType(coordinator, deadline, info));
     return info;
   }
-  if (found.error_code != KafkaError::kNone) {
-    return std::unexpected(
-        FromKafka(found.error_code, coordinator.Describe(), found.error_message.value_or("")));
-  }
+  KRONIKA_TRY(CheckPart(found, coordinator.Describe()));
   info.state = found.group_state;
   info.protocol_type = found.protocol_type;
   info.protocol = found.protocol_data;
@@ -374,12 +349,7 @@ Status DeleteGroup(Coordinator& coordinator, Moment deadline) {
     return found.results.empty() ? KafkaError::kNone : found.results.front().error_code;
   });
   if (!answer) return std::unexpected(std::move(answer).error());
-  for (const auto& each : answer->results) {
-    if (each.error_code == KafkaError::kNone) continue;
-    return std::unexpected(
-        FromKafka(each.error_code, coordinator.Describe(), each.error_message.value_or("")));
-  }
-  return {};
+  return CheckParts(answer->results, coordinator.Describe());
 }
 
 }  // namespace kronika::client

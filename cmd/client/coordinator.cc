@@ -61,7 +61,7 @@ Result<std::int32_t> Coordinator::Find(Moment deadline) {
     if (found) {
       // Its address comes with the brokers, which are asked for when it is new.
       if (!cluster_.brokers().contains(*found)) {
-        if (auto info = cluster_.Describe(std::vector<std::string>{}); !info) {
+        if (auto info = cluster_.DescribeBrokers(); !info) {
           found = std::unexpected(std::move(info).error());
         }
       }

@@ -171,9 +171,8 @@ Status TopicReader::Round(const OnPartitionRecord& on_record) {
     if (!connection && connection.error().code == ErrorCode::kUnsupported) {
       return std::unexpected(std::move(connection).error());
     }
-    Status sent = connection
-                      ? SendFetch(**connection, call, Now() + cluster_.options().request_timeout)
-                      : std::unexpected(connection.error());
+    Status sent = connection ? SendFetch(**connection, call, cluster_.RequestDeadline())
+                             : std::unexpected(connection.error());
     if (sent) {
       asked.push_back(leader);
     } else {
@@ -185,7 +184,7 @@ Status TopicReader::Round(const OnPartitionRecord& on_record) {
   for (const auto leader : asked) {
     auto connection = cluster_.To(leader);
     if (!connection) continue;
-    auto answer = ReceiveFetch(**connection, Now() + cluster_.options().request_timeout);
+    auto answer = ReceiveFetch(**connection, cluster_.RequestDeadline());
     if (!answer) {
       LoseLeader(leader, answer.error());
       continue;

@@ -72,7 +72,7 @@ class GroupMember {
   // Sends, then waits for the answer, which may take as long as the others need.
   template <class Request>
   Result<typename Request::Response> CallPatiently(const Request& request);
-  Moment Deadline() const { return Now() + coordinator_.cluster().options().request_timeout; }
+  Moment Deadline() const { return coordinator_.cluster().RequestDeadline(); }
   void ForgetPlace();
 
   Coordinator& coordinator_;

@@ -53,7 +53,7 @@ Result<std::vector<std::pair<std::int32_t, std::int32_t>>> CheckedCoordinators(C
   }
   Coordinator any(cluster, fmt::format("kronika-{}", WallMicroseconds()),
                   CoordinatorOf::kTransactionalId);
-  const auto probe = DescribeTransaction(any, Now() + cluster.options().request_timeout);
+  const auto probe = DescribeTransaction(any, cluster.RequestDeadline());
   if (!IsDenied(probe)) return leaders;
   return Fail(ErrorCode::kDenied, "this needs the right to describe every transactional id");
 }

@@ -181,7 +181,7 @@ bool Producer::SendTo(std::int32_t broker, std::vector<BatchPtr> batches) {
     ++batch->attempts;
     batch->in_flight = true;
   }
-  const Moment deadline = Now() + cluster_.options().request_timeout;
+  const Moment deadline = cluster_.RequestDeadline();
   auto version = (*connection)->VersionOf(kafka::ApiKey::kProduce, kProduceWithTopicNames);
   if (!version) {
     fatal_ = std::move(version).error();
@@ -226,8 +226,7 @@ void Producer::Await(Moment deadline) {
 void Producer::Receive(std::int32_t broker) {
   auto connection = cluster_.To(broker);
   if (!connection) return LoseBroker(broker, connection.error());
-  auto answer =
-      (*connection)->Receive<kafka::ProduceResponse>(Now() + cluster_.options().request_timeout);
+  auto answer = (*connection)->Receive<kafka::ProduceResponse>(cluster_.RequestDeadline());
   if (!answer) return LoseBroker(broker, answer.error());
   auto& requests = requests_[broker];
   const Request request = std::move(requests.front());

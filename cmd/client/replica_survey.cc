@@ -101,7 +101,7 @@ class Surveyor {
   std::optional<Answer> Ask(std::int32_t broker, const Exchange& exchange) {
     if (failed_.contains(broker)) return std::nullopt;
     if (const auto connection = cluster_.To(broker)) {
-      Result<Answer> answer = exchange(**connection, Now() + cluster_.options().request_timeout);
+      Result<Answer> answer = exchange(**connection, cluster_.RequestDeadline());
       if (answer) return std::move(*answer);
       if (answer.error().code == ErrorCode::kUnsupported) return std::nullopt;
     }

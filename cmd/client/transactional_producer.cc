@@ -52,7 +52,7 @@ Result<typename Request::Response> TransactionalProducer::Call(Coordinator& coor
   request.producer_epoch = identity_.epoch;
   Result<typename Request::Response> answer;
   const auto attempt = [&]() -> Status {
-    answer = coordinator.CallOnce(request, Now() + cluster_.options().request_timeout,
+    answer = coordinator.CallOnce(request, cluster_.RequestDeadline(),
                                   options_.second_version ? kSecondOthers : kFirstOthers);
     if (answer && error_of(*answer) == KafkaError::kNone) return {};
     coordinator.Forget(!answer);
@@ -66,8 +66,8 @@ Result<typename Request::Response> TransactionalProducer::Call(Coordinator& coor
 
 Status TransactionalProducer::Begin() {
   if (std::exchange(ended_well_, false) && (options_.second_version || !answer_lost_)) return {};
-  const auto identity = TakeTransactionalId(coordinator_, options_.timeout,
-                                            Now() + cluster_.options().request_timeout);
+  const auto identity =
+      TakeTransactionalId(coordinator_, options_.timeout, cluster_.RequestDeadline());
   if (!identity) return std::unexpected(identity.error());
   identity_ = *identity;
   answer_lost_ = false;
@@ -126,10 +126,7 @@ Status TransactionalProducer::SendMissing(const Batches& batches, BaseOffsets& s
     for (const auto& topic : answer->responses) {
       for (const auto& each : topic.partition_responses) {
         const TopicPartition where{std::string(topic.name), each.index};
-        if (each.error_code != KafkaError::kNone) {
-          return std::unexpected(
-              FromKafka(each.error_code, where.Describe(), each.error_message.value_or("")));
-        }
+        KRONIKA_TRY(CheckPart(each, where.Describe()));
         if (batches.contains(where)) stored[where] = each.base_offset;
       }
     }

@@ -63,7 +63,7 @@ Status ListAt(Cluster& cluster, const BrokerInfo& broker, const std::vector<std:
 
 Result<std::vector<TransactionInfo>> ListAtAll(Cluster& cluster,
                                                const std::vector<std::string>& states) {
-  const auto info = cluster.Describe(std::vector<std::string>{});
+  const auto info = cluster.DescribeBrokers();
   if (!info) return std::unexpected(info.error());
   std::vector<TransactionInfo> out;
   for (const auto& broker : info->brokers) KRONIKA_TRY(ListAt(cluster, broker, states, out));
@@ -93,14 +93,7 @@ Result<std::int16_t> TransactionVersion(Cluster& cluster) {
 
 Result<std::vector<TransactionInfo>> ListTransactions(Cluster& cluster,
                                                       const std::vector<std::string>& states) {
-  const Moment deadline = Now() + cluster.options().request_timeout;
-  for (;;) {
-    auto listed = ListAtAll(cluster, states);
-    const bool may_heal = !listed && (listed.error().code == ErrorCode::kIo ||
-                                      listed.error().code == ErrorCode::kUnavailable);
-    if (!may_heal || Now() >= deadline) return listed;
-    cluster.PauseAfter(listed.error());
-  }
+  return cluster.RetryWhileUnavailable([&] { return ListAtAll(cluster, states); });
 }
 
 Result<TransactionInfo> DescribeTransaction(Coordinator& coordinator, Moment deadline) {

@@ -113,13 +113,10 @@ std::string DescribeApi(std::int16_t key, kafka::VersionRange served) {
 }
 
 Result<std::string> DescribeApis(client::Cluster& cluster, std::int32_t broker) {
-  const auto connection = cluster.To(broker);
-  if (!connection) return std::unexpected(connection.error());
   kafka::ApiVersionsRequest request;
   request.client_software_name = client::kClientId;
   request.client_software_version = "1";
-  const auto answer =
-      (*connection)->Call(request, client::Now() + cluster.options().request_timeout);
+  const auto answer = cluster.CallAt(broker, request);
   if (!answer) return std::unexpected(answer.error());
   std::map<std::int16_t, std::string> lines;
   for (const JavaApi& api : kJavaApis)
@@ -134,7 +131,7 @@ ToolEnd RunApiVersions(const Arguments& arguments) {
   const auto options = ReadServerOptions(arguments);
   if (!options) return FailTool(options.error().Describe());
   client::Cluster cluster(*options);
-  const auto info = cluster.Describe(std::vector<std::string>{});
+  const auto info = cluster.DescribeBrokers();
   if (!info) return FailTool(TextOf(info.error()));
   for (const auto& broker : info->brokers) {
     const auto apis = DescribeApis(cluster, broker.id);

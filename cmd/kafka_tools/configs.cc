@@ -179,7 +179,7 @@ Status Alter(client::Cluster& cluster, const Entity& entity, const Arguments& ar
   const auto edits = ReadEdits(arguments, entity);
   if (!edits) return std::unexpected(edits.error());
   if (entity.is_user) return AlterUserConfigs(cluster, *entity.name, *edits);
-  KRONIKA_TRY(cluster.Describe(std::vector<std::string>{}));
+  KRONIKA_TRY(cluster.DescribeBrokers());
   KRONIKA_TRY(client::AlterConfigs(cluster, entity.Owner(*entity.name), *edits, false));
   PrintLine(entity.name->empty()
                 ? "Completed updating default config for brokers in the cluster."
@@ -212,8 +212,7 @@ Status DescribeOne(client::Cluster& cluster, const Entity& entity, const std::st
 
 Status Describe(client::Cluster& cluster, const Entity& entity, bool all) {
   if (entity.is_user) return DescribeUserConfigs(cluster, entity.name);
-  const auto info = entity.is_topic ? cluster.Describe(std::nullopt)
-                                    : cluster.Describe(std::vector<std::string>{});
+  const auto info = entity.is_topic ? cluster.Describe(std::nullopt) : cluster.DescribeBrokers();
   if (!info) return std::unexpected(info.error());
   std::vector<std::string> names;
   if (entity.is_topic) {

@@ -81,7 +81,7 @@ Status RunDeleteGroups(client::Cluster& cluster, const Arguments& arguments) {
   Status answered;
   for (const std::string& group : InJavaOrder(*groups)) {
     client::Coordinator coordinator(cluster, group);
-    const Status done = client::DeleteGroup(coordinator, RequestDeadline(cluster));
+    const Status done = client::DeleteGroup(coordinator, cluster.RequestDeadline());
     if (done) {
       deleted.push_back("'" + Printable(group) + "'");
       continue;
@@ -109,7 +109,7 @@ Status DeleteGroupOffsets(client::Cluster& cluster, const Arguments& arguments) 
   auto asked = *chosen;
   std::erase_if(asked, [](const auto& each) { return each.partition < 0; });
   client::Coordinator coordinator(cluster, arguments.Text("--group"));
-  const auto answer = client::DeleteOffsets(coordinator, asked, RequestDeadline(cluster));
+  const auto answer = client::DeleteOffsets(coordinator, asked, cluster.RequestDeadline());
   client::PartitionErrors errors;
   if (answer) {
     errors = *answer;
@@ -201,7 +201,7 @@ Status ActOnGroups(const Arguments& arguments) {
   if (!options) return std::unexpected(options.error());
   KRONIKA_TRY(TakeTimeoutOption(arguments, *options));
   client::Cluster cluster(*options);
-  KRONIKA_TRY(cluster.Describe(std::vector<std::string>{}));
+  KRONIKA_TRY(cluster.DescribeBrokers());
   if (arguments.Has("--list")) return PrintGroupList(cluster, arguments);
   if (arguments.Has("--describe")) return DescribeChosenGroups(cluster, arguments);
   if (arguments.Has("--delete")) return RunDeleteGroups(cluster, arguments);

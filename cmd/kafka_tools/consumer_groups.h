@@ -11,10 +11,6 @@
 
 namespace kronika::cmd {
 
-inline client::Moment RequestDeadline(const client::Cluster& cluster) {
-  return client::Now() + cluster.options().request_timeout;
-}
-
 // Of --group or --all-groups; sorted, each once.
 Result<std::vector<std::string>> ChosenGroups(client::Cluster& cluster, const Arguments& arguments);
 // Of --topic; sorted, each once. A topic that does not exist has the one partition -1.

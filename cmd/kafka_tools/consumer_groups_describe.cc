@@ -39,7 +39,7 @@ std::int64_t LogEnd(client::Cluster& cluster, LogEnds& known, const client::Topi
 
 Status PrintOffsets(client::Cluster& cluster, const GroupInfo& group, bool verbose) {
   client::Coordinator coordinator(cluster, group.group);
-  auto committed = client::FetchCommitted(coordinator, {}, RequestDeadline(cluster));
+  auto committed = client::FetchCommitted(coordinator, {}, cluster.RequestDeadline());
   if (!committed) return std::unexpected(committed.error());
   // Members with the most partitions come first, and partitions without a member last.
   std::multimap<std::size_t, client::GroupMemberInfo, std::greater<>> readers;
@@ -145,7 +145,7 @@ Status DescribeChosenGroups(client::Cluster& cluster, const Arguments& arguments
   std::vector<GroupInfo> groups;
   for (const std::string& name : *names) {
     client::Coordinator coordinator(cluster, name);
-    auto group = client::DescribeGroup(coordinator, RequestDeadline(cluster));
+    auto group = client::DescribeGroup(coordinator, cluster.RequestDeadline());
     if (!group) return std::unexpected(group.error());
     if (group->state == "Dead")
       return std::unexpected(client::FromKafka(kafka::KafkaError::kGroupIdNotFound,

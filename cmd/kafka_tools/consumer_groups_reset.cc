@@ -101,7 +101,7 @@ class Planner {
   // The new offsets of `group`; none, and a printed reason, for one that cannot be reset.
   Result<CommittedOffsets> Plan(const std::string& group) {
     client::Coordinator coordinator(cluster_, group);
-    const auto info = client::DescribeGroup(coordinator, RequestDeadline(cluster_));
+    const auto info = client::DescribeGroup(coordinator, cluster_.RequestDeadline());
     if (!info) return std::unexpected(info.error());
     if (info->state != "Empty" && info->state != "Dead") {
       PrintLine(
@@ -131,7 +131,7 @@ class Planner {
                               Printable(coordinator.group())));
       return listed;
     }
-    auto committed = client::FetchCommitted(coordinator, {}, RequestDeadline(cluster_));
+    auto committed = client::FetchCommitted(coordinator, {}, cluster_.RequestDeadline());
     if (!committed || arguments_.Has("--all-topics")) return committed;
     const auto chosen = ChosenPartitions(cluster_, arguments_);
     if (!chosen) return std::unexpected(chosen.error());
@@ -178,7 +178,8 @@ class Planner {
     const auto [entry, is_new] = listed_.try_emplace({where.topic, timestamp});
     client::KnownOffsets& known = entry->second;
     if (is_new)
-      known = client::ListKnownOffsets(cluster_, where.topic, timestamp, RequestDeadline(cluster_));
+      known =
+          client::ListKnownOffsets(cluster_, where.topic, timestamp, cluster_.RequestDeadline());
     if (known.offsets.contains(where.partition)) return known.offsets[where.partition];
     return std::unexpected(
         known.error.value_or(client::FromKafka(KafkaError::kLeaderNotAvailable, where.Describe())));
@@ -195,7 +196,7 @@ Status Commit(client::Cluster& cluster, const OffsetsByGroup& plans) {
   for (const auto& [group, offsets] : plans) {
     if (offsets.empty()) continue;
     client::Coordinator coordinator(cluster, group);
-    const auto refused = client::CommitOffsets(coordinator, {}, offsets, RequestDeadline(cluster));
+    const auto refused = client::CommitOffsets(coordinator, {}, offsets, cluster.RequestDeadline());
     if (!refused) return std::unexpected(refused.error());
     if (refused->empty()) continue;
     const auto& [where, error] = *refused->begin();

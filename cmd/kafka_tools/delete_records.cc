@@ -20,15 +20,14 @@ ToolEnd RunDeleteRecords(const Arguments& arguments) {
   auto listed = ReadPartitionList(arguments.Text("--offset-json-file"), true);
   if (!listed) return FailTool(listed.error().text);
   client::Cluster cluster(*options);
-  if (const auto reached = cluster.Describe(std::vector<std::string>{}); !reached)
+  if (const auto reached = cluster.DescribeBrokers(); !reached)
     return FailTool(TextOf(reached.error()));
   PrintLine("Executing records delete operation");
   std::map<std::string, std::map<std::int32_t, std::int64_t>> before;
   for (const auto& each : *listed) before[each.topic][each.partition] = each.offset;
   std::map<std::string, std::map<std::int32_t, client::Trimmed>> trimmed;
   for (const auto& [topic, partitions] : before) {
-    trimmed[topic] = client::TrimPartitions(cluster, topic, partitions,
-                                            client::Now() + cluster.options().request_timeout);
+    trimmed[topic] = client::TrimPartitions(cluster, topic, partitions, cluster.RequestDeadline());
   }
   PrintLine("Records delete operation completed:");
   ArrangeAsJava(*listed, kJavaCapacity,

@@ -141,8 +141,7 @@ ToolEnd RunGetOffsets(const Arguments& arguments) {
     return Fail("Could not match any topic-partitions with the specified filters");
   std::map<std::string, std::string> lines;  // by "topic-partition", as Kafka sorts them
   for (const auto& [topic, partitions] : *chosen) {
-    const auto known = client::ListKnownOffsets(cluster, topic, *time,
-                                                client::Now() + cluster.options().request_timeout);
+    const auto known = client::ListKnownOffsets(cluster, topic, *time, cluster.RequestDeadline());
     if (known.denied()) return FailTool(known.error->Describe());
     for (const std::int32_t partition : partitions) {
       const std::string name = fmt::format("{}-{}", topic, partition);

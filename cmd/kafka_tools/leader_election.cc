@@ -75,7 +75,7 @@ Result<std::vector<Elected>> Elect(client::Cluster& cluster, std::int8_t type,
     for (const auto& [topic, partitions] : by_topic)
       request.topic_partitions->push_back({.topic = topic, .partitions = partitions});
   }
-  auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(std::move(answer).error());
   if (answer->error_code != KafkaError::kNone)
     return std::unexpected(client::FromKafka(answer->error_code, "the election"));

@@ -71,7 +71,7 @@ ToolEnd RunLogDirs(const Arguments& arguments) {
   const auto options = ReadServerOptions(arguments);
   if (!options) return FailTool(options.error().Describe());
   client::Cluster cluster(*options);
-  const auto info = cluster.Describe(std::vector<std::string>{});
+  const auto info = cluster.DescribeBrokers();
   if (!info) return FailTool(info.error().Describe());
   std::vector<std::int32_t> all, asked, missing;
   for (const auto& broker : info->brokers) all.push_back(broker.id);
@@ -123,7 +123,7 @@ Result<std::vector<Directory>> AskForLogDirs(client::Cluster& cluster, std::int3
   if (!connection) return std::unexpected(std::move(connection).error());
   kafka::DescribeLogDirsRequest request;
   request.topics = std::nullopt;
-  auto answer = (*connection)->Call(request, client::Now() + cluster.options().request_timeout);
+  auto answer = (*connection)->Call(request, cluster.RequestDeadline());
   if (!answer) return std::unexpected(std::move(answer).error());
   if (answer->error_code != kafka::KafkaError::kNone)
     return std::unexpected(client::FromKafka(answer->error_code, "log directories"));

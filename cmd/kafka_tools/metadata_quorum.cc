@@ -23,7 +23,7 @@ Result<Answer> Ask(client::Cluster& cluster) {
   kafka::DescribeQuorumRequest request;
   request.topics.emplace_back().topic_name = "__cluster_metadata";
   request.topics.back().partitions.emplace_back().partition_index = 0;
-  auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  auto answer = cluster.CallAny(request);
   if (!answer) return answer;
   const auto check = [](const auto& part) -> Status {
     if (part.error_code == kafka::KafkaError::kNone) return {};
@@ -116,7 +116,7 @@ Status Describe(const Arguments& arguments) {
   const auto options = ReadServerOptions(arguments);
   if (!options) return std::unexpected(options.error());
   client::Cluster cluster(*options);
-  const auto info = cluster.Describe(std::vector<std::string>{});
+  const auto info = cluster.DescribeBrokers();
   if (!info) return std::unexpected(info.error());
   const auto answer = Ask(cluster);
   if (!answer) return std::unexpected(answer.error());

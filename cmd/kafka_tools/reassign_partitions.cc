@@ -186,7 +186,7 @@ Result<int> ActOnReassignment(const Arguments& arguments) {
   if (!options) return std::unexpected(options.error());
   KRONIKA_TRY(TakeTimeoutOption(arguments, *options));
   client::Cluster cluster(*options);
-  KRONIKA_TRY(cluster.Describe(std::vector<std::string>{}));
+  KRONIKA_TRY(cluster.DescribeBrokers());
   if (arguments.Has("--generate")) {
     KRONIKA_TRY(ProposePlan(cluster, arguments));
     return kExitOk;

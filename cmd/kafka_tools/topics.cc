@@ -178,7 +178,7 @@ TopicEnd Create(client::Cluster& cluster, const Arguments& arguments) {
     configs.push_back(std::move(*pair));
   }
   for (const auto& [key, value] : configs) topic.configs.push_back({.name = key, .value = value});
-  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  const auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(answer.error().Describe());
   const auto& made = answer->topics.front();
   if (made.error_code == KafkaError::kTopicAlreadyExists && arguments.Has("--if-not-exists"))
@@ -209,7 +209,7 @@ TopicEnd Alter(client::Cluster& cluster, const Arguments& arguments) {
     for (std::size_t i = known.partitions.size(); i < assignment->size(); ++i)
       topic.assignments->push_back({.broker_ids = (*assignment)[i]});
   }
-  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  const auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(answer.error().Describe());
   for (const auto& each : answer->results) {
     if (each.error_code != KafkaError::kNone)

@@ -35,7 +35,7 @@ std::expected<std::vector<Topic>, TopicFailure> AskForPartitions(
   for (const auto& name : names) request.topics.push_back({.name = name});
   std::string next;
   while (true) {
-    auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+    auto answer = cluster.CallAny(request);
     if (!answer) return std::unexpected(answer.error().Describe());
     for (auto& topic : answer->topics) {
       if (topic.error_code != KafkaError::kNone)

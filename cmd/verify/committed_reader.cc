@@ -177,7 +177,7 @@ Result<client::Fetched> ReadCommitted(client::Cluster& cluster, const client::To
       .partition_bytes_max = bytes_max,
       .wait_max = client::Milliseconds(0),
       .committed_only = true};
-  const auto deadline = client::Now() + cluster.options().request_timeout;
+  const auto deadline = cluster.RequestDeadline();
   const Status sent = client::SendFetch(**connection, call, deadline);
   auto answer = sent ? client::ReceiveFetch(**connection, deadline) : std::unexpected(sent.error());
   if (!answer) {

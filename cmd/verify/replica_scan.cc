@@ -81,7 +81,7 @@ class ReplicaScan {
 
  private:
   void ReadSome() {
-    const auto deadline = client::Now() + cluster_.options().request_timeout;
+    const auto deadline = cluster_.RequestDeadline();
     auto connection = cluster_.To(replica_.broker);
     if (!connection) {
       NotRead(std::move(connection).error(), false);

@@ -20,13 +20,8 @@ using kafka::KafkaError;
 
 constexpr std::size_t kFiltersPerRequest = 1000;
 
-Status Check(const auto& part, const std::string& where) {
-  if (part.error_code == KafkaError::kNone) return {};
-  return std::unexpected(FromKafka(part.error_code, where, part.error_message.value_or("")));
-}
-
 Status CheckEach(const auto& parts, std::size_t expected, const std::string& where) {
-  for (const auto& part : parts) KRONIKA_TRY(Check(part, where));
+  KRONIKA_TRY(CheckParts(parts, where));
   if (parts.size() == expected) return {};
   return Fail(ErrorCode::kCorruption, "the broker's answer is incomplete", where);
 }
@@ -55,7 +50,7 @@ Status ChangeCredential(Cluster& cluster, const std::string& user, const Credent
   } else {
     request.deletions.push_back({.name = user, .mechanism = mechanism});
   }
-  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  const auto answer = cluster.CallAny(request);
   // Even a refused login may come from a change that the broker asked before has made.
   if (!answer) return Fail(ErrorCode::kTimedOut, answer.error().text, answer.error().where);
   return CheckEach(answer->results, 1, "user " + user);
@@ -68,13 +63,13 @@ Result<std::map<std::string, Credentials>> DescribeUsers(Cluster& cluster,
   kafka::DescribeUserScramCredentialsRequest request;
   request.users.emplace();
   for (const auto& name : names) request.users->emplace_back().name = name;
-  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  const auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(answer.error());
-  KRONIKA_TRY(Check(*answer, "users"));
+  KRONIKA_TRY(CheckPart(*answer, "users"));
   std::map<std::string, Credentials> out;
   for (const auto& user : answer->results) {
     if (user.error_code == KafkaError::kResourceNotFound) continue;
-    KRONIKA_TRY(Check(user, "user " + user.user));
+    KRONIKA_TRY(CheckPart(user, "user " + user.user));
     for (const auto& each : user.credential_infos) {
       const ScramMechanism mechanism{each.mechanism};
       if (std::ranges::count(kScramMechanisms, mechanism) == 0 || each.iterations < 1)
@@ -94,7 +89,7 @@ Status ChangeUser(Cluster& cluster, const std::string& user,
                 "users are changed only over TLS, so nothing was sent; connect to an SSL or "
                 "SASL_SSL listener with --command-config");
   }
-  KRONIKA_TRY(cluster.Describe(std::vector<std::string>{}));
+  KRONIKA_TRY(cluster.DescribeBrokers());
   // The credential of our own login goes last, so that a command that fails can be repeated.
   std::ranges::partition(changes, [&](const auto& each) {
     return !security.login || security.login->mechanism != Name(each.mechanism);
@@ -118,12 +113,12 @@ Status ChangeUser(Cluster& cluster, const std::string& user,
 Result<std::vector<StoredUser>> CopyVerifiers(Cluster& cluster) {
   kafka::DescribeUserScramCredentialsRequest request;
   request.with_verifiers = true;
-  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  const auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(answer.error());
-  KRONIKA_TRY(Check(*answer, "users"));
+  KRONIKA_TRY(CheckPart(*answer, "users"));
   std::vector<StoredUser> out;
   for (const auto& user : answer->results) {
-    KRONIKA_TRY(Check(user, "user " + user.user));
+    KRONIKA_TRY(CheckPart(user, "user " + user.user));
     for (const auto& each : user.credential_infos) {
       const ScramMechanism mechanism{each.mechanism};
       if (std::ranges::count(kScramMechanisms, mechanism) == 0 || each.stored_key.empty())
@@ -152,7 +147,7 @@ Status SetVerifier(Cluster& cluster, const StoredUser& user) {
                                 .salt = Slice::CopyOf(verifier.salt),
                                 .stored_key = Slice::CopyOf(verifier.stored_key.Reveal()),
                                 .server_key = Slice::CopyOf(verifier.server_key.Reveal())});
-  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  const auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(answer.error());
   return CheckEach(answer->results, 1, "user " + user.name);
 }
@@ -160,9 +155,9 @@ Status SetVerifier(Cluster& cluster, const StoredUser& user) {
 Result<Acls> DescribeAcls(Cluster& cluster, const metadata::AclFilter& filter) {
   kafka::DescribeAclsRequest request;
   SetFilter(request, filter);
-  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  const auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(answer.error());
-  KRONIKA_TRY(Check(*answer, "ACLs"));
+  KRONIKA_TRY(CheckPart(*answer, "ACLs"));
   Acls out;
   for (const auto& resource : answer->resources) {
     for (const auto& each : resource.acls) {
@@ -189,7 +184,7 @@ Status CreateAcls(Cluster& cluster, const Acls& acls) {
                                  .operation = std::to_underlying(acl.operation),
                                  .permission_type = std::to_underlying(acl.permission)});
   }
-  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  const auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(answer.error());
   return CheckEach(answer->results, acls.size(), "ACLs");
 }
@@ -200,12 +195,11 @@ Status DeleteAcls(Cluster& cluster, const std::vector<metadata::AclFilter>& filt
     const std::size_t count = std::min(left.size(), kFiltersPerRequest);
     for (const auto& filter : left.first(count)) SetFilter(request.filters.emplace_back(), filter);
     left = left.subspan(count);
-    const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+    const auto answer = cluster.CallAny(request);
     if (!answer) return std::unexpected(answer.error());
     KRONIKA_TRY(CheckEach(answer->filter_results, count, "ACLs"));
-    for (const auto& result : answer->filter_results) {
-      for (const auto& each : result.matching_acls) KRONIKA_TRY(Check(each, "ACLs"));
-    }
+    for (const auto& result : answer->filter_results)
+      KRONIKA_TRY(CheckParts(result.matching_acls, "ACLs"));
   }
   return {};
 }
@@ -223,7 +217,7 @@ Result<std::string> DescribeRightsMode(Cluster& cluster) {
   kafka::ApiVersionsRequest request;
   request.client_software_name = kClientId;
   request.client_software_version = "1";
-  const auto versions = cluster.CallAny(request, cluster.options().request_timeout);
+  const auto versions = cluster.CallAny(request);
   if (!versions) return std::unexpected(versions.error());
   for (const auto& feature : versions->supported_features) {
     if (feature.name == kafka::kMetadataVersionFeature) return "off";
@@ -233,7 +227,7 @@ Result<std::string> DescribeRightsMode(Cluster& cluster) {
 }
 
 void AwaitBrokers(Cluster& cluster, const std::function<bool(Cluster& one_broker)>& knows) {
-  if (!cluster.Describe(std::vector<std::string>{})) return;
+  if (!cluster.DescribeBrokers()) return;
   ClientOptions options = cluster.options();
   options.request_timeout = options.metadata_timeout;
   const Moment deadline = Now() + options.metadata_timeout;

@@ -67,7 +67,7 @@ Status AskLeaders(Cluster& cluster, const TopicInfo& topic, std::int64_t timesta
       status = std::unexpected(std::move(connection).error());
       continue;
     }
-    auto asked = AskLeader(**connection, request, Now() + cluster.options().request_timeout, out);
+    auto asked = AskLeader(**connection, request, cluster.RequestDeadline(), out);
     if (asked) continue;
     if (IsDenied(asked) || asked.error().code == ErrorCode::kIo ||
         asked.error().code == ErrorCode::kTimedOut) {
@@ -97,14 +97,9 @@ Status CreateTopic(Cluster& cluster, const NewTopic& topic) {
   wanted.num_partitions = topic.partitions;
   wanted.replication_factor = topic.replication_factor;
   for (const auto& [name, value] : topic.configs) wanted.configs.push_back({name, value});
-  auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(std::move(answer).error());
-  for (const auto& each : answer->topics) {
-    if (each.error_code == KafkaError::kNone) continue;
-    return std::unexpected(
-        FromKafka(each.error_code, "topic " + topic.name, each.error_message.value_or("")));
-  }
-  return {};
+  return CheckParts(answer->topics, "topic " + topic.name);
 }
 
 Status DeleteTopic(Cluster& cluster, const std::string& topic) {
@@ -112,14 +107,9 @@ Status DeleteTopic(Cluster& cluster, const std::string& topic) {
   request.timeout_ms = PatienceOfBroker(cluster);
   request.topics.emplace_back().name = topic;
   request.topic_names.push_back(topic);
-  auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(std::move(answer).error());
-  for (const auto& each : answer->responses) {
-    if (each.error_code == KafkaError::kNone) continue;
-    return std::unexpected(
-        FromKafka(each.error_code, "topic " + topic, each.error_message.value_or("")));
-  }
-  return {};
+  return CheckParts(answer->responses, "topic " + topic);
 }
 
 Result<std::vector<ElectedPartition>> ElectPreferredLeaders(
@@ -134,7 +124,7 @@ Result<std::vector<ElectedPartition>> ElectPreferredLeaders(
     asked.topic = *topic;
     for (const auto& partition : info->partitions) asked.partitions.push_back(partition.index);
   }
-  auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(std::move(answer).error());
   if (answer->error_code != KafkaError::kNone)
     return std::unexpected(FromKafka(answer->error_code, "the election"));
@@ -161,7 +151,7 @@ Result<std::map<std::string, std::string>> DescribeOneConfig(Cluster& cluster,
     resource.resource_name = topic;
     resource.configuration_keys.emplace().emplace_back(name);
   }
-  auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(std::move(answer).error());
   std::map<std::string, std::string> out;
   for (const auto& result : answer->results) {

@@ -51,7 +51,7 @@ template <class Request>
 Result<typename Request::Response> Ask(Cluster& cluster, const ConfigOwner& owner,
                                        const Request& request) {
   if (owner.kind == ConfigOwner::Kind::kBroker) return cluster.CallAt(owner.broker, request);
-  return cluster.CallAny(request, cluster.options().request_timeout);
+  return cluster.CallAny(request);
 }
 
 }  // namespace
@@ -72,10 +72,7 @@ Result<std::vector<ConfigInfo>> DescribeConfigs(Cluster& cluster, const ConfigOw
   if (!answer) return std::unexpected(std::move(answer).error());
   std::vector<ConfigInfo> out;
   for (const auto& result : answer->results) {
-    if (result.error_code != KafkaError::kNone) {
-      return std::unexpected(
-          FromKafka(result.error_code, owner.Name(), result.error_message.value_or("")));
-    }
+    KRONIKA_TRY(CheckPart(result, owner.Name()));
     for (const auto& each : result.configs) {
       out.push_back({.name = std::string(each.name),
                      .value = std::string(each.value.value_or("")),

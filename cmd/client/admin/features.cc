@@ -13,7 +13,7 @@ constexpr kafka::VersionRange kWithFeatures = {3, 4};
 }  // namespace
 
 Result<std::vector<BrokerVersion>> DescribeVersions(Cluster& cluster) {
-  auto info = cluster.Describe(std::vector<std::string>{});
+  auto info = cluster.DescribeBrokers();
   if (!info) return std::unexpected(std::move(info).error());
   kafka::ApiVersionsRequest request;
   request.client_software_name = kClientId;
@@ -22,8 +22,7 @@ Result<std::vector<BrokerVersion>> DescribeVersions(Cluster& cluster) {
   for (const auto& broker : info->brokers) {
     auto connection = cluster.To(broker.id);
     if (!connection) return std::unexpected(std::move(connection).error());
-    auto answer =
-        (*connection)->Call(request, Now() + cluster.options().request_timeout, kWithFeatures);
+    auto answer = (*connection)->Call(request, cluster.RequestDeadline(), kWithFeatures);
     if (!answer) return std::unexpected(std::move(answer).error());
     BrokerVersion& version = out.emplace_back();
     version.broker = broker.id;
@@ -41,19 +40,14 @@ Result<std::vector<BrokerVersion>> DescribeVersions(Cluster& cluster) {
 Status RaiseMetadataVersion(Cluster& cluster, std::int32_t broker, std::int16_t version,
                             bool validate_only) {
   kafka::UpdateFeaturesRequest request;
-  const Milliseconds timeout = cluster.options().request_timeout;
-  request.timeout_ms = static_cast<std::int32_t>(timeout.count() * 9 / 10);
+  request.timeout_ms = PatienceOfBroker(cluster);
   request.validate_only = validate_only;
   auto& update = request.feature_updates.emplace_back();
   update.feature = kafka::kMetadataVersionFeature;
   update.max_version_level = version;
-  auto connection = cluster.To(broker);
-  if (!connection) return std::unexpected(std::move(connection).error());
-  auto answer = (*connection)->Call(request, Now() + timeout, {1, 2});
+  auto answer = cluster.CallAt(broker, request, {1, 2});
   if (!answer) return std::unexpected(std::move(answer).error());
-  if (answer->error_code == kafka::KafkaError::kNone) return {};
-  return std::unexpected(
-      FromKafka(answer->error_code, "metadata version", answer->error_message.value_or("")));
+  return CheckPart(*answer, "metadata version");
 }
 
 }  // namespace kronika::client

@@ -25,12 +25,9 @@ Result<std::map<PartitionName, std::string>> MovePartitions(Cluster& cluster,
     asked.partition_index = partition;
     asked.replicas = move.replicas;
   }
-  auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(std::move(answer).error());
-  if (answer->error_code != KafkaError::kNone) {
-    return std::unexpected(
-        FromKafka(answer->error_code, "the moves", answer->error_message.value_or("")));
-  }
+  KRONIKA_TRY(CheckPart(*answer, "the moves"));
   std::map<PartitionName, std::string> refused;
   for (const auto& topic : answer->responses) {
     for (const auto& each : topic.partitions) {
@@ -45,12 +42,9 @@ Result<std::map<PartitionName, std::string>> MovePartitions(Cluster& cluster,
 Result<std::map<PartitionName, MoveUnderWay>> ListMoves(Cluster& cluster) {
   kafka::ListPartitionReassignmentsRequest request;
   request.timeout_ms = PatienceOfBroker(cluster);
-  auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(std::move(answer).error());
-  if (answer->error_code != KafkaError::kNone) {
-    return std::unexpected(
-        FromKafka(answer->error_code, "the moves", answer->error_message.value_or("")));
-  }
+  KRONIKA_TRY(CheckPart(*answer, "the moves"));
   std::map<PartitionName, MoveUnderWay> out;
   for (const auto& topic : answer->topics) {
     for (const auto& each : topic.partitions) {

@@ -8,8 +8,6 @@
 namespace kronika::client {
 namespace {
 
-using kafka::KafkaError;
-
 // Intents of DeleteTopics.
 constexpr std::int8_t kForGood = 1;
 constexpr std::int8_t kDiscard = 2;
@@ -26,13 +24,9 @@ Result<HiddenAfterwards> Ask(Cluster& cluster, kafka::DeleteTopicsRequest reques
                              const std::string& name) {
   request.timeout_ms = PatienceOfBroker(cluster);
   request.list_hidden = true;
-  auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(std::move(answer).error());
-  for (const auto& each : answer->responses) {
-    if (each.error_code == KafkaError::kNone) continue;
-    return std::unexpected(
-        FromKafka(each.error_code, "topic " + name, each.error_message.value_or("")));
-  }
+  KRONIKA_TRY(CheckParts(answer->responses, "topic " + name));
   HiddenAfterwards out;
   if (!answer->responses.empty()) out.changed = answer->responses.front().topic_id;
   for (const auto& each : answer->hidden_topics)
@@ -68,14 +62,9 @@ Status AddPartitions(Cluster& cluster, const std::string& topic, std::int32_t pa
   wanted.name = topic;
   wanted.count = partitions;
   wanted.assignments.reset();
-  auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(std::move(answer).error());
-  for (const auto& each : answer->results) {
-    if (each.error_code == KafkaError::kNone) continue;
-    return std::unexpected(
-        FromKafka(each.error_code, "topic " + topic, each.error_message.value_or("")));
-  }
-  return {};
+  return CheckParts(answer->results, "topic " + topic);
 }
 
 Result<std::vector<HiddenTopic>> ListHiddenTopics(Cluster& cluster) {

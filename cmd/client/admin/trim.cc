@@ -11,9 +11,7 @@ using kafka::KafkaError;
 Result<DeleteRecordsRequest::Response> Ask(Cluster& cluster, std::int32_t leader,
                                            const DeleteRecordsRequest& request) {
   if (leader < 0) return Fail(ErrorCode::kUnavailable, "the partition has no leader");
-  auto connection = cluster.To(leader);
-  if (!connection) return std::unexpected(std::move(connection).error());
-  return (*connection)->Call(request, Now() + cluster.options().request_timeout);
+  return cluster.CallAt(leader, request);
 }
 
 std::string TextOf(KafkaError error) {
@@ -32,8 +30,7 @@ void AskLeaders(Cluster& cluster, const TopicInfo& topic,
   for (const auto& [partition, offset] : left) {
     const PartitionInfo* info = topic.Find(partition);
     auto& request = by_leader[info ? info->leader : -1];
-    request.timeout_ms =
-        static_cast<std::int32_t>(cluster.options().request_timeout.count() * 9 / 10);
+    request.timeout_ms = PatienceOfBroker(cluster);
     if (request.topics.empty()) request.topics.emplace_back().name = topic.name;
     request.topics.front().partitions.push_back({.partition_index = partition, .offset = offset});
   }

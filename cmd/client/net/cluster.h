@@ -90,6 +90,17 @@ inline kafka::KafkaError KafkaErrorOf(const Error& error) {
   return static_cast<kafka::KafkaError>(error.kafka_code);
 }
 
+// The error code and message in a part of an answer, as FromKafka() gives them.
+Status CheckPart(const auto& part, const std::string& where) {
+  if (part.error_code == kafka::KafkaError::kNone) return {};
+  return std::unexpected(FromKafka(part.error_code, where, part.error_message.value_or("")));
+}
+// The first such error among `parts`.
+Status CheckParts(const auto& parts, const std::string& where) {
+  for (const auto& part : parts) KRONIKA_TRY(CheckPart(part, where));
+  return {};
+}
+
 // A login or a right is missing: asking again does not help.
 template <class T>
 bool IsDenied(const Result<T>& result) {
@@ -101,9 +112,12 @@ class Cluster {
   explicit Cluster(ClientOptions options) : options_(std::move(options)) {}
 
   const ClientOptions& options() const { return options_; }
+  // Of a request that begins now.
+  Moment RequestDeadline() const { return Now() + options_.request_timeout; }
   // All topics, or (without making them) those named. Brokers that are learned here are connected
   // to by their id.
   Result<ClusterInfo> Describe(const std::optional<std::vector<std::string>>& topics);
+  Result<ClusterInfo> DescribeBrokers() { return Describe(std::vector<std::string>{}); }
   // One topic, its error as a result. kNotFound names the way out.
   Result<TopicInfo> DescribeTopic(const std::string& topic);
   // Until every partition has a leader that the cluster names. kTimedOut; kNotFound, as soon as
@@ -130,7 +144,7 @@ class Cluster {
                                             kafka::VersionRange wanted = {0, 127}) {
     auto connection = To(broker);
     if (!connection) return std::unexpected(std::move(connection).error());
-    auto answer = (*connection)->Call(request, Now() + options_.request_timeout, wanted);
+    auto answer = (*connection)->Call(request, RequestDeadline(), wanted);
     if (!answer) Drop(broker);
     return answer;
   }
@@ -151,6 +165,21 @@ class Cluster {
       GiveUpOn(address);
     }
     return std::unexpected(std::move(last));
+  }
+  template <class Request>
+  Result<typename Request::Response> CallAny(const Request& request) {
+    return CallAny(request, options_.request_timeout);
+  }
+  // Repeats `ask` for the time of one request while it fails for a broker that is away: one that
+  // was killed is still named for a moment, and what it coordinated has no coordinator yet.
+  auto RetryWhileUnavailable(const auto& ask) const {
+    for (const Moment deadline = RequestDeadline();;) {
+      auto answer = ask();
+      const bool may_heal = !answer && (answer.error().code == ErrorCode::kIo ||
+                                        answer.error().code == ErrorCode::kUnavailable);
+      if (!may_heal || Now() >= deadline) return answer;
+      PauseAfter(answer.error());
+    }
   }
 
  private:

@@ -109,7 +109,7 @@ Status AskToCreateTopic(client::Cluster& cluster, const std::string& topic) {
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = true;
   request.topics.emplace().emplace_back().name = topic;
-  const auto answer = cluster.CallAny(request, cluster.options().request_timeout);
+  const auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(answer.error());
   for (const auto& each : answer->topics) {
     if (each.error_code != kafka::KafkaError::kNone && !kafka::IsRetriable(each.error_code))

@@ -37,7 +37,7 @@ bool TellTooOld(const std::vector<BrokerVersion>& versions, std::int16_t newest)
 // Clients keep what a broker told them for as long as their connection lasts, so one that starts
 // after this command must not meet the earlier version. The raise stands whatever happens here.
 void WaitUntilAllRun(client::Cluster& cluster, std::int16_t version) {
-  const client::Moment deadline = client::Now() + cluster.options().request_timeout;
+  const client::Moment deadline = cluster.RequestDeadline();
   const auto runs_it = [&](const BrokerVersion& each) { return each.runs >= version; };
   while (client::Now() < deadline) {
     const auto versions = client::DescribeVersions(cluster);

@@ -40,7 +40,7 @@ struct OwnedConfig {
 Result<std::vector<OwnedConfig>> Describe(Cluster& cluster,
                                           const std::optional<ConfigOwner>& owner) {
   // Each broker is asked itself, and found by this.
-  const auto info = cluster.Describe(std::vector<std::string>{});
+  const auto info = cluster.DescribeBrokers();
   if (!info) return std::unexpected(info.error());
   std::vector<ConfigOwner> owners;
   if (owner) {

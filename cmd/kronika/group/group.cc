@@ -37,7 +37,7 @@ int GroupList(const Arguments& arguments, Cluster& cluster, Format format) {
 
 int GroupDescribe(const Arguments& arguments, Cluster& cluster, Format format) {
   Coordinator coordinator(cluster, arguments.Text("GROUP"));
-  auto report = ReportGroup(coordinator, client::Now() + cluster.options().request_timeout);
+  auto report = ReportGroup(coordinator, cluster.RequestDeadline());
   if (!report) return OperationError(report.error());
   Print(format, *report);
   return kExitOk;

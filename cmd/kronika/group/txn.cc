@@ -97,13 +97,9 @@ Result<Coordinator> CoordinatorOfId(const Arguments& arguments, Cluster& cluster
   return Coordinator(cluster, id, client::CoordinatorOf::kTransactionalId);
 }
 
-client::Moment Deadline(const Coordinator& coordinator) {
-  return client::Now() + coordinator.cluster().options().request_timeout;
-}
-
 Result<TransactionInfo> Find(Coordinator& coordinator) {
   KRONIKA_TRY(client::TransactionVersion(coordinator.cluster()));
-  return client::DescribeTransaction(coordinator, Deadline(coordinator));
+  return client::DescribeTransaction(coordinator, coordinator.cluster().RequestDeadline());
 }
 
 int TxnDescribe(const Arguments& arguments, Cluster& cluster, Format format) {
@@ -157,8 +153,8 @@ int Abort(const Arguments& arguments) {
   const bool dry_run = arguments.Has("--dry-run");
   if (!dry_run) {
     // The shortest timeout is within every broker's limit; the next producer brings its own.
-    auto taken =
-        client::TakeTransactionalId(*coordinator, client::Milliseconds(1), Deadline(*coordinator));
+    auto taken = client::TakeTransactionalId(*coordinator, client::Milliseconds(1),
+                                             cluster.RequestDeadline());
     if (!taken && !client::IsDenied(taken))
       taken.error().text += "; `kronika txn describe` shows whether the abort has begun";
     if (!taken) return OperationError(taken.error());

@@ -107,8 +107,7 @@ Status CheckReady(const DevBroker& broker) {
 
 // Only when each broker tells clients of all does the next topic get all its replicas.
 Status CheckListsAll(const DevBroker& broker, const std::vector<DevBroker>& all) {
-  const auto info =
-      client::Cluster({.brokers = {broker.kafka}}).Describe(std::vector<std::string>{});
+  const auto info = client::Cluster({.brokers = {broker.kafka}}).DescribeBrokers();
   if (!info) return std::unexpected(info.error());
   for (const auto& other : all) {
     if (std::ranges::count(info->brokers, other.kafka, &client::BrokerInfo::address) == 0)

@@ -65,7 +65,7 @@ Result<MovePlan> PlanMoves(Cluster& cluster, const std::vector<TopicChoice>& cho
 
 // A broker that is down would be waited for, for as long as it is down.
 Status CheckBrokers(Cluster& cluster, const std::vector<std::int32_t>& to) {
-  auto info = cluster.Describe(std::vector<std::string>{});
+  auto info = cluster.DescribeBrokers();
   if (!info) return std::unexpected(std::move(info).error());
   for (const auto id : to) {
     if (std::ranges::find(info->brokers, id, &client::BrokerInfo::id) != info->brokers.end())

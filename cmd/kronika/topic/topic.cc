@@ -48,8 +48,7 @@ int MakeTopic(Cluster& cluster, const client::NewTopic& topic, bool may_exist, F
   std::string sentence = result + "; nothing was changed";
   std::int64_t replicas = topic.replication_factor;
   if (!topic.dry_run) {
-    const auto info =
-        cluster.AwaitLeaders(topic.name, client::Now() + cluster.options().request_timeout);
+    const auto info = cluster.AwaitLeaders(topic.name, cluster.RequestDeadline());
     if (!info) return OperationError(info.error());
     replicas = std::ssize(info->partitions.front().replicas);
     sentence = "has " + std::to_string(info->partitions.size()) + " partitions on " +

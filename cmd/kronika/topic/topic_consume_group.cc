@@ -149,7 +149,7 @@ class MemberReader {
   Status Position() {
     positions_.clear();
     done_.clear();
-    const auto deadline = client::Now() + cluster_.options().request_timeout;
+    const auto deadline = cluster_.RequestDeadline();
     auto committed = member_.Committed();
     if (!committed) return std::unexpected(std::move(committed).error());
     auto fresh = client::ListOffsets(cluster_, setup_.topic, setup_.without_commit, deadline);
@@ -201,7 +201,7 @@ class MemberReader {
 
   // A committed offset that the log does not have (any more) counts as none.
   Status StartAgainWhereNeeded() {
-    const auto deadline = client::Now() + cluster_.options().request_timeout;
+    const auto deadline = cluster_.RequestDeadline();
     auto starts = client::ListOffsets(cluster_, setup_.topic, client::kStartOfLog, deadline);
     if (!starts) return std::unexpected(std::move(starts).error());
     auto ends = client::ListOffsets(cluster_, setup_.topic, client::kEndOfLog, deadline);
@@ -225,8 +225,7 @@ class MemberReader {
 
   // In a group of KIP-848 a member's first assignment lacks what others have yet to release.
   bool AwaitsPartitions() {
-    const auto group =
-        client::DescribeGroup(coordinator_, client::Now() + cluster_.options().request_timeout);
+    const auto group = client::DescribeGroup(coordinator_, cluster_.RequestDeadline());
     if (!group) return false;
     // The others may have left meanwhile, which makes the group classic and rebalances it.
     if (!group->epoch) return positions_.empty() && group->state == "PreparingRebalance";

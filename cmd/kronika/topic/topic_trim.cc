@@ -75,7 +75,7 @@ struct TrimPlan {
 };
 
 Result<TrimPlan> PlanTrim(Cluster& cluster, const TopicChoice& choice, const Limit& limit) {
-  const auto deadline = client::Now() + cluster.options().request_timeout;
+  const auto deadline = cluster.RequestDeadline();
   const auto topic = cluster.DescribeTopic(choice.topic);
   if (!topic) return std::unexpected(topic.error());
   if (topic->internal)
@@ -97,7 +97,7 @@ Result<TrimPlan> PlanTrim(Cluster& cluster, const TopicChoice& choice, const Lim
 
 // False: some partition was not trimmed.
 bool Carry(Cluster& cluster, const TrimPlan& plan, bool dry_run, Table& table) {
-  const auto deadline = client::Now() + cluster.options().request_timeout;
+  const auto deadline = cluster.RequestDeadline();
   const auto done = dry_run ? std::map<std::int32_t, client::Trimmed>{}
                             : client::TrimPartitions(cluster, plan.topic, plan.stay, deadline);
   bool all = true;
