@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/contains.h"
 #include "base/text/parse_number.h"
 #include "cmd/cli/command.h"
 #include "cmd/cli/terminal/output.h"
@@ -58,6 +59,10 @@ Result<std::vector<std::int32_t>> ParseNumbers(std::string_view text);
 struct TopicChoice {
   std::string topic;
   std::vector<std::int32_t> partitions;
+
+  bool Includes(std::int32_t partition) const {
+    return partitions.empty() || Contains(partitions, partition);
+  }
 };
 // All that were given for `name`.
 Result<std::vector<TopicChoice>> ReadChoices(const Arguments& arguments, std::string_view name);
@@ -65,5 +70,16 @@ Result<std::vector<TopicChoice>> ReadChoices(const Arguments& arguments, std::st
 // Prints the error; the exit code for it.
 int UsageError(const Error& error);
 int OperationError(const Error& error);
+
+// A command with the client options, which are read before it runs.
+using ClusterCommand = int (*)(const Arguments& arguments, client::Cluster& cluster, Format format);
+// `kRun` as a Command's `run`.
+template <ClusterCommand kRun>
+int WithCluster(const Arguments& arguments) {
+  const auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  client::Cluster cluster(setup->options);
+  return kRun(arguments, cluster, setup->format);
+}
 
 }  // namespace kronika::cmd

@@ -146,12 +146,10 @@ Status WriteProfile(const std::string& name, const Profile& profile) {
   json.BeginObject();
   for (const auto& kind : kKinds) {
     KRONIKA_TRY(CheckAddress(kind, profile.*kind.field, std::string(kind.option)));
-    json.Key(kind.key);
-    json.Value(profile.*kind.field);
+    AddField(json, kind.key, profile.*kind.field);
   }
   if (!profile.command_config.empty()) {
-    json.Key("command_config");
-    json.Value(profile.command_config);
+    AddField(json, "command_config", profile.command_config);
   }
   json.EndObject();
   return WriteSmallFile(*file, JsonToYaml(json.Take()) + "\n");

@@ -29,7 +29,7 @@ int OnceOrWatch(const Arguments& arguments, Format format, const std::function<i
   }
 }
 
-int WatchCluster(const Arguments& arguments, ShowCluster show) {
+int WatchCluster(const Arguments& arguments, ClusterCommand show) {
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
   return OnceOrWatch(arguments, setup->format, [&] {

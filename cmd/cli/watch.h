@@ -17,13 +17,12 @@ inline constexpr Option kWatchOption{
 
 int OnceOrWatch(const Arguments& arguments, Format format, const std::function<int()>& show);
 
-using ShowCluster = int (*)(const Arguments& arguments, client::Cluster& cluster, Format format);
 // The same for a command with the client options. Each round connects anew, since an open
 // connection says nothing of a broker's life, and may ask every broker that was ever named.
-int WatchCluster(const Arguments& arguments, ShowCluster show);
+int WatchCluster(const Arguments& arguments, ClusterCommand show);
 
 // `kShow` as a Command's `run`.
-template <ShowCluster kShow>
+template <ClusterCommand kShow>
 int Watched(const Arguments& arguments) {
   return WatchCluster(arguments, kShow);
 }

@@ -43,14 +43,10 @@ void Write(kafka::JsonText& json, const Directory& directory, const std::set<std
   json.BeginArray();
   for (const ReplicaOnDisk& replica : replicas) {
     json.BeginObject();
-    json.Key("partition");
-    json.Value(fmt::format("{}-{}", replica.topic, replica.told.partition_index));
-    json.Key("size");
-    json.Value(replica.told.partition_size);
-    json.Key("offsetLag");
-    json.Value(replica.told.offset_lag);
-    json.Key("isFuture");
-    json.Value(replica.told.is_future_key);
+    AddField(json, "partition", fmt::format("{}-{}", replica.topic, replica.told.partition_index));
+    AddField(json, "size", replica.told.partition_size);
+    AddField(json, "offsetLag", replica.told.offset_lag);
+    AddField(json, "isFuture", replica.told.is_future_key);
     json.EndObject();
   }
   json.EndArray();
@@ -60,8 +56,7 @@ void Write(kafka::JsonText& json, const Directory& directory, const std::set<std
   } else {
     json.Value(directory.error_code);
   }
-  json.Key("logDir");
-  json.Value(directory.log_dir);
+  AddField(json, "logDir", directory.log_dir);
   json.EndObject();
 }
 
@@ -99,8 +94,7 @@ ToolEnd RunLogDirs(const Arguments& arguments) {
     const auto directories = AskForLogDirs(cluster, broker);
     if (!directories) return FailTool(directories.error().Describe());
     json.BeginObject();
-    json.Key("broker");
-    json.Value(broker);
+    AddField(json, "broker", broker);
     json.Key("logDirs");
     json.BeginArray();
     for (const auto& directory : *directories) Write(json, directory, topics);
@@ -108,8 +102,7 @@ ToolEnd RunLogDirs(const Arguments& arguments) {
     json.EndObject();
   }
   json.EndArray();
-  json.Key("version");
-  json.Value(1);
+  AddField(json, "version", 1);
   json.EndObject();
   PrintLine("Received log directory information from brokers " + JoinNumbers(asked));
   PrintLine(json.Take());

@@ -149,21 +149,13 @@ Status CheckLogDirs(client::Cluster& cluster, const ReplicaPlan& plan) {
 
 std::string PlanAsJson(const ReplicaPlan& plan) {
   kafka::JsonText json;
-  const auto list = [&json](std::string_view key, const auto& items) {
-    json.Key(key);
-    json.BeginArray();
-    for (const auto& item : items) json.Value(item);
-    json.EndArray();
-  };
   json.BeginArray();
   for (const auto& [name, each] : plan) {
     json.BeginObject();
-    json.Key("topic");
-    json.Value(each.topic);
-    json.Key("partition");
-    json.Value(each.partition);
-    list("replicas", each.replicas);
-    list("log_dirs", each.log_dirs);
+    AddField(json, "topic", each.topic);
+    AddField(json, "partition", each.partition);
+    AddList(json, "replicas", each.replicas);
+    AddList(json, "log_dirs", each.log_dirs);
     json.EndObject();
   }
   json.EndArray();

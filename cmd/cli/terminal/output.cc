@@ -104,6 +104,11 @@ void Table::ToJson(kafka::JsonText& json) const {
   json.EndArray();
 }
 
+void AddField(kafka::JsonText& json, std::string_view key, const Table& table) {
+  json.Key(key);
+  table.ToJson(json);
+}
+
 std::string JoinNumbers(const std::vector<std::int32_t>& numbers) {
   std::string out;
   for (const auto number : numbers) out += (out.empty() ? "" : ",") + std::to_string(number);

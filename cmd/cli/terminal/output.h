@@ -51,6 +51,20 @@ class Table {
   std::vector<std::vector<std::string>> rows_;
 };
 
+// A key and its value, into an object that is open.
+void AddField(kafka::JsonText& json, std::string_view key, const auto& value) {
+  json.Key(key);
+  json.Value(value);
+}
+void AddField(kafka::JsonText& json, std::string_view key, const Table& table);
+// The same with an array of the values.
+void AddList(kafka::JsonText& json, std::string_view key, const auto& values) {
+  json.Key(key);
+  json.BeginArray();
+  for (const auto& value : values) json.Value(value);
+  json.EndArray();
+}
+
 // Of a number: "512B", "1.5MiB".
 std::string WithUnit(const std::string& bytes);
 // "1,2,3".

@@ -127,7 +127,7 @@ Result<AdminAnswer> AskAdminPort(const HostPort& admin, std::string_view request
   }
   out.body = answer->substr(body + 4);
   if (out.status != 401 && out.status != 403) return out;
-  std::string why = out.body.substr(0, out.body.find('\n'));
+  std::string why = out.FirstLine();
   if (out.status == 401) why += "; the login comes from --command-config";
   return Fail(ErrorCode::kDenied, std::move(why), admin.Describe());
 }

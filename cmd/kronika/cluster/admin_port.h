@@ -14,6 +14,8 @@ namespace kronika::cmd {
 struct AdminAnswer {
   int status = 0;  // of HTTP
   std::string body;
+
+  std::string FirstLine() const { return body.substr(0, body.find('\n')); }
 };
 
 struct AdminContent {

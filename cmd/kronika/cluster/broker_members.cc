@@ -45,8 +45,7 @@ Result<std::vector<Member>> AskMembers(const AdminAccess& admin) {
     return Fail(ErrorCode::kUnsupported, "that broker's program does not tell it: upgrade it",
                 admin.address.Describe());
   }
-  if (answer->status != 200)
-    return Fail(ErrorCode::kUnavailable, answer->body.substr(0, answer->body.find('\n')));
+  if (answer->status != 200) return Fail(ErrorCode::kUnavailable, answer->FirstLine());
   std::vector<Member> out;
   std::istringstream lines(answer->body);
   for (Member next; lines >> next.id >> next.address >> next.state >> next.alive >> next.votes >>

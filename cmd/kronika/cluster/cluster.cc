@@ -72,18 +72,12 @@ std::size_t PartitionCount(const ClusterInfo& info) {
 void PrintStatusJson(Format format, const ClusterInfo& info, const Health& health) {
   kafka::JsonText json;
   json.BeginObject();
-  json.Key("cluster");
-  json.Value(info.cluster_id);
-  json.Key("controller");
-  json.Value(info.controller);
-  json.Key("topics");
-  json.Value(info.topics.size());
-  json.Key("partitions");
-  json.Value(PartitionCount(info));
-  json.Key("brokers");
-  BrokerTable(info).ToJson(json);
-  json.Key("problems");
-  ProblemTable(health).ToJson(json);
+  AddField(json, "cluster", info.cluster_id);
+  AddField(json, "controller", info.controller);
+  AddField(json, "topics", info.topics.size());
+  AddField(json, "partitions", PartitionCount(info));
+  AddField(json, "brokers", BrokerTable(info));
+  AddField(json, "problems", ProblemTable(health));
   json.EndObject();
   PrintDocument(format, json.Take());
 }
@@ -134,30 +128,14 @@ void PrintHealthJson(Format format, const ClusterInfo& info, const Health& healt
                      const std::vector<std::string>& warnings) {
   kafka::JsonText json;
   json.BeginObject();
-  json.Key("is_healthy");
-  json.Value(health.reasons.empty());
-  json.Key("unhealthy_reasons");
-  json.BeginArray();
-  for (const auto& reason : health.reasons) json.Value(reason);
-  json.EndArray();
-  json.Key("controller");
-  json.Value(info.controller);
-  json.Key("brokers_missing");
-  json.BeginArray();
-  for (const auto broker : health.missing) json.Value(broker);
-  json.EndArray();
-  json.Key("brokers_short_of_disk");
-  json.BeginArray();
-  for (const auto broker : health.short_of_disk) json.Value(broker);
-  json.EndArray();
-  json.Key("partitions");
-  ProblemTable(health).ToJson(json);
-  json.Key("catching_up");
-  CatchUpTable(health).ToJson(json);
-  json.Key("warnings");
-  json.BeginArray();
-  for (const auto& warning : warnings) json.Value(warning);
-  json.EndArray();
+  AddField(json, "is_healthy", health.reasons.empty());
+  AddList(json, "unhealthy_reasons", health.reasons);
+  AddField(json, "controller", info.controller);
+  AddList(json, "brokers_missing", health.missing);
+  AddList(json, "brokers_short_of_disk", health.short_of_disk);
+  AddField(json, "partitions", ProblemTable(health));
+  AddField(json, "catching_up", CatchUpTable(health));
+  AddList(json, "warnings", warnings);
   json.EndObject();
   PrintDocument(format, json.Take());
 }
@@ -209,10 +187,7 @@ Result<std::vector<client::ElectedPartition>> WouldElect(Cluster& cluster,
   return out;
 }
 
-int ElectLeaders(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
-  Cluster cluster(setup->options);
+int ElectLeaders(const Arguments& arguments, Cluster& cluster, Format format) {
   const std::string& topic = arguments.Text("--topic");
   const bool dry_run = arguments.Has("--dry-run");
   const std::string well = dry_run ? "would be elected" : "elected";
@@ -227,10 +202,10 @@ int ElectLeaders(const Arguments& arguments) {
     all = all && each.error.empty();
     table.Add({each.topic, std::to_string(each.partition), each.error.empty() ? well : each.error});
   }
-  if (table.empty() && ForPeople(setup->format)) {
+  if (table.empty() && ForPeople(format)) {
     PrintLine("every partition is led by its preferred replica");
   } else {
-    Print(setup->format, table);
+    Print(format, table);
   }
   return all ? kExitOk : kExitError;
 }
@@ -258,13 +233,13 @@ CommandList ClusterCommands() {
        .help = "Let preferred replicas, the first ones, lead their partitions",
        .options = WithClientOptions(
            {{.name = "--topic", .value = "TOPIC", .help = "Only of this topic"}, kDryRunOption}),
-       .run = &ElectLeaders},
+       .run = &WithCluster<ElectLeaders>},
       {.noun = "cluster",
        .verb = "upgrade",
        .help = "Raise the metadata version, once every broker's program is upgraded",
        .options =
            WithClientOptions({{.name = "--dry-run", .help = "Only tell whether it can be done"}}),
-       .run = &UpgradeCluster}};
+       .run = &WithCluster<UpgradeCluster>}};
 }
 
 }  // namespace kronika::cmd

@@ -84,7 +84,7 @@ Result<CheckState> AskState(const AdminAccess& admin, std::string_view request,
   if (!answer) return std::unexpected(answer.error());
   if (answer->status != 200) {
     const bool earlier = answer->status == 404 || answer->status == 405;
-    const std::string why = answer->body.substr(0, answer->body.find('\n'));
+    const std::string why = answer->FirstLine();
     if (answer->status == 410) return Fail(ErrorCode::kNotFound, why, std::string(body));
     return Fail(ErrorCode::kUnavailable,
                 earlier ? "this broker runs an earlier release, which cannot check" : why,

@@ -52,20 +52,15 @@ void PrintVersions(Format format, std::int16_t runs, std::int16_t newest, std::s
   if (ForPeople(format)) return PrintLine(text);
   kafka::JsonText json;
   json.BeginObject();
-  json.Key("version");
-  json.Value(runs);
-  json.Key("newest");
-  json.Value(newest);
+  AddField(json, "version", runs);
+  AddField(json, "newest", newest);
   json.EndObject();
   PrintDocument(format, json.Take());
 }
 
 }  // namespace
 
-int UpgradeCluster(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
-  client::Cluster cluster(setup->options);
+int UpgradeCluster(const Arguments& arguments, client::Cluster& cluster, Format format) {
   const auto versions = client::DescribeVersions(cluster);
   if (!versions) return OperationError(versions.error());
   const auto best = std::ranges::max_element(*versions, {}, &BrokerVersion::known);
@@ -77,7 +72,7 @@ int UpgradeCluster(const Arguments& arguments) {
   if (TellTooOld(*versions, newest)) return kExitError;
   const std::int16_t runs = std::ranges::max(*versions, {}, &BrokerVersion::runs).runs;
   if (runs == newest) {
-    PrintVersions(setup->format, runs, newest,
+    PrintVersions(format, runs, newest,
                   fmt::format("the cluster runs metadata version {}, the newest that its brokers "
                               "know",
                               runs));
@@ -88,12 +83,12 @@ int UpgradeCluster(const Arguments& arguments) {
   if (!raised) return OperationError(raised.error());
   const std::string change = fmt::format("metadata version {} ", runs);
   if (dry_run) {
-    PrintVersions(setup->format, runs, newest,
+    PrintVersions(format, runs, newest,
                   change + fmt::format("can be raised to {}; nothing was changed", newest));
   } else {
     WaitUntilAllRun(cluster, newest);
     PrintVersions(
-        setup->format, newest, newest,
+        format, newest, newest,
         change +
             fmt::format("was raised to {}; earlier programs cannot take part any more", newest));
   }

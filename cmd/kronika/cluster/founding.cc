@@ -33,8 +33,7 @@ Result<std::string> AskFoundingText(const HostPort& admin, const client::Securit
                 admin.Describe());
   }
   if (answer->status == 200) return std::move(answer->body);
-  return Fail(ErrorCode::kUnavailable, answer->body.substr(0, answer->body.find('\n')),
-              admin.Describe());
+  return Fail(ErrorCode::kUnavailable, answer->FirstLine(), admin.Describe());
 }
 
 CommandList FoundingCommands() {

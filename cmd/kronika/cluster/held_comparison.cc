@@ -21,7 +21,7 @@ Result<broker::DigestAnswer> AskDigest(const AdminAccess& admin,
                                    {.body = Encode(question)});
   if (!answer) return std::unexpected(answer.error());
   if (answer->status == 200) return broker::DecodeDigestAnswer(AsBytes(answer->body));
-  const std::string why = answer->body.substr(0, answer->body.find('\n'));
+  const std::string why = answer->FirstLine();
   if (answer->status == 410) return Fail(ErrorCode::kNotFound, why);
   if (answer->status == 503) return Fail(ErrorCode::kBusy, why, admin.address.Describe());
   return Fail(ErrorCode::kUnsupported, answer->status == 405 ? "it runs an earlier release" : why,
@@ -98,8 +98,7 @@ Result<broker::Survey> SurveyOfHeld(const AdminAccess& cluster, const HostPort& 
   if (!ready) return std::unexpected(ready.error());
   if (ready->status != 200) {
     return Fail(ErrorCode::kInvalidArgument,
-                "--admin has to name a broker that serves; this one says: " +
-                    ready->body.substr(0, ready->body.find('\n')),
+                "--admin has to name a broker that serves; this one says: " + ready->FirstLine(),
                 cluster.address.Describe());
   }
   const auto founding = AskAdminPort(cluster.address, "GET /v1/founding", cluster.security);

@@ -117,20 +117,17 @@ int ConfigList(const Arguments& arguments, Cluster& cluster, Format format) {
   return kExitOk;
 }
 
-int ConfigSet(const Arguments& arguments) {
-  const auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
+int ConfigSet(const Arguments& arguments, Cluster& cluster, Format format) {
   const auto read = ReadOwner(arguments);
   if (!read) return UsageError(read.error());
   const auto edits = ReadConfigEdits(arguments, "SETTING");
   if (!edits) return UsageError(edits.error());
   const ConfigOwner owner = read->value_or(ConfigOwner{});
-  Cluster cluster(setup->options);
   if (const auto ended = ApplyConfigEdits(cluster, arguments, owner, *edits)) return *ended;
   Table table({{"OF", "of"}, {"KEY", "key"}, {"VALUE", "value"}});
   for (const auto& edit : *edits)
     table.Add({owner.Name(), edit.name, edit.value.value_or("(its default)")});
-  Print(setup->format, table);
+  Print(format, table);
   return kExitOk;
 }
 
@@ -173,7 +170,7 @@ CommandList LiveConfigCommands() {
                  .repeated = true},
                 {.name = "--dry-run", .help = "Only ask whether the cluster would take it"}},
                "Of one broker; else of all brokers"),
-           .run = &ConfigSet}};
+           .run = &WithCluster<ConfigSet>}};
 }
 
 }  // namespace kronika::cmd

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/text/name_list.h"
+#include "cmd/cli/terminal/output.h"
 #include "metadata/image/directory_claim.h"
 
 namespace kronika::cmd {
@@ -145,13 +146,6 @@ void PutIds(kafka::JsonText& json, std::string_view key, const std::vector<Broke
   json.EndArray();
 }
 
-void PutTexts(kafka::JsonText& json, std::string_view key, const std::vector<std::string>& texts) {
-  json.Key(key);
-  json.BeginArray();
-  for (const std::string& text : texts) json.Value(text);
-  json.EndArray();
-}
-
 }  // namespace
 
 std::string IdList(const std::vector<BrokerId>& brokers) {
@@ -170,17 +164,14 @@ void PrintPlan(Format format, const RecoveryPlan& plan, const std::vector<std::s
   }
   kafka::JsonText json;
   json.BeginObject();
-  json.Key("needed");
-  json.Value(plan.needed);
-  json.Key("generation");
-  json.Value(plan.image->generation.value);
+  AddField(json, "needed", plan.needed);
+  AddField(json, "generation", plan.image->generation.value);
   PutIds(json, "survivors", plan.survivors);
   PutIds(json, "given_up", plan.given_up);
-  PutTexts(json, "unreached", unreached);
-  PutTexts(json, "forgotten_topics", plan.forgotten_topics);
-  PutTexts(json, "notes", NotesOn(plan));
-  json.Key("groups");
-  TableOf(plan, format).ToJson(json);
+  AddList(json, "unreached", unreached);
+  AddList(json, "forgotten_topics", plan.forgotten_topics);
+  AddList(json, "notes", NotesOn(plan));
+  AddField(json, "groups", TableOf(plan, format));
   json.EndObject();
   PrintDocument(format, json.Take());
 }

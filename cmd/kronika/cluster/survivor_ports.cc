@@ -31,7 +31,7 @@ Result<std::string> SurvivorPorts::Post(const HostPort& admin, std::string_view 
                 "this broker's program cannot recover: install this one there, and restart it",
                 admin.Describe());
   }
-  return Fail(ErrorCode::kBusy, answer->body.substr(0, answer->body.find('\n')), admin.Describe());
+  return Fail(ErrorCode::kBusy, answer->FirstLine(), admin.Describe());
 }
 
 Result<broker::Survey> SurvivorPorts::SurveyAt(const HostPort& admin) const {

@@ -68,26 +68,23 @@ Result<std::vector<std::string>> GroupsToDelete(const Arguments& arguments, Clus
   return Fail(ErrorCode::kNotFound, "no group's whole id matches; `kronika group list` names them");
 }
 
-int GroupDelete(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
+int GroupDelete(const Arguments& arguments, Cluster& cluster, Format format) {
   const bool dry_run = arguments.Has("--dry-run");
   const auto named = ReadNameFilter(arguments, "GROUP");
   if (!named) return UsageError(named.error());
-  Cluster cluster(setup->options);
   const auto groups = GroupsToDelete(arguments, cluster, *named);
   if (!groups) return OperationError(groups.error());
   Table table({{"GROUP", "group"}, {"RESULT", "result"}});
   bool good = true;
   for (const auto& group : *groups) {
     Coordinator coordinator(cluster, group);
-    const auto deadline = client::Now() + setup->options.request_timeout;
+    const auto deadline = cluster.RequestDeadline();
     const Status done =
         dry_run ? WouldDelete(coordinator, deadline) : client::DeleteGroup(coordinator, deadline);
     good = good && done;
     table.Add({group, !done ? done.error().text : dry_run ? "would be deleted" : "deleted"});
   }
-  Print(setup->format, table);
+  Print(format, table);
   return good ? kExitOk : kExitError;
 }
 
@@ -121,7 +118,7 @@ CommandList GroupCommands() {
            .verb = "reset-offsets",
            .help = "Move the committed offsets of a group without members",
            .options = WithClientOptions(ResetOptions(kGroup)),
-           .run = &RunGroupReset},
+           .run = &WithCluster<RunGroupReset>},
           {.noun = "group",
            .verb = "delete",
            .help = "Delete groups that have no members, and their offsets",
@@ -129,12 +126,12 @@ CommandList GroupCommands() {
                {{.name = "GROUP", .help = "The groups' ids", .required = true, .repeated = true},
                 kRegexOption,
                 kDryRunOption}),
-           .run = &GroupDelete},
+           .run = &WithCluster<GroupDelete>},
           {.noun = "group",
            .verb = "delete-offsets",
            .help = "Delete a group's committed offsets of topics that it does not read",
            .options = WithClientOptions(DeleteOffsetsOptions(kGroup)),
-           .run = &RunGroupDeleteOffsets}};
+           .run = &WithCluster<RunGroupDeleteOffsets>}};
 }
 
 }  // namespace kronika::cmd

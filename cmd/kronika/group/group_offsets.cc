@@ -92,12 +92,8 @@ Result<Logs> LogsOf(Cluster& cluster, const std::vector<TopicChoice>& choices,
                   TopicPartition{choice.topic, partition}.Describe());
     }
     for (const auto& [partition, start] : *starts) {
-      const auto& wanted = choice.partitions;
-      const bool all = wanted.empty();
-      if (!ends->contains(partition)) continue;
-      if (all || std::ranges::find(wanted, partition) != wanted.end()) {
+      if (ends->contains(partition) && choice.Includes(partition))
         logs.chosen.push_back({choice.topic, partition});
-      }
     }
     logs.starts[choice.topic] = std::move(*starts);
     logs.ends[choice.topic] = std::move(*ends);
@@ -245,14 +241,11 @@ Result<Reset> ReadReset(const Arguments& arguments) {
 
 }  // namespace
 
-int RunGroupReset(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
+int RunGroupReset(const Arguments& arguments, Cluster& cluster, Format format) {
   auto reset = ReadReset(arguments);
   if (!reset) return UsageError(reset.error());
-  Cluster cluster(setup->options);
   Coordinator coordinator(cluster, arguments.Text("GROUP"));
-  const auto deadline = client::Now() + setup->options.request_timeout;
+  const auto deadline = cluster.RequestDeadline();
   const bool dry_run = arguments.Has("--dry-run");
   if (auto free = RequireNoMembers(coordinator, deadline); !free) {
     if (!dry_run || free.error().code != ErrorCode::kInvalidArgument) {
@@ -270,21 +263,18 @@ int RunGroupReset(const Arguments& arguments) {
   if (!moves) return OperationError(moves.error());
   if (dry_run) {
     std::fputs("kronika: a dry run: these offsets would be set\n", stderr);
-    return PrintResults(setup->format, *moves, {});
+    return PrintResults(format, *moves, {});
   }
   auto errors = Execute(coordinator, *moves, deadline);
   if (!errors) return OperationError(errors.error());
-  return PrintResults(setup->format, *moves, *errors);
+  return PrintResults(format, *moves, *errors);
 }
 
-int RunGroupDeleteOffsets(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
+int RunGroupDeleteOffsets(const Arguments& arguments, Cluster& cluster, Format format) {
   auto choices = ReadChoices(arguments, "--topic");
   if (!choices) return UsageError(choices.error());
-  Cluster cluster(setup->options);
   Coordinator coordinator(cluster, arguments.Text("GROUP"));
-  const auto deadline = client::Now() + setup->options.request_timeout;
+  const auto deadline = cluster.RequestDeadline();
   auto committed = client::FetchCommitted(coordinator, {}, deadline);
   if (!committed) return OperationError(committed.error());
   // The answer leaves out the topics that the user may not see.
@@ -295,9 +285,7 @@ int RunGroupDeleteOffsets(const Arguments& arguments) {
   std::vector<TopicPartition> doomed;
   for (const auto& [where, offset] : *committed) {
     for (const auto& choice : *choices) {
-      const auto& wanted = choice.partitions;
-      if (choice.topic == where.topic &&
-          (wanted.empty() || std::ranges::find(wanted, where.partition) != wanted.end())) {
+      if (choice.topic == where.topic && choice.Includes(where.partition)) {
         doomed.push_back(where);
         break;
       }
@@ -325,7 +313,7 @@ int RunGroupDeleteOffsets(const Arguments& arguments) {
                std::to_string(committed->at(each).offset),
                error == errors.end() ? "" : std::string(kafka::Name(error->second))});
   }
-  Print(setup->format, table);
+  Print(format, table);
   return errors.empty() ? kExitOk : kExitError;
 }
 

@@ -5,13 +5,13 @@
 
 #include <vector>
 
-#include "cmd/cli/command.h"
+#include "cmd/cli/client_arguments.h"
 
 namespace kronika::cmd {
 
 std::vector<Option> ResetOptions(const Option& group);
-int RunGroupReset(const Arguments& arguments);
+int RunGroupReset(const Arguments& arguments, client::Cluster& cluster, Format format);
 std::vector<Option> DeleteOffsetsOptions(const Option& group);
-int RunGroupDeleteOffsets(const Arguments& arguments);
+int RunGroupDeleteOffsets(const Arguments& arguments, client::Cluster& cluster, Format format);
 
 }  // namespace kronika::cmd

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <set>
 
+#include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/client/admin/admin.h"
 
@@ -123,21 +124,16 @@ void PrintForPrograms(Format format, const GroupReport& report) {
         {"state", info.state},
         {"protocol_type", info.protocol_type},
         {"protocol", info.protocol}}) {
-    json.Key(key);
-    json.Value(value);
+    AddField(json, key, value);
   }
   Table type(
       {{"", "type"}, {"", "epoch", CellKind::kNumber}, {"", "target_epoch", CellKind::kNumber}});
   type.Add({info.type(), Text(info.epoch), Text(info.target_epoch)});
   type.AddFields(json, 0);
-  json.Key("coordinator");
-  json.Value(info.coordinator);
-  json.Key("lag");
-  json.Value(report.Lag());
-  json.Key("partitions");
-  PartitionTable(report).ToJson(json);
-  json.Key("members");
-  MemberTable(info).ToJson(json);
+  AddField(json, "coordinator", info.coordinator);
+  AddField(json, "lag", report.Lag());
+  AddField(json, "partitions", PartitionTable(report));
+  AddField(json, "members", MemberTable(info));
   json.EndObject();
   PrintDocument(format, json.Take());
 }

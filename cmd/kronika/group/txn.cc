@@ -10,6 +10,7 @@
 #include <algorithm>
 
 #include "cmd/cli/name_filter.h"
+#include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/time_text.h"
 #include "cmd/cli/terminal/wait_notice.h"
 #include "cmd/cli/watch.h"
@@ -125,8 +126,7 @@ int TxnDescribe(const Arguments& arguments, Cluster& cluster, Format format) {
   kafka::JsonText json;
   json.BeginObject();
   TableOf({*info}).AddFields(json, 0);
-  json.Key("partitions");
-  partitions.ToJson(json);
+  AddField(json, "partitions", partitions);
   json.EndObject();
   PrintDocument(format, json.Take());
   return kExitOk;
@@ -172,10 +172,7 @@ int Abort(const Arguments& arguments) {
   return kExitOk;
 }
 
-int Hanging(const Arguments& arguments) {
-  const auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
-  Cluster cluster(setup->options);
+int Hanging(const Arguments& arguments, Cluster& cluster, Format format) {
   if (const auto version = client::TransactionVersion(cluster); !version)
     return OperationError(version.error());
   const auto hanging = client::FindHanging(cluster, arguments.List("--topic"));
@@ -193,10 +190,10 @@ int Hanging(const Arguments& arguments) {
                std::to_string(each.first_offset), std::to_string(each.producer_id),
                done && arguments.Has("--abort") ? "yes" : "no"});
   }
-  if (table.empty() && ForPeople(setup->format)) {
+  if (table.empty() && ForPeople(format)) {
     PrintLine("no transaction hangs");
   } else {
-    Print(setup->format, table);
+    Print(format, table);
   }
   return exit_code;
 }
@@ -239,7 +236,7 @@ CommandList TxnCommands() {
        .options = WithClientOptions(
            {{.name = "--topic", .value = "TOPIC", .help = "Only in this topic", .repeated = true},
             {.name = "--abort", .help = "Abort them, even if other partitions have committed"}}),
-       .run = &Hanging}};
+       .run = &WithCluster<Hanging>}};
 }
 
 }  // namespace kronika::cmd

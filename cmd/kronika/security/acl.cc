@@ -81,37 +81,31 @@ void TellOfMissing(const Acls& named, const Acls& found) {
   }
 }
 
-int AclAdd(const Arguments& arguments) {
-  const auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
+int AclAdd(const Arguments& arguments, Cluster& cluster, Format format) {
   const auto choice = AclChoice::Read(arguments);
   if (!choice) return UsageError(choice.error());
   if (const Status usable = choice->CheckForAdding(); !usable) return UsageError(usable.error());
   const Acls acls = choice->Combinations();
-  Cluster cluster(setup->options);
   if (const Status wanted =
           ConfirmLockout(arguments, client::LockoutWarning(cluster, {.added = acls}));
       !wanted)
     return OperationError(wanted.error());
   if (arguments.Has("--dry-run")) {
-    PrintAcls(setup->format, acls, "would be added");
+    PrintAcls(format, acls, "would be added");
     return kExitOk;
   }
   if (const Status made = client::CreateAcls(cluster, acls); !made)
     return OperationError(made.error());
   AwaitAcl(cluster, *acls.rbegin(), /*present=*/true);
-  PrintAcls(setup->format, acls, "added");
+  PrintAcls(format, acls, "added");
   if (arguments.Has("--deny")) TellOfUnknownDenied(cluster, acls);
   TellIfNotEnforced(cluster);
   return kExitOk;
 }
 
-int Remove(const Arguments& arguments) {
-  const auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
+int Remove(const Arguments& arguments, Cluster& cluster, Format format) {
   const auto choice = AclChoice::Read(arguments);
   if (!choice) return UsageError(choice.error());
-  Cluster cluster(setup->options);
   auto acls = client::DescribeAcls(cluster, {});
   if (!acls) return OperationError(acls.error());
   const Acls exact = choice->Combinations();
@@ -130,7 +124,7 @@ int Remove(const Arguments& arguments) {
   for (const Acl& acl : *acls) filters.push_back(client::FilterFor(acl));
   const auto lockout = client::LockoutWarning(cluster, {.removed = filters});
   if (arguments.Has("--dry-run") || (!choice->complete() && !arguments.Has("--yes"))) {
-    PrintAcls(setup->format, *acls, "would be removed");
+    PrintAcls(format, *acls, "would be removed");
     if (lockout) PrintMessage("warning: " + *lockout);
     if (arguments.Has("--dry-run")) return kExitOk;
     return UsageError({ErrorCode::kInvalidArgument,
@@ -142,7 +136,7 @@ int Remove(const Arguments& arguments) {
   if (const Status gone = client::DeleteAcls(cluster, filters); !gone)
     return OperationError(gone.error());
   AwaitAcl(cluster, *acls->rbegin(), /*present=*/false);
-  PrintAcls(setup->format, *acls, "removed");
+  PrintAcls(format, *acls, "removed");
   TellIfNotEnforced(cluster);
   return kExitOk;
 }
@@ -197,7 +191,7 @@ CommandList AclCommands() {
            .verb = "add",
            .help = "Allow or deny operations on topics, groups or the cluster",
            .options = WithAclOptions({kForceLockoutOption, kDryRunOption}),
-           .run = &AclAdd},
+           .run = &WithCluster<AclAdd>},
           {.noun = "acl",
            .verb = "remove",
            .help = "Remove the ACLs that `acl add` makes of the same options",
@@ -206,7 +200,7 @@ CommandList AclCommands() {
                  .help = "Where user, resource or operations are left out, remove all that match"},
                 kForceLockoutOption,
                 kDryRunOption}),
-           .run = &Remove},
+           .run = &WithCluster<Remove>},
           {.noun = "acl",
            .verb = "list",
            .help = "List all ACLs, or those that apply to what the options name",

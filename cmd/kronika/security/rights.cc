@@ -28,17 +28,14 @@ void PrintMode(Format format, RightsMode mode, bool dry_run) {
                                     dry_run ? R"(,"dry_run":true)" : ""));
 }
 
-int Show(const Arguments& arguments) {
-  const auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
-  Cluster cluster(setup->options);
+int Show(const Arguments&, Cluster& cluster, Format format) {
   const auto name = client::DescribeRightsMode(cluster);
   if (!name) return OperationError(name.error());
   const auto mode = metadata::ParseRightsMode(*name);
   if (!mode)
     return OperationError(
         {ErrorCode::kUnsupported, "rights are '" + *name + "', which this program does not know"});
-  PrintMode(setup->format, *mode, /*dry_run=*/false);
+  PrintMode(format, *mode, /*dry_run=*/false);
   return kExitOk;
 }
 
@@ -79,7 +76,7 @@ CommandList RightsCommands() {
            .verb = "show",
            .help = "Say whether rights are off, reported or enforced",
            .options = WithClientOptions({}),
-           .run = &Show},
+           .run = &WithCluster<Show>},
           Setter<RightsMode::kOff>("Let everybody who can connect do everything"),
           Setter<RightsMode::kReport>("Refuse nothing, but log what the ACLs would refuse"),
           Setter<RightsMode::kEnforce>("Refuse what the ACLs do not allow")};

@@ -179,12 +179,9 @@ Status DeleteOne(Cluster& cluster, const std::string& user, bool dry_run) {
   return {};
 }
 
-int UserDelete(const Arguments& arguments) {
-  const auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
-  Cluster cluster(setup->options);
+int UserDelete(const Arguments& arguments, Cluster& cluster, Format format) {
   const bool dry_run = arguments.Has("--dry-run");
-  if (const auto& login = setup->options.security.login;
+  if (const auto& login = cluster.options().security.login;
       login && std::ranges::count(arguments.List("USER"), login->user) > 0) {
     const Status wanted = ConfirmLockout(
         arguments, "this locks you out: you are logged in as " + login->user +
@@ -201,7 +198,7 @@ int UserDelete(const Arguments& arguments) {
       code = OperationError(deleted.error());
     }
   }
-  if (!table.empty()) Print(setup->format, table);
+  if (!table.empty()) Print(format, table);
   return code;
 }
 
@@ -255,7 +252,7 @@ CommandList UserCommands() {
            {{.name = "USER", .help = "Their names", .required = true, .repeated = true},
             kForceLockoutOption,
             kDryRunOption}),
-       .run = &UserDelete},
+       .run = &WithCluster<UserDelete>},
       {.noun = "user",
        .verb = "list",
        .help = "List the users that have a password",

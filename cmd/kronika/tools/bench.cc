@@ -222,12 +222,9 @@ int BenchProduce(const Arguments& arguments) {
   return kExitOk;
 }
 
-int BenchConsume(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
-  Cluster cluster(setup->options);
+int BenchConsume(const Arguments& arguments, Cluster& cluster, Format format) {
   const std::string& topic = arguments.Text("--topic");
-  const auto deadline = client::Now() + setup->options.request_timeout;
+  const auto deadline = cluster.RequestDeadline();
   auto starts = client::ListOffsets(cluster, topic, client::kStartOfLog, deadline);
   if (!starts) return OperationError(starts.error());
   const auto ends = client::ListOffsets(cluster, topic, client::kEndOfLog, deadline);
@@ -251,7 +248,7 @@ int BenchConsume(const Arguments& arguments) {
     if (progress.due()) progress.Show(Rates(records, reader.bytes(), spent()));
   }
   progress.Finish();
-  PrintResult(setup->format, Rates(records, reader.bytes(), spent()));
+  PrintResult(format, Rates(records, reader.bytes(), spent()));
   return kExitOk;
 }
 
@@ -301,7 +298,7 @@ CommandList BenchCommands() {
        .verb = "consume",
        .help = "Read a topic from its start to its end once; print the rate",
        .options = WithClientOptions({kBenchTopic}),
-       .run = &BenchConsume}};
+       .run = &WithCluster<BenchConsume>}};
 }
 
 }  // namespace kronika::cmd

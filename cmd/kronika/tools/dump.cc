@@ -95,18 +95,15 @@ void PrintRecord(const wal::RecordView& record, Format format) {
     json.Null();
   };
   json.BeginObject();
-  json.Key("offset");
-  json.Value(record.offset);
-  json.Key("timestamp");
-  json.Value(record.timestamp);
+  AddField(json, "offset", record.offset);
+  AddField(json, "timestamp", record.timestamp);
   text("key", record.key);
   text("value", record.value);
   json.Key("headers");
   json.BeginArray();
   for (const auto& header : wal::ParseHeaders(record)) {
     json.BeginObject();
-    json.Key("key");
-    json.Value(header.key);
+    AddField(json, "key", header.key);
     text("value", header.value);
     json.EndObject();
   }
@@ -131,10 +128,8 @@ void PrintNote(const LogDump& dump, std::string_view name, std::string_view what
   if (ForPeople(dump.format)) return PrintLine(fmt::format("{}: {}", name, what));
   kafka::JsonText json;
   json.BeginObject();
-  json.Key("file");
-  json.Value(name);
-  json.Key("note");
-  json.Value(what);
+  AddField(json, "file", name);
+  AddField(json, "note", what);
   json.EndObject();
   PrintDocument(dump.format, json.Take());
 }

@@ -259,9 +259,7 @@ int RunMoves(Cluster& cluster, const Arguments& arguments, Format format, const 
   return PrintOutcomes(format, plan, *refused, back ? "back" : "moved");
 }
 
-int MoveCommand(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
+int MoveCommand(const Arguments& arguments, Cluster& cluster, Format format) {
   const auto choices = ReadChoices(arguments, "PARTITION");
   if (!choices) return UsageError(choices.error());
   std::vector<std::int32_t> to;
@@ -274,12 +272,11 @@ int MoveCommand(const Arguments& arguments) {
     if (!brokers) return UsageError({brokers.error().code, brokers.error().text, "--to"});
     to = std::move(*brokers);
   }
-  Cluster cluster(setup->options);
   if (auto there = CheckBrokers(cluster, to); !there) return OperationError(there.error());
   const auto plan = PlanMoves(cluster, *choices, to);
   if (!plan) return OperationError(plan.error());
-  if (arguments.Has("--dry-run")) return PrintOutcomes(setup->format, *plan, {}, "not changed");
-  return RunMoves(cluster, arguments, setup->format, *plan);
+  if (arguments.Has("--dry-run")) return PrintOutcomes(format, *plan, {}, "not changed");
+  return RunMoves(cluster, arguments, format, *plan);
 }
 
 int ListCommand(const Arguments& arguments, Cluster& cluster, Format format) {
@@ -330,7 +327,7 @@ CommandList PartitionCommands() {
                 {.name = "--cancel", .help = "Back to where they were"},
                 {.name = "--wait", .help = "Until they are there, with progress and time left"},
                 kDryRunOption}),
-           .run = &MoveCommand},
+           .run = &WithCluster<MoveCommand>},
           {.noun = "partition",
            .verb = "moves",
            .help = "Show the partitions that are moving",

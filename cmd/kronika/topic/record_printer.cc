@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "base/text/utf8.h"
+#include "cmd/cli/terminal/output.h"
 
 namespace kronika::cmd {
 namespace {
@@ -13,20 +14,16 @@ namespace {
 void PrintForPrograms(Format format, std::int32_t partition, const wal::RecordView& record) {
   kafka::JsonText json;
   json.BeginObject();
-  json.Key("partition");
-  json.Value(partition);
-  json.Key("offset");
-  json.Value(record.offset);
-  json.Key("timestamp");
-  json.Value(record.timestamp);
+  AddField(json, "partition", partition);
+  AddField(json, "offset", record.offset);
+  AddField(json, "timestamp", record.timestamp);
   AddRecordBytes(json, "key", record.key);
   AddRecordBytes(json, "value", record.value);
   json.Key("headers");
   json.BeginArray();
   for (const auto& header : wal::ParseHeaders(record)) {
     json.BeginObject();
-    json.Key("key");
-    json.Value(ToUtf8(header.key));
+    AddField(json, "key", ToUtf8(header.key));
     AddRecordBytes(json, "value", header.value);
     json.EndObject();
   }
@@ -44,8 +41,7 @@ void AddRecordBytes(kafka::JsonText& json, const std::string& name,
   const std::string_view text = AsText(*bytes);
   if (IsUtf8(text)) return json.Value(text);
   json.Value(ToUtf8(text));
-  json.Key(name + "_base64");
-  json.Value(absl::Base64Escape(absl::string_view(text.data(), text.size())));
+  AddField(json, name + "_base64", absl::Base64Escape(absl::string_view(text.data(), text.size())));
 }
 
 Result<RecordPrinter> RecordPrinter::Read(const Arguments& arguments, Format format) {

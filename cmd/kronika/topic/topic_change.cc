@@ -15,12 +15,9 @@ namespace {
 
 using client::Cluster;
 
-int Alter(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
+int Alter(const Arguments& arguments, Cluster& cluster, Format format) {
   const auto edits = ReadConfigEdits(arguments, "--config");
   if (!edits) return UsageError(edits.error());
-  Cluster cluster(setup->options);
   const auto owner = client::ConfigOwner::Topic(arguments.Text("TOPIC"));
   if (const auto ended = ApplyConfigEdits(cluster, arguments, owner, *edits)) return *ended;
   const auto configs = client::DescribeConfigs(cluster, owner);
@@ -30,16 +27,13 @@ int Alter(const Arguments& arguments) {
     if (std::ranges::find(*edits, config.name, &client::ConfigEdit::name) != edits->end())
       table.Add({config.name, config.value, config.source});
   }
-  Print(setup->format, table);
+  Print(format, table);
   return kExitOk;
 }
 
-int AddPartitions(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
+int AddPartitions(const Arguments& arguments, Cluster& cluster, Format format) {
   const auto partitions = ReadNumber(arguments, "--partitions", {.first = 1, .last = 100'000});
   if (!partitions) return UsageError(partitions.error());
-  Cluster cluster(setup->options);
   const std::string& topic = arguments.Text("TOPIC");
   const bool dry_run = arguments.Has("--dry-run");
   const auto added =
@@ -50,10 +44,10 @@ int AddPartitions(const Arguments& arguments) {
       {{"NAME", "name"}, {"PARTITIONS", "partitions", CellKind::kNumber}, {"RESULT", "result"}});
   table.Add({topic, count, dry_run ? "not changed" : "changed"});
   if (dry_run) {
-    PrintOutcome(setup->format, "the cluster would take this; nothing was changed", table);
+    PrintOutcome(format, "the cluster would take this; nothing was changed", table);
     return kExitOk;
   }
-  PrintOutcome(setup->format, "topic " + topic + " has " + count + " partitions", table);
+  PrintOutcome(format, "topic " + topic + " has " + count + " partitions", table);
   std::fprintf(stderr,
                "kronika: note: records of one key may go to another partition from now on; what is "
                "there stays where it is\n");
@@ -81,7 +75,7 @@ CommandList TopicChangeCommands() {
                                   .value = "KEY",
                                   .help = "Back to its default; may be given again",
                                   .repeated = true}}),
-           .run = &Alter},
+           .run = &WithCluster<Alter>},
           {.noun = "topic",
            .verb = "add-partitions",
            .help = "Give a topic more partitions",
@@ -90,7 +84,7 @@ CommandList TopicChangeCommands() {
                                   .value = "N",
                                   .help = "Their new number, not how many more",
                                   .required = true}}),
-           .run = &AddPartitions}};
+           .run = &WithCluster<AddPartitions>}};
 }
 
 }  // namespace kronika::cmd

@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "cmd/cli/name_filter.h"
+#include "cmd/cli/terminal/output.h"
 #include "cmd/cli/watch.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/configs.h"
@@ -157,15 +158,11 @@ class Description {
     if (!NamesOneTopic(arguments_)) json.BeginArray();
     for (const auto& topic : topics_) {
       json.BeginObject();
-      json.Key("name");
-      json.Value(topic.name);
-      json.Key("id");
-      json.Value(topic.id);
+      AddField(json, "name", topic.name);
+      AddField(json, "id", topic.id);
       Summary(topic).AddFields(json, 0);
-      json.Key("configs");
-      Configs(topic).ToJson(json);
-      json.Key("partitions");
-      Partitions(topic).ToJson(json);
+      AddField(json, "configs", Configs(topic));
+      AddField(json, "partitions", Partitions(topic));
       json.EndObject();
     }
     if (!NamesOneTopic(arguments_)) json.EndArray();

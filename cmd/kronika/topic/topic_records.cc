@@ -120,13 +120,8 @@ class LineSender {
     for (std::string line;;) {
       const auto read = lines.Next(line);
       if (read && !*read) break;
-      if (!read) {
-        SendWaiting();
-        KRONIKA_TRY(producer_.Flush());
-        return std::unexpected(read.error());
-      }
       const bool large = line.size() >= setup_.producer.request_bytes_max;
-      if (auto added = Add(std::move(line)); !added) {
+      if (Status added = read ? Add(std::move(line)) : std::unexpected(read.error()); !added) {
         SendWaiting();
         KRONIKA_TRY(producer_.Flush());
         return added;

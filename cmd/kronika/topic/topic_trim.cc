@@ -53,9 +53,7 @@ Result<Offsets> FirstThatStay(Cluster& cluster, const TopicChoice& choice, const
   }
   Offsets out;
   for (const auto& [partition, offset] : found) {
-    const auto& wanted = choice.partitions;
-    if (wanted.empty() || std::ranges::find(wanted, partition) != wanted.end())
-      out[partition] = limit.offset.value_or(offset);
+    if (choice.Includes(partition)) out[partition] = limit.offset.value_or(offset);
   }
   for (const auto partition : choice.partitions) {
     if (out.contains(partition)) continue;
@@ -118,14 +116,11 @@ bool Carry(Cluster& cluster, const TrimPlan& plan, bool dry_run, Table& table) {
   return all;
 }
 
-int Trim(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
+int Trim(const Arguments& arguments, Cluster& cluster, Format format) {
   const auto choices = ReadChoices(arguments, "PARTITION");
   if (!choices) return UsageError(choices.error());
   const auto limit = ReadLimit(arguments.Text("--before"));
   if (!limit) return UsageError(limit.error());
-  Cluster cluster(setup->options);
   Table table({{"TOPIC", "topic"},
                {"PARTITION", "partition", CellKind::kNumber},
                {"STARTED", "started", CellKind::kNumber},
@@ -142,7 +137,7 @@ int Trim(const Arguments& arguments) {
   bool all = true;
   for (const auto& plan : plans)
     all = Carry(cluster, plan, arguments.Has("--dry-run"), table) && all;
-  Print(setup->format, table);
+  Print(format, table);
   return all ? kExitOk : kExitError;
 }
 
@@ -163,7 +158,7 @@ CommandList TopicTrimCommands() {
                          "first record stays; or 'end', and nothing does",
                  .required = true},
                 kDryRunOption}),
-           .run = &Trim}};
+           .run = &WithCluster<Trim>}};
 }
 
 }  // namespace kronika::cmd
