@@ -1,6 +1,7 @@
 // How the model is spelled in C++; see cpp.h.
 #include "cmd/kmsgc/cpp.h"
 
+#include <algorithm>
 #include <sstream>
 
 namespace kronika::kmsgc {
@@ -55,60 +56,11 @@ std::string StructName(const Message& message, const std::string& struct_name) {
   return message.name + struct_name;
 }
 
-std::string IntType(Base base) {
-  switch (base) {
-    case Base::kI8:
-      return "std::int8_t";
-    case Base::kI16:
-      return "std::int16_t";
-    case Base::kU16:
-      return "std::uint16_t";
-    case Base::kI32:
-      return "std::int32_t";
-    case Base::kU32:
-      return "std::uint32_t";
-    case Base::kI64:
-      return "std::int64_t";
-    case Base::kBool:
-    case Base::kF64:
-    case Base::kUuid:
-    case Base::kString:
-    case Base::kBytes:
-    case Base::kRecords:
-    case Base::kError:
-    case Base::kStruct:
-      return "";
-  }
-  return "";
-}
-
 std::string ElementType(const Message& message, const Field& field) {
-  switch (field.base) {
-    case Base::kBool:
-      return "bool";
-    case Base::kF64:
-      return "double";
-    case Base::kUuid:
-      return "Uuid";
-    case Base::kString:
-      return message.views() ? "std::string_view" : "std::string";
-    case Base::kBytes:
-      return "Slice";
-    case Base::kRecords:
-      return message.views() ? "Slice" : "Slices";
-    case Base::kError:
-      return "KafkaError";
-    case Base::kStruct:
-      return StructName(message, field.struct_name);
-    case Base::kI8:
-    case Base::kI16:
-    case Base::kU16:
-    case Base::kI32:
-    case Base::kU32:
-    case Base::kI64:
-      return IntType(field.base);
-  }
-  return "";
+  if (field.base == Base::kStruct) return StructName(message, field.struct_name);
+  if (field.base == Base::kString && message.views()) return "std::string_view";
+  if (field.base == Base::kRecords && message.views()) return "Slice";
+  return NamesOf(field.base).cpp;
 }
 
 std::string FieldType(const Message& message, const Field& field) {
@@ -119,29 +71,11 @@ std::string FieldType(const Message& message, const Field& field) {
 }
 
 std::string DefaultExpression(const Field& field) {
-  if (field.default_value && field.base != Base::kString) return *field.default_value;
-  switch (field.base) {
-    case Base::kBool:
-      return "false";
-    case Base::kUuid:
-      return "Uuid{}";
-    case Base::kString:
-      return Quoted(field.default_value.value_or(""));
-    case Base::kError:
-      return "KafkaError::kNone";
-    case Base::kI8:
-    case Base::kI16:
-    case Base::kU16:
-    case Base::kI32:
-    case Base::kU32:
-    case Base::kI64:
-    case Base::kF64:
-    case Base::kBytes:
-    case Base::kRecords:
-    case Base::kStruct:
-      return "0";
-  }
-  return "0";
+  if (field.base == Base::kString) return Quoted(field.default_value.value_or(""));
+  if (field.default_value) return *field.default_value;
+  if (field.base == Base::kBool) return "false";
+  if (field.base == Base::kUuid) return "Uuid{}";
+  return field.base == Base::kError ? "KafkaError::kNone" : "0";
 }
 
 std::string Initializer(const Message& message, const Field& field) {
@@ -184,10 +118,8 @@ std::string FlexibleLine(const Schema& schema) {
 }
 
 bool HasTags(const Struct& fields) {
-  for (const Field& field : fields.fields) {
-    if (field.tag) return true;
-  }
-  return false;
+  return std::ranges::any_of(fields.fields,
+                             [](const Field& field) { return field.tag.has_value(); });
 }
 
 std::string Banner(const Schema& schema, std::string_view what) {

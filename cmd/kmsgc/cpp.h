@@ -55,7 +55,6 @@ std::string FlexibleOf(const Field& field);
 std::string FlexibleLine(const Schema& schema);
 bool HasTags(const Struct& fields);
 
-std::string IntType(Base base);  // of integers; empty for other types
 // The comment that every generated file starts with.
 std::string Banner(const Schema& schema, std::string_view what);
 

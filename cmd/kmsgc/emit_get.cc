@@ -84,13 +84,9 @@ void EmitGet(Code& out, const Schema& schema, const Message& message, const Stru
   for (const Field& field : fields.fields) {
     if (field.tag) continue;
     const std::string present = InVersions(field.versions, schema.serve);
-    if (present == "true") {
-      EmitRead(out, schema, message, field);
-    } else {
-      out.Line(Cat("if (", present, ") {"));
-      EmitRead(out, schema, message, field);
-      out.Line("}");
-    }
+    if (present != "true") out.Line(Cat("if (", present, ") {"));
+    EmitRead(out, schema, message, field);
+    if (present != "true") out.Line("}");
   }
   if (schema.flexible_first) EmitGetTags(out, schema, message, fields);
   out.Line("}").Line();

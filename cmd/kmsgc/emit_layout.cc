@@ -5,36 +5,6 @@
 namespace kronika::kmsgc {
 namespace {
 
-std::string Kind(Base base) {
-  switch (base) {
-    case Base::kBool:
-      return "kBool";
-    case Base::kI8:
-      return "kInt8";
-    case Base::kI16:
-    case Base::kU16:
-    case Base::kError:
-      return "kInt16";
-    case Base::kI32:
-    case Base::kU32:
-      return "kInt32";
-    case Base::kI64:
-      return "kInt64";
-    case Base::kF64:
-      return "kFloat64";
-    case Base::kUuid:
-      return "kUuid";
-    case Base::kString:
-      return "kText";
-    case Base::kBytes:
-    case Base::kRecords:
-      return "kBytes";
-    case Base::kStruct:
-      return "kStruct";
-  }
-  return "";
-}
-
 std::string RangeLiteral(const Versions& versions) {
   return Cat("{", std::to_string(versions.first), ", ", std::to_string(versions.last), "}");
 }
@@ -43,7 +13,8 @@ void EmitStruct(Code& out, const Message& message, const Struct& fields) {
   const std::string name = StructName(message, fields.name);
   out.Line(Cat("constexpr FieldLayout k", name, "Fields[] = {"));
   for (const Field& field : fields.fields) {
-    std::string line = Cat("{.name = ", Quoted(field.name), ", .kind = Kind::", Kind(field.base));
+    std::string line =
+        Cat("{.name = ", Quoted(field.name), ", .kind = Kind::", NamesOf(field.base).layout);
     if (field.array) line += ", .array = true";
     line += Cat(", .versions = ", RangeLiteral(field.versions));
     if (field.nullable) line += Cat(", .nullable = ", RangeLiteral(*field.nullable));

@@ -7,8 +7,7 @@
 namespace kronika::kmsgc {
 namespace {
 
-std::string WriteElement(const Message& message, const Field& field, const std::string& writer,
-                         const std::string& value) {
+std::string WriteElement(const Field& field, const std::string& writer, const std::string& value) {
   switch (field.base) {
     case Base::kBool:
       return Cat(writer, ".Bool(", value, ");");
@@ -34,7 +33,6 @@ std::string WriteElement(const Message& message, const Field& field, const std::
     case Base::kRecords:
       return "";
   }
-  static_cast<void>(message);
   return "";
 }
 
@@ -44,8 +42,8 @@ void EmitWrite(Code& out, const Schema& schema, const Message& message, const Fi
   const std::string shape = ShapeOf(field, schema);
   if (field.array) {
     out.Line(Cat(writer, ".Array(", value, ", ", shape, ", [&](auto& to, const ",
-                 ElementType(message, field), "& element) { ",
-                 WriteElement(message, field, "to", "element"), " });"));
+                 ElementType(message, field), "& element) { ", WriteElement(field, "to", "element"),
+                 " });"));
   } else if (field.base == Base::kRecords) {
     out.Line(Cat(writer, ".Records(", value, ", ", shape, ");"));
   } else if (field.nullable && field.base == Base::kBytes) {
@@ -57,7 +55,7 @@ void EmitWrite(Code& out, const Schema& schema, const Message& message, const Fi
     out.Line(Cat(writer, field.tag ? ".Bool(" : ".Present(", value, ".has_value());"));
     out.Line(Cat("if (", value, ") Put(", writer, ", *", value, ", version);"));
   } else {
-    out.Line(WriteElement(message, field, writer, value));
+    out.Line(WriteElement(field, writer, value));
   }
 }
 

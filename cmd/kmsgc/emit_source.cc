@@ -1,4 +1,6 @@
 // Emits the source of one schema from its parts.
+#include <algorithm>
+
 #include "cmd/kmsgc/emit.h"
 
 namespace kronika::kmsgc {
@@ -8,19 +10,12 @@ namespace {
 // their default.
 bool IsTaggedStruct(const Message& message, const std::string& struct_name) {
   const auto uses = [&](const Struct& fields) {
-    for (const Field& field : fields.fields) {
-      if (field.tag && !field.array && !field.nullable && field.base == Base::kStruct &&
-          field.struct_name == struct_name) {
-        return true;
-      }
-    }
-    return false;
+    return std::ranges::any_of(fields.fields, [&](const Field& field) {
+      return field.tag && !field.array && !field.nullable && field.base == Base::kStruct &&
+             field.struct_name == struct_name;
+    });
   };
-  if (uses(message.root)) return true;
-  for (const Struct& inner : message.structs) {
-    if (uses(inner)) return true;
-  }
-  return false;
+  return uses(message.root) || std::ranges::any_of(message.structs, uses);
 }
 
 void EmitCalls(Code& out, const Message& message) {

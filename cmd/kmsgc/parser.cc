@@ -1,6 +1,7 @@
 // The parser of .kmsg texts: lines, indentation, then one field at a time. See parser.h.
 #include "cmd/kmsgc/parser.h"
 
+#include <algorithm>
 #include <map>
 
 #include "base/text/parse_number.h"
@@ -31,17 +32,6 @@ std::optional<Versions> ToVersions(const std::string& text) {
     out.last = *last;
   }
   return out.Empty() ? std::nullopt : std::optional(out);
-}
-
-const std::map<std::string, Base>& Bases() {
-  static const std::map<std::string, Base> bases = {
-      {"bool", Base::kBool},     {"i8", Base::kI8},       {"i16", Base::kI16},
-      {"u16", Base::kU16},       {"i32", Base::kI32},     {"u32", Base::kU32},
-      {"i64", Base::kI64},       {"f64", Base::kF64},     {"uuid", Base::kUuid},
-      {"string", Base::kString}, {"bytes", Base::kBytes}, {"records", Base::kRecords},
-      {"error", Base::kError},
-  };
-  return bases;
 }
 
 class Parser {
@@ -186,8 +176,10 @@ class Parser {
       field.array = true;
       type = type.substr(2);
     }
-    if (const auto base = Bases().find(type); base != Bases().end()) {
-      field.base = base->second;
+    const auto* known = std::ranges::find_if(
+        kBaseNames, [&](const BaseNames& each) { return type == each.schema; });
+    if (!type.empty() && known != std::end(kBaseNames)) {
+      field.base = known->base;
     } else if (!type.empty() && type[0] >= 'A' && type[0] <= 'Z') {
       field.base = Base::kStruct;
       field.struct_name = type;

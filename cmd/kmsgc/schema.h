@@ -8,6 +8,7 @@
 // 2. Every version range lies inside its message's served range once Parse() has returned.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -45,6 +46,35 @@ enum class Base {
   kError,
   kStruct,
 };
+
+// How each type is spelled. A struct has its own name in a schema and in C++.
+struct BaseNames {
+  Base base;
+  const char* schema;       // in a .kmsg file
+  const char* description;  // in `kmsgc describe`
+  const char* layout;       // its Kind in proto/kafka/layout.h
+  const char* cpp;          // in a message that owns its bytes
+};
+inline constexpr BaseNames kBaseNames[] = {
+    {Base::kBool, "bool", "bool", "kBool", "bool"},
+    {Base::kI8, "i8", "int8", "kInt8", "std::int8_t"},
+    {Base::kI16, "i16", "int16", "kInt16", "std::int16_t"},
+    {Base::kU16, "u16", "uint16", "kInt16", "std::uint16_t"},
+    {Base::kI32, "i32", "int32", "kInt32", "std::int32_t"},
+    {Base::kU32, "u32", "uint32", "kInt32", "std::uint32_t"},
+    {Base::kI64, "i64", "int64", "kInt64", "std::int64_t"},
+    {Base::kF64, "f64", "float64", "kFloat64", "double"},
+    {Base::kUuid, "uuid", "uuid", "kUuid", "Uuid"},
+    {Base::kString, "string", "string", "kText", "std::string"},
+    {Base::kBytes, "bytes", "bytes", "kBytes", "Slice"},
+    {Base::kRecords, "records", "records", "kBytes", "Slices"},
+    {Base::kError, "error", "int16", "kInt16", "KafkaError"},
+    {Base::kStruct, "", "struct", "kStruct", ""},
+};
+
+inline const BaseNames& NamesOf(Base base) {
+  return *std::ranges::find(kBaseNames, base, &BaseNames::base);
+}
 
 // Where a field of an error response takes its value from; see "Error responses" in the README.
 struct Echo {
