@@ -36,4 +36,16 @@ void IgnoreError(const Result<T>&, std::string_view /*why*/) {}
     }                                                                \
   } while (false)
 
+// KRONIKA_ASSIGN(target, expr): the same for a Result with a value, which is moved into `target`: a
+// declaration, as in KRONIKA_ASSIGN(const auto text, ReadTextFile(path)), or an existing variable.
+// It is several statements, so the body of an `if` or a loop needs braces.
+#define KRONIKA_ASSIGN(target, ...) \
+  KRONIKA_ASSIGN_VIA(KRONIKA_RESULT_AT(__LINE__), target, __VA_ARGS__)
+#define KRONIKA_ASSIGN_VIA(result, target, ...)                   \
+  auto result = (__VA_ARGS__);                                    \
+  if (!result) return std::unexpected(std::move(result).error()); \
+  target = *std::move(result)
+#define KRONIKA_RESULT_AT(line) KRONIKA_JOIN(kronika_result_, line)
+#define KRONIKA_JOIN(a, b) a##b
+
 }  // namespace kronika

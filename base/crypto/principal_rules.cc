@@ -151,9 +151,8 @@ Result<PrincipalRules> PrincipalRules::Parse(std::string_view text) {
     if (Take(text, "DEFAULT")) {
       out.has_default_ = true;
     } else {
-      auto rule = Rule::Read(text);
-      if (!rule) return std::unexpected(std::move(rule).error());
-      if (!out.has_default_) out.rules_.push_back(std::move(*rule));
+      KRONIKA_ASSIGN(auto rule, Rule::Read(text));
+      if (!out.has_default_) out.rules_.push_back(std::move(rule));
     }
     Skip(text, " \t\r\n");
     if (!text.empty() && !text.starts_with(','))

@@ -222,24 +222,22 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::Make(const TlsPem& pem,
 }
 
 Status TlsContext::UsePair(const TlsPem& pem, const TlsFiles& names) {
-  const auto chain = ParseCertificates(pem.certificate, names.certificate);
-  if (!chain) return std::unexpected(chain.error());
-  const auto key = ParseKey(pem, names.key);
-  if (!key) return std::unexpected(key.error());
-  X509* const own = chain->front().get();
+  KRONIKA_ASSIGN(const auto chain, ParseCertificates(pem.certificate, names.certificate));
+  KRONIKA_ASSIGN(const auto key, ParseKey(pem, names.key));
+  X509* const own = chain.front().get();
   certificate_ = DescribeCertificate(*own);
-  if (X509_check_private_key(own, key->get()) != 1) {
+  if (X509_check_private_key(own, key.get()) != 1) {
     return Refuse(names.key, fmt::format("the key does not belong to the certificate of {} (serial "
                                          "{}), which is the first in its file",
                                          certificate_.subject, certificate_.serial));
   }
   KRONIKA_TRY(CheckValidNow(*own, names.certificate));
-  for (const auto& each : *chain) chain_.push_back(DescribeCertificate(*each));
+  for (const auto& each : chain) chain_.push_back(DescribeCertificate(*each));
   ERR_clear_error();
   bool used = SSL_CTX_use_certificate(context_, own) == 1 &&
-              SSL_CTX_use_PrivateKey(context_, key->get()) == 1;
-  for (std::size_t i = 1; used && i < chain->size(); ++i)
-    used = SSL_CTX_add1_chain_cert(context_, (*chain)[i].get()) == 1;
+              SSL_CTX_use_PrivateKey(context_, key.get()) == 1;
+  for (std::size_t i = 1; used && i < chain.size(); ++i)
+    used = SSL_CTX_add1_chain_cert(context_, chain[i].get()) == 1;
   if (used) return {};
   return Refuse(
       names.certificate,
@@ -248,19 +246,18 @@ Status TlsContext::UsePair(const TlsPem& pem, const TlsFiles& names) {
 }
 
 Status TlsContext::Trust(const std::string& pem, const std::string& name) {
-  const auto authorities = ParseCertificates(pem, name);
-  if (!authorities) return std::unexpected(authorities.error());
+  KRONIKA_ASSIGN(const auto authorities, ParseCertificates(pem, name));
   X509_STORE* const store = SSL_CTX_get_cert_store(context_);
   // As in Java's trust stores, an intermediate is trusted without its root.
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
-  for (const auto& authority : *authorities) {
+  for (const auto& authority : authorities) {
     if (X509_STORE_add_cert(store, authority.get()) != 1) return Refuse(name, TakeError());
     unsigned char digest[SHA256_DIGEST_LENGTH];
     if (X509_digest(authority.get(), EVP_sha256(), digest, nullptr) != 1)
       return Refuse(name, TakeError());
     authorities_.emplace(std::begin(digest), std::end(digest));
     // A client with several certificates chooses by these names.
-    if (authorities->size() <= kNamedAuthoritiesMax)
+    if (authorities.size() <= kNamedAuthoritiesMax)
       SSL_CTX_add_client_CA(context_, authority.get());
     const std::int64_t end_ms = DescribeCertificate(*authority).not_after_ms;
     authority_not_after_ms_ = std::min(authority_not_after_ms_.value_or(end_ms), end_ms);

@@ -58,9 +58,8 @@ Result<std::unique_ptr<TlsReloader>> TlsReloader::Open(Loop& loop, Log& log,
                                                        TlsReloaderOptions options) {
   std::unique_ptr<TlsReloader> out(new TlsReloader(loop, log, std::move(options)));
   out->reading_->seen = ReadTlsFiles(out->options_.files);
-  auto first = out->reading_->Judge();
-  if (!first) return std::unexpected(std::move(first).error());
-  out->Use(std::move(*first));
+  KRONIKA_ASSIGN(auto first, out->reading_->Judge());
+  out->Use(std::move(first));
   out->ReadAfter(out->options_.interval);
   return out;
 }

@@ -28,10 +28,9 @@ Result<JournalIo> ParseJournalIo(std::string_view text) {
 }
 
 Result<ChosenFiles> MakeFiles(JournalIo io, const RealFilesOptions& options, AsioLoop& loop) {
-  auto root = PosixRoot::Make(options.root);
-  if (!root) return std::unexpected(root.error());
+  KRONIKA_ASSIGN(auto root, PosixRoot::Make(options.root));
   ChosenFiles out;
-  out.direct = (*root)->SupportsDirect();
+  out.direct = root->SupportsDirect();
   if (io != JournalIo::kThread) {
     auto files = UringFiles::Make(options, loop);
     if (files) {
@@ -47,9 +46,7 @@ Result<ChosenFiles> MakeFiles(JournalIo io, const RealFilesOptions& options, Asi
     out.why = "threads, as configured";
   }
   if (!out.files) {
-    auto files = ThreadFiles::Make(options, loop);
-    if (!files) return std::unexpected(files.error());
-    out.files = std::move(*files);
+    KRONIKA_ASSIGN(out.files, ThreadFiles::Make(options, loop));
   }
   out.why += out.direct ? ", O_DIRECT" : ", page cache (O_DIRECT refused)";
   return out;

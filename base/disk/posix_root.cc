@@ -136,9 +136,8 @@ Status PosixRoot::RemoveAll(const std::string& path) const {
   if (::unlinkat(descriptor_, path.c_str(), 0) == 0 || errno == ENOENT || errno == ENOTDIR)
     return {};
   if (errno != EISDIR) return Failed("remove", path);
-  auto entries = List(path);
-  if (!entries) return std::unexpected(entries.error());
-  for (const auto& entry : *entries) KRONIKA_TRY(RemoveAll(path + "/" + entry.name));
+  KRONIKA_ASSIGN(auto entries, List(path));
+  for (const auto& entry : entries) KRONIKA_TRY(RemoveAll(path + "/" + entry.name));
   if (::unlinkat(descriptor_, path.c_str(), AT_REMOVEDIR) != 0 && errno != ENOENT) {
     return Failed("remove folder", path);
   }

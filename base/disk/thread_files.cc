@@ -45,9 +45,8 @@ void Begin(std::shared_ptr<PatientWrite> write) {
 }  // namespace
 
 Result<std::unique_ptr<Files>> ThreadFiles::Make(const RealFilesOptions& options, Loop& loop) {
-  auto root = PosixRoot::Make(options.root);
-  if (!root) return std::unexpected(root.error());
-  return std::unique_ptr<Files>(new ThreadFiles(std::move(*root), options, loop));
+  KRONIKA_ASSIGN(auto root, PosixRoot::Make(options.root));
+  return std::unique_ptr<Files>(new ThreadFiles(std::move(root), options, loop));
 }
 
 ThreadFiles::ThreadFiles(std::unique_ptr<PosixRoot> root, const RealFilesOptions& options,

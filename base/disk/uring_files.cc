@@ -90,11 +90,9 @@ class UringFile final : public ThreadFile {
 }  // namespace
 
 Result<std::unique_ptr<Files>> UringFiles::Make(const RealFilesOptions& options, AsioLoop& loop) {
-  auto ring = Uring::Make(loop);
-  if (!ring) return std::unexpected(ring.error());
-  auto root = PosixRoot::Make(options.root);
-  if (!root) return std::unexpected(root.error());
-  return std::unique_ptr<Files>(new UringFiles(std::move(*root), options, loop, std::move(*ring)));
+  KRONIKA_ASSIGN(auto ring, Uring::Make(loop));
+  KRONIKA_ASSIGN(auto root, PosixRoot::Make(options.root));
+  return std::unique_ptr<Files>(new UringFiles(std::move(root), options, loop, std::move(ring)));
 }
 
 UringFiles::UringFiles(std::unique_ptr<PosixRoot> root, const RealFilesOptions& options, Loop& loop,

@@ -171,10 +171,9 @@ void FakeFiles::Create(std::string path, OpenOptions options, Done<std::unique_p
     if (disk_.used_bytes_ >= disk_.capacity_bytes_) {
       return Fail(ErrorCode::kNoSpace, "the disk is full", path);
     }
-    auto inode = disk_.CreateFile(path);
-    if (!inode) return std::unexpected(inode.error());
+    KRONIKA_ASSIGN(auto inode, disk_.CreateFile(path));
     return std::make_unique<FakeFile>(loop_,
-                                      std::make_shared<FakeHandle>(disk_, *inode, path, options));
+                                      std::make_shared<FakeHandle>(disk_, inode, path, options));
   });
 }
 

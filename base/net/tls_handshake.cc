@@ -145,9 +145,7 @@ struct TlsHandshake::Impl : std::enable_shared_from_this<Impl> {
   // On a thread of the pool.
   Status Step() {
     if (!session) {
-      auto made = options.context->NewSession(options.role);
-      if (!made) return std::unexpected(std::move(made).error());
-      session = std::move(*made);
+      KRONIKA_ASSIGN(session, options.context->NewSession(options.role));
       SSL_set_fd(session.get(), socket.native_handle());
       if (!options.role.dials) hello.Attach(session.get());
     }

@@ -6,7 +6,6 @@
 #include <spdlog/sinks/basic_file_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 
-#include <array>
 #include <atomic>
 #include <bit>
 #include <future>
@@ -19,8 +18,6 @@
 namespace kronika {
 namespace {
 
-constexpr std::array kLevels = {LogLevel::kTrace, LogLevel::kDebug, LogLevel::kInfo,
-                                LogLevel::kWarn,  LogLevel::kError, LogLevel::kOff};
 constexpr const char* kTime = "%Y-%m-%dT%H:%M:%S.%eZ";
 constexpr std::size_t kLineBytesMax = 16 << 10;
 
@@ -173,10 +170,9 @@ struct SpdlogLog::Impl {
 };
 
 Result<std::unique_ptr<SpdlogLog>> SpdlogLog::Make(const SpdlogOptions& options) {
-  auto sink = MakeSink(options.path);
-  if (!sink) return std::unexpected(std::move(sink).error());
+  KRONIKA_ASSIGN(auto sink, MakeSink(options.path));
   return std::unique_ptr<SpdlogLog>(
-      new SpdlogLog(std::make_unique<Impl>(std::move(*sink), options)));
+      new SpdlogLog(std::make_unique<Impl>(std::move(sink), options)));
 }
 
 SpdlogLog::SpdlogLog(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}

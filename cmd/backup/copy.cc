@@ -33,9 +33,8 @@ class Copy {
     KRONIKA_TRY(BeginAt(surveyed_.start));
     // Once at least: only a fetch names the topic by its id.
     do {
-      const auto fetched = Fetch();
-      if (!fetched) return std::unexpected(fetched.error());
-      KRONIKA_TRY(fetched->error == KafkaError::kNone ? Take(*fetched) : BeginAnew());
+      KRONIKA_ASSIGN(const auto fetched, Fetch());
+      KRONIKA_TRY(fetched.error == KafkaError::kNone ? Take(fetched) : BeginAnew());
     } while (!IsDone());
     if (sieve_.HasOpenBelow(surveyed_.end))
       leaders_.watcher().Warn(name_ + ": a transaction stayed open; the copy has it as aborted");
@@ -62,9 +61,8 @@ class Copy {
   }
 
   Status BeginAnew() {
-    auto starts = leaders_.ListStarts();
-    if (!starts) return std::unexpected(std::move(starts).error());
-    const std::int64_t start = (*starts)[task_.partition];
+    KRONIKA_ASSIGN(auto starts, leaders_.ListStarts());
+    const std::int64_t start = starts[task_.partition];
     if (start <= position_) {
       return Fail(ErrorCode::kCorruption,
                   fmt::format("the log does not reach offset {} any more", position_), name_);
@@ -87,10 +85,9 @@ class Copy {
     client::Fetched out;
     const auto ask = [&](client::Connection& leader, client::Moment deadline) -> Status {
       KRONIKA_TRY(client::SendFetch(leader, call, deadline));
-      auto answer = client::ReceiveFetch(leader, deadline);
-      if (!answer) return std::unexpected(std::move(answer).error());
-      if (answer->size() != 1) return Fail(ErrorCode::kCorruption, "no answer about it", name_);
-      out = std::move(answer->front());
+      KRONIKA_ASSIGN(auto answer, client::ReceiveFetch(leader, deadline));
+      if (answer.size() != 1) return Fail(ErrorCode::kCorruption, "no answer about it", name_);
+      out = std::move(answer.front());
       if (out.error == KafkaError::kOffsetOutOfRange) return {};
       if (out.error != KafkaError::kNone)
         return std::unexpected(client::FromKafka(out.error, name_));
@@ -105,10 +102,9 @@ class Copy {
   Status Take(const client::Fetched& fetched) {
     if (client::Now() >= task_.transactions_until)
       given_up_at_ = std::min(given_up_at_, fetched.high_watermark);
-    auto batches = client::BatchesOf(fetched.records);
-    if (!batches) return std::unexpected(std::move(batches).error());
+    KRONIKA_ASSIGN(auto batches, client::BatchesOf(fetched.records));
     const std::int64_t before = position_;
-    for (Batch& batch : *batches) {
+    for (Batch& batch : batches) {
       if (IsDone()) break;
       if (const auto sound = wal::ParseCheckedBatch(batch.bytes.bytes()); !sound)
         return Fail(ErrorCode::kCorruption, "a batch is damaged: " + sound.error().text, name_);

@@ -64,10 +64,9 @@ Status CheckCreated(const KafkaMetadata& kafka, const StoredTopic& topic) {
 }
 
 Status CheckReplaceable(const KafkaDirectory& directory, const client::TopicPartition& partition) {
-  const auto replica = directory.ReadReplica(partition);
-  if (!replica) return std::unexpected(replica.error());
-  const std::string& folder = replica->log.folder;
-  if (replica->log.end > 0)
+  KRONIKA_ASSIGN(const auto replica, directory.ReadReplica(partition));
+  const std::string& folder = replica.log.folder;
+  if (replica.log.end > 0)
     return Fail(ErrorCode::kAlreadyExists, "it is not empty, and an export overwrites nothing",
                 folder);
   struct stat facts{};
@@ -79,16 +78,15 @@ Status CheckReplaceable(const KafkaDirectory& directory, const client::TopicPart
 
 Result<std::vector<Target>> FindTargets(const ExportTask& task, const Contents& contents,
                                         Watcher& watcher) {
-  const auto kafka = ReadKafkaMetadata(task.directories);
-  if (!kafka) return std::unexpected(kafka.error());
-  if (!*kafka) {
+  KRONIKA_ASSIGN(const auto kafka, ReadKafkaMetadata(task.directories));
+  if (!kafka) {
     return Fail(ErrorCode::kInvalidArgument,
                 "no directory has __cluster_metadata-0: name Kafka's metadata.log.dir too");
   }
   std::vector<Target> out;
   for (std::size_t at = 0; at < contents.topics.size(); ++at) {
     const StoredTopic& topic = contents.topics[at];
-    KRONIKA_TRY(CheckCreated(**kafka, topic));
+    KRONIKA_TRY(CheckCreated(*kafka, topic));
     std::int64_t elsewhere = 0;
     for (std::int32_t number = 0; number < std::ssize(topic.partitions); ++number) {
       const client::TopicPartition partition{topic.name, number};
@@ -110,14 +108,13 @@ Result<std::vector<Target>> FindTargets(const ExportTask& task, const Contents& 
 }
 
 Result<StoredLog> WriteDraft(Leaders& leaders, const CopyTask& copy, const Target& target) {
-  const auto id = ReadText(target.folder + std::string(kTopicIdFile), 1 << 20);
-  if (!id) return std::unexpected(id.error());
+  KRONIKA_ASSIGN(const auto id, ReadText(target.folder + std::string(kTopicIdFile), 1 << 20));
   RemoveFolder(target.draft);
   KRONIKA_TRY(MakeFolder(target.draft, Readers::kAll));
   LogWriter writer(target.draft, Readers::kAll);
   auto log = CopyPartition(leaders, copy, writer);
   if (!log) return log;
-  KRONIKA_TRY(WriteText(target.draft + std::string(kTopicIdFile), *id, Readers::kAll));
+  KRONIKA_TRY(WriteText(target.draft + std::string(kTopicIdFile), id, Readers::kAll));
   KRONIKA_TRY(WriteText(fmt::format("{}/{}", target.draft, wal::kEpochCheckpointName),
                         wal::LeaderEpochs({{0, log->start}}).ToCheckpointText(), Readers::kAll));
   KRONIKA_TRY(SyncFolder(target.draft));
@@ -131,9 +128,8 @@ Status Replace(client::Cluster& cluster, const Survey& survey, std::span<const T
     Leaders leaders(cluster, survey.infos[target.topic], watcher);
     const CopyTask copy{survey.contents.topics[target.topic], target.partition, transactions_until,
                         &ForKafka};
-    const auto log = WriteDraft(leaders, copy, target);
-    if (!log) return std::unexpected(log.error());
-    outcomes[target.topic].Add(*log);
+    KRONIKA_ASSIGN(const auto log, WriteDraft(leaders, copy, target));
+    outcomes[target.topic].Add(log);
   }
   for (const Target& target : targets) {
     if (::renameat2(AT_FDCWD, target.draft.c_str(), AT_FDCWD, target.folder.c_str(),
@@ -155,25 +151,24 @@ Batch ForKafka(const Batch& batch) {
 }
 
 Result<Outcomes> Export(client::Cluster& cluster, const ExportTask& task, Watcher& watcher) {
-  const auto survey =
-      SurveyCluster(cluster, {.topics = task.topics, .settings = false, .groups = false}, watcher);
-  if (!survey) return std::unexpected(survey.error());
-  const auto targets = FindTargets(task, survey->contents, watcher);
-  if (!targets) return std::unexpected(targets.error());
+  KRONIKA_ASSIGN(
+      const auto survey,
+      SurveyCluster(cluster, {.topics = task.topics, .settings = false, .groups = false}, watcher));
+  KRONIKA_ASSIGN(const auto targets, FindTargets(task, survey.contents, watcher));
   Outcomes planned;
-  for (const StoredTopic& topic : survey->contents.topics) planned.push_back({topic.name});
+  for (const StoredTopic& topic : survey.contents.topics) planned.push_back({topic.name});
   Outcomes done = planned;
   std::int64_t offsets = 0;
-  for (const Target& target : *targets) {
-    const auto& logs = survey->contents.topics[target.topic].partitions;
+  for (const Target& target : targets) {
+    const auto& logs = survey.contents.topics[target.topic].partitions;
     const StoredLog& log = logs[static_cast<std::size_t>(target.partition)];
     planned[target.topic].Add(log);
     offsets += log.end - log.start;
   }
   if (task.dry_run) return planned;
   watcher.Begin(Stage::kCopying, offsets);
-  const Status written = Replace(cluster, *survey, *targets, done, watcher);
-  for (const Target& target : *targets) RemoveFolder(target.draft);
+  const Status written = Replace(cluster, survey, targets, done, watcher);
+  for (const Target& target : targets) RemoveFolder(target.draft);
   KRONIKA_TRY(written);
   return done;
 }

@@ -37,11 +37,10 @@ Result<KafkaMetadata> MetadataByFolders(Directories directories, const RestoreCh
   KafkaMetadata out;
   for (const KafkaDirectory& directory : directories) {
     for (const auto& partition : directory.partitions()) {
-      const auto id = directory.ReadTopicId(partition);
-      if (!id) return std::unexpected(id.error());
+      KRONIKA_ASSIGN(const auto id, directory.ReadTopicId(partition));
       KafkaTopic& topic = out.topics[partition.topic];
-      if (topic.id.IsZero()) topic.id = *id;
-      if (!id->IsZero() && *id != topic.id && IsWanted(partition.topic, choices)) {
+      if (topic.id.IsZero()) topic.id = id;
+      if (!id.IsZero() && id != topic.id && IsWanted(partition.topic, choices)) {
         return Fail(ErrorCode::kInvalidArgument,
                     "another folder is of another topic with this name: move the older one away",
                     directory.FolderOf(partition));
@@ -63,14 +62,13 @@ void TakeConfigs(const KafkaTopic& from, const ConfigMap& defaults, StoredTopic&
 
 Result<StoredLog> FindLog(Directories directories, const client::TopicPartition& partition, Uuid id,
                           Watcher& watcher) {
-  auto found = FindBestReplica(directories, partition, id);
-  if (!found) return std::unexpected(std::move(found).error());
-  if (!*found) {
+  KRONIKA_ASSIGN(auto found, FindBestReplica(directories, partition, id));
+  if (!found) {
     return Fail(ErrorCode::kNotFound,
                 "no directory has this partition: name the log directories of more brokers",
                 partition.Describe());
   }
-  KafkaReplica& replica = **found;
+  KafkaReplica& replica = *found;
   const auto warn = [&](const std::string& text) {
     watcher.Warn(replica.log.folder + ": " + text);
   };
@@ -94,11 +92,10 @@ Status ReadGroups(Directories directories, const KafkaTopic& offsets, Contents& 
   GroupOffsets all;
   std::size_t missing = 0;
   for (const auto& [number, replicas] : offsets.replicas) {
-    const auto found =
-        FindBestReplica(directories, {std::string(kOffsetsTopic), number}, offsets.id);
-    if (!found) return std::unexpected(found.error());
-    if (*found) KRONIKA_TRY(ReadKafkaOffsets((*found)->log, all, watcher));
-    missing += *found ? 0 : 1;
+    KRONIKA_ASSIGN(const auto found,
+                   FindBestReplica(directories, {std::string(kOffsetsTopic), number}, offsets.id));
+    if (found) KRONIKA_TRY(ReadKafkaOffsets(found->log, all, watcher));
+    missing += found ? 0 : 1;
   }
   if (missing > 0) {
     watcher.Warn(fmt::format("no directory has {} partitions of {}; their groups get no offsets",
@@ -119,25 +116,22 @@ Status ReadGroups(Directories directories, const KafkaTopic& offsets, Contents& 
 
 Result<Contents> ReadKafka(Directories directories, const RestoreChoices& choices,
                            Watcher& watcher) {
-  auto logged = ReadKafkaMetadata(directories);
-  if (!logged) return std::unexpected(std::move(logged).error());
-  const auto kafka =
-      *logged ? std::move(**logged) : MetadataByFolders(directories, choices, watcher);
-  if (!kafka) return std::unexpected(kafka.error());
+  KRONIKA_ASSIGN(auto logged, ReadKafkaMetadata(directories));
+  KRONIKA_ASSIGN(const auto kafka,
+                 logged ? std::move(*logged) : MetadataByFolders(directories, choices, watcher));
   Contents out;
-  for (const auto& [name, from] : kafka->topics) {
+  for (const auto& [name, from] : kafka.topics) {
     if (!IsWanted(name, choices) || from.replicas.empty()) continue;
     StoredTopic& topic = out.topics.emplace_back(name);
-    TakeConfigs(from, kafka->broker_defaults, topic);
+    TakeConfigs(from, kafka.broker_defaults, topic);
     for (std::int32_t number = 0; number <= from.replicas.rbegin()->first; ++number) {
       KRONIKA_TRY(watcher.Passed(0, 0));
-      auto log = FindLog(directories, {name, number}, from.id, watcher);
-      if (!log) return std::unexpected(std::move(log).error());
-      topic.partitions.push_back(std::move(*log));
+      KRONIKA_ASSIGN(auto log, FindLog(directories, {name, number}, from.id, watcher));
+      topic.partitions.push_back(std::move(log));
     }
   }
-  const auto offsets = kafka->topics.find(std::string(kOffsetsTopic));
-  if (choices.groups && offsets != kafka->topics.end())
+  const auto offsets = kafka.topics.find(std::string(kOffsetsTopic));
+  if (choices.groups && offsets != kafka.topics.end())
     KRONIKA_TRY(ReadGroups(directories, offsets->second, out, watcher));
   return out;
 }

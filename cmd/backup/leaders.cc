@@ -19,9 +19,8 @@ Status Leaders::CallOnce(std::int32_t partition, const Ask& ask) {
     return Fail(ErrorCode::kUnavailable, "the partition has no leader",
                 topic_.name + "-" + std::to_string(partition));
   }
-  const auto leader = cluster_.To(found->leader);
-  if (!leader) return std::unexpected(leader.error());
-  Status asked = ask(**leader, cluster_.RequestDeadline());
+  KRONIKA_ASSIGN(const auto leader, cluster_.To(found->leader));
+  Status asked = ask(*leader, cluster_.RequestDeadline());
   if (!asked) cluster_.Drop(found->leader);
   return asked;
 }

@@ -33,11 +33,10 @@ Result<std::int64_t> Send(Leaders& leaders, const LoadTask& task,
   const std::string where = fmt::format("{}-{}", topic, task.partition);
   std::int64_t end = -1;
   const auto ask = [&](client::Connection& leader, client::Moment deadline) -> Status {
-    const auto answer = leader.Call(request, deadline, kWithRestore);
-    if (!answer) return std::unexpected(answer.error());
-    if (answer->responses.size() != 1 || answer->responses[0].partition_responses.size() != 1)
+    KRONIKA_ASSIGN(const auto answer, leader.Call(request, deadline, kWithRestore));
+    if (answer.responses.size() != 1 || answer.responses[0].partition_responses.size() != 1)
       return Fail(ErrorCode::kCorruption, "no answer about it", where);
-    const auto& told = answer->responses[0].partition_responses[0];
+    const auto& told = answer.responses[0].partition_responses[0];
     end = told.base_offset;
     if (told.error_code == kafka::KafkaError::kNone) return {};
     return std::unexpected(
@@ -53,15 +52,14 @@ Status Slide(DenseReader& reader, std::int64_t end, std::deque<Batch>& window, W
   std::size_t bytes = 0;
   for (const Batch& batch : window) bytes += batch.bytes.size();
   while (bytes < kRequestBytes && window.size() < kRequestBatches) {
-    auto batch = reader.Next();
-    if (!batch) return std::unexpected(std::move(batch).error());
-    if (!*batch) break;
-    if ((*batch)->header.base_offset < end) {
+    KRONIKA_ASSIGN(auto batch, reader.Next());
+    if (!batch) break;
+    if (batch->header.base_offset < end) {
       KRONIKA_TRY(watcher.Passed(0, 0));
       continue;
     }
-    bytes += (*batch)->bytes.size();
-    window.push_back(std::move(**batch));
+    bytes += batch->bytes.size();
+    window.push_back(std::move(*batch));
   }
   return {};
 }
@@ -73,13 +71,12 @@ Status LoadPartition(Leaders& leaders, const LoadTask& task) {
   std::deque<Batch> window;
   // The first request has no batches, and learns where the partition ends.
   for (std::int64_t end = task.log.start;;) {
-    const auto now = Send(leaders, task, window);
-    if (!now) return std::unexpected(now.error());
+    KRONIKA_ASSIGN(const auto now, Send(leaders, task, window));
     std::uint64_t bytes = 0;
     for (const Batch& batch : window)
-      bytes += batch.header.base_offset < *now ? batch.bytes.size() : 0;
-    KRONIKA_TRY(leaders.watcher().Passed(bytes, *now - end));
-    end = *now;
+      bytes += batch.header.base_offset < now ? batch.bytes.size() : 0;
+    KRONIKA_TRY(leaders.watcher().Passed(bytes, now - end));
+    end = now;
     if (end == task.facts.end) return {};
     KRONIKA_TRY(Slide(reader, end, window, leaders.watcher()));
     if (window.empty() || window.front().header.base_offset != end) {

@@ -76,12 +76,11 @@ Result<Contents> Choose(Contents all, const RestoreChoices& choices, Watcher& wa
 }
 
 Status CheckVersion(Cluster& cluster) {
-  const auto versions = client::DescribeVersions(cluster);
-  if (!versions) return std::unexpected(versions.error());
+  KRONIKA_ASSIGN(const auto versions, client::DescribeVersions(cluster));
   const auto is_enough = [](const auto& each) {
     return std::cmp_greater_equal(each.runs, metadata::kVersionOfRestore);
   };
-  if (std::ranges::any_of(*versions, is_enough)) return {};
+  if (std::ranges::any_of(versions, is_enough)) return {};
   return Fail(
       ErrorCode::kUnsupported,
       fmt::format("a restore needs Kronika with metadata version {}: upgrade every broker's "
@@ -90,10 +89,10 @@ Status CheckVersion(Cluster& cluster) {
 }
 
 Result<ConfigMap> ConfigsInForce(Cluster& cluster, const std::string& topic) {
-  const auto configs = client::DescribeConfigs(cluster, client::ConfigOwner::Topic(topic));
-  if (!configs) return std::unexpected(configs.error());
+  KRONIKA_ASSIGN(const auto configs,
+                 client::DescribeConfigs(cluster, client::ConfigOwner::Topic(topic)));
   ConfigMap out;
-  for (const auto& config : *configs) out[config.name] = config.value;
+  for (const auto& config : configs) out[config.name] = config.value;
   return out;
 }
 
@@ -117,9 +116,8 @@ class TopicRestore {
   // What can be refused without reading the logs.
   Status AskCluster(bool exists) {
     if (!exists) return client::CreateTopic(cluster_, Wanted(true));
-    auto configs = ConfigsInForce(cluster_, topic_.name);
-    if (!configs) return std::unexpected(std::move(configs).error());
-    present_mark_ = (*configs)[std::string(metadata::kRestoreConfig)];
+    KRONIKA_ASSIGN(auto configs, ConfigsInForce(cluster_, topic_.name));
+    present_mark_ = configs[std::string(metadata::kRestoreConfig)];
     if (!present_mark_.empty()) return {};
     return Fail(ErrorCode::kAlreadyExists,
                 "it exists, and a restore overwrites nothing: delete it, or choose another name "
@@ -130,12 +128,11 @@ class TopicRestore {
   Status CheckLogs() {
     std::string sums;
     for (const StoredLog& log : topic_.partitions) {
-      const auto facts = CheckLog(log, watcher_);
-      if (!facts) return std::unexpected(facts.error());
-      facts_.push_back(*facts);
-      batch_bytes_max_ = std::max(batch_bytes_max_, facts->batch_bytes_max);
-      sums += fmt::format("{} {} {};", log.start, facts->end, facts->crc);
-      if (facts->end == log.end) continue;
+      KRONIKA_ASSIGN(const auto facts, CheckLog(log, watcher_));
+      facts_.push_back(facts);
+      batch_bytes_max_ = std::max(batch_bytes_max_, facts.batch_bytes_max);
+      sums += fmt::format("{} {} {};", log.start, facts.end, facts.crc);
+      if (facts.end == log.end) continue;
       watcher_.Warn(log.folder + ": it ends inside transactions, which count as aborted");
     }
     mark_ = fmt::format("{:08x}", crc32c::Value(AsBytes(sums)));
@@ -151,9 +148,9 @@ class TopicRestore {
   }
 
   Status Load() {
-    auto info = cluster_.AwaitLeaders(topic_.name, client::Now() + PatienceOf(cluster_));
-    if (!info) return std::unexpected(std::move(info).error());
-    Leaders leaders(cluster_, std::move(*info), watcher_);
+    KRONIKA_ASSIGN(auto info,
+                   cluster_.AwaitLeaders(topic_.name, client::Now() + PatienceOf(cluster_)));
+    Leaders leaders(cluster_, std::move(info), watcher_);
     for (std::size_t at = 0; at < facts_.size(); ++at) {
       KRONIKA_TRY(LoadPartition(
           leaders, {static_cast<std::int32_t>(at), topic_.partitions[at], facts_[at], mark_}));
@@ -163,9 +160,8 @@ class TopicRestore {
 
   // What makes it an ordinary topic.
   Result<std::vector<client::ConfigEdit>> LastEdits() {
-    const auto in_force = ConfigsInForce(cluster_, topic_.name);
-    if (!in_force) return std::unexpected(in_force.error());
-    const ConfigMap own = OwnConfigs(topic_, *in_force);
+    KRONIKA_ASSIGN(const auto in_force, ConfigsInForce(cluster_, topic_.name));
+    const ConfigMap own = OwnConfigs(topic_, in_force);
     std::vector<client::ConfigEdit> out = {{std::string(metadata::kRestoreConfig)}};
     if (!own.contains(kMessageBytes)) out.push_back({std::string(kMessageBytes)});
     for (const auto& [name, value] : own) out.push_back({name, value});
@@ -229,11 +225,10 @@ Status CommitGroups(Cluster& cluster, const GroupOffsets& groups, Watcher& watch
   for (const auto& [group, offsets] : groups) {
     KRONIKA_TRY(watcher.Passed(0, 0));
     client::Coordinator coordinator(cluster, group);
-    const auto refused =
-        client::CommitOffsets(coordinator, {}, offsets, client::Now() + PatienceOf(cluster));
-    if (!refused) return std::unexpected(refused.error());
-    if (refused->empty()) continue;
-    const kafka::KafkaError error = refused->begin()->second;
+    KRONIKA_ASSIGN(const auto refused, client::CommitOffsets(coordinator, {}, offsets,
+                                                             client::Now() + PatienceOf(cluster)));
+    if (refused.empty()) continue;
+    const kafka::KafkaError error = refused.begin()->second;
     const bool has_members = error == kafka::KafkaError::kUnknownMemberId;
     return std::unexpected(client::FromKafka(
         error, coordinator.Describe(),
@@ -245,9 +240,8 @@ Status CommitGroups(Cluster& cluster, const GroupOffsets& groups, Watcher& watch
 Status EndRestore(Cluster& cluster, std::vector<TopicRestore>& topics) {
   std::vector<client::ConfigChange> changes;
   for (TopicRestore& topic : topics) {
-    auto edits = topic.LastEdits();
-    if (!edits) return std::unexpected(std::move(edits).error());
-    changes.push_back({client::ConfigOwner::Topic(topic.name()), std::move(*edits)});
+    KRONIKA_ASSIGN(auto edits, topic.LastEdits());
+    changes.push_back({client::ConfigOwner::Topic(topic.name()), std::move(edits)});
   }
   for (std::span left(changes); !left.empty();) {
     const std::size_t count = std::min(left.size(), kTopicsEndedAtOnce);
@@ -260,20 +254,18 @@ Status EndRestore(Cluster& cluster, std::vector<TopicRestore>& topics) {
 // Step 1. Takes the settings out of `contents` where they are not restored.
 Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Watcher& watcher) {
   KRONIKA_TRY(CheckVersion(cluster));
-  const auto info = cluster.Describe(std::nullopt);
-  if (!info) return std::unexpected(info.error());
+  KRONIKA_ASSIGN(const auto info, cluster.Describe(std::nullopt));
   std::set<std::string> others;
-  for (const auto& topic : info->topics) {
+  for (const auto& topic : info.topics) {
     if (!topic.internal) others.insert(topic.name);
   }
-  const auto deleted = client::ListHiddenTopics(cluster);
-  if (!deleted) return std::unexpected(deleted.error());
+  KRONIKA_ASSIGN(const auto deleted, client::ListHiddenTopics(cluster));
   std::vector<TopicRestore> out;
   std::int64_t offsets = 0;
   for (const StoredTopic& topic : contents.topics) {
     KRONIKA_TRY(out.emplace_back(cluster, topic, watcher).AskCluster(others.erase(topic.name) > 0));
-    const auto kept = std::ranges::find(*deleted, topic.name, &client::HiddenTopic::name);
-    if (kept != deleted->end()) {
+    const auto kept = std::ranges::find(deleted, topic.name, &client::HiddenTopic::name);
+    if (kept != deleted.end()) {
       return Fail(
           ErrorCode::kAlreadyExists,
           fmt::format("it is deleted, and `kronika topic undelete` can still bring it back. "
@@ -321,20 +313,18 @@ ConfigMap OwnConfigs(const StoredTopic& topic, const ConfigMap& in_force) {
 
 Result<Outcomes> Restore(Cluster& cluster, Contents contents, const RestoreChoices& choices,
                          Watcher& watcher) {
-  auto chosen = Choose(std::move(contents), choices, watcher);
-  if (!chosen) return std::unexpected(std::move(chosen).error());
-  auto topics = Plan(cluster, *chosen, watcher);
-  if (!topics) return std::unexpected(std::move(topics).error());
+  KRONIKA_ASSIGN(auto chosen, Choose(std::move(contents), choices, watcher));
+  KRONIKA_ASSIGN(auto topics, Plan(cluster, chosen, watcher));
   const ConfigMap defaults = DefaultsOf(cluster);
-  for (const TopicRestore& topic : *topics) topic.WarnOfLosses(defaults);
-  if (choices.dry_run) return OutcomesOf(*chosen);
-  if (Status done = Carry(cluster, *chosen, *topics, watcher); !done) {
+  for (const TopicRestore& topic : topics) topic.WarnOfLosses(defaults);
+  if (choices.dry_run) return OutcomesOf(chosen);
+  if (Status done = Carry(cluster, chosen, topics, watcher); !done) {
     if (done.error().text.ends_with('.')) done.error().text.pop_back();
     done.error().text += "; the same command goes on where this one ended";
     return std::unexpected(std::move(done).error());
   }
-  KRONIKA_TRY(RestoreRightsMode(cluster, chosen->settings));
-  return OutcomesOf(*chosen);
+  KRONIKA_TRY(RestoreRightsMode(cluster, chosen.settings));
+  return OutcomesOf(chosen);
 }
 
 }  // namespace kronika::backup

@@ -16,12 +16,11 @@ constexpr std::size_t kAclsPerRequest = 1000;
 
 Status RestoreConfigs(Cluster& cluster, std::int32_t broker, const ConfigMap& configs,
                       Watcher& watcher) {
-  const auto present = DynamicConfigs(cluster, broker);
-  if (!present) return std::unexpected(present.error());
+  KRONIKA_ASSIGN(const auto present, DynamicConfigs(cluster, broker));
   const auto owner =
       broker == kAllBrokers ? client::ConfigOwner{} : client::ConfigOwner::Broker(broker);
   for (const auto& [name, value] : configs) {
-    if (name == metadata::kRightsConfig || present->contains(name)) continue;
+    if (name == metadata::kRightsConfig || present.contains(name)) continue;
     Status set = client::AlterConfigs(cluster, owner, {{name, value}}, false);
     if (set) continue;
     // A value that this cluster will never take must not keep the topics from being whole.
@@ -34,13 +33,12 @@ Status RestoreConfigs(Cluster& cluster, std::int32_t broker, const ConfigMap& co
 Status RestoreUsers(Cluster& cluster, const std::vector<client::StoredUser>& users,
                     Watcher& watcher) {
   if (users.empty()) return {};
-  const auto present = client::CopyVerifiers(cluster);
-  if (!present) return std::unexpected(present.error());
+  KRONIKA_ASSIGN(const auto present, client::CopyVerifiers(cluster));
   std::map<std::pair<std::string, ScramMechanism>, ScramVerifier> stored;
   for (const auto& [name, verifier] : users) stored[{name, verifier.mechanism}] = verifier;
   // No mechanism of such a user may get the old password back.
   std::set<std::string> with_new_password;
-  for (const auto& [name, verifier] : *present) {
+  for (const auto& [name, verifier] : present) {
     const auto same = stored.find({name, verifier.mechanism});
     if (same == stored.end() || same->second != verifier) with_new_password.insert(name);
   }

@@ -24,16 +24,13 @@ Status ReadAccess(Cluster& cluster, Settings& out, Watcher& watcher) {
   if (!acls && client::KafkaErrorOf(acls.error()) != kafka::KafkaError::kSecurityDisabled)
     return std::unexpected(std::move(acls).error());
   out.acls = std::move(acls).value_or(client::Acls());
-  const auto names = client::DescribeUsers(cluster, {});
-  if (!names) return std::unexpected(names.error());
-  if (names->empty()) return {};
+  KRONIKA_ASSIGN(const auto names, client::DescribeUsers(cluster, {}));
+  if (names.empty()) return {};
   if (!cluster.options().security.tls) {
     watcher.Warn("users are left out, since their verifiers are sent only over TLS");
     return {};
   }
-  auto users = client::CopyVerifiers(cluster);
-  if (!users) return std::unexpected(std::move(users).error());
-  out.users = std::move(*users);
+  KRONIKA_ASSIGN(out.users, client::CopyVerifiers(cluster));
   return {};
 }
 
@@ -57,15 +54,15 @@ Result<StoredTopic> ReadTopic(Cluster& cluster, const client::TopicInfo& info) {
   if (info.partitions.empty()) return std::unexpected(client::FromKafka(info.error, where));
   if (!IsTopicName(info.name))
     return Fail(ErrorCode::kCorruption, "no topic has such a name", where);
-  const auto configs = client::DescribeConfigs(cluster, ConfigOwner::Topic(info.name));
-  if (!configs) return std::unexpected(configs.error());
+  KRONIKA_ASSIGN(const auto configs,
+                 client::DescribeConfigs(cluster, ConfigOwner::Topic(info.name)));
   StoredTopic out{.name = info.name, .replication_factor = INT16_MAX};
   // A partition that is being moved names its old and its new replicas.
   for (const auto& partition : info.partitions) {
     out.replication_factor =
         std::min(out.replication_factor, static_cast<std::int16_t>(partition.replicas.size()));
   }
-  for (const auto& config : *configs) {
+  for (const auto& config : configs) {
     if (config.source == "DYNAMIC_TOPIC_CONFIG") {
       out.configs[config.name] = config.value;
     } else if (std::ranges::count(kKeepingConfigs, config.name) > 0) {
@@ -80,10 +77,9 @@ Result<StoredTopic> ReadTopic(Cluster& cluster, const client::TopicInfo& info) {
 
 Result<Survey> ReadMetadata(Cluster& cluster, const SurveyScope& scope, Watcher& watcher) {
   const bool all = scope.topics.empty();
-  auto info = cluster.Describe(all ? std::nullopt : std::optional(scope.topics));
-  if (!info) return std::unexpected(std::move(info).error());
-  Survey out{.contents = {.cluster_id = info->cluster_id}};
-  for (client::TopicInfo& each : info->topics) {
+  KRONIKA_ASSIGN(auto info, cluster.Describe(all ? std::nullopt : std::optional(scope.topics)));
+  Survey out{.contents = {.cluster_id = info.cluster_id}};
+  for (client::TopicInfo& each : info.topics) {
     KRONIKA_TRY(watcher.Passed(0, 0));
     if (each.internal && all) continue;
     if (each.internal)
@@ -100,7 +96,7 @@ Result<Survey> ReadMetadata(Cluster& cluster, const SurveyScope& scope, Watcher&
     out.infos.push_back(std::move(each));
   }
   if (scope.settings)
-    KRONIKA_TRY(ReadSettings(cluster, *info, scope.access, out.contents.settings, watcher));
+    KRONIKA_TRY(ReadSettings(cluster, info, scope.access, out.contents.settings, watcher));
   return out;
 }
 
@@ -129,26 +125,24 @@ Result<std::vector<client::ListedGroup>> ListAllGroups(Cluster& cluster) {
     return client::ListGroups(cluster, {});
   const auto leader = [](const auto& each) { return std::pair(each.leader, each.leader_epoch); };
   do {
-    const auto before = cluster.AwaitLeaders(topic, deadline);
-    if (!before) return std::unexpected(before.error());
+    KRONIKA_ASSIGN(const auto before, cluster.AwaitLeaders(topic, deadline));
     auto groups = client::ListGroups(cluster, {});
     const auto after = cluster.DescribeTopic(topic);
     if (!groups ||
-        (after && std::ranges::equal(before->partitions, after->partitions, {}, leader, leader)))
+        (after && std::ranges::equal(before.partitions, after->partitions, {}, leader, leader)))
       return groups;
   } while (client::Now() < deadline);
   return Fail(ErrorCode::kTimedOut, "its leaders change all the time", "topic " + topic);
 }
 
 Status ReadGroups(Cluster& cluster, Contents& contents, Watcher& watcher) {
-  const auto groups = ListAllGroups(cluster);
-  if (!groups) return std::unexpected(groups.error());
-  for (const auto& listed : *groups) {
+  KRONIKA_ASSIGN(const auto groups, ListAllGroups(cluster));
+  for (const auto& listed : groups) {
     KRONIKA_TRY(watcher.Passed(0, 0));
     client::Coordinator coordinator(cluster, listed.group);
-    auto offsets = client::FetchCommitted(coordinator, {}, client::Now() + PatienceOf(cluster));
-    if (!offsets) return std::unexpected(std::move(offsets).error());
-    for (auto& [where, committed] : *offsets) {
+    KRONIKA_ASSIGN(auto offsets,
+                   client::FetchCommitted(coordinator, {}, client::Now() + PatienceOf(cluster)));
+    for (auto& [where, committed] : offsets) {
       const auto topic =
           std::ranges::lower_bound(contents.topics, where.topic, {}, &StoredTopic::name);
       if (topic == contents.topics.end() || topic->name != where.topic ||
@@ -163,15 +157,14 @@ Status ReadGroups(Cluster& cluster, Contents& contents, Watcher& watcher) {
 
 Status ReadEnds(Cluster& cluster, StoredTopic& topic) {
   const auto deadline = client::Now() + PatienceOf(cluster);
-  auto starts = client::ListOffsets(cluster, topic.name, client::kStartOfLog, deadline);
-  if (!starts) return std::unexpected(std::move(starts).error());
-  auto ends = client::ListOffsets(cluster, topic.name, client::kEndOfLog, deadline);
-  if (!ends) return std::unexpected(std::move(ends).error());
+  KRONIKA_ASSIGN(auto starts,
+                 client::ListOffsets(cluster, topic.name, client::kStartOfLog, deadline));
+  KRONIKA_ASSIGN(auto ends, client::ListOffsets(cluster, topic.name, client::kEndOfLog, deadline));
   for (std::int32_t number = 0; StoredLog & log : topic.partitions) {
-    if (!starts->contains(number) || !ends->contains(number))
+    if (!starts.contains(number) || !ends.contains(number))
       return Fail(ErrorCode::kNotFound, "it was deleted meanwhile", "topic " + topic.name);
-    log.start = starts->at(number);
-    log.end = std::max(log.start, ends->at(number++));
+    log.start = starts.at(number);
+    log.end = std::max(log.start, ends.at(number++));
   }
   return {};
 }
@@ -180,12 +173,12 @@ Status ReadEnds(Cluster& cluster, StoredTopic& topic) {
 
 Result<ConfigMap> DynamicConfigs(Cluster& cluster, std::int32_t broker) {
   const bool all = broker == kAllBrokers;
-  const auto configs =
-      client::DescribeConfigs(cluster, all ? ConfigOwner{} : ConfigOwner::Broker(broker));
-  if (!configs) return std::unexpected(configs.error());
+  KRONIKA_ASSIGN(
+      const auto configs,
+      client::DescribeConfigs(cluster, all ? ConfigOwner{} : ConfigOwner::Broker(broker)));
   const std::string_view source = all ? "DYNAMIC_DEFAULT_BROKER_CONFIG" : "DYNAMIC_BROKER_CONFIG";
   ConfigMap out;
-  for (const auto& config : *configs) {
+  for (const auto& config : configs) {
     if (config.source == source && !config.is_null) out[config.name] = config.value;
   }
   return out;

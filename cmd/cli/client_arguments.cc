@@ -20,9 +20,8 @@ std::vector<std::string_view> SplitAtCommas(std::string_view text) {
 Result<std::vector<HostPort>> ParseAddresses(std::string_view text, std::string_view option) {
   std::vector<HostPort> out;
   for (const std::string_view word : SplitAtCommas(text)) {
-    auto each = HostPort::Parse(word);
-    if (!each) return std::unexpected(std::move(each).error());
-    out.push_back(std::move(*each));
+    KRONIKA_ASSIGN(auto each, HostPort::Parse(word));
+    out.push_back(std::move(each));
   }
   if (out.empty())
     return Fail(ErrorCode::kInvalidArgument, "no broker is named", std::string(option));
@@ -62,25 +61,21 @@ std::vector<Option> WithClientOptions(std::vector<Option> more) {
 Result<client::Security> ReadSecurity(const Arguments& arguments) {
   const std::string& path = arguments.Text(kCommandConfigOption.name);
   if (path.empty()) return client::Security{};
-  auto properties = ReadClientProperties(path);
-  if (!properties) return std::unexpected(properties.error());
-  auto security = TakeSecurity(*properties);
+  KRONIKA_ASSIGN(auto properties, ReadClientProperties(path));
+  auto security = TakeSecurity(properties);
   if (!security) security.error().where = path;
   return security;
 }
 
 Result<ClientSetup> ReadClientSetup(const Arguments& arguments) {
-  auto brokers = ParseBrokers(arguments.Text("--brokers"), "--brokers");
-  if (!brokers) return std::unexpected(std::move(brokers).error());
-  auto format = ParseFormat(arguments.Text("--format"));
-  if (!format) return std::unexpected(std::move(format).error());
-  auto timeout = ReadNumber(arguments, "--timeout-ms", {.first = 1, .last = 3'600'000});
-  if (!timeout) return std::unexpected(std::move(timeout).error());
-  auto security = ReadSecurity(arguments);
-  if (!security) return std::unexpected(std::move(security).error());
-  ClientSetup setup{.options = {.brokers = std::move(*brokers), .security = std::move(*security)},
-                    .format = *format};
-  setup.options.request_timeout = client::Milliseconds(*timeout);
+  KRONIKA_ASSIGN(auto brokers, ParseBrokers(arguments.Text("--brokers"), "--brokers"));
+  KRONIKA_ASSIGN(auto format, ParseFormat(arguments.Text("--format")));
+  KRONIKA_ASSIGN(auto timeout,
+                 ReadNumber(arguments, "--timeout-ms", {.first = 1, .last = 3'600'000}));
+  KRONIKA_ASSIGN(auto security, ReadSecurity(arguments));
+  ClientSetup setup{.options = {.brokers = std::move(brokers), .security = std::move(security)},
+                    .format = format};
+  setup.options.request_timeout = client::Milliseconds(timeout);
   setup.options.metadata_timeout =
       std::min(setup.options.metadata_timeout, setup.options.request_timeout);
   return setup;

@@ -157,12 +157,11 @@ Result<client::Login> TakeLogin(Properties& properties) {
   out.user = Take(properties, {"sasl.username"});
   out.password = Secret(Take(properties, {"sasl.password"}));
   if (const std::string jaas = Take(properties, {"sasl.jaas.config"}); !jaas.empty()) {
-    auto options = ParseJaas(jaas);
-    if (!options) return std::unexpected(options.error());
-    if (!out.user.empty() && out.user != (*options)["username"])
+    KRONIKA_ASSIGN(auto options, ParseJaas(jaas));
+    if (!out.user.empty() && out.user != options["username"])
       return Invalid("sasl.jaas.config and sasl.username name different users; keep one of them");
-    out.user = (*options)["username"];
-    out.password = Secret((*options)["password"]);
+    out.user = options["username"];
+    out.password = Secret(options["password"]);
   }
   if (out.user.empty() || out.password.empty()) {
     return Invalid(
@@ -187,11 +186,9 @@ std::string WithLiteralBackslashes(const std::string& text) {
 }  // namespace
 
 Result<Properties> ReadClientProperties(const std::string& path) {
-  const auto text = ReadTextFile(path);
-  if (!text) return std::unexpected(text.error());
-  if (text->starts_with("-----BEGIN"))
-    return Invalid(path + ": this is PEM, not a properties file");
-  Properties out = config::ParseProperties(WithLiteralBackslashes(*text));
+  KRONIKA_ASSIGN(const auto text, ReadTextFile(path));
+  if (text.starts_with("-----BEGIN")) return Invalid(path + ": this is PEM, not a properties file");
+  Properties out = config::ParseProperties(WithLiteralBackslashes(text));
   for (auto& [name, value] : out) {
     if (!name.starts_with("ssl.") || !name.ends_with(".location") || value.empty()) continue;
     const fs::path beside = fs::path(path).parent_path() / Trimmed(value);
@@ -221,14 +218,10 @@ Result<client::Security> TakeSecurity(Properties& properties) {
   }
   client::Security out;
   if (logs_in) {
-    auto login = TakeLogin(properties);
-    if (!login) return std::unexpected(login.error());
-    out.login = std::move(*login);
+    KRONIKA_ASSIGN(out.login, TakeLogin(properties));
   }
   if (encrypts) {
-    auto tls = TakeTls(properties);
-    if (!tls) return std::unexpected(tls.error());
-    out.tls = std::move(*tls);
+    KRONIKA_ASSIGN(out.tls, TakeTls(properties));
   }
   return out;
 }

@@ -79,9 +79,8 @@ Result<std::string> FindAddress(const AddressKind& kind, const Arguments& argume
     name = ProfileInUse();
     if (!name || name->empty()) return name;
   }
-  const auto profile = ReadProfile(*name);
-  if (!profile) return std::unexpected(profile.error());
-  if (const std::string& address = (*profile).*kind.field; !address.empty()) return address;
+  KRONIKA_ASSIGN(const auto profile, ReadProfile(*name));
+  if (const std::string& address = profile.*kind.field; !address.empty()) return address;
   return Fail(ErrorCode::kInvalidArgument,
               fmt::format("it has no address for {0}: give that option, or keep it with `kronika "
                           "profile set {1} {0} HOST:PORT`",
@@ -97,9 +96,8 @@ Status AddCommandConfig(const AddressKind& kind, Arguments& arguments) {
   if (name->empty() && path.empty() && !elsewhere) name = ProfileInUse();
   if (!name) return std::unexpected(name.error());
   if (!name->empty()) {
-    const auto profile = ReadProfile(*name);
-    if (!profile) return std::unexpected(profile.error());
-    path = profile->command_config;
+    KRONIKA_ASSIGN(const auto profile, ReadProfile(*name));
+    path = profile.command_config;
   }
   if (!path.empty()) arguments.Add(kCommandConfigOption.name, std::move(path));
   return {};
@@ -120,28 +118,25 @@ std::vector<std::string> ProfileNames() {
 }
 
 Result<Profile> ReadProfile(const std::string& name) {
-  const auto file = FileOf(name);
-  if (!file) return std::unexpected(file.error());
-  const auto text = ReadTextFile(*file);
+  KRONIKA_ASSIGN(const auto file, FileOf(name));
+  const auto text = ReadTextFile(file);
   if (!text) return ProfileFailure(text.error(), name);
-  auto read = config::ReadYaml(*text, *file);
-  if (!read) return std::unexpected(read.error());
+  KRONIKA_ASSIGN(auto read, config::ReadYaml(*text, file));
   Profile out;
   for (const auto& kind : kKinds) {
-    if (auto found = read->values.extract(std::string(kind.key))) out.*kind.field = found.mapped();
-    KRONIKA_TRY(CheckAddress(kind, out.*kind.field, *file));
+    if (auto found = read.values.extract(std::string(kind.key))) out.*kind.field = found.mapped();
+    KRONIKA_TRY(CheckAddress(kind, out.*kind.field, file));
   }
-  if (auto found = read->values.extract("command_config")) out.command_config = found.mapped();
-  if (read->values.empty() && read->maps.empty()) return out;
-  const auto& key = read->values.empty() ? read->maps.begin()->first : read->values.begin()->first;
+  if (auto found = read.values.extract("command_config")) out.command_config = found.mapped();
+  if (read.values.empty() && read.maps.empty()) return out;
+  const auto& key = read.values.empty() ? read.maps.begin()->first : read.values.begin()->first;
   return Fail(ErrorCode::kInvalidArgument,
               "'" + key + "' is not understood; a profile has brokers, admin and command_config",
-              *file);
+              file);
 }
 
 Status WriteProfile(const std::string& name, const Profile& profile) {
-  const auto file = FileOf(name);
-  if (!file) return std::unexpected(file.error());
+  KRONIKA_ASSIGN(const auto file, FileOf(name));
   kafka::JsonText json;
   json.BeginObject();
   for (const auto& kind : kKinds) {
@@ -152,13 +147,12 @@ Status WriteProfile(const std::string& name, const Profile& profile) {
     AddField(json, "command_config", profile.command_config);
   }
   json.EndObject();
-  return WriteSmallFile(*file, JsonToYaml(json.Take()) + "\n");
+  return WriteSmallFile(file, JsonToYaml(json.Take()) + "\n");
 }
 
 Status DeleteProfile(const std::string& name) {
-  const auto file = FileOf(name);
-  if (!file) return std::unexpected(file.error());
-  if (unlink(file->c_str()) != 0) return ProfileFailure(FileFailure(*file).error(), name);
+  KRONIKA_ASSIGN(const auto file, FileOf(name));
+  if (unlink(file.c_str()) != 0) return ProfileFailure(FileFailure(file).error(), name);
   return ProfileInUse().value_or("") == name ? UseProfile("") : Status{};
 }
 
@@ -172,9 +166,8 @@ Result<std::string> ProfileInUse() {
 }
 
 Status UseProfile(const std::string& name) {
-  const auto file = PathOf("profile");
-  if (!file) return std::unexpected(file.error());
-  return WriteSmallFile(*file, name + "\n");
+  KRONIKA_ASSIGN(const auto file, PathOf("profile"));
+  return WriteSmallFile(file, name + "\n");
 }
 
 Status AddAddresses(const Command& command, Arguments& arguments) {
@@ -185,9 +178,8 @@ Status AddAddresses(const Command& command, Arguments& arguments) {
     if (!takes(kProfileOption.name) || !takes(kind.option)) continue;
     KRONIKA_TRY(AddCommandConfig(kind, arguments));
     if (arguments.Has(kind.option)) continue;
-    auto address = FindAddress(kind, arguments);
-    if (!address) return std::unexpected(address.error());
-    if (!address->empty()) arguments.Add(kind.option, std::move(*address));
+    KRONIKA_ASSIGN(auto address, FindAddress(kind, arguments));
+    if (!address.empty()) arguments.Add(kind.option, std::move(address));
   }
   return {};
 }

@@ -86,13 +86,13 @@ Slice EncodeSubscription(Assignor assignor, const Subscriber& member) {
 }
 
 Result<Subscriber> DecodeSubscription(const Slice& bytes) {
-  const auto read = kafka::DecodeVersionedOrLater<kafka::ConsumerProtocolSubscription>(bytes);
-  if (!read) return std::unexpected(read.error());
+  KRONIKA_ASSIGN(const auto read,
+                 kafka::DecodeVersionedOrLater<kafka::ConsumerProtocolSubscription>(bytes));
   Subscriber member;
-  member.topics.assign(read->topics.begin(), read->topics.end());
-  member.owned = Flat(read->owned_partitions);
-  member.owned_generation = read->generation_id;
-  if (read->user_data && member.owned.empty()) ReadStickyData(*read->user_data, member);
+  member.topics.assign(read.topics.begin(), read.topics.end());
+  member.owned = Flat(read.owned_partitions);
+  member.owned_generation = read.generation_id;
+  if (read.user_data && member.owned.empty()) ReadStickyData(*read.user_data, member);
   return member;
 }
 
@@ -104,9 +104,9 @@ Slice EncodeAssignment(const std::vector<TopicPartition>& partitions) {
 
 Result<std::vector<TopicPartition>> DecodeAssignment(const Slice& bytes) {
   if (bytes.size() == 0) return std::vector<TopicPartition>{};
-  const auto read = kafka::DecodeVersionedOrLater<kafka::ConsumerProtocolAssignment>(bytes);
-  if (!read) return std::unexpected(read.error());
-  return Flat(read->assigned_partitions);
+  KRONIKA_ASSIGN(const auto read,
+                 kafka::DecodeVersionedOrLater<kafka::ConsumerProtocolAssignment>(bytes));
+  return Flat(read.assigned_partitions);
 }
 
 }  // namespace kronika::client

@@ -103,8 +103,7 @@ PartitionErrors ErrorsIn(const Topics& topics) {
 
 // Every broker tells the groups that it coordinates.
 Result<std::vector<ListedGroup>> AskForGroups(Cluster& cluster, const GroupFilter& filter) {
-  auto info = cluster.DescribeBrokers();
-  if (!info) return std::unexpected(std::move(info).error());
+  KRONIKA_ASSIGN(auto info, cluster.DescribeBrokers());
   kafka::ListGroupsRequest request;
   for (const auto& state : filter.states) request.states_filter.emplace_back(state);
   for (const auto& type : filter.types) request.types_filter.emplace_back(type);
@@ -113,13 +112,12 @@ Result<std::vector<ListedGroup>> AskForGroups(Cluster& cluster, const GroupFilte
                                                                                       : 0),
                                    127};
   std::vector<ListedGroup> out;
-  for (const auto& broker : info->brokers) {
-    auto answer = cluster.CallAt(broker.id, request, wanted);
-    if (!answer) return std::unexpected(std::move(answer).error());
-    if (answer->error_code != KafkaError::kNone) {
-      return std::unexpected(FromKafka(answer->error_code, broker.address.Describe()));
+  for (const auto& broker : info.brokers) {
+    KRONIKA_ASSIGN(auto answer, cluster.CallAt(broker.id, request, wanted));
+    if (answer.error_code != KafkaError::kNone) {
+      return std::unexpected(FromKafka(answer.error_code, broker.address.Describe()));
     }
-    for (const auto& each : answer->groups) {
+    for (const auto& each : answer.groups) {
       out.push_back({.group = each.group_id,
                      .protocol_type = each.protocol_type,
                      .state = each.group_state,
@@ -225,15 +223,13 @@ Result<std::vector<ListedGroup>> ListGroups(Cluster& cluster, const GroupFilter&
 Result<GroupInfo> DescribeGroup(Coordinator& coordinator, Moment deadline) {
   kafka::DescribeGroupsRequest request;
   request.groups = {coordinator.group()};
-  auto answer = coordinator.Call(request, deadline, kErrorOfFirstGroup);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  if (answer->groups.empty()) {
+  KRONIKA_ASSIGN(auto answer, coordinator.Call(request, deadline, kErrorOfFirstGroup));
+  if (answer.groups.empty()) {
     return Fail(ErrorCode::kCorruption, "no answer about it", coordinator.Describe());
   }
-  const auto& found = answer->groups.front();
-  auto broker = coordinator.Find(deadline);
-  if (!broker) return std::unexpected(std::move(broker).error());
-  GroupInfo info{.group = coordinator.group(), .coordinator = *broker};
+  const auto& found = answer.groups.front();
+  KRONIKA_ASSIGN(auto broker, coordinator.Find(deadline));
+  GroupInfo info{.group = coordinator.group(), .coordinator = broker};
   // From version 6 on a group that is no classic one is an error, before it was a state.
   if (found.error_code == KafkaError::kGroupIdNotFound ||
       (found.error_code == KafkaError::kNone && found.group_state == "Dead")) {
@@ -270,14 +266,14 @@ Result<CommittedOffsets> FetchCommitted(Coordinator& coordinator, const OffsetQu
     ByTopic(sorted, request.topics.emplace(), add);
     ByTopic(sorted, group.topics.emplace(), add);
   }
-  auto answer = coordinator.Call(request, deadline, &ErrorOf, kOffsetsWithTopicNames);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  if (const auto error = ErrorOf(*answer); error != KafkaError::kNone) {
+  KRONIKA_ASSIGN(auto answer,
+                 coordinator.Call(request, deadline, &ErrorOf, kOffsetsWithTopicNames));
+  if (const auto error = ErrorOf(answer); error != KafkaError::kNone) {
     return std::unexpected(FromKafka(error, coordinator.Describe()));
   }
   CommittedOffsets out;
-  KRONIKA_TRY(answer->groups.empty() ? TakeCommitted(answer->topics, out)
-                                     : TakeCommitted(answer->groups.front().topics, out));
+  KRONIKA_TRY(answer.groups.empty() ? TakeCommitted(answer.topics, out)
+                                    : TakeCommitted(answer.groups.front().topics, out));
   return out;
 }
 

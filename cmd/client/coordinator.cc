@@ -45,9 +45,8 @@ Result<std::int32_t> Coordinator::Ask() {
   request.key = key_;
   request.key_type = static_cast<std::int8_t>(kind_);
   request.coordinator_keys = {key_};
-  auto answer = cluster_.CallAny(request, cluster_.options().metadata_timeout);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  const Found found = FoundIn(*answer);
+  KRONIKA_ASSIGN(auto answer, cluster_.CallAny(request, cluster_.options().metadata_timeout));
+  const Found found = FoundIn(answer);
   if (found.error != KafkaError::kNone) {
     return std::unexpected(FromKafka(found.error, Describe(), found.text));
   }
@@ -78,9 +77,8 @@ Result<std::int32_t> Coordinator::Find(Moment deadline) {
 }
 
 Result<Connection*> Coordinator::Connect(Moment deadline) {
-  auto broker = Find(deadline);
-  if (!broker) return std::unexpected(std::move(broker).error());
-  return cluster_.To(*broker);
+  KRONIKA_ASSIGN(auto broker, Find(deadline));
+  return cluster_.To(broker);
 }
 
 void Coordinator::Forget(bool connection_is_broken) {

@@ -58,9 +58,8 @@ class Coordinator {
   template <class Request>
   Result<typename Request::Response> CallOnce(const Request& request, Moment deadline,
                                               kafka::VersionRange wanted) {
-    auto connection = Connect(deadline);
-    if (!connection) return std::unexpected(std::move(connection).error());
-    return (*connection)->Call(request, deadline, wanted);
+    KRONIKA_ASSIGN(auto connection, Connect(deadline));
+    return connection->Call(request, deadline, wanted);
   }
 
  private:

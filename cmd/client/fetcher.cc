@@ -33,8 +33,7 @@ bool HealedByNewMetadata(KafkaError error) {
 
 Status SendFetch(Connection& connection, const FetchCall& call, Moment deadline) {
   const auto wanted = call.topic_id.IsZero() ? kFetchWithTopicNames : kWithTopicIds;
-  auto version = connection.VersionOf(kafka::ApiKey::kFetch, wanted);
-  if (!version) return std::unexpected(std::move(version).error());
+  KRONIKA_ASSIGN(auto version, connection.VersionOf(kafka::ApiKey::kFetch, wanted));
   kafka::FetchRequest request;
   request.max_wait_ms = static_cast<std::int32_t>(call.wait_max.count());
   request.min_bytes = call.bytes_min;
@@ -49,17 +48,16 @@ Status SendFetch(Connection& connection, const FetchCall& call, Moment deadline)
     partition.fetch_offset = each.offset;
     partition.partition_max_bytes = call.partition_bytes_max;
   }
-  return connection.Send(request, *version, deadline);
+  return connection.Send(request, version, deadline);
 }
 
 Result<std::vector<Fetched>> ReceiveFetch(Connection& connection, Moment deadline) {
-  auto answer = connection.Receive<kafka::FetchResponse>(deadline);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  if (answer->error_code != KafkaError::kNone) {
-    return std::unexpected(FromKafka(answer->error_code, connection.address().Describe()));
+  KRONIKA_ASSIGN(auto answer, connection.Receive<kafka::FetchResponse>(deadline));
+  if (answer.error_code != KafkaError::kNone) {
+    return std::unexpected(FromKafka(answer.error_code, connection.address().Describe()));
   }
   std::vector<Fetched> out;
-  for (const auto& topic : answer->responses) {
+  for (const auto& topic : answer.responses) {
     for (const auto& each : topic.partitions) {
       out.push_back({.partition = each.partition_index,
                      .error = each.error_code,
@@ -78,10 +76,9 @@ Result<RecordsRead> ReadRecords(const Slice& records, std::int64_t from,
                                 const OnRecord& on_record) {
   RecordsRead out{.next_offset = from};
   for (Bytes left = records.bytes(); left.size() >= wal::kBatchHeaderBytes;) {
-    const auto size = wal::ParseBatchHeader(left);
-    if (!size) return std::unexpected(size.error());
-    if (size->total_bytes > left.size()) break;
-    const std::string where = "batch at offset " + std::to_string(size->base_offset);
+    KRONIKA_ASSIGN(const auto size, wal::ParseBatchHeader(left));
+    if (size.total_bytes > left.size()) break;
+    const std::string where = "batch at offset " + std::to_string(size.base_offset);
     const auto header = wal::ParseCheckedBatch(left);
     if (!header) return Fail(ErrorCode::kCorruption, header.error().text, where);
     const Bytes batch = left.first(header->total_bytes);
@@ -103,12 +100,11 @@ Result<RecordsRead> ReadRecords(const Slice& records, std::int64_t from,
 Result<std::vector<FetchedBatch>> BatchesOf(const Slice& records, std::int64_t to) {
   std::vector<FetchedBatch> out;
   for (std::size_t at = 0; at + wal::kBatchHeaderBytes <= records.size();) {
-    const auto header = wal::ParseBatchHeader(records.bytes().subspan(at));
-    if (!header) return std::unexpected(header.error());
-    if (at + header->total_bytes > records.size()) break;
-    out.push_back({*header, records.Sub(at, header->total_bytes)});
-    if (header->next_offset() >= to) break;
-    at += header->total_bytes;
+    KRONIKA_ASSIGN(const auto header, wal::ParseBatchHeader(records.bytes().subspan(at)));
+    if (at + header.total_bytes > records.size()) break;
+    out.push_back({header, records.Sub(at, header.total_bytes)});
+    if (header.next_offset() >= to) break;
+    at += header.total_bytes;
   }
   return out;
 }
@@ -118,9 +114,8 @@ Result<std::set<std::int64_t>> AbortedBatches(const Fetched& fetched) {
   if (fetched.aborted.empty()) return out;
   std::set<std::int64_t> producers;  // between the first offset of an aborted one and its marker
   auto next = fetched.aborted.begin();
-  const auto batches = BatchesOf(fetched.records);
-  if (!batches) return std::unexpected(batches.error());
-  for (const auto& [header, batch] : *batches) {
+  KRONIKA_ASSIGN(const auto batches, BatchesOf(fetched.records));
+  for (const auto& [header, batch] : batches) {
     for (; next != fetched.aborted.end() && next->first <= header.last_offset(); ++next)
       producers.insert(next->second);
     if (!header.transactional() || !producers.contains(header.producer_id)) continue;
@@ -136,10 +131,9 @@ Result<std::set<std::int64_t>> AbortedBatches(const Fetched& fetched) {
 
 Result<RecordsRead> ReadVisibleRecords(const Fetched& fetched, std::int64_t from,
                                        const OnRecord& on_record) {
-  const auto aborted = AbortedBatches(fetched);
-  if (!aborted) return std::unexpected(aborted.error());
+  KRONIKA_ASSIGN(const auto aborted, AbortedBatches(fetched));
   return ReadRecords(fetched.records, from, [&](const auto& batch, const auto& record) {
-    if (!batch.control() && !aborted->contains(batch.base_offset)) on_record(batch, record);
+    if (!batch.control() && !aborted.contains(batch.base_offset)) on_record(batch, record);
   });
 }
 

@@ -38,13 +38,11 @@ void GroupMember::ForgetPlace() {
 
 template <class Request>
 Result<typename Request::Response> GroupMember::CallPatiently(const Request& request) {
-  auto connection = coordinator_.Connect(Deadline());
-  if (!connection) return std::unexpected(std::move(connection).error());
-  auto version = (*connection)->VersionOf(Request::kApiKey, {0, 127});
-  if (!version) return std::unexpected(std::move(version).error());
-  KRONIKA_TRY((*connection)->Send(request, *version, Deadline()));
+  KRONIKA_ASSIGN(auto connection, coordinator_.Connect(Deadline()));
+  KRONIKA_ASSIGN(auto version, connection->VersionOf(Request::kApiKey, {0, 127}));
+  KRONIKA_TRY(connection->Send(request, version, Deadline()));
   const Moment deadline = Deadline() + options_.rebalance_timeout;
-  const std::array<int, 1> descriptor = {(*connection)->descriptor()};
+  const std::array<int, 1> descriptor = {connection->descriptor()};
   while (AwaitReadable(descriptor, std::min(deadline, Now() + kAskStopEvery)).empty()) {
     if (stop_()) return Fail(ErrorCode::kShutdown, "stopped while the group rebalances");
     if (Left(deadline) == Milliseconds(0)) {
@@ -52,7 +50,7 @@ Result<typename Request::Response> GroupMember::CallPatiently(const Request& req
                   "consumer group " + coordinator_.group());
     }
   }
-  return (*connection)->Receive<typename Request::Response>(Deadline());
+  return connection->Receive<typename Request::Response>(Deadline());
 }
 
 Result<GroupMember::Outcome> GroupMember::React(KafkaError error, std::string_view detail) {
@@ -125,9 +123,8 @@ Result<GroupMember::Outcome> GroupMember::JoinOnce() {
     request.protocols.push_back(
         {.name = Name(assignor), .metadata = EncodeSubscription(assignor, self)});
   }
-  auto answer = CallPatiently(request);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  return TakeJoin(*answer);
+  KRONIKA_ASSIGN(auto answer, CallPatiently(request));
+  return TakeJoin(answer);
 }
 
 Result<GroupMember::Outcome> GroupMember::TakeJoin(const kafka::JoinGroupResponse& answer) {
@@ -159,10 +156,9 @@ Result<Assignments> GroupMember::AssignAll(const kafka::JoinGroupResponse& joine
   }
   std::ranges::sort(topics);
   topics.erase(std::ranges::unique(topics).begin(), topics.end());
-  auto info = coordinator_.cluster().Describe(topics);
-  if (!info) return std::unexpected(std::move(info).error());
+  KRONIKA_ASSIGN(auto info, coordinator_.cluster().Describe(topics));
   PartitionCounts counts;
-  for (const auto& topic : info->topics) {
+  for (const auto& topic : info.topics) {
     if (topic.partitions.empty()) continue;
     counts[topic.name] = static_cast<std::int32_t>(topic.partitions.size());
   }
@@ -179,21 +175,16 @@ Result<GroupMember::Outcome> GroupMember::Sync(const kafka::JoinGroupResponse& j
   request.protocol_name = joined.protocol_name;
   Assignments assignments;
   if (joined.leader == member_id_ && !joined.skip_assignment) {
-    auto all = AssignAll(joined);
-    if (!all) return std::unexpected(std::move(all).error());
-    assignments = std::move(*all);
+    KRONIKA_ASSIGN(assignments, AssignAll(joined));
     for (const auto& [member, partitions] : assignments) {
       request.assignments.push_back(
           {.member_id = member, .assignment = EncodeAssignment(partitions)});
     }
   }
-  auto answer = CallPatiently(request);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  auto outcome = React(answer->error_code);
+  KRONIKA_ASSIGN(auto answer, CallPatiently(request));
+  auto outcome = React(answer.error_code);
   if (!outcome || *outcome == Outcome::kAgain) return outcome;
-  auto mine = DecodeAssignment(answer->assignment);
-  if (!mine) return std::unexpected(std::move(mine).error());
-  assignment_ = std::move(*mine);
+  KRONIKA_ASSIGN(assignment_, DecodeAssignment(answer.assignment));
   return Outcome::kGood;
 }
 
@@ -208,23 +199,20 @@ Result<bool> GroupMember::Beat() {
   auto answer =
       coordinator_.Call(request, Deadline(), [](const auto& found) { return found.error_code; });
   if (!answer) return std::unexpected(std::move(answer).error());
-  auto outcome = React(answer->error_code);
-  if (!outcome) return std::unexpected(std::move(outcome).error());
-  return *outcome == Outcome::kGood;
+  KRONIKA_ASSIGN(auto outcome, React(answer->error_code));
+  return outcome == Outcome::kGood;
 }
 
 Result<bool> GroupMember::Commit(const CommittedOffsets& offsets) {
   if (offsets.empty()) return true;
   const Committer self{
       .member_id = member_id_, .generation = generation_, .instance_id = options_.instance_id};
-  auto errors = CommitOffsets(coordinator_, self, offsets, Deadline());
-  if (!errors) return std::unexpected(std::move(errors).error());
-  for (const auto& [where, error] : *errors) {
+  KRONIKA_ASSIGN(auto errors, CommitOffsets(coordinator_, self, offsets, Deadline()));
+  for (const auto& [where, error] : errors) {
     // The topic was deleted meanwhile: nothing of it is left to commit.
     if (error == KafkaError::kUnknownTopicOrPartition) continue;
-    auto outcome = React(error, "");
-    if (!outcome) return std::unexpected(std::move(outcome).error());
-    if (*outcome == Outcome::kAgain) return false;
+    KRONIKA_ASSIGN(auto outcome, React(error, ""));
+    if (outcome == Outcome::kAgain) return false;
   }
   return true;
 }

@@ -20,10 +20,10 @@ std::string NameOf(const std::string& topic, std::int32_t partition) {
 }
 
 Result<Open> OpenIn(Cluster& cluster, const std::vector<std::string>& topics) {
-  const auto info = cluster.Describe(topics.empty() ? std::nullopt : std::optional(topics));
-  if (!info) return std::unexpected(info.error());
+  KRONIKA_ASSIGN(const auto info,
+                 cluster.Describe(topics.empty() ? std::nullopt : std::optional(topics)));
   std::map<std::int32_t, std::vector<TopicPartition>> by_leader;
-  for (const TopicInfo& topic : info->topics) {
+  for (const TopicInfo& topic : info.topics) {
     if (topic.error != KafkaError::kNone)
       return std::unexpected(FromKafka(topic.error, "topic " + topic.name));
     for (const PartitionInfo& partition : topic.partitions) {
@@ -62,24 +62,21 @@ Result<std::vector<std::pair<std::int32_t, std::int32_t>>> CheckedCoordinators(C
 
 Result<std::vector<OpenTransaction>> FindHanging(Cluster& cluster,
                                                  const std::vector<std::string>& topics) {
-  auto open = OpenIn(cluster, topics);
-  if (!open) return std::unexpected(std::move(open).error());
-  if (open->empty()) return std::vector<OpenTransaction>{};
+  KRONIKA_ASSIGN(auto open, OpenIn(cluster, topics));
+  if (open.empty()) return std::vector<OpenTransaction>{};
   const auto before = CheckedCoordinators(cluster);
   if (!before) return std::unexpected(before.error());
-  const auto known = ListTransactions(cluster, {});
-  if (!known) return std::unexpected(known.error());
+  KRONIKA_ASSIGN(const auto known, ListTransactions(cluster, {}));
   if (CheckedCoordinators(cluster) != before)
     return Fail(ErrorCode::kUnavailable, "a coordinator has moved meanwhile: ask again");
-  const auto still = OpenIn(cluster, topics);
-  if (!still) return std::unexpected(still.error());
+  KRONIKA_ASSIGN(const auto still, OpenIn(cluster, topics));
   std::set<std::pair<std::int64_t, TopicPartition>> awaited;
-  for (const TransactionInfo& each : *known) {
+  for (const TransactionInfo& each : known) {
     for (const TopicPartition& where : each.partitions) awaited.emplace(each.producer.id, where);
   }
   std::vector<OpenTransaction> out;
-  std::ranges::copy_if(*open, std::back_inserter(out), [&](const OpenTransaction& each) {
-    return still->contains(each) && !awaited.contains({each.producer_id, each.where});
+  std::ranges::copy_if(open, std::back_inserter(out), [&](const OpenTransaction& each) {
+    return still.contains(each) && !awaited.contains({each.producer_id, each.where});
   });
   return out;
 }
@@ -92,10 +89,9 @@ Status AbortInPartition(Cluster& cluster, const OpenTransaction& transaction) {
                              .transaction_result = false,
                              .topics = {{.name = topic, .partition_indexes = {partition}}},
                              .coordinator_epoch = std::max(transaction.coordinator_epoch, 0)});
-  const auto answer = cluster.CallAt(transaction.leader, request);
-  if (!answer) return std::unexpected(answer.error());
+  KRONIKA_ASSIGN(const auto answer, cluster.CallAt(transaction.leader, request));
   KafkaError error = KafkaError::kUnknownServerError;
-  for (const auto& marker : answer->markers) {
+  for (const auto& marker : answer.markers) {
     for (const auto& answered : marker.topics) {
       for (const auto& each : answered.partitions) error = each.error_code;
     }

@@ -29,13 +29,9 @@ Producer::Producer(Cluster& cluster, std::string topic, ProducerOptions options,
       on_delivery_(std::move(on_delivery)) {}
 
 Status Producer::Start(Moment deadline) {
-  auto info = cluster_.AwaitLeaders(topic_, deadline);
-  if (!info) return std::unexpected(std::move(info).error());
-  info_ = std::move(*info);
+  KRONIKA_ASSIGN(info_, cluster_.AwaitLeaders(topic_, deadline));
   if (!options_.idempotent) return {};
-  auto identity = InitProducerId(cluster_, deadline);
-  if (!identity) return std::unexpected(std::move(identity).error());
-  identity_ = *identity;
+  KRONIKA_ASSIGN(identity_, InitProducerId(cluster_, deadline));
   return {};
 }
 

@@ -66,10 +66,8 @@ Result<typename Request::Response> TransactionalProducer::Call(Coordinator& coor
 
 Status TransactionalProducer::Begin() {
   if (std::exchange(ended_well_, false) && (options_.second_version || !answer_lost_)) return {};
-  const auto identity =
-      TakeTransactionalId(coordinator_, options_.timeout, cluster_.RequestDeadline());
-  if (!identity) return std::unexpected(identity.error());
-  identity_ = *identity;
+  KRONIKA_ASSIGN(identity_,
+                 TakeTransactionalId(coordinator_, options_.timeout, cluster_.RequestDeadline()));
   answer_lost_ = false;
   sent_.clear();
   return {};
@@ -182,10 +180,9 @@ Status TransactionalProducer::SendOffset(Coordinator& group, const TopicPartitio
 Status TransactionalProducer::End(bool commit) {
   kafka::EndTxnRequest request;
   request.committed = commit;
-  const auto answer = Call(coordinator_, std::move(request), kTopError);
-  if (!answer) return std::unexpected(answer.error());
+  KRONIKA_ASSIGN(const auto answer, Call(coordinator_, std::move(request), kTopError));
   if (options_.second_version) {
-    identity_ = {.id = answer->producer_id, .epoch = answer->producer_epoch};
+    identity_ = {.id = answer.producer_id, .epoch = answer.producer_epoch};
     sent_.clear();
   }
   ended_well_ = true;

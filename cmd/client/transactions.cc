@@ -38,18 +38,16 @@ Status ListAt(Cluster& cluster, const BrokerInfo& broker, const std::vector<std:
               std::vector<TransactionInfo>& out) {
   kafka::ListTransactionsRequest list;
   list.state_filters.assign(states.begin(), states.end());
-  const auto listed = cluster.CallAt(broker.id, list);
-  if (!listed) return std::unexpected(listed.error());
-  if (listed->error_code != KafkaError::kNone)
-    return std::unexpected(FromKafka(listed->error_code, broker.address.Describe()));
-  const auto& all = listed->transaction_states;
+  KRONIKA_ASSIGN(const auto listed, cluster.CallAt(broker.id, list));
+  if (listed.error_code != KafkaError::kNone)
+    return std::unexpected(FromKafka(listed.error_code, broker.address.Describe()));
+  const auto& all = listed.transaction_states;
   for (std::size_t next = 0; next < all.size();) {
     kafka::DescribeTransactionsRequest describe;
     while (next < all.size() && describe.transactional_ids.size() < kDescribedAtOnce)
       describe.transactional_ids.push_back(all[next++].transactional_id);
-    const auto described = cluster.CallAt(broker.id, describe);
-    if (!described) return std::unexpected(described.error());
-    for (const auto& each : described->transaction_states) {
+    KRONIKA_ASSIGN(const auto described, cluster.CallAt(broker.id, describe));
+    for (const auto& each : described.transaction_states) {
       if (each.error_code == KafkaError::kTransactionalIdNotFound) continue;  // expired meanwhile
       if (each.error_code != KafkaError::kNone)
         return std::unexpected(
@@ -63,10 +61,9 @@ Status ListAt(Cluster& cluster, const BrokerInfo& broker, const std::vector<std:
 
 Result<std::vector<TransactionInfo>> ListAtAll(Cluster& cluster,
                                                const std::vector<std::string>& states) {
-  const auto info = cluster.DescribeBrokers();
-  if (!info) return std::unexpected(info.error());
+  KRONIKA_ASSIGN(const auto info, cluster.DescribeBrokers());
   std::vector<TransactionInfo> out;
-  for (const auto& broker : info->brokers) KRONIKA_TRY(ListAt(cluster, broker, states, out));
+  for (const auto& broker : info.brokers) KRONIKA_TRY(ListAt(cluster, broker, states, out));
   std::ranges::sort(out, {}, &TransactionInfo::id);
   return out;
 }
@@ -77,13 +74,13 @@ Result<std::int16_t> TransactionVersion(Cluster& cluster) {
   kafka::ApiVersionsRequest request;
   request.client_software_name = kClientId;
   request.client_software_version = "1";
-  const auto answer = cluster.CallAny(request, cluster.options().metadata_timeout, {3, 4});
-  if (!answer) return std::unexpected(answer.error());
-  for (const auto& feature : answer->finalized_features) {
+  KRONIKA_ASSIGN(const auto answer,
+                 cluster.CallAny(request, cluster.options().metadata_timeout, {3, 4}));
+  for (const auto& feature : answer.finalized_features) {
     if (feature.name == kafka::kTransactionVersionFeature && feature.max_version_level >= 2)
       return std::int16_t{2};
   }
-  for (const auto& api : answer->api_keys) {
+  for (const auto& api : answer.api_keys) {
     if (api.api_key == static_cast<std::int16_t>(kafka::ApiKey::kEndTxn)) return std::int16_t{1};
   }
   return Fail(ErrorCode::kUnsupported,
@@ -103,15 +100,14 @@ Result<TransactionInfo> DescribeTransaction(Coordinator& coordinator, Moment dea
     return answer.transaction_states.empty() ? KafkaError::kUnknownServerError
                                              : answer.transaction_states.front().error_code;
   };
-  const auto answer = coordinator.Call(request, deadline, error_of);
-  if (!answer) return std::unexpected(answer.error());
-  const KafkaError error = error_of(*answer);
+  KRONIKA_ASSIGN(const auto answer, coordinator.Call(request, deadline, error_of));
+  const KafkaError error = error_of(answer);
   if (error == KafkaError::kTransactionalIdNotFound) {
     return Fail(ErrorCode::kNotFound, "there is no such id; `kronika txn list` names them",
                 coordinator.Describe());
   }
   if (error != KafkaError::kNone) return std::unexpected(FromKafka(error, coordinator.Describe()));
-  return InfoOf(answer->transaction_states.front(), coordinator.Find(deadline).value_or(-1));
+  return InfoOf(answer.transaction_states.front(), coordinator.Find(deadline).value_or(-1));
 }
 
 Status AddOpenTransactions(Cluster& cluster, std::int32_t leader,
@@ -124,12 +120,11 @@ Status AddOpenTransactions(Cluster& cluster, std::int32_t leader,
         request.topics.emplace_back().name = where.topic;
       request.topics.back().partition_indexes.push_back(where.partition);
     }
-    const auto answer = cluster.CallAt(leader, request);
-    if (!answer) return std::unexpected(answer.error());
+    KRONIKA_ASSIGN(const auto answer, cluster.CallAt(leader, request));
     // An answer that is full of producers refuses the remaining partitions as INVALID_REQUEST.
     std::vector<TopicPartition> left_out;
     Status why_left_out;
-    for (const auto& topic : answer->topics) {
+    for (const auto& topic : answer.topics) {
       for (const auto& partition : topic.partitions) {
         const TopicPartition where{topic.name, partition.partition_index};
         const bool is_left_out = partition.error_code == KafkaError::kInvalidRequest;

@@ -152,14 +152,12 @@ Acls ReadEntries(const Arguments& arguments, const Pattern& on, const Operations
 }
 
 std::expected<AclsByPattern, WrongUse> ReadAcls(const Arguments& arguments) {
-  const auto type = ReadPatternType(arguments);
-  if (!type) return std::unexpected(type.error());
+  KRONIKA_ASSIGN(const auto type, ReadPatternType(arguments));
   AclsByPattern out;
-  for (const Pattern& pattern : ReadPatterns(arguments, *type)) {
-    const auto operations = ReadOperations(arguments, pattern.type);
-    if (!operations) return std::unexpected(operations.error());
-    if (operations->empty()) continue;
-    out[pattern] = ReadEntries(arguments, pattern, *operations);
+  for (const Pattern& pattern : ReadPatterns(arguments, type)) {
+    KRONIKA_ASSIGN(const auto operations, ReadOperations(arguments, pattern.type));
+    if (operations.empty()) continue;
+    out[pattern] = ReadEntries(arguments, pattern, operations);
     if (arguments.Has("--add") && out[pattern].empty())
       return Misuse(
           "You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.");
@@ -171,9 +169,8 @@ std::expected<AclsByPattern, WrongUse> ReadAcls(const Arguments& arguments) {
 }
 
 Status Add(client::Cluster& cluster, const Pattern& pattern, Acls acls) {
-  const auto existing = client::DescribeAcls(cluster, pattern.Filter());
-  if (!existing) return std::unexpected(existing.error());
-  for (const Acl& acl : *existing) {
+  KRONIKA_ASSIGN(const auto existing, client::DescribeAcls(cluster, pattern.Filter()));
+  for (const Acl& acl : existing) {
     if (acls.erase(acl) > 0)
       PrintLine(
           fmt::format("Acl (pattern={}, entry={}) already exists.", pattern.Text(), EntryOf(acl)));
@@ -222,9 +219,8 @@ Status List(client::Cluster& cluster, const AclsByPattern& wanted,
   for (const auto& [pattern, acls] : wanted) filters.push_back(pattern.Filter());
   Acls all;
   for (const auto& filter : filters) {
-    auto found = client::DescribeAcls(cluster, filter);
-    if (!found) return std::unexpected(found.error());
-    all.merge(*found);
+    KRONIKA_ASSIGN(auto found, client::DescribeAcls(cluster, filter));
+    all.merge(found);
   }
   if (principals.empty()) principals.emplace();
   for (const auto& principal : principals) {
@@ -248,9 +244,8 @@ Status Act(const Arguments& arguments, const AclsByPattern& wanted) {
                         principal);
     }
   }
-  const auto options = ReadServerOptions(arguments);
-  if (!options) return std::unexpected(options.error());
-  client::Cluster cluster(*options);
+  KRONIKA_ASSIGN(const auto options, ReadServerOptions(arguments));
+  client::Cluster cluster(options);
   if (arguments.Has("--list"))
     return List(cluster, wanted, TrimmedValues(arguments, "--principal"));
   KRONIKA_TRY(
@@ -263,9 +258,8 @@ Status Act(const Arguments& arguments, const AclsByPattern& wanted) {
 
 ToolEnd RunAcls(const Arguments& arguments) {
   KRONIKA_TRY(CheckAclsUse(arguments));
-  const auto wanted = ReadAcls(arguments);
-  if (!wanted) return std::unexpected(wanted.error());
-  const Status done = Act(arguments, *wanted);
+  KRONIKA_ASSIGN(const auto wanted, ReadAcls(arguments));
+  const Status done = Act(arguments, wanted);
   if (done) return kExitOk;
   PrintLine("Error while executing ACL command: " + TextOf(done.error()));
   return kExitError;

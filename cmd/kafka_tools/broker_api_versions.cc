@@ -116,12 +116,11 @@ Result<std::string> DescribeApis(client::Cluster& cluster, std::int32_t broker) 
   kafka::ApiVersionsRequest request;
   request.client_software_name = client::kClientId;
   request.client_software_version = "1";
-  const auto answer = cluster.CallAt(broker, request);
-  if (!answer) return std::unexpected(answer.error());
+  KRONIKA_ASSIGN(const auto answer, cluster.CallAt(broker, request));
   std::map<std::int16_t, std::string> lines;
   for (const JavaApi& api : kJavaApis)
     lines[api.key] = fmt::format("{}({}): UNSUPPORTED", api.name, api.key);
-  for (const auto& api : answer->api_keys)
+  for (const auto& api : answer.api_keys)
     lines[api.api_key] = DescribeApi(api.api_key, {api.min_version, api.max_version});
   return fmt::format("(\n\t{}\n)", fmt::join(std::views::values(lines), ",\n\t"));
 }

@@ -176,11 +176,10 @@ Result<std::vector<client::ConfigEdit>> ReadEdits(const Arguments& arguments,
 }
 
 Status Alter(client::Cluster& cluster, const Entity& entity, const Arguments& arguments) {
-  const auto edits = ReadEdits(arguments, entity);
-  if (!edits) return std::unexpected(edits.error());
-  if (entity.is_user) return AlterUserConfigs(cluster, *entity.name, *edits);
+  KRONIKA_ASSIGN(const auto edits, ReadEdits(arguments, entity));
+  if (entity.is_user) return AlterUserConfigs(cluster, *entity.name, edits);
   KRONIKA_TRY(cluster.DescribeBrokers());
-  KRONIKA_TRY(client::AlterConfigs(cluster, entity.Owner(*entity.name), *edits, false));
+  KRONIKA_TRY(client::AlterConfigs(cluster, entity.Owner(*entity.name), edits, false));
   PrintLine(entity.name->empty()
                 ? "Completed updating default config for brokers in the cluster."
                 : fmt::format("Completed updating config for {} {}.", entity.noun(), *entity.name));
@@ -192,12 +191,11 @@ Status DescribeOne(client::Cluster& cluster, const Entity& entity, const std::st
   PrintLine(name.empty() ? "Default configs for brokers in the cluster are:"
                          : fmt::format("{} configs for {} {} are:", all ? "All" : "Dynamic",
                                        entity.noun(), name));
-  const auto configs = client::DescribeConfigs(cluster, entity.Owner(name));
-  if (!configs) return std::unexpected(configs.error());
+  KRONIKA_ASSIGN(const auto configs, client::DescribeConfigs(cluster, entity.Owner(name)));
   std::string_view own = name.empty() ? "DYNAMIC_DEFAULT_BROKER_CONFIG" : "DYNAMIC_BROKER_CONFIG";
   if (entity.is_topic) own = "DYNAMIC_TOPIC_CONFIG";
   if (entity.is_logger) own = "DYNAMIC_BROKER_LOGGER_CONFIG";
-  for (const client::ConfigInfo& config : *configs) {
+  for (const client::ConfigInfo& config : configs) {
     if (!all && config.source != own) continue;
     std::vector<std::string> synonyms;
     for (const auto& each : config.synonyms)
@@ -212,14 +210,14 @@ Status DescribeOne(client::Cluster& cluster, const Entity& entity, const std::st
 
 Status Describe(client::Cluster& cluster, const Entity& entity, bool all) {
   if (entity.is_user) return DescribeUserConfigs(cluster, entity.name);
-  const auto info = entity.is_topic ? cluster.Describe(std::nullopt) : cluster.DescribeBrokers();
-  if (!info) return std::unexpected(info.error());
+  KRONIKA_ASSIGN(const auto info,
+                 entity.is_topic ? cluster.Describe(std::nullopt) : cluster.DescribeBrokers());
   std::vector<std::string> names;
   if (entity.is_topic) {
-    for (const auto& topic : info->topics) names.push_back(topic.name);
+    for (const auto& topic : info.topics) names.push_back(topic.name);
     names = InJavaOrder(names);
   } else {
-    for (const auto& broker : info->brokers) names.push_back(std::to_string(broker.id));
+    for (const auto& broker : info.brokers) names.push_back(std::to_string(broker.id));
     names.emplace_back();
   }
   if (entity.name && !all && std::ranges::count(names, *entity.name) == 0) {

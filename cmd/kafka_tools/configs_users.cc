@@ -55,11 +55,10 @@ Status AlterUserConfigs(client::Cluster& cluster, const std::string& user,
                         const std::vector<client::ConfigEdit>& edits) {
   std::vector<client::CredentialChange> changes;
   for (const auto& edit : edits) {
-    auto change = ReadChange(edit);
-    if (!change) return std::unexpected(change.error());
+    KRONIKA_ASSIGN(auto change, ReadChange(edit));
     if (std::ranges::count(edits, edit.name, &client::ConfigEdit::name) > 1)
       return BadInput("A user credential cannot be altered twice in the same request");
-    changes.push_back(std::move(*change));
+    changes.push_back(std::move(change));
   }
   if (changes.empty()) return BadInput("No config is named");
   KRONIKA_TRY(client::ChangeUser(cluster, user, std::move(changes)));
@@ -68,10 +67,10 @@ Status AlterUserConfigs(client::Cluster& cluster, const std::string& user,
 }
 
 Status DescribeUserConfigs(client::Cluster& cluster, const std::optional<std::string>& user) {
-  const auto users =
-      client::DescribeUsers(cluster, user ? std::vector{*user} : std::vector<std::string>{});
-  if (!users) return std::unexpected(users.error());
-  for (const auto& [name, credentials] : *users) {
+  KRONIKA_ASSIGN(
+      const auto users,
+      client::DescribeUsers(cluster, user ? std::vector{*user} : std::vector<std::string>{}));
+  for (const auto& [name, credentials] : users) {
     std::vector<std::string> parts;
     for (const auto& [mechanism, iterations] : credentials)
       parts.push_back(fmt::format("{}=iterations={}", Name(mechanism), iterations));

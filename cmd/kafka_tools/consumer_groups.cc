@@ -45,24 +45,22 @@ Result<std::vector<std::string>> ParseNames(const std::string& text,
 }
 
 Status PrintGroupList(client::Cluster& cluster, const Arguments& arguments) {
-  const auto states = ParseNames(arguments.Text("--state"),
-                                 {"PreparingRebalance", "CompletingRebalance", "Stable", "Dead",
-                                  "Empty", "Assigning", "Reconciling"},
-                                 "Invalid state list '{}'. Valid states are: {}");
-  if (!states) return std::unexpected(states.error());
-  const auto types = ParseNames(arguments.Text("--type"), {"Consumer", "Classic"},
-                                "Invalid types list '{}'. Valid types are: {}");
-  if (!types) return std::unexpected(types.error());
-  auto listed = ListConsumerGroups(cluster, {.states = *states, .types = *types});
-  if (!listed) return std::unexpected(listed.error());
-  ArrangeAsJava(*listed, kJavaCapacity, [](const auto& each) { return JavaHashOf(each.group); });
+  KRONIKA_ASSIGN(const auto states,
+                 ParseNames(arguments.Text("--state"),
+                            {"PreparingRebalance", "CompletingRebalance", "Stable", "Dead", "Empty",
+                             "Assigning", "Reconciling"},
+                            "Invalid state list '{}'. Valid states are: {}"));
+  KRONIKA_ASSIGN(const auto types, ParseNames(arguments.Text("--type"), {"Consumer", "Classic"},
+                                              "Invalid types list '{}'. Valid types are: {}"));
+  KRONIKA_ASSIGN(auto listed, ListConsumerGroups(cluster, {.states = states, .types = types}));
+  ArrangeAsJava(listed, kJavaCapacity, [](const auto& each) { return JavaHashOf(each.group); });
   if (!arguments.Has("--state") && !arguments.Has("--type")) {
-    for (const auto& each : *listed) PrintLine(Printable(each.group));
+    for (const auto& each : listed) PrintLine(Printable(each.group));
     return {};
   }
   PaddedRows rows;
   std::size_t width = 15;
-  for (const auto& each : *listed) {
+  for (const auto& each : listed) {
     width = std::max(width, Printable(each.group).size());
     rows.push_back(
         {each.group, JavaLowerCase(each.type) == "consumer" ? "Consumer" : "Classic", each.state});
@@ -75,11 +73,10 @@ Status PrintGroupList(client::Cluster& cluster, const Arguments& arguments) {
 }
 
 Status RunDeleteGroups(client::Cluster& cluster, const Arguments& arguments) {
-  const auto groups = ChosenGroups(cluster, arguments);
-  if (!groups) return std::unexpected(groups.error());
+  KRONIKA_ASSIGN(const auto groups, ChosenGroups(cluster, arguments));
   std::vector<std::string> deleted, failures;
   Status answered;
-  for (const std::string& group : InJavaOrder(*groups)) {
+  for (const std::string& group : InJavaOrder(groups)) {
     client::Coordinator coordinator(cluster, group);
     const Status done = client::DeleteGroup(coordinator, cluster.RequestDeadline());
     if (done) {
@@ -104,9 +101,8 @@ Status RunDeleteGroups(client::Cluster& cluster, const Arguments& arguments) {
 }
 
 Status DeleteGroupOffsets(client::Cluster& cluster, const Arguments& arguments) {
-  auto chosen = ChosenPartitions(cluster, arguments);
-  if (!chosen) return std::unexpected(chosen.error());
-  auto asked = *chosen;
+  KRONIKA_ASSIGN(auto chosen, ChosenPartitions(cluster, arguments));
+  auto asked = chosen;
   std::erase_if(asked, [](const auto& each) { return each.partition < 0; });
   client::Coordinator coordinator(cluster, arguments.Text("--group"));
   const auto answer = client::DeleteOffsets(coordinator, asked, cluster.RequestDeadline());
@@ -124,10 +120,10 @@ Status DeleteGroupOffsets(client::Cluster& cluster, const Arguments& arguments) 
     for (const auto& each : asked) errors[each] = exception->error;
   }
   // Kafka's tool sorts them as text.
-  std::ranges::sort(*chosen, {},
+  std::ranges::sort(chosen, {},
                     [](const auto& each) { return each.topic + std::to_string(each.partition); });
   PaddedRows rows;
-  for (const auto& each : *chosen) {
+  for (const auto& each : chosen) {
     if (each.partition < 0) errors[each] = KafkaError::kUnknownTopicOrPartition;
     rows.push_back(
         {each.topic, each.partition < 0 ? "-" : std::to_string(each.partition),
@@ -197,10 +193,9 @@ Status ActOnGroups(const Arguments& arguments) {
                           pattern ? "valid" : "invalid: " + pattern.error().text));
     return {};
   }
-  auto options = ReadServerOptions(arguments);
-  if (!options) return std::unexpected(options.error());
-  KRONIKA_TRY(TakeTimeoutOption(arguments, *options));
-  client::Cluster cluster(*options);
+  KRONIKA_ASSIGN(auto options, ReadServerOptions(arguments));
+  KRONIKA_TRY(TakeTimeoutOption(arguments, options));
+  client::Cluster cluster(options);
   KRONIKA_TRY(cluster.DescribeBrokers());
   if (arguments.Has("--list")) return PrintGroupList(cluster, arguments);
   if (arguments.Has("--describe")) return DescribeChosenGroups(cluster, arguments);
@@ -235,9 +230,8 @@ Result<std::vector<std::string>> ChosenGroups(client::Cluster& cluster,
   const auto& given = arguments.List("--group");
   std::set<std::string> groups(given.begin(), given.end());
   if (arguments.Has("--all-groups")) {
-    const auto listed = ListConsumerGroups(cluster, {});
-    if (!listed) return std::unexpected(listed.error());
-    for (const auto& each : *listed) groups.insert(each.group);
+    KRONIKA_ASSIGN(const auto listed, ListConsumerGroups(cluster, {}));
+    for (const auto& each : listed) groups.insert(each.group);
   }
   return std::vector(groups.begin(), groups.end());
 }
@@ -252,9 +246,8 @@ Result<std::vector<client::TopicPartition>> ChosenPartitions(client::Cluster& cl
     if (partitions.empty()) whole.push_back(topic);
     for (const std::int32_t partition : partitions) out.insert({topic, partition});
   }
-  const auto info = cluster.Describe(whole);
-  if (!info) return std::unexpected(info.error());
-  for (const client::TopicInfo& topic : info->topics) {
+  KRONIKA_ASSIGN(const auto info, cluster.Describe(whole));
+  for (const client::TopicInfo& topic : info.topics) {
     if (topic.partitions.empty()) out.insert({topic.name, -1});
     for (const auto& each : topic.partitions) out.insert({topic.name, each.index});
   }

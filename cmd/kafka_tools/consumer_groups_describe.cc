@@ -39,11 +39,11 @@ std::int64_t LogEnd(client::Cluster& cluster, LogEnds& known, const client::Topi
 
 Status PrintOffsets(client::Cluster& cluster, const GroupInfo& group, bool verbose) {
   client::Coordinator coordinator(cluster, group.group);
-  auto committed = client::FetchCommitted(coordinator, {}, cluster.RequestDeadline());
-  if (!committed) return std::unexpected(committed.error());
+  KRONIKA_ASSIGN(auto committed,
+                 client::FetchCommitted(coordinator, {}, cluster.RequestDeadline()));
   // Members with the most partitions come first, and partitions without a member last.
   std::multimap<std::size_t, client::GroupMemberInfo, std::greater<>> readers;
-  client::CommittedOffsets unassigned = *committed;
+  client::CommittedOffsets unassigned = committed;
   for (const auto& member : group.members) {
     readers.emplace(member.assigned.size(), member);
     for (const auto& where : member.assigned) unassigned.erase(where);
@@ -55,7 +55,7 @@ Status PrintOffsets(client::Cluster& cluster, const GroupInfo& group, bool verbo
   PaddedRows rows;
   for (const auto& [count, member] : readers) {
     for (const auto& where : member.assigned) {
-      const client::CommittedOffset& at = (*committed)[where];
+      const client::CommittedOffset& at = committed[where];
       const std::int64_t end = LogEnd(cluster, ends, where);
       rows.push_back({group.group, where.topic, std::to_string(where.partition),
                       NumberOrDash(at.leader_epoch), NumberOrDash(at.offset), NumberOrDash(end),
@@ -140,18 +140,16 @@ void PrintState(const client::Cluster& cluster, const GroupInfo& group, bool ver
 }  // namespace
 
 Status DescribeChosenGroups(client::Cluster& cluster, const Arguments& arguments) {
-  const auto names = ChosenGroups(cluster, arguments);
-  if (!names) return std::unexpected(names.error());
+  KRONIKA_ASSIGN(const auto names, ChosenGroups(cluster, arguments));
   std::vector<GroupInfo> groups;
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     client::Coordinator coordinator(cluster, name);
-    auto group = client::DescribeGroup(coordinator, cluster.RequestDeadline());
-    if (!group) return std::unexpected(group.error());
-    if (group->state == "Dead")
+    KRONIKA_ASSIGN(auto group, client::DescribeGroup(coordinator, cluster.RequestDeadline()));
+    if (group.state == "Dead")
       return std::unexpected(client::FromKafka(kafka::KafkaError::kGroupIdNotFound,
                                                "consumer group " + name,
                                                fmt::format("Group {} not found.", name)));
-    groups.push_back(std::move(*group));
+    groups.push_back(std::move(group));
   }
   const bool verbose = arguments.Has("--verbose");
   for (const GroupInfo& group : groups) {

@@ -55,14 +55,14 @@ Result<Scenario> ReadScenario(const Arguments& arguments) {
                     fmt::join(kScenarios, ", ")));
   if (*given == "--from-file") {
     const auto& groups = arguments.List("--group");
-    const auto file = ReadOffsetsCsv(
-        arguments.Text(*given), groups.size() == 1 ? std::optional(groups.front()) : std::nullopt);
-    if (!file) return std::unexpected(file.error());
-    return Scenario{.option = *given, .file = *file};
+    KRONIKA_ASSIGN(
+        const auto file,
+        ReadOffsetsCsv(arguments.Text(*given),
+                       groups.size() == 1 ? std::optional(groups.front()) : std::nullopt));
+    return Scenario{.option = *given, .file = file};
   }
-  const auto number = ReadScenarioNumber(arguments, *given);
-  if (!number) return std::unexpected(number.error());
-  return Scenario{.option = *given, .number = *number};
+  KRONIKA_ASSIGN(const auto number, ReadScenarioNumber(arguments, *given));
+  return Scenario{.option = *given, .number = number};
 }
 
 std::vector<TopicPartition> PartitionsInJavaOrder(const CommittedOffsets& offsets) {
@@ -76,15 +76,14 @@ std::vector<TopicPartition> PartitionsInJavaOrder(const CommittedOffsets& offset
 Status CheckExistence(client::Cluster& cluster, const CommittedOffsets& offsets) {
   std::set<std::string> names;
   for (const auto& [where, offset] : offsets) names.insert(where.topic);
-  const auto info = cluster.Describe(std::vector(names.begin(), names.end()));
-  if (!info) return std::unexpected(info.error());
+  KRONIKA_ASSIGN(const auto info, cluster.Describe(std::vector(names.begin(), names.end())));
   std::vector<std::string> missing;
   for (const auto& [where, offset] : offsets) {
     if (where.partition < 0)
       return std::unexpected(
           client::FromKafka(KafkaError::kUnknownTopicOrPartition, "topic " + where.topic));
-    const auto topic = std::ranges::find(info->topics, where.topic, &client::TopicInfo::name);
-    if (topic == info->topics.end() || topic->Find(where.partition) == nullptr)
+    const auto topic = std::ranges::find(info.topics, where.topic, &client::TopicInfo::name);
+    if (topic == info.topics.end() || topic->Find(where.partition) == nullptr)
       missing.push_back(where.Describe());
   }
   if (missing.empty()) return {};
@@ -101,22 +100,20 @@ class Planner {
   // The new offsets of `group`; none, and a printed reason, for one that cannot be reset.
   Result<CommittedOffsets> Plan(const std::string& group) {
     client::Coordinator coordinator(cluster_, group);
-    const auto info = client::DescribeGroup(coordinator, cluster_.RequestDeadline());
-    if (!info) return std::unexpected(info.error());
-    if (info->state != "Empty" && info->state != "Dead") {
+    KRONIKA_ASSIGN(const auto info, client::DescribeGroup(coordinator, cluster_.RequestDeadline()));
+    if (info.state != "Empty" && info.state != "Dead") {
       PrintLine(
           fmt::format("\nError: Assignments can only be reset if the group '{}' is inactive, but "
                       "the current state is {}.",
-                      Printable(group), info->state));
+                      Printable(group), info.state));
       return {};
     }
     auto offsets = Scope(coordinator);
     if (!offsets) return offsets;
     KRONIKA_TRY(CheckExistence(cluster_, *offsets));
     for (const TopicPartition& where : PartitionsInJavaOrder(*offsets)) {
-      const auto offset = NewOffset(where, (*offsets)[where].offset);
-      if (!offset) return std::unexpected(offset.error());
-      (*offsets)[where] = {.offset = *offset};
+      KRONIKA_ASSIGN(const auto offset, NewOffset(where, (*offsets)[where].offset));
+      (*offsets)[where] = {.offset = offset};
     }
     return offsets;
   }
@@ -133,10 +130,9 @@ class Planner {
     }
     auto committed = client::FetchCommitted(coordinator, {}, cluster_.RequestDeadline());
     if (!committed || arguments_.Has("--all-topics")) return committed;
-    const auto chosen = ChosenPartitions(cluster_, arguments_);
-    if (!chosen) return std::unexpected(chosen.error());
+    KRONIKA_ASSIGN(const auto chosen, ChosenPartitions(cluster_, arguments_));
     CommittedOffsets out;
-    for (const TopicPartition& where : *chosen) out[where] = (*committed)[where];
+    for (const TopicPartition& where : chosen) out[where] = (*committed)[where];
     return out;
   }
 
@@ -196,10 +192,10 @@ Status Commit(client::Cluster& cluster, const OffsetsByGroup& plans) {
   for (const auto& [group, offsets] : plans) {
     if (offsets.empty()) continue;
     client::Coordinator coordinator(cluster, group);
-    const auto refused = client::CommitOffsets(coordinator, {}, offsets, cluster.RequestDeadline());
-    if (!refused) return std::unexpected(refused.error());
-    if (refused->empty()) continue;
-    const auto& [where, error] = *refused->begin();
+    KRONIKA_ASSIGN(const auto refused,
+                   client::CommitOffsets(coordinator, {}, offsets, cluster.RequestDeadline()));
+    if (refused.empty()) continue;
+    const auto& [where, error] = *refused.begin();
     return std::unexpected(
         client::FromKafka(error, fmt::format("consumer group {}, {}", group, where.Describe())));
   }
@@ -240,20 +236,17 @@ UseCheck CheckResetUse(const Arguments& arguments) {
 }
 
 Status ResetChosenGroups(client::Cluster& cluster, const Arguments& arguments) {
-  const auto scenario = ReadScenario(arguments);
-  if (!scenario) return std::unexpected(scenario.error());
-  const auto groups = ChosenGroups(cluster, arguments);
-  if (!groups) return std::unexpected(groups.error());
-  Planner planner(cluster, arguments, *scenario);
+  KRONIKA_ASSIGN(const auto scenario, ReadScenario(arguments));
+  KRONIKA_ASSIGN(const auto groups, ChosenGroups(cluster, arguments));
+  Planner planner(cluster, arguments, scenario);
   OffsetsByGroup plans;
   PaddedRows rows;
-  for (const std::string& group : InJavaOrder(*groups)) {
-    auto plan = planner.Plan(group);
-    if (!plan) return std::unexpected(plan.error());
-    for (const TopicPartition& where : PartitionsInJavaOrder(*plan))
+  for (const std::string& group : InJavaOrder(groups)) {
+    KRONIKA_ASSIGN(auto plan, planner.Plan(group));
+    for (const TopicPartition& where : PartitionsInJavaOrder(plan))
       rows.push_back({group, where.topic, std::to_string(where.partition),
-                      std::to_string((*plan)[where].offset)});
-    plans[group] = std::move(*plan);
+                      std::to_string(plan[where].offset)});
+    plans[group] = std::move(plan);
   }
   if (arguments.Has("--execute")) KRONIKA_TRY(Commit(cluster, plans));
   PrintNewOffsets(arguments, rows);

@@ -13,8 +13,7 @@ namespace kronika::cmd {
 namespace {
 
 ToolEnd RunDeleteRecords(const Arguments& arguments) {
-  if (auto missing = Require(arguments, {"--bootstrap-server", "--offset-json-file"}); !missing)
-    return std::unexpected(missing.error());
+  KRONIKA_TRY(Require(arguments, {"--bootstrap-server", "--offset-json-file"}));
   const auto options = ReadServerOptions(arguments);
   if (!options) return FailTool(options.error().Describe());
   auto listed = ReadPartitionList(arguments.Text("--offset-json-file"), true);

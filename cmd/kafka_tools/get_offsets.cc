@@ -52,9 +52,8 @@ std::expected<std::vector<Rule>, std::string> ReadRules(const Arguments& argumen
     if (arguments.Has("--topic") || arguments.Has("--partitions"))
       return std::unexpected("--topic-partitions cannot be used with --topic or --partitions");
     for (const std::string_view word : SplitAtCommas(arguments.Text("--topic-partitions"))) {
-      auto rule = ParseRule(word);
-      if (!rule) return std::unexpected(std::move(rule).error());
-      out.push_back(std::move(*rule));
+      KRONIKA_ASSIGN(auto rule, ParseRule(word));
+      out.push_back(std::move(rule));
     }
     return out;
   }
@@ -98,16 +97,14 @@ Result<Chosen> Choose(client::Cluster& cluster, const std::vector<Rule>& rules,
                       bool with_internal) {
   std::vector<std::regex> patterns;
   for (const Rule& rule : rules) {
-    auto pattern = CompileTopicPattern(rule.pattern);
-    if (!pattern) return std::unexpected(std::move(pattern).error());
-    patterns.push_back(std::move(*pattern));
+    KRONIKA_ASSIGN(auto pattern, CompileTopicPattern(rule.pattern));
+    patterns.push_back(std::move(pattern));
   }
-  const auto topics = MatchingTopics(cluster, std::nullopt, with_internal);
-  if (!topics) return std::unexpected(topics.error());
+  KRONIKA_ASSIGN(const auto topics, MatchingTopics(cluster, std::nullopt, with_internal));
   Chosen out;
   for (std::size_t i = 0; i < rules.size(); ++i) {
     const Rule& rule = rules[i];
-    for (const auto& topic : *topics) {
+    for (const auto& topic : topics) {
       if (!std::regex_match(topic.name, patterns[i])) continue;
       for (const auto& partition : topic.partitions) {
         auto& chosen = out[topic.name];
@@ -126,8 +123,7 @@ int Fail(std::string_view why) {
 }
 
 ToolEnd RunGetOffsets(const Arguments& arguments) {
-  if (auto missing = Require(arguments, {"--bootstrap-server"}); !missing)
-    return std::unexpected(missing.error());
+  KRONIKA_TRY(Require(arguments, {"--bootstrap-server"}));
   const auto options = ReadServerOptions(arguments);
   if (!options) return Fail(options.error().Describe());
   const auto rules = ReadRules(arguments);

@@ -43,14 +43,12 @@ std::optional<std::string> Refuse(const Arguments& arguments) {
 Result<std::optional<std::vector<ListedPartition>>> Which(const Arguments& arguments) {
   if (arguments.Has("--all-topic-partitions")) return std::nullopt;
   if (arguments.Has("--path-to-json-file")) {
-    auto listed = ReadPartitionList(arguments.Text("--path-to-json-file"), false);
-    if (!listed) return std::unexpected(std::move(listed).error());
-    return std::move(*listed);
+    KRONIKA_ASSIGN(auto listed, ReadPartitionList(arguments.Text("--path-to-json-file"), false));
+    return listed;
   }
-  const auto partition = ReadNumber(arguments, "--partition", {.last = INT32_MAX});
-  if (!partition) return std::unexpected(partition.error());
+  KRONIKA_ASSIGN(const auto partition, ReadNumber(arguments, "--partition", {.last = INT32_MAX}));
   return std::vector{ListedPartition{.topic = arguments.Text("--topic"),
-                                     .partition = static_cast<std::int32_t>(*partition)}};
+                                     .partition = static_cast<std::int32_t>(partition)}};
 }
 
 struct Elected {
@@ -75,12 +73,11 @@ Result<std::vector<Elected>> Elect(client::Cluster& cluster, std::int8_t type,
     for (const auto& [topic, partitions] : by_topic)
       request.topic_partitions->push_back({.topic = topic, .partitions = partitions});
   }
-  auto answer = cluster.CallAny(request);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  if (answer->error_code != KafkaError::kNone)
-    return std::unexpected(client::FromKafka(answer->error_code, "the election"));
+  KRONIKA_ASSIGN(auto answer, cluster.CallAny(request));
+  if (answer.error_code != KafkaError::kNone)
+    return std::unexpected(client::FromKafka(answer.error_code, "the election"));
   std::vector<Elected> out;
-  for (const auto& topic : answer->replica_election_results) {
+  for (const auto& topic : answer.replica_election_results) {
     for (const auto& each : topic.partition_result) {
       out.push_back({topic.topic, each.partition_id, each.error_code,
                      each.error_message.value_or(std::string(kafka::Text(each.error_code)))});

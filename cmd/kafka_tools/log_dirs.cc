@@ -61,8 +61,7 @@ void Write(kafka::JsonText& json, const Directory& directory, const std::set<std
 }
 
 ToolEnd RunLogDirs(const Arguments& arguments) {
-  if (auto missing = Require(arguments, {"--bootstrap-server", "--describe"}); !missing)
-    return std::unexpected(missing.error());
+  KRONIKA_TRY(Require(arguments, {"--bootstrap-server", "--describe"}));
   const auto options = ReadServerOptions(arguments);
   if (!options) return FailTool(options.error().Describe());
   client::Cluster cluster(*options);
@@ -112,15 +111,13 @@ ToolEnd RunLogDirs(const Arguments& arguments) {
 }  // namespace
 
 Result<std::vector<Directory>> AskForLogDirs(client::Cluster& cluster, std::int32_t broker) {
-  auto connection = cluster.To(broker);
-  if (!connection) return std::unexpected(std::move(connection).error());
+  KRONIKA_ASSIGN(auto connection, cluster.To(broker));
   kafka::DescribeLogDirsRequest request;
   request.topics = std::nullopt;
-  auto answer = (*connection)->Call(request, cluster.RequestDeadline());
-  if (!answer) return std::unexpected(std::move(answer).error());
-  if (answer->error_code != kafka::KafkaError::kNone)
-    return std::unexpected(client::FromKafka(answer->error_code, "log directories"));
-  return std::move(answer->results);
+  KRONIKA_ASSIGN(auto answer, connection->Call(request, cluster.RequestDeadline()));
+  if (answer.error_code != kafka::KafkaError::kNone)
+    return std::unexpected(client::FromKafka(answer.error_code, "log directories"));
+  return std::move(answer.results);
 }
 
 Tool LogDirsTool() {

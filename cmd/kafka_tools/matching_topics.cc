@@ -21,16 +21,13 @@ Result<std::vector<client::TopicInfo>> MatchingTopics(client::Cluster& cluster,
                                                       bool with_internal) {
   std::optional<std::regex> wanted;
   if (pattern) {
-    auto compiled = CompileTopicPattern(*pattern);
-    if (!compiled) return std::unexpected(std::move(compiled).error());
-    wanted = std::move(*compiled);
+    KRONIKA_ASSIGN(wanted, CompileTopicPattern(*pattern));
   }
-  auto info = cluster.Describe(std::nullopt);
-  if (!info) return std::unexpected(std::move(info).error());
-  std::erase_if(info->topics, [&](const client::TopicInfo& topic) {
+  KRONIKA_ASSIGN(auto info, cluster.Describe(std::nullopt));
+  std::erase_if(info.topics, [&](const client::TopicInfo& topic) {
     return (topic.internal && !with_internal) || (wanted && !std::regex_match(topic.name, *wanted));
   });
-  return std::move(info->topics);
+  return std::move(info.topics);
 }
 
 }  // namespace kronika::cmd

@@ -113,20 +113,17 @@ Status Describe(const Arguments& arguments) {
   const bool as_ages = arguments.Has("--human-readable");
   if (status && as_ages)
     return BadInput("The option --human-readable is only supported along with --replication");
-  const auto options = ReadServerOptions(arguments);
-  if (!options) return std::unexpected(options.error());
-  client::Cluster cluster(*options);
-  const auto info = cluster.DescribeBrokers();
-  if (!info) return std::unexpected(info.error());
-  const auto answer = Ask(cluster);
-  if (!answer) return std::unexpected(answer.error());
-  const auto& quorum = answer->topics.front().partitions.front();
+  KRONIKA_ASSIGN(const auto options, ReadServerOptions(arguments));
+  client::Cluster cluster(options);
+  KRONIKA_ASSIGN(const auto info, cluster.DescribeBrokers());
+  KRONIKA_ASSIGN(const auto answer, Ask(cluster));
+  const auto& quorum = answer.topics.front().partitions.front();
   const auto leader =
       std::ranges::find(quorum.current_voters, quorum.leader_id, &QuorumReplica::replica_id);
   if (leader == quorum.current_voters.end())
     return Fail(ErrorCode::kUnavailable, "none of the voters leads", "the metadata quorum");
   if (status) {
-    PrintStatus(info->cluster_id, *answer, *leader);
+    PrintStatus(info.cluster_id, answer, *leader);
   } else {
     PrintReplication(quorum, *leader, as_ages);
   }

@@ -42,9 +42,8 @@ std::string OffsetsCsvField(std::string_view text) {
 
 Result<OffsetsByGroup> ReadOffsetsCsv(const std::string& path,
                                       const std::optional<std::string>& only_group) {
-  auto text = ReadTextFile(path, kCsvLimits);
-  if (!text) return std::unexpected(text.error());
-  std::istringstream lines(std::move(*text));
+  KRONIKA_ASSIGN(auto text, ReadTextFile(path, kCsvLimits));
+  std::istringstream lines(std::move(text));
   OffsetsByGroup out;
   std::string line;
   for (int number = 1; std::getline(lines, line); ++number) {

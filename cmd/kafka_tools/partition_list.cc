@@ -149,11 +149,10 @@ Result<std::vector<ListedPartition>> ReadPartitionList(const std::string& path, 
   const auto refuse = [&](std::string why) {
     return Fail(ErrorCode::kInvalidArgument, std::move(why), path);
   };
-  const auto listed = ReadArray(path, "partitions");
-  if (!listed) return std::unexpected(listed.error());
+  KRONIKA_ASSIGN(const auto listed, ReadArray(path, "partitions"));
   std::vector<ListedPartition> out;
   std::set<std::pair<std::string, std::int32_t>> seen;
-  for (const auto& each : *listed) {
+  for (const auto& each : listed) {
     const bool whole = Has(each, "topic", IsText) && Has(each, "partition", IsInt32) &&
                        (!with_offsets || each.contains("offset"));
     if (!whole)
@@ -177,10 +176,9 @@ Result<std::vector<ListedPartition>> ReadPartitionList(const std::string& path, 
 }
 
 Result<std::vector<PlannedReplicas>> ReadReplicaPlan(const std::string& path) {
-  const auto listed = ReadArray(path, "partitions");
-  if (!listed) return std::unexpected(listed.error());
+  KRONIKA_ASSIGN(const auto listed, ReadArray(path, "partitions"));
   std::vector<PlannedReplicas> out;
-  for (const auto& each : *listed) {
+  for (const auto& each : listed) {
     if (!Has(each, "topic", IsText) || !Has(each, "partition", IsInt32) ||
         !HasList(each, "replicas", IsInt32))
       return WrongEntry(
@@ -200,10 +198,9 @@ Result<std::vector<PlannedReplicas>> ReadReplicaPlan(const std::string& path) {
 }
 
 Result<std::vector<std::string>> ReadTopicList(const std::string& path) {
-  const auto listed = ReadArray(path, "topics");
-  if (!listed) return std::unexpected(listed.error());
+  KRONIKA_ASSIGN(const auto listed, ReadArray(path, "topics"));
   std::vector<std::string> out;
-  for (const auto& each : *listed) {
+  for (const auto& each : listed) {
     if (!Has(each, "topic", IsText)) return WrongEntry(path, out.size(), each, "lacks a topic");
     out.push_back(each["topic"].get<std::string>());
   }

@@ -77,8 +77,7 @@ Result<ReplicaPlan> RollbackOf(client::Cluster& cluster, const ReplicaPlan& plan
 
 Result<int> Execute(client::Cluster& cluster, const Arguments& arguments, const ReplicaPlan& plan,
                     const MovesUnderWay& under_way) {
-  const auto rate = OptionalNumber(arguments, "--throttle", -1);
-  if (!rate) return std::unexpected(rate.error());
+  KRONIKA_ASSIGN(const auto rate, OptionalNumber(arguments, "--throttle", -1));
   if (!under_way.empty() && !arguments.Has("--additional")) {
     PrintLine(
         "Cannot execute because there is an existing partition assignment.  Use --additional to "
@@ -87,23 +86,22 @@ Result<int> Execute(client::Cluster& cluster, const Arguments& arguments, const 
         "reassignment.");
     return kExitError;
   }
-  const auto rollback = RollbackOf(cluster, plan);
-  if (!rollback) return std::unexpected(rollback.error());
-  PrintLine(fmt::format("Current partition replica assignment\n\n{}\n", PlanAsJson(*rollback)));
+  KRONIKA_ASSIGN(const auto rollback, RollbackOf(cluster, plan));
+  PrintLine(fmt::format("Current partition replica assignment\n\n{}\n", PlanAsJson(rollback)));
   PrintLine("Save this to use as the --reassignment-json-file option during rollback");
   std::fflush(stdout);  // the way back is out before anything changes
-  if (*rate >= 0) {
+  if (rate >= 0) {
     PrintLine(
         "Warning: You must run --verify periodically, until the reassignment completes, to ensure "
         "the throttle is removed.");
-    KRONIKA_TRY(SetThrottles(cluster, *rollback, plan, under_way, *rate));
+    KRONIKA_TRY(SetThrottles(cluster, rollback, plan, under_way, rate));
   }
   std::vector<client::Move> moves;
   for (const auto& [name, each] : plan) moves.push_back({name, each.replicas});
-  const auto refused =
-      client::MovePartitions(cluster, moves, arguments.Has("--disallow-replication-factor-change"));
-  if (!refused) return std::unexpected(refused.error());
-  if (!refused->empty()) return PrintRefusals("Error reassigning partition(s):", *refused);
+  KRONIKA_ASSIGN(const auto refused,
+                 client::MovePartitions(cluster, moves,
+                                        arguments.Has("--disallow-replication-factor-change")));
+  if (!refused.empty()) return PrintRefusals("Error reassigning partition(s):", refused);
   PrintLine(fmt::format("Successfully started partition reassignment{} for {}",
                         PluralEnding(moves.size()), NamesOf(moves)));
   for (const auto& [broker, name, path] : NamedLogDirs(plan))
@@ -135,11 +133,10 @@ bool VerifyLogDirs(client::Cluster& cluster, ReplicaPlan plan) {
 
 Result<int> Verify(client::Cluster& cluster, const ReplicaPlan& plan,
                    const MovesUnderWay& under_way, bool clear_throttles) {
-  auto current = CurrentReplicas(cluster, TopicsOfPlan(plan), false);
-  if (!current) return std::unexpected(current.error());
+  KRONIKA_ASSIGN(auto current, CurrentReplicas(cluster, TopicsOfPlan(plan), false));
   PrintLine("Status of partition reassignment:");
   for (const auto& [name, each] : plan) {
-    const auto& now = (*current)[name].replicas;
+    const auto& now = current[name].replicas;
     if (under_way.contains(name)) {
       PrintLine(
           fmt::format("Reassignment of partition {} is still in progress.", DashedName(name)));
@@ -166,12 +163,11 @@ Result<int> Cancel(client::Cluster& cluster, const ReplicaPlan& plan,
   if (moves.empty()) {
     PrintLine("None of the specified partition reassignments are active.");
   } else {
-    const auto refused = client::MovePartitions(cluster, moves);
-    if (!refused) return std::unexpected(refused.error());
-    if (!refused->empty())
+    KRONIKA_ASSIGN(const auto refused, client::MovePartitions(cluster, moves));
+    if (!refused.empty())
       return PrintRefusals(fmt::format("Error cancelling partition reassignment{} for:",
-                                       PluralEnding(refused->size())),
-                           *refused);
+                                       PluralEnding(refused.size())),
+                           refused);
     PrintLine(fmt::format("Successfully cancelled partition reassignment{} for: {}",
                           PluralEnding(moves.size()), NamesOf(moves)));
   }
@@ -182,24 +178,21 @@ Result<int> Cancel(client::Cluster& cluster, const ReplicaPlan& plan,
 }
 
 Result<int> ActOnReassignment(const Arguments& arguments) {
-  auto options = ReadServerOptions(arguments);
-  if (!options) return std::unexpected(options.error());
-  KRONIKA_TRY(TakeTimeoutOption(arguments, *options));
-  client::Cluster cluster(*options);
+  KRONIKA_ASSIGN(auto options, ReadServerOptions(arguments));
+  KRONIKA_TRY(TakeTimeoutOption(arguments, options));
+  client::Cluster cluster(options);
   KRONIKA_TRY(cluster.DescribeBrokers());
   if (arguments.Has("--generate")) {
     KRONIKA_TRY(ProposePlan(cluster, arguments));
     return kExitOk;
   }
-  const auto under_way = client::ListMoves(cluster);
-  if (!under_way) return std::unexpected(under_way.error());
-  if (arguments.Has("--list")) return List(*under_way);
-  const auto plan = ReadPlanOption(arguments);
-  if (!plan) return std::unexpected(plan.error());
-  if (arguments.Has("--execute")) return Execute(cluster, arguments, *plan, *under_way);
+  KRONIKA_ASSIGN(const auto under_way, client::ListMoves(cluster));
+  if (arguments.Has("--list")) return List(under_way);
+  KRONIKA_ASSIGN(const auto plan, ReadPlanOption(arguments));
+  if (arguments.Has("--execute")) return Execute(cluster, arguments, plan, under_way);
   const bool clear_throttles = !arguments.Has("--preserve-throttles");
-  if (arguments.Has("--verify")) return Verify(cluster, *plan, *under_way, clear_throttles);
-  return Cancel(cluster, *plan, *under_way, clear_throttles);
+  if (arguments.Has("--verify")) return Verify(cluster, plan, under_way, clear_throttles);
+  return Cancel(cluster, plan, under_way, clear_throttles);
 }
 
 UseCheck CheckReassignUse(const Arguments& arguments) {

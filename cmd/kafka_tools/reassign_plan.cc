@@ -66,10 +66,9 @@ Result<std::vector<metadata::PlacementBroker>> ChosenBrokers(const client::Clust
 }  // namespace
 
 Result<ReplicaPlan> ReadPlanOption(const Arguments& arguments) {
-  const auto listed = ReadReplicaPlan(arguments.Text("--reassignment-json-file"));
-  if (!listed) return std::unexpected(listed.error());
+  KRONIKA_ASSIGN(const auto listed, ReadReplicaPlan(arguments.Text("--reassignment-json-file")));
   ReplicaPlan out;
-  for (const PlannedReplicas& each : *listed) {
+  for (const PlannedReplicas& each : listed) {
     const client::PartitionName name{each.topic, each.partition};
     if (!out.emplace(name, each).second)
       return BadInput("Partition reassignment contains duplicate topic partitions: " +
@@ -94,10 +93,9 @@ std::vector<std::string> TopicsOfPlan(const ReplicaPlan& plan) {
 
 Result<ReplicaPlan> CurrentReplicas(client::Cluster& cluster,
                                     const std::vector<std::string>& topics, bool must_exist) {
-  const auto info = cluster.Describe(topics);
-  if (!info) return std::unexpected(info.error());
+  KRONIKA_ASSIGN(const auto info, cluster.Describe(topics));
   ReplicaPlan out;
-  for (const client::TopicInfo& topic : info->topics) {
+  for (const client::TopicInfo& topic : info.topics) {
     if (topic.partitions.empty() && must_exist)
       return std::unexpected(client::FromKafka(topic.error, topic.name,
                                                fmt::format("Topic {} not found.", topic.name)));
@@ -136,9 +134,8 @@ Status CheckLogDirs(client::Cluster& cluster, const ReplicaPlan& plan) {
     }
   }
   for (const auto& [broker, path] : named) {
-    const auto directories = AskForLogDirs(cluster, broker);
-    if (!directories) return std::unexpected(directories.error());
-    if (directories->size() == 1 && directories->front().log_dir == path) continue;
+    KRONIKA_ASSIGN(const auto directories, AskForLogDirs(cluster, broker));
+    if (directories.size() == 1 && directories.front().log_dir == path) continue;
     return BadInput(
         fmt::format("Moves between log directories are not supported, and {} is not the only one "
                     "of broker {}; write \"any\" in its place",
@@ -163,28 +160,25 @@ std::string PlanAsJson(const ReplicaPlan& plan) {
 }
 
 Status ProposePlan(client::Cluster& cluster, const Arguments& arguments) {
-  const auto brokers = ChosenBrokers(cluster, arguments);
-  if (!brokers) return std::unexpected(brokers.error());
-  const auto topics = ReadTopicList(arguments.Text("--topics-to-move-json-file"));
-  if (!topics) return std::unexpected(topics.error());
-  if (const auto twice = Repeated(*topics); !twice.empty())
+  KRONIKA_ASSIGN(const auto brokers, ChosenBrokers(cluster, arguments));
+  KRONIKA_ASSIGN(const auto topics, ReadTopicList(arguments.Text("--topics-to-move-json-file")));
+  if (const auto twice = Repeated(topics); !twice.empty())
     return BadInput(fmt::format("List of topics to reassign contains duplicate entries: [{}]",
                                 fmt::join(twice, ", ")));
-  auto current = CurrentReplicas(cluster, *topics, true);
-  if (!current) return std::unexpected(current.error());
-  ReplicaPlan proposed = *current;
+  KRONIKA_ASSIGN(auto current, CurrentReplicas(cluster, topics, true));
+  ReplicaPlan proposed = current;
   metadata::PlacementLoad load;
   for (const std::string& topic : TopicsOfPlan(proposed)) {
     auto next = proposed.lower_bound({topic, INT32_MIN});
     const auto count = std::distance(next, proposed.upper_bound({topic, INT32_MAX}));
     const std::size_t factor = std::max<std::size_t>(1, next->second.replicas.size());
-    if (factor > brokers->size()) {
+    if (factor > brokers.size()) {
       return BadInput(
           fmt::format("The target replication factor of {} cannot be reached because only {} "
                       "broker(s) are registered.",
-                      factor, brokers->size()));
+                      factor, brokers.size()));
     }
-    for (const auto& placed : metadata::Place(*brokers, static_cast<std::int32_t>(count),
+    for (const auto& placed : metadata::Place(brokers, static_cast<std::int32_t>(count),
                                               static_cast<std::int32_t>(factor), load)) {
       PlannedReplicas& each = (next++)->second;
       each.replicas.clear();
@@ -192,8 +186,8 @@ Status ProposePlan(client::Cluster& cluster, const Arguments& arguments) {
       each.log_dirs.assign(factor, std::string(kAnyLogDir));
     }
   }
-  FillLogDirs(cluster, *current);
-  PrintLine(fmt::format("Current partition replica assignment\n{}\n", PlanAsJson(*current)));
+  FillLogDirs(cluster, current);
+  PrintLine(fmt::format("Current partition replica assignment\n{}\n", PlanAsJson(current)));
   PrintLine("Proposed partition reassignment configuration\n" + PlanAsJson(proposed));
   return {};
 }

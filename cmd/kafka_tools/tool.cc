@@ -52,9 +52,7 @@ void PrintUsage(const Tool& tool, std::string_view text) {
 
 // The client's properties that Kafka's tools are given, as far as there is something to set.
 Status TakeProperties(config::Properties& properties, client::ClientOptions& options) {
-  auto security = TakeSecurity(properties);
-  if (!security) return std::unexpected(std::move(security).error());
-  options.security = std::move(*security);
+  KRONIKA_ASSIGN(options.security, TakeSecurity(properties));
   for (const auto& [name, value] : properties) {
     if (name != "request.timeout.ms") continue;
     const int ms = std::atoi(value.c_str());
@@ -114,16 +112,16 @@ std::vector<Option> WithServerOptions(std::vector<Option> more) {
 
 Result<client::ClientOptions> ReadServerOptions(const Arguments& arguments) {
   const std::string& path = arguments.Text("--command-config");
-  auto properties = path.empty() ? Result<config::Properties>() : ReadClientProperties(path);
-  if (!properties) return std::unexpected(properties.error());
-  return ReadServerOptions(arguments, *properties);
+  KRONIKA_ASSIGN(auto properties,
+                 path.empty() ? Result<config::Properties>() : ReadClientProperties(path));
+  return ReadServerOptions(arguments, properties);
 }
 
 Result<client::ClientOptions> ReadServerOptions(const Arguments& arguments,
                                                 config::Properties& properties) {
-  auto brokers = ParseBrokers(arguments.Text("--bootstrap-server"), "--bootstrap-server");
-  if (!brokers) return std::unexpected(std::move(brokers).error());
-  client::ClientOptions out{.brokers = std::move(*brokers)};
+  KRONIKA_ASSIGN(auto brokers,
+                 ParseBrokers(arguments.Text("--bootstrap-server"), "--bootstrap-server"));
+  client::ClientOptions out{.brokers = std::move(brokers)};
   KRONIKA_TRY(TakeProperties(properties, out));
   return out;
 }

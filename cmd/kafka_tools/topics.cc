@@ -105,10 +105,9 @@ std::expected<std::vector<client::TopicInfo>, TopicFailure> Matching(client::Clu
 }
 
 TopicEnd PrintTopicList(client::Cluster& cluster, const Arguments& arguments) {
-  const auto topics = Matching(cluster, arguments);
-  if (!topics) return std::unexpected(topics.error());
-  if (topics->empty()) PrintLine("");
-  for (const auto& topic : *topics) PrintLine(topic.name);
+  KRONIKA_ASSIGN(const auto topics, Matching(cluster, arguments));
+  if (topics.empty()) PrintLine("");
+  for (const auto& topic : topics) PrintLine(topic.name);
   return {};
 }
 
@@ -148,21 +147,19 @@ TopicEnd Create(client::Cluster& cluster, const Arguments& arguments) {
         "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore "
         "('_') could collide. To avoid issues it is best to use either, but not both.");
   }
-  const auto partitions =
-      ReadCount(arguments, "--partitions", "The partitions must be greater than 0");
-  if (!partitions) return std::unexpected(partitions.error());
-  const auto replicas = ReadCount(arguments, "--replication-factor",
-                                  "The replication factor must be between 1 and 32767 inclusive");
-  if (!replicas) return std::unexpected(replicas.error());
-  const auto assignment = ReadAssignment(arguments.Text("--replica-assignment"));
-  if (!assignment) return std::unexpected(assignment.error());
+  KRONIKA_ASSIGN(const auto partitions,
+                 ReadCount(arguments, "--partitions", "The partitions must be greater than 0"));
+  KRONIKA_ASSIGN(const auto replicas,
+                 ReadCount(arguments, "--replication-factor",
+                           "The replication factor must be between 1 and 32767 inclusive"));
+  KRONIKA_ASSIGN(const auto assignment, ReadAssignment(arguments.Text("--replica-assignment")));
   kafka::CreateTopicsRequest request;
   request.timeout_ms = static_cast<std::int32_t>(cluster.options().request_timeout.count());
   auto& topic = request.topics.emplace_back();
   topic.name = name;
-  topic.num_partitions = *partitions;
-  topic.replication_factor = static_cast<std::int16_t>(*replicas);
-  for (const auto& brokers : *assignment) {
+  topic.num_partitions = partitions;
+  topic.replication_factor = static_cast<std::int16_t>(replicas);
+  for (const auto& brokers : assignment) {
     topic.assignments.push_back(
         {.partition_index = static_cast<std::int32_t>(topic.assignments.size()),
          .broker_ids = brokers});
@@ -190,24 +187,22 @@ TopicEnd Create(client::Cluster& cluster, const Arguments& arguments) {
 }
 
 TopicEnd Alter(client::Cluster& cluster, const Arguments& arguments) {
-  const auto topics = Matching(cluster, arguments);
-  if (!topics) return std::unexpected(topics.error());
-  const auto count = ReadCount(arguments, "--partitions", "The partitions must be greater than 0");
-  if (!count) return std::unexpected(count.error());
-  const auto assignment = ReadAssignment(arguments.Text("--replica-assignment"));
-  if (!assignment) return std::unexpected(assignment.error());
-  if (topics->empty()) return {};
+  KRONIKA_ASSIGN(const auto topics, Matching(cluster, arguments));
+  KRONIKA_ASSIGN(const auto count,
+                 ReadCount(arguments, "--partitions", "The partitions must be greater than 0"));
+  KRONIKA_ASSIGN(const auto assignment, ReadAssignment(arguments.Text("--replica-assignment")));
+  if (topics.empty()) return {};
   kafka::CreatePartitionsRequest request;
   request.timeout_ms = static_cast<std::int32_t>(cluster.options().request_timeout.count());
-  for (const auto& known : *topics) {
+  for (const auto& known : topics) {
     auto& topic = request.topics.emplace_back();
     topic.name = known.name;
-    topic.count = *count;
+    topic.count = count;
     topic.assignments = std::nullopt;
-    if (assignment->empty()) continue;
+    if (assignment.empty()) continue;
     topic.assignments.emplace();
-    for (std::size_t i = known.partitions.size(); i < assignment->size(); ++i)
-      topic.assignments->push_back({.broker_ids = (*assignment)[i]});
+    for (std::size_t i = known.partitions.size(); i < assignment.size(); ++i)
+      topic.assignments->push_back({.broker_ids = assignment[i]});
   }
   const auto answer = cluster.CallAny(request);
   if (!answer) return std::unexpected(answer.error().Describe());
@@ -219,13 +214,12 @@ TopicEnd Alter(client::Cluster& cluster, const Arguments& arguments) {
 }
 
 TopicEnd RunDeleteTopics(client::Cluster& cluster, const Arguments& arguments) {
-  const auto topics = Matching(cluster, arguments);
-  if (!topics) return std::unexpected(topics.error());
-  for (const auto& topic : *topics) {
+  KRONIKA_ASSIGN(const auto topics, Matching(cluster, arguments));
+  for (const auto& topic : topics) {
     if (!ConfirmDeletion(topic.name, false))
       return std::unexpected("Not confirmed: no topic was deleted.");
   }
-  for (const auto& topic : *topics) {
+  for (const auto& topic : topics) {
     if (auto gone = client::DeleteTopic(cluster, topic.name); !gone)
       return std::unexpected(gone.error().text);
   }
@@ -242,7 +236,7 @@ TopicEnd Act(client::Cluster& cluster, const Arguments& arguments) {
 
 ToolEnd RunTopics(const Arguments& arguments) {
   if (!arguments.Has("--bootstrap-server")) return FailTool("--bootstrap-server must be specified");
-  if (auto well = Check(arguments); !well) return std::unexpected(well.error());
+  KRONIKA_TRY(Check(arguments));
   const auto options = ReadServerOptions(arguments);
   if (!options) return FailTool(options.error().Describe());
   client::Cluster cluster(*options);

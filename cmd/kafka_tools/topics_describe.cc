@@ -169,9 +169,8 @@ std::expected<std::vector<std::string>, TopicFailure> NamesOf(client::Cluster& c
 }  // namespace
 
 TopicEnd DescribeTopics(client::Cluster& cluster, const Arguments& arguments) {
-  const auto names = NamesOf(cluster, arguments);
-  if (!names) return std::unexpected(names.error());
-  if (names->empty()) return {};
+  KRONIKA_ASSIGN(const auto names, NamesOf(cluster, arguments));
+  if (names.empty()) return {};
   std::int64_t page = kPageOfPartitions;
   if (arguments.Has("--partition-size-limit-per-response")) {
     const auto given =
@@ -179,18 +178,17 @@ TopicEnd DescribeTopics(client::Cluster& cluster, const Arguments& arguments) {
     if (!given) return std::unexpected(given.error().text);
     page = *given;
   }
-  auto topics = AskForPartitions(cluster, *names, static_cast<std::int32_t>(page));
-  if (!topics) return std::unexpected(topics.error());
+  KRONIKA_ASSIGN(auto topics, AskForPartitions(cluster, names, static_cast<std::int32_t>(page)));
   // Kafka's client copies them from map to map.
-  const std::size_t count = topics->size();
+  const std::size_t count = topics.size();
   for (const std::size_t capacity : {count, count * 4 / 3 + 1, count})
-    ArrangeAsJava(*topics, capacity, [](const Topic& topic) { return JavaHashOf(*topic.name); });
+    ArrangeAsJava(topics, capacity, [](const Topic& topic) { return JavaHashOf(*topic.name); });
   const auto moves = client::ListMoves(cluster);
   std::set<std::int32_t> live;
   for (const auto& [id, broker] : cluster.brokers()) live.insert(id);
   const Moves none;
   const Report report(arguments, moves ? *moves : none, std::move(live));
-  for (auto& topic : *topics) {
+  for (auto& topic : topics) {
     auto configs = client::DescribeConfigs(cluster, client::ConfigOwner::Topic(*topic.name));
     if (!configs) return std::unexpected(configs.error().text);
     ArrangeAsJava(*configs, kJavaCapacity,

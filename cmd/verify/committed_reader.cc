@@ -43,21 +43,19 @@ class FinalScan {
 
   Status ReadTopic(Role role) {
     const std::string name = history_.run.TopicOf(role);
-    const auto ends =
-        client::ListOffsets(cluster_, name, client::kEndOfLog, client::Now() + options_.settle);
-    if (!ends) return std::unexpected(ends.error());
-    const auto topic = cluster_.AwaitLeaders(name, client::Now() + options_.settle);
-    if (!topic) return std::unexpected(topic.error());
+    KRONIKA_ASSIGN(const auto ends, client::ListOffsets(cluster_, name, client::kEndOfLog,
+                                                        client::Now() + options_.settle));
+    KRONIKA_ASSIGN(const auto topic, cluster_.AwaitLeaders(name, client::Now() + options_.settle));
     for (const auto& [place, start] : history_.run.starts) {
       if (place.role != role) continue;
-      const auto* partition = topic->Find(place.partition);
-      if (partition == nullptr || !ends->contains(place.partition))
+      const auto* partition = topic.Find(place.partition);
+      if (partition == nullptr || !ends.contains(place.partition))
         return Fail(ErrorCode::kNotFound, "it has fewer partitions than the history",
                     "topic " + name);
       for (const auto broker : partition->replicas) {
         if (options_.leaders_only && broker != partition->leader) continue;
-        KRONIKA_TRY(ReadReplica(*topic, {.place = place, .broker = broker, .from = start},
-                                ends->at(place.partition)));
+        KRONIKA_TRY(ReadReplica(topic, {.place = place, .broker = broker, .from = start},
+                                ends.at(place.partition)));
       }
     }
     return {};
@@ -119,12 +117,11 @@ class FinalScan {
   }
 
   Status NoteCoordinators(const client::Fetched& fetched) {
-    const auto batches = client::BatchesOf(fetched.records);
-    if (!batches) return std::unexpected(batches.error());
+    KRONIKA_ASSIGN(const auto batches, client::BatchesOf(fetched.records));
     const auto open = [&](const wal::BatchHeader& header, const wal::RecordView& record) {
       open_[header.producer_id] = SeenOf(record).transaction;
     };
-    for (const auto& [header, batch] : *batches) {
+    for (const auto& [header, batch] : batches) {
       if (!header.control()) {
         KRONIKA_TRY(client::ReadRecords(batch, 0, open));
         continue;
@@ -168,8 +165,7 @@ class FinalScan {
 
 Result<client::Fetched> ReadCommitted(client::Cluster& cluster, const client::TopicInfo& topic,
                                       std::int32_t bytes_max, Reading& reading) {
-  const auto connection = cluster.To(reading.broker);
-  if (!connection) return std::unexpected(connection.error());
+  KRONIKA_ASSIGN(const auto connection, cluster.To(reading.broker));
   const client::FetchCall call{
       .topic = topic.name,
       .topic_id = topic.id,
@@ -178,8 +174,8 @@ Result<client::Fetched> ReadCommitted(client::Cluster& cluster, const client::To
       .wait_max = client::Milliseconds(0),
       .committed_only = true};
   const auto deadline = cluster.RequestDeadline();
-  const Status sent = client::SendFetch(**connection, call, deadline);
-  auto answer = sent ? client::ReceiveFetch(**connection, deadline) : std::unexpected(sent.error());
+  const Status sent = client::SendFetch(*connection, call, deadline);
+  auto answer = sent ? client::ReceiveFetch(*connection, deadline) : std::unexpected(sent.error());
   if (!answer) {
     cluster.Drop(reading.broker);
     return std::unexpected(answer.error());

@@ -16,9 +16,8 @@ constexpr ReadLimits kHistoryLimits{.bytes_max = SIZE_MAX, .line_bytes_max = std
 
 template <class Parsed>
 Result<Parsed> ReadFile(const std::string& path, Result<Parsed> (*parse)(std::string_view)) {
-  const auto text = ReadFileBytes(path, kHistoryLimits);
-  if (!text) return std::unexpected(text.error());
-  auto history = parse(*text);
+  KRONIKA_ASSIGN(const auto text, ReadFileBytes(path, kHistoryLimits));
+  auto history = parse(text);
   if (!history) {
     Error error = std::move(history).error();
     error.where = path + (error.where.empty() ? "" : " " + error.where);

@@ -181,10 +181,9 @@ Status ScanReplicas(client::Cluster& cluster, const History& history, const Scan
                                               client::Now() + options.settle);
   if (known.denied()) return std::unexpected(*known.error);
   // With or without a leader: a partition's replicas are read all the same.
-  auto topic = cluster.DescribeTopic(history.topic);
-  if (!topic) return std::unexpected(std::move(topic).error());
+  KRONIKA_ASSIGN(auto topic, cluster.DescribeTopic(history.topic));
   std::map<std::int32_t, std::string> given_up;  // brokers, with the reason
-  for (const auto& partition : topic->partitions) {
+  for (const auto& partition : topic.partitions) {
     const auto start = history.starts.find(partition.index);
     if (start == history.starts.end()) continue;
     const auto end = known.offsets.find(partition.index);
@@ -210,7 +209,7 @@ Status ScanReplicas(client::Cluster& cluster, const History& history, const Scan
           .broker = broker,
           .from = start->second,
           .to = has_end ? end->second : AcknowledgedEnd(history, partition.index)};
-      ReplicaScan scan(cluster, *topic, replica, checker);
+      ReplicaScan scan(cluster, topic, replica, checker);
       if (auto why = scan.Run(options.settle, on_progress)) given_up[broker] = std::move(*why);
       KRONIKA_TRY(scan.allowed());
     }

@@ -43,19 +43,18 @@ class Transformer {
     const client::Moment began = client::Now();
     // First, so that no earlier owner of the partition can commit after the offset was read.
     KRONIKA_TRY(producer_.Begin());
-    const auto input = ReadInput();
-    if (!input) return std::unexpected(input.error());
+    KRONIKA_ASSIGN(const auto input, ReadInput());
     const auto number = Below<std::int64_t>(rng_, INT64_MAX);
-    Transaction transaction{.consumed = {partition_, input->from, input->to},
-                            .written = RecordsFor(*input)};
+    Transaction transaction{.consumed = {partition_, input.from, input.to},
+                            .written = RecordsFor(input)};
     const auto reach = [&](Outcome outcome) {
       transaction.outcome = outcome;
       history_.Add(TransactionLine(number, transaction));
     };
     reach(Outcome::kUnfinished);
     KRONIKA_TRY(Write(number, transaction.written));
-    if (input->to > input->from)
-      KRONIKA_TRY(producer_.SendOffset(group_, Where(input->place), input->to));
+    if (input.to > input.from)
+      KRONIKA_TRY(producer_.SendOffset(group_, Where(input.place), input.to));
     if (options_.rate > 0) {
       const std::int64_t mean_ms = std::int64_t{1000} * run_.partitions() / options_.rate;
       client::Pause(client::Left(
@@ -74,16 +73,14 @@ class Transformer {
   }
 
   Result<Reading> ReadInput() {
-    const auto from =
-        StableOffset(group_, run_, partition_, client::Now() + options_.transaction_timeout);
-    if (!from) return std::unexpected(from.error());
-    const auto topic = cluster_.DescribeTopic(run_.TopicOf(Role::kInput));
-    if (!topic) return std::unexpected(topic.error());
-    const auto* partition = topic->Find(partition_);
+    KRONIKA_ASSIGN(const auto from, StableOffset(group_, run_, partition_,
+                                                 client::Now() + options_.transaction_timeout));
+    KRONIKA_ASSIGN(const auto topic, cluster_.DescribeTopic(run_.TopicOf(Role::kInput)));
+    const auto* partition = topic.Find(partition_);
     Reading reading{.place = {Role::kInput, partition_},
                     .broker = partition == nullptr ? -1 : partition->leader,
-                    .from = *from};
-    KRONIKA_TRY(ReadCommitted(cluster_, *topic, kInputBytes, reading));
+                    .from = from};
+    KRONIKA_TRY(ReadCommitted(cluster_, topic, kInputBytes, reading));
     if (reading.to > reading.from) history_.Add(ReadingLine(reading));
     return reading;
   }
@@ -111,9 +108,8 @@ class Transformer {
            .value = texts.emplace_back(MakeValue(id, kValueBytes))});
       ++id.sequence;
     }
-    auto offsets = producer_.Send(records);
-    if (!offsets) return std::unexpected(offsets.error());
-    for (Written& each : written) each.offset = offsets->at(Where(each.place))++;
+    KRONIKA_ASSIGN(auto offsets, producer_.Send(records));
+    for (Written& each : written) each.offset = offsets.at(Where(each.place))++;
     return {};
   }
 

@@ -90,9 +90,8 @@ Status ShowConfigs(const Question& question, Inquiry& inquiry, Json& out) {
   const auto owner = form.broker
                          ? client::ConfigOwner::Broker(static_cast<std::int32_t>(*form.broker))
                          : client::ConfigOwner::Topic(form.topic);
-  const auto configs = client::DescribeConfigs(inquiry.cluster(), owner);
-  if (!configs) return std::unexpected(configs.error());
-  out.Objects("configs", *configs, [&](const client::ConfigInfo& each) {
+  KRONIKA_ASSIGN(const auto configs, client::DescribeConfigs(inquiry.cluster(), owner));
+  out.Objects("configs", configs, [&](const client::ConfigInfo& each) {
     out.Set("name", each.name);
     out.Set("value", each.value);
     out.Set("source", each.source);

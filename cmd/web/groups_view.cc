@@ -159,30 +159,28 @@ Status ShowGroups(const Question& question, Inquiry& inquiry, Json& out) {
 }
 
 Status ShowGroup(const Question& question, Inquiry& inquiry, Json& out) {
-  const auto group = FindGroup(inquiry, question.form.group);
-  if (!group) return std::unexpected(group.error());
-  const ByPartition ends = EndsOf(inquiry, {&*group, 1});
-  AddSummary(*group, ends, out);
+  KRONIKA_ASSIGN(const auto group, FindGroup(inquiry, question.form.group));
+  const ByPartition ends = EndsOf(inquiry, {&group, 1});
+  AddSummary(group, ends, out);
   std::vector<TopicPartition> rows;
-  for (const auto& [where, member] : group->partitions) {
-    if (!question.form.only_problems || LagOf(*group, where, ends) > 0) rows.push_back(where);
+  for (const auto& [where, member] : group.partitions) {
+    if (!question.form.only_problems || LagOf(group, where, ends) > 0) rows.push_back(where);
   }
   out.Objects("partitions", out.Page(rows, question.form.page), [&](const TopicPartition& where) {
     out.Set("topic", where.topic);
     out.Set("partition", where.partition);
-    out.Set("committed", ValueAt(group->committed, where));
+    out.Set("committed", ValueAt(group.committed, where));
     out.Set("end", ValueAt(ends, where));
-    out.Set("lag", LagOf(*group, where, ends));
-    if (const auto member = group->partitions.at(where))
-      out.Set("member", group->info.members[*member].member_id);
+    out.Set("lag", LagOf(group, where, ends));
+    if (const auto member = group.partitions.at(where))
+      out.Set("member", group.info.members[*member].member_id);
   });
   return {};
 }
 
 Status ShowMembers(const Question& question, Inquiry& inquiry, Json& out) {
-  const auto group = FindGroup(inquiry, question.form.group);
-  if (!group) return std::unexpected(group.error());
-  out.Objects("members", out.Page(group->info.members, question.form.page), [&](const auto& each) {
+  KRONIKA_ASSIGN(const auto group, FindGroup(inquiry, question.form.group));
+  out.Objects("members", out.Page(group.info.members, question.form.page), [&](const auto& each) {
     out.Set("member", each.member_id);
     out.Set("instance", each.instance_id);
     out.Set("client", each.client_id);

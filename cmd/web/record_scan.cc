@@ -78,15 +78,14 @@ Result<bool> RecordScan::Take(std::int32_t partition, const Slice& fetched, std:
   const auto asked = Next(partition);
   if (!asked) return true;  // other partitions have filled the page meanwhile
   Partition& state = partitions_.at(partition);
-  auto batches = client::BatchesOf(fetched, state.unread.to);
-  if (!batches) return std::unexpected(batches.error());
-  if (batches->empty()) return false;
+  KRONIKA_ASSIGN(auto batches, client::BatchesOf(fetched, state.unread.to));
+  if (batches.empty()) return false;
   if (options_.newest_first) {
-    state.window = NextWindow(state.window, *batches, state.unread.to, bytes_max);
-    if (batches->back().header.next_offset() < state.unread.to) return true;
-    std::ranges::reverse(*batches);
+    state.window = NextWindow(state.window, batches, state.unread.to, bytes_max);
+    if (batches.back().header.next_offset() < state.unread.to) return true;
+    std::ranges::reverse(batches);
   }
-  for (const auto& batch : *batches) {
+  for (const auto& batch : batches) {
     const bool hidden = batch.header.control() || aborted.contains(batch.header.base_offset);
     KRONIKA_TRY(TakeBatch(partition, batch.header, batch.bytes, hidden));
     if (state.done || options_.out_of_time()) return true;

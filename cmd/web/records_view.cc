@@ -101,10 +101,9 @@ class Reader {
   Result<bool> Take(const client::Fetched& fetched, const client::FetchCall& call) {
     if (fetched.error != kafka::KafkaError::kNone)
       return std::unexpected(client::FromKafka(fetched.error, ""));
-    const auto aborted = client::AbortedBatches(fetched);
-    if (!aborted) return std::unexpected(aborted.error());
+    KRONIKA_ASSIGN(const auto aborted, client::AbortedBatches(fetched));
     return scan_.Take(fetched.partition, fetched.records,
-                      static_cast<std::size_t>(call.partition_bytes_max), *aborted);
+                      static_cast<std::size_t>(call.partition_bytes_max), aborted);
   }
 
   Inquiry& inquiry_;
@@ -134,13 +133,12 @@ Result<std::set<TopicPartition>> ChosenPartitions(const Form& form, Inquiry& inq
 
 // The logs from where the form begins; without those whose leaders do not tell.
 Result<Ranges> LogsOf(const Form& form, Inquiry& inquiry) {
-  const auto partitions = ChosenPartitions(form, inquiry);
-  if (!partitions) return std::unexpected(partitions.error());
+  KRONIKA_ASSIGN(const auto partitions, ChosenPartitions(form, inquiry));
   const std::int64_t at = form.at.value_or(0);
-  const auto starts = inquiry.Offsets(*partitions, form.from == "time" ? at : client::kStartOfLog);
+  const auto starts = inquiry.Offsets(partitions, form.from == "time" ? at : client::kStartOfLog);
   Ranges out;
   for (const auto& [where, end] :
-       inquiry.Offsets(*partitions, client::EndOfLog(form.only_committed))) {
+       inquiry.Offsets(partitions, client::EndOfLog(form.only_committed))) {
     const auto start = ValueAt(starts, where);
     if (!start) continue;
     const std::int64_t from = *start < 0 ? end : *start;  // no record is as new as that time
@@ -182,12 +180,10 @@ Status ShowRecords(const Question& question, Inquiry& inquiry, Json& out) {
   if (std::ranges::count(kStarts, form.from) == 0)
     return Fail(ErrorCode::kInvalidArgument, "newest, oldest, offset or time is expected",
                 "parameter 'from'");
-  const auto given = ParseRanges(form.ranges);
-  if (!given) return std::unexpected(given.error());
-  auto logs = LogsOf(form, inquiry);
-  if (!logs) return std::unexpected(logs.error());
+  KRONIKA_ASSIGN(const auto given, ParseRanges(form.ranges));
+  KRONIKA_ASSIGN(auto logs, LogsOf(form, inquiry));
   const bool tail = form.from == "tail";
-  const Ranges ranges = tail || given->empty() ? NewIn(*logs, *given) : StillIn(*logs, *given);
+  const Ranges ranges = tail || given.empty() ? NewIn(logs, given) : StillIn(logs, given);
   Reader reader(inquiry, ranges,
                 {.newest_first = tail || form.from == "newest", .filter = Filter(form.filter)},
                 form.only_committed);
@@ -197,8 +193,8 @@ Status ShowRecords(const Question& question, Inquiry& inquiry, Json& out) {
   const Ranges rest = reader.scan().Rest();
   out.Set("rest", ToText(rest));
   out.Set("unread", OffsetsIn(rest));
-  logs->insert(given->begin(), given->end());  // a partition without a leader keeps its place
-  out.Set("tail", ToText(*logs));
+  logs.insert(given.begin(), given.end());  // a partition without a leader keeps its place
+  out.Set("tail", ToText(logs));
   return {};
 }
 
@@ -206,10 +202,9 @@ Status ShowRecord(const Question& question, Inquiry& inquiry, Json& out) {
   const Form& form = question.form;
   if (!form.partition || !form.at)
     return Fail(ErrorCode::kInvalidArgument, "the parameters 'partition' and 'at' are needed");
-  const auto logs = LogsOf(form, inquiry);
-  if (!logs) return std::unexpected(logs.error());
+  KRONIKA_ASSIGN(const auto logs, LogsOf(form, inquiry));
   const Ranges wanted{{static_cast<std::int32_t>(*form.partition), {*form.at, *form.at + 1}}};
-  Reader reader(inquiry, StillIn(*logs, wanted), {.newest_first = false, .limits = kOneRecord},
+  Reader reader(inquiry, StillIn(logs, wanted), {.newest_first = false, .limits = kOneRecord},
                 form.only_committed);
   const bool finished = reader.Run();
   KRONIKA_TRY(reader.allowed());

@@ -178,8 +178,7 @@ Result<FoundingText> Found(std::vector<FoundingBroker> brokers, Rng& rng) {
     list.push_back(
         {.broker = broker.broker, .peer = std::move(broker.peer), .directory = DrawUuid(rng)});
   }
-  if (auto checked = CheckVoters(text); !checked)
-    return std::unexpected(std::move(checked).error());
+  KRONIKA_TRY(CheckVoters(text));
   return text;
 }
 
@@ -216,7 +215,7 @@ Result<FoundingText> ParseFoundingText(std::string_view text) {
   }
   std::ranges::sort(out.voters, {}, &FoundingVoter::broker);
   std::ranges::sort(out.others, {}, &FoundingVoter::broker);
-  if (auto checked = CheckVoters(out); !checked) return std::unexpected(std::move(checked).error());
+  KRONIKA_TRY(CheckVoters(out));
   return out;
 }
 
@@ -279,9 +278,8 @@ std::string EncodeIdentity(const Identity& identity) {
 
 Result<Identity> DecodeIdentity(std::string_view text) {
   if (!text.starts_with(kHeading)) return CorruptIdentity("it is not an identity file");
-  auto body = CheckedBody(text);
-  if (!body) return std::unexpected(std::move(body).error());
-  std::string_view rest = body->substr(kHeading.size());
+  KRONIKA_ASSIGN(auto body, CheckedBody(text));
+  std::string_view rest = body.substr(kHeading.size());
   std::uint32_t version = 0;
   if (!ParseNumber(rest.substr(0, rest.find('\n')), version))
     return CorruptIdentity("its version does not decode");

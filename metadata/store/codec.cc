@@ -314,9 +314,8 @@ std::string EncodeRecords(const Records& records) {
 }
 
 Result<Records> DecodeRecords(Bytes bytes) {
-  auto statement = DecodeStatement(bytes);
-  if (!statement) return std::unexpected(std::move(statement).error());
-  return std::move(statement->records);
+  KRONIKA_ASSIGN(auto statement, DecodeStatement(bytes));
+  return std::move(statement.records);
 }
 
 std::string EncodeStatement(const Statement& statement) {

@@ -137,9 +137,8 @@ class StateMachine::Sink final : public raft::InstallSink {
       return CorruptInstall("a chunk is missing or out of order");
     if (crc32c::Value(payload.bytes()) != header->checksum)
       return CorruptInstall("a chunk's checksum is wrong");
-    auto pairs = DecodePairs(payload.bytes());
-    if (!pairs) return std::unexpected(std::move(pairs).error());
-    for (auto& pair : *pairs) pairs_.push_back(std::move(pair));
+    KRONIKA_ASSIGN(auto pairs, DecodePairs(payload.bytes()));
+    for (auto& pair : pairs) pairs_.push_back(std::move(pair));
     chunks_.emplace_back(payload.text());
     return {};
   }
@@ -182,24 +181,19 @@ void StateMachine::Stage(const Image& image, Done<void> done) {
 }
 
 Result<StateMachine::Staged> StateMachine::LoadStaged() const {
-  auto stored = kv_.Get(StagedHeadKey());
-  if (!stored) return std::unexpected(std::move(stored).error());
-  if (!*stored) return Fail(ErrorCode::kNotFound, "nothing is staged", "metadata install");
-  auto head = DecodeStagedHead(AsBytes(**stored));
-  if (!head) return std::unexpected(std::move(head).error());
+  KRONIKA_ASSIGN(auto stored, kv_.Get(StagedHeadKey()));
+  if (!stored) return Fail(ErrorCode::kNotFound, "nothing is staged", "metadata install");
+  KRONIKA_ASSIGN(auto head, DecodeStagedHead(AsBytes(*stored)));
   Pairs pairs;
-  for (std::uint32_t i = 0; i < head->chunks; ++i) {
-    auto chunk = kv_.Get(StagedChunkKey(i));
-    if (!chunk) return std::unexpected(std::move(chunk).error());
-    if (!*chunk) return CorruptInstall("a staged chunk is missing");
-    auto part = DecodePairs(AsBytes(**chunk));
-    if (!part) return std::unexpected(std::move(part).error());
-    for (auto& pair : *part) pairs.push_back(std::move(pair));
+  for (std::uint32_t i = 0; i < head.chunks; ++i) {
+    KRONIKA_ASSIGN(auto chunk, kv_.Get(StagedChunkKey(i)));
+    if (!chunk) return CorruptInstall("a staged chunk is missing");
+    KRONIKA_ASSIGN(auto part, DecodePairs(AsBytes(*chunk)));
+    for (auto& pair : part) pairs.push_back(std::move(pair));
   }
-  auto image = LoadImage(pairs);
-  if (!image) return std::unexpected(std::move(image).error());
-  if ((*image)->applied != head->index) return CorruptInstall("the image is of another index");
-  return Staged{.image = std::move(*image), .chunks = head->chunks};
+  KRONIKA_ASSIGN(auto image, LoadImage(pairs));
+  if (image->applied != head.index) return CorruptInstall("the image is of another index");
+  return Staged{.image = std::move(image), .chunks = head.chunks};
 }
 
 void StateMachine::AdoptInstall(raft::LogStart start, std::string /*manifest*/, Done<void> done) {

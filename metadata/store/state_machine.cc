@@ -29,17 +29,13 @@ StateMachine::~StateMachine() {
 }
 
 Result<std::optional<StoredImage>> StateMachine::Load(const Kv& kv) {
-  auto pairs = kv.Scan(kStorePrefix);
-  if (!pairs) return std::unexpected(std::move(pairs).error());
-  if (pairs->empty()) return std::nullopt;
-  auto image = LoadImage(*pairs);
-  if (!image) return std::unexpected(std::move(image).error());
-  auto replica = kv.Get(ReplicaKey());
-  if (!replica) return std::unexpected(std::move(replica).error());
-  auto carried_out = kv.Get(CarriedOutKey());
-  if (!carried_out) return std::unexpected(std::move(carried_out).error());
-  StoredImage out{.image = std::move(*image), .replica = replica->value_or("")};
-  if (*carried_out) out.carried_out = DecodeIndex(AsBytes(**carried_out));
+  KRONIKA_ASSIGN(auto pairs, kv.Scan(kStorePrefix));
+  if (pairs.empty()) return std::nullopt;
+  KRONIKA_ASSIGN(auto image, LoadImage(pairs));
+  KRONIKA_ASSIGN(auto replica, kv.Get(ReplicaKey()));
+  KRONIKA_ASSIGN(auto carried_out, kv.Get(CarriedOutKey()));
+  StoredImage out{.image = std::move(image), .replica = replica.value_or("")};
+  if (carried_out) out.carried_out = DecodeIndex(AsBytes(*carried_out));
   return out;
 }
 

@@ -128,10 +128,9 @@ class Loader {
 
  private:
   Status TakeBroker(Bytes bytes) {
-    auto broker = DecodeBroker(bytes);
-    if (!broker) return std::unexpected(std::move(broker).error());
-    const BrokerId id = broker->id;
-    image_->brokers.Set(id, std::move(*broker));
+    KRONIKA_ASSIGN(auto broker, DecodeBroker(bytes));
+    const BrokerId id = broker.id;
+    image_->brokers.Set(id, std::move(broker));
     return {};
   }
 
@@ -146,15 +145,14 @@ class Loader {
     Uuid id;
     if (key.size() != id.bytes.size()) return CorruptStore("a topic's key");
     std::memcpy(id.bytes.data(), key.data(), key.size());
-    auto decoded = DecodeTopic(bytes);
-    if (!decoded) return std::unexpected(std::move(decoded).error());
+    KRONIKA_ASSIGN(auto decoded, DecodeTopic(bytes));
     auto& topic = TopicOf(id);
     std::vector<PartitionPtr> partitions = std::move(topic->partitions);
-    if (partitions.size() > decoded->partitions || decoded->partitions > kPartitionsMax) {
+    if (partitions.size() > decoded.partitions || decoded.partitions > kPartitionsMax) {
       return CorruptStore("a topic has other partitions than it says");
     }
-    partitions.resize(decoded->partitions);
-    *topic = std::move(decoded->topic);
+    partitions.resize(decoded.partitions);
+    *topic = std::move(decoded.topic);
     topic->id = id;
     topic->partitions = std::move(partitions);
     return {};
@@ -162,18 +160,17 @@ class Loader {
 
   Status TakePartition(std::string_view key, Bytes bytes) {
     if (key.size() != sizeof(std::uint32_t)) return CorruptStore("a partition's key");
-    auto decoded = DecodePartition(bytes);
-    if (!decoded) return std::unexpected(std::move(decoded).error());
-    decoded->partition.group = {LoadBe<std::uint32_t>(AsBytes(key).data())};
-    const auto number = static_cast<std::size_t>(decoded->partition.number);
-    auto& topic = TopicOf(decoded->topic);
+    KRONIKA_ASSIGN(auto decoded, DecodePartition(bytes));
+    decoded.partition.group = {LoadBe<std::uint32_t>(AsBytes(key).data())};
+    const auto number = static_cast<std::size_t>(decoded.partition.number);
+    auto& topic = TopicOf(decoded.topic);
     if (number >= kPartitionsMax) return CorruptStore("a partition's number");
     if (topic->name.empty() && topic->partitions.size() <= number)
       topic->partitions.resize(number + 1);
     if (topic->partitions.size() <= number || topic->partitions[number]) {
       return CorruptStore("a topic has other partitions than it says");
     }
-    topic->partitions[number] = std::make_shared<const Partition>(std::move(decoded->partition));
+    topic->partitions[number] = std::make_shared<const Partition>(std::move(decoded.partition));
     return {};
   }
 
@@ -187,17 +184,15 @@ class Loader {
   }
 
   Status TakeUser(Bytes bytes) {
-    const auto stored = DecodeVerifier(bytes);
-    if (!stored) return std::unexpected(stored.error());
-    image_->users.Set({stored->user, stored->verifier.mechanism},
-                      std::make_shared<const ScramVerifier>(stored->verifier));
+    KRONIKA_ASSIGN(const auto stored, DecodeVerifier(bytes));
+    image_->users.Set({stored.user, stored.verifier.mechanism},
+                      std::make_shared<const ScramVerifier>(stored.verifier));
     return {};
   }
 
   Status TakeAcl(Bytes bytes) {
-    const auto acl = DecodeAcl(bytes);
-    if (!acl) return std::unexpected(acl.error());
-    if (!image_->acls.Add(*acl)) return CorruptStore("an ACL is there twice");
+    KRONIKA_ASSIGN(const auto acl, DecodeAcl(bytes));
+    if (!image_->acls.Add(acl)) return CorruptStore("an ACL is there twice");
     return {};
   }
 

@@ -16,15 +16,14 @@ constexpr std::int64_t kGapMax = std::int64_t{1} << 48;
 
 Status DenseReader::ReadAhead() {
   while (ahead_.empty() && !read_all_) {
-    auto read = reader_.Next();
-    if (!read) return std::unexpected(std::move(read).error());
-    if (!*read) {
+    KRONIKA_ASSIGN(auto read, reader_.Next());
+    if (!read) {
       read_all_ = true;
       std::ranges::move(sieve_.AbortOpen(log_.end), std::back_inserter(ahead_));
       break;
     }
-    const std::int64_t offset = (*read)->header.base_offset;
-    auto kept = sieve_.Pass(std::move(**read));
+    const std::int64_t offset = read->header.base_offset;
+    auto kept = sieve_.Pass(std::move(*read));
     if (!kept) {
       return Fail(ErrorCode::kCorruption,
                   "the batch at offset " + std::to_string(offset) + ": " + kept.error().text,
@@ -57,16 +56,15 @@ Result<std::optional<Batch>> DenseReader::Next() {
 Result<LogFacts> CheckLog(const StoredLog& log, Watcher& watcher) {
   LogFacts out{.end = log.start};
   for (DenseReader reader(log);;) {
-    const auto batch = reader.Next();
-    if (!batch) return std::unexpected(batch.error());
-    if (!*batch) return out;
-    const wal::BatchHeader& header = (*batch)->header;
+    KRONIKA_ASSIGN(const auto batch, reader.Next());
+    if (!batch) return out;
+    const wal::BatchHeader& header = batch->header;
     KRONIKA_TRY(watcher.Passed(header.total_bytes, header.next_offset() - out.end));
     out.end = header.next_offset();
     out.bytes += header.total_bytes;
     out.batch_bytes_max = std::max(out.batch_bytes_max, header.total_bytes);
     // The header holds the CRC of the rest.
-    out.crc = crc32c::Extend(out.crc, (*batch)->bytes.bytes().first(wal::kBatchHeaderBytes));
+    out.crc = crc32c::Extend(out.crc, batch->bytes.bytes().first(wal::kBatchHeaderBytes));
     if (header.max_timestamp >= 0) out.oldest_ms = std::min(out.oldest_ms, header.max_timestamp);
     out.has_gaps = out.has_gaps || header.record_count <= header.last_offset_delta;
   }

@@ -78,10 +78,9 @@ Status WriteAll(const Descriptor& file, std::string_view bytes, const std::strin
 }
 
 Status WriteText(const std::string& path, std::string_view text, Readers readers) {
-  const auto file = CreateFile(path, readers);
-  if (!file) return std::unexpected(file.error());
-  KRONIKA_TRY(WriteAll(*file, text, path));
-  if (::fsync(file->get()) != 0) return SystemFailure(path);
+  KRONIKA_ASSIGN(const auto file, CreateFile(path, readers));
+  KRONIKA_TRY(WriteAll(file, text, path));
+  if (::fsync(file.get()) != 0) return SystemFailure(path);
   return {};
 }
 

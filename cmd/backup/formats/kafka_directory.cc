@@ -68,19 +68,17 @@ std::int64_t OffsetIn(const auto& checkpoint, const TopicPartition& partition) {
 }
 
 Result<std::vector<StoredSegment>> ListSegments(const std::string& folder) {
-  const auto names = ListNames(folder);
-  if (!names) return std::unexpected(names.error());
+  KRONIKA_ASSIGN(const auto names, ListNames(folder));
   std::vector<StoredSegment> out;
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     if (name.ends_with(".swap")) {
       return Fail(ErrorCode::kCorruption,
                   "Kafka ended while it replaced segments: start it, and stop it cleanly", folder);
     }
     const auto base = wal::ParseSegmentFileName(name);
     if (!base || name != wal::SegmentFileName(*base, wal::SegmentFile::kLog)) continue;
-    const auto file = OpenToRead(PathOfSegment(folder, *base));
-    if (!file) return std::unexpected(file.error());
-    out.push_back({*base, file->bytes});
+    KRONIKA_ASSIGN(const auto file, OpenToRead(PathOfSegment(folder, *base)));
+    out.push_back({*base, file.bytes});
   }
   return out;
 }
@@ -88,18 +86,16 @@ Result<std::vector<StoredSegment>> ListSegments(const std::string& folder) {
 }  // namespace
 
 Result<KafkaDirectory> KafkaDirectory::Open(const std::string& path) {
-  const auto names = ListNames(path);
-  if (!names) return std::unexpected(names.error());
-  auto lock = Lock(path);
-  if (!lock) return std::unexpected(std::move(lock).error());
+  KRONIKA_ASSIGN(const auto names, ListNames(path));
+  KRONIKA_ASSIGN(auto lock, Lock(path));
   KafkaDirectory out;
   out.path_ = path;
-  out.lock_ = std::move(*lock);
-  out.stopped_cleanly_ = std::ranges::count(*names, ".kafka_cleanshutdown") > 0;
-  for (const std::string& name : *names) {
+  out.lock_ = std::move(lock);
+  out.stopped_cleanly_ = std::ranges::count(names, ".kafka_cleanshutdown") > 0;
+  for (const std::string& name : names) {
     if (auto partition = ParseFolderName(name)) out.partitions_.insert(std::move(*partition));
   }
-  if (std::ranges::count(*names, "meta.properties") == 0) {
+  if (std::ranges::count(names, "meta.properties") == 0) {
     return Fail(ErrorCode::kInvalidArgument,
                 "it has no meta.properties: name an entry of Kafka's log.dirs", path);
   }
@@ -131,9 +127,7 @@ Result<KafkaReplica> KafkaDirectory::ReadReplica(const TopicPartition& partition
   KafkaReplica out{.log = {FolderOf(partition)},
                    .high_watermark = OffsetIn(high_watermarks_, partition)};
   StoredLog& log = out.log;
-  auto segments = ListSegments(log.folder);
-  if (!segments) return std::unexpected(std::move(segments).error());
-  log.segments = std::move(*segments);
+  KRONIKA_ASSIGN(log.segments, ListSegments(log.folder));
   if (!log.segments.empty()) {
     log.start = log.segments.front().base_offset;
     log.end = log.segments.back().base_offset;
@@ -150,10 +144,10 @@ Status KafkaDirectory::FindEnd(const TopicPartition& partition, KafkaReplica& re
   const auto last = std::ranges::find_if(log.segments.rbegin(), log.segments.rend(),
                                          [](const auto& each) { return each.bytes > 0; });
   if (last == log.segments.rend()) return {};
-  auto reader = SegmentReader::Open(PathOfSegment(log.folder, last->base_offset), last->bytes);
-  if (!reader) return std::unexpected(std::move(reader).error());
-  auto batch = reader->Next();
-  for (; batch && *batch; batch = reader->Next()) {
+  KRONIKA_ASSIGN(auto reader,
+                 SegmentReader::Open(PathOfSegment(log.folder, last->base_offset), last->bytes));
+  auto batch = reader.Next();
+  for (; batch && *batch; batch = reader.Next()) {
     log.end = std::max(log.end, (*batch)->header.next_offset());
     replica.last_epoch = (*batch)->header.leader_epoch;
   }
@@ -163,17 +157,16 @@ Status KafkaDirectory::FindEnd(const TopicPartition& partition, KafkaReplica& re
                     last == log.segments.rbegin() &&
                     log.end >= OffsetIn(recovery_points_, partition);
   if (!torn && !KRONIKA_PLANTED("damage-taken-for-torn")) return std::unexpected(batch.error());
-  replica.torn_bytes = last->bytes - reader->position();
-  last->bytes = reader->position();
+  replica.torn_bytes = last->bytes - reader.position();
+  last->bytes = reader.position();
   return {};
 }
 
 Result<std::vector<KafkaDirectory>> OpenKafkaDirectories(std::span<const std::string> paths) {
   std::vector<KafkaDirectory> out;
   for (const std::string& path : paths) {
-    auto directory = KafkaDirectory::Open(path);
-    if (!directory) return std::unexpected(std::move(directory).error());
-    out.push_back(std::move(*directory));
+    KRONIKA_ASSIGN(auto directory, KafkaDirectory::Open(path));
+    out.push_back(std::move(directory));
   }
   return out;
 }
@@ -187,16 +180,14 @@ Result<std::optional<KafkaReplica>> FindBestReplica(std::span<const KafkaDirecto
   std::int64_t high_watermark = -1;
   for (const KafkaDirectory& directory : directories) {
     if (!directory.partitions().contains(partition)) continue;
-    const auto own = directory.ReadTopicId(partition);
-    if (!own) return std::unexpected(own.error());
-    if (!id.IsZero() && !own->IsZero() && *own != id) continue;
-    auto replica = directory.ReadReplica(partition);
-    if (!replica) return std::unexpected(std::move(replica).error());
-    high_watermark = std::max(high_watermark, replica->high_watermark);
+    KRONIKA_ASSIGN(const auto own, directory.ReadTopicId(partition));
+    if (!id.IsZero() && !own.IsZero() && own != id) continue;
+    KRONIKA_ASSIGN(auto replica, directory.ReadReplica(partition));
+    high_watermark = std::max(high_watermark, replica.high_watermark);
     // A log that retention emptied has no epoch, and may be the newest all the same.
-    const bool has_no_epoch = best && std::min(best->last_epoch, replica->last_epoch) < 0;
-    if (!best || (has_no_epoch ? replica->log.end > best->log.end : rank(*replica) > rank(*best)))
-      best = std::move(*replica);
+    const bool has_no_epoch = best && std::min(best->last_epoch, replica.last_epoch) < 0;
+    if (!best || (has_no_epoch ? replica.log.end > best->log.end : rank(replica) > rank(*best)))
+      best = std::move(replica);
   }
   if (best) best->high_watermark = high_watermark;
   return best;

@@ -102,20 +102,18 @@ class MetadataReplay {
 
 Status TakeAll(auto& reader, std::int64_t from, MetadataReplay& replay) {
   while (true) {
-    const auto batch = reader.Next();
-    if (!batch) return std::unexpected(batch.error());
-    if (!*batch) return {};
-    KRONIKA_TRY(replay.Take(**batch, from));
+    KRONIKA_ASSIGN(const auto batch, reader.Next());
+    if (!batch) return {};
+    KRONIKA_TRY(replay.Take(*batch, from));
   }
 }
 
 // A snapshot is named "<the offset that it reaches>-<epoch>.checkpoint".
 Result<KafkaMetadata> ReadLog(const StoredLog& log) {
-  const auto names = ListNames(log.folder);
-  if (!names) return std::unexpected(names.error());
+  KRONIKA_ASSIGN(const auto names, ListNames(log.folder));
   std::string snapshot;
   std::int64_t from = 0;
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     Words parts(name, '-');
     const auto offset = parts.Number<std::int64_t>();
     if (!parts.ok() || !name.ends_with(".checkpoint") || offset <= from) continue;
@@ -125,9 +123,8 @@ Result<KafkaMetadata> ReadLog(const StoredLog& log) {
   if (log.start > from) return Fail(ErrorCode::kCorruption, "its snapshot is missing", log.folder);
   MetadataReplay replay;
   if (!snapshot.empty()) {
-    auto reader = SegmentReader::Open(log.folder + "/" + snapshot);
-    if (!reader) return std::unexpected(std::move(reader).error());
-    KRONIKA_TRY(TakeAll(*reader, 0, replay));
+    KRONIKA_ASSIGN(auto reader, SegmentReader::Open(log.folder + "/" + snapshot));
+    KRONIKA_TRY(TakeAll(reader, 0, replay));
   }
   LogReader reader(log);
   KRONIKA_TRY(TakeAll(reader, from, replay));
@@ -138,12 +135,11 @@ Result<KafkaMetadata> ReadLog(const StoredLog& log) {
 
 Result<std::optional<KafkaMetadata>> ReadKafkaMetadata(
     std::span<const KafkaDirectory> directories) {
-  const auto replica = FindBestReplica(directories, {"__cluster_metadata", 0}, {});
-  if (!replica) return std::unexpected(replica.error());
-  if (!*replica) return std::nullopt;
-  auto out = ReadLog((*replica)->log);
+  KRONIKA_ASSIGN(const auto replica, FindBestReplica(directories, {"__cluster_metadata", 0}, {}));
+  if (!replica) return std::nullopt;
+  auto out = ReadLog(replica->log);
   if (out) return std::move(*out);
-  if (out.error().where.empty()) out.error().where = (*replica)->log.folder;
+  if (out.error().where.empty()) out.error().where = replica->log.folder;
   return std::unexpected(std::move(out).error());
 }
 

@@ -25,14 +25,13 @@ Status TakeRecord(const wal::RecordView& record, Commits& commits) {
   const Slice bytes = Slice::CopyOf(record.key.value_or(Bytes{}));
   const auto type = kafka::LeadingNumber(bytes);
   if (!type || *type < 0 || *type > kafka::OffsetCommitKey::kRecordType) return {};
-  const auto key = kafka::OffsetCommitKey::Decode(bytes.Sub(2, bytes.size() - 2), 0);
-  if (!key) return std::unexpected(key.error());
-  Commit& commit = commits[{std::string(key->group), {std::string(key->topic), key->partition}}];
+  KRONIKA_ASSIGN(const auto key, kafka::OffsetCommitKey::Decode(bytes.Sub(2, bytes.size() - 2), 0));
+  Commit& commit = commits[{std::string(key.group), {std::string(key.topic), key.partition}}];
   commit = {.at = record.offset};
   if (!record.value) return {};
-  const auto value = kafka::DecodeVersioned<kafka::OffsetCommitValue>(Slice::CopyOf(*record.value));
-  if (!value) return std::unexpected(value.error());
-  commit.value = {.offset = value->offset, .metadata = std::string(value->metadata)};
+  KRONIKA_ASSIGN(const auto value,
+                 kafka::DecodeVersioned<kafka::OffsetCommitValue>(Slice::CopyOf(*record.value)));
+  commit.value = {.offset = value.offset, .metadata = std::string(value.metadata)};
   return {};
 }
 
@@ -59,10 +58,9 @@ class OffsetsReplay {
 
  private:
   Status TakeMarker(const Batch& batch) {
-    const auto marker = wal::ParseMarker(batch.bytes.bytes(), batch.header);
-    if (!marker) return std::unexpected(marker.error());
+    KRONIKA_ASSIGN(const auto marker, wal::ParseMarker(batch.bytes.bytes(), batch.header));
     const auto ended = pending_.extract(batch.header.producer_id);
-    if (!ended || (!marker->commit && !KRONIKA_PLANTED("aborted-offsets-imported"))) return {};
+    if (!ended || (!marker.commit && !KRONIKA_PLANTED("aborted-offsets-imported"))) return {};
     for (const auto& [key, commit] : ended.mapped()) {
       if (Commit& present = commits_[key]; present.at < commit.at) present = commit;
     }
@@ -78,11 +76,10 @@ class OffsetsReplay {
 Status ReadKafkaOffsets(const StoredLog& log, GroupOffsets& groups, Watcher& watcher) {
   OffsetsReplay replay;
   for (LogReader reader(log);;) {
-    const auto batch = reader.Next();
-    if (!batch) return std::unexpected(batch.error());
-    if (!*batch) break;
-    KRONIKA_TRY(watcher.Passed((*batch)->bytes.size(), 0));
-    if (const Status taken = replay.Take(**batch); !taken) {
+    KRONIKA_ASSIGN(const auto batch, reader.Next());
+    if (!batch) break;
+    KRONIKA_TRY(watcher.Passed(batch->bytes.size(), 0));
+    if (const Status taken = replay.Take(*batch); !taken) {
       return Fail(taken.error().code, taken.error().text + "; --no-groups leaves the groups out",
                   log.folder);
     }

@@ -47,9 +47,7 @@ Status LogWriter::Roll(std::int64_t base_offset) {
   if (file_.valid()) KRONIKA_TRY(Close());
   log_.segments.push_back({base_offset});
   crc_ = 0;
-  auto file = CreateFile(path(), readers_);
-  if (!file) return std::unexpected(std::move(file).error());
-  file_ = std::move(*file);
+  KRONIKA_ASSIGN(file_, CreateFile(path(), readers_));
   return {};
 }
 

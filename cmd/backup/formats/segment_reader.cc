@@ -24,14 +24,13 @@ std::string PathOfSegment(const std::string& folder, std::int64_t base_offset) {
 }
 
 Result<SegmentReader> SegmentReader::Open(std::string path, std::optional<std::uint64_t> bytes) {
-  auto file = OpenToRead(path);
-  if (!file) return std::unexpected(std::move(file).error());
-  if (bytes > file->bytes) {
+  KRONIKA_ASSIGN(auto file, OpenToRead(path));
+  if (bytes > file.bytes) {
     return Fail(ErrorCode::kCorruption,
-                fmt::format("it is cut off: it has {} bytes of {}", file->bytes, *bytes), path);
+                fmt::format("it is cut off: it has {} bytes of {}", file.bytes, *bytes), path);
   }
-  file->bytes = bytes.value_or(file->bytes);
-  return SegmentReader(std::move(path), std::move(*file));
+  file.bytes = bytes.value_or(file.bytes);
+  return SegmentReader(std::move(path), std::move(file));
 }
 
 std::unexpected<Error> SegmentReader::Damaged(const std::string& why) const {
@@ -84,10 +83,10 @@ Result<std::optional<Batch>> LogReader::Next() {
   for (; segment_ < log_.segments.size(); ++segment_, reader_.reset()) {
     const StoredSegment& segment = log_.segments[segment_];
     if (!reader_) {
-      auto opened =
-          SegmentReader::Open(PathOfSegment(log_.folder, segment.base_offset), segment.bytes);
-      if (!opened) return std::unexpected(std::move(opened).error());
-      reader_.emplace(std::move(*opened));
+      KRONIKA_ASSIGN(
+          auto opened,
+          SegmentReader::Open(PathOfSegment(log_.folder, segment.base_offset), segment.bytes));
+      reader_.emplace(std::move(opened));
     }
     auto batch = reader_->Next();
     if (!batch) return batch;

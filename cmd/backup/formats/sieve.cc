@@ -29,10 +29,9 @@ Result<Batch> CutFront(const Batch& batch, std::int64_t start) {
   std::string records;
   wal::RecordReader reader(batch.bytes.bytes(), batch.header);
   while (true) {
-    const auto next = reader.Next();
-    if (!next) return std::unexpected(next.error());
-    if (*next == nullptr) break;
-    wal::RecordView record = **next;
+    KRONIKA_ASSIGN(const auto next, reader.Next());
+    if (next == nullptr) break;
+    wal::RecordView record = *next;
     if (record.offset < start) continue;
     record.offset_delta = static_cast<std::int32_t>(record.offset - start);
     wal::AppendRecord(records, record, header.base_timestamp);
@@ -54,10 +53,9 @@ Result<std::optional<Batch>> Sieve::Pass(Batch batch) {
   if (batch.header.next_offset() <= log_start_ || batch.header.record_count == 0)
     return std::nullopt;
   if (batch.header.base_offset < log_start_) {
-    auto cut = CutFront(batch, log_start_);
-    if (!cut) return std::unexpected(std::move(cut).error());
-    if (cut->header.record_count == 0) return std::nullopt;
-    batch = std::move(*cut);
+    KRONIKA_ASSIGN(auto cut, CutFront(batch, log_start_));
+    if (cut.header.record_count == 0) return std::nullopt;
+    batch = std::move(cut);
   }
   const wal::BatchHeader& header = batch.header;
   if (header.control()) {

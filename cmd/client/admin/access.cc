@@ -63,11 +63,10 @@ Result<std::map<std::string, Credentials>> DescribeUsers(Cluster& cluster,
   kafka::DescribeUserScramCredentialsRequest request;
   request.users.emplace();
   for (const auto& name : names) request.users->emplace_back().name = name;
-  const auto answer = cluster.CallAny(request);
-  if (!answer) return std::unexpected(answer.error());
-  KRONIKA_TRY(CheckPart(*answer, "users"));
+  KRONIKA_ASSIGN(const auto answer, cluster.CallAny(request));
+  KRONIKA_TRY(CheckPart(answer, "users"));
   std::map<std::string, Credentials> out;
-  for (const auto& user : answer->results) {
+  for (const auto& user : answer.results) {
     if (user.error_code == KafkaError::kResourceNotFound) continue;
     KRONIKA_TRY(CheckPart(user, "user " + user.user));
     for (const auto& each : user.credential_infos) {
@@ -113,11 +112,10 @@ Status ChangeUser(Cluster& cluster, const std::string& user,
 Result<std::vector<StoredUser>> CopyVerifiers(Cluster& cluster) {
   kafka::DescribeUserScramCredentialsRequest request;
   request.with_verifiers = true;
-  const auto answer = cluster.CallAny(request);
-  if (!answer) return std::unexpected(answer.error());
-  KRONIKA_TRY(CheckPart(*answer, "users"));
+  KRONIKA_ASSIGN(const auto answer, cluster.CallAny(request));
+  KRONIKA_TRY(CheckPart(answer, "users"));
   std::vector<StoredUser> out;
-  for (const auto& user : answer->results) {
+  for (const auto& user : answer.results) {
     KRONIKA_TRY(CheckPart(user, "user " + user.user));
     for (const auto& each : user.credential_infos) {
       const ScramMechanism mechanism{each.mechanism};
@@ -147,19 +145,17 @@ Status SetVerifier(Cluster& cluster, const StoredUser& user) {
                                 .salt = Slice::CopyOf(verifier.salt),
                                 .stored_key = Slice::CopyOf(verifier.stored_key.Reveal()),
                                 .server_key = Slice::CopyOf(verifier.server_key.Reveal())});
-  const auto answer = cluster.CallAny(request);
-  if (!answer) return std::unexpected(answer.error());
-  return CheckEach(answer->results, 1, "user " + user.name);
+  KRONIKA_ASSIGN(const auto answer, cluster.CallAny(request));
+  return CheckEach(answer.results, 1, "user " + user.name);
 }
 
 Result<Acls> DescribeAcls(Cluster& cluster, const metadata::AclFilter& filter) {
   kafka::DescribeAclsRequest request;
   SetFilter(request, filter);
-  const auto answer = cluster.CallAny(request);
-  if (!answer) return std::unexpected(answer.error());
-  KRONIKA_TRY(CheckPart(*answer, "ACLs"));
+  KRONIKA_ASSIGN(const auto answer, cluster.CallAny(request));
+  KRONIKA_TRY(CheckPart(answer, "ACLs"));
   Acls out;
-  for (const auto& resource : answer->resources) {
+  for (const auto& resource : answer.resources) {
     for (const auto& each : resource.acls) {
       out.insert({.type = metadata::ResourceType{resource.resource_type},
                   .pattern = metadata::PatternType{resource.pattern_type},
@@ -184,9 +180,8 @@ Status CreateAcls(Cluster& cluster, const Acls& acls) {
                                  .operation = std::to_underlying(acl.operation),
                                  .permission_type = std::to_underlying(acl.permission)});
   }
-  const auto answer = cluster.CallAny(request);
-  if (!answer) return std::unexpected(answer.error());
-  return CheckEach(answer->results, acls.size(), "ACLs");
+  KRONIKA_ASSIGN(const auto answer, cluster.CallAny(request));
+  return CheckEach(answer.results, acls.size(), "ACLs");
 }
 
 Status DeleteAcls(Cluster& cluster, const std::vector<metadata::AclFilter>& filters) {
@@ -195,10 +190,9 @@ Status DeleteAcls(Cluster& cluster, const std::vector<metadata::AclFilter>& filt
     const std::size_t count = std::min(left.size(), kFiltersPerRequest);
     for (const auto& filter : left.first(count)) SetFilter(request.filters.emplace_back(), filter);
     left = left.subspan(count);
-    const auto answer = cluster.CallAny(request);
-    if (!answer) return std::unexpected(answer.error());
-    KRONIKA_TRY(CheckEach(answer->filter_results, count, "ACLs"));
-    for (const auto& result : answer->filter_results)
+    KRONIKA_ASSIGN(const auto answer, cluster.CallAny(request));
+    KRONIKA_TRY(CheckEach(answer.filter_results, count, "ACLs"));
+    for (const auto& result : answer.filter_results)
       KRONIKA_TRY(CheckParts(result.matching_acls, "ACLs"));
   }
   return {};
@@ -209,17 +203,15 @@ metadata::AclFilter FilterFor(const metadata::Acl& acl) {
 }
 
 Result<std::string> DescribeRightsMode(Cluster& cluster) {
-  const auto configs = DescribeConfigs(cluster, {});
-  if (!configs) return std::unexpected(configs.error());
-  for (const auto& each : *configs) {
+  KRONIKA_ASSIGN(const auto configs, DescribeConfigs(cluster, {}));
+  for (const auto& each : configs) {
     if (each.name == metadata::kRightsConfig && !each.is_null) return each.value;
   }
   kafka::ApiVersionsRequest request;
   request.client_software_name = kClientId;
   request.client_software_version = "1";
-  const auto versions = cluster.CallAny(request);
-  if (!versions) return std::unexpected(versions.error());
-  for (const auto& feature : versions->supported_features) {
+  KRONIKA_ASSIGN(const auto versions, cluster.CallAny(request));
+  for (const auto& feature : versions.supported_features) {
     if (feature.name == kafka::kMetadataVersionFeature) return "off";
   }
   return Fail(ErrorCode::kUnsupported,

@@ -24,10 +24,9 @@ constexpr std::int8_t kResourceTypeTopic = 2;
 // heal is returned as kUnavailable or kNotLeader.
 Status AskLeader(Connection& leader, const kafka::ListOffsetsRequest& request, Moment deadline,
                  std::map<std::int32_t, std::int64_t>& out) {
-  auto answer = leader.Call(request, deadline);
-  if (!answer) return std::unexpected(std::move(answer).error());
+  KRONIKA_ASSIGN(auto answer, leader.Call(request, deadline));
   Status status;
-  for (const auto& topic : answer->topics) {
+  for (const auto& topic : answer.topics) {
     for (const auto& each : topic.partitions) {
       if (each.error_code == KafkaError::kNone) {
         out[each.partition_index] = each.offset;
@@ -97,9 +96,8 @@ Status CreateTopic(Cluster& cluster, const NewTopic& topic) {
   wanted.num_partitions = topic.partitions;
   wanted.replication_factor = topic.replication_factor;
   for (const auto& [name, value] : topic.configs) wanted.configs.push_back({name, value});
-  auto answer = cluster.CallAny(request);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  return CheckParts(answer->topics, "topic " + topic.name);
+  KRONIKA_ASSIGN(auto answer, cluster.CallAny(request));
+  return CheckParts(answer.topics, "topic " + topic.name);
 }
 
 Status DeleteTopic(Cluster& cluster, const std::string& topic) {
@@ -107,9 +105,8 @@ Status DeleteTopic(Cluster& cluster, const std::string& topic) {
   request.timeout_ms = PatienceOfBroker(cluster);
   request.topics.emplace_back().name = topic;
   request.topic_names.push_back(topic);
-  auto answer = cluster.CallAny(request);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  return CheckParts(answer->responses, "topic " + topic);
+  KRONIKA_ASSIGN(auto answer, cluster.CallAny(request));
+  return CheckParts(answer.responses, "topic " + topic);
 }
 
 Result<std::vector<ElectedPartition>> ElectPreferredLeaders(
@@ -118,18 +115,16 @@ Result<std::vector<ElectedPartition>> ElectPreferredLeaders(
   request.timeout_ms = PatienceOfBroker(cluster);
   request.topic_partitions.reset();
   if (topic) {
-    auto info = cluster.DescribeTopic(*topic);
-    if (!info) return std::unexpected(std::move(info).error());
+    KRONIKA_ASSIGN(auto info, cluster.DescribeTopic(*topic));
     auto& asked = request.topic_partitions.emplace().emplace_back();
     asked.topic = *topic;
-    for (const auto& partition : info->partitions) asked.partitions.push_back(partition.index);
+    for (const auto& partition : info.partitions) asked.partitions.push_back(partition.index);
   }
-  auto answer = cluster.CallAny(request);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  if (answer->error_code != KafkaError::kNone)
-    return std::unexpected(FromKafka(answer->error_code, "the election"));
+  KRONIKA_ASSIGN(auto answer, cluster.CallAny(request));
+  if (answer.error_code != KafkaError::kNone)
+    return std::unexpected(FromKafka(answer.error_code, "the election"));
   std::vector<ElectedPartition> out;
-  for (const auto& each : answer->replica_election_results) {
+  for (const auto& each : answer.replica_election_results) {
     for (const auto& result : each.partition_result) {
       if (result.error_code == KafkaError::kElectionNotNeeded) continue;
       std::string error;
@@ -151,10 +146,9 @@ Result<std::map<std::string, std::string>> DescribeOneConfig(Cluster& cluster,
     resource.resource_name = topic;
     resource.configuration_keys.emplace().emplace_back(name);
   }
-  auto answer = cluster.CallAny(request);
-  if (!answer) return std::unexpected(std::move(answer).error());
+  KRONIKA_ASSIGN(auto answer, cluster.CallAny(request));
   std::map<std::string, std::string> out;
-  for (const auto& result : answer->results) {
+  for (const auto& result : answer.results) {
     if (result.error_code == KafkaError::kTopicAuthorizationFailed)
       return std::unexpected(FromKafka(result.error_code, "topic " + result.resource_name));
     for (const auto& each : result.configs) {
@@ -166,10 +160,9 @@ Result<std::map<std::string, std::string>> DescribeOneConfig(Cluster& cluster,
 
 Result<std::map<std::string, std::int32_t>> DescribeMinInSync(
     Cluster& cluster, const std::vector<std::string>& topics) {
-  const auto told = DescribeOneConfig(cluster, topics, "min.insync.replicas");
-  if (!told) return std::unexpected(told.error());
+  KRONIKA_ASSIGN(const auto told, DescribeOneConfig(cluster, topics, "min.insync.replicas"));
   std::map<std::string, std::int32_t> out;
-  for (const auto& [topic, text] : *told) {
+  for (const auto& [topic, text] : told) {
     std::int32_t value = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
     if (error == std::errc()) out[topic] = value;
@@ -178,11 +171,10 @@ Result<std::map<std::string, std::int32_t>> DescribeMinInSync(
 }
 
 Result<std::int64_t> UsableBytes(Cluster& cluster, std::int32_t broker, Moment deadline) {
-  auto connection = cluster.To(broker);
-  if (!connection) return std::unexpected(std::move(connection).error());
+  KRONIKA_ASSIGN(auto connection, cluster.To(broker));
   kafka::DescribeLogDirsRequest request;
   request.topics.emplace();  // of no topic
-  const auto answer = (*connection)->Call(request, deadline);
+  const auto answer = connection->Call(request, deadline);
   std::optional<std::int64_t> out;
   if (!answer) {
     cluster.Drop(broker);  // a late answer would be taken for the next request's

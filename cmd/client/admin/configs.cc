@@ -68,10 +68,9 @@ Result<std::vector<ConfigInfo>> DescribeConfigs(Cluster& cluster, const ConfigOw
   request.resources.back().configuration_keys = std::nullopt;
   request.include_documentation = true;
   request.include_synonyms = true;
-  auto answer = Ask(cluster, owner, request);
-  if (!answer) return std::unexpected(std::move(answer).error());
+  KRONIKA_ASSIGN(auto answer, Ask(cluster, owner, request));
   std::vector<ConfigInfo> out;
-  for (const auto& result : answer->results) {
+  for (const auto& result : answer.results) {
     KRONIKA_TRY(CheckPart(result, owner.Name()));
     for (const auto& each : result.configs) {
       out.push_back({.name = std::string(each.name),
@@ -114,9 +113,8 @@ Status AlterConfigs(Cluster& cluster, std::span<const ConfigChange> changes, boo
   const ConfigOwner& owner = changes.front().owner;
   // Apache Kafka lets each broker check its own configs; Kronika takes them anywhere.
   const bool reached = owner.kind == ConfigOwner::Kind::kBroker && cluster.To(owner.broker);
-  auto answer = Ask(cluster, reached ? owner : ConfigOwner{}, request);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  for (const auto& each : answer->responses) {
+  KRONIKA_ASSIGN(auto answer, Ask(cluster, reached ? owner : ConfigOwner{}, request));
+  for (const auto& each : answer.responses) {
     if (each.error_code == KafkaError::kNone) continue;
     const auto found = std::ranges::find(changes, each.resource_name,
                                          [](const auto& one) { return ResourceName(one.owner); });

@@ -13,24 +13,22 @@ constexpr kafka::VersionRange kWithFeatures = {3, 4};
 }  // namespace
 
 Result<std::vector<BrokerVersion>> DescribeVersions(Cluster& cluster) {
-  auto info = cluster.DescribeBrokers();
-  if (!info) return std::unexpected(std::move(info).error());
+  KRONIKA_ASSIGN(auto info, cluster.DescribeBrokers());
   kafka::ApiVersionsRequest request;
   request.client_software_name = kClientId;
   request.client_software_version = "1";
   std::vector<BrokerVersion> out;
-  for (const auto& broker : info->brokers) {
-    auto connection = cluster.To(broker.id);
-    if (!connection) return std::unexpected(std::move(connection).error());
-    auto answer = (*connection)->Call(request, cluster.RequestDeadline(), kWithFeatures);
-    if (!answer) return std::unexpected(std::move(answer).error());
+  for (const auto& broker : info.brokers) {
+    KRONIKA_ASSIGN(auto connection, cluster.To(broker.id));
+    KRONIKA_ASSIGN(auto answer,
+                   connection->Call(request, cluster.RequestDeadline(), kWithFeatures));
     BrokerVersion& version = out.emplace_back();
     version.broker = broker.id;
     version.address = broker.address;
-    for (const auto& feature : answer->supported_features) {
+    for (const auto& feature : answer.supported_features) {
       if (feature.name == kafka::kMetadataVersionFeature) version.known = feature.max_version;
     }
-    for (const auto& feature : answer->finalized_features) {
+    for (const auto& feature : answer.finalized_features) {
       if (feature.name == kafka::kMetadataVersionFeature) version.runs = feature.max_version_level;
     }
   }
@@ -45,9 +43,8 @@ Status RaiseMetadataVersion(Cluster& cluster, std::int32_t broker, std::int16_t 
   auto& update = request.feature_updates.emplace_back();
   update.feature = kafka::kMetadataVersionFeature;
   update.max_version_level = version;
-  auto answer = cluster.CallAt(broker, request, {1, 2});
-  if (!answer) return std::unexpected(std::move(answer).error());
-  return CheckPart(*answer, "metadata version");
+  KRONIKA_ASSIGN(auto answer, cluster.CallAt(broker, request, {1, 2}));
+  return CheckPart(answer, "metadata version");
 }
 
 }  // namespace kronika::client

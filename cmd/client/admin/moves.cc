@@ -25,11 +25,10 @@ Result<std::map<PartitionName, std::string>> MovePartitions(Cluster& cluster,
     asked.partition_index = partition;
     asked.replicas = move.replicas;
   }
-  auto answer = cluster.CallAny(request);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  KRONIKA_TRY(CheckPart(*answer, "the moves"));
+  KRONIKA_ASSIGN(auto answer, cluster.CallAny(request));
+  KRONIKA_TRY(CheckPart(answer, "the moves"));
   std::map<PartitionName, std::string> refused;
-  for (const auto& topic : answer->responses) {
+  for (const auto& topic : answer.responses) {
     for (const auto& each : topic.partitions) {
       if (each.error_code == KafkaError::kNone) continue;
       refused[{topic.name, each.partition_index}] =
@@ -42,11 +41,10 @@ Result<std::map<PartitionName, std::string>> MovePartitions(Cluster& cluster,
 Result<std::map<PartitionName, MoveUnderWay>> ListMoves(Cluster& cluster) {
   kafka::ListPartitionReassignmentsRequest request;
   request.timeout_ms = PatienceOfBroker(cluster);
-  auto answer = cluster.CallAny(request);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  KRONIKA_TRY(CheckPart(*answer, "the moves"));
+  KRONIKA_ASSIGN(auto answer, cluster.CallAny(request));
+  KRONIKA_TRY(CheckPart(answer, "the moves"));
   std::map<PartitionName, MoveUnderWay> out;
-  for (const auto& topic : answer->topics) {
+  for (const auto& topic : answer.topics) {
     for (const auto& each : topic.partitions) {
       out[{topic.name, each.partition_index}] = {.replicas = each.replicas,
                                                  .adding = each.adding_replicas,

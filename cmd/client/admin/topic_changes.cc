@@ -24,12 +24,11 @@ Result<HiddenAfterwards> Ask(Cluster& cluster, kafka::DeleteTopicsRequest reques
                              const std::string& name) {
   request.timeout_ms = PatienceOfBroker(cluster);
   request.list_hidden = true;
-  auto answer = cluster.CallAny(request);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  KRONIKA_TRY(CheckParts(answer->responses, "topic " + name));
+  KRONIKA_ASSIGN(auto answer, cluster.CallAny(request));
+  KRONIKA_TRY(CheckParts(answer.responses, "topic " + name));
   HiddenAfterwards out;
-  if (!answer->responses.empty()) out.changed = answer->responses.front().topic_id;
-  for (const auto& each : answer->hidden_topics)
+  if (!answer.responses.empty()) out.changed = answer.responses.front().topic_id;
+  for (const auto& each : answer.hidden_topics)
     out.topics.push_back({each.name, each.topic_id, each.partitions, each.from_ms, each.until_ms});
   return out;
 }
@@ -38,14 +37,13 @@ Result<HiddenAfterwards> Ask(Cluster& cluster, kafka::DeleteTopicsRequest reques
 // name as well, so where there is one the request names its topic by id.
 Status SpareNamesakes(Cluster& cluster, kafka::DeleteTopicsRequest& request,
                       const std::string& name) {
-  const auto hidden = ListHiddenTopics(cluster);
-  if (!hidden) return std::unexpected(hidden.error());
-  const auto last = std::ranges::find(*hidden, name, &HiddenTopic::name);
-  if (last == hidden->end()) return {};
+  KRONIKA_ASSIGN(const auto hidden, ListHiddenTopics(cluster));
+  const auto last = std::ranges::find(hidden, name, &HiddenTopic::name);
+  if (last == hidden.end()) return {};
   const auto live = cluster.DescribeTopic(name);
   if (!live && live.error().code != ErrorCode::kNotFound) return std::unexpected(live.error());
   // Only the controller knows for sure that the name is free, and a repetition finds nothing more.
-  if (!live && std::ranges::count(*hidden, name, &HiddenTopic::name) == 1) return {};
+  if (!live && std::ranges::count(hidden, name, &HiddenTopic::name) == 1) return {};
   request.topics = {{.name = std::nullopt, .topic_id = live ? live->id : last->id}};
   if (!live) request.intent = kDiscard;
   return {};
@@ -62,15 +60,13 @@ Status AddPartitions(Cluster& cluster, const std::string& topic, std::int32_t pa
   wanted.name = topic;
   wanted.count = partitions;
   wanted.assignments.reset();
-  auto answer = cluster.CallAny(request);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  return CheckParts(answer->results, "topic " + topic);
+  KRONIKA_ASSIGN(auto answer, cluster.CallAny(request));
+  return CheckParts(answer.results, "topic " + topic);
 }
 
 Result<std::vector<HiddenTopic>> ListHiddenTopics(Cluster& cluster) {
-  auto hidden = Ask(cluster, {}, "");
-  if (!hidden) return std::unexpected(std::move(hidden).error());
-  return std::move(hidden->topics);
+  KRONIKA_ASSIGN(auto hidden, Ask(cluster, {}, ""));
+  return std::move(hidden.topics);
 }
 
 Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const std::string& topic,
@@ -82,18 +78,16 @@ Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const std::stri
     request.intent = kForGood;
     KRONIKA_TRY(SpareNamesakes(cluster, request, topic));
   }
-  const auto hidden = Ask(cluster, std::move(request), topic);
-  if (!hidden) return std::unexpected(hidden.error());
-  const auto kept = std::ranges::find(hidden->topics, hidden->changed, &HiddenTopic::id);
-  return kept == hidden->topics.end() ? std::nullopt : std::optional(*kept);
+  KRONIKA_ASSIGN(const auto hidden, Ask(cluster, std::move(request), topic));
+  const auto kept = std::ranges::find(hidden.topics, hidden.changed, &HiddenTopic::id);
+  return kept == hidden.topics.end() ? std::nullopt : std::optional(*kept);
 }
 
 Status DiscardTopic(Cluster& cluster, const HiddenTopic& topic) {
   kafka::DeleteTopicsRequest request;
   request.topics.emplace_back().topic_id = topic.id;
   request.intent = kDiscard;
-  const auto hidden = Ask(cluster, std::move(request), topic.name);
-  if (!hidden) return std::unexpected(hidden.error());
+  KRONIKA_TRY(Ask(cluster, std::move(request), topic.name));
   return {};
 }
 
@@ -103,8 +97,7 @@ Status UndeleteTopic(Cluster& cluster, const HiddenTopic& topic, const std::stri
   request.topics.emplace_back().topic_id = topic.id;
   request.intent = name == topic.name ? kUndo : kUndoAs;
   if (name != topic.name) request.new_name = name;
-  const auto hidden = Ask(cluster, std::move(request), topic.name);
-  if (!hidden) return std::unexpected(hidden.error());
+  KRONIKA_TRY(Ask(cluster, std::move(request), topic.name));
   return {};
 }
 

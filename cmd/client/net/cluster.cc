@@ -104,12 +104,11 @@ Result<ClusterInfo> Cluster::Describe(const std::optional<std::vector<std::strin
   } else {
     request.topics = std::nullopt;
   }
-  auto answer = CallAny(request, options_.metadata_timeout);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  if (answer->error_code != KafkaError::kNone) {
-    return std::unexpected(FromKafka(answer->error_code, "metadata"));
+  KRONIKA_ASSIGN(auto answer, CallAny(request, options_.metadata_timeout));
+  if (answer.error_code != KafkaError::kNone) {
+    return std::unexpected(FromKafka(answer.error_code, "metadata"));
   }
-  ClusterInfo info = InfoOf(*answer);
+  ClusterInfo info = InfoOf(answer);
   for (const auto& broker : info.brokers) {
     auto& known = brokers_[broker.id];
     if (known.address != broker.address) connections_.erase(broker.id);
@@ -123,11 +122,10 @@ Result<ClusterInfo> Cluster::Describe(const std::optional<std::vector<std::strin
 }
 
 Result<TopicInfo> Cluster::DescribeTopic(const std::string& topic) {
-  auto info = Describe(std::vector{topic});
-  if (!info) return std::unexpected(std::move(info).error());
+  KRONIKA_ASSIGN(auto info, Describe(std::vector{topic}));
   const std::string where = "topic " + topic;
-  if (info->topics.empty()) return Fail(ErrorCode::kCorruption, "no answer about it", where);
-  TopicInfo& found = info->topics.front();
+  if (info.topics.empty()) return Fail(ErrorCode::kCorruption, "no answer about it", where);
+  TopicInfo& found = info.topics.front();
   if (found.error == KafkaError::kUnknownTopicOrPartition) {
     return Fail(ErrorCode::kNotFound,
                 "there is no such topic; `kronika topic create " + topic + "` makes it", where);
@@ -167,10 +165,10 @@ Result<Connection*> Cluster::To(std::int32_t broker) {
     return Fail(ErrorCode::kUnavailable, "the cluster does not name this broker at present",
                 "broker " + std::to_string(broker));
   }
-  auto made = Connect(options_, known->second.address, Now() + options_.metadata_timeout);
-  if (!made) return std::unexpected(std::move(made).error());
+  KRONIKA_ASSIGN(auto made,
+                 Connect(options_, known->second.address, Now() + options_.metadata_timeout));
   auto& place = connections_[broker];
-  place = std::make_unique<Connection>(std::move(*made));
+  place = std::make_unique<Connection>(std::move(made));
   return place.get();
 }
 
@@ -196,9 +194,8 @@ std::vector<HostPort> Cluster::Candidates() const {
 Result<Connection*> Cluster::AnyAt(const HostPort& address, Moment deadline) {
   if (any_ && any_->address() == address && !any_->IsStale(options_.idle_max)) return &*any_;
   any_.reset();
-  auto made = Connect(options_, address, deadline);
-  if (!made) return std::unexpected(std::move(made).error());
-  any_.emplace(std::move(*made));
+  KRONIKA_ASSIGN(auto made, Connect(options_, address, deadline));
+  any_.emplace(std::move(made));
   std::erase(silent_, address);
   return &*any_;
 }

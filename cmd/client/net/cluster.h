@@ -142,9 +142,8 @@ class Cluster {
   template <class Request>
   Result<typename Request::Response> CallAt(std::int32_t broker, const Request& request,
                                             kafka::VersionRange wanted = {0, 127}) {
-    auto connection = To(broker);
-    if (!connection) return std::unexpected(std::move(connection).error());
-    auto answer = (*connection)->Call(request, RequestDeadline(), wanted);
+    KRONIKA_ASSIGN(auto connection, To(broker));
+    auto answer = connection->Call(request, RequestDeadline(), wanted);
     if (!answer) Drop(broker);
     return answer;
   }

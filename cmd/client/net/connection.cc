@@ -28,14 +28,13 @@ Status Connection::AgreeOnVersions(Moment deadline) {
   // Version 3 is known to every broker that this client can work with; an older one answers in
   // version 0 (KIP-511), which does not decode as 3.
   KRONIKA_TRY(Send(request, 3, deadline));
-  auto answer = Receive<kafka::ApiVersionsResponse>(deadline);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  if (answer->error_code != kafka::KafkaError::kNone) {
+  KRONIKA_ASSIGN(auto answer, Receive<kafka::ApiVersionsResponse>(deadline));
+  if (answer.error_code != kafka::KafkaError::kNone) {
     return std::unexpected(
         At({ErrorCode::kUnsupported,
             "this broker is older than Kafka 2.4, or does not speak Kafka's protocol"}));
   }
-  for (const auto& api : answer->api_keys) {
+  for (const auto& api : answer.api_keys) {
     versions_[api.api_key] = {.first = api.min_version, .last = api.max_version};
   }
   return {};

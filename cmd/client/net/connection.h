@@ -67,16 +67,14 @@ class Connection {
   template <class Response>
   Result<Response> Receive(Moment deadline) {
     const std::int16_t version = outstanding_.empty() ? 0 : outstanding_.front().version;
-    auto body = ReceiveBody(deadline);
-    if (!body) return std::unexpected(std::move(body).error());
-    return Response::Decode(std::move(*body), version);
+    KRONIKA_ASSIGN(auto body, ReceiveBody(deadline));
+    return Response::Decode(std::move(body), version);
   }
   template <class Request>
   Result<typename Request::Response> Call(const Request& request, Moment deadline,
                                           kafka::VersionRange wanted = {0, 127}) {
-    auto version = VersionOf(Request::kApiKey, wanted);
-    if (!version) return std::unexpected(std::move(version).error());
-    KRONIKA_TRY(Send(request, *version, deadline));
+    KRONIKA_ASSIGN(auto version, VersionOf(Request::kApiKey, wanted));
+    KRONIKA_TRY(Send(request, version, deadline));
     return Receive<typename Request::Response>(deadline);
   }
 

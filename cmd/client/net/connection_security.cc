@@ -17,9 +17,8 @@ constexpr Milliseconds kProbeMax{2'000};
 
 Result<Connection> Connection::Open(const HostPort& address, Moment deadline,
                                     const Security& security) {
-  auto socket = Socket::Connect(address, deadline);
-  if (!socket) return std::unexpected(std::move(socket).error());
-  Connection made(address, std::move(*socket), security);
+  KRONIKA_ASSIGN(auto socket, Socket::Connect(address, deadline));
+  Connection made(address, std::move(socket), security);
   if (const Status greeted = made.Greet(deadline); !greeted) {
     const Error& error = greeted.error();
     const bool unclear = error.code == ErrorCode::kIo || error.code == ErrorCode::kCorruption;
@@ -49,9 +48,8 @@ Status Connection::BeginSession(Moment deadline) {
 Status Connection::RenewSession(Moment deadline) {
   Status renewed = BeginSession(deadline);
   if (renewed || renewed.error().code == ErrorCode::kTimedOut) return renewed;
-  auto fresh = Open(address_, deadline, security_);
-  if (!fresh) return std::unexpected(std::move(fresh).error());
-  *this = std::move(*fresh);
+  KRONIKA_ASSIGN(auto fresh, Open(address_, deadline, security_));
+  *this = std::move(fresh);
   return {};
 }
 

@@ -82,9 +82,8 @@ class Exchange {
   }
 
   Answer Token() {
-    const auto token = ReadToken(login_.token_file);
-    if (!token) return std::unexpected(token.error());
-    auto answer = Say(fmt::format("n,,{0}auth=Bearer {1}{0}{0}", '\1', token->Reveal()));
+    KRONIKA_ASSIGN(const auto token, ReadToken(login_.token_file));
+    auto answer = Say(fmt::format("n,,{0}auth=Bearer {1}{0}{0}", '\1', token.Reveal()));
     if (!answer || answer->auth_bytes.empty()) return answer;
     IgnoreError(Say("\1"), "the RFC's way to acknowledge a refusal");
     return Refused(answer->auth_bytes.text());
@@ -140,9 +139,8 @@ Result<Milliseconds> LogIn(Connection& connection, const Login& login, Moment de
                 "this listener takes no login; connect to the port of a SASL listener, or change "
                 "security.protocol");
   }
-  const auto last = Exchange(connection, login, deadline).Run();
-  if (!last) return std::unexpected(last.error());
-  return std::min(Milliseconds(last->session_lifetime_ms), kLifetimeMax);
+  KRONIKA_ASSIGN(const auto last, Exchange(connection, login, deadline).Run());
+  return std::min(Milliseconds(last.session_lifetime_ms), kLifetimeMax);
 }
 
 std::string OfferedMechanisms(Connection& connection, Moment deadline) {

@@ -103,9 +103,8 @@ Status Socket::Await(short events, Moment deadline) const {
 }
 
 Status Socket::StartTls(const TlsClient& tls, const std::string& host, Moment deadline) {
-  auto session = tls.NewSession(host);
-  if (!session) return std::unexpected(std::move(session).error());
-  tls_ = std::make_unique<TlsChannel>(std::move(*session), host, descriptor_);
+  KRONIKA_ASSIGN(auto session, tls.NewSession(host));
+  tls_ = std::make_unique<TlsChannel>(std::move(session), host, descriptor_);
   for (;;) {
     const auto done = tls_->Handshake();
     Status sent = WritePlain({tls_->TakeOutput()}, deadline);  // after a failure, the alert
@@ -154,10 +153,9 @@ Status Socket::WriteEncrypted(const Slices& slices, Moment deadline) {
 
 Status Socket::ReadEncrypted(MutableBytes to, Moment deadline) {
   while (!to.empty()) {
-    const auto got = tls_->Read(to);
-    if (!got) return std::unexpected(got.error());
-    if (*got == 0) KRONIKA_TRY(Await(POLLIN, deadline));
-    to = to.subspan(*got);
+    KRONIKA_ASSIGN(const auto got, tls_->Read(to));
+    if (got == 0) KRONIKA_TRY(Await(POLLIN, deadline));
+    to = to.subspan(got);
   }
   return {};
 }

@@ -15,9 +15,7 @@ Result<ToolProperties> ToolProperties::Read(const Arguments& arguments, std::str
                                             std::string_view pairs) {
   ToolProperties out;
   if (arguments.Has(file)) {
-    auto read = ReadClientProperties(arguments.Text(file));
-    if (!read) return std::unexpected(read.error());
-    out.left_ = std::move(*read);
+    KRONIKA_ASSIGN(out.left_, ReadClientProperties(arguments.Text(file)));
   }
   for (const std::string& pair : arguments.List(pairs)) {
     const auto equals = pair.find('=');
@@ -109,9 +107,8 @@ Status AskToCreateTopic(client::Cluster& cluster, const std::string& topic) {
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = true;
   request.topics.emplace().emplace_back().name = topic;
-  const auto answer = cluster.CallAny(request);
-  if (!answer) return std::unexpected(answer.error());
-  for (const auto& each : answer->topics) {
+  KRONIKA_ASSIGN(const auto answer, cluster.CallAny(request));
+  for (const auto& each : answer.topics) {
     if (each.error_code != kafka::KafkaError::kNone && !kafka::IsRetriable(each.error_code))
       return std::unexpected(client::FromKafka(each.error_code, "topic " + topic));
   }

@@ -49,12 +49,10 @@ Status ReadSource(const Arguments& arguments, ConsoleReading& out) {
 }
 
 Status ReadLimits(const Arguments& arguments, ConsoleReading& out) {
-  const auto records = OptionalNumber(arguments, "--max-messages", -1);
-  if (!records) return std::unexpected(records.error());
-  if (*records != -1) out.records_max = *records;
-  const auto ms = OptionalNumber(arguments, "--timeout-ms", -1);
-  if (!ms) return std::unexpected(ms.error());
-  if (*ms >= 0) out.silence_max = client::Milliseconds(std::min<std::int64_t>(*ms, INT32_MAX));
+  KRONIKA_ASSIGN(const auto records, OptionalNumber(arguments, "--max-messages", -1));
+  if (records != -1) out.records_max = records;
+  KRONIKA_ASSIGN(const auto ms, OptionalNumber(arguments, "--timeout-ms", -1));
+  if (ms >= 0) out.silence_max = client::Milliseconds(std::min<std::int64_t>(ms, INT32_MAX));
   return {};
 }
 
@@ -102,39 +100,35 @@ Status TakeReset(const Arguments& arguments, ToolProperties& properties, Console
 }
 
 Result<ConsoleReading> ReadConsumerSetup(const Arguments& arguments) {
-  auto properties = ToolProperties::Read(arguments, "--command-config", "--command-property");
-  if (!properties) return std::unexpected(properties.error());
-  const auto options = properties->TakeClientOptions(arguments);
-  if (!options) return std::unexpected(options.error());
-  const auto format = MessageFormat::Make(arguments);
-  if (!format) return std::unexpected(format.error());
-  ConsoleReading out{.client = *options,
-                     .format = *format,
-                     .skip_errors = arguments.Has("--skip-message-on-error")};
+  KRONIKA_ASSIGN(auto properties,
+                 ToolProperties::Read(arguments, "--command-config", "--command-property"));
+  KRONIKA_ASSIGN(const auto options, properties.TakeClientOptions(arguments));
+  KRONIKA_ASSIGN(const auto format, MessageFormat::Make(arguments));
+  ConsoleReading out{
+      .client = options, .format = format, .skip_errors = arguments.Has("--skip-message-on-error")};
   KRONIKA_TRY(ReadSource(arguments, out));
   KRONIKA_TRY(ReadLimits(arguments, out));
-  KRONIKA_TRY(TakeGroup(arguments, *properties, out));
-  KRONIKA_TRY(TakeReset(arguments, *properties, out));
-  properties->Override(arguments, "--isolation-level", "isolation.level");
+  KRONIKA_TRY(TakeGroup(arguments, properties, out));
+  KRONIKA_TRY(TakeReset(arguments, properties, out));
+  properties.Override(arguments, "--isolation-level", "isolation.level");
   out.committed_only =
-      properties->TakeChoice("isolation.level", {"read_uncommitted", "read_committed"}) ==
+      properties.TakeChoice("isolation.level", {"read_uncommitted", "read_committed"}) ==
       "read_committed";
-  out.create_topic = properties->TakeFlag("allow.auto.create.topics", true);
-  out.with_internal = !properties->TakeFlag("exclude.internal.topics", true);
-  out.metadata_age = properties->TakeTime("metadata.max.age.ms", 5'000);
-  KRONIKA_TRY(properties->Finish());
+  out.create_topic = properties.TakeFlag("allow.auto.create.topics", true);
+  out.with_internal = !properties.TakeFlag("exclude.internal.topics", true);
+  out.metadata_age = properties.TakeTime("metadata.max.age.ms", 5'000);
+  KRONIKA_TRY(properties.Finish());
   return out;
 }
 
 ToolEnd RunConsumer(const Arguments& given) {
   KRONIKA_TRY(CheckConsumerUse(given));
-  const auto arguments = WithNewNames(given,
-                                      {{"--consumer-property", "--command-property"},
-                                       {"--consumer.config", "--command-config"},
-                                       {"--property", "--formatter-property"}},
-                                      ConsoleWording::kConsumer);
-  if (!arguments) return std::unexpected(arguments.error());
-  const auto reading = ReadConsumerSetup(*arguments);
+  KRONIKA_ASSIGN(const auto arguments, WithNewNames(given,
+                                                    {{"--consumer-property", "--command-property"},
+                                                     {"--consumer.config", "--command-config"},
+                                                     {"--property", "--formatter-property"}},
+                                                    ConsoleWording::kConsumer));
+  const auto reading = ReadConsumerSetup(arguments);
   if (!reading) return FailTool(TextOf(reading.error()));
   const int code = ReadToConsole(*reading);
   if (given.Has("--enable-systest-events")) PrintLine("shutdown_complete");

@@ -60,15 +60,13 @@ Result<client::ProducerOptions> TakeProducerOptions(const Arguments& arguments,
   const std::string name = properties.Take("compression.type").value_or("none");
   Arguments named;
   named.Add("--compression-codec", name.empty() ? "gzip" : name);
-  const auto codec = ReadCodec(named, "--compression-codec");
-  if (!codec) return std::unexpected(codec.error());
-  out.codec = *codec;
+  KRONIKA_ASSIGN(out.codec, ReadCodec(named, "--compression-codec"));
   return out;
 }
 
 Result<Setup> ReadProducerSetup(const Arguments& arguments) {
-  auto properties = ToolProperties::Read(arguments, "--command-config", "--command-property");
-  if (!properties) return std::unexpected(properties.error());
+  KRONIKA_ASSIGN(auto properties,
+                 ToolProperties::Read(arguments, "--command-config", "--command-property"));
   for (const auto& [option, name] :
        std::initializer_list<std::pair<std::string_view, std::string_view>>{
            {"--timeout", "linger.ms"},
@@ -81,25 +79,23 @@ Result<Setup> ReadProducerSetup(const Arguments& arguments) {
            {"--max-partition-memory-bytes", "batch.size"},
            {"--metadata-expiry-ms", "metadata.max.age.ms"},
            {"--max-block-ms", "max.block.ms"}}) {
-    properties->Override(arguments, option, name);
+    properties.Override(arguments, option, name);
   }
-  const auto options = properties->TakeClientOptions(arguments);
-  if (!options) return std::unexpected(options.error());
-  const auto producer = TakeProducerOptions(arguments, *properties);
-  if (!producer) return std::unexpected(producer.error());
+  KRONIKA_ASSIGN(const auto options, properties.TakeClientOptions(arguments));
+  KRONIKA_ASSIGN(const auto producer, TakeProducerOptions(arguments, properties));
   Setup out{.topic = arguments.Text("--topic"),
             .one_by_one = arguments.Has("--sync"),
-            .client = *options,
-            .producer = *producer};
-  out.batch_bytes = std::min<std::size_t>(properties->TakeNumber("batch.size", 16 << 10),
-                                          producer->request_bytes_max);
-  out.memory_bytes = properties->TakeNumber("buffer.memory", 32 << 20);
-  out.linger = properties->TakeTime("linger.ms", 1'000);
-  out.start_patience = properties->TakeTime("max.block.ms", 60'000);
-  out.metadata_age = properties->TakeTime("metadata.max.age.ms", 300'000);
-  properties->Refuse("partitioner.class", kNoJavaClasses);
-  properties->Refuse("transactional.id", "this program begins no transactions");
-  KRONIKA_TRY(properties->Finish());
+            .client = options,
+            .producer = producer};
+  out.batch_bytes = std::min<std::size_t>(properties.TakeNumber("batch.size", 16 << 10),
+                                          producer.request_bytes_max);
+  out.memory_bytes = properties.TakeNumber("buffer.memory", 32 << 20);
+  out.linger = properties.TakeTime("linger.ms", 1'000);
+  out.start_patience = properties.TakeTime("max.block.ms", 60'000);
+  out.metadata_age = properties.TakeTime("metadata.max.age.ms", 300'000);
+  properties.Refuse("partitioner.class", kNoJavaClasses);
+  properties.Refuse("transactional.id", "this program begins no transactions");
+  KRONIKA_TRY(properties.Finish());
   return out;
 }
 
@@ -296,15 +292,13 @@ Status SendInput(Sender& sender, Interrupt& interrupt, std::size_t line_bytes_ma
 Result<int> Produce(const Arguments& arguments) {
   if (arguments.Has("--line-reader") && arguments.Text("--line-reader") != kLineReader)
     return BadInput(fmt::format("--line-reader must be {}: {}", kLineReader, kNoJavaClasses));
-  const auto properties = ToolProperties::Read(arguments, "--reader-config", "--reader-property");
-  if (!properties) return std::unexpected(properties.error());
-  const auto format = LineFormat::Make(*properties);
-  if (!format) return std::unexpected(format.error());
-  const auto setup = ReadProducerSetup(arguments);
-  if (!setup) return std::unexpected(setup.error());
+  KRONIKA_ASSIGN(const auto properties,
+                 ToolProperties::Read(arguments, "--reader-config", "--reader-property"));
+  KRONIKA_ASSIGN(const auto format, LineFormat::Make(properties));
+  KRONIKA_ASSIGN(const auto setup, ReadProducerSetup(arguments));
   Interrupt interrupt;
-  Sender sender(*setup, *format, interrupt);
-  const Status sent = SendInput(sender, interrupt, setup->producer.request_bytes_max);
+  Sender sender(setup, format, interrupt);
+  const Status sent = SendInput(sender, interrupt, setup.producer.request_bytes_max);
   const Status rest = sender.Flush();
   const bool complete = sender.acknowledged() == sender.lines();
   if (!complete)
@@ -318,17 +312,16 @@ Result<int> Produce(const Arguments& arguments) {
 
 ToolEnd RunProducer(const Arguments& given) {
   KRONIKA_TRY(Require(given, {"--topic", "--bootstrap-server"}));
-  const auto arguments = WithNewNames(given,
-                                      {{"--producer-property", "--command-property"},
-                                       {"--producer.config", "--command-config"},
-                                       {"--property", "--reader-property"}},
-                                      ConsoleWording::kProducer);
-  if (!arguments) return std::unexpected(arguments.error());
+  KRONIKA_ASSIGN(const auto arguments, WithNewNames(given,
+                                                    {{"--producer-property", "--command-property"},
+                                                     {"--producer.config", "--command-config"},
+                                                     {"--property", "--reader-property"}},
+                                                    ConsoleWording::kProducer));
   if (given.Has("--max-partition-memory-bytes"))
     PrintLine(
         "Warning: --max-partition-memory-bytes is deprecated and will be removed in Apache Kafka "
         "5.0. Use --batch-size instead.");
-  const Result<int> code = Produce(*arguments);
+  const Result<int> code = Produce(arguments);
   return code ? *code : FailTool(TextOf(code.error()));
 }
 

@@ -86,9 +86,7 @@ class Reader {
   Status Step() {
     if (topics_.empty() || client::Now() >= find_at_) KRONIKA_TRY(FindTopics());
     if (reading_.group && assigned_) {
-      const auto stays = member_.Beat();
-      if (!stays) return std::unexpected(stays.error());
-      assigned_ = *stays;
+      KRONIKA_ASSIGN(assigned_, member_.Beat());
     }
     if (!assigned_ || client::Now() >= commit_at_) KRONIKA_TRY(Commit());
     if (!assigned_) KRONIKA_TRY(Assign());
@@ -102,11 +100,10 @@ class Reader {
 
   Status FindTopics() {
     const bool named = !reading_.pattern;
-    const auto info =
-        named ? cluster_.Describe(std::vector{reading_.topic}) : cluster_.Describe(std::nullopt);
-    if (!info) return std::unexpected(info.error());
+    KRONIKA_ASSIGN(const auto info, named ? cluster_.Describe(std::vector{reading_.topic})
+                                          : cluster_.Describe(std::nullopt));
     client::PartitionCounts found;
-    for (const client::TopicInfo& topic : info->topics) {
+    for (const client::TopicInfo& topic : info.topics) {
       const bool wanted = named || (reading_.pattern->MatchesWhole(topic.name) &&
                                     (!topic.internal || reading_.with_internal));
       const auto count = static_cast<std::int32_t>(topic.partitions.size());
@@ -141,13 +138,11 @@ class Reader {
 
   Status Assign() {
     uncommitted_.clear();
-    const auto own = OwnPartitions();
-    if (!own) return std::unexpected(own.error());
+    KRONIKA_ASSIGN(const auto own, OwnPartitions());
     std::map<std::string, Offsets> positions;
-    for (const auto& [where, committed] : *own) {
-      const auto position = FirstPosition(where, committed.offset);
-      if (!position) return std::unexpected(position.error());
-      positions[where.topic][where.partition] = *position;
+    for (const auto& [where, committed] : own) {
+      KRONIKA_ASSIGN(positions[where.topic][where.partition],
+                     FirstPosition(where, committed.offset));
     }
     positions_ = std::move(positions);
     readers_.clear();
@@ -198,11 +193,10 @@ class Reader {
     for (auto& [partition, position] : positions) {
       if (position < 0 || !starts.contains(partition) || !ends.contains(partition)) continue;
       if (position >= starts[partition] && position <= ends[partition]) continue;
-      const auto reset = ResetPosition({topic, partition});
-      if (!reset) return std::unexpected(reset.error());
+      KRONIKA_ASSIGN(const auto reset, ResetPosition({topic, partition}));
       PrintToolWarning(fmt::format("{}-{} has no offset {}; going on at its {}", topic, partition,
-                                   position, *reset == client::kStartOfLog ? "start" : "end"));
-      position = *reset;
+                                   position, reset == client::kStartOfLog ? "start" : "end"));
+      position = reset;
     }
     return {};
   }
@@ -253,10 +247,9 @@ class Reader {
   Status Commit() {
     commit_at_ = client::Now() + reading_.commit_interval;
     if (!reading_.group || !reading_.commits) return {};
-    const auto taken = member_.Commit(uncommitted_);
-    if (!taken) return std::unexpected(taken.error());
+    KRONIKA_ASSIGN(const auto taken, member_.Commit(uncommitted_));
     uncommitted_.clear();
-    if (*taken) return {};
+    if (taken) return {};
     PrintToolWarning(
         "the group rebalanced before the last offsets were committed; some records may be read "
         "again");

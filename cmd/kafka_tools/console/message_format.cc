@@ -45,8 +45,8 @@ Result<MessageFormat> MessageFormat::Make(const Arguments& arguments) {
   if (!formatter.empty() && formatter != kDefaultFormatter)
     return BadInput(fmt::format("--formatter must be {} or {}: {}", kDefaultFormatter,
                                 kSilentFormatter, kNoJavaClasses));
-  auto properties = ToolProperties::Read(arguments, "--formatter-config", "--formatter-property");
-  if (!properties) return std::unexpected(properties.error());
+  KRONIKA_ASSIGN(auto properties,
+                 ToolProperties::Read(arguments, "--formatter-config", "--formatter-property"));
   for (const auto& [name, field] : std::initializer_list<std::pair<std::string_view, Field>>{
            {"print.timestamp", Field::kTimestamp},
            {"print.partition", Field::kPartition},
@@ -56,18 +56,18 @@ Result<MessageFormat> MessageFormat::Make(const Arguments& arguments) {
            {"print.headers", Field::kHeaders},
            {"print.key", Field::kKey},
            {"print.value", Field::kValue}}) {
-    if (properties->TakeFlag(name, field == Field::kValue)) out.fields_.push_back(field);
+    if (properties.TakeFlag(name, field == Field::kValue)) out.fields_.push_back(field);
   }
-  out.between_fields_ = properties->Take("key.separator").value_or("\t");
-  out.between_headers_ = properties->Take("headers.separator").value_or(",");
-  out.line_end_ = properties->Take("line.separator").value_or("\n");
-  out.null_ = properties->Take("null.literal").value_or("null");
-  properties->Override(arguments, "--key-deserializer", "key.deserializer");
-  properties->Override(arguments, "--value-deserializer", "value.deserializer");
-  KRONIKA_TRY(TakeDeserializer(*properties, "key.deserializer", out.key_));
-  KRONIKA_TRY(TakeDeserializer(*properties, "value.deserializer", out.value_));
-  KRONIKA_TRY(TakeDeserializer(*properties, "headers.deserializer", out.header_));
-  KRONIKA_TRY(properties->Finish());
+  out.between_fields_ = properties.Take("key.separator").value_or("\t");
+  out.between_headers_ = properties.Take("headers.separator").value_or(",");
+  out.line_end_ = properties.Take("line.separator").value_or("\n");
+  out.null_ = properties.Take("null.literal").value_or("null");
+  properties.Override(arguments, "--key-deserializer", "key.deserializer");
+  properties.Override(arguments, "--value-deserializer", "value.deserializer");
+  KRONIKA_TRY(TakeDeserializer(properties, "key.deserializer", out.key_));
+  KRONIKA_TRY(TakeDeserializer(properties, "value.deserializer", out.value_));
+  KRONIKA_TRY(TakeDeserializer(properties, "headers.deserializer", out.header_));
+  KRONIKA_TRY(properties.Finish());
   return out;
 }
 

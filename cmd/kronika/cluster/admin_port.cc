@@ -36,12 +36,11 @@ std::string AddressOf(const client::Socket& socket, int (*name)(int, sockaddr*, 
 }
 
 Result<Channel> ConnectPlain(const HostPort& admin, client::Moment deadline) {
-  auto socket = client::Socket::Connect(admin, deadline);
-  if (!socket) return std::unexpected(socket.error());
-  const HostPort peer{.host = AddressOf(*socket, &::getpeername)};
+  KRONIKA_ASSIGN(auto socket, client::Socket::Connect(admin, deadline));
+  const HostPort peer{.host = AddressOf(socket, &::getpeername)};
   const bool here =
-      !peer.host.empty() && (peer.loopback() || peer.host == AddressOf(*socket, &::getsockname));
-  return Channel{.socket = std::move(*socket), .confidential = here};
+      !peer.host.empty() && (peer.loopback() || peer.host == AddressOf(socket, &::getsockname));
+  return Channel{.socket = std::move(socket), .confidential = here};
 }
 
 Result<Channel> Connect(const HostPort& admin, const client::Security& security,
@@ -89,21 +88,20 @@ Status ReadBody(client::Socket& socket, std::string& answer, client::Moment dead
 Result<std::string> Exchange(const HostPort& admin, std::string_view request,
                              const client::Security& security, const AdminContent& content) {
   const client::Moment deadline = client::Now() + content.patience;
-  auto channel = Connect(admin, security, deadline);
-  if (!channel) return std::unexpected(channel.error());
+  KRONIKA_ASSIGN(auto channel, Connect(admin, security, deadline));
   const std::string head =
       fmt::format("{} HTTP/1.0\r\nHost: {}\r\n{}Content-Length: {}\r\n\r\n", request,
-                  admin.Describe(), Authorization(security, *channel), content.body.size());
-  KRONIKA_TRY(channel->socket.Write({Slice::CopyOf(head + std::string(content.body))}, deadline));
+                  admin.Describe(), Authorization(security, channel), content.body.size());
+  KRONIKA_TRY(channel.socket.Write({Slice::CopyOf(head + std::string(content.body))}, deadline));
   std::string answer;
   Status read;
   while (!answer.ends_with("\r\n\r\n") && read) {
     std::byte next{};
-    read = channel->socket.Read(MutableBytes(&next, 1), deadline);
+    read = channel.socket.Read(MutableBytes(&next, 1), deadline);
     if (read ? answer.size() == kHeadBytesMax : read.error().code == ErrorCode::kIo) return answer;
     answer.push_back(static_cast<char>(next));
   }
-  if (read) read = ReadBody(channel->socket, answer, deadline);
+  if (read) read = ReadBody(channel.socket, answer, deadline);
   if (!read) return Fail(read.error().code, read.error().text, admin.Describe());
   return answer;
 }
@@ -112,20 +110,19 @@ Result<std::string> Exchange(const HostPort& admin, std::string_view request,
 
 Result<AdminAnswer> AskAdminPort(const HostPort& admin, std::string_view request,
                                  const client::Security& security, const AdminContent& content) {
-  const auto answer = Exchange(admin, request, security, content);
-  if (!answer) return std::unexpected(answer.error());
-  const std::size_t body = answer->find("\r\n\r\n");
-  const std::size_t code = answer->find(' ');
+  KRONIKA_ASSIGN(const auto answer, Exchange(admin, request, security, content));
+  const std::size_t body = answer.find("\r\n\r\n");
+  const std::size_t code = answer.find(' ');
   AdminAnswer out;
   if (code == std::string::npos || body == std::string::npos ||
-      std::from_chars(answer->data() + code + 1, answer->data() + body, out.status).ec !=
+      std::from_chars(answer.data() + code + 1, answer.data() + body, out.status).ec !=
           std::errc{}) {
     const std::string hint =
         security.tls ? "" : ", or it has `admin_tls` and needs a --command-config with TLS";
     return Fail(ErrorCode::kInvalidArgument, "that is no admin port of a broker" + hint,
                 admin.Describe());
   }
-  out.body = answer->substr(body + 4);
+  out.body = answer.substr(body + 4);
   if (out.status != 401 && out.status != 403) return out;
   std::string why = out.FirstLine();
   if (out.status == 401) why += "; the login comes from --command-config";

@@ -38,17 +38,17 @@ struct Rest {
 };
 
 Result<Rest> AskRest(const Target& target) {
-  const auto answer =
+  KRONIKA_ASSIGN(
+      const auto answer,
       AskAdminPort(target.admin.address, fmt::format("GET /v1/brokers/{}/state", target.broker),
-                   target.admin.security);
-  if (!answer) return std::unexpected(answer.error());
-  if (answer->status != 200) return Fail(ErrorCode::kUnavailable, answer->body);
+                   target.admin.security));
+  if (answer.status != 200) return Fail(ErrorCode::kUnavailable, answer.body);
   Rest out;
   char state[16] = "";
   int read = 0;
   long long leads = 0, replicas = 0, bytes = 0, stuck = 0, alone = 0;
   const int values =
-      std::sscanf(answer->body.c_str(),
+      std::sscanf(answer.body.c_str(),
                   "state %15s leads %lld replicas %lld bytes %lld stuck %lld alone %lld\n%n", state,
                   &leads, &replicas, &bytes, &stuck, &alone, &read);
   if (values != 6)
@@ -59,7 +59,7 @@ Result<Rest> AskRest(const Target& target) {
               .bytes = bytes,
               .stuck = stuck,
               .alone = alone,
-              .reasons = answer->body.substr(static_cast<std::size_t>(read))};
+              .reasons = answer.body.substr(static_cast<std::size_t>(read))};
 }
 
 // A drain moves leaders; a decommission moves replicas, whose bytes take the time.

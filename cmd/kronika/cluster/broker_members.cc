@@ -39,15 +39,14 @@ struct Member {
 };
 
 Result<std::vector<Member>> AskMembers(const AdminAccess& admin) {
-  const auto answer = AskAdminPort(admin.address, "GET /v1/brokers", admin.security);
-  if (!answer) return std::unexpected(answer.error());
-  if (answer->status == 404) {
+  KRONIKA_ASSIGN(const auto answer, AskAdminPort(admin.address, "GET /v1/brokers", admin.security));
+  if (answer.status == 404) {
     return Fail(ErrorCode::kUnsupported, "that broker's program does not tell it: upgrade it",
                 admin.address.Describe());
   }
-  if (answer->status != 200) return Fail(ErrorCode::kUnavailable, answer->FirstLine());
+  if (answer.status != 200) return Fail(ErrorCode::kUnavailable, answer.FirstLine());
   std::vector<Member> out;
-  std::istringstream lines(answer->body);
+  std::istringstream lines(answer.body);
   for (Member next; lines >> next.id >> next.address >> next.state >> next.alive >> next.votes >>
                     next.replicas >> next.leads >> next.directory;) {
     std::getline(lines >> std::ws, next.rack);
@@ -60,10 +59,9 @@ Result<std::vector<Member>> AskMembers(const AdminAccess& admin) {
 }
 
 Result<Member> AskMember(const Target& target) {
-  const auto members = AskMembers(target.admin);
-  if (!members) return std::unexpected(members.error());
-  const auto found = std::ranges::find(*members, target.broker, &Member::id);
-  if (found != members->end()) return *found;
+  KRONIKA_ASSIGN(const auto members, AskMembers(target.admin));
+  const auto found = std::ranges::find(members, target.broker, &Member::id);
+  if (found != members.end()) return *found;
   return Fail(ErrorCode::kNotFound,
               "there is no broker " + target.broker + "; `kronika broker list` names them");
 }

@@ -27,17 +27,14 @@ std::vector<Option> WithAdminOptions(std::vector<Option> options) {
 Result<AdminAccess> ReadAdmin(const Arguments& arguments) {
   auto admin = HostPort::Parse(arguments.Text("--admin"));
   if (!admin) return Fail(admin.error().code, admin.error().text, "--admin");
-  auto security = ReadSecurity(arguments);
-  if (!security) return std::unexpected(std::move(security).error());
-  return AdminAccess{std::move(*admin), std::move(*security)};
+  KRONIKA_ASSIGN(auto security, ReadSecurity(arguments));
+  return AdminAccess{std::move(*admin), std::move(security)};
 }
 
 Result<Target> ReadTarget(const Arguments& arguments) {
-  auto id = ReadNumber(arguments, "BROKER", {.first = 1, .last = INT32_MAX});
-  if (!id) return std::unexpected(std::move(id).error());
-  const auto admin = ReadAdmin(arguments);
-  if (!admin) return std::unexpected(admin.error());
-  return Target{std::to_string(*id), *admin};
+  KRONIKA_ASSIGN(auto id, ReadNumber(arguments, "BROKER", {.first = 1, .last = INT32_MAX}));
+  KRONIKA_ASSIGN(const auto admin, ReadAdmin(arguments));
+  return Target{std::to_string(id), admin};
 }
 
 Result<Uuid> ReadDirectory(const Arguments& arguments) {

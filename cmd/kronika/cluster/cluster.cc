@@ -170,11 +170,10 @@ int ShowHealth(const Arguments& arguments, Cluster& cluster, Format format) {
 Result<std::vector<client::ElectedPartition>> WouldElect(Cluster& cluster,
                                                          const std::string& only) {
   if (!only.empty()) KRONIKA_TRY(cluster.DescribeTopic(only));
-  const auto info =
-      cluster.Describe(only.empty() ? std::nullopt : std::optional(std::vector{only}));
-  if (!info) return std::unexpected(info.error());
+  KRONIKA_ASSIGN(const auto info,
+                 cluster.Describe(only.empty() ? std::nullopt : std::optional(std::vector{only})));
   std::vector<client::ElectedPartition> out;
-  for (const auto& topic : info->topics) {
+  for (const auto& topic : info.topics) {
     for (const auto& each : topic.partitions) {
       if (each.replicas.empty() || each.replicas.front() == each.leader) continue;
       const std::int32_t first = each.replicas.front();

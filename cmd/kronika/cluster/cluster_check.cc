@@ -80,18 +80,18 @@ void TakeLine(const std::string& line, CheckState& state) {
 
 Result<CheckState> AskState(const AdminAccess& admin, std::string_view request,
                             std::string_view body = {}) {
-  const auto answer = AskAdminPort(admin.address, request, admin.security, {.body = body});
-  if (!answer) return std::unexpected(answer.error());
-  if (answer->status != 200) {
-    const bool earlier = answer->status == 404 || answer->status == 405;
-    const std::string why = answer->FirstLine();
-    if (answer->status == 410) return Fail(ErrorCode::kNotFound, why, std::string(body));
+  KRONIKA_ASSIGN(const auto answer,
+                 AskAdminPort(admin.address, request, admin.security, {.body = body}));
+  if (answer.status != 200) {
+    const bool earlier = answer.status == 404 || answer.status == 405;
+    const std::string why = answer.FirstLine();
+    if (answer.status == 410) return Fail(ErrorCode::kNotFound, why, std::string(body));
     return Fail(ErrorCode::kUnavailable,
                 earlier ? "this broker runs an earlier release, which cannot check" : why,
                 admin.address.Describe());
   }
   CheckState state;
-  std::istringstream lines(answer->body);
+  std::istringstream lines(answer.body);
   for (std::string line; std::getline(lines, line);) TakeLine(line, state);
   return state;
 }

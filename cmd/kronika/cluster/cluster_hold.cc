@@ -47,14 +47,11 @@ Status Mark(const std::string& root, bool undo) {
   const auto lock = LockFile::Acquire(fmt::format("{}/{}", root, metadata::kDirectoryLock));
   if (!lock) return Fail(lock.error().code, lock.error().text + "; stop the broker first", root);
   AsioLoop loop;
-  const auto store = RocksKv::Open({.path = root + "/store"}, loop);
-  if (!store) return std::unexpected(store.error());
-  const auto stored = broker::LoadHold(**store);
-  if (!stored) return std::unexpected(stored.error());
-  auto change = ChangeOf(*stored, undo);
-  if (!change) return std::unexpected(change.error());
+  KRONIKA_ASSIGN(const auto store, RocksKv::Open({.path = root + "/store"}, loop));
+  KRONIKA_ASSIGN(const auto stored, broker::LoadHold(*store));
+  KRONIKA_ASSIGN(auto change, ChangeOf(stored, undo));
   return Await<void>(loop, [&](auto done) {
-    (*store)->Apply(std::move(*change), Durability::kSynced, std::move(done));
+    store->Apply(std::move(change), Durability::kSynced, std::move(done));
   });
 }
 

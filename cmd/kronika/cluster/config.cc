@@ -17,20 +17,18 @@ Status CheckTlsFiles(const TlsFiles& files) {
                  pem.error().Describe().c_str());
     return {};
   }
-  const auto context = TlsContext::Make(*pem, files);
-  if (!context) return std::unexpected(context.error());
-  return (*context)->CheckChainValidNow(files.certificate);
+  KRONIKA_ASSIGN(const auto context, TlsContext::Make(*pem, files));
+  return context->CheckChainValidNow(files.certificate);
 }
 
 Status CheckNodeFile(const Arguments& arguments, std::string_view given) {
-  const auto options = LoadNodeFile(arguments, given);
-  if (!options) return std::unexpected(options.error());
-  KRONIKA_TRY(CheckTlsFiles({.certificate = options->tls_certificate,
-                             .key = options->tls_key,
-                             .authority = options->tls_client_authority}));
-  return CheckTlsFiles({.certificate = options->peer_tls_certificate,
-                        .key = options->peer_tls_key,
-                        .authority = options->peer_tls_authority});
+  KRONIKA_ASSIGN(const auto options, LoadNodeFile(arguments, given));
+  KRONIKA_TRY(CheckTlsFiles({.certificate = options.tls_certificate,
+                             .key = options.tls_key,
+                             .authority = options.tls_client_authority}));
+  return CheckTlsFiles({.certificate = options.peer_tls_certificate,
+                        .key = options.peer_tls_key,
+                        .authority = options.peer_tls_authority});
 }
 
 int Check(const Arguments& arguments) {

@@ -72,15 +72,13 @@ int PrintText(const Arguments& arguments) {
 
 // URL: the admin port of a broker that is alive.
 Result<std::string> AskForText(std::string_view url, const Arguments& arguments) {
-  const auto security = ReadSecurity(arguments);
-  if (!security) return std::unexpected(security.error());
+  KRONIKA_ASSIGN(const auto security, ReadSecurity(arguments));
   const bool tls = url.starts_with(kTlsUrl);
-  if (tls && !security->tls)
+  if (tls && !security.tls)
     return Fail(ErrorCode::kInvalidArgument, "https:// needs a --command-config with TLS");
   url.remove_prefix((tls ? kTlsUrl : kUrl).size());
-  const auto admin = HostPort::Parse(url.substr(0, url.find('/')));
-  if (!admin) return std::unexpected(admin.error());
-  return AskFoundingText(*admin, *security);
+  KRONIKA_ASSIGN(const auto admin, HostPort::Parse(url.substr(0, url.find('/'))));
+  return AskFoundingText(admin, security);
 }
 
 Result<metadata::FoundingText> ReadText(const Arguments& arguments) {
@@ -100,9 +98,8 @@ Result<metadata::FoundingText> ReadText(const Arguments& arguments) {
 Status CheckNodeFile(const config::Options& options, const metadata::FoundingText& text,
                      const metadata::Identity& identity, Purpose purpose) {
   if (purpose == Purpose::kAdds) {
-    const auto told = OwnPeerAddress(options, identity);
-    if (!told) return std::unexpected(told.error());
-    return metadata::CheckNewcomer(text, options.node_id, *told);
+    KRONIKA_ASSIGN(const auto told, OwnPeerAddress(options, identity));
+    return metadata::CheckNewcomer(text, options.node_id, told);
   }
   return metadata::CheckReachable(text,
                                   {.broker = options.node_id,
@@ -148,33 +145,30 @@ Result<Uuid> AddedBefore(Files& files, const metadata::Identity& wanted, AsioLoo
 // The directory's UUID.
 Result<Uuid> FormatFrom(const config::Options& options, const Arguments& arguments,
                         Purpose purpose) {
-  const auto text = ReadText(arguments);
-  if (!text) return std::unexpected(text.error());
-  auto identity = NewIdentity(*text, options, purpose);
-  if (!identity) return std::unexpected(identity.error());
+  KRONIKA_ASSIGN(const auto text, ReadText(arguments));
+  KRONIKA_ASSIGN(auto identity, NewIdentity(text, options, purpose));
   std::error_code ignored;
   const bool formatted_before = std::filesystem::exists(
       std::filesystem::path(options.data_dir) / metadata::kIdentityFile, ignored);
   if (!formatted_before) {
-    KRONIKA_TRY(CheckNodeFile(options, *text, *identity, purpose));
+    KRONIKA_TRY(CheckNodeFile(options, text, identity, purpose));
     KRONIKA_TRY(BecomeOwnerOf(options.data_dir));
   }
   AsioLoop loop;
-  auto files = ThreadFiles::Make({.root = options.data_dir}, loop);
-  if (!files) return std::unexpected(std::move(files).error());
+  KRONIKA_ASSIGN(auto files, ThreadFiles::Make({.root = options.data_dir}, loop));
   const std::string lock_path = fmt::format("{}/{}", options.data_dir, metadata::kDirectoryLock);
   const bool was_locked_before = std::filesystem::exists(lock_path);
   auto lock = LockFile::Acquire(lock_path);
   if (!lock) return std::unexpected(std::move(lock).error());
-  if (purpose == Purpose::kAdds && formatted_before) return AddedBefore(**files, *identity, loop);
+  if (purpose == Purpose::kAdds && formatted_before) return AddedBefore(*files, identity, loop);
   const Status formatted = Await<void>(
-      loop, [&](auto done) { metadata::FormatDirectory(**files, *identity, std::move(done)); });
+      loop, [&](auto done) { metadata::FormatDirectory(*files, identity, std::move(done)); });
   // A directory that is somebody else's stays as it was.
   if (!formatted && !was_locked_before) std::filesystem::remove(lock_path);
   if (!formatted) return std::unexpected(formatted.error());
   if (formatted_before)
     std::fputs("kronika: note: it was formatted from this text before; its data stays\n", stderr);
-  return identity->directory;
+  return identity.directory;
 }
 
 void PrintForPeople(const config::Options& options, const Uuid& directory, Purpose purpose) {

@@ -25,15 +25,14 @@ int PrintFounding(const Arguments& arguments) {
 }  // namespace
 
 Result<std::string> AskFoundingText(const HostPort& admin, const client::Security& security) {
-  auto answer = AskAdminPort(admin, "GET /v1/founding", security);
-  if (!answer) return std::unexpected(answer.error());
-  if (answer->status == 404) {
+  KRONIKA_ASSIGN(auto answer, AskAdminPort(admin, "GET /v1/founding", security));
+  if (answer.status == 404) {
     return Fail(ErrorCode::kUnsupported,
                 "the broker runs a version that does not tell it: ask an upgraded one",
                 admin.Describe());
   }
-  if (answer->status == 200) return std::move(answer->body);
-  return Fail(ErrorCode::kUnavailable, answer->FirstLine(), admin.Describe());
+  if (answer.status == 200) return std::move(answer.body);
+  return Fail(ErrorCode::kUnavailable, answer.FirstLine(), admin.Describe());
 }
 
 CommandList FoundingCommands() {

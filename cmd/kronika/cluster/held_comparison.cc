@@ -17,14 +17,13 @@ namespace {
 // kNotFound: no such partition is known there; kBusy: this one cannot be asked about now.
 Result<broker::DigestAnswer> AskDigest(const AdminAccess& admin,
                                        const broker::DigestQuestion& question) {
-  const auto answer = AskAdminPort(admin.address, "POST /v1/check/digest", admin.security,
-                                   {.body = Encode(question)});
-  if (!answer) return std::unexpected(answer.error());
-  if (answer->status == 200) return broker::DecodeDigestAnswer(AsBytes(answer->body));
-  const std::string why = answer->FirstLine();
-  if (answer->status == 410) return Fail(ErrorCode::kNotFound, why);
-  if (answer->status == 503) return Fail(ErrorCode::kBusy, why, admin.address.Describe());
-  return Fail(ErrorCode::kUnsupported, answer->status == 405 ? "it runs an earlier release" : why,
+  KRONIKA_ASSIGN(const auto answer, AskAdminPort(admin.address, "POST /v1/check/digest",
+                                                 admin.security, {.body = Encode(question)}));
+  if (answer.status == 200) return broker::DecodeDigestAnswer(AsBytes(answer.body));
+  const std::string why = answer.FirstLine();
+  if (answer.status == 410) return Fail(ErrorCode::kNotFound, why);
+  if (answer.status == 503) return Fail(ErrorCode::kBusy, why, admin.address.Describe());
+  return Fail(ErrorCode::kUnsupported, answer.status == 405 ? "it runs an earlier release" : why,
               admin.address.Describe());
 }
 
@@ -57,13 +56,12 @@ class PartitionComparison {
         std::min(own.end, other.end)};
     if (common.empty())
       return Fail(ErrorCode::kBusy, "the offsets of both are deleted or compacted");
-    const auto first = FirstDifference(common);
-    if (!first) return std::unexpected(first.error());
-    out.differs_from = *first;
-    out.text = *first == common.to ? "the cluster ends here" : "the cluster has other records";
-    if (*first == common.from && common.from > own.start)
+    KRONIKA_ASSIGN(const auto first, FirstDifference(common));
+    out.differs_from = first;
+    out.text = first == common.to ? "the cluster ends here" : "the cluster has other records";
+    if (first == common.from && common.from > own.start)
       out.text += ", perhaps from an earlier offset that is deleted or compacted";
-    return *first < own.end;
+    return first < own.end;
   }
 
  private:
@@ -72,11 +70,11 @@ class PartitionComparison {
     for (std::int64_t at = range.to - 1; !range.empty();
          at = range.from + (range.to - range.from) / 2) {
       const auto held = AskDigest(held_, {partition_, {at, at + 1}});
-      const auto cluster = held ? AskDigest(cluster_, {partition_, {at, at + 1}}) : held;
-      if (!cluster) return std::unexpected(cluster.error());
-      if (!held->digest || !cluster->digest)
+      KRONIKA_ASSIGN(const auto cluster,
+                     held ? AskDigest(cluster_, {partition_, {at, at + 1}}) : held);
+      if (!held->digest || !cluster.digest)
         return Fail(ErrorCode::kBusy, "the cluster deleted or compacted the offsets meanwhile");
-      held->digest == cluster->digest ? range.from = at + 1 : range.to = at;
+      held->digest == cluster.digest ? range.from = at + 1 : range.to = at;
     }
     return range.from;
   }
@@ -87,48 +85,45 @@ class PartitionComparison {
 };
 
 Result<broker::Survey> SurveyOfHeld(const AdminAccess& cluster, const HostPort& held) {
-  auto surveys = SurvivorPorts({held}, cluster.security).SurveyAll();
-  if (!surveys) return std::unexpected(std::move(surveys).error());
-  if (!surveys->front().hold || !surveys->front().image) {
+  KRONIKA_ASSIGN(auto surveys, SurvivorPorts({held}, cluster.security).SurveyAll());
+  if (!surveys.front().hold || !surveys.front().image) {
     return Fail(ErrorCode::kInvalidArgument,
                 "this broker is not held: check it with the others, without --held",
                 held.Describe());
   }
-  const auto ready = AskAdminPort(cluster.address, "GET /readyz", cluster.security);
-  if (!ready) return std::unexpected(ready.error());
-  if (ready->status != 200) {
+  KRONIKA_ASSIGN(const auto ready, AskAdminPort(cluster.address, "GET /readyz", cluster.security));
+  if (ready.status != 200) {
     return Fail(ErrorCode::kInvalidArgument,
-                "--admin has to name a broker that serves; this one says: " + ready->FirstLine(),
+                "--admin has to name a broker that serves; this one says: " + ready.FirstLine(),
                 cluster.address.Describe());
   }
   const auto founding = AskAdminPort(cluster.address, "GET /v1/founding", cluster.security);
   if (founding && founding->status == 200 &&
-      !founding->body.contains(surveys->front().cluster.ToString())) {
+      !founding->body.contains(surveys.front().cluster.ToString())) {
     return Fail(ErrorCode::kInvalidArgument,
                 "the brokers of --admin and --held are of two clusters");
   }
-  return std::move(surveys->front());
+  return std::move(surveys.front());
 }
 
 }  // namespace
 
 Result<std::vector<HeldPartition>> CompareHeld(const AdminAccess& cluster, const HostPort& held,
                                                std::string_view topic) {
-  const auto survey = SurveyOfHeld(cluster, held);
-  if (!survey) return std::unexpected(survey.error());
-  if (!topic.empty() && !survey->image->FindTopic(topic))
+  KRONIKA_ASSIGN(const auto survey, SurveyOfHeld(cluster, held));
+  if (!topic.empty() && !survey.image->FindTopic(topic))
     return Fail(ErrorCode::kNotFound, "the held broker has no such topic", std::string(topic));
   const AdminAccess held_access{held, cluster.security};
   std::vector<HeldPartition> out;
   Progress progress;
   std::size_t done = 0;
-  for (const broker::SurveyedReplica& replica : survey->replicas) {
+  for (const broker::SurveyedReplica& replica : survey.replicas) {
     if (progress.due()) {
       progress.Show({{"replicas_done", std::to_string(done)},
-                     {"replicas", std::to_string(survey->replicas.size())}});
+                     {"replicas", std::to_string(survey.replicas.size())}});
     }
     ++done;
-    const metadata::PartitionRef place = survey->image->FindGroup(replica.group);
+    const metadata::PartitionRef place = survey.image->FindGroup(replica.group);
     if (!place || (!topic.empty() && place.topic->name != topic)) continue;
     HeldPartition row{place.topic->name, place.partition->number, -1, replica.end_offset};
     const auto differs =

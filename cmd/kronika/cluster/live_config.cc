@@ -26,9 +26,8 @@ Result<std::optional<ConfigOwner>> ReadOwner(const Arguments& arguments) {
     return Fail(ErrorCode::kInvalidArgument, "give --topic or --broker, not both");
   if (arguments.Has("--topic")) return ConfigOwner::Topic(arguments.Text("--topic"));
   if (!arguments.Has("--broker")) return std::nullopt;
-  const auto id = ReadNumber(arguments, "--broker", kBrokerIds);
-  if (!id) return std::unexpected(id.error());
-  return ConfigOwner::Broker(static_cast<std::int32_t>(*id));
+  KRONIKA_ASSIGN(const auto id, ReadNumber(arguments, "--broker", kBrokerIds));
+  return ConfigOwner::Broker(static_cast<std::int32_t>(id));
 }
 
 struct OwnedConfig {
@@ -40,13 +39,12 @@ struct OwnedConfig {
 Result<std::vector<OwnedConfig>> Describe(Cluster& cluster,
                                           const std::optional<ConfigOwner>& owner) {
   // Each broker is asked itself, and found by this.
-  const auto info = cluster.DescribeBrokers();
-  if (!info) return std::unexpected(info.error());
+  KRONIKA_ASSIGN(const auto info, cluster.DescribeBrokers());
   std::vector<ConfigOwner> owners;
   if (owner) {
     owners.push_back(*owner);
   } else {
-    for (const auto& broker : info->brokers) owners.push_back(ConfigOwner::Broker(broker.id));
+    for (const auto& broker : info.brokers) owners.push_back(ConfigOwner::Broker(broker.id));
   }
   std::vector<OwnedConfig> out;
   for (const auto& each : owners) {

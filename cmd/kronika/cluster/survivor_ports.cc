@@ -23,21 +23,20 @@ Result<std::string> SurvivorPorts::Post(const HostPort& admin, std::string_view 
                                         std::string_view body) const {
   AdminContent content{.body = body};
   if (step == "begin") content.patience = kPatience;
-  auto answer = AskAdminPort(admin, fmt::format("POST /v1/recovery/{}", step), security_, content);
-  if (!answer) return std::unexpected(std::move(answer).error());
-  if (answer->status == 200) return std::move(answer->body);
-  if (answer->status == 404 || answer->status == 405) {
+  KRONIKA_ASSIGN(auto answer, AskAdminPort(admin, fmt::format("POST /v1/recovery/{}", step),
+                                           security_, content));
+  if (answer.status == 200) return std::move(answer.body);
+  if (answer.status == 404 || answer.status == 405) {
     return Fail(ErrorCode::kUnsupported,
                 "this broker's program cannot recover: install this one there, and restart it",
                 admin.Describe());
   }
-  return Fail(ErrorCode::kBusy, answer->FirstLine(), admin.Describe());
+  return Fail(ErrorCode::kBusy, answer.FirstLine(), admin.Describe());
 }
 
 Result<broker::Survey> SurvivorPorts::SurveyAt(const HostPort& admin) const {
-  const auto bytes = Post(admin, "survey");
-  if (!bytes) return std::unexpected(bytes.error());
-  auto survey = broker::DecodeSurvey(AsBytes(*bytes));
+  KRONIKA_ASSIGN(const auto bytes, Post(admin, "survey"));
+  auto survey = broker::DecodeSurvey(AsBytes(bytes));
   if (!survey) survey.error().where = admin.Describe();
   return survey;
 }
@@ -90,9 +89,8 @@ Result<std::vector<broker::Survey>> SurvivorPorts::Hold(const std::vector<Broker
   }
   std::vector<broker::Survey> out;
   for (const BrokerId survivor : survivors) {
-    auto survey = SurveyWhenSettled(survivor, generation);
-    if (!survey) return std::unexpected(std::move(survey).error());
-    out.push_back(std::move(*survey));
+    KRONIKA_ASSIGN(auto survey, SurveyWhenSettled(survivor, generation));
+    out.push_back(std::move(survey));
   }
   return out;
 }

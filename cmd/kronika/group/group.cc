@@ -45,23 +45,21 @@ int GroupDescribe(const Arguments& arguments, Cluster& cluster, Format format) {
 
 // What speaks against deleting the group, without deleting it.
 Status WouldDelete(Coordinator& coordinator, client::Moment deadline) {
-  auto info = client::DescribeGroup(coordinator, deadline);
-  if (!info) return std::unexpected(std::move(info).error());
+  KRONIKA_ASSIGN(auto info, client::DescribeGroup(coordinator, deadline));
   const std::string where = "consumer group " + coordinator.group();
-  if (info->state == "Dead") {
+  if (info.state == "Dead") {
     return std::unexpected(client::FromKafka(kafka::KafkaError::kGroupIdNotFound, where));
   }
-  if (info->members.empty()) return {};
+  if (info.members.empty()) return {};
   return std::unexpected(client::FromKafka(kafka::KafkaError::kNonEmptyGroup, where));
 }
 
 Result<std::vector<std::string>> GroupsToDelete(const Arguments& arguments, Cluster& cluster,
                                                 const NameFilter& named) {
   if (!arguments.Has("--regex")) return arguments.List("GROUP");
-  const auto groups = client::ListGroups(cluster, {});
-  if (!groups) return std::unexpected(groups.error());
+  KRONIKA_ASSIGN(const auto groups, client::ListGroups(cluster, {}));
   std::vector<std::string> out;
-  for (const auto& each : *groups) {
+  for (const auto& each : groups) {
     if (named(each.group)) out.push_back(each.group);
   }
   if (!out.empty()) return out;

@@ -58,9 +58,8 @@ Result<SeekTarget> ReadSeekTarget(const Arguments& arguments) {
       return Fail(ErrorCode::kInvalidArgument, "there is more than one place to reset to",
                   std::string(option));
     }
-    auto number = NumberOf(arguments, option);
-    if (!number) return std::unexpected(std::move(number).error());
-    target = SeekTarget{.to = to, .number = *number};
+    KRONIKA_ASSIGN(auto number, NumberOf(arguments, option));
+    target = SeekTarget{.to = to, .number = number};
   }
   if (!target) {
     std::string all;
@@ -81,22 +80,22 @@ Result<Logs> LogsOf(Cluster& cluster, const std::vector<TopicChoice>& choices,
                     client::Moment deadline) {
   Logs logs;
   for (const auto& choice : choices) {
-    auto starts = client::ListOffsets(cluster, choice.topic, client::kStartOfLog, deadline);
-    if (!starts) return std::unexpected(std::move(starts).error());
-    auto ends = client::ListOffsets(cluster, choice.topic, client::kEndOfLog, deadline);
-    if (!ends) return std::unexpected(std::move(ends).error());
+    KRONIKA_ASSIGN(auto starts,
+                   client::ListOffsets(cluster, choice.topic, client::kStartOfLog, deadline));
+    KRONIKA_ASSIGN(auto ends,
+                   client::ListOffsets(cluster, choice.topic, client::kEndOfLog, deadline));
     for (const auto partition : choice.partitions) {
-      if (starts->contains(partition) && ends->contains(partition)) continue;
+      if (starts.contains(partition) && ends.contains(partition)) continue;
       return Fail(ErrorCode::kInvalidArgument,
-                  "the topic has only " + std::to_string(starts->size()) + " partitions",
+                  "the topic has only " + std::to_string(starts.size()) + " partitions",
                   TopicPartition{choice.topic, partition}.Describe());
     }
-    for (const auto& [partition, start] : *starts) {
-      if (ends->contains(partition) && choice.Includes(partition))
+    for (const auto& [partition, start] : starts) {
+      if (ends.contains(partition) && choice.Includes(partition))
         logs.chosen.push_back({choice.topic, partition});
     }
-    logs.starts[choice.topic] = std::move(*starts);
-    logs.ends[choice.topic] = std::move(*ends);
+    logs.starts[choice.topic] = std::move(starts);
+    logs.ends[choice.topic] = std::move(ends);
   }
   std::ranges::sort(logs.chosen);
   logs.chosen.erase(std::ranges::unique(logs.chosen).begin(), logs.chosen.end());
@@ -135,9 +134,8 @@ Result<std::vector<OffsetMove>> PlanMoves(Cluster& cluster, const Logs& logs,
       move.from = found->second.offset;
     }
     if (target.to == To::kTime && !at_time.contains(each.topic)) {
-      auto found = AtTime(cluster, each.topic, target.number, logs.ends.at(each.topic), deadline);
-      if (!found) return std::unexpected(std::move(found).error());
-      at_time[each.topic] = std::move(*found);
+      KRONIKA_ASSIGN(at_time[each.topic], AtTime(cluster, each.topic, target.number,
+                                                 logs.ends.at(each.topic), deadline));
     }
     switch (target.to) {
       case To::kEarliest:
@@ -191,11 +189,10 @@ int PrintResults(Format format, const std::vector<OffsetMove>& moves,
 }
 
 Status RequireNoMembers(Coordinator& coordinator, client::Moment deadline) {
-  auto info = client::DescribeGroup(coordinator, deadline);
-  if (!info) return std::unexpected(std::move(info).error());
-  if (info->state == "Empty" || info->state == "Dead") return {};
+  KRONIKA_ASSIGN(auto info, client::DescribeGroup(coordinator, deadline));
+  if (info.state == "Empty" || info.state == "Dead") return {};
   return Fail(ErrorCode::kInvalidArgument,
-              "the group is " + info->state + ": its " + std::to_string(info->members.size()) +
+              "the group is " + info.state + ": its " + std::to_string(info.members.size()) +
                   " members have to stop first",
               "consumer group " + coordinator.group());
 }
@@ -229,14 +226,12 @@ struct Reset {
 };
 
 Result<Reset> ReadReset(const Arguments& arguments) {
-  auto target = ReadSeekTarget(arguments);
-  if (!target) return std::unexpected(std::move(target).error());
-  auto choices = ReadChoices(arguments, "--topic");
-  if (!choices) return std::unexpected(std::move(choices).error());
-  if (choices->empty() != arguments.Has("--all-topics")) {
+  KRONIKA_ASSIGN(auto target, ReadSeekTarget(arguments));
+  KRONIKA_ASSIGN(auto choices, ReadChoices(arguments, "--topic"));
+  if (choices.empty() != arguments.Has("--all-topics")) {
     return Fail(ErrorCode::kInvalidArgument, "either --topic or --all-topics is needed");
   }
-  return Reset{.target = *target, .choices = std::move(*choices)};
+  return Reset{.target = target, .choices = std::move(choices)};
 }
 
 }  // namespace

@@ -152,18 +152,16 @@ std::int64_t GroupReport::Lag() const {
 }
 
 Result<GroupReport> ReportGroup(client::Coordinator& coordinator, client::Moment deadline) {
-  auto info = client::DescribeGroup(coordinator, deadline);
-  if (!info) return std::unexpected(std::move(info).error());
-  auto committed = client::FetchCommitted(coordinator, {}, deadline);
-  if (!committed) return std::unexpected(std::move(committed).error());
+  KRONIKA_ASSIGN(auto info, client::DescribeGroup(coordinator, deadline));
+  KRONIKA_ASSIGN(auto committed, client::FetchCommitted(coordinator, {}, deadline));
   // A group of another kind than the one that is described here may still have offsets.
-  if (info->state == "Dead" && committed->empty()) {
+  if (info.state == "Dead" && committed.empty()) {
     return Fail(ErrorCode::kNotFound, "there is no such group; `kronika group list` names them",
                 "consumer group " + coordinator.group());
   }
-  GroupReport report{.info = std::move(*info)};
+  GroupReport report{.info = std::move(info)};
   std::map<TopicPartition, const GroupMemberInfo*> all;
-  for (const auto& [where, offset] : *committed) all[where] = nullptr;
+  for (const auto& [where, offset] : committed) all[where] = nullptr;
   for (const auto& member : report.info.members) {
     for (const auto& each : member.assigned) all[each] = &member;
   }
@@ -171,7 +169,7 @@ Result<GroupReport> ReportGroup(client::Coordinator& coordinator, client::Moment
     auto& partition = report.partitions.emplace_back();
     partition.where = where;
     partition.member = member;
-    if (const auto found = committed->find(where); found != committed->end()) {
+    if (const auto found = committed.find(where); found != committed.end()) {
       partition.committed = found->second.offset;
     }
   }

@@ -37,14 +37,13 @@ struct Setup {
 };
 
 Result<Setup> ReadSetup(const Arguments& arguments) {
-  const auto format = ParseFormat(arguments.Text("--format"));
-  if (!format) return std::unexpected(format.error());
-  const auto days = ReadNumber(arguments, "--days", {.first = 1, .last = kAuthorityDays});
-  if (!days) return std::unexpected(days.error());
+  KRONIKA_ASSIGN(const auto format, ParseFormat(arguments.Text("--format")));
+  KRONIKA_ASSIGN(const auto days,
+                 ReadNumber(arguments, "--days", {.first = 1, .last = kAuthorityDays}));
   Setup out{.dir = arguments.Text("--dir"),
             .to = arguments.Text(arguments.Has("--to") ? "--to" : "--dir"),
-            .days = static_cast<int>(*days),
-            .format = *format};
+            .days = static_cast<int>(days),
+            .format = format};
   if (out.dir.empty() || out.to.empty())
     return Fail(ErrorCode::kInvalidArgument, "--dir and --to need the name of a folder");
   return out;
@@ -73,24 +72,21 @@ Status AddNamed(HostsByBroker& brokers, const std::string& text) {
 Status AddNodeFile(HostsByBroker& brokers, const std::string& path) {
   Arguments one;
   one.Add("--config", path);
-  const auto options = LoadNodeFile(one);
-  if (!options) return std::unexpected(options.error());
-  auto& hosts = brokers[options->node_id];
-  for (const auto* listeners : {&options->advertised_listeners, &options->listeners}) {
+  KRONIKA_ASSIGN(const auto options, LoadNodeFile(one));
+  auto& hosts = brokers[options.node_id];
+  for (const auto* listeners : {&options.advertised_listeners, &options.listeners}) {
     for (const auto& listener : *listeners) AddHost(hosts, listener.address.host);
   }
-  AddHost(hosts, options->admin_listener.host);
-  for (const auto& host : options->console_hosts) AddHost(hosts, host);
+  AddHost(hosts, options.admin_listener.host);
+  for (const auto& host : options.console_hosts) AddHost(hosts, host);
   return {};
 }
 
 // Adds its brokers, but for those that have their folder and were not asked for. The cluster's id.
 Result<Uuid> AddFounders(HostsByBroker& brokers, const std::string& path, const Setup& setup) {
-  const auto read = ReadTextFile(path);
-  if (!read) return std::unexpected(read.error());
-  const auto text = metadata::ParseFoundingText(*read);
-  if (!text) return std::unexpected(text.error());
-  for (const auto* list : {&text->voters, &text->others}) {
+  KRONIKA_ASSIGN(const auto read, ReadTextFile(path));
+  KRONIKA_ASSIGN(const auto text, metadata::ParseFoundingText(read));
+  for (const auto* list : {&text.voters, &text.others}) {
     for (const auto& each : *list) {
       std::error_code ignored;
       const auto folder = setup.to / CertHolder{.broker = each.broker}.FolderName();
@@ -98,7 +94,7 @@ Result<Uuid> AddFounders(HostsByBroker& brokers, const std::string& path, const 
         AddHost(brokers[each.broker], each.peer.host);
     }
   }
-  return text->cluster;
+  return text.cluster;
 }
 
 struct Order {
@@ -112,9 +108,7 @@ Result<Order> ReadOrder(const Arguments& arguments, const Setup& setup) {
   for (const auto& text : arguments.List("--broker")) KRONIKA_TRY(AddNamed(brokers, text));
   for (const auto& path : arguments.List("--config")) KRONIKA_TRY(AddNodeFile(brokers, path));
   if (arguments.Has("--founding")) {
-    const auto cluster = AddFounders(brokers, arguments.Text("--founding"), setup);
-    if (!cluster) return std::unexpected(cluster.error());
-    out.cluster = *cluster;
+    KRONIKA_ASSIGN(out.cluster, AddFounders(brokers, arguments.Text("--founding"), setup));
   }
   for (auto& [broker, hosts] : brokers) {
     // Commands on the broker's own host reach it so.
@@ -134,10 +128,9 @@ Status IssueAndPrint(CertFolder& folder, const std::vector<CertHolder>& holders,
                      const Setup& setup) {
   Table table({{"FOLDER", "folder"}, {"EXPIRES", "expires"}, {"NAMES", "names"}});
   for (const CertHolder& holder : holders) {
-    const auto end_ms = folder.Add(holder, setup.to, setup.days);
-    if (!end_ms) return std::unexpected(end_ms.error());
+    KRONIKA_ASSIGN(const auto end_ms, folder.Add(holder, setup.to, setup.days));
     table.Add({setup.to / holder.FolderName(),
-               fmt::format("{:%F}", fmt::gmtime(static_cast<std::time_t>(*end_ms / 1000))),
+               fmt::format("{:%F}", fmt::gmtime(static_cast<std::time_t>(end_ms / 1000))),
                holder.broker == kNoBroker ? "User:CN=" + holder.client
                                           : fmt::format("{}", fmt::join(holder.hosts, ","))});
   }

@@ -35,9 +35,8 @@ Result<T> At(const fs::path& path, Result<T> result) {
 }
 
 Result<Certificate> ReadIssued(const CertAuthority& authority, const fs::path& path) {
-  const auto text = ReadTextFile(path);
-  if (!text) return std::unexpected(text.error());
-  return At(path, authority.Recognize(*text));
+  KRONIKA_ASSIGN(const auto text, ReadTextFile(path));
+  return At(path, authority.Recognize(text));
 }
 
 // Java reads a properties file as Latin-1 with escapes.
@@ -87,13 +86,13 @@ Status WriteNew(const fs::path& path, std::string_view text, mode_t mode,
 Result<std::string> ReadCluster(const fs::path& dir, const std::optional<Uuid>& wanted) {
   const auto text = ReadTextFile(dir / kClusterFile);
   if (!text) return text;
-  const auto found = At(dir / kClusterFile, Uuid::Parse(text->substr(0, text->find('\n'))));
-  if (!found) return std::unexpected(found.error());
-  if (!wanted || *wanted == *found) return found->ToString();
+  KRONIKA_ASSIGN(const auto found,
+                 At(dir / kClusterFile, Uuid::Parse(text->substr(0, text->find('\n')))));
+  if (!wanted || *wanted == found) return found.ToString();
   return Fail(ErrorCode::kInvalidArgument,
               fmt::format("its authorities are those of cluster {}, and the founding text is of "
                           "cluster {}: name another --dir",
-                          found->ToString(), wanted->ToString()),
+                          found.ToString(), wanted->ToString()),
               dir);
 }
 
@@ -123,14 +122,11 @@ Result<CertFolder> CertFolder::Open(const fs::path& dir, std::optional<Uuid> clu
                 "cluster's first certificates",
                 dir);
   }
-  const auto id =
-      out.is_new_ ? Result<std::string>(cluster->ToString()) : ReadCluster(dir, cluster);
-  if (!id) return std::unexpected(id.error());
-  out.cluster_ = *id;
-  if (out.is_new_) out.files_.push_back({dir / kClusterFile, *id + "\n"});
-  auto clients = out.Authority(dir / "ca", "clients");
-  if (!clients) return std::unexpected(clients.error());
-  out.clients_ = std::move(*clients);
+  KRONIKA_ASSIGN(const auto id, out.is_new_ ? Result<std::string>(cluster->ToString())
+                                            : ReadCluster(dir, cluster));
+  out.cluster_ = id;
+  if (out.is_new_) out.files_.push_back({dir / kClusterFile, id + "\n"});
+  KRONIKA_ASSIGN(out.clients_, out.Authority(dir / "ca", "clients"));
   out.peers_ = out.Authority(dir / "peer-ca", "peers");
   return out;
 }
@@ -138,38 +134,31 @@ Result<CertFolder> CertFolder::Open(const fs::path& dir, std::optional<Uuid> clu
 Result<CertAuthority> CertFolder::Authority(const fs::path& stem, std::string_view role) {
   if (is_new_) {
     // An authority and its successor stand in one file for a while: their names differ.
-    const auto pair = CertAuthority::Create(
-        fmt::format("Kronika {} {} {}", role, cluster_, RandomLettersAndDigits(8)));
-    if (!pair) return std::unexpected(pair.error());
-    AddPair(stem, *pair);
-    return CertAuthority::Open(*pair);
+    KRONIKA_ASSIGN(const auto pair,
+                   CertAuthority::Create(
+                       fmt::format("Kronika {} {} {}", role, cluster_, RandomLettersAndDigits(8))));
+    AddPair(stem, pair);
+    return CertAuthority::Open(pair);
   }
-  const auto certificate = ReadTextFile(stem.string() + ".pem");
-  if (!certificate) return std::unexpected(certificate.error());
-  const auto key = ReadTextFile(stem.string() + ".key");
-  if (!key) return std::unexpected(key.error());
-  return At(stem.string() + ".pem",
-            CertAuthority::Open({.certificate = *certificate, .key = *key}));
+  KRONIKA_ASSIGN(const auto certificate, ReadTextFile(stem.string() + ".pem"));
+  KRONIKA_ASSIGN(const auto key, ReadTextFile(stem.string() + ".key"));
+  return At(stem.string() + ".pem", CertAuthority::Open({.certificate = certificate, .key = key}));
 }
 
 Result<CertHolder> CertFolder::HolderOf(const fs::path& folder) const {
   if (NameIsTaken(folder / "client.pem")) {
-    const auto client = ReadIssued(clients_, folder / "client.pem");
-    if (!client) return std::unexpected(client.error());
-    const std::string name = client->subject.substr(client->subject.starts_with("CN=") ? 3 : 0);
+    KRONIKA_ASSIGN(const auto client, ReadIssued(clients_, folder / "client.pem"));
+    const std::string name = client.subject.substr(client.subject.starts_with("CN=") ? 3 : 0);
     KRONIKA_TRY(At(folder, CheckClientName(name)));
     return CertHolder{.client = name};
   }
   if (!NameIsTaken(folder / "server.pem"))
     return Fail(ErrorCode::kNotFound, "this is no folder with a server.pem or client.pem", folder);
   if (!peers_) return std::unexpected(peers_.error());
-  const auto server = ReadIssued(clients_, folder / "server.pem");
-  if (!server) return std::unexpected(server.error());
-  const auto peer = ReadIssued(*peers_, folder / "peer.pem");
-  if (!peer) return std::unexpected(peer.error());
-  const auto broker = At(folder / "peer.pem", raft::BrokerNamedBy(*peer, cluster_));
-  if (!broker) return std::unexpected(broker.error());
-  return CertHolder{.broker = *broker, .hosts = server->hosts};
+  KRONIKA_ASSIGN(const auto server, ReadIssued(clients_, folder / "server.pem"));
+  KRONIKA_ASSIGN(const auto peer, ReadIssued(*peers_, folder / "peer.pem"));
+  KRONIKA_ASSIGN(const auto broker, At(folder / "peer.pem", raft::BrokerNamedBy(peer, cluster_)));
+  return CertHolder{.broker = broker, .hosts = server.hosts};
 }
 
 void CertFolder::AddPair(const fs::path& stem, const CertPair& pair) {
@@ -179,13 +168,12 @@ void CertFolder::AddPair(const fs::path& stem, const CertPair& pair) {
 
 Status CertFolder::AddPeer(BrokerId broker, const fs::path& folder, int days) {
   if (!peers_) return std::unexpected(peers_.error());
-  const auto pair =
-      peers_->Issue({.use = CertUse::kPeer,
-                     .common_name = fmt::format("peer {} of {}", broker.value, cluster_),
-                     .uri = raft::PeerUri(cluster_, broker),
-                     .days = days});
-  if (!pair) return std::unexpected(pair.error());
-  AddPair(folder / "peer", *pair);
+  KRONIKA_ASSIGN(const auto pair,
+                 peers_->Issue({.use = CertUse::kPeer,
+                                .common_name = fmt::format("peer {} of {}", broker.value, cluster_),
+                                .uri = raft::PeerUri(cluster_, broker),
+                                .days = days}));
+  AddPair(folder / "peer", pair);
   files_.push_back({folder / "peer-ca.pem", peers_->certificates()});
   return {};
 }
@@ -199,24 +187,24 @@ Result<std::int64_t> CertFolder::Add(const CertHolder& holder, const fs::path& t
   if (std::ranges::find(files_, folder / "ca.pem", &NewFile::path) != files_.end())
     return Fail(ErrorCode::kAlreadyExists, "it is asked for twice", folder);
   const bool serves = holder.broker != kNoBroker;
-  const auto pair = clients_.Issue(
-      {.use = serves ? CertUse::kServer : CertUse::kClient,
-       .common_name = serves ? fmt::format("broker {}", holder.broker.value) : holder.client,
-       .hosts = holder.hosts,
-       .days = days});
-  if (!pair) return std::unexpected(pair.error());
-  AddPair(folder / (serves ? "server" : "client"), *pair);
+  KRONIKA_ASSIGN(
+      const auto pair,
+      clients_.Issue(
+          {.use = serves ? CertUse::kServer : CertUse::kClient,
+           .common_name = serves ? fmt::format("broker {}", holder.broker.value) : holder.client,
+           .hosts = holder.hosts,
+           .days = days}));
+  AddPair(folder / (serves ? "server" : "client"), pair);
   files_.push_back({folder / "ca.pem", clients_.certificates()});
   if (serves) {
     KRONIKA_TRY(AddPeer(holder.broker, folder, days));
   } else {
     files_.push_back(
-        {.path = folder / "keystore.pem", .text = pair->key + pair->certificate, .secret = true});
+        {.path = folder / "keystore.pem", .text = pair.key + pair.certificate, .secret = true});
     files_.push_back({folder / "client.properties", ClientProperties(folder)});
   }
-  const auto made = clients_.Recognize(pair->certificate);
-  if (!made) return std::unexpected(made.error());
-  return made->not_after_ms;
+  KRONIKA_ASSIGN(const auto made, clients_.Recognize(pair.certificate));
+  return made.not_after_ms;
 }
 
 Status CertFolder::Write() const {

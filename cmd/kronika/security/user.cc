@@ -31,9 +31,8 @@ std::string MechanismsOf(const Credentials& credentials) {
 
 // Empty: there is no such user.
 Result<Credentials> CredentialsOf(Cluster& cluster, const std::string& user) {
-  auto users = client::DescribeUsers(cluster, {user});
-  if (!users) return std::unexpected(users.error());
-  return (*users)[user];
+  KRONIKA_ASSIGN(auto users, client::DescribeUsers(cluster, {user}));
+  return users[user];
 }
 
 Error NoSuchUser(const std::string& user) {
@@ -87,10 +86,10 @@ Result<Credentials> ReadCredentials(const Arguments& arguments, const Credential
     for (const auto mechanism : kScramMechanisms) out[mechanism] = kScramIterationsMin;
   }
   if (!arguments.Has("--iterations")) return out;
-  const auto number = ReadNumber(arguments, "--iterations",
-                                 {.first = kScramIterationsMin, .last = kScramIterationsMax});
-  if (!number) return std::unexpected(number.error());
-  for (auto& [mechanism, iterations] : out) iterations = static_cast<std::int32_t>(*number);
+  KRONIKA_ASSIGN(const auto number,
+                 ReadNumber(arguments, "--iterations",
+                            {.first = kScramIterationsMin, .last = kScramIterationsMax}));
+  for (auto& [mechanism, iterations] : out) iterations = static_cast<std::int32_t>(number);
   return out;
 }
 
@@ -163,11 +162,10 @@ int SetPassword(const Arguments& arguments, bool is_new) {
 }
 
 Status DeleteOne(Cluster& cluster, const std::string& user, bool dry_run) {
-  const auto before = CredentialsOf(cluster, user);
-  if (!before) return std::unexpected(before.error());
-  if (before->empty()) return std::unexpected(NoSuchUser(user));
+  KRONIKA_ASSIGN(const auto before, CredentialsOf(cluster, user));
+  if (before.empty()) return std::unexpected(NoSuchUser(user));
   if (dry_run) return {};
-  const Change change{user, *before};
+  const Change change{user, before};
   KRONIKA_TRY(Apply(cluster, change));
   if (const auto acls = client::DescribeAcls(cluster, {.principal = "User:" + user});
       acls && !acls->empty()) {

@@ -66,15 +66,13 @@ Result<backup::RestoreChoices> ReadRestoreChoices(const Arguments& arguments) {
       return Fail(ErrorCode::kInvalidArgument, "'" + names.first + "' is given twice", "--topic");
   }
   for (const std::string& text : arguments.List("--config")) {
-    const auto config = SplitPair(text, '=');
-    if (!config) return std::unexpected(config.error());
-    out.configs[config->first] = config->second;
+    KRONIKA_ASSIGN(const auto config, SplitPair(text, '='));
+    out.configs[config.first] = config.second;
   }
   if (!arguments.Has("--replication-factor")) return out;
-  const auto replicas =
-      ReadNumber(arguments, "--replication-factor", {.first = 1, .last = INT16_MAX});
-  if (!replicas) return std::unexpected(replicas.error());
-  out.replication_factor = static_cast<std::int16_t>(*replicas);
+  KRONIKA_ASSIGN(const auto replicas,
+                 ReadNumber(arguments, "--replication-factor", {.first = 1, .last = INT16_MAX}));
+  out.replication_factor = static_cast<std::int16_t>(replicas);
   return out;
 }
 
@@ -94,9 +92,8 @@ int Restore(const Arguments& arguments) {
   if (!choices) return UsageError(choices.error());
   return Run(arguments, "restored",
              [&](Cluster& cluster, Watcher& watcher) -> Result<backup::Outcomes> {
-               auto contents = backup::ReadManifest(arguments.Text("FOLDER"));
-               if (!contents) return std::unexpected(std::move(contents).error());
-               return backup::Restore(cluster, std::move(*contents), *choices, watcher);
+               KRONIKA_ASSIGN(auto contents, backup::ReadManifest(arguments.Text("FOLDER")));
+               return backup::Restore(cluster, std::move(contents), *choices, watcher);
              });
 }
 
@@ -105,21 +102,20 @@ int Import(const Arguments& arguments) {
   if (!choices) return UsageError(choices.error());
   return Run(arguments, "imported",
              [&](Cluster& cluster, Watcher& watcher) -> Result<backup::Outcomes> {
-               const auto directories = backup::OpenKafkaDirectories(arguments.List("DIRECTORY"));
-               if (!directories) return std::unexpected(directories.error());
-               auto contents = backup::ReadKafka(*directories, *choices, watcher);
-               if (!contents) return std::unexpected(std::move(contents).error());
-               return backup::Restore(cluster, std::move(*contents), *choices, watcher);
+               KRONIKA_ASSIGN(const auto directories,
+                              backup::OpenKafkaDirectories(arguments.List("DIRECTORY")));
+               KRONIKA_ASSIGN(auto contents, backup::ReadKafka(directories, *choices, watcher));
+               return backup::Restore(cluster, std::move(contents), *choices, watcher);
              });
 }
 
 int Export(const Arguments& arguments) {
   return Run(
       arguments, "exported", [&](Cluster& cluster, Watcher& watcher) -> Result<backup::Outcomes> {
-        const auto directories = backup::OpenKafkaDirectories(arguments.List("DIRECTORY"));
-        if (!directories) return std::unexpected(directories.error());
+        KRONIKA_ASSIGN(const auto directories,
+                       backup::OpenKafkaDirectories(arguments.List("DIRECTORY")));
         return backup::Export(
-            cluster, {*directories, ReadTopics(arguments), arguments.Has("--dry-run")}, watcher);
+            cluster, {directories, ReadTopics(arguments), arguments.Has("--dry-run")}, watcher);
       });
 }
 

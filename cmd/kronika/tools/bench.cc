@@ -52,25 +52,20 @@ Result<BenchProduceSetup> ReadProduceSetup(const Arguments& arguments, const Cli
   std::vector<std::int64_t> numbers;
   for (const std::string_view name :
        {"--producers", "--value-bytes", "--batch-records", "--outstanding", "--in-flight"}) {
-    auto number = ReadNumber(arguments, name, {.first = 1, .last = 10'000'000});
-    if (!number) return std::unexpected(std::move(number).error());
-    numbers.push_back(*number);
+    KRONIKA_ASSIGN(auto number, ReadNumber(arguments, name, {.first = 1, .last = 10'000'000}));
+    numbers.push_back(number);
   }
   out.producers = static_cast<std::size_t>(numbers[0]);
   out.value_bytes = static_cast<std::size_t>(numbers[1]);
   out.batch_records = static_cast<std::size_t>(numbers[2]);
   out.outstanding_max = static_cast<std::size_t>(numbers[3]);
   out.producer.in_flight_max = static_cast<std::size_t>(numbers[4]);
-  auto rate = ReadNumber(arguments, "--rate", {});
-  if (!rate) return std::unexpected(std::move(rate).error());
-  out.records_per_second = static_cast<double>(*rate) / static_cast<double>(out.producers);
-  auto acks = ReadNumber(arguments, "--acks", {.first = -1, .last = 1});
-  if (!acks) return std::unexpected(std::move(acks).error());
-  out.producer.acks = static_cast<std::int16_t>(*acks);
-  out.producer.idempotent = *acks == -1 && !arguments.Has("--plain");
-  auto codec = ReadCodec(arguments, "--compression");
-  if (!codec) return std::unexpected(std::move(codec).error());
-  out.producer.codec = *codec;
+  KRONIKA_ASSIGN(auto rate, ReadNumber(arguments, "--rate", {}));
+  out.records_per_second = static_cast<double>(rate) / static_cast<double>(out.producers);
+  KRONIKA_ASSIGN(auto acks, ReadNumber(arguments, "--acks", {.first = -1, .last = 1}));
+  out.producer.acks = static_cast<std::int16_t>(acks);
+  out.producer.idempotent = acks == -1 && !arguments.Has("--plain");
+  KRONIKA_ASSIGN(out.producer.codec, ReadCodec(arguments, "--compression"));
   return out;
 }
 

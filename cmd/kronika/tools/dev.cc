@@ -47,10 +47,10 @@ Result<std::vector<DevBroker>> ReadBrokers(const Arguments& arguments, std::size
   for (int id = 1; id <= *nodes; ++id) out.push_back({.id = id});
   std::map<std::uint16_t, std::string_view> taken;
   for (const auto& [option, field] : kPorts) {
-    const auto first = ReadNumber(arguments, option, {.first = 1, .last = 65'536 - *nodes});
-    if (!first) return std::unexpected(first.error());
+    KRONIKA_ASSIGN(const auto first,
+                   ReadNumber(arguments, option, {.first = 1, .last = 65'536 - *nodes}));
     for (auto& broker : out) {
-      const auto port = static_cast<std::uint16_t>(*first + broker.id - 1);
+      const auto port = static_cast<std::uint16_t>(first + broker.id - 1);
       broker.*field = {.host = "127.0.0.1", .port = port};
       if (taken.emplace(port, option).second) continue;
       return Fail(ErrorCode::kInvalidArgument,
@@ -107,10 +107,9 @@ Status CheckReady(const DevBroker& broker) {
 
 // Only when each broker tells clients of all does the next topic get all its replicas.
 Status CheckListsAll(const DevBroker& broker, const std::vector<DevBroker>& all) {
-  const auto info = client::Cluster({.brokers = {broker.kafka}}).DescribeBrokers();
-  if (!info) return std::unexpected(info.error());
+  KRONIKA_ASSIGN(const auto info, client::Cluster({.brokers = {broker.kafka}}).DescribeBrokers());
   for (const auto& other : all) {
-    if (std::ranges::count(info->brokers, other.kafka, &client::BrokerInfo::address) == 0)
+    if (std::ranges::count(info.brokers, other.kafka, &client::BrokerInfo::address) == 0)
       return Fail(ErrorCode::kUnavailable, fmt::format("it does not list broker {} yet", other.id),
                   fmt::format("broker {}", broker.id));
   }
@@ -140,9 +139,9 @@ class DevCluster {
     for (const auto& broker : brokers_) {
       const std::string log = folder_.LogOf(broker);
       std::rename(log.c_str(), (log + ".1").c_str());
-      auto child = ChildProcess::Start(folder_.Words("start", broker, brokers_), log);
-      if (!child) return std::unexpected(child.error());
-      children_.emplace(broker.id, std::move(*child));
+      KRONIKA_ASSIGN(auto child,
+                     ChildProcess::Start(folder_.Words("start", broker, brokers_), log));
+      children_.emplace(broker.id, std::move(child));
     }
     return {};
   }

@@ -43,9 +43,8 @@ Status WriteFoundingText(const std::string& path, const std::vector<DevBroker>& 
   for (const auto& each : brokers)
     founders.push_back({.broker = BrokerId{each.id}, .peer = each.peer});
   SeededRng rng(SystemEntropy());
-  const auto text = metadata::Found(std::move(founders), rng);
-  if (!text) return std::unexpected(text.error());
-  return WriteSmallFile(path, metadata::PrintFoundingText(*text));
+  KRONIKA_ASSIGN(const auto text, metadata::Found(std::move(founders), rng));
+  return WriteSmallFile(path, metadata::PrintFoundingText(text));
 }
 
 }  // namespace
@@ -71,9 +70,8 @@ Result<DevFolder> DevFolder::Open(const std::string& path) {
 Result<std::size_t> DevFolder::CountBrokers() const {
   const std::string file = path_ + (Exists(path_ + kFounding) ? kFounding : kFoundingDraft);
   if (!Exists(file)) return 0;
-  const auto text = ReadTextFile(file);
-  if (!text) return std::unexpected(text.error());
-  const auto founding = metadata::ParseFoundingText(*text);
+  KRONIKA_ASSIGN(const auto text, ReadTextFile(file));
+  const auto founding = metadata::ParseFoundingText(text);
   if (!founding) return Fail(founding.error().code, founding.error().text, file);
   return founding->voters.size() + founding->others.size();
 }
@@ -104,11 +102,10 @@ Status DevFolder::Found(const std::vector<DevBroker>& brokers) const {
   for (const auto& broker : brokers) {
     auto words = Words("format", broker, brokers);
     words.insert(words.end(), {"--from", draft});
-    const auto child = ChildProcess::Start(std::move(words), LogOf(broker));
-    if (!child) return std::unexpected(child.error());
-    if ((*child)->Wait()) continue;
+    KRONIKA_ASSIGN(const auto child, ChildProcess::Start(std::move(words), LogOf(broker)));
+    if (child->Wait()) continue;
     return Fail(ErrorCode::kUnavailable,
-                fmt::format("formatting broker {} {}", broker.id, (*child)->DescribeEnd()));
+                fmt::format("formatting broker {} {}", broker.id, child->DescribeEnd()));
   }
   if (std::rename(draft.c_str(), (path_ + kFounding).c_str()) != 0) return FileFailure(draft);
   return {};

@@ -117,10 +117,9 @@ void PrintRecord(const wal::RecordView& record, Format format) {
 Status DumpRecords(Bytes batch, const wal::BatchHeader& header, const LogDump& dump) {
   wal::RecordReader reader(batch, header);
   for (;;) {
-    const auto record = reader.Next();
-    if (!record) return std::unexpected(record.error());
-    if (*record == nullptr) return {};
-    if (dump.records) PrintRecord(**record, dump.format);
+    KRONIKA_ASSIGN(const auto record, reader.Next());
+    if (record == nullptr) return {};
+    if (dump.records) PrintRecord(*record, dump.format);
   }
 }
 

@@ -18,11 +18,10 @@ namespace {
 namespace fs = std::filesystem;
 
 Result<Slice> ReadJournalFile(const fs::path& path) {
-  const auto content =
-      ReadFileBytes(path, {.bytes_max = std::size_t{4} << 30, .regular_file_only = true});
-  if (!content) return std::unexpected(content.error());
+  KRONIKA_ASSIGN(const auto content, ReadFileBytes(path, {.bytes_max = std::size_t{4} << 30,
+                                                          .regular_file_only = true}));
   try {
-    return Slice::CopyOf(*content);
+    return Slice::CopyOf(content);
   } catch (const std::bad_alloc&) {
     return Fail(ErrorCode::kIo, "the journal does not fit into the memory of this process", path);
   }
@@ -35,11 +34,10 @@ bool IsData(const wal::JournalEntry& entry) {
 // Before the first checkpoint the journal has the metadata from its founding on.
 Result<metadata::ImagePtr> ReadStoredImage(const fs::path& data) {
   AsioLoop loop;
-  const auto store = RocksKv::Open({.path = data / "store", .read_only = true}, loop);
-  if (!store) return std::unexpected(store.error());
-  const auto stored = metadata::StateMachine::Load(**store);
-  if (!stored) return std::unexpected(stored.error());
-  return *stored ? (*stored)->image : std::make_shared<const metadata::Image>();
+  KRONIKA_ASSIGN(const auto store,
+                 RocksKv::Open({.path = data / "store", .read_only = true}, loop));
+  KRONIKA_ASSIGN(const auto stored, metadata::StateMachine::Load(*store));
+  return stored ? stored->image : std::make_shared<const metadata::Image>();
 }
 
 std::optional<GroupId> GroupOfFolder(const metadata::Image& image, const std::string& name) {
@@ -63,9 +61,8 @@ Result<std::vector<wal::NamedJournalFile>> ReadJournalFiles(const fs::path& fold
   std::vector<wal::NamedJournalFile> out;
   for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
     if (!at->is_regular_file(error)) continue;
-    auto content = ReadJournalFile(at->path());
-    if (!content) return std::unexpected(std::move(content).error());
-    out.push_back({.name = at->path().filename().string(), .content = std::move(*content)});
+    KRONIKA_ASSIGN(auto content, ReadJournalFile(at->path()));
+    out.push_back({.name = at->path().filename().string(), .content = std::move(content)});
   }
   if (error) return Fail(ErrorCode::kNotFound, error.message(), folder.string());
   std::ranges::sort(out, {}, &wal::NamedJournalFile::name);
@@ -75,9 +72,8 @@ Result<std::vector<wal::NamedJournalFile>> ReadJournalFiles(const fs::path& fold
 Result<Slices> ReadJournalBatches(const fs::path& data, const std::string& name) {
   auto image = ReadStoredImage(data);
   if (!image) return std::unexpected(std::move(image).error());
-  const auto files = ReadJournalFiles(data / "journal");
-  if (!files) return std::unexpected(files.error());
-  for (const wal::JournalEntry& entry : wal::EntriesOf(*files, kMetadataGroup)) {
+  KRONIKA_ASSIGN(const auto files, ReadJournalFiles(data / "journal"));
+  for (const wal::JournalEntry& entry : wal::EntriesOf(files, kMetadataGroup)) {
     if (entry.index <= (*image)->applied || !IsData(entry)) continue;
     // An entry that does not apply is void here as everywhere.
     if (const auto records = metadata::DecodeRecords(entry.payload.bytes()))
@@ -88,7 +84,7 @@ Result<Slices> ReadJournalBatches(const fs::path& data, const std::string& name)
     return Fail(ErrorCode::kNotFound, "the broker's metadata has no partition with this folder",
                 name);
   Slices out;
-  for (wal::JournalEntry& entry : wal::EntriesOf(*files, *group)) {
+  for (wal::JournalEntry& entry : wal::EntriesOf(files, *group)) {
     if (IsData(entry)) out.push_back(std::move(entry.payload));
   }
   return out;

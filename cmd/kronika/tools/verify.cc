@@ -40,21 +40,19 @@ Result<std::vector<std::int64_t>> ReadNumbers(const Arguments& arguments,
                                               const std::vector<std::string_view>& names) {
   std::vector<std::int64_t> out;
   for (const auto name : names) {
-    auto number = ReadNumber(arguments, name, {.last = 1'000'000'000});
-    if (!number) return std::unexpected(std::move(number).error());
-    out.push_back(*number);
+    KRONIKA_ASSIGN(auto number, ReadNumber(arguments, name, {.last = 1'000'000'000}));
+    out.push_back(number);
   }
   return out;
 }
 
 Result<WriteSetup> ReadWriteSetup(const Arguments& arguments, const ClientSetup& client) {
-  const auto numbers = ReadNumbers(
-      arguments, {"--producers", "--plain-producers", "--rate", "--seconds", "--value-bytes",
-                  "--batch-records", "--in-flight", "--partitions", "--delivery-timeout-ms"});
-  if (!numbers) return std::unexpected(numbers.error());
-  const auto& given = *numbers;
-  auto codec = ReadCodec(arguments, "--compression");
-  if (!codec) return std::unexpected(std::move(codec).error());
+  KRONIKA_ASSIGN(const auto numbers,
+                 ReadNumbers(arguments, {"--producers", "--plain-producers", "--rate", "--seconds",
+                                         "--value-bytes", "--batch-records", "--in-flight",
+                                         "--partitions", "--delivery-timeout-ms"}));
+  const auto& given = numbers;
+  KRONIKA_ASSIGN(auto codec, ReadCodec(arguments, "--compression"));
   if (given[0] + given[1] == 0 || given[0] + given[1] > 1000 || given[5] == 0 || given[6] == 0) {
     return Fail(ErrorCode::kInvalidArgument,
                 "1 to 1000 producers, and at least one record a batch and one request in flight");
@@ -76,7 +74,7 @@ Result<WriteSetup> ReadWriteSetup(const Arguments& arguments, const ClientSetup&
   writer.batch_records = static_cast<std::size_t>(given[5]);
   writer.producer.in_flight_max = static_cast<std::size_t>(given[6]);
   writer.producer.delivery_timeout = client::Milliseconds(given[8]);
-  writer.producer.codec = *codec;
+  writer.producer.codec = codec;
   return setup;
 }
 
@@ -113,9 +111,9 @@ Result<verify::History> PrepareTopic(Cluster& cluster, const WriteSetup& setup) 
                 "topic " + setup.writer.topic);
   }
   KRONIKA_TRY(RefuseCompacted(cluster, topic->name));
-  auto starts = client::ListOffsets(cluster, topic->name, client::kEndOfLog, deadline);
-  if (!starts) return std::unexpected(std::move(starts).error());
-  return verify::History{.run = setup.writer.run, .topic = topic->name, .starts = *starts};
+  KRONIKA_ASSIGN(auto starts,
+                 client::ListOffsets(cluster, topic->name, client::kEndOfLog, deadline));
+  return verify::History{.run = setup.writer.run, .topic = topic->name, .starts = starts};
 }
 
 void ShowWriting(Progress& progress, const verify::WriteCounters& counters, std::uint64_t& before) {
@@ -170,15 +168,13 @@ Status TellFailure(const std::vector<std::optional<Error>>& errors, bool any_ack
 
 Status WriteRecords(WriteSetup setup) {
   Cluster cluster(setup.writer.client);
-  auto head = PrepareTopic(cluster, setup);
-  if (!head) return std::unexpected(std::move(head).error());
+  KRONIKA_ASSIGN(auto head, PrepareTopic(cluster, setup));
   std::error_code ignored;
   if (std::filesystem::exists(setup.history_path, ignored)) {
     std::fprintf(stderr, "kronika: the history %s is written anew; what it held is gone\n",
                  setup.history_path.c_str());
   }
-  auto history = verify::HistoryFile::Create(setup.history_path, HeadLines(*head));
-  if (!history) return std::unexpected(std::move(history).error());
+  KRONIKA_ASSIGN(auto history, verify::HistoryFile::Create(setup.history_path, HeadLines(head)));
   setup.writer.end = client::Now() + std::chrono::seconds(setup.seconds);
   verify::WriteCounters counters;
   const std::size_t count = setup.producers + setup.plain_producers;
@@ -191,7 +187,7 @@ Status WriteRecords(WriteSetup setup) {
         options.producer.idempotent = false;
         options.producer.repeat = false;
       }
-      verify::Writer writer(std::move(options), **history, counters);
+      verify::Writer writer(std::move(options), *history, counters);
       writer.Run();
       errors[i] = writer.first_error();
     });
@@ -203,7 +199,7 @@ Status WriteRecords(WriteSetup setup) {
     }
     progress.Finish();
   }
-  if ((*history)->failed()) {
+  if (history->failed()) {
     return Fail(ErrorCode::kIo, "the history could not be written whole", setup.history_path);
   }
   PrintWritten(setup, counters);
@@ -236,12 +232,11 @@ void PrintVerdict(const Verdict& verdict, Format format) {
 
 Result<Verdict> CheckRecords(Cluster& cluster, const std::string& path,
                              const verify::ScanOptions& options) {
-  const auto history = verify::ReadHistoryFile(path);
-  if (!history) return std::unexpected(history.error());
-  verify::Checker checker(*history);
+  KRONIKA_ASSIGN(const auto history, verify::ReadHistoryFile(path));
+  verify::Checker checker(history);
   Progress progress;
-  auto scanned = verify::ScanReplicas(
-      cluster, *history, options, checker, [&](const verify::ScanProgress& at) {
+  auto scanned =
+      verify::ScanReplicas(cluster, history, options, checker, [&](const verify::ScanProgress& at) {
         if (!progress.due()) return;
         progress.Show({{"partition", std::to_string(at.partition)},
                        {"broker", std::to_string(at.broker)},
@@ -253,16 +248,15 @@ Result<Verdict> CheckRecords(Cluster& cluster, const std::string& path,
   if (findings.empty() && checker.acknowledged() == 0)
     return Fail(ErrorCode::kInvalidArgument, kNothingAcknowledged, path);
   return Verdict{.findings = findings,
-                 .counts = "topic " + history->topic + ": " +
+                 .counts = "topic " + history.topic + ": " +
                            std::to_string(checker.acknowledged()) + " acknowledged, " +
                            std::to_string(checker.unknown()) + " unacknowledged, " +
                            std::to_string(checker.records_read()) + " read from all replicas"};
 }
 
 Result<verify::ScanOptions> ReadScanOptions(const Arguments& arguments) {
-  auto settle = ReadNumber(arguments, "--settle-seconds", {.last = 86'400});
-  if (!settle) return std::unexpected(std::move(settle).error());
-  return verify::ScanOptions{.settle = std::chrono::seconds(*settle),
+  KRONIKA_ASSIGN(auto settle, ReadNumber(arguments, "--settle-seconds", {.last = 86'400}));
+  return verify::ScanOptions{.settle = std::chrono::seconds(settle),
                              .leaders_only = arguments.Has("--leaders-only")};
 }
 

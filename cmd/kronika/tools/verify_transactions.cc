@@ -32,9 +32,7 @@ struct TransactionNumbers {
 
 Result<TransactionNumbers> ReadTransactionNumbers(const Arguments& arguments) {
   const auto read = [&](std::string_view name, NumberRange range, std::int64_t& to) -> Status {
-    const auto number = ReadNumber(arguments, name, range);
-    if (!number) return std::unexpected(number.error());
-    to = *number;
+    KRONIKA_ASSIGN(to, ReadNumber(arguments, name, range));
     return {};
   };
   TransactionNumbers out;
@@ -71,16 +69,16 @@ Result<verify::TransactionRun> PrepareTopics(Cluster& cluster, const std::string
           .name = topic, .partitions = partitions, .configs = ConfigsOf(role)};
       KRONIKA_TRY(client::CreateTopic(cluster, wanted));
     }
-    const auto ends = client::ListOffsets(cluster, topic, client::kEndOfLog,
-                                          client::Now() + PatienceOf(cluster.options()));
-    if (!ends) return std::unexpected(ends.error());
-    if (std::ssize(*ends) != partitions) {
+    KRONIKA_ASSIGN(const auto ends,
+                   client::ListOffsets(cluster, topic, client::kEndOfLog,
+                                       client::Now() + PatienceOf(cluster.options())));
+    if (std::ssize(ends) != partitions) {
       return Fail(ErrorCode::kAlreadyExists,
                   fmt::format("it has {0} partitions; give --partitions {0} or another --name",
-                              ends->size()),
+                              ends.size()),
                   "topic " + topic);
     }
-    for (const auto& [partition, end] : *ends) run.starts[{role, partition}] = end;
+    for (const auto& [partition, end] : ends) run.starts[{role, partition}] = end;
   }
   return run;
 }
@@ -91,15 +89,12 @@ Result<std::unique_ptr<verify::HistoryFile>> OpenHistory(const Arguments& argume
                                                          verify::TransactionRun& run) {
   const std::string& path = arguments.Text("--history");
   if (arguments.Has("--resume")) {
-    const auto history = verify::ReadTransactionHistoryFile(path);
-    if (!history) return std::unexpected(history.error());
-    run = history->run;
+    KRONIKA_ASSIGN(const auto history, verify::ReadTransactionHistoryFile(path));
+    run = history.run;
     return verify::HistoryFile::Resume(path);
   }
-  const auto prepared =
-      PrepareTopics(cluster, arguments.Text("--name"), static_cast<std::int32_t>(partitions));
-  if (!prepared) return std::unexpected(prepared.error());
-  run = *prepared;
+  KRONIKA_ASSIGN(
+      run, PrepareTopics(cluster, arguments.Text("--name"), static_cast<std::int32_t>(partitions)));
   if (std::error_code ignored; std::filesystem::exists(path, ignored))
     std::fprintf(stderr, "kronika: the history %s is written anew; what it held is gone\n",
                  path.c_str());
@@ -163,24 +158,22 @@ int RunTransactions(const Arguments& arguments, const ClientSetup& setup) {
 
 Result<Verdict> CheckTransactionHistory(Cluster& cluster, const std::string& path,
                                         const verify::ScanOptions& options) {
-  auto history = verify::ReadTransactionHistoryFile(path);
-  if (!history) return std::unexpected(history.error());
-  auto state = verify::ReadFinalState(cluster, options, *history);
-  if (!state) return std::unexpected(state.error());
-  verify::CheckTransactions(*history, state->offsets, state->findings);
+  KRONIKA_ASSIGN(auto history, verify::ReadTransactionHistoryFile(path));
+  KRONIKA_ASSIGN(auto state, verify::ReadFinalState(cluster, options, history));
+  verify::CheckTransactions(history, state.offsets, state.findings);
   std::map<Outcome, std::size_t> outcomes;
-  for (const auto& [number, each] : history->transactions) ++outcomes[each.outcome];
-  if (state->findings.empty() && outcomes[Outcome::kCommitted] == 0)
+  for (const auto& [number, each] : history.transactions) ++outcomes[each.outcome];
+  if (state.findings.empty() && outcomes[Outcome::kCommitted] == 0)
     return Fail(ErrorCode::kInvalidArgument, kNothingCommitted, path);
   std::size_t records = 0;
-  for (const auto& reading : history->readings) records += reading.records.size();
+  for (const auto& reading : history.readings) records += reading.records.size();
   return Verdict{
-      .findings = std::move(state->findings),
+      .findings = std::move(state.findings),
       .counts = fmt::format("transactions of {}: {} commits, {} aborts, {} unfinished, {} "
                             "unanswered, {} cut off between their markers, {} records read",
-                            history->run.name, outcomes[Outcome::kCommitted],
+                            history.run.name, outcomes[Outcome::kCommitted],
                             outcomes[Outcome::kAborted], outcomes[Outcome::kUnfinished],
-                            outcomes[Outcome::kCommitAsked], state->cut_off, records)};
+                            outcomes[Outcome::kCommitAsked], state.cut_off, records)};
 }
 
 std::vector<Option> TransactionOptionList() {

@@ -18,9 +18,8 @@ Result<std::vector<client::ConfigEdit>> ReadConfigEdits(const Arguments& argumen
     return {};
   };
   for (const auto& config : arguments.List(pairs)) {
-    auto pair = SplitPair(config, '=');
-    if (!pair) return std::unexpected(pair.error());
-    KRONIKA_TRY(add({std::move(pair->first), std::move(pair->second)}));
+    KRONIKA_ASSIGN(auto pair, SplitPair(config, '='));
+    KRONIKA_TRY(add({std::move(pair.first), std::move(pair.second)}));
   }
   for (const auto& name : arguments.List("--reset")) KRONIKA_TRY(add({name, std::nullopt}));
   if (!out.empty()) return out;

@@ -41,18 +41,17 @@ Result<MovePlan> PlanMoves(Cluster& cluster, const std::vector<TopicChoice>& cho
                            const std::vector<std::int32_t>& to) {
   MovePlan plan;
   for (const auto& choice : choices) {
-    auto topic = cluster.DescribeTopic(choice.topic);
-    if (!topic) return std::unexpected(std::move(topic).error());
+    KRONIKA_ASSIGN(auto topic, cluster.DescribeTopic(choice.topic));
     std::vector<std::int32_t> partitions = choice.partitions;
     if (partitions.empty()) {
-      for (const auto& each : topic->partitions) partitions.push_back(each.index);
+      for (const auto& each : topic.partitions) partitions.push_back(each.index);
     }
     for (const auto partition : partitions) {
       const PartitionName name{choice.topic, partition};
-      const auto* known = topic->Find(partition);
+      const auto* known = topic.Find(partition);
       if (!known) {
         return Fail(ErrorCode::kNotFound,
-                    fmt::format("the topic has {} partitions", topic->partitions.size()),
+                    fmt::format("the topic has {} partitions", topic.partitions.size()),
                     fmt::format("{}:{}", choice.topic, partition));
       }
       if (!plan.from.emplace(name, known->replicas).second) continue;
@@ -65,10 +64,9 @@ Result<MovePlan> PlanMoves(Cluster& cluster, const std::vector<TopicChoice>& cho
 
 // A broker that is down would be waited for, for as long as it is down.
 Status CheckBrokers(Cluster& cluster, const std::vector<std::int32_t>& to) {
-  auto info = cluster.DescribeBrokers();
-  if (!info) return std::unexpected(std::move(info).error());
+  KRONIKA_ASSIGN(auto info, cluster.DescribeBrokers());
   for (const auto id : to) {
-    if (std::ranges::find(info->brokers, id, &client::BrokerInfo::id) != info->brokers.end())
+    if (std::ranges::find(info.brokers, id, &client::BrokerInfo::id) != info.brokers.end())
       continue;
     return Fail(ErrorCode::kInvalidArgument,
                 fmt::format("there is no broker {}, or it is down; `kronika cluster status` lists "
@@ -211,13 +209,12 @@ Status AwaitMoves(Cluster& cluster, const std::set<PartitionName>& awaited) {
 Status CheckPlaces(Cluster& cluster, const MovePlan& plan, Outcomes& wrong) {
   std::set<std::string> names;
   for (const auto& move : plan.moves) names.insert(move.partition.first);
-  auto info = cluster.Describe(std::vector<std::string>(names.begin(), names.end()));
-  if (!info) return std::unexpected(std::move(info).error());
+  KRONIKA_ASSIGN(auto info, cluster.Describe(std::vector<std::string>(names.begin(), names.end())));
   for (const auto& move : plan.moves) {
     if (!move.replicas || wrong.contains(move.partition)) continue;
     const auto topic =
-        std::ranges::find(info->topics, move.partition.first, &client::TopicInfo::name);
-    const auto* found = topic == info->topics.end() ? nullptr : topic->Find(move.partition.second);
+        std::ranges::find(info.topics, move.partition.first, &client::TopicInfo::name);
+    const auto* found = topic == info.topics.end() ? nullptr : topic->Find(move.partition.second);
     if (!found) {
       wrong[move.partition] = "the partition is gone";
     } else if (found->replicas != *move.replicas) {

@@ -51,9 +51,8 @@ Result<RecordPrinter> RecordPrinter::Read(const Arguments& arguments, Format for
     return Fail(ErrorCode::kInvalidArgument,
                 "it says all that is printed; leave out --format and --key-separator",
                 "--format-string");
-  auto parsed = FormatString::Parse(arguments.Text("--format-string"), arguments.Text("TOPIC"));
-  if (!parsed) return std::unexpected(std::move(parsed).error());
-  out.format_string = std::move(*parsed);
+  KRONIKA_ASSIGN(out.format_string,
+                 FormatString::Parse(arguments.Text("--format-string"), arguments.Text("TOPIC")));
   return out;
 }
 

@@ -155,10 +155,9 @@ Result<std::vector<std::string>> TopicsToDelete(const Arguments& arguments, Clus
                                                 const NameFilter& named,
                                                 const HiddenTopics& hidden) {
   if (!arguments.Has("--regex")) return arguments.List("TOPIC");
-  const auto info = cluster.Describe(std::nullopt);
-  if (!info) return std::unexpected(info.error());
+  KRONIKA_ASSIGN(const auto info, cluster.Describe(std::nullopt));
   std::vector<std::string> out;
-  for (const auto& topic : info->topics) {
+  for (const auto& topic : info.topics) {
     if (!topic.internal && named(topic.name)) out.push_back(topic.name);
   }
   for (const auto& topic : hidden) {
@@ -199,9 +198,8 @@ Result<client::HiddenTopic> ChooseHidden(const Arguments& arguments, const std::
 Result<std::string> DeleteOne(const Arguments& arguments, Cluster& cluster,
                               const std::string& topic, const HiddenTopics& hidden) {
   if (arguments.Has("--id")) {
-    const auto chosen = ChooseHidden(arguments, topic, hidden);
-    if (!chosen) return std::unexpected(chosen.error());
-    if (!arguments.Has("--dry-run")) KRONIKA_TRY(client::DiscardTopic(cluster, *chosen));
+    KRONIKA_ASSIGN(const auto chosen, ChooseHidden(arguments, topic, hidden));
+    if (!arguments.Has("--dry-run")) KRONIKA_TRY(client::DiscardTopic(cluster, chosen));
     return "";
   }
   if (arguments.Has("--dry-run")) {
@@ -210,9 +208,8 @@ Result<std::string> DeleteOne(const Arguments& arguments, Cluster& cluster,
   }
   if (!ConfirmDeletion(topic, arguments.Has("--force")))
     return Fail(ErrorCode::kInvalidArgument, "not confirmed; it is not deleted", "topic " + topic);
-  const auto kept = client::RemoveTopic(cluster, topic, arguments.Has("--now"));
-  if (!kept) return std::unexpected(kept.error());
-  return *kept ? TimeText((*kept)->until_ms) : "";
+  KRONIKA_ASSIGN(const auto kept, client::RemoveTopic(cluster, topic, arguments.Has("--now")));
+  return kept ? TimeText(kept->until_ms) : "";
 }
 
 // Who deletes for good may believe that no record of the name is left.
@@ -302,10 +299,9 @@ int TopicDelete(const Arguments& arguments) {
 
 Status UndeleteOne(const Arguments& arguments, Cluster& cluster, const std::string& name,
                    const HiddenTopics& hidden) {
-  const auto chosen = ChooseHidden(arguments, name, hidden);
-  if (!chosen) return std::unexpected(chosen.error());
+  KRONIKA_ASSIGN(const auto chosen, ChooseHidden(arguments, name, hidden));
   const std::string& new_name = arguments.Has("--as") ? arguments.Text("--as") : name;
-  const Status done = client::UndeleteTopic(cluster, *chosen, new_name);
+  const Status done = client::UndeleteTopic(cluster, chosen, new_name);
   if (done || done.error().code != ErrorCode::kAlreadyExists) return done;
   return Fail(ErrorCode::kAlreadyExists,
               fmt::format("another topic has the name {}; `kronika topic undelete {} --as NAME` "

@@ -51,33 +51,26 @@ Result<std::int64_t> ReadSince(const std::string& text) {
 }
 
 Result<ConsumeSetup> ReadConsumeSetup(const Arguments& arguments, Format format) {
-  auto printer = RecordPrinter::Read(arguments, format);
-  if (!printer) return std::unexpected(std::move(printer).error());
+  KRONIKA_ASSIGN(auto printer, RecordPrinter::Read(arguments, format));
   ConsumeSetup out{.topic = arguments.Text("TOPIC"),
                    .from = arguments.Text("--offset"),
                    .follow = arguments.Has("--follow"),
                    .committed_only = arguments.Has("--read-committed"),
-                   .printer = std::move(*printer)};
+                   .printer = std::move(printer)};
   if (arguments.Has("--partition")) {
-    auto partition = ReadNumber(arguments, "--partition", {.last = INT32_MAX});
-    if (!partition) return std::unexpected(std::move(partition).error());
-    out.partition = static_cast<std::int32_t>(*partition);
+    KRONIKA_ASSIGN(auto partition, ReadNumber(arguments, "--partition", {.last = INT32_MAX}));
+    out.partition = static_cast<std::int32_t>(partition);
   }
   if (arguments.Has("--num")) {
-    auto records = ReadNumber(arguments, "--num", {.first = 1});
-    if (!records) return std::unexpected(std::move(records).error());
-    out.records_max = static_cast<std::uint64_t>(*records);
+    KRONIKA_ASSIGN(auto records, ReadNumber(arguments, "--num", {.first = 1}));
+    out.records_max = static_cast<std::uint64_t>(records);
   }
-  if (out.from != "start" && out.from != "end") {
-    auto offset = ReadNumber(arguments, "--offset", {.first = INT64_MIN});
-    if (!offset) return std::unexpected(std::move(offset).error());
-  }
+  if (out.from != "start" && out.from != "end")
+    KRONIKA_TRY(ReadNumber(arguments, "--offset", {.first = INT64_MIN}));
   if (arguments.Has("--since")) {
     if (out.from != "start")
       return Fail(ErrorCode::kInvalidArgument, "give either this or --offset", "--since");
-    auto since = ReadSince(arguments.Text("--since"));
-    if (!since) return std::unexpected(std::move(since).error());
-    out.since = *since;
+    KRONIKA_ASSIGN(out.since, ReadSince(arguments.Text("--since")));
   }
   return out;
 }

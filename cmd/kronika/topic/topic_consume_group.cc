@@ -42,13 +42,12 @@ struct MemberSetup {
 };
 
 Result<MemberSetup> ReadMemberSetup(const Arguments& arguments, Format format) {
-  auto printer = RecordPrinter::Read(arguments, format);
-  if (!printer) return std::unexpected(std::move(printer).error());
+  KRONIKA_ASSIGN(auto printer, RecordPrinter::Read(arguments, format));
   MemberSetup out{.topic = arguments.Text("TOPIC"),
                   .group = arguments.Text("--group"),
                   .follow = arguments.Has("--follow"),
                   .committed_only = arguments.Has("--read-committed"),
-                  .printer = std::move(*printer)};
+                  .printer = std::move(printer)};
   if (out.group.empty()) return Fail(ErrorCode::kInvalidArgument, "is empty", "--group");
   if (arguments.Has("--partition")) {
     return Fail(ErrorCode::kInvalidArgument, "the group decides who reads which partition",
@@ -68,13 +67,12 @@ Result<MemberSetup> ReadMemberSetup(const Arguments& arguments, Format format) {
                 "--offset");
   }
   if (arguments.Has("--num")) {
-    auto records = ReadNumber(arguments, "--num", {.first = 1});
-    if (!records) return std::unexpected(std::move(records).error());
-    out.records_max = static_cast<std::uint64_t>(*records);
+    KRONIKA_ASSIGN(auto records, ReadNumber(arguments, "--num", {.first = 1}));
+    out.records_max = static_cast<std::uint64_t>(records);
   }
-  auto session = ReadNumber(arguments, "--session-timeout-ms", {.first = 1, .last = 1'800'000});
-  if (!session) return std::unexpected(std::move(session).error());
-  out.member.session_timeout = client::Milliseconds(*session);
+  KRONIKA_ASSIGN(auto session,
+                 ReadNumber(arguments, "--session-timeout-ms", {.first = 1, .last = 1'800'000}));
+  out.member.session_timeout = client::Milliseconds(session);
   out.member.topics = {out.topic};
   if (arguments.Has("--instance-id")) out.member.instance_id = arguments.Text("--instance-id");
   if (arguments.Has("--assignor")) out.member.assignors.clear();
@@ -127,13 +125,11 @@ class MemberReader {
       if (RecordPrinter::OutputIsGone()) done_.clear();
       if (printed_ >= setup_.records_max || RecordPrinter::OutputIsGone()) return Finish();
       if (client::Now() >= next_commit_) {
-        auto stays = Commit();
-        if (!stays) return std::unexpected(std::move(stays).error());
-        if (!*stays) return {};
+        KRONIKA_ASSIGN(auto stays, Commit());
+        if (!stays) return {};
       }
-      auto stays = member_.Beat();
-      if (!stays) return std::unexpected(std::move(stays).error());
-      if (*stays) continue;
+      KRONIKA_ASSIGN(auto stays, member_.Beat());
+      if (stays) continue;
       // What was printed is committed before others read on from there.
       auto committed = Commit();
       return committed ? Status{} : std::unexpected(std::move(committed).error());
@@ -150,18 +146,15 @@ class MemberReader {
     positions_.clear();
     done_.clear();
     const auto deadline = cluster_.RequestDeadline();
-    auto committed = member_.Committed();
-    if (!committed) return std::unexpected(std::move(committed).error());
-    auto fresh = client::ListOffsets(cluster_, setup_.topic, setup_.without_commit, deadline);
-    if (!fresh) return std::unexpected(std::move(fresh).error());
-    auto ends = client::ListOffsets(cluster_, setup_.topic, client::EndOfLog(setup_.committed_only),
-                                    deadline);
-    if (!ends) return std::unexpected(std::move(ends).error());
-    ends_ = std::move(*ends);
+    KRONIKA_ASSIGN(auto committed, member_.Committed());
+    KRONIKA_ASSIGN(auto fresh,
+                   client::ListOffsets(cluster_, setup_.topic, setup_.without_commit, deadline));
+    KRONIKA_ASSIGN(ends_, client::ListOffsets(cluster_, setup_.topic,
+                                              client::EndOfLog(setup_.committed_only), deadline));
     for (const auto& each : member_.assignment()) {
-      const auto known = committed->find(each);
+      const auto known = committed.find(each);
       positions_[each.partition] =
-          known == committed->end() ? At(*fresh, each.partition) : known->second.offset;
+          known == committed.end() ? At(fresh, each.partition) : known->second.offset;
     }
     next_commit_ = client::Now() + kCommitEvery;
     Open();
@@ -202,16 +195,16 @@ class MemberReader {
   // A committed offset that the log does not have (any more) counts as none.
   Status StartAgainWhereNeeded() {
     const auto deadline = cluster_.RequestDeadline();
-    auto starts = client::ListOffsets(cluster_, setup_.topic, client::kStartOfLog, deadline);
-    if (!starts) return std::unexpected(std::move(starts).error());
-    auto ends = client::ListOffsets(cluster_, setup_.topic, client::kEndOfLog, deadline);
-    if (!ends) return std::unexpected(std::move(ends).error());
-    auto fresh = client::ListOffsets(cluster_, setup_.topic, setup_.without_commit, deadline);
-    if (!fresh) return std::unexpected(std::move(fresh).error());
+    KRONIKA_ASSIGN(auto starts,
+                   client::ListOffsets(cluster_, setup_.topic, client::kStartOfLog, deadline));
+    KRONIKA_ASSIGN(auto ends,
+                   client::ListOffsets(cluster_, setup_.topic, client::kEndOfLog, deadline));
+    KRONIKA_ASSIGN(auto fresh,
+                   client::ListOffsets(cluster_, setup_.topic, setup_.without_commit, deadline));
     positions_ = reader_->positions();
     for (auto& [partition, position] : positions_) {
-      if (position >= At(*starts, partition) && position <= At(*ends, partition)) continue;
-      position = At(*fresh, partition);
+      if (position >= At(starts, partition) && position <= At(ends, partition)) continue;
+      position = At(fresh, partition);
     }
     Open();
     return {};

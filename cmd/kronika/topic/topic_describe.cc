@@ -57,19 +57,17 @@ Result<std::vector<TopicInfo>> FindTopics(const Arguments& arguments, Cluster& c
   if (arguments.Has("TOPIC") && !arguments.Has("--regex")) {
     std::vector<TopicInfo> out;
     for (const auto& name : arguments.List("TOPIC")) {
-      auto topic = cluster.DescribeTopic(name);
-      if (!topic) return std::unexpected(topic.error());
-      if (std::ranges::count(out, name, &TopicInfo::name) == 0) out.push_back(std::move(*topic));
+      KRONIKA_ASSIGN(auto topic, cluster.DescribeTopic(name));
+      if (std::ranges::count(out, name, &TopicInfo::name) == 0) out.push_back(std::move(topic));
     }
     return out;
   }
-  auto info = cluster.Describe(std::nullopt);
-  if (!info) return std::unexpected(info.error());
+  KRONIKA_ASSIGN(auto info, cluster.Describe(std::nullopt));
   const bool internal = arguments.Has("--internal") || HasFilter(arguments);
-  std::erase_if(info->topics, [&](const TopicInfo& topic) {
+  std::erase_if(info.topics, [&](const TopicInfo& topic) {
     return (topic.internal && !internal) || !named(topic.name);
   });
-  return std::move(info->topics);
+  return std::move(info.topics);
 }
 
 std::string Cell(const std::optional<std::int64_t>& number) {
@@ -126,9 +124,8 @@ class Description {
     if (auto moves = client::ListMoves(cluster_)) moves_ = std::move(*moves);
     if (filtered_ && !topics_.empty()) KRONIKA_TRY(DropUntroubledTopics());
     for (const auto& topic : topics_) {
-      auto configs = client::DescribeConfigs(cluster_, client::ConfigOwner::Topic(topic.name));
-      if (!configs) return std::unexpected(configs.error());
-      configs_[topic.name] = std::move(*configs);
+      KRONIKA_ASSIGN(configs_[topic.name],
+                     client::DescribeConfigs(cluster_, client::ConfigOwner::Topic(topic.name)));
     }
     survey_ = client::SurveyReplicas(cluster_, topics_);
     return {};
@@ -173,9 +170,7 @@ class Description {
   Status DropUntroubledTopics() {
     std::vector<std::string> names;
     for (const auto& topic : topics_) names.push_back(topic.name);
-    auto told = client::DescribeMinInSync(cluster_, names);
-    if (!told) return std::unexpected(told.error());
-    in_sync_min_ = std::move(*told);
+    KRONIKA_ASSIGN(in_sync_min_, client::DescribeMinInSync(cluster_, names));
     if (NamesOneTopic(arguments_)) return {};
     std::erase_if(topics_, [this](const TopicInfo& topic) {
       return std::ranges::none_of(topic.partitions,

@@ -66,22 +66,17 @@ Result<ProduceSetup> ReadProduceSetup(const Arguments& arguments) {
   ProduceSetup out{.topic = arguments.Text("TOPIC"),
                    .key_separator = arguments.Text("--key-separator")};
   KRONIKA_TRY(ReadKeyOptions(arguments, out));
-  auto codec = ReadCodec(arguments, "--compression");
-  if (!codec) return std::unexpected(std::move(codec).error());
-  out.producer.codec = *codec;
-  auto acks = ReadNumber(arguments, "--acks", {.first = -1, .last = 1});
-  if (!acks) return std::unexpected(std::move(acks).error());
-  out.producer.acks = static_cast<std::int16_t>(*acks);
-  out.producer.idempotent = *acks == -1;
+  KRONIKA_ASSIGN(out.producer.codec, ReadCodec(arguments, "--compression"));
+  KRONIKA_ASSIGN(auto acks, ReadNumber(arguments, "--acks", {.first = -1, .last = 1}));
+  out.producer.acks = static_cast<std::int16_t>(acks);
+  out.producer.idempotent = acks == -1;
   if (arguments.Has("--partition")) {
-    auto partition = ReadNumber(arguments, "--partition", {.last = INT32_MAX});
-    if (!partition) return std::unexpected(std::move(partition).error());
-    out.partition = static_cast<std::int32_t>(*partition);
+    KRONIKA_ASSIGN(auto partition, ReadNumber(arguments, "--partition", {.last = INT32_MAX}));
+    out.partition = static_cast<std::int32_t>(partition);
   }
   for (const auto& header : arguments.List("--header")) {
-    auto pair = SplitPair(header, '=');
-    if (!pair) return std::unexpected(std::move(pair).error());
-    out.headers.push_back(std::move(*pair));
+    KRONIKA_ASSIGN(auto pair, SplitPair(header, '='));
+    out.headers.push_back(std::move(pair));
   }
   return out;
 }

@@ -74,23 +74,21 @@ struct TrimPlan {
 
 Result<TrimPlan> PlanTrim(Cluster& cluster, const TopicChoice& choice, const Limit& limit) {
   const auto deadline = cluster.RequestDeadline();
-  const auto topic = cluster.DescribeTopic(choice.topic);
-  if (!topic) return std::unexpected(topic.error());
-  if (topic->internal)
+  KRONIKA_ASSIGN(const auto topic, cluster.DescribeTopic(choice.topic));
+  if (topic.internal)
     return Fail(ErrorCode::kInvalidArgument, "an internal topic is not trimmed", choice.topic);
-  auto starts = client::ListOffsets(cluster, choice.topic, client::kStartOfLog, deadline);
-  if (!starts) return std::unexpected(starts.error());
-  auto ends = client::ListOffsets(cluster, choice.topic, client::kEndOfLog, deadline);
-  if (!ends) return std::unexpected(ends.error());
-  auto stay = FirstThatStay(cluster, choice, limit, *ends, deadline);
-  if (!stay) return std::unexpected(stay.error());
-  for (const auto& [partition, offset] : *stay) {
-    if (offset <= ends->at(partition)) continue;
+  KRONIKA_ASSIGN(auto starts,
+                 client::ListOffsets(cluster, choice.topic, client::kStartOfLog, deadline));
+  KRONIKA_ASSIGN(auto ends,
+                 client::ListOffsets(cluster, choice.topic, client::kEndOfLog, deadline));
+  KRONIKA_ASSIGN(auto stay, FirstThatStay(cluster, choice, limit, ends, deadline));
+  for (const auto& [partition, offset] : stay) {
+    if (offset <= ends.at(partition)) continue;
     return Fail(ErrorCode::kInvalidArgument,
-                "the partition ends at " + std::to_string(ends->at(partition)),
+                "the partition ends at " + std::to_string(ends.at(partition)),
                 choice.topic + ":" + std::to_string(partition));
   }
-  return TrimPlan{choice.topic, std::move(*starts), std::move(*ends), std::move(*stay)};
+  return TrimPlan{choice.topic, std::move(starts), std::move(ends), std::move(stay)};
 }
 
 // False: some partition was not trimmed.

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <memory>
 #include <set>
 
 #include "base/bytes.h"
@@ -10,6 +11,7 @@
 #include "base/ids.h"
 #include "base/net/kept_block.h"
 #include "base/planted.h"
+#include "base/result.h"
 #include "base/rng.h"
 #include "tests/unit/base/files_world.h"
 
@@ -27,6 +29,22 @@ Slice RandomSlice(Rng& rng, std::size_t size) {
 }
 
 // The vectors of RFC 3720, appendix B.4, and the usual check value.
+TEST(Results, AssignMovesTheValueOrReturnsTheError) {
+  const auto make = [](int number) -> Result<std::unique_ptr<int>> {
+    if (number < 0) return Fail(ErrorCode::kInvalidArgument, "negative");
+    return std::make_unique<int>(number);
+  };
+  const auto sum = [&](int a, int b) -> Result<int> {
+    KRONIKA_ASSIGN(const auto first, make(a));
+    std::unique_ptr<int> second;
+    KRONIKA_ASSIGN(second, make(b));
+    return *first + *second;
+  };
+  EXPECT_EQ(sum(2, 3).value_or(0), 5);
+  EXPECT_FALSE(sum(-1, 3));
+  EXPECT_EQ(sum(2, -1).error().text, "negative");
+}
+
 TEST(Crc32c, KnownVectors) {
   auto of = [](std::string_view text) { return crc32c::Value(AsBytes(text)); };
   EXPECT_EQ(of(""), 0U);
