@@ -4,7 +4,6 @@
 // on from, never an iterator or a pointer into what others change.
 #pragma once
 
-#include <memory>
 #include <string_view>
 #include <utility>
 

@@ -1,6 +1,5 @@
 #include "base/disk/uring.h"
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <utility>

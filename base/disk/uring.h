@@ -14,7 +14,6 @@
 #include <optional>
 #include <vector>
 
-#include "base/disk/files.h"
 #include "base/disk/posix_file.h"
 #include "base/runtime/asio_loop.h"
 

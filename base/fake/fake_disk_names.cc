@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/check.h"
 #include "base/fake/fake_disk.h"
 #include "base/planted.h"
 

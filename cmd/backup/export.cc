@@ -6,8 +6,6 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <cstdio>
-#include <utility>
 
 #include "base/planted.h"
 #include "cmd/backup/copy.h"

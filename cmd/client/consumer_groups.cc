@@ -15,7 +15,6 @@
 #include "proto/kafka/offset_commit.h"
 #include "proto/kafka/offset_delete.h"
 #include "proto/kafka/offset_fetch.h"
-#include "proto/kafka/versioned.h"
 
 namespace kronika::client {
 namespace {

@@ -6,7 +6,6 @@
 // after the marker. So one that was open before and after no coordinator named it is hanging.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <vector>
 

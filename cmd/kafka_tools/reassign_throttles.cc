@@ -1,7 +1,6 @@
 // The configs by which Kafka's tool limits moves; see reassign.h. Source: KIP-73.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <algorithm>
 #include <set>
 #include "cmd/cli/terminal/output.h"
 #include "cmd/client/admin/configs.h"

@@ -2,7 +2,6 @@
 #include "cmd/kmsgc/parser.h"
 
 #include <algorithm>
-#include <map>
 
 #include "base/text/parse_number.h"
 #include "cmd/kmsgc/lines.h"

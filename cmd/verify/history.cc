@@ -4,7 +4,6 @@
 #include <fmt/core.h>
 
 #include <charconv>
-#include <optional>
 
 #include "base/text/parse_number.h"
 #include "cmd/verify/value.h"

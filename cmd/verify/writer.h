@@ -10,7 +10,6 @@
 #include <optional>
 #include <string>
 
-#include "cmd/client/histogram.h"
 #include "cmd/client/producer.h"
 #include "cmd/verify/history_file.h"
 

@@ -4,7 +4,6 @@
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
-#include <cstring>
 #include <ranges>
 
 #include "base/text/parse_number.h"

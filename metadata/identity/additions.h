@@ -5,7 +5,6 @@
 // good, so neither is given to another one, nor after its broker was taken out.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "metadata/controller/controller.h"

@@ -11,7 +11,6 @@
 //    stay, too: a peer that was away since knows no later one, and tells a copy by it.
 #pragma once
 
-#include <memory>
 #include <vector>
 
 #include "base/disk/files.h"

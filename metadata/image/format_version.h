@@ -11,7 +11,6 @@
 
 #include "base/result.h"
 #include "metadata/image/image.h"
-#include "metadata/image/records.h"
 
 namespace kronika::metadata {
 

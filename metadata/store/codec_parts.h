@@ -9,7 +9,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/result.h"
 #include "metadata/image/records.h"
 #include "proto/metadata.pb.h"
 

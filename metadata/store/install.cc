@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include "base/bytes.h"
-#include "base/check.h"
 #include "base/crc32c.h"
 #include "metadata/store/state_machine.h"
 

@@ -1,7 +1,5 @@
 #include "metadata/store/state_machine.h"
 
-#include <fmt/format.h>
-
 #include <tuple>
 #include <utility>
 

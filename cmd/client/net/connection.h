@@ -10,7 +10,6 @@
 #include <deque>
 #include <functional>
 #include <map>
-#include <string>
 
 #include "base/net/host_port.h"
 #include "cmd/client/net/security.h"

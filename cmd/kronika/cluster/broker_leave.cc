@@ -5,7 +5,6 @@
 // success, and shows how far the cluster is.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cstdio>
 
 #include "cmd/cli/client_arguments.h"

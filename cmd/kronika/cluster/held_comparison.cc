@@ -1,8 +1,6 @@
 // See held_comparison.h.
 #include "cmd/kronika/cluster/held_comparison.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 

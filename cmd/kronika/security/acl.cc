@@ -4,7 +4,6 @@
 // to end would go on.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cstdio>
 
 #include "cmd/cli/client_arguments.h"

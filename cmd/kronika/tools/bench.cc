@@ -7,7 +7,6 @@
 #include <fmt/core.h>
 
 #include <atomic>
-#include <cstdio>
 
 #include "base/rng.h"
 #include "cmd/cli/client_arguments.h"

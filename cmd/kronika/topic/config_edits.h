@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "cmd/cli/command.h"
-#include "cmd/cli/terminal/output.h"
 #include "cmd/client/admin/configs.h"
 
 namespace kronika::cmd {

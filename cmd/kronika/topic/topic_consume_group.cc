@@ -7,7 +7,6 @@
 //    joined. After a signal that is tried for three seconds.
 // 3. Without -f it ends at the end offsets that its partitions had when it got them.
 #include <algorithm>
-#include <cstdio>
 #include <limits>
 
 #include "cmd/cli/client_arguments.h"

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "metadata/controller/controller.h"
-#include "proto/kafka/create_topics.h"
 #include "proto/kafka/delete_topics.h"
 
 namespace kronika::sim {

@@ -3,8 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "cmd/kronika_sim/clients/transaction_producer.h"
 #include "proto/kafka/offset_commit.h"
 #include "proto/kafka/offset_fetch.h"

@@ -10,7 +10,6 @@
 // A member's epoch and the group's offsets never go back. In the end each member has a partition.
 #pragma once
 
-#include <map>
 #include <set>
 #include <string>
 #include <vector>

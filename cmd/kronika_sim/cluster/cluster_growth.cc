@@ -1,7 +1,5 @@
 #include "cmd/kronika_sim/cluster/cluster_growth.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "broker/controller/addition_check.h"

@@ -1,7 +1,5 @@
 #include "cmd/kronika_sim/core/core_faults.h"
 
-#include <algorithm>
-
 namespace kronika::sim {
 
 void CoreFaults::Start(bool with_stops) {

@@ -1,7 +1,5 @@
 #include "cmd/kronika_sim/core/core_world.h"
 
-#include <algorithm>
-
 namespace kronika::sim {
 
 SeedReport CoreWorld::Run() {

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "cmd/kronika_sim/brokers/replica_levels.h"
-#include "metadata/controller/moves.h"
 
 namespace kronika::sim {
 

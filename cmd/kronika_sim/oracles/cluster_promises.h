@@ -10,7 +10,6 @@
 // another one took its place: what still leaves was made before (kronika-sim cluster, seed 600).
 #pragma once
 
-#include <cstdint>
 #include <deque>
 #include <functional>
 #include <map>
