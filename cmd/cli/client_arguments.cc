@@ -8,18 +8,9 @@
 
 namespace kronika::cmd {
 
-std::vector<std::string_view> SplitAtCommas(std::string_view text) {
-  std::vector<std::string_view> out;
-  while (!text.empty()) {
-    out.push_back(text.substr(0, text.find(',')));
-    text.remove_prefix(std::min(text.size(), out.back().size() + 1));
-  }
-  return out;
-}
-
 Result<std::vector<HostPort>> ParseAddresses(std::string_view text, std::string_view option) {
   std::vector<HostPort> out;
-  for (const std::string_view word : SplitAtCommas(text)) {
+  for (const std::string_view word : SplitAt(text, ',')) {
     KRONIKA_ASSIGN(auto each, HostPort::Parse(word));
     out.push_back(std::move(each));
   }

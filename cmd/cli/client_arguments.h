@@ -10,6 +10,7 @@
 
 #include "base/contains.h"
 #include "base/text/parse_number.h"
+#include "base/text/split.h"
 #include "cmd/cli/command.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/client/net/cluster.h"
@@ -20,8 +21,6 @@ namespace kronika::cmd {
 // --brokers, --profile, --command-config, --timeout-ms and --format, before `more`.
 std::vector<Option> WithClientOptions(std::vector<Option> more);
 
-// The parts of "a,b,c"; none of an empty text.
-std::vector<std::string_view> SplitAtCommas(std::string_view text);
 // "HOST:PORT,...", as given for `option`; at least one. kInvalidArgument.
 Result<std::vector<HostPort>> ParseAddresses(std::string_view text, std::string_view option);
 // The same as Kafka's bootstrap.servers: also with blanks and empty parts, with a listener's name

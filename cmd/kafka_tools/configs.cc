@@ -160,7 +160,7 @@ Result<std::vector<client::ConfigEdit>> ReadEdits(const Arguments& arguments,
     return BadInput("A password with brackets needs --add-config-file");
   std::vector<client::ConfigEdit> out;
   for (const std::string& list : arguments.List("--delete-config")) {
-    for (const std::string_view name : SplitAtCommas(list))
+    for (const std::string_view name : SplitAt(list, ','))
       out.push_back({.name = std::string(JavaTrim(name))});
   }
   const auto allowed = [](char letter) {

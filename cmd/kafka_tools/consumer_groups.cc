@@ -35,7 +35,7 @@ Result<std::vector<std::string>> ParseNames(const std::string& text,
                                             const std::vector<std::string>& valid,
                                             std::string_view complaint) {
   std::vector<std::string> out;
-  for (const std::string_view name : SplitAtCommas(text)) {
+  for (const std::string_view name : SplitAt(text, ',')) {
     const auto found = std::ranges::find(valid, JavaLowerCase(JavaTrim(name)), &JavaLowerCase);
     if (found == valid.end())
       return BadInput(fmt::format(fmt::runtime(complaint), text, fmt::join(valid, ", ")));

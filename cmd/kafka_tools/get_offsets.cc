@@ -51,7 +51,7 @@ std::expected<std::vector<Rule>, std::string> ReadRules(const Arguments& argumen
   if (arguments.Has("--topic-partitions")) {
     if (arguments.Has("--topic") || arguments.Has("--partitions"))
       return std::unexpected("--topic-partitions cannot be used with --topic or --partitions");
-    for (const std::string_view word : SplitAtCommas(arguments.Text("--topic-partitions"))) {
+    for (const std::string_view word : SplitAt(arguments.Text("--topic-partitions"), ',')) {
       KRONIKA_ASSIGN(auto rule, ParseRule(word));
       out.push_back(std::move(rule));
     }
@@ -59,7 +59,7 @@ std::expected<std::vector<Rule>, std::string> ReadRules(const Arguments& argumen
   }
   const std::string& topic = arguments.Text("--topic");
   const std::string pattern = topic.empty() ? ".*" : topic;
-  const auto partitions = SplitAtCommas(arguments.Text("--partitions"));
+  const auto partitions = SplitAt(arguments.Text("--partitions"), ',');
   if (partitions.empty()) return std::vector{Rule{.pattern = pattern}};
   for (const std::string_view word : partitions) {
     const auto number = ParseWhole<std::int32_t>(word);

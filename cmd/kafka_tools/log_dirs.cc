@@ -18,7 +18,7 @@ using Directory = kafka::DescribeLogDirsResponse::Directory;
 
 std::set<std::string> SplitNames(std::string_view text) {
   std::set<std::string> out;
-  for (const std::string_view name : SplitAtCommas(text)) {
+  for (const std::string_view name : SplitAt(text, ',')) {
     if (!name.empty()) out.emplace(name);
   }
   return out;

@@ -115,7 +115,7 @@ TopicEnd PrintTopicList(client::Cluster& cluster, const Arguments& arguments) {
 std::expected<std::vector<std::vector<std::int32_t>>, TopicFailure> ReadAssignment(
     std::string_view text) {
   std::vector<std::vector<std::int32_t>> out;
-  for (const std::string_view word : SplitAtCommas(text)) {
+  for (const std::string_view word : SplitAt(text, ',')) {
     std::string one(word);
     std::ranges::replace(one, ':', ',');
     std::erase(one, ' ');

@@ -22,7 +22,6 @@ struct Versions {
   int last = kOpen;
 
   bool Empty() const { return first > last; }
-  bool Contains(int version) const { return first <= version && version <= last; }
   bool Covers(const Versions& other) const { return first <= other.first && other.last <= last; }
   Versions Within(const Versions& other) const {
     return {first > other.first ? first : other.first, last < other.last ? last : other.last};

@@ -8,6 +8,7 @@
 #include <set>
 #include <span>
 
+#include "base/text/split.h"
 #include "cmd/cli/profiles.h"
 
 namespace kronika::cmd {
@@ -68,17 +69,13 @@ class Offers {
 
   // `prefix`: "--format=", where option and value are one word.
   void AddValues(const Option& option, const std::string& prefix = {}) {
-    std::string_view value = option.value.empty() ? option.name : option.value;
+    const std::string_view value = option.value.empty() ? option.name : option.value;
     if (std::ranges::count(kPathNames, value) > 0) {
       std::puts(":files");
     } else if (value == kProfileOption.value) {
       for (const auto& name : ProfileNames()) Add(prefix + name);
     } else if (value.contains('|')) {
-      while (!value.empty()) {
-        const std::string choice(value.substr(0, value.find('|')));
-        Add(prefix + choice);
-        value.remove_prefix(std::min(value.size(), choice.size() + 1));
-      }
+      for (const auto choice : SplitAt(value, '|')) Add(prefix + std::string(choice));
     }
   }
 

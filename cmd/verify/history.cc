@@ -6,22 +6,13 @@
 #include <charconv>
 
 #include "base/text/parse_number.h"
+#include "base/text/split.h"
 #include "cmd/verify/value.h"
 
 namespace kronika::verify {
 namespace {
 
 constexpr std::string_view kMagic = "kronika-history 1";
-
-std::vector<std::string_view> Words(std::string_view line) {
-  std::vector<std::string_view> out;
-  while (!line.empty()) {
-    const auto space = line.find(' ');
-    out.push_back(line.substr(0, space));
-    line = space == std::string_view::npos ? "" : line.substr(space + 1);
-  }
-  return out;
-}
 
 bool TakeEvent(EventKind kind, const std::vector<std::string_view>& words, History& history) {
   if (words.size() != (kind == EventKind::kAck ? 7U : 6U)) return false;
@@ -67,7 +58,7 @@ bool TakeHead(const std::vector<std::string_view>& words, History& history) {
 }
 
 bool TakeLine(std::string_view line, History& history) {
-  const auto words = Words(line);
+  const auto words = SplitAt(line, ' ');
   if (words.empty()) return false;
   if (words[0] == "invoke") return TakeEvent(EventKind::kInvoke, words, history);
   if (words[0] == "ack") return TakeEvent(EventKind::kAck, words, history);

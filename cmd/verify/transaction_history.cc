@@ -7,6 +7,8 @@
 #include <charconv>
 #include <utility>
 
+#include "base/text/split.h"
+
 namespace kronika::verify {
 namespace {
 
@@ -20,13 +22,6 @@ std::string Line(std::string_view text) {
 
 std::string Text(Place place) {
   return fmt::format("{} {}", std::to_underlying(place.role), place.partition);
-}
-
-// `text` loses the part and its separator.
-std::string_view TakePart(std::string_view& text, char separator) {
-  const auto part = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(text.size(), part.size() + 1));
-  return part;
 }
 
 // The numbers of a line. One that is missing or wrong reads as 0 and spoils the line.

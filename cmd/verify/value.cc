@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "base/crc32c.h"
+#include "base/text/split.h"
 
 namespace kronika::verify {
 namespace {
@@ -13,17 +14,9 @@ namespace {
 constexpr std::string_view kPrefix = "kv1 ";
 constexpr std::size_t kSumDigits = 8;
 
-// The next word of `text`, which loses it and the space behind it.
-std::string_view TakeWord(std::string_view& text) {
-  const auto space = text.find(' ');
-  const auto word = text.substr(0, space);
-  text = space == std::string_view::npos ? "" : text.substr(space + 1);
-  return word;
-}
-
 template <class T>
 bool TakeNumber(std::string_view& text, T& out, int base = 10) {
-  const auto word = TakeWord(text);
+  const auto word = TakePart(text, ' ');
   const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), out, base);
   return error == std::errc() && end == word.data() + word.size();
 }

@@ -230,79 +230,58 @@ struct RecordEncoder {
 };
 
 template <class Fact, class Wire>
-bool TakeAs(const Wire& in, Records& records) {
-  return Take(in, std::get<Fact>(records.emplace_back(Fact{})));
+Status TakeAs(const Wire& in, Records& records) {
+  if (!Take(in, std::get<Fact>(records.emplace_back(Fact{})))) return Corrupt("a metadata record");
+  return {};
 }
 
 Status TakeRecord(const wire::Record& in, Records& out) {
-  bool taken = false;
   switch (in.kind_case()) {
     case wire::Record::kClusterFounded:
-      taken = TakeAs<ClusterFounded>(in.cluster_founded(), out);
-      break;
+      return TakeAs<ClusterFounded>(in.cluster_founded(), out);
     case wire::Record::kFormatVersionSet:
-      taken = TakeAs<FormatVersionSet>(in.format_version_set(), out);
-      break;
+      return TakeAs<FormatVersionSet>(in.format_version_set(), out);
     case wire::Record::kBrokerRegistered:
-      taken = TakeAs<BrokerRegistered>(in.broker_registered(), out);
-      break;
+      return TakeAs<BrokerRegistered>(in.broker_registered(), out);
     case wire::Record::kBrokerReplaced:
-      taken = TakeAs<BrokerReplaced>(in.broker_replaced(), out);
-      break;
+      return TakeAs<BrokerReplaced>(in.broker_replaced(), out);
     case wire::Record::kTopicCreated:
-      taken = TakeAs<TopicCreated>(in.topic_created(), out);
-      break;
+      return TakeAs<TopicCreated>(in.topic_created(), out);
     case wire::Record::kTopicDeleted:
-      taken = TakeAs<TopicDeleted>(in.topic_deleted(), out);
-      break;
+      return TakeAs<TopicDeleted>(in.topic_deleted(), out);
     case wire::Record::kTopicHidden:
-      taken = TakeAs<TopicHidden>(in.topic_hidden(), out);
-      break;
+      return TakeAs<TopicHidden>(in.topic_hidden(), out);
     case wire::Record::kTopicUndeleted:
-      taken = TakeAs<TopicUndeleted>(in.topic_undeleted(), out);
-      break;
+      return TakeAs<TopicUndeleted>(in.topic_undeleted(), out);
     case wire::Record::kConfigSet:
-      taken = TakeAs<ConfigSet>(in.config_set(), out);
-      break;
+      return TakeAs<ConfigSet>(in.config_set(), out);
     case wire::Record::kMembershipWished:
-      taken = TakeAs<MembershipWished>(in.membership_wished(), out);
-      break;
+      return TakeAs<MembershipWished>(in.membership_wished(), out);
     case wire::Record::kMembershipDone:
-      taken = TakeAs<MembershipDone>(in.membership_done(), out);
-      break;
+      return TakeAs<MembershipDone>(in.membership_done(), out);
     case wire::Record::kProducerIdsAllocated:
-      taken = TakeAs<ProducerIdsAllocated>(in.producer_ids_allocated(), out);
-      break;
+      return TakeAs<ProducerIdsAllocated>(in.producer_ids_allocated(), out);
     case wire::Record::kBrokerAdded:
-      taken = TakeAs<BrokerAdded>(in.broker_added(), out);
-      break;
+      return TakeAs<BrokerAdded>(in.broker_added(), out);
     case wire::Record::kBrokerStateSet:
-      taken = TakeAs<BrokerStateSet>(in.broker_state_set(), out);
-      break;
+      return TakeAs<BrokerStateSet>(in.broker_state_set(), out);
     case wire::Record::kPartitionsAdded:
-      taken = TakeAs<PartitionsAdded>(in.partitions_added(), out);
-      break;
+      return TakeAs<PartitionsAdded>(in.partitions_added(), out);
     case wire::Record::kAskedBy:
-      taken = TakeAs<AskedBy>(in.asked_by(), out);
-      break;
+      return TakeAs<AskedBy>(in.asked_by(), out);
     case wire::Record::kVerifierSet:
-      taken = TakeAs<VerifierSet>(in.verifier_set(), out);
-      break;
+      return TakeAs<VerifierSet>(in.verifier_set(), out);
     case wire::Record::kVerifierRemoved:
-      taken = TakeAs<VerifierRemoved>(in.verifier_removed(), out);
-      break;
+      return TakeAs<VerifierRemoved>(in.verifier_removed(), out);
     case wire::Record::kAclAdded:
-      taken = TakeAs<AclAdded>(in.acl_added(), out);
-      break;
+      return TakeAs<AclAdded>(in.acl_added(), out);
     case wire::Record::kAclRemoved:
-      taken = TakeAs<AclRemoved>(in.acl_removed(), out);
-      break;
+      return TakeAs<AclRemoved>(in.acl_removed(), out);
     case wire::Record::KIND_NOT_SET:
-      return Fail(ErrorCode::kUnsupported,
-                  "a metadata record of a kind that this version does not know", "metadata codec");
+      break;
   }
-  if (!taken) return Corrupt("a metadata record");
-  return {};
+  return Fail(ErrorCode::kUnsupported,
+              "a metadata record of a kind that this version does not know", "metadata codec");
 }
 
 }  // namespace

@@ -1,11 +1,15 @@
-// Full installs of the metadata image: see state_machine.h and install.h.
-#include "metadata/store/install.h"
+// The two ends of a full install of the metadata image (safety rules A8, C5): a dump at one index,
+// in checked chunks. See state_machine.h.
+//
+// A chunk's header is its number and the checksum of its payload; its payload is EncodePairs. An
+// empty header ends the stream.
 
 #include <fmt/format.h>
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
 #include "metadata/store/state_machine.h"
+#include "metadata/store/store.h"
 
 namespace kronika::metadata {
 namespace {
@@ -14,7 +18,16 @@ std::unexpected<Error> CorruptInstall(std::string text) {
   return Fail(ErrorCode::kCorruption, std::move(text), "metadata install");
 }
 
-}  // namespace
+struct ChunkHeader {
+  std::uint32_t number = 0;
+  std::uint32_t checksum = 0;
+};
+
+// What is stored under kStagedPrefix: the head, and one key a chunk.
+struct StagedHead {
+  Index index;
+  std::uint32_t chunks = 0;
+};
 
 std::string EncodeChunkHeader(const ChunkHeader& header) {
   LeWriter out;
@@ -51,6 +64,8 @@ Result<StagedHead> DecodeStagedHead(Bytes bytes) {
   if (!in.ok() || in.left() != 0) return CorruptInstall("the staged head does not decode");
   return head;
 }
+
+}  // namespace
 
 class StateMachine::Source final : public raft::InstallSource {
  public:

@@ -64,7 +64,7 @@ Result<AclChoice> AclChoice::Read(const Arguments& arguments) {
         {.type = ResourceType::kCluster, .name = std::string(metadata::kClusterResource.name)});
   for (const auto& list : arguments.List("--operation")) {
     if (list.empty()) return InvalidChoice("--operation is empty");
-    for (const auto word : SplitAtCommas(list)) {
+    for (const auto word : SplitAt(list, ',')) {
       const auto operation = ParseOperation(word);
       if (!operation)
         return InvalidChoice(fmt::format("'{}' is no operation; --help lists them", word));

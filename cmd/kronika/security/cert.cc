@@ -61,7 +61,7 @@ Status AddNamed(HostsByBroker& brokers, const std::string& text) {
   if (!id || *id < 1 || parts->second.empty())
     return Fail(ErrorCode::kInvalidArgument, fmt::format("{:?} is not ID=HOST,...", text),
                 "--broker");
-  for (std::string_view host : SplitAtCommas(parts->second)) {
+  for (std::string_view host : SplitAt(parts->second, ',')) {
     if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
     KRONIKA_TRY(CheckCertHost(std::string(host)));
     AddHost(brokers[BrokerId{*id}], std::string(host));

@@ -193,7 +193,6 @@ void SimWires::Break(BrokerId broker, double chance) {
   if (port == nullptr) return;
   for (auto& [id, wire] : port->wires_) {
     if (wire->broken_ || !rng_.Chance(chance)) continue;
-    ++broken_;
     wire->broken_ = true;
     wire->TellClient();
     wire->loop_->Post([wire] {

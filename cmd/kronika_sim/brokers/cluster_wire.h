@@ -110,7 +110,6 @@ class SimWires {
 
   std::uint64_t digest() const { return digest_; }
   std::uint64_t delivered() const { return delivered_; }
-  std::uint64_t broken() const { return broken_; }
 
  private:
   friend class SimWire;
@@ -125,7 +124,6 @@ class SimWires {
   std::set<BrokerId> cuts_;
   std::uint64_t digest_ = 0xcbf29ce484222325ULL;
   std::uint64_t delivered_ = 0;
-  std::uint64_t broken_ = 0;
 };
 
 }  // namespace kronika::sim

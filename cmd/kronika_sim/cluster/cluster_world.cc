@@ -105,4 +105,16 @@ void ClusterWorld::Heal() {
   cluster_.Violation("no convergence within 60 s of the last fault" + cluster_.DescribeBrokers());
 }
 
+int RunCluster(const std::vector<std::string>& arguments) {
+  return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
+    return ClusterWorld(seed, log, Workload::kPlain).Run();
+  });
+}
+
+int RunTransactions(const std::vector<std::string>& arguments) {
+  return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
+    return ClusterWorld(seed, log, Workload::kTransactions).Run();
+  });
+}
+
 }  // namespace kronika::sim

@@ -114,4 +114,10 @@ void CoreWorld::CalmCut(Id leader, bool of_leader) {
   }
 }
 
+int RunCore(const std::vector<std::string>& arguments) {
+  return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
+    return CoreWorld(seed, log).Run();
+  });
+}
+
 }  // namespace kronika::sim
