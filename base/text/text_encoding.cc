@@ -45,9 +45,7 @@ Result<std::string> ConvertToUtf8(const char* encoding, std::string bytes) {
 
 Result<std::string> DecodeText(std::string bytes) {
   if (const char* encoding = WideEncodingOf(bytes)) {
-    auto converted = ConvertToUtf8(encoding, std::move(bytes));
-    if (!converted) return converted;
-    bytes = std::move(*converted);
+    KRONIKA_ASSIGN(bytes, ConvertToUtf8(encoding, std::move(bytes)));
   }
   constexpr std::string_view kMark = "\xEF\xBB\xBF";
   if (bytes.starts_with(kMark)) bytes.erase(0, kMark.size());

@@ -160,9 +160,8 @@ Result<std::string> ProfileInUse() {
   const auto file = PathOf("profile");
   // A service user may have no home, or that of somebody else, which it cannot look into.
   if (!file || access(file->c_str(), F_OK) != 0) return std::string();
-  auto text = ReadTextFile(*file);
-  if (!text) return text;
-  return text->substr(0, text->find_first_of("\r\n"));
+  KRONIKA_ASSIGN(auto text, ReadTextFile(*file));
+  return text.substr(0, text.find_first_of("\r\n"));
 }
 
 Status UseProfile(const std::string& name) {

@@ -39,11 +39,10 @@ Result<std::int64_t> ReadScenarioNumber(const Arguments& arguments, std::string_
   if (option == "--to-offset" || option == "--shift-by")
     return OptionalNumber(arguments, option, 0);
   const bool ago = option == "--by-duration";
-  const auto ms =
-      ago ? ParseDuration(arguments.Text(option)) : ParseDateTime(arguments.Text(option));
-  if (!ms) return ms;
+  KRONIKA_ASSIGN(const auto ms, ago ? ParseDuration(arguments.Text(option))
+                                    : ParseDateTime(arguments.Text(option)));
   // Negative timestamps mean the ends of the log.
-  return std::max<std::int64_t>(0, ago ? client::WallMilliseconds() - *ms : *ms);
+  return std::max<std::int64_t>(0, ago ? client::WallMilliseconds() - ms : ms);
 }
 
 Result<Scenario> ReadScenario(const Arguments& arguments) {
@@ -156,11 +155,9 @@ class Planner {
   }
 
   Result<std::int64_t> WithinLog(const TopicPartition& where, std::int64_t wanted) {
-    const auto start = OffsetAt(where, client::kStartOfLog);
-    if (!start) return start;
-    const auto end = OffsetAt(where, client::kEndOfLog);
-    if (!end) return end;
-    const std::int64_t offset = std::min(std::max(wanted, *start), *end);
+    KRONIKA_ASSIGN(const auto start, OffsetAt(where, client::kStartOfLog));
+    KRONIKA_ASSIGN(const auto end, OffsetAt(where, client::kEndOfLog));
+    const std::int64_t offset = std::min(std::max(wanted, start), end);
     if (offset != wanted) {
       PrintToolWarning(fmt::format(
           "New offset ({}) is {} offset for topic partition {}. Value will be set to {}", wanted,

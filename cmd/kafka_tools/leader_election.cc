@@ -63,8 +63,7 @@ Result<std::vector<Elected>> Elect(client::Cluster& cluster, std::int8_t type,
                                    const std::optional<std::vector<ListedPartition>>& which) {
   kafka::ElectLeadersRequest request;
   request.election_type = type;
-  request.timeout_ms =
-      static_cast<std::int32_t>(cluster.options().request_timeout.count() * 9 / 10);
+  request.timeout_ms = client::PatienceOfBroker(cluster);
   request.topic_partitions = std::nullopt;
   std::map<std::string, std::vector<std::int32_t>> by_topic;
   if (which) {

@@ -111,10 +111,9 @@ ToolEnd RunLogDirs(const Arguments& arguments) {
 }  // namespace
 
 Result<std::vector<Directory>> AskForLogDirs(client::Cluster& cluster, std::int32_t broker) {
-  KRONIKA_ASSIGN(auto connection, cluster.To(broker));
   kafka::DescribeLogDirsRequest request;
   request.topics = std::nullopt;
-  KRONIKA_ASSIGN(auto answer, connection->Call(request, cluster.RequestDeadline()));
+  KRONIKA_ASSIGN(auto answer, cluster.CallAt(broker, request));
   if (answer.error_code != kafka::KafkaError::kNone)
     return std::unexpected(client::FromKafka(answer.error_code, "log directories"));
   return std::move(answer.results);

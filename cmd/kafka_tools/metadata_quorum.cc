@@ -25,15 +25,10 @@ Result<Answer> Ask(client::Cluster& cluster) {
   request.topics.back().partitions.emplace_back().partition_index = 0;
   auto answer = cluster.CallAny(request);
   if (!answer) return answer;
-  const auto check = [](const auto& part) -> Status {
-    if (part.error_code == kafka::KafkaError::kNone) return {};
-    return std::unexpected(
-        client::FromKafka(part.error_code, "the metadata quorum", part.error_message.value_or("")));
-  };
-  KRONIKA_TRY(check(*answer));
+  KRONIKA_TRY(client::CheckPart(*answer, "the metadata quorum"));
   if (answer->topics.empty() || answer->topics.front().partitions.empty())
     return Fail(ErrorCode::kCorruption, "no answer about it", "the metadata quorum");
-  KRONIKA_TRY(check(answer->topics.front().partitions.front()));
+  KRONIKA_TRY(client::CheckPart(answer->topics.front().partitions.front(), "the metadata quorum"));
   return answer;
 }
 

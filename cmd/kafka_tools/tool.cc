@@ -152,24 +152,21 @@ UseCheck RequireOneAction(const Arguments& arguments,
       fmt::format("Command must include exactly one action: {}", fmt::join(actions, ", ")));
 }
 
-std::expected<void, WrongUse> Require(const Arguments& arguments,
-                                      std::initializer_list<std::string_view> options) {
+UseCheck Require(const Arguments& arguments, std::initializer_list<std::string_view> options) {
   for (const auto option : options) {
     if (!arguments.Has(option))
-      return std::unexpected(
-          WrongUse{fmt::format("Missing required argument \"[{}]\"", option.substr(2))});
+      return Misuse(fmt::format("Missing required argument \"[{}]\"", option.substr(2)));
   }
   return {};
 }
 
-std::expected<void, WrongUse> Exclude(const Arguments& arguments, std::string_view option,
-                                      const std::vector<std::string_view>& others) {
+UseCheck Exclude(const Arguments& arguments, std::string_view option,
+                 const std::vector<std::string_view>& others) {
   if (!arguments.Has(option)) return {};
   for (const auto other : others) {
     if (arguments.Has(other)) {
-      return std::unexpected(
-          WrongUse{fmt::format("Option \"[{}]\" can't be used with option \"[{}]\"",
-                               option.substr(2), other.substr(2))});
+      return Misuse(fmt::format("Option \"[{}]\" can't be used with option \"[{}]\"",
+                                option.substr(2), other.substr(2)));
     }
   }
   return {};

@@ -77,11 +77,10 @@ Result<std::int64_t> OptionalNumber(const Arguments& arguments, std::string_view
                                     std::int64_t otherwise);
 
 // What was given of `options`, and the first that is missing as WrongUse.
-std::expected<void, WrongUse> Require(const Arguments& arguments,
-                                      std::initializer_list<std::string_view> options);
+UseCheck Require(const Arguments& arguments, std::initializer_list<std::string_view> options);
 // `option` was given beside one of `others`.
-std::expected<void, WrongUse> Exclude(const Arguments& arguments, std::string_view option,
-                                      const std::vector<std::string_view>& others);
+UseCheck Exclude(const Arguments& arguments, std::string_view option,
+                 const std::vector<std::string_view>& others);
 
 // Exactly one of `actions` was given.
 UseCheck RequireOneAction(const Arguments& arguments, const std::vector<std::string_view>& actions);

@@ -108,9 +108,9 @@ Result<Slice> Connection::ReceiveBody(Moment deadline) {
     return std::unexpected(At({ErrorCode::kInvalidArgument, "no answer is due"}));
   }
   const Sent sent = outstanding_.front();
-  auto frame = relay_ ? Result<Slice>(sent.relayed_answer) : ReadFrame(sent.api, deadline);
-  if (!frame) return frame;
-  auto split = kafka::SplitResponse(std::move(*frame), kafka::GetApi(sent.api), sent.version);
+  KRONIKA_ASSIGN(auto frame,
+                 relay_ ? Result<Slice>(sent.relayed_answer) : ReadFrame(sent.api, deadline));
+  auto split = kafka::SplitResponse(std::move(frame), kafka::GetApi(sent.api), sent.version);
   if (!split) return std::unexpected(At(std::move(split).error()));
   if (split->header.correlation_id != sent.correlation_id) {
     return std::unexpected(At({ErrorCode::kCorruption, "an answer to another request came"}));

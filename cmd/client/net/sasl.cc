@@ -92,9 +92,8 @@ class Exchange {
   Answer Scram(ScramMechanism mechanism) {
     const std::string own_nonce = RandomLettersAndDigits(kNonceLetters);
     const std::string first = fmt::format("n={},r={}", ToSaslName(login_.user), own_nonce);
-    auto challenge = Say("n,," + first);
-    if (!challenge) return challenge;
-    std::string_view fields = challenge->auth_bytes.text();
+    KRONIKA_ASSIGN(auto challenge, Say("n,," + first));
+    std::string_view fields = challenge.auth_bytes.text();
     const std::string nonce = TakeField(fields, 'r');
     const std::string salt = FromBase64(TakeField(fields, 's')).value_or("");
     const std::string count = TakeField(fields, 'i');
@@ -107,7 +106,7 @@ class Exchange {
 
     const Secret salted = SaltPassword(mechanism, login_.password, salt, iterations);
     const std::string last = "c=biws,r=" + nonce;  // Base64 of "n,,"
-    const std::string all = fmt::format("{},{},{}", first, challenge->auth_bytes.text(), last);
+    const std::string all = fmt::format("{},{},{}", first, challenge.auth_bytes.text(), last);
     auto verdict = Say(last + ",p=" + ToBase64(ClientProof(mechanism, salted, all).Reveal()));
     if (!verdict) return verdict;
     fields = verdict->auth_bytes.text();

@@ -130,9 +130,8 @@ class Reader {
     for (const auto& [topic, count] : topics_) names.push_back(topic);
     member_.Subscribe(names);
     KRONIKA_TRY(member_.Join());
-    auto committed = member_.Committed();
-    if (!committed) return committed;
-    for (const TopicPartition& where : member_.assignment()) out[where] = (*committed)[where];
+    KRONIKA_ASSIGN(auto committed, member_.Committed());
+    for (const TopicPartition& where : member_.assignment()) out[where] = committed[where];
     return out;
   }
 

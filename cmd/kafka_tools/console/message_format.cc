@@ -75,9 +75,8 @@ Result<std::string> MessageFormat::Render(std::int32_t partition, const wal::Bat
                                           const wal::RecordView& record) const {
   std::string out;
   for (const Field field : fields_) {
-    const auto text = RenderField(field, partition, batch, record);
-    if (!text) return text;
-    out += *text;
+    KRONIKA_ASSIGN(const auto text, RenderField(field, partition, batch, record));
+    out += text;
     out += field == fields_.back() ? line_end_ : between_fields_;
   }
   return out;
@@ -115,9 +114,8 @@ Result<std::string> MessageFormat::RenderField(Field field, std::int32_t partiti
 Result<std::string> MessageFormat::RenderHeaders(const wal::RecordView& record) const {
   std::string out;
   for (const wal::RecordHeader& header : wal::ParseHeaders(record)) {
-    const auto value = Deserialize(header_, header.value);
-    if (!value) return value;
-    out += fmt::format("{}{}:{}", out.empty() ? "" : between_headers_, header.key, *value);
+    KRONIKA_ASSIGN(const auto value, Deserialize(header_, header.value));
+    out += fmt::format("{}{}:{}", out.empty() ? "" : between_headers_, header.key, value);
   }
   return out.empty() ? "NO_HEADERS" : out;
 }

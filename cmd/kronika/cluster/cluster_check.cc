@@ -110,9 +110,7 @@ Result<CheckState> Follow(const AdminAccess& admin, CheckState state) {
                      {"bytes_read", std::to_string(state.bytes_read)}});
     }
     client::Pause(pause);
-    auto next = AskState(admin, "GET /v1/check/" + state.id);
-    if (!next) return next;
-    state = std::move(*next);
+    KRONIKA_ASSIGN(state, AskState(admin, "GET /v1/check/" + state.id));
     if (state.brokers >= brokers) all_answered = client::Now();
   }
   progress.Finish();

@@ -84,10 +84,9 @@ Status WriteNew(const fs::path& path, std::string_view text, mode_t mode,
 }
 
 Result<std::string> ReadCluster(const fs::path& dir, const std::optional<Uuid>& wanted) {
-  const auto text = ReadTextFile(dir / kClusterFile);
-  if (!text) return text;
+  KRONIKA_ASSIGN(const auto text, ReadTextFile(dir / kClusterFile));
   KRONIKA_ASSIGN(const auto found,
-                 At(dir / kClusterFile, Uuid::Parse(text->substr(0, text->find('\n')))));
+                 At(dir / kClusterFile, Uuid::Parse(text.substr(0, text.find('\n')))));
   if (!wanted || *wanted == found) return found.ToString();
   return Fail(ErrorCode::kInvalidArgument,
               fmt::format("its authorities are those of cluster {}, and the founding text is of "

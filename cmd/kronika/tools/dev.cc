@@ -100,8 +100,7 @@ Status CheckReady(const DevBroker& broker) {
   const std::string name = fmt::format("broker {}", broker.id);
   const auto answer = AskAdminPort(broker.admin, "GET /readyz");
   if (!answer) return Fail(ErrorCode::kUnavailable, "it is starting", name);
-  if (answer->status != 200)
-    return Fail(ErrorCode::kUnavailable, answer->body.substr(0, answer->body.find('\n')), name);
+  if (answer->status != 200) return Fail(ErrorCode::kUnavailable, answer->FirstLine(), name);
   return {};
 }
 

@@ -31,16 +31,12 @@ struct TransactionNumbers {
 };
 
 Result<TransactionNumbers> ReadTransactionNumbers(const Arguments& arguments) {
-  const auto read = [&](std::string_view name, NumberRange range, std::int64_t& to) -> Status {
-    KRONIKA_ASSIGN(to, ReadNumber(arguments, name, range));
-    return {};
-  };
   TransactionNumbers out;
-  KRONIKA_TRY(read("--partitions", {1, 100}, out.partitions));
-  KRONIKA_TRY(read("--rate", {0, 1'000'000}, out.rate));
-  KRONIKA_TRY(read("--seconds", {1, 1'000'000'000}, out.seconds));
-  KRONIKA_TRY(read("--abort-percent", {0, 99}, out.abort_percent));
-  KRONIKA_TRY(read("--transaction-timeout-ms", {1, INT32_MAX}, out.timeout_ms));
+  KRONIKA_ASSIGN(out.partitions, ReadNumber(arguments, "--partitions", {1, 100}));
+  KRONIKA_ASSIGN(out.rate, ReadNumber(arguments, "--rate", {0, 1'000'000}));
+  KRONIKA_ASSIGN(out.seconds, ReadNumber(arguments, "--seconds", {1, 1'000'000'000}));
+  KRONIKA_ASSIGN(out.abort_percent, ReadNumber(arguments, "--abort-percent", {0, 99}));
+  KRONIKA_ASSIGN(out.timeout_ms, ReadNumber(arguments, "--transaction-timeout-ms", {1, INT32_MAX}));
   return out;
 }
 

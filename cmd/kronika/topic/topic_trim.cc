@@ -44,10 +44,9 @@ Result<Offsets> FirstThatStay(Cluster& cluster, const TopicChoice& choice, const
                               const Offsets& ends, client::Moment deadline) {
   Offsets found = ends;
   if (limit.time) {
-    auto at = client::ListOffsets(cluster, choice.topic, std::max<std::int64_t>(*limit.time, 0),
-                                  deadline);
-    if (!at) return at;
-    for (const auto& [partition, offset] : *at) {
+    KRONIKA_ASSIGN(auto at, client::ListOffsets(cluster, choice.topic,
+                                                std::max<std::int64_t>(*limit.time, 0), deadline));
+    for (const auto& [partition, offset] : at) {
       if (offset >= 0) found[partition] = offset;
     }
   }

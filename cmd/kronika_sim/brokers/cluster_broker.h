@@ -36,6 +36,10 @@ struct ClusterPlan {
   std::uint32_t founding_version = metadata::kFormatVersion;
   Log* log = nullptr;
   std::function<void(const std::string&)> violate;
+
+  metadata::FoundingText FoundingText() const {
+    return {.cluster = cluster, .voters = founders, .others = {}};
+  }
 };
 
 // So many founders with small journals; without a log.

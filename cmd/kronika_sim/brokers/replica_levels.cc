@@ -43,6 +43,14 @@ bool EveryReplicaLevel(const SimBrokers& brokers) {
   });
 }
 
+std::optional<broker::ReadResult> AwaitRead(SimScheduler& scheduler, broker::Partition& replica,
+                                            const broker::ReadRequest& request) {
+  const auto read = std::make_shared<std::optional<broker::ReadResult>>();
+  replica.Read(request, [read](broker::ReadResult result) { *read = std::move(result); });
+  scheduler.RunUntilTrue([&] { return read->has_value(); }, std::chrono::seconds(10));
+  return std::move(*read);
+}
+
 std::string DescribeGroups(const SimBrokers& brokers) {
   std::string state;
   for (auto& broker : brokers) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,10 @@ bool MembersChange(const metadata::Image& image);
 // All brokers run, and each group's leader says that every replica is live and has what the leader
 // had a moment ago.
 bool EveryReplicaLevel(const SimBrokers& brokers);
+
+// Runs the cluster until `replica` answers. None: it does not within ten seconds.
+std::optional<broker::ReadResult> AwaitRead(SimScheduler& scheduler, broker::Partition& replica,
+                                            const broker::ReadRequest& request);
 
 // For a violation: each broker's groups, and what keeps it from being ready.
 std::string DescribeGroups(const SimBrokers& brokers);

@@ -18,12 +18,10 @@ std::optional<std::vector<OracleRecord>> FinalCheck::ReadReplica(SimBroker& brok
     auto* replica = broker.broker().replicas().Find(log.topic, log.partition);
     if (!replica) return std::nullopt;
     const auto next = start + static_cast<std::int64_t>(records.size());
-    std::optional<broker::ReadResult> read;
-    replica->Read({.offset = next, .bytes_max = 256 << 10, .first_batch_whole = true},
-                  [&](broker::ReadResult result) { read = std::move(result); });
-    if (!cluster_.RunUntilTrue([&] { return read.has_value(); }, std::chrono::seconds(10)))
-      return std::nullopt;
-    if (read->error != broker::KafkaError::kNone) return std::nullopt;
+    const auto read =
+        AwaitRead(cluster_.scheduler(), *replica,
+                  {.offset = next, .bytes_max = 256 << 10, .first_batch_whole = true});
+    if (!read || read->error != broker::KafkaError::kNone) return std::nullopt;
     if (read->records.empty()) return records;
     if (!ParseRecords(read->records, next, records)) return std::nullopt;
   }
@@ -100,11 +98,10 @@ std::string FinalCheck::CheckKeyed(SimBroker& broker) {
   for (std::int64_t next = 0;;) {
     auto* replica = broker.broker().replicas().Find(keyed.log().topic, 0);
     if (!replica) return "there is no replica";
-    std::optional<broker::ReadResult> read;
-    replica->Read({.offset = next, .bytes_max = 256 << 10, .first_batch_whole = true},
-                  [&](broker::ReadResult result) { read = std::move(result); });
-    if (!cluster_.RunUntilTrue([&] { return read.has_value(); }, std::chrono::seconds(10)) ||
-        read->error != broker::KafkaError::kNone)
+    const auto read =
+        AwaitRead(cluster_.scheduler(), *replica,
+                  {.offset = next, .bytes_max = 256 << 10, .first_batch_whole = true});
+    if (!read || read->error != broker::KafkaError::kNone)
       return fmt::format("it cannot be read at {}", next);
     if (next == read->high_watermark) break;
     const std::int64_t before = next;

@@ -124,11 +124,9 @@ void SimCluster::StartJoiner() {
   const auto number = static_cast<std::int32_t>(brokers_.size() + 1);
   Uuid directory;
   directory.bytes[0] = static_cast<std::uint8_t>(number);
-  const metadata::FoundingText founding{
-      .cluster = plan_.cluster, .voters = plan_.founders, .others = {}};
-  joiner_ =
-      std::make_unique<SimBroker>(scheduler_, network_, rng_, plan_,
-                                  metadata::JoinerIdentity(founding, BrokerId{number}, directory));
+  joiner_ = std::make_unique<SimBroker>(
+      scheduler_, network_, rng_, plan_,
+      metadata::JoinerIdentity(plan_.FoundingText(), BrokerId{number}, directory));
   joiner_->Start();
 }
 

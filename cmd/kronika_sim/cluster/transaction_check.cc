@@ -21,15 +21,13 @@ void FinalCheck::CheckCommitted(SimBroker& broker, const TransactionalLog& log) 
       if (lost != log.acknowledged.end()) wrong("has lost the record at", lost->first);
       return;
     }
-    const auto answer = std::make_shared<std::optional<broker::ReadResult>>();
-    replica->Read({.offset = next,
-                   .bytes_max = 1 + cluster_.rng().Below(64 << 10),
-                   .first_batch_whole = true,
-                   .isolation = broker::Isolation::kReadCommitted},
-                  [answer](broker::ReadResult result) { *answer = std::move(result); });
-    if (!cluster_.RunUntilTrue([&] { return answer->has_value(); }, std::chrono::seconds(10)))
-      return wrong("does not answer a read at", next);
-    const broker::ReadResult& read = **answer;
+    const auto answer = AwaitRead(cluster_.scheduler(), *replica,
+                                  {.offset = next,
+                                   .bytes_max = 1 + cluster_.rng().Below(64 << 10),
+                                   .first_batch_whole = true,
+                                   .isolation = broker::Isolation::kReadCommitted});
+    if (!answer) return wrong("does not answer a read at", next);
+    const broker::ReadResult& read = *answer;
     if (expires && read.log_start_offset > next) continue;
     if (read.records.empty()) return wrong("gives nothing at", next);
     next = cluster_.load().transactions()->oracle().Shown(

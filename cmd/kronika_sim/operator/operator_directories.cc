@@ -29,8 +29,7 @@ Uuid OperatorCluster::NewDirectory() {
 
 // The one of the founding lies around somewhere; a live broker prints that of now.
 metadata::FoundingText OperatorCluster::AnyText() {
-  const metadata::FoundingText founding{
-      .cluster = plan_.cluster, .voters = plan_.founders, .others = {}};
+  const metadata::FoundingText founding = plan_.FoundingText();
   if (rng_.Chance(0.3)) return founding;
   return metadata::FoundingTextOf(*newest_).value_or(founding);
 }

@@ -93,10 +93,8 @@ void OperatorLoad::CheckReplica(SimBroker& broker, const LogId& log) {
   // A follower learns of the last commits with the next beat.
   cluster_.scheduler().RunUntilTrue(
       [&] { return replica()->Status().high_watermark >= oracle_.End(log); }, seconds(5));
-  std::optional<broker::ReadResult> read;
-  replica()->Read({.offset = 0, .bytes_max = 1 << 20, .first_batch_whole = true},
-                  [&](broker::ReadResult result) { read = std::move(result); });
-  cluster_.scheduler().RunUntilTrue([&] { return read.has_value(); }, seconds(10));
+  const auto read = AwaitRead(cluster_.scheduler(), *replica(),
+                              {.offset = 0, .bytes_max = 1 << 20, .first_batch_whole = true});
   std::vector<OracleRecord> records;
   const std::string name =
       fmt::format("partition {} on broker {}", log.partition, broker.id().value);

@@ -15,10 +15,7 @@ constexpr std::uint64_t kSteps = 18;
 
 SeedReport OperatorWorld::Run() {
   for (auto& broker : cluster_.brokers()) broker->Start();
-  const auto ready = [this] {
-    return std::ranges::all_of(cluster_.brokers(),
-                               [](const auto& broker) { return broker->ready(); });
-  };
+  const auto ready = [this] { return std::ranges::all_of(cluster_.brokers(), &SimBroker::ready); };
   if (!cluster_.Await(ready, seconds(20)))
     cluster_.Violation("the cluster did not start within 20 s");
   if (!cluster_.Failed()) load_.CreateTopic("t", 4);

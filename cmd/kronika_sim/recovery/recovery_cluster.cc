@@ -101,10 +101,9 @@ void RecoveryCluster::LoseMember(BrokerId id) {
 }
 
 void RecoveryCluster::StartReplacement(BrokerId id, const Uuid& directory) {
-  const metadata::FoundingText text{
-      .cluster = plan_.cluster, .voters = plan_.founders, .others = {}};
-  members_.push_back(std::make_unique<SimBroker>(scheduler_, network_, rng_, plan_,
-                                                 metadata::JoinerIdentity(text, id, directory)));
+  members_.push_back(
+      std::make_unique<SimBroker>(scheduler_, network_, rng_, plan_,
+                                  metadata::JoinerIdentity(plan_.FoundingText(), id, directory)));
   members_.back()->Start();
 }
 
@@ -131,11 +130,9 @@ std::optional<std::vector<OracleRecord>> RecoveryCluster::Read(SimBroker& broker
     if (!replica) return std::nullopt;
     const std::int64_t offset = out.empty() ? 0 : out.back().offset + 1;
     if (offset >= replica->Status().high_watermark) return out;
-    auto read = std::make_shared<std::optional<broker::ReadResult>>();
-    replica->Read({.offset = offset, .bytes_max = 1 << 20, .first_batch_whole = true},
-                  [read](broker::ReadResult result) { *read = std::move(result); });
-    scheduler_.RunUntilTrue([&] { return read->has_value(); }, seconds(10));
-    const Slices batches = read->value_or(broker::ReadResult{}).records;
+    const auto read = AwaitRead(
+        scheduler_, *replica, {.offset = offset, .bytes_max = 1 << 20, .first_batch_whole = true});
+    const Slices batches = read.value_or(broker::ReadResult{}).records;
     if (batches.empty() || !ParseRecords(batches, offset, out)) return std::nullopt;
   }
 }
