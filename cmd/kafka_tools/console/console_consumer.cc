@@ -48,7 +48,7 @@ Status ReadSource(const Arguments& arguments, ConsoleReading& out) {
   return {};
 }
 
-Status ReadLimits(const Arguments& arguments, ConsoleReading& out) {
+Status ReadWhenToEnd(const Arguments& arguments, ConsoleReading& out) {
   KRONIKA_ASSIGN(const auto records, OptionalNumber(arguments, "--max-messages", -1));
   if (records != -1) out.records_max = records;
   KRONIKA_ASSIGN(const auto ms, OptionalNumber(arguments, "--timeout-ms", -1));
@@ -107,7 +107,7 @@ Result<ConsoleReading> ReadConsumerSetup(const Arguments& arguments) {
   ConsoleReading out{
       .client = options, .format = format, .skip_errors = arguments.Has("--skip-message-on-error")};
   KRONIKA_TRY(ReadSource(arguments, out));
-  KRONIKA_TRY(ReadLimits(arguments, out));
+  KRONIKA_TRY(ReadWhenToEnd(arguments, out));
   KRONIKA_TRY(TakeGroup(arguments, properties, out));
   KRONIKA_TRY(TakeReset(arguments, properties, out));
   properties.Override(arguments, "--isolation-level", "isolation.level");
