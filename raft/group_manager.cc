@@ -115,7 +115,7 @@ void GroupManager::RemovePeer(BrokerId peer) {
 Group& GroupManager::AddGroup(GroupSpec spec, std::unique_ptr<StateMachine> state_machine) {
   GroupId id = spec.id;
   KRONIKA_CHECK(!groups_.contains(id), "a broker has one replica of a group");
-  GroupEnvironment environment{loop_, store_, *this, rng_, options_.raft};
+  GroupEnvironment environment{loop_, store_, admission_, *this, rng_, options_.raft};
   auto group = std::make_shared<Group>(environment, std::move(spec), std::move(state_machine));
   groups_.emplace(id, group);
   awake_.emplace(id, group.get());
@@ -333,7 +333,7 @@ void GroupManager::EndTurn() {
     link->metadata_index = metadata_index_;
     link->generation = generation_;
     link->wall_clock_ms = loop_.WallNowMs();
-    const DiskRoom room = disk_room_ ? disk_room_() : DiskRoom::kUnsaid;
+    const DiskRoom room = admission_.disk_room();
     // Each frame says it: one leaves now, whatever else there is to say.
     if (std::exchange(link->disk_room_here, room) != room)
       link->Open(Lane::kLiveness).journal = Life{};
@@ -405,25 +405,8 @@ void GroupManager::StoreFailed(const Error& error) {
   if (store_failed_) store_failed_(error);
 }
 
-Status GroupManager::Admit(std::size_t bytes, EntriesOf whose) const {
-  bytes += static_cast<std::size_t>(admitted_bytes_);
-  const std::size_t with = static_cast<std::size_t>(uncommitted_bytes_) + bytes;
-  const bool others = uncommitted_bytes_ + admitted_bytes_ > 0;
-  if (whose == EntriesOf::kOwnProposal && others && with > options_.uncommitted_bytes_max) {
-    return Fail(ErrorCode::kBusy, "entries that are not committed take their share of the journal");
-  }
-  if (whose == EntriesOf::kLeader) KRONIKA_TRY(RoomOnDisk());
-  return store_.Admit(bytes);
-}
-
 std::size_t GroupManager::TailBytes() const {
   return kTailBytesMax / std::max<std::size_t>(awake_.size(), 1);
-}
-
-Status GroupManager::RoomOnDisk() const {
-  const bool full = disk_room_ && disk_room_() == DiskRoom::kNearlyFull;
-  if (!full || KRONIKA_PLANTED("followers-fill-the-disk")) return {};
-  return Fail(ErrorCode::kBusy, "the data directory's disk is nearly full");
 }
 
 int GroupManager::Rank(const Group& group) const {

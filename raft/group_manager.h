@@ -136,9 +136,6 @@ class GroupManager final : public GroupHost {
 
   // Without it no message counts as misdirected.
   void SetPlacedHere(PlacedHere placed_here) { placed_here_ = std::move(placed_here); }
-  // What is told to all peers. While the disk is nearly full what leaders elsewhere send, installs
-  // included, is refused as busy, but for the metadata and the protocol's own entries.
-  void SetDiskRoom(std::function<DiskRoom()> asked) { disk_room_ = std::move(asked); }
   // Told when a peer says something new of its disk.
   void SetPeerDisk(std::function<void(BrokerId, DiskRoom)> told) { peer_disk_ = std::move(told); }
   // The largest entry that a peer's journal takes; none: it is not known.
@@ -148,6 +145,7 @@ class GroupManager final : public GroupHost {
   // How far this broker's metadata is applied (SAFETY B13).
   void SetMetadataIndex(std::uint64_t index);
 
+  WriteAdmission& admission() { return admission_; }
   Calls& calls() { return calls_; }
   LeaderStates& leader_states() { return leader_states_; }
   const InstallCounters& installs() const { return install_counters_; }
@@ -178,10 +176,7 @@ class GroupManager final : public GroupHost {
   void MarkDirty(Group& group) override;
   void InstallWanted(Group& group, ReplicaId to) override;
   void StatusChanged(Group& group) override;
-  Status Admit(std::size_t bytes, EntriesOf whose) const override;
-  void CountAdmitted(std::int64_t bytes) override;
   void LeadershipGained(const Group& group) override;
-  void CountUncommitted(std::int64_t bytes) override { uncommitted_bytes_ += bytes; }
   std::int64_t AgreedWallMs() const override { return clock_.NowMs(); }
   bool IsFirstLive(const Group& group) const override { return Rank(group) == 0; }
   void StoreFailed(const Error& error) override;
@@ -211,7 +206,6 @@ class GroupManager final : public GroupHost {
   // Whether the log store's write hangs; leaders step down when it begins to.
   bool StepDownWhileDiskHangs();
   void LookAtClocks();
-  Status RoomOnDisk() const;
   void ScheduleTurnEnd();
   void EndTurn();
   void ProcessDirty();
@@ -268,6 +262,7 @@ class GroupManager final : public GroupHost {
   Log& log_;
   const BrokerId self_;
   const ManagerOptions options_;
+  WriteAdmission admission_{store_, options_.uncommitted_bytes_max};
   StoreFailedHandler store_failed_;
   std::map<BrokerId, std::unique_ptr<PeerLink>> peers_;
   std::map<GroupId, std::shared_ptr<Group>> groups_;
@@ -276,7 +271,6 @@ class GroupManager final : public GroupHost {
   std::function<void(GroupId)> added_;
   std::uint64_t fallen_asleep_ = 0;
   PlacedHere placed_here_;
-  std::function<DiskRoom()> disk_room_;
   std::function<void(BrokerId, DiskRoom)> peer_disk_;
   std::function<std::optional<std::size_t>(BrokerId)> peer_entry_bytes_max_;
   std::function<void(BrokerId)> peer_lost_;
@@ -292,8 +286,6 @@ class GroupManager final : public GroupHost {
   bool draws_identities_ = false;
   Queue<std::weak_ptr<Group>> dirty_;
   std::uint64_t metadata_index_ = 0;
-  std::int64_t uncommitted_bytes_ = 0;
-  std::int64_t admitted_bytes_ = 0;
   bool turn_end_scheduled_ = false;
   bool stopped_ = false;
   bool disk_hangs_ = false;

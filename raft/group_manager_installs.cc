@@ -17,7 +17,8 @@ InstallSender::Hooks GroupManager::SenderHooks() {
                 return IsMoving(group, to) ? move_limit_.WaitFor(to.broker, loop_.Now())
                                            : Duration::zero();
               },
-          .awaited = std::bind_front(&GroupManager::IsAwaited, this)};
+          .awaited = std::bind_front(&GroupManager::IsAwaited, this),
+          .written = [this] { return admission_.admitted_total(); }};
 }
 
 InstallReceiver::Hooks GroupManager::ReceiverHooks() {
@@ -27,10 +28,11 @@ InstallReceiver::Hooks GroupManager::ReceiverHooks() {
     link->Open(Lane::kCatchUp).install_answers.push_back(std::move(answer));
     ScheduleTurnEnd();
   };
-  return {
-      .find = std::bind_front(&GroupManager::Find, this),
-      .send = send,
-      .room = [this](GroupId group) { return group == kMetadataGroup ? Status() : RoomOnDisk(); }};
+  return {.find = std::bind_front(&GroupManager::Find, this),
+          .send = send,
+          .room = [this](GroupId group) {
+            return group == kMetadataGroup ? Status() : admission_.RoomOnDisk();
+          }};
 }
 
 // An entry may be older than the replica, or than the size of its journal. An install passes no
@@ -64,11 +66,6 @@ bool GroupManager::IsAwaited(Group& group, ReplicaId to) const {
   const Membership& members = group.status().membership;
   return group.id() == kMetadataGroup || lacks_majority(members.voters) ||
          lacks_majority(members.outgoing);
-}
-
-void GroupManager::CountAdmitted(std::int64_t bytes) {
-  admitted_bytes_ += bytes;
-  if (bytes > 0) install_sender_.CountWritten(static_cast<std::size_t>(bytes));
 }
 
 void GroupManager::InstallWanted(Group& group, ReplicaId to) {

@@ -129,7 +129,7 @@ void Broker::Assemble(StoredState& stored) {
   replicas_->Recover(std::move(stored.replicas()), image);
   SetMoveRates(*image);
   SetScrubOptions(*image);
-  groups_->SetDiskRoom([this] { return disk_.room(); });
+  groups_->admission().SetDiskRoom([this] { return disk_.room(); });
   groups_->SetJournal([this] {
     return raft::Life{.boot_epoch = config_.self.boot_epoch,
                       .process_nonce = config_.self.process_nonce,

@@ -5,8 +5,6 @@
 
 #include "base/check.h"
 #include "base/planted.h"
-#include "raft/core/membership.h"
-#include "raft/group/replica_record.h"
 
 namespace kronika::raft {
 namespace {
@@ -16,31 +14,6 @@ constexpr int kFoundingAsksMax = 10;
 constexpr std::uint64_t kFoundingAskTicks = 2;
 // Heartbeats: a partition that gets a record now and then stays awake.
 constexpr int kRestedTimes = 4;
-
-// In the journal, where a large one may need as much room again (wal/journal/options.h).
-std::size_t BytesOf(const LogStore& store, const Slice& payload) {
-  return store.CountedBytes(payload.size()) + kEntryOverhead;
-}
-
-Queue<std::pair<Index, std::size_t>> BytesOf(const LogStore& store,
-                                             const std::vector<Entry>& entries) {
-  Queue<std::pair<Index, std::size_t>> out;
-  for (const Entry& entry : entries) out.push_back({entry.index, BytesOf(store, entry.payload)});
-  return out;
-}
-
-// What the journal has to have room for before they are taken. The protocol's own entries are
-// always taken, and those that let a state machine free some: without them nothing would be
-// committed, and no room be made (SAFETY B11).
-std::size_t BytesToAdmit(const LogStore& store, const std::vector<Entry>& entries) {
-  const auto taken = [](const Entry& entry) {
-    return IsProtocolOwn(entry) || entry.type == EntryType::kControl;
-  };
-  if (std::ranges::all_of(entries, taken)) return 0;
-  std::size_t out = 0;
-  for (const Entry& entry : entries) out += BytesOf(store, entry.payload);
-  return out;
-}
 
 }  // namespace
 
@@ -56,21 +29,18 @@ Group::Group(const GroupEnvironment& environment, GroupSpec spec,
       succeeds_(spec.succeeds),
       hard_state_(spec.recovered.hard_state),
       applied_term_(spec.recovered.start.term),
-      uncommitted_(BytesOf(store_, spec.recovered.entries)),
+      account_(environment.admission, spec.id, spec.recovered.entries),
       node_(spec.self, environment.options, std::move(spec.recovered), environment.rng),
       status_(node_.status()),
       membership_told_(status_.membership),
       state_machine_(std::move(state_machine)),
       applied_(status_.applied) {
-  std::int64_t recovered = 0;
-  for (const auto& [index, bytes] : uncommitted_) recovered += static_cast<std::int64_t>(bytes);
-  if (recovered != 0) host_.CountUncommitted(recovered);
-  CountCommitted(node_.commit());
+  account_.CountCommitted(node_.commit());
 }
 
 Group::~Group() {
-  CountCommitted(Index{UINT64_MAX});
-  host_.CountAdmitted(-admitted_);
+  account_.CountCommitted(Index{UINT64_MAX});
+  account_.ReleaseAdmitted();
   for (auto& [context, done] : reads_) done(Fail(ErrorCode::kShutdown, "the group is closing"));
   for (auto& read : granted_reads_) read.done(Fail(ErrorCode::kShutdown, "the group is closing"));
 }
@@ -112,6 +82,48 @@ void Group::AskFoundersAgain(std::uint64_t shared) {
   node_.Campaign();
 }
 
+void Group::SetAside() {
+  aside_ = true;
+  silence_ = Silence::kAll;
+  if (!active_) return;
+  AwakeNode().StepDown();
+  host_.MarkDirty(*this);
+}
+
+void Group::Freeze() {
+  silence_ = Silence::kAll;
+  if (!active_) return;
+  AwakeNode().Retreat();
+  host_.MarkDirty(*this);
+}
+
+bool Group::Settled() const {
+  return active_ && !adopting_ && !queued_ && status_.durable == status_.last &&
+         status_.applied == status_.commit;
+}
+
+void Group::GoOnAlone(Term term, std::uint64_t number) {
+  KRONIKA_CHECK(silent() && Settled());
+  AwakeNode().GoOnAlone(term, number, AppendTime());
+  host_.MarkDirty(*this);
+}
+
+void Group::Release() {
+  if (aside_) return;
+  if (std::exchange(silence_, Silence::kNone) == Silence::kNone || !active_) return;
+  CampaignAsFounder();
+  // As when the first voter to ask is connected.
+  const bool leaderless = !status_.leader.valid() && status_.membership.IsVoter(self_);
+  if (!first_life_ && leaderless && host_.IsFirstLive(*this)) AwakeNode().Campaign();
+  host_.MarkDirty(*this);
+}
+
+bool Group::LeavesOut(MessageType type) const {
+  if (silence_ == Silence::kNone) return false;
+  return type == MessageType::kPreVote || type == MessageType::kVote ||
+         type == MessageType::kTimeoutNow;
+}
+
 void Group::Tick(std::uint64_t shared) {
   if (!active_ || silence_ != Silence::kNone || adopting_) return;
   node_.Tick(shared);
@@ -141,26 +153,12 @@ void Group::Step(Message message) {
     return;  // as if lost: the sender tries again
   if (const auto from = node_.DivergenceFrom(message))
     return host_.Diverged({id_, message.from.broker, *from, !IsElection(message.type)});
-  bool append = message.type == MessageType::kAppend;
-  if (append && !MayTake(message)) {
+  if (message.type == MessageType::kAppend && (adopting_ || !account_.AdmitAppend(message))) {
     AwakeNode().Step(std::move(message), Node::Entries::kRefuse);
   } else {
-    if (append) CountAdmitted(BytesToAdmit(store_, message.entries));
     AwakeNode().Step(std::move(message));
   }
   host_.MarkDirty(*this);
-}
-
-// On a nearly full disk a follower takes only what leads to an entry that frees some of it, which
-// the leader names; the rest of the append comes again.
-bool Group::MayTake(Message& append) const {
-  if (adopting_ || !Fit(append.entries)) return false;
-  const std::size_t bytes = BytesToAdmit(store_, append.entries);
-  if (bytes == 0 || Admit(bytes, EntriesOf::kLeader)) return true;
-  const Index frees = append.hint_index;
-  if (append.entries.front().index > frees || KRONIKA_PLANTED("full-disk-stays-full")) return false;
-  std::erase_if(append.entries, [&](const Entry& entry) { return entry.index > frees; });
-  return Admit(BytesToAdmit(store_, append.entries), EntriesOf::kLeaderThatFrees).has_value();
 }
 
 std::int64_t Group::AppendTime() {
@@ -174,12 +172,12 @@ Result<Index> Group::Propose(EntryType type, Slice payload) {
   if (payload.size() > (metadata ? store_.SmallEntryBytesMax() : store_.EntryBytesMax())) {
     return Fail(ErrorCode::kInvalidArgument, "an entry is larger than the journal takes");
   }
-  const std::size_t bytes = BytesOf(store_, payload);
-  KRONIKA_TRY(Admit(bytes, EntriesOf::kOwnProposal));
+  const std::size_t bytes = account_.BytesOf(payload);
+  KRONIKA_TRY(account_.Admit(bytes, EntriesOf::kOwnProposal));
   auto index = AwakeNode().Propose(type, std::move(payload), AppendTime());
   if (!index) return index;
   if (type == EntryType::kControl) frees_ = *index;
-  CountAdmitted(bytes);
+  account_.CountAdmitted(bytes);
   host_.MarkDirty(*this);
   return index;
 }
@@ -228,7 +226,7 @@ void Group::StandAside() {
 void Group::Process() {
   queued_ = false;
   if (!active_) return;
-  host_.CountAdmitted(-std::exchange(admitted_, 0));
+  account_.ReleaseAdmitted();
   bool changed = false;
   const bool served = status_.serving, lost = status_.lost_quorum;
   const Term epoch = status_.leader_epoch;
@@ -271,7 +269,7 @@ void Group::ReadStatus() {
 
 void Group::Persist(Write write) {
   wrote_since_checkpoint_ = true;
-  CountAppended(write);
+  account_.CountAppended(write);
   NoteCommit(write);
   std::uint64_t id = write.id;
   store_.Append({.group = id_, .raft = std::move(write)},
@@ -301,52 +299,9 @@ void Group::NoteCommit(Write& write) {
   write.hard_state = hard_state_;
 }
 
-// A leader whose journal has larger files may send what this one can never take: refused for ever,
-// which leaves this replica behind, where an append would end the process at every start.
-bool Group::Fit(const std::vector<Entry>& entries) const {
-  const std::size_t bytes_max = store_.EntryBytesMax();
-  return KRONIKA_PLANTED("too-large-entry-appended") ||
-         std::ranges::all_of(entries,
-                             [&](const Entry& entry) { return entry.payload.size() <= bytes_max; });
-}
-
-Status Group::Admit(std::size_t bytes, EntriesOf whose) const {
-  if (id_ == kMetadataGroup || KRONIKA_PLANTED("journal-admits-everything")) return {};
-  return host_.Admit(bytes, whose);
-}
-
-void Group::CountAdmitted(std::size_t bytes) {
-  if (id_ == kMetadataGroup || KRONIKA_PLANTED("turn-admitted-entry-by-entry")) return;
-  admitted_ += static_cast<std::int64_t>(bytes);
-  host_.CountAdmitted(static_cast<std::int64_t>(bytes));
-}
-
-void Group::CountAppended(const Write& write) {
-  std::int64_t change = 0;
-  Index cut = write.truncate_from.value_or(write.entries.empty() ? Index{UINT64_MAX}
-                                                                 : write.entries.front().index);
-  for (; !uncommitted_.empty() && uncommitted_.back().first >= cut; uncommitted_.pop_back()) {
-    change -= static_cast<std::int64_t>(uncommitted_.back().second);
-  }
-  for (const auto& entry : write.entries) {
-    uncommitted_.push_back({entry.index, BytesOf(store_, entry.payload)});
-    change += static_cast<std::int64_t>(uncommitted_.back().second);
-  }
-  if (change != 0) host_.CountUncommitted(change);
-}
-
-void Group::CountCommitted(Index committed) {
-  std::int64_t change = 0;
-  for (; !uncommitted_.empty() && uncommitted_.front().first <= committed;
-       uncommitted_.pop_front()) {
-    change -= static_cast<std::int64_t>(uncommitted_.front().second);
-  }
-  if (change != 0) host_.CountUncommitted(change);
-}
-
 void Group::Hold(std::vector<Entry>& committed) {
   if (committed.empty()) return;
-  CountCommitted(committed.back().index);
+  account_.CountCommitted(committed.back().index);
   if (adopting_ && KRONIKA_PLANTED("install-forgets-what-follows")) return;
   for (Entry& entry : committed) held_back_.push_back(std::move(entry));
 }

@@ -22,6 +22,7 @@
 #include "raft/core/node.h"
 #include "raft/group/log_store.h"
 #include "raft/group/state_machine.h"
+#include "raft/group/write_admission.h"
 
 namespace kronika::raft {
 
@@ -31,15 +32,6 @@ enum class Silence : std::uint8_t {
   kNone,
   kVotes,  // it neither votes nor runs
   kAll,    // nor acknowledges anything
-};
-
-// What an entry takes in the journal beside its payload, roughly.
-inline constexpr std::size_t kEntryOverhead = 64;
-
-enum class EntriesOf : std::uint8_t {
-  kOwnProposal,
-  kLeader,
-  kLeaderThatFrees,  // up to a control entry: taken on a nearly full disk, too
 };
 
 struct Divergence {
@@ -59,18 +51,8 @@ class GroupHost {
   virtual void InstallWanted(Group& group, ReplicaId to) = 0;
   // Role, term, leader or membership changed.
   virtual void StatusChanged(Group& group) = 0;
-  // Whether `bytes` more of entries may be appended now: kBusy when the journal waits for a
-  // checkpoint, and, for a leader's own, when what is not committed takes its share of the
-  // directory. A follower's have no share to keep to: two brokers that are full of what the other
-  // one lacks must be able to take it (SAFETY B11).
-  virtual Status Admit(std::size_t bytes, EntriesOf whose) const = 0;
-  // What was admitted and is not in the log store yet changed by so much. Everything that comes in
-  // one turn is admitted before any of it is appended, so it counts against the next.
-  virtual void CountAdmitted(std::int64_t bytes) = 0;
   // This replica was elected; status().by_transfer says whether its predecessor handed over.
   virtual void LeadershipGained(const Group& group) = 0;
-  // The uncommitted bytes of this directory changed by so much.
-  virtual void CountUncommitted(std::int64_t bytes) = 0;
   // The wall clock that most brokers agree on (agreed_clock.h).
   virtual std::int64_t AgreedWallMs() const = 0;
   // Whether no live voter stands before this replica in assignment order.
@@ -90,6 +72,7 @@ class GroupHost {
 struct GroupEnvironment {
   Loop& loop;
   LogStore& store;
+  WriteAdmission& admission;
   GroupHost& host;
   Rng& rng;
   Options options;
@@ -223,7 +206,6 @@ class Group : public std::enable_shared_from_this<Group> {
   void Activate();
   void CampaignAsFounder();
   bool LeavesOut(MessageType type) const;
-  bool MayTake(Message& append) const;
   void AskFoundersAgain(std::uint64_t shared);
   void ReadStatus();
   void Persist(Write write);
@@ -235,12 +217,7 @@ class Group : public std::enable_shared_from_this<Group> {
   void AnswerReads(std::vector<ReadGrant>& grants);
   void RunWaitingReads();
   void ReadForFollower(const EntriesWanted& wanted);
-  bool Fit(const std::vector<Entry>& entries) const;
-  Status Admit(std::size_t bytes, EntriesOf whose) const;
-  void CountAdmitted(std::size_t bytes);
   void NoteCommit(Write& write);
-  void CountAppended(const Write& write);
-  void CountCommitted(Index committed);
   std::int64_t AppendTime();
 
   struct WaitingRead {
@@ -258,9 +235,8 @@ class Group : public std::enable_shared_from_this<Group> {
   const bool succeeds_;
   HardState hard_state_;  // as last handed to the log store
   Term applied_term_;
-  Term led_term_;                                     // told as gained
-  Queue<std::pair<Index, std::size_t>> uncommitted_;  // entries with their bytes
-  std::int64_t admitted_ = 0;                         // the next Process() appends them
+  Term led_term_;  // told as gained
+  WriteAccount account_;
   Node node_;
   NodeStatus status_;
   Membership membership_told_;  // to the state machine

@@ -168,7 +168,7 @@ bool InstallSender::ReleasePaced(BrokerId peer) {
   Peer& state = peers_[peer];
   if (state.paced.empty()) return false;
   loop_.Cancel(state.pause);
-  const Duration wait = state.pace.Wait(demand_, loop_.Now());
+  const Duration wait = state.pace.Wait({rate_, hooks_.written()}, loop_.Now());
   if (wait > Duration::zero() && IsPaced(*state.paced.front())) {
     state.pause = loop_.RunAfter(wait, [this, peer] { SendWaiting(peer); });
     return false;

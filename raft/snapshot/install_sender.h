@@ -44,6 +44,8 @@ class InstallSender {
     std::function<Duration(const Group&, ReplicaId to)> wait;
     // Whether the group stands still until that replica has caught up.
     std::function<bool(Group&, ReplicaId to)> awaited;
+    // Bytes of all records that this broker took, as a leader or as a follower.
+    std::function<std::uint64_t()> written;
   };
 
   // Installs are numbered from `first` on, which a broker draws anew in each life: an answer to an
@@ -57,9 +59,7 @@ class InstallSender {
   void OnGroupGone(GroupId group);
 
   // Bytes a second to each peer; 0: a share that leaves room for producers.
-  void SetRate(std::int64_t rate) { demand_.rate = rate; }
-  // Records that this broker took, as a leader or as a follower.
-  void CountWritten(std::size_t bytes) { demand_.written += bytes; }
+  void SetRate(std::int64_t rate) { rate_ = rate; }
   // By broker. Looks only at the runs that are under way.
   std::vector<CatchUp> CatchUps() const;
 
@@ -97,7 +97,7 @@ class InstallSender {
   InstallReport report_;
   InstallCounters& counters_;
   Hooks hooks_;
-  InstallPace::Demand demand_;
+  std::int64_t rate_ = 0;
   std::map<Key, RunPtr> runs_;
   std::map<BrokerId, Peer> peers_;
   std::uint64_t next_install_;

@@ -47,13 +47,7 @@ class GroupTest : public testing::Test, public GroupHost {
   }
   void InstallWanted(Group&, ReplicaId) override {}
   void StatusChanged(Group&) override {}
-  Status Admit(std::size_t, EntriesOf whose) const override {
-    if (!disk_is_full_ || whose != EntriesOf::kLeader) return {};
-    return Fail(ErrorCode::kBusy, "the disk is nearly full");
-  }
-  void CountAdmitted(std::int64_t) override {}
   void LeadershipGained(const Group&) override {}
-  void CountUncommitted(std::int64_t) override {}
   std::int64_t AgreedWallMs() const override { return loop_.WallNowMs(); }
   bool IsFirstLive(const Group&) const override { return false; }
   void StoreFailed(const Error& error) override { failure_ = error; }
@@ -66,7 +60,7 @@ class GroupTest : public testing::Test, public GroupHost {
     spec.created->membership = members;
     auto machine = std::make_unique<NotingMachine>();
     machine_ = machine.get();
-    group_ = std::make_shared<Group>(GroupEnvironment{loop_, store_, *this, rng_, {}},
+    group_ = std::make_shared<Group>(GroupEnvironment{loop_, store_, admission_, *this, rng_, {}},
                                      std::move(spec), std::move(machine));
     group_->Start();
     Run();
@@ -104,10 +98,10 @@ class GroupTest : public testing::Test, public GroupHost {
   SimLoop loop_{scheduler_};
   FakeLogDisk disk_;
   FakeLogStore store_{loop_, disk_, {.entry_bytes_max = kEntryBytesMax}};
+  WriteAdmission admission_{store_, SIZE_MAX};
   std::vector<Message> sent_;
   std::optional<Error> failure_;
   bool may_fail_ = false;
-  bool disk_is_full_ = false;
   NotingMachine* machine_ = nullptr;
   std::shared_ptr<Group> group_;
 };
@@ -162,7 +156,8 @@ class InstallSenderTest : public GroupTest {
                       InstallChunk chunk) { return chunks_.push_back(std::move(chunk)), true; },
        .mark_dirty = [](Group&) {},
        .wait = [](const Group&, ReplicaId) { return Duration::zero(); },
-       .awaited = [this](const Group&, ReplicaId) { return awaited_; }}};
+       .awaited = [this](const Group&, ReplicaId) { return awaited_; },
+       .written = [] { return std::uint64_t{0}; }}};
 };
 
 TEST_F(InstallSenderTest, AsManyChunksAreInFlightAsTheReceiverNames) {
@@ -268,7 +263,7 @@ TEST_F(GroupTest, WhatItsOwnLogDoesNotHaveYetIsNotApplied) {
 }
 
 TEST_F(GroupTest, ANearlyFullDiskTakesWhatLeadsToAnEntryThatFreesIt) {
-  disk_is_full_ = true;
+  admission_.SetDiskRoom([] { return DiskRoom::kNearlyFull; });
   Message append{.type = MessageType::kAppend, .from = kLeader, .to = kSelf, .term = Term{1}};
   for (std::uint64_t i = 1; i <= 5; ++i) {
     const EntryType type = i == 3 ? EntryType::kControl : EntryType::kData;
@@ -287,7 +282,7 @@ TEST_F(GroupTest, ANearlyFullDiskTakesWhatLeadsToAnEntryThatFreesIt) {
   group_->Step(append);
   Run();
   EXPECT_EQ(group_->status().last, Index{3});
-  disk_is_full_ = false;
+  admission_.SetDiskRoom(nullptr);
   group_->Step(append);
   Run();
   EXPECT_EQ(group_->status().last, Index{5});

@@ -205,7 +205,7 @@ TEST_F(ManagerTest, AFollowerWithANearlyFullDiskIsLeftBehindAndCatchesUp) {
   Broker& leader = *Leader();
   Broker& full = *brokers_[&leader == brokers_[0].get() ? 1 : 0];
   DiskRoom room = DiskRoom::kNearlyFull;
-  full.manager.SetDiskRoom([&] { return room; });
+  full.manager.admission().SetDiskRoom([&] { return room; });
   const Term term = leader.group().node().term();
   const Index before = full.group().status().last;
   for (int i = 0; i < 100; ++i) {

@@ -24,10 +24,7 @@ class ControllerCallsTest : public testing::Test, public raft::GroupHost {
   }
   void InstallWanted(raft::Group&, raft::ReplicaId) override {}
   void StatusChanged(raft::Group&) override {}
-  Status Admit(std::size_t, raft::EntriesOf) const override { return {}; }
-  void CountAdmitted(std::int64_t) override {}
   void LeadershipGained(const raft::Group&) override {}
-  void CountUncommitted(std::int64_t) override {}
   std::int64_t AgreedWallMs() const override { return loop_.WallNowMs(); }
   bool IsFirstLive(const raft::Group&) const override { return true; }
   void StoreFailed(const Error& error) override { ADD_FAILURE() << error.Describe(); }
@@ -53,8 +50,9 @@ class ControllerCallsTest : public testing::Test, public raft::GroupHost {
         .id = kMetadataGroup, .self = kSelf, .created = raft::Created{.self = kSelf}};
     spec.recovered.start.membership = machine_->image()->metadata_group.FoundingMembership();
     spec.created->membership = spec.recovered.start.membership;
-    group_ = std::make_shared<raft::Group>(raft::GroupEnvironment{loop_, store_, *this, rng_, {}},
-                                           std::move(spec), std::move(machine));
+    group_ = std::make_shared<raft::Group>(
+        raft::GroupEnvironment{loop_, store_, admission_, *this, rng_, {}}, std::move(spec),
+        std::move(machine));
     service_->Bind(*group_);
     group_->Start();
     ASSERT_TRUE(
@@ -85,6 +83,7 @@ class ControllerCallsTest : public testing::Test, public raft::GroupHost {
   FakeKv kv_{kv_store_, loop_};
   raft::FakeLogDisk disk_;
   raft::FakeLogStore store_{loop_, disk_};
+  raft::WriteAdmission admission_{store_, SIZE_MAX};
   metadata::StateMachine* machine_ = nullptr;
   std::unique_ptr<ControllerService> service_;
   std::unique_ptr<ControllerCalls> calls_;

@@ -98,7 +98,7 @@ class LeaderMoves : public testing::Test, public LeadershipView {
         node.transfers.OnPeerLost(peer);
         node.returns.OnPeerLost(peer);
       });
-      node.groups.SetDiskRoom([&node] { return node.room; });
+      node.groups.admission().SetDiskRoom([&node] { return node.room; });
       node.groups.SetPeerDisk(
           [&node](BrokerId peer, raft::DiskRoom room) { node.returns.OnPeerDisk(peer, room); });
       node.relief.Start();

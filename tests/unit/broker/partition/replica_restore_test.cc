@@ -181,9 +181,9 @@ TEST_F(ReplicaRestore, ARequestMayBeRepeatedOrComeTooEarly) {
 
 TEST_F(ReplicaRestore, WithoutRoomNothingIsClaimed) {
   Restore({});
-  has_room_ = false;
+  store_.SetRoom(0);
   EXPECT_EQ(Restore(SparseLog()).error, kNotEnoughReplicas);
-  has_room_ = true;
+  store_.SetRoom(SIZE_MAX);
   Restore(SparseLog());
   ExpectWhole(*partition_);
 }

@@ -48,10 +48,10 @@ TEST_F(ReplicaTest, ARetryOfAnAnsweredBatchIsAnsweredAtOnce) {
 // A producer that is faster than the disk is slowed down, in its order, and not refused.
 TEST_F(ReplicaTest, BatchesWithoutRoomWaitForItInTheirOrder) {
   Lead(1);
-  has_room_ = false;
+  store_.SetRoom(0);
   auto first = Produce(0), second = Produce(1), again = Produce(0);
   EXPECT_FALSE(*first || *second || *again) << "refused while there is no room";
-  has_room_ = true;
+  store_.SetRoom(SIZE_MAX);
   Run();
   EXPECT_FALSE(*first) << "acknowledged by nobody else";
   Acknowledge(kSecond, 3);
@@ -64,14 +64,14 @@ TEST_F(ReplicaTest, BatchesWithoutRoomWaitForItInTheirOrder) {
 
 TEST_F(ReplicaTest, ABatchWithoutRoomIsRefusedAfterASecond) {
   Lead(1);
-  has_room_ = false;
+  store_.SetRoom(0);
   auto waits = Produce(0);
   scheduler_.RunFor(std::chrono::milliseconds(900));
   EXPECT_FALSE(*waits);
   scheduler_.RunFor(std::chrono::milliseconds(200));
   ASSERT_TRUE(*waits);
   EXPECT_EQ((*waits)->error, KafkaError::kNotEnoughReplicas);
-  has_room_ = true;
+  store_.SetRoom(SIZE_MAX);
   auto next = Produce(0);
   Acknowledge(kSecond, 2);
   ASSERT_TRUE(*next) << "it left no trace";

@@ -138,10 +138,10 @@ TEST_F(ReplicaTransactions, AMarkerVoidsTheConfirmationThatItOvertakes) {
 
 TEST_F(ReplicaTransactions, ABatchThatWaitsForRoomBehindTheMarkerIsRefused) {
   ASSERT_EQ(Write(kProducer, 0), kNone);
-  has_room_ = false;
+  store_.SetRoom(0);
   Mark(kAbort);
   const auto late = Offer(kProducer, 1);
-  has_room_ = true;
+  store_.SetRoom(SIZE_MAX);
   EXPECT_EQ(ErrorOf(late), kInvalidTxnState);
   EXPECT_EQ(Stable(), 2);
 }

@@ -36,13 +36,7 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
   }
   void InstallWanted(raft::Group&, raft::ReplicaId) override {}
   void StatusChanged(raft::Group&) override {}
-  Status Admit(std::size_t, raft::EntriesOf) const override {
-    if (has_room_) return {};
-    return Fail(ErrorCode::kBusy, "the journal waits for a checkpoint");
-  }
-  void CountAdmitted(std::int64_t) override {}
   void LeadershipGained(const raft::Group&) override {}
-  void CountUncommitted(std::int64_t) override {}
   std::int64_t AgreedWallMs() const override { return loop_.WallNowMs(); }
   bool IsFirstLive(const raft::Group&) const override { return true; }
   void StoreFailed(const Error& error) override { ADD_FAILURE() << error.Describe(); }
@@ -103,8 +97,9 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
     partition_ = machine.get();
     raft::GroupSpec spec{.id = kGroup, .self = kSelf, .created = raft::Created{.self = kSelf}};
     spec.recovered.start.membership = spec.created->membership = members;
-    group_ = std::make_shared<raft::Group>(raft::GroupEnvironment{loop_, store_, *this, rng_, {}},
-                                           std::move(spec), std::move(machine));
+    group_ = std::make_shared<raft::Group>(
+        raft::GroupEnvironment{loop_, store_, admission_, *this, rng_, {}}, std::move(spec),
+        std::move(machine));
     partition_->Bind(*group_);
     if (state) partition_->KeepState(std::move(state), "state/");
     partition_->OpenLog();
@@ -169,7 +164,7 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
   std::uint64_t asked_ = 0;  // the last round of a read
   raft::FakeLogDisk log_disk_;
   raft::FakeLogStore store_{loop_, log_disk_};
-  bool has_room_ = true;
+  raft::WriteAdmission admission_{store_, SIZE_MAX};
   std::map<BrokerId, std::optional<std::size_t>> journals_;  // the largest batch of each
   std::int8_t codec_ = -1;                                   // compression.type
   Replica* partition_ = nullptr;

@@ -144,13 +144,13 @@ TEST_F(OffsetsPartitionTest, ItBeginsAnewWhenWhatItAppendedBeforeIsApplied) {
 // What waits for room in the journal is not in the log yet, and never will be.
 TEST_F(OffsetsPartitionTest, ARecordThatWaitsForRoomEndsWithItsCoordinator) {
   LeadOffsets();
-  has_room_ = false;
+  store_.SetRoom(0);
   const auto committed = Commit(4);
   EXPECT_FALSE(committed->has_value());
   Doubt();
   EXPECT_EQ(*committed, KafkaError::kNotCoordinator);
   Confirm();
-  has_room_ = true;
+  store_.SetRoom(SIZE_MAX);
   EXPECT_EQ(offsets_->Availability(), KafkaError::kNone);
   const auto next = Commit(5);
   Run();

@@ -1,0 +1,105 @@
+#include "raft/group/write_admission.h"
+
+#include <algorithm>
+
+#include "base/planted.h"
+
+namespace kronika::raft {
+
+Status WriteAdmission::RoomOnDisk() const {
+  const bool full = disk_room() == DiskRoom::kNearlyFull;
+  if (!full || KRONIKA_PLANTED("followers-fill-the-disk")) return {};
+  return Fail(ErrorCode::kBusy, "the data directory's disk is nearly full");
+}
+
+Status WriteAdmission::Admit(std::size_t bytes, EntriesOf whose) const {
+  bytes += admitted_;
+  const bool others = uncommitted_ + admitted_ > 0;
+  if (whose == EntriesOf::kOwnProposal && others && uncommitted_ + bytes > uncommitted_bytes_max_) {
+    return Fail(ErrorCode::kBusy, "entries that are not committed take their share of the journal");
+  }
+  if (whose == EntriesOf::kLeader) KRONIKA_TRY(RoomOnDisk());
+  return store_.Admit(bytes);
+}
+
+WriteAccount::WriteAccount(WriteAdmission& admission, GroupId group,
+                           const std::vector<Entry>& recovered)
+    : admission_(admission), metadata_(group == kMetadataGroup) {
+  AddUncommitted(recovered);
+}
+
+std::size_t WriteAccount::BytesOf(const Slice& payload) const {
+  return admission_.store().CountedBytes(payload.size()) + kEntryOverhead;
+}
+
+// What the journal has to have room for before they are taken. The protocol's own entries are
+// always taken, and those that let a state machine free some: without them nothing would be
+// committed, and no room be made (SAFETY B11).
+std::size_t WriteAccount::BytesToAdmit(const std::vector<Entry>& entries) const {
+  const auto taken = [](const Entry& entry) {
+    return IsProtocolOwn(entry) || entry.type == EntryType::kControl;
+  };
+  if (std::ranges::all_of(entries, taken)) return 0;
+  std::size_t out = 0;
+  for (const Entry& entry : entries) out += BytesOf(entry.payload);
+  return out;
+}
+
+// A leader whose journal has larger files may send what this one can never take: refused for ever,
+// which leaves this replica behind, where an append would end the process at every start.
+bool WriteAccount::Fit(const std::vector<Entry>& entries) const {
+  const std::size_t bytes_max = admission_.store().EntryBytesMax();
+  return KRONIKA_PLANTED("too-large-entry-appended") ||
+         std::ranges::all_of(entries,
+                             [&](const Entry& entry) { return entry.payload.size() <= bytes_max; });
+}
+
+Status WriteAccount::Admit(std::size_t bytes, EntriesOf whose) const {
+  if (metadata_ || KRONIKA_PLANTED("journal-admits-everything")) return {};
+  return admission_.Admit(bytes, whose);
+}
+
+void WriteAccount::CountAdmitted(std::size_t bytes) {
+  if (metadata_ || KRONIKA_PLANTED("turn-admitted-entry-by-entry")) return;
+  admitted_ += bytes;
+  admission_.OnAdmitted(bytes);
+}
+
+// On a nearly full disk a follower takes only what leads to an entry that frees some of it, which
+// the leader names; the rest of the append comes again.
+bool WriteAccount::AdmitAppend(Message& append) {
+  if (!Fit(append.entries)) return false;
+  std::size_t bytes = BytesToAdmit(append.entries);
+  if (bytes > 0 && !Admit(bytes, EntriesOf::kLeader)) {
+    const Index frees = append.hint_index;
+    if (append.entries.front().index > frees || KRONIKA_PLANTED("full-disk-stays-full"))
+      return false;
+    std::erase_if(append.entries, [&](const Entry& entry) { return entry.index > frees; });
+    bytes = BytesToAdmit(append.entries);
+    if (!Admit(bytes, EntriesOf::kLeaderThatFrees)) return false;
+  }
+  CountAdmitted(bytes);
+  return true;
+}
+
+void WriteAccount::AddUncommitted(const std::vector<Entry>& entries) {
+  for (const Entry& entry : entries) {
+    uncommitted_.push_back({entry.index, BytesOf(entry.payload)});
+    admission_.AddUncommitted(uncommitted_.back().second);
+  }
+}
+
+void WriteAccount::CountAppended(const Write& write) {
+  Index cut = write.truncate_from.value_or(write.entries.empty() ? Index{UINT64_MAX}
+                                                                 : write.entries.front().index);
+  for (; !uncommitted_.empty() && uncommitted_.back().first >= cut; uncommitted_.pop_back())
+    admission_.RemoveUncommitted(uncommitted_.back().second);
+  AddUncommitted(write.entries);
+}
+
+void WriteAccount::CountCommitted(Index committed) {
+  for (; !uncommitted_.empty() && uncommitted_.front().first <= committed; uncommitted_.pop_front())
+    admission_.RemoveUncommitted(uncommitted_.front().second);
+}
+
+}  // namespace kronika::raft

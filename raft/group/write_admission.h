@@ -1,0 +1,84 @@
+// WriteAdmission: whether the journal of a directory takes more entries now (SAFETY B9, B11).
+// WriteAccount: the part of one group in it. Both run on the manager's loop.
+//
+// 1. Everything that comes in one turn is admitted before any of it is appended, so what was
+//    admitted counts against the next entry.
+// 2. A leader's own entries keep to a share for what is not committed. A follower's have none: two
+//    brokers that are full of what the other one lacks must be able to take it.
+// 3. The entries of the metadata group are always admitted.
+#pragma once
+
+#include <functional>
+#include <utility>
+
+#include "base/queue.h"
+#include "raft/group/log_store.h"
+#include "raft/wire/disk_room.h"
+
+namespace kronika::raft {
+
+// What an entry takes in the journal beside its payload, roughly.
+inline constexpr std::size_t kEntryOverhead = 64;
+
+enum class EntriesOf : std::uint8_t {
+  kOwnProposal,
+  kLeader,
+  kLeaderThatFrees,  // up to a control entry: taken on a nearly full disk, too
+};
+
+class WriteAdmission {
+ public:
+  WriteAdmission(const LogStore& store, std::size_t uncommitted_bytes_max)
+      : store_(store), uncommitted_bytes_max_(uncommitted_bytes_max) {}
+
+  // While the disk is nearly full, what leaders elsewhere send is refused, snapshots included.
+  void SetDiskRoom(std::function<DiskRoom()> asked) { disk_room_ = std::move(asked); }
+  DiskRoom disk_room() const { return disk_room_ ? disk_room_() : DiskRoom::kUnsaid; }
+  // These two fail with kBusy.
+  Status RoomOnDisk() const;
+  Status Admit(std::size_t bytes, EntriesOf whose) const;
+
+  void OnAdmitted(std::size_t bytes) { admitted_ += bytes, admitted_total_ += bytes; }
+  void OnAppended(std::size_t bytes) { admitted_ -= bytes; }
+  void AddUncommitted(std::size_t bytes) { uncommitted_ += bytes; }
+  void RemoveUncommitted(std::size_t bytes) { uncommitted_ -= bytes; }
+  // Bytes since the start, taken as a leader or as a follower.
+  std::uint64_t admitted_total() const { return admitted_total_; }
+  const LogStore& store() const { return store_; }
+
+ private:
+  const LogStore& store_;
+  const std::size_t uncommitted_bytes_max_;
+  std::function<DiskRoom()> disk_room_;
+  std::size_t uncommitted_ = 0;
+  std::size_t admitted_ = 0;  // and not in the log store yet
+  std::uint64_t admitted_total_ = 0;
+};
+
+class WriteAccount {
+ public:
+  WriteAccount(WriteAdmission& admission, GroupId group, const std::vector<Entry>& recovered);
+
+  // In the journal, where a large one may need as much room again (wal/journal/options.h).
+  std::size_t BytesOf(const Slice& payload) const;
+  Status Admit(std::size_t bytes, EntriesOf whose) const;
+  void CountAdmitted(std::size_t bytes);
+  // Whether a follower takes the append, which is then counted. It may lose its last entries.
+  bool AdmitAppend(Message& append);
+  // What was admitted goes to the log store now, or never.
+  void ReleaseAdmitted() { admission_.OnAppended(std::exchange(admitted_, 0)); }
+  void CountAppended(const Write& write);
+  void CountCommitted(Index committed);
+
+ private:
+  std::size_t BytesToAdmit(const std::vector<Entry>& entries) const;
+  bool Fit(const std::vector<Entry>& entries) const;
+  void AddUncommitted(const std::vector<Entry>& entries);
+
+  WriteAdmission& admission_;
+  const bool metadata_;
+  std::size_t admitted_ = 0;
+  Queue<std::pair<Index, std::size_t>> uncommitted_;  // entries with their bytes
+};
+
+}  // namespace kronika::raft

@@ -1,0 +1,45 @@
+// WriteAdmission and WriteAccount: what counts against the share of uncommitted entries.
+#include "raft/group/write_admission.h"
+
+#include <gtest/gtest.h>
+
+#include "base/fake/sim_loop.h"
+#include "raft/fake/fake_log_store.h"
+
+namespace kronika::raft {
+namespace {
+
+class WriteAdmissionTest : public testing::Test {
+ protected:
+  bool TakesProposal(std::size_t bytes) const {
+    return admission_.Admit(bytes, EntriesOf::kOwnProposal).has_value();
+  }
+
+  SeededRng rng_{1};
+  SimScheduler scheduler_{rng_};
+  SimLoop loop_{scheduler_};
+  FakeLogDisk disk_;
+  FakeLogStore store_{loop_, disk_};
+  WriteAdmission admission_{store_, 1000};
+};
+
+TEST_F(WriteAdmissionTest, OnlyALeaderKeepsToTheShare) {
+  EXPECT_TRUE(TakesProposal(5000)) << "one entry is always taken";
+  admission_.OnAdmitted(600);
+  EXPECT_TRUE(TakesProposal(400));
+  EXPECT_FALSE(TakesProposal(401));
+  EXPECT_TRUE(admission_.Admit(401, EntriesOf::kLeader).has_value());
+}
+
+TEST_F(WriteAdmissionTest, EntriesCountUntilTheyAreTruncatedOrCommitted) {
+  WriteAccount account(admission_, GroupId{7}, {{Index{1}, Term{1}}, {Index{2}, Term{1}}});
+  EXPECT_FALSE(TakesProposal(1000 - kEntryOverhead));
+  account.CountAppended({.truncate_from = Index{2}});
+  EXPECT_TRUE(TakesProposal(1000 - kEntryOverhead));
+  EXPECT_FALSE(TakesProposal(1000));
+  account.CountCommitted(Index{1});
+  EXPECT_TRUE(TakesProposal(1000));
+}
+
+}  // namespace
+}  // namespace kronika::raft
