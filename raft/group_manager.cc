@@ -6,40 +6,17 @@
 #include "base/check.h"
 #include "base/planted.h"
 #include "base/steps.h"
-#include "raft/core/membership.h"
 #include "raft/group_walk.h"
 
 namespace kronika::raft {
 namespace {
 
 constexpr int kDirtyRoundsMax = 8;  // then the loop gets a turn, so that liveness is never starved
-constexpr Duration kClockHeard = std::chrono::seconds(2);
 // Of all groups that are awake. What a follower lacks beyond its part is read from the journal.
 constexpr std::size_t kTailBytesMax = 256 << 20;
-
-Lane LaneOf(MessageType type) {
-  switch (type) {
-    case MessageType::kAppend:
-    case MessageType::kAppendResponse:
-    case MessageType::kInstallDone:
-      return Lane::kData;
-    case MessageType::kPreVote:
-    case MessageType::kPreVoteResponse:
-    case MessageType::kVote:
-    case MessageType::kVoteResponse:
-    case MessageType::kHeartbeat:
-    case MessageType::kHeartbeatResponse:
-    case MessageType::kTimeoutNow:
-      return Lane::kLiveness;
-  }
-  std::unreachable();
-}
-
-std::size_t PayloadBytes(const Message& message) {
-  std::size_t out = 32;
-  for (const auto& entry : message.entries) out += entry.payload.size() + 24;
-  return out;
-}
+constexpr int kDigestTicks = 100;          // a part of all leader states again, every 5 s
+constexpr std::size_t kDigestsOfAll = 12;  // and so all of them every minute
+constexpr int kJournalTicks = 5;           // how far the journal is, if that is news
 
 }  // namespace
 
@@ -50,11 +27,11 @@ GroupManager::GroupManager(const ManagerEnvironment& environment, BrokerId self,
       store_(environment.store),
       rng_(environment.rng),
       log_(environment.log),
-      self_(self),
       options_(options),
+      peers_(environment, self, hooks_),
       calls_(loop_, rng_.Next(),
              [this](BrokerId to, std::optional<Call> call, std::optional<CallAnswer> answer) {
-               PeerLink* link = Link(to);
+               PeerLink* link = peers_.Link(to);
                if (!link || !link->up(Lane::kData)) return false;
                SuperFrame& frame = link->Open(Lane::kData);
                std::size_t bytes = call             ? call->payload.size()
@@ -66,8 +43,8 @@ GroupManager::GroupManager(const ManagerEnvironment& environment, BrokerId self,
                ScheduleTurnEnd();
                return true;
              }),
-      install_sender_(loop_, log_, rng_.Next(), install_counters_, SenderHooks()),
-      install_receiver_(install_counters_, ReceiverHooks()) {}
+      snapshots_(environment, groups_, peers_, admission_, *this),
+      messages_(environment, hooks_, groups_, peers_, snapshots_) {}
 
 GroupManager::~GroupManager() {
   Stop();
@@ -76,7 +53,7 @@ GroupManager::~GroupManager() {
 void GroupManager::Start(StoreFailedHandler store_failed) {
   store_failed_ = std::move(store_failed);
   transport_.SetHandlers(
-      [this](BrokerId from, Lane lane, Frame frame) { OnFrame(from, lane, std::move(frame)); },
+      [this](BrokerId from, Lane lane, Frame frame) { OnFrame(from, lane, frame); },
       [this](PeerState state) { OnPeer(state); });
   last_tick_ = loop_.Now();
   tick_timer_ = loop_.RunAfter(options_.tick, [this] { OnTick(); });
@@ -85,31 +62,28 @@ void GroupManager::Start(StoreFailedHandler store_failed) {
 void GroupManager::Halt() {
   if (std::exchange(stopped_, true)) return;
   loop_.Cancel(tick_timer_);
-  loop_.Cancel(flush_timer_);
+  peers_.CancelFlush();
 }
 
 void GroupManager::Stop() {
   Halt();
-  awake_.clear();
+  quiescence_.Clear();
   inactive_.clear();
   std::exchange(groups_, {});  // whom a closing group answers may look for another
 }
 
 void GroupManager::AddPeer(BrokerId peer) {
-  if (peer == self_ || peers_.contains(peer)) return;
-  auto link = std::make_unique<PeerLink>(peer, transport_);
-  link->journal = [this] { return journal_ ? journal_() : Life{}; };
-  link->lost = [this, peer](const SuperFrame& frame) { OnFrameLost(peer, frame); };
-  peers_.emplace(peer, std::move(link));
+  if (PeerLink* link = peers_.Add(peer))
+    link->lost = [this, link](const SuperFrame& frame) { messages_.OnFrameLost(*link, frame); };
 }
 
 void GroupManager::RemovePeer(BrokerId peer) {
-  WakeWith(peer);
-  if (peers_.erase(peer) == 0) return;
+  quiescence_.WakeWith(peer);
+  if (!peers_.Remove(peer)) return;
   calls_.OnPeerLost(peer);
-  EndInstallsWith(peer);
+  snapshots_.OnPeerLost(peer);
   transport_.Forget(peer);
-  if (peer_lost_) peer_lost_(peer);
+  if (hooks_.peer_lost) hooks_.peer_lost(peer);
 }
 
 Group& GroupManager::AddGroup(GroupSpec spec, std::unique_ptr<StateMachine> state_machine) {
@@ -118,12 +92,12 @@ Group& GroupManager::AddGroup(GroupSpec spec, std::unique_ptr<StateMachine> stat
   GroupEnvironment environment{loop_, store_, admission_, *this, rng_, options_.raft};
   auto group = std::make_shared<Group>(environment, std::move(spec), std::move(state_machine));
   groups_.emplace(id, group);
-  awake_.emplace(id, group.get());
+  quiescence_.Add(*group);
   if (stands_aside_) group->StandAside();
   if (draws_identities_) group->DrawIdentities();
   group->Hold(SilenceFor(id));
   inactive_.insert(id);
-  if (added_) added_(id);
+  if (hooks_.group_added) hooks_.group_added(id);
   group->Start();
   return *group;
 }
@@ -137,22 +111,15 @@ void GroupManager::CloseGroup(GroupId id) {
   auto found = groups_.find(id);
   if (found == groups_.end()) return;
   auto group = found->second;  // its completions may still be on their way
-  Wake(*group);
-  awake_.erase(id);
+  quiescence_.Remove(*group);
   inactive_.erase(id);
   groups_.erase(found);
-  for (auto& [peer, link] : peers_) {
+  for (auto& [peer, link] : peers_.links()) {
     link->beats_out.Forget(id);
     link->beats_in.Forget(id);
   }
   leader_states_.Withdraw(id);
-  install_receiver_.OnGroupGone(id);
-  install_sender_.OnGroupGone(id);
-}
-
-Group* GroupManager::Find(GroupId id) {
-  auto found = groups_.find(id);
-  return found == groups_.end() ? nullptr : found->second.get();
+  snapshots_.OnGroupGone(id);
 }
 
 Group* GroupManager::After(std::optional<GroupId> id) {
@@ -180,62 +147,37 @@ void GroupManager::DrawIdentities() {
   for (auto& [id, group] : groups_) group->DrawIdentities();
 }
 
-void GroupManager::SetMetadataIndex(std::uint64_t index) {
-  metadata_index_ = index;
+Silence GroupManager::SilenceFor(GroupId group) const {
+  if (frozen_) return Silence::kAll;
+  return group == kMetadataGroup ? metadata_silence_ : partition_silence_;
 }
 
-bool GroupManager::IsLive(BrokerId peer) const {
-  if (peer == self_) return true;
-  auto found = peers_.find(peer);
-  return found != peers_.end() && found->second->up(Lane::kLiveness);
+void GroupManager::ReleasePartitions() {
+  if (std::exchange(partition_silence_, Silence::kNone) == Silence::kNone || frozen_) return;
+  ForEachInSteps("the release of the partitions", [this](Group& group) {
+    if (group.id() != kMetadataGroup && group.silent() && !frozen_) group.Release();
+  });
 }
 
-bool GroupManager::TakesCalls(BrokerId peer) const {
-  const auto found = peers_.find(peer);
-  return found != peers_.end() && IsLive(peer) && found->second->up(Lane::kData);
+void GroupManager::ReleaseVotes() {
+  metadata_silence_ = Silence::kNone;
+  if (Group* group = Find(kMetadataGroup); group && !frozen_) group->Release();
 }
 
-bool GroupManager::HeardWithin(BrokerId peer, Duration duration) const {
-  auto found = peers_.find(peer);
-  if (found == peers_.end()) return false;
-  const PeerLink& link = *found->second;
-  return link.up(Lane::kLiveness) && link.heard && loop_.Now() - link.last_liveness < duration;
+void GroupManager::Freeze() {
+  if (std::exchange(frozen_, true)) return;
+  for (auto& [id, group] : groups_) group->Freeze();
+  peers_.ResetStreams();
 }
 
-PeerLink* GroupManager::Link(BrokerId peer) {
-  auto found = peers_.find(peer);
-  return found == peers_.end() ? nullptr : found->second.get();
-}
-
-DiskRoom GroupManager::RoomOf(BrokerId peer) const {
-  const auto found = peers_.find(peer);
-  return found == peers_.end() ? DiskRoom::kUnsaid : found->second->disk_room;
-}
-
-std::optional<std::size_t> GroupManager::EntryBytesMaxOf(BrokerId broker) const {
-  if (broker == self_) return store_.EntryBytesMax();
-  return peer_entry_bytes_max_ ? peer_entry_bytes_max_(broker) : std::nullopt;
-}
-
-std::vector<PeerSnapshot> GroupManager::Peers() const {
-  std::vector<PeerSnapshot> out;
-  for (const auto& [id, link] : peers_) {
-    PeerSnapshot peer{.id = id,
-                      .connected = link->up(Lane::kLiveness),
-                      .counters = link->counters,
-                      .reach = transport_.Reach(id)};
-    if (peer.connected) peer.reach.problem.clear();
-    peer.clock_ahead_ms = link->clock_offset_ms - clock_.OffsetOf(loop_.WallNowMs());
-    if (link->heard) {
-      auto age = loop_.Now() - link->last_liveness;
-      peer.last_beat_ms = std::chrono::duration_cast<std::chrono::milliseconds>(age).count();
-    }
-    out.push_back(peer);
+void GroupManager::Thaw() {
+  if (!std::exchange(frozen_, false)) return;
+  peers_.ResetStreams();  // of one whose hello was taken just before the freeze, frames are missing
+  for (auto& [id, group] : groups_) {
+    const Silence silence = SilenceFor(id);
+    silence == Silence::kNone ? group->Release() : group->Hold(silence);
   }
-  return out;
 }
-
-// ---- The turn: tick, dirty list, frames.
 
 Duration GroupManager::Standstill() const {
   const Duration gap = loop_.Now() - last_tick_;
@@ -256,25 +198,29 @@ void GroupManager::OnTick() {
   last_tick_ = now;
   tick_timer_ = loop_.RunAfter(options_.tick, [this] { OnTick(); });
   const std::uint64_t aged = gap >= 2 * options_.tick ? 2 : 1;
-  LookAtClocks();
+  peers_.UpdateClock();
   const std::uint64_t ticks = StepDownWhileDiskHangs() ? 0 : aged;
-  if (long_gap) {
-    WakeAll();
-    for (auto& [id, group] : awake_) group->AwakeNode().ResetLeases();
-  }
-  WakeForSilence(ticks);
-  TickAwake(ticks);
-  ticks_ += ticks;
+  if (long_gap) quiescence_.OnStandstill();
+  quiescence_.Tick(ticks);
   TellAll(ticks);
   ScheduleTurnEnd();
 }
 
-void GroupManager::LookAtClocks() {
-  std::vector<std::int64_t> offsets_ms;
-  for (const auto& [id, link] : peers_) {
-    if (HeardWithin(id, kClockHeard)) offsets_ms.push_back(link->clock_offset_ms);
+// What is due every so many ticks, `ticks` of which have just passed.
+void GroupManager::TellAll(std::uint64_t ticks) {
+  const auto beat = static_cast<std::uint64_t>(options_.raft.heartbeat_ticks);
+  const std::uint64_t now = quiescence_.ticks();
+  for (auto& [id, link] : peers_.links()) {
+    if (now % kJournalTicks < ticks) link->TellJournal();
+    if (now % beat < ticks) link->BeatForSleepers();
   }
-  clock_.Look(std::move(offsets_ms));
+  if (now % kDigestTicks >= ticks) return;
+  const auto part = leader_states_.LedPart(kDigestsOfAll);
+  const bool asks = leader_states_.Forgot();
+  for (auto& [id, link] : peers_.links()) {
+    link->AddLeaders(std::exchange(link->leaders_lost, false) ? leader_states_.Led() : part);
+    if (asks) link->Open(Lane::kLiveness).leaders_wanted = true;
+  }
 }
 
 bool GroupManager::StepDownWhileDiskHangs() {
@@ -326,74 +272,96 @@ void GroupManager::ProcessDirty() {
 void GroupManager::EndTurn() {
   turn_end_scheduled_ = false;
   ProcessDirty();
-  auto changes = leader_states_.TakeChanges();
-  for (auto& [id, link] : peers_) {
-    auto& leaders = link->Open(Lane::kLiveness).leaders;
-    leaders.insert(leaders.end(), changes.begin(), changes.end());
-    link->metadata_index = metadata_index_;
-    link->generation = generation_;
-    link->wall_clock_ms = loop_.WallNowMs();
-    const DiskRoom room = admission_.disk_room();
-    // Each frame says it: one leaves now, whatever else there is to say.
-    if (std::exchange(link->disk_room_here, room) != room)
-      link->Open(Lane::kLiveness).journal = Life{};
-  }
-  FlushLinks();
+  const auto changes = leader_states_.TakeChanges();
+  for (auto& [id, link] : peers_.links()) link->AddLeaders(changes);
+  peers_.Flush(admission_.disk_room());
   if (!dirty_.empty()) ScheduleTurnEnd();
 }
 
-// Links tell when they want to be asked again; one timer serves the earliest.
-void GroupManager::FlushLinks() {
-  std::optional<Instant> next;
-  for (auto& [id, link] : peers_) {
-    if (auto due = link->Flush(loop_.Now())) next = std::min(next.value_or(*due), *due);
+void GroupManager::OnPeer(PeerState state) {
+  PeerLink* link = peers_.Link(state.peer);
+  if (!link || stopped_) return;
+  if (state.lane == Lane::kLiveness) quiescence_.WakeWith(state.peer);
+  link->SetUp(state.lane, state.up);
+  if (state.damaged) peers_.CountDamage(*link);
+  switch (state.lane) {
+    case Lane::kLiveness:
+      link->beats_out.Reset();
+      link->beats_in.Reset();
+      link->sleep_out.Begin(0);
+      link->sleep_in.End();
+      if (state.up) {
+        link->sleep_in.Begin(rng_.Next() | 1);
+        link->Open(Lane::kLiveness).leaders = leader_states_.Led();
+        link->Open(Lane::kLiveness).leaders_wanted = true;
+      }
+      OnLivenessChanged(*link);
+      break;
+    case Lane::kData:
+      if (!state.up) calls_.OnPeerLost(state.peer);
+      ResetProgress(state.peer);
+      break;
+    case Lane::kCatchUp:
+      if (!state.up) snapshots_.OnPeerLost(state.peer);
+      // An install that found the lane down waits for a second try: this is its moment.
+      if (state.up) ResetProgress(state.peer);
+      break;
   }
-  if (!next || (flush_at_ && *flush_at_ <= *next)) return;
-  if (flush_at_) loop_.Cancel(flush_timer_);
-  flush_at_ = next;
-  flush_timer_ = loop_.RunAt(*next, [this] {
-    flush_at_.reset();
-    FlushLinks();
+  ScheduleTurnEnd();
+}
+
+void GroupManager::ResetProgress(BrokerId peer) {
+  ForEachInSteps("a peer's stream that came or went", [this, peer](Group& group) {
+    if (!group.active() || group.node().role() != Role::kLeader || !HasReplicaOn(group, peer))
+      return;
+    group.AwakeNode().ResetProgress(peer);
+    MarkDirty(group);
   });
 }
 
-// ---- What groups ask for.
+void GroupManager::OnLivenessChanged(PeerLink& link) {
+  link.disk_room = DiskRoom::kUnsaid;
+  if (!link.up(Lane::kLiveness) && hooks_.peer_lost) hooks_.peer_lost(link.peer());
+  ForEachInSteps("a peer that came or went", [this, peer = link.peer()](Group& group) {
+    if (!HasReplicaOn(group, peer)) return;
+    int rank = peers_.ElectionRank(group);
+    group.AwakeNode().SetElectionRank(rank);
+    if (!group.active()) return;
+    if (!peers_.IsLive(peer)) {
+      group.AwakeNode().OnPeerSilent(peer);
+    } else if (!group.status().leader.valid() && rank == 0 &&
+               group.status().membership.IsVoter(group.self())) {
+      group.Campaign();  // a group without a leader has a new voter to ask
+    }
+    MarkDirty(group);
+  });
+}
 
-void GroupManager::Send(Group& group, Message message) {
-  PeerLink* link = Link(message.to.broker);
-  if (!link) return;  // the placement names a broker that is not known here yet
-  if (message.type == MessageType::kHeartbeat) {
-    link->Add(BeatGroup{group.id(), message.from.incarnation, message.to.incarnation, message.term,
-                        message.commit, message.read_context, message.identity});
-    return;
+void GroupManager::OnFrame(BrokerId from, Lane lane, const Frame& frame) {
+  PeerLink* link = peers_.Link(from);
+  if (!link || stopped_ || frozen_) return;
+  auto decoded = peers_.Receive(*link, lane, frame);
+  if (!decoded) return;
+  const DiskRoom room = decoded->disk_room;
+  // One lane only: on another an older word may come later.
+  if (lane == Lane::kLiveness && std::exchange(link->disk_room, room) != room) {
+    quiescence_.WakeWith(from);  // leaders judge anew who is in sync
+    if (hooks_.peer_disk) hooks_.peer_disk(from, room);
   }
-  // The beat's own answer stands for a response that says nothing new (see TakeBeat).
-  if (message.type == MessageType::kHeartbeatResponse &&
-      link->beats_in.Repeats(group.id(), message))
-    return;
-  Lane lane = LaneOf(message.type);
-  if (!link->up(lane)) return;  // a new stream resets every progress on it
-  if (NeedsInstall(group, message)) {
-    return group.Step({.type = MessageType::kAppendResponse,
-                       .from = message.to,
-                       .to = message.from,
-                       .term = message.term,
-                       .too_large = true});
-  }
-  std::size_t bytes = PayloadBytes(message);
-  if (message.type == MessageType::kAppend && !message.entries.empty() &&
-      IsMoving(group, message.to) &&
-      move_limit_.Take(message.to.broker, bytes, loop_.Now()) > Duration::zero())
-    return AnswerBusy(group.id(), message);
-  GroupMessage out{group.id(), group.generation(), std::move(message)};
-  if (lane == Lane::kData) return link->Add(std::move(out), bytes);
-  link->Open(lane).messages.push_back(std::move(out));
-  link->Filled(lane, bytes);
+  if (hooks_.peer_durable && decoded->journal) hooks_.peer_durable(from, *decoded->journal);
+  messages_.OnFrame(*link, *decoded);
+  quiescence_.OnFrame(*link, *decoded);
+  for (const auto& state : decoded->leaders) leader_states_.Learn(state);
+  if (decoded->leaders_wanted) link->AddLeaders(leader_states_.Led());
+  snapshots_.OnFrame(from, *decoded);
+  for (const auto& call : decoded->calls) calls_.OnCall(from, call);
+  for (auto& answer : decoded->call_answers) calls_.OnAnswer(from, std::move(answer));
+  ScheduleTurnEnd();
 }
 
 void GroupManager::StatusChanged(Group& group) {
   if (group.active() && Find(group.id()) == &group) inactive_.erase(group.id());
-  group.AwakeNode().SetElectionRank(Rank(group));
+  group.AwakeNode().SetElectionRank(peers_.ElectionRank(group));
 }
 
 void GroupManager::LeadershipGained(const Group& group) {
@@ -405,18 +373,18 @@ void GroupManager::StoreFailed(const Error& error) {
   if (store_failed_) store_failed_(error);
 }
 
-std::size_t GroupManager::TailBytes() const {
-  return kTailBytesMax / std::max<std::size_t>(awake_.size(), 1);
+// Of two voters that differ neither knows who has the majority, so neither gives way.
+void GroupManager::Diverged(const Divergence& divergence) {
+  if (divergence.peer_leads && hooks_.diverged) return hooks_.diverged(divergence);
+  if (!divergence_told_.Next(loop_.Now())) return;
+  log_.Error(
+      "group {}: broker {} has other entries than this one from index {} on, so the two do not "
+      "elect each other. See \"An older copy was let in\" in recover.md",
+      divergence.group.value, divergence.peer.value, divergence.from.value);
 }
 
-int GroupManager::Rank(const Group& group) const {
-  const NodeStatus& status = group.status();
-  int rank = 0;
-  for (ReplicaId voter : status.membership.voters) {
-    if (voter == group.self()) break;
-    if (IsLive(voter.broker) && voter != status.leader) ++rank;
-  }
-  return rank;
+std::size_t GroupManager::TailBytes() const {
+  return kTailBytesMax / std::max<std::size_t>(quiescence_.awake(), 1);
 }
 
 }  // namespace kronika::raft

@@ -22,6 +22,11 @@ void PeerLink::Add(const BeatGroup& beat) {
   beat_is_urgent_ = beat_is_urgent_ || beat.read_context != 0 || beat.group == kMetadataGroup;
 }
 
+void PeerLink::AddLeaders(const std::vector<LeaderState>& states) {
+  auto& leaders = Open(Lane::kLiveness).leaders;
+  leaders.insert(leaders.end(), states.begin(), states.end());
+}
+
 bool PeerLink::JournalIsNews(const Life& life) const {
   return life.journal_end.value_or(0) > journal_told_;
 }

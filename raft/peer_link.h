@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "base/loop.h"
+#include "base/rarely.h"
 #include "raft/beats.h"
 #include "raft/sleep.h"
 #include "raft/wire/super_frame.h"
@@ -62,6 +63,7 @@ class PeerLink {
   // Adds to the data lane. An append may be held back, everything else leaves with the turn.
   void Add(GroupMessage message, std::size_t payload_bytes);
   void Add(const BeatGroup& beat);
+  void AddLeaders(const std::vector<LeaderState>& states);
   // A frame leaves with the turn if the peer has not heard yet how far the journal is: two
   // followers of the same leaders say little to each other.
   void TellJournal();
@@ -87,10 +89,9 @@ class PeerLink {
   SleepSender sleep_out;  // of groups led here
   SleepReceiver sleep_in;
   PeerCounters counters;
-  Instant last_liveness;
+  std::optional<Instant> last_liveness;
   std::int64_t clock_offset_ms = 0;  // of its wall clock (agreed_clock.h)
-  std::optional<Instant> damage_told;
-  bool heard = false;
+  Rarely damage_logged;
   bool leaders_lost = false;               // a frame that told of some did not leave
   DiskRoom disk_room = DiskRoom::kUnsaid;  // as the peer last said
 

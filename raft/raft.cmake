@@ -12,8 +12,8 @@ target_include_directories(kronika_raft_wire SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/g
 target_link_libraries(kronika_raft_wire PUBLIC protobuf::libprotobuf-lite)
 
 kronika_library(kronika_raft
-  SOURCES group_manager.cc group_manager_frames.cc group_manager_installs.cc group_manager_shifts.cc group_manager_silence.cc
-    group_manager_sleep.cc peer_link.cc agreed_clock.cc beats.cc sleep.cc calls.cc leader_states.cc move_limit.cc group/group.cc
+  SOURCES group_manager.cc message_router.cc snapshot_router.cc quiescence.cc peer_table.cc
+    peer_link.cc agreed_clock.cc beats.cc sleep.cc calls.cc leader_states.cc move_limit.cc group/group.cc
     group/group_checkpoint.cc group/write_admission.cc group/replica_record.cc snapshot/install_sender.cc snapshot/install_receiver.cc
     snapshot/install_pace.cc snapshot/install_report.cc wire/frame_bytes.cc wire/codec.cc wire/peer_contact.cc wire/peer_hello.cc
     wire/life_bytes.cc

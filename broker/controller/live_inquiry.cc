@@ -23,8 +23,8 @@ void LiveInquiry::Start(const InquiryPtr& inquiry) {
   inquiry->round = inquiry->begin();
   const Round& round = inquiry->round;
   std::vector<BrokerId> others;
-  for (const auto& peer : groups_.Peers()) {
-    if (peer.id != round.except && groups_.HeardWithin(peer.id, kLiveWithin))
+  for (const auto& peer : groups_.peers().All()) {
+    if (peer.id != round.except && groups_.peers().HeardWithin(peer.id, kLiveWithin))
       others.push_back(peer.id);
   }
   inquiry->awaited = others.size();

@@ -44,7 +44,7 @@ std::vector<GroupId> LedWithout(raft::GroupManager& groups, std::span<const Brok
 Testimony Testify(raft::GroupManager& groups, const JoinRequests& joins, BrokerId about,
                   Instant now) {
   Testimony out{.joins = joins.Fresh(now), .led_without = LedWithout(groups, {&about, 1})};
-  for (const auto& peer : groups.Peers()) {
+  for (const auto& peer : groups.peers().All()) {
     if (peer.id == about) out.heard_ms = peer.last_beat_ms;
   }
   return out;

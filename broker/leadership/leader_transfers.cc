@@ -51,7 +51,7 @@ void LeaderTransfers::Serve() {
 }
 
 bool LeaderTransfers::Reachable(BrokerId broker) const {
-  return environment_.groups.IsLive(broker) && !stopping_.contains(broker);
+  return environment_.groups.peers().IsLive(broker) && !stopping_.contains(broker);
 }
 
 bool LeaderTransfers::MayLead(BrokerId broker) const {
@@ -64,7 +64,7 @@ SuccessorRules LeaderTransfers::rules() const {
           .may_lead = [this](BrokerId broker) { return MayLead(broker); },
           .suited =
               [this, image = environment_.image()](BrokerId broker) {
-                return !raft::IsShort(environment_.groups.RoomOf(broker)) &&
+                return !raft::IsShort(environment_.groups.peers().RoomOf(broker)) &&
                        metadata::ShouldLead(*image, broker);
               }};
 }
@@ -146,7 +146,7 @@ bool LeaderTransfers::Ended(GroupId id, const Transfer& transfer) {
 void LeaderTransfers::SayStopping() {
   environment_.groups.StandAside();
   if (KRONIKA_PLANTED("stops-in-silence")) return;
-  for (const auto& peer : environment_.groups.Peers()) {
+  for (const auto& peer : environment_.groups.peers().All()) {
     if (!peer.connected) continue;
     environment_.groups.calls().Start(peer.id, std::to_underlying(CallKind::kStopping), Slice(),
                                       kStoppingPatience, [](Result<Slice>) {});

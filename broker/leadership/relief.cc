@@ -44,7 +44,7 @@ bool Relief::OfferSome(TransferReason reason) {
   SuccessorRules rules = environment_.transfers.rules();
   // A broker that says nothing of its disk may be short, too, and would keep what it gets.
   rules.suited = [this, others = std::move(rules.suited)](BrokerId broker) {
-    return others(broker) && environment_.groups.RoomOf(broker) == raft::DiskRoom::kEnough;
+    return others(broker) && environment_.groups.peers().RoomOf(broker) == raft::DiskRoom::kEnough;
   };
   const bool walked = round_->walk.Step(environment_.groups, [&](raft::Group& group) {
     if (group.id() != kMetadataGroup && Offer(group, reason, rules)) ++round_->begun;

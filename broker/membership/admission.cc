@@ -47,7 +47,7 @@ bool Admission::MayVote() {
   if (!refused_.empty()) return false;
   const std::vector<BrokerId> others = Others();
   std::size_t taken = 0;
-  for (const auto& peer : environment_.groups.Peers()) {
+  for (const auto& peer : environment_.groups.peers().All()) {
     // A peer that sends beats has taken the hello; one that only opened a stream may still refuse
     // it.
     const bool heard = peer.connected && peer.last_beat_ms >= 0;

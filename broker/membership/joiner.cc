@@ -61,7 +61,7 @@ void Joiner::Ask() {
   const Bytes directory = std::as_bytes(std::span(environment_.directory.bytes));
   const Slice question =
       Slice::CopyOf(LeWriter().Int(environment_.self.value).Raw(directory).Take());
-  for (const auto& peer : environment_.groups.Peers()) {
+  for (const auto& peer : environment_.groups.peers().All()) {
     if (!peer.connected) continue;
     environment_.groups.calls().Start(peer.id, std::to_underlying(CallKind::kIntroduce),
                                       environment_.registration, kJoinTimeout,

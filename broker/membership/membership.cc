@@ -36,7 +36,7 @@ void ClusterMembership::OnTimer() {
   environment_.service.PursueOwnWish(environment_.groups.LevelTicks());
   environment_.service.Heard(environment_.self.broker);
   environment_.service.Can(environment_.self.broker, environment_.abilities);
-  for (const auto& peer : environment_.groups.Peers()) {
+  for (const auto& peer : environment_.groups.peers().All()) {
     bool fresh = peer.connected && peer.last_beat_ms >= 0 &&
                  std::chrono::milliseconds(peer.last_beat_ms) < metadata::Liveness::kLimit / 2;
     if (fresh) environment_.service.Heard(peer.id);
@@ -45,7 +45,7 @@ void ClusterMembership::OnTimer() {
   auto live = environment_.service.Live();
   environment_.leadership.SetLive(live);
   Slice payload = Slice::CopyOf(EncodeLiveBrokers({Term{}, live}));
-  for (const auto& peer : environment_.groups.Peers()) {
+  for (const auto& peer : environment_.groups.peers().All()) {
     if (!peer.connected) continue;
     environment_.groups.calls().Start(
         peer.id, std::to_underlying(CallKind::kLiveBrokers), payload, kMembershipPeriod,
@@ -90,7 +90,7 @@ bool ClusterMembership::KnowsLeaders() {
   const Instant now = environment_.loop.Now();
   if (!leaders_awaited_since_) leaders_awaited_since_ = now;
   // The first frame of a liveness stream has them.
-  for (const auto& peer : environment_.groups.Peers()) {
+  for (const auto& peer : environment_.groups.peers().All()) {
     const bool awaited = live.contains(peer.id) || KRONIKA_PLANTED("dead-brokers-awaited");
     if (!awaited || peer.last_beat_ms >= 0 || KRONIKA_PLANTED("ready-before-leaders-are-known"))
       continue;

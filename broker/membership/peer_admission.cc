@@ -19,14 +19,16 @@ PeerAdmission::PeerAdmission(Environment environment, raft::PeerHello self)
       guard_(
           std::move(self), environment_.memory,
           [this](const metadata::DirectoryClaim& claim) { return CheckPeer(claim); },
-          [this](BrokerId peer) { return environment_.groups.HeardWithin(peer, kSpeaksWithin); }) {}
+          [this](BrokerId peer) {
+            return environment_.groups.peers().HeardWithin(peer, kSpeaksWithin);
+          }) {}
 
 // One that speaks to nobody here is no copy: it was started again, and has not said so yet.
 void PeerAdmission::OnBrokersChanged(const metadata::Image& image) {
-  if (guard_.NoteRegistrations(image)) environment_.groups.ResetStreams();
+  if (guard_.NoteRegistrations(image)) environment_.groups.peers().ResetStreams();
   for (const auto& [peer, why] : guard_.JudgeAgain(image)) {
     const bool gone = image.FindBroker(peer)->state == metadata::BrokerState::kGone;
-    if (environment_.groups.IsLive(peer)) {
+    if (environment_.groups.peers().IsLive(peer)) {
       environment_.log.Write(
           gone ? LogLevel::kInfo : LogLevel::kError,
           fmt::format("the streams with broker {} are closed: {}", peer.value, why.Describe()));
@@ -74,7 +76,8 @@ Status PeerAdmission::CheckPeer(const metadata::DirectoryClaim& claim) {
     return {};
   }
   if (!known) return CheckStranger(claim, *image);
-  const bool alive = environment_.groups.HeardWithin(claim.broker, metadata::Liveness::kLimit);
+  const bool alive =
+      environment_.groups.peers().HeardWithin(claim.broker, metadata::Liveness::kLimit);
   Status checked = metadata::CheckLives(*known, claim, alive);
   if (checked) return {};
   const bool founded_it = std::ranges::any_of(environment_.founders, [&](const auto& founder) {

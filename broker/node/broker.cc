@@ -20,8 +20,8 @@ namespace kronika::broker {
 namespace {
 
 void TellGroups(raft::GroupManager& groups, const metadata::Image& image) {
-  groups.SetMetadataIndex(image.applied.value);
-  groups.SetGeneration(image.generation);
+  groups.peers().SetMetadataIndex(image.applied.value);
+  groups.peers().SetGeneration(image.generation);
   if (image.format_version >= metadata::kVersionOfTermIdentities) groups.DrawIdentities();
 }
 
@@ -37,7 +37,9 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
       lives_(seams_.journal_files, config_.identity),
       peer_memory_(seams_.loop, seams_.kv, seams_.log),
       lifecycle_(config_.self, seams_.log,
-                 [this](BrokerId peer) { return groups_->HeardWithin(peer, Exclusion::kSilence); }),
+                 [this](BrokerId peer) {
+                   return groups_->peers().HeardWithin(peer, Exclusion::kSilence);
+                 }),
       ballast_(seams_.journal_files, seams_.log, config_.ballast_bytes, config_.disk_reserve_bytes),
       disk_(seams_.loop, seams_.segment_files, seams_.log, config_.disk_reserve_bytes) {
   disk_.SetTold([this](std::uint64_t free_bytes) {
@@ -122,7 +124,9 @@ void Broker::Assemble(StoredState& stored) {
       Survivor::Environment{seams_.loop, seams_.kv, seams_.log, *groups_, *replicas_, *machine_,
                             peer_admission_->guard(), config_.self, config_.cluster},
       stored.hold());
-  groups_->SetDiverged([this](const raft::Divergence& found) { survivor_->OnDiverged(found); });
+  groups_->hooks().diverged = [this](const raft::Divergence& found) {
+    survivor_->OnDiverged(found);
+  };
   const raft::Group* metadata = groups_->Find(kMetadataGroup);
   stored.replicas().carried_out = machine_->carried_out();
   stored.replicas().metadata_last = metadata ? metadata->status().last : image->applied;
@@ -130,16 +134,17 @@ void Broker::Assemble(StoredState& stored) {
   SetMoveRates(*image);
   SetScrubOptions(*image);
   groups_->admission().SetDiskRoom([this] { return disk_.room(); });
-  groups_->SetJournal([this] {
+  groups_->hooks().journal = [this] {
     return raft::Life{.boot_epoch = config_.self.boot_epoch,
                       .process_nonce = config_.self.process_nonce,
                       .journal_end = journal_->AcknowledgedSequence()};
-  });
-  groups_->SetPeerWrote(
-      [this](BrokerId peer, const raft::Life& life) { peer_memory_.Wrote(peer, life); });
-  groups_->SetPlacedHere([this](GroupId group, Incarnation incarnation) {
+  };
+  groups_->hooks().peer_durable = [this](BrokerId peer, const raft::Life& life) {
+    peer_memory_.Wrote(peer, life);
+  };
+  groups_->hooks().placed_here = [this](GroupId group, Incarnation incarnation) {
     return replicas_->Expects(group, incarnation);
-  });
+  };
   machine_->AddObserver(this);
   auto creations_pending = [this] {
     auto* group = groups_->Find(kMetadataGroup);
@@ -277,7 +282,7 @@ std::string Broker::UnreachedPeers() const {
   std::string out;
   if (!started_ || decommissioned()) return out;
   constexpr std::int64_t kSilenceMsMax = 10'000;
-  for (auto& peer : groups_->Peers()) {
+  for (auto& peer : groups_->peers().All()) {
     // The kernel of a frozen broker keeps its connections up.
     if (peer.connected && peer.last_beat_ms > kSilenceMsMax)
       peer.reach.problem = "it is connected, but says nothing: its process or its disk hangs";
@@ -308,7 +313,7 @@ std::string Broker::NotReadyReason() const {
   if (!membership_->KnowsLeaders()) return "waiting to hear from live brokers what they lead";
   if (leader_wait_) return "";
   leader_wait_ = std::make_unique<LeaderWait>(seams_.loop, *leadership_, [this](BrokerId id) {
-    return id == config_.self.broker || leadership_->IsLive(id) || groups_->IsLive(id);
+    return id == config_.self.broker || leadership_->IsLive(id) || groups_->peers().IsLive(id);
   });
   return "";
 }
@@ -362,7 +367,7 @@ Services Broker::MakeServices() {
       .transactions = &transaction_parts_->transactions,
       .confirmer = &transaction_parts_->confirmer,
       .data_directory = data_directory,
-      .catch_ups = [this] { return groups_->CatchUps(); },
+      .catch_ups = [this] { return groups_->snapshots().CatchUps(); },
       .settings = settings_,
       .topic_defaults = config_.topic_defaults,
       .broker_configs = config_.broker_defaults,

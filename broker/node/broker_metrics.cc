@@ -226,14 +226,14 @@ void CollectReplicas(admin::MetricsText& out, Broker& broker) {
 }
 
 void CollectInstalls(admin::MetricsText& out, Broker& broker) {
-  const raft::InstallCounters& installs = broker.groups().installs();
+  const raft::InstallCounters& installs = broker.groups().snapshots().installs();
   out.Counter("kronika_installs_sent_total", installs.sent,
               "Installs that a replica elsewhere took from here.");
   out.Counter("kronika_installs_sent_partial_total", installs.sent_partial,
               "Installs from here that had only what the replica lacked.");
   out.Counter("kronika_install_sent_bytes_total", installs.sent_bytes,
               "Bytes of all installs from here.");
-  out.Counter("kronika_move_bytes_sent_total", broker.groups().move_limit().bytes(),
+  out.Counter("kronika_move_bytes_sent_total", broker.groups().snapshots().move_limit().bytes(),
               "Bytes that went from here to replicas that were being added.");
   out.Counter("kronika_installs_received_total", installs.received,
               "Installs that a replica here took.");
@@ -249,10 +249,10 @@ std::map<BrokerId, raft::DiskRoom> AliveBrokers(Broker& broker) {
   const bool has_controller = broker.ControllerId() != kNoBroker;
   const raft::GroupManager& groups = broker.groups();
   std::map<BrokerId, raft::DiskRoom> out{{broker.config().self.broker, broker.disk().room()}};
-  for (const auto& peer : groups.Peers()) {
+  for (const auto& peer : groups.peers().All()) {
     const bool alive = has_controller ? broker.leadership().IsLive(peer.id)
-                                      : groups.HeardWithin(peer.id, kSilenceMax);
-    if (alive) out.emplace(peer.id, groups.RoomOf(peer.id));
+                                      : groups.peers().HeardWithin(peer.id, kSilenceMax);
+    if (alive) out.emplace(peer.id, groups.peers().RoomOf(peer.id));
   }
   return out;
 }
@@ -348,7 +348,7 @@ admin::HttpAnswer BrokerSource::Metrics() const {
   CollectInstalls(out, *broker_);
   CollectCoordinators(out, broker_->group_coordinator().counters());
   CollectTransactions(out, broker_->transactions());
-  const auto peers = broker_->groups().Peers();
+  const auto peers = broker_->groups().peers().All();
   CollectPeers(out, peers);
   CollectCatchUps(out, peers, status.catching_up);
   return admin::AnswerInSteps(broker_->loop(), answering_.watch(), "/metrics",

@@ -28,7 +28,7 @@ void AskForBatchLimits(const BrokerSeams& seams, raft::GroupManager& groups,
                        const PeerMemory& memory) {
   auto connected = [&groups, &memory] {
     std::map<BrokerId, std::uint64_t> out;
-    for (const auto& peer : groups.Peers()) {
+    for (const auto& peer : groups.peers().All()) {
       const RememberedPeer* known = memory.Find(peer.id);
       if (peer.connected) out[peer.id] = known ? known->claim.process_nonce : 0;
     }
@@ -36,7 +36,7 @@ void AskForBatchLimits(const BrokerSeams& seams, raft::GroupManager& groups,
   };
   const auto limits = std::make_shared<PeerBatchLimits>(PeerBatchLimits::Environment{
       seams.loop, seams.kv, seams.log, groups.calls(), std::move(connected)});
-  groups.SetPeerEntryBytesMax([limits](BrokerId peer) { return limits->Of(peer); });
+  groups.hooks().peer_entry_bytes_max = [limits](BrokerId peer) { return limits->Of(peer); };
 }
 
 }  // namespace
@@ -83,7 +83,7 @@ void Broker::MakeController() {
       [this] { return groups_->AgreedWallMs(); },
       [this](BrokerId broker) {
         return raft::IsShort(broker == config_.self.broker ? disk_.room()
-                                                           : groups_->RoomOf(broker));
+                                                           : groups_->peers().RoomOf(broker));
       }});
   machine_->SetStatusHandler([this](const raft::NodeStatus& status) {
     service_->OnStatus(status);
@@ -110,7 +110,7 @@ void Broker::MakeClusterParts() {
         controller_calls_->Handle(kind, payload, std::move(done));
       },
       config_.self.broker, [this] { return ControllerId(); },
-      [this](BrokerId peer) { return groups_->TakesCalls(peer); },
+      [this](BrokerId peer) { return groups_->peers().TakesCalls(peer); },
       [this] { return Image()->format_version >= metadata::kVersionOfRights; }});
   MakeLeaderParts();
   admin_ = std::make_unique<Admin>(Admin::Environment{seams_.loop, *controller_link_, *leadership_,
@@ -297,11 +297,11 @@ void Broker::MakeLeaderParts() {
       .peers =
           [this] {
             std::vector<BrokerId> out;
-            for (const auto& peer : groups_->Peers()) out.push_back(peer.id);
+            for (const auto& peer : groups_->peers().All()) out.push_back(peer.id);
             return out;
           },
-      .heard = [this](BrokerId peer) { return groups_->HeardWithin(peer, kSilence); },
-      .connected = [this](BrokerId peer) { return groups_->IsLive(peer); },
+      .heard = [this](BrokerId peer) { return groups_->peers().HeardWithin(peer, kSilence); },
+      .connected = [this](BrokerId peer) { return groups_->peers().IsLive(peer); },
       .controller = [this] { return ControllerId(); },
       .placed =
           [image](GroupId group, std::optional<BrokerId> broker) {
@@ -309,12 +309,13 @@ void Broker::MakeLeaderParts() {
             const auto* members = now->FindMembers(group);
             return members && (!broker || members->ReplicaOf(*broker).valid());
           }});
-  groups_->SetPeerLost([this](BrokerId peer) {
+  groups_->hooks().peer_lost = [this](BrokerId peer) {
     transfers_->OnPeerLost(peer);
     returns_->OnPeerLost(peer);
-  });
-  groups_->SetPeerDisk(
-      [this](BrokerId peer, raft::DiskRoom room) { returns_->OnPeerDisk(peer, room); });
+  };
+  groups_->hooks().peer_disk = [this](BrokerId peer, raft::DiskRoom room) {
+    returns_->OnPeerDisk(peer, room);
+  };
   relief_ = std::make_unique<Relief>(Relief::Environment{
       balancing_, seams_.log, *groups_, *transfers_, [this] { return disk_.low(); },
       [this] { return !metadata::ShouldLead(*machine_->image(), config_.self.broker); }});
@@ -331,8 +332,8 @@ void Broker::SetMoveRates(const metadata::Image& image) {
                                               settings_.move_bytes_received_per_second);
     if (peer != self && rate != raft::kNoRate) rates.to[peer] = rate;
   }
-  groups_->move_limit().Set(std::move(rates));
-  groups_->SetCatchUpRate(
+  groups_->snapshots().move_limit().Set(std::move(rates));
+  groups_->snapshots().SetCatchUpRate(
       metadata::SettingsInForce(image, self, settings_).catch_up_bytes_per_second);
 }
 

@@ -48,8 +48,8 @@ std::vector<admin::BrokerEntry> EntriesOf(const BrokerList& list, Broker& broker
   // Nobody tells who is alive: what this broker hears itself has to do.
   const BrokerId self = broker.config().self.broker;
   for (auto& other : brokers) {
-    other.alive =
-        other.id == self || broker.groups().HeardWithin(other.id, metadata::Liveness::kLimit);
+    other.alive = other.id == self ||
+                  broker.groups().peers().HeardWithin(other.id, metadata::Liveness::kLimit);
   }
   return brokers;
 }
@@ -111,8 +111,8 @@ admin::BrokerStatus BrokerSource::Overview() const {
                  .bytes_unreleased = journal.bytes_unreleased};
   const auto& checkpoints = broker_->checkpointer().counters();
   out.checkpoints = {.completed = checkpoints.completed, .given_up = checkpoints.given_up};
-  out.catching_up = broker_->groups().CatchUps();
-  for (const auto& peer : broker_->groups().Peers()) {
+  out.catching_up = broker_->groups().snapshots().CatchUps();
+  for (const auto& peer : broker_->groups().peers().All()) {
     out.peers.push_back({.id = peer.id,
                          .connected = peer.connected,
                          .last_beat_ms = peer.last_beat_ms,

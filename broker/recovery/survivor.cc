@@ -75,7 +75,7 @@ std::string Survivor::WhyHeld() const {
 // While a stream with that broker stands, this is another process.
 bool Survivor::IsKnown(const raft::PeerHello& peer) {
   return environment_.machine.image()->FindBroker(peer.broker) != nullptr &&
-         !environment_.groups.IsLive(peer.broker) && environment_.guard.Check(peer);
+         !environment_.groups.peers().IsLive(peer.broker) && environment_.guard.Check(peer);
 }
 
 bool Survivor::HasOtherHistory() const {
@@ -105,7 +105,7 @@ std::vector<raft::AdmittedDirectory> Survivor::Admitted() const {
 // Of a peer that the guard refuses. While it is refused it cannot register again, so another peer's
 // word counts, too, unless this broker has a majority without it.
 bool Survivor::WasLetIn(const raft::PeerHello& peer) const {
-  if (environment_.groups.IsLive(peer.broker)) return false;
+  if (environment_.groups.peers().IsLive(peer.broker)) return false;
   const Fork fork = FindFork({peer.broker, peer.uuid, peer.lives},
                              environment_.guard.memory().Find(peer.broker), *ImageOfLog());
   if (peer.registered && fork == Fork::kLacksWrites) return true;
@@ -132,7 +132,7 @@ raft::HelloVerdict Survivor::CheckHistory(const raft::PeerHello& peer) {
                     peer.broker.value, admitted.broker.value);
     forked_.insert(admitted.broker);
     // If the original speaks here, it was put back, and the peer is the one that was left behind.
-    if (fork == Fork::kLacksWrites && !environment_.groups.IsLive(admitted.broker)) {
+    if (fork == Fork::kLacksWrites && !environment_.groups.peers().IsLive(admitted.broker)) {
       HoldAsWitness(finding);
     } else if (fork_told_.Next(environment_.loop.Now())) {
       environment_.log.Error(

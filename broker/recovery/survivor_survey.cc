@@ -85,11 +85,11 @@ Survey Survivor::Describe() const {
              .generation = generation(),
              .hold = hold_,
              .settled = Settled() && !begins_};
-  for (const auto& peer : groups.Peers()) {
+  for (const auto& peer : groups.peers().All()) {
     const auto greeted = greeted_.find(peer.id);
     const bool knocks = greeted != greeted_.end() &&
                         environment_.loop.Now() - greeted->second < metadata::Liveness::kLimit;
-    if (knocks || groups.HeardWithin(peer.id, metadata::Liveness::kLimit))
+    if (knocks || groups.peers().HeardWithin(peer.id, metadata::Liveness::kLimit))
       out.hears.push_back(peer.id);
   }
   for (const auto& [id, peer] : environment_.guard.memory().all()) out.remembered.push_back(peer);

@@ -58,13 +58,13 @@ Result<wal::CheckpointMark> DecodeMark(const std::optional<std::string>& value) 
 
 Checkpointer::Checkpointer(Environment environment, wal::CheckpointMark last)
     : environment_(std::move(environment)), last_(last) {
-  environment_.groups.SetAdded([this](GroupId id) {
+  environment_.groups.hooks().group_added = [this](GroupId id) {
     if (running_) added_.insert(id);
-  });
+  };
 }
 
 Checkpointer::~Checkpointer() {
-  environment_.groups.SetAdded(nullptr);
+  environment_.groups.hooks().group_added = nullptr;
   environment_.loop.Cancel(timer_);
 }
 

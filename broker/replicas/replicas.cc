@@ -30,7 +30,7 @@ std::string WhyMetadataIsOld(raft::GroupManager& groups, BrokerId self) {
   const raft::NodeStatus& status = metadata->status();
   const BrokerId controller = status.leader.broker;
   const bool heard =
-      controller == self ? status.serving : groups.HeardWithin(controller, kHeardLately);
+      controller == self ? status.serving : groups.peers().HeardWithin(controller, kHeardLately);
   if (!heard) return "no controller is heard, so limits may have changed";
   return status.applied < status.commit ? "the metadata is not applied to its end" : "";
 }
@@ -198,8 +198,8 @@ bool Replicas::RaiseEpoch(GroupId id, const metadata::Topic& topic) {
 
 void Replicas::OnTimer() {
   timer_ = environment_.loop.RunAfter(kTimerPeriod, [this] { OnTimer(); });
-  environment_.groups.VisitShift(next_shift_,
-                                 [this](raft::Group& group) { due_.insert(group.id()); });
+  environment_.groups.quiescence().VisitShift(
+      next_shift_, [this](raft::Group& group) { due_.insert(group.id()); });
   // Of all others a part: what a reader held, or a disk refused, is tried again some day.
   const std::size_t part = std::max(kSweptMin, partitions_.size() / kSweepPeriods);
   auto next = partitions_.upper_bound(swept_to_);
@@ -284,9 +284,9 @@ PartitionEnvironment Replicas::MakeEnvironment() {
               .producer_id_expiration_ms,
           environment_.disk,
           [this](BrokerId broker) {
-            return environment_.groups.RoomOf(broker) == raft::DiskRoom::kNearlyFull;
+            return environment_.groups.peers().RoomOf(broker) == raft::DiskRoom::kNearlyFull;
           },
-          [this](BrokerId broker) { return environment_.groups.EntryBytesMaxOf(broker); },
+          [this](BrokerId broker) { return environment_.groups.peers().EntryBytesMaxOf(broker); },
           [this] { return image_->format_version >= metadata::kVersionOfPartialInstalls; },
           environment_.repair};
 }
@@ -326,8 +326,8 @@ std::unique_ptr<Compactor> Replicas::MakeCompactor() {
 std::unique_ptr<Retention> Replicas::MakeRetention() {
   auto clocks_ahead = [this] {
     std::vector<std::int64_t> out;
-    for (const auto& peer : environment_.groups.Peers()) {
-      if (environment_.groups.HeardWithin(peer.id, kHeardLately))
+    for (const auto& peer : environment_.groups.peers().All()) {
+      if (environment_.groups.peers().HeardWithin(peer.id, kHeardLately))
         out.push_back(peer.clock_ahead_ms);
     }
     return out;

@@ -32,7 +32,7 @@ std::vector<BrokerId> ScrubEnvironment::PeersOf(GroupId group) const {
 }
 
 bool ScrubEnvironment::IsLive(BrokerId peer) const {
-  return groups.IsLive(peer) && groups.HeardWithin(peer, std::chrono::seconds(2));
+  return groups.peers().IsLive(peer) && groups.peers().HeardWithin(peer, std::chrono::seconds(2));
 }
 
 std::vector<BrokerId> ScrubEnvironment::PeersInSync(GroupId group) const {

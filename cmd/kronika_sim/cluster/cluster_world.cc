@@ -79,7 +79,7 @@ void ClusterWorld::CheckRunning() {
 
 // What is counted here is logged as an error: somebody must act (SAFETY B13, D-11).
 void ClusterWorld::CheckPeers(SimBroker& broker) {
-  for (const auto& peer : broker.broker().groups().Peers()) {
+  for (const auto& peer : broker.broker().groups().peers().All()) {
     if (peer.counters.undecodable == 0 && peer.counters.misdirected == 0) continue;
     cluster_.Violation(fmt::format(
         "broker {} had {} undecodable frames and {} misdirected messages of {}", broker.id().value,

@@ -265,7 +265,8 @@ SeedReport SimCluster::TakeReport() {
   for (auto& broker : brokers_) {
     report_.counts["leaders returned"] += broker->returned();
     if (!broker->running()) continue;
-    report_.counts["groups fallen asleep"] += broker->broker().groups().fallen_asleep();
+    report_.counts["groups fallen asleep"] +=
+        broker->broker().groups().quiescence().fallen_asleep();
     report_.counts["checkpoints"] += broker->broker().checkpointer().counters().completed;
     report_.counts["files recycled"] += broker->broker().journal().status().files_recycled;
     const auto& compaction = broker->broker().replicas().compaction();
@@ -273,7 +274,7 @@ SeedReport SimCluster::TakeReport() {
     report_.counts["compactions given up"] += compaction.failed;
     report_.counts["records compacted away"] += compaction.records_removed;
     report_.counts["segments expired"] += broker->broker().replicas().retention().segments;
-    const raft::InstallCounters& installs = broker->broker().groups().installs();
+    const raft::InstallCounters& installs = broker->broker().groups().snapshots().installs();
     report_.counts["installs"] += installs.received;
     report_.counts["partial installs"] += installs.sent_partial;
   }

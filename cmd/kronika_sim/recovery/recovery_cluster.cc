@@ -114,7 +114,8 @@ void RecoveryCluster::CheckApart() {
       const Generation earlier = old->broker().Image()->generation;
       if (member->broker().Image()->generation == earlier || !begun_) continue;
       if (member->broker().Image()->applied == Index{}) continue;  // it is being let in
-      if (member->broker().groups().HeardWithin(old->id(), kHeardOfLate) && !FindMember(old->id()))
+      if (member->broker().groups().peers().HeardWithin(old->id(), kHeardOfLate) &&
+          !FindMember(old->id()))
         Violation(
             fmt::format("broker {} hears the old broker {}", member->id().value, old->id().value));
     }

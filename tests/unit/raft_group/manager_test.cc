@@ -55,9 +55,9 @@ TEST_F(ManagerTest, AFrozenBrokerLeadsNothingAndTakesNothingUntilItThaws) {
 
 // SAFETY B14: also where a stream stands whose hello was taken before.
 TEST_F(ManagerTest, FramesOfAnotherGenerationAreNotTaken) {
-  for (auto& broker : brokers_) broker->manager.SetMetadataIndex(1);
+  for (auto& broker : brokers_) broker->manager.peers().SetMetadataIndex(1);
   Broker& later = *brokers_[2];
-  later.manager.SetGeneration(Generation{2});
+  later.manager.peers().SetGeneration(Generation{2});
   ASSERT_TRUE(RunUntil([&] { return Leader() != nullptr; }, seconds(20)));
   ASSERT_TRUE(Leader()->group().Propose(EntryType::kData, Slice::CopyOf("one")));
   scheduler_.RunFor(seconds(5));
@@ -177,7 +177,7 @@ TEST_F(ManagerTest, AnAnswerToACallOfAnEarlierLifeIsNobodys) {
   });
   std::optional<Result<Slice>> ended;
   const auto ask = [&](Broker& broker) {
-    ASSERT_TRUE(RunUntil([&] { return broker.manager.IsLive(kOther); }, seconds(5)));
+    ASSERT_TRUE(RunUntil([&] { return broker.manager.peers().IsLive(kOther); }, seconds(5)));
     scheduler_.RunFor(seconds(1));  // the data lane, too
     broker.manager.calls().Start(kOther, kKind, {}, seconds(30),
                                  [&](Result<Slice> answer) { ended = std::move(answer); });
@@ -234,7 +234,9 @@ TEST_F(ManagerTest, AFollowerWithANearlyFullDiskIsLeftBehindAndCatchesUp) {
 TEST_F(ManagerTest, AnEntryThatAFollowerCannotTakeIsInstalled) {
   ASSERT_TRUE(RunUntil([&] { return Leader() == brokers_[0].get(); }, seconds(10)));
   Broker& leader = *brokers_[0];
-  leader.manager.SetPeerEntryBytesMax([](BrokerId peer) { return peer.value == 3 ? 1000 : 2000; });
+  leader.manager.hooks().peer_entry_bytes_max = [](BrokerId peer) {
+    return peer.value == 3 ? 1000 : 2000;
+  };
   const auto installs_after_absence = [&](std::size_t entry_bytes) {
     for (const BrokerId other : {BrokerId{1}, BrokerId{2}}) {
       network_.Cut(other, BrokerId{3});
@@ -246,7 +248,7 @@ TEST_F(ManagerTest, AnEntryThatAFollowerCannotTakeIsInstalled) {
     scheduler_.RunFor(seconds(1));
     network_.HealAll();
     scheduler_.RunFor(seconds(5));
-    return leader.manager.installs().started;
+    return leader.manager.snapshots().installs().started;
   };
   EXPECT_EQ(installs_after_absence(1000), 0U);
   EXPECT_EQ(brokers_[2]->applied, leader.applied);
@@ -257,7 +259,7 @@ TEST_F(ManagerTest, AnEntryThatAFollowerCannotTakeIsInstalled) {
 TEST_F(ManagerTest, OnlyWhatLearnersAreSentIsLimited) {
   constexpr GroupId kMoving{8};
   for (auto& broker : brokers_) {
-    broker->manager.move_limit().Set({.all = 1'000'000});
+    broker->manager.snapshots().move_limit().Set({.all = 1'000'000});
     Found(kMoving, *broker, broker->group().self().broker, BrokerId{3});
   }
   Group* leader = nullptr;
@@ -332,7 +334,7 @@ TEST_F(ManagerTest, AlteredFramesAreCountedAndSentAgain) {
   const auto damaged = [&] {
     std::uint64_t sum = 0;
     for (const auto& broker : brokers_) {
-      for (const auto& peer : broker->manager.Peers()) sum += peer.counters.damaged;
+      for (const auto& peer : broker->manager.peers().All()) sum += peer.counters.damaged;
     }
     return sum;
   };
@@ -357,7 +359,7 @@ TEST_F(ManagerTest, AlteredFramesAreCountedAndSentAgain) {
   ASSERT_TRUE(RunUntil(level, seconds(60)));
   for (const auto& text : brokers_.front()->applied) EXPECT_TRUE(text.empty() || text == "entry");
   for (const auto& broker : brokers_) {
-    for (const auto& peer : broker->manager.Peers()) EXPECT_EQ(peer.counters.undecodable, 0U);
+    for (const auto& peer : broker->manager.peers().All()) EXPECT_EQ(peer.counters.undecodable, 0U);
     EXPECT_LE(broker->errors.lines.size(), 2U) << "one line a peer and minute";
   }
   EXPECT_GT(network_.counters().altered, 20U);

@@ -25,17 +25,19 @@ class ShiftsTest : public ManagerTest {
     brokers_[broker]->manager.ForEach([&](Group& group) { out += group.status().serving ? 1 : 0; });
     return out;
   }
-  bool Asleep(std::size_t broker) const { return brokers_[broker]->manager.asleep() == kGroups; }
+  bool Asleep(std::size_t broker) const {
+    return brokers_[broker]->manager.quiescence().asleep() == kGroups;
+  }
 };
 
 TEST_F(ShiftsTest, AShiftIsBoundedAndEveryGroupIsInOne) {
   brokers_[2]->loop.Pause();
   GroupManager& manager = brokers_[0]->manager;
-  ASSERT_TRUE(RunUntil([&] { return manager.asleep() == 0; }, seconds(2)));
+  ASSERT_TRUE(RunUntil([&] { return manager.quiescence().asleep() == 0; }, seconds(2)));
   GroupId from;
   GroupId expected = kGroup;
   for (std::uint32_t shift = 1; shift <= 10; ++shift) {
-    const bool last = manager.VisitShift(
+    const bool last = manager.quiescence().VisitShift(
         from, [&](Group& group) { EXPECT_EQ(group.id().value, expected.value++); });
     ASSERT_EQ(expected.value, kGroup.value + 10 * shift);
     EXPECT_EQ(last, shift == 10);
@@ -46,7 +48,7 @@ TEST_F(ShiftsTest, LeadersStayWhenAFollowerIsLostAndSleepAfterAMinute) {
   const Term term = brokers_[0]->group().status().term;
   brokers_[2]->loop.Pause();
   scheduler_.RunFor(seconds(50));
-  EXPECT_EQ(brokers_[0]->manager.asleep(), 0U);
+  EXPECT_EQ(brokers_[0]->manager.quiescence().asleep(), 0U);
   EXPECT_EQ(Led(0), kGroups);
   network_.Cut(BrokerId{1}, BrokerId{3});
   network_.Cut(BrokerId{3}, BrokerId{1});

@@ -21,8 +21,9 @@ class SleepTest : public ManagerTest {
     elections_ = Elections();
   }
   bool AllAsleep() const {
-    return std::ranges::all_of(
-        brokers_, [](const auto& broker) { return broker->manager.asleep() == kGroups; });
+    return std::ranges::all_of(brokers_, [](const auto& broker) {
+      return broker->manager.quiescence().asleep() == kGroups;
+    });
   }
   std::uint64_t Elections() const {
     std::uint64_t out = 0;
@@ -40,7 +41,7 @@ class SleepTest : public ManagerTest {
   std::uint64_t FramesOut() const {
     std::uint64_t out = 0;
     for (const auto& broker : brokers_) {
-      for (const auto& peer : broker->manager.Peers()) out += peer.counters.frames_out;
+      for (const auto& peer : broker->manager.peers().All()) out += peer.counters.frames_out;
     }
     return out;
   }
@@ -67,7 +68,7 @@ TEST_F(SleepTest, ARecordWakesItsGroupAloneAndForAWhile) {
     });
   };
   EXPECT_TRUE(RunUntil(applied, milliseconds(100)));
-  for (auto& broker : brokers_) EXPECT_EQ(broker->manager.asleep(), kGroups - 1);
+  for (auto& broker : brokers_) EXPECT_EQ(broker->manager.quiescence().asleep(), kGroups - 1);
   EXPECT_TRUE(RunUntil([&] { return AllAsleep(); }, seconds(3)));
   EXPECT_EQ(Elections(), elections_);
 }
@@ -105,7 +106,7 @@ TEST_F(SleepTest, ALeaderThatLetsGoOfOneGroupIsReplacedThere) {
   former.manager.CloseGroup(kGroup);
   EXPECT_TRUE(RunUntil([&] { return LeaderBut(former, kGroup) != nullptr; }, seconds(3)));
   EXPECT_EQ(Elections(), elections_ + 1);
-  EXPECT_EQ(former.manager.asleep(), kGroups - 1);
+  EXPECT_EQ(former.manager.quiescence().asleep(), kGroups - 1);
 }
 
 TEST_F(SleepTest, AFollowerThatIsAskedForItsVoteKnowsHowLongItsLeaderIsSilent) {
@@ -141,9 +142,10 @@ TEST_F(SleepTest, ABrokerThatIsAwayIsWaitedForAMinute) {
   const auto& replicas = leader.group().node().status().replicas;
   EXPECT_TRUE(std::ranges::any_of(
       replicas, [](const ReplicaStatus& each) { return each.ticks_since_caught_up > 60; }));
-  EXPECT_TRUE(RunUntil([&] { return leader.manager.asleep() == kGroups; }, seconds(60)));
+  EXPECT_TRUE(
+      RunUntil([&] { return leader.manager.quiescence().asleep() == kGroups; }, seconds(60)));
   scheduler_.RunFor(seconds(60));
-  EXPECT_EQ(leader.manager.asleep(), kGroups);
+  EXPECT_EQ(leader.manager.quiescence().asleep(), kGroups);
   ASSERT_TRUE(leader.group().Propose(EntryType::kData, Slice::CopyOf("one")));
   network_.HealAll();
   EXPECT_TRUE(RunUntil([&] { return AllAsleep() && away.applied == leader.applied; }, seconds(60)));

@@ -78,11 +78,11 @@ TEST_F(StepsTest, MoreGroupsThanAStepHasHearOfALostLeaderAtOnce) {
 // A question that must not be asked twice waits for it (kronika-sim operator).
 TEST_F(StepsTest, APeerTakesCallsOnlyWhileItsDataStreamStands) {
   const BrokerId peer{2};
-  ASSERT_TRUE(RunUntil([&] { return first().TakesCalls(peer); }, seconds(2)));
+  ASSERT_TRUE(RunUntil([&] { return first().peers().TakesCalls(peer); }, seconds(2)));
   brokers_[0]->transport->Reset(peer, Lane::kData);
-  ASSERT_TRUE(RunUntil([&] { return !first().TakesCalls(peer); }, seconds(1)));
-  EXPECT_TRUE(first().IsLive(peer));
-  EXPECT_TRUE(RunUntil([&] { return first().TakesCalls(peer); }, seconds(5)));
+  ASSERT_TRUE(RunUntil([&] { return !first().peers().TakesCalls(peer); }, seconds(1)));
+  EXPECT_TRUE(first().peers().IsLive(peer));
+  EXPECT_TRUE(RunUntil([&] { return first().peers().TakesCalls(peer); }, seconds(5)));
 }
 
 }  // namespace

@@ -94,13 +94,14 @@ class LeaderMoves : public testing::Test, public LeadershipView {
       for (std::int32_t peer = 1; peer <= 3; ++peer) node.groups.AddPeer(BrokerId{peer});
       node.groups.Start([](const Error& error) { ADD_FAILURE() << error.Describe(); });
       node.transfers.Serve();
-      node.groups.SetPeerLost([&node](BrokerId peer) {
+      node.groups.hooks().peer_lost = [&node](BrokerId peer) {
         node.transfers.OnPeerLost(peer);
         node.returns.OnPeerLost(peer);
-      });
+      };
       node.groups.admission().SetDiskRoom([&node] { return node.room; });
-      node.groups.SetPeerDisk(
-          [&node](BrokerId peer, raft::DiskRoom room) { node.returns.OnPeerDisk(peer, room); });
+      node.groups.hooks().peer_disk = [&node](BrokerId peer, raft::DiskRoom room) {
+        node.returns.OnPeerDisk(peer, room);
+      };
       node.relief.Start();
     }
     // Connected first: the first replica of each assignment then campaigns, and nobody else.

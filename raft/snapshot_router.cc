@@ -1,62 +1,72 @@
-// When a replica needs an install, and the ways of its chunks and answers. See group_manager.h.
+#include "raft/snapshot_router.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "base/planted.h"
 #include "raft/core/membership.h"
-#include "raft/group_manager.h"
 
 namespace kronika::raft {
 
-InstallSender::Hooks GroupManager::SenderHooks() {
-  return {.find = std::bind_front(&GroupManager::Find, this),
-          .send = std::bind_front(&GroupManager::SendChunk, this),
-          .mark_dirty = [this](Group& group) { MarkDirty(group); },
+SnapshotRouter::SnapshotRouter(const ManagerEnvironment& environment, const GroupsById& groups,
+                               PeerTable& peers, const WriteAdmission& admission,
+                               TurnScheduler& scheduler)
+    : groups_(groups),
+      peers_(peers),
+      scheduler_(scheduler),
+      sender_(environment.loop, environment.log, environment.rng.Next(), counters_,
+              SenderHooks(environment.loop, admission)),
+      receiver_(counters_, ReceiverHooks(admission)) {}
+
+InstallSender::Hooks SnapshotRouter::SenderHooks(Loop& loop, const WriteAdmission& admission) {
+  return {.find = [this](GroupId id) { return FindById(groups_, id); },
+          .send = std::bind_front(&SnapshotRouter::SendChunk, this),
+          .mark_dirty = [this](Group& group) { scheduler_.MarkDirty(group); },
           .wait =
-              [this](const Group& group, ReplicaId to) {
-                return IsMoving(group, to) ? move_limit_.WaitFor(to.broker, loop_.Now())
+              [this, &loop](const Group& group, ReplicaId to) {
+                return IsMoving(group, to) ? move_limit_.WaitFor(to.broker, loop.Now())
                                            : Duration::zero();
               },
-          .awaited = std::bind_front(&GroupManager::IsAwaited, this),
-          .written = [this] { return admission_.admitted_total(); }};
+          .awaited = std::bind_front(&SnapshotRouter::IsAwaited, this),
+          .written = [&admission] { return admission.admitted_total(); }};
 }
 
-InstallReceiver::Hooks GroupManager::ReceiverHooks() {
+InstallReceiver::Hooks SnapshotRouter::ReceiverHooks(const WriteAdmission& admission) {
   const auto send = [this](BrokerId to, InstallAnswer answer) {
-    PeerLink* link = Link(to);
+    PeerLink* link = peers_.Link(to);
     if (!link) return;
     link->Open(Lane::kCatchUp).install_answers.push_back(std::move(answer));
-    ScheduleTurnEnd();
+    scheduler_.ScheduleTurnEnd();
   };
-  return {.find = std::bind_front(&GroupManager::Find, this),
+  return {.find = [this](GroupId id) { return FindById(groups_, id); },
           .send = send,
-          .room = [this](GroupId group) {
-            return group == kMetadataGroup ? Status() : admission_.RoomOnDisk();
-          }};
+          .room =
+              [&admission](GroupId group) {
+                return group == kMetadataGroup ? Status() : admission.RoomOnDisk();
+              }};
 }
 
 // An entry may be older than the replica, or than the size of its journal. An install passes no
 // journal, and holds all that is applied.
-bool GroupManager::NeedsInstall(const Group& group, const Message& append) const {
+bool SnapshotRouter::NeedsSnapshot(const Group& group, const Message& append) const {
   if (append.entries.empty() || KRONIKA_PLANTED("large-entry-strands-follower")) return false;
-  const std::size_t most = EntryBytesMaxOf(append.to.broker).value_or(SIZE_MAX);
+  const std::size_t most = peers_.EntryBytesMaxOf(append.to.broker).value_or(SIZE_MAX);
   return std::ranges::any_of(append.entries, [&](const Entry& entry) {
     return entry.payload.size() > most && entry.index <= group.status().applied;
   });
 }
 
-// A replica that is being added: nobody waits for it, and the rates are for what it is sent.
-bool GroupManager::IsMoving(const Group& group, ReplicaId to) const {
+bool SnapshotRouter::IsMoving(const Group& group, ReplicaId to) {
   return group.id() != kMetadataGroup && !group.status().membership.IsVoter(to);
 }
 
 // Producers gain nothing by a slow install if the group cannot commit without that replica.
-bool GroupManager::IsAwaited(Group& group, ReplicaId to) const {
+bool SnapshotRouter::IsAwaited(Group& group, ReplicaId to) const {
   // A fenced replica is silent on a broker that lives.
   const std::vector<ReplicaStatus> replicas = group.node().status().replicas;
   const auto answers = [&](ReplicaId voter) {
     const auto found = std::ranges::find(replicas, voter, &ReplicaStatus::id);
-    return IsLive(voter.broker) && found != replicas.end() && found->active;
+    return peers_.IsLive(voter.broker) && found != replicas.end() && found->active;
   };
   const auto lacks_majority = [&](const std::vector<ReplicaId>& voters) {
     const auto others = std::ranges::count_if(
@@ -68,33 +78,33 @@ bool GroupManager::IsAwaited(Group& group, ReplicaId to) const {
          lacks_majority(members.outgoing);
 }
 
-void GroupManager::InstallWanted(Group& group, ReplicaId to) {
+void SnapshotRouter::Begin(Group& group, ReplicaId to) {
   // A broker that came back as a newer replica does not hold the older one; asking for it would
   // only keep the newer one from its own install.
   const auto members = AllReplicas(group.status().membership);
   const bool renewed = std::ranges::any_of(members, [&](ReplicaId member) {
     return member.broker == to.broker && member.incarnation > to.incarnation;
   });
-  if (!renewed) return install_sender_.Begin(group, to);
+  if (!renewed) return sender_.Begin(group, to);
   group.AwakeNode().OnInstallSent(to, Index{});
-  MarkDirty(group);
+  scheduler_.MarkDirty(group);
 }
 
-bool GroupManager::SendChunk(BrokerId to, InstallChunk chunk) {
-  PeerLink* link = Link(to);
+bool SnapshotRouter::SendChunk(BrokerId to, InstallChunk chunk) {
+  PeerLink* link = peers_.Link(to);
   if (!link || !link->up(Lane::kCatchUp)) return false;
   const std::size_t bytes = chunk.payload.size() + chunk.header.size();
-  const Group* group = Find(chunk.group);
+  const Group* group = FindById(groups_, chunk.group);
   if (group && IsMoving(*group, {to, chunk.to})) move_limit_.Spend(to, bytes);
   link->Open(Lane::kCatchUp).install_chunks.push_back(std::move(chunk));
   link->Filled(Lane::kCatchUp, bytes);
-  ScheduleTurnEnd();
+  scheduler_.ScheduleTurnEnd();
   return true;
 }
 
-void GroupManager::EndInstallsWith(BrokerId peer) {
-  install_sender_.OnPeerLost(peer);
-  install_receiver_.OnPeerLost(peer);
+void SnapshotRouter::OnFrame(BrokerId from, SuperFrame& frame) {
+  for (auto& chunk : frame.install_chunks) receiver_.OnChunk(from, std::move(chunk));
+  for (const auto& answer : frame.install_answers) sender_.OnAnswer(from, answer);
 }
 
 }  // namespace kronika::raft

@@ -1,20 +1,16 @@
-// Groups at rest: when they fall asleep, what wakes them, and who vouches for them meanwhile. See
-// sleep.h for what brokers tell each other of it.
-//
-// 1. A leader's group sleeps once everybody has everything and nothing came for a while; its
-//    followers sleep because they are told so, if they find it true.
-// 2. One beat stands for exactly the groups that sleep here and are led here: whoever stops leading
-//    is awake before that, and named as woken in the next frame (SAFETY B5).
-// 3. Ages are counted in ticks of this manager, as for groups that are awake (SAFETY B7).
+#include "raft/quiescence.h"
+
 #include <algorithm>
 
 #include "base/planted.h"
-#include "raft/core/membership.h"
-#include "raft/group_manager.h"
 
 namespace kronika::raft {
 namespace {
 
+// Of election timeouts. A peer needs more than one to wake 100,000 groups.
+constexpr int kGoneAfter = 3;
+// Groups with neighbouring ids beat in the same shift; the others spread over all shifts.
+constexpr std::uint64_t kGroupsThatBeatTogether = 256;
 // A start ends with thousands that fall asleep together: no tick takes them all.
 constexpr int kFallenPerTickMax = 1000;
 
@@ -24,48 +20,96 @@ bool IsOn(const std::vector<ReplicaId>& replicas, BrokerId broker) {
 
 }  // namespace
 
-bool GroupManager::HasReplicaOn(const Group& group, BrokerId broker) {
+bool HasReplicaOn(const Group& group, BrokerId broker) {
   const Membership& members = group.status().membership;
   return IsOn(members.voters, broker) || IsOn(members.outgoing, broker) ||
          IsOn(members.learners, broker) || group.status().leader.broker == broker;
 }
 
-// ---- Falling asleep.
-
-// Between two beats, when the answers to the last one are here.
-void GroupManager::LetSleep() {
-  int fallen = 0;
-  for (auto at = awake_.begin(); at != awake_.end() && fallen < kFallenPerTickMax;) {
-    if (SleepIfRested(*(at++)->second)) ++fallen;
-  }
-  if (fallen > 0) ScheduleTurnEnd();
+std::size_t Quiescence::shifts() const {
+  if (awake_.empty() || KRONIKA_PLANTED("one-tick-for-all")) return 1;
+  return (awake_.size() - 1) / options_.ticked_groups_max + 1;
 }
 
-bool GroupManager::SleepIfRested(Group& group) {
-  if (!MaySleep(group) || !group.Rested()) return false;
+bool Quiescence::VisitShift(GroupId& from, const std::function<void(Group&)>& visit) {
+  const std::size_t count = shifts();
+  auto at = count == 1 ? awake_.begin() : awake_.lower_bound(from);
+  for (std::size_t left = (awake_.size() + count - 1) / count; left > 0 && at != awake_.end();
+       --left) {
+    visit(*(at++)->second);
+  }
+  from = at == awake_.end() ? GroupId{} : at->first;
+  return at == awake_.end();
+}
+
+void Quiescence::Tick(std::uint64_t ticks) {
+  WakeForSilence(ticks);
+  const auto tick = [&](Group& group) {
+    for (std::uint64_t i = 1; i <= ticks; ++i) group.Tick(ticks_ + i);
+  };
+  if (shifts() == 1) {
+    for (auto& [id, group] : awake_) tick(*group);
+  } else {
+    if (Group* metadata = FindById(groups_, kMetadataGroup)) tick(*metadata);
+    if (ticks > 0) TickShift(static_cast<int>(shifts() * ticks) - 1);
+  }
+  ticks_ += ticks;
+  const auto beat = static_cast<std::uint64_t>(options_.raft.heartbeat_ticks);
+  if ((ticks_ + 1) % beat < ticks && shifts() == 1) QuiesceRested();
+}
+
+void Quiescence::TickShift(int missed) {
+  const Duration patience = options_.tick * options_.raft.election_timeout_ticks * kGoneAfter;
+  std::vector<BrokerId> gone;
+  for (const auto& [id, link] : peers_.links()) {
+    if (!peers_.HeardWithin(id, patience) && !KRONIKA_PLANTED("shifts-miss-nobody"))
+      gone.push_back(id);
+  }
+  const auto beat = static_cast<std::uint64_t>(options_.raft.heartbeat_ticks);
+  const bool last = VisitShift(next_shift_, [&](Group& group) {
+    if (group.id() == kMetadataGroup) return;
+    for (const BrokerId broker : gone) group.AwakeNode().Miss(broker, missed);
+    const std::uint64_t number = rounds_ + group.id().value / kGroupsThatBeatTogether;
+    group.Tick(number);
+    if ((number + 1) % beat == 0) QuiesceIfRested(group);
+  });
+  if (last) ++rounds_;
+}
+
+// Between two beats, when the answers to the last one are here.
+void Quiescence::QuiesceRested() {
+  int fallen = 0;
+  for (auto at = awake_.begin(); at != awake_.end() && fallen < kFallenPerTickMax;) {
+    if (QuiesceIfRested(*(at++)->second)) ++fallen;
+  }
+  if (fallen > 0) scheduler_.ScheduleTurnEnd();
+}
+
+bool Quiescence::QuiesceIfRested(Group& group) {
+  if (!MayQuiesce(group) || !group.Rested()) return false;
   awake_.erase(group.id());
-  LeadAsleep(group);
+  QuiesceLeader(group);
   return true;
 }
 
 // Clients wait for the metadata everywhere, and it is one group. Who is away is not waited for; its
 // stream wakes all groups when it is back.
-bool GroupManager::MaySleep(const Group& group) {
+bool Quiescence::MayQuiesce(const Group& group) const {
   if (group.id() == kMetadataGroup || group.status().role != Role::kLeader) return false;
   return std::ranges::all_of(group.status().replicas, [&](const ReplicaStatus& replica) {
-    const PeerLink* link = Link(replica.id.broker);
+    const PeerLink* link = peers_.Link(replica.id.broker);
     if (!link) return replica.id == group.self();
     return !link->up(Lane::kLiveness) || (link->sleep_out.session() != 0 && replica.active);
   });
 }
 
-void GroupManager::LeadAsleep(Group& group) {
+void Quiescence::QuiesceLeader(Group& group) {
   group.FallAsleep(ticks_);
   ++fallen_asleep_;
   const NodeStatus& status = group.status();
   for (const ReplicaStatus& replica : status.replicas) {
     if (replica.id == status.self) continue;
-    PeerLink* link = Link(replica.id.broker);
+    PeerLink* link = peers_.Link(replica.id.broker);
     if (link->sleep_out.session() == 0) continue;
     link->beats_out.Forget(group.id());
     link->sleep_out.OnFallen(
@@ -75,8 +119,8 @@ void GroupManager::LeadAsleep(Group& group) {
 }
 
 // Its leader says that all have the same; if that is so here, too, nothing but silence can wake it.
-bool GroupManager::FollowAsleep(PeerLink& link, const BeatGroup& fallen) {
-  Group* group = Find(fallen.group);
+bool Quiescence::QuiesceFollower(PeerLink& link, const BeatGroup& fallen) {
+  Group* group = FindById(groups_, fallen.group);
   if (!group || group->self().incarnation != fallen.to) return false;
   // What was answered before counts for nobody: both begin anew when it wakes.
   link.beats_in.Forget(fallen.group);
@@ -91,36 +135,30 @@ bool GroupManager::FollowAsleep(PeerLink& link, const BeatGroup& fallen) {
   return true;
 }
 
-// ---- Waking.
-
-void GroupManager::Wake(Group& group) {
-  WakeAs(group, false);
-}
-
-// `told`: because its leader's broker says so.
-void GroupManager::WakeAs(Group& group, bool told) {
+void Quiescence::Wake(Group& group, bool by_leader) {
   if (!group.asleep()) return;
   Age(group);
   group.Wake();
   awake_.emplace(group.id(), &group);
   if (group.node().role() == Role::kLeader) {
     for (const ReplicaStatus& replica : group.status().replicas) {
-      PeerLink* link = Link(replica.id.broker);
+      PeerLink* link = peers_.Link(replica.id.broker);
       if (!link) continue;
       link->beats_out.Forget(group.id());
       link->sleep_out.OnWoken(group.id());
     }
-  } else if (PeerLink* link = Link(group.node().leader().broker)) {
-    link->sleep_in.OnWoken(group.id(), told);
+  } else if (PeerLink* link = peers_.Link(group.node().leader().broker)) {
+    link->sleep_in.OnWoken(group.id(), by_leader);
   }
-  ScheduleTurnEnd();
+  scheduler_.ScheduleTurnEnd();
 }
 
-void GroupManager::WakeAll() {
+void Quiescence::OnStandstill() {
   for (auto& [id, group] : groups_) Wake(*group);
+  for (auto& [id, group] : awake_) group->AwakeNode().ResetLeases();
 }
 
-void GroupManager::WakeWith(BrokerId peer) {
+void Quiescence::WakeWith(BrokerId peer) {
   for (auto& [id, group] : groups_) {
     if (group->asleep() && HasReplicaOn(*group, peer)) Wake(*group);
   }
@@ -128,26 +166,26 @@ void GroupManager::WakeWith(BrokerId peer) {
 
 // `ticks` more are about to pass. No timer of an election, and no leader's patience with its
 // quorum, is shorter than an election timeout.
-void GroupManager::WakeForSilence(std::uint64_t ticks) {
+void Quiescence::WakeForSilence(std::uint64_t ticks) {
   if (KRONIKA_PLANTED("silence-wakes-nobody")) return;
   const auto patience = static_cast<std::uint64_t>(options_.raft.election_timeout_ticks -
                                                    2 * options_.raft.heartbeat_ticks);
-  for (auto& [id, link] : peers_) {
+  for (auto& [id, link] : peers_.links()) {
     if (link->sleep_out.IsSilent(ticks_ + ticks, patience) ||
         link->sleep_in.IsSilent(ticks_ + ticks, patience))
       WakeWith(id);
   }
 }
 
-void GroupManager::Age(Group& group) {
+void Quiescence::Age(Group& group) {
   if (!group.asleep()) return;
   group.Age(ticks_, [this, leads = group.status().role == Role::kLeader](BrokerId peer) {
     return SilenceOf(peer, leads);
   });
 }
 
-std::int64_t GroupManager::SilenceOf(BrokerId peer, bool led_here) {
-  const PeerLink* link = Link(peer);
+std::int64_t Quiescence::SilenceOf(BrokerId peer, bool led_here) const {
+  const PeerLink* link = peers_.Link(peer);
   if (KRONIKA_PLANTED("sleepers-never-age")) return 0;
   const std::uint64_t heard = !link      ? 0
                               : led_here ? link->sleep_out.heard()
@@ -155,15 +193,13 @@ std::int64_t GroupManager::SilenceOf(BrokerId peer, bool led_here) {
   return static_cast<std::int64_t>(ticks_ - heard);
 }
 
-// ---- What peers say.
-
 // Behind the beats and messages of the same frame, which are older or of groups that woke.
-void GroupManager::TakeSleep(PeerLink& link, const SuperFrame& frame) {
-  if (frame.sleep_answer) TakeSleepAnswer(link, *frame.sleep_answer);
+void Quiescence::OnFrame(PeerLink& link, const SuperFrame& frame) {
+  if (frame.sleep_answer) OnAnswer(link, *frame.sleep_answer);
   if (!frame.sleep) return;
   switch (link.sleep_in.Judge(*frame.sleep)) {
     case SleepReceiver::Verdict::kNext:
-      return TakeSleepBeat(link, *frame.sleep);
+      return OnHeartbeat(link, *frame.sleep);
     case SleepReceiver::Verdict::kForeign:
       return;
     case SleepReceiver::Verdict::kGap:
@@ -172,25 +208,25 @@ void GroupManager::TakeSleep(PeerLink& link, const SuperFrame& frame) {
   }
 }
 
-void GroupManager::TakeSleepBeat(PeerLink& link, const SleepBeat& beat) {
+void Quiescence::OnHeartbeat(PeerLink& link, const SleepBeat& beat) {
   for (const GroupId id : beat.woken) {
-    Group* group = Find(id);
+    Group* group = FindById(groups_, id);
     if (group && group->asleep() && group->node().leader().broker == link.peer())
-      WakeAs(*group, true);
+      Wake(*group, true);
   }
   link.sleep_in.OnBeat(ticks_);
   for (const BeatGroup& fallen : beat.fallen) {
-    if (!FollowAsleep(link, fallen)) link.sleep_in.Refuse(fallen.group);
+    if (!QuiesceFollower(link, fallen)) link.sleep_in.Refuse(fallen.group);
   }
 }
 
-void GroupManager::TakeSleepAnswer(PeerLink& link, const SleepAnswer& answer) {
+void Quiescence::OnAnswer(PeerLink& link, const SleepAnswer& answer) {
   if (answer.session != link.sleep_out.session()) {
     WakeWith(link.peer());
     return link.sleep_out.Begin(answer.session);
   }
   for (const GroupId id : answer.woken) {
-    Group* group = Find(id);
+    Group* group = FindById(groups_, id);
     if (group && group->node().role() == Role::kLeader) Wake(*group);
   }
   link.sleep_out.OnAnswer(ticks_);

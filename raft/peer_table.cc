@@ -1,0 +1,160 @@
+#include "raft/peer_table.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/planted.h"
+
+namespace kronika::raft {
+namespace {
+
+constexpr Duration kClockHeard = std::chrono::seconds(2);
+
+}  // namespace
+
+PeerLink* PeerTable::Add(BrokerId peer) {
+  if (peer == self_ || links_.contains(peer)) return nullptr;
+  auto& link = links_[peer] = std::make_unique<PeerLink>(peer, environment_.transport);
+  link->journal = [this] { return hooks_.journal ? hooks_.journal() : Life{}; };
+  return link.get();
+}
+
+PeerLink* PeerTable::Link(BrokerId peer) const {
+  auto found = links_.find(peer);
+  return found == links_.end() ? nullptr : found->second.get();
+}
+
+bool PeerTable::IsLive(BrokerId peer) const {
+  const PeerLink* link = Link(peer);
+  return peer == self_ || (link && link->up(Lane::kLiveness));
+}
+
+bool PeerTable::TakesCalls(BrokerId peer) const {
+  const PeerLink* link = Link(peer);
+  return link && link->up(Lane::kLiveness) && link->up(Lane::kData);
+}
+
+bool PeerTable::HeardWithin(BrokerId peer, Duration duration) const {
+  const PeerLink* link = Link(peer);
+  return link && link->up(Lane::kLiveness) && link->last_liveness &&
+         environment_.loop.Now() - *link->last_liveness < duration;
+}
+
+DiskRoom PeerTable::RoomOf(BrokerId peer) const {
+  const PeerLink* link = Link(peer);
+  return link ? link->disk_room : DiskRoom::kUnsaid;
+}
+
+std::optional<std::size_t> PeerTable::EntryBytesMaxOf(BrokerId broker) const {
+  if (broker == self_) return environment_.store.EntryBytesMax();
+  return hooks_.peer_entry_bytes_max ? hooks_.peer_entry_bytes_max(broker) : std::nullopt;
+}
+
+std::vector<PeerSnapshot> PeerTable::All() const {
+  std::vector<PeerSnapshot> out;
+  for (const auto& [id, link] : links_) {
+    PeerSnapshot peer{.id = id,
+                      .connected = link->up(Lane::kLiveness),
+                      .counters = link->counters,
+                      .reach = environment_.transport.Reach(id)};
+    if (peer.connected) peer.reach.problem.clear();
+    peer.clock_ahead_ms = link->clock_offset_ms - clock_.OffsetOf(environment_.loop.WallNowMs());
+    if (link->last_liveness) {
+      auto age = environment_.loop.Now() - *link->last_liveness;
+      peer.last_beat_ms = std::chrono::duration_cast<std::chrono::milliseconds>(age).count();
+    }
+    out.push_back(peer);
+  }
+  return out;
+}
+
+int PeerTable::ElectionRank(const Group& group) const {
+  const NodeStatus& status = group.status();
+  int rank = 0;
+  for (ReplicaId voter : status.membership.voters) {
+    if (voter == group.self()) break;
+    if (IsLive(voter.broker) && voter != status.leader) ++rank;
+  }
+  return rank;
+}
+
+void PeerTable::ResetStreams() {
+  for (const auto& [peer, link] : links_) {
+    for (const Lane lane : {Lane::kLiveness, Lane::kData, Lane::kCatchUp})
+      environment_.transport.Reset(peer, lane);
+  }
+}
+
+// A broker without metadata is of no generation yet.
+bool PeerTable::IsOfAnotherGeneration(const SuperFrame& frame) const {
+  return frame.generation != generation_ && frame.metadata_index != 0 && metadata_index_ != 0 &&
+         !KRONIKA_PLANTED("frames-of-any-generation");
+}
+
+Result<SuperFrame> PeerTable::Receive(PeerLink& link, Lane lane, const Frame& frame) {
+  const BrokerId from = link.peer();
+  ++link.counters.frames_in;
+  if (lane == Lane::kLiveness) link.last_liveness = environment_.loop.Now();
+  auto decoded = Decode(frame, from, self_);
+  if (!decoded) {
+    ++link.counters.undecodable;
+    environment_.log.Error("a frame of broker {} was refused: {}", from.value,
+                           decoded.error().Describe());
+  } else if (IsOfAnotherGeneration(*decoded)) {
+    environment_.log.Error(
+        "a frame of broker {} was refused: it is of generation {}, this broker of {}", from.value,
+        decoded->generation.value, generation_.value);
+    decoded = Fail(ErrorCode::kFenced, "the frame is of another generation");
+  } else if (lane == Lane::kLiveness) {  // on another lane an older reading may come later
+    link.clock_offset_ms = clock_.OffsetOf(decoded->wall_clock_ms);
+  }
+  if (!decoded) environment_.transport.Reset(from, lane);
+  return decoded;
+}
+
+// One line for the first and one a minute for what follows: a bad link damages frame after frame.
+void PeerTable::CountDamage(PeerLink& link) {
+  ++link.counters.damaged;
+  if (!link.damage_logged.Next(environment_.loop.Now())) return;
+  environment_.log.Error(
+      "{} of {} frames of broker {} did not match their checksum: the network or a machine's "
+      "memory alters bytes; nothing of them was used, they are sent again",
+      link.counters.damaged, link.counters.damaged + link.counters.frames_in, link.peer().value);
+}
+
+void PeerTable::UpdateClock() {
+  std::vector<std::int64_t> offsets_ms;
+  for (const auto& [id, link] : links_) {
+    if (HeardWithin(id, kClockHeard)) offsets_ms.push_back(link->clock_offset_ms);
+  }
+  clock_.Look(std::move(offsets_ms));
+}
+
+void PeerTable::Flush(DiskRoom room) {
+  for (auto& [id, link] : links_) {
+    link->metadata_index = metadata_index_;
+    link->generation = generation_;
+    link->wall_clock_ms = environment_.loop.WallNowMs();
+    // Each frame says it: one leaves now, whatever else there is to say.
+    if (std::exchange(link->disk_room_here, room) != room)
+      link->Open(Lane::kLiveness).journal = Life{};
+  }
+  FlushLinks();
+}
+
+// Links tell when they want to be asked again; one timer serves the earliest.
+void PeerTable::FlushLinks() {
+  std::optional<Instant> next;
+  for (auto& [id, link] : links_) {
+    if (auto due = link->Flush(environment_.loop.Now())) next = std::min(next.value_or(*due), *due);
+  }
+  if (!next || (flush_at_ && *flush_at_ <= *next)) return;
+  if (flush_at_) environment_.loop.Cancel(flush_timer_);
+  flush_at_ = next;
+  flush_timer_ = environment_.loop.RunAt(*next, [this] {
+    flush_at_.reset();
+    FlushLinks();
+  });
+}
+
+}  // namespace kronika::raft
