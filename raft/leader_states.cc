@@ -12,7 +12,7 @@ constexpr std::size_t kPartMin = 100;
 
 }  // namespace
 
-bool LeaderStates::Take(const LeaderState& state) {
+bool LeaderStates::Learn(const LeaderState& state) {
   auto [known, inserted] = states_.try_emplace(state.group, state);
   if (!inserted) {
     auto rank = [](const LeaderState& s) { return std::pair(s.term, s.version); };
@@ -47,12 +47,8 @@ void LeaderStates::Publish(LeaderState state, bool leading) {
   } else {
     led_.erase(state.group);
   }
-  const bool is_new = Take(state);
+  const bool is_new = Learn(state);
   if (leading && (is_new || goes_on)) changed_.push_back(state.group);
-}
-
-void LeaderStates::Learn(const LeaderState& state) {
-  Take(state);
 }
 
 void LeaderStates::Withdraw(GroupId group) {

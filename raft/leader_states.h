@@ -24,8 +24,8 @@ class LeaderStates {
   void Publish(LeaderState state, bool leading);
   // The local replica no longer leads the group; what is known of it stays.
   void Yield(GroupId group) { led_.erase(group); }
-  // From a peer.
-  void Learn(const LeaderState& state);
+  // From a peer. True if it is newer than what was known.
+  bool Learn(const LeaderState& state);
   // The local replica left or lost the group.
   void Withdraw(GroupId group);
 
@@ -40,8 +40,6 @@ class LeaderStates {
   bool Forgot() { return std::exchange(forgot_, false); }
 
  private:
-  bool Take(const LeaderState& state);
-
   Observer observer_;
   std::map<GroupId, LeaderState> states_;
   std::map<GroupId, LeaderState> led_;

@@ -31,8 +31,6 @@ class JournalLogStore final : public LogStore {
   Index FirstReadable(GroupId group) const override { return journal_.FirstReadable(group); }
   void ReleaseTo(GroupId group, Index index) override { journal_.ReleaseTo(group, index); }
 
-  wal::Journal& journal() { return journal_; }
-
  private:
   wal::Journal& journal_;
 };
