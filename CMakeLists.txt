@@ -86,6 +86,22 @@ function(kronika_library name)
   kronika_precompile(${name} library)
 endfunction()
 
+# kronika_protobuf(NAME FILE): a library of the code that is generated from a .proto file, whose path is relative to the root. The header
+# of proto/x.proto is "proto/x.pb.h". It is slow to compile, so tests/tidy/arrows.py keeps it out of our headers.
+function(kronika_protobuf name file)
+  cmake_path(GET file PARENT_PATH folder)
+  cmake_path(GET file STEM stem)
+  set(out ${CMAKE_BINARY_DIR}/generated/${folder})
+  add_custom_command(
+    OUTPUT ${out}/${stem}.pb.cc ${out}/${stem}.pb.h
+    COMMAND ${CMAKE_COMMAND} -E make_directory ${out}
+    COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR}/${folder} --cpp_out=${out} ${stem}.proto
+    DEPENDS ${CMAKE_SOURCE_DIR}/${file})
+  add_library(${name} STATIC ${out}/${stem}.pb.cc)
+  target_include_directories(${name} SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/generated)
+  target_link_libraries(${name} PUBLIC protobuf::libprotobuf-lite)
+endfunction()
+
 # kronika_test(NAME LAYER layer SOURCES a.cc ... [DEPS lib ...] [ARGS a ...]): one GoogleTest binary, one ctest
 # label (unit, script, property, sim, fuzz, ...).
 function(kronika_test name)
@@ -118,6 +134,7 @@ endfunction()
 
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
+find_package(Protobuf REQUIRED)
 if(KRONIKA_TEST_BUILD)
   enable_testing()
   find_package(GTest REQUIRED)

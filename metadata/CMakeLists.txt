@@ -1,15 +1,6 @@
 find_package(fmt REQUIRED)
-find_package(Protobuf REQUIRED)
 # metadata.proto's generated code; only the codecs include it.
-set(wire ${CMAKE_BINARY_DIR}/generated/proto)
-add_custom_command(
-  OUTPUT ${wire}/metadata.pb.cc ${wire}/metadata.pb.h
-  COMMAND ${CMAKE_COMMAND} -E make_directory ${wire}
-  COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR}/proto --cpp_out=${wire} metadata.proto
-  DEPENDS ${CMAKE_SOURCE_DIR}/proto/metadata.proto)
-add_library(kronika_metadata_wire STATIC ${wire}/metadata.pb.cc)
-target_include_directories(kronika_metadata_wire SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/generated)
-target_link_libraries(kronika_metadata_wire PUBLIC protobuf::libprotobuf-lite)
+kronika_protobuf(kronika_metadata_wire proto/metadata.proto)
 
 kronika_library(kronika_metadata
   SOURCES acl/acl.cc acl/acl_store.cc acl/caller.cc configs/config_definition.cc configs/topic_configs.cc configs/topic_config_table.cc

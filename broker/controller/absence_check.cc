@@ -6,7 +6,6 @@
 
 #include <algorithm>
 
-#include "base/bytes.h"
 #include "base/planted.h"
 #include "base/text/name_list.h"
 
@@ -175,25 +174,6 @@ std::optional<Objection> ObjectionTo(const StateRequest& request, const metadata
   if (auto ends = EndsMetadata(request, image, absence)) return ends;
   return request.change == StateChange::kDrain ? Drains(request, image, absence)
                                                : Leaves(request, image, absence);
-}
-
-std::string EncodeStateRequest(const StateRequest& request) {
-  LeWriter out;
-  out.Int(request.broker.value)
-      .Int(std::to_underlying(request.change))
-      .Int(request.offline_accepted);
-  return out.Take();
-}
-
-Result<StateRequest> DecodeStateRequest(Bytes bytes) {
-  LeReader in(bytes);
-  StateRequest out{.broker = BrokerId{in.Int<std::int32_t>()}};
-  const auto change = in.Int<std::uint8_t>();
-  out.change = static_cast<StateChange>(change);
-  out.offline_accepted = in.Int<std::uint32_t>();
-  if (!in.ok() || in.left() != 0 || change > std::to_underlying(StateChange::kDecommission))
-    return Fail(ErrorCode::kCorruption, "a broker, a change and a number are expected");
-  return out;
 }
 
 }  // namespace kronika::broker

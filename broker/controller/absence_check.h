@@ -31,7 +31,4 @@ std::vector<BrokerId> AbsentFor(const StateRequest& request, const metadata::Ima
 std::optional<Objection> ObjectionTo(const StateRequest& request, const metadata::Image& image,
                                      const Absence& absence);
 
-std::string EncodeStateRequest(const StateRequest& request);
-Result<StateRequest> DecodeStateRequest(Bytes bytes);
-
 }  // namespace kronika::broker

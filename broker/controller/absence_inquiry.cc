@@ -12,9 +12,9 @@ void AbsenceInquiry::Serve() {
   environment_.groups.calls().SetHandler(
       std::to_underlying(CallKind::kLedWithout),
       [this](BrokerId, const raft::Call& call, Done<Slice> answer) {
-        const auto absent = DecodeBrokers(call.payload.bytes());
+        const auto absent = DecodePayload<std::vector<BrokerId>>(call.payload.bytes());
         if (!absent) return answer(std::unexpected(absent.error()));
-        answer(Slice::CopyOf(EncodeGroups(LedWithout(environment_.groups, *absent))));
+        answer(Slice::CopyOf(EncodePayload(LedWithout(environment_.groups, *absent))));
       });
 }
 
@@ -27,11 +27,11 @@ void AbsenceInquiry::Ask(const StateRequest& request, Done<void> done) {
         Absence{.live = {environment_.self}, .safe = {here.begin(), here.end()}});
     return LiveInquiry::Round{
         .kind = CallKind::kLedWithout,
-        .question = Slice::CopyOf(EncodeBrokers(absent)),
+        .question = Slice::CopyOf(EncodePayload(absent)),
         .take =
             [absence](BrokerId other, const Result<Slice>& answer) {
               if (!answer) return;
-              const auto led = DecodeGroups(answer->bytes());
+              const auto led = DecodePayload<std::vector<GroupId>>(answer->bytes());
               if (!led) return;
               absence->live.insert(other);
               absence->safe.insert(led->begin(), led->end());

@@ -3,10 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstring>
 #include <set>
 
-#include "base/bytes.h"
 #include "base/planted.h"
 #include "metadata/identity/additions.h"
 #include "metadata/image/directory_claim.h"
@@ -133,47 +131,6 @@ std::optional<Objection> ObjectionTo(AdditionRequest& request, const metadata::I
   }
   request.directory = asking.front().directory;
   return std::nullopt;
-}
-
-namespace {
-
-bool TakeUuid(LeReader& in, Uuid& uuid) {
-  const Bytes bytes = in.Take(uuid.bytes.size());
-  if (in.ok()) std::memcpy(uuid.bytes.data(), bytes.data(), bytes.size());
-  return in.ok();
-}
-
-}  // namespace
-
-std::string EncodeAddition(const AdditionRequest& request) {
-  LeWriter out;
-  out.Int(request.broker.value).Raw(std::as_bytes(std::span(request.directory.bytes)));
-  return out.Take();
-}
-
-Result<AdditionRequest> DecodeAddition(Bytes bytes) {
-  LeReader in(bytes);
-  AdditionRequest out{.broker = BrokerId{in.Int<std::int32_t>()}};
-  if (!TakeUuid(in, out.directory) || in.left() != 0)
-    return Fail(ErrorCode::kCorruption, "a broker and its directory are expected");
-  return out;
-}
-
-std::string EncodeAdditionOutcome(const AdditionOutcome& outcome) {
-  LeWriter out;
-  out.Raw(std::as_bytes(std::span(outcome.directory.bytes)))
-      .Int(static_cast<std::uint8_t>(outcome.was_there));
-  return out.Take();
-}
-
-Result<AdditionOutcome> DecodeAdditionOutcome(Bytes bytes) {
-  LeReader in(bytes);
-  AdditionOutcome out;
-  const bool whole = TakeUuid(in, out.directory);
-  out.was_there = in.Int<std::uint8_t>() != 0;
-  if (!whole || !in.ok() || in.left() != 0)
-    return Fail(ErrorCode::kCorruption, "a directory and a flag are expected");
-  return out;
 }
 
 }  // namespace kronika::broker

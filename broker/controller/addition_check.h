@@ -6,7 +6,6 @@
 #pragma once
 
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "broker/controller/replacement_check.h"
@@ -19,10 +18,5 @@ namespace kronika::broker {
 // brokers, which are those that a new one turns to.
 std::optional<Objection> ObjectionTo(AdditionRequest& request, const metadata::Image& image,
                                      const std::vector<Witness>& witnesses);
-
-std::string EncodeAddition(const AdditionRequest& request);
-Result<AdditionRequest> DecodeAddition(Bytes bytes);
-std::string EncodeAdditionOutcome(const AdditionOutcome& outcome);
-Result<AdditionOutcome> DecodeAdditionOutcome(Bytes bytes);
 
 }  // namespace kronika::broker

@@ -4,17 +4,14 @@
 #include <utility>
 
 #include "broker/controller/addition_check.h"
-#include "broker/rpc/calls.h"
+#include "broker/controller/controller_calls.h"
 #include "metadata/identity/additions.h"
 
 namespace kronika::broker {
 
 // What the metadata alone refuses is told without a look at the other brokers.
-void Additions::Handle(const Requester& who, const Slice& payload, Done<Slice> done) {
-  const auto asked = DecodeAddition(payload.bytes());
-  if (!asked) return done(std::unexpected(asked.error()));
-  auto look = [request =
-                   *asked](const metadata::ControllerView& view) -> Result<metadata::Records> {
+void Additions::Handle(const Requester& who, const AdditionRequest& request, Done<Slice> done) {
+  auto look = [request](const metadata::ControllerView& view) -> Result<metadata::Records> {
     if (request.directory.IsZero()) {
       KRONIKA_TRY(metadata::CheckAddition(view, request.broker));
       return metadata::Records{};
@@ -24,8 +21,8 @@ void Additions::Handle(const Requester& who, const Slice& payload, Done<Slice> d
     return metadata::Records{};
   };
   environment_.service.Submit(
-      who.Needs(metadata::Operation::kAlter, look),
-      [this, who, request = *asked, done = std::move(done)](Result<Index> may) mutable {
+      who.Authorize(op::AddBroker::kSpec.rights, look),
+      [this, who, request, done = std::move(done)](Result<Index> may) mutable {
         if (!may) return done(std::unexpected(may.error()));
         auto found = std::make_shared<AdditionRequest>(request);
         environment_.inquiry.Ask(
@@ -36,23 +33,9 @@ void Additions::Handle(const Requester& who, const Slice& payload, Done<Slice> d
             },
             [this, who, found, done = std::move(done)](Status checked) mutable {
               if (!checked) return done(std::unexpected(checked.error()));
-              Decide(who, *found, std::move(done));
+              SubmitOperation<op::AddBroker>(environment_.service, who, *found, std::move(done));
             });
       });
-}
-
-void Additions::Decide(const Requester& who, const AdditionRequest& request, Done<Slice> done) {
-  auto outcome = std::make_shared<AdditionOutcome>(AdditionOutcome{.directory = request.directory});
-  auto decide = [request, outcome](const metadata::ControllerView& view) {
-    auto records = metadata::AddBroker(view, request.broker, request.directory);
-    outcome->was_there = records && records->empty();
-    return records;
-  };
-  environment_.service.Submit(who.Needs(metadata::Operation::kAlter, std::move(decide)),
-                              [outcome, done = std::move(done)](Result<Index> index) mutable {
-                                if (!index) return done(std::unexpected(index.error()));
-                                done(Slice::CopyOf(EncodeAdditionOutcome(*outcome)));
-                              });
 }
 
 }  // namespace kronika::broker

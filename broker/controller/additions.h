@@ -19,13 +19,11 @@ class Additions {
 
   explicit Additions(Environment environment) : environment_(std::move(environment)) {}
 
-  // CallKind::kAddBroker, where this broker is the controller; `done` once. kNotLeader: it is not;
+  // op::AddBroker, where this broker is the controller; `done` once. kNotLeader: it is not;
   // kInvalidArgument and kUnsupported with one line for people: nothing was done.
-  void Handle(const Requester& who, const Slice& payload, Done<Slice> done);
+  void Handle(const Requester& who, const AdditionRequest& request, Done<Slice> done);
 
  private:
-  void Decide(const Requester& who, const AdditionRequest& request, Done<Slice> done);
-
   Environment environment_;
 };
 

@@ -4,10 +4,8 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cstring>
 #include <set>
 
-#include "base/bytes.h"
 #include "base/planted.h"
 #include "base/text/name_list.h"
 #include "metadata/identity/additions.h"
@@ -209,25 +207,6 @@ std::optional<Objection> ObjectionTo(const ReplacementRequest& request,
   if (auto alive = Alive(request, witnesses)) return alive;
   if (auto silent = DoesNotAsk(request, known ? known->directory : Uuid{}, joins)) return silent;
   return Loses(request, image, witnesses);
-}
-
-std::string EncodeReplacement(const ReplacementRequest& request) {
-  LeWriter out;
-  out.Int(request.broker.value)
-      .Raw(std::as_bytes(std::span(request.directory.bytes)))
-      .Int(request.losses_accepted);
-  return out.Take();
-}
-
-Result<ReplacementRequest> DecodeReplacement(Bytes bytes) {
-  LeReader in(bytes);
-  ReplacementRequest out{.broker = BrokerId{in.Int<std::int32_t>()}};
-  const Bytes directory = in.Take(out.directory.bytes.size());
-  if (in.ok()) std::memcpy(out.directory.bytes.data(), directory.data(), directory.size());
-  out.losses_accepted = in.Int<std::uint32_t>();
-  if (!in.ok() || in.left() != 0)
-    return Fail(ErrorCode::kCorruption, "a broker, its new directory and a number are expected");
-  return out;
 }
 
 }  // namespace kronika::broker

@@ -37,7 +37,4 @@ std::optional<Objection> ObjectionTo(const ReplacementRequest& request,
                                      const metadata::Image& image,
                                      const std::vector<Witness>& witnesses);
 
-std::string EncodeReplacement(const ReplacementRequest& request);
-Result<ReplacementRequest> DecodeReplacement(Bytes bytes);
-
 }  // namespace kronika::broker

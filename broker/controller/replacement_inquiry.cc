@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/bytes.h"
 #include "broker/rpc/calls.h"
 
 namespace kronika::broker {
@@ -11,12 +10,10 @@ void ReplacementInquiry::Serve() {
   environment_.groups.calls().SetHandler(
       std::to_underlying(CallKind::kTestify),
       [this](BrokerId, const raft::Call& call, Done<Slice> answer) {
-        LeReader in(call.payload.bytes());
-        const BrokerId about{in.Int<std::int32_t>()};
-        if (!in.ok() || in.left() != 0)
-          return answer(Fail(ErrorCode::kCorruption, "a broker id is expected"));
+        const auto about = DecodePayload<BrokerId>(call.payload.bytes());
+        if (!about) return answer(std::unexpected(about.error()));
         answer(Slice::CopyOf(EncodeTestimony(
-            Testify(environment_.groups, environment_.joins, about, environment_.loop.Now()))));
+            Testify(environment_.groups, environment_.joins, *about, environment_.loop.Now()))));
       });
 }
 
@@ -32,11 +29,9 @@ void ReplacementInquiry::Ask(BrokerId about, Judgement judge, Done<void> done) {
     auto witnesses = std::make_shared<std::vector<Witness>>();
     witnesses->push_back({environment_.self, Testify(environment_.groups, environment_.joins, about,
                                                      environment_.loop.Now())});
-    LeWriter question;
-    question.Int(about.value);
     return LiveInquiry::Round{
         .kind = CallKind::kTestify,
-        .question = Slice::CopyOf(question.Take()),
+        .question = Slice::CopyOf(EncodePayload(about)),
         .except = about,
         .take =
             [witnesses](BrokerId other, const Result<Slice>& answer) {

@@ -12,7 +12,17 @@ namespace kronika::broker {
 
 using Decide = ControllerService::Decide;
 
-Decide Requester::Asks(Decide decide) const {
+Decide Requester::Authorize(RequiredRights rights, Decide decide) const {
+  if (rights.check == RequiredRights::Check::kNone) return decide;
+  if (rights.check == RequiredRights::Check::kOnCluster) {
+    decide = [rights, allowed = std::move(decide)](
+                 const metadata::ControllerView& view) -> Result<metadata::Records> {
+      if (!metadata::IsAllowed(view.image, view.caller, rights.operation,
+                               metadata::kClusterResource))
+        return Fail(ErrorCode::kDenied, "Cluster authorization failed.");
+      return allowed(view);
+    };
+  }
   return [caller = caller_,
           decide = std::move(decide)](metadata::ControllerView view) -> Result<metadata::Records> {
     if (!caller && view.image.rights == metadata::RightsMode::kEnforce) {
@@ -28,15 +38,6 @@ Decide Requester::Asks(Decide decide) const {
     if (records && !records->empty()) records->insert(records->begin(), author);
     return records;
   };
-}
-
-Decide Requester::Needs(metadata::Operation operation, Decide decide) const {
-  return Asks([operation, decide = std::move(decide)](
-                  const metadata::ControllerView& view) -> Result<metadata::Records> {
-    if (!metadata::IsAllowed(view.image, view.caller, operation, metadata::kClusterResource))
-      return Fail(ErrorCode::kDenied, "Cluster authorization failed.");
-    return decide(view);
-  });
 }
 
 }  // namespace kronika::broker

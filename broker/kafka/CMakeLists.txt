@@ -17,5 +17,5 @@ kronika_library(kronika_broker_api
     api/65_describe_transactions.cc api/66_list_transactions.cc api/68_consumer_group_heartbeat.cc api/69_consumer_group_describe.cc
     api/74_list_config_resources.cc api/75_describe_topic_partitions.cc api/features.cc api/fetch_call.cc api/fetch_session.cc
     api/logger_config.cc api/node_configs.cc api/offsets_to_commit.cc
-  DEPS kronika_rights kronika_group kronika_transaction ${RE2_LINK_LIBRARIES})
+  DEPS kronika_rights kronika_controller kronika_group kronika_transaction ${RE2_LINK_LIBRARIES})
 add_subdirectory(login)

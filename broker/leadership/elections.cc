@@ -94,9 +94,9 @@ void Elections::Ask(const RoundPtr& round, BrokerId leader,
   }
   environment_.calls.Start(
       leader, std::to_underlying(CallKind::kElectPreferred),
-      Slice::CopyOf(EncodePartitions(partitions)), kElectTimeout,
+      Slice::CopyOf(EncodePayload(partitions)), kElectTimeout,
       scope_.Guard([this, round, positions](Result<Slice> answer) {
-        const auto answers = answer ? DecodeTransferAnswers(answer->bytes())
+        const auto answers = answer ? DecodePayload<std::vector<TransferAnswer>>(answer->bytes())
                                     : std::unexpected(std::move(answer).error());
         for (std::size_t i = 0; i < positions.size(); ++i) {
           const bool told = answers && i < answers->size();

@@ -15,7 +15,7 @@
 
 #include "base/scope.h"
 #include "broker/leadership/leader_transfers.h"
-#include "broker/model/admin_forwarder.h"
+#include "broker/rpc/admin_forwarder.h"
 
 namespace kronika::broker {
 

@@ -37,11 +37,12 @@ void LeaderTransfers::Serve() {
   auto& calls = environment_.groups.calls();
   calls.SetHandler(std::to_underlying(CallKind::kElectPreferred),
                    [this](BrokerId, const raft::Call& call, Done<Slice> answer) {
-                     auto partitions = DecodePartitions(call.payload.bytes());
+                     auto partitions =
+                         DecodePayload<std::vector<PartitionId>>(call.payload.bytes());
                      if (!partitions) return answer(std::unexpected(std::move(partitions).error()));
                      std::vector<TransferAnswer> answers;
                      for (const auto& each : *partitions) answers.push_back(StartPreferred(each));
-                     answer(Slice::CopyOf(EncodeTransferAnswers(answers)));
+                     answer(Slice::CopyOf(EncodePayload(answers)));
                    });
   calls.SetHandler(std::to_underlying(CallKind::kStopping),
                    [this](BrokerId from, const raft::Call&, Done<Slice> answer) {

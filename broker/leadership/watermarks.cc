@@ -10,14 +10,15 @@ namespace kronika::broker {
 void Watermarks::Start() {
   environment_.calls.SetHandler(static_cast<std::uint32_t>(CallKind::kHighWatermarks),
                                 [this](BrokerId, const raft::Call& call, Done<Slice> answer) {
-                                  auto partitions = DecodePartitions(call.payload.bytes());
+                                  auto partitions =
+                                      DecodePayload<std::vector<PartitionId>>(call.payload.bytes());
                                   if (!partitions)
                                     return answer(std::unexpected(std::move(partitions).error()));
                                   std::vector<std::int64_t> watermarks;
                                   watermarks.reserve(partitions->size());
                                   for (const auto& each : *partitions)
                                     watermarks.push_back(Local(each));
-                                  answer(Slice::CopyOf(EncodeWatermarks(watermarks)));
+                                  answer(Slice::CopyOf(EncodePayload(watermarks)));
                                 });
   scope_.RunAfter(kEvery, [this] { OnTimer(); });
 }
@@ -72,7 +73,7 @@ void Watermarks::Refresh(const PartitionId& partition, Round& round) {
 }
 
 void Watermarks::Ask(BrokerId leader, std::vector<PartitionId> partitions) {
-  Slice payload = Slice::CopyOf(EncodePartitions(partitions));
+  Slice payload = Slice::CopyOf(EncodePayload(partitions));
   environment_.calls.Start(
       leader, static_cast<std::uint32_t>(CallKind::kHighWatermarks), std::move(payload), kPatience,
       scope_.Guard([this, partitions = std::move(partitions)](Result<Slice> answer) {
@@ -82,7 +83,7 @@ void Watermarks::Ask(BrokerId leader, std::vector<PartitionId> partitions) {
 }
 
 void Watermarks::Take(const std::vector<PartitionId>& partitions, const Slice& answer) {
-  const auto watermarks = DecodeWatermarks(answer.bytes());
+  const auto watermarks = DecodePayload<std::vector<std::int64_t>>(answer.bytes());
   if (!watermarks || watermarks->size() != partitions.size()) return;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     if ((*watermarks)[i] < 0) continue;

@@ -19,7 +19,7 @@ void ClusterMembership::Start(const metadata::ImagePtr& image) {
   environment_.groups.calls().SetHandler(
       std::to_underlying(CallKind::kLiveBrokers),
       [this](BrokerId from, const raft::Call& call, Done<Slice> answer) {
-        auto live = DecodeLiveBrokers(call.payload.bytes());
+        auto live = DecodePayload<LiveBrokers>(call.payload.bytes());
         auto* metadata_group = environment_.groups.Find(kMetadataGroup);
         bool from_controller = metadata_group && metadata_group->status().leader.broker == from;
         if (live && from_controller) environment_.leadership.SetLive(live->brokers);
@@ -44,7 +44,7 @@ void ClusterMembership::OnTimer() {
   environment_.service.ProposeNextStep();
   auto live = environment_.service.Live();
   environment_.leadership.SetLive(live);
-  Slice payload = Slice::CopyOf(EncodeLiveBrokers({Term{}, live}));
+  Slice payload = Slice::CopyOf(EncodePayload(LiveBrokers{Term{}, live}));
   for (const auto& peer : environment_.groups.peers().All()) {
     if (!peer.connected) continue;
     environment_.groups.calls().Start(

@@ -7,5 +7,5 @@ kronika_library(kronika_broker_types
   SOURCES kafka_error.cc java_hash.cc
   DEPS kronika_audit_log kronika_base kronika_kafka_proto)
 kronika_library(kronika_broker_model
-  SOURCES topic_creator.cc status.cc status_query.cc metrics.cc
+  SOURCES status.cc status_query.cc metrics.cc
   DEPS kronika_broker_types kronika_metadata nlohmann_json::nlohmann_json)

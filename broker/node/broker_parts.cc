@@ -115,7 +115,7 @@ void Broker::MakeClusterParts() {
   MakeLeaderParts();
   admin_ = std::make_unique<Admin>(Admin::Environment{seams_.loop, *controller_link_, *leadership_,
                                                       groups_->leader_states(), config_.self.broker,
-                                                      *elections_});
+                                                      elections_.get()});
   groups_->leader_states().SetObserver([this](const raft::LeaderState& state) {
     news_->OnLeaderState(state);
     admin_->OnNews();
@@ -215,7 +215,7 @@ void Broker::WatchFreshness() {
     controller_link_->Ask(
         CallKind::kConfirmedIndex, Slice(), deadline,
         [done = std::move(done)](Result<Slice> answer) mutable {
-          done(answer ? DecodeIndex(answer->bytes()) : std::unexpected(answer.error()));
+          done(answer ? DecodePayload<Index>(answer->bytes()) : std::unexpected(answer.error()));
         });
   };
   freshness_ = std::make_unique<Freshness>(
@@ -267,8 +267,8 @@ void Broker::MakeControllerCalls() {
     absence_inquiry_->Ask(request, std::move(done));
   });
   controller_calls_->SetAdditions(
-      [this](const Requester& who, const Slice& payload, Done<Slice> done) {
-        additions_->Handle(who, payload, std::move(done));
+      [this](const Requester& who, const AdditionRequest& request, Done<Slice> done) {
+        additions_->Handle(who, request, std::move(done));
       });
   controller_calls_->SetLives([this](const metadata::BrokerRegistered& hello) {
     return hello.broker == config_.self.broker

@@ -8,11 +8,10 @@
 #include "broker/admin/check_answers.h"
 #include "broker/admin/metrics/partition_walk.h"
 #include "broker/admin/state_report.h"
-#include "broker/controller/addition_check.h"
 #include "broker/model/audit_log.h"
 #include "broker/node/status_lists.h"
 #include "broker/recovery/survivor.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/operations.h"
 #include "metadata/controller/broker_states.h"
 #include "metadata/identity/founding_advice.h"
 
@@ -166,11 +165,9 @@ admin::HttpAnswer BrokerSource::AddBroker(const AdditionRequest& request,
                                           const metadata::Caller& caller) const {
   if (!running()) return {.status = 503, .body = "not while starting\n"};
   return {.later = [this, request, caller](admin::Tell tell) {
-    broker_->controller().AskFor(
-        caller, CallKind::kAddBroker, Slice::CopyOf(EncodeAddition(request)),
-        broker_->loop().Now() + kPatience, [tell = std::move(tell)](Result<Slice> answer) {
-          const auto outcome = answer ? DecodeAdditionOutcome(answer->bytes())
-                                      : Result<AdditionOutcome>(std::unexpected(answer.error()));
+    broker_->admin().Call<op::AddBroker>(
+        caller, request, broker_->loop().Now() + kPatience,
+        [tell = std::move(tell)](Result<AdditionOutcome> outcome) {
           if (outcome) {
             return tell({.body = (outcome->was_there ? "known " : "added ") +
                                  outcome->directory.ToString() + "\n"});
@@ -205,9 +202,9 @@ admin::HttpAnswer BrokerSource::ChangeState(const StateRequest& request,
                                             const metadata::Caller& caller) const {
   if (!running()) return {.status = 503, .body = "not while starting\n"};
   return {.later = [this, request, caller](admin::Tell tell) {
-    broker_->admin().ChangeState(
-        request, broker_->loop().Now() + kPatience, caller,
-        [this, request, tell = std::move(tell)](Status done) {
+    broker_->admin().Call<op::ChangeState>(
+        caller, request, broker_->loop().Now() + kPatience,
+        [this, request, tell = std::move(tell)](Result<Nothing> done) {
           if (!done) return tell(Refusal(done.error()));
           tell({.body = "ok\n" + AdviceAfter(request.change, *broker_->Image())});
         });
@@ -218,9 +215,9 @@ admin::HttpAnswer BrokerSource::ReplaceBroker(const ReplacementRequest& request,
                                               const metadata::Caller& caller) const {
   if (!running()) return {.status = 503, .body = "not while starting\n"};
   return {.later = [this, request, caller](admin::Tell tell) {
-    broker_->controller().AskFor(
-        caller, CallKind::kReplaceLostBroker, Slice::CopyOf(EncodeReplacement(request)),
-        broker_->loop().Now() + kPatience, [tell = std::move(tell)](Result<Slice> answer) {
+    broker_->admin().Call<op::ReplaceLostBroker>(
+        caller, request, broker_->loop().Now() + kPatience,
+        [tell = std::move(tell)](Result<Nothing> answer) {
           const bool repeated = !answer && answer.error().code == ErrorCode::kAlreadyExists;
           if (repeated) return tell({.body = "ok\nwas so before\n"});
           if (answer) return tell({.body = "ok\n"});

@@ -16,11 +16,12 @@ constexpr Duration kDiscardTimeout = std::chrono::seconds(2);
 
 }  // namespace
 
-std::vector<TopicRef> TopicsToDiscard(const metadata::Image& image, BrokerId self,
-                                      std::uint64_t free_bytes, std::uint64_t disk_reserve_bytes) {
+op::DeleteTopics::Request TopicsToDiscard(const metadata::Image& image, BrokerId self,
+                                          std::uint64_t free_bytes,
+                                          std::uint64_t disk_reserve_bytes) {
   const std::uint64_t reserves = KRONIKA_PLANTED("hidden-topics-fill-the-disk") ? 1 : 2;
   if (free_bytes >= std::max(reserves * disk_reserve_bytes, kFreeBytesMin)) return {};
-  std::vector<TopicRef> out;
+  op::DeleteTopics::Request out;
   for (const auto& topic : metadata::HiddenTopics(image)) {
     if (out.size() < kTopicsAtOnce && metadata::HasReplicaOn(*topic, self))
       out.push_back({.id = topic->id, .intent = metadata::DeleteIntent::kDiscard});
@@ -33,15 +34,17 @@ void DiscardIfShortOfRoom(const DiscardEnvironment& environment, const metadata:
   auto topics =
       TopicsToDiscard(image, environment.self, free_bytes, environment.disk_reserve_bytes);
   if (topics.empty()) return;
-  auto tell = [&log = environment.log, free_bytes](const std::vector<TopicOutcome>& outcomes) {
-    for (const TopicOutcome& outcome : outcomes) {
-      if (outcome.error != KafkaError::kNone) continue;
+  auto tell = [&log = environment.log, free_bytes](const Result<op::TopicResults>& results) {
+    if (!results) return;
+    for (const metadata::TopicResult& outcome : *results) {
+      if (outcome.refusal) continue;
       log.Info("the deleted topic {} is removed for good: the disk has only {} bytes left",
                outcome.name, free_bytes);
     }
   };
-  environment.admin.DeleteTopics(std::move(topics), environment.loop.Now() + kDiscardTimeout,
-                                 metadata::TheCluster(), std::move(tell));
+  environment.admin.Call<op::DeleteTopics>(metadata::TheCluster(), std::move(topics),
+                                           environment.loop.Now() + kDiscardTimeout,
+                                           std::move(tell));
 }
 
 }  // namespace kronika::broker

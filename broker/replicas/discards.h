@@ -9,7 +9,7 @@
 
 #include "base/log.h"
 #include "base/loop.h"
-#include "broker/model/admin_forwarder.h"
+#include "broker/rpc/admin_forwarder.h"
 #include "metadata/image/image.h"
 
 namespace kronika::broker {
@@ -23,8 +23,9 @@ struct DiscardEnvironment {
 };
 
 // Empty while there is room.
-std::vector<TopicRef> TopicsToDiscard(const metadata::Image& image, BrokerId self,
-                                      std::uint64_t free_bytes, std::uint64_t disk_reserve_bytes);
+op::DeleteTopics::Request TopicsToDiscard(const metadata::Image& image, BrokerId self,
+                                          std::uint64_t free_bytes,
+                                          std::uint64_t disk_reserve_bytes);
 
 // To be called with each look at the disk; what fails is asked for again with the next one.
 void DiscardIfShortOfRoom(const DiscardEnvironment& environment, const metadata::Image& image,

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/planted.h"
 #include "broker/controller/testimony.h"
+#include "broker/rpc/operations.h"
 #include "metadata/image/directory_claim.h"
 
 namespace kronika::broker {
@@ -106,12 +107,9 @@ void ReplicaRepairs::AskLeader(const Repair& repair, BrokerId leader) {
 
 void ReplicaRepairs::AskController(const Repair& repair) {
   asking_ = true;
-  LeWriter payload;
-  payload.Int(repair.group.value)
-      .Int(repair.damaged.broker.value)
-      .Int(repair.damaged.incarnation.value);
+  const op::ReplaceReplica::Request request{repair.group, repair.damaged};
   environment_.controller.Ask(
-      CallKind::kReplaceReplica, Slice::CopyOf(payload.Take()),
+      CallKind::kReplaceReplica, Slice::CopyOf(EncodePayload(request)),
       environment_.loop.Now() + kDecisionMax, scope_.Guard([this, repair](Result<Slice> answer) {
         asking_ = false;
         if (!answer) {

@@ -1,4 +1,5 @@
 # Calls between brokers.
+kronika_protobuf(kronika_controller_wire proto/controller.proto)
 kronika_library(kronika_broker_rpc
-  SOURCES access_calls.cc calls.cc controller_link.cc
-  DEPS kronika_broker_types kronika_metadata kronika_raft)
+  SOURCES admin_forwarder.cc calls.cc controller_link.cc operations.cc
+  DEPS kronika_broker_types kronika_controller_wire kronika_metadata kronika_raft)

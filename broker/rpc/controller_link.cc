@@ -4,74 +4,27 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "broker/rpc/operations.h"
 
 namespace kronika::broker {
 namespace {
 
 constexpr Duration kLinkPause = std::chrono::milliseconds(50);
 
-// Whether the controller may act on it twice: the second time changes nothing, or leaves a gap in
-// numbers that nobody misses.
-bool MayRepeat(CallKind kind) {
-  switch (kind) {
-    case CallKind::kRegister:
-    case CallKind::kAllocateProducerIds:
-    case CallKind::kReplaceBroker:
-    case CallKind::kReplaceLostBroker:
-    case CallKind::kReportMembership:
-    case CallKind::kRaiseVersion:
-    case CallKind::kMovePartitions:
-    case CallKind::kAlterConfigs:
-    case CallKind::kAddBroker:
-    case CallKind::kChangeState:
-    case CallKind::kDescribeQuorum:
-    case CallKind::kConfirmedIndex:
-      return true;
-    case CallKind::kCreateTopics:
-    case CallKind::kDeleteTopics:
-    case CallKind::kCreatePartitions:
-    case CallKind::kLiveBrokers:
-    case CallKind::kReplaceReplica:
-    case CallKind::kWhoAmI:
-    case CallKind::kHighWatermarks:
-    case CallKind::kElectPreferred:
-    case CallKind::kStopping:
-    case CallKind::kTestify:
-    case CallKind::kIntroduce:
-    case CallKind::kLedWithout:
-    case CallKind::kForCaller:
-    case CallKind::kChangeAccess:
-    case CallKind::kConsoleRequest:
-    case CallKind::kConfirmTransactions:
-    case CallKind::kWriteMarkers:
-    case CallKind::kDigest:
-    case CallKind::kFetchRange:
-    case CallKind::kCheck:
-    case CallKind::kConfirmVoter:
-      return false;
-  }
-  std::unreachable();
-}
-
 }  // namespace
 
 struct ControllerLink::Question {
-  CallKind kind;
-  Slice payload;
-  Instant deadline;
+  ControllerCall call;
   Done<Slice> done;
-  std::optional<metadata::Caller> caller = {};
   std::uint64_t attempts = 0;  // what an earlier one brings counts no more
 };
 
-void ControllerLink::Ask(CallKind kind, Slice payload, Instant deadline, Done<Slice> done) {
-  Try(std::make_shared<Question>(Question{kind, std::move(payload), deadline, std::move(done)}));
+void ControllerLink::Send(ControllerCall call, Done<Slice> done) {
+  Try(std::make_shared<Question>(Question{std::move(call), std::move(done)}));
 }
 
-void ControllerLink::AskFor(const metadata::Caller& caller, CallKind kind, Slice payload,
-                            Instant deadline, Done<Slice> done) {
-  Try(std::make_shared<Question>(
-      Question{kind, std::move(payload), deadline, std::move(done), caller}));
+void ControllerLink::Ask(CallKind kind, Slice payload, Instant deadline, Done<Slice> done) {
+  Send({op::SpecOf(kind), std::move(payload), deadline}, std::move(done));
 }
 
 void ControllerLink::Try(const std::shared_ptr<Question>& question) {
@@ -79,11 +32,11 @@ void ControllerLink::Try(const std::shared_ptr<Question>& question) {
   auto answered = scope_.Guard([this, question, number = attempt.number](Result<Slice> answer) {
     if (question->attempts == number) OnAnswer(question, std::move(answer));
   });
-  CallKind kind = question->kind;
-  Slice payload = question->payload;
+  CallKind kind = question->call.spec.kind;
+  Slice payload = question->call.payload;
   // Decided at each attempt: the metadata version may have risen since the last one.
-  if (question->caller && environment_.names_callers()) {
-    payload = Slice::CopyOf(EncodeForCaller({*question->caller, kind, payload}));
+  if (question->call.caller && environment_.names_callers()) {
+    payload = Slice::CopyOf(EncodePayload(ForCaller{*question->call.caller, kind, payload}));
     kind = CallKind::kForCaller;
   }
   if (attempt.controller == environment_.self) return environment_.local(kind, payload, answered);
@@ -92,17 +45,18 @@ void ControllerLink::Try(const std::shared_ptr<Question>& question) {
                                "no controller can be reached: the metadata group has no leader, or "
                                "this broker is not connected to it"});
   }
-  Duration left = std::max(question->deadline - environment_.loop.Now(),
+  Duration left = std::max(question->call.deadline - environment_.loop.Now(),
                            Duration(std::chrono::milliseconds(1)));
   environment_.calls.Start(attempt.controller, std::to_underlying(kind), payload, left, answered);
-  if (MayRepeat(question->kind)) Watch(question, attempt);
+  if (question->call.spec.repeatable) Watch(question, attempt);
 }
 
 void ControllerLink::OnAnswer(const std::shared_ptr<Question>& question, Result<Slice> answer) {
   ++question->attempts;
   const bool lost = !answer && answer.error().code == ErrorCode::kUnavailable;
   const bool refused = !answer && answer.error().code == ErrorCode::kNotLeader;
-  if (refused || (lost && MayRepeat(question->kind))) return TryLater(question, answer.error());
+  if (refused || (lost && question->call.spec.repeatable))
+    return TryLater(question, answer.error());
   question->done(std::move(answer));
 }
 
@@ -117,7 +71,7 @@ void ControllerLink::Watch(const std::shared_ptr<Question>& question, Attempt at
 }
 
 void ControllerLink::TryLater(const std::shared_ptr<Question>& question, const Error& error) {
-  if (environment_.loop.Now() + kLinkPause > question->deadline) {
+  if (environment_.loop.Now() + kLinkPause > question->call.deadline) {
     return environment_.loop.Post(
         [question, error] { question->done(Fail(ErrorCode::kTimedOut, error.text)); });
   }

@@ -2,7 +2,7 @@
 //
 // A question that was certainly not acted upon (no controller known, not the controller, not
 // connected) is asked again until its deadline. One whose outcome is unknown is asked again only if
-// that does no harm, as soon as its connection is lost or another controller is known: the one that
+// it is repeatable, as soon as its connection is lost or another controller is known: the one that
 // was asked may hang for as long as it likes.
 #pragma once
 
@@ -11,7 +11,7 @@
 
 #include "base/loop.h"
 #include "base/scope.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/operation_spec.h"
 #include "raft/calls.h"
 
 namespace kronika::broker {
@@ -34,10 +34,10 @@ class ControllerLink {
 
   explicit ControllerLink(Environment environment) : environment_(std::move(environment)) {}
 
+  // `done` gets the bytes of the answer. kDenied: the caller's rights do not suffice.
+  void Send(ControllerCall call, Done<Slice> done);
+  // Sends the operation of that kind on the broker's own behalf.
   void Ask(CallKind kind, Slice payload, Instant deadline, Done<Slice> done);
-  // The same for a client, whose rights the controller checks. kDenied: they do not suffice.
-  void AskFor(const metadata::Caller& caller, CallKind kind, Slice payload, Instant deadline,
-              Done<Slice> done);
 
  private:
   struct Question;

@@ -7,7 +7,7 @@
 #include <fstream>
 
 #include "base/check.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/operations.h"
 #include "metadata/store/codec.h"
 #include "metadata/store/store.h"
 #include "tests/unit/metadata/acl_model.h"
@@ -31,9 +31,10 @@ void Decide(const AccessChange& change, Image& image, std::set<Acl>& model) {
 }
 
 void Run(Bytes bytes) {
-  IgnoreError(broker::DecodeForCaller(bytes), "it only must not crash");
-  IgnoreError(broker::DecodeAccessResults(bytes), "it only must not crash");
-  const auto changes = broker::DecodeAccessChanges(bytes);
+  IgnoreError(broker::DecodePayload<broker::ForCaller>(bytes), "it only must not crash");
+  IgnoreError(broker::DecodePayload<broker::op::ChangeAccess::Response>(bytes),
+              "it only must not crash");
+  const auto changes = broker::DecodePayload<broker::op::ChangeAccess::Request>(bytes);
   if (!changes || changes->size() > kChangesMax) return;
   Image image;
   image.format_version = kFormatVersion;
@@ -52,16 +53,15 @@ void Run(Bytes bytes) {
 
 std::string FirstInput() {
   const Secret key(std::string(32, 'k'));
-  return broker::EncodeAccessChanges(
-      {AclAdded{{.name = "orders", .principal = "User:a", .host = "10.0.0.1"}},
-       AclAdded{{.name = "orders", .principal = "User:a", .host = "::1"}},
-       AclAdded{{.pattern = PatternType::kPrefixed,
-                 .name = "or",
-                 .principal = "User:*",
-                 .permission = Permission::kDeny}},
-       AclFilter{.name = "orders", .principal = "User:a", .host = "::1"},
-       VerifierSet{"a", {.salt = "s", .stored_key = key, .server_key = key}},
-       VerifierRemoved{"b"}});
+  return broker::EncodePayload(broker::op::ChangeAccess::Request{
+      AclAdded{{.name = "orders", .principal = "User:a", .host = "10.0.0.1"}},
+      AclAdded{{.name = "orders", .principal = "User:a", .host = "::1"}},
+      AclAdded{{.pattern = PatternType::kPrefixed,
+                .name = "or",
+                .principal = "User:*",
+                .permission = Permission::kDeny}},
+      AclFilter{.name = "orders", .principal = "User:a", .host = "::1"},
+      VerifierSet{"a", {.salt = "s", .stored_key = key, .server_key = key}}, VerifierRemoved{"b"}});
 }
 
 }  // namespace

@@ -1,3 +1,3 @@
 kronika_fuzz(fuzz_acl_decoder
-  SOURCES acl_decoder.cc ${CMAKE_SOURCE_DIR}/broker/rpc/access_calls.cc ${CMAKE_SOURCE_DIR}/broker/rpc/calls.cc
+  SOURCES acl_decoder.cc ${CMAKE_SOURCE_DIR}/broker/rpc/calls.cc
   DEPS kronika_metadata)

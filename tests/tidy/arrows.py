@@ -62,6 +62,8 @@ HEAVY = {
     "liburing": (r"liburing", ("base/disk/uring.h",)),
 }
 HEAVY_REASON = "its headers cost seconds in every file that includes them; include our wrapper instead"
+# Generated protobuf headers are as slow. Source files may include them, and of our headers only these.
+PROTOBUF_HEADERS = ("metadata/store/codec_parts.h",)
 # rapidcheck: one file in each folder of tests.
 RAPIDCHECK = re.compile(r"rapidcheck")
 
@@ -126,6 +128,8 @@ def confinement(name, target):
     for library, (pattern, files) in HEAVY.items():
         if re.match(pattern, target) and name not in files:
             return f"{library} is confined to {', '.join(files)}: {HEAVY_REASON}"
+    if target.endswith(".pb.h") and name.endswith(".h") and name not in PROTOBUF_HEADERS:
+        return f"{target} costs seconds in every file that includes it: declare the message's class here, and include it in .cc files"
     if RAPIDCHECK.match(target) and not (name.startswith("tests/") and name.endswith(".cc")):
         return "rapidcheck belongs to tests"
     return None

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/text/utf8.h"
-#include "broker/model/topic_creator.h"
+#include "broker/controller/topic_creator.h"
 #include "proto/kafka/wire.h"
 
 namespace kronika::broker {

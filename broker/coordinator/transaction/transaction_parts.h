@@ -3,7 +3,7 @@
 
 #include "broker/coordinator/transaction/confirm_calls.h"
 #include "broker/coordinator/transaction/marker_calls.h"
-#include "broker/model/admin_forwarder.h"
+#include "broker/rpc/admin_forwarder.h"
 #include "metadata/configs/broker_configs.h"
 
 namespace kronika::broker {

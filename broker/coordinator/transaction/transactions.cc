@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "broker/model/topic_creator.h"
+#include "broker/controller/topic_creator.h"
 
 namespace kronika::broker {
 namespace {

@@ -25,12 +25,12 @@
 #include <tuple>
 
 #include "base/planted.h"
+#include "broker/controller/topic_creator.h"
 #include "broker/coordinator/transaction/confirmer.h"
 #include "broker/kafka/api/features.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/api/time_limit.h"
 #include "broker/kafka/request/lookup.h"
-#include "broker/model/topic_creator.h"
 #include "broker/model/topic_traffic.h"
 #include "metadata/configs/topic_configs.h"
 #include "metadata/image/format_version.h"

@@ -10,10 +10,10 @@
 // transactional ids and __transaction_state.
 #include "proto/kafka/find_coordinator.h"
 
+#include "broker/controller/topic_creator.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/request/lookup.h"
 #include "broker/model/java_hash.h"
-#include "broker/model/topic_creator.h"
 
 namespace kronika::broker {
 namespace {

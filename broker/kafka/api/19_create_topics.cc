@@ -11,7 +11,6 @@
 #include <map>
 #include <optional>
 
-#include "base/check.h"
 #include "broker/kafka/api/serve.h"
 #include "metadata/configs/live_configs.h"
 
@@ -49,10 +48,10 @@ std::optional<std::vector<std::vector<BrokerId>>> ReadAssignment(const AskedTopi
   return out;
 }
 
-TopicSpec SpecOf(const AskedTopic& asked) {
-  TopicSpec spec{.name = std::string(asked.name),
-                 .partitions = asked.num_partitions,
-                 .replication_factor = asked.replication_factor};
+metadata::TopicRequest SpecOf(const AskedTopic& asked) {
+  metadata::TopicRequest spec{.name = std::string(asked.name),
+                              .partitions = asked.num_partitions,
+                              .replication_factor = asked.replication_factor};
   for (const auto& config : asked.configs) {
     spec.configs.emplace_back(
         config.name, config.value ? std::optional<std::string>(*config.value) : std::nullopt);
@@ -66,7 +65,7 @@ void Refuse(Made& out, const Refusal& refusal) {
 }
 
 // The configs that the new topic has, or would have.
-void AddConfigs(const Services& services, const TopicSpec& spec, Made& out) {
+void AddConfigs(const Services& services, const metadata::TopicRequest& spec, Made& out) {
   metadata::Topic topic;
   topic.name = spec.name;
   for (const auto& [name, value] : spec.configs) {
@@ -89,15 +88,14 @@ struct CreateCall {
   const Services& services;
   Reply<CreateTopicsResponse> reply;
   CreateTopicsResponse response;
-  std::vector<TopicSpec> specs;        // sent to the controller
-  std::vector<std::size_t> positions;  // where their results belong
+  std::vector<metadata::TopicRequest> specs;  // sent to the controller
+  std::vector<std::size_t> positions;         // where their results belong
 };
 
-void Finish(CreateCall call, const std::vector<TopicOutcome>& outcomes) {
-  KRONIKA_CHECK(outcomes.size() == call.positions.size());
+void Finish(CreateCall call, const Result<op::TopicResults>& results) {
   for (std::size_t i = 0; i < call.positions.size(); ++i) {
     Made& out = call.response.topics[call.positions[i]];
-    const TopicOutcome& outcome = outcomes[i];
+    const ChangeOutcome outcome = OutcomeAt(results, i);
     out.error_code = outcome.error;
     out.error_message.reset();
     if (outcome.error != KafkaError::kNone) {
@@ -105,9 +103,10 @@ void Finish(CreateCall call, const std::vector<TopicOutcome>& outcomes) {
           outcome.text.empty() ? std::string(kafka::Text(outcome.error)) : outcome.text;
       continue;
     }
-    out.topic_id = outcome.id;
-    out.num_partitions = outcome.partitions;
-    out.replication_factor = outcome.replication_factor;
+    const metadata::TopicResult& topic = (*results)[i];
+    out.topic_id = topic.id;
+    out.num_partitions = topic.partitions;
+    out.replication_factor = static_cast<std::int16_t>(topic.replication_factor);
     if (call.reply.version() >= kConfigsFirstVersion) AddConfigs(call.services, call.specs[i], out);
   }
   call.reply(call.response);
@@ -146,14 +145,12 @@ void Answer(const Services& services, const RequestContext& context,
   for (const auto& asked : request->topics) ++times[asked.name];
   for (const auto& asked : request->topics) Add(call, asked, times[asked.name] > 1);
   if (call.specs.empty()) return call.reply(call.response);
-  CreateTopicsCall forwarded{.topics = call.specs,
-                             .validate_only = request->validate_only,
-                             .deadline = services.loop->Now() + std::chrono::milliseconds(std::max(
-                                                                    request->timeout_ms, 0)),
-                             .caller = *context.caller};
-  services.admin->CreateTopics(
-      std::move(forwarded), [call = std::move(call)](std::vector<TopicOutcome> outcomes) mutable {
-        Finish(std::move(call), outcomes);
+  op::CreateTopics::Request forwarded{.topics = call.specs,
+                                      .validate_only = request->validate_only};
+  services.admin->Call<op::CreateTopics>(
+      *context.caller, std::move(forwarded), DeadlineOf(services, *request),
+      [call = std::move(call)](const Result<op::TopicResults>& results) mutable {
+        Finish(std::move(call), results);
       });
 }
 

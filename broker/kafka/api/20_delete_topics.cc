@@ -6,11 +6,9 @@
 //           tagged, for `kronika topic`: the intent, and the list of hidden topics (decision 0034)
 #include "proto/kafka/delete_topics.h"
 
-#include <algorithm>
 #include <map>
 #include <utility>
 
-#include "base/check.h"
 #include "broker/kafka/api/serve.h"
 #include "metadata/controller/hidden_topics.h"
 #include "metadata/controller/topic_rules.h"
@@ -28,7 +26,7 @@ constexpr std::int16_t kIdsFirstVersion = 6;
 struct DeleteCall {
   Reply<DeleteTopicsResponse> reply;
   DeleteTopicsResponse response;
-  std::vector<TopicRef> topics;        // sent to the controller
+  op::DeleteTopics::Request topics;    // sent to the controller
   std::vector<std::size_t> positions;  // where their results belong
   const MetadataView* lists_hidden_of = nullptr;
 };
@@ -44,14 +42,16 @@ void ListHidden(const metadata::Image& image, DeleteTopicsResponse& response) {
   }
 }
 
-void Finish(DeleteCall call, const std::vector<TopicOutcome>& outcomes) {
-  KRONIKA_CHECK(outcomes.size() == call.positions.size());
+void Finish(DeleteCall call, const Result<op::TopicResults>& results) {
   for (std::size_t i = 0; i < call.positions.size(); ++i) {
     Deleted& out = call.response.responses[call.positions[i]];
-    const TopicOutcome& outcome = outcomes[i];
+    const ChangeOutcome outcome = OutcomeAt(results, i);
     out.error_code = outcome.error;
-    if (!outcome.name.empty()) out.name = outcome.name;
-    if (!outcome.id.IsZero()) out.topic_id = outcome.id;
+    if (results && i < results->size()) {
+      const metadata::TopicResult& topic = (*results)[i];
+      if (!topic.name.empty()) out.name = topic.name;
+      if (!topic.id.IsZero()) out.topic_id = topic.id;
+    }
     if (outcome.error != KafkaError::kNone) {
       out.error_message =
           outcome.text.empty() ? std::string(kafka::Text(outcome.error)) : outcome.text;
@@ -61,8 +61,8 @@ void Finish(DeleteCall call, const std::vector<TopicOutcome>& outcomes) {
   call.reply(call.response);
 }
 
-std::vector<TopicRef> ReadTopics(const DeleteTopicsRequest& request, std::int16_t version) {
-  std::vector<TopicRef> out;
+op::DeleteTopics::Request ReadTopics(const DeleteTopicsRequest& request, std::int16_t version) {
+  op::DeleteTopics::Request out;
   if (version < kIdsFirstVersion) {
     for (const auto name : request.topic_names) out.push_back({.name = std::string(name)});
     return out;
@@ -85,7 +85,8 @@ Status CheckIntent(const metadata::Image& image, metadata::DeleteIntent intent) 
   return metadata::NeedsFormatVersion(image, metadata::kVersionOfUndeleteAs);
 }
 
-void Add(DeleteCall& call, const metadata::Image& image, const TopicRef& topic, bool is_duplicate) {
+void Add(DeleteCall& call, const metadata::Image& image, const metadata::DeleteRequest& topic,
+         bool is_duplicate) {
   const std::size_t position = call.response.responses.size();
   Deleted& out = call.response.responses.emplace_back();
   out.name.reset();
@@ -126,13 +127,11 @@ void Answer(const Services& services, const RequestContext& context,
   for (const auto& topic : topics) Add(call, *image, topic, times[{topic.name, topic.id}] > 1);
   if (request->list_hidden) call.lists_hidden_of = services.metadata;
   if (call.topics.empty()) return Finish(std::move(call), {});
-  const Instant deadline =
-      services.loop->Now() + std::chrono::milliseconds(std::max(request->timeout_ms, 0));
   auto forwarded = call.topics;
-  services.admin->DeleteTopics(
-      std::move(forwarded), deadline, *context.caller,
-      [call = std::move(call)](std::vector<TopicOutcome> outcomes) mutable {
-        Finish(std::move(call), outcomes);
+  services.admin->Call<op::DeleteTopics>(
+      *context.caller, std::move(forwarded), DeadlineOf(services, *request),
+      [call = std::move(call)](const Result<op::TopicResults>& results) mutable {
+        Finish(std::move(call), results);
       });
 }
 

@@ -6,10 +6,10 @@
 // A transaction knows topics by id, so the client has to ask again if that topic is not made yet.
 #include "proto/kafka/add_offsets_to_txn.h"
 
+#include "broker/controller/topic_creator.h"
 #include "broker/coordinator/transaction/transactions.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/model/java_hash.h"
-#include "broker/model/topic_creator.h"
 
 namespace kronika::broker {
 namespace {

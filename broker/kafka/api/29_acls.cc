@@ -5,6 +5,7 @@
 // tools that copy a cluster go on then.
 #include <tuple>
 
+#include "broker/kafka/api/access_changes.h"
 #include "broker/kafka/api/serve.h"
 #include "metadata/image/format_version.h"
 #include "proto/kafka/create_acls.h"
@@ -21,9 +22,6 @@ using kafka::DeleteAclsResponse;
 using kafka::DescribeAclsRequest;
 using kafka::DescribeAclsResponse;
 using metadata::Acl;
-
-constexpr Duration kAclsTimeout =
-    std::chrono::seconds(20);  // the requests have no limit of their own
 
 // What is no address stays as it is.
 std::string ReadHost(std::string_view host) {
@@ -76,10 +74,7 @@ void Forward(const Services& services, const RequestContext& context,
   const AccessOutcome version = CheckVersion(*services.metadata->Image());
   if (version.error != KafkaError::kNone || changes.empty())
     return done(std::vector(changes.size(), version));
-  services.admin->ChangeAccess({.changes = std::move(changes),
-                                .deadline = services.loop->Now() + kAclsTimeout,
-                                .caller = *context.caller},
-                               std::move(done));
+  ForwardAccessChanges(services, *context.caller, std::move(changes), std::move(done));
 }
 
 void AnswerDescribe(const Services& services, const RequestContext&,

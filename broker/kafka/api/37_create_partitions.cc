@@ -4,10 +4,8 @@
 // Source: Kafka protocol guide; KIP-195.
 #include "proto/kafka/create_partitions.h"
 
-#include <algorithm>
 #include <map>
 
-#include "base/check.h"
 #include "broker/kafka/api/serve.h"
 
 namespace kronika::broker {
@@ -16,8 +14,8 @@ namespace {
 using kafka::CreatePartitionsRequest;
 using kafka::CreatePartitionsResponse;
 
-TopicSpec SpecOf(const CreatePartitionsRequest::Topic& asked) {
-  TopicSpec spec{.name = std::string(asked.name), .partitions = asked.count};
+metadata::TopicRequest SpecOf(const CreatePartitionsRequest::Topic& asked) {
+  metadata::TopicRequest spec{.name = std::string(asked.name), .partitions = asked.count};
   if (!asked.assignments) return spec;
   for (const auto& assignment : *asked.assignments) {
     auto& replicas = spec.assignment.emplace_back();
@@ -28,11 +26,7 @@ TopicSpec SpecOf(const CreatePartitionsRequest::Topic& asked) {
 
 void Answer(const Services& services, const RequestContext& context,
             Allowed<CreatePartitionsRequest> request, Reply<CreatePartitionsResponse> reply) {
-  CreateTopicsCall call{.topics = {},
-                        .validate_only = request->validate_only,
-                        .deadline = services.loop->Now() +
-                                    std::chrono::milliseconds(std::max(request->timeout_ms, 0)),
-                        .caller = *context.caller};
+  op::CreatePartitions::Request call{.validate_only = request->validate_only};
   std::map<std::string_view, int> times;
   for (const auto& asked : request->topics) ++times[asked.name];
   CreatePartitionsResponse response;
@@ -50,14 +44,15 @@ void Answer(const Services& services, const RequestContext& context,
     }
   }
   if (call.topics.empty()) return reply(response);
-  services.admin->CreatePartitions(
-      std::move(call), [response = std::move(response), positions = std::move(positions),
-                        reply = std::move(reply)](std::vector<TopicOutcome> outcomes) mutable {
-        KRONIKA_CHECK(outcomes.size() == positions.size());
-        for (std::size_t i = 0; i < outcomes.size(); ++i) {
+  services.admin->Call<op::CreatePartitions>(
+      *context.caller, std::move(call), DeadlineOf(services, *request),
+      [response = std::move(response), positions = std::move(positions),
+       reply = std::move(reply)](const Result<op::TopicResults>& results) mutable {
+        for (std::size_t i = 0; i < positions.size(); ++i) {
+          const ChangeOutcome outcome = OutcomeAt(results, i);
           auto& out = response.results[positions[i]];
-          out.error_code = outcomes[i].error;
-          if (outcomes[i].error != KafkaError::kNone) out.error_message = outcomes[i].text;
+          out.error_code = outcome.error;
+          if (outcome.error != KafkaError::kNone) out.error_message = outcome.text;
         }
         reply(response);
       });

@@ -137,11 +137,9 @@ void Answer(const Services& services, const RequestContext&, Allowed<ElectLeader
     }
   }
   if (call.partitions.empty()) return Finish(std::move(call), {});
-  const Instant deadline =
-      services.loop->Now() + std::chrono::milliseconds(std::max(request->timeout_ms, 0));
   auto partitions = call.partitions;
   services.admin->ElectPreferred(
-      std::move(partitions), deadline,
+      std::move(partitions), DeadlineOf(services, *request),
       [call = std::move(call)](std::vector<ElectionOutcome> outcomes) mutable {
         Finish(std::move(call), std::move(outcomes));
       });

@@ -7,10 +7,8 @@
 // Source: Kafka protocol guide; KIP-455, KIP-860.
 #include "proto/kafka/alter_partition_reassignments.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "base/check.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/request/repeats.h"
 
@@ -20,12 +18,11 @@ namespace {
 using kafka::AlterPartitionReassignmentsRequest;
 using kafka::AlterPartitionReassignmentsResponse;
 
-void Finish(AlterPartitionReassignmentsResponse& response, std::vector<ChangeOutcome> outcomes) {
+void Finish(AlterPartitionReassignmentsResponse& response, const Result<op::Refusals>& refusals) {
   std::size_t next = 0;
   for (auto& topic : response.responses) {
     for (auto& partition : topic.partitions) {
-      KRONIKA_CHECK(next < outcomes.size());
-      ChangeOutcome& outcome = outcomes[next++];
+      ChangeOutcome outcome = OutcomeAt(refusals, next++);
       partition.error_code = outcome.error;
       partition.error_message.reset();
       if (outcome.error != KafkaError::kNone) partition.error_message = std::move(outcome.text);
@@ -37,11 +34,7 @@ void Answer(const Services& services, const RequestContext& context,
             Allowed<AlterPartitionReassignmentsRequest> request,
             Reply<AlterPartitionReassignmentsResponse> reply) {
   KeepLastOfEachPartition(request->topics);
-  MovesCall call{.moves = {},
-                 .factor_may_change = request->allow_replication_factor_change,
-                 .deadline = services.loop->Now() +
-                             std::chrono::milliseconds(std::max(request->timeout_ms, 0)),
-                 .caller = *context.caller};
+  op::MovePartitions::Request call{.factor_may_change = request->allow_replication_factor_change};
   AlterPartitionReassignmentsResponse response;
   response.error_message.reset();
   response.allow_replication_factor_change = request->allow_replication_factor_change;
@@ -58,10 +51,11 @@ void Answer(const Services& services, const RequestContext& context,
     }
   }
   if (call.moves.empty()) return reply(response);
-  services.admin->MovePartitions(
-      std::move(call), [response = std::move(response),
-                        reply = std::move(reply)](std::vector<ChangeOutcome> outcomes) mutable {
-        Finish(response, std::move(outcomes));
+  services.admin->Call<op::MovePartitions>(
+      *context.caller, std::move(call), DeadlineOf(services, *request),
+      [response = std::move(response),
+       reply = std::move(reply)](const Result<op::Refusals>& refusals) mutable {
+        Finish(response, refusals);
         reply(response);
       });
 }

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "base/planted.h"
+#include "broker/kafka/api/access_changes.h"
 #include "broker/kafka/api/serve.h"
 #include "metadata/image/format_version.h"
 #include "proto/kafka/alter_user_scram_credentials.h"
@@ -20,8 +21,7 @@ using AlterResponse = kafka::AlterUserScramCredentialsResponse;
 using DescribeRequest = kafka::DescribeUserScramCredentialsRequest;
 using DescribeResponse = kafka::DescribeUserScramCredentialsResponse;
 
-constexpr Duration kUsersTimeout = std::chrono::seconds(20);  // the request has no limit of its own
-constexpr std::size_t kUsersPerRequestMax = 1000;             // their keys are computed on the loop
+constexpr std::size_t kUsersPerRequestMax = 1000;  // their keys are computed on the loop
 
 template <class Response>
 auto& AddResult(Response& response, std::string_view user, const AccessOutcome& outcome) {
@@ -135,23 +135,22 @@ void AnswerAlter(const Services& services, const RequestContext& context,
               {KafkaError::kDuplicateResource,
                "A user credential cannot be altered twice in the same request"});
   }
-  AccessCall call{
-      .changes = {}, .deadline = services.loop->Now() + kUsersTimeout, .caller = *context.caller};
-  std::vector<std::string> users;  // of the call's changes
+  std::vector<metadata::AccessChange> changes;
+  std::vector<std::string> users;  // of the changes
   for (const auto& deletion : request->deletions) {
     if (mentions[deletion.name] > 1) continue;
     users.emplace_back(deletion.name);
-    call.changes.emplace_back(
+    changes.emplace_back(
         metadata::VerifierRemoved{users.back(), ScramMechanism{deletion.mechanism}});
   }
   for (const auto& upsertion : request->upsertions) {
     if (mentions[upsertion.name] > 1) continue;
     users.emplace_back(upsertion.name);
-    call.changes.emplace_back(ReadUpsertion(upsertion));
+    changes.emplace_back(ReadUpsertion(upsertion));
   }
   if (users.empty()) return reply(response);
-  services.admin->ChangeAccess(
-      std::move(call),
+  ForwardAccessChanges(
+      services, *context.caller, std::move(changes),
       [response = std::move(response), users = std::move(users),
        reply = std::move(reply)](const std::vector<AccessOutcome>& outcomes) mutable {
         for (std::size_t i = 0; i < users.size(); ++i) AddResult(response, users[i], outcomes[i]);

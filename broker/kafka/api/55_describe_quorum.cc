@@ -97,8 +97,8 @@ void Answer(const Services& services, const RequestContext& context,
   DropRepeats(request->topics, [](const auto& topic) { return topic.topic_name; });
   for (auto& topic : request->topics)
     DropRepeats(topic.partitions, [](const auto& partition) { return partition.partition_index; });
-  services.admin->DescribeQuorum(
-      services.loop->Now() + kQuorumTimeout, *context.caller,
+  services.admin->Call<op::DescribeQuorum>(
+      *context.caller, {}, services.loop->Now() + kQuorumTimeout,
       [&services, listener = context.listener, request = std::move(*request),
        reply = std::move(reply)](const Result<Quorum>& quorum) mutable {
         if (quorum) return reply(Description(services, listener, *quorum).Make(request));

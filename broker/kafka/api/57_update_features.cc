@@ -89,13 +89,12 @@ void Answer(const Services& services, const RequestContext& context,
     }
     wanted = *needed;
   }
-  VersionCall call{.version = wanted,
-                   .validate_only = request->validate_only,
-                   .deadline = services.loop->Now() +
-                               std::chrono::milliseconds(std::max(request->timeout_ms, 0)),
-                   .caller = *context.caller};
-  services.admin->RaiseVersion(
-      call, [features, version = context.version, reply = std::move(reply)](Status raised) mutable {
+  const op::RaiseVersion::Request call{.version = static_cast<std::uint32_t>(wanted),
+                                       .validate_only = request->validate_only};
+  services.admin->Call<op::RaiseVersion>(
+      *context.caller, call, DeadlineOf(services, *request),
+      [features, version = context.version,
+       reply = std::move(reply)](const Result<Nothing>& raised) mutable {
         reply(Tell(features, version, raised ? KafkaError::kNone : ToKafka(raised.error()),
                    raised ? "" : raised.error().text));
       });

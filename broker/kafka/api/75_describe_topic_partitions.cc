@@ -11,9 +11,9 @@
 #include <set>
 #include <string_view>
 
+#include "broker/controller/topic_creator.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/request/lookup.h"
-#include "broker/model/topic_creator.h"
 
 namespace kronika::broker {
 namespace {

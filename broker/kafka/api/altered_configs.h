@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/check.h"
 #include "broker/kafka/api/logger_config.h"
 #include "broker/kafka/api/serve.h"
 
@@ -19,10 +18,7 @@ template <class Request, class Response, class Read>
 void AnswerAltered(const Services& services, const RequestContext& context, const Request& request,
                    Reply<Response> reply, Read read) {
   constexpr Duration kPatience = std::chrono::seconds(20);  // the request has no limit of its own
-  ConfigsCall call{.changes = {},
-                   .validate_only = request.validate_only,
-                   .deadline = services.loop->Now() + kPatience,
-                   .caller = *context.caller};
+  op::AlterConfigs::Request call{.validate_only = request.validate_only};
   std::map<std::pair<std::int8_t, std::string_view>, int> times;
   for (const auto& resource : request.resources)
     ++times[{resource.resource_type, resource.resource_name}];
@@ -55,7 +51,7 @@ void AnswerAltered(const Services& services, const RequestContext& context, cons
     }
     change->subject = resource.resource_name;
     if (of_logger) {
-      ChangeOutcome outcome = AlterLogger(services, call.caller, *change, call.validate_only);
+      ChangeOutcome outcome = AlterLogger(services, *context.caller, *change, call.validate_only);
       out.error_code = outcome.error;
       if (outcome.error != KafkaError::kNone) out.error_message = std::move(outcome.text);
       continue;
@@ -66,15 +62,16 @@ void AnswerAltered(const Services& services, const RequestContext& context, cons
     call.changes.push_back(std::move(*change));
   }
   if (call.changes.empty()) return reply(response);
-  services.admin->AlterConfigs(
-      std::move(call), [response = std::move(response), positions = std::move(positions),
-                        reply = std::move(reply)](std::vector<ChangeOutcome> outcomes) mutable {
-        KRONIKA_CHECK(outcomes.size() == positions.size());
-        for (std::size_t i = 0; i < outcomes.size(); ++i) {
-          if (outcomes[i].error == KafkaError::kNone) continue;
+  services.admin->Call<op::AlterConfigs>(
+      *context.caller, std::move(call), services.loop->Now() + kPatience,
+      [response = std::move(response), positions = std::move(positions),
+       reply = std::move(reply)](const Result<op::Refusals>& refusals) mutable {
+        for (std::size_t i = 0; i < positions.size(); ++i) {
+          ChangeOutcome outcome = OutcomeAt(refusals, i);
+          if (outcome.error == KafkaError::kNone) continue;
           auto& out = response.responses[positions[i]];
-          out.error_code = outcomes[i].error;
-          out.error_message = std::move(outcomes[i].text);
+          out.error_code = outcome.error;
+          out.error_message = std::move(outcome.text);
         }
         reply(response);
       });

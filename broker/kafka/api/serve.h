@@ -1,6 +1,7 @@
 // What the files of broker/kafka/api share.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -15,6 +16,11 @@ namespace kronika::broker {
 // What has configs, in Kafka's numbers.
 inline constexpr std::int8_t kTopicResource = 2;
 inline constexpr std::int8_t kBrokerResource = 4;
+
+template <class Request>
+Instant DeadlineOf(const Services& services, const Request& request) {
+  return services.loop->Now() + std::chrono::milliseconds(std::max(request.timeout_ms, 0));
+}
 
 template <class Request>
 using Handle = void (*)(const Services&, const RequestContext&, Allowed<Request>,

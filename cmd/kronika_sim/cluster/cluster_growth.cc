@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "broker/controller/addition_check.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/operations.h"
 
 namespace kronika::sim {
 
@@ -35,7 +35,7 @@ bool Expansion::AskToAdd(const SimBroker& joiner) {
     request.directory.bytes[0] = static_cast<std::uint8_t>(request.broker.value);
   SimBroker& chosen = *asked[cluster_.rng().Below(asked.size())];
   return cluster_
-      .AskController(chosen, broker::CallKind::kAddBroker, broker::EncodeAddition(request))
+      .AskController(chosen, broker::CallKind::kAddBroker, broker::EncodePayload(request))
       .has_value();
 }
 

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "broker/controller/absence_check.h"
+#include "broker/rpc/operations.h"
 
 namespace kronika::sim {
 
@@ -35,7 +35,8 @@ bool AskToChangeState(SimCluster& cluster, BrokerId broker, StateChange change) 
   const std::vector<SimBroker*> asked = cluster.Responsive();
   if (asked.empty()) return false;
   SimBroker& chosen = *asked[cluster.rng().Below(asked.size())];
-  const std::string payload = broker::EncodeStateRequest({broker, change, kAnyNumber});
+  const std::string payload =
+      broker::EncodePayload(broker::StateRequest{broker, change, kAnyNumber});
   return cluster.AskController(chosen, broker::CallKind::kChangeState, payload).has_value();
 }
 

@@ -6,7 +6,7 @@
 
 #include "broker/controller/absence_check.h"
 #include "broker/controller/addition_check.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/operations.h"
 #include "cmd/kronika_sim/operator/operator_advice.h"
 
 namespace kronika::sim {
@@ -25,15 +25,16 @@ struct Question {
 Question QuestionOf(const OperatorCommand& command) {
   const auto state = [&](StateChange change) {
     return Question{broker::CallKind::kChangeState,
-                    broker::EncodeStateRequest({command.broker, change})};
+                    broker::EncodePayload(broker::StateRequest{command.broker, change})};
   };
   switch (command.verb) {
     case Verb::kReplace:
-      return {broker::CallKind::kReplaceLostBroker,
-              broker::EncodeReplacement({command.broker, command.directory, 0})};
+      return {
+          broker::CallKind::kReplaceLostBroker,
+          broker::EncodePayload(broker::ReplacementRequest{command.broker, command.directory, 0})};
     case Verb::kAdd:
       return {broker::CallKind::kAddBroker,
-              broker::EncodeAddition({command.broker, command.directory})};
+              broker::EncodePayload(broker::AdditionRequest{command.broker, command.directory})};
     case Verb::kDrain:
       return state(StateChange::kDrain);
     case Verb::kUndrain:
@@ -93,7 +94,7 @@ OperatorCommands::Answer OperatorCommands::Ask(const OperatorCommand& command) {
         .by = *asked, .unknown = IsUnknown(answer.error().code), .refusal = answer.error().text};
   Answer out{.by = *asked, .taken = true};
   if (command.verb != Verb::kAdd) return out;
-  if (const auto outcome = broker::DecodeAdditionOutcome(answer->bytes()))
+  if (const auto outcome = broker::DecodePayload<broker::AdditionOutcome>(answer->bytes()))
     out.directory = outcome->directory;
   return out;
 }

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "broker/rpc/calls.h"
+#include "broker/rpc/operations.h"
 #include "cmd/kronika_sim/oracles/cluster_records.h"
 #include "wal/record_builder.h"
 
@@ -13,8 +13,8 @@ namespace kronika::sim {
 using std::chrono::seconds;
 
 void OperatorLoad::CreateTopic(const std::string& name, std::int32_t partitions) {
-  const std::string payload = broker::EncodeCreateTopics(
-      {.topics = {{.name = name, .partitions = partitions, .replication_factor = 3}}});
+  const std::string payload = broker::EncodePayload(broker::op::CreateTopics::Request{
+      .topics = {{.name = name, .partitions = partitions, .replication_factor = 3}}});
   broker::Broker& asked = cluster_.brokers().front()->broker();
   asked.controller().Ask(broker::CallKind::kCreateTopics, Slice::CopyOf(payload),
                          cluster_.scheduler().Now() + seconds(10), [](Result<Slice>) {});

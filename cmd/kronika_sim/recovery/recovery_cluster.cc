@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/rpc/calls.h"
+#include "broker/rpc/operations.h"
 #include "cmd/kronika_sim/oracles/cluster_records.h"
 #include "wal/record_builder.h"
 
@@ -77,10 +77,10 @@ void RecoveryCluster::Ask(broker::CallKind kind, const std::string& payload) {
 }
 
 void RecoveryCluster::CreateTopic(std::int32_t partitions, std::int16_t replicas) {
-  Ask(broker::CallKind::kCreateTopics,
-      broker::EncodeCreateTopics({.topics = {{.name = fmt::format("t{}", ++topics_),
-                                              .partitions = partitions,
-                                              .replication_factor = replicas}}}));
+  Ask(broker::CallKind::kCreateTopics, broker::EncodePayload(broker::op::CreateTopics::Request{
+                                           .topics = {{.name = fmt::format("t{}", ++topics_),
+                                                       .partitions = partitions,
+                                                       .replication_factor = replicas}}}));
 }
 
 void RecoveryCluster::Restart(SimBroker& broker) {

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "broker/recovery/hold.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/operations.h"
 
 namespace kronika::sim {
 
@@ -28,7 +28,8 @@ void MovePartition(RecoveryCluster& cluster) {
   }
   const auto topic = fmt::format("t{}", 1 + cluster.rng().Below(3));
   cluster.Ask(broker::CallKind::kMovePartitions,
-              broker::EncodeMovePartitions({.moves = {{topic, 0, std::move(target)}}}));
+              broker::EncodePayload(
+                  broker::op::MovePartitions::Request{.moves = {{topic, 0, std::move(target)}}}));
 }
 
 // So that replicas differ, logs end in entries that were never committed, and members change.

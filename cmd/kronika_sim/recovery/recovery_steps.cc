@@ -6,7 +6,7 @@
 
 #include "broker/controller/replacement_check.h"
 #include "broker/recovery/survivor.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/operations.h"
 
 namespace kronika::sim {
 
@@ -216,12 +216,13 @@ void RecoveryProcedure::Replace(BrokerId id) {
     if (asked.broker().Image()->FindBroker(id)->directory == directory) return true;
     if (cluster_.scheduler().Now() < next) return false;
     next = cluster_.scheduler().Now() + seconds(3);
-    asked.broker().controller().Ask(
-        broker::CallKind::kReplaceLostBroker,
-        Slice::CopyOf(broker::EncodeReplacement({.broker = id, .directory = directory})),
-        cluster_.scheduler().Now() + seconds(10), [refusal](const Result<Slice>& answer) {
-          if (!answer) *refusal = answer.error().text;
-        });
+    asked.broker().controller().Ask(broker::CallKind::kReplaceLostBroker,
+                                    Slice::CopyOf(broker::EncodePayload(broker::ReplacementRequest{
+                                        .broker = id, .directory = directory})),
+                                    cluster_.scheduler().Now() + seconds(10),
+                                    [refusal](const Result<Slice>& answer) {
+                                      if (!answer) *refusal = answer.error().text;
+                                    });
     return false;
   };
   if (!cluster_.Await(taken, seconds(60))) {

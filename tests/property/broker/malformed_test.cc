@@ -140,7 +140,7 @@ class MalformedTest : public testing::Test {
  protected:
   void SetUp() override {
     // Requests that are right by chance make no topics.
-    cluster.create_error = KafkaError::kPolicyViolation;
+    cluster.create_refusal = metadata::Refusal{metadata::RefusalCode::kPolicyViolation};
     auto opened = net::Listener::Open(
         {.io = &loop.context(), .loop = &loop, .log = &NullLog(), .memory = memory},
         {.host = "127.0.0.1", .port = 0});

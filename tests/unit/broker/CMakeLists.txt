@@ -15,6 +15,9 @@ kronika_test(unit_broker_offsets LAYER unit
   SOURCES ${planted} kafka/api/fake_cluster.cc kafka/api/transactional_offsets_test.cc kafka/api/consumer_protocol_test.cc
     kafka/api/restore_test.cc
   DEPS kronika_broker_api kronika_record_batch kronika_fakes)
+if(KRONIKA_TEST_BUILD)
+  kronika_protobuf(kronika_example_wire tests/unit/broker/controller/example_operation.proto)
+endif()
 kronika_test(unit_broker_cluster LAYER unit
   SOURCES controller/controller_calls_test.cc rpc/controller_link_test.cc leadership/watermarks_test.cc leadership/leader_choice_test.cc
     leadership/leader_moves_test.cc coordinator/group/group_report_test.cc membership/membership_test.cc membership/admission_test.cc
@@ -22,9 +25,9 @@ kronika_test(unit_broker_cluster LAYER unit
     admin/cluster_news_test.cc controller/addition_check_test.cc controller/absence_check_test.cc membership/joiner_test.cc
     leadership/leadership_test.cc membership/freshness_test.cc replicas/discards_test.cc leadership/leader_wait_test.cc
     membership/peer_batch_limits_test.cc membership/broker_lifecycle_test.cc membership/metadata_replica_test.cc
-    membership/peer_admission_test.cc
+    membership/peer_admission_test.cc rpc/calls_test.cc
   DEPS kronika_group kronika_membership kronika_replicas kronika_broker_admin kronika_broker_partition kronika_fake_log_store kronika_fakes
-       kronika_raft_fakes)
+       kronika_raft_fakes kronika_example_wire)
 kronika_test(unit_broker_generation LAYER unit
   SOURCES recovery/plan_test.cc ${planted}
   DEPS kronika_recovery_plan)

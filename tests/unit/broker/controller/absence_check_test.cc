@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/admin/state_report.h"
+#include "broker/rpc/calls.h"
 #include "metadata/controller/moves.h"
 #include "tests/unit/metadata/world.h"
 
@@ -137,11 +138,11 @@ TEST_F(AbsenceCheckTest, WhatOnlyADeadBrokerHasCannotLeaveIt) {
 
 TEST_F(AbsenceCheckTest, ARequestComesBackFromItsBytes) {
   const StateRequest request{kThree, StateChange::kDecommission, 7};
-  EXPECT_EQ(DecodeStateRequest(AsBytes(EncodeStateRequest(request))), request);
-  std::string unknown = EncodeStateRequest(request);
+  EXPECT_EQ(DecodePayload<StateRequest>(AsBytes(EncodePayload(request))), request);
+  std::string unknown = EncodePayload(request);
   unknown[4] = 9;
-  EXPECT_FALSE(DecodeStateRequest(AsBytes(unknown)));
-  EXPECT_FALSE(DecodeStateRequest(AsBytes(unknown + "x")));
+  EXPECT_FALSE(DecodePayload<StateRequest>(AsBytes(unknown)));
+  EXPECT_FALSE(DecodePayload<StateRequest>(AsBytes(unknown + "x")));
 }
 
 TEST_F(AbsenceCheckTest, WhatADrainedBrokerStillLeadsIsToldWithTheReason) {

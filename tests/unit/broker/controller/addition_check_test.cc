@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/admin/broker_list.h"
+#include "broker/rpc/calls.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker::addition_check_test {
@@ -82,13 +83,13 @@ TEST_F(AdditionCheckTest, AnIdThatIsTakenIsNotGivenTwice) {
 
 TEST_F(AdditionCheckTest, RequestsAndOutcomesComeBackAsBytes) {
   const AdditionRequest request{kFour, TestUuid(9)};
-  const std::string bytes = EncodeAddition(request);
-  EXPECT_EQ(*DecodeAddition(AsBytes(bytes)), request);
-  EXPECT_FALSE(DecodeAddition(AsBytes(bytes + "x")));
+  const std::string bytes = EncodePayload(request);
+  EXPECT_EQ(*DecodePayload<AdditionRequest>(AsBytes(bytes)), request);
+  EXPECT_FALSE(DecodePayload<AdditionRequest>(AsBytes(bytes + "x")));
   const AdditionOutcome outcome{TestUuid(9), true};
-  const std::string told = EncodeAdditionOutcome(outcome);
-  EXPECT_EQ(*DecodeAdditionOutcome(AsBytes(told)), outcome);
-  EXPECT_FALSE(DecodeAdditionOutcome(AsBytes(told).first(5)));
+  const std::string told = EncodePayload(outcome);
+  EXPECT_EQ(*DecodePayload<AdditionOutcome>(AsBytes(told)), outcome);
+  EXPECT_FALSE(DecodePayload<AdditionOutcome>(AsBytes(told).first(5)));
 }
 
 struct FakeLeadership final : LeadershipView {

@@ -7,8 +7,11 @@
 
 #include "base/fake/fake_kv.h"
 #include "base/fake/sim_loop.h"
+#include "broker/controller/admin.h"
+#include "broker/leadership/leadership.h"
 #include "metadata/store/codec.h"
 #include "raft/fake/fake_log_store.h"
+#include "tests/unit/broker/controller/example_operation.pb.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker::controller_calls_test {
@@ -71,9 +74,10 @@ class ControllerCallsTest : public testing::Test, public raft::GroupHost {
   metadata::TopicResult OnTopic(CallKind kind, std::string_view payload) {
     const auto answer = Ask(kind, payload);
     EXPECT_TRUE(answer);
-    auto results = answer ? DecodeTopicResults(answer->bytes()) : Result<TopicResults>();
-    EXPECT_TRUE(results && results->results.size() == 1);
-    return results && results->results.size() == 1 ? results->results[0] : metadata::TopicResult{};
+    auto results = answer ? DecodePayload<op::TopicResults>(answer->bytes().subspan(sizeof(Index)))
+                          : Result<op::TopicResults>();
+    EXPECT_TRUE(results && results->size() == 1);
+    return results && results->size() == 1 ? results->front() : metadata::TopicResult{};
   }
 
   SeededRng rng_{1};
@@ -93,15 +97,16 @@ class ControllerCallsTest : public testing::Test, public raft::GroupHost {
 // A frame came once more, behind the deletion of what it had created, and the next start found two
 // groups under one topic (kronika-sim cluster, seed 856).
 TEST_F(ControllerCallsTest, AQuestionThatComesTwiceDoesNotBringBackATopicsId) {
-  const std::string create = EncodeCreateTopics({.topics = {{.name = "d", .partitions = 1}}});
+  const std::string create =
+      EncodePayload(op::CreateTopics::Request{.topics = {{.name = "d", .partitions = 1}}});
   const auto first = OnTopic(CallKind::kCreateTopics, create);
   ASSERT_FALSE(first.refusal);
   const auto there = OnTopic(CallKind::kCreateTopics, create);
   ASSERT_TRUE(there.refusal);
   EXPECT_EQ(there.refusal->code, metadata::RefusalCode::kTopicExists);
   const auto deleted =
-      OnTopic(CallKind::kDeleteTopics,
-              EncodeDeleteTopics({{"d", first.id, {}, metadata::DeleteIntent::kForGood}}));
+      OnTopic(CallKind::kDeleteTopics, EncodePayload(op::DeleteTopics::Request{
+                                           {"d", first.id, {}, metadata::DeleteIntent::kForGood}}));
   ASSERT_FALSE(deleted.refusal);
   ASSERT_FALSE(machine_->image()->FindTopic("d"));
   const auto again = OnTopic(CallKind::kCreateTopics, create);
@@ -113,7 +118,7 @@ TEST_F(ControllerCallsTest, AQuestionThatComesTwiceDoesNotBringBackATopicsId) {
 TEST_F(ControllerCallsTest, TheControllerKnowsTheCopiesOfItsLog) {
   const auto answer = Ask(CallKind::kDescribeQuorum, "");
   ASSERT_TRUE(answer);
-  const auto quorum = DecodeQuorum(answer->bytes());
+  const auto quorum = DecodePayload<Quorum>(answer->bytes());
   ASSERT_TRUE(quorum);
   EXPECT_EQ(quorum->leader, kSelf.broker);
   EXPECT_EQ(quorum->commit, group_->status().commit);
@@ -141,7 +146,7 @@ TEST_F(ControllerCallsTest, OfTwoBrokersThatAreDrainedTogetherOneIs) {
   std::vector<Result<Slice>> answers;
   for (const std::int32_t broker : {1, 2}) {
     const StateRequest request{.broker = {broker}, .change = metadata::StateChange::kDrain};
-    calls_->Handle(CallKind::kChangeState, Slice::CopyOf(EncodeStateRequest(request)),
+    calls_->Handle(CallKind::kChangeState, Slice::CopyOf(EncodePayload(request)),
                    [&](auto answer) { answers.push_back(std::move(answer)); });
   }
   ASSERT_TRUE(scheduler_.RunUntilTrue([&] { return checks.size() == 2; }, std::chrono::seconds(1)));
@@ -157,11 +162,13 @@ TEST_F(ControllerCallsTest, OfTwoBrokersThatAreDrainedTogetherOneIs) {
 
 TEST_F(ControllerCallsTest, TheVersionThatIsThereNeedsNoDecision) {
   const auto raised =
-      Ask(CallKind::kRaiseVersion, EncodeRaiseVersion({.version = metadata::kFormatVersion}));
+      Ask(CallKind::kRaiseVersion,
+          EncodePayload(op::RaiseVersion::Request{.version = metadata::kFormatVersion}));
   ASSERT_TRUE(raised);
-  EXPECT_EQ(*DecodeIndex(raised->bytes()), machine_->image()->applied);
+  EXPECT_EQ(*DecodePayload<Index>(raised->bytes()), machine_->image()->applied);
   const auto beyond =
-      Ask(CallKind::kRaiseVersion, EncodeRaiseVersion({.version = metadata::kFormatVersion + 1}));
+      Ask(CallKind::kRaiseVersion,
+          EncodePayload(op::RaiseVersion::Request{.version = metadata::kFormatVersion + 1}));
   ASSERT_FALSE(beyond);
   EXPECT_NE(beyond.error().text.find("broker 1 knows up to"), std::string::npos);
 }
@@ -197,7 +204,7 @@ class OneOfThreeControllerTest : public ControllerCallsTest {
 
 // Its successor may have created the topic (kronika-sim cluster).
 TEST_F(OneOfThreeControllerTest, OnlyWithAQuorumDoesItSayThatATopicIsUnknown) {
-  const std::string deletion = EncodeDeleteTopics({{.name = "d"}});
+  const std::string deletion = EncodePayload(op::DeleteTopics::Request{{.name = "d"}});
   EXPECT_TRUE(OnTopic(CallKind::kDeleteTopics, deletion).refusal);
   cut_off_ = true;
   std::optional<Result<Slice>> answer;
@@ -219,19 +226,23 @@ class EnforcingControllerTest : public ControllerCallsTest {
  protected:
   void SetUp() override {
     ControllerCallsTest::SetUp();
-    topic_ = OnTopic(CallKind::kCreateTopics, EncodeCreateTopics({.topics = {{.name = "t"}}})).id;
+    topic_ = OnTopic(CallKind::kCreateTopics,
+                     EncodePayload(op::CreateTopics::Request{.topics = {{.name = "t"}}}))
+                 .id;
     const metadata::AlterRequest enforce{
         .scope = metadata::ConfigScope::kBroker,
         .changes = {{.name = "kronika.rights", .value = "enforce"}}};
-    ASSERT_TRUE(
-        AskAs(metadata::TheCluster(), CallKind::kAlterConfigs, EncodeAlterConfigs({{enforce}})));
+    ASSERT_TRUE(AskAs(metadata::TheCluster(), CallKind::kAlterConfigs,
+                      EncodePayload(op::AlterConfigs::Request{{enforce}})));
   }
   Result<Slice> AskAs(const metadata::Caller& caller, CallKind kind, std::string_view payload) {
-    return Ask(CallKind::kForCaller, EncodeForCaller({caller, kind, Slice::CopyOf(payload)}));
+    return Ask(CallKind::kForCaller,
+               EncodePayload(ForCaller{caller, kind, Slice::CopyOf(payload)}));
   }
   metadata::TopicResult OnTopicAs(const metadata::Caller& caller, CallKind kind,
                                   std::string_view payload) {
-    return OnTopic(CallKind::kForCaller, EncodeForCaller({caller, kind, Slice::CopyOf(payload)}));
+    return OnTopic(CallKind::kForCaller,
+                   EncodePayload(ForCaller{caller, kind, Slice::CopyOf(payload)}));
   }
 
   const metadata::Caller alice_{"User:alice", "10.0.0.1"};
@@ -240,11 +251,12 @@ class EnforcingControllerTest : public ControllerCallsTest {
 
 TEST_F(EnforcingControllerTest, CallsAboutTheClusterNeedACallerWithTheRight) {
   const std::pair<CallKind, std::string> calls[] = {
-      {CallKind::kRaiseVersion, EncodeRaiseVersion({.version = metadata::kFormatVersion})},
-      {CallKind::kMovePartitions, EncodeMovePartitions({})},
-      {CallKind::kChangeAccess, EncodeAccessChanges({metadata::AclFilter{}})},
-      {CallKind::kChangeState, EncodeStateRequest({.broker = {9}})},
-      {CallKind::kReplaceLostBroker, EncodeReplacement({{9}, metadata::TestUuid(9)})},
+      {CallKind::kRaiseVersion,
+       EncodePayload(op::RaiseVersion::Request{.version = metadata::kFormatVersion})},
+      {CallKind::kMovePartitions, EncodePayload(op::MovePartitions::Request{})},
+      {CallKind::kChangeAccess, EncodePayload(op::ChangeAccess::Request{metadata::AclFilter{}})},
+      {CallKind::kChangeState, EncodePayload(StateRequest{.broker = {9}})},
+      {CallKind::kReplaceLostBroker, EncodePayload(ReplacementRequest{{9}, metadata::TestUuid(9)})},
       {CallKind::kDescribeQuorum, ""}};
   const auto code = [](const Result<Slice>& answer) {
     return answer ? std::nullopt : std::optional(answer.error().code);
@@ -260,32 +272,127 @@ TEST_F(EnforcingControllerTest, CallsAboutTheClusterNeedACallerWithTheRight) {
 TEST_F(EnforcingControllerTest, CallsAboutTopicsChangeNothingAndTellNothing) {
   const Index before = machine_->image()->applied;
   const std::pair<CallKind, std::string> calls[] = {
-      {CallKind::kCreateTopics, EncodeCreateTopics({.topics = {{.name = "t"}}})},
+      {CallKind::kCreateTopics,
+       EncodePayload(op::CreateTopics::Request{.topics = {{.name = "t"}}})},
       {CallKind::kCreatePartitions,
-       EncodeCreateTopics({.topics = {{.name = "t", .partitions = 2}}})},
-      {CallKind::kDeleteTopics, EncodeDeleteTopics({{.name = "t"}})},
-      {CallKind::kDeleteTopics, EncodeDeleteTopics({{.name = "absent"}})}};
+       EncodePayload(op::CreateTopics::Request{.topics = {{.name = "t", .partitions = 2}}})},
+      {CallKind::kDeleteTopics, EncodePayload(op::DeleteTopics::Request{{.name = "t"}})},
+      {CallKind::kDeleteTopics, EncodePayload(op::DeleteTopics::Request{{.name = "absent"}})}};
   for (const auto& [kind, payload] : calls)
     EXPECT_EQ(OnTopicAs(alice_, kind, payload).refusal.value().code,
               metadata::RefusalCode::kTopicDenied);
-  EXPECT_EQ(OnTopicAs(alice_, CallKind::kDeleteTopics, EncodeDeleteTopics({{.id = topic_}})).name,
+  EXPECT_EQ(OnTopicAs(alice_, CallKind::kDeleteTopics,
+                      EncodePayload(op::DeleteTopics::Request{{.id = topic_}}))
+                .name,
             "");
   const metadata::AlterRequest alter{.subject = "t",
                                      .changes = {{.name = "retention.ms", .value = "1"}}};
-  EXPECT_TRUE(AskAs(alice_, CallKind::kAlterConfigs, EncodeAlterConfigs({{alter}})));
+  EXPECT_TRUE(
+      AskAs(alice_, CallKind::kAlterConfigs, EncodePayload(op::AlterConfigs::Request{{alter}})));
   EXPECT_EQ(machine_->image()->applied, before);
 }
 
 TEST_F(EnforcingControllerTest, TheAddressCountsAndTheBatchNamesItsAuthor) {
   const metadata::AclAdded acl{{.name = "t", .principal = "User:alice", .host = "10.0.0.1"}};
-  ASSERT_TRUE(AskAs(metadata::TheCluster(), CallKind::kChangeAccess, EncodeAccessChanges({acl})));
+  ASSERT_TRUE(AskAs(metadata::TheCluster(), CallKind::kChangeAccess,
+                    EncodePayload(op::ChangeAccess::Request{acl})));
   metadata::Records batch;
   machine_->SetRecordsHandler([&](const auto&, const auto& records) { batch = records; });
-  const std::string payload = EncodeDeleteTopics({{.name = "t"}});
+  const std::string payload = EncodePayload(op::DeleteTopics::Request{{.name = "t"}});
   EXPECT_TRUE(OnTopicAs({"User:alice", "10.0.0.2"}, CallKind::kDeleteTopics, payload).refusal);
   EXPECT_FALSE(OnTopicAs(alice_, CallKind::kDeleteTopics, payload).refusal);
   ASSERT_EQ(batch.size(), 2u);
   EXPECT_EQ(batch[0], metadata::Record(metadata::AskedBy{"User:alice", "10.0.0.1"}));
+}
+
+// This is all that a new operation consists of.
+struct SetRetention {
+  static constexpr OperationSpec kSpec{.kind = CallKind{999},
+                                       .rights = OnCluster(metadata::Operation::kAlterConfigs),
+                                       .repeatable = true};
+  using Request = example::SetRetention;
+  using Response = example::RetentionSet;
+  static Result<Plan<Response>> Decide(const op::View& view, const Request& request) {
+    const auto topic = view.image.FindTopic(request.topic());
+    if (!topic) return Fail(ErrorCode::kNotFound, "there is no such topic");
+    Plan<Response> plan;
+    plan.records.emplace_back(metadata::ConfigSet{.subject = topic->name,
+                                                  .name = "retention.ms",
+                                                  .value = std::to_string(request.retention_ms())});
+    plan.response.set_partitions(static_cast<std::uint32_t>(topic->partitions.size()));
+    return plan;
+  }
+};
+
+// The broker's calls come back to it as those of a peer, so they take the whole way.
+class DeclaredOperationTest : public EnforcingControllerTest {
+ protected:
+  void RegisterAndServe() {
+    calls_->Register<SetRetention>();
+    calls_->Serve(peers_);
+  }
+  bool Deliver(BrokerId to, std::optional<raft::Call> call,
+               std::optional<raft::CallAnswer> answer) {
+    if (call) ++sent_;
+    if (answer && std::exchange(lose_answer_, false))
+      answer->result = Fail(ErrorCode::kUnavailable, "the connection was lost");
+    loop_.Post([this, to, call, answer] {
+      if (call) peers_.OnCall(to, *call);
+      if (answer) peers_.OnAnswer(to, *answer);
+    });
+    return true;
+  }
+  Result<example::RetentionSet> SetAs(const metadata::Caller& caller, const std::string& topic) {
+    example::SetRetention request;
+    request.set_topic(topic);
+    request.set_retention_ms(5);
+    std::optional<Result<example::RetentionSet>> response;
+    admin_.Call<SetRetention>(caller, request, loop_.Now() + std::chrono::seconds(5),
+                              [&](auto result) { response = std::move(result); });
+    scheduler_.RunUntilTrue([&] { return response.has_value(); }, std::chrono::seconds(10));
+    return response.value();
+  }
+
+  int sent_ = 0;
+  bool lose_answer_ = false;
+  bool names_callers_ = true;
+  raft::Calls peers_{loop_, 1, std::bind_front(&DeclaredOperationTest::Deliver, this)};
+  raft::LeaderStates leaders_;
+  Leadership view_{leaders_, [this] { return machine_->image(); }, nullptr};
+  ControllerLink link_{{loop_, peers_, nullptr, BrokerId{2}, [] { return kSelf.broker; },
+                        [](BrokerId) { return true; }, [this] { return names_callers_; }}};
+  Admin admin_{{loop_, link_, view_, leaders_, BrokerId{2}, nullptr}};
+};
+
+TEST_F(DeclaredOperationTest, ItIsForwardedCheckedAndApplied) {
+  RegisterAndServe();
+  metadata::Records batch;
+  machine_->SetRecordsHandler([&](const auto&, const auto& records) { batch = records; });
+  EXPECT_EQ(SetAs(alice_, "t").error().code, ErrorCode::kDenied);
+  EXPECT_EQ(SetAs(metadata::TheCluster(), "absent").error().code, ErrorCode::kNotFound);
+  EXPECT_EQ(AskAs(alice_, SetRetention::kSpec.kind, "\xff").error().code, ErrorCode::kCorruption);
+  EXPECT_TRUE(batch.empty());
+  EXPECT_EQ(SetAs(metadata::TheCluster(), "t").value().partitions(),
+            machine_->image()->FindTopic("t")->partitions.size());
+  ASSERT_EQ(batch.size(), 2u);
+  EXPECT_TRUE(std::holds_alternative<metadata::AskedBy>(batch[0])) << "the audit line's author";
+  EXPECT_EQ(*machine_->image()->FindTopic("t")->Config("retention.ms"), "5");
+}
+
+TEST_F(DeclaredOperationTest, ARepeatableOneIsSentAgainWhenItsAnswerIsLost) {
+  RegisterAndServe();
+  lose_answer_ = true;
+  EXPECT_TRUE(SetAs(metadata::TheCluster(), "t"));
+  EXPECT_EQ(sent_, 2);
+}
+
+TEST_F(DeclaredOperationTest, AControllerThatDoesNotKnowItSaysSo) {
+  calls_->Serve(peers_);
+  const Error inside = SetAs(alice_, "t").error();
+  EXPECT_EQ(inside.code, ErrorCode::kUnsupported);
+  EXPECT_EQ(inside.text, "not a question for the controller");
+  names_callers_ = false;
+  EXPECT_EQ(SetAs(alice_, "t").error().text, "unknown kind of call 999");
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/rpc/calls.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker::replacement_check_test {
@@ -155,7 +156,7 @@ TEST(TestimonyTest, ComesBackFromItsBytes) {
   EXPECT_EQ(DecodeTestimony(AsBytes(bytes)), said);
   EXPECT_FALSE(DecodeTestimony(AsBytes(std::string_view(bytes).substr(1))));
   const ReplacementRequest request{kThree, metadata::TestUuid(9), 4};
-  EXPECT_EQ(DecodeReplacement(AsBytes(EncodeReplacement(request))), request);
+  EXPECT_EQ(DecodePayload<ReplacementRequest>(AsBytes(EncodePayload(request))), request);
 }
 
 // A leader counts whom it hears, in both halves of a joint configuration.

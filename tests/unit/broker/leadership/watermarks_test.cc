@@ -26,7 +26,7 @@ class WatermarksTest : public testing::Test {
     BrokerId to;
     raft::Call call;
     std::vector<PartitionId> partitions() const {
-      return DecodePartitions(call.payload.bytes()).value();
+      return DecodePayload<std::vector<PartitionId>>(call.payload.bytes()).value();
     }
   };
 
@@ -43,7 +43,7 @@ class WatermarksTest : public testing::Test {
   }
   void Answer(std::size_t asked, const std::vector<std::int64_t>& watermarks) {
     calls_.OnAnswer(asked_[asked].to,
-                    {asked_[asked].call.correlation, Slice::CopyOf(EncodeWatermarks(watermarks))});
+                    {asked_[asked].call.correlation, Slice::CopyOf(EncodePayload(watermarks))});
   }
   std::int64_t Known(std::int32_t number) const {
     const auto* found = watermarks_.Find({topic_, number});
@@ -169,14 +169,15 @@ TEST_F(WatermarksTest, ARoundInStepsKeepsWhatIsWantedAndForgetsTheRest) {
 TEST_F(WatermarksTest, ALeaderAnswersForWhatItLeads) {
   world_.local[0].status = {.leads = true, .high_watermark = 8};
   world_.local[1].status = {.leads = false, .high_watermark = 9};
-  const auto question = EncodePartitions({{topic_, 0}, {topic_, 1}, {topic_, 2}});
+  const auto question =
+      EncodePayload(std::vector<PartitionId>{{topic_, 0}, {topic_, 1}, {topic_, 2}});
   const auto kind = static_cast<std::uint32_t>(CallKind::kHighWatermarks);
   calls_.OnCall(kSecond, {.correlation = 1, .kind = kind, .payload = Slice::CopyOf(question)});
   calls_.OnCall(kSecond,
                 {.correlation = 2, .kind = kind, .payload = Slice::CopyOf("\xff\xff\xff\xff")});
   ASSERT_EQ(answered_.size(), 2u);
   ASSERT_TRUE(answered_[0].result);
-  EXPECT_EQ(DecodeWatermarks(answered_[0].result->bytes()).value(),
+  EXPECT_EQ(DecodePayload<std::vector<std::int64_t>>(answered_[0].result->bytes()).value(),
             (std::vector<std::int64_t>{8, -1, -1}));
   EXPECT_EQ(answered_[1].result.error().code, ErrorCode::kCorruption);
 }

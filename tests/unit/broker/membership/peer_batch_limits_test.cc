@@ -6,7 +6,7 @@
 #include "base/fake/fake_kv.h"
 #include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/operations.h"
 
 namespace kronika::broker {
 namespace {
@@ -44,7 +44,8 @@ TEST_F(PeerBatchLimitsTest, EachProcessIsAskedUntilItAnswers) {
   Restart();
   Pass();
   ASSERT_EQ(asked_.size(), 1U);
-  EXPECT_FALSE(DecodeLiveBrokers(asked_[0].payload.bytes())) << "it says nothing of who lives";
+  EXPECT_FALSE(DecodePayload<LiveBrokers>(asked_[0].payload.bytes()))
+      << "it says nothing of who lives";
   calls_.OnPeerLost(kPeer);
   Pass();
   EXPECT_EQ(limits_->Of(kPeer), std::nullopt);

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/operations.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker {
@@ -29,13 +29,14 @@ TEST(Discards, HiddenTopicsHereGoBeforeTheReserveIsReached) {
 }
 
 TEST(Discards, OnlyACallWithIntentsHasMoreBytesThanEarlierProgramsRead) {
-  const std::string plain = EncodeDeleteTopics({{.name = "a"}, {.name = "b"}});
-  const std::string mixed =
-      EncodeDeleteTopics({{.name = "a"}, {.name = "b", .intent = DeleteIntent::kDiscard}});
+  const std::string plain = EncodePayload(op::DeleteTopics::Request{{.name = "a"}, {.name = "b"}});
+  const std::string mixed = EncodePayload(
+      op::DeleteTopics::Request{{.name = "a"}, {.name = "b", .intent = DeleteIntent::kDiscard}});
   EXPECT_EQ(mixed, plain + '\0' + '\2');
-  EXPECT_EQ(DecodeDeleteTopics(AsBytes(mixed))->at(1).intent, DeleteIntent::kDiscard);
-  EXPECT_FALSE(DecodeDeleteTopics(AsBytes(plain + '\0')));
-  EXPECT_FALSE(DecodeDeleteTopics(AsBytes(plain + '\0' + '\4')));
+  EXPECT_EQ(DecodePayload<op::DeleteTopics::Request>(AsBytes(mixed))->at(1).intent,
+            DeleteIntent::kDiscard);
+  EXPECT_FALSE(DecodePayload<op::DeleteTopics::Request>(AsBytes(plain + '\0')));
+  EXPECT_FALSE(DecodePayload<op::DeleteTopics::Request>(AsBytes(plain + '\0' + '\4')));
 }
 
 }  // namespace

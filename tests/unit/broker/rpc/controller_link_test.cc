@@ -8,6 +8,7 @@
 
 #include "base/fake/sim_loop.h"
 #include "base/rng.h"
+#include "broker/rpc/operations.h"
 
 namespace kronika::broker::controller_link_test {
 namespace {
@@ -50,14 +51,14 @@ class ControllerLinkTest : public testing::Test {
 
 TEST_F(ControllerLinkTest, TheCallerIsNamedOnceAllBrokersUnderstandThat) {
   const metadata::Caller alice{"User:alice", "::1"};
-  link_.AskFor(alice, CallKind::kCreateTopics, Slice::CopyOf("question"), loop_.Now() + seconds(10),
-               [](Result<Slice>) {});
+  link_.Send({op::CreateTopics::kSpec, Slice::CopyOf("question"), loop_.Now() + seconds(10), alice},
+             [](Result<Slice>) {});
   ASSERT_EQ(asked_.size(), 1u);
   EXPECT_EQ(asked_[0].call.payload.text(), "question");
   names_callers_ = true;
   Answer(0, Fail(ErrorCode::kNotLeader, "behind"));
   ASSERT_TRUE(scheduler_.RunUntilTrue([this] { return asked_.size() == 2; }, seconds(1)));
-  EXPECT_EQ(DecodeForCaller(asked_[1].call.payload.bytes()).value().caller, alice);
+  EXPECT_EQ(DecodePayload<ForCaller>(asked_[1].call.payload.bytes()).value().caller, alice);
 }
 
 TEST_F(ControllerLinkTest, AQuestionToOneThatHangsGoesToItsSuccessor) {

@@ -84,7 +84,7 @@ TEST(UpdateFeatures, AsksTheControllerAndTellsItsWord) {
     request.validate_only = true;
     auto response = cluster.Call(request, version);
     ASSERT_EQ(cluster.raised.size(), 1u);
-    EXPECT_EQ(cluster.raised[0].version, 2);
+    EXPECT_EQ(cluster.raised[0].version, 2u);
     EXPECT_EQ(cluster.raised[0].validate_only, version > 0);
     EXPECT_EQ(response.error_code, KafkaError::kNone);
     cluster.raise_result = Fail(ErrorCode::kInvalidArgument, "broker 3 is too old");

@@ -10,7 +10,7 @@ namespace {
 
 TEST_F(GroupsTest, NothingOfADeletedTopicReachesItsSuccessor) {
   EXPECT_EQ(Commit(CommitRequest("t", 7)), KafkaError::kNone);
-  cluster_.DeleteTopics({{.id = topic_}}, Instant{}, {}, [](auto) {});
+  cluster_.DeleteTopics({{.id = topic_}});
   EXPECT_EQ(Fetch(), -1);
   const Uuid successor = cluster_.AddTopic("t", 2);
   cluster_.led[{successor, 1}].leader_epoch = 22;

@@ -20,6 +20,12 @@ metadata::BrokerRegistered Registration(std::int32_t id) {
           .rack = id == 3 ? "" : "rack" + std::to_string(id)};
 }
 
+template <class Op>
+Forwarded<Op> Received(const ControllerCall& call) {
+  return {DecodePayload<typename Op::Request>(call.payload.bytes()).value(), call.deadline,
+          call.caller.value()};
+}
+
 }  // namespace
 
 FakeCluster::FakeCluster() : creator(loop, NullLog(), *this, metadata::BrokerSettings{}) {
@@ -116,41 +122,82 @@ std::size_t FakeCluster::SendFrame(Slice frame) {
   return position;
 }
 
-void FakeCluster::CreateTopics(CreateTopicsCall call,
-                               std::move_only_function<void(std::vector<TopicOutcome>)> done) {
-  std::vector<TopicOutcome> out;
-  for (const auto& topic : call.topics) {
-    TopicOutcome outcome{.error = create_error, .name = topic.name};
-    if (create_error == KafkaError::kNone && !call.validate_only) {
-      outcome.id = AddTopic(topic.name, std::max(topic.partitions, 1));
-    }
-    outcome.partitions = std::max(topic.partitions, 1);
-    outcome.replication_factor = 3;
-    out.push_back(std::move(outcome));
-  }
-  created.push_back(std::move(call));
-  loop.Post([out = std::move(out), done = std::move(done)]() mutable { done(std::move(out)); });
+void FakeCluster::Forward(ControllerCall call, Done<std::pair<Index, Slice>> done) {
+  loop.Post([response = Decide(call), done = std::move(done)]() mutable {
+    if (!response) return done(std::unexpected(response.error()));
+    done(std::pair(Index{}, Slice::CopyOf(*response)));
+  });
 }
 
-void FakeCluster::DeleteTopics(std::vector<TopicRef> topics, Instant, const metadata::Caller&,
-                               std::move_only_function<void(std::vector<TopicOutcome>)> done) {
-  std::vector<TopicOutcome> out;
-  for (const auto& topic : topics) {
+Result<std::string> FakeCluster::Decide(const ControllerCall& call) {
+  switch (call.spec.kind) {
+    case CallKind::kCreateTopics:
+      return EncodePayload(CreateTopics(created.emplace_back(Received<op::CreateTopics>(call))));
+    case CallKind::kCreatePartitions:
+      enlarged.push_back(Received<op::CreateTopics>(call));
+      return EncodePayload(
+          op::TopicResults(enlarged.back().topics.size(), {.refusal = create_refusal}));
+    case CallKind::kDeleteTopics:
+      return EncodePayload(DeleteTopics(Received<op::DeleteTopics>(call)));
+    case CallKind::kRaiseVersion:
+      raised.push_back(Received<op::RaiseVersion>(call));
+      KRONIKA_TRY(raise_result);
+      return EncodePayload(Nothing{});
+    case CallKind::kMovePartitions: {
+      op::Refusals refusals(moved.emplace_back(Received<op::MovePartitions>(call)).moves.size());
+      refusals.back() = move_refusal;
+      return EncodePayload(refusals);
+    }
+    case CallKind::kAlterConfigs:
+      return EncodePayload(AlterConfigs(Received<op::AlterConfigs>(call)));
+    case CallKind::kChangeAccess:
+      return EncodePayload(op::ChangeAccess::Response(Received<op::ChangeAccess>(call).size()));
+    case CallKind::kDescribeQuorum:
+      KRONIKA_TRY(quorum);
+      return EncodePayload(*quorum);
+    default:
+      return Fail(ErrorCode::kUnsupported, "FakeCluster does not know this operation");
+  }
+}
+
+op::TopicResults FakeCluster::CreateTopics(const op::CreateTopics::Request& request) {
+  op::TopicResults out;
+  for (const auto& topic : request.topics) {
+    out.push_back({.name = topic.name,
+                   .partitions = std::max(topic.partitions, 1),
+                   .replication_factor = 3,
+                   .refusal = create_refusal});
+    if (!create_refusal && !request.validate_only)
+      out.back().id = AddTopic(topic.name, out.back().partitions);
+  }
+  return out;
+}
+
+op::TopicResults FakeCluster::DeleteTopics(const op::DeleteTopics::Request& request) {
+  op::TopicResults out;
+  for (const auto& topic : request) {
     const auto known =
         topic.name.empty() ? image->FindTopic(topic.id) : image->FindTopic(topic.name);
-    TopicOutcome outcome;
     if (known == nullptr) {
-      outcome.error =
-          topic.name.empty() ? KafkaError::kUnknownTopicId : KafkaError::kUnknownTopicOrPartition;
+      using enum metadata::RefusalCode;
+      out.push_back(
+          {.refusal = metadata::Refusal{topic.name.empty() ? kUnknownTopicId : kUnknownTopic}});
     } else {
-      outcome.name = known->name;
-      outcome.id = known->id;
+      out.push_back({.name = known->name, .id = known->id});
       ApplyRecord(metadata::TopicDeleted{.topic = known->id, .epoch_floor = Term{21}});
     }
-    out.push_back(std::move(outcome));
     deleted.push_back(topic);
   }
-  loop.Post([out = std::move(out), done = std::move(done)]() mutable { done(std::move(out)); });
+  return out;
+}
+
+op::Refusals FakeCluster::AlterConfigs(const op::AlterConfigs::Request& request) {
+  auto plan = op::AlterConfigs::Decide({.image = *image}, request).value();
+  for (auto& record : plan.records) ApplyRecord(std::move(record));
+  for (auto& refusal : plan.response) {
+    if (refusal) refusal->code = metadata::RefusalCode::kInvalidConfig;
+  }
+  return plan.response;
 }
 
 void FakeCluster::ElectPreferred(std::vector<PartitionId> partitions, Instant deadline,

@@ -18,11 +18,11 @@
 #include "base/fake/sim_loop.h"
 #include "base/rng.h"
 #include "base/scope.h"
+#include "broker/controller/topic_creator.h"
 #include "broker/coordinator/group/group_coordinator.h"
 #include "broker/kafka/dispatcher.h"
 #include "broker/kafka/rights/recent_rights.h"
 #include "broker/model/audit_log.h"
-#include "broker/model/topic_creator.h"
 #include "proto/kafka/frame.h"
 #include "raft/calls.h"
 #include "tests/support/log_lines.h"
@@ -161,6 +161,13 @@ inline void FakePartition::Read(ReadRequest request, ReadDone done) {
   done(std::move(out));
 }
 
+// A request as the controller got it.
+template <class Op>
+struct Forwarded : Op::Request {
+  Instant deadline;
+  metadata::Caller caller;
+};
+
 class FakeCluster final : public MetadataView,
                           public LeadershipView,
                           public Partitions,
@@ -184,58 +191,15 @@ class FakeCluster final : public MetadataView,
     const auto found = replicas.find({topic, partition});
     return found == replicas.end() ? nullptr : found->second.get();
   }
-  void CreateTopics(CreateTopicsCall call,
-                    std::move_only_function<void(std::vector<TopicOutcome>)> done) override;
-  void CreatePartitions(CreateTopicsCall call,
-                        std::move_only_function<void(std::vector<TopicOutcome>)> done) override {
-    std::vector<TopicOutcome> outcomes;
-    for (const auto& topic : call.topics)
-      outcomes.push_back({.error = create_error, .text = "told", .name = topic.name});
-    enlarged.push_back(std::move(call));
-    loop.Post([outcomes, done = std::move(done)]() mutable { done(std::move(outcomes)); });
-  }
-  void DeleteTopics(std::vector<TopicRef> topics, Instant deadline, const metadata::Caller& caller,
-                    std::move_only_function<void(std::vector<TopicOutcome>)> done) override;
   void ElectPreferred(std::vector<PartitionId> partitions, Instant deadline,
                       std::move_only_function<void(std::vector<ElectionOutcome>)> done) override;
-  void RaiseVersion(VersionCall call, Done<void> done) override {
-    raised.push_back(call);
-    loop.Post([this, done = std::move(done)]() mutable { done(raise_result); });
-  }
-  void MovePartitions(MovesCall call,
-                      std::move_only_function<void(std::vector<ChangeOutcome>)> done) override {
-    std::vector<ChangeOutcome> outcomes(call.moves.size());
-    outcomes.back() = move_result;
-    moved.push_back(std::move(call));
-    loop.Post([outcomes, done = std::move(done)]() mutable { done(std::move(outcomes)); });
-  }
-  void AlterConfigs(ConfigsCall call,
-                    std::move_only_function<void(std::vector<ChangeOutcome>)> done) override {
-    auto plan = metadata::AlterConfigs({.image = *image, .live = {}, .settings = {}}, call.changes);
-    std::vector<ChangeOutcome> outcomes(call.changes.size());
-    for (std::size_t i = 0; i < outcomes.size(); ++i) {
-      if (plan.refusals[i]) outcomes[i] = {KafkaError::kInvalidConfig, plan.refusals[i]->text};
-    }
-    for (auto& record : plan.records) {
-      if (!call.validate_only) ApplyRecord(std::move(record));
-    }
-    loop.Post([outcomes, done = std::move(done)]() mutable { done(std::move(outcomes)); });
-  }
-  void ChangeAccess(AccessCall call,
-                    std::move_only_function<void(std::vector<AccessOutcome>)> done) override {
-    std::vector<AccessOutcome> outcomes(call.changes.size());
-    access_calls.push_back(std::move(call));
-    loop.Post([outcomes, done = std::move(done)]() mutable { done(std::move(outcomes)); });
-  }
   void AllocateProducerId(std::move_only_function<void(ProducerIdentity)> done) override;
-  void DescribeQuorum(Instant, const metadata::Caller&, Done<Quorum> done) override {
-    loop.Post([this, done = std::move(done)]() mutable { done(quorum); });
-  }
 
   void SetMetadataVersion(std::uint32_t version) {
     ApplyRecord(metadata::FormatVersionSet{.version = version});
   }
   void ApplyRecord(metadata::Record record);
+  op::TopicResults DeleteTopics(const op::DeleteTopics::Request& request);
 
   FakePartition& At(const Uuid& topic, std::int32_t partition) {
     return *replicas.at({topic, partition});
@@ -267,22 +231,21 @@ class FakeCluster final : public MetadataView,
   std::map<Key, PartitionLeadership> led;
   std::map<Key, std::unique_ptr<FakePartition>> replicas;
   std::set<BrokerId> down;
-  std::vector<CreateTopicsCall> created, enlarged;
-  std::vector<TopicRef> deleted;
+  std::vector<Forwarded<op::CreateTopics>> created, enlarged;
+  std::vector<metadata::DeleteRequest> deleted;
   // What is asked for, and what becomes of it; without an entry it is elected.
   std::vector<PartitionId> elected;
   Instant election_deadline;
   std::map<PartitionId, KafkaError> election_errors;
-  KafkaError create_error = KafkaError::kNone;
+  std::optional<metadata::Refusal> create_refusal;
   DataDirectoryRoom room{.path = "/data", .total_bytes = 1000, .usable_bytes = 400};
   std::vector<raft::CatchUp> catch_ups;
   std::int64_t next_producer_id = 1000;
-  std::vector<VersionCall> raised;
+  std::vector<Forwarded<op::RaiseVersion>> raised;
   Status raise_result;
-  std::vector<MovesCall> moved;
-  std::vector<AccessCall> access_calls;
+  std::vector<Forwarded<op::MovePartitions>> moved;
   Result<Quorum> quorum = Quorum{};
-  ChangeOutcome move_result;  // of the last partition of each call
+  std::optional<metadata::Refusal> move_refusal;  // of the last partition of each call
 
   LogLines audit_lines{LogLevel::kInfo};
   AuditLog audit{&loop, &audit_lines};
@@ -304,7 +267,17 @@ class FakeCluster final : public MetadataView,
 
  private:
   Uuid AddCoordinated(std::string_view name, std::int32_t partitions);
+  LocalView Local() const override { return {image, leader_states_}; }
+  void Forward(ControllerCall call, Done<std::pair<Index, Slice>> done) override;
+  void WaitUntil(std::move_only_function<bool(const LocalView&)>, Instant, Thunk done) override {
+    done();
+  }
+  // These stand in for the controller.
+  Result<std::string> Decide(const ControllerCall& call);
+  op::TopicResults CreateTopics(const op::CreateTopics::Request& request);
+  op::Refusals AlterConfigs(const op::AlterConfigs::Request& request);
 
+  raft::LeaderStates leader_states_;
   std::uint64_t last_index_ = 0;
   std::uint32_t last_group_ = 0;
   std::uint8_t last_topic_ = 0;

@@ -139,7 +139,7 @@ TEST_F(FeaturesTest, OnlyAnUpgradeToTheirLevelsRaisesTheMetadataVersion) {
   EXPECT_EQ(Update({groups, {.feature = "transaction.version", .max_version_level = 2}}),
             KafkaError::kNone);
   ASSERT_EQ(cluster.raised.size(), 1u);
-  EXPECT_EQ(cluster.raised[0].version, 4);
+  EXPECT_EQ(cluster.raised[0].version, 4u);
 }
 
 }  // namespace

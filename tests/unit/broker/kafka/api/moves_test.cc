@@ -13,7 +13,7 @@ namespace {
 TEST(AlterPartitionReassignments, TellsTheOutcomeOfEachPartition) {
   for (std::int16_t version = 0; version <= 1; ++version) {
     FakeCluster cluster;
-    cluster.move_result = {KafkaError::kNoReassignmentInProgress, "nothing moves"};
+    cluster.move_refusal = {metadata::RefusalCode::kNoReassignment, "nothing moves"};
     kafka::AlterPartitionReassignmentsRequest request;
     request.timeout_ms = 5000;
     request.allow_replication_factor_change = false;
@@ -23,7 +23,7 @@ TEST(AlterPartitionReassignments, TellsTheOutcomeOfEachPartition) {
                         {.partition_index = 7, .replicas = std::nullopt}};
     const auto response = cluster.Call(request, version);
     ASSERT_EQ(cluster.moved.size(), 1u);
-    const MovesCall& call = cluster.moved[0];
+    const auto& call = cluster.moved[0];
     EXPECT_EQ(call.factor_may_change, version == 0) << "version 0 cannot forbid it";
     ASSERT_EQ(call.moves.size(), 2u);
     EXPECT_EQ(call.moves[0].partition, 4);

@@ -126,7 +126,7 @@ TEST(CreateTopics, RefusesContradictionsTopicByTopic) {
 
 TEST(CreateTopics, TellsTheControllersRefusalAndOnlyValidatesWhenAsked) {
   FakeCluster cluster;
-  cluster.create_error = KafkaError::kTopicAlreadyExists;
+  cluster.create_refusal = metadata::Refusal{metadata::RefusalCode::kTopicExists};
   CreateTopicsRequest request;
   Add(request, "t");
   request.validate_only = true;

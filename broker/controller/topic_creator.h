@@ -14,7 +14,7 @@
 
 #include "base/log.h"
 #include "base/loop.h"
-#include "broker/model/admin_forwarder.h"
+#include "broker/rpc/admin_forwarder.h"
 #include "metadata/configs/broker_configs.h"
 
 namespace kronika::broker {
@@ -39,7 +39,7 @@ class TopicCreator {
   std::size_t pending() const { return pending_.size(); }
 
  private:
-  TopicSpec SpecOf(std::string_view name, std::size_t registered) const;
+  metadata::TopicRequest SpecOf(std::string_view name, std::size_t registered) const;
 
   Loop& loop_;
   Log& log_;

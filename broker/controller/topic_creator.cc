@@ -1,9 +1,7 @@
 // Creation of topics on demand; see topic_creator.h.
-#include "broker/model/topic_creator.h"
+#include "broker/controller/topic_creator.h"
 
 #include <algorithm>
-
-#include "base/check.h"
 
 namespace kronika::broker {
 namespace {
@@ -23,8 +21,8 @@ bool IsValidTopicName(std::string_view name) {
   });
 }
 
-TopicSpec TopicCreator::SpecOf(std::string_view name, std::size_t registered) const {
-  TopicSpec spec{.name = std::string(name)};
+metadata::TopicRequest TopicCreator::SpecOf(std::string_view name, std::size_t registered) const {
+  metadata::TopicRequest spec{.name = std::string(name)};
   if (IsInternal(name)) {
     const bool offsets = name == kOffsetsTopic;
     spec.partitions = offsets ? settings_.offsets_partitions : settings_.transaction_partitions;
@@ -32,7 +30,7 @@ TopicSpec TopicCreator::SpecOf(std::string_view name, std::size_t registered) co
         offsets ? settings_.offsets_replication_factor : settings_.transaction_replication_factor;
     // Fewer brokers than the factor still make coordinators work (safety rule B15). Once the
     // cluster has grown, `kronika cluster health` warns of too few replicas.
-    spec.replication_factor = static_cast<std::int16_t>(std::min<std::size_t>(
+    spec.replication_factor = static_cast<std::int32_t>(std::min<std::size_t>(
         static_cast<std::size_t>(factor), std::max<std::size_t>(registered, 1)));
     spec.configs = {{"cleanup.policy", "compact"}, {"segment.bytes", "104857600"}};
   }
@@ -43,18 +41,17 @@ void TopicCreator::Want(std::string_view name, std::size_t registered,
                         const metadata::Caller& caller) {
   if (pending_.size() >= kPendingMax || pending_.contains(name)) return;
   pending_.emplace(name);
-  CreateTopicsCall call{.topics = {SpecOf(name, registered)},
-                        .deadline = loop_.Now() + kCreationTimeMax,
-                        .caller = IsInternal(name) ? metadata::TheCluster() : caller};
-  admin_.CreateTopics(std::move(call), [this, name = std::string(name)](auto outcomes) {
+  auto done = [this, name = std::string(name)](const Result<op::TopicResults>& results) {
     pending_.erase(name);
-    KRONIKA_CHECK(outcomes.size() == 1);
-    const TopicOutcome& outcome = outcomes[0];
+    const ChangeOutcome outcome = OutcomeAt(results, 0);
     if (outcome.error == KafkaError::kNone || outcome.error == KafkaError::kTopicAlreadyExists)
       return;
     log_.Warn("topic {} was asked for and could not be created: {} {}", name, Name(outcome.error),
               outcome.text);
-  });
+  };
+  admin_.Call<op::CreateTopics>(IsInternal(name) ? metadata::TheCluster() : caller,
+                                {.topics = {SpecOf(name, registered)}},
+                                loop_.Now() + kCreationTimeMax, std::move(done));
 }
 
 }  // namespace kronika::broker

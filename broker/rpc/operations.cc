@@ -1,0 +1,145 @@
+// The decisions of the controller's operations; see operations.h.
+#include "broker/rpc/operations.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/check.h"
+#include "base/planted.h"
+#include "metadata/identity/additions.h"
+#include "metadata/identity/identity.h"
+#include "metadata/image/format_version.h"
+
+namespace kronika::broker::op {
+namespace {
+
+constexpr auto kSpecs =
+    std::apply([](auto... each) { return std::array{decltype(each)::kSpec...}; }, All{});
+
+constexpr bool HasItsOwnKind(const OperationSpec& spec) {
+  return std::ranges::count(kSpecs, spec.kind, &OperationSpec::kind) == 1;
+}
+static_assert(std::ranges::all_of(kSpecs, HasItsOwnKind), "two operations have the same kind");
+
+}  // namespace
+
+const OperationSpec& SpecOf(CallKind kind) {
+  const auto* found = std::ranges::find(kSpecs, kind, &OperationSpec::kind);
+  KRONIKA_CHECK(found != kSpecs.end(), "not an operation of the controller");
+  return *found;
+}
+
+// A request that comes twice must not bring back the id of a topic that was deleted in between
+// (SAFETY A4).
+void CreateTopics::DrawIds(Rng& rng, Request& request) {
+  for (auto& topic : request.topics)
+    topic.id = KRONIKA_PLANTED("topic-id-comes-back") ? Uuid{{1}} : metadata::DrawUuid(rng);
+}
+
+Result<Plan<TopicResults>> CreateTopics::Decide(const View& view, const Request& request) {
+  auto plan = metadata::CreateTopics(view, request.topics);
+  if (request.validate_only) plan.records.clear();
+  return Plan<Response>{std::move(plan.records), std::move(plan.results)};
+}
+
+bool CreateTopics::IsVisible(const LocalView& local, const Request& request,
+                             const Response& response) {
+  if (request.validate_only) return true;
+  for (const auto& result : response) {
+    const auto topic = result.refusal ? nullptr : local.image->FindTopic(result.id);
+    if (!topic) continue;  // refused, or deleted again meanwhile
+    for (const auto& partition : topic->partitions) {
+      const auto* state = local.leaders.Find(partition->group);
+      if (!state || state->leader == kNoBroker) return false;
+    }
+  }
+  return true;
+}
+
+Result<Plan<TopicResults>> CreatePartitions::Decide(const View& view, const Request& request) {
+  auto plan = metadata::CreatePartitions(view, request.topics);
+  if (request.validate_only) plan.records.clear();
+  return Plan<Response>{std::move(plan.records), std::move(plan.results)};
+}
+
+bool CreatePartitions::IsVisible(const LocalView& local, const Request& request,
+                                 const Response& response) {
+  return CreateTopics::IsVisible(local, request, response);
+}
+
+void DeleteTopics::Prepare(const LocalView& local, Request& request) {
+  const metadata::Image& image = *local.image;
+  for (auto& topic : request) {
+    // Before that version every deletion is for good, and the controller may know no intents.
+    if (image.format_version < metadata::kVersionOfUndelete &&
+        topic.intent == metadata::DeleteIntent::kForGood)
+      topic.intent = metadata::DeleteIntent::kDelete;
+    const auto known = topic.name.empty() ? image.FindTopic(topic.id) : image.FindTopic(topic.name);
+    if (!known) continue;
+    for (const auto& partition : known->partitions) {
+      if (const auto* state = local.leaders.Find(partition->group)) {
+        topic.highest_leader_epoch =
+            std::max({topic.highest_leader_epoch, state->leader_epoch, state->term});
+      }
+    }
+  }
+}
+
+Result<Plan<TopicResults>> DeleteTopics::Decide(const View& view, const Request& request) {
+  auto plan = metadata::DeleteTopics(view, request);
+  return Plan<Response>{std::move(plan.records), std::move(plan.results)};
+}
+
+Result<Plan<Refusals>> MovePartitions::Decide(const View& view, const Request& request) {
+  auto plan = metadata::MovePartitions(view, request.moves, request.factor_may_change);
+  return Plan<Response>{std::move(plan.records), std::move(plan.refusals)};
+}
+
+Result<Plan<Refusals>> AlterConfigs::Decide(const View& view, const Request& request) {
+  auto plan = metadata::AlterConfigs(view, request.changes);
+  if (request.validate_only) plan.records.clear();
+  return Plan<Response>{std::move(plan.records), std::move(plan.refusals)};
+}
+
+Result<Plan<ChangeAccess::Response>> ChangeAccess::Decide(const View& view,
+                                                          const Request& request) {
+  auto plan = metadata::ChangeAccess(view, request);
+  if (!plan) return std::unexpected(plan.error());
+  return Plan<Response>{std::move(plan->records), std::move(plan->results)};
+}
+
+Result<metadata::Records> RaiseVersion::Decide(const View& view, const Request& request) {
+  auto records = metadata::RaiseFormatVersion(view, request.version);
+  if (records && request.validate_only) records->clear();
+  return records;
+}
+
+Result<Plan<AdditionOutcome>> AddBroker::Decide(const View& view, const Request& request) {
+  auto records = metadata::AddBroker(view, request.broker, request.directory);
+  if (!records) return std::unexpected(records.error());
+  const Response outcome{.directory = request.directory, .was_there = records->empty()};
+  return Plan<Response>{std::move(*records), outcome};
+}
+
+Result<metadata::Records> ReplaceLostBroker::Decide(const View& view, const Request& request) {
+  return metadata::ReplaceBroker(view.image, request.broker, request.directory);
+}
+
+Result<metadata::Records> ChangeState::Decide(const View& view, const Request& request) {
+  return metadata::ChangeBrokerState(view, request.broker, request.change);
+}
+
+Result<Plan<AllocateProducerIds::Response>> AllocateProducerIds::Decide(const View& view,
+                                                                        const Request& request) {
+  Plan<Response> plan{.records = metadata::AllocateProducerIds(view.image, request)};
+  if (const auto* block = std::get_if<metadata::ProducerIdsAllocated>(&plan.records.front()))
+    plan.response = {block->first, block->count};
+  return plan;
+}
+
+Result<metadata::Records> ReplaceReplica::Decide(const View& view, const Request& request) {
+  return metadata::ReplaceReplica(view.image, request.group, request.damaged);
+}
+
+}  // namespace kronika::broker::op
