@@ -120,16 +120,17 @@ Status ExpectHost(SSL* ssl, const TlsRole& role) {
 }
 
 // A session that takes HTTP/2 has app data. Any other offer is passed over, not refused.
-int ChooseProtocol(SSL* ssl, const unsigned char** chosen, unsigned char* chosen_bytes,
-                   const unsigned char* offered, unsigned offered_bytes, void* /*unused*/) {
-  unsigned char* match = nullptr;
-  if (SSL_get_app_data(ssl) == nullptr ||
-      SSL_select_next_proto(&match, chosen_bytes, kHttp2, sizeof kHttp2, offered, offered_bytes) !=
-          OPENSSL_NPN_NEGOTIATED)
-    return SSL_TLSEXT_ERR_NOACK;
-  *chosen = match;
-  return SSL_TLSEXT_ERR_OK;
-}
+constexpr SSL_CTX_alpn_select_cb_func kChooseProtocol =
+    [](SSL* ssl, const unsigned char** chosen, unsigned char* chosen_bytes,
+       const unsigned char* offered, unsigned offered_bytes, void* /*unused*/) {
+      unsigned char* match = nullptr;
+      if (SSL_get_app_data(ssl) == nullptr ||
+          SSL_select_next_proto(&match, chosen_bytes, kHttp2, sizeof kHttp2, offered,
+                                offered_bytes) != OPENSSL_NPN_NEGOTIATED)
+        return SSL_TLSEXT_ERR_NOACK;
+      *chosen = match;
+      return SSL_TLSEXT_ERR_OK;
+    };
 
 }  // namespace
 
@@ -212,7 +213,7 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::Make(const TlsPem& pem,
   }
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_max_cert_list(context, kChainBytesMax);
-  SSL_CTX_set_alpn_select_cb(context, &ChooseProtocol, nullptr);
+  SSL_CTX_set_alpn_select_cb(context, kChooseProtocol, nullptr);
   if (!pem.certificate.empty() || !pem.key.empty()) KRONIKA_TRY(out->UsePair(pem, names));
   if (!pem.authority.empty()) KRONIKA_TRY(out->Trust(pem.authority, names.authority));
   if (pem.system_authorities && SSL_CTX_set_default_verify_paths(context) != 1)

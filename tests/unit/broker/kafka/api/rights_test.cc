@@ -1,4 +1,4 @@
-// The gate, as far as tests/clients/security/test_rights_matrix.py cannot see it: modes and their traces,
+// The gate, as far as test_rights_matrix.py cannot see it: modes and their traces,
 // rights that change while a fetch waits, tagged fields, and what reaches the controller.
 #include <gtest/gtest.h>
 
