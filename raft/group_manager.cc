@@ -67,6 +67,7 @@ void GroupManager::Halt() {
 
 void GroupManager::Stop() {
   Halt();
+  peers_.CancelFlush();  // a turn that was posted before an earlier Halt() may have set it again
   quiescence_.Clear();
   inactive_.clear();
   std::exchange(groups_, {});  // whom a closing group answers may look for another
