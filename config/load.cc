@@ -46,29 +46,25 @@ Result<const OptionDefinition*> FindKey(std::string_view name, std::string_view 
 
 Status SetKey(Options& options, std::string_view name, std::string_view value,
               std::string_view where) {
-  const auto definition = FindKey(name, where);
-  if (!definition) return std::unexpected(definition.error());
-  auto set = (*definition)->set(options, value);
+  KRONIKA_ASSIGN(const auto definition, FindKey(name, where));
+  auto set = definition->set(options, value);
   if (!set) return Refuse(name, set.error().text, where);
   return {};
 }
 
 Result<RawOptions> ReadFile(const Sources& sources) {
   if (!IsPropertiesFile(sources.yaml_name)) return ReadYaml(sources.yaml, sources.yaml_name);
-  auto translated = FromServerProperties(ParseProperties(sources.yaml));
-  if (!translated) return std::unexpected(std::move(translated).error());
-  return std::move(translated->options);
+  KRONIKA_ASSIGN(auto translated, FromServerProperties(ParseProperties(sources.yaml)));
+  return std::move(translated.options);
 }
 
 Status FromFile(Options& options, const Sources& sources) {
-  auto raw = ReadFile(sources);
-  if (!raw) return std::unexpected(std::move(raw).error());
-  for (const auto& [name, value] : raw->values)
+  KRONIKA_ASSIGN(auto raw, ReadFile(sources));
+  for (const auto& [name, value] : raw.values)
     KRONIKA_TRY(SetKey(options, name, value, sources.yaml_name));
-  for (const auto& [name, map] : raw->maps) {
-    const auto definition = FindKey(name, sources.yaml_name);
-    if (!definition) return std::unexpected(definition.error());
-    if ((*definition)->type != "map") return Refuse(name, "must not be a map", sources.yaml_name);
+  for (const auto& [name, map] : raw.maps) {
+    KRONIKA_ASSIGN(const auto definition, FindKey(name, sources.yaml_name));
+    if (definition->type != "map") return Refuse(name, "must not be a map", sources.yaml_name);
     for (const auto& [inner, value] : map) {
       KRONIKA_TRY(SetKey(options, name, fmt::format("{}={}", inner, value), sources.yaml_name));
     }
@@ -202,7 +198,7 @@ Result<Options> Load(const Sources& sources) {
     KRONIKA_TRY(FromOverrides(options, sources));
     return CheckTogether(options);
   };
-  if (auto loaded = load(); !loaded) return std::unexpected(std::move(loaded).error());
+  KRONIKA_TRY(load());
   return options;
 }
 

@@ -39,20 +39,18 @@ Result<std::uint64_t> ParseCount(std::string_view text, Range range) {
 
 template <class Field>
 Status SetCount(Field& field, std::string_view text, Range range) {
-  const auto value = ParseCount(text, range);
-  if (!value) return std::unexpected(value.error());
-  field = static_cast<Field>(*value);
+  KRONIKA_ASSIGN(const auto value, ParseCount(text, range));
+  field = static_cast<Field>(value);
   return {};
 }
 
 Status SetSize(std::uint64_t& field, std::string_view text, Range range) {
-  const auto value = ParseSize(text);
-  if (!value) return std::unexpected(value.error());
-  if (*value < range.min || *value > range.max) {
+  KRONIKA_ASSIGN(const auto value, ParseSize(text));
+  if (value < range.min || value > range.max) {
     return RefuseValue(fmt::format("{} is not between {} and {}", text, FormatSize(range.min),
                                    FormatSize(range.max)));
   }
-  field = *value;
+  field = value;
   return {};
 }
 
@@ -99,9 +97,7 @@ Result<HostPort> ParseAddress(std::string_view text) {
 }
 
 Status SetAddress(HostPort& field, std::string_view text) {
-  auto address = ParseAddress(text);
-  if (!address) return std::unexpected(address.error());
-  field = std::move(*address);
+  KRONIKA_ASSIGN(field, ParseAddress(text));
   return {};
 }
 
@@ -133,12 +129,11 @@ Status SetListeners(std::vector<metadata::Listener>& field, std::string_view tex
       return RefuseValue(fmt::format("'{}' is not NAME://HOST:PORT", part));
     const std::string_view name = part.substr(0, cut);
     KRONIKA_TRY(CheckListenerName(name));
-    auto address = ParseAddress(part.substr(cut + 3));
-    if (!address) return std::unexpected(address.error());
+    KRONIKA_ASSIGN(auto address, ParseAddress(part.substr(cut + 3)));
     if (std::ranges::find(field, name, &metadata::Listener::name) != field.end()) {
       return RefuseValue(fmt::format("listener {} is there twice", name));
     }
-    field.push_back({.name = std::string(name), .address = std::move(*address)});
+    field.push_back({.name = std::string(name), .address = std::move(address)});
     return {};
   });
 }
@@ -149,15 +144,13 @@ Status SetPeers(std::vector<Peer>& field, std::string_view text) {
     const auto at = part.find('@');
     if (at == std::string_view::npos)
       return RefuseValue(fmt::format("'{}' is not ID@HOST:PORT", part));
-    const auto id = ParseCount(part.substr(0, at), {.min = 1, .max = 0x7fffffff});
-    if (!id) return std::unexpected(id.error());
-    auto address = ParseAddress(part.substr(at + 1));
-    if (!address) return std::unexpected(address.error());
-    const BrokerId broker{static_cast<std::int32_t>(*id)};
+    KRONIKA_ASSIGN(const auto id, ParseCount(part.substr(0, at), {.min = 1, .max = 0x7fffffff}));
+    KRONIKA_ASSIGN(auto address, ParseAddress(part.substr(at + 1)));
+    const BrokerId broker{static_cast<std::int32_t>(id)};
     if (std::ranges::find(field, broker, &Peer::broker) != field.end()) {
       return RefuseValue(fmt::format("broker {} is there twice", broker.value));
     }
-    field.push_back({.broker = broker, .address = std::move(*address)});
+    field.push_back({.broker = broker, .address = std::move(address)});
     return {};
   });
 }

@@ -116,9 +116,8 @@ Properties ParseProperties(std::string_view text) {
 }
 
 Result<Properties> ReadProperties(const std::string& path) {
-  const auto text = ReadTextFile(path);
-  if (!text) return std::unexpected(text.error());
-  return ParseProperties(*text);
+  KRONIKA_ASSIGN(const auto text, ReadTextFile(path));
+  return ParseProperties(text);
 }
 
 }  // namespace kronika::config

@@ -37,9 +37,8 @@ Status SetNames(std::vector<std::string>& field, std::string_view text,
                 std::span<const std::string_view> names) {
   field.clear();
   for (const std::string_view part : PartsOf(text)) {
-    const auto index = IndexIn(names, part);
-    if (!index) return std::unexpected(index.error());
-    if (std::ranges::count(field, names[*index]) == 0) field.emplace_back(names[*index]);
+    KRONIKA_ASSIGN(const auto index, IndexIn(names, part));
+    if (std::ranges::count(field, names[index]) == 0) field.emplace_back(names[index]);
   }
   return {};
 }
@@ -56,9 +55,8 @@ Status SetByListener(std::map<std::string, Choice, std::less<>>& field, std::str
       KRONIKA_TRY(CheckListenerName(name));
       part.remove_prefix(colon + 1);
     }
-    const auto index = IndexIn(choices, part);
-    if (!index) return std::unexpected(index.error());
-    if (!field.emplace(name, static_cast<Choice>(*index)).second)
+    KRONIKA_ASSIGN(const auto index, IndexIn(choices, part));
+    if (!field.emplace(name, static_cast<Choice>(index)).second)
       return RefuseSecurityValue(
           fmt::format("{} is there twice", name.empty() ? "a value without NAME:" : name));
   }
@@ -108,9 +106,7 @@ Status SetClientAuth(Options& options, std::string_view text) {
 }
 
 Status SetPrincipalRules(Options& options, std::string_view text) {
-  auto rules = PrincipalRules::Parse(text);
-  if (!rules) return std::unexpected(std::move(rules).error());
-  options.tls_principal_rules = std::move(*rules);
+  KRONIKA_ASSIGN(options.tls_principal_rules, PrincipalRules::Parse(text));
   return {};
 }
 

@@ -83,11 +83,9 @@ class Translation {
   explicit Translation(const Properties& properties) : properties_(properties) {}
 
   Result<ServerProperties> Run() {
-    const auto protocols = ProtocolsOfClients();
-    if (!protocols) return std::unexpected(protocols.error());
-    const auto left = TakeSecurityProperties(properties_, *protocols, out_);
-    if (!left) return std::unexpected(left.error());
-    for (const auto& [name, value] : *left) {
+    KRONIKA_ASSIGN(const auto protocols, ProtocolsOfClients());
+    KRONIKA_ASSIGN(const auto left, TakeSecurityProperties(properties_, protocols, out_));
+    for (const auto& [name, value] : left) {
       if (name == "listeners" || name == "advertised.listeners") {
         TakeListeners(name, value);
       } else {

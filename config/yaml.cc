@@ -205,13 +205,9 @@ Status ReadPair(const std::pair<YAML::Node, YAML::Node>& pair, std::string_view 
     return Refuse(name, pair.first.Mark(), fmt::format("{} is there twice", key));
   }
   if (pair.second.IsMap()) {
-    auto map = ReadMap(pair.second, key, name);
-    if (!map) return std::unexpected(std::move(map).error());
-    out.maps[key] = std::move(*map);
+    KRONIKA_ASSIGN(out.maps[key], ReadMap(pair.second, key, name));
   } else if (pair.second.IsSequence()) {
-    auto joined = JoinSequence(pair.second, key, name);
-    if (!joined) return std::unexpected(std::move(joined).error());
-    out.values[key] = std::move(*joined);
+    KRONIKA_ASSIGN(out.values[key], JoinSequence(pair.second, key, name));
   } else {
     KRONIKA_TRY(CheckPlain(pair.second, name));
     out.values[key] = pair.second.IsNull() ? "" : pair.second.Scalar();
@@ -225,16 +221,14 @@ Result<RawOptions> ReadYaml(std::string_view text, std::string_view name) {
   const std::string content = WithLineFeeds(text);
   // The library reports by exceptions; they end here.
   try {
-    const auto loaded = LoadOne(content, name);
-    if (!loaded) return std::unexpected(loaded.error());
-    const YAML::Node& root = *loaded;
+    KRONIKA_ASSIGN(const auto loaded, LoadOne(content, name));
+    const YAML::Node& root = loaded;
     RawOptions out;
     if (root.IsNull()) return out;
     if (!root.IsMap())
       return Refuse(name, root.Mark(), "the file must be a list of 'key: value' lines");
     for (const auto& pair : root) {
-      if (auto read = ReadPair({pair.first, pair.second}, name, out); !read)
-        return std::unexpected(read.error());
+      KRONIKA_TRY(ReadPair({pair.first, pair.second}, name, out));
     }
     return out;
   } catch (const YAML::Exception& error) {

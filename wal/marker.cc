@@ -24,11 +24,10 @@ Result<MarkerRecord> ParseMarker(Bytes batch, const BatchHeader& header) {
   if (!header.control() || !header.has_producer_id() || !header.has_known_codec())
     return NoMarker();
   RecordReader reader(batch, header);
-  auto record = reader.Next();
-  if (!record) return std::unexpected(std::move(record).error());
-  if (*record == nullptr) return NoMarker();
-  const Bytes key = (*record)->key.value_or(Bytes{});
-  const Bytes value = (*record)->value.value_or(Bytes{});
+  KRONIKA_ASSIGN(auto record, reader.Next());
+  if (record == nullptr) return NoMarker();
+  const Bytes key = record->key.value_or(Bytes{});
+  const Bytes value = record->value.value_or(Bytes{});
   if (key.size() < kVersionBytes + sizeof(std::int16_t)) return NoMarker();
   if (value.size() < kVersionBytes + sizeof(std::int32_t)) return NoMarker();
   const auto type = LoadBe<std::int16_t>(key.data() + kVersionBytes);

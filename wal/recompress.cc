@@ -21,10 +21,9 @@ Result<std::vector<std::byte>> Decompress(Codec codec, Bytes compressed) {
   std::size_t size = 0;
   while (true) {
     if (out.size() - size < kPieceBytes) out.resize(std::max(out.size() * 2, 4 * kPieceBytes));
-    const auto more = stream->Read(MutableBytes(out).subspan(size));
-    if (!more) return std::unexpected(more.error());
-    if (*more == 0) break;
-    size += *more;
+    KRONIKA_ASSIGN(const auto more, stream->Read(MutableBytes(out).subspan(size)));
+    if (more == 0) break;
+    size += more;
   }
   out.resize(size);
   return out;
@@ -76,9 +75,7 @@ Result<Slice> Recompress(Bytes batch, BatchHeader header, const Compression& wan
   Bytes records = batch.subspan(kBatchHeaderBytes);
   std::vector<std::byte> decompressed;
   if (header.codec() != Codec::kNone) {
-    auto read = Decompress(header.codec(), records);
-    if (!read) return std::unexpected(std::move(read).error());
-    decompressed = std::move(*read);
+    KRONIKA_ASSIGN(decompressed, Decompress(header.codec(), records));
     records = decompressed;
   }
   return CompressedBatch(header, records, wanted);
@@ -88,10 +85,9 @@ Result<Slice> Renumber(Bytes batch, const BatchHeader& header, const Compression
   RecordReader reader(batch, header);
   std::string records;
   for (std::int32_t delta = 0;; ++delta) {
-    const auto next = reader.Next();
-    if (!next) return std::unexpected(next.error());
-    if (*next == nullptr) return CompressedBatch(header, AsBytes(records), wanted);
-    RecordView record = **next;
+    KRONIKA_ASSIGN(const auto next, reader.Next());
+    if (next == nullptr) return CompressedBatch(header, AsBytes(records), wanted);
+    RecordView record = *next;
     record.offset_delta = delta;
     AppendRecord(records, record, header.base_timestamp);
   }

@@ -101,22 +101,21 @@ Status RecordReader::Fill(std::size_t want) {
     if (kept > 0) std::memmove(buffer_.data(), unread_.data(), kept);
     if (buffer_.size() < kept + kReadBytes)
       buffer_.resize(std::max(kReadBytes, 2 * kept) + kReadBytes);
-    auto size = decompressor_->Read(MutableBytes(buffer_).subspan(kept));
-    if (!size) return std::unexpected(std::move(size).error());
-    end_of_input_ = *size == 0;
-    unread_ = Bytes(buffer_).first(kept + *size);
+    KRONIKA_ASSIGN(auto size, decompressor_->Read(MutableBytes(buffer_).subspan(kept)));
+    end_of_input_ = size == 0;
+    unread_ = Bytes(buffer_).first(kept + size);
   }
   return {};
 }
 
 Result<Bytes> RecordReader::TakeRecord() {
-  if (auto status = Fill(kLengthBytesMax); !status) return std::unexpected(status.error());
+  KRONIKA_TRY(Fill(kLengthBytesMax));
   Cursor cursor(unread_);
   const std::int32_t size = cursor.Varint32();
   if (!cursor.ok() || size < 0) return Malformed("impossible record length");
   const std::size_t prefix = unread_.size() - cursor.left();
   const std::size_t whole = prefix + static_cast<std::size_t>(size);
-  if (auto status = Fill(whole); !status) return std::unexpected(status.error());
+  KRONIKA_TRY(Fill(whole));
   if (unread_.size() < whole) return Malformed("record is cut off");
   const Bytes body = unread_.subspan(prefix, static_cast<std::size_t>(size));
   unread_ = unread_.subspan(whole);
@@ -151,13 +150,12 @@ Status RecordReader::Parse(Bytes body) {
 Result<const RecordView*> RecordReader::Next() {
   if (!header_.has_known_codec()) return Malformed("unknown compression codec");
   if (taken_ == header_.record_count) {
-    if (auto status = Fill(1); !status) return std::unexpected(status.error());
+    KRONIKA_TRY(Fill(1));
     if (!unread_.empty()) return Malformed("bytes behind the last record");
     return nullptr;
   }
-  auto body = TakeRecord();
-  if (!body) return std::unexpected(std::move(body).error());
-  if (auto status = Parse(*body); !status) return std::unexpected(std::move(status).error());
+  KRONIKA_ASSIGN(auto body, TakeRecord());
+  KRONIKA_TRY(Parse(body));
   ++taken_;
   return &record_;
 }
@@ -209,11 +207,10 @@ Result<std::optional<OffsetAndTimestamp>> FindTimestamp(Bytes batch, const Batch
                                                         std::int64_t offset_min) {
   RecordReader reader(batch, header);
   while (true) {
-    auto record = reader.Next();
-    if (!record) return std::unexpected(std::move(record).error());
-    if (*record == nullptr) return std::nullopt;
-    if ((*record)->timestamp >= at_least && (*record)->offset >= offset_min) {
-      return OffsetAndTimestamp{(*record)->offset, (*record)->timestamp};
+    KRONIKA_ASSIGN(auto record, reader.Next());
+    if (record == nullptr) return std::nullopt;
+    if (record->timestamp >= at_least && record->offset >= offset_min) {
+      return OffsetAndTimestamp{record->offset, record->timestamp};
     }
   }
 }
@@ -223,12 +220,11 @@ Result<OffsetAndTimestamp> FindMaxTimestamp(Bytes batch, const BatchHeader& head
   RecordReader reader(batch, header);
   OffsetAndTimestamp out;
   while (true) {
-    auto record = reader.Next();
-    if (!record) return std::unexpected(std::move(record).error());
-    if (*record == nullptr) return out;
-    if ((*record)->offset < offset_min) continue;
-    if (out.offset < 0 || (*record)->timestamp > out.timestamp) {
-      out = {(*record)->offset, (*record)->timestamp};
+    KRONIKA_ASSIGN(auto record, reader.Next());
+    if (record == nullptr) return out;
+    if (record->offset < offset_min) continue;
+    if (out.offset < 0 || record->timestamp > out.timestamp) {
+      out = {record->offset, record->timestamp};
     }
   }
 }

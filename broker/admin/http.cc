@@ -265,9 +265,7 @@ void HttpSession::End() {
 }
 
 Status Server::Bind() {
-  auto port = net::BindAcceptor(acceptor_, options_.host, options_.port, kWhat);
-  if (!port) return std::unexpected(port.error());
-  port_ = *port;
+  KRONIKA_ASSIGN(port_, net::BindAcceptor(acceptor_, options_.host, options_.port, kWhat));
   KRONIKA_TRY(net::Listen(acceptor_, kWhat));
   Accept();
   return {};

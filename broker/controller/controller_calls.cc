@@ -103,9 +103,8 @@ void ControllerCalls::Run(op::ChangeState, const Requester& who, StateRequest re
   using States = std::map<BrokerId, metadata::BrokerState>;
   auto seen = std::make_shared<std::optional<States>>();
   auto look = [request, seen](const metadata::ControllerView& view) -> Result<metadata::Records> {
-    const auto records = Op::Decide(view, request);
-    if (!records) return std::unexpected(records.error());
-    if (!records->empty()) *seen = metadata::StatesOf(view.image);
+    KRONIKA_ASSIGN(const auto records, Op::Decide(view, request));
+    if (!records.empty()) *seen = metadata::StatesOf(view.image);
     return metadata::Records{};
   };
   auto decide = [request, seen](const metadata::ControllerView& view) -> Result<metadata::Records> {

@@ -37,10 +37,9 @@ void SubmitOperation(ControllerService& service, const Requester& who, typename 
     if constexpr (std::same_as<typename Op::Response, Nothing>) {
       return Op::Decide(view, request);
     } else {
-      auto plan = Op::Decide(view, request);
-      if (!plan) return std::unexpected(std::move(plan).error());
-      *response = std::move(plan->response);
-      return std::move(plan->records);
+      KRONIKA_ASSIGN(auto plan, Op::Decide(view, request));
+      *response = std::move(plan.response);
+      return std::move(plan.records);
     }
   };
   service.Submit(who.Authorize(Op::kSpec.rights, std::move(decide)),

@@ -49,12 +49,10 @@ Result<RememberedPeer> DecodePeer(std::string_view value) {
 }
 
 Status PeerMemory::Load() {
-  auto pairs = kv_.Scan(kPeerPrefix);
-  if (!pairs) return std::unexpected(pairs.error());
-  for (const auto& [key, value] : *pairs) {
-    auto peer = DecodePeer(value);
-    if (!peer) return std::unexpected(peer.error());
-    peers_[peer->claim.broker] = std::move(*peer);
+  KRONIKA_ASSIGN(auto pairs, kv_.Scan(kPeerPrefix));
+  for (const auto& [key, value] : pairs) {
+    KRONIKA_ASSIGN(auto peer, DecodePeer(value));
+    peers_[peer.claim.broker] = std::move(peer);
   }
   return {};
 }

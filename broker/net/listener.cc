@@ -167,9 +167,8 @@ void Session::OnHandshake(Result<TlsConnection> result) {
 // With SASL the login names the principal, as in Kafka.
 Status Session::TakePrincipal(const std::optional<Certificate>& certificate) {
   if (!certificate || UsesSasl(peer_.protocol)) return {};
-  auto principal = listener_->options().principal_rules.PrincipalOf(certificate->subject);
-  if (!principal) return std::unexpected(std::move(principal).error());
-  peer_.certificate_principal = std::move(*principal);
+  KRONIKA_ASSIGN(peer_.certificate_principal,
+                 listener_->options().principal_rules.PrincipalOf(certificate->subject));
   return {};
 }
 
@@ -231,9 +230,7 @@ void Session::Shut() {
 }
 
 Status TcpListener::Bind() {
-  auto port = BindAcceptor(acceptor_, options_.host, options_.port, kWhat);
-  if (!port) return std::unexpected(port.error());
-  port_ = *port;
+  KRONIKA_ASSIGN(port_, BindAcceptor(acceptor_, options_.host, options_.port, kWhat));
   return {};
 }
 

@@ -83,14 +83,13 @@ Server::~Server() {
 
 Result<std::unique_ptr<Server>> Server::Open(Place place, ServerOptions options) {
   std::unique_ptr<Server> server(new Server(place, std::move(options)));
-  auto http = admin::HttpServer::Open({.io = &place.loop->context(),
-                                       .loop = place.loop,
-                                       .crypto = place.crypto,
-                                       .tls = place.tls,
-                                       .handshake_failed = place.admin_handshake_failed},
-                                      server->options_.admin, place.answer_admin);
-  if (!http) return std::unexpected(std::move(http).error());
-  server->http_ = std::move(*http);
+  KRONIKA_ASSIGN(server->http_,
+                 admin::HttpServer::Open({.io = &place.loop->context(),
+                                          .loop = place.loop,
+                                          .crypto = place.crypto,
+                                          .tls = place.tls,
+                                          .handshake_failed = place.admin_handshake_failed},
+                                         server->options_.admin, place.answer_admin));
   server->memory_ =
       std::make_shared<net::RequestMemory>(place.loop, place.log, server->options_.memory);
   const auto descriptors = std::make_shared<net::ClientDescriptors>();
@@ -104,20 +103,19 @@ Result<std::unique_ptr<Server>> Server::Open(Place place, ServerOptions options)
                                                 {"reason", why}});
   };
   for (const auto& options : server->options_.listeners) {
-    auto listener = net::Listener::Open({.io = &place.loop->context(),
-                                         .loop = place.loop,
-                                         .writers = place.writers,
-                                         .log = place.log,
-                                         .memory = server->memory_,
-                                         .descriptors = descriptors,
-                                         .times = &server->times_,
-                                         .newcomers = &server->newcomers_,
-                                         .crypto = place.crypto,
-                                         .tls = place.tls,
-                                         .login_failed = login_failed},
-                                        options);
-    if (!listener) return std::unexpected(std::move(listener).error());
-    server->listeners_.push_back(std::move(*listener));
+    KRONIKA_ASSIGN(auto listener, net::Listener::Open({.io = &place.loop->context(),
+                                                       .loop = place.loop,
+                                                       .writers = place.writers,
+                                                       .log = place.log,
+                                                       .memory = server->memory_,
+                                                       .descriptors = descriptors,
+                                                       .times = &server->times_,
+                                                       .newcomers = &server->newcomers_,
+                                                       .crypto = place.crypto,
+                                                       .tls = place.tls,
+                                                       .login_failed = login_failed},
+                                                      options));
+    server->listeners_.push_back(std::move(listener));
   }
   return server;
 }

@@ -11,47 +11,31 @@
 namespace kronika::broker {
 
 Status StoredState::Load(Kv& kv) {
-  const auto hold = LoadHold(kv);
-  if (!hold) return std::unexpected(hold.error());
-  hold_ = *hold;
-  auto mark = kv.Get(kCheckpointKey);
-  if (!mark) return std::unexpected(mark.error());
-  auto decoded = DecodeMark(*mark);
-  if (!decoded) return std::unexpected(decoded.error());
-  mark_ = *decoded;
+  KRONIKA_ASSIGN(hold_, LoadHold(kv));
+  KRONIKA_ASSIGN(auto mark, kv.Get(kCheckpointKey));
+  KRONIKA_ASSIGN(mark_, DecodeMark(mark));
   KRONIKA_TRY(LoadReplicas(kv));
-  auto image = metadata::StateMachine::Load(kv);
-  if (!image) return std::unexpected(image.error());
-  image_ = std::move(*image);
+  KRONIKA_ASSIGN(image_, metadata::StateMachine::Load(kv));
   if (!image_) return {};
   KRONIKA_TRY(CheckOwnClaim(self_, *image_->image));
   if (image_->replica.empty()) return {};
-  auto replica = raft::DecodeReplicaRecord(image_->replica);
-  if (!replica) return std::unexpected(replica.error());
-  metadata_replica_ = std::move(*replica);
+  KRONIKA_ASSIGN(metadata_replica_, raft::DecodeReplicaRecord(image_->replica));
   return {};
 }
 
 Status StoredState::LoadReplicas(Kv& kv) {
-  auto pairs = kv.Scan(kPartitionPrefix);
-  if (!pairs) return std::unexpected(pairs.error());
-  for (const auto& [key, value] : *pairs) {
-    auto manifest = wal::DecodeManifest(AsBytes(value));
-    if (!manifest) return std::unexpected(manifest.error());
-    replicas_.manifests.emplace(manifest->group, std::move(*manifest));
+  KRONIKA_ASSIGN(auto pairs, kv.Scan(kPartitionPrefix));
+  for (const auto& [key, value] : pairs) {
+    KRONIKA_ASSIGN(auto manifest, wal::DecodeManifest(AsBytes(value)));
+    replicas_.manifests.emplace(manifest.group, std::move(manifest));
   }
-  auto fenced = kv.Scan(kFencedPrefix);
-  if (!fenced) return std::unexpected(fenced.error());
-  for (const auto& [key, value] : *fenced) {
-    auto group = ParseFencedKey(key);
-    if (!group) return std::unexpected(group.error());
-    auto replica = DecodeFenced(value);
-    if (!replica) return std::unexpected(replica.error());
-    replicas_.fenced.emplace(*group, std::move(*replica));
+  KRONIKA_ASSIGN(auto fenced, kv.Scan(kFencedPrefix));
+  for (const auto& [key, value] : fenced) {
+    KRONIKA_ASSIGN(auto group, ParseFencedKey(key));
+    KRONIKA_ASSIGN(auto replica, DecodeFenced(value));
+    replicas_.fenced.emplace(group, std::move(replica));
   }
-  auto states = kv.Scan(kStatePrefix);
-  if (!states) return std::unexpected(states.error());
-  replicas_.states = std::move(*states);
+  KRONIKA_ASSIGN(replicas_.states, kv.Scan(kStatePrefix));
   return {};
 }
 

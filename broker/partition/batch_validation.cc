@@ -70,10 +70,9 @@ Status CheckContent(Bytes batch, const wal::BatchHeader& header) {
     KRONIKA_TRY(wal::ParseMarker(batch, header));
   wal::RecordReader reader(batch, header);
   for (std::int32_t last = -1;;) {
-    const auto record = reader.Next();
-    if (!record) return std::unexpected(record.error());
-    if (*record == nullptr) return {};
-    const std::int32_t delta = (*record)->offset_delta;
+    KRONIKA_ASSIGN(const auto record, reader.Next());
+    if (record == nullptr) return {};
+    const std::int32_t delta = record->offset_delta;
     if (delta <= last || delta > header.last_offset_delta)
       return Fail(ErrorCode::kCorruption, "the offsets of its records are out of order");
     last = delta;

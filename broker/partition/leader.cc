@@ -264,9 +264,7 @@ Status Leader::ProposeRestored(const RestoreRequest& request, std::span<const Sl
 }
 
 Status Leader::ProposeRestored(raft::EntryType type, Slice payload) {
-  const auto index = group_.Propose(type, std::move(payload));
-  if (!index) return std::unexpected(index.error());
-  last_restored_ = *index;
+  KRONIKA_ASSIGN(last_restored_, group_.Propose(type, std::move(payload)));
   return {};
 }
 

@@ -69,18 +69,16 @@ void StagedInstalls::Stage(Index index, const wal::Manifest& manifest, Done<std:
 }
 
 Result<wal::Manifest> StagedInstalls::Take(Index index, Bytes record) {
-  auto staged = DecodeStagedInstall(index, record);
-  if (!staged) return std::unexpected(std::move(staged).error());
-  in_store_.insert(*staged);  // of an earlier life, perhaps
-  if (last_ == *staged && last_manifest_) {
+  KRONIKA_ASSIGN(auto staged, DecodeStagedInstall(index, record));
+  in_store_.insert(staged);  // of an earlier life, perhaps
+  if (last_ == staged && last_manifest_) {
     last_.reset();
     return *std::exchange(last_manifest_, std::nullopt);
   }
-  auto text = kv_.Get(StagedKey(group_, *staged));
-  if (!text) return std::unexpected(std::move(text).error());
-  if (!*text) return Corrupt("the store does not hold the manifest that the journal names");
-  const Bytes bytes = AsBytes(**text);
-  if (bytes.size() != staged->bytes || crc32c::Value(bytes) != staged->crc)
+  KRONIKA_ASSIGN(auto text, kv_.Get(StagedKey(group_, staged)));
+  if (!text) return Corrupt("the store does not hold the manifest that the journal names");
+  const Bytes bytes = AsBytes(*text);
+  if (bytes.size() != staged.bytes || crc32c::Value(bytes) != staged.crc)
     return Corrupt("the staged manifest is not the one that the journal names");
   return wal::DecodeManifest(bytes);
 }
@@ -100,12 +98,11 @@ std::set<std::string> StagedInstalls::keys() const {
 }
 
 Status ForgetUnnamed(Kv& kv, const std::set<std::string>& keys, const std::set<GroupId>& keep) {
-  auto staged = kv.Scan(kStagedPrefix);
-  if (!staged) return std::unexpected(std::move(staged).error());
+  KRONIKA_ASSIGN(auto staged, kv.Scan(kStagedPrefix));
   std::set<std::string> groups;
   for (const GroupId group : keep) groups.insert(fmt::format("{:08x}", group.value));
   KvBatch batch;
-  for (const auto& [key, value] : *staged) {
+  for (const auto& [key, value] : staged) {
     if (!keys.contains(key) && !groups.contains(key.substr(kStagedPrefix.size(), 8)))
       batch.Delete(key);
   }

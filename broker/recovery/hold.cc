@@ -34,10 +34,9 @@ Result<Hold> DecodeHold(std::string_view value) {
 }
 
 Result<std::optional<Hold>> LoadHold(const Kv& kv) {
-  const auto stored = kv.Get(kHoldKey);
-  if (!stored) return std::unexpected(stored.error());
-  if (!stored->has_value()) return std::nullopt;
-  return DecodeHold(**stored);
+  KRONIKA_ASSIGN(const auto stored, kv.Get(kHoldKey));
+  if (!stored.has_value()) return std::nullopt;
+  return DecodeHold(*stored);
 }
 
 }  // namespace kronika::broker

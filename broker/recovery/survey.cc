@@ -140,9 +140,8 @@ std::string EncodeSurvey(const Survey& survey) {
 }
 
 Result<Survey> DecodeSurvey(Bytes bytes) {
-  const auto body = Unsealed(kSurveyMagic, bytes);
-  if (!body) return std::unexpected(body.error());
-  Reader in(*body);
+  KRONIKA_ASSIGN(const auto body, Unsealed(kSurveyMagic, bytes));
+  Reader in(body);
   Survey out{.cluster = in.Id(), .self = in.Or(DecodeSelf(in.Blob()))};
   out.self.lives = in.Or(raft::DecodeLives(AsText(in.Blob())));
   out.generation = {in.Int<std::uint32_t>()};
@@ -166,11 +165,9 @@ std::string EncodeImage(const metadata::Image& image) {
 }
 
 Result<metadata::ImagePtr> DecodeImage(Bytes bytes) {
-  const auto body = Unsealed(kImageMagic, bytes);
-  if (!body) return std::unexpected(body.error());
-  const auto pairs = metadata::DecodePairs(*body);
-  if (!pairs) return std::unexpected(pairs.error());
-  return metadata::LoadImage(*pairs);
+  KRONIKA_ASSIGN(const auto body, Unsealed(kImageMagic, bytes));
+  KRONIKA_ASSIGN(const auto pairs, metadata::DecodePairs(body));
+  return metadata::LoadImage(pairs);
 }
 
 }  // namespace kronika::broker

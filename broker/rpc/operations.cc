@@ -104,9 +104,8 @@ Result<Plan<Refusals>> AlterConfigs::Decide(const View& view, const Request& req
 
 Result<Plan<ChangeAccess::Response>> ChangeAccess::Decide(const View& view,
                                                           const Request& request) {
-  auto plan = metadata::ChangeAccess(view, request);
-  if (!plan) return std::unexpected(plan.error());
-  return Plan<Response>{std::move(plan->records), std::move(plan->results)};
+  KRONIKA_ASSIGN(auto plan, metadata::ChangeAccess(view, request));
+  return Plan<Response>{std::move(plan.records), std::move(plan.results)};
 }
 
 Result<metadata::Records> RaiseVersion::Decide(const View& view, const Request& request) {
@@ -116,10 +115,9 @@ Result<metadata::Records> RaiseVersion::Decide(const View& view, const Request& 
 }
 
 Result<Plan<AdditionOutcome>> AddBroker::Decide(const View& view, const Request& request) {
-  auto records = metadata::AddBroker(view, request.broker, request.directory);
-  if (!records) return std::unexpected(records.error());
-  const Response outcome{.directory = request.directory, .was_there = records->empty()};
-  return Plan<Response>{std::move(*records), outcome};
+  KRONIKA_ASSIGN(auto records, metadata::AddBroker(view, request.broker, request.directory));
+  const Response outcome{.directory = request.directory, .was_there = records.empty()};
+  return Plan<Response>{std::move(records), outcome};
 }
 
 Result<metadata::Records> ReplaceLostBroker::Decide(const View& view, const Request& request) {

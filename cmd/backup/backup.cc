@@ -50,9 +50,7 @@ Status CopyTopic(Leaders& leaders, StoredTopic& topic, const std::string& folder
     const std::string path = folder + "/" + wal::PartitionDirectory(topic.name, number);
     KRONIKA_TRY(own.Make(path));
     LogWriter writer(path, Readers::kOwner);
-    auto copied = CopyPartition(leaders, {topic, number++, transactions_until}, writer);
-    if (!copied) return std::unexpected(std::move(copied).error());
-    log = std::move(*copied);
+    KRONIKA_ASSIGN(log, CopyPartition(leaders, {topic, number++, transactions_until}, writer));
   }
   own.HandTo(made);
   return {};
@@ -61,21 +59,19 @@ Status CopyTopic(Leaders& leaders, StoredTopic& topic, const std::string& folder
 }  // namespace
 
 Result<Outcomes> TakeBackup(client::Cluster& cluster, const BackupTask& task, Watcher& watcher) {
-  const auto is_there = CheckEmpty(task.folder);
-  if (!is_there) return std::unexpected(is_there.error());
-  auto survey = SurveyCluster(cluster, task.scope, watcher);
-  if (!survey) return std::unexpected(std::move(survey).error());
-  if (task.dry_run) return OutcomesOf(survey->contents);
-  if (!*is_there) {
+  KRONIKA_ASSIGN(const auto is_there, CheckEmpty(task.folder));
+  KRONIKA_ASSIGN(auto survey, SurveyCluster(cluster, task.scope, watcher));
+  if (task.dry_run) return OutcomesOf(survey.contents);
+  if (!is_there) {
     KRONIKA_TRY(MakeFolder(task.folder, Readers::kOwner));
     KRONIKA_TRY(SyncFolder(task.folder + "/.."));
   }
   const client::Moment transactions_until = client::Now() + cluster.options().request_timeout;
-  watcher.Begin(Stage::kCopying, survey->CountOffsets());
+  watcher.Begin(Stage::kCopying, survey.CountOffsets());
   MadeFolders made;
-  for (std::size_t at = 0; at < survey->infos.size();) {
-    Leaders leaders(cluster, survey->infos[at], watcher);
-    StoredTopic& topic = survey->contents.topics[at];
+  for (std::size_t at = 0; at < survey.infos.size();) {
+    Leaders leaders(cluster, survey.infos[at], watcher);
+    StoredTopic& topic = survey.contents.topics[at];
     const Status copied = CopyTopic(leaders, topic, task.folder, transactions_until, made);
     if (copied) {
       ++at;
@@ -83,11 +79,11 @@ Result<Outcomes> TakeBackup(client::Cluster& cluster, const BackupTask& task, Wa
     }
     if (!leaders.topic_deleted() || !task.scope.topics.empty())
       return std::unexpected(copied.error());
-    survey->LeaveOut(at, watcher);
+    survey.LeaveOut(at, watcher);
   }
-  KRONIKA_TRY(WriteManifest(task.folder, survey->contents));
+  KRONIKA_TRY(WriteManifest(task.folder, survey.contents));
   made.Keep();
-  return OutcomesOf(survey->contents);
+  return OutcomesOf(survey.contents);
 }
 
 }  // namespace kronika::backup

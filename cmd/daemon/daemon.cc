@@ -158,32 +158,28 @@ int Daemon::Run(Signals& signals) {
 Status Daemon::Open() {
   KRONIKA_TRY(OpenClientTls());
   KRONIKA_TRY(OpenOauthKeys());
-  auto directory = DataDirectory::Open(options_, process_nonce_, loop_, *log_);
-  if (!directory) return std::unexpected(std::move(directory).error());
-  directory_ = std::move(*directory);
+  KRONIKA_ASSIGN(directory_, DataDirectory::Open(options_, process_nonce_, loop_, *log_));
   // Neither is called before the loop runs.
   const auto answer = [this](const auto& request) { return admin_->Answer(request); };
   const auto failed = [this](const auto& from, const auto& why) {
     admin_->OnHandshakeFailed(from, why);
   };
-  auto server = broker::Server::Open({.loop = &loop_,
-                                      .writers = Writers(),
-                                      .log = log_.get(),
-                                      .answer_admin = answer,
-                                      .admin_handshake_failed = failed,
-                                      .crypto = &crypto_,
-                                      .tls = client_tls_.get(),
-                                      .oauth_keys = oauth_keys_.get()},
-                                     ServerOptionsOf(options_, settings_, descriptors_.clients));
-  if (!server) return std::unexpected(std::move(server).error());
-  server_ = std::move(*server);
+  KRONIKA_ASSIGN(server_,
+                 broker::Server::Open({.loop = &loop_,
+                                       .writers = Writers(),
+                                       .log = log_.get(),
+                                       .answer_admin = answer,
+                                       .admin_handshake_failed = failed,
+                                       .crypto = &crypto_,
+                                       .tls = client_tls_.get(),
+                                       .oauth_keys = oauth_keys_.get()},
+                                      ServerOptionsOf(options_, settings_, descriptors_.clients)));
   source_.Attach(server_.get());
   server_->AlsoCollect(
       [this](auto& out) { out.Single(kLinesDropped, static_cast<double>(log_->dropped())); });
-  const auto peer_address = OwnPeerAddress(options_, directory_->identity);
-  if (!peer_address) return std::unexpected(peer_address.error());
+  KRONIKA_ASSIGN(const auto peer_address, OwnPeerAddress(options_, directory_->identity));
   KRONIKA_TRY(OpenPeers());
-  MakeBroker(*peer_address);
+  MakeBroker(peer_address);
   admin_ = std::make_unique<AdminService>(AdminService::Parts{*broker_, source_, crypto_, console_},
                                           options_);
   broker_->Start([this](Status started) { OnStarted(std::move(started)); });
@@ -202,27 +198,25 @@ Status Daemon::OpenClientTls() {
                  listener.name, listener.address.host, options_.tls_certificate);
     }
   };
-  auto tls = TlsReloader::Open(loop_, *log_,
-                               {.name = "client",
-                                .files = {.certificate = options_.tls_certificate,
-                                          .key = options_.tls_key,
-                                          .authority = options_.tls_client_authority},
-                                .replaced = check_names});
-  if (!tls) return std::unexpected(std::move(tls).error());
-  client_tls_ = std::move(*tls);
+  KRONIKA_ASSIGN(client_tls_,
+                 TlsReloader::Open(loop_, *log_,
+                                   {.name = "client",
+                                    .files = {.certificate = options_.tls_certificate,
+                                              .key = options_.tls_key,
+                                              .authority = options_.tls_client_authority},
+                                    .replaced = check_names}));
   check_names();
   return {};
 }
 
 Status Daemon::OpenOauthKeys() {
   if (options_.oauth_keys.empty()) return {};
-  auto keys = broker::KeyFile::Open(loop_, *log_, options_.oauth_keys,
-                                    {.issuer = options_.oauth_issuer,
-                                     .audience = options_.oauth_audience,
-                                     .algorithms = options_.oauth_algorithms,
-                                     .principal_claim = options_.oauth_principal_claim});
-  if (!keys) return std::unexpected(std::move(keys).error());
-  oauth_keys_ = std::move(*keys);
+  KRONIKA_ASSIGN(oauth_keys_,
+                 broker::KeyFile::Open(loop_, *log_, options_.oauth_keys,
+                                       {.issuer = options_.oauth_issuer,
+                                        .audience = options_.oauth_audience,
+                                        .algorithms = options_.oauth_algorithms,
+                                        .principal_claim = options_.oauth_principal_claim}));
   return {};
 }
 

@@ -105,10 +105,9 @@ Status CheckRights(const std::string& root) {
 Status PlantFaults(ChosenFiles& chosen, const std::string& root, Loop& loop) {
   const char* text = std::getenv("KRONIKA_FAULTS");
   if (text == nullptr) return {};
-  auto faults = ParseFaultOptions(text);
-  if (!faults) return std::unexpected(std::move(faults).error());
-  if (!faults->while_exists.empty()) faults->while_exists.insert(0, root + "/");
-  chosen.files = MakeFaultyFiles(std::move(chosen.files), *faults, loop);
+  KRONIKA_ASSIGN(auto faults, ParseFaultOptions(text));
+  if (!faults.while_exists.empty()) faults.while_exists.insert(0, root + "/");
+  chosen.files = MakeFaultyFiles(std::move(chosen.files), faults, loop);
   chosen.why += fmt::format("; with planted faults {}", text);
   return {};
 }
@@ -136,34 +135,34 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
                                                            AsioLoop& loop, Log& log) {
   const std::string& root = options.data_dir;
   KRONIKA_TRY(CheckFormatted(root, options.node_id));
-  auto lock = LockFile::Acquire(fmt::format("{}/{}", root, metadata::kDirectoryLock));
-  if (!lock) return std::unexpected(std::move(lock).error());
+  KRONIKA_ASSIGN(auto lock,
+                 LockFile::Acquire(fmt::format("{}/{}", root, metadata::kDirectoryLock)));
   KRONIKA_TRY(CheckRights(root));
   GiveBallastBack(root, log);
-  auto journal = MakeFiles(IoOf(options.journal_io), {.root = root, .log = &log}, loop);
-  if (!journal) return std::unexpected(std::move(journal).error());
+  KRONIKA_ASSIGN(auto journal,
+                 MakeFiles(IoOf(options.journal_io), {.root = root, .log = &log}, loop));
   auto identity = Await<metadata::Identity>(loop, [&](auto done) {
-    metadata::OpenIdentity(*journal->files,
+    metadata::OpenIdentity(*journal.files,
                            {.node_id = options.node_id, .process_nonce = process_nonce},
                            std::move(done));
   });
   if (!identity) return std::unexpected(std::move(identity).error());
   KRONIKA_TRY(CheckFolders(root, *identity));
-  KRONIKA_TRY(PlantFaults(*journal, root, loop));
-  auto segments = ThreadFiles::Make(
-      {.root = root + "/topics", .threads = kSegmentThreads, .log = &log, .waits_for_room = true},
-      loop);
-  if (!segments) return std::unexpected(std::move(segments).error());
-  auto store = RocksKv::Open({.path = root + "/store"}, loop);
-  if (!store) return std::unexpected(std::move(store).error());
+  KRONIKA_TRY(PlantFaults(journal, root, loop));
+  KRONIKA_ASSIGN(auto segments, ThreadFiles::Make({.root = root + "/topics",
+                                                   .threads = kSegmentThreads,
+                                                   .log = &log,
+                                                   .waits_for_room = true},
+                                                  loop));
+  KRONIKA_ASSIGN(auto store, RocksKv::Open({.path = root + "/store"}, loop));
   log.Info("broker {} of cluster {}, directory {}, boot epoch {}; journal through {} ({})",
            identity->broker.value, identity->cluster.ToString(), identity->directory.ToString(),
-           identity->boot_epoch, Name(journal->io), journal->why);
-  return std::unique_ptr<DataDirectory>(new DataDirectory{.lock = std::move(*lock),
+           identity->boot_epoch, Name(journal.io), journal.why);
+  return std::unique_ptr<DataDirectory>(new DataDirectory{.lock = std::move(lock),
                                                           .identity = std::move(*identity),
-                                                          .journal = std::move(*journal),
-                                                          .segments = std::move(*segments),
-                                                          .store = std::move(*store)});
+                                                          .journal = std::move(journal),
+                                                          .segments = std::move(segments),
+                                                          .store = std::move(store)});
 }
 
 }  // namespace kronika::cmd

@@ -51,10 +51,9 @@ std::vector<Option> NodeFileOptions() {
 
 Result<config::Options> LoadNodeFile(const Arguments& arguments, std::string_view option) {
   const std::string& path = arguments.Text(option);
-  const auto text = ReadTextFile(path);
-  if (!text) return std::unexpected(text.error());
-  if (config::IsPropertiesFile(path)) TellIgnored(path, *text);
-  return config::Load({.yaml = *text,
+  KRONIKA_ASSIGN(const auto text, ReadTextFile(path));
+  if (config::IsPropertiesFile(path)) TellIgnored(path, text);
+  return config::Load({.yaml = text,
                        .yaml_name = path,
                        .environment = ReadEnvironment(),
                        .overrides = arguments.List("--set")});

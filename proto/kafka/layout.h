@@ -48,11 +48,10 @@ std::span<const MessageLayout> MessageLayouts();
 
 template <class Message>
 Result<Recoded> Recode(Slice bytes, std::int16_t version) {
-  auto message = Message::Decode(std::move(bytes), version);
-  if (!message) return std::unexpected(message.error());
-  return Recoded{.bytes = message->Encode(version),
-                 .counted_size = message->EncodedSize(version),
-                 .json = message->ToJson(version)};
+  KRONIKA_ASSIGN(auto message, Message::Decode(std::move(bytes), version));
+  return Recoded{.bytes = message.Encode(version),
+                 .counted_size = message.EncodedSize(version),
+                 .json = message.ToJson(version)};
 }
 
 }  // namespace kronika::kafka

@@ -42,9 +42,8 @@ Slice EncodeVersioned(const Message& message, std::int16_t version) {
 // kCorruption when the bytes are of another record type or cannot be read.
 template <class Key>
 Result<Key> DecodeKey(Slice bytes) {
-  const auto type = LeadingNumber(bytes);
-  if (!type) return std::unexpected(type.error());
-  if (*type != Key::kRecordType) {
+  KRONIKA_ASSIGN(const auto type, LeadingNumber(bytes));
+  if (type != Key::kRecordType) {
     return Fail(ErrorCode::kCorruption, "the key is of another record type");
   }
   return Key::Decode(bytes.Sub(2, bytes.size() - 2), Key::kVersionLast);
@@ -53,23 +52,21 @@ Result<Key> DecodeKey(Slice bytes) {
 // kUnsupported for versions that the schema does not have, kCorruption for what cannot be read.
 template <class Message>
 Result<Message> DecodeVersioned(Slice bytes) {
-  const auto version = LeadingNumber(bytes);
-  if (!version) return std::unexpected(version.error());
-  return Message::Decode(bytes.Sub(2, bytes.size() - 2), *version);
+  KRONIKA_ASSIGN(const auto version, LeadingNumber(bytes));
+  return Message::Decode(bytes.Sub(2, bytes.size() - 2), version);
 }
 
 // For the consumer protocol, whose later versions only append fields: a later version is read as
 // the last one known. As in Kafka, bytes behind the fields of any version are ignored.
 template <class Message>
 Result<Message> DecodeVersionedOrLater(Slice bytes) {
-  const auto version = LeadingNumber(bytes);
-  if (!version) return std::unexpected(version.error());
+  KRONIKA_ASSIGN(const auto version, LeadingNumber(bytes));
   Slice body = bytes.Sub(2, bytes.size() - 2);
-  if (*version < Message::kVersionFirst) return Message::Decode(std::move(body), *version);
+  if (version < Message::kVersionFirst) return Message::Decode(std::move(body), version);
   Reader in(std::move(body));
   Message message;
-  message.Read(in, std::min(*version, Message::kVersionLast));
-  if (!in.ok()) return std::unexpected(DecodeError(in, Message::kName, *version));
+  message.Read(in, std::min(version, Message::kVersionLast));
+  if (!in.ok()) return std::unexpected(DecodeError(in, Message::kName, version));
   return message;
 }
 

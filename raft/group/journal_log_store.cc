@@ -31,9 +31,8 @@ Result<std::vector<Entry>> FromJournal(std::vector<wal::JournalEntry> entries) {
   std::vector<Entry> out;
   out.reserve(entries.size());
   for (wal::JournalEntry& entry : entries) {
-    auto converted = FromJournal(std::move(entry));
-    if (!converted) return std::unexpected(converted.error());
-    out.push_back(std::move(*converted));
+    KRONIKA_ASSIGN(auto converted, FromJournal(std::move(entry)));
+    out.push_back(std::move(converted));
   }
   return out;
 }
@@ -60,9 +59,8 @@ std::string BytesOf(const LogStart& start) {
 Result<LogStart> StartOf(const wal::JournalInstalled& installed) {
   const std::string_view bytes = installed.membership;
   if (bytes.starts_with(kWholeStart)) return DecodeLogStart(bytes.substr(1));
-  auto membership = MembershipOf(installed.membership);
-  if (!membership) return std::unexpected(membership.error());
-  return LogStart{installed.index, installed.term, std::move(*membership)};
+  KRONIKA_ASSIGN(auto membership, MembershipOf(installed.membership));
+  return LogStart{installed.index, installed.term, std::move(membership)};
 }
 
 }  // namespace
@@ -108,17 +106,15 @@ void JournalLogStore::Read(GroupId group, Index first, Index last, std::size_t b
 Result<RecoveredGroup> FromJournal(wal::RecoveredLog log) {
   RecoveredGroup out{.removed = log.removed};
   if (log.created) {
-    auto membership = MembershipOf(log.created->membership);
-    if (!membership) return std::unexpected(membership.error());
+    KRONIKA_ASSIGN(auto membership, MembershipOf(log.created->membership));
     out.created = Created{.generation = log.created->generation,
                           .self = {log.created->broker, log.created->incarnation},
-                          .membership = std::move(*membership),
+                          .membership = std::move(membership),
                           .floor = log.created->floor};
   }
   if (log.installed) {
-    auto start = StartOf(*log.installed);
-    if (!start) return std::unexpected(start.error());
-    out.installed = Installed{std::move(*start), std::move(log.installed->manifest)};
+    KRONIKA_ASSIGN(auto start, StartOf(*log.installed));
+    out.installed = Installed{std::move(start), std::move(log.installed->manifest)};
   }
   if (log.hard_state) {
     out.hard_state =
@@ -126,9 +122,7 @@ Result<RecoveredGroup> FromJournal(wal::RecoveredLog log) {
                   .vote = {log.hard_state->vote_broker, log.hard_state->vote_incarnation},
                   .commit = log.hard_state->commit};
   }
-  auto entries = FromJournal(std::move(log.entries));
-  if (!entries) return std::unexpected(entries.error());
-  out.entries = std::move(*entries);
+  KRONIKA_ASSIGN(out.entries, FromJournal(std::move(log.entries)));
   return out;
 }
 

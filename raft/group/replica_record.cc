@@ -39,9 +39,7 @@ Result<ReplicaRecord> DecodeReplicaRecord(std::string_view bytes) {
   Bytes start = in.Blob();
   if (!in.ok() || in.left() != 0)
     return Fail(ErrorCode::kCorruption, "a replica's record is malformed");
-  auto decoded = DecodeLogStart(AsText(start));
-  if (!decoded) return std::unexpected(decoded.error());
-  out.start = std::move(*decoded);
+  KRONIKA_ASSIGN(out.start, DecodeLogStart(AsText(start)));
   return out;
 }
 

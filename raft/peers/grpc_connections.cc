@@ -13,18 +13,16 @@ GrpcConnections::~GrpcConnections() {
 
 Status GrpcConnections::Serve(BrokerId certified) {
   if (streams_.contains(certified)) return {};
-  auto started = GrpcStreams::Start(place_.loop, events_, limits_, certified);
-  if (!started) return std::unexpected(std::move(started).error());
-  streams_[certified] = std::move(*started);
+  KRONIKA_ASSIGN(streams_[certified], GrpcStreams::Start(place_.loop, events_, limits_, certified));
   return {};
 }
 
 Status GrpcConnections::Accept(PeerConnection connected) {
   const BrokerId certified = connected.certified;
   KRONIKA_TRY(Serve(certified));
-  auto socket = Decrypt(std::move(connected), std::make_shared<std::weak_ptr<PeerStream>>());
-  if (!socket) return std::unexpected(std::move(socket).error());
-  streams_[certified]->Accept(std::move(*socket));
+  KRONIKA_ASSIGN(auto socket,
+                 Decrypt(std::move(connected), std::make_shared<std::weak_ptr<PeerStream>>()));
+  streams_[certified]->Accept(std::move(socket));
   return {};
 }
 
@@ -34,9 +32,8 @@ Result<PeerStreamPtr> GrpcConnections::Dial(PeerConnection connected, const Grpc
   const BrokerId certified = connected.certified;
   KRONIKA_TRY(Serve(certified));
   const auto dialled = std::make_shared<std::weak_ptr<PeerStream>>();
-  auto socket = Decrypt(std::move(connected), dialled);
-  if (!socket) return std::unexpected(std::move(socket).error());
-  PeerStreamPtr stream = streams_[certified]->Dial(std::move(*socket), target);
+  KRONIKA_ASSIGN(auto socket, Decrypt(std::move(connected), dialled));
+  PeerStreamPtr stream = streams_[certified]->Dial(std::move(socket), target);
   *dialled = stream;
   return stream;
 }

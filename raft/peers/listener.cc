@@ -21,12 +21,11 @@ bool HungUp(const Descriptor& connected) {
 }  // namespace
 
 Result<std::unique_ptr<PeerListener>> PeerListener::Start(const std::string& address, Taker take) {
-  auto sockets = ListenAt(address);
-  if (!sockets) return std::unexpected(std::move(sockets).error());
+  KRONIKA_ASSIGN(auto sockets, ListenAt(address));
   Descriptor end(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   if (!end.valid()) return Fail(ErrorCode::kIo, "no descriptor is left to listen with");
   return std::unique_ptr<PeerListener>(
-      new PeerListener(std::move(*sockets), std::move(end), std::move(take)));
+      new PeerListener(std::move(sockets), std::move(end), std::move(take)));
 }
 
 PeerListener::PeerListener(std::vector<Descriptor> sockets, Descriptor end, Taker take)

@@ -31,11 +31,12 @@ Result<std::unique_ptr<PeerTls>> PeerTls::Open(AsioLoop& loop, Log& log, BrokerI
                                                const PeerTlsOptions& options,
                                                std::function<void()> replaced) {
   auto check = [self, options](const TlsContext& read) { return CheckOwn(read, self, options); };
-  auto files = TlsReloader::Open(
-      loop, log,
-      {.name = "peer", .files = options.files, .check = check, .replaced = std::move(replaced)});
-  if (!files) return std::unexpected(std::move(files).error());
-  return std::unique_ptr<PeerTls>(new PeerTls(loop, options, std::move(*files)));
+  KRONIKA_ASSIGN(auto files, TlsReloader::Open(loop, log,
+                                               {.name = "peer",
+                                                .files = options.files,
+                                                .check = check,
+                                                .replaced = std::move(replaced)}));
+  return std::unique_ptr<PeerTls>(new PeerTls(loop, options, std::move(files)));
 }
 
 PeerTls::PeerTls(AsioLoop& loop, PeerTlsOptions options, std::unique_ptr<TlsReloader> files)
@@ -102,11 +103,10 @@ Result<PeerConnection> PeerTls::Identify(TlsConnection made,
   if (!made.certificate) return Fail(ErrorCode::kInvalidArgument, "no certificate was shown");
   if (!StillTrusts(*context))
     return Fail(ErrorCode::kUnavailable, "peer_tls_authority changed during the handshake");
-  const auto named = BrokerNamedBy(*made.certificate, options_.cluster);
-  if (!named) return std::unexpected(named.error());
+  KRONIKA_ASSIGN(const auto named, BrokerNamedBy(*made.certificate, options_.cluster));
   return PeerConnection{.socket = std::move(made.socket),
                         .session = std::move(made.session),
-                        .certified = *named,
+                        .certified = named,
                         .checked_by = std::move(context)};
 }
 

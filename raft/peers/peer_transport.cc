@@ -53,11 +53,10 @@ Status PeerTransportImpl::Listen() {
     if (next_step_ && connected.session) next_step_->OnHandshake(connected.certified);
     OverSocket(std::move(connected));
   };
-  auto callers = Callers::Listen(
-      loop_, log_, options_.listen_address, tls_.get(),
-      {.socket = by_socket, .grpc = std::bind_front(&PeerTransportImpl::AcceptGrpc, this)});
-  if (!callers) return std::unexpected(std::move(callers).error());
-  callers_ = std::move(*callers);
+  KRONIKA_ASSIGN(callers_,
+                 Callers::Listen(loop_, log_, options_.listen_address, tls_.get(),
+                                 {.socket = by_socket,
+                                  .grpc = std::bind_front(&PeerTransportImpl::AcceptGrpc, this)}));
   return {};
 }
 

@@ -31,20 +31,19 @@ constexpr int kBacklog = 128;
 constexpr int kAskIdleAfterSeconds = 2;  // and again as often
 
 Result<Addresses> Resolve(const std::string& address, int flags) {
-  const auto parsed = HostPort::Parse(address);
-  if (!parsed) return std::unexpected(parsed.error());
+  KRONIKA_ASSIGN(const auto parsed, HostPort::Parse(address));
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_family = AF_UNSPEC;
   hints.ai_flags = flags;
   addrinfo* found = nullptr;
-  const std::string port = std::to_string(parsed->port);
-  const int code = getaddrinfo(parsed->host.c_str(), port.c_str(), &hints, &found);
+  const std::string port = std::to_string(parsed.port);
+  const int code = getaddrinfo(parsed.host.c_str(), port.c_str(), &hints, &found);
   if (code == 0) return Addresses(found, &freeaddrinfo);
   const bool later = code == EAI_AGAIN;
   return Fail(ErrorCode::kNotFound,
               fmt::format("{} '{}' ({})", later ? "nobody could say where to find" : "unknown name",
-                          parsed->host, gai_strerror(code)));
+                          parsed.host, gai_strerror(code)));
 }
 
 void Set(const Descriptor& socket, int level, int option, int value) {
@@ -106,11 +105,10 @@ bool IsLocal(const sockaddr_storage& address) {
 }  // namespace
 
 Result<std::vector<Descriptor>> ListenAt(const std::string& address) {
-  auto found = Resolve(address, AI_PASSIVE);
-  if (!found) return std::unexpected(std::move(found).error());
+  KRONIKA_ASSIGN(auto found, Resolve(address, AI_PASSIVE));
   std::vector<Descriptor> out;
   int error = 0;
-  for (const addrinfo* each = found->get(); each != nullptr; each = each->ai_next) {
+  for (const addrinfo* each = found.get(); each != nullptr; each = each->ai_next) {
     Descriptor made(socket(each->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const int failed = ListenError(made, *each);
     if (failed == 0) out.push_back(std::move(made));
@@ -134,13 +132,12 @@ bool OnlyThisMachine(const std::vector<Descriptor>& listening) {
 }
 
 Result<Descriptor> ConnectTo(const std::string& address, std::chrono::milliseconds patience) {
-  auto found = Resolve(address, 0);
-  if (!found) return std::unexpected(std::move(found).error());
+  KRONIKA_ASSIGN(auto found, Resolve(address, 0));
   const auto deadline = Clock::now() + patience;
   int left = 0;
-  for (const addrinfo* each = found->get(); each != nullptr; each = each->ai_next) ++left;
+  for (const addrinfo* each = found.get(); each != nullptr; each = each->ai_next) ++left;
   int error = 0;
-  for (const addrinfo* each = found->get(); each != nullptr; each = each->ai_next) {
+  for (const addrinfo* each = found.get(); each != nullptr; each = each->ai_next) {
     Descriptor made(socket(each->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     // One that is silent leaves the others their share.
     const auto now = Clock::now();

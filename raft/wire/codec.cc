@@ -380,9 +380,8 @@ Result<SuperFrame> Decode(const Frame& frame, BrokerId from, BrokerId to) {
   out.wall_clock_ms = in->wall_clock_ms();
   out.leaders_wanted = in->leaders_wanted() != 0;
   out.disk_room = GetDiskRoom(in->disk_room());
-  auto journal = DecodeLives(in->journal());
-  if (!journal) return std::unexpected(journal.error());
-  if (!journal->empty()) out.journal = journal->front();
+  KRONIKA_ASSIGN(auto journal, DecodeLives(in->journal()));
+  if (!journal.empty()) out.journal = journal.front();
   out.messages.resize(static_cast<std::size_t>(in->messages_size()));
   for (int i = 0; i < in->messages_size(); ++i) {
     KRONIKA_TRY(

@@ -52,13 +52,12 @@ Status JournalRewriter::QueueRun(const PlaceRun& run, const Slice& bytes) {
     const PlacedEntry& placed = needed_[next_++];
     const bool current = space_.index.Find(placed.group, placed.index) == placed.place;
     if (!current || !space_.index.IsNeeded(placed.group, placed.index)) continue;
-    auto entry = ExtractEntry(placed, run, bytes);
-    if (!entry) return std::unexpected(entry.error());
+    KRONIKA_ASSIGN(auto entry, ExtractEntry(placed, run, bytes));
     QueuedWrite& write = writes[placed.group];
     write.group = placed.group;
     write.priority = WritePriority::kRewrite;
     write.records.push_back(
-        {.kind = RecordKind::kRewritten, .group = placed.group, .entry = std::move(*entry)});
+        {.kind = RecordKind::kRewritten, .group = placed.group, .entry = std::move(entry)});
     write.moved_from.push_back(placed.place);
   }
   // Reads of the next run and the writes of this one overlap; the rewriting ends with the last of

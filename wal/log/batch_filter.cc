@@ -30,15 +30,13 @@ class BatchRun {
   Status Choose(Filtered& out) {
     RecordReader reader(batch_.bytes(), header_);
     while (true) {
-      auto record = reader.Next();
-      if (!record) return std::unexpected(std::move(record).error());
-      if (*record == nullptr) return {};
+      KRONIKA_ASSIGN(auto record, reader.Next());
+      if (record == nullptr) return {};
       ++seen_;
-      if (!Keeps(**record, out)) continue;
+      if (!Keeps(*record, out)) continue;
       ++kept_;
-      tombstones_ = tombstones_ || !(*record)->value || header_.control();
-      max_timestamp_ =
-          kept_ == 1 ? (*record)->timestamp : std::max(max_timestamp_, (*record)->timestamp);
+      tombstones_ = tombstones_ || !record->value || header_.control();
+      max_timestamp_ = kept_ == 1 ? record->timestamp : std::max(max_timestamp_, record->timestamp);
     }
   }
 
@@ -55,10 +53,9 @@ class BatchRun {
     std::string records;
     RecordReader reader(batch_.bytes(), header_);
     while (true) {
-      auto record = reader.Next();
-      if (!record) return std::unexpected(std::move(record).error());
-      if (*record == nullptr) break;
-      if (Keeps(**record, out)) AppendRecord(records, **record, header.base_timestamp);
+      KRONIKA_ASSIGN(auto record, reader.Next());
+      if (record == nullptr) break;
+      if (Keeps(*record, out)) AppendRecord(records, *record, header.base_timestamp);
     }
     if (header.codec() == Codec::kNone) return MakeBatch(header, AsBytes(records));
     const std::string compressed = Compress(header.codec(), AsBytes(records));
@@ -124,9 +121,8 @@ Status FilterOne(const Slice& batch, const BatchHeader& header, const FilterRule
   }
   out.changed = true;
   if (run.kept() > 0) {
-    auto rebuilt = run.Rebuild(out);
-    if (!rebuilt) return std::unexpected(std::move(rebuilt).error());
-    out.batches.push_back(std::move(*rebuilt));
+    KRONIKA_ASSIGN(auto rebuilt, run.Rebuild(out));
+    out.batches.push_back(std::move(rebuilt));
     return {};
   }
   const auto last = rules.last_batches.find(header.producer_id);
@@ -177,12 +173,11 @@ Result<bool> MapKeys(const Slice& run, std::int64_t& next, OffsetMap& map,
         (!ignored.Holds(header) || KRONIKA_PLANTED("aborted-records-compact"))) {
       RecordReader reader(batch, header);
       while (true) {
-        auto record = reader.Next();
-        if (!record) return std::unexpected(std::move(record).error());
-        if (*record == nullptr) break;
-        if ((*record)->offset < next) continue;
-        if ((*record)->key && !map.Put(*(*record)->key, (*record)->offset)) return false;
-        next = (*record)->offset + 1;
+        KRONIKA_ASSIGN(auto record, reader.Next());
+        if (record == nullptr) break;
+        if (record->offset < next) continue;
+        if (record->key && !map.Put(*record->key, record->offset)) return false;
+        next = record->offset + 1;
       }
     }
     next = header.next_offset();

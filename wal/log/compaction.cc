@@ -158,9 +158,8 @@ void CompactionRun::MapNext() {
 
 void CompactionRun::MapChunk(const std::shared_ptr<Segment>& segment) {
   auto work = [this, map = map_](const Slice& bytes) -> Status {
-    auto fits = MapKeys(bytes, map_end_, *map, aborted_);
-    if (!fits) return std::unexpected(std::move(fits).error());
-    outcome_.map_was_full = !*fits;
+    KRONIKA_ASSIGN(auto fits, MapKeys(bytes, map_end_, *map, aborted_));
+    outcome_.map_was_full = !fits;
     return {};
   };
   WithChunk(segment, FindChunk(segment->chunks(), map_end_), std::move(work),

@@ -32,9 +32,8 @@ Result<std::int64_t> LargestFrom(Bytes run, std::int64_t offset) {
     if (header.base_offset >= offset) {
       largest = std::max(largest, header.max_timestamp);
     } else if (header.next_offset() > offset) {
-      const auto found = FindMaxTimestamp(batch, header, offset);
-      if (!found) return std::unexpected(found.error());
-      largest = std::max(largest, found->timestamp);
+      KRONIKA_ASSIGN(const auto found, FindMaxTimestamp(batch, header, offset));
+      largest = std::max(largest, found.timestamp);
     }
     return Found{};
   });

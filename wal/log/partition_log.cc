@@ -20,24 +20,22 @@ PartitionLog::~PartitionLog() {
 Status PartitionLog::Append(Slice batch, Index index, std::int64_t append_time_ms) {
   LogCore& core = *core_;
   KRONIKA_CHECK(index > core.last_index, "entries are applied in order, once");
-  const auto header = ParseBatchHeader(batch.bytes());
-  if (!header) return std::unexpected(header.error());
-  if (header->total_bytes != batch.size() || header->last_offset_delta < 0 || header->magic != 2) {
+  KRONIKA_ASSIGN(const auto header, ParseBatchHeader(batch.bytes()));
+  if (header.total_bytes != batch.size() || header.last_offset_delta < 0 || header.magic != 2) {
     return Fail(ErrorCode::kCorruption, "an entry is not one record batch",
                 core.identity.directory);
   }
-  if (header->base_offset != core.end_offset) {
+  if (header.base_offset != core.end_offset) {
     return Fail(ErrorCode::kCorruption,
-                "a batch has offset " + std::to_string(header->base_offset) + " and not " +
+                "a batch has offset " + std::to_string(header.base_offset) + " and not " +
                     std::to_string(core.end_offset),
                 core.identity.directory);
   }
   core.last_index = index;
   core.last_append_time_ms = append_time_ms;
-  core.end_offset = header->next_offset();
-  core.tail.Append(batch, header->base_offset, core.end_offset);
-  core.pending.Push(
-      {std::move(batch), *header, index, append_time_ms, core.environment.loop.Now()});
+  core.end_offset = header.next_offset();
+  core.tail.Append(batch, header.base_offset, core.end_offset);
+  core.pending.Push({std::move(batch), header, index, append_time_ms, core.environment.loop.Now()});
   core.Pump();
   return {};
 }

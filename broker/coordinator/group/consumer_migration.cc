@@ -65,9 +65,7 @@ std::expected<void, std::string_view> AddMember(StoredConsumerGroup& to, const G
   // joined: all of it while no assignment is written, and afterwards until it joins again.
   Assignment assigned = subscription->owned;
   if (!stored.assignment.empty()) {
-    auto written = ReadAssignment(stored.assignment, protocol, image);
-    if (!written) return std::unexpected(written.error());
-    assigned = std::move(*written);
+    KRONIKA_ASSIGN(assigned, ReadAssignment(stored.assignment, protocol, image));
   }
   MemberProgress progress{.epoch = to.epoch(),
                           .previous_epoch = to.epoch(),

@@ -43,9 +43,8 @@ KafkaError ToGroupError(KafkaError error) {
 Status ApplyTransactional(GroupMap& map, const Slice& batch, const wal::BatchHeader& header) {
   if (header.record_count == 0) return {};  // compaction left only its header
   if (header.control()) {
-    const auto marker = wal::ParseMarker(batch.bytes(), header);
-    if (!marker) return std::unexpected(marker.error());
-    map.ApplyMarker(header.producer_id, marker->commit);
+    KRONIKA_ASSIGN(const auto marker, wal::ParseMarker(batch.bytes(), header));
+    map.ApplyMarker(header.producer_id, marker.commit);
     return {};
   }
   if (!header.has_known_codec())

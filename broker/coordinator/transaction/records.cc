@@ -94,30 +94,27 @@ std::string EncodeTransaction(const StoredTransaction& transaction) {
 }
 
 Result<std::string> DecodeTransactionKey(Bytes key) {
-  auto in = kafka::DecodeKey<kafka::TransactionLogKey>(Slice::CopyOf(key));
-  if (!in) return std::unexpected(std::move(in).error());
-  return std::string(in->transactional_id);
+  KRONIKA_ASSIGN(auto in, kafka::DecodeKey<kafka::TransactionLogKey>(Slice::CopyOf(key)));
+  return std::string(in.transactional_id);
 }
 
 Result<StoredTransaction> DecodeTransaction(Bytes value) {
-  auto in = kafka::DecodeVersioned<kafka::TransactionLogValue>(Slice::CopyOf(value));
-  if (!in) return std::unexpected(std::move(in).error());
-  if (in->producer_id < 0 || in->producer_epoch < 0 || in->transaction_status < 0 ||
-      in->transaction_status > std::to_underlying(TransactionState::kCompleteAbort))
+  KRONIKA_ASSIGN(auto in, kafka::DecodeVersioned<kafka::TransactionLogValue>(Slice::CopyOf(value)));
+  if (in.producer_id < 0 || in.producer_epoch < 0 || in.transaction_status < 0 ||
+      in.transaction_status > std::to_underlying(TransactionState::kCompleteAbort))
     return Fail(ErrorCode::kCorruption, "a transaction's producer or state is out of range");
-  StoredTransaction out{
-      .producer = {in->producer_id, in->producer_epoch},
-      .previous_producer_id = in->previous_producer_id,
-      .next_producer_id = in->next_producer_id,
-      .last_epoch = in->last_producer_epoch,
-      .timeout_ms = in->transaction_timeout_ms,
-      .state = static_cast<TransactionState>(in->transaction_status),
-      .updated_ms = in->transaction_last_update_timestamp_ms,
-      .started_ms = std::max<std::int64_t>(in->transaction_start_timestamp_ms, -1),
-      .second_version = in->client_transaction_version >= kSecondVersion};
-  if (!in->transaction_partitions) return out;
-  const Index index{static_cast<std::uint64_t>(in->metadata_index)};
-  for (const auto& topic : *in->transaction_partitions) {
+  StoredTransaction out{.producer = {in.producer_id, in.producer_epoch},
+                        .previous_producer_id = in.previous_producer_id,
+                        .next_producer_id = in.next_producer_id,
+                        .last_epoch = in.last_producer_epoch,
+                        .timeout_ms = in.transaction_timeout_ms,
+                        .state = static_cast<TransactionState>(in.transaction_status),
+                        .updated_ms = in.transaction_last_update_timestamp_ms,
+                        .started_ms = std::max<std::int64_t>(in.transaction_start_timestamp_ms, -1),
+                        .second_version = in.client_transaction_version >= kSecondVersion};
+  if (!in.transaction_partitions) return out;
+  const Index index{static_cast<std::uint64_t>(in.metadata_index)};
+  for (const auto& topic : *in.transaction_partitions) {
     for (const std::int32_t number : topic.partition_ids)
       out.partitions.Add({topic.topic_id, number}, topic.topic, index);
   }

@@ -14,18 +14,16 @@ std::size_t MemoryOf(std::string_view id, const StoredTransaction& transaction) 
 }  // namespace
 
 Status TransactionMap::Apply(Bytes key, std::optional<Bytes> value) {
-  auto id = DecodeTransactionKey(key);
-  if (!id) return std::unexpected(std::move(id).error());
-  auto transaction = value ? DecodeTransaction(*value) : StoredTransaction{};
-  if (!transaction) return std::unexpected(std::move(transaction).error());
-  if (const StoredTransaction& before = Find(*id); before.known()) bytes_ -= MemoryOf(*id, before);
+  KRONIKA_ASSIGN(auto id, DecodeTransactionKey(key));
+  KRONIKA_ASSIGN(auto transaction, value ? DecodeTransaction(*value) : StoredTransaction{});
+  if (const StoredTransaction& before = Find(id); before.known()) bytes_ -= MemoryOf(id, before);
   if (value) {
-    bytes_ += MemoryOf(*id, *transaction);
-    ids_.insert_or_assign(*id, std::move(*transaction));
+    bytes_ += MemoryOf(id, transaction);
+    ids_.insert_or_assign(id, std::move(transaction));
   } else {
-    ids_.erase(*id);
+    ids_.erase(id);
   }
-  changed_.insert(std::move(*id));
+  changed_.insert(std::move(id));
   return {};
 }
 

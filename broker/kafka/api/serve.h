@@ -30,16 +30,15 @@ using Handle = void (*)(const Services&, const RequestContext&, Allowed<Request>
 template <class Request>
 Status ServeDecoded(const Services& services, const RequestContext& context, Slice body,
                     ReplyPath& path, Handle<Request> handle) {
-  auto request = Request::Decode(std::move(body), context.version);
-  if (!request) return std::unexpected(std::move(request).error());
+  KRONIKA_ASSIGN(auto request, Request::Decode(std::move(body), context.version));
   Reply<typename Request::Response> reply(std::move(path));
   if constexpr (constexpr auto feature = FeatureOf(Request::kApiKey); feature.has_value()) {
     if (const auto missing = MissingFeature(services, *feature)) {
-      reply(MakeErrorResponse(*request, missing->error, missing->text));
+      reply(MakeErrorResponse(request, missing->error, missing->text));
       return {};
     }
   }
-  auto allowed = Gate::Pass(services, context, std::move(*request), reply);
+  auto allowed = Gate::Pass(services, context, std::move(request), reply);
   if (allowed) handle(services, context, std::move(*allowed), std::move(reply));
   return {};
 }

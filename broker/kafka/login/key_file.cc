@@ -21,14 +21,12 @@ struct KeyFile::Reading {
   Status status = {};
 
   Status Read() {
-    auto now = ReadTextFile(path, {.regular_file_only = true});
-    if (!now) return std::unexpected(now.error());
-    if (!text.empty() && *now == text) return {};
-    auto parsed = ParseSigningKeys(*now, rules);
-    if (!parsed) return std::unexpected(parsed.error());
-    text = std::move(*now);
-    keys = std::make_shared<const SigningKeys>(std::move(parsed->keys));
-    left_out = std::move(parsed->left_out);
+    KRONIKA_ASSIGN(auto now, ReadTextFile(path, {.regular_file_only = true}));
+    if (!text.empty() && now == text) return {};
+    KRONIKA_ASSIGN(auto parsed, ParseSigningKeys(now, rules));
+    text = std::move(now);
+    keys = std::make_shared<const SigningKeys>(std::move(parsed.keys));
+    left_out = std::move(parsed.left_out);
     return {};
   }
 };

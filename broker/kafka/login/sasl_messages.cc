@@ -96,9 +96,8 @@ std::string_view AfterScheme(std::string_view value) {
 
 Result<ScramFirst> ParseScramFirst(std::string_view message) {
   KRONIKA_TRY(CheckScramText(message));
-  const auto header = ParseHeader(message);
-  if (!header) return std::unexpected(header.error());
-  const std::string_view bare = message.substr(header->size);
+  KRONIKA_ASSIGN(const auto header, ParseHeader(message));
+  const std::string_view bare = message.substr(header.size);
   const Parts parts = Split(bare, ',');
   auto user = FromSaslName(After("n=", parts[0]));
   if (!user) return Malformed("the first message does not begin with a user's name");
@@ -106,9 +105,9 @@ Result<ScramFirst> ParseScramFirst(std::string_view message) {
     return Malformed("the first message has no nonce");
   KRONIKA_TRY(CheckExtensions(std::span(parts).subspan(2)));
   return ScramFirst{.user = std::move(*user),
-                    .act_as = header->act_as,
+                    .act_as = header.act_as,
                     .nonce = std::string(After("r=", parts[1])),
-                    .header = std::string(message.substr(0, header->size)),
+                    .header = std::string(message.substr(0, header.size)),
                     .bare = std::string(bare)};
 }
 
@@ -138,9 +137,8 @@ Result<PlainMessage> ParsePlain(std::string_view message) {
 }
 
 Result<BearerMessage> ParseBearer(std::string_view message) {
-  const auto header = ParseHeader(message);
-  if (!header) return std::unexpected(header.error());
-  const std::string_view pairs = After("\x01", message.substr(header->size));
+  KRONIKA_ASSIGN(const auto header, ParseHeader(message));
+  const std::string_view pairs = After("\x01", message.substr(header.size));
   if (!pairs.ends_with("\x01\x01")) return Malformed("the message lacks its separators");
   std::optional<std::string_view> auth;
   for (const std::string_view pair : Split(pairs.substr(0, pairs.size() - 2), '\x01')) {
@@ -151,7 +149,7 @@ Result<BearerMessage> ParseBearer(std::string_view message) {
   }
   const std::string_view token = AfterScheme(auth.value_or(""));
   if (!IsPrintable(token)) return Malformed("the message has no bearer token");
-  return BearerMessage{.act_as = header->act_as, .token = Secret(token)};
+  return BearerMessage{.act_as = header.act_as, .token = Secret(token)};
 }
 
 }  // namespace kronika::broker

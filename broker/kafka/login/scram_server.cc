@@ -23,16 +23,15 @@ std::string ScramServer::Challenge() const {
 }
 
 Result<std::string> ScramServer::Finish(std::string_view message) const {
-  const auto last = ParseScramFinal(message);
-  if (!last) return std::unexpected(last.error());
-  if (last->header != first_.header)
+  KRONIKA_ASSIGN(const auto last, ParseScramFinal(message));
+  if (last.header != first_.header)
     return Fail(ErrorCode::kInvalidArgument, "the final message has another GS2 header");
-  if (last->nonce != nonce_ && last->nonce != first_.nonce + nonce_ &&
+  if (last.nonce != nonce_ && last.nonce != first_.nonce + nonce_ &&
       !KRONIKA_PLANTED("scram-nonce-unchecked")) {
     return Fail(ErrorCode::kInvalidArgument, "the final message has another nonce");
   }
-  const std::string auth_message = first_.bare + "," + Challenge() + "," + last->without_proof;
-  if (!MatchesProof(verifier_, last->proof, auth_message))
+  const std::string auth_message = first_.bare + "," + Challenge() + "," + last.without_proof;
+  if (!MatchesProof(verifier_, last.proof, auth_message))
     return Fail(ErrorCode::kDenied, "wrong password");
   return "v=" + ToBase64(ServerSignature(verifier_, auth_message).Reveal());
 }

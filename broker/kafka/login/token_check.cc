@@ -194,10 +194,9 @@ Result<TokenGrant> CheckToken(const Secret& token, const SigningKeys& keys, cons
   const TokenParts parts{.header = std::string(text.substr(0, first)),
                          .claims = std::string(text.substr(first + 1, second - first - 1)),
                          .signature = std::string(text.substr(second + 1))};
-  const auto signer = FindSigner(parts, keys, rules);
-  if (!signer) return std::unexpected(signer.error());
+  KRONIKA_ASSIGN(const auto signer, FindSigner(parts, keys, rules));
   auto grant = CheckClaims(Decode(parts.claims), rules, now_ms);
-  if (grant) grant->jwk = (*signer)->jwk;
+  if (grant) grant->jwk = signer->jwk;
   return grant;
 }
 

@@ -83,17 +83,16 @@ class SegmentCopy : public std::enable_shared_from_this<SegmentCopy> {
     const bool dense = peer_compacted_to_ == 0;
     std::int64_t end = next_;
     for (Bytes rest = fetched.batches.bytes(); !rest.empty();) {
-      const auto header = ParseCheckedBatch(rest);
-      if (!header) return std::unexpected(header.error());
+      KRONIKA_ASSIGN(const auto header, ParseCheckedBatch(rest));
       // The log's start may lie in the middle of a batch.
-      const bool first = end == range_.from && header->base_offset >= damaged_->base_offset();
-      const bool follows = header->base_offset == end || (header->base_offset > end && !dense) ||
-                           (first && header->base_offset < end && header->next_offset() > end);
-      if (!follows || header->next_offset() > range_.to)
+      const bool first = end == range_.from && header.base_offset >= damaged_->base_offset();
+      const bool follows = header.base_offset == end || (header.base_offset > end && !dense) ||
+                           (first && header.base_offset < end && header.next_offset() > end);
+      if (!follows || header.next_offset() > range_.to)
         return NeedsNewCopy("the peer has other batches");
-      if (first) base_offset_ = dense ? header->base_offset : damaged_->base_offset();
-      end = header->next_offset();
-      rest = rest.subspan(header->total_bytes);
+      if (first) base_offset_ = dense ? header.base_offset : damaged_->base_offset();
+      end = header.next_offset();
+      rest = rest.subspan(header.total_bytes);
     }
     bytes_ += fetched.batches.size();
     if (bytes_ > INT32_MAX || end - damaged_->base_offset() > INT32_MAX)

@@ -133,16 +133,14 @@ Result<Manifest> DecodeManifest(Bytes bytes) {
   out.removal_horizon = in.Int<std::int64_t>();
   out.cleaned_to = in.Int<std::int64_t>();
   out.compactions = in.Int<std::uint32_t>();
-  if (auto lists = GetLists(in, out); !lists) return std::unexpected(lists.error());
+  KRONIKA_TRY(GetLists(in, out));
   out.replica = AsText(in.Blob());
   out.producers = AsText(in.Blob());
   if (magic == kMagicWithAborted) {
-    auto aborted = AbortedIndex::Decode(in, out.end_offset);
-    if (!aborted) return std::unexpected(aborted.error());
-    out.aborted = std::move(*aborted);
+    KRONIKA_ASSIGN(out.aborted, AbortedIndex::Decode(in, out.end_offset));
   }
   if (!in.ok() || in.left() != 0) return Corrupt("fields do not fit");
-  if (auto offsets = CheckOffsets(out); !offsets) return std::unexpected(offsets.error());
+  KRONIKA_TRY(CheckOffsets(out));
   return out;
 }
 

@@ -112,13 +112,12 @@ Status VerifyChunk(const Chunk& chunk, std::int64_t next_offset, Density density
   }
   std::int64_t offset = chunk.base_offset;
   while (!bytes.empty()) {
-    const auto header = ParseCheckedBatch(bytes);
-    if (!header) return std::unexpected(header.error());
-    const bool sparse = density == Density::kSparse && header->base_offset > offset;
-    if (header->base_offset != offset && !sparse)
+    KRONIKA_ASSIGN(const auto header, ParseCheckedBatch(bytes));
+    const bool sparse = density == Density::kSparse && header.base_offset > offset;
+    if (header.base_offset != offset && !sparse)
       return corrupt("a batch has another offset than expected");
-    offset = header->next_offset();
-    bytes = bytes.subspan(header->total_bytes);
+    offset = header.next_offset();
+    bytes = bytes.subspan(header.total_bytes);
   }
   if (density == Density::kSparse ? offset > next_offset : offset != next_offset)
     return corrupt("a chunk ends at another offset than expected");

@@ -32,9 +32,8 @@ Result<InstallProgress> DecodeProgress(Bytes bytes) {
     return Fail(ErrorCode::kCorruption, "the progress of an install is damaged");
   const bool continues = in.Int<std::uint8_t>() != 0;
   const std::string_view origin = AsText(in.Blob());
-  auto manifest = DecodeManifest(in.Blob());
-  if (!manifest) return std::unexpected(std::move(manifest).error());
-  return InstallProgress{continues, std::string(origin), std::move(*manifest)};
+  KRONIKA_ASSIGN(auto manifest, DecodeManifest(in.Blob()));
+  return InstallProgress{continues, std::string(origin), std::move(manifest)};
 }
 
 void WriteProgress(Files& files, const InstallProgress& progress, Done<void> done) {

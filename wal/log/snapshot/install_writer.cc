@@ -106,10 +106,9 @@ Status InstallWriter::Run::TakeManifest(std::string_view header) {
     return Refuse("the manifest is too large");
   manifest_text_ += header.substr(1);
   if (header.front() == kManifestPart) return {};
-  auto manifest = DecodeManifest(AsBytes(std::exchange(manifest_text_, {})));
-  if (!manifest) return std::unexpected(std::move(manifest).error());
-  if (state_ || manifest->group != group_) return Refuse("another group's manifest");
-  state_ = std::move(*manifest);
+  KRONIKA_ASSIGN(auto manifest, DecodeManifest(AsBytes(std::exchange(manifest_text_, {}))));
+  if (state_ || manifest.group != group_) return Refuse("another group's manifest");
+  state_ = std::move(manifest);
   return {};
 }
 
@@ -214,13 +213,12 @@ Status InstallWriter::Run::AppendChunk(Bytes header, const Slice& payload) {
   if (!in.ok() || crc32c::Value(payload.bytes()) != data_crc)
     return Refuse("a chunk's sum does not match");
   for (std::size_t at = 0; at < payload.size();) {
-    const auto batch = ParseCheckedBatch(payload.bytes().subspan(at));
-    if (!batch) return std::unexpected(batch.error());
+    KRONIKA_ASSIGN(const auto batch, ParseCheckedBatch(payload.bytes().subspan(at)));
     if (batches_ >= state_->applied) return Refuse("more batches than entries");
-    KRONIKA_TRY(Skip(batch->base_offset));
-    KRONIKA_TRY(folder_->log().Append(payload.Sub(at, batch->total_bytes), ++batches_,
+    KRONIKA_TRY(Skip(batch.base_offset));
+    KRONIKA_TRY(folder_->log().Append(payload.Sub(at, batch.total_bytes), ++batches_,
                                       state_->append_time_ms));
-    at += batch->total_bytes;
+    at += batch.total_bytes;
   }
   folder_->log().SetDurable(batches_);
   return {};

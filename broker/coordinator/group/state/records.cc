@@ -79,32 +79,28 @@ std::string EncodeValue(const StoredOffset& offset) {
 
 Result<AnyKey> DecodeKey(Bytes key) {
   const Slice bytes = Slice::CopyOf(key);
-  const auto type = kafka::LeadingNumber(bytes);
-  if (!type) return std::unexpected(type.error());
-  if (*type == kafka::GroupMetadataKey::kRecordType) {
-    auto group = kafka::DecodeKey<kafka::GroupMetadataKey>(bytes);
-    if (!group) return std::unexpected(std::move(group).error());
-    return GroupKey{std::string(group->group)};
+  KRONIKA_ASSIGN(const auto type, kafka::LeadingNumber(bytes));
+  if (type == kafka::GroupMetadataKey::kRecordType) {
+    KRONIKA_ASSIGN(auto group, kafka::DecodeKey<kafka::GroupMetadataKey>(bytes));
+    return GroupKey{std::string(group.group)};
   }
-  if (*type != kOldOffsetType && *type != kafka::OffsetCommitKey::kRecordType) {
-    return Fail(ErrorCode::kUnsupported, fmt::format("record type {} is not of groups", *type));
+  if (type != kOldOffsetType && type != kafka::OffsetCommitKey::kRecordType) {
+    return Fail(ErrorCode::kUnsupported, fmt::format("record type {} is not of groups", type));
   }
-  auto offset = kafka::OffsetCommitKey::Decode(bytes.Sub(2, bytes.size() - 2),
-                                               kafka::OffsetCommitKey::kVersionLast);
-  if (!offset) return std::unexpected(std::move(offset).error());
-  return OffsetKey{std::string(offset->group), std::string(offset->topic), offset->partition};
+  KRONIKA_ASSIGN(auto offset, kafka::OffsetCommitKey::Decode(bytes.Sub(2, bytes.size() - 2),
+                                                             kafka::OffsetCommitKey::kVersionLast));
+  return OffsetKey{std::string(offset.group), std::string(offset.topic), offset.partition};
 }
 
 Result<StoredGroup> DecodeGroup(Bytes value) {
-  auto in = kafka::DecodeVersioned<kafka::GroupMetadataValue>(Slice::CopyOf(value));
-  if (!in) return std::unexpected(std::move(in).error());
-  StoredGroup out{.protocol_type = std::string(in->protocol_type),
-                  .generation = in->generation,
-                  .protocol = std::optional<std::string>(in->protocol),
-                  .leader = std::optional<std::string>(in->leader),
-                  .state_timestamp_ms = in->current_state_timestamp,
+  KRONIKA_ASSIGN(auto in, kafka::DecodeVersioned<kafka::GroupMetadataValue>(Slice::CopyOf(value)));
+  StoredGroup out{.protocol_type = std::string(in.protocol_type),
+                  .generation = in.generation,
+                  .protocol = std::optional<std::string>(in.protocol),
+                  .leader = std::optional<std::string>(in.leader),
+                  .state_timestamp_ms = in.current_state_timestamp,
                   .members = {}};
-  for (const auto& member : in->members) {
+  for (const auto& member : in.members) {
     out.members.push_back({.id = std::string(member.member_id),
                            .instance = std::optional<std::string>(member.group_instance_id),
                            .client_id = std::string(member.client_id),
@@ -119,15 +115,14 @@ Result<StoredGroup> DecodeGroup(Bytes value) {
 }
 
 Result<StoredOffset> DecodeOffset(Bytes value) {
-  auto in = kafka::DecodeVersioned<kafka::OffsetCommitValue>(Slice::CopyOf(value));
-  if (!in) return std::unexpected(std::move(in).error());
-  return StoredOffset{.offset = in->offset,
-                      .leader_epoch = in->leader_epoch,
-                      .metadata = std::string(in->metadata),
-                      .commit_timestamp_ms = in->commit_timestamp,
-                      .expire_timestamp_ms = std::max(in->expires_at, in->expire_timestamp),
-                      .topic = in->topic_id,
-                      .metadata_index = Index{static_cast<std::uint64_t>(in->metadata_index)}};
+  KRONIKA_ASSIGN(auto in, kafka::DecodeVersioned<kafka::OffsetCommitValue>(Slice::CopyOf(value)));
+  return StoredOffset{.offset = in.offset,
+                      .leader_epoch = in.leader_epoch,
+                      .metadata = std::string(in.metadata),
+                      .commit_timestamp_ms = in.commit_timestamp,
+                      .expire_timestamp_ms = std::max(in.expires_at, in.expire_timestamp),
+                      .topic = in.topic_id,
+                      .metadata_index = Index{static_cast<std::uint64_t>(in.metadata_index)}};
 }
 
 std::string Describe(const StoredGroup& group) {
