@@ -125,10 +125,10 @@ function(kronika_test name)
   add_test(NAME ${name} COMMAND ${name} ${ARG_ARGS} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES LABELS ${ARG_LAYER})
   # What a sanitizer finds fails the test. gRPC, protobuf and RocksDB are not built for ThreadSanitizer: what they do
-  # among themselves cannot be judged. tests/support/leaks.supp names what a library of others leaks.
+  # among themselves cannot be judged. tests/support/sanitizers/leaks.supp names what a library of others leaks.
   if(KRONIKA_SANITIZE)
     set_tests_properties(${name} PROPERTIES ENVIRONMENT
-      "UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1;TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/support/threads.supp;LSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/support/leaks.supp:print_suppressions=0")
+      "UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1;TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/support/sanitizers/threads.supp;LSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/support/sanitizers/leaks.supp:print_suppressions=0")
   endif()
 endfunction()
 

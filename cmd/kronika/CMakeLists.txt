@@ -33,5 +33,5 @@ if(KRONIKA_JEMALLOC)
 endif()
 if(KRONIKA_TEST_BUILD)
   # KRONIKA_PLANTED names a planted bug, for tests of whole processes.
-  target_sources(kronika PRIVATE ${CMAKE_SOURCE_DIR}/tests/support/planted_environment.cc)
+  target_sources(kronika PRIVATE ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc)
 endif()

@@ -19,8 +19,8 @@ def environment(tree, folder):
         "KRONIKA_TEST_SANITIZED": "1",
         "ASAN_OPTIONS": f"{log}:quarantine_size_mb=32",
         "UBSAN_OPTIONS": f"{log}:print_stacktrace=1",
-        "LSAN_OPTIONS": f"suppressions={ROOT}/tests/support/leaks.supp:print_suppressions=0",
-        "TSAN_OPTIONS": f"{log}:suppressions={ROOT}/tests/support/threads.supp",
+        "LSAN_OPTIONS": f"suppressions={ROOT}/tests/support/sanitizers/leaks.supp:print_suppressions=0",
+        "TSAN_OPTIONS": f"{log}:suppressions={ROOT}/tests/support/sanitizers/threads.supp",
     }
 
 

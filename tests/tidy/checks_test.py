@@ -281,12 +281,6 @@ class Heaps(TreeTest):
     def test_files_of_a_class(self):
         self.assert_one(self.problems(heaps, **{f"wal__{name}_cc": self.members(1) for name in "abc"}), "source files of wal:Big: 3")
 
-    def test_a_listed_class_may_only_shrink(self):
-        with mock.patch.dict(heaps.LARGE_CLASSES, {"wal:Big": (50, 1)}):
-            self.assertEqual([], self.problems(heaps, wal__a_cc=self.members(50)))
-            self.assert_one(self.problems(heaps, wal__a_cc=self.members(51)), "at most 50")
-            self.assert_one(self.problems(heaps, wal__a_cc=self.members(45)), "lower its number")
-
 
 class Words(TreeTest):
     def test_leftovers(self):

@@ -8,7 +8,7 @@
 #include <sstream>
 
 #include "tests/scripts/group/group_script.h"
-#include "tests/support/script_cases.h"
+#include "tests/support/cpp/script_cases.h"
 
 namespace kronika::broker {
 namespace {

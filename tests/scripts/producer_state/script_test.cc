@@ -17,7 +17,7 @@
 #include <sstream>
 
 #include "broker/partition/producer_state.h"
-#include "tests/support/script_cases.h"
+#include "tests/support/cpp/script_cases.h"
 
 namespace kronika::broker {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <functional>
 
-#include "tests/support/log_lines.h"
+#include "tests/support/cpp/log_lines.h"
 #include "tests/unit/base/files_world.h"
 #include "wal/rocks_kv.h"
 

@@ -8,7 +8,7 @@
 #include "base/crypto/tls_reloader.h"
 #include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "tests/support/log_lines.h"
+#include "tests/support/cpp/log_lines.h"
 #include "tests/unit/base/self_signed.h"
 
 namespace kronika {

@@ -1,5 +1,5 @@
 # The folders mirror broker/. A program takes the tests that need the same libraries, so that their headers are read once.
-set(planted ${CMAKE_SOURCE_DIR}/tests/support/planted_environment.cc)
+set(planted ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc)
 kronika_test(unit_broker_admin LAYER unit
   SOURCES admin/routes_test.cc admin/guard_test.cc admin/http_test.cc admin/long_answer_test.cc ${planted}
   DEPS kronika_broker_admin kronika_asio_loop)

@@ -7,7 +7,7 @@
 
 #include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "tests/support/log_lines.h"
+#include "tests/support/cpp/log_lines.h"
 
 namespace kronika::broker::cluster_news_test {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "base/runtime/asio_loop.h"
 #include "base/text/base64.h"
-#include "tests/support/log_lines.h"
+#include "tests/support/cpp/log_lines.h"
 
 namespace kronika::broker::admin {
 namespace {

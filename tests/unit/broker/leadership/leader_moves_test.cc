@@ -19,8 +19,8 @@
 #include "metadata/controller/broker_states.h"
 #include "raft/fake/fake_log_store.h"
 #include "raft/fake/fake_transport.h"
-#include "tests/support/log_lines.h"
-#include "tests/support/no_machine.h"
+#include "tests/support/cpp/log_lines.h"
+#include "tests/support/cpp/no_machine.h"
 
 namespace kronika::broker {
 namespace {

@@ -13,7 +13,7 @@
 #include "metadata/store/state_machine.h"
 #include "raft/fake/fake_log_store.h"
 #include "raft/fake/fake_transport.h"
-#include "tests/support/log_lines.h"
+#include "tests/support/cpp/log_lines.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker::membership_test {

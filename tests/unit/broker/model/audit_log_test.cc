@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/fake/sim_loop.h"
-#include "tests/support/log_lines.h"
+#include "tests/support/cpp/log_lines.h"
 
 namespace kronika::broker {
 namespace {

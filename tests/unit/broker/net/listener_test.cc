@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/runtime/asio_loop.h"
-#include "tests/support/log_lines.h"
+#include "tests/support/cpp/log_lines.h"
 #include "tests/unit/broker/net/socket_client.h"
 
 namespace kronika::broker::net {

@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "tests/support/log_lines.h"
+#include "tests/support/cpp/log_lines.h"
 #include "tests/unit/broker/net/connection_fakes.h"
 #include "tests/unit/broker/net/socket_client.h"
 

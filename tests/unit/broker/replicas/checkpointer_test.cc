@@ -13,7 +13,7 @@
 #include "raft/fake/fake_transport.h"
 #include "raft/group/journal_log_store.h"
 #include "raft/group_walk.h"
-#include "tests/support/no_machine.h"
+#include "tests/support/cpp/no_machine.h"
 #include "tests/unit/wal/journal/journal_world.h"
 
 namespace kronika::broker::checkpointer_test {

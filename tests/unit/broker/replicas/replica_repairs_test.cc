@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/fake/sim_loop.h"
 #include "broker/controller/testimony.h"
-#include "tests/support/log_lines.h"
+#include "tests/support/cpp/log_lines.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker::replica_repairs_test {

@@ -1,4 +1,4 @@
-set(planted ${CMAKE_SOURCE_DIR}/tests/support/planted_environment.cc)
+set(planted ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc)
 kronika_test(journal_test LAYER unit
   SOURCES journal_test.cc chain_test.cc bounds_test.cc describe_test.cc end_test.cc format_test.cc parts_test.cc ${planted}
   DEPS kronika_journal kronika_fakes)

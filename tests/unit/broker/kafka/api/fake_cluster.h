@@ -25,7 +25,7 @@
 #include "broker/model/audit_log.h"
 #include "proto/kafka/frame.h"
 #include "raft/calls.h"
-#include "tests/support/log_lines.h"
+#include "tests/support/cpp/log_lines.h"
 #include "wal/record_builder.h"
 
 namespace kronika::broker {

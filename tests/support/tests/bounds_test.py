@@ -1,7 +1,10 @@
 """A bound of time gets three tries with everything set up anew; any other failure gets none."""
 
+import sys
 import unittest
+from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 import bounds
 import results
 
