@@ -252,6 +252,10 @@ class Lint(TreeTest):
         self.commit(lint_cpp, "tests/a.cc", "int old = 0;\n")
         self.assert_one(self.problems(lint_cpp, tests__a_cc="int old = 0;\nint young = 0;\n"), "tests/a.cc:2: variable 'young'")
 
+    def test_each_file_of_a_unit(self):
+        self.commit(lint_cpp, "build/dev/units/unit.cc", '#include "wal/a.cc"\n#include "wal/b.cc"\n')
+        self.assert_one(self.problems(lint_cpp, wal__a_cc="const int a = 0;\n", wal__b_cc="int b = 0;\n"), "wal/b.cc:1: variable 'b'")
+
     def test_a_new_header(self):
         self.commit(lint_cpp, "base/a.cc", "")
         self.assert_one(self.problems(lint_cpp, base__b_h="#pragma once\nstruct B { B(int); };\n"), "base/b.h:2: single-argument")

@@ -26,12 +26,19 @@ def flags_of(command):
     return shlex.join(out)
 
 
-def flags_by_file(tree):
-    """{name: flags}. A file that is compiled in a unit (deploy/cmake/units.cmake) has that unit's; the first counts, if it is in two."""
-    units = (compilations_of(tree).parent / "units").resolve()
-    found = {}
+def units(tree):
+    """Yields the names of the files that are compiled together (deploy/cmake/units.cmake), and their flags."""
+    folder = (compilations_of(tree).parent / "units").resolve()
     for entry in json.loads(compilations_of(tree).read_text()):
         path = Path(entry["file"])
-        for name in INCLUDED.findall(path.read_text()) if path.parent.resolve() == units else [os.path.relpath(path, tree.root)]:
-            found.setdefault(name, flags_of(entry["command"]))
+        names = INCLUDED.findall(path.read_text()) if path.parent.resolve() == folder else [os.path.relpath(path, tree.root)]
+        yield names, flags_of(entry["command"])
+
+
+def flags_by_file(tree):
+    """{name: flags}. The first counts, if a file is in two units."""
+    found = {}
+    for names, flags in units(tree):
+        for name in names:
+            found.setdefault(name, flags)
     return found
