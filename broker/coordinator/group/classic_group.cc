@@ -335,8 +335,10 @@ void ClassicGroup::RemoveExpired(GroupTime now) {
 void ClassicGroup::Remove(std::vector<std::string> members, std::vector<GroupAnswer> answers,
                           GroupTime now) {
   const StoredGroup* stored = context_.applied.FindGroup(queue_.name());
-  const bool written =
-      stored && std::ranges::any_of(members, [&](const auto& id) { return members_[id].written; });
+  const auto is_written = [&](const auto& id) { return members_[id].written; };
+  // The record may still name a static member whose successor was never written.
+  const bool last = stored && !stored->members.empty() && members.size() == members_.size();
+  const bool written = last || (stored && std::ranges::any_of(members, is_written));
   InFlight flight{.kind = InFlight::Kind::kRemoval,
                   .next = stored ? *stored : StoredGroup{},
                   .answers = std::move(answers),

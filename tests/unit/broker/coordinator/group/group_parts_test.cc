@@ -77,5 +77,23 @@ TEST_F(GroupParts, AGroupStaysClassicUntilItsUpgradeIsApplied) {
   EXPECT_NE(group.consumer(), nullptr);
 }
 
+TEST(ClassicStaticMember, AnUnwrittenSuccessorThatGoesLastEmptiesTheRecord) {
+  GroupRig rig;
+  JoinCall join = ClassicJoining("a");
+  join.instance = "i";
+  ASSERT_EQ(rig.Ask<JoinAnswer>(join).generation, 1);
+  // An id that was handed out and is never used holds up the next generation.
+  JoinCall other = ClassicJoining("b");
+  other.id_required = true;
+  ASSERT_EQ(rig.Ask<JoinAnswer>(other).error, KafkaError::kMemberIdRequired);
+  join.new_member = "a2";
+  rig.Send(join);
+  ASSERT_TRUE(rig.proposals.empty());
+  rig.Pass(GroupRig::kSessionMs);
+  rig.Finish();
+  EXPECT_TRUE(rig.map.FindGroup("g")->members.empty());
+  EXPECT_EQ(rig.Ask<KafkaError>(DeleteGroupCall{"g"}), KafkaError::kNone);
+}
+
 }  // namespace
 }  // namespace kronika::broker
