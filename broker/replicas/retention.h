@@ -22,9 +22,9 @@
 
 namespace kronika::broker {
 
-// Whether this broker's wall clock may decide what is old enough to be deleted. A clock that is wrong
-// for a minute would delete for good what nobody wanted to lose; records that stay an hour longer
-// harm nobody.
+// Whether this broker's wall clock may decide what is old enough to be deleted. A clock that is
+// wrong for a minute would delete for good what nobody wanted to lose; records that stay an hour
+// longer harm nobody.
 // 1. A majority of the clocks that are heard now, this one included, agree with it.
 // 2. For kSettles after it jumped, against the steady clock, it decides nothing, whoever agrees:
 //    brokers of one machine jump together.

@@ -2,7 +2,8 @@
 // payloads.
 //
 // Pure; any thread. A payload is a protobuf message, or has a released layout: little-endian, with
-// lists and texts as a u32 count and the items. Decoding trusts nothing (kCorruption). A payload is only ever read by a broker of a version that knows its kind.
+// lists and texts as a u32 count and the items. Decoding trusts nothing (kCorruption). A payload is
+// only ever read by a broker of a version that knows its kind.
 #pragma once
 
 #include <cstdint>

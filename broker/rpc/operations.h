@@ -3,7 +3,8 @@
 // broker/README.md how to add one.
 //
 // Pure; any thread. Kinds and bytes never change once they are released. An operation without
-// Decide(), or one that needs a safety check first, has its steps in controller/controller_calls.cc.
+// Decide(), or one that needs a safety check first, has its steps in
+// controller/controller_calls.cc.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,5 @@
-// Transport and TLS between brokers as the daemon needs them: from the node file, and to the metrics.
+// Transport and TLS between brokers as the daemon needs them: from the node file, and to the
+// metrics.
 //
 // Pure; the broker's loop.
 #pragma once

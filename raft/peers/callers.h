@@ -1,7 +1,7 @@
 // Callers: who connects to the port for brokers, sorted by how they speak. On the loop.
 //
-// 1. The first byte decides, and is left where it is; within TLS, ALPN does. Whoever has said nothing, or not ended its
-//    handshake, after kCallerPatience is hung up on.
+// 1. The first byte decides, and is left where it is; within TLS, ALPN does. Whoever has said
+//    nothing, or not ended its handshake, after kCallerPatience is hung up on.
 // 2. A stranger, as a client of Kafka at the wrong port, is told of in the log.
 // 3. At PeerTlsStep::kRequire nobody is handed on without TLS.
 // 4. With TLS at most kCallersMax wait. The oldest of the address that has the most makes room.

@@ -40,8 +40,8 @@ class GrpcConnections {
   const SocketPlace place_;
   const PeerStreamEvents events_;
   const PeerStreamLimits limits_;
-  // gRPC does not say which connection a stream came by. So each broker that shows a certificate has
-  // a server of its own; kNoBroker's is for connections without TLS.
+  // gRPC does not say which connection a stream came by. So each broker that shows a certificate
+  // has a server of its own; kNoBroker's is for connections without TLS.
   std::map<BrokerId, std::unique_ptr<GrpcStreams>> streams_;
   std::map<std::uint64_t, std::shared_ptr<TlsRelay>> relays_;
   std::uint64_t last_relay_ = 0;

@@ -1,4 +1,5 @@
-// The parts of a coordinator, each without the Coordinator: queue, classic protocol, offsets, Group.
+// The parts of a coordinator, each without the Coordinator: queue, classic protocol, offsets,
+// Group.
 #include <gtest/gtest.h>
 
 #include "tests/unit/broker/coordinator/group/group_rig.h"
