@@ -4,11 +4,13 @@
 
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 namespace kronika::raft {
 
-GrpcConnections::~GrpcConnections() {
-  for (const auto& [number, relay] : relays_) relay->Close();
+void GrpcConnections::Stop() {
+  for (const auto& [number, relay] : std::exchange(relays_, {})) relay->Close();
+  streams_.clear();
 }
 
 Status GrpcConnections::Serve(BrokerId certified) {

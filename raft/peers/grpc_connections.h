@@ -19,11 +19,13 @@ class GrpcConnections {
  public:
   GrpcConnections(SocketPlace place, PeerStreamEvents events, PeerStreamLimits limits)
       : place_(place), events_(std::move(events)), limits_(limits) {}
-  ~GrpcConnections();
+  ~GrpcConnections() { Stop(); }
 
   // gRPC ends the process if it finds no descriptors at its start, so who will need it starts it
   // early.
   Status Start() { return Serve(kNoBroker); }
+  // Closes all connections. No `end` is reported for their streams.
+  void Stop();
   // Its streams show themselves by their hellos.
   Status Accept(PeerConnection connected);
   Result<PeerStreamPtr> Dial(PeerConnection connected, const GrpcTarget& target);

@@ -16,6 +16,7 @@ constexpr auto kDialPatience = std::chrono::seconds(3);
 // Longer than two hellos may be under way at the same time.
 constexpr auto kCrossingMax = std::chrono::seconds(2);
 constexpr auto kRefusalReadWithin = std::chrono::seconds(1);
+constexpr auto kVersionCheckEvery = std::chrono::seconds(1);
 
 std::string WhyUnanswered(const PeerStream& dialled) {
   if (!dialled.tls_failure.empty()) return "TLS: " + dialled.tls_failure;
@@ -96,13 +97,28 @@ Status PeerTransportImpl::AcceptGrpc(PeerConnection connected) {
   if (options_.choice == TransportChoice::kSockets) {
     if (!on_frame_) return {};  // nobody knows the cluster yet, and the caller tries again
     if (!options_.may_hold_older_brokers()) {
-      return Fail(
-          ErrorCode::kUnsupported,
-          "it speaks gRPC, and peer_transport is 'sockets' here; 'accept_grpc' or 'grpc' takes it");
+      return Fail(ErrorCode::kUnsupported,
+                  "it speaks gRPC, and peer_transport is 'sockets' here; say 'accept_grpc', or "
+                  "upgrade the caller if its program knows only metadata version 1");
     }
   }
   if (next_step_ && connected.session) next_step_->OnHandshake(connected.certified);
   return grpc_.Accept(std::move(connected));
+}
+
+// Else whoever called while the metadata version was 1, or not known yet, would keep its
+// connection.
+void PeerTransportImpl::StopGrpcAfterUpgrade() {
+  if (options_.may_hold_older_brokers()) {
+    scope_.RunAfter(kVersionCheckEvery, [this] { StopGrpcAfterUpgrade(); });
+    return;
+  }
+  grpc_.Stop();
+  for (const auto& [key, lane] : lanes_) {
+    for (const StreamPtr& stream : {lane.up, lane.dialling}) {
+      if (stream && stream->over_grpc) OnEnd(stream);
+    }
+  }
 }
 
 std::size_t PeerTransportImpl::GrpcLanes() const {
@@ -121,6 +137,7 @@ bool PeerTransportImpl::Send(BrokerId to, Lane lane, Frame frame) {
 void PeerTransportImpl::SetHandlers(FrameHandler on_frame, PeerHandler on_peer) {
   on_frame_ = std::move(on_frame);
   on_peer_ = std::move(on_peer);
+  if (options_.choice == TransportChoice::kSockets) StopGrpcAfterUpgrade();
   for (const auto& [peer, contact] : contacts_) DialPeer(peer);
 }
 

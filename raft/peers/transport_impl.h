@@ -54,6 +54,7 @@ class PeerTransportImpl final : public PeerTransport {
   Result<StreamPtr> OverConnected(LaneState& lane, const std::string& address,
                                   PeerConnection connected);
   Status AcceptGrpc(PeerConnection connected);
+  void StopGrpcAfterUpgrade();
   bool DialsGrpc() const { return options_.choice == TransportChoice::kGrpc; }
   SocketPlace Place() const { return {loop_.context(), loop_, options_.writers}; }
   void OnFrame(const StreamPtr& stream, Result<Frame> frame);

@@ -69,6 +69,26 @@ TEST(OlderBrokers, AreNotDialledByGrpcOnceTheClusterCanHoldNone) {
   EXPECT_TRUE(one.up.empty());
 }
 
+TEST(OlderBrokers, NoConnectionOfGrpcOutlastsTheUpgrade) {
+  End one(1), older(2);
+  older.as_earlier_releases = older.may_hold_older_brokers = one.may_hold_older_brokers = true;
+  ASSERT_TRUE(one.Start());
+  ASSERT_TRUE(older.Start());
+  const auto stranger = ConnectTo(one.address(), std::chrono::seconds(1));
+  ASSERT_TRUE(stranger);
+  ASSERT_EQ(1, ::write(stranger->get(), "P", 1));
+  one.transport->SetPeerAddress(older.broker, older.address());
+  ASSERT_TRUE(RunUntil({&one, &older}, [&] { return one.AllUp(older.broker); }));
+  one.may_hold_older_brokers = false;
+  ASSERT_TRUE(RunUntil({&one, &older}, [&] { return one.transport->GrpcLanes() == 0; }));
+  EXPECT_FALSE((one.up[{older.broker, Lane::kData}]));
+  char byte = 0;
+  ASSERT_TRUE(RunUntil({&one}, [&] {
+    const ssize_t count = ::recv(stranger->get(), &byte, 1, MSG_DONTWAIT);
+    return count == 0 || (count < 0 && errno == ECONNRESET);
+  })) << "it is hung up on";
+}
+
 // A client that was given the port for brokers: whoever looks into the log finds it.
 TEST(Strangers, AreNamedInTheLog) {
   End one(1);
