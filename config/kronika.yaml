@@ -22,6 +22,11 @@ data_dir: /var/lib/kronika
 # HOST:PORT)
 # peer_listener: 127.0.0.1:9192
 
+# How other brokers are dialled. grpc passes proxies that route HTTP/2, and costs more. A running
+# cluster goes through accept_grpc, with a rolling restart for each step. (choice; sockets,
+# accept_grpc, grpc)
+# peer_transport: sockets
+
 # Where /livez, /readyz, /metrics, /v1/status and /console/ are. (address; HOST:PORT)
 # admin_listener: 127.0.0.1:9644
 
