@@ -90,7 +90,8 @@ void GrpcStream::BeginReading() {
 }
 
 void GrpcStream::OnRead(bool ok) {
-  if (!ok) return Close();
+  // No broker sends an empty message, but a call that a proxy refuses may end with one.
+  if (!ok || reading_buffer_.Length() == 0) return Close();
   Received received = Receive(reading_buffer_);
   if (!std::exchange(greeted_, true)) {
     told_.hello(shared_from_this(), std::move(received.message));
