@@ -3,6 +3,7 @@
 The layers grpc and grpc_tls of the long form run the other chaos tests with it.
 """
 
+import contextlib
 import os
 import re
 import shutil
@@ -57,18 +58,26 @@ class ChangeOver(GrpcTest):
             self.wait_in_sync(load.topic)
             self.wait_for_acks(load)
 
+    def runs_grpc(self):
+        """By the name of one of its threads."""
+        names = []
+        for file in Path(f"/proc/{self.cluster.pid(0)}/task").glob("*/comm"):
+            with contextlib.suppress(OSError):  # a thread that dialled has ended
+                names.append(file.read_text().strip())
+        return "grpc_global_tim" in names
+
     @repeats("three brokers behind HAProxy")
     def test_over_and_back(self):
         load = self.load(self.create("changed"), bytes_per_second=2_000_000)
         for transport, lanes in (("accept_grpc", 0), ("grpc", LANES), ("accept_grpc", 0), ("sockets", 0)):
             self.roll(load, transport)
             self.wait_for_lanes(lanes)
+            self.assertEqual(transport != "sockets", self.runs_grpc())
         self.assert_nothing_is_lost(load)
         with socket.create_connection(("127.0.0.1", self.cluster.port(0) + ports.OFFSETS[1])) as stranger:
             stranger.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
-            wait_for(lambda: "peer_transport is 'sockets' here" in self.cluster.log(0), 30, "a caller with gRPC is refused")
-        threads = [name.read_text().strip() for name in Path(f"/proc/{self.cluster.pid(0)}/task").glob("*/comm")]
-        self.assertNotIn("grpc_global_tim", threads)
+            wait_for(lambda: "was refused at the peer port" in self.cluster.log(0), 30, "a caller with gRPC is refused")
+        self.assertFalse(self.runs_grpc())
 
 
 class ChangeOverWithTls(ChangeOver):
@@ -165,7 +174,8 @@ class BehindNginx(BehindProxy, GrpcTest):
 
     @staticmethod
     def restricted(route, address, path):
-        return route.replace("  location", f'  if ($http_host$uri != "{address}{path}") {{ return 403; }}\n  location')
+        return route.replace("  location",
+                             f'  set $asked $http_host$uri;\n  if ($asked != "{address}{path}") {{ return 403; }}\n  location')
 
     @staticmethod
     def whole(routes):

@@ -22,6 +22,7 @@ class JournalPartsTest : public testing::Test {
     ASSERT_TRUE(world_.Await([&](Done<void> done) {
       parts_->writer.Open({.open_epoch = 1, .sequence = 40}, std::move(done));
     }));
+    world_.RunFor(std::chrono::milliseconds(1));  // the writer looks for more after each commit
   }
   // The first entry of the group. It is pending until the writer is woken.
   void QueueEntry() {
