@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/membership/broker_lifecycle.h"
+#include "broker/replicas/checkpointer.h"
 #include "metadata/image/directory_claim.h"
 #include "raft/group/journal_log_store.h"
 
