@@ -31,8 +31,8 @@ MASKS = (
 )
 # Where the tool names leader epochs, which begin elsewhere.
 EPOCHS = ((r"^(\S+ \S+ \d+) \d+( \d+ \d+ \d+ - - -)$", r"\1 <epoch>\2"),)
-# Of the tools that measure, every number.
-MEASURES = ((r"\d+(\.\d+)?", "<n>"),)
+# Of the tools that measure, every number, and the line of progress that comes after five seconds.
+MEASURES = ((r"^.* ms max latency\.$", ""), (r"\d+(\.\d+)?", "<n>"))
 # Lines of the logging library, and where in the tool's own program an error came up.
 LOG_LINE = re.compile(r"^(WARN|INFO|ERROR|DEBUG) [\w.$]+: |^SLF4J|^Picked up |^\s+at |^\s+\.\.\. \d+ more")
 # The list of options behind a complaint: the links have their own help texts.
