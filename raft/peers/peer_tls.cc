@@ -80,8 +80,10 @@ void PeerTls::EndDial(std::uint64_t number, Result<PeerConnection> made) {
   if (made) return dialled.done(std::move(made));
   const Error& why = made.error();
   const bool without_tls = why.code == ErrorCode::kIo || why.code == ErrorCode::kUnsupported;
-  dialled.done(Fail(why.code, fmt::format("TLS: {}{}", why.text,
-                                          without_tls ? " (is peer_tls still off there?)" : "")));
+  dialled.done(Fail(
+      why.code,
+      fmt::format("TLS: {}{}", why.text,
+                  without_tls ? " (is peer_tls still off there, or does a proxy answer?)" : "")));
 }
 
 std::unique_ptr<TlsHandshake> PeerTls::Shake(Descriptor connected, TlsRole role,

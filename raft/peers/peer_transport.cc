@@ -31,7 +31,7 @@ std::string WhyUnanswered(const PeerStream& dialled) {
   }
   if (dialled.encrypted()) return "the broker there takes no stream yet";
   return "whoever answers there takes no stream: a broker that starts, one with 'peer_tls: "
-         "require', or no broker";
+         "require', a proxy that needs 'peer_transport: grpc', or no broker";
 }
 
 }  // namespace
