@@ -239,7 +239,8 @@ void Broker::MakeRepairs() {
   repairs_->Start();
   scrub_ = std::make_unique<ScrubParts>(ScrubEnvironment{
       seams_.loop, seams_.kv, seams_.log, *groups_, *replicas_, config_.self.broker,
-      [this] { return machine_->image(); }, [this] { return !survivor_->WhyHeld().empty(); }});
+      [this] { return machine_->image(); }, [this] { return !survivor_->WhyHeld().empty(); },
+      [this](BrokerId peer) { return leadership_->IsLive(peer); }});
 }
 
 void Broker::SetScrubOptions(const metadata::Image& image) {

@@ -28,6 +28,7 @@ struct ScrubEnvironment {
   BrokerId self;
   std::function<metadata::ImagePtr()> image;
   std::function<bool()> held;  // recovery/survivor.h: nothing on this disk may change
+  std::function<bool(BrokerId)> controller_hears;
 
   // Null: it is not here, or its log is not open.
   ReplicaLog* FindOpen(const PartitionId& partition) const;

@@ -34,8 +34,12 @@ void ScrubPass::GoOn() {
 void ScrubPass::Compare(GroupId group, const PartitionId& partition) {
   ++running_;
   const std::vector<BrokerId> peers = environment_.PeersOf(group);
-  const auto live =
-      std::ranges::find_if(peers, [this](BrokerId peer) { return environment_.IsLive(peer); });
+  // Two followers of a quiet cluster say nothing to each other, so the controller's word counts
+  // too.
+  const auto live = std::ranges::find_if(peers, [this](BrokerId peer) {
+    return environment_.IsLive(peer) ||
+           (environment_.groups.peers().IsLive(peer) && environment_.controller_hears(peer));
+  });
   const BrokerId peer = live == peers.end() ? kNoBroker : *live;
   auto ask = [this](BrokerId at, DigestQuestion question, Done<DigestAnswer> done) {
     question.bytes_per_second = plan_.bytes_per_second();
