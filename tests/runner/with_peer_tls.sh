@@ -2,7 +2,7 @@
 # Stands in for the program (KRONIKA_BIN), and gives `peer_tls: require` to each broker whose test chooses neither TLS nor transport.
 # KRONIKA_TEST_PEER_AUTHORITY names a folder with ca.pem and ca.key, and takes the brokers' certificates.
 set -euo pipefail
-program="$(dirname "${BASH_SOURCE[0]}")/../../build/release/kronika"
+program="$(dirname "${BASH_SOURCE[0]}")/../../build/dev/kronika"  # some tests need its faults
 folder=$KRONIKA_TEST_PEER_AUTHORITY
 if [[ -n ${KRONIKA_PEER_TRANSPORT:-} && ${1:-} == start && ${2:-} == --config && -r $3 ]] && ! grep -q '^peer_tls' "$3"; then
   identity="$(sed -n 's/^data_dir: *//p' "$3")/identity"

@@ -27,7 +27,7 @@ from process import ROOT, run
 BINARY = Path(os.environ.get("KRONIKA_BIN", ROOT / "build" / "release" / "kronika"))
 # BINARY was built with a sanitizer: it is slower and larger than the product, and has planted bugs.
 SANITIZED = bool(os.environ.get("KRONIKA_TEST_SANITIZED"))
-TEST_BUILD = BINARY if SANITIZED else ROOT / "build" / "dev" / "kronika"
+TEST_BUILD = BINARY if SANITIZED or "KRONIKA_TEST_PEER_AUTHORITY" in os.environ else ROOT / "build" / "dev" / "kronika"
 PEER_IS_KAFKA = os.environ.get("KRONIKA_TEST_PEER") == "kafka"
 WORKERS = os.environ.get("KRONIKA_TEST_WORKERS")  # of each broker whose test says nothing of it
 LONG_FORM = os.environ.get("KRONIKA_TEST_FORM") == "long"
