@@ -7,6 +7,7 @@ Seen to fail (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...): side-files-no
 import json
 import struct
 import sys
+import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
@@ -49,6 +50,14 @@ class Scrub(ChaosTest):
                    check=False)
         self.assertEqual(code, done.returncode, done.stdout + done.stderr)
         return json.loads(done.stdout)
+
+    def leave_followers_silent(self, topic):
+        """One broker leads everything, so the other two have nothing to say to each other."""
+        first = self.controller()
+        brokers = ",".join(str((first - 1 + step) % self.BROKERS + 1) for step in range(self.BROKERS))
+        self.cluster.command("partition", "move", f"{topic}:0", "--to", brokers, "--wait")
+        self.cluster.command("cluster", "elect-leaders", check=False)
+        time.sleep(3)  # the silence itself
 
     def health(self):
         return self.cluster.command("cluster", "health", check=False)
@@ -166,6 +175,7 @@ class Scrub(ChaosTest):
         position = content.index(f"<{offset}>".encode()) + 50
         alter_under_right_sums(file, position)
         base = self.base_of_batch(content, position)
+        self.leave_followers_silent(topic)
         self.assertEqual({("differs", 1, 2, base), ("differs", 2, 3, base)}, self.pairs(self.check(10, at=2)))
         self.assertTrue(content != file.read_bytes(), "it was repaired")
         self.cluster.stop()
