@@ -192,7 +192,7 @@ bool Replicas::RaiseEpoch(GroupId id, const metadata::Topic& topic) {
   if (!group || topic.hidden || group->status().role != raft::Role::kLeader) return false;
   if (group->status().term > topic.epoch_floor || KRONIKA_PLANTED("undeleted-keeps-its-epoch"))
     return false;
-  group->CampaignAbove(topic.epoch_floor);
+  group->Campaign(/*above=*/topic.epoch_floor);
   return true;
 }
 

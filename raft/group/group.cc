@@ -15,6 +15,29 @@ constexpr std::uint64_t kFoundingAskTicks = 2;
 // Heartbeats: a partition that gets a record now and then stays awake.
 constexpr int kRestedTimes = 4;
 
+bool LeavesOut(Silence silence, MessageType type) {
+  if (silence == Silence::kNone) return false;
+  return type == MessageType::kPreVote || type == MessageType::kVote ||
+         type == MessageType::kTimeoutNow;
+}
+
+// With its entries a write says what is committed, so that after a restart only the last entries
+// wait for a leader's word: all others are applied at once and pin no file of the journal. Only
+// what earlier writes hold counts: of this one a crash may leave a part.
+void NoteCommit(Write& write, HardState& stored, Index committed) {
+  if (write.hard_state) {
+    write.hard_state->commit = std::max(write.hard_state->commit, stored.commit);
+    stored = *write.hard_state;
+  }
+  if (write.entries.empty()) return;
+  const Index first = std::min(write.entries.front().index,
+                               write.truncate_from.value_or(write.entries.front().index));
+  const Index commit = std::min(committed, first - 1);
+  if (commit <= stored.commit) return;
+  stored.commit = commit;
+  write.hard_state = stored;
+}
+
 }  // namespace
 
 Group::Group(const GroupEnvironment& environment, GroupSpec spec,
@@ -41,8 +64,7 @@ Group::Group(const GroupEnvironment& environment, GroupSpec spec,
 Group::~Group() {
   account_.CountCommitted(Index{UINT64_MAX});
   account_.ReleaseAdmitted();
-  for (auto& [context, done] : reads_) done(Fail(ErrorCode::kShutdown, "the group is closing"));
-  for (auto& read : granted_reads_) read.done(Fail(ErrorCode::kShutdown, "the group is closing"));
+  reads_.Close();
 }
 
 void Group::Start() {
@@ -118,12 +140,6 @@ void Group::Release() {
   host_.MarkDirty(*this);
 }
 
-bool Group::LeavesOut(MessageType type) const {
-  if (silence_ == Silence::kNone) return false;
-  return type == MessageType::kPreVote || type == MessageType::kVote ||
-         type == MessageType::kTimeoutNow;
-}
-
 void Group::Tick(std::uint64_t shared) {
   if (!active_ || silence_ != Silence::kNone || adopting_) return;
   node_.Tick(shared);
@@ -133,7 +149,7 @@ void Group::Tick(std::uint64_t shared) {
 
 bool Group::AtRest() const {
   return active_ && silence_ == Silence::kNone && !adopting_ && held_back_.empty() &&
-         reads_.empty() && granted_reads_.empty() && node_.AtRest();
+         reads_.empty() && node_.AtRest();
 }
 
 bool Group::Rested() {
@@ -149,7 +165,7 @@ void Group::Age(std::uint64_t now, const std::function<std::int64_t(BrokerId)>& 
 }
 
 void Group::Step(Message message) {
-  if (!active_ || silent() || LeavesOut(message.type))
+  if (!active_ || silent() || LeavesOut(silence_, message.type))
     return;  // as if lost: the sender tries again
   if (const auto from = node_.DivergenceFrom(message))
     return host_.Diverged({id_, message.from.broker, *from, !IsElection(message.type)});
@@ -195,15 +211,14 @@ void Group::ReadIndex(Done<Index> done) {
       done(Fail(ErrorCode::kNotLeader, "the replica is not ready"));
     });
   }
-  std::uint64_t context = next_read_++;
-  reads_.emplace(context, std::move(done));
+  const std::uint64_t context = reads_.Add(std::move(done));
   AwakeNode().ReadIndex(context);
   host_.MarkDirty(*this);
 }
 
-void Group::Campaign() {
+void Group::Campaign(std::optional<Term> above) {
   if (!active_ || silence_ != Silence::kNone || adopting_) return;
-  AwakeNode().Campaign();
+  above ? AwakeNode().CampaignAbove(*above) : AwakeNode().Campaign();
   host_.MarkDirty(*this);
 }
 
@@ -239,7 +254,7 @@ void Group::Process() {
         host_.Send(*this, std::move(message));
       }
       Hold(ready.committed);                                                      // 3
-      AnswerReads(ready.reads);                                                   // 4
+      for (const ReadGrant& grant : ready.reads) reads_.OnGrant(grant);           // 4
       for (const auto& wanted : ready.entries_wanted) ReadForFollower(wanted);    // 5
       for (ReplicaId to : ready.installs_wanted) host_.InstallWanted(*this, to);  // 6
       changed = changed || ready.role_changed;
@@ -257,7 +272,7 @@ void Group::Process() {
     state_machine_->OnStatus(status_);
     host_.StatusChanged(*this);
   }
-  RunWaitingReads();
+  reads_.OnApplied(applied_);
   state_machine_->OnAdvance(status_);
 }
 
@@ -270,7 +285,7 @@ void Group::ReadStatus() {
 void Group::Persist(Write write) {
   wrote_since_checkpoint_ = true;
   account_.CountAppended(write);
-  NoteCommit(write);
+  NoteCommit(write, hard_state_, node_.commit());
   std::uint64_t id = write.id;
   store_.Append({.group = id_, .raft = std::move(write)},
                 [self = weak_from_this(), id](Status written) {
@@ -280,23 +295,6 @@ void Group::Persist(Write write) {
                   group->node_.OnWritten(id);
                   group->host_.MarkDirty(*group);
                 });
-}
-
-// With its entries a write says what is committed, so that after a restart only the last entries
-// wait for a leader's word: all others are applied at once and pin no file of the journal. Only
-// what earlier writes hold counts: of this one a crash may leave a part.
-void Group::NoteCommit(Write& write) {
-  if (write.hard_state) {
-    write.hard_state->commit = std::max(write.hard_state->commit, hard_state_.commit);
-    hard_state_ = *write.hard_state;
-  }
-  if (write.entries.empty()) return;
-  const Index first = std::min(write.entries.front().index,
-                               write.truncate_from.value_or(write.entries.front().index));
-  const Index commit = std::min(node_.commit(), first - 1);
-  if (commit <= hard_state_.commit) return;
-  hard_state_.commit = commit;
-  write.hard_state = hard_state_;
 }
 
 void Group::Hold(std::vector<Entry>& committed) {
@@ -328,28 +326,6 @@ bool Group::ApplyDurable() {
   node_.OnApplied(applied_);
   node_.Compact(applied_, host_.TailBytes());
   return true;
-}
-
-void Group::AnswerReads(std::vector<ReadGrant>& grants) {
-  for (const auto& grant : grants) {
-    auto found = reads_.find(grant.context);
-    if (found == reads_.end()) continue;
-    Done<Index> done = std::move(found->second);
-    reads_.erase(found);
-    if (grant.granted) {
-      granted_reads_.push_back({grant.index, std::move(done)});
-    } else {
-      done(Fail(ErrorCode::kNotLeader, "leadership was not confirmed"));
-    }
-  }
-}
-
-void Group::RunWaitingReads() {
-  while (!granted_reads_.empty() && granted_reads_.front().index <= applied_) {
-    auto read = std::move(granted_reads_.front());
-    granted_reads_.pop_front();
-    read.done(read.index);
-  }
 }
 
 void Group::ReadForFollower(const EntriesWanted& wanted) {

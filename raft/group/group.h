@@ -12,7 +12,6 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -21,6 +20,7 @@
 #include "base/queue.h"
 #include "raft/core/node.h"
 #include "raft/group/log_store.h"
+#include "raft/group/pending_reads.h"
 #include "raft/group/state_machine.h"
 #include "raft/group/write_admission.h"
 
@@ -130,13 +130,8 @@ class Group : public std::enable_shared_from_this<Group> {
   // Runs `done` with the index that the read may be answered at, once it is applied here;
   // kNotLeader if leadership is lost before a quorum confirmed it (SAFETY C1).
   void ReadIndex(Done<Index> done);
-  void Campaign();
-  // As Node's.
-  void CampaignAbove(Term floor) {
-    if (!active_ || silence_ != Silence::kNone || adopting_) return;
-    AwakeNode().CampaignAbove(floor);
-    host_.MarkDirty(*this);
-  }
+  // With a term: as Node's CampaignAbove.
+  void Campaign(std::optional<Term> above = std::nullopt);
   // As Node's. Hands over to the voter of that broker: kInvalidArgument if there is none.
   Status TransferLeadership(BrokerId to);
   void StandAside();
@@ -205,7 +200,6 @@ class Group : public std::enable_shared_from_this<Group> {
  private:
   void Activate();
   void CampaignAsFounder();
-  bool LeavesOut(MessageType type) const;
   void AskFoundersAgain(std::uint64_t shared);
   void ReadStatus();
   void Persist(Write write);
@@ -213,17 +207,8 @@ class Group : public std::enable_shared_from_this<Group> {
   // Whether anything was applied.
   bool ApplyDurable();
   void Swap(LogStart start, std::string manifest, Done<void> done);
-  void TakeInstalled(const LogStart& start);
-  void AnswerReads(std::vector<ReadGrant>& grants);
-  void RunWaitingReads();
   void ReadForFollower(const EntriesWanted& wanted);
-  void NoteCommit(Write& write);
   std::int64_t AppendTime();
-
-  struct WaitingRead {
-    Index index;
-    Done<Index> done;
-  };
 
   Loop& loop_;
   LogStore& store_;
@@ -260,9 +245,7 @@ class Group : public std::enable_shared_from_this<Group> {
   Index applied_;
   std::int64_t last_append_time_ms_ = 0;
   Index frees_;  // the newest control entry that is known here
-  std::uint64_t next_read_ = 1;
-  std::map<std::uint64_t, Done<Index>> reads_;  // awaiting a quorum
-  Queue<WaitingRead> granted_reads_;            // awaiting apply
+  PendingReads reads_;
 };
 
 }  // namespace kronika::raft

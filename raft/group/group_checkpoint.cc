@@ -93,32 +93,27 @@ void Group::AdoptInstall(LogStart start, std::string manifest, Done<void> done) 
 }
 
 void Group::Swap(LogStart start, std::string manifest, Done<void> done) {
-  state_machine_->AdoptInstall(
-      start, std::move(manifest),
-      [self = weak_from_this(), start, done = std::move(done)](Status adopted) mutable {
-        auto group = self.lock();
-        if (!group) return;
-        // The journal says that it is installed: the next start carries it
-        // out.
-        if (!adopted) {
-          group->host_.StoreFailed(adopted.error());
-          return done(std::move(adopted));
-        }
-        group->adopting_ = false;
-        group->swapping_ = false;
-        group->TakeInstalled(start);
-        group->host_.MarkDirty(*group);
-        done({});
-      });
-}
-
-// What was committed beyond the installed point stays: the core hands out nothing twice.
-void Group::TakeInstalled(const LogStart& start) {
-  held_back_.EraseIf([&](const Entry& entry) { return entry.index <= start.index; });
-  node_.OnInstalled(start);
-  wrote_since_checkpoint_ = true;
-  applied_ = start.index;
-  applied_term_ = start.term;
+  auto take = [this, self = weak_from_this(), start,
+               done = std::move(done)](Status adopted) mutable {
+    const auto held = self.lock();
+    if (!held) return;
+    // The journal says that it is installed: the next start carries it out.
+    if (!adopted) {
+      host_.StoreFailed(adopted.error());
+      return done(std::move(adopted));
+    }
+    adopting_ = false;
+    swapping_ = false;
+    // What was committed beyond the installed point stays: the core hands out nothing twice.
+    held_back_.EraseIf([&](const Entry& entry) { return entry.index <= start.index; });
+    node_.OnInstalled(start);
+    wrote_since_checkpoint_ = true;
+    applied_ = start.index;
+    applied_term_ = start.term;
+    host_.MarkDirty(*this);
+    done({});
+  };
+  state_machine_->AdoptInstall(std::move(start), std::move(manifest), std::move(take));
 }
 
 }  // namespace kronika::raft

@@ -1,5 +1,5 @@
 kronika_test(raft_group_test LAYER unit
-  SOURCES beats_test.cc codec_test.cc frame_bytes_test.cc group_test.cc agreed_clock_test.cc install_pace_test.cc install_report_test.cc leader_states_test.cc manager_parts_test.cc manager_test.cc move_limit_test.cc peer_contact_test.cc peer_link_test.cc shifts_test.cc sim_network_test.cc sleep_test.cc steps_test.cc write_admission_test.cc ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc
+  SOURCES beats_test.cc codec_test.cc frame_bytes_test.cc group_test.cc agreed_clock_test.cc install_pace_test.cc install_report_test.cc leader_states_test.cc manager_parts_test.cc manager_test.cc move_limit_test.cc peer_contact_test.cc peer_link_test.cc pending_reads_test.cc shifts_test.cc sim_network_test.cc sleep_test.cc steps_test.cc write_admission_test.cc ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc
   DEPS kronika_raft kronika_fake_log_store kronika_fakes kronika_raft_fakes)
 kronika_test(peer_transport_test LAYER unit
   SOURCES peer_transport_test.cc damaged_frames_test.cc finding_peers_test.cc older_brokers_test.cc ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc
