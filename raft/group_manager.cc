@@ -62,12 +62,11 @@ void GroupManager::Start(StoreFailedHandler store_failed) {
 void GroupManager::Halt() {
   if (std::exchange(stopped_, true)) return;
   loop_.Cancel(tick_timer_);
-  peers_.CancelFlush();
+  peers_.Halt();
 }
 
 void GroupManager::Stop() {
   Halt();
-  peers_.CancelFlush();  // a turn that was posted before an earlier Halt() may have set it again
   quiescence_.Clear();
   inactive_.clear();
   std::exchange(groups_, {});  // whom a closing group answers may look for another

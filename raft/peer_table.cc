@@ -149,9 +149,9 @@ void PeerTable::FlushLinks() {
     if (auto due = link->Flush(environment_.loop.Now())) next = std::min(next.value_or(*due), *due);
   }
   if (!next || (flush_at_ && *flush_at_ <= *next)) return;
-  if (flush_at_) environment_.loop.Cancel(flush_timer_);
+  if (flush_at_) scope_.Cancel(flush_timer_);
   flush_at_ = next;
-  flush_timer_ = environment_.loop.RunAt(*next, [this] {
+  flush_timer_ = scope_.RunAt(*next, [this] {
     flush_at_.reset();
     FlushLinks();
   });

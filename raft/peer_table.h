@@ -8,6 +8,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/scope.h"
 #include "raft/agreed_clock.h"
 #include "raft/manager_environment.h"
 #include "raft/peer_link.h"
@@ -51,7 +52,8 @@ class PeerTable {
   void UpdateClock();
   // Stamps the open frames with this broker's state, and sends those that may not wait.
   void Flush(DiskRoom room);
-  void CancelFlush() { environment_.loop.Cancel(flush_timer_); }
+  // Frames that wait are not sent by a timer any more.
+  void Halt() { scope_.End(); }
 
  private:
   bool IsOfAnotherGeneration(const SuperFrame& frame) const;
@@ -66,6 +68,7 @@ class PeerTable {
   Generation generation_{1};
   TimerId flush_timer_;
   std::optional<Instant> flush_at_;  // when the timer fires
+  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::raft

@@ -1,7 +1,8 @@
 // AnyBrokerCalls: raft::Calls whose target may be this broker. Such a call skips the network, and
 // has the same handler and time limit.
 //
-// The broker's loop. `done` never runs inside Start. Neither it nor a handler runs after Stop.
+// The broker's loop. `done` never runs inside Start. Neither it nor a handler runs after the scope
+// that is its loop has ended.
 #pragma once
 
 #include "base/scope.h"
