@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
+#include "base/planted.h"
 #include "raft/wire/frame_bytes.h"
 
 namespace kronika::raft {
@@ -92,6 +93,7 @@ void GrpcStream::BeginReading() {
 void GrpcStream::OnRead(bool ok) {
   // No broker sends an empty message, but a call that a proxy refuses may end with one.
   if (!ok || reading_buffer_.Length() == 0) return Close();
+  read_ahead_bytes_ += reading_buffer_.Length();
   Received received = Receive(reading_buffer_);
   if (!std::exchange(greeted_, true)) {
     told_.hello(shared_from_this(), std::move(received.message));
@@ -101,7 +103,15 @@ void GrpcStream::OnRead(bool ok) {
     told_.frame(shared_from_this(), std::move(frame));
     if (damaged) return Close();
   }
-  StartReadOp(&reading_buffer_);
+  if (read_ahead_bytes_ < queue_bytes_max_ || KRONIKA_PLANTED("grpc-reads-without-bound"))
+    return BeginReading();
+  read_ahead_bytes_ = 0;
+  told_.post([weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self) return;
+    const std::lock_guard lock(self->mutex_);
+    if (!self->closed_) self->BeginReading();
+  });
 }
 
 void GrpcStream::OnWritten(bool ok) {

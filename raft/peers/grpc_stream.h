@@ -2,7 +2,8 @@
 //
 // Message on the wire: a frame (frame_bytes.h). The first message is a wire.Hello instead.
 // Thread-safe; what gRPC's threads bring is handed over to the loop, in order. A frame is checked
-// on gRPC's thread; behind a damaged one the stream delivers nothing.
+// on gRPC's thread; behind a damaged one the stream delivers nothing. It reads no further ahead of
+// the loop than a sender may queue, so a slow loop holds the sender back as a full socket does.
 #pragma once
 
 #include <grpcpp/generic/async_generic_service.h>
@@ -21,10 +22,14 @@ namespace kronika::raft {
 
 inline constexpr char kStreamMethod[] = "/kronika.Peer/Stream";
 
+// They run on gRPC's threads, and hand over to the loop in order.
+struct GrpcStreamEvents : PeerStreamEvents {
+  std::function<void(Thunk)> post;
+};
+
 class GrpcStream : public PeerStream, public std::enable_shared_from_this<GrpcStream> {
  public:
-  // `told` runs on gRPC's threads.
-  GrpcStream(PeerStreamEvents told, std::size_t queue_bytes_max)
+  GrpcStream(GrpcStreamEvents told, std::size_t queue_bytes_max)
       : told_(std::move(told)), queue_bytes_max_(queue_bytes_max) {
     over_grpc = true;
   }
@@ -53,7 +58,7 @@ class GrpcStream : public PeerStream, public std::enable_shared_from_this<GrpcSt
   void WriteNextLocked();
   void CloseLocked();
 
-  const PeerStreamEvents told_;
+  const GrpcStreamEvents told_;
   const std::size_t queue_bytes_max_;
   std::mutex mutex_;
   struct Queued {
@@ -64,7 +69,8 @@ class GrpcStream : public PeerStream, public std::enable_shared_from_this<GrpcSt
   std::size_t queued_bytes_ = 0;
   grpc::ByteBuffer writing_buffer_;
   grpc::ByteBuffer reading_buffer_;
-  bool greeted_ = false;  // of the reading side: the hello has come
+  bool greeted_ = false;              // of the reading side: the hello has come
+  std::size_t read_ahead_bytes_ = 0;  // since the reading side last waited for the loop
   bool writing_ = false;
   bool closed_ = false;
   bool finished_ = false;
@@ -74,7 +80,7 @@ class GrpcStream : public PeerStream, public std::enable_shared_from_this<GrpcSt
 class DialledStream final : public GrpcStream,
                             public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer> {
  public:
-  DialledStream(PeerStreamEvents told, std::size_t queue_bytes_max)
+  DialledStream(GrpcStreamEvents told, std::size_t queue_bytes_max)
       : GrpcStream(std::move(told), queue_bytes_max) {}
   void Dial(const std::shared_ptr<grpc::Channel>& channel);
 
@@ -95,7 +101,7 @@ class DialledStream final : public GrpcStream,
 // The side that was dialled.
 class AcceptedStream final : public GrpcStream, public grpc::ServerGenericBidiReactor {
  public:
-  AcceptedStream(PeerStreamEvents told, std::size_t queue_bytes_max,
+  AcceptedStream(GrpcStreamEvents told, std::size_t queue_bytes_max,
                  grpc::GenericCallbackServerContext* context)
       : GrpcStream(std::move(told), queue_bytes_max), context_(context) {}
   void Open();

@@ -39,7 +39,7 @@ class GrpcStreamsImpl final : public GrpcStreams, private grpc::CallbackGenericS
       : limits_(limits),
         certified_(certified),
         shared_(std::make_shared<Shared>(loop, std::move(events))),
-        told_(MakeTold(shared_)) {}
+        told_{MakeTold(shared_), std::bind_front(&Shared::Post, shared_)} {}
   ~GrpcStreamsImpl() override;
 
   Status Start();
@@ -70,7 +70,7 @@ class GrpcStreamsImpl final : public GrpcStreams, private grpc::CallbackGenericS
   const PeerStreamLimits limits_;
   const BrokerId certified_;
   const std::shared_ptr<Shared> shared_;
-  const PeerStreamEvents told_;
+  const GrpcStreamEvents told_;
   std::unique_ptr<grpc::Server> server_;
 };
 

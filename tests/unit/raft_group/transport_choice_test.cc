@@ -26,6 +26,33 @@ TEST(TransportChoice, NeighboursReachEachOtherAsTheDiallerChooses) {
   }
 }
 
+TEST(TransportChoice, ALoopThatStandsStillHoldsBackASenderByGrpc) {
+  constexpr std::size_t kFramesMax = 600;  // 150 MiB: far more than windows and sockets hold
+  End one(1), two(2);
+  one.choice = two.choice = TransportChoice::kGrpc;
+  ASSERT_TRUE(one.Start());
+  ASSERT_TRUE(two.Start());
+  one.transport->SetPeerAddress(two.broker, two.address());
+  ASSERT_TRUE(RunUntil({&one, &two}, [&] { return one.AllUp(two.broker); }));
+  const Slice payload = Pattern(256 << 10, 1);
+  for (const auto& ends : {std::pair{&one, &two}, {&two, &one}}) {
+    End& from = *ends.first;
+    End& to = *ends.second;
+    std::size_t sent = 0;
+    const auto send = [&] {
+      return from.transport->Send(to.broker, Lane::kData, {std::to_string(sent), {payload}});
+    };
+    bool taken = true;
+    while (taken && sent < kFramesMax) {
+      taken = false;
+      if (RunFor({&from}, std::chrono::seconds(1), [&] { return taken = taken || send(); })) ++sent;
+    }
+    ASSERT_LT(sent, kFramesMax);
+    ASSERT_TRUE(RunUntil({&from, &to}, [&] { return to.received.size() == sent; }));
+    EXPECT_EQ(std::to_string(sent - 1), to.received.back().frame.header);
+  }
+}
+
 TEST(TransportChoice, SocketsRefuseGrpcAndBothEndsSayWhy) {
   End one(1), two(2);
   one.choice = TransportChoice::kGrpc;
