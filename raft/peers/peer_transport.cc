@@ -114,10 +114,13 @@ void PeerTransportImpl::StopGrpcAfterUpgrade() {
     return;
   }
   grpc_.Stop();
-  for (const auto& [key, lane] : lanes_) {
+  for (auto& [key, lane] : lanes_) {
     for (const StreamPtr& stream : {lane.up, lane.dialling}) {
       if (stream && stream->over_grpc) OnEnd(stream);
     }
+    lane.by_grpc = false;
+    // The end of a stream that had left its lane went with gRPC.
+    DialAfter(key, Duration{});
   }
 }
 
