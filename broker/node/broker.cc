@@ -281,10 +281,14 @@ BrokerId Broker::ControllerId() const {
 std::string Broker::UnreachedPeers() const {
   std::string out;
   if (!started_ || decommissioned()) return out;
-  constexpr std::int64_t kSilenceMsMax = 10'000;
+  constexpr auto kSilenceMax = std::chrono::seconds(10);
+  const bool hears_controller = groups_->peers().HeardWithin(ControllerId(), kSilenceMax);
   for (auto& peer : groups_->peers().All()) {
-    // The kernel of a frozen broker keeps its connections up.
-    if (peer.connected && peer.last_beat_ms > kSilenceMsMax)
+    // The kernel of a frozen broker keeps its connections up. But two followers of a quiet cluster
+    // say nothing to each other, either.
+    const bool silent =
+        peer.connected && std::chrono::milliseconds(peer.last_beat_ms) > kSilenceMax;
+    if (silent && !(hears_controller && leadership_->IsLive(peer.id)))
       peer.reach.problem = "it is connected, but says nothing: its process or its disk hangs";
     if (peer.reach.problem.empty()) continue;
     out += fmt::format("{}broker {} cannot be reached: {}", out.empty() ? "" : "; ", peer.id.value,

@@ -82,10 +82,8 @@ class Replicas final : public Partitions, public metadata::Observer {
   Replica* FindGroup(GroupId group);
   // Of those that are not fenced.
   std::size_t count() const { return partitions_.size(); }
-  std::optional<GroupId> FirstFrom(GroupId group) const {
-    const auto found = partitions_.lower_bound(group);
-    return found == partitions_.end() ? std::nullopt : std::optional(found->first);
-  }
+  // The first group here from that id on; without its replica if the topic is hidden.
+  std::optional<WalkedReplica> WalkFrom(GroupId from) const;
   // Whether the image places that replica in this directory, and it is not fenced. Until a broker
   // is replaced everywhere, the groups' members are those of its lost directory: they are not here.
   bool Expects(GroupId group, Incarnation incarnation) const;
@@ -148,7 +146,6 @@ class Replicas final : public Partitions, public metadata::Observer {
   void TakeConfigs(const metadata::Image& image);
   std::unique_ptr<Compactor> MakeCompactor();
   std::unique_ptr<Retention> MakeRetention();
-  std::optional<WalkedReplica> WalkFrom(GroupId from) const;
 
   ReplicasEnvironment environment_;
   wal::TailCache tail_cache_;

@@ -31,8 +31,10 @@ std::vector<BrokerId> ScrubEnvironment::PeersOf(GroupId group) const {
   return out;
 }
 
+// Two followers of a quiet cluster say nothing to each other, so the controller's word counts, too.
 bool ScrubEnvironment::IsLive(BrokerId peer) const {
-  return groups.peers().IsLive(peer) && groups.peers().HeardWithin(peer, std::chrono::seconds(2));
+  return groups.peers().IsLive(peer) &&
+         (groups.peers().HeardWithin(peer, std::chrono::seconds(2)) || controller_hears(peer));
 }
 
 std::vector<BrokerId> ScrubEnvironment::PeersInSync(GroupId group) const {

@@ -17,9 +17,11 @@ ScrubPass::ScrubPass(const ScrubEnvironment& environment, Digests& digests, Plan
 std::optional<GroupId> ScrubPass::TakeNext() {
   if (plan_.groups)
     return taken_ < plan_.groups->size() ? std::optional((*plan_.groups)[taken_++]) : std::nullopt;
-  const auto group = next_ == kMetadataGroup ? next_ : environment_.replicas.FirstFrom(next_);
-  if (group) next_ = GroupId{group->value + 1};
-  return group;
+  const auto found =
+      next_ == kMetadataGroup ? WalkedReplica{next_} : environment_.replicas.WalkFrom(next_);
+  if (!found) return std::nullopt;
+  next_ = GroupId{found->group.value + 1};
+  return found->group;
 }
 
 void ScrubPass::GoOn() {
@@ -34,12 +36,8 @@ void ScrubPass::GoOn() {
 void ScrubPass::Compare(GroupId group, const PartitionId& partition) {
   ++running_;
   const std::vector<BrokerId> peers = environment_.PeersOf(group);
-  // Two followers of a quiet cluster say nothing to each other, so the controller's word counts
-  // too.
-  const auto live = std::ranges::find_if(peers, [this](BrokerId peer) {
-    return environment_.IsLive(peer) ||
-           (environment_.groups.peers().IsLive(peer) && environment_.controller_hears(peer));
-  });
+  const auto live =
+      std::ranges::find_if(peers, [this](BrokerId peer) { return environment_.IsLive(peer); });
   const BrokerId peer = live == peers.end() ? kNoBroker : *live;
   auto ask = [this](BrokerId at, DigestQuestion question, Done<DigestAnswer> done) {
     question.bytes_per_second = plan_.bytes_per_second();

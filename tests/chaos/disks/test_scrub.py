@@ -51,13 +51,13 @@ class Scrub(ChaosTest):
         self.assertEqual(code, done.returncode, done.stdout + done.stderr)
         return json.loads(done.stdout)
 
-    def leave_followers_silent(self, topic):
+    def leave_followers_silent(self, topic, seconds=3):
         """One broker leads everything, so the other two have nothing to say to each other."""
         first = self.controller()
         brokers = ",".join(str((first - 1 + step) % self.BROKERS + 1) for step in range(self.BROKERS))
         self.cluster.command("partition", "move", f"{topic}:0", "--to", brokers, "--wait")
         self.cluster.command("cluster", "elect-leaders", check=False)
-        time.sleep(3)  # the silence itself
+        time.sleep(seconds)  # the silence itself
 
     def health(self):
         return self.cluster.command("cluster", "health", check=False)
@@ -143,6 +143,16 @@ class Scrub(ChaosTest):
             self.cluster.command("partition", "move", f"{topic}:0", "--to", brokers, "--wait")
         wait_for(lambda: self.health().returncode == 0, 60, "the damage has gone with its replicas")
         self.assertEqual([], self.check(0, topic))
+
+    def test_a_silent_follower_counts_as_sound(self):
+        topic = self.written("silent")
+        self.leave_followers_silent(topic, 11)
+        _, follower = self.leader_and_follower(topic)
+        with self.subTest("it is not said to hang"):
+            self.assertNotIn("cannot be reached", self.cluster.get(follower, "/readyz"))
+        self.lose_newest_segment(follower, topic)
+        self.start_check(topic, follower)
+        self.wait_for_new_copies(topic, [follower])
 
     def test_a_leader_that_cannot_be_fenced_yet_hands_over(self):
         topic = self.written("leader")
