@@ -128,11 +128,12 @@ supervise() {
   echo "$code" >"$folder/exit_code"
 }
 
-# A broker that was decommissioned says so in its log: start passes over it, and nobody waits for it.
-# These words are frozen, as released brokers know them, too (DecommissionedText in metadata/image/directory_claim.h).
+# A broker that was decommissioned says so by a field in its log: start passes over it, and nobody waits for it.
+# The sentence is what the logs of released programs have in its place.
 has_left=()
 look_whether_left() {
-  ! grep -qs "broker $(($1 + 1)) was decommissioned" "$dir/node$1"/kronika.log{,.1} || has_left[$1]=yes
+  ! grep -qsF -e broker.state=decommissioned -e "broker $(($1 + 1)) was decommissioned" "$dir/node$1"/kronika.log{,.1} ||
+    has_left[$1]=yes
 }
 left() { [[ -n ${has_left[$1]:-} ]]; }
 

@@ -43,9 +43,11 @@ Status BrokerLifecycle::OnDecommissioned(const std::string& why, const metadata:
                                          bool registered) {
   const auto* self = image.FindBroker(self_.broker);
   const bool saw_it = self && self->state == metadata::BrokerState::kLeaving;
-  if (!saw_it || !registered) return Fail(ErrorCode::kFenced, why, "data directory");
+  // deploy/cluster.sh reads the field.
+  const std::string text = why + " (broker.state=decommissioned)";
+  if (!saw_it || !registered) return Fail(ErrorCode::kFenced, text, "data directory");
   decommissioned_ = true;
-  log_.Info("{}", why);
+  log_.Info("{}", text);
   return {};
 }
 
