@@ -27,6 +27,13 @@ void ApplyToState(PartitionState& state, const Slice& batches) {
   }
 }
 
+// What it was ever told of as committed is here, then. A replica that still learns would tell a
+// reader who knows an earlier one on this broker that its offset is out of range.
+bool HasVote(const raft::Group* group) {
+  return !group || group->status().membership.IsVoter(group->self()) ||
+         KRONIKA_PLANTED("learners-are-read");
+}
+
 }  // namespace
 
 Replica::~Replica() {
@@ -128,17 +135,10 @@ void Replica::BeginToApply() {
   if (group()) OnAdvance(group()->status());
 }
 
-// What it was ever told of as committed is here, then. A replica that still learns would tell a
-// reader who knows an earlier one on this broker that its offset is out of range.
-bool Replica::has_vote() const {
-  return !group() || group()->status().membership.IsVoter(group()->self()) ||
-         KRONIKA_PLANTED("learners-are-read");
-}
-
 PartitionStatus Replica::Status() const {
   PartitionStatus out{.leads = leads(),
                       .readable = log_.local() && log_.state() != ReplicaState::kDamaged &&
-                                  !log_.local()->failure() && has_vote()};
+                                  !log_.local()->failure() && HasVote(group())};
   if (group()) out.leader_epoch = static_cast<std::int32_t>(group()->status().leader_epoch.value);
   out.log_start_offset =
       log_.local() ? log_.local()->log_start_offset() : log_.manifest().log_start_offset;

@@ -113,7 +113,6 @@ class Replica final : public Partition, public raft::StateMachine {
   bool leads() const { return leader_ && leader_->Serves(); }
   // As of the last news of the group's status.
   bool leads_confirmed() const { return leader_ && leader_->confirmed(); }
-  bool has_vote() const;
   raft::Group* group() const { return log_.group(); }
 
   ReplicaLog log_;

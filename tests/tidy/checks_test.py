@@ -282,6 +282,10 @@ class Heaps(TreeTest):
         self.assertEqual([], self.problems(heaps, wal__a_cc=self.members(20), wal__b_cc=self.members(20)))
         self.assert_one(self.problems(heaps, wal__b_cc=self.members(21)), "functions of wal:Big: 41")
 
+    def test_functions_in_the_body_count_unless_they_have_one_line(self):
+        self.assertEqual([], self.problems(heaps, wal__a_cc=self.members(40), wal__a_h="class Big {\n  int a() { return 1; }\n};\n"))
+        self.assert_one(self.problems(heaps, wal__a_h="class Big {\n  int A() {\n    return 1;\n  }\n};\n"), "functions of wal:Big: 41")
+
     def test_files_of_a_class(self):
         self.assert_one(self.problems(heaps, **{f"wal__{name}_cc": self.members(1) for name in "abc"}), "source files of wal:Big: 3")
 
