@@ -329,11 +329,14 @@ grow() {
   admin="127.0.0.1:$(admin_port "$asked")" folder=$(node "$i")
   brokers=$((brokers + 1))
   mkdir -p "$folder"
-  { write_config "$i" && sed '1,/^cluster_peers:/d' "$(node 0)/kronika.yaml" >>"$folder/kronika.yaml"; }
+  write_config "$i"
+  # Broker 0's other keys, each with the lines that continue it.
+  awk -F: '/^[a-z]/ { copied = $1 !~ /^(node_id|data_dir|listeners|peer_listener|admin_listener|cluster_peers)$/ } copied && !/^#/' \
+    "$(node 0)/kronika.yaml" >>"$folder/kronika.yaml"
   "$binary" format --config "$folder/kronika.yaml" --from "http://$admin" --add "$((i + 1))" >/dev/null || die "format of broker $i failed"
   launch "$i"
   wait_until "$i" answers "alive" /livez
-  "$binary" broker add "$((i + 1))" --admin "$admin" || die "broker $i was not let in"
+  "$binary" broker add "$((i + 1))" --admin "$admin" || die "broker $i was not let in; $folder/kronika.log may say why"
   echo "$brokers $base_port" >"$state.new" && mv "$state.new" "$state"
   wait_until "$i" ready "ready"
 }
@@ -341,6 +344,7 @@ grow() {
 stop() {
   [[ -e $state ]] || { say "there is no cluster in $dir"; return 0; }
   locked
+  [[ ! -d $(node "$brokers") ]] || brokers=$((brokers + 1))  # of a grow that failed
   each end
   each end_and_wait
   say "stopped"

@@ -36,7 +36,7 @@ class ClusterTest(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.dir = Path(folder.name) / "cluster"
-        self.port = ports.base_port(2)
+        self.port = ports.base_port(3)
         self.addCleanup(self.cluster, "stop", check=False)
 
     def cluster(self, *words, check=True, founding=()):
@@ -65,6 +65,18 @@ class ClusterTest(unittest.TestCase):
         self.cluster("stop")
         self.cluster("stop")
         self.start()
+
+    def test_a_new_broker_gets_all_settings_and_is_stopped_though_it_was_refused(self):
+        self.start()
+        first = self.dir / "node0" / "kronika.yaml"
+        settings = "peer_transport: grpc\nbroker_defaults:\n  num.partitions: 3\n"
+        first.write_text(settings + first.read_text())
+        self.assertIn("node2/kronika.log", self.cluster("grow", check=False).stderr)
+        new = (self.dir / "node2" / "kronika.yaml").read_text()
+        self.assertTrue(new.endswith(f":{self.port + 102}\n{settings}"), new)
+        pid = self.pid(2)
+        self.cluster("stop")
+        self.assertFalse(Path(f"/proc/{pid}").exists())
 
     def test_kill_restart_pause_resume(self):
         self.start()

@@ -30,7 +30,7 @@ def format_directory():
     data = Path(config()["data_dir"])
     data.mkdir(exist_ok=True)
     identity = data / "identity"
-    founding = Path(option("--from")).read_text()
+    founding = "joins" if "--add" in sys.argv else Path(option("--from")).read_text()
     if identity.exists() and identity.read_text() != founding:
         sys.exit("already formatted otherwise")
     identity.write_text(founding)
@@ -71,4 +71,4 @@ def serve():
 
 
 if __name__ == "__main__":
-    {"format": format_directory, "start": serve}[sys.argv[1]]()
+    {"format": format_directory, "start": serve, "broker": lambda: sys.exit("nobody asks to join")}[sys.argv[1]]()
