@@ -16,11 +16,37 @@
 namespace kronika::crc32c {
 namespace {
 
+// A CRC is a polynomial modulo Castagnoli's, with x^0 in the highest bit.
+constexpr std::uint32_t kOne = 1U << 31;
+
+constexpr std::uint32_t TimesX(std::uint32_t value) {
+  return value >> 1 ^ (-(value & 1) & 0x82f63b78U);
+}
+
+constexpr std::uint32_t Multiply(std::uint32_t left, std::uint32_t right) {
+  std::uint32_t product = 0;
+  for (; left != 0; left <<= 1, right = TimesX(right)) product ^= -(left >> 31) & right;
+  return product;
+}
+
+// [place][digit]: the factor by which digit * 256^place further bytes move a CRC.
+constexpr auto kShifts = [] {
+  std::array<std::array<std::uint32_t, 256>, 4> shifts{};
+  std::uint32_t step = kOne >> 8;
+  for (auto& place : shifts) {
+    place[0] = kOne;
+    for (std::size_t digit = 1; digit < 256; ++digit)
+      place[digit] = Multiply(place[digit - 1], step);
+    step = Multiply(place.back(), step);
+  }
+  return shifts;
+}();
+
 constexpr std::array<std::uint32_t, 256> MakeTable() {
   std::array<std::uint32_t, 256> table{};
   for (std::uint32_t i = 0; i < 256; ++i) {
     std::uint32_t crc = i;
-    for (int bit = 0; bit < 8; ++bit) crc = crc >> 1 ^ (crc & 1 ? 0x82f63b78u : 0);
+    for (int bit = 0; bit < 8; ++bit) crc = TimesX(crc);
     table[i] = crc;
   }
   return table;
@@ -28,6 +54,13 @@ constexpr std::array<std::uint32_t, 256> MakeTable() {
 constexpr auto kTable = MakeTable();
 
 }  // namespace
+
+// ISA-L has no such function, and zlib's is for another polynomial.
+std::uint32_t Combine(std::uint32_t crc, Summed next) {
+  for (std::size_t place = 0; next.size != 0; ++place, next.size >>= 8)
+    crc = Multiply(kShifts[place][next.size & 0xff], crc);
+  return crc ^ next.crc;
+}
 
 std::uint32_t ExtendPortable(std::uint32_t crc, Bytes bytes) {
   crc = ~crc;

@@ -15,6 +15,12 @@ std::uint32_t Extend(std::uint32_t crc, Bytes bytes);
 inline std::uint32_t Value(Bytes bytes) {
   return Extend(0, bytes);
 }
+// The same as Extend() over bytes of which only their own Value() and their count are known.
+struct Summed {
+  std::uint32_t crc = 0;
+  std::uint32_t size = 0;
+};
+std::uint32_t Combine(std::uint32_t crc, Summed next);
 
 std::uint32_t ExtendPortable(std::uint32_t crc, Bytes bytes);
 bool HardwareAvailable();

@@ -126,6 +126,14 @@ std::uint32_t ComputeBatchCrc(Bytes batch) {
   return crc32c::Value(batch.subspan(kAttributesAt));
 }
 
+std::uint32_t ExtendCrcOverBatch(std::uint32_t crc, Bytes batch) {
+  constexpr std::size_t kCombineBytesMin = 2048;  // fewer are quicker to read
+  if (batch.size() < kCombineBytesMin) return crc32c::Extend(crc, batch);
+  return crc32c::Combine(crc32c::Extend(crc, batch.first(kAttributesAt)),
+                         {.crc = LoadBe<std::uint32_t>(batch.data() + kCrcAt),
+                          .size = static_cast<std::uint32_t>(batch.size() - kAttributesAt)});
+}
+
 Result<BatchHeader> ParseCheckedBatch(Bytes bytes) {
   auto header = ParseBatchHeader(bytes);
   if (!header) return header;

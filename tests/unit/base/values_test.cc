@@ -28,7 +28,6 @@ Slice RandomSlice(Rng& rng, std::size_t size) {
   return out;
 }
 
-// The vectors of RFC 3720, appendix B.4, and the usual check value.
 TEST(Results, AssignMovesTheValueOrReturnsTheError) {
   const auto make = [](int number) -> Result<std::unique_ptr<int>> {
     if (number < 0) return Fail(ErrorCode::kInvalidArgument, "negative");
@@ -45,6 +44,19 @@ TEST(Results, AssignMovesTheValueOrReturnsTheError) {
   EXPECT_EQ(sum(2, -1).error().text, "negative");
 }
 
+TEST(Crc32c, CombineEqualsExtendForEachDigitOfTheSize) {
+  Slice all = Slice::Allocate(0x01020304);
+  std::ranges::fill(all.mutable_bytes(), std::byte{0x5a});
+  for (const std::uint32_t size :
+       {0U, 1U, 255U, 256U, 4097U, 0xffffU, 0x10000U, 0xff00ffU, 0x01020304U}) {
+    const Bytes bytes = all.bytes().first(size);
+    for (const std::uint32_t crc : {0U, 1U, 0xe3069283U, 0xffffffffU})
+      EXPECT_EQ(crc32c::Extend(crc, bytes), crc32c::Combine(crc, {crc32c::Value(bytes), size}))
+          << size;
+  }
+}
+
+// The vectors of RFC 3720, appendix B.4, and the usual check value.
 TEST(Crc32c, KnownVectors) {
   auto of = [](std::string_view text) { return crc32c::Value(AsBytes(text)); };
   EXPECT_EQ(of(""), 0U);

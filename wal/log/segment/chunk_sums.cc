@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "wal/record_batch.h"
 
 namespace kronika::wal {
 namespace {
@@ -59,7 +60,14 @@ Result<std::vector<Chunk>> DecodeChunks(const ChunkOwner& owner, Bytes bytes,
 
 std::uint32_t ChunkDataCrc(const Slices& batches) {
   std::uint32_t crc = 0;
-  for (const Slice& batch : batches) crc = crc32c::Extend(crc, batch.bytes());
+  for (const Slice& run : batches) {
+    for (Bytes left = run.bytes(); !left.empty();) {
+      const auto header = ParseBatchHeader(left);
+      KRONIKA_CHECK(header && header->total_bytes <= left.size(), "whole checked batches");
+      crc = ExtendCrcOverBatch(crc, left.first(header->total_bytes));
+      left = left.subspan(header->total_bytes);
+    }
+  }
   return crc;
 }
 

@@ -53,6 +53,7 @@ std::string EncodeChunk(const ChunkOwner& owner, const Chunk& chunk);
 Result<std::vector<Chunk>> DecodeChunks(const ChunkOwner& owner, Bytes bytes,
                                         std::uint64_t segment_bytes);
 
+// Each slice holds whole batches, whose own CRCs were checked or computed.
 std::uint32_t ChunkDataCrc(const Slices& batches);
 
 // The index of the chunk that holds `offset`, the first one for what lies below it; chunks is not

@@ -20,6 +20,25 @@ std::unexpected<Error> Damaged(std::string text, const std::string& path) {
 constexpr SegmentFile kSideFiles[] = {SegmentFile::kSums, SegmentFile::kIndex,
                                       SegmentFile::kTimeIndex};
 
+// Returns the CRC of all bytes, which follows from those of the batches without a second pass.
+Result<std::uint32_t> VerifyBatches(const Chunk& chunk, std::int64_t next_offset, Density density,
+                                    Bytes bytes) {
+  std::uint32_t crc = 0;
+  std::int64_t offset = chunk.base_offset;
+  while (!bytes.empty()) {
+    KRONIKA_ASSIGN(const auto header, ParseCheckedBatch(bytes));
+    const bool sparse = density == Density::kSparse && header.base_offset > offset;
+    if (header.base_offset != offset && !sparse)
+      return Fail(ErrorCode::kCorruption, "a batch has another offset than expected");
+    offset = header.next_offset();
+    crc = ExtendCrcOverBatch(crc, bytes.first(header.total_bytes));
+    bytes = bytes.subspan(header.total_bytes);
+  }
+  if (density == Density::kSparse ? offset > next_offset : offset != next_offset)
+    return Fail(ErrorCode::kCorruption, "a chunk ends at another offset than expected");
+  return crc;
+}
+
 }  // namespace
 
 Segment::Segment(Place place, const SegmentManifest& manifest)
@@ -105,23 +124,13 @@ SegmentManifest Segment::Describe() const {
 }
 
 Status VerifyChunk(const Chunk& chunk, std::int64_t next_offset, Density density, Bytes bytes) {
-  auto corrupt = [](std::string text) { return Fail(ErrorCode::kCorruption, std::move(text)); };
-  if (bytes.size() != chunk.length) return corrupt("the file is shorter than its manifest says");
-  if (crc32c::Value(bytes) != chunk.data_crc && !KRONIKA_PLANTED("chunk-sum-unchecked")) {
-    return corrupt("a chunk's sum does not match");
-  }
-  std::int64_t offset = chunk.base_offset;
-  while (!bytes.empty()) {
-    KRONIKA_ASSIGN(const auto header, ParseCheckedBatch(bytes));
-    const bool sparse = density == Density::kSparse && header.base_offset > offset;
-    if (header.base_offset != offset && !sparse)
-      return corrupt("a batch has another offset than expected");
-    offset = header.next_offset();
-    bytes = bytes.subspan(header.total_bytes);
-  }
-  if (density == Density::kSparse ? offset > next_offset : offset != next_offset)
-    return corrupt("a chunk ends at another offset than expected");
-  return {};
+  if (bytes.size() != chunk.length)
+    return Fail(ErrorCode::kCorruption, "the file is shorter than its manifest says");
+  const auto crc = VerifyBatches(chunk, next_offset, density, bytes);
+  if ((crc ? *crc : crc32c::Value(bytes)) != chunk.data_crc &&
+      !KRONIKA_PLANTED("chunk-sum-unchecked"))
+    return Fail(ErrorCode::kCorruption, "a chunk's sum does not match");
+  return crc ? Status() : std::unexpected(crc.error());
 }
 
 SegmentDamage& Segment::NoteDamage(const Error& error) {

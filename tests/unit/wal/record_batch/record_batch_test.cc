@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
+#include "base/crc32c.h"
 #include "wal/record_builder.h"
 
 namespace kronika::wal {
@@ -44,6 +45,17 @@ TEST(BatchHeader, BuilderAndParserAgree) {
   EXPECT_EQ(header->record_count, 3);
   EXPECT_EQ(header->last_sequence(), 0) << "sequences wrap from 2^31-1 to 0";
   EXPECT_FALSE(header->control());
+}
+
+// Stored chunk sums are CRCs over all bytes, whichever way they were computed.
+TEST(BatchHeader, ACrcGoesOnOverABatchAsOverItsBytes) {
+  for (const std::size_t size : {10U, 2000U, 70000U}) {
+    RecordBuilder builder({.base_offset = 7, .leader_epoch = 3});
+    const std::string value(size, 'v');
+    builder.Add({.timestamp = 1000, .key = "k", .value = value});
+    const Slice batch = builder.Build();
+    EXPECT_EQ(crc32c::Extend(99, batch.bytes()), ExtendCrcOverBatch(99, batch.bytes())) << size;
+  }
 }
 
 TEST(BatchHeader, EveryTruncationIsRefused) {
