@@ -82,17 +82,15 @@ Slice Slice::CopyOf(Bytes bytes) {
 }
 
 void Slice::Retain() noexcept {
-  if (block_) block_->references.fetch_add(1, std::memory_order_relaxed);
+  block_->references.fetch_add(1, std::memory_order_relaxed);
 }
 
 void Slice::Release() noexcept {
 #ifdef KRONIKA_ADDRESS_SANITIZER
-  if (block_) {
-    PoisonIfLastLent(reinterpret_cast<std::byte*>(block_) + block_->header, size_ == block_->size,
-                     block_->references);
-  }
+  PoisonIfLastLent(reinterpret_cast<std::byte*>(block_) + block_->header, size_ == block_->size,
+                   block_->references);
 #endif
-  if (!block_ || block_->references.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
+  if (block_->references.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
   auto alignment = std::align_val_t(block_->alignment);
   block_->~Block();
   ::operator delete(static_cast<void*>(block_), alignment);

@@ -39,14 +39,16 @@ class Slice {
 
   Slice(const Slice& other) noexcept
       : block_(other.block_), data_(other.data_), size_(other.size_) {
-    Retain();
+    if (block_) Retain();
   }
   Slice(Slice&& other) noexcept { Swap(other); }
   Slice& operator=(Slice other) noexcept {
     Swap(other);
     return *this;
   }
-  ~Slice() { Release(); }
+  ~Slice() {
+    if (block_) Release();
+  }
 
   const std::byte* data() const { return data_; }
   std::size_t size() const { return size_; }
@@ -65,6 +67,7 @@ class Slice {
 
  private:
   struct Block;
+  // Of a slice with a block. Most that end have none, as they were moved from.
   void Retain() noexcept;
   void Release() noexcept;
   void Swap(Slice& other) noexcept {

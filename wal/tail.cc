@@ -47,7 +47,9 @@ bool TakeBatches(const Slice& run, const ReadLimits& limits, BatchRange& range) 
 void TailCache::Shrink() {
   while (bytes_ > bytes_max_ && !order_.empty()) {
     const Victim victim = order_.front();
-    victim.tail->Erase(victim.tail->runs_.find(victim.base_offset));
+    Tail::Runs& runs = victim.tail->runs_;
+    const bool oldest = runs.begin()->first == victim.base_offset;  // the usual case
+    victim.tail->Erase(oldest ? runs.begin() : runs.find(victim.base_offset));
   }
 }
 
@@ -59,16 +61,20 @@ void Tail::Clear() {
   for (auto run = runs_.begin(); run != runs_.end();) run = Erase(run);
 }
 
+void Tail::Discharge(const Run& run) {
+  const std::size_t charge = run.bytes.block_size();
+  cache_.bytes_ -= charge;
+  if (run.pinned) {
+    cache_.pinned_bytes_ -= charge;
+    pinned_bytes_ -= run.bytes.size();
+  } else {
+    cache_.order_.erase(run.place);
+  }
+}
+
 Tail::Runs::iterator Tail::Erase(Runs::iterator run) {
   KRONIKA_CHECK(run != runs_.end());
-  const std::size_t charge = run->second.bytes.block_size();
-  cache_.bytes_ -= charge;
-  if (run->second.pinned) {
-    cache_.pinned_bytes_ -= charge;
-    pinned_bytes_ -= run->second.bytes.size();
-  } else {
-    cache_.order_.erase(run->second.place);
-  }
+  Discharge(run->second);
   return runs_.erase(run);
 }
 
@@ -77,29 +83,24 @@ void Tail::Append(Slice batch, std::int64_t base_offset, std::int64_t next_offse
   cache_.bytes_ += batch.block_size();
   cache_.pinned_bytes_ += batch.block_size();
   pinned_bytes_ += batch.size();
-  runs_.emplace(base_offset, Run{std::move(batch), next_offset, true, {}});
+  runs_.emplace_hint(runs_.end(), base_offset, Run{std::move(batch), next_offset, true, {}});
   cache_.Shrink();
 }
 
-void Tail::AddUnpinned(std::int64_t base_offset, Slice bytes, std::int64_t next_offset) {
+void Tail::ChargeUnpinned(Runs::iterator run) {
+  Slice& bytes = run->second.bytes;
   if (bytes.block_size() > bytes.size() * kCopyFactor) bytes = Slice::CopyOf(bytes.bytes());
   cache_.bytes_ += bytes.block_size();
-  auto place = cache_.order_.insert(cache_.order_.end(), {this, base_offset});
-  runs_.emplace(base_offset, Run{std::move(bytes), next_offset, false, place});
+  run->second.pinned = false;
+  run->second.place = cache_.order_.insert(cache_.order_.end(), {this, run->first});
 }
 
 void Tail::Unpin(std::int64_t offset) {
-  auto run = runs_.lower_bound(first_pinned_);
-  while (run != runs_.end() && run->second.next_offset <= offset) {
-    const std::int64_t base_offset = run->first;
-    const std::int64_t next_offset = run->second.next_offset;
-    if (!run->second.pinned) {
-      ++run;
-      continue;
-    }
-    Slice bytes = run->second.bytes;
-    run = Erase(run);
-    AddUnpinned(base_offset, std::move(bytes), next_offset);
+  for (auto run = runs_.lower_bound(first_pinned_);
+       run != runs_.end() && run->second.next_offset <= offset; ++run) {
+    if (!run->second.pinned) continue;
+    Discharge(run->second);
+    ChargeUnpinned(run);
   }
   first_pinned_ = offset;
   cache_.Shrink();
@@ -112,7 +113,8 @@ void Tail::Insert(Slice run, std::int64_t base_offset, std::int64_t next_offset)
   const auto pinned = [](const auto& covered) { return covered.second.pinned; };
   if (std::any_of(first, last, pinned)) return;
   while (first != last) first = Erase(first);
-  AddUnpinned(base_offset, std::move(run), next_offset);
+  ChargeUnpinned(
+      runs_.emplace_hint(last, base_offset, Run{std::move(run), next_offset, false, {}}));
   cache_.Shrink();
 }
 

@@ -103,7 +103,8 @@ class Tail {
     TailCache::Order::iterator place;  // only if not pinned
   };
   using Runs = std::map<std::int64_t, Run>;
-  void AddUnpinned(std::int64_t base_offset, Slice bytes, std::int64_t next_offset);
+  void ChargeUnpinned(Runs::iterator run);
+  void Discharge(const Run& run);
   Runs::iterator Erase(Runs::iterator run);
 
   TailCache& cache_;

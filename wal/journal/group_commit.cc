@@ -7,8 +7,9 @@
 namespace kronika::wal {
 namespace {
 
-// Small enough to stay in the first-level cache between the copy and the checksum.
-constexpr std::size_t kCopyChunkBytes = 8192;
+// Small enough to stay in the first-level cache between the copy and the checksum. Up to 8 KiB
+// g++ would write `rep movsq` in place of memcpy, which is slow at the odd addresses of records.
+constexpr std::size_t kCopyChunkBytes = 16384;
 
 std::uint32_t CopyWithChecksum(std::uint32_t crc, Bytes from, std::byte* to) {
   while (!from.empty()) {

@@ -18,6 +18,7 @@ std::size_t CommitBytesOf(std::size_t entry_bytes) {
 
 std::vector<JournalRecord> RecordsOf(JournalWrite& write) {
   std::vector<JournalRecord> records;
+  records.reserve(write.entries.size() + 1);  // most writes say what is committed, too
   const auto add = [&](RecordKind kind, std::string body) {
     records.push_back({.kind = kind, .group = write.group, .body = std::move(body)});
   };
