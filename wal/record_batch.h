@@ -80,7 +80,8 @@ Result<BatchHeader> ParseCheckedBatch(Bytes bytes);
 
 // `batch` is exactly one whole batch.
 std::uint32_t ComputeBatchCrc(Bytes batch);
-// crc32c::Extend() over one whole batch whose own CRC is right. Of a large one it reads only the header.
+// crc32c::Extend() over one whole batch whose own CRC is right. Of a large one it reads only
+// the header.
 std::uint32_t ExtendCrcOverBatch(std::uint32_t crc, Bytes batch);
 
 // What is wrong with a batch that a client sent. The Produce handler maps each to a Kafka error.

@@ -1,5 +1,5 @@
-// PendingReads: a group's ReadIndex requests. Each waits for a quorum to confirm the leader, and then
-// for its index to be applied (SAFETY C1). On the group's loop.
+// PendingReads: a group's ReadIndex requests. Each waits for a quorum to confirm the leader, and
+// then for its index to be applied (SAFETY C1). On the group's loop.
 #pragma once
 
 #include <map>
