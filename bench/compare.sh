@@ -4,8 +4,9 @@
 #
 #   compare.sh [--quick] [--rounds N] [--only ROW]... [--system kronika|kafka]... [--in-memory] [--tuned] [--profile] [--json FILE]
 #
-# ROW: saturated, small, one-in-flight, consume, groups, big-group, idle, transactions, leave. --quick: one round with fewer
-# bytes. --profile: perf on Kronika's brokers in each row. --in-memory: data directories in memory, where no disk is shared.
+# ROW: saturated, small, one-in-flight, consume, steady, cold, behind, java, compaction, workers, groups, big-group, idle,
+# transactions, leave. --quick: one round with fewer bytes. --profile: perf on Kronika's brokers in each row.
+# --in-memory: data directories in memory, where no disk is shared.
 # --tuned: equal, short heartbeat intervals, and Kafka's coordinators without their pauses. Nothing else should run meanwhile;
 # what did is printed beside each row.
 # Builds release if it is not built; Kafka needs Java and Maven, the last two rows Go. KRONIKA_BIN names another program.

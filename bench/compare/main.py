@@ -9,19 +9,24 @@ import os
 import shutil
 import sys
 import tempfile
+import time
 from pathlib import Path
+from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 import coordinators
+import disk
 import measure
 import processes
 import report
+import scenarios
 import systems
-from rows import COORDINATED, GROUPS, LOADS, ROWS, UNITS, WARM_UP, Coordinated
+from rows import COORDINATED, GROUPS, LOADS, ROWS, SCENARIOS, UNITS, WORKERS, WORKERS_LOADS, Coordinated, Load
 
 QUICK_SCALE = 0.15
 MEMORY = "/dev/shm"
 IDLE_SECONDS = {True: 10, False: 60}
+ATTEMPTS_MAX = 3
 
 
 def parse(words):
@@ -49,29 +54,47 @@ def coordinated_rows(options: argparse.Namespace) -> list[Coordinated]:
     return [row for row in COORDINATED if {row.name, row.load} & set(options.only or ROWS)]
 
 
+def scale_of(options: argparse.Namespace) -> float:
+    return QUICK_SCALE if options.quick or options.in_memory else 1.0
+
+
+def say_row(system: systems.System, row: Load, figures: dict[str, Any]) -> None:
+    said = ", ".join(f"{report.number(figures[metric])} {UNITS[metric]}" for metric in row.metrics if metric in figures)
+    say(f"{system.name}: {row.name}: {said}; other load {figures['other_load_cores']:.2f} cores")
+
+
+def run_loads(system: systems.System, loads: list[Load], scale: float, profile: Path | None = None) -> dict[str, Any]:
+    found: dict[str, Any] = {}
+    for load in loads:
+        if not load.reads:
+            system.create(load.name, load.partitions, load.configs)
+        if load.warmed:
+            costs = measure.warm_up(system, load, scale)
+            said = ", ".join(map(report.number, costs))
+            say(f"{system.name}: warm-up for {load.name}: {said} CPU s/GB{'' if measure.agree(costs) else ': NO TWO AGREE'}")
+        os.sync()  # what the row before left to write is not this one's
+        found[load.name] = measure.run_load(system, load, scale, found[load.reads]["records"] if load.reads else 0, profile)
+        say_row(system, load, found[load.name])
+        if not load.kept:
+            system.delete(load.name)
+    return found
+
+
 def one_round(name, options, folder):
     """{row: figures, "states": {…}} of one system."""
     rows = options.only or ROWS
-    scale = QUICK_SCALE if options.quick or options.in_memory else 1.0
-    wanted = [load for load in LOADS if load.name in rows or any(other.reads == load.name and other.name in rows for other in LOADS)]
-    found, partitions = {"states": {}}, 0
+    scale = scale_of(options)
+    needed = {*rows, *(row.follows for row in LOADS + SCENARIOS if row.name in rows), *(WORKERS_LOADS if "workers" in rows else ())}
+    wanted = [load for load in LOADS if load.name in needed]
+    found: dict[str, Any] = {"states": {} if options.in_memory else {"disk": disk.write_mb_per_s(folder)}}
+    partitions = 0
     with systems.of_name(name)(folder, options.tuned) as system:
         states = found["states"]
         states["start"] = system.start_seconds
         states["rss-fresh"] = processes.resident_mib(system.pids)
         say(f"{name}: started in {states['start']:.2f} s, {states['rss-fresh']:.0f} MiB")
-        for load in ([WARM_UP] if wanted else []) + [load for load in wanted if not load.reads]:
-            system.create(load.name, load.partitions)
-            partitions += load.partitions
-        for load in ([WARM_UP] if wanted else []) + wanted:
-            written = found[load.reads]["records"] if load.reads else 0
-            profile = folder if options.profile and name == "kronika" and load is not WARM_UP else None
-            figures = measure.run_load(system, load, scale, written, profile)
-            say(f"{name}: {load.name}: {figures['mb_per_s']:.1f} MB/s, p50 {figures['p50_ms']:.2f} ms, p99 "
-                f"{figures['p99_ms']:.2f} ms, brokers {figures['cpu_s_per_gb']:.1f} CPU s/GB, client "
-                f"{figures['client_cpu_s_per_gb']:.1f}; other load {figures['other_load_cores']:.2f} cores")
-            if load is not WARM_UP:
-                found[load.name] = figures
+        found |= run_loads(system, wanted, scale, folder if options.profile and name == "kronika" else None)
+        partitions += sum(load.partitions for load in wanted if load.kept and not load.reads)
         for row in [row for row in GROUPS if row.name in rows]:
             system.create(row.name, row.partitions)
             partitions += row.partitions
@@ -85,12 +108,43 @@ def one_round(name, options, folder):
         if "idle" in rows:
             states["idle"] = measure.idle_percent(system, IDLE_SECONDS[options.quick], partitions)
         # Last, because their many partitions would count in the figures above.
+        for scenario in [row for row in SCENARIOS if row.name in rows and not (options.in_memory and row.name == "cold")]:
+            found[scenario.name] = scenarios.run_row(system, scenario, scale, found.get("saturated", {}))
+            say_row(system, scenario, found[scenario.name])
         for coordinated, figures in coordinators.run_rows(system, coordinated_rows(options), scale):
             said = ", ".join(f"{figures[metric]:.0f} {UNITS[metric]}" for metric in coordinated.metrics)
             say(f"{name}: {coordinated.name}: {said}, brokers {figures['cpu_s']:.1f} CPU s, client "
                 f"{figures['client_cpu_s']:.1f}; other load {figures['other_load_cores']:.2f} cores")
             if coordinated in COORDINATED:
                 found[coordinated.name] = figures
+    return found
+
+
+def add_bounds(name: str, options: argparse.Namespace, found: dict[str, Any]) -> None:
+    """What bounds a broker on many cores: Kronika's busiest thread, and all of Kafka's CPU, which its threads share."""
+    if name == "kafka":
+        for row in WORKERS_LOADS:
+            found[row]["bound_s_per_gb"] = found[row]["cpu_s_per_gb"] / systems.BROKERS
+        return
+    say(f"kronika: with {WORKERS} workers")
+    with new_folder(options) as folder, systems.Kronika(Path(folder), options.tuned, WORKERS) as system:
+        for row, figures in run_loads(system, [load for load in LOADS if load.name in WORKERS_LOADS], scale_of(options)).items():
+            found[row]["bound_s_per_gb"] = figures["thread_s_per_gb"]
+
+
+def undisturbed_round(name: str, options: argparse.Namespace) -> dict[str, Any]:
+    """A round in which the host of a virtual machine took its processors away, if only from one row, is repeated."""
+    for _ in range(ATTEMPTS_MAX):
+        stolen, begin = processes.stolen_seconds(), time.monotonic()
+        with new_folder(options) as folder:
+            found: dict[str, Any] = one_round(name, options, Path(folder))
+        if "workers" in (options.only or ROWS):
+            add_bounds(name, options, found)
+        mean = (processes.stolen_seconds() - stolen) / (time.monotonic() - begin)
+        cores = found["states"]["stolen"] = max(mean, *(row.get("stolen", 0) for row in found.values()))
+        if cores <= report.STOLEN_CORES_MAX or options.quick:
+            break
+        say(f"{name}: the host took {cores:.2f} cores from this round")
     return found
 
 
@@ -117,14 +171,15 @@ def main(words):
     rounds = []
     for number in range(options.rounds or (1 if options.quick else 3)):
         rounds.append({})
-        for name in names:
+        for name in names[::-1] if number % 2 else names:
             say(f"-- round {number + 1}, {name}; load of this machine {os.getloadavg()[0]:.2f} on {os.cpu_count()} processors")
-            with new_folder(options) as folder:
-                rounds[-1][name] = one_round(name, options, Path(folder))
+            rounds[-1][name] = undisturbed_round(name, options)
         if options.json:
             options.json.write_text(json.dumps(rounds, indent=1))
     profiled = profile_of_missed(rounds, options)
     print(f"\nMedians of {len(rounds)} round(s), replication 3, acks=all, min.insync.replicas=2; Kronika syncs, Kafka does not.")
+    if scale_of(options) < 1:
+        print(f"Bytes, seconds and keys are {scale_of(options)} of what the rows name, so caches may hold all of them.")
     if options.tuned:
         print(f"Tuned: {systems.TUNED} on both, {systems.TUNED_KAFKA} on Kafka.")
     print(report.text(rounds, profiled))

@@ -1,18 +1,22 @@
 """One row on one system: runs bench_load, takes counters before and after, returns the figures as a dictionary."""
 
 import json
+import math
 import signal
 import subprocess
 import time
+from dataclasses import replace
 
 import processes
-from rows import IDLE_PARTITIONS
-from systems import BROKERS, ROOT
+from rows import IDLE_PARTITIONS, Load
+from systems import BROKERS, ROOT, System
 
 BENCH = ROOT / "build" / "release" / "bench"
 BENCH_LOAD = BENCH / "load" / "bench_load"
 BENCH_GROUPS = BENCH / "groups" / "bench_groups"
 SETTLE_SECONDS = 5
+WARM_UP_RUNS_MIN = {"kafka": 6, "kronika": 2}  # a JVM that still compiles gains less than a tenth a run
+WARM_UP_RUNS_MAX = 12
 
 
 class Profile:
@@ -86,9 +90,30 @@ def run_load(system, load, scale=1.0, written=0, profile_folder=None):
     others = after["machine"] - before["machine"] - cpu - found["client_cpu_s"]
     found["other_load_cores"] = max(0.0, others / (after["at"] - before["at"]))
     found["budget"] = parts(before, after, gigabytes, not load.reads)
+    found["disk_bytes_per_byte"] = found["budget"]["disk_bytes_per_byte"]
+    found["stolen"] = (after["stolen"] - before["stolen"]) / (after["at"] - before["at"])
+    found["disk_read_mb"] = (after["read"] - before["read"]) / 1e6
+    found["p999_by_p50"] = found["p999_ms"] / found["p50_ms"] if found["p50_ms"] else 0
+    found["thread_s_per_gb"] = max(seconds - was.get(task, ("", 0))[1] for was, now in zip(before["tasks"], after["tasks"], strict=True)
+                                   for task, (_, seconds) in now.items()) / gigabytes
     if profiled:
         found["profile"] = profiled
     return found
+
+
+def warm_up(system: System, load: Load, scale: float) -> list[float]:
+    """Runs a short form of the load until two runs agree on the brokers' CPU; returns the CPU seconds per GB of each."""
+    short = replace(load, name=f"warm-up-{load.name}", mb=load.mb // 4, seconds=load.seconds / 3)
+    system.create(short.name, short.partitions)
+    costs: list[float] = []
+    while len(costs) < (WARM_UP_RUNS_MIN[system.name] if agree(costs) else WARM_UP_RUNS_MAX):
+        costs.append(run_load(system, short, scale)["cpu_s_per_gb"])
+    system.delete(short.name)
+    return costs
+
+
+def agree(costs: list[float]) -> bool:
+    return len(costs) > 1 and math.isclose(costs[-1], costs[-2], rel_tol=0.1)
 
 
 def run_groups(system, row, scale=1.0):

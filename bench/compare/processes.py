@@ -1,7 +1,8 @@
 """What the kernel says of the brokers' processes and of the machine: CPU, memory, disk writes, threads, foreign load."""
 
 import os
-from collections import Counter
+from collections import defaultdict
+from contextlib import suppress
 from pathlib import Path
 
 TICK = os.sysconf("SC_CLK_TCK")
@@ -19,18 +20,23 @@ def cpu_seconds(pids):
     return sum(_stat(Path(f"/proc/{pid}/stat"))[1] for pid in pids)
 
 
+def cpu_seconds_by_task(pid: int) -> dict[int, tuple[str, float]]:
+    """{thread's id: (its name, CPU seconds)}"""
+    found = {}
+    for task in Path(f"/proc/{pid}/task").iterdir():
+        with suppress(OSError):  # it ended
+            found[int(task.name)] = _stat(task / "stat")
+    return found
+
+
 def cpu_seconds_by_thread(pids):
     """{thread's name: CPU seconds}; names that differ only in a number at their end are one.
 
     A thread without a name of its own has its process's; the first thread is "main", which in Kronika is the worker."""
-    sums = Counter()
+    sums: dict[str, float] = defaultdict(float)
     for pid in pids:
-        for task in Path(f"/proc/{pid}/task").iterdir():
-            try:
-                name, seconds = _stat(task / "stat")
-            except OSError:  # it ended
-                continue
-            sums["main" if task.name == str(pid) else name.rstrip("0123456789-:/") or name] += seconds
+        for task, (name, seconds) in cpu_seconds_by_task(pid).items():
+            sums["main" if task == pid else name.rstrip("0123456789-:/") or name] += seconds
     return sums
 
 
@@ -43,14 +49,18 @@ def resident_mib(pids):
     return total / 1024
 
 
-def bytes_written(pids):
+def _io(pids: list[int], name: str) -> int:
+    return sum(int(line.split()[1]) for pid in pids for line in Path(f"/proc/{pid}/io").read_text().splitlines() if line.startswith(name))
+
+
+def bytes_written(pids: list[int]) -> int:
     """Bytes that these processes caused to be sent to the disk, page cache written back included."""
-    total = 0
-    for pid in pids:
-        for line in Path(f"/proc/{pid}/io").read_text().splitlines():
-            if line.startswith("write_bytes:"):
-                total += int(line.split()[1])
-    return total
+    return _io(pids, "write_bytes:")
+
+
+def bytes_read(pids: list[int]) -> int:
+    """From the disk, not from the page cache."""
+    return _io(pids, "read_bytes:")
 
 
 def stolen_seconds() -> float:

@@ -2,15 +2,16 @@
 
 from statistics import median
 
-from rows import COORDINATED, GROUPS, LOADS, STATES, UNITS
+from rows import COORDINATED, GROUPS, LOADS, SCENARIOS, STATES, UNITS
 
 # perf, this program and the kernel's own work stay below it.
 OTHER_LOAD_CORES_MAX = 0.2
+STOLEN_CORES_MAX = 0.05
 
 
 def medians(rounds, system, load, metric):
     """The median over the rounds that have it; None when none does."""
-    values = [one[system][load.name][metric] for one in rounds if load.name in one.get(system, {})]
+    values = [one[system][load.name][metric] for one in rounds if metric in one.get(system, {}).get(load.name, {})]
     return median(values) if values else None
 
 
@@ -33,7 +34,7 @@ def verdict(load, metric, kronika, kafka):
     bar = next((bar for bar in load.bars if bar.metric == metric), None)
     if bar is None:
         return "", False
-    if kronika is None or kafka is None:
+    if kronika is None or (kafka is None and not bar.own):
         return f"bar {bar}", False
     reached = bar.reached(kronika, kafka)
     return f"bar {bar}: {'reached' if reached else 'MISSED'}", not reached
@@ -43,7 +44,7 @@ def table(rounds):
     """(lines, names of the loads that missed a bar)"""
     lines = [f"{'':<46}{'':<12}{'Kafka':>10}{'Kronika':>10}{'ratio':>9}"]
     missed = []
-    for load in LOADS + GROUPS + COORDINATED:
+    for load in LOADS + SCENARIOS + GROUPS + COORDINATED:
         title = load.title
         for metric in load.metrics:
             kafka, kronika = (medians(rounds, system, load, metric) for system in ("kafka", "kronika"))
@@ -116,6 +117,8 @@ def text(rounds, profiled=None):
     """`profiled`: a round of Kronika alone under perf, for the rows that missed their bars."""
     lines, missed = table(rounds)
     lines += [other_load(rounds)]
+    stolen = max((found.get("states", {}).get("stolen", 0) for one in rounds for found in one.values()), default=0)
+    lines += [f"stolen by the host at most: {stolen:.2f} cores" + (": TOO MUCH to compare" if stolen > STOLEN_CORES_MAX else "")]
     alone = not any("kafka" in one for one in rounds)
     for load in LOADS:
         has_profile = any("profile" in one.get("kronika", {}).get(load.name, {}) for one in rounds)

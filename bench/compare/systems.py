@@ -1,6 +1,8 @@
 """The two systems under the same roof: three brokers of each, started anew for a round, with its topics made alike."""
 
 import json
+import os
+import re
 import sys
 import time
 from pathlib import Path
@@ -10,7 +12,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "support"))
 import cluster
 import processes
-from process import run
+from process import run, wait_for
 from rows import HEARTBEAT_MS
 
 BROKERS = 3
@@ -26,9 +28,10 @@ class System:
     name = ""
     cluster_class: Any = None
 
-    def __init__(self, folder: Path, tuned: bool = False) -> None:
+    def __init__(self, folder: Path, tuned: bool = False, workers: int | None = None) -> None:
         self.tuned = tuned
         settings = cluster.USUAL_JOURNAL | ({"broker_defaults": json.dumps(TUNED)} if tuned else {})
+        settings |= {"workers": workers} if workers else {}
         self.cluster = self.cluster_class(BROKERS, settings, folder)
         self.bootstrap = ",".join(f"127.0.0.1:{self.cluster.port(i)}" for i in range(BROKERS))
 
@@ -46,15 +49,26 @@ class System:
     def __exit__(self, *_):
         self.cluster.stop()
 
-    def create(self, topic, partitions):
-        run([cluster.BINARY, "topic", "create", topic, "-b", self.bootstrap, "-p", str(partitions), "-r", str(BROKERS),
-             "--config", "min.insync.replicas=2"])
+    def command(self, *words: str) -> None:
+        run([cluster.BINARY, *words, "-b", self.bootstrap])
+
+    def create(self, topic: str, partitions: int, configs: tuple[str, ...] = ()) -> None:
+        self.command("topic", "create", topic, "-p", str(partitions), "-r", str(BROKERS),
+                     *(f"--config={config}" for config in ("min.insync.replicas=2", *configs)))
+
+    def delete(self, topic: str) -> None:
+        """Until its bytes have left the disk, which could not hold those of all rows."""
+        self.command("topic", "delete", topic, *(["--now"] if self.name == "kronika" else []))
+        folder = re.compile(rf"{topic}-\d")
+        wait_for(lambda: not any(folder.match(name) for _, names, _ in os.walk(self.cluster.dir) for name in names), 120,
+                 f"the folders of {topic} are gone", 0.2)
 
     def counters(self):
         """What a row's budget is made of; differences of two of these count."""
         return {"at": time.monotonic(), "cpu": processes.cpu_seconds(self.pids), "disk": processes.bytes_written(self.pids),
                 "threads": processes.cpu_seconds_by_thread(self.pids), "machine": processes.machine_busy_seconds(),
-                "own": self.own_counters()}
+                "read": processes.bytes_read(self.pids), "tasks": [processes.cpu_seconds_by_task(pid) for pid in self.pids],
+                "stolen": processes.stolen_seconds(), "own": self.own_counters()}
 
     def own_counters(self):
         return {}
@@ -80,10 +94,11 @@ class Kronika(System):
 
 
 class PeerKafka(cluster.Kafka):
-    """With Kafka's own defaults, the heap's included."""
+    """With Kafka's own defaults, the heap's included; only a deleted topic's files go at once."""
 
     HEAP = "1g"
-    PROPERTIES = ()
+    VERSION = "4.4.0"
+    PROPERTIES = ("log.segment.delete.delay.ms=100",)
 
 
 class Kafka(System):
@@ -93,7 +108,7 @@ class Kafka(System):
     def __init__(self, folder: Path, tuned: bool = False) -> None:
         super().__init__(folder, tuned)
         if tuned:
-            self.cluster.PROPERTIES = tuple(f"{key}={value}" for key, value in (TUNED | TUNED_KAFKA).items())
+            self.cluster.PROPERTIES += tuple(f"{key}={value}" for key, value in (TUNED | TUNED_KAFKA).items())
 
 
 def of_name(name: str) -> type[System]:

@@ -1,10 +1,13 @@
 // The reading load; see load.h. Partitions are assigned, no group is joined.
 #include <librdkafka/rdkafka.h>
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
+#include <thread>
 
 #include "bench/load/load.h"
+#include "bench/load/pace.h"
 
 namespace kronika::bench {
 namespace {
@@ -63,7 +66,8 @@ class Consumer {
     }
     std::int64_t records = 0;
     for (int silent = 0; records < options_.records && result_.error.empty();) {
-      const std::int64_t read = Take(queue);
+      std::this_thread::sleep_until(pace_.DueAfter(result_.bytes));
+      const std::int64_t read = Take(queue, static_cast<std::size_t>(options_.records - records));
       records += read;
       silent = read == 0 ? silent + 1 : 0;
       if (silent == kSilentWaitsMax) result_.error = "the records end too early";
@@ -75,9 +79,10 @@ class Consumer {
     rd_kafka_queue_destroy(queue);
   }
 
-  std::int64_t Take(rd_kafka_queue_t* queue) {
-    const ssize_t count =
-        rd_kafka_consume_batch_queue(queue, kWaitMilliseconds, messages_.get(), kMessagesAtOnce);
+  // librdkafka waits until it has as many as it was asked for.
+  std::int64_t Take(rd_kafka_queue_t* queue, std::size_t left) {
+    const ssize_t count = rd_kafka_consume_batch_queue(queue, kWaitMilliseconds, messages_.get(),
+                                                       std::min(left, kMessagesAtOnce));
     std::int64_t records = 0;
     for (ssize_t i = 0; i < count; ++i) {
       rd_kafka_message_t* message = messages_[i];
@@ -94,6 +99,7 @@ class Consumer {
   }
 
   const LoadOptions& options_;
+  const Pace pace_{options_.mb_per_second};
   LoadResult result_;
   rd_kafka_t* rk_ = nullptr;
   rd_kafka_topic_t* topic_ = nullptr;

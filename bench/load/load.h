@@ -19,6 +19,7 @@ struct LoadOptions {
   std::size_t record_bytes = 1024;
   std::int64_t bytes_max = 0;  // produce: no more than these
   double seconds_max = 10;     // produce: no longer than this, and then until all is answered
+  double mb_per_second = 0;    // 0: as fast as it goes
   bool one_in_flight = false;  // produce: the next record after the answer to the one before
   std::int64_t records = 0;    // consume: in each pass
   int passes = 1;              // consume: from the beginning again, so often
@@ -31,7 +32,7 @@ struct LoadResult {
   std::int64_t failed = 0;   // records with another answer than an acknowledgement
   std::string error;         // the first such answer; not empty also when nothing could be done
   double seconds = 0;
-  std::vector<std::uint32_t> latencies_us;  // from the call of produce to the answer
+  std::vector<std::uint32_t> latencies_us;  // from when a record was due to its answer
 };
 
 // Records of zeros, round robin over the partitions.

@@ -1,13 +1,15 @@
 // One load with librdkafka, as bench/compare.sh asks for it; prints one line of JSON.
 //
 //   bench_load produce --bootstrap HOST:PORT,... --topic T --partitions N [--record-bytes N]
-//                      [--bytes N] [--seconds S] [--one-in-flight 1] [--set KEY=VALUE ...]
-//   bench_load consume --bootstrap HOST:PORT,... --topic T --partitions N --records N [--passes N]
+//                      [--bytes N] [--seconds S] [--one-in-flight 1] [--mb-per-s R]
 //                      [--set KEY=VALUE ...]
+//   bench_load consume --bootstrap HOST:PORT,... --topic T --partitions N --records N [--passes N]
+//                      [--mb-per-s R] [--set KEY=VALUE ...]
 //
 // KEY=VALUE are settings of librdkafka. Latency is from the call of produce to the answer, so in a
-// saturated load it is mostly the time in librdkafka's queue. Exit codes: 0 done, 1 not every
-// record was acknowledged or read, 2 usage.
+// saturated load it is mostly the time in librdkafka's queue. With a rate it is from when the
+// record was due, so a stall counts for all records that it holds up.
+// Exit codes: 0 done, 1 not every record was acknowledged or read, 2 usage.
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
@@ -33,6 +35,10 @@ bool Parse(int count, char** words, LoadOptions& options) {
       {"--bytes", [&](const std::string& value) { options.bytes_max = std::atoll(value.c_str()); }},
       {"--seconds",
        [&](const std::string& value) { options.seconds_max = std::atof(value.c_str()); }},
+      {"--mb-per-s",
+       [&](const std::string& value) {
+         options.mb_per_second = std::strtod(value.c_str(), nullptr);
+       }},
       {"--one-in-flight", [&](const std::string& value) { options.one_in_flight = value == "1"; }},
       {"--records", [&](const std::string& value) { options.records = std::atoll(value.c_str()); }},
       {"--passes", [&](const std::string& value) { options.passes = std::atoi(value.c_str()); }},
@@ -61,12 +67,12 @@ void Print(LoadResult& result) {
   std::printf(
       "{\"records\": %lld, \"bytes\": %lld, \"failed\": %lld, \"error\": \"%s\", "
       "\"seconds\": %.3f, \"mb_per_s\": %.3f, \"p50_ms\": %.3f, \"p99_ms\": %.3f, "
-      "\"client_cpu_s\": %.2f}\n",
+      "\"p999_ms\": %.3f, \"client_cpu_s\": %.2f}\n",
       static_cast<long long>(result.records), static_cast<long long>(result.bytes),
       static_cast<long long>(result.failed), error.c_str(), result.seconds,
       result.seconds > 0 ? static_cast<double>(result.bytes) / 1e6 / result.seconds : 0,
       PercentileMs(result.latencies_us, 0.5), PercentileMs(result.latencies_us, 0.99),
-      CpuSeconds());
+      PercentileMs(result.latencies_us, 0.999), CpuSeconds());
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "bench/load/load.h"
+#include "bench/load/pace.h"
 
 namespace kronika::bench {
 namespace {
@@ -17,16 +18,15 @@ struct Client {
   bool measuring = false;
 };
 
-std::uint64_t NowMicroseconds() {
+std::uint64_t Microseconds(Clock::time_point time) {
   return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::microseconds>(Clock::now().time_since_epoch())
-          .count());
+      std::chrono::duration_cast<std::chrono::microseconds>(time.time_since_epoch()).count());
 }
 
-// The time of the call travels in the pointer that librdkafka gives back.
-void* Stamp() {
+// The time travels in the pointer that librdkafka gives back.
+void* Stamp(Clock::time_point due) {
   static_assert(sizeof(void*) >= sizeof(std::uint64_t));
-  return reinterpret_cast<void*>(NowMicroseconds());
+  return reinterpret_cast<void*>(Microseconds(due));
 }
 
 void OnAnswer(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
@@ -42,7 +42,7 @@ void OnAnswer(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
   ++result.records;
   result.bytes += static_cast<std::int64_t>(message->len);
   const auto sent = reinterpret_cast<std::uint64_t>(message->_private);
-  result.latencies_us.push_back(static_cast<std::uint32_t>(NowMicroseconds() - sent));
+  result.latencies_us.push_back(static_cast<std::uint32_t>(Microseconds(Clock::now()) - sent));
 }
 
 class Producer {
@@ -83,7 +83,7 @@ class Producer {
   // One record to each partition: connections, leaders and first files are there afterwards.
   void Prime() {
     for (int partition = 0; partition < options_.partitions; ++partition) {
-      while (!ProduceOne()) rd_kafka_poll(rk_, 10);
+      while (!ProduceOne(Clock::now())) rd_kafka_poll(rk_, 10);
     }
     rd_kafka_flush(rk_, kFlushMilliseconds);
     client_.measuring = true;
@@ -94,9 +94,11 @@ class Producer {
     const auto begin = Clock::now();
     const auto end = begin + std::chrono::duration_cast<Clock::duration>(
                                  std::chrono::duration<double>(options_.seconds_max));
+    const Pace pace(options_.mb_per_second);
     std::int64_t bytes = 0;
     while (Clock::now() < end && (options_.bytes_max == 0 || bytes < options_.bytes_max)) {
-      if (!ProduceOne()) {
+      const auto due = pace.DueAfter(bytes);
+      if ((options_.mb_per_second > 0 && due > Clock::now()) || !ProduceOne(due)) {
         rd_kafka_poll(rk_, 1);
         continue;
       }
@@ -116,11 +118,12 @@ class Producer {
   }
 
   // False when librdkafka's queue is full.
-  bool ProduceOne() {
+  bool ProduceOne(Clock::time_point due) {
     const rd_kafka_resp_err_t error = rd_kafka_producev(
         rk_, RD_KAFKA_V_TOPIC(options_.topic.c_str()),
         RD_KAFKA_V_PARTITION(static_cast<std::int32_t>(turn_ % options_.partitions)),
-        RD_KAFKA_V_VALUE(value_.data(), value_.size()), RD_KAFKA_V_OPAQUE(Stamp()), RD_KAFKA_V_END);
+        RD_KAFKA_V_VALUE(value_.data(), value_.size()), RD_KAFKA_V_OPAQUE(Stamp(due)),
+        RD_KAFKA_V_END);
     if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return false;
     ++turn_;
     return true;

@@ -14,7 +14,8 @@
 #
 # Environment: KAFKA_HOME_DIR (jars and data; ~/.cache/kronika-kafka), KAFKA_BROKERS (3), KAFKA_PORT (29092; the
 # controllers take KAFKA_PORT+100 and up), KAFKA_HEAP (1g, the default of Kafka's start script),
-# KAFKA_ADVERTISED_PORT (where clients are sent instead of KAFKA_PORT; for a recording proxy before one broker).
+# KAFKA_ADVERTISED_PORT (where clients are sent instead of KAFKA_PORT; for a recording proxy before one broker),
+# KAFKA_VERSION (of broker and tools, in place of pom.xml's; give each version a KAFKA_HOME_DIR of its own).
 # Needs Java 17 and Maven. Exit codes: 0 done, 1 failed, 2 usage, 77 Java or Maven is missing or fetching failed.
 set -euo pipefail
 here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
@@ -47,15 +48,20 @@ log_settings() {  # file, level, appender
   echo "$text" >"$1.$$" && mv "$1.$$" "$1"
 }
 
+pom() {
+  sed "${KAFKA_VERSION:+/<artifactId>kafka/,/<version>/s|<version>.*<|<version>$KAFKA_VERSION<|}" "$here/pom.xml"
+}
+
 fetch() {
   command -v java >/dev/null || fail "Java is not installed" 77
   # The mark is the list that the jars were fetched by.
-  if ! cmp -s "$here/pom.xml" "$libs/complete"; then
+  if ! cmp -s <(pom) "$libs/complete"; then
     command -v mvn >/dev/null || fail "Maven is not installed" 77
     mkdir -p "$libs"
-    mvn -q --batch-mode -Dstyle.color=never -f "$here/pom.xml" dependency:copy-dependencies -DoutputDirectory="$libs" >&2 ||
+    pom >"$libs/pom.$$.xml"
+    mvn -q --batch-mode -Dstyle.color=never -f "$libs/pom.$$.xml" dependency:copy-dependencies -DoutputDirectory="$libs" >&2 ||
       fail "Maven could not fetch the jars" 77
-    cp "$here/pom.xml" "$libs/complete"
+    mv "$libs/pom.$$.xml" "$libs/complete"
   fi
   write_settings
   # A machine that cannot keep them starts its tools without.
@@ -213,5 +219,5 @@ case $command in
   status) for i in $(numbers); do status_of "$i"; done ;;
   bootstrap) for i in $(numbers); do echo "127.0.0.1:$((port + i))"; done | join ;;
   tool) (($# > 0)) || fail "tool needs a name" 2; fetch; in_place=exec; tool "$@" ;;  # whoever ends this process ends the tool
-  *) sed -n '2,18s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2 ;;
+  *) sed -n '2,19s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2 ;;
 esac

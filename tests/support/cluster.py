@@ -159,6 +159,7 @@ class Kafka:
     """Apache Kafka with the same methods, as far as it has the thing."""
 
     HEAP = "384m"
+    VERSION = ""  # that of bench/peer/pom.xml
     # The delay of a group's first rebalance is for groups of hundreds; tests would wait for it again and again.
     PROPERTIES = ("min.insync.replicas=1", "group.initial.rebalance.delay.ms=200")
 
@@ -166,12 +167,17 @@ class Kafka:
         self.brokers = brokers
         self.dir = Path(folder) / "kafka"
         self.base_port = ports.base_port(brokers, (0, 100))
-        jars = Path.home() / ".cache" / "kronika-kafka"
         self.dir.mkdir(parents=True)
-        run([ROOT / "bench" / "peer" / "kafka.sh", "fetch"], 600)
-        (self.dir / "libs").symlink_to(jars / "libs")
+        (self.dir / "libs").symlink_to(self.jars())
         self._environment = {"KAFKA_HOME_DIR": str(self.dir), "KAFKA_BROKERS": str(brokers),
-                             "KAFKA_PORT": str(self.base_port), "KAFKA_HEAP": self.HEAP}
+                             "KAFKA_PORT": str(self.base_port), "KAFKA_HEAP": self.HEAP, "KAFKA_VERSION": self.VERSION}
+
+    @classmethod
+    def jars(cls):
+        """Their folder; they are fetched once."""
+        home = Path.home() / ".cache" / "kronika-kafka" / cls.VERSION
+        run([ROOT / "bench" / "peer" / "kafka.sh", "fetch"], 600, environment={"KAFKA_HOME_DIR": str(home), "KAFKA_VERSION": cls.VERSION})
+        return home / "libs"
 
     @staticmethod
     def missing():

@@ -18,21 +18,21 @@ def figures(mb_per_s, cpu_s_per_gb, other=0.0):
 
 def rounds(kronika, kafka, other=0.0):
     return [{"kronika": {"saturated": figures(a, 5, other), "states": {"start": 1.0}},
-             "kafka": {"saturated": figures(b, 30), "states": {"start": 12.0}}} for a, b in zip(kronika, kafka)]
+             "kafka": {"saturated": figures(b, 50), "states": {"start": 12.0}}} for a, b in zip(kronika, kafka, strict=True)]
 
 
 class ReportTest(unittest.TestCase):
     def test_medians_ratio_and_a_reached_bar(self):
-        text = report.text(rounds((100, 300, 120), (50, 10, 40)))
-        self.assertRegex(text, r"MB/s +40\.0 +120 +3\.00× +bar ≥ 2×: reached")
-        self.assertRegex(text, r"CPU s/GB +30\.0 +5\.00 +0\.17× +bar ≤ 0\.25×: reached")
+        text = report.text(rounds((100, 300, 200), (50, 10, 40)))
+        self.assertRegex(text, r"MB/s +40\.0 +200 +5\.00× +bar ≥ 4×: reached")
+        self.assertRegex(text, r"CPU s/GB +50\.0 +5\.00 +0\.10× +bar ≤ 0\.125×: reached")
         self.assertRegex(text, r"s +12\.0 +1\.00 +0\.08×")
         self.assertNotIn("budget", text)
         self.assertNotIn("TOO MUCH", text)
 
     def test_a_missed_bar_brings_the_budget_with_its_largest_item(self):
         text = report.text(rounds((60,), (50,)))
-        self.assertIn("bar ≥ 2×: MISSED", text)
+        self.assertIn("bar ≥ 4×: MISSED", text)
         self.assertIn("largest: thread main", text)
         self.assertRegex(text, r"syncs per batch +0\.25")
 
@@ -54,6 +54,14 @@ class ReportTest(unittest.TestCase):
         self.assertRegex(text, r"s to stable +4\.00 +8\.00 +2\.00× +bar ≤ 1×: MISSED")
         self.assertRegex(text, r"commits/s +500 +1500 +3\.00× +bar ≥ 1×: reached")
         self.assertRegex(text, r"CPU s +32\.0 +4\.00 +0\.12×")
+
+    def test_a_bar_on_the_own_value_needs_no_peer(self):
+        for written, verdict in ((3.3, "reached"), (6.1, "MISSED")):
+            text = report.text([{"kronika": {"saturated": figures(60, 5) | {"disk_bytes_per_byte": written}}}])
+            self.assertIn(f"bar ≤ 3.4: {verdict}", text)
+
+    def test_stolen_processors_spoil_a_comparison(self):
+        self.assertIn("0.30 cores: TOO MUCH", report.text([{"kafka": {"states": {"stolen": 0.3}}}]))
 
     def test_bars(self):
         self.assertTrue(Bar("x", 2, True).reached(4, 2))
