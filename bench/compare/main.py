@@ -95,6 +95,10 @@ def one_round(name, options, folder):
         say(f"{name}: started in {states['start']:.2f} s, {states['rss-fresh']:.0f} MiB")
         found |= run_loads(system, wanted, scale, folder if options.profile and name == "kronika" else None)
         partitions += sum(load.partitions for load in wanted if load.kept and not load.reads)
+        # Before the groups, whose thousands of members would expire during these rows.
+        for scenario in [row for row in SCENARIOS if row.name in rows and not (options.in_memory and row.name == "cold")]:
+            found[scenario.name] = scenarios.run_row(system, scenario, scale, found.get("saturated", {}))
+            say_row(system, scenario, found[scenario.name])
         for row in [row for row in GROUPS if row.name in rows]:
             system.create(row.name, row.partitions)
             partitions += row.partitions
@@ -108,9 +112,6 @@ def one_round(name, options, folder):
         if "idle" in rows:
             states["idle"] = measure.idle_percent(system, IDLE_SECONDS[options.quick], partitions)
         # Last, because their many partitions would count in the figures above.
-        for scenario in [row for row in SCENARIOS if row.name in rows and not (options.in_memory and row.name == "cold")]:
-            found[scenario.name] = scenarios.run_row(system, scenario, scale, found.get("saturated", {}))
-            say_row(system, scenario, found[scenario.name])
         for coordinated, figures in coordinators.run_rows(system, coordinated_rows(options), scale):
             said = ", ".join(f"{figures[metric]:.0f} {UNITS[metric]}" for metric in coordinated.metrics)
             say(f"{name}: {coordinated.name}: {said}, brokers {figures['cpu_s']:.1f} CPU s, client "
@@ -150,7 +151,8 @@ def undisturbed_round(name: str, options: argparse.Namespace) -> dict[str, Any]:
 
 def profile_of_missed(rounds, options):
     """Rows below their bars once more, Kronika alone under perf: which functions they spend their time in."""
-    missed = [name for name in report.table(rounds)[1] if name in {load.name for load in LOADS}]
+    by_cpu = {load.name for load in LOADS} - {"steady"}  # its tail is time spent waiting, which a profile does not show
+    missed = [name for name in report.table(rounds)[1] if name in by_cpu]
     if not missed or options.profile or shutil.which("perf") is None:
         return None
     say(f"-- once more under perf, for {', '.join(missed)}")
