@@ -16,11 +16,12 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 include(deploy/cmake/jobs.cmake)
+include(deploy/cmake/pgo.cmake)
 include(deploy/cmake/precompile.cmake)
 include(deploy/cmake/units.cmake)
 
 find_program(CCACHE ccache)
-if(CCACHE)
+if(CCACHE AND NOT KRONIKA_PGO)
   # The base directory lets a second clone of the repository hit the same cache.
   # Without the two kinds of sloppiness a file that uses a precompiled header is never cached.
   # The trees dev and release differ in no flag but -Werror, so a file without test code is compiled once for both.
@@ -69,7 +70,7 @@ endfunction()
 # kronika_optimize_less(TARGET ...): -O1 compiles a fifth faster than -O2, and without tables of source lines another
 # tenth. Less than -O1 would slow the broker: the linker keeps any one copy of a template, also for the code that is hot.
 function(kronika_optimize_less)
-  if(CMAKE_CXX_FLAGS MATCHES -O2)
+  if(CMAKE_CXX_FLAGS MATCHES -O2 AND NOT KRONIKA_PGO)
     foreach(target ${ARGN})
       target_compile_options(${target} PRIVATE -O1 -g0)
     endforeach()

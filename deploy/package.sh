@@ -5,7 +5,8 @@
 #   package.sh [--out DIR] [--from BUILD]
 #
 # --out: where the two files go (build/packages). --from: a build tree that is taken as it is; without it, missing packages are
-# installed and build/release is brought up to date. Exit codes: 0 done, 1 failed, 2 usage.
+# installed and build/package is built twice: a load on the first program guides the compiler for the second.
+# Exit codes: 0 done, 1 failed, 2 usage.
 set -euo pipefail
 umask 022
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
@@ -18,7 +19,7 @@ distribution='^lib(ssl|crypto|z|stdc\+\+|gcc_s)\.so'
 
 say() { echo "package: $*" >&2; }
 die() { say "$@"; exit 1; }
-help() { sed -n '2,8s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
+help() { sed -n '2,9s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
 usage() { say "$@"; help >&2; exit 2; }
 
 while (($#)); do
@@ -29,6 +30,22 @@ while (($#)); do
     *) usage "unknown word '$1'" ;;
   esac
 done
+
+# build_with PHASE: see cmake/pgo.cmake.
+build_with() {
+  (cd "$root" && cmake --preset package -DKRONIKA_PGO="$1" >/dev/null && cmake --build --preset package --target kronika >&2)
+}
+
+build_optimized() {
+  say "step 1 of 3: building a program that counts its branches"
+  rm -rf "$build"  # counts of other code would be added to the new ones
+  build_with generate
+  say "step 2 of 3: loading three brokers of it for half a minute"
+  KRONIKA_BIN="$build/kronika" python3 "$parts/train.py" >&2 ||
+    die "the training failed. It needs 2 GB in ${TMPDIR:-/tmp}; --from build/release packs the quickstart's program without it"
+  say "step 3 of 3: building the program by these counts"
+  build_with use
+}
 
 # The project's version and the time of the commit, so that apt takes a later commit for an upgrade.
 version_of_source() {
@@ -79,9 +96,9 @@ make_deb() {
 
 mkdir -p "$out" || die "the folder $out cannot be made"
 if [[ -z $build ]]; then
-  build="$root/build/release"
+  build="$root/build/package"
   "$root/deploy/setup.sh" >&2
-  (cd "$root" && cmake --preset release >/dev/null && cmake --build --preset release --target kronika >&2)
+  build_optimized
 fi
 [[ -x $build/kronika ]] || die "$build has no program kronika; leave --from out to build it"
 [[ -e $build/cmd/web/node_modules/preact ]] || say "this build lacks the console's page; docs/console.md says how to get it"
