@@ -30,7 +30,7 @@ client_needs="kcat|kafkacat=kcat"
 # Tests that miss one of these skip, and say so.
 optional_needs="
   $client_needs python3-kafka openjdk-21-jre-headless|openjdk-17-jre-headless|default-jre-headless=java
-  haproxy maven=mvn strace=strace curl=curl jq=jq binutils=strings
+  haproxy xfsprogs maven=mvn strace=strace curl=curl jq=jq binutils=strings
   iproute2=ip nftables=nft vde-switch|vde2=vde_switch vde-wirefilter|vde2=wirefilter
   python3-snappy python3-lz4 python3-zstandard python3-venv golang-go=go
   chromium=chromium chromium-driver=chromedriver python3-selenium python3-yaml zsh=zsh fish=fish

@@ -1,6 +1,6 @@
 """A power cut of several brokers on this machine; root only.
 
-Each broker's data lies on ext4 on a loop device over an image file. What was not synced exists only in the page cache above
+Each broker's data lies on ext4 or XFS on a loop device over an image file. What was not synced exists only in the page cache above
 the image, so a copy of the image, made while every broker stands still, is what a power cut leaves. What a disk itself
 holds back and forgets is not modelled: what reached the device stays.
 
@@ -9,6 +9,7 @@ holds back and forgets is not modelled: what reached the device stays.
         results.main()
 """
 
+import functools
 import os
 import shutil
 import signal
@@ -22,25 +23,28 @@ from process import run, wait_for
 OWN_MOUNTS = "KRONIKA_TEST_OWN_MOUNTS"
 WRITEBACK = Path("/proc/sys/vm/dirty_writeback_centisecs")
 OWN_NAMESPACE = ("--mount", "--propagation", "private")
-# What keeps ext4 from writing by itself for the time of a test.
-MOUNT_OPTIONS = "loop,commit=600"
+# These keep ext4 from writing by itself for the time of a test. With `discard` an image gives up deleted files, and is quick to copy.
+MKFS_OPTIONS = {"ext4": ("-E", "lazy_itable_init=0,lazy_journal_init=0"), "xfs": ()}
+MOUNT_OPTIONS = {"ext4": "loop,discard,commit=600", "xfs": "loop,discard"}
 
 
-def missing():
+def missing(file_system="ext4"):
     """Why a power cut cannot be made here; None when it can."""
     if os.geteuid() != 0:
         return "only root can mount the disks of a power cut"
-    for program in ("unshare", "mkfs.ext4", "mount", "umount"):
+    for program in ("unshare", f"mkfs.{file_system}", "mount", "umount"):
         if shutil.which(program, path=f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin") is None:
             return f"not installed: {program}"
+    if file_system not in Path("/proc/filesystems").read_text().split():
+        return f"this kernel has not loaded {file_system}"
     if not Path("/dev/loop-control").exists():
         return "this machine has no loop devices"
     made = subprocess.run(["unshare", *OWN_NAMESPACE, "true"], capture_output=True, text=True, check=False)
     return f"no mounts of one's own here: {made.stderr.strip()}" if made.returncode else None
 
 
-def needs_power_cut():
-    return unittest.skipIf(missing(), missing())
+def needs_power_cut(file_system="ext4"):
+    return unittest.skipIf(missing(file_system), missing(file_system))
 
 
 def in_own_mounts():
@@ -73,7 +77,8 @@ class NoWriteback:
 class Disks:
     """One image for each of `mount_points`, mounted there; empty."""
 
-    def __init__(self, mount_points, folder, mib):
+    def __init__(self, mount_points, folder, mib, file_system="ext4"):
+        self._file_system = file_system
         self._mounts = [(Path(point), Path(folder) / f"disk{i}.image") for i, point in enumerate(mount_points)]
         self._mounted = []
         self._writeback = NoWriteback()
@@ -87,13 +92,14 @@ class Disks:
     def _make(self, point, image, mib):
         with image.open("wb") as file:
             file.truncate(mib << 20)
-        run(["mkfs.ext4", "-q", "-E", "lazy_itable_init=0,lazy_journal_init=0", image])
+        run([f"mkfs.{self._file_system}", "-q", *MKFS_OPTIONS[self._file_system], image])
         point.mkdir(parents=True)
         self._mount(point, image)
-        (point / "lost+found").rmdir()
+        if self._file_system == "ext4":
+            (point / "lost+found").rmdir()
 
     def _mount(self, point, image):
-        run(["mount", "-o", MOUNT_OPTIONS, image, point])
+        run(["mount", "-o", MOUNT_OPTIONS[self._file_system], image, point])
         self._mounted.append(point)
 
     def _unmount(self, point):
@@ -114,9 +120,8 @@ class Disks:
         for pid in pids:
             os.kill(pid, signal.SIGSTOP)
         wait_for(lambda: all(_stopped(pid) for pid in pids), 10, "the brokers stand still")
-        wait_for(self._quiet, 10, "the disks have nothing under way", 0.1)
-        for _, image in self._mounts:
-            run(["cp", "--sparse=always", image, f"{image}.cut"])
+        for point, image in self._mounts:
+            wait_for(functools.partial(_copy_if_quiet, point, image), 60, f"{image} is copied while nothing writes to it", 0.1)
         told = while_dark()
         for pid in pids:
             os.kill(pid, signal.SIGKILL)
@@ -127,13 +132,17 @@ class Disks:
             self._mount(point, image)
         return told
 
-    def _quiet(self):
-        for point, _ in self._mounts:
-            device = os.stat(point).st_dev
-            inflight = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/inflight").read_text().split()
-            if inflight != ["0", "0"]:
-                return False
-        return True
+
+def _copy_if_quiet(point, image):
+    """False if the file system wrote by itself meanwhile, as XFS does: that copy would be of no single moment."""
+    device = os.stat(point).st_dev
+    counters = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+    before = counters.read_text()
+    in_flight = int(before.split()[8])
+    if in_flight > 0:
+        return False
+    run(["cp", "--sparse=always", image, f"{image}.cut"])
+    return counters.read_text() == before
 
 
 def _state(pid):
