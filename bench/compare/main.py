@@ -87,30 +87,28 @@ def one_round(name, options, folder):
     needed = {*rows, *(row.follows for row in LOADS + SCENARIOS if row.name in rows), *(WORKERS_LOADS if "workers" in rows else ())}
     wanted = [load for load in LOADS if load.name in needed]
     found: dict[str, Any] = {"states": {} if options.in_memory else {"disk": disk.write_mb_per_s(folder)}}
-    partitions = 0
     with systems.of_name(name)(folder, options.tuned) as system:
         states = found["states"]
         states["start"] = system.start_seconds
         states["rss-fresh"] = processes.resident_mib(system.pids)
         say(f"{name}: started in {states['start']:.2f} s, {states['rss-fresh']:.0f} MiB")
         found |= run_loads(system, wanted, scale, folder if options.profile and name == "kronika" else None)
-        partitions += sum(load.partitions for load in wanted if load.kept and not load.reads)
+        partitions = sum(load.partitions for load in wanted if load.kept and not load.reads)
+        if wanted:
+            states["rss-loaded"] = processes.resident_mib(system.pids)
+        if "idle" in rows:
+            states["idle"] = measure.idle_percent(system, IDLE_SECONDS[options.quick], partitions)
         # Before the groups, whose thousands of members would expire during these rows.
         for scenario in [row for row in SCENARIOS if row.name in rows and not (options.in_memory and row.name == "cold")]:
             found[scenario.name] = scenarios.run_row(system, scenario, scale, found.get("saturated", {}))
             say_row(system, scenario, found[scenario.name])
         for row in [row for row in GROUPS if row.name in rows]:
             system.create(row.name, row.partitions)
-            partitions += row.partitions
             figures = found[row.name] = measure.run_groups(system, row, scale)
             say(f"{name}: {row.name}: stable after {figures['stable_s']:.2f} s (generation {figures['generation']}), "
                 f"{figures['commits_per_s']:.0f} commits/s, p50 {figures['commit_p50_ms']:.2f} ms, p99 "
                 f"{figures['commit_p99_ms']:.2f} ms, brokers {figures['cpu_s']:.1f} CPU s; other load "
                 f"{figures['other_load_cores']:.2f} cores")
-        if wanted:
-            states["rss-loaded"] = processes.resident_mib(system.pids)
-        if "idle" in rows:
-            states["idle"] = measure.idle_percent(system, IDLE_SECONDS[options.quick], partitions)
         # Last, because their many partitions would count in the figures above.
         for coordinated, figures in coordinators.run_rows(system, coordinated_rows(options), scale):
             said = ", ".join(f"{figures[metric]:.0f} {UNITS[metric]}" for metric in coordinated.metrics)
