@@ -41,8 +41,9 @@ build_optimized() {
   rm -rf "$build"  # counts of other code would be added to the new ones
   build_with generate
   say "step 2 of 3: loading three brokers of it for half a minute"
+  unset "${!KRONIKA_@}"  # they would give these brokers the directories and logins of the user's own
   KRONIKA_BIN="$build/kronika" python3 "$parts/train.py" >&2 ||
-    die "the training failed. It needs 2 GB in ${TMPDIR:-/tmp}; --from build/release packs the quickstart's program without it"
+    die "the training failed, see above; --from build/release packs the quickstart's program without it"
   say "step 3 of 3: building the program by these counts"
   build_with use
 }

@@ -2,6 +2,9 @@
 # deploy/package/train.py, and builds it again with KRONIKA_PGO=use. The counts lie beside the object files.
 set(KRONIKA_PGO "" CACHE STRING "generate, use, or empty")
 
+if(KRONIKA_PGO)
+  add_link_options(-flto=${jobs})  # as many compilers as jobs.cmake allows
+endif()
 if(KRONIKA_PGO STREQUAL generate)
   add_compile_options(-fprofile-generate -fprofile-update=atomic)
   add_link_options(-fprofile-generate)

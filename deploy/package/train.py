@@ -5,6 +5,7 @@ The client is `kronika bench`, so packaging needs no further library, and the pr
 
 import sys
 import tempfile
+import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "support"))
@@ -35,10 +36,11 @@ def train(folder: str) -> None:
             command(f"topic create {topic} -p {partitions} -r {BROKERS}")
             command(f"bench produce --topic {topic} --seconds 5 {options}")
             command(f"bench consume --topic {topic}")
+        loaded = time.time()
     finally:
         cluster.stop()
-    if any(cluster.exit_code(broker) != 0 for broker in range(BROKERS)):
-        sys.exit(f"train: a broker did not stop cleanly, so its counts are missing:\n{cluster.logs()}")
+    if not any(counts.stat().st_mtime > loaded for counts in BINARY.parent.rglob("*.gcda")):
+        sys.exit(f"{cluster.logs()}train: no broker wrote counts. {BINARY} is not instrumented, or its brokers did not stop cleanly")
 
 
 if __name__ == "__main__":

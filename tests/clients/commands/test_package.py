@@ -51,6 +51,12 @@ class Package(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
 
+    @unittest.skipUnless(LONG_FORM, "half a minute of load: only in the long form")
+    def test_the_training_runs_its_loads_and_misses_the_counts_of_an_ordinary_program(self):
+        done = run([sys.executable, ROOT / "deploy" / "package" / "train.py"], 300, check=False)
+        self.assertIn("no broker wrote counts", done.stderr)
+        self.assertEqual(1, done.returncode)
+
     @clients.needs("kcat")
     def test_the_tarball_needs_only_glibc_and_runs_from_any_folder(self):
         run(["tar", "-C", self.folder, "-xzf", self.tarball])
