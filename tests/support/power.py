@@ -35,8 +35,9 @@ def missing(file_system="ext4"):
     for program in ("unshare", f"mkfs.{file_system}", "mount", "umount"):
         if shutil.which(program, path=f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin") is None:
             return f"not installed: {program}"
-    if file_system not in Path("/proc/filesystems").read_text().split():
-        return f"this kernel has not loaded {file_system}"
+    module = Path("/lib/modules") / os.uname().release / "kernel" / "fs" / file_system
+    if file_system not in Path("/proc/filesystems").read_text().split() and not module.exists():
+        return f"this kernel has no {file_system}"
     if not Path("/dev/loop-control").exists():
         return "this machine has no loop devices"
     made = subprocess.run(["unshare", *OWN_NAMESPACE, "true"], capture_output=True, text=True, check=False)

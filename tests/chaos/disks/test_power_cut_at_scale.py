@@ -75,10 +75,18 @@ class SaturatedPowerCut(unittest.TestCase):
     def test_xfs(self):
         self.cuts("xfs")
 
-    @unittest.skipUnless(TEST_BUILD.exists(), "build/dev/kronika is not built: only test builds have planted bugs")
-    def test_an_early_acknowledgement_is_found(self):
-        self.found("ext4", {"KRONIKA_BIN": str(TEST_BUILD), "KRONIKA_PLANTED": "journal-ack-before-sync",
-                            "KRONIKA_FAULTS": "write_delay_ms=300,path=journal"})
+    def test_an_early_acknowledgement_is_found_on_ext4(self):
+        self.an_early_acknowledgement("ext4")
+
+    @power.needs_power_cut("xfs")
+    def test_an_early_acknowledgement_is_found_on_xfs(self):
+        self.an_early_acknowledgement("xfs")
+
+    def an_early_acknowledgement(self, file_system):
+        if not TEST_BUILD.exists():
+            self.skipTest("build/dev/kronika is not built: only test builds have planted bugs")
+        self.found(file_system, {"KRONIKA_BIN": str(TEST_BUILD), "KRONIKA_PLANTED": "journal-ack-before-sync",
+                                 "KRONIKA_FAULTS": "write_delay_ms=300,path=journal"})
         self.cut_under_load("planted", 100)
         self.cluster.environment = {}
         self.start_all_but(0)
