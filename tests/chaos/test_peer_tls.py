@@ -4,6 +4,7 @@ Seen to fail: with hello-not-held-to-certificate (KRONIKA_BIN=build/dev/kronika,
 """
 
 import base64
+import os
 import re
 import shutil
 import socket
@@ -173,6 +174,7 @@ class PeerTls(unittest.TestCase):
                 return connection
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(pair.both)
+            context.set_alpn_protocols(["h2"])
             return self.enterContext(context.wrap_socket(connection, server_side=True))
 
         for answer in (b"", self.hello(2), HTTP2_SETTINGS):  # as at `off`, and as earlier releases answer
@@ -181,6 +183,9 @@ class PeerTls(unittest.TestCase):
         with self.assertRaises(OSError):
             dialled(self.pair(2, self.other))
         self.assertEqual(b"", received(dialled(self.pair(3)), 1))
+        if os.environ.get("KRONIKA_PEER_TRANSPORT") == "grpc":  # the answers below are those of a plain socket
+            self.assertEqual(GRPC, received(dialled(self.pair(2)), len(GRPC)))
+            return
         for answer in (HTTP2_SETTINGS, self.hello(3, refusal="not to be believed"), *[HTTP2_SETTINGS] * 3):
             connection = dialled(self.pair(2))
             self.assertEqual(PREFACE, received(connection, len(PREFACE)))

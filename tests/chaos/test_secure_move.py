@@ -35,6 +35,8 @@ BYTES_PER_SECOND, RECORDS_A_STEP = (2_000_000, 10_000) if LONG_FORM else (100_00
 TOPIC_AUTHORIZATION_FAILED = 29
 # librdkafka mentions every connection that a broker closes or refuses, and goes on.
 RECONNECTING = re.compile(r"Disconnected|Connection (refused|reset)|Broken pipe|brokers are down|Broker transport failure")
+# The move begins without peer TLS, whatever the layer says.
+os.environ.pop("KRONIKA_TEST_PEER_AUTHORITY", None)
 
 
 class Shop:

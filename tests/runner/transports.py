@@ -12,5 +12,6 @@ def environment(peers, folder):
     if peers == "grpc":
         return chosen
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-subj", "/CN=peers",
-                    "-keyout", folder / "ca.key", "-out", folder / "ca.pem"], check=True, capture_output=True)
-    return chosen | {"KRONIKA_BIN": str(ROOT / "tests" / "runner" / "with_peer_tls.sh"), "KRONIKA_TEST_PEER_AUTHORITY": str(folder)}
+                    "-days", "365", "-keyout", folder / "ca.key", "-out", folder / "ca.pem"], check=True, capture_output=True)
+    program = ROOT / "tests" / "runner" / "with_peer_tls" / "kronika"  # the manual's commands call it by this name
+    return chosen | {"KRONIKA_BIN": str(program), "KRONIKA_TEST_PEER_AUTHORITY": str(folder)}

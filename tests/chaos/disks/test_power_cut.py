@@ -137,6 +137,7 @@ class PowerCut(ChaosTest):
         self.cluster.environment = {**bug, "KRONIKA_FAULTS": "write_delay_ms=500,path=journal"}
         for broker in set(range(self.BROKERS)) - {leader}:
             self.cluster.restart(broker)
+            self.wait_until_ready(broker)
             wait_for(lambda b=broker: self.follows(b, topic, leader + 1), 30, f"broker {broker} follows")
         load = self.load(topic, 1)
         acks = self.cut_under_load(load)
