@@ -10,7 +10,6 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "support"))
 from cluster import BINARY, Kronika
-from process import run
 
 BROKERS = 3
 # By topic: its partitions, and how it is written. The rates keep the data below 2 GB on any machine.
@@ -28,7 +27,7 @@ def train(folder: str) -> None:
 
     def command(words: str) -> None:
         # The client's own counts go into the folder, and away with it.
-        run([BINARY, *words.split(), "-b", f"127.0.0.1:{cluster.port(0)}"], 120, True, {"GCOV_PREFIX": folder})
+        cluster.command(*words.split(), seconds=120, environment={"GCOV_PREFIX": folder})
 
     try:
         cluster.start()

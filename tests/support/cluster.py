@@ -67,10 +67,10 @@ class Kronika:
         return run([ROOT / "deploy" / "cluster.sh", *words, "--dir", self.dir], seconds, check,
                    {**(self.environment or {}), **(environment or {})})
 
-    def command(self, *words, seconds=60, check=True, stdin=None):
+    def command(self, *words, seconds=60, check=True, stdin=None, environment=None):
         """`kronika` with these words and these brokers."""
         bootstrap = ",".join(f"127.0.0.1:{self.port(i)}" for i in range(self.brokers))
-        return run([BINARY, *words, "-b", bootstrap], seconds, check, stdin=stdin)
+        return run([BINARY, *words, "-b", bootstrap], seconds, check, environment, stdin)
 
     def found(self):
         """Node files and data directories, without a start."""
