@@ -38,8 +38,10 @@ def train(folder: str) -> None:
         loaded = time.time()
     finally:
         cluster.stop()
+    if any(cluster.exit_code(broker) != 0 for broker in range(BROKERS)):
+        sys.exit(f"{cluster.logs()}train: a broker did not stop cleanly, so its counts are missing")
     if not any(counts.stat().st_mtime > loaded for counts in BINARY.parent.rglob("*.gcda")):
-        sys.exit(f"{cluster.logs()}train: no broker wrote counts. {BINARY} is not instrumented, or its brokers did not stop cleanly")
+        sys.exit(f"{cluster.logs()}train: no broker wrote counts. {BINARY} is not instrumented")
 
 
 if __name__ == "__main__":
