@@ -183,9 +183,9 @@ class PeerTls(unittest.TestCase):
         with self.assertRaises(OSError):
             dialled(self.pair(2, self.other))
         self.assertEqual(b"", received(dialled(self.pair(3)), 1))
-        if os.environ.get("KRONIKA_PEER_TRANSPORT") == "grpc":  # the answers below are those of a plain socket
+        if os.environ.get("KRONIKA_PEER_TRANSPORT") == "grpc":
             self.assertEqual(GRPC, received(dialled(self.pair(2)), len(GRPC)))
-            return
+            self.skipTest("its last part plays a peer's hello on a plain socket")
         for answer in (HTTP2_SETTINGS, self.hello(3, refusal="not to be believed"), *[HTTP2_SETTINGS] * 3):
             connection = dialled(self.pair(2))
             self.assertEqual(PREFACE, received(connection, len(PREFACE)))
