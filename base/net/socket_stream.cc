@@ -29,6 +29,30 @@ constexpr std::size_t kLargeBytes = 64 << 10;
 // Of 256 KiB each. Nothing is read from a TLS connection while a writer has it.
 constexpr int kBatchesPerTurnOfWriter = 4;
 
+// What has arrived is read in one turn, so that its requests share a frame, a group commit and a
+// write of answers. The busy streams of one round of the loop divide these bounds among them.
+constexpr std::size_t kReadBytesPerRound = 4 << 20;
+constexpr std::size_t kReadsPerRound = 1024;
+constexpr std::size_t kSharesMin = 4;
+
+// Counts the streams of a loop that fill their buffers. A round ends when all that was ready at its
+// beginning has had a turn.
+class BusyStreams final : public asio::io_context::service {
+ public:
+  static inline asio::io_context::id id;
+  explicit BusyStreams(asio::io_context& io) : service(io) {}
+
+  // Returns among how many the round is divided.
+  std::size_t Join() {
+    if (this_round_++ == 0)
+      asio::post(get_io_context(), [this] { last_round_ = std::exchange(this_round_, 0); });
+    return std::max({kSharesMin, last_round_, this_round_});
+  }
+
+ private:
+  std::size_t this_round_ = 0, last_round_ = 0;
+};
+
 struct Written {
   std::size_t bytes = 0;
   error_code error = {};
@@ -134,17 +158,49 @@ struct SocketStream::Impl : std::enable_shared_from_this<Impl> {
     asio::post(place.io, std::move(go_on));
   }
 
-  void ReceiveRecords(MutableBytes into) {
+  void ReceivePlain(MutableBytes into) {
+    socket.async_read_some(asio::buffer(into.data(), into.size()),
+                           [self = shared_from_this(), into](error_code error, std::size_t count) {
+                             if (self->Goes(error)) self->Deliver(into, count);
+                           });
+  }
+
+  // A buffer that was filled suggests that more has arrived.
+  void Deliver(MutableBytes into, std::size_t count) {
+    if (count < into.size()) return events.received(count);
+    const std::size_t shares = busy.Join();
+    for (std::size_t reads = 1, bytes = count; count > 0; ++reads, bytes += count) {
+      reads_on = count == into.size() && reads * shares < kReadsPerRound &&
+                 bytes * shares < kReadBytesPerRound;
+      events.received(count);
+      reads_on = false;
+      into = std::exchange(next_buffer, {});
+      count = into.empty() || !open ? 0 : ReadNow(into);
+    }
+  }
+
+  // 0: the bytes, the end or the error are told in a later turn.
+  std::size_t ReadNow(MutableBytes into) {
+    if (tls != nullptr) return ReceiveRecords(into, /*at_once=*/true);
+    const ssize_t count = ::recv(socket.native_handle(), into.data(), into.size(), MSG_DONTWAIT);
+    if (count > 0) return static_cast<std::size_t>(count);
+    ReceivePlain(into);
+    return 0;
+  }
+
+  std::size_t ReceiveRecords(MutableBytes into, bool at_once = false) {
     if (with_writer) {
       postponed = into;
-      return;
+      return 0;
     }
     std::size_t count = 0;
     const Step step = open ? tls->Read(into, count) : Step::kEnded;
+    if (at_once && count > 0 && step != Step::kEnded) return count;
     After(step, tcp::socket::wait_read, [this, into, count] {
-      if (count == 0) return ReceiveRecords(into);
-      events.received(count);
+      if (count > 0) return Deliver(into, count);
+      ReceiveRecords(into);
     });
+    return 0;
   }
 
   void SendRecords(Owner owner) {
@@ -175,6 +231,9 @@ struct SocketStream::Impl : std::enable_shared_from_this<Impl> {
   tcp::socket socket;
   const Events events;
   bool open = true;
+  BusyStreams& busy = asio::use_service<BusyStreams>(place.io);
+  bool reads_on = false;  // a Receive leaves its buffer to Deliver()
+  MutableBytes next_buffer;
   MutableBytes postponed;    // a Receive that waits for the writer to give `tls` back
   bool with_writer = false;  // it alone reads what follows
   std::unique_ptr<TlsRecords> tls;
@@ -198,11 +257,13 @@ std::string SocketStream::TlsFailure() const {
 }
 
 void SocketStream::Receive(MutableBytes into) {
-  if (impl_->tls != nullptr) return impl_->ReceiveRecords(into);
-  impl_->socket.async_read_some(asio::buffer(into.data(), into.size()),
-                                [self = impl_](error_code error, std::size_t count) {
-                                  if (self->Goes(error)) self->events.received(count);
-                                });
+  if (impl_->reads_on) {
+    impl_->next_buffer = into;
+  } else if (impl_->tls != nullptr) {
+    impl_->ReceiveRecords(into);
+  } else {
+    impl_->ReceivePlain(into);
+  }
 }
 
 void SocketStream::Send(std::span<const Bytes> pieces, Owner owner) {

@@ -7,6 +7,8 @@
 //    being sent may be read until its owner is let go of, which happens on the loop.
 // 4. With TLS, records are as full as the bytes allow, and many go into one system call. Writers
 //    also encrypt what they write. Counts are of the bytes before encryption.
+// 5. A stream that fills its buffers is read on in the same turn: up to 256 times or 1 MiB, and
+//    less the more streams do so.
 #pragma once
 
 #include <functional>

@@ -43,7 +43,7 @@ namespace kronika::broker::net {
 
 struct ConnectionLimits {
   std::size_t frame_bytes_max = 100 * 1024 * 1024;  // socket.request.max.bytes
-  std::size_t requests_in_flight_max = 64;
+  std::size_t requests_in_flight_max = 512;
   std::size_t bytes_in_flight_max = 16 * 1024 * 1024;
   std::size_t reply_bytes_max = INT32_MAX;  // of the frame's size field
   std::size_t login_bytes_max = 64 * 1024;  // sasl.server.max.receive.size

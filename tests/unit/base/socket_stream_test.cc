@@ -7,6 +7,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
+#include <deque>
 #include <string>
 #include <vector>
 
@@ -96,6 +99,47 @@ TEST_P(SocketStreamTest, WhatIsSentArrivesWholeAndInOrder) {
   ASSERT_EQ(arrived.size(), all.size());
   EXPECT_TRUE(arrived == all);
   EXPECT_TRUE(Until([&] { return owner.expired(); }));
+}
+
+// Reads a text and then the end of its stream, ten bytes at a time, and notes each read in `order`.
+class BusyReader {
+ public:
+  BusyReader(AsioLoop& loop, const std::string& text, std::vector<const BusyReader*>& order) {
+    std::array<int, 2> ends{};
+    EXPECT_EQ(0, ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()));
+    const Descriptor sender(ends[1]);
+    EXPECT_EQ(std::ssize(text), ::write(sender.get(), text.data(), text.size()));
+    const auto take = [this, &order](std::size_t count) {
+      order.push_back(this);
+      arrived += AsText(std::span(buffer_).first(count));
+      stream_->Receive(buffer_);
+    };
+    stream_ = std::make_unique<SocketStream>(
+        SocketPlace{loop.context(), loop, nullptr}, Descriptor(ends[0]),
+        SocketStream::Events{.received = take, .sent = {}, .lost = [this] { ended = true; }});
+    stream_->Receive(buffer_);
+  }
+  std::string arrived;
+  bool ended = false;
+
+ private:
+  std::array<std::byte, 10> buffer_{};
+  std::unique_ptr<SocketStream> stream_;
+};
+
+TEST(BusyStreams, TheMoreThereAreTheLessEachReadsInATurn) {
+  for (const auto& [count, reads] : {std::pair(2, 256), std::pair(64, 16)}) {
+    AsioLoop loop;
+    const std::string text = Text(20'000);
+    std::vector<const BusyReader*> order;
+    std::deque<BusyReader> readers;
+    for (int i = 0; i < count; ++i) readers.emplace_back(loop, text, order);
+    loop.RunUntil([&] { return std::ranges::all_of(readers, &BusyReader::ended); }, kLimit);
+    for (const BusyReader& reader : readers) ASSERT_TRUE(reader.ended && reader.arrived == text);
+    const auto turn = std::adjacent_find(order.begin() + (std::ssize(order) / 2), order.end(),
+                                         std::not_equal_to());
+    EXPECT_EQ(std::adjacent_find(turn + 1, order.end(), std::not_equal_to()) - turn, reads);
+  }
 }
 
 TEST_P(SocketStreamTest, BothDirectionsGoOnBesideEachOther) {
