@@ -106,6 +106,11 @@ void Tail::Unpin(std::int64_t offset) {
   cache_.Shrink();
 }
 
+void Tail::DropWritten(std::int64_t offset) {
+  auto run = runs_.lower_bound(std::exchange(first_pinned_, offset));
+  while (run != runs_.end() && run->second.next_offset <= offset) run = Erase(run);
+}
+
 void Tail::Insert(Slice run, std::int64_t base_offset, std::int64_t next_offset) {
   auto first = runs_.lower_bound(base_offset);
   if (first != runs_.begin() && std::prev(first)->second.next_offset > base_offset) --first;
@@ -114,7 +119,7 @@ void Tail::Insert(Slice run, std::int64_t base_offset, std::int64_t next_offset)
   if (std::any_of(first, last, pinned)) return;
   while (first != last) first = Erase(first);
   ChargeUnpinned(
-      runs_.emplace_hint(last, base_offset, Run{std::move(run), next_offset, false, {}}));
+      runs_.emplace_hint(last, base_offset, Run{std::move(run), next_offset, false, {}, true}));
   cache_.Shrink();
 }
 
@@ -126,6 +131,7 @@ void Tail::Forget(std::int64_t base_offset, std::int64_t next_offset) {
 }
 
 bool Tail::Read(const ReadLimits& limits, BatchRange& range) {
+  was_read_ = true;
   auto run = runs_.upper_bound(range.next_offset);
   if (run == runs_.begin()) return true;
   --run;
@@ -137,7 +143,7 @@ bool Tail::Read(const ReadLimits& limits, BatchRange& range) {
     if (!TakeBatches(run->second.bytes, limits, range)) return false;
     // Compaction may have taken what was at its end.
     range.next_offset = std::max(range.next_offset, run->second.next_offset);
-    ++run;
+    run = run->second.from_segment ? Erase(run) : std::next(run);
   }
   return true;
 }

@@ -83,7 +83,10 @@ class Tail {
   void Append(Slice batch, std::int64_t base_offset, std::int64_t next_offset);
   // Everything below `offset` is in segments now.
   void Unpin(std::int64_t offset);
-  // A checked run that was read from a segment, for the next reader.
+  // The same, and nobody is expected to read it.
+  void DropWritten(std::int64_t offset);
+  bool was_read() const { return was_read_; }
+  // A checked run that was read from a segment; it stays until a reader has passed it.
   void Insert(Slice run, std::int64_t base_offset, std::int64_t next_offset);
   // Unpinned runs with offsets in [base_offset, next_offset) go: the segments hold something else.
   void Forget(std::int64_t base_offset, std::int64_t next_offset);
@@ -101,6 +104,7 @@ class Tail {
     std::int64_t next_offset;
     bool pinned;
     TailCache::Order::iterator place;  // only if not pinned
+    bool from_segment = false;
   };
   using Runs = std::map<std::int64_t, Run>;
   void ChargeUnpinned(Runs::iterator run);
@@ -111,6 +115,7 @@ class Tail {
   Runs runs_;
   std::int64_t first_pinned_ = 0;  // runs at or above are pinned
   std::size_t pinned_bytes_ = 0;
+  bool was_read_ = false;
 };
 
 }  // namespace kronika::wal

@@ -47,9 +47,12 @@ struct ReadRun : std::enable_shared_from_this<ReadRun> {
                  next_offset](Result<Slice> bytes) {
       if (!bytes) return self->done(std::unexpected(std::move(bytes).error()));
       if (self->core->closed) return self->done(ShutDown());
-      // What a compaction replaced meanwhile is for this reader alone.
-      if (!segment->replaced_end()) self->core->tail.Insert(*bytes, base_offset, next_offset);
-      if (!TakeBatches(*bytes, self->limits, self->range)) return self->Finish();
+      const bool goes_on = TakeBatches(*bytes, self->limits, self->range);
+      // The reader comes back for the rest. What a compaction replaced meanwhile is not kept.
+      const bool rest = !goes_on && self->range.next_offset < next_offset;
+      if (rest && !segment->replaced_end())
+        self->core->tail.Insert(*bytes, base_offset, next_offset);
+      if (!goes_on) return self->Finish();
       self->range.next_offset = std::max(self->range.next_offset, next_offset);
       self->Next();
     };

@@ -52,6 +52,18 @@ TEST(Tail, PinnedStaysAndTheLeastRecentlyReadGoes) {
   EXPECT_EQ(Offsets(one, 4), List{4});
 }
 
+TEST(Tail, WhatNobodyWillReadAgainGoesAtOnce) {
+  TailCache cache(1 << 20);
+  Tail tail(cache);
+  for (int i = 0; i < 3; ++i) tail.Append(Batch(i), i, i + 1);
+  tail.DropWritten(2);
+  EXPECT_EQ(cache.bytes(), Batch(2).block_size());
+  tail.Insert(Flatten({Batch(0), Batch(1)}), 0, 2);
+  EXPECT_EQ(Offsets(tail, 0, {.bytes_max = 1}), List{0});
+  EXPECT_EQ(Offsets(tail, 1), (List{1, 2}));
+  EXPECT_EQ(cache.bytes(), Batch(2).block_size()) << "the segment's run was read to its end";
+}
+
 TEST(Tail, LimitsAndTheBatchThatHoldsTheOffset) {
   TailCache cache(1 << 20);
   Tail tail(cache);
@@ -86,7 +98,7 @@ TEST(Tail, AReadRunReplacesWhatItCovers) {
   for (int i = 0; i < 4; ++i) tail.Append(Batch(i), i, i + 1);
   tail.Unpin(2);
   tail.Insert(Flatten({Batch(0), Batch(1)}), 0, 2);
-  EXPECT_EQ(Offsets(tail, 1), (List{1, 2, 3}));
+  EXPECT_EQ(Offsets(tail, 1, {.bytes_max = 1}), List{1});
   tail.Insert(Flatten({Batch(1), Batch(2)}), 1, 3);
   EXPECT_EQ(Offsets(tail, 0), (List{0, 1, 2, 3})) << "what reaches into pinned runs is not taken";
 }
