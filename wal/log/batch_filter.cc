@@ -2,6 +2,7 @@
 #include "wal/log/batch_filter.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 
@@ -22,26 +23,65 @@ Slice WithoutRecords(BatchHeader header) {
   return MakeBatch(header, {});
 }
 
+struct HashedRecord {
+  std::int64_t offset = 0;
+  std::int64_t timestamp = 0;
+  std::optional<Hash128> key;
+  bool has_value = false;
+};
+
+// Gives the records of a batch, whose keys it hashes some records ahead (OffsetMap::Hash).
+class HashingReader {
+ public:
+  HashingReader(Bytes batch, const BatchHeader& header, const OffsetMap& map)
+      : reader_(batch, header), map_(map) {}
+
+  // Null at the end.
+  Result<const HashedRecord*> Next() {
+    if (next_ == count_) KRONIKA_TRY(ReadAhead());
+    return next_ < count_ ? &ahead_[next_++] : nullptr;
+  }
+
+ private:
+  Status ReadAhead() {
+    for (next_ = count_ = 0; count_ < ahead_.size() && !ended_; ++count_) {
+      KRONIKA_ASSIGN(const auto* record, reader_.Next());
+      ended_ = record == nullptr;
+      if (ended_) break;
+      ahead_[count_] = {record->offset, record->timestamp,
+                        record->key.transform([this](Bytes key) { return map_.Hash(key); }),
+                        record->value.has_value()};
+    }
+    return {};
+  }
+
+  RecordReader reader_;
+  const OffsetMap& map_;
+  std::array<HashedRecord, 16> ahead_;
+  std::size_t next_ = 0, count_ = 0;
+  bool ended_ = false;
+};
+
 class BatchRun {
  public:
   BatchRun(const Slice& batch, const BatchHeader& header, const FilterRules& rules)
       : batch_(batch), header_(header), rules_(rules) {}
 
   Status Choose(Filtered& out) {
-    RecordReader reader(batch_.bytes(), header_);
+    HashingReader reader(batch_.bytes(), header_, rules_.map);
     while (true) {
       KRONIKA_ASSIGN(auto record, reader.Next());
       if (record == nullptr) return {};
-      ++seen_;
-      if (!Keeps(*record, out)) continue;
+      keeps_.push_back(Keeps(*record, out));
+      if (!keeps_.back()) continue;
       ++kept_;
-      tombstones_ = tombstones_ || !record->value || header_.control();
+      tombstones_ = tombstones_ || !record->has_value || header_.control();
       max_timestamp_ = kept_ == 1 ? record->timestamp : std::max(max_timestamp_, record->timestamp);
     }
   }
 
   // At least one record is kept.
-  Result<Slice> Rebuild(Filtered& out) {
+  Result<Slice> Rebuild() {
     BatchHeader header = header_;
     if (NotesTime()) {
       header.attributes = static_cast<std::int16_t>(header.attributes | kDeleteHorizonBit);
@@ -52,17 +92,16 @@ class BatchRun {
     header.record_count = static_cast<std::int32_t>(kept_);
     std::string records;
     RecordReader reader(batch_.bytes(), header_);
-    while (true) {
-      KRONIKA_ASSIGN(auto record, reader.Next());
-      if (record == nullptr) break;
-      if (Keeps(*record, out)) AppendRecord(records, *record, header.base_timestamp);
+    for (const bool keeps : keeps_) {
+      KRONIKA_ASSIGN(const auto* record, reader.Next());
+      if (keeps) AppendRecord(records, *record, header.base_timestamp);
     }
     if (header.codec() == Codec::kNone) return MakeBatch(header, AsBytes(records));
     const std::string compressed = Compress(header.codec(), AsBytes(records));
     return MakeBatch(header, AsBytes(compressed));
   }
 
-  bool unchanged() const { return kept_ == seen_ && !NotesTime(); }
+  bool unchanged() const { return kept_ == keeps_.size() && !NotesTime(); }
   std::uint64_t kept() const { return kept_; }
 
  private:
@@ -71,12 +110,12 @@ class BatchRun {
     return tombstones_ && !header_.has_delete_horizon() && header_.last_offset() < rules_.map_end;
   }
 
-  bool Keeps(const RecordView& record, Filtered& out) const {
-    const bool too_early = KRONIKA_PLANTED("tombstone-dropped-too-early") && !record.value;
+  bool Keeps(const HashedRecord& record, Filtered& out) const {
+    const bool too_early = KRONIKA_PLANTED("tombstone-dropped-too-early") && !record.has_value;
     if (record.offset >= rules_.map_end && !too_early) return true;
     if (!header_.control()) {
       if (!record.key || rules_.map.Find(*record.key) > record.offset) return false;
-      if (record.value) return true;
+      if (record.has_value) return true;
     }
     const bool time_is_up =
         header_.has_delete_horizon() && rules_.now_ms >= header_.delete_horizon_ms();
@@ -90,7 +129,7 @@ class BatchRun {
   const Slice& batch_;
   const BatchHeader& header_;
   const FilterRules& rules_;
-  std::uint64_t seen_ = 0;
+  std::vector<bool> keeps_;  // of each record
   std::uint64_t kept_ = 0;
   bool tombstones_ = false;
   std::int64_t max_timestamp_ = kNoTimestamp;
@@ -121,7 +160,7 @@ Status FilterOne(const Slice& batch, const BatchHeader& header, const FilterRule
   }
   out.changed = true;
   if (run.kept() > 0) {
-    KRONIKA_ASSIGN(auto rebuilt, run.Rebuild(out));
+    KRONIKA_ASSIGN(auto rebuilt, run.Rebuild());
     out.batches.push_back(std::move(rebuilt));
     return {};
   }
@@ -171,7 +210,7 @@ Result<bool> MapKeys(const Slice& run, std::int64_t& next, OffsetMap& map,
     if (header.next_offset() <= next) continue;
     if (!header.control() &&
         (!ignored.Holds(header) || KRONIKA_PLANTED("aborted-records-compact"))) {
-      RecordReader reader(batch, header);
+      HashingReader reader(batch, header, map);
       while (true) {
         KRONIKA_ASSIGN(auto record, reader.Next());
         if (record == nullptr) break;

@@ -25,20 +25,23 @@ std::size_t OffsetMap::SlotOf(const Hash128& hash) const {
   return at;
 }
 
-bool OffsetMap::Put(Bytes key, std::int64_t offset) {
+Hash128 OffsetMap::Hash(Bytes key) const {
   const Hash128 hash = SipHash128(seed_, key);
-  Slot& slot = slots_[SlotOf(hash)];
+  const std::size_t at = hash.low % slots_.size();
+  __builtin_prefetch(&slots_[at]);
+  __builtin_prefetch(&slots_[std::min(at + 3, slots_.size() - 1)]);  // a search takes a few slots
+  return hash;
+}
+
+bool OffsetMap::Put(const Hash128& key, std::int64_t offset) {
+  Slot& slot = slots_[SlotOf(key)];
   if (slot.offset < 0) {
     if (size_ == keys_max_) return false;
     ++size_;
-    slot.hash = hash;
+    slot.hash = key;
   }
   slot.offset = offset;
   return true;
-}
-
-std::int64_t OffsetMap::Find(Bytes key) const {
-  return slots_[SlotOf(SipHash128(seed_, key))].offset;
 }
 
 }  // namespace kronika::wal

@@ -20,10 +20,14 @@ class OffsetMap {
   // For at most `keys_max` keys, fewer if they do not fit into `bytes_max`; room for one at least.
   OffsetMap(SipSeed seed, std::size_t bytes_max, std::size_t keys_max);
 
+  // Also has the processor fetch the key's slot. Who hashes many keys first waits for memory once.
+  Hash128 Hash(Bytes key) const;
   // Offsets of a key come in ascending order. False: the map is full and does not have the key.
-  bool Put(Bytes key, std::int64_t offset);
+  bool Put(const Hash128& key, std::int64_t offset);
+  bool Put(Bytes key, std::int64_t offset) { return Put(Hash(key), offset); }
   // -1: not there.
-  std::int64_t Find(Bytes key) const;
+  std::int64_t Find(const Hash128& key) const { return slots_[SlotOf(key)].offset; }
+  std::int64_t Find(Bytes key) const { return Find(Hash(key)); }
   std::size_t size() const { return size_; }
   std::size_t keys_max() const { return keys_max_; }
   std::size_t bytes() const { return slots_.size() * sizeof(Slot); }
