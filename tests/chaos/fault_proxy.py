@@ -168,17 +168,17 @@ class FaultProxy:
 def dialler(client_port, pids):
     """Which of the processes `pids` holds the local end of a loopback connection from `client_port`; None if none."""
     wanted = f":{client_port:04X}"
-    inode = None
+    inodes = set()  # connections to other servers may have the same local port, closed ones too
     for table in ("/proc/net/tcp", "/proc/net/tcp6"):
         for line in Path(table).read_text().splitlines()[1:]:
             fields = line.split()
             if fields[1].endswith(wanted):
-                inode = fields[9]
+                inodes.add(fields[9])
     for pid in pids:
         try:
             for descriptor in Path(f"/proc/{pid}/fd").iterdir():
                 match = re.fullmatch(r"socket:\[(\d+)\]", os.readlink(descriptor))
-                if match and match.group(1) == inode:
+                if match and match.group(1) in inodes:
                     return pid
         except OSError:
             continue
