@@ -140,4 +140,7 @@ def idle_percent(system, seconds, partitions_so_far):
     time.sleep(SETTLE_SECONDS)  # what the load left to do is not idleness
     before, begin = processes.cpu_seconds(system.pids), time.monotonic()
     time.sleep(seconds)
-    return (processes.cpu_seconds(system.pids) - before) / (time.monotonic() - begin) * 100
+    percent = (processes.cpu_seconds(system.pids) - before) / (time.monotonic() - begin) * 100
+    if partitions_so_far < IDLE_PARTITIONS:
+        system.delete("idle")
+    return percent
