@@ -54,6 +54,7 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
 Broker::~Broker() {
   scope_.End();
   survivor_.reset();
+  segment_sink_.reset();
   checkpointer_.reset();
   if (replicas_) replicas_->Stop();
   if (!groups_) return;
@@ -86,8 +87,8 @@ void Broker::OpenJournal(std::shared_ptr<StoredState> stored, Done<void> done) {
           TakeJournal(std::move(stored), std::move(opened), std::move(done));
         }));
   };
-  wal::Journal::Open({seams_.loop, seams_.journal_files, seams_.log}, config_.journal,
-                     std::move(base), scope_.Guard(std::move(on_opened)));
+  wal::Journal::Open({seams_.loop, seams_.journal_files, seams_.log, seams_.segment_files},
+                     config_.journal, std::move(base), scope_.Guard(std::move(on_opened)));
 }
 
 void Broker::TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal opened,
@@ -154,6 +155,10 @@ void Broker::Assemble(StoredState& stored) {
       Checkpointer::Environment{seams_.loop, seams_.kv, *journal_, *groups_, seams_.log,
                                 std::move(creations_pending)},
       stored.mark());
+  segment_sink_ =
+      std::make_unique<SegmentSink>(*journal_, *replicas_, *checkpointer_,
+                                    stored.image() ? stored.image()->image->format_version : 0);
+  segment_sink_->OnVersion(image->format_version);
   for (const auto& founder : config_.founders) groups_->AddPeer(founder.broker);
   for (BrokerId peer : config_.first_contacts) groups_->AddPeer(peer);
   groups_->Start([this](const Error& error) { Fatal(error); });
@@ -178,6 +183,7 @@ void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& del
   TellGroups(*groups_, *image);
   if (!delta.broker_configs.empty() || !delta.brokers.empty()) SetMoveRates(*image);
   if (!delta.broker_configs.empty()) SetScrubOptions(*image);
+  segment_sink_->OnVersion(image->format_version);
   replicas_->OnImage(image, delta);
   group_coordinator_->OnImage(delta);
   membership_->OnImage(image, delta);

@@ -45,6 +45,7 @@
 #include "broker/replicas/checkpointer.h"
 #include "broker/replicas/replica_repairs.h"
 #include "broker/replicas/replicas.h"
+#include "broker/replicas/segment_sink.h"
 #include "broker/rpc/controller_link.h"
 #include "metadata/identity/life_book.h"
 #include "metadata/image/format_version.h"
@@ -239,6 +240,7 @@ class Broker final : private metadata::Observer {
   std::unique_ptr<Survivor> survivor_;
   std::unique_ptr<ScrubParts> scrub_;
   std::unique_ptr<Checkpointer> checkpointer_;
+  std::unique_ptr<SegmentSink> segment_sink_;
 };
 
 }  // namespace kronika::broker

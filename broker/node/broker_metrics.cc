@@ -164,6 +164,8 @@ void CollectJournal(admin::MetricsText& out, const wal::JournalStatus& journal) 
               "Group commits of the journal; as many syncs.");
   out.Counter("kronika_journal_bytes_written_total", journal.bytes_written,
               "Bytes written to the journal.");
+  out.Counter("kronika_journal_bytes_referenced_total", journal.bytes_referenced,
+              "Bytes of batches that were written once: the journal refers to their segment.");
   out.Counter("kronika_journal_files_recycled_total", journal.files_recycled,
               "Journal files that were freed to be written again.");
   out.Gauge("kronika_journal_files", journal.files, "Journal files.");

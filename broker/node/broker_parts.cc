@@ -140,23 +140,24 @@ void Broker::MakeClusterParts() {
   auto repair = [this](GroupId group) {
     if (scrub_) scrub_->repairs.Repair(group, SegmentRepairs::FoundBy::kReader);
   };
-  replicas_ = std::make_unique<Replicas>(
-      ReplicasEnvironment{.loop = seams_.loop,
-                          .files = seams_.segment_files,
-                          .kv = seams_.kv,
-                          .groups = *groups_,
-                          .log = seams_.log,
-                          .self = config_.self.broker,
-                          .directory = config_.self.directory,
-                          .topic_defaults = config_.topic_defaults,
-                          .settings = settings_,
-                          .report_membership = std::move(report),
-                          .make_state = std::move(make_state),
-                          .disk = &disk_,
-                          .rng = &seams_.rng,
-                          .tail_cache_bytes = config_.tail_cache_bytes,
-                          .segment_descriptors = config_.segment_descriptors,
-                          .repair = std::move(repair)});
+  replicas_ = std::make_unique<Replicas>(ReplicasEnvironment{
+      .loop = seams_.loop,
+      .files = seams_.segment_files,
+      .kv = seams_.kv,
+      .groups = *groups_,
+      .log = seams_.log,
+      .self = config_.self.broker,
+      .directory = config_.self.directory,
+      .topic_defaults = config_.topic_defaults,
+      .settings = settings_,
+      .report_membership = std::move(report),
+      .make_state = std::move(make_state),
+      .disk = &disk_,
+      .rng = &seams_.rng,
+      .tail_cache_bytes = config_.tail_cache_bytes,
+      .segment_descriptors = config_.segment_descriptors,
+      .repair = std::move(repair),
+      .take_payloads = std::bind_front(&wal::Journal::TakePayloads, journal_.get())});
   watermarks_ = std::make_unique<Watermarks>(
       Watermarks::Environment{running_, groups_->calls(), config_.self.broker, *leadership_,
                               *replicas_, [this](const PartitionId& from, std::size_t limit) {

@@ -42,7 +42,10 @@ Status StoredState::LoadReplicas(Kv& kv) {
 
 wal::JournalBase StoredState::JournalBase() const {
   wal::JournalBase base{.mark = mark_};
-  for (const auto& [group, manifest] : replicas_.manifests) base.applied[group] = manifest.applied;
+  for (const auto& [group, manifest] : replicas_.manifests) {
+    base.applied[group] = manifest.applied;
+    base.replicas[group] = {manifest.generation, manifest.incarnation};
+  }
   if (metadata_replica_) base.applied[kMetadataGroup] = metadata_replica_->start.index;
   return base;
 }

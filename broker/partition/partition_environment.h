@@ -10,6 +10,7 @@
 #include "base/loop.h"
 #include "broker/partition/disk_reserve.h"
 #include "raft/leader_states.h"
+#include "wal/journal/records.h"
 #include "wal/log/partition_log.h"
 
 namespace kronika::broker {
@@ -18,6 +19,9 @@ namespace kronika::broker {
 struct PartitionCounters {
   std::uint64_t duplicates = 0;  // retried batches answered from producer state
 };
+
+// As wal::Journal::TakePayloads.
+using TakePayloads = std::function<void(GroupId, std::vector<wal::JournalEntry>, Done<void>)>;
 
 struct PartitionEnvironment {
   Loop& loop;
@@ -47,6 +51,7 @@ struct PartitionEnvironment {
   std::function<bool()> partial_installs = [] { return true; };
   // A read has met damage in that group's segments. None: it is fenced for it.
   std::function<void(GroupId)> repair = nullptr;
+  TakePayloads take_payloads = nullptr;
 };
 
 }  // namespace kronika::broker

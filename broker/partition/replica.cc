@@ -66,8 +66,9 @@ std::vector<std::string> Replica::StateKeys() const {
 
 void Replica::OpenLog() {
   if (log_.state() != ReplicaState::kWaitsToSwap) {
-    if (CheckReadable(log_.Load())) BeginToApply();
-    return;
+    if (!CheckReadable(log_.Load())) return;
+    ahead_.OnLoaded();
+    return BeginToApply();
   }
   log_.set_state(ReplicaState::kSwapping);
   snapshots_.SwapFolders([this, open = open_.watch()](const kronika::Status& adopted) {
@@ -319,6 +320,7 @@ void Replica::TellState() {
 
 void Replica::OnTimer() {
   log_.OnTimer(leads_confirmed());
+  ahead_.OnTimer();
   if (leader_ && leader_->RefreshInSync()) PublishLeadership();
 }
 

@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/partition/ahead_writer.h"
 #include "broker/partition/log_reader.h"
 #include "broker/partition/partition_state.h"
 #include "broker/partition/snapshot_installer.h"
@@ -80,12 +81,15 @@ class Replica final : public Partition, public raft::StateMachine {
   std::unique_ptr<raft::InstallSink> OpenInstallSink(raft::LogStart start) override {
     return snapshots_.OpenSink(start);
   }
+  bool HoldsPayloads() const override {
+    return log_.local() != nullptr && wal::HasWrittenAhead(*log_.local());
+  }
   void AdoptInstall(raft::LogStart start, std::string record, Done<void> done) override;
 
   ReplicaLog& log() { return log_; }
+  AheadWriter& ahead() { return ahead_; }
   SnapshotInstaller& snapshots() { return snapshots_; }
   const std::string& directory() const { return log_.directory(); }
-  std::int64_t high_watermark() const { return log_.high_watermark(); }
   // What is committed behind it, while the log is not open.
   const std::vector<raft::Entry>& committed_not_open() const { return committed_not_open_; }
 
@@ -116,6 +120,7 @@ class Replica final : public Partition, public raft::StateMachine {
   raft::Group* group() const { return log_.group(); }
 
   ReplicaLog log_;
+  AheadWriter ahead_{log_};
   SnapshotInstaller snapshots_{log_};
   std::vector<raft::Entry> committed_not_open_;  // wait for the log, in order
   WaitList waiters_;

@@ -51,7 +51,7 @@ std::int64_t EndBehind(const std::vector<raft::Entry>& entries, std::int64_t end
 // Transactions that begin in entries which are not applied are not counted.
 void DescribeRecords(SurveyedReplica& out, const Replica& replica,
                      const std::vector<raft::Entry>& unapplied) {
-  out.committed_offset = EndBehind(replica.committed_not_open(), replica.high_watermark());
+  out.committed_offset = EndBehind(replica.committed_not_open(), replica.Status().high_watermark);
   out.end_offset = EndBehind(unapplied, out.committed_offset);
   for (const ActiveProducer& producer : replica.Producers())
     out.open_transactions += producer.transaction_first_offset >= 0 ? 1 : 0;

@@ -8,6 +8,7 @@
 #include "broker/replicas/group_start.h"
 #include "metadata/image/directory_claim.h"
 #include "raft/group/replica_record.h"
+#include "wal/log/segment/names.h"
 
 namespace kronika::broker {
 namespace {
@@ -34,6 +35,26 @@ std::set<GroupId> GroupsWithTraces(const RecoveredReplicas& held) {
 // back because the store's deletes are not synced.
 bool Succeeds(Incarnation newest, const FencedReplica& fenced) {
   return fenced.incarnation.value != 0 && newest > fenced.incarnation;
+}
+
+// False: they do not lie behind the manifest's end, so opening the log would remove them.
+bool FindWrittenAhead(const wal::LastReference& last, Recovery::Restart& restart) {
+  if (last.index <= restart.spec.recovered.start.index ||
+      KRONIKA_PLANTED("start-cuts-what-is-referred-to"))
+    return true;
+  if (restart.install || restart.manifest.segments.empty()) return false;
+  const wal::SegmentManifest& segment = restart.manifest.segments.back();
+  std::uint64_t end = segment.bytes;
+  for (const raft::Entry& entry : restart.spec.recovered.entries) {
+    if (entry.index > last.index || entry.type != raft::EntryType::kData) continue;
+    const auto header = wal::ParseBatchHeader(entry.payload.bytes());
+    if (!header) return false;
+    restart.written_ahead.push_back(*header);
+    end += header->total_bytes;
+  }
+  const std::string name = wal::SegmentFileName(segment.base_offset, wal::SegmentFile::kLog);
+  return last.payload.path == restart.manifest.directory + "/" + name &&
+         end == std::uint64_t{last.payload.position} + last.payload.bytes;
 }
 
 void RestartOrFence(GroupId id, wal::Manifest* manifest, raft::RecoveredGroup* journal,
@@ -64,6 +85,12 @@ void RestartOrFence(GroupId id, wal::Manifest* manifest, raft::RecoveredGroup* j
                           .generation = restart.spec.generation,
                           .incarnation = restart.spec.self.incarnation};
       break;
+  }
+  if (journal != nullptr && !FindWrittenAhead(journal->last_reference, restart)) {
+    out.fence[id] = {restart.spec.self.incarnation,
+                     "the store is older than the journal's references into " +
+                         journal->last_reference.payload.path};
+    return;
   }
   out.restart.emplace(id, std::move(restart));
 }

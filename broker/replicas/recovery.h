@@ -27,6 +27,7 @@
 #include "raft/group/group.h"
 #include "wal/journal/verdict.h"
 #include "wal/log/segment/manifest.h"
+#include "wal/record_batch.h"
 
 namespace kronika::broker {
 
@@ -49,6 +50,7 @@ struct Recovery {
     raft::GroupSpec spec;
     wal::Manifest manifest;
     std::optional<raft::Installed> install;  // its manifest takes the place of the other one
+    std::vector<wal::BatchHeader> written_ahead = {};
   };
   std::map<GroupId, Restart> restart;
   std::map<GroupId, raft::ReplicaId> create;  // placed here, and never made

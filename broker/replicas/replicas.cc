@@ -146,6 +146,7 @@ void Replicas::Add(Beginning beginning, const metadata::PartitionRef& place) {
       std::make_unique<Replica>(MakeEnvironment(), std::move(beginning.manifest), settings);
   Replica* partition = machine.get();
   if (beginning.staged) partition->snapshots().SwapBeforeOpening(std::move(beginning.staged));
+  partition->ahead().Recover(std::move(beginning.written_ahead));
   partitions_[id] = partition;
   partition->Bind(environment_.groups.AddGroup(std::move(beginning.spec), std::move(machine)));
   if (place) Place(id, place);
@@ -288,7 +289,8 @@ PartitionEnvironment Replicas::MakeEnvironment() {
           },
           [this](BrokerId broker) { return environment_.groups.peers().EntryBytesMaxOf(broker); },
           [this] { return image_->format_version >= metadata::kVersionOfPartialInstalls; },
-          environment_.repair};
+          environment_.repair,
+          environment_.take_payloads};
 }
 
 void Replicas::TakeConfigs(const metadata::Image& image) {

@@ -54,6 +54,7 @@ struct ReplicasEnvironment {
   std::size_t open_files_max = 1000;           // of segments; above it who is idle is closed
   std::size_t segment_descriptors = SIZE_MAX;  // above it nothing that is written waits for a sync
   std::function<void(GroupId)> repair = nullptr;  // as PartitionEnvironment's
+  TakePayloads take_payloads = nullptr;
 };
 
 // What the store held of the partitions' states (partition_state.h), by StateKeyPrefix.
@@ -129,6 +130,7 @@ class Replicas final : public Partitions, public metadata::Observer {
     raft::GroupSpec spec;
     wal::Manifest manifest;
     std::shared_ptr<StagedInstalls> staged;  // if an install's swap may be unfinished
+    std::vector<wal::BatchHeader> written_ahead = {};
   };
   void Add(Beginning beginning, const metadata::PartitionRef& place);
   void Place(GroupId group, const metadata::PartitionRef& place);

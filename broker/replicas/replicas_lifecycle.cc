@@ -65,7 +65,9 @@ void Replicas::Restart(Recovery::Restart restart, const metadata::PartitionRef& 
     manifest->incarnation = restart.spec.self.incarnation;
     restart.manifest = std::move(*manifest);
   }
-  Add({std::move(restart.spec), std::move(restart.manifest), std::move(staged)}, place);
+  Add({std::move(restart.spec), std::move(restart.manifest), std::move(staged),
+       std::move(restart.written_ahead)},
+      place);
 }
 
 // Staged for installs that a crash ended, or that a checkpoint has passed.

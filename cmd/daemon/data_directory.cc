@@ -18,7 +18,7 @@
 namespace kronika::cmd {
 namespace {
 
-constexpr std::size_t kSegmentThreads = 4;
+constexpr std::size_t kSegmentThreads = 8;  // four may wait for the syncs of the journal's runs
 
 JournalIo IoOf(config::JournalIo io) {
   switch (io) {

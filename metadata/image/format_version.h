@@ -53,6 +53,9 @@ inline constexpr std::uint32_t kVersionOfPartialInstalls = 7;
 // The store keeps how far the scrubber is, the differences that it found, and which peers are held.
 inline constexpr std::uint32_t kVersionOfScrubRecords = 7;
 
+// The journal may hold references to batches in segments, in place of their bytes.
+inline constexpr std::uint32_t kVersionOfReferences = 8;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 

@@ -63,7 +63,12 @@ void Group::AdoptInstall(LogStart start, std::string manifest, Done<void> done) 
   // What was taken before is written before: behind the install it would be a log of its own.
   if (asleep()) host_.Wake(*this);
   if (!KRONIKA_PLANTED("install-overtakes-writes")) Process();
-  if (start.index <= applied_) {  // caught up by other means meanwhile
+  // A log that has the install's last entry needs no install, and would keep entries behind it
+  // whose payloads the swap removes.
+  const bool keeps_own = state_machine_->HoldsPayloads() &&
+                         node_.TermAt(start.index) == start.term &&
+                         !KRONIKA_PLANTED("install-removes-what-is-referred-to");
+  if (start.index <= applied_ || keeps_own) {  // caught up by other means meanwhile
     return loop_.Post([done = std::move(done)]() mutable { done({}); });
   }
   if (manifest.size() + EncodeLogStart(start).size() + kEntryOverhead >

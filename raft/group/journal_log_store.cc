@@ -122,6 +122,9 @@ Result<RecoveredGroup> FromJournal(wal::RecoveredLog log) {
                   .vote = {log.hard_state->vote_broker, log.hard_state->vote_incarnation},
                   .commit = log.hard_state->commit};
   }
+  for (const wal::JournalEntry& entry : log.entries) {
+    if (entry.reference) out.last_reference = {entry.index, *entry.reference};
+  }
   KRONIKA_ASSIGN(out.entries, FromJournal(std::move(log.entries)));
   return out;
 }

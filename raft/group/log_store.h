@@ -20,6 +20,7 @@
 #include "base/loop.h"
 #include "base/result.h"
 #include "raft/core/node.h"
+#include "wal/payload_reference.h"
 
 namespace kronika::raft {
 
@@ -54,6 +55,7 @@ struct RecoveredGroup {
   std::optional<HardState> hard_state;
   std::vector<Entry>
       entries;  // contiguous, ascending; may begin below the manifest's applied index
+  wal::LastReference last_reference = {};
 };
 
 class LogStore {

@@ -9,6 +9,7 @@ tests/released/metadata-4.tar.xz: one broker's directory with committed, aborted
 KIP-848. metadata-5.tar.xz has the same, in a topic that is deleted and kept for 34 years. metadata-6.tar.xz has that
 topic beside two successors: one that was undeleted under another name, and one that has the name. metadata-7.tar.xz has the first
 with the identities of two terms and the scrubber's record. generation-2.tar.xz has the first after a recovery, and is held as a copy.
+metadata-8.tar.xz has the first, and large batches that the journal of the killed broker only refers to.
 The test makes each only where the file is missing and REWRITE=1 is set.
 """
 
@@ -34,6 +35,12 @@ from process import Process, run, wait_for
 SAMPLES = ROOT / "tests" / "released"
 LIMITED = "limited"
 COMPACTED = "keys"
+LARGE = "x" * 300_000
+REFERENCED = "kronika_journal_bytes_referenced_total"
+
+
+def produce(port, topic, values):
+    run([BINARY, "topic", "produce", topic, "-b", f"127.0.0.1:{port}"], stdin="".join(f"{value}\n" for value in values))
 
 
 class SampleTest(unittest.TestCase):
@@ -232,6 +239,59 @@ class MetadataVersion7(MetadataVersion4):
         self.start()
         age = re.search(r"^kronika_scrub_age_seconds (\S+)", self.get(0, "/metrics"), re.MULTILINE)
         self.assertGreater(float(age[1]), time.monotonic() - began + 1)
+
+    def test_the_journal_refers_to_no_segment_before_the_raise(self):
+        def refers():
+            produce(self.port, "large", [LARGE] * 100)  # more than lies between two checkpoints
+            return f"\n{REFERENCED} 0\n" not in self.get(0, "/metrics")
+
+        self.start()
+        self.kronika("topic", "create", "large", "-p", "1")
+        self.assertFalse(refers() or refers())
+        self.kronika("cluster", "upgrade")
+        wait_for(refers, 30, "batches are written once")
+
+
+@clients.needs("kcat")
+class MetadataVersion8(MetadataVersion4):
+    SAMPLE = SAMPLES / "metadata-8.tar.xz"
+    COUNT = 6
+
+    @classmethod
+    def fill(cls, cluster):
+        MetadataVersion4.fill(cluster)
+        cluster.command("topic", "create", "large", "-p", "1", "-c", "retention.ms=-1", "-c", f"segment.ms={1 << 50}")
+        cluster.stop()  # the store gets the metadata version
+        cluster.start()
+        for _ in range(cls.COUNT):
+            produce(cluster.port(0), "large", [LARGE])
+        assert cluster.metric(0, REFERENCED) > 0
+        cluster.kill(0)
+
+    def setUp(self):
+        super().setUp()
+        self.segment = self.founded / "node0" / "data" / "topics" / "large-0" / f"{0:020}.log"
+
+    def test_what_the_journal_refers_to_is_there(self):
+        self.assertIn(f'segment "large-0/{self.segment.name}"', run([BINARY, "dump", "journal", self.segment.parents[2] / "journal"]).stdout)
+        self.start()
+        self.assertEqual([LARGE] * self.COUNT, clients.kcat(self.bootstrap, "-C", "-t", "large", "-e", "-q").splitlines())
+
+    def test_damage_there_is_named_and_spares_other_partitions(self):
+        self.segment.write_bytes(self.segment.read_bytes()[:-10] + b"y" * 10)
+        self.start()
+        self.assertRegex(self.brokers[0].output(), r"segment large-0/0+\.log: the batch of entry \d+ at position \d+ has a wrong checksum")
+        self.assert_all_there()
+
+    def test_a_dump_shows_what_replaced_a_batch_that_was_never_committed(self):
+        whole = self.segment.read_bytes()
+        self.start()
+        produce(self.port, "large", ["of the next leader"])
+        self.brokers[0].signal(9)
+        self.stop()
+        self.segment.write_bytes(whole + self.COUNT.to_bytes(8, "big") + whole[8:len(whole) // self.COUNT])
+        dumped = run([BINARY, "dump", "log", self.segment.parent, "--records"]).stdout[-2000:]
+        self.assertRegex(dumped, f"(?s)replaces the segment's batches from offset {self.COUNT} on.*of the next leader")
 
 
 class Generation2(MetadataVersion4):

@@ -121,6 +121,10 @@ std::string MakeJournal(std::uint64_t commits, std::size_t payload) {
            .entry = {
                .index = {i}, .term = {1}, .payload = Slice::CopyOf(std::string(payload, 'p'))}});
     }
+    records.push_back(
+        {.kind = RecordKind::kEntry, .group = {4}, .entry = {.index = {i}, .term = {1}}});
+    records.back().entry.reference =
+        std::make_shared<PayloadReference>(PayloadReference{.path = "t-0/0.log", .bytes = 100});
     const GroupId group{1};
     records.push_back({RecordKind::kHardState, group, {}, EncodeBody(JournalHardState{})});
     records.push_back({RecordKind::kTruncateFrom, group, {}, EncodeBody(Index{i})});

@@ -45,4 +45,8 @@ any-clock-deletes=3
 leaders-cleaned-to-taken=15
 partial-below-horizon=15
 moved-segments-not-synced=5
+reference-before-sync=1
+start-cuts-what-is-referred-to=1
+ahead-of-the-manifest=1
+earlier-chunks-not-synced=4
 END

@@ -65,7 +65,12 @@ std::string Quoted(std::string_view text) {
 }
 
 void PrintRecord(const ScannedRecord& scanned, DumpFormat format, std::ostream& out) {
-  const Fields fields = std::visit(FieldsOf{scanned.length}, scanned.record.content);
+  Fields fields = std::visit(FieldsOf{scanned.length + scanned.saved()}, scanned.record.content);
+  if (const auto* entry = std::get_if<JournalEntry>(&scanned.record.content);
+      entry != nullptr && entry->reference) {
+    fields.emplace_back("segment", Quoted(entry->reference->path));
+    fields.emplace_back("position", std::to_string(entry->reference->position));
+  }
   const bool has_group = scanned.record.group != kNoGroup;
   if (format == DumpFormat::kText) {
     out << "    " << Name(scanned.record.kind);

@@ -32,7 +32,8 @@ struct DumpOptions {
 JournalVerdict DescribeJournal(const std::vector<NamedJournalFile>& files,
                                const DumpOptions& options, std::ostream& out);
 
-// The group's log as a replay of all that the files still hold gives it.
+// The group's log as a replay of all that the files still hold gives it. An entry with a
+// reference has no payload.
 std::vector<JournalEntry> EntriesOf(const std::vector<NamedJournalFile>& files, GroupId group);
 
 }  // namespace kronika::wal

@@ -14,6 +14,9 @@ constexpr std::uint64_t kTermMax = 0x7FFFFFFF;
 // Nobody counts that far; so adding to them never overflows.
 constexpr std::uint64_t kCounterMax = std::uint64_t{1} << 62;
 
+constexpr std::uint16_t kHasReference = 1;   // among a record's flags
+constexpr std::size_t kReferenceBytes = 12;  // without the path
+
 bool CountersAreSane(std::uint64_t sequence, std::uint64_t open_epoch) {
   return sequence != 0 && sequence <= kCounterMax && open_epoch <= kCounterMax;
 }
@@ -80,6 +83,17 @@ std::optional<RecordContent> DecodeBody(RecordKind kind, std::uint8_t entry_type
   return std::nullopt;
 }
 
+std::shared_ptr<const PayloadReference> DecodeReference(Bytes bytes) {
+  LeReader in(bytes);
+  auto out = std::make_shared<PayloadReference>();
+  out->position = in.Int<std::uint32_t>();
+  out->bytes = in.Int<std::uint32_t>();
+  out->crc = in.Int<std::uint32_t>();
+  out->path = AsText(in.Take(in.left()));
+  const bool sized = IsShorterThanPayload(*out) && out->bytes <= kEntryBytesMax;
+  return in.ok() && sized && !out->path.empty() && CheckPath(out->path) ? out : nullptr;
+}
+
 }  // namespace
 
 std::string_view Name(RecordKind kind) {
@@ -110,7 +124,12 @@ std::string_view Name(RecordKind kind) {
 
 std::size_t JournalRecord::size() const {
   const bool entry_kind = kind == RecordKind::kEntry || kind == RecordKind::kRewritten;
-  return entry_kind ? kEntryHeaderBytes + entry.payload.size() : kRecordHeaderBytes + body.size();
+  return entry_kind ? kEntryHeaderBytes + entry.payload_bytes() : kRecordHeaderBytes + body.size();
+}
+
+std::size_t JournalRecord::stored_size() const {
+  if (!entry.reference) return size();
+  return kEntryHeaderBytes + kReferenceBytes + entry.reference->path.size();
 }
 
 void EncodeHeader(CommitHeader& header, std::byte* to) {
@@ -230,6 +249,16 @@ std::string EncodeBody(Index truncate_from) {
   return out.Int(truncate_from.value).Take();
 }
 
+std::string EncodeBody(const PayloadReference& reference) {
+  LeWriter out;
+  return out.Int(reference.position).Int(reference.bytes).Int(reference.crc).Take() +
+         reference.path;
+}
+
+bool IsShorterThanPayload(const PayloadReference& reference) {
+  return kReferenceBytes + reference.path.size() < reference.bytes;
+}
+
 void EncodeRecordHeader(RecordKind kind, std::uint8_t entry_type, GroupId group, std::byte* to) {
   StoreLe(to, static_cast<std::uint8_t>(kind));
   StoreLe(to + 1, entry_type);
@@ -239,6 +268,7 @@ void EncodeRecordHeader(RecordKind kind, std::uint8_t entry_type, GroupId group,
 
 void EncodeEntryHeader(const JournalRecord& record, std::byte* to) {
   EncodeRecordHeader(record.kind, record.entry.type, record.group, to);
+  if (record.entry.reference) StoreLe(to + 2, kHasReference);
   StoreLe(to + 8, record.entry.index.value);
   StoreLe(to + 16, record.entry.term.value);
   StoreLe(to + 24, record.entry.append_time_ms);
@@ -248,14 +278,20 @@ std::optional<DecodedRecord> DecodeRecord(Bytes bytes) {
   LeReader in(bytes);
   const auto kind = in.Int<std::uint8_t>();
   const auto entry_type = in.Int<std::uint8_t>();
-  const auto zero = in.Int<std::uint16_t>();
+  const auto flags = in.Int<std::uint16_t>();
   DecodedRecord record;
   record.group = {in.Int<std::uint32_t>()};
-  if (!in.ok() || zero != 0 || kind < 1 || kind > 10) return std::nullopt;
+  if (!in.ok() || flags > kHasReference || kind < 1 || kind > 10) return std::nullopt;
   record.kind = RecordKind{kind};
   if (BelongsToGroup(record.kind) == (record.group == kNoGroup)) return std::nullopt;
   auto content = DecodeBody(record.kind, entry_type, in);
   if (!content || !in.ok() || in.left() != 0) return std::nullopt;
+  if (flags == kHasReference) {
+    auto* entry = std::get_if<JournalEntry>(&*content);
+    if (entry == nullptr) return std::nullopt;
+    entry->reference = DecodeReference(bytes.subspan(kEntryHeaderBytes));
+    if (!entry->reference) return std::nullopt;
+  }
   record.content = std::move(*content);
   return record;
 }

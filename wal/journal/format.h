@@ -23,6 +23,8 @@ inline constexpr std::size_t kDirectoryEntryBytes = 16;
 inline constexpr std::size_t kFooterBytes = 40;  // without the groups
 inline constexpr std::size_t kRecordHeaderBytes = 8;
 inline constexpr std::size_t kEntryHeaderBytes = 32;  // with the record's header
+// What brokers send each other at once (raft/peers/peer_transport.h).
+inline constexpr std::uint64_t kEntryBytesMax = std::uint64_t{64} << 20;
 inline constexpr GroupId kNoGroup{0xFFFFFFFF};
 
 enum class RecordKind : std::uint8_t {
@@ -76,7 +78,9 @@ struct JournalRecord {
   GroupId group = kNoGroup;
   JournalEntry entry = {};
   std::string body = {};
+  // What it counts for in the journal's room: a reference as much as its payload.
   std::size_t size() const;
+  std::size_t stored_size() const;
 };
 
 // A record as it is read.
@@ -124,13 +128,16 @@ std::string EncodeBody(const JournalCreated& created);
 std::string EncodeBody(const JournalInstalled& installed);
 std::string EncodeBody(const CheckpointMark& mark);
 std::string EncodeBody(Index truncate_from);
+// Follows the fixed part of an entry's record. Only one that is shorter than its payload is valid.
+std::string EncodeBody(const PayloadReference& reference);
+bool IsShorterThanPayload(const PayloadReference& reference);
 
 // The fixed part of an entry's record.
 void EncodeEntryHeader(const JournalRecord& record, std::byte* to);
 void EncodeRecordHeader(RecordKind kind, std::uint8_t entry_type, GroupId group, std::byte* to);
 
 // `bytes` is one whole record. The payload of an entry is not filled in (it is
-// bytes.subspan(kEntryHeaderBytes)).
+// bytes.subspan(kEntryHeaderBytes), unless the entry has a reference).
 std::optional<DecodedRecord> DecodeRecord(Bytes bytes);
 
 }  // namespace kronika::wal

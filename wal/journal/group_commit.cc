@@ -26,6 +26,8 @@ std::uint32_t StoreRecord(const JournalRecord& record, std::byte* to) {
   if (record.kind == RecordKind::kEntry || record.kind == RecordKind::kRewritten) {
     EncodeEntryHeader(record, to);
     const std::uint32_t crc = crc32c::Value({to, kEntryHeaderBytes});
+    if (const auto& reference = record.entry.reference)
+      return CopyWithChecksum(crc, AsBytes(EncodeBody(*reference)), to + kEntryHeaderBytes);
     return CopyWithChecksum(crc, record.entry.payload.bytes(), to + kEntryHeaderBytes);
   }
   EncodeRecordHeader(record.kind, 0, record.group, to);
@@ -54,7 +56,7 @@ GatheredCommit Gather(CommitHeader header, const std::vector<JournalRecord>& rec
                       KeptBlock& memory) {
   GatheredCommit out;
   std::size_t record_bytes = 0;
-  for (const JournalRecord& record : records) record_bytes += record.size();
+  for (const JournalRecord& record : records) record_bytes += record.stored_size();
   CommitFooter footer{.directory_id = header.directory_id,
                       .sequence = header.sequence,
                       .open_epoch = header.open_epoch,
@@ -72,11 +74,11 @@ GatheredCommit Gather(CommitHeader header, const std::vector<JournalRecord>& rec
     const std::uint32_t crc = StoreRecord(record, base + offset);
     const DirectoryEntry entry{.group = record.group,
                                .offset = static_cast<std::uint32_t>(offset),
-                               .length = static_cast<std::uint32_t>(record.size()),
+                               .length = static_cast<std::uint32_t>(record.stored_size()),
                                .crc = crc};
     EncodeDirectoryEntry(entry, directory + out.directory.size() * kDirectoryEntryBytes);
     out.directory.push_back(entry);
-    offset += record.size();
+    offset += record.stored_size();
   }
   std::memset(base + offset, 0, whole - footer_bytes - offset);
   footer.blocks = header.blocks = static_cast<std::uint32_t>(whole / kBlockBytes);

@@ -9,8 +9,6 @@ namespace kronika::wal {
 namespace {
 
 constexpr std::uint64_t kCheckpointBytesMax = std::uint64_t{256} << 20;
-// What brokers send each other at once (raft/peers/peer_transport.h).
-constexpr std::uint64_t kEntryBytesMax = std::uint64_t{64} << 20;
 
 std::size_t CommitBytesOf(std::size_t entry_bytes) {
   return RoundUpToBlock(CommitBytes(1, entry_bytes + kEntryHeaderBytes, 1));
@@ -40,6 +38,21 @@ WritePriority PriorityOf(const JournalWrite& write) {
   // No checkpoint passes a creation or an install that is not durable (SAFETY A3, A8).
   const bool awaited = write.created || write.installed || write.removed;
   return awaited && write.entries.empty() ? WritePriority::kAwaited : WritePriority::kReserve;
+}
+
+// A hard state of a later term than the entries may be a vote.
+bool OnlyAppends(const JournalWrite& write) {
+  if (PriorityOf(write) != WritePriority::kOrdinary) return false;
+  if (write.removed || write.created || write.installed || write.truncate_from) return false;
+  return !write.hard_state || write.hard_state->term == write.entries.back().term;
+}
+
+std::size_t RunBytesOf(const JournalWrite& write, const JournalOptions& options) {
+  std::size_t out = 0;
+  for (const JournalEntry& entry : write.entries) {
+    if (entry.payload.size() >= options.run_bytes_min / 32) out += entry.payload.size();
+  }
+  return out;
 }
 
 // The in-memory effects of a write, at once.
@@ -109,12 +122,22 @@ void Journal::Append(JournalWrite write, Done<void> done) {
   }
   const std::uint32_t ticket = ++last_ticket_;
   ApplyTo(parts_->index, write, ticket);
+  const bool only_appends = OnlyAppends(write);
+  if (!only_appends && !KRONIKA_PLANTED("votes-wait-for-a-segment"))
+    writer.payloads().Release(write.group);
   writer.queue().Push({.group = write.group,
                        .ticket = ticket,
                        .priority = PriorityOf(write),
+                       .run = only_appends ? RunState::kMayJoin : RunState::kNone,
+                       .run_bytes = RunBytesOf(write, options),
                        .records = RecordsOf(write),
                        .done = std::move(done)});
   writer.Wake();
+}
+
+void Journal::SetPayloadSink(PayloadSink sink) {
+  parts_->writer.payloads().SetSink(std::move(sink));
+  if (parts_->writer.queue().size() > 0) parts_->writer.Wake();
 }
 
 void Journal::Read(GroupId group, EntryRange range, Done<std::vector<JournalEntry>> done) {
@@ -186,6 +209,10 @@ void Journal::RewriteForward(Done<void> done) {
   parts_->rewriter.RewriteOldest(std::move(done));
 }
 
+void Journal::TakePayloads(GroupId group, std::vector<JournalEntry> entries, Done<void> done) {
+  parts_->rewriter.RewriteReferences(group, std::move(entries), std::move(done));
+}
+
 void Journal::Close(Done<void> done) {
   parts_->writer.Close(std::move(done));
 }
@@ -198,6 +225,7 @@ JournalStatus Journal::status() const {
           .checkpoint_id = end.checkpoint_id,
           .commits = end.commits,
           .bytes_written = end.bytes_written,
+          .bytes_referenced = end.bytes_referenced,
           .files = files.count(),
           .files_free = files.free_count(),
           .files_recycled = files.recycled(),

@@ -14,6 +14,8 @@
 // 5. As much room as moving every needed entry out of the oldest files takes is kept for that, and
 //    beside it some for checkpoints, for what they wait for, and for votes, the metadata group and
 //    no-ops (room.h, SAFETY B11). Admit() refuses what would not leave it.
+// 6. An entry may be recorded as a reference into a segment (payload_writer.h). It counts for room
+//    and checkpoints like any other. It is readable only while that segment has its bytes.
 //
 // A checkpoint, in this order (SAFETY A5): from = CheckpointStart(); make durable whatever was
 // applied; ReleaseTo() per group; RewriteForward() if OldestIsPinned(); P =
@@ -41,6 +43,8 @@ namespace kronika::wal {
 struct JournalBase {
   CheckpointMark mark;               // what the store of the checkpoints holds
   std::map<GroupId, Index> applied;  // per manifest; entries up to there are not returned
+  // Whose manifests those are. After a removal of the group only a successor's counts.
+  std::map<GroupId, std::pair<Generation, Incarnation>> replicas = {};
   // Told the sequence at which the journal was found to end, once that end is durable and before
   // anything is written behind it. The open goes on when it is done, and ends with its error.
   std::function<void(std::uint64_t sequence, Done<void> done)> on_end = {};
@@ -52,6 +56,7 @@ struct JournalStatus {
   std::uint64_t checkpoint_id = 0;
   std::uint64_t commits = 0;  // since open; as many syncs
   std::uint64_t bytes_written = 0;
+  std::uint64_t bytes_referenced = 0;  // of payloads that were written to segments alone
   std::uint64_t files = 0, files_free = 0, files_recycled = 0;
   std::uint64_t bytes_total = 0,
                 bytes_free = 0;        // of all files; not written since their last recycling
@@ -77,7 +82,13 @@ struct JournalSeams {
   Loop& loop;
   Files& files;
   Log& log;
+  Files& segments = files;  // in which references are looked up
 };
+
+// Writes the run's payloads to their segment and syncs them; `done` never runs inside the call.
+// False: it refuses, and drops `done`. The payloads stay where they are until a durable manifest
+// has their entries as applied, or the journal has durably cut them off.
+using PayloadSink = std::function<bool(const PayloadRun& run, Done<RunReferences> done)>;
 
 class Journal {
  public:
@@ -94,6 +105,8 @@ class Journal {
 
   // kInvalidArgument: an entry is larger than options.EntryBytesMax() (nothing was taken).
   void Append(JournalWrite write, Done<void> done);
+  // Null, as at the open: all payloads go into the journal.
+  void SetPayloadSink(PayloadSink sink);
   // Entries first..last, fewer where bytes_max is reached (at least one) or they are not durable
   // yet; kNotFound below FirstReadable() and above the last; kCorruption if the bytes no longer
   // match.
@@ -128,6 +141,10 @@ class Journal {
   // such call is under way, and when nearly everything in the journal is needed, so that moving it
   // would free nothing.
   void RewriteForward(Done<void> done);
+
+  // Writes those of `entries` again, with their payloads, that the journal has as references. Their
+  // segment may go then. kBusy: one is not durable yet, there is no room, or entries are moved.
+  void TakePayloads(GroupId group, std::vector<JournalEntry> entries, Done<void> done);
 
   // Waits for everything taken, seals, and takes nothing more.
   void Close(Done<void> done);

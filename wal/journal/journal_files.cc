@@ -212,7 +212,7 @@ void JournalFiles::RecycleOldest() {
   KRONIKA_CHECK(live_.size() > 1, "the current file is never recycled");
   JournalFile file = std::move(live_.front());
   live_.pop_front();
-  file.first_sequence = file.last_sequence = file.used_bytes = 0;
+  file.first_sequence = file.last_sequence = file.used_bytes = file.saved_bytes = 0;
   free_.push_back(std::move(file));
   ++recycled_;
   Maintain();

@@ -30,6 +30,8 @@ struct JournalFile {
   std::uint64_t first_sequence = 0;
   std::uint64_t last_sequence = 0;
   std::uint64_t used_bytes = 0;
+  std::uint64_t saved_bytes = 0;  // of the used ones: references took them, and wrote nothing
+  std::uint64_t end() const { return used_bytes - saved_bytes; }
   std::uint64_t room() const { return bytes - used_bytes; }
 };
 

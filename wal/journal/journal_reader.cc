@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/crc32c.h"
+#include "wal/journal/payload_reader.h"
 
 namespace kronika::wal {
 
@@ -41,7 +42,8 @@ Result<JournalEntry> ExtractEntry(const PlacedEntry& placed, const PlaceRun& run
     return bad();
   }
   JournalEntry entry = *found;
-  entry.payload = record.Sub(kEntryHeaderBytes, place.length - kEntryHeaderBytes);
+  if (!entry.reference)
+    entry.payload = record.Sub(kEntryHeaderBytes, place.length - kEntryHeaderBytes);
   return entry;
 }
 
@@ -62,7 +64,11 @@ void JournalReader::Read(GroupId group, EntryRange range, Done<std::vector<Journ
   read->group = group;
   read->range = range;
   read->next = range.first;
-  read->done = std::move(done);
+  read->done = [this, done = std::move(done)](Result<std::vector<JournalEntry>> entries) mutable {
+    if (!entries) return done(std::move(entries));
+    ReadPayloads(space_.segments, Lifetime::Watch(space_.weak_from_this()), std::move(*entries),
+                 space_.Guard(std::move(done)));
+  };
   space_.loop.Post(space_.Guard([this, read] { Start(read); }));
 }
 
@@ -88,7 +94,7 @@ void JournalReader::Continue(const std::shared_ptr<ReadUnderWay>& read) {
   for (Index i = read->next; i <= read->range.last; ++i) {
     const auto place = space_.index.Find(read->group, i);
     if (!place || place->pending()) break;
-    bytes += place->length;
+    bytes += place->counted();
     if (any && bytes > read->range.bytes_max) break;
     any = true;
     read->places.push_back({read->group, i, *place});
@@ -115,7 +121,7 @@ void JournalReader::Take(const std::shared_ptr<ReadUnderWay>& read, const Slice&
     }
     auto entry = ExtractEntry(placed, read->run, bytes);
     if (!entry) return read->done(std::unexpected(entry.error()));
-    read->bytes += placed.place.length;
+    read->bytes += placed.place.counted();
     read->entries.push_back(std::move(*entry));
     read->next = placed.index + 1;
   }

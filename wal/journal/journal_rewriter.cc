@@ -34,6 +34,31 @@ void JournalRewriter::RewriteOldest(Done<void> done) {
   ReadNextRun();
 }
 
+void JournalRewriter::RewriteReferences(GroupId group, std::vector<JournalEntry> entries,
+                                        Done<void> done) {
+  QueuedWrite write{.group = group, .priority = WritePriority::kOrdinary};
+  bool may = under_way_ == 0 && !writer_.failure() && !writer_.closing();
+  std::size_t bytes = 0;
+  for (JournalEntry& entry : entries) {
+    const EntryPlace place = space_.index.Find(group, entry.index).value_or(EntryPlace{});
+    may = may && !place.pending() && place.term == entry.term.value;
+    if (place.saved == 0) continue;
+    bytes += space_.options.CountedBytes(place.counted());
+    write.records.push_back(
+        {.kind = RecordKind::kRewritten, .group = group, .entry = std::move(entry)});
+    write.moved_from.push_back(place);
+  }
+  if (!may || !space_.HasRoomFor(bytes, writer_.queue()) || !space_.HasFilesFor(bytes)) {
+    return space_.Answer(std::move(done),
+                         Fail(ErrorCode::kBusy, "the payloads cannot be taken now", "journal"));
+  }
+  done_ = std::move(done);
+  under_way_ = 1;
+  write.done = space_.Guard([this](Status status) { EndOne(std::move(status)); });
+  writer_.queue().Push(std::move(write));
+  writer_.Wake();
+}
+
 void JournalRewriter::ReadNextRun() {
   if (!status_ || next_ == needed_.size()) return EndOne({});
   const PlaceRun run = PlanRun(std::span(needed_).subspan(next_));

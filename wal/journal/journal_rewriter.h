@@ -16,6 +16,8 @@ class JournalRewriter {
   JournalRewriter(JournalSpace& space, JournalWriter& writer) : space_(space), writer_(writer) {}
 
   void RewriteOldest(Done<void> done);
+  // As Journal::TakePayloads. Never beside the other, whose copy of a reference could come last.
+  void RewriteReferences(GroupId group, std::vector<JournalEntry> entries, Done<void> done);
 
  private:
   bool MovingFreesEnough() const;

@@ -45,6 +45,7 @@ class JournalSpace : public std::enable_shared_from_this<JournalSpace> {
   void Answer(Done<void> done, Status status);
 
   Loop& loop;
+  Files& segments;
   const JournalOptions options;
   JournalFiles files;
   PositionIndex index;

@@ -43,6 +43,7 @@ void JournalWriter::Checkpoint(CheckpointMark mark, Done<void> done) {
 void JournalWriter::Close(Done<void> done) {
   if (failure_) return space_.Answer(std::move(done), std::unexpected(*failure_));
   closing_ = true;
+  payloads_.SetSink(nullptr);
   close_done_.push_back(std::move(done));
   Wake();
 }
@@ -73,6 +74,7 @@ void JournalWriter::BeginCommit() {
     checkpoint_.reset();
     return WriteCommit(std::move(writes), mark);
   }
+  payloads_.FindRuns();
   ChosenWrites writes = queue_.Choose(space_.Room(queue_));
   if (!writes.records.empty()) return WriteCommit(std::move(writes));
   if (!writes.dones.empty()) {  // writes of nothing
@@ -97,16 +99,20 @@ void JournalWriter::WriteCommit(ChosenWrites writes, std::optional<CheckpointMar
   KRONIKA_CHECK(file.room() >= size.BytesMax(), "a group commit does not fit into its file");
   CommitHeader header{.directory_id = space_.options.directory_id,
                       .file_number = file.number,
-                      .block = static_cast<std::uint32_t>(file.used_bytes / kBlockBytes),
+                      .block = static_cast<std::uint32_t>(file.end() / kBlockBytes),
                       .open_epoch = end_.open_epoch,
                       .sequence = end_.sequence + 1,
                       .checkpoint_id = std::max(end_.checkpoint_id, mark ? mark->id : 0),
                       .previous_crc = end_.previous_crc};
   GatheredCommit gathered = Gather(header, writes.records, gathered_bytes_);
-  const std::uint64_t position = file.used_bytes;
+  const std::uint64_t position = file.end();
   if (file.first_sequence == 0) file.first_sequence = header.sequence;
   file.last_sequence = header.sequence;
-  file.used_bytes += gathered.bytes.size();
+  const bool refers = gathered.header.record_bytes < size.record_bytes() &&
+                      !KRONIKA_PLANTED("references-take-no-room");
+  const std::uint64_t saved = refers ? size.BytesMax() - gathered.bytes.size() : 0;
+  file.used_bytes += gathered.bytes.size() + saved;
+  file.saved_bytes += saved;
   if (KRONIKA_PLANTED("journal-ack-before-sync")) {
     for (Done<void>& done : writes.dones) space_.Answer(std::move(done), {});
     writes.dones.clear();
@@ -115,6 +121,7 @@ void JournalWriter::WriteCommit(ChosenWrites writes, std::optional<CheckpointMar
                               .header = gathered.header,
                               .directory = std::move(gathered.directory),
                               .checkpoint = mark,
+                              .saved_bytes = saved,
                               .since = space_.loop.Now()};
   Slices slices;
   slices.push_back(std::move(gathered.bytes));
@@ -150,7 +157,7 @@ void JournalWriter::OnDurable(CommitUnderWay commit) {
   sealed_ = commit.writes.records.front().kind == RecordKind::kSeal;
   ++end_.commits;
   end_.bytes_written += bytes;
-  end_.bytes_since_checkpoint += bytes;
+  end_.bytes_since_checkpoint += bytes + commit.saved_bytes;
   PlaceEntries(commit);
   if (commit.checkpoint) {
     end_.bytes_since_checkpoint = 0;
@@ -177,17 +184,20 @@ void JournalWriter::PlaceEntries(const CommitUnderWay& commit) {
                            .file = file,
                            .position = base + written.offset,
                            .length = written.length,
-                           .crc = written.crc};
+                           .crc = written.crc,
+                           .saved = static_cast<std::uint32_t>(record.size()) - written.length};
     const ChosenRecord& meaning = commit.writes.meanings[i];
     if (meaning.moved_from) {
       space_.index.Move(record.group, record.entry.index, *meaning.moved_from, place);
     } else {
+      if (record.entry.reference) end_.bytes_referenced += record.entry.reference->bytes;
       space_.index.MarkDurable(record.group, record.entry.index, meaning.ticket, place);
     }
   }
 }
 
 void JournalWriter::FailAll(const Error& error) {
+  payloads_.SetSink(nullptr);
   std::vector<Done<void>> dones = queue_.TakeAll();
   if (checkpoint_) {
     dones.push_back(std::move(checkpoint_->done));

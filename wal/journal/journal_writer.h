@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "wal/journal/journal_reader.h"
+#include "wal/journal/payload_writer.h"
 
 namespace kronika::wal {
 
@@ -20,7 +21,7 @@ struct ChainEnd {
   std::uint32_t previous_crc = 0;
   std::uint64_t checkpoint_id = 0;
   std::uint64_t bytes_since_checkpoint = 0;
-  std::uint64_t commits = 0, bytes_written = 0;  // since the open
+  std::uint64_t commits = 0, bytes_written = 0, bytes_referenced = 0;  // since the open
 };
 
 class JournalWriter {
@@ -36,6 +37,7 @@ class JournalWriter {
 
   // Whoever pushes a write calls Wake().
   WriteQueue& queue() { return queue_; }
+  PayloadWriter& payloads() { return payloads_; }
   const ChainEnd& end() const { return end_; }
   const std::optional<Error>& failure() const { return failure_; }
   bool closing() const { return closing_; }
@@ -50,6 +52,7 @@ class JournalWriter {
     CommitHeader header;
     std::vector<DirectoryEntry> directory;
     std::optional<CheckpointMark> checkpoint;
+    std::uint64_t saved_bytes = 0;  // by references
     Instant since;
   };
   struct QueuedCheckpoint {
@@ -72,6 +75,7 @@ class JournalWriter {
   JournalReader& reader_;
   Log& log_;
   WriteQueue queue_;
+  PayloadWriter payloads_{space_, queue_, [this] { Wake(); }};
   std::optional<QueuedCheckpoint> checkpoint_;
   std::optional<CommitUnderWay> under_way_;
   KeptBlock gathered_bytes_{8 << 20};  // of the group commit that is written

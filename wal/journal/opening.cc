@@ -17,6 +17,7 @@
 #include "base/planted.h"
 #include "wal/journal/chain.h"
 #include "wal/journal/journal_parts.h"
+#include "wal/journal/payload_reader.h"
 #include "wal/journal/replay.h"
 
 namespace kronika::wal {
@@ -89,7 +90,9 @@ class JournalOpening : public std::enable_shared_from_this<JournalOpening> {
   void ScanOne(const FoundFile& found, Slice content);
   void Decide();
   bool ScanAgainAfterRemovals(const ChainDecision& decision);
+  void DropAppliedOfSuccessors();
   void HardenLast(const ChainDecision& decision);
+  void ReadPayloadsFrom(std::map<GroupId, RecoveredLog>::iterator group);
   void TellEnd();
   void SortFiles();
   void FillFirst();
@@ -99,6 +102,7 @@ class JournalOpening : public std::enable_shared_from_this<JournalOpening> {
   Files& files_;
   Log& log_;
   JournalBase base_;
+  std::map<GroupId, Index> removed_;  // taken out of base_.applied
   Done<OpenedJournal> done_;
   std::shared_ptr<JournalParts> parts_;
   std::vector<std::string> leftovers_;
@@ -204,9 +208,12 @@ void JournalOpening::Decide() {
   for (const ScannedCommit* commit : decision.commits) {
     replay.Apply(*commit);
     end_.bytes_since_checkpoint += std::uint64_t{commit->header.blocks} * kBlockBytes;
+    for (const ScannedRecord& record : commit->records)
+      end_.bytes_since_checkpoint += record.saved();
   }
   Replay::Result replayed = replay.Finish(parts_->index);
   opened_.groups = std::move(replayed.groups);
+  DropAppliedOfSuccessors();
   for (JournalDamage& hole : replayed.holes) opened_.verdict.damages.push_back(std::move(hole));
   end_.open_epoch = decision.next_epoch;
   end_.sequence = decision.next_sequence - 1;
@@ -221,7 +228,9 @@ void JournalOpening::Decide() {
 // durable: its sync failed, or never ended. What follows builds on it, so the same bytes are
 // written to their place again and synced.
 void JournalOpening::HardenLast(const ChainDecision& decision) {
-  auto go_on = [](JournalOpening& self, const Status&) { self.TellEnd(); };
+  auto go_on = [](JournalOpening& self, const Status&) {
+    self.ReadPayloadsFrom(self.opened_.groups.begin());
+  };
   if (decision.last == nullptr || KRONIKA_PLANTED("journal-tail-trusted")) return go_on(*this, {});
   const auto found = std::ranges::find(found_, decision.last_file->number,
                                        [](const FoundFile& file) { return file.identity.number; });
@@ -232,6 +241,30 @@ void JournalOpening::HardenLast(const ChainDecision& decision) {
     file->Write(position, {std::move(*content)}, Durability::kSynced, self.ThenIfOk(go_on));
   };
   found->file->Read(position, std::size_t{header.blocks} * kBlockBytes, ThenIfOk(write));
+}
+
+// A payload was synced before its reference was written, so none is torn, not even the last one.
+void JournalOpening::ReadPayloadsFrom(std::map<GroupId, RecoveredLog>::iterator group) {
+  group = std::find_if(group, opened_.groups.end(), [](const auto& item) {
+    return std::ranges::any_of(
+        item.second.entries, [](const JournalEntry& entry) { return entry.reference != nullptr; });
+  });
+  if (group == opened_.groups.end()) return TellEnd();
+  auto take = [group](JournalOpening& self, Result<std::vector<JournalEntry>> entries) {
+    if (entries) {
+      group->second.entries = std::move(*entries);
+    } else if (entries.error().code == ErrorCode::kCorruption) {
+      self.opened_.verdict.damages.push_back({.file = entries.error().where,
+                                              .groups = {group->first},
+                                              .what = entries.error().text,
+                                              .in_segment = true});
+    } else {
+      return self.Finish(std::unexpected(std::move(entries).error()));
+    }
+    self.ReadPayloadsFrom(std::next(group));
+  };
+  ReadPayloads(parts_->segments, Lifetime::Watch(parts_), std::exchange(group->second.entries, {}),
+               Then(take));
 }
 
 void JournalOpening::TellEnd() {
@@ -250,7 +283,7 @@ bool JournalOpening::ScanAgainAfterRemovals(const ChainDecision& decision) {
   for (const ScannedCommit* commit : decision.commits) {
     for (const ScannedRecord& scanned : commit->records) {
       if (scanned.record.kind != RecordKind::kRemoved) continue;
-      again = base_.applied.erase(scanned.record.group) > 0 || again;
+      again = removed_.insert(base_.applied.extract(scanned.record.group)).inserted || again;
     }
   }
   if (again) {
@@ -258,6 +291,18 @@ bool JournalOpening::ScanAgainAfterRemovals(const ChainDecision& decision) {
     ScanNext();
   }
   return again;
+}
+
+// Retention or compaction may have removed the payloads that a successor's own manifest covers.
+void JournalOpening::DropAppliedOfSuccessors() {
+  if (KRONIKA_PLANTED("successors-manifest-ignored")) return;
+  for (const auto& [group, applied] : removed_) {
+    RecoveredLog& log = opened_.groups[group];
+    if (!log.created ||
+        base_.replicas[group] != std::pair(log.created->generation, log.created->incarnation))
+      continue;
+    std::erase_if(log.entries, [&](const JournalEntry& entry) { return entry.index <= applied; });
+  }
 }
 
 void JournalOpening::SortFiles() {

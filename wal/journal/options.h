@@ -19,6 +19,10 @@ struct JournalOptions {
   std::size_t commit_bytes_max = std::size_t{4} << 20;  // of one group commit of several writes
   Duration idle_seal_delay = std::chrono::milliseconds(100);
   Duration fill_retry_delay = std::chrono::seconds(5);  // after a full disk
+  // So much of one group has to wait for its payloads to go to its segment (payload_writer.h).
+  // Only entries of a 32nd of it or more count.
+  std::size_t run_bytes_min = std::size_t{256} << 10;
+  Duration run_timeout = std::chrono::seconds(1);
 
   static constexpr std::uint32_t kFilesMin = 4;
 

@@ -164,11 +164,11 @@ std::vector<PlacedEntry> PositionIndex::NeededIn(std::uint32_t file) const {
 }
 
 void PositionIndex::Count(const EntryPlace& place, bool add) {
-  const std::uint64_t bytes = add ? place.length : -std::uint64_t{place.length};
+  const std::uint64_t bytes = add ? place.counted() : -std::uint64_t{place.counted()};
   const auto count = [&](NeededEntries& needed) {
     needed.entries += add ? 1 : -1;
     needed.bytes += bytes;
-    if (place.length > small_bytes_max_) needed.large_bytes += bytes;
+    if (place.counted() > small_bytes_max_) needed.large_bytes += bytes;
   };
   count(needed_);
   if (!place.pending()) count(files_[place.file].needed);

@@ -25,6 +25,8 @@ struct EntryPlace {
   std::uint32_t position = 0;  // of the record in the file, in bytes; the ticket if pending
   std::uint32_t length = 0;    // of the whole record
   std::uint32_t crc = 0;       // of the whole record
+  std::uint32_t saved = 0;     // by so many bytes a reference is shorter than its payload
+  std::uint32_t counted() const { return length + saved; }
   bool pending() const { return file == 0; }
   bool operator==(const EntryPlace&) const = default;
 };

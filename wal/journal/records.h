@@ -6,12 +6,14 @@
 
 #include <compare>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/buffer.h"
 #include "base/ids.h"
+#include "wal/payload_reference.h"
 
 namespace kronika::wal {
 
@@ -21,6 +23,9 @@ struct JournalEntry {
   std::uint8_t type = 0;  // the user's; not interpreted
   std::int64_t append_time_ms = 0;
   Slice payload;
+  // The record holds this in place of the payload. Readers are given both.
+  std::shared_ptr<const PayloadReference> reference = nullptr;
+  std::size_t payload_bytes() const { return reference ? reference->bytes : payload.size(); }
 };
 
 struct JournalHardState {

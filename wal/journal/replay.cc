@@ -55,7 +55,8 @@ void Replay::ApplyEntry(Group& group, const ScannedRecord& scanned, std::uint32_
                                          .file = file,
                                          .position = scanned.position,
                                          .length = scanned.length,
-                                         .crc = scanned.crc}};
+                                         .crc = scanned.crc,
+                                         .saved = scanned.saved()}};
   const auto at = group.entries.lower_bound(entry.index.value);
   const bool fills = scanned.record.kind == RecordKind::kRewritten &&
                      !KRONIKA_PLANTED("journal-rewritten-truncates");

@@ -66,7 +66,7 @@ bool ReadRecord(const ScanRequest& request, const DirectoryEntry& entry, Bytes b
   }
   if (commit.header.sequence < request.replay_from.sequence) return true;
   if (auto* found = std::get_if<JournalEntry>(&record->content);
-      found != nullptr && request.wants_payload &&
+      found != nullptr && !found->reference && request.wants_payload &&
       request.wants_payload(record->group, found->index)) {
     found->payload = Slice::CopyOf(raw.subspan(kEntryHeaderBytes));
   }

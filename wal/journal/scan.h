@@ -19,6 +19,12 @@ struct ScannedRecord {
   std::uint32_t position = 0;  // bytes in the file
   std::uint32_t length = 0;
   std::uint32_t crc = 0;
+  // By so many bytes an entry's reference is shorter than its payload.
+  std::uint32_t saved() const {
+    const auto* entry = std::get_if<JournalEntry>(&record.content);
+    if (entry == nullptr || !entry->reference) return 0;
+    return entry->reference->bytes + std::uint32_t{kEntryHeaderBytes} - length;
+  }
 };
 
 struct ScannedCommit {

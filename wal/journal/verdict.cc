@@ -12,6 +12,7 @@ std::string JournalDamage::Describe() const {
     concerned = groups.empty() ? "no group" : "groups";
     for (GroupId group : groups) concerned += fmt::format(" {}", group.value);
   }
+  if (in_segment) return fmt::format("segment {}: {}; concerns {}", file, what, concerned);
   return fmt::format("{} block {} (group commit {}): {}; concerns {}", file, block, sequence, what,
                      concerned);
 }

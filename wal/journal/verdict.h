@@ -29,6 +29,7 @@ struct JournalDamage {
   bool all_groups = false;  // which groups it concerns cannot be known
   std::set<GroupId> groups;
   std::string what;
+  bool in_segment = false;  // `file` is a segment that the journal refers to
   std::string Describe() const;
 };
 

@@ -86,7 +86,8 @@ ChosenWrites WriteQueue::Choose(const QueueRoom& room) {
     QueuedWrite write = std::move(writes_.front());
     writes_.pop_front();
     const WritePriority priority = write.priority;
-    const bool waits = priority != WritePriority::kRewrite && held.contains(write.group);
+    const bool waits = write.run == RunState::kHeld ||
+                       (priority != WritePriority::kRewrite && held.contains(write.group));
     const Limit limit{.of_several = room.For(std::min(lowest, priority)),
                       .of_one = room.ForOne(priority)};
     const std::size_t before = chosen.records.size();

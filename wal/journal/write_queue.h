@@ -32,10 +32,15 @@ enum class WritePriority : std::uint8_t {
 };
 inline constexpr std::size_t kWritePriorities = 4;
 
+// Whether a write's payloads go to a segment (payload_writer.h).
+enum class RunState : std::uint8_t { kNone, kMayJoin, kHeld };
+
 struct QueuedWrite {
   GroupId group = kNoGroup;
   std::uint32_t ticket = 0;
   WritePriority priority = WritePriority::kReserve;
+  RunState run = RunState::kNone;
+  std::size_t run_bytes = 0;  // of the payloads that count for a run
   std::vector<JournalRecord> records;
   std::vector<EntryPlace> moved_from;  // of rewritten entries, one per record
   std::size_t next = 0;                // records before it went into earlier group commits
@@ -78,6 +83,8 @@ class WriteQueue {
 
   void Push(QueuedWrite write);
   std::size_t size() const { return writes_.size(); }
+  // Who changes a record keeps its size().
+  std::deque<QueuedWrite>& writes() { return writes_; }
   // Of ordinary writes that wait; large entries count twice.
   std::size_t ordinary_bytes() const { return ordinary_bytes_; }
   bool has_large() const { return large_ > 0; }

@@ -41,6 +41,7 @@ struct LocalLog : std::enable_shared_from_this<LocalLog> {
   std::int64_t log_start_offset;
   std::int64_t written_offset;
   bool names_changed = false;  // files were created since the folder was synced
+  bool expects_reads = false;  // of what is written next
   bool closed = false;
 };
 

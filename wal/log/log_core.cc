@@ -28,6 +28,7 @@ LogCore::LogCore(LogEnvironment e, LogOptions o, Manifest manifest)
 
 void LogCore::Fail(Error error) {
   failure = std::move(error);
+  if (ahead) ahead->Refuse(*failure);
   while (flusher.current()) flusher.Finish(std::unexpected(*failure));
   WakeDrained();
   Idle();
@@ -53,26 +54,72 @@ void LogCore::WakeDrained() {
 
 void LogCore::Pump() {
   if (busy || closed || failure || close) return;
-  if (flusher.current() && written_offset >= flusher.current()->end_offset) {
+  if (ahead && prepared) ChunkWrittenAhead();
+  const bool cuts = ahead && ahead->has_stale();
+  if (CheckpointIsWritten() && !cuts) {
     busy = true;
     return SyncCheckpoint();
   }
-  if (!pending.ChunkDue()) return;
+  const bool writes_ahead = ahead && ahead->requested();
+  if (!cuts && !writes_ahead && !pending.ChunkDue()) return;
   busy = true;
-  if (prepared) return WriteChunk();
-  PrepareNow([self = Self()](Status status) {
-    if (status) self->WriteChunk();
-  });
+  if (!prepared) {
+    return PrepareNow([self = Self()](const Status& status) {
+      if (status) self->ahead ? self->Idle() : self->WriteChunk();
+    });
+  }
+  if (cuts) return ahead->CutStale(ThenIdle());
+  writes_ahead ? ahead->Write(ThenIdle()) : WriteChunk();
+}
+
+bool LogCore::CheckpointIsWritten() const {
+  return flusher.current() != nullptr && written_offset >= flusher.current()->end_offset;
+}
+
+Done<void> LogCore::ThenIdle() {
+  return [self = Self()](Status status) {
+    if (self->closed) return;
+    if (!status) return self->Fail(std::move(status).error());
+    self->Idle();
+  };
+}
+
+WriteAhead& LogCore::MakeAhead() {
+  if (!ahead) ahead = std::make_unique<WriteAhead>(*this, pending);
+  return *ahead;
+}
+
+// The file is synced up to their end.
+void LogCore::ChunkWrittenAhead() {
+  while (ahead->applied() > 0 && pending.ChunkDue() && !CheckpointIsWritten()) {
+    std::int64_t end = pending.batches()[ahead->applied() - 1].header.next_offset();
+    if (flusher.current() != nullptr) end = std::min(end, flusher.current()->end_offset);
+    const Slices batches = pending.NextChunk(*segments.back(), end);
+    ahead->PopApplied(batches.size());
+    AddChunk(*segments.back(), batches, nullptr);
+  }
+}
+
+void LogCore::AddChunk(Segment& segment, const Slices& batches,
+                       const std::shared_ptr<File>& unsynced) {
+  segment.Appended(batches, unsynced);
+  written_offset = pending.PopWritten(batches.size(), segment);
+  // Offsets may have been skipped behind the last batch.
+  if (pending.empty()) written_offset = end_offset;
+  // Most followers are never read. Memory that is freed at once is still in the processor's cache.
+  if (!expects_reads && !tail.was_read()) return tail.DropWritten(written_offset);
+  tail.Unpin(written_offset);
 }
 
 void LogCore::PrepareNow(Done<void> done) {
   busy = true;
-  RecoverFolder(Self(), replaced, [self = Self(), done = std::move(done)](Status status) mutable {
-    if (self->closed) return done(ShutDown());
-    self->prepared = status.has_value();
-    if (!status) self->Fail(status.error());
-    done(std::move(status));
-  });
+  RecoverFolder(Self(), replaced, ahead ? ahead->bytes() : 0,
+                [self = Self(), done = std::move(done)](Status status) mutable {
+                  if (self->closed) return done(ShutDown());
+                  self->prepared = status.has_value();
+                  if (!status) self->Fail(status.error());
+                  done(std::move(status));
+                });
 }
 
 void LogCore::WriteChunk() {
@@ -115,18 +162,10 @@ void LogCore::WriteTo(std::shared_ptr<Segment> segment, std::shared_ptr<File> fi
 
 void LogCore::ChunkWritten(const std::shared_ptr<Segment>& segment, const Slices& batches,
                            const std::shared_ptr<File>& file) {
-  segment->Appended(batches, file);
-  written_offset = pending.PopWritten(batches.size(), *segment);
-  // Offsets may have been skipped behind the last batch.
-  if (pending.empty()) written_offset = end_offset;
-  tail.Unpin(written_offset);
+  AddChunk(*segment, batches, file);
   WakeDrained();
   if (!environment.open_files.Crowded() || KRONIKA_PLANTED("unsynced-files-pile-up")) return Idle();
-  segment->Sync(environment.open_files, false, [self = Self()](Status status) {
-    if (self->closed) return;
-    if (!status) return self->Fail(std::move(status).error());
-    self->Idle();
-  });
+  segment->Sync(environment.open_files, false, ThenIdle());
 }
 
 void LogCore::Checkpoint(CheckpointState state, LastSegment last, Done<Manifest> done) {
@@ -176,6 +215,7 @@ void LogCore::SyncCheckpoint() {
 void LogCore::Shut() {
   closed = true;
   tail.Clear();
+  if (ahead) ahead->Refuse(ShutDown().error());
   if (KRONIKA_PLANTED("closed-log-keeps-who-waits")) return;
   auto end = [runs = flusher.TakeAll(), waiters = std::exchange(drain_waiters, {}),
               closing = std::exchange(close, nullptr)]() mutable {
@@ -224,6 +264,8 @@ void LogCore::Swap(Replaced run, std::int64_t tombstone_removed) {
 }
 
 bool LogCore::AllIsDeleted() const {
+  const bool goes_on = ahead && (!ahead->empty() || ahead->has_stale());
+  if (goes_on && !KRONIKA_PLANTED("retention-removes-what-is-referred-to")) return false;
   return log_start_offset == end_offset && pending.empty() && !busy;
 }
 

@@ -1,7 +1,7 @@
 // LogCore: what a PartitionLog and its operations under way share: the LocalLog, the batches in
 // memory, and the order in which its parts may use the disk. Private to wal/log.
 //
-// Used from the partition's loop. At most one of recovery, writing a chunk, the syncs of a
+// Used from the partition's loop. At most one of recovery, writing a chunk or ahead, the syncs of a
 // checkpoint and the close is under way: the log is `busy` meanwhile.
 #pragma once
 
@@ -13,7 +13,7 @@
 #include "wal/log/log_flusher.h"
 #include "wal/log/removal_horizon.h"
 #include "wal/log/replaced_segments.h"
-#include "wal/log/write_behind.h"
+#include "wal/log/write_ahead.h"
 
 namespace kronika::wal {
 
@@ -27,6 +27,7 @@ struct LogCore : LocalLog {
   // An operation ended: starts the next one, or answers the caller that waits for the end.
   void Idle();
   void WakeDrained();
+  WriteAhead& MakeAhead();
   void Checkpoint(CheckpointState state, LastSegment last, Done<Manifest> done);
   // No operation touches the environment from now on. Waiting callers are answered from the loop,
   // or dropped with it. None stays here, because its callback may own this log.
@@ -65,8 +66,8 @@ struct LogCore : LocalLog {
   std::int64_t last_append_time_ms;
   Tail tail;
   WriteBehindQueue pending{*this};
+  std::unique_ptr<WriteAhead> ahead;  // most logs never need it
   bool prepared = false;
-  bool expects_reads = false;  // of what is written next
   bool busy = false;
   Done<void> close;  // set by Close, which begins when nothing is under way
   LogFlusher flusher{*this};
@@ -87,6 +88,11 @@ struct LogCore : LocalLog {
 
  private:
   std::shared_ptr<LogCore> Self() { return std::static_pointer_cast<LogCore>(shared_from_this()); }
+  bool CheckpointIsWritten() const;
+  void ChunkWrittenAhead();
+  // Goes on with the next operation when this one has ended well.
+  Done<void> ThenIdle();
+  void AddChunk(Segment& segment, const Slices& batches, const std::shared_ptr<File>& unsynced);
   void WriteChunk();
   void WriteTo(std::shared_ptr<Segment> segment, std::shared_ptr<File> file);
   void ChunkWritten(const std::shared_ptr<Segment>& segment, const Slices& batches,

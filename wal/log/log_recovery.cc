@@ -13,8 +13,9 @@ namespace {
 
 class LogRecovery : public std::enable_shared_from_this<LogRecovery> {
  public:
-  LogRecovery(std::shared_ptr<LocalLog> log, const ReplacedSegments& replaced)
-      : log_(std::move(log)), replaced_(replaced) {}
+  LogRecovery(std::shared_ptr<LocalLog> log, const ReplacedSegments& replaced,
+              std::uint32_t ahead_bytes)
+      : log_(std::move(log)), replaced_(replaced), ahead_bytes_(ahead_bytes) {}
 
   void Start(Done<void> done) {
     // Descriptors of a former life of this log may be of files that are about to be replaced, or
@@ -77,7 +78,7 @@ class LogRecovery : public std::enable_shared_from_this<LogRecovery> {
     steps.emplace_back(
         [this](Done<void> next) { log_->WithChunks(log_->segments.back(), std::move(next)); });
     steps.emplace_back([this](Done<void> next) {
-      CutFile(SegmentFile::kLog, log_->segments.back()->bytes(), std::move(next));
+      CutFile(SegmentFile::kLog, log_->segments.back()->bytes() + ahead_bytes_, std::move(next));
     });
     steps.emplace_back([this](Done<void> next) {
       auto& sums = log_->segments.back()->side(SegmentFile::kSums);
@@ -101,7 +102,7 @@ class LogRecovery : public std::enable_shared_from_this<LogRecovery> {
 
   void CutFile(SegmentFile file, std::uint64_t size, Done<void> done) {
     const std::string path = log_->segments.back()->Path(file);
-    auto cut = [path, size, done = std::move(done)](auto opened) mutable {
+    auto cut = [file, path, size, done = std::move(done)](auto opened) mutable {
       if (!opened && opened.error().code == ErrorCode::kNotFound) {
         return done(Fail(ErrorCode::kCorruption, "the manifest names it, and it is missing", path));
       }
@@ -112,6 +113,8 @@ class LogRecovery : public std::enable_shared_from_this<LogRecovery> {
             Fail(ErrorCode::kCorruption, "the file is shorter than its manifest says", path));
       }
       if (held->Size() == size || KRONIKA_PLANTED("bytes-past-manifest-kept")) return done({});
+      // Batches that were never committed must not come back in a segment that rolls now.
+      if (file == SegmentFile::kLog) return TruncateAndSync(held, size, std::move(done));
       held->Truncate(
           size, [held, done = std::move(done)](Status status) mutable { done(std::move(status)); });
     };
@@ -165,14 +168,15 @@ class LogRecovery : public std::enable_shared_from_this<LogRecovery> {
 
   const std::shared_ptr<LocalLog> log_;
   const ReplacedSegments& replaced_;
+  const std::uint32_t ahead_bytes_;
   bool rebuild_ = false;  // the last segment's indexes are not what the manifest says
 };
 
 }  // namespace
 
 void RecoverFolder(std::shared_ptr<LocalLog> log, const ReplacedSegments& replaced,
-                   Done<void> done) {
-  std::make_shared<LogRecovery>(std::move(log), replaced)->Start(std::move(done));
+                   std::uint32_t ahead_bytes, Done<void> done) {
+  std::make_shared<LogRecovery>(std::move(log), replaced, ahead_bytes)->Start(std::move(done));
 }
 
 }  // namespace kronika::wal

@@ -35,6 +35,7 @@ Status PartitionLog::Append(Slice batch, Index index, std::int64_t append_time_m
   core.last_append_time_ms = append_time_ms;
   core.end_offset = header.next_offset();
   core.tail.Append(batch, header.base_offset, core.end_offset);
+  if (core.ahead) core.ahead->OnApplied(header);
   core.pending.Push({std::move(batch), header, index, append_time_ms, core.environment.loop.Now()});
   core.Pump();
   return {};
@@ -60,6 +61,9 @@ void PartitionLog::SkipEmptyTo(std::int64_t offset) {
 
 void PartitionLog::BeginEpoch(std::int32_t epoch) {
   core_->epochs.Begin(epoch, core_->end_offset);
+  if (!core_->ahead) return;
+  core_->ahead->OnEpochApplied(epoch);
+  core_->Pump();
 }
 
 void PartitionLog::SetDurable(Index index) {
@@ -211,6 +215,33 @@ void PartitionLog::Close(Done<void> done) {
   core_->environment.loop.Post([core = core_] {
     if (!core->busy && !core->closed) core->Idle();
   });
+}
+
+AheadAnswer WriteBatchesAhead(PartitionLog& log, AheadRequest request, Done<RunReferences> done) {
+  LogCore& core = *log.core();
+  if (core.closed || core.close || core.failure) return AheadAnswer::kRefused;
+  const AheadAnswer answer = core.MakeAhead().Request(std::move(request), std::move(done));
+  core.Pump();
+  return answer;
+}
+
+Thunk OnLastSegmentStored(PartitionLog& log) {
+  return [weak = std::weak_ptr(log.core()), last = std::weak_ptr(log.core()->segments.back())] {
+    if (const auto core = weak.lock()) core->MakeAhead().SetStored(last);
+  };
+}
+
+void RestoreWrittenAhead(PartitionLog& log, const std::vector<BatchHeader>& batches) {
+  if (!batches.empty()) log.core()->MakeAhead().Restore(batches);
+}
+
+void DropWrittenAhead(PartitionLog& log) {
+  log.core()->MakeAhead().DropUnapplied();
+  log.core()->Pump();
+}
+
+bool HasWrittenAhead(const PartitionLog& log) {
+  return log.core()->ahead && !log.core()->ahead->empty();
 }
 
 }  // namespace kronika::wal

@@ -5,10 +5,10 @@
 //
 // 1. Offsets are dense and never cut at the end: only committed batches are appended.
 // 2. Segments receive only what is also durable in this replica's own journal (SetDurable; SAFETY
-//    A6).
+//    A6). What is written ahead lies behind their end, and nobody but the journal reads it.
 // 3. After a restart, bytes that were written to segments since the last manifest count as lost:
-//    they come again from the journal (A9). A file that the manifest does not name is never read,
-//    and is removed before the first write.
+//    they come again from the journal (A9), unless it refers to them. A file that the manifest
+//    does not name is never read, and is removed before the first write.
 // 4. Making the object does no I/O; an empty partition has no file and no folder.
 // 5. Every byte that a read returns from a segment was checked against its chunk's sum.
 // 6. After a failed write the log takes appends and serves what it can, and writes nothing more:
@@ -28,6 +28,7 @@
 #include "wal/log/segment/epochs.h"
 #include "wal/log/segment/manifest.h"
 #include "wal/log/segment/open_files.h"
+#include "wal/payload_reference.h"
 #include "wal/record_reader.h"
 #include "wal/tail.h"
 
@@ -161,5 +162,27 @@ class PartitionLog {
  private:
   std::shared_ptr<LogCore> core_;
 };
+
+// Writing ahead of the commit, so that the journal need not hold the batches (write_ahead.h).
+struct AheadRequest {
+  struct Batch {
+    Slice bytes;
+    Index index;
+    std::int64_t append_time_ms = 0;
+  };
+  std::vector<Batch> batches = {};  // all that are not applied, up to the run's last one
+  Index run_from;                   // references are wanted from here on
+};
+enum class AheadAnswer : std::uint8_t { kTaken, kRefused, kNeedsManifest };
+// `done` runs only if it is taken, and never inside the call.
+AheadAnswer WriteBatchesAhead(PartitionLog& log, AheadRequest request, Done<RunReferences> done);
+// After kNeedsManifest. The result is to be called once a later manifest is durable.
+Thunk OnLastSegmentStored(PartitionLog& log);
+// The batches behind the manifest's end, up to the last one that the journal refers to; before
+// anything else is done to the log.
+void RestoreWrittenAhead(PartitionLog& log, const std::vector<BatchHeader>& batches);
+bool HasWrittenAhead(const PartitionLog& log);
+// The journal holds the payloads of all entries that are not applied.
+void DropWrittenAhead(PartitionLog& log);
 
 }  // namespace kronika::wal

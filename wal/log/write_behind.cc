@@ -42,16 +42,18 @@ bool WriteBehindQueue::ChunkDue() const {
 }
 
 bool WriteBehindQueue::MustRoll() const {
-  const PendingBatch& next = batches_.front();
-  if (log_.segments.empty()) return true;
+  return log_.segments.empty() || MustRoll(batches_.front(), log_.segments.back()->bytes());
+}
+
+bool WriteBehindQueue::MustRoll(const PendingBatch& next, std::uint32_t position) const {
   Segment& last = *log_.segments.back();
-  if (last.bytes() == 0) return false;
+  if (position == 0) return false;
   // All that it holds was deleted: it can go once it is not the last one.
   if (next.header.base_offset <= log_.log_start_offset) return true;
   const std::int64_t relative = next.header.last_offset() - last.base_offset();
   const std::size_t index_bytes = last.side(SegmentFile::kTimeIndex).written.bytes +
                                   last.side(SegmentFile::kTimeIndex).pending.size();
-  return last.bytes() + next.bytes.size() > log_.options.segment_bytes ||
+  return position + next.bytes.size() > log_.options.segment_bytes ||
          IsTooLateFor(last, next, log_.options) ||
          relative > std::numeric_limits<std::int32_t>::max() || index_bytes >= kTimeIndexBytesMax;
 }

@@ -31,6 +31,8 @@ class WriteBehindQueue {
   // What lies below `offset` is due at once, however little it is.
   void FlushTo(std::int64_t offset) { flush_to_ = std::max(flush_to_, offset); }
   bool ChunkDue() const;
+  // Whether the last segment cannot take `next` at that position.
+  bool MustRoll(const PendingBatch& next, std::uint32_t position) const;
 
   // The next four need a queue that is not empty. MustRoll: the first batch begins a segment.
   bool MustRoll() const;

@@ -133,9 +133,14 @@ void PrintNote(const LogDump& dump, std::string_view name, std::string_view what
   PrintDocument(dump.format, json.Take());
 }
 
+// Of the last batch that was printed.
+struct DumpedEnd {
+  std::int64_t offset = -1;
+  std::int32_t epoch = -1;
+};
+
 // Whether every batch is right. After a damaged one nothing tells where the next begins.
-bool DumpSegment(const std::string& name, Bytes content, const LogDump& dump,
-                 std::int64_t& next_offset) {
+bool DumpSegment(const std::string& name, Bytes content, const LogDump& dump, DumpedEnd& end) {
   PrintNote(dump, name, fmt::format("{} bytes", content.size()));
   std::size_t position = 0;
   while (position < content.size()) {
@@ -151,7 +156,7 @@ bool DumpSegment(const std::string& name, Bytes content, const LogDump& dump,
     Status status;
     if (!header) {
       status = std::unexpected(header.error());
-    } else if (header->base_offset < next_offset) {
+    } else if (header->base_offset < end.offset) {
       status = Fail(ErrorCode::kCorruption, "its offsets go back");
     } else {
       PrintBatch(*header, position, dump.format);
@@ -162,7 +167,7 @@ bool DumpSegment(const std::string& name, Bytes content, const LogDump& dump,
                 fmt::format("DAMAGED at position {}: {}", position, status.error().text));
       return false;
     }
-    next_offset = header->next_offset();
+    end = {header->next_offset(), header->leader_epoch};
     position += header->total_bytes;
   }
   return true;
@@ -178,15 +183,21 @@ std::optional<fs::path> DataDirectoryOf(const fs::path& path) {
   return ours ? std::optional(data) : std::nullopt;
 }
 
-// Those that no segment had.
-bool DumpJournalBatches(Slices batches, std::int64_t& next_offset, const LogDump& dump) {
+// Those that no segment had. A later leader may have replaced the segments' last ones.
+bool DumpJournalBatches(Slices batches, DumpedEnd end, const LogDump& dump) {
   std::erase_if(batches, [&](const Slice& batch) {
     const auto header = wal::ParseBatchHeader(batch.bytes());
-    return header && header->base_offset < next_offset;
+    return header && header->base_offset < end.offset && header->leader_epoch <= end.epoch;
   });
   if (batches.empty()) return true;
   PrintNote(dump, "journal", "the last of its batches may not have been committed");
-  return DumpSegment("journal", Flatten(batches).bytes(), dump, next_offset);
+  const auto first = wal::ParseBatchHeader(batches.front().bytes());
+  if (first && first->base_offset < end.offset) {
+    end.offset = first->base_offset;
+    PrintNote(dump, "journal",
+              fmt::format("replaces the segment's batches from offset {} on", end.offset));
+  }
+  return DumpSegment("journal", Flatten(batches).bytes(), dump, end);
 }
 
 int RunDumpLog(const Arguments& arguments) {
@@ -220,15 +231,15 @@ int RunDumpLog(const Arguments& arguments) {
     files = {path};
   }
   bool right = true;
-  std::int64_t end_offset = -1;
+  DumpedEnd end;
   for (const auto& file : files) {
     const auto content = ReadDumpedFile(file);
     if (!content) return OperationError(content.error());
-    std::int64_t next_offset = -1;
-    right = DumpSegment(file.filename().string(), AsBytes(*content), dump, next_offset) && right;
-    end_offset = std::max(end_offset, next_offset);
+    DumpedEnd of_file;
+    right = DumpSegment(file.filename().string(), AsBytes(*content), dump, of_file) && right;
+    if (of_file.offset > end.offset) end = of_file;
   }
-  if (in_journal) right = DumpJournalBatches(*journal, end_offset, dump) && right;
+  if (in_journal) right = DumpJournalBatches(*journal, end, dump) && right;
   return right ? kExitOk : kExitError;
 }
 

@@ -85,7 +85,7 @@ Result<Slices> ReadJournalBatches(const fs::path& data, const std::string& name)
                 name);
   Slices out;
   for (wal::JournalEntry& entry : wal::EntriesOf(files, *group)) {
-    if (IsData(entry)) out.push_back(std::move(entry.payload));
+    if (IsData(entry) && !entry.reference) out.push_back(std::move(entry.payload));
   }
   return out;
 }

@@ -18,7 +18,8 @@ namespace kronika::cmd {
 Result<std::vector<wal::NamedJournalFile>> ReadJournalFiles(const std::filesystem::path& folder);
 
 // Of the partition whose folder is `data`/topics/`name`, in order. The last ones may not have been
-// committed. kNotFound: the directory's metadata knows no such partition.
+// committed; those that only a segment holds are left out. kNotFound: the directory's metadata
+// knows no such partition.
 Result<Slices> ReadJournalBatches(const std::filesystem::path& data, const std::string& name);
 
 }  // namespace kronika::cmd

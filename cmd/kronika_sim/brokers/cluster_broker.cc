@@ -11,6 +11,12 @@
 
 namespace kronika::sim {
 
+std::size_t RunBytesMin(std::uint64_t seed) {
+  // A modulus by which no other choice goes.
+  if (seed % 17 >= 10) return wal::JournalOptions().run_bytes_min;
+  return seed % 17 % 2 == 0 ? 1 : 2048;
+}
+
 ClusterPlan SmallPlan(std::size_t brokers) {
   ClusterPlan plan;
   plan.cluster.bytes[0] = 7;

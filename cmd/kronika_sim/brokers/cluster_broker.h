@@ -44,6 +44,8 @@ struct ClusterPlan {
 
 // So many founders with small journals; without a log.
 ClusterPlan SmallPlan(std::size_t brokers);
+// For JournalOptions: with some seeds all batches are written ahead, with others the larger runs.
+std::size_t RunBytesMin(std::uint64_t seed);
 
 class SimBroker {
  public:

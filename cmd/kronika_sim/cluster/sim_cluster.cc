@@ -98,7 +98,8 @@ void SimCluster::MakePlan() {
   const std::uint64_t file_bytes = std::uint64_t{tiny ? 256U : 1024U} << 10;
   plan_.journal = {.files = tiny ? 4 : static_cast<std::uint32_t>(4 + rng_.Below(3)),
                    .file_bytes = file_bytes,
-                   .first_file_bytes = file_bytes};
+                   .first_file_bytes = file_bytes,
+                   .run_bytes_min = RunBytesMin(scenario_.seed)};
   plan_.log = &log_;
   plan_.violate = [this](const std::string& what) { Violation(what); };
   if (scenario_.keyed()) plan_.broker_defaults["log.cleaner.backoff.ms"] = "150";
@@ -269,6 +270,8 @@ SeedReport SimCluster::TakeReport() {
         broker->broker().groups().quiescence().fallen_asleep();
     report_.counts["checkpoints"] += broker->broker().checkpointer().counters().completed;
     report_.counts["files recycled"] += broker->broker().journal().status().files_recycled;
+    report_.counts["KiB written once"] +=
+        broker->broker().journal().status().bytes_referenced >> 10;
     const auto& compaction = broker->broker().replicas().compaction();
     report_.counts["compactions"] += compaction.passes;
     report_.counts["compactions given up"] += compaction.failed;

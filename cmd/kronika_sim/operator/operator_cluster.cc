@@ -23,6 +23,7 @@ OperatorCluster::OperatorCluster(std::uint64_t seed, SeedArguments::Log log)
       plan_(SmallPlan(rng_.Chance(0.5) ? 3 : 5)),
       model_(plan_.founders) {
   plan_.log = &log_;
+  plan_.journal.run_bytes_min = RunBytesMin(seed);
   // Nobody puts back an older directory here.
   log_.watch = [this](const std::string& text) {
     if (text.starts_with("the streams with") && text.find("rolled back") != std::string::npos)

@@ -19,8 +19,8 @@ from process import Process, wait_for
 BROKERS = 3
 CUTS = 20 if LONG_FORM else 1
 DISK_MIB = 2048
-# Batches of 60 KiB before a cut: more than the journal holds.
-BATCHES_MIN, BATCHES_MAX = 1100, 1800
+# Batches of 150 KiB before a cut: more than the journal holds. One of them passes the journal, two are written once.
+BATCHES_MIN, BATCHES_MAX = 700, 1100
 
 
 @power.needs_power_cut()
@@ -33,14 +33,16 @@ class SaturatedPowerCut(unittest.TestCase):
         self.addCleanup(self.disks.remove)
         self.addCleanup(self.cluster.stop)
         self.cluster.start()
+        self.written_once = 0
 
     def cut_under_load(self, topic, batches):
-        self.cluster.command("topic", "create", topic, "-p", "6", "-r", str(BROKERS), "--config", f"segment.bytes={4 << 20}")
+        self.cluster.command("topic", "create", topic, "-p", "6", "-r", str(BROKERS), "--config", f"segment.bytes={12 << 20}")
         history = self.folder / topic
         with Process([BINARY, "verify", "write", "-b", f"127.0.0.1:{self.cluster.port(0)}", "--topic", topic, "--rate", 0, "--seconds", 600,
-                      "--value-bytes", 1024, "--batch-records", 60, "--history", history], self.folder / "write.log") as write:
+                      "--value-bytes", 1024, "--batch-records", 150, "--history", history], self.folder / "write.log") as write:
             wait_for(lambda: history.exists() and history.read_text().count("\nack ") > batches, 120, f"{batches} batches are acknowledged")
             self.assertTrue(write.running(), write.output())
+            self.written_once += self.cluster.metric(0, "kronika_journal_bytes_referenced_total")
             self.disks.cut([self.cluster.pid(i) for i in range(BROKERS)], write.stop)
 
     def start_all_but(self, absent):
@@ -67,6 +69,9 @@ class SaturatedPowerCut(unittest.TestCase):
             if number > 0:
                 self.assertIn(": right", self.check(before))
                 self.cluster.command("topic", "delete", before, "--now")
+        print(f"{file_system}: broker 1 wrote {self.written_once / 1e6:.0f} MB once", flush=True)
+        self.assertGreater(self.written_once, 0)
+        self.assertNotIn("fenced", self.cluster.logs())
 
     def test_ext4(self):
         self.cuts("ext4")
@@ -87,7 +92,7 @@ class SaturatedPowerCut(unittest.TestCase):
             self.skipTest("build/dev/kronika is not built: only test builds have planted bugs")
         self.found(file_system, {"KRONIKA_BIN": str(TEST_BUILD), "KRONIKA_PLANTED": "journal-ack-before-sync",
                                  "KRONIKA_FAULTS": "write_delay_ms=300,path=journal"})
-        self.cut_under_load("planted", 100)
+        self.cut_under_load("planted", 40)
         self.cluster.environment = {}
         self.start_all_but(0)
         self.assertRegex(self.check("planted", "--leaders-only", "--settle-seconds", "3"), r"\d+ lost.*: WRONG")

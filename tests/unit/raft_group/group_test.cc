@@ -23,6 +23,8 @@ constexpr std::size_t kEntryBytesMax = 1000;
 // Notes what it is given; an install is adopted when the test says so.
 class NotingMachine final : public StateMachine {
  public:
+  bool holds_payloads = false;
+  bool HoldsPayloads() const override { return holds_payloads; }
   void Checkpoint(CheckpointPoint, Done<KvBatch> done) override { capturing = std::move(done); }
   void Apply(const Entry& entry) override { applied.push_back(entry.index.value); }
   void OnStatus(const NodeStatus&) override {}
@@ -346,6 +348,21 @@ TEST_F(GroupTest, CheckpointsGoOnUntilTheRecordOfAnInstallIsDurable) {
   machine_->capturing(KvBatch{});
   ASSERT_TRUE(taken && *taken);
   EXPECT_EQ((*taken)->applied, Index{20});
+}
+
+TEST_F(GroupTest, NoInstallReplacesThePayloadsOfEntriesThatStay) {
+  Append(3, 1);
+  machine_->holds_payloads = true;
+  const Membership voters{.voters = {kLeader, kSelf, kOther}};
+  bool answered = false;
+  group_->AdoptInstall({Index{2}, Term{1}, voters}, "manifest",
+                       [&](const Status& status) { answered = status.has_value(); });
+  Run();
+  ASSERT_FALSE(machine_->adopting);
+  EXPECT_TRUE(answered);
+  group_->AdoptInstall({Index{2}, Term{2}, voters}, "manifest", [](const Status&) {});
+  Run();
+  EXPECT_TRUE(machine_->adopting) << "no entry stays behind this one";
 }
 
 // A follower may learn of a commit when nothing more is written: the next checkpoint takes it.

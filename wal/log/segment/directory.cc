@@ -54,13 +54,46 @@ void IsStaged(Files& files, const SmallFile& file, Manifest installed, Done<bool
       });
 }
 
-// The manifest in the staged folder goes last, so a crash before that leads here again.
-void MoveSegments(Files& files, const std::string& staged, const std::string& directory,
-                  Done<void> done) {
-  auto listed = [&files, staged, directory,
+Step CutAndSync(Files& files, std::string path, std::uint64_t size) {
+  return [&files, path = std::move(path), size](Done<void> next) {
+    files.Open(path, {},
+               [size, next = std::move(next)](Result<std::unique_ptr<File>> opened) mutable {
+                 if (!opened) return next(std::unexpected(std::move(opened).error()));
+                 TruncateAndSync(std::move(*opened), size, std::move(next));
+               });
+  };
+}
+
+// What was written ahead behind the own last segment had to stay until the install was recorded.
+void CutOwnSegments(Files& files, const Manifest& installed, Done<void> done) {
+  auto listed = [&files, installed,
                  done = std::move(done)](Result<std::vector<DirEntry>> entries) mutable {
     if (!entries) return done(std::unexpected(std::move(entries).error()));
     std::vector<Step> steps;
+    for (const SegmentManifest& segment : installed.segments) {
+      const std::string name = SegmentFileName(segment.base_offset, SegmentFile::kLog);
+      const auto found = std::ranges::lower_bound(*entries, name, {}, &DirEntry::name);
+      if (segment.compaction != 0 || found == entries->end() || found->name != name) continue;
+      if (found->size > segment.bytes && !KRONIKA_PLANTED("install-keeps-what-was-written-ahead"))
+        steps.push_back(
+            CutAndSync(files, SmallFile{installed.directory, name}.path(), segment.bytes));
+    }
+    steps.empty() ? done({}) : InOrder::Run(std::move(steps), std::move(done));
+  };
+  files.List(installed.directory, std::move(listed));
+}
+
+// The manifest in the staged folder goes last, so a crash before that leads here again.
+void MoveSegments(Files& files, const std::string& staged, const Manifest& installed,
+                  Done<void> done) {
+  auto listed = [&files, staged, installed,
+                 done = std::move(done)](Result<std::vector<DirEntry>> entries) mutable {
+    if (!entries) return done(std::unexpected(std::move(entries).error()));
+    const std::string& directory = installed.directory;
+    std::vector<Step> steps;
+    steps.emplace_back([&files, installed](Done<void> next) {
+      CutOwnSegments(files, installed, std::move(next));
+    });
     for (const DirEntry& entry : *entries) {
       if (!ParseSegmentFileName(entry.name)) continue;
       steps.push_back(RenameIfThere(files, SmallFile{staged, entry.name}.path(),
@@ -115,7 +148,7 @@ void AdoptStaged(Files& files, const Manifest& installed, Done<void> done) {
   const std::string staged = StagedDirectory(installed.directory, installed.group);
   auto known = [&files, staged, installed, done = std::move(done)](Result<bool> appends) mutable {
     if (!appends) return done(std::unexpected(std::move(appends).error()));
-    if (*appends) return MoveSegments(files, staged, installed.directory, std::move(done));
+    if (*appends) return MoveSegments(files, staged, installed, std::move(done));
     SwapIfStaged(files, installed, std::move(done));
   };
   IsStaged(files, {staged, kAppendedManifestName}, installed, std::move(known));

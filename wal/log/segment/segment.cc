@@ -242,6 +242,7 @@ void Segment::Appended(const Slices& batches, std::shared_ptr<File> file) {
   sums_.pending += EncodeChunk({place_.group, base_offset_}, chunk);
   offset_index_.pending += out.index;
   time_index_.pending += out.time_index;
+  if (!log_unsynced_) unsynced_from_ = chunk.position;
   log_unsynced_ = std::move(file);
 }
 

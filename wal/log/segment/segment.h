@@ -89,6 +89,7 @@ class Segment : public std::enable_shared_from_this<Segment> {
   SegmentManifest Describe() const;
   // Something a manifest would name is not written or not synced.
   bool dirty() const { return log_unsynced_ || sums_unsynced_ || side_files_due(); }
+  std::uint32_t unsynced_bytes() const { return log_unsynced_ ? bytes_ - unsynced_from_ : 0; }
   bool indexes_unsynced() const { return indexes_unsynced_; }
   // An earlier life may have left them in the page cache alone.
   void MarkIndexesUnsynced() { indexes_unsynced_ = true; }
@@ -102,7 +103,8 @@ class Segment : public std::enable_shared_from_this<Segment> {
   // kCorruption.
   void ReadChunk(OpenFiles& files, std::size_t number, std::int64_t next_offset, Done<Slice> done);
 
-  // A chunk of `batches` was written by `file` at bytes(). Chunks are loaded.
+  // A chunk of `batches` was written by `file` at bytes(); null: the file is synced up to the
+  // end of it. Chunks are loaded.
   void Appended(const Slices& batches, std::shared_ptr<File> file);
   // The segment takes no more: the last entry of its .timeindex.
   void FinishTimeIndex();
@@ -133,6 +135,7 @@ class Segment : public std::enable_shared_from_this<Segment> {
   Place place_;
   std::int64_t base_offset_;
   std::uint32_t bytes_ = 0;
+  std::uint32_t unsynced_from_ = 0;
   std::int64_t first_append_time_ms_ = 0;
   std::optional<std::int64_t> last_append_time_ms_;
   std::vector<Chunk> chunks_;

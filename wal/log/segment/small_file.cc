@@ -65,4 +65,11 @@ Done<void> UnlessMissing(Done<void> done) {
   };
 }
 
+void TruncateAndSync(const std::shared_ptr<File>& file, std::uint64_t size, Done<void> done) {
+  file->Truncate(size, [file, done = std::move(done)](Status cut) mutable {
+    if (!cut) return done(std::move(cut));
+    file->Sync([file, done = std::move(done)](Status synced) mutable { done(std::move(synced)); });
+  });
+}
+
 }  // namespace kronika::wal

@@ -28,4 +28,6 @@ void RemoveFileIfThere(Files& files, std::string path, Done<void> done);
 // A completion for which kNotFound is a success.
 Done<void> UnlessMissing(Done<void> done);
 
+void TruncateAndSync(const std::shared_ptr<File>& file, std::uint64_t size, Done<void> done);
+
 }  // namespace kronika::wal

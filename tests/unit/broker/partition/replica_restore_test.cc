@@ -99,7 +99,7 @@ class ReplicaRestore : public ReplicaTest {
 TEST_F(ReplicaRestore, NothingIsTakenIfAJournalIsTooSmallForABatch) {
   journals_[kSelf.broker] = wal::kBatchHeaderBytes;
   EXPECT_EQ(Restore(SparseLog()).error, kMessageTooLarge);
-  EXPECT_EQ(partition_->high_watermark(), 0);
+  EXPECT_EQ(partition_->Status().high_watermark, 0);
 }
 
 TEST_F(ReplicaRestore, BatchesKeepTheirOffsetsAndBytesThroughARestart) {
@@ -196,7 +196,7 @@ TEST_F(ReplicaRestore, NobodyElseWritesMeanwhile) {
   EXPECT_EQ(marked, kNotEnoughReplicas);
   EndRestore();
   EXPECT_EQ(Restore(SparseLog()).error, kPolicyViolation);
-  EXPECT_EQ(partition_->high_watermark(), 0);
+  EXPECT_EQ(partition_->Status().high_watermark, 0);
 }
 
 // Produce() has the id, epoch and sequence of the last restored batch.
@@ -230,7 +230,7 @@ TEST_F(ReplicaRestore, WhatWouldFenceOrStallAReplicaIsRefused) {
   for (const Slices& batches : bad) EXPECT_EQ(Restore(batches).error, kInvalidRecord);
   EXPECT_EQ(Restore({Records({.base_offset = kStart}, std::string(1000, 'k'))}).error,
             kMessageTooLarge);
-  EXPECT_EQ(partition_->high_watermark(), 0);
+  EXPECT_EQ(partition_->Status().high_watermark, 0);
   EXPECT_TRUE(fences_.empty());
 }
 

@@ -17,7 +17,7 @@ TEST_F(ReplicaTest, ARetryWaitsForMinInsyncReplicasAsItsBatchDoes) {
   Lead(3);
   const auto first = Produce();
   Acknowledge(kSecond, 2);
-  ASSERT_EQ(partition_->high_watermark(), 1);
+  ASSERT_EQ(partition_->Status().high_watermark, 1);
   EXPECT_FALSE(first->has_value());
   const auto retry = Produce();
   EXPECT_FALSE(retry->has_value());
@@ -357,7 +357,7 @@ TEST_P(DamagedEntryTest, FencesTheReplica) {
   ASSERT_EQ(fences_.size(), 1U);
   EXPECT_EQ(fences_.front().code, ErrorCode::kCorruption);
   EXPECT_EQ(group_->status().applied, Index{3});
-  EXPECT_EQ(partition_->high_watermark(), 1) << "nothing of it is taken";
+  EXPECT_EQ(partition_->Status().high_watermark, 1) << "nothing of it is taken";
   EXPECT_FALSE(partition_->Status().leads);
   EXPECT_FALSE(partition_->Status().readable);
   EXPECT_TRUE(waiting->has_value()) << "nobody waits for a replica that is damaged";

@@ -103,7 +103,7 @@ class ReplicaTransactions : public ReplicaTest {
 TEST_F(ReplicaTransactions, BatchesWaitForOneConfirmationAndOthersPassThem) {
   const auto first = Offer(kOther, 0), second = Offer(kOther, 1), retry = Offer(kOther, 0);
   EXPECT_EQ(ErrorOf(Produce()), kNone);
-  EXPECT_EQ(partition_->high_watermark(), 1);
+  EXPECT_EQ(partition_->Status().high_watermark, 1);
   Reply();
   const auto third = Offer(kOther, 2);
   EXPECT_TRUE(questions_.empty());
@@ -121,7 +121,7 @@ TEST_F(ReplicaTransactions, NothingOpensWithoutAConfirmation) {
   EXPECT_EQ(ErrorOf(Append(BatchOf(kProducer, 0))), kInvalidTxnState);
   EXPECT_EQ(ErrorOf(Offer({-1, -1}, 0)), kInvalidRecord);
   EXPECT_EQ(ErrorOf(Offer(kProducer, wal::kNoSequence)), kInvalidRecord);
-  EXPECT_EQ(partition_->high_watermark(), 0);
+  EXPECT_EQ(partition_->Status().high_watermark, 0);
 }
 
 TEST_F(ReplicaTransactions, AMarkerVoidsTheConfirmationThatItOvertakes) {
@@ -131,7 +131,7 @@ TEST_F(ReplicaTransactions, AMarkerVoidsTheConfirmationThatItOvertakes) {
   Reply();
   EXPECT_EQ(ErrorOf(late), kInvalidTxnState);
   EXPECT_FALSE(*next) << "the old answer is not for the new question";
-  EXPECT_EQ(partition_->high_watermark(), 1);
+  EXPECT_EQ(partition_->Status().high_watermark, 1);
   Reply();
   EXPECT_EQ(ErrorOf(next), kNone);
 }
@@ -176,7 +176,7 @@ TEST_F(ReplicaTransactions, MarkersOfOlderEpochsAreRefused) {
   EXPECT_EQ(End({.producer_id = 7, .producer_epoch = 2, .coordinator_epoch = 5}),
             kInvalidProducerEpoch);
   EXPECT_EQ(End({}), kInvalidRequest);
-  EXPECT_EQ(partition_->high_watermark(), 1);
+  EXPECT_EQ(partition_->Status().high_watermark, 1);
   EXPECT_EQ(partition_->Producers().at(0).coordinator_epoch, 5);
 }
 
@@ -218,7 +218,7 @@ TEST_F(ReplicaTransactions, WhoWaitsIsAnsweredWhenTheReplicaCloses) {
   partition_->Close();
   Reply();
   EXPECT_EQ(ErrorOf(waits), kNotLeaderOrFollower);
-  EXPECT_EQ(partition_->high_watermark(), 0);
+  EXPECT_EQ(partition_->Status().high_watermark, 0);
 }
 
 TEST_F(ReplicaTransactions, WhatWaitsForCoordinatorsIsBounded) {

@@ -259,7 +259,7 @@ class World {
 void ExpectWhole(World& world, const Stream& stream, bool installed) {
   ASSERT_TRUE(world.fenced().empty()) << world.fenced().begin()->second.why;
   ASSERT_NE(world.partition(), nullptr);
-  EXPECT_EQ(world.partition()->high_watermark(), installed ? stream.end : 0);
+  EXPECT_EQ(world.partition()->Status().high_watermark, installed ? stream.end : 0);
   EXPECT_EQ(world.group().status().applied, installed ? stream.start.index : Index{});
   bool done = false;
   world.Checkpoint([&] { done = true; });

@@ -84,7 +84,7 @@ TEST_F(LocalLogTest, RecoveryRemovesASegmentThatTheManifestLacks) {
   ASSERT_TRUE(world_.disk().ReadAll(path));
   const ReplacedSegments replaced;
   EXPECT_TRUE(
-      world_.Wait<void>([&](auto done) { RecoverFolder(log_, replaced, std::move(done)); }));
+      world_.Wait<void>([&](auto done) { RecoverFolder(log_, replaced, 0, std::move(done)); }));
   EXPECT_FALSE(world_.disk().ReadAll(path));
 }
 

@@ -83,6 +83,7 @@ class LogWorld {
     open_files_ = std::make_unique<OpenFiles>(*loop_, *files_, 8);
     cache_ = std::make_unique<TailCache>(cache_bytes);
     log_ = std::make_unique<PartitionLog>(environment(), options_, manifest_);
+    RestoreWrittenAhead(*log_, std::exchange(written_ahead, {}));
     for (const LoggedBatch& entry : journal_) {
       if (entry.index > manifest_.applied) Apply(entry);
     }
@@ -188,6 +189,7 @@ class LogWorld {
   }
 
   std::size_t cache_bytes = 0;
+  std::vector<BatchHeader> written_ahead;  // as the next start finds it in the journal
 
  private:
   SeededRng rng_;

@@ -171,8 +171,27 @@ TEST(PartialInstall, TheOwnLastSegmentIsCutToItsManifest) {
   }));
   pair.CrashFollower();
   pair.Fill(50);
-  pair.Adopt(pair.Install().value());
+  ASSERT_TRUE(pair.Install());
   EXPECT_EQ(file()->Size(), size);
+}
+
+TEST(PartialInstall, WhatWasWrittenAheadStaysUntilTheAdoption) {
+  Pair pair;
+  pair.Fill(5);
+  pair.Replicate();
+  ASSERT_TRUE(pair.follower.Checkpoint());
+  OnLastSegmentStored(pair.follower.log())();
+  pair.Fill(50);
+  const auto references = pair.follower.Wait<RunReferences>([&](auto done) {
+    WriteBatchesAhead(pair.follower.log(), {{{pair.leader.journal()[5].batch, Index{6}}}, {}},
+                      std::move(done));
+  });
+  const PayloadReference ahead = references.value().at(Index{6});
+  const Manifest installed = pair.Install().value();
+  EXPECT_EQ(pair.follower.disk().ReadAll(ahead.path)->size(), ahead.position + ahead.bytes);
+  pair.Adopt(installed);
+  EXPECT_EQ(pair.follower.disk().ReadAll(ahead.path)->size(), ahead.position);
+  pair.ExpectEqual();
 }
 
 TEST(PartialInstall, SurvivesACrashAtAnyPointOfItsAdoption) {

@@ -1,0 +1,62 @@
+// See ahead_writer.h.
+#include "broker/partition/ahead_writer.h"
+
+#include <utility>
+
+#include "base/planted.h"
+
+namespace kronika::broker {
+
+void AheadWriter::OnTimer() {
+  const DiskReserve* disk = log_.environment().disk;
+  const wal::PartitionLog* local = log_.open_log();
+  if (disk == nullptr || !disk->nearly_full() || local == nullptr || !wal::HasWrittenAhead(*local))
+    return;
+  if (local->log_start_offset() < local->end_offset() || !log_.group()->Settled() ||
+      KRONIKA_PLANTED("references-keep-a-disk-full") || std::exchange(moving_to_journal_, true))
+    return;
+  std::vector<wal::JournalEntry> entries;
+  for (raft::Entry& entry : log_.group()->DurableUnapplied()) {
+    entries.push_back({entry.index, entry.term, std::to_underlying(entry.type),
+                       entry.append_time_ms, std::move(entry.payload)});
+  }
+  log_.environment().take_payloads(log_.group_id(), std::move(entries),
+                                   [this, owner = log_.watch()](const Status& taken) {
+                                     if (owner.ended()) return;
+                                     moving_to_journal_ = false;
+                                     if (taken && log_.open_log() != nullptr)
+                                       wal::DropWrittenAhead(*log_.local());
+                                   });
+}
+
+bool AheadWriter::Write(const wal::PayloadRun& run, Done<wal::RunReferences> done) {
+  const DiskReserve* disk = log_.environment().disk;
+  if (log_.open_log() == nullptr || moving_to_journal_ || (disk != nullptr && disk->low()))
+    return false;
+  const raft::Node& node = log_.group()->node();
+  // A later leader may have cut the run off in this turn.
+  if (node.TermAt(run.last) != run.last_term) return false;
+  wal::AheadRequest request{.run_from = run.first};
+  for (raft::Entry& entry : node.Unapplied()) {
+    if (entry.type == raft::EntryType::kData && entry.index <= run.last)
+      request.batches.push_back({std::move(entry.payload), entry.index, entry.append_time_ms});
+  }
+  const auto answer = wal::WriteBatchesAhead(*log_.local(), std::move(request), std::move(done));
+  if (answer == wal::AheadAnswer::kNeedsManifest) StoreManifest();
+  return answer == wal::AheadAnswer::kTaken;
+}
+
+// If that fails, the next run asks again.
+void AheadWriter::StoreManifest() {
+  if (std::exchange(storing_manifest_, true)) return;
+  log_.MakeManifestDurable(
+      [this, owner = log_.watch(),
+       stored = wal::OnLastSegmentStored(*log_.local())](const Status& durable) mutable {
+        if (owner.ended()) return;
+        storing_manifest_ = false;
+        if (durable) stored();
+      },
+      0);
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,52 @@
+// PayloadWriter: where much of one group waits in the queue, it has the payloads written to that
+// group's segment, so that the journal records references to them and not the bytes.
+//
+// Called on the journal's loop.
+// 1. A reference is recorded only after its bytes are synced (SAFETY A19).
+// 2. Only runs and later entries of their groups wait for segments. Any other write of that group,
+//    a refusal, a failure or a timeout ends the wait, and the journal takes the payloads itself.
+// 3. Few runs are written at a time. The others grow while they wait, and so need fewer syncs.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+
+#include "wal/journal/journal_space.h"
+
+namespace kronika::wal {
+
+class PayloadWriter {
+ public:
+  // `wake` is called when writes that waited may go into a group commit.
+  PayloadWriter(JournalSpace& space, WriteQueue& queue, std::function<void()> wake)
+      : space_(space), queue_(queue), wake_(std::move(wake)) {}
+
+  // Null: every payload goes into the journal, also those that wait now.
+  void SetSink(PayloadSink sink);
+  // Holds back the writes that make a run, before a group commit is chosen.
+  void FindRuns();
+  // Nothing of the group waits for its segment any more.
+  void Release(GroupId group);
+
+ private:
+  struct Writing {
+    std::uint64_t number = 0;
+    TimerId timeout;
+  };
+  void StartWaiting();
+  void Start(GroupId group);
+  void OnWritten(GroupId group, std::uint64_t number, const Result<RunReferences>& references);
+  void ReleaseAll();
+
+  JournalSpace& space_;
+  WriteQueue& queue_;
+  const std::function<void()> wake_;
+  PayloadSink sink_;
+  std::map<GroupId, std::optional<Writing>> runs_;  // none: it is among waiting_
+  std::deque<GroupId> waiting_;
+  std::uint64_t last_number_ = 0;
+  Instant paused_until_;
+};
+
+}  // namespace kronika::wal
