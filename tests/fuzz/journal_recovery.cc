@@ -14,9 +14,9 @@
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "base/planted.h"
-#include "wal/journal/chain.h"
 #include "wal/journal/group_commit.h"
-#include "wal/journal/replay.h"
+#include "wal/journal/recovery/chain.h"
+#include "wal/journal/recovery/replay.h"
 
 namespace kronika::wal {
 namespace {

@@ -4,9 +4,9 @@
 
 #include <set>
 
-#include "wal/journal/chain.h"
 #include "wal/journal/journal_files.h"
-#include "wal/journal/replay.h"
+#include "wal/journal/recovery/chain.h"
+#include "wal/journal/recovery/replay.h"
 
 namespace kronika::wal {
 namespace {

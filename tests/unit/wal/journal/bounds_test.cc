@@ -6,7 +6,7 @@
 
 #include "journal_world.h"
 #include "wal/journal/journal_files.h"
-#include "wal/journal/scan.h"
+#include "wal/journal/recovery/scan.h"
 
 namespace kronika::wal {
 namespace {

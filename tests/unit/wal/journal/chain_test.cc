@@ -1,6 +1,6 @@
 // Every row of the two tables of docs/internals/formats.md ("The chain, and what a damaged one
 // means"), and of the replay's rules.
-#include "wal/journal/chain.h"
+#include "wal/journal/recovery/chain.h"
 
 #include <gtest/gtest.h>
 

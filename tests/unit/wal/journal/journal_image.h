@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "wal/journal/chain.h"
 #include "wal/journal/group_commit.h"
 #include "wal/journal/journal_files.h"
-#include "wal/journal/replay.h"
+#include "wal/journal/recovery/chain.h"
+#include "wal/journal/recovery/replay.h"
 
 namespace kronika::wal {
 

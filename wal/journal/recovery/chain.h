@@ -7,7 +7,7 @@
 
 #include <vector>
 
-#include "wal/journal/scan.h"
+#include "wal/journal/recovery/scan.h"
 #include "wal/journal/verdict.h"
 
 namespace kronika::wal {

@@ -1,4 +1,4 @@
-#include "wal/journal/replay.h"
+#include "wal/journal/recovery/replay.h"
 
 #include <fmt/format.h>
 

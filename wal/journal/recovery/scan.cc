@@ -1,4 +1,4 @@
-#include "wal/journal/scan.h"
+#include "wal/journal/recovery/scan.h"
 
 #include <fmt/format.h>
 

@@ -7,8 +7,8 @@
 #include <map>
 #include <vector>
 
-#include "wal/journal/chain.h"
 #include "wal/journal/position_index.h"
+#include "wal/journal/recovery/chain.h"
 
 namespace kronika::wal {
 

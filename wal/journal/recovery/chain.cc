@@ -1,4 +1,4 @@
-#include "wal/journal/chain.h"
+#include "wal/journal/recovery/chain.h"
 
 #include <fmt/format.h>
 

@@ -15,10 +15,10 @@
 
 #include "base/check.h"
 #include "base/planted.h"
-#include "wal/journal/chain.h"
 #include "wal/journal/journal_parts.h"
 #include "wal/journal/payload_reader.h"
-#include "wal/journal/replay.h"
+#include "wal/journal/recovery/chain.h"
+#include "wal/journal/recovery/replay.h"
 
 namespace kronika::wal {
 namespace {
