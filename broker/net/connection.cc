@@ -14,6 +14,8 @@ namespace {
 // One gathered write takes no more than this; a reply larger than it goes alone.
 constexpr std::size_t kSendBytesMax = 1024 * 1024;
 constexpr std::size_t kSendPiecesMax = 256;
+// The members of a group share one bounded queue at their coordinator.
+constexpr std::size_t kCommitsInFlightMax = 64;
 constexpr std::int16_t kProduceKey = 0;
 constexpr std::int16_t kOffsetCommitKey = 8;
 constexpr std::int16_t kSaslAuthenticateKey = 36;
@@ -146,6 +148,7 @@ bool Connection::HasRoomFor(std::size_t frame_bytes) const {
 // stack of the partition or coordinator that gave that outcome.
 bool Connection::MayStart(std::int16_t api_key) const {
   if (slots_.empty() || KRONIKA_PLANTED("read-overtakes-write")) return true;
+  if (api_key == kOffsetCommitKey && slots_.size() >= kCommitsInFlightMax) return false;
   return IsPipelined(api_key) && slots_.back().api_key == api_key;
 }
 

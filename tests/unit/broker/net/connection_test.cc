@@ -116,6 +116,17 @@ TEST_F(ConnectionTest, StopsReadingAtTheBoundOfRequests) {
   EXPECT_TRUE(stream.receiving);
 }
 
+TEST_F(ConnectionTest, FewerCommitsThanProducesAreUnderWay) {
+  Open({});
+  std::string commits;
+  for (int i = 0; i < 70; ++i) commits += Framed(WithKey(8));
+  Give(commits);
+  EXPECT_EQ(sink.requests.size(), 64U);
+  sink.Reply(0, "A");
+  FinishSend();
+  EXPECT_EQ(sink.requests.size(), 65U);
+}
+
 TEST_F(ConnectionTest, StopsReadingAtTheBoundOfBytesButTakesOneFrameOfAnySize) {
   Open({.bytes_in_flight_max = 100});
   const std::string large(5000, 'x');
