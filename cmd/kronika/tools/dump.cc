@@ -137,6 +137,11 @@ void PrintNote(const LogDump& dump, std::string_view name, std::string_view what
 struct DumpedEnd {
   std::int64_t offset = -1;
   std::int32_t epoch = -1;
+  std::int64_t epoch_from = 0;  // the first offset of that epoch in its file
+  bool Covers(const wal::BatchHeader& batch) const {
+    if (batch.base_offset >= offset || batch.leader_epoch > epoch) return false;
+    return batch.leader_epoch == epoch || batch.base_offset < epoch_from;
+  }
 };
 
 // Whether every batch is right. After a damaged one nothing tells where the next begins.
@@ -167,7 +172,8 @@ bool DumpSegment(const std::string& name, Bytes content, const LogDump& dump, Du
                 fmt::format("DAMAGED at position {}: {}", position, status.error().text));
       return false;
     }
-    end = {header->next_offset(), header->leader_epoch};
+    end = {header->next_offset(), header->leader_epoch,
+           header->leader_epoch == end.epoch ? end.epoch_from : header->base_offset};
     position += header->total_bytes;
   }
   return true;
@@ -187,7 +193,7 @@ std::optional<fs::path> DataDirectoryOf(const fs::path& path) {
 bool DumpJournalBatches(Slices batches, DumpedEnd end, const LogDump& dump) {
   std::erase_if(batches, [&](const Slice& batch) {
     const auto header = wal::ParseBatchHeader(batch.bytes());
-    return header && header->base_offset < end.offset && header->leader_epoch <= end.epoch;
+    return header && end.Covers(*header);
   });
   if (batches.empty()) return true;
   PrintNote(dump, "journal", "the last of its batches may not have been committed");
