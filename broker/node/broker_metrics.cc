@@ -166,6 +166,8 @@ void CollectJournal(admin::MetricsText& out, const wal::JournalStatus& journal) 
               "Bytes written to the journal.");
   out.Counter("kronika_journal_bytes_referenced_total", journal.bytes_referenced,
               "Bytes of batches that were written once: the journal refers to their segment.");
+  out.Counter("kronika_journal_segment_timeouts_total", journal.run_timeouts,
+              "Times that a segment took over 1 s, so that the journal took the batches.");
   out.Counter("kronika_journal_files_recycled_total", journal.files_recycled,
               "Journal files that were freed to be written again.");
   out.Gauge("kronika_journal_files", journal.files, "Journal files.");

@@ -95,6 +95,13 @@ void RestartOrFence(GroupId id, wal::Manifest* manifest, raft::RecoveredGroup* j
   out.restart.emplace(id, std::move(restart));
 }
 
+std::string DamageOf(GroupId id, const wal::JournalVerdict& verdict) {
+  for (const wal::JournalDamage& damage : verdict.damages) {
+    if (damage.in_segment && damage.groups.contains(id)) return damage.file + ": " + damage.what;
+  }
+  return "the journal lost records that this replica had acknowledged";
+}
+
 void Judge(GroupId id, RecoveredReplicas& held, Recovery& out) {
   raft::RecoveredGroup* journal = Find(held.journal, id);
   wal::Manifest* manifest = Find(held.manifests, id);
@@ -113,7 +120,7 @@ void Judge(GroupId id, RecoveredReplicas& held, Recovery& out) {
     out.forget_fences.push_back(id);
   }
   if (held.verdict.Concerns(id)) {
-    out.fence[id] = {newest, "the journal lost records that this replica had acknowledged"};
+    out.fence[id] = {newest, DamageOf(id, held.verdict)};
     return;
   }
   RestartOrFence(id, manifest, journal, out);

@@ -273,14 +273,15 @@ class MetadataVersion8(MetadataVersion4):
         self.segment = self.founded / "node0" / "data" / "topics" / "large-0" / f"{0:020}.log"
 
     def test_what_the_journal_refers_to_is_there(self):
-        self.assertIn(f'segment "large-0/{self.segment.name}"', run([BINARY, "dump", "journal", self.segment.parents[2] / "journal"]).stdout)
+        dumped = run([BINARY, "dump", "journal", self.segment.parents[2] / "journal"]).stdout
+        self.assertIn(f'segment "large-0/{self.segment.name}"', dumped)
         self.start()
         self.assertEqual([LARGE] * self.COUNT, clients.kcat(self.bootstrap, "-C", "-t", "large", "-e", "-q").splitlines())
 
     def test_damage_there_is_named_and_spares_other_partitions(self):
         self.segment.write_bytes(self.segment.read_bytes()[:-10] + b"y" * 10)
         self.start()
-        self.assertRegex(self.brokers[0].output(), r"segment large-0/0+\.log: the batch of entry \d+ at position \d+ has a wrong checksum")
+        self.assertRegex(self.brokers[0].output(), r"is fenced.* large-0/0+\.log: the batch of entry \d+ .* has a wrong checksum")
         self.assert_all_there()
 
     def test_a_dump_shows_what_replaced_a_batch_that_was_never_committed(self):

@@ -226,6 +226,7 @@ JournalStatus Journal::status() const {
           .commits = end.commits,
           .bytes_written = end.bytes_written,
           .bytes_referenced = end.bytes_referenced,
+          .run_timeouts = parts_->writer.payloads().timeouts(),
           .files = files.count(),
           .files_free = files.free_count(),
           .files_recycled = files.recycled(),

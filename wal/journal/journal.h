@@ -57,6 +57,7 @@ struct JournalStatus {
   std::uint64_t commits = 0;  // since open; as many syncs
   std::uint64_t bytes_written = 0;
   std::uint64_t bytes_referenced = 0;  // of payloads that were written to segments alone
+  std::uint64_t run_timeouts = 0;
   std::uint64_t files = 0, files_free = 0, files_recycled = 0;
   std::uint64_t bytes_total = 0,
                 bytes_free = 0;        // of all files; not written since their last recycling
@@ -143,7 +144,8 @@ class Journal {
   void RewriteForward(Done<void> done);
 
   // Writes those of `entries` again, with their payloads, that the journal has as references. Their
-  // segment may go then. kBusy: one is not durable yet, there is no room, or entries are moved.
+  // segment may go then. No write of the group may be under way.
+  // kBusy: one is not durable yet, there is no room, or entries are moved.
   void TakePayloads(GroupId group, std::vector<JournalEntry> entries, Done<void> done);
 
   // Waits for everything taken, seals, and takes nothing more.

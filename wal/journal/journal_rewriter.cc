@@ -36,7 +36,8 @@ void JournalRewriter::RewriteOldest(Done<void> done) {
 
 void JournalRewriter::RewriteReferences(GroupId group, std::vector<JournalEntry> entries,
                                         Done<void> done) {
-  QueuedWrite write{.group = group, .priority = WritePriority::kOrdinary};
+  // Admitted like new entries, and then never held: nothing else is moved until it is written.
+  QueuedWrite write{.group = group, .priority = WritePriority::kRewrite};
   bool may = under_way_ == 0 && !writer_.failure() && !writer_.closing();
   std::size_t bytes = 0;
   for (JournalEntry& entry : entries) {

@@ -92,6 +92,7 @@ void PayloadWriter::Start(GroupId group) {
   if (!sink_(run, std::move(written))) return Release(group);
   auto give_up = space_.Guard([this] {
     if (!KRONIKA_PLANTED("entries-wait-for-a-hanging-segment")) ReleaseAll();
+    ++timeouts_;
     paused_until_ = space_.loop.Now() + kPauseAfterTimeout;
     wake_();
   });
@@ -100,6 +101,7 @@ void PayloadWriter::Start(GroupId group) {
 
 void PayloadWriter::OnWritten(GroupId group, std::uint64_t number,
                               const Result<RunReferences>& references) {
+  if (references) paused_until_ = {};  // the disk was only slow
   const auto run = runs_.find(group);
   if (run == runs_.end() || !run->second || run->second->number != number) return;
   for (QueuedWrite& write : queue_.writes()) {

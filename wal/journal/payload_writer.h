@@ -28,6 +28,7 @@ class PayloadWriter {
   void FindRuns();
   // Nothing of the group waits for its segment any more.
   void Release(GroupId group);
+  std::uint64_t timeouts() const { return timeouts_; }
 
  private:
   struct Writing {
@@ -46,6 +47,7 @@ class PayloadWriter {
   std::map<GroupId, std::optional<Writing>> runs_;  // none: it is among waiting_
   std::deque<GroupId> waiting_;
   std::uint64_t last_number_ = 0;
+  std::uint64_t timeouts_ = 0;
   Instant paused_until_;
 };
 

@@ -33,16 +33,16 @@ class SaturatedPowerCut(unittest.TestCase):
         self.addCleanup(self.disks.remove)
         self.addCleanup(self.cluster.stop)
         self.cluster.start()
-        self.written_once = 0
 
-    def cut_under_load(self, topic, batches):
+    def cut_under_load(self, topic, batches, written_once=True):
         self.cluster.command("topic", "create", topic, "-p", "6", "-r", str(BROKERS), "--config", f"segment.bytes={12 << 20}")
         history = self.folder / topic
         with Process([BINARY, "verify", "write", "-b", f"127.0.0.1:{self.cluster.port(0)}", "--topic", topic, "--rate", 0, "--seconds", 600,
                       "--value-bytes", 1024, "--batch-records", 150, "--history", history], self.folder / "write.log") as write:
             wait_for(lambda: history.exists() and history.read_text().count("\nack ") > batches, 120, f"{batches} batches are acknowledged")
+            if written_once:
+                wait_for(lambda: self.cluster.metric(0, "kronika_journal_bytes_referenced_total"), 30, "batches are written once")
             self.assertTrue(write.running(), write.output())
-            self.written_once += self.cluster.metric(0, "kronika_journal_bytes_referenced_total")
             self.disks.cut([self.cluster.pid(i) for i in range(BROKERS)], write.stop)
 
     def start_all_but(self, absent):
@@ -63,15 +63,14 @@ class SaturatedPowerCut(unittest.TestCase):
             self.start_all_but(number % BROKERS)
             self.assertIn(": right", self.check(topic, "--leaders-only"))
             self.cluster.start()
+            for broker in range(BROKERS):
+                self.assertNotIn("is fenced", self.cluster.log(broker))
             verdict = self.check(topic)
             self.assertIn(": right", verdict)
             print(f"{file_system}: {verdict.splitlines()[0]}", flush=True)
             if number > 0:
                 self.assertIn(": right", self.check(before))
                 self.cluster.command("topic", "delete", before, "--now")
-        print(f"{file_system}: broker 1 wrote {self.written_once / 1e6:.0f} MB once", flush=True)
-        self.assertGreater(self.written_once, 0)
-        self.assertNotIn("fenced", self.cluster.logs())
 
     def test_ext4(self):
         self.cuts("ext4")
@@ -92,7 +91,7 @@ class SaturatedPowerCut(unittest.TestCase):
             self.skipTest("build/dev/kronika is not built: only test builds have planted bugs")
         self.found(file_system, {"KRONIKA_BIN": str(TEST_BUILD), "KRONIKA_PLANTED": "journal-ack-before-sync",
                                  "KRONIKA_FAULTS": "write_delay_ms=300,path=journal"})
-        self.cut_under_load("planted", 40)
+        self.cut_under_load("planted", 40, written_once=False)
         self.cluster.environment = {}
         self.start_all_but(0)
         self.assertRegex(self.check("planted", "--leaders-only", "--settle-seconds", "3"), r"\d+ lost.*: WRONG")

@@ -105,7 +105,9 @@ TEST_F(References, TheJournalTakesWhatASegmentFailsOrHangsOn) {
   EXPECT_EQ(durable_, 2);
   Append(Entries(2, 1));
   EXPECT_EQ(durable_, 3) << "nobody else waits for that disk";
-  world_.RunFor(std::chrono::seconds(10));
+  EXPECT_EQ(world_.journal().status().run_timeouts, 1U);
+  runs_.pop_front();
+  WriteOldestRun();
   Append(Entries(1, 5));
   EXPECT_EQ(durable_, 3);
   ASSERT_TRUE(world_.Await([&](Done<void> done) { world_.journal().Close(std::move(done)); }));
