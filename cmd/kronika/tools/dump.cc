@@ -17,8 +17,8 @@
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/kronika/tools/journal_batches.h"
 #include "cmd/kronika/topic/record_printer.h"
-#include "wal/journal/describe.h"
 #include "wal/journal/journal_files.h"
+#include "wal/journal/recovery/describe.h"
 #include "wal/log/segment/names.h"
 #include "wal/record_reader.h"
 

@@ -10,7 +10,7 @@
 
 #include "base/buffer.h"
 #include "base/result.h"
-#include "wal/journal/describe.h"
+#include "wal/journal/recovery/describe.h"
 
 namespace kronika::cmd {
 

@@ -1,5 +1,5 @@
 // What `kronika dump journal` prints, as people and programs read it.
-#include "wal/journal/describe.h"
+#include "wal/journal/recovery/describe.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "wal/journal/describe.h"
+#include "wal/journal/recovery/describe.h"
 
 #include <fmt/format.h>
 
