@@ -81,9 +81,7 @@ class Replica final : public Partition, public raft::StateMachine {
   std::unique_ptr<raft::InstallSink> OpenInstallSink(raft::LogStart start) override {
     return snapshots_.OpenSink(start);
   }
-  bool HoldsPayloads() const override {
-    return log_.local() != nullptr && wal::HasWrittenAhead(*log_.local());
-  }
+  bool HoldsPayloads() const override { return log_.HasWrittenAhead(); }
   void AdoptInstall(raft::LogStart start, std::string record, Done<void> done) override;
 
   ReplicaLog& log() { return log_; }
