@@ -115,6 +115,16 @@ TEST_F(References, TheJournalTakesWhatASegmentFailsOrHangsOn) {
   ExpectPayloads(world_.group(1).entries, 6);
 }
 
+TEST_F(References, RunsBeginAgainTenSecondsAfterATimeout) {
+  Append(Entries(1, 1));
+  world_.RunFor(world_.options().run_timeout + std::chrono::seconds(9));
+  Append(Entries(2, 1));
+  EXPECT_EQ(runs_.size(), 1U);
+  world_.RunFor(std::chrono::seconds(1));
+  Append(Entries(3, 1));
+  EXPECT_EQ(runs_.size(), 2U);
+}
+
 TEST_F(References, OtherBytesInTheSegmentAreDamageOfThatGroupEvenAtTheEnd) {
   for (const std::uint32_t group : {1, 2, 3}) {
     Append(Entries(group, 1));

@@ -171,7 +171,9 @@ TEST(PartialInstall, TheOwnLastSegmentIsCutToItsManifest) {
   }));
   pair.CrashFollower();
   pair.Fill(50);
-  ASSERT_TRUE(pair.Install());
+  const Manifest installed = pair.Install().value();
+  EXPECT_EQ(file()->Size(), size);
+  pair.Adopt(installed);
   EXPECT_EQ(file()->Size(), size);
 }
 

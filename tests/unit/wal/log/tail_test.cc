@@ -98,7 +98,8 @@ TEST(Tail, AReadRunReplacesWhatItCovers) {
   for (int i = 0; i < 4; ++i) tail.Append(Batch(i), i, i + 1);
   tail.Unpin(2);
   tail.Insert(Flatten({Batch(0), Batch(1)}), 0, 2);
-  EXPECT_EQ(Offsets(tail, 1, {.bytes_max = 1}), List{1});
+  EXPECT_EQ(Offsets(tail, 1), (List{1, 2, 3}));
+  tail.Insert(Flatten({Batch(0), Batch(1)}), 0, 2);  // again: that reader has passed it
   tail.Insert(Flatten({Batch(1), Batch(2)}), 1, 3);
   EXPECT_EQ(Offsets(tail, 0), (List{0, 1, 2, 3})) << "what reaches into pinned runs is not taken";
 }
