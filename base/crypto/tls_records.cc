@@ -11,6 +11,7 @@
 #include <cstring>
 
 #include "base/check.h"
+#include "base/copy_bytes.h"
 #include "base/crypto/openssl.h"
 
 namespace kronika {
@@ -89,6 +90,10 @@ TlsRecords::Step TlsRecords::Read(MutableBytes into, std::size_t& count) {
   return takes_left_ == 0 ? Step::kAgain : Step::kWait;
 }
 
+std::size_t TlsRecords::buffered() const {
+  return inbox_.size() + static_cast<std::size_t>(SSL_pending(session_.get()));
+}
+
 std::size_t TlsRecords::TakeFromInbox(MutableBytes into) {
   if (takes_left_ == 0) return 0;
   --takes_left_;
@@ -158,7 +163,7 @@ Bytes TlsRecords::NextRecord(MutableBytes scratch) {
     piece = piece.subspan(part.size());
     if (piece.empty()) pieces_.pop_back();
     if (part.size() == size) return part;
-    std::ranges::copy(part, scratch.data() + gathered);
+    CopyBytes(part, scratch.data() + gathered);
     gathered += part.size();
   }
   return scratch.first(size);
@@ -168,7 +173,7 @@ Bytes TlsRecords::NextRecord(MutableBytes scratch) {
 bool TlsRecords::AddToOutbox(Bytes bytes) {
   if (outbox_.block.empty()) outbox_.block = Slice::Allocate(kSpareBytes);
   if (bytes.size() > outbox_.block.size() - outbox_.end) return false;
-  std::ranges::copy(bytes, outbox_.block.mutable_bytes().data() + outbox_.end);
+  CopyBytes(bytes, outbox_.block.mutable_bytes().data() + outbox_.end);
   outbox_.end += bytes.size();
   return true;
 }

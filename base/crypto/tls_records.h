@@ -39,12 +39,16 @@ class TlsRecords {
 
   // With kDone, `count` bytes were read, at least one.
   Step Read(MutableBytes into, std::size_t& count);
+  // Taken from the socket and not read yet, roughly.
+  std::size_t buffered() const;
   // The bytes stay where they are until Write() gives kDone or kEnded. Gives their number.
   std::size_t BeginWrite(std::span<const Bytes> pieces);
   Step Write();
   // Sends close_notify if the socket takes it now.
   void SayGoodbye();
 
+  // Nothing more comes from the socket, although it may stay open.
+  bool ended() const { return ended_ || at_end_; }
   // What TLS found wrong; empty if the connection merely ended.
   const std::string& failure() const { return failure_; }
 
