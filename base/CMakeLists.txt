@@ -22,7 +22,7 @@ kronika_library(kronika_fakes
 # The real loop and the real disk.
 kronika_library(kronika_asio_loop
   SOURCES crypto/crypto_pool.cc crypto/tls_reloader.cc net/socket_stream.cc net/tls_handshake.cc runtime/asio_loop.cc
-    runtime/turn_meter.cc runtime/worker_pool.cc
+    runtime/timer_heap.cc runtime/turn_meter.cc runtime/worker_pool.cc
   DEPS kronika_tls)
 kronika_library(kronika_files
   SOURCES disk/posix_file.cc disk/posix_root.cc disk/thread_files.cc disk/uring.cc disk/uring_files.cc disk/make_files.cc

@@ -8,12 +8,11 @@
 #include <boost/asio/steady_timer.hpp>
 #include <ctime>
 #include <deque>
-#include <map>
 #include <mutex>
 #include <optional>
-#include <unordered_map>
 #include <utility>
 
+#include "base/runtime/timer_heap.h"
 #include "base/runtime/worker_pool.h"
 
 namespace kronika {
@@ -51,16 +50,7 @@ class ReadableWatch : public std::enable_shared_from_this<ReadableWatch> {
 }  // namespace
 
 struct AsioLoop::Impl {
-  struct TimerKey {
-    Instant when;
-    std::uint64_t sequence = 0;
-    auto operator<=>(const TimerKey&) const = default;
-  };
-
-  struct Task {
-    Thunk thunk;
-    Origin origin;
-  };
+  using Task = LoopTask;
 
   explicit Impl(AsioLoopOptions options_in)
       : options(options_in),
@@ -102,48 +92,27 @@ struct AsioLoop::Impl {
 
   // Runs at most a round of what was posted when it began.
   void Drain() {
-    std::deque<Task> batch;
-    {
-      std::lock_guard lock(mutex);
-      batch.swap(posted);
+    if (draining.empty()) {
+      const std::lock_guard lock(mutex);
+      draining.swap(posted);
     }
-    std::size_t ran = 0;
     Instant clock = ReadClock();
-    for (; !batch.empty() && ran < options.posted_per_round_max && !stopped; ++ran) {
-      clock = RunTurn(clock, "work that was posted", std::move(batch.front()));
-      batch.pop_front();
+    for (std::size_t ran = 0; !draining.empty() && ran < options.posted_per_round_max && !stopped;
+         ++ran) {
+      Task task = std::move(draining.front());
+      draining.pop_front();
+      clock = RunTurn(clock, "work that was posted", std::move(task));
     }
-    std::lock_guard lock(mutex);
-    while (!batch.empty()) {
-      posted.push_front(std::move(batch.back()));
-      batch.pop_back();
-    }
-    drain_queued = !posted.empty();
+    const std::lock_guard lock(mutex);
+    drain_queued = !draining.empty() || !posted.empty();
     if (drain_queued) boost::asio::post(context, [this] { Drain(); });
-  }
-
-  TimerId Add(Instant when, Task task) {
-    const TimerKey key{when, ++last_sequence};
-    timers.emplace(key, std::move(task));
-    times.emplace(key.sequence, when);
-    Arm();
-    return {key.sequence};
-  }
-
-  void Cancel(TimerId id) {
-    auto found = times.find(id.value);
-    if (found == times.end()) return;
-    const TimerKey key{found->second, id.value};
-    times.erase(found);
-    // The thunk dies at the end of the scope, when the maps are in order again.
-    auto node = timers.extract(key);
   }
 
   // Sets the one Asio timer to the earliest of ours; a timer that fires early or in vain is
   // harmless.
   void Arm() {
     if (timers.empty()) return;
-    const Instant first = timers.begin()->first.when;
+    const Instant first = timers.first().when;
     if (armed && *armed <= first) return;
     armed = first;
     timer.expires_at(start + first.since_start);
@@ -156,14 +125,12 @@ struct AsioLoop::Impl {
   void Fire() {
     const Instant due = ReadClock();
     Instant clock = due;
-    const std::uint64_t last = last_sequence;
+    const std::uint64_t last = timers.last_sequence();
     while (!timers.empty() && !stopped) {
-      const TimerKey key = timers.begin()->first;
+      const TimerHeap::Key key = timers.first();
       // Timers set by these thunks wait for the next round, so that sockets have their chance.
       if (key.when > due || key.sequence > last) break;
-      auto node = timers.extract(timers.begin());
-      times.erase(key.sequence);
-      clock = RunTurn(clock, "a timer that was set", std::move(node.mapped()));
+      clock = RunTurn(clock, "a timer that was set", timers.RemoveFirst());
     }
     armed.reset();
     Arm();
@@ -182,9 +149,8 @@ struct AsioLoop::Impl {
   std::deque<Task> posted;
   bool drain_queued = false;
 
-  std::map<TimerKey, Task> timers;
-  std::unordered_map<std::uint64_t, Instant> times;  // sequence -> time, of live timers
-  std::uint64_t last_sequence = 0;
+  std::deque<Task> draining;  // was posted before `posted`
+  TimerHeap timers;
   std::optional<Instant> armed;
   std::unique_ptr<WorkerPool> pool;
 };
@@ -194,15 +160,15 @@ AsioLoop::AsioLoop(AsioLoopOptions options) : impl_(std::make_unique<Impl>(optio
 AsioLoop::~AsioLoop() {
   impl_->pool.reset();
   // Thunks may own things whose destructors call the loop; they die while it still stands.
+  impl_->draining.clear();
   while (true) {
+    while (!impl_->timers.empty()) impl_->timers.RemoveFirst();
     std::deque<Impl::Task> posted;
     {
       std::lock_guard lock(impl_->mutex);
       posted.swap(impl_->posted);
     }
-    auto timers = std::exchange(impl_->timers, {});
-    impl_->times.clear();
-    if (posted.empty() && timers.empty()) break;
+    if (posted.empty()) break;
   }
 }
 
@@ -221,11 +187,13 @@ void AsioLoop::Post(Thunk thunk, Origin origin) {
 }
 
 TimerId AsioLoop::RunAt(Instant when, Thunk thunk, Origin origin) {
-  return impl_->Add(when, {std::move(thunk), origin});
+  const TimerId id = impl_->timers.Add(when, {std::move(thunk), origin});
+  impl_->Arm();
+  return id;
 }
 
 void AsioLoop::Cancel(TimerId id) {
-  impl_->Cancel(id);
+  impl_->timers.Remove(id);
 }
 
 void AsioLoop::Background(Thunk work, Thunk done, Origin origin) {
@@ -258,7 +226,7 @@ bool AsioLoop::RunUntil(const std::function<bool()>& condition, Duration limit) 
   const bool endless = limit > Clock::time_point::max() - begin;
   const auto end = endless ? Clock::time_point::max() : begin + limit;
   bool holds = condition();
-  while (!holds && !impl_->stopped && Clock::now() < end) {
+  while (!holds && !impl_->stopped && (endless || Clock::now() < end)) {
     impl_->now.reset();
     if (endless) {
       impl_->context.run_one();
