@@ -118,6 +118,10 @@ std::size_t TotalSize(const Slices& slices) {
   return out;
 }
 
+Slice Detached(Slice slice) {
+  return slice.block_size() > 2 * slice.size() ? Slice::CopyOf(slice.bytes()) : std::move(slice);
+}
+
 Slice Flatten(const Slices& slices) {
   if (slices.size() == 1) return slices.front();
   Slice out = Slice::Allocate(TotalSize(slices));

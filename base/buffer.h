@@ -7,6 +7,7 @@
 // 3. A slice charges its *whole* block wherever memory is bounded (block_size()).
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -62,6 +63,12 @@ class Slice {
   // [position, position + size) of this slice, sharing the block. Both are CHECKed.
   Slice Sub(std::size_t position, std::size_t size) const;
   std::size_t block_size() const;
+  // Asks for its first bytes and its count, so that a loop over many waits for memory only once.
+  void Prefetch() const {
+    __builtin_prefetch(block_);
+    __builtin_prefetch(data_);
+    __builtin_prefetch(data_ + std::min<std::size_t>(size_, 63));
+  }
   // Whether no other slice shares the block, so that its maker may write it anew.
   bool unique() const;
 
@@ -85,5 +92,7 @@ using Slices = std::vector<Slice>;
 std::size_t TotalSize(const Slices& slices);
 // One contiguous slice with all bytes of `slices` (no copy when there is only one).
 Slice Flatten(const Slices& slices);
+// For whoever keeps `slice`: a copy if it is less than half of its block, else itself.
+Slice Detached(Slice slice);
 
 }  // namespace kronika

@@ -4,6 +4,15 @@
 
 namespace kronika {
 
+void File::ReadChecked(std::uint64_t position, std::size_t size, Check check, Done<Slice> done) {
+  Read(position, size,
+       [check = std::move(check), done = std::move(done)](Result<Slice> read) mutable {
+         if (const Status sound = read ? check(read->bytes()) : Status(); !sound)
+           read = std::unexpected(sound.error());
+         done(std::move(read));
+       });
+}
+
 Status CheckPath(std::string_view path) {
   if (path.empty()) return {};
   std::string_view left = path;

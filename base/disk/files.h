@@ -56,6 +56,10 @@ class File {
                      Done<void> done) = 0;
   // Up to `size` bytes from `position`; fewer only at the end of the file.
   virtual void Read(std::uint64_t position, std::size_t size, Done<Slice> done) = 0;
+  // The same, and bytes that `check` refuses are its error. It may run on the thread that read
+  // them, which has them in its cache, and so touches nothing else.
+  using Check = std::move_only_function<Status(Bytes) const>;
+  virtual void ReadChecked(std::uint64_t position, std::size_t size, Check check, Done<Slice> done);
   virtual void Sync(Done<void> done) = 0;
   virtual void Truncate(std::uint64_t size, Done<void> done) = 0;
   // The size that the last completed operation left.

@@ -6,8 +6,11 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstring>
 #include <system_error>
 #include <utility>
+
+#include "base/descriptor.h"
 
 namespace kronika {
 namespace {
@@ -15,6 +18,18 @@ namespace {
 // RWF_DONTCACHE, which the C library's headers do not have yet: a buffered write whose pages are
 // dropped when they are on the disk.
 constexpr int kWriteUncached = 0x80;
+// From here on a direct write saves more than its own system calls and its wait cost.
+constexpr std::uint64_t kDirectBytesMin = 512 << 10;
+constexpr std::uint64_t kDirectPieceBytes = 2 << 20;
+
+// Fills `to` with the bytes of `slices` behind the first `skip`.
+void CopyPart(const Slices& slices, std::uint64_t skip, MutableBytes to) {
+  for (const iovec& vector : MakeVectors(slices, skip, slices.size())) {
+    const std::size_t size = std::min(vector.iov_len, to.size());
+    std::memcpy(to.data(), vector.iov_base, size);
+    to = to.subspan(size);
+  }
+}
 
 }  // namespace
 
@@ -105,9 +120,39 @@ ssize_t PosixFile::WriteOnce(const std::vector<iovec>& vectors, std::uint64_t po
   return ::pwritev(descriptor_, vectors.data(), count, at);
 }
 
+// Whole blocks go straight to the disk, through a second descriptor. The two blocks that are shared
+// with other appends stay in the page cache, so no block is ever written both ways. Returns how
+// much was written: less than all where the system has no such writes.
+Result<std::uint64_t> PosixFile::AppendDirect(std::uint64_t position, const Slices& slices) {
+  const std::string self = "/proc/self/fd/" + std::to_string(descriptor_);
+  const Descriptor direct(::open(self.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC));
+  if (!direct.valid()) return 0;
+  const std::uint64_t total = TotalSize(slices);
+  Slice buffer = Slice::Allocate(kDirectPieceBytes, kBlockBytes);
+  std::uint64_t written = 0;
+  while (written < total) {
+    const std::uint64_t at = position + written, left = total - written;
+    const bool whole = at % kBlockBytes == 0 && left >= kBlockBytes;
+    const std::size_t size = whole ? std::min(left - (left % kBlockBytes), kDirectPieceBytes)
+                                   : std::min(left, kBlockBytes - (at % kBlockBytes));
+    CopyPart(slices, written, buffer.mutable_bytes().first(size));
+    const ssize_t count =
+        ::pwrite(whole ? direct.get() : descriptor_, buffer.data(), size, static_cast<off_t>(at));
+    if (count < 0 && errno != EINVAL && errno != EINTR)
+      return std::unexpected(ErrnoError(errno, "write", path_));
+    if (count <= 0) break;
+    written += static_cast<std::uint64_t>(count);
+  }
+  return written;
+}
+
 Status PosixFile::WriteAll(std::uint64_t position, const Slices& slices) {
   const std::uint64_t total = TotalSize(slices);
-  for (std::uint64_t written = 0; written < total;) {
+  std::uint64_t written = 0;
+  if (!expects_reads_ && total >= kDirectBytesMin && position == size()) {
+    KRONIKA_ASSIGN(written, AppendDirect(position, slices));
+  }
+  while (written < total) {
     const auto vectors = MakeVectors(slices, written, kVectorsMax);
     const ssize_t count = WriteOnce(vectors, position + written);
     if (count < 0 && errno == EINTR) continue;

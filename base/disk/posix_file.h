@@ -58,12 +58,13 @@ class PosixFile {
 
   std::uint64_t size() const;
   void GrowTo(std::uint64_t size);
-  // As File::ExpectReads. Linux 6.14 and later can write without leaving pages behind; elsewhere
-  // they stay.
+  // As File::ExpectReads. Large appends then go past the page cache, and Linux 6.14 and later
+  // leave no pages of other writes behind either.
   void ExpectReads(bool expected) { expects_reads_ = expected; }
 
  private:
   Status WriteAll(std::uint64_t position, const Slices& slices);
+  Result<std::uint64_t> AppendDirect(std::uint64_t position, const Slices& slices);
   ssize_t WriteOnce(const std::vector<iovec>& vectors, std::uint64_t position);
 
   const int descriptor_;

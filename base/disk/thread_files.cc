@@ -220,6 +220,16 @@ void ThreadFile::Read(std::uint64_t position, std::size_t size, Done<Slice> done
   Run(std::move(done), [position, size](PosixFile& file) { return file.Read(position, size); });
 }
 
+void ThreadFile::ReadChecked(std::uint64_t position, std::size_t size, Check check,
+                             Done<Slice> done) {
+  Run(std::move(done),
+      [position, size, check = std::move(check)](PosixFile& file) -> Result<Slice> {
+        KRONIKA_ASSIGN(Slice bytes, file.Read(position, size));
+        KRONIKA_TRY(check(bytes.bytes()));
+        return bytes;
+      });
+}
+
 void ThreadFile::Sync(Done<void> done) {
   Run(std::move(done), [](PosixFile& file) { return file.Sync(); });
 }

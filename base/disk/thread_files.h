@@ -89,6 +89,8 @@ class ThreadFile : public File {
   void Write(std::uint64_t position, Slices slices, Durability durability,
              Done<void> done) override;
   void Read(std::uint64_t position, std::size_t size, Done<Slice> done) override;
+  void ReadChecked(std::uint64_t position, std::size_t size, Check check,
+                   Done<Slice> done) override;
   void Sync(Done<void> done) override;
   void Truncate(std::uint64_t size, Done<void> done) override;
   std::uint64_t Size() const override { return handle_->file->size(); }

@@ -64,6 +64,41 @@ TEST_P(FilesContract, WhatIsNotExpectedToBeReadIsReadAllTheSame) {
   EXPECT_EQ(at_.Read(**file, 0, 1 << 20), first + second + "z");
 }
 
+// These go past the page cache, but for their first and last block.
+TEST_P(FilesContract, LargeAppendsThatNobodyExpectsToReadAreReadAllTheSame) {
+  auto file = at_.Create("a");
+  (*file)->ExpectReads(false);
+  std::string all;
+  for (const std::size_t size : {1UL << 20, 600'001UL, 7UL, 2'300'000UL, 1UL << 20}) {
+    std::string text(size, '\0');
+    for (std::size_t i = 0; i < size; ++i) text[i] = static_cast<char>((i * 31) + (i / 251) + size);
+    const Slice whole = Slice::CopyOf(text);
+    const auto written = at_.world().Await<void>([&](Done<void> done) {
+      (*file)->Write(all.size(), {whole.Sub(0, 5), whole.Sub(5, size - 5)},
+                     size % 2 == 0 ? Durability::kSynced : Durability::kBuffered, std::move(done));
+    });
+    ASSERT_TRUE(written);
+    all += text;
+    ASSERT_EQ((*file)->Size(), all.size());
+    ASSERT_TRUE(at_.Read(**file, 0, 8 << 20) == all) << size;
+  }
+}
+
+TEST_P(FilesContract, AReadThatIsCheckedGivesTheBytesOrTheRefusal) {
+  auto file = at_.Create("a");
+  ASSERT_TRUE(at_.Write(**file, 0, "good, bad"));
+  const auto read = [&](std::uint64_t position) {
+    const auto check = [](Bytes bytes) -> Status {
+      if (AsText(bytes) == "good") return {};
+      return Fail(ErrorCode::kCorruption, std::string(AsText(bytes)));
+    };
+    return at_.world().Await<Slice>(
+        [&](Done<Slice> done) { (*file)->ReadChecked(position, 4, check, std::move(done)); });
+  };
+  EXPECT_EQ(read(0).value().text(), "good");
+  EXPECT_EQ(CodeOf(read(6)), ErrorCode::kCorruption);
+}
+
 TEST_P(FilesContract, AHoleReadsAsZeros) {
   auto file = at_.Create("file");
   ASSERT_TRUE(at_.Write(**file, 10'000, "x"));

@@ -201,20 +201,22 @@ void Segment::ReadChunk(OpenFiles& files, std::size_t number, std::int64_t next_
 void Segment::ReadChunkFrom(const std::shared_ptr<File>& file, std::size_t number,
                             std::int64_t next_offset, Done<Slice> done) {
   const Chunk chunk = chunks_[number];
-  auto verify = [self = shared_from_this(), file, chunk, number, next_offset, repairs = repairs_,
-                 done = std::move(done)](Result<Slice> read) mutable {
-    const Density density = self->sparse_ ? Density::kSparse : Density::kDense;
-    const Status status = read ? VerifyChunk(chunk, next_offset, density, read->bytes()) : Status{};
-    if (!status && repairs != self->repairs_)
-      return self->ReadChunkFrom(file, number, next_offset, std::move(done));
-    if (!status) {
-      read = Damaged(status.error().text + " at position " + std::to_string(chunk.position),
+  const bool sparse = sparse_;
+  auto verify = [chunk, next_offset, sparse](Bytes bytes) {
+    return VerifyChunk(chunk, next_offset, sparse ? Density::kSparse : Density::kDense, bytes);
+  };
+  auto verified = [self = shared_from_this(), file, chunk, number, next_offset, sparse,
+                   repairs = repairs_, done = std::move(done)](Result<Slice> read) mutable {
+    if (read) return done(std::move(read));
+    if (read.error().code == ErrorCode::kCorruption) {
+      if (repairs != self->repairs_ || sparse != self->sparse_)
+        return self->ReadChunkFrom(file, number, next_offset, std::move(done));
+      read = Damaged(read.error().text + " at position " + std::to_string(chunk.position),
                      self->Path(SegmentFile::kLog));
     }
-    if (!read) return done(std::unexpected(self->ChunkFailed(number, std::move(read).error())));
-    done(std::move(read));
+    done(std::unexpected(self->ChunkFailed(number, std::move(read).error())));
   };
-  file->Read(chunk.position, chunk.length, std::move(verify));
+  file->ReadChecked(chunk.position, chunk.length, verify, std::move(verified));
 }
 
 Error Segment::ChunkFailed(std::size_t number, Error error) {
@@ -224,6 +226,7 @@ Error Segment::ChunkFailed(std::size_t number, Error error) {
 
 void Segment::Appended(const Slices& batches, std::shared_ptr<File> file) {
   KRONIKA_CHECK(chunks_loaded_ && !batches.empty());
+  for (const Slice& batch : batches) batch.Prefetch();
   Chunk chunk{.position = bytes_, .data_crc = ChunkDataCrc(batches)};
   IndexBytes out;
   bool first = true;
