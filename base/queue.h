@@ -28,6 +28,10 @@ class Queue {
   const T& back() const { return items_.back(); }
 
   void push_back(T item) { items_.push_back(std::move(item)); }
+  void Append(std::vector<T> items) {
+    if (items_.empty()) return items_.swap(items);
+    items_.insert(items_.end(), std::move_iterator(items.begin()), std::move_iterator(items.end()));
+  }
   // Before `place`.
   void Insert(typename std::vector<T>::iterator place, T item) {
     items_.insert(place, std::move(item));

@@ -7,12 +7,6 @@
 #include "base/check.h"
 
 namespace kronika::wal {
-namespace {
-
-// A slice this much smaller than its block is worth a copy.
-constexpr std::size_t kCopyFactor = 2;
-
-}  // namespace
 
 bool TakeBatches(const Slice& run, const ReadLimits& limits, BatchRange& range) {
   std::size_t begin = 0, end = 0;
@@ -59,91 +53,90 @@ Tail::~Tail() {
 
 void Tail::Clear() {
   for (auto run = runs_.begin(); run != runs_.end();) run = Erase(run);
-}
-
-void Tail::Discharge(const Run& run) {
-  const std::size_t charge = run.bytes.block_size();
-  cache_.bytes_ -= charge;
-  if (run.pinned) {
-    cache_.pinned_bytes_ -= charge;
-    pinned_bytes_ -= run.bytes.size();
-  } else {
-    cache_.order_.erase(run.place);
-  }
+  DropWritten(INT64_MAX);
 }
 
 Tail::Runs::iterator Tail::Erase(Runs::iterator run) {
   KRONIKA_CHECK(run != runs_.end());
-  Discharge(run->second);
+  cache_.bytes_ -= run->second.bytes.block_size();
+  cache_.order_.erase(run->second.place);
   return runs_.erase(run);
 }
 
+Tail::Runs::iterator Tail::From(std::int64_t offset) {
+  const auto next = runs_.upper_bound(offset);
+  const bool held = next != runs_.begin() && std::prev(next)->second.next_offset > offset;
+  return held ? std::prev(next) : next;
+}
+
 void Tail::Append(Slice batch, std::int64_t base_offset, std::int64_t next_offset) {
-  KRONIKA_CHECK(runs_.empty() || base_offset >= runs_.rbegin()->second.next_offset);
-  cache_.bytes_ += batch.block_size();
-  cache_.pinned_bytes_ += batch.block_size();
-  pinned_bytes_ += batch.size();
-  runs_.emplace_hint(runs_.end(), base_offset, Run{std::move(batch), next_offset, true, {}});
+  KRONIKA_CHECK(pinned_.empty() ? From(base_offset) == runs_.end()
+                                : base_offset >= pinned_.back().next_offset);
+  const std::size_t charge = batch.block_size();
+  cache_.bytes_ += charge;
+  cache_.pinned_bytes_ += charge;
+  pinned_.push_back({std::move(batch), base_offset, next_offset, charge});
   cache_.Shrink();
 }
 
-void Tail::ChargeUnpinned(Runs::iterator run) {
-  Slice& bytes = run->second.bytes;
-  if (bytes.block_size() > bytes.size() * kCopyFactor) bytes = Slice::CopyOf(bytes.bytes());
-  cache_.bytes_ += bytes.block_size();
-  run->second.pinned = false;
-  run->second.place = cache_.order_.insert(cache_.order_.end(), {this, run->first});
+Tail::Pinned Tail::PopPinned() {
+  Pinned batch = std::move(pinned_.front());
+  pinned_.pop_front();
+  cache_.bytes_ -= batch.charge;
+  cache_.pinned_bytes_ -= batch.charge;
+  return batch;
+}
+
+void Tail::Keep(Runs::iterator before, std::int64_t base_offset, Run run) {
+  run.bytes = Detached(std::move(run.bytes));
+  cache_.bytes_ += run.bytes.block_size();
+  run.place = cache_.order_.insert(cache_.order_.end(), {this, base_offset});
+  runs_.emplace_hint(before, base_offset, std::move(run));
 }
 
 void Tail::Unpin(std::int64_t offset) {
-  for (auto run = runs_.lower_bound(first_pinned_);
-       run != runs_.end() && run->second.next_offset <= offset; ++run) {
-    if (!run->second.pinned) continue;
-    Discharge(run->second);
-    ChargeUnpinned(run);
+  while (!pinned_.empty() && pinned_.front().next_offset <= offset) {
+    Pinned batch = PopPinned();
+    Keep(runs_.end(), batch.base_offset, {std::move(batch.bytes), batch.next_offset});
   }
-  first_pinned_ = offset;
   cache_.Shrink();
 }
 
 void Tail::DropWritten(std::int64_t offset) {
-  auto run = runs_.lower_bound(std::exchange(first_pinned_, offset));
-  while (run != runs_.end() && run->second.next_offset <= offset) run = Erase(run);
+  while (!pinned_.empty() && pinned_.front().next_offset <= offset) PopPinned();
 }
 
 void Tail::Insert(Slice run, std::int64_t base_offset, std::int64_t next_offset) {
-  auto first = runs_.lower_bound(base_offset);
-  if (first != runs_.begin() && std::prev(first)->second.next_offset > base_offset) --first;
-  const auto last = runs_.lower_bound(next_offset);
-  const auto pinned = [](const auto& covered) { return covered.second.pinned; };
-  if (std::any_of(first, last, pinned)) return;
-  while (first != last) first = Erase(first);
-  ChargeUnpinned(
-      runs_.emplace_hint(last, base_offset, Run{std::move(run), next_offset, false, {}, true}));
+  if (!pinned_.empty() && pinned_.front().base_offset < next_offset) return;
+  Forget(base_offset, next_offset);
+  Keep(From(base_offset), base_offset, {std::move(run), next_offset, /*from_segment=*/true});
   cache_.Shrink();
 }
 
 void Tail::Forget(std::int64_t base_offset, std::int64_t next_offset) {
-  auto run = runs_.lower_bound(base_offset);
-  if (run != runs_.begin() && std::prev(run)->second.next_offset > base_offset) --run;
-  while (run != runs_.end() && run->first < next_offset)
-    run = run->second.pinned ? std::next(run) : Erase(run);
+  for (auto run = From(base_offset); run != runs_.end() && run->first < next_offset;)
+    run = Erase(run);
 }
 
-bool Tail::Read(const ReadLimits& limits, BatchRange& range) {
-  was_read_ = true;
-  auto run = runs_.upper_bound(range.next_offset);
-  if (run == runs_.begin()) return true;
-  --run;
+bool Tail::ReadUnpinned(const ReadLimits& limits, BatchRange& range) {
+  auto run = From(range.next_offset);
   while (run != runs_.end() && run->first <= range.next_offset &&
          range.next_offset < run->second.next_offset) {
-    if (!run->second.pinned) {
-      cache_.order_.splice(cache_.order_.end(), cache_.order_, run->second.place);
-    }
+    cache_.order_.splice(cache_.order_.end(), cache_.order_, run->second.place);
     if (!TakeBatches(run->second.bytes, limits, range)) return false;
     // Compaction may have taken what was at its end.
     range.next_offset = std::max(range.next_offset, run->second.next_offset);
     run = run->second.from_segment ? Erase(run) : std::next(run);
+  }
+  return true;
+}
+
+bool Tail::Read(const ReadLimits& limits, BatchRange& range) {
+  was_read_ = true;
+  if (!ReadUnpinned(limits, range)) return false;
+  auto batch = std::ranges::upper_bound(pinned_, range.next_offset, {}, &Pinned::next_offset);
+  for (; batch != pinned_.end() && batch->base_offset <= range.next_offset; ++batch) {
+    if (!TakeBatches(batch->bytes, limits, range)) return false;
   }
   return true;
 }

@@ -19,6 +19,7 @@
 #include <optional>
 
 #include "base/buffer.h"
+#include "base/queue.h"
 #include "base/result.h"
 #include "wal/record_batch.h"
 
@@ -95,26 +96,32 @@ class Tail {
   // segment.
   bool Read(const ReadLimits& limits, BatchRange& range);
   void Clear();
-  std::size_t pinned_bytes() const { return pinned_bytes_; }
 
  private:
   friend class TailCache;
+  struct Pinned {
+    Slice bytes;
+    std::int64_t base_offset = 0;
+    std::int64_t next_offset = 0;
+    std::size_t charge = 0;
+  };
   struct Run {
     Slice bytes;
-    std::int64_t next_offset;
-    bool pinned;
-    TailCache::Order::iterator place;  // only if not pinned
+    std::int64_t next_offset = 0;
     bool from_segment = false;
+    TailCache::Order::iterator place = {};
   };
   using Runs = std::map<std::int64_t, Run>;
-  void ChargeUnpinned(Runs::iterator run);
-  void Discharge(const Run& run);
+  Pinned PopPinned();
+  void Keep(Runs::iterator before, std::int64_t base_offset, Run run);
+  bool ReadUnpinned(const ReadLimits& limits, BatchRange& range);
+  // The run that holds `offset`, or else the next one.
+  Runs::iterator From(std::int64_t offset);
   Runs::iterator Erase(Runs::iterator run);
 
   TailCache& cache_;
-  Runs runs_;
-  std::int64_t first_pinned_ = 0;  // runs at or above are pinned
-  std::size_t pinned_bytes_ = 0;
+  Runs runs_;             // not pinned, by base offset
+  Queue<Pinned> pinned_;  // behind all of them
   bool was_read_ = false;
 };
 
