@@ -9,6 +9,7 @@
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+#include <wmmintrin.h>
 #elif defined(__ARM_FEATURE_CRC32)
 #include <arm_acle.h>
 #endif
@@ -53,13 +54,33 @@ constexpr std::array<std::uint32_t, 256> MakeTable() {
 }
 constexpr auto kTable = MakeTable();
 
+template <auto multiply>
+std::uint32_t Shift(std::uint32_t crc, std::uint32_t bytes) {
+  for (std::size_t place = 0; bytes != 0; ++place, bytes >>= 8)
+    crc = multiply(kShifts[place][bytes & 0xff], crc);
+  return crc;
+}
+
+#if defined(__x86_64__)
+// The instruction for CRCs takes the product's higher powers modulo the polynomial.
+__attribute__((target("sse4.2,pclmul"))) std::uint32_t MultiplyHardware(std::uint32_t left,
+                                                                        std::uint32_t right) {
+  const __m128i both = _mm_set_epi64x(left, right);
+  const auto product =
+      static_cast<std::uint64_t>(_mm_cvtsi128_si64(_mm_clmulepi64_si128(both, both, 1))) << 1;
+  return _mm_crc32_u32(0, static_cast<std::uint32_t>(product)) ^
+         static_cast<std::uint32_t>(product >> 32);
+}
+#endif
+
 }  // namespace
 
 // ISA-L has no such function, and zlib's is for another polynomial.
 std::uint32_t Combine(std::uint32_t crc, Summed next) {
-  for (std::size_t place = 0; next.size != 0; ++place, next.size >>= 8)
-    crc = Multiply(kShifts[place][next.size & 0xff], crc);
-  return crc ^ next.crc;
+#if defined(__x86_64__)
+  if (__builtin_cpu_supports("pclmul")) return Shift<MultiplyHardware>(crc, next.size) ^ next.crc;
+#endif
+  return Shift<Multiply>(crc, next.size) ^ next.crc;
 }
 
 std::uint32_t ExtendPortable(std::uint32_t crc, Bytes bytes) {

@@ -21,6 +21,12 @@ struct Summed {
   std::uint32_t size = 0;
 };
 std::uint32_t Combine(std::uint32_t crc, Summed next);
+// Reads `bytes` only if `known`, their own Value(), is kUnknown.
+inline constexpr std::uint32_t kUnknown = 0;
+inline std::uint32_t Extend(std::uint32_t crc, Bytes bytes, std::uint32_t known) {
+  if (known == kUnknown) return Extend(crc, bytes);
+  return Combine(crc, {.crc = known, .size = static_cast<std::uint32_t>(bytes.size())});
+}
 
 std::uint32_t ExtendPortable(std::uint32_t crc, Bytes bytes);
 bool HardwareAvailable();

@@ -63,9 +63,9 @@ data_dir: /var/lib/kronika
 # this is free on the disk of data_dir; reads go on. (size; 0 to 1024GiB)
 # disk_reserve_bytes: 1GiB
 
-# Threads that serve clients and other brokers. One decides; the others write large answers, which
-# pays where consumers read more than a GB/s. (integer; 1 to 64)
-# workers: 1
+# Threads that serve clients and other brokers. One decides; the others read, check, encrypt and
+# send what is large. auto: half of the usable cores, 8 at most. (integer; auto, or 1 to 64)
+# workers: auto
 
 # The ports that may listen beyond this machine although they lack encryption or login. (list; true,
 # false, or names of listeners, peer, admin)

@@ -44,6 +44,12 @@ Status SetCount(Field& field, std::string_view text, Range range) {
   return {};
 }
 
+Status SetWorkers(Options& options, std::string_view text) {
+  options.workers.reset();
+  if (text == "auto" || SetCount(options.workers.emplace(), text, {1, 64})) return {};
+  return RefuseValue(fmt::format("'{}' is not a whole number from 1 to 64, or auto", text));
+}
+
 Status SetSize(std::uint64_t& field, std::string_view text, Range range) {
   KRONIKA_ASSIGN(const auto value, ParseSize(text));
   if (value < range.min || value > range.max) {
@@ -288,10 +294,10 @@ constexpr OptionDefinition kTable[] = {
      [](Options& o, std::string_view text) {
        return SetSize(o.disk_reserve_bytes, text, {0, 1024 * kGiB});
      }},
-    {"workers", "integer", "1", "1 to 64",
-     "Threads that serve clients and other brokers. One decides; the others write large answers, "
-     "which pays where consumers read more than a GB/s.",
-     [](Options& o, std::string_view text) { return SetCount(o.workers, text, {1, 64}); }},
+    {"workers", "integer", "auto", "auto, or 1 to 64",
+     "Threads that serve clients and other brokers. One decides; the others read, check, encrypt "
+     "and send what is large. auto: half of the usable cores, 8 at most.",
+     &SetWorkers},
     {"allow_insecure", "list", "false", "true, false, or names of listeners, peer, admin",
      "The ports that may listen beyond this machine although they lack encryption or login.",
      &SetAllowInsecure},

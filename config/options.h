@@ -63,7 +63,7 @@ struct Options {
   JournalIo journal_io = JournalIo::kAuto;
   std::uint64_t tail_cache_bytes = 0;
   std::uint64_t disk_reserve_bytes = 0;
-  std::uint32_t workers = 0;
+  std::optional<std::uint32_t> workers;        // none: by the number of cores
   bool allow_insecure = false;                 // on every port
   std::vector<std::string> allow_insecure_on;  // names of listeners, "peer", "admin"
   std::map<std::string, SecurityProtocol, std::less<>> listener_protocols;  // see ProtocolOf()

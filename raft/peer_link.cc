@@ -91,6 +91,7 @@ void PeerLink::SealBeats() {
 void PeerLink::SendFrame(Lane lane) {
   SuperFrame frame;
   std::swap(frame, Open(lane));
+  Open(lane).messages.reserve(frame.messages.size());
   if (lane == Lane::kData && std::exchange(appends_open_, 0) > 0) owes_answer_ = true;
   frame.metadata_index = metadata_index;
   frame.generation = generation;

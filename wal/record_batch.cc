@@ -127,7 +127,7 @@ std::uint32_t ComputeBatchCrc(Bytes batch) {
 }
 
 std::uint32_t ExtendCrcOverBatch(std::uint32_t crc, Bytes batch) {
-  constexpr std::size_t kCombineBytesMin = 2048;  // fewer are quicker to read
+  constexpr std::size_t kCombineBytesMin = 256;  // fewer are quicker to read
   if (batch.size() < kCombineBytesMin) return crc32c::Extend(crc, batch);
   return crc32c::Combine(crc32c::Extend(crc, batch.first(kAttributesAt)),
                          {.crc = LoadBe<std::uint32_t>(batch.data() + kCrcAt),

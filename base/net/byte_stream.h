@@ -18,6 +18,8 @@ class ByteStream {
   virtual ~ByteStream() = default;
   // Reads at least one byte into `into`; the answer says how many.
   virtual void Receive(MutableBytes into) = 0;
+  // About how many bytes a Receive would get now; 0 where that is not known.
+  virtual std::size_t Arrived() { return 0; }
   // Writes all pieces, in order. They stay valid until the answer, or until Close().
   virtual void Send(std::span<const Bytes> pieces) = 0;
   // Ends the stream; nothing is answered afterwards. `reason` is for people.

@@ -23,11 +23,18 @@ std::size_t FrameReader::idle_block_bytes() const {
   return std::clamp(largest_frame_bytes_, kBlockBytesMin, idle_block_bytes_max_);
 }
 
-std::size_t FrameReader::room_bytes() const {
-  return end_ == block_.size() ? NextBlockBytes() - buffered_bytes() : block_.size() - end_;
+std::size_t FrameReader::room_bytes(std::size_t arrived) const {
+  return end_ == block_.size() ? NextBlockBytes(arrived) - buffered_bytes() : block_.size() - end_;
 }
 
-std::size_t FrameReader::NextBlockBytes() const {
+bool FrameReader::GainsFromBlockOf(std::size_t block_bytes) const {
+  const auto small = static_cast<std::int64_t>(block_bytes / kFramesPerReadMin);
+  return end_ == block_.size() && last_frame_bytes_ > 0 &&
+         DeclaredSize().value_or(last_frame_bytes_) <= small;
+}
+
+std::size_t FrameReader::NextBlockBytes(std::size_t arrived) const {
+  if (arrived > 0) return std::max(NextBlockBytes(0), buffered_bytes() + arrived);
   const auto declared = DeclaredSize();
   if (!declared || *declared < 0) return idle_block_bytes();
   const std::size_t whole = static_cast<std::size_t>(*declared) + kSizeFieldBytes;
@@ -39,20 +46,20 @@ std::size_t FrameReader::NextBlockBytes() const {
 }
 
 // Only the usual block of this stream: a large one goes with its frame.
-bool FrameReader::ReusesBlock() const {
-  return block_.unique() && block_.size() >= NextBlockBytes() &&
-         block_.size() <= idle_block_bytes() && begin_ > 0;
+bool FrameReader::ReusesBlock(std::size_t bytes) const {
+  return block_.unique() && block_.size() >= bytes && block_.size() <= idle_block_bytes() &&
+         begin_ > 0;
 }
 
-MutableBytes FrameReader::Prepare() {
+MutableBytes FrameReader::Prepare(std::size_t arrived) {
   const std::size_t part = buffered_bytes();
-  if (end_ == block_.size() && ReusesBlock()) {
+  if (end_ == block_.size() && ReusesBlock(NextBlockBytes(arrived))) {
     UnpoisonForReuse(block_, block_.size());
     std::memmove(block_.mutable_bytes().data(), block_.data() + begin_, part);
     begin_ = 0;
     end_ = part;
   } else if (end_ == block_.size()) {
-    Slice fresh = Slice::Allocate(NextBlockBytes());
+    Slice fresh = Slice::Allocate(NextBlockBytes(arrived));
     // As resize() of a container would.
     if (KRONIKA_PLANTED("frame-trusts-length"))
       std::ranges::fill(fresh.mutable_bytes(), std::byte{});
@@ -82,8 +89,9 @@ Result<std::optional<Slice>> FrameReader::Next() {
   Slice frame = block_.Sub(begin_ + kSizeFieldBytes, size);
   begin_ += size + kSizeFieldBytes;
   PoisonWhenReturned(block_, begin_);
-  largest_frame_bytes_ = std::max(largest_frame_bytes_, size + kSizeFieldBytes);
-  if (begin_ == block_.size() && block_.size() > idle_block_bytes_max_) {
+  last_frame_bytes_ = size + kSizeFieldBytes;
+  largest_frame_bytes_ = std::max(largest_frame_bytes_, last_frame_bytes_);
+  if (begin_ == end_ && block_.size() > idle_block_bytes()) {
     // Letting go of a large block leaves its bytes to the frames alone.
     block_ = Slice();
     begin_ = end_ = 0;

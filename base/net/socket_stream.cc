@@ -1,5 +1,6 @@
 #include "base/net/socket_stream.h"
 
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 
@@ -7,14 +8,13 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/write.hpp>
 #include <cerrno>
 #include <climits>
 #include <utility>
 #include <vector>
 
 #include "base/crypto/tls_records.h"
-#include "base/runtime/worker_pool.h"
+#include "base/workers.h"
 
 namespace kronika {
 namespace {
@@ -24,10 +24,8 @@ using asio::ip::tcp;
 using boost::system::error_code;
 using Step = TlsRecords::Step;
 
-// About 20 us of copying and of the network's own work on the sender's thread.
-constexpr std::size_t kLargeBytes = 64 << 10;
-// Of 256 KiB each. Nothing is read from a TLS connection while a writer has it.
-constexpr int kBatchesPerTurnOfWriter = 4;
+// Of 256 KiB each. Nothing is read from a TLS connection meanwhile.
+constexpr int kBatchesPerJob = 4;
 
 // What has arrived is read in one turn, so that its requests share a frame, a group commit and a
 // write of answers. The busy streams of one round of the loop divide these bounds among them.
@@ -59,11 +57,9 @@ struct Written {
 };
 
 // Whatever the socket takes now.
-Written WriteSome(int socket, std::span<const asio::const_buffer> pieces) {
-  std::vector<iovec> vectors;
-  for (const auto& piece : pieces.first(std::min<std::size_t>(pieces.size(), IOV_MAX)))
-    vectors.push_back({const_cast<void*>(piece.data()), piece.size()});  // only read
-  const msghdr message{.msg_iov = vectors.data(), .msg_iovlen = vectors.size()};
+Written WriteSome(int socket, std::span<iovec> pieces) {
+  const msghdr message{.msg_iov = pieces.data(),
+                       .msg_iovlen = std::min<std::size_t>(pieces.size(), IOV_MAX)};
   const ssize_t count = ::sendmsg(socket, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
   if (count >= 0) return {.bytes = static_cast<std::size_t>(count)};
   if (errno == EAGAIN || errno == EINTR) return {};
@@ -81,11 +77,11 @@ struct SocketStream::Impl : std::enable_shared_from_this<Impl> {
 
   void Close() {
     if (!std::exchange(open, false)) return;
-    if (tls != nullptr && !with_writer) tls->SayGoodbye();
+    if (tls != nullptr && jobs == 0) tls->SayGoodbye();
     error_code ignored;
     (void)socket.shutdown(tcp::socket::shutdown_both, ignored);
-    // While a writer has it, its number must not become another file's.
-    if (with_writer) {
+    // While a worker has it, its number must not become another file's.
+    if (jobs > 0) {
       (void)socket.cancel(ignored);
     } else {
       (void)socket.close(ignored);
@@ -101,52 +97,6 @@ struct SocketStream::Impl : std::enable_shared_from_this<Impl> {
     return false;
   }
 
-  void SendHere(Owner owner) {
-    asio::async_write(
-        socket, sending,
-        [self = shared_from_this(), owner = std::move(owner)](error_code error, std::size_t count) {
-          if (self->Goes(error)) self->events.sent(count);
-        });
-  }
-
-  void SendByWriter(Owner owner) {
-    with_writer = true;
-    place.writers->Submit([self = shared_from_this(), owner = std::move(owner)]() mutable {
-      const Written written =
-          WriteSome(self->socket.native_handle(), std::span(self->sending).subspan(self->sent));
-      Loop& loop = self->place.loop;
-      loop.Post([self = std::move(self), owner = std::move(owner), written]() mutable {
-        self->OnWritten(written, std::move(owner));
-      });
-    });
-  }
-
-  void TakeBackFromWriter() {
-    with_writer = false;
-    error_code ignored;
-    if (!open) (void)socket.close(ignored);
-  }
-
-  void OnWritten(Written written, Owner owner) {
-    TakeBackFromWriter();
-    if (!Goes(written.error)) return;
-    Pass(written.bytes);
-    if (sent == sending.size()) return events.sent(sending_bytes);
-    socket.async_wait(
-        tcp::socket::wait_write,
-        [self = shared_from_this(), owner = std::move(owner)](error_code error) mutable {
-          if (self->Goes(error)) self->SendByWriter(std::move(owner));
-        });
-  }
-
-  void Pass(std::size_t bytes) {
-    for (; sent < sending.size() && sending[sent].size() <= bytes; ++sent)
-      bytes -= sending[sent].size();
-    if (bytes > 0) sending[sent] += bytes;
-  }
-
-  bool IsForWriter() const { return place.writers != nullptr && sending_bytes >= kLargeBytes; }
-
   // Calls `next` in a turn of its own: after kWait, when the socket is ready.
   template <class Next>
   void After(Step step, tcp::socket::wait_type ready, Next next) {
@@ -158,11 +108,120 @@ struct SocketStream::Impl : std::enable_shared_from_this<Impl> {
     asio::post(place.io, std::move(go_on));
   }
 
-  void ReceivePlain(MutableBytes into) {
+  // A worker runs `work`; `next` gets its result on the loop, if the stream is still open.
+  template <class Work, class Next>
+  void HandOver(Work work, Next next) {
+    ++jobs;
+    auto result = std::make_unique<decltype(work())>();
+    Thunk job = [work, &result = *result] { result = work(); };
+    place.workers->Run(std::move(job), [self = shared_from_this(), result = std::move(result),
+                                        next = std::move(next)]() mutable {
+      Thunk other_direction = std::exchange(self->postponed, nullptr);
+      error_code ignored;
+      if (--self->jobs == 0 && !self->open) (void)self->socket.close(ignored);
+      if (!self->Goes({})) return;
+      if (other_direction) other_direction();
+      next(*result);
+    });
+  }
+
+  bool TlsIsAway() const { return tls != nullptr && jobs > 0; }
+
+  // ---- Writing.
+
+  void Write(Owner owner) {
+    if (!open) return;
+    if (TlsIsAway()) {
+      postponed = [this, owner = std::move(owner)]() mutable { Write(std::move(owner)); };
+    } else if (IsForWorkers(place.workers, sending_bytes)) {
+      HandOver([this] { return WriteNow(kBatchesPerJob); },
+               [this, owner = std::move(owner)](Step step) mutable {
+                 if (step == Step::kDone) return events.sent(sending_bytes);
+                 OnWritten(step, std::move(owner));
+               });
+    } else {
+      OnWritten(WriteNow(1), std::move(owner));
+    }
+  }
+
+  void OnWritten(Step step, Owner owner) {
+    After(step, tcp::socket::wait_write, [this, step, owner = std::move(owner)]() mutable {
+      if (step != Step::kDone) return Write(std::move(owner));
+      events.sent(sending_bytes);
+    });
+  }
+
+  // Any thread.
+  Step WriteNow(int tls_batches) {
+    if (tls == nullptr) return WritePlain();
+    if (!sending.empty()) tls->BeginWrite(std::exchange(sending, {}));
+    Step step = Step::kAgain;
+    for (int i = 0; i < tls_batches && step == Step::kAgain; ++i) step = tls->Write();
+    return step;
+  }
+
+  Step WritePlain() {
+    auto [bytes, error] = WriteSome(socket.native_handle(), std::span(vectors).subspan(sent));
+    if (error) return Step::kEnded;
+    const std::size_t first = sent;
+    for (; sent < vectors.size() && vectors[sent].iov_len <= bytes; ++sent)
+      bytes -= vectors[sent].iov_len;
+    if (sent == vectors.size()) return Step::kDone;
+    vectors[sent] = {static_cast<std::byte*>(vectors[sent].iov_base) + bytes,
+                     vectors[sent].iov_len - bytes};
+    return sent - first == IOV_MAX ? Step::kAgain : Step::kWait;
+  }
+
+  // ---- Reading.
+
+  std::size_t Arrived() {
+    int bytes = 0;
+    if (!open || ::ioctl(socket.native_handle(), FIONREAD, &bytes) != 0) return 0;
+    return static_cast<std::size_t>(bytes) + (tls == nullptr || jobs > 0 ? 0 : tls->buffered());
+  }
+
+  // What has arrived decides who reads it.
+  void ReceiveLarge(MutableBytes into, Owner owner, bool waited = false) {
+    if (TlsIsAway()) {
+      postponed = [this, into, owner = std::move(owner)]() mutable {
+        ReceiveLarge(into, std::move(owner));
+      };
+      return;
+    }
+    const std::size_t arrived = Arrived();
+    if (arrived == 0 && !waited && (tls == nullptr || !tls->ended())) {
+      return After(Step::kWait, tcp::socket::wait_read,
+                   [this, into, owner = std::move(owner)]() mutable {
+                     ReceiveLarge(into, std::move(owner), /*waited=*/true);
+                   });
+    }
+    if (!IsForWorkers(place.workers, arrived)) return ReceiveHere(into);
+    HandOver([this, into] { return ReadNow(into); },
+             [this, into, owner = std::move(owner)](std::size_t count) {
+               count > 0 ? events.received(count) : ReceiveHere(into);
+             });
+  }
+
+  void ReceiveHere(MutableBytes into) {
+    if (!open) return;
+    if (tls != nullptr) return ReceiveRecords(into);
     socket.async_read_some(asio::buffer(into.data(), into.size()),
                            [self = shared_from_this(), into](error_code error, std::size_t count) {
-                             if (self->Goes(error)) self->Deliver(into, count);
+                             if (self->Goes(error)) self->Deliver(into, self->Inspect(into, count));
                            });
+  }
+
+  void ReceiveRecords(MutableBytes into) {
+    if (TlsIsAway()) {
+      postponed = [this, into] { ReceiveRecords(into); };
+      return;
+    }
+    std::size_t count = 0;
+    const Step step = tls->Read(into, count);
+    After(step, tcp::socket::wait_read, [this, into, count] {
+      if (count > 0) return Deliver(into, Inspect(into, count));
+      ReceiveRecords(into);
+    });
   }
 
   // A buffer that was filled suggests that more has arrived.
@@ -175,56 +234,27 @@ struct SocketStream::Impl : std::enable_shared_from_this<Impl> {
       events.received(count);
       reads_on = false;
       into = std::exchange(next_buffer, {});
-      count = into.empty() || !open ? 0 : ReadNow(into);
+      if (into.empty() || !open) return;
+      count = TlsIsAway() ? 0 : ReadNow(into);
+      if (count == 0) ReceiveHere(into);
     }
   }
 
-  // 0: the bytes, the end or the error are told in a later turn.
+  // Any thread. 0: nothing has arrived, or the stream has ended, which the next read tells again.
   std::size_t ReadNow(MutableBytes into) {
-    if (tls != nullptr) return ReceiveRecords(into, /*at_once=*/true);
-    const ssize_t count = ::recv(socket.native_handle(), into.data(), into.size(), MSG_DONTWAIT);
-    if (count > 0) return static_cast<std::size_t>(count);
-    ReceivePlain(into);
-    return 0;
-  }
-
-  std::size_t ReceiveRecords(MutableBytes into, bool at_once = false) {
-    if (with_writer) {
-      postponed = into;
-      return 0;
-    }
     std::size_t count = 0;
-    const Step step = open ? tls->Read(into, count) : Step::kEnded;
-    if (at_once && count > 0 && step != Step::kEnded) return count;
-    After(step, tcp::socket::wait_read, [this, into, count] {
-      if (count > 0) return Deliver(into, count);
-      ReceiveRecords(into);
-    });
-    return 0;
+    if (tls != nullptr) {
+      tls->Read(into, count);
+    } else {
+      const ssize_t read = ::recv(socket.native_handle(), into.data(), into.size(), MSG_DONTWAIT);
+      count = static_cast<std::size_t>(std::max<ssize_t>(read, 0));
+    }
+    return Inspect(into, count);
   }
 
-  void SendRecords(Owner owner) {
-    if (!IsForWriter()) return OnRecordsWritten(tls->Write(), std::move(owner));
-    with_writer = true;
-    place.writers->Submit([self = shared_from_this(), owner = std::move(owner)]() mutable {
-      Step step = Step::kAgain;
-      for (int i = 0; i < kBatchesPerTurnOfWriter && step == Step::kAgain; ++i)
-        step = self->tls->Write();
-      Loop& loop = self->place.loop;
-      loop.Post([self = std::move(self), owner = std::move(owner), step]() mutable {
-        self->TakeBackFromWriter();
-        if (!self->open) return;
-        if (!self->postponed.empty()) self->ReceiveRecords(std::exchange(self->postponed, {}));
-        self->OnRecordsWritten(step, std::move(owner));
-      });
-    });
-  }
-
-  void OnRecordsWritten(Step step, Owner owner) {
-    After(step, tcp::socket::wait_write, [this, step, owner = std::move(owner)]() mutable {
-      if (step != Step::kDone) return SendRecords(std::move(owner));
-      events.sent(sending_bytes);
-    });
+  std::size_t Inspect(MutableBytes into, std::size_t count) const {
+    if (events.inspect && count > 0) events.inspect(into.first(count));
+    return count;
   }
 
   const SocketPlace place;
@@ -234,12 +264,14 @@ struct SocketStream::Impl : std::enable_shared_from_this<Impl> {
   BusyStreams& busy = asio::use_service<BusyStreams>(place.io);
   bool reads_on = false;  // a Receive leaves its buffer to Deliver()
   MutableBytes next_buffer;
-  MutableBytes postponed;    // a Receive that waits for the writer to give `tls` back
-  bool with_writer = false;  // it alone reads what follows
-  std::unique_ptr<TlsRecords> tls;
-  std::vector<asio::const_buffer> sending;
-  std::size_t sent = 0;  // of `sending`, from the front
+  int jobs = 0;     // with workers: a read and a write, or one of them with TLS
+  Thunk postponed;  // the direction that waits for `tls`
   std::size_t sending_bytes = 0;
+  // These belong to the thread that writes.
+  std::unique_ptr<TlsRecords> tls;
+  std::vector<Bytes> sending;  // until `tls` has taken them
+  std::vector<iovec> vectors;  // without TLS
+  std::size_t sent = 0;        // of `vectors`, from the front
 };
 
 SocketStream::SocketStream(SocketPlace place, Descriptor connected, Events events)
@@ -253,31 +285,35 @@ SocketStream::SocketStream(SocketPlace place, Descriptor connected, TlsSession s
 }
 
 std::string SocketStream::TlsFailure() const {
-  return impl_->tls != nullptr && !impl_->with_writer ? impl_->tls->failure() : "";
+  return impl_->tls != nullptr && impl_->jobs == 0 ? impl_->tls->failure() : "";
 }
 
-void SocketStream::Receive(MutableBytes into) {
-  if (impl_->reads_on) {
+void SocketStream::Receive(MutableBytes into, Owner owner) {
+  if (owner != nullptr && impl_->open && IsForWorkers(impl_->place.workers, into.size())) {
+    impl_->ReceiveLarge(into, std::move(owner));
+  } else if (impl_->reads_on) {
     impl_->next_buffer = into;
-  } else if (impl_->tls != nullptr) {
-    impl_->ReceiveRecords(into);
   } else {
-    impl_->ReceivePlain(into);
+    impl_->ReceiveHere(into);
   }
+}
+
+std::size_t SocketStream::Arrived() const {
+  return impl_->Arrived();
 }
 
 void SocketStream::Send(std::span<const Bytes> pieces, Owner owner) {
-  if (impl_->tls != nullptr) {
-    if (!impl_->open) return;
-    impl_->sending_bytes = impl_->tls->BeginWrite(pieces);
-    return impl_->SendRecords(std::move(owner));
+  impl_->sending_bytes = impl_->sent = 0;
+  impl_->vectors.clear();
+  for (const Bytes piece : pieces) {
+    impl_->sending_bytes += piece.size();
+    if (impl_->tls != nullptr) {
+      impl_->sending.push_back(piece);
+    } else {
+      impl_->vectors.push_back({const_cast<std::byte*>(piece.data()), piece.size()});  // only read
+    }
   }
-  impl_->sending.clear();
-  for (Bytes piece : pieces) impl_->sending.emplace_back(piece.data(), piece.size());
-  impl_->sent = 0;
-  impl_->sending_bytes = asio::buffer_size(impl_->sending);
-  if (impl_->IsForWriter()) return impl_->SendByWriter(std::move(owner));
-  impl_->SendHere(std::move(owner));
+  impl_->Write(std::move(owner));
 }
 
 void SocketStream::Close() {

@@ -1,12 +1,12 @@
 // SocketStream: one connected TCP socket, of a client or of another broker, on one loop.
 //
 // 1. What is sent leaves in one gathered write as far as the socket takes it.
-// 2. Writers, if there are some, write what is large. The way to another thread and back costs more
-//    than a small write (docs/decisions/0018).
-// 3. After Close() nobody is told anything, and no memory that was lent is written to. What is
-//    being sent may be read until its owner is let go of, which happens on the loop.
-// 4. With TLS, records are as full as the bytes allow, and many go into one system call. Writers
-//    also encrypt what they write. Counts are of the bytes before encryption.
+// 2. Workers, if there are some, read and write what is large. The way to another thread and back
+//    costs more than a small system call (docs/decisions/0018).
+// 3. After Close() nobody is told anything. Memory that was lent with an owner may be used until
+//    that is let go of, which happens on the loop; other memory is not touched any more.
+// 4. With TLS, records are as full as the bytes allow, and many go into one system call. Workers
+//    also decrypt and encrypt. Counts are of the plain bytes.
 // 5. A stream that fills its buffers is read on in the same turn: up to 256 times or 1 MiB, and
 //    less the more streams do so.
 #pragma once
@@ -27,13 +27,13 @@ class io_context;
 namespace kronika {
 
 class TlsSession;
-class WorkerPool;
+class Workers;
 
-// All of it outlives the stream, and the loop the writers.
+// All of it outlives the stream, and the loop the workers.
 struct SocketPlace {
   boost::asio::io_context& io;  // the loop's own
   Loop& loop;
-  WorkerPool* writers = nullptr;
+  Workers* workers = nullptr;
 };
 
 class SocketStream {
@@ -43,8 +43,10 @@ class SocketStream {
     std::function<void(std::size_t count)> received;
     std::function<void(std::size_t count)> sent;  // of all pieces
     std::function<void()> lost;  // once, the last: the other end closed it, or it failed
+    // Sees the bytes before `received`, on the thread that read them and so has them in its cache.
+    std::function<void(Bytes)> inspect = nullptr;
   };
-  // Keeps what is being sent where it is.
+  // Keeps what is being sent, or read into, where it is.
   using Owner = std::shared_ptr<const void>;
 
   // `connected` does not block.
@@ -55,8 +57,9 @@ class SocketStream {
   SocketStream(const SocketStream&) = delete;
   SocketStream& operator=(const SocketStream&) = delete;
 
-  // As ByteStream's (byte_stream.h).
-  void Receive(MutableBytes into);
+  // As ByteStream's (byte_stream.h). Without an owner the loop reads.
+  void Receive(MutableBytes into, Owner owner = nullptr);
+  std::size_t Arrived() const;
   void Send(std::span<const Bytes> pieces, Owner owner);
   void Close();
 

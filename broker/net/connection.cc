@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/bytes.h"
@@ -198,6 +199,9 @@ Result<std::optional<Slice>> Connection::NextFrame() {
 }
 
 void Connection::StartRequest(Slice frame) {
+  // Other requests may wait for long, and only their own bytes are charged.
+  if (frame.block_size() > FrameReader::kIdleBlockBytesMax && ApiKeyOf(frame) != kProduceKey)
+    frame = Detached(std::move(frame));
   const std::uint64_t number = next_number_++;
   slots_.push_back({.number = number, .request_bytes = frame.size(), .api_key = ApiKeyOf(frame)});
   Slot& slot = slots_.back();  // stays while the sink is called: this runs inside Pump()
@@ -279,12 +283,14 @@ void Connection::SettleMemory() {
 void Connection::ReceiveMore() {
   if (closed_ || refused_ || receiving_ || !starved_ || !HasRoomFor(1)) return;
   receiving_ = true;
-  account_->Ask(reader_.room_bytes());
+  const bool many = !before_login_ && reader_.GainsFromBlockOf(limits_.read_bytes_max);
+  arrived_ = many ? std::min(stream_->Arrived(), limits_.read_bytes_max) : 0;
+  account_->Ask(reader_.room_bytes(arrived_));
 }
 
 // No bytes came since it was asked for: the reader still has that much room.
 void Connection::OnRoom(std::size_t bytes) {
-  stream_->Receive(reader_.Prepare().first(bytes));
+  stream_->Receive(reader_.Prepare(std::min(arrived_, bytes)).first(bytes));
 }
 
 }  // namespace kronika::broker::net

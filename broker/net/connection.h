@@ -45,6 +45,7 @@ struct ConnectionLimits {
   std::size_t frame_bytes_max = 100 * 1024 * 1024;  // socket.request.max.bytes
   std::size_t requests_in_flight_max = 512;
   std::size_t bytes_in_flight_max = 16 * 1024 * 1024;
+  std::size_t read_bytes_max = 64 * 1024;   // of one read of small requests that have arrived
   std::size_t reply_bytes_max = INT32_MAX;  // of the frame's size field
   std::size_t login_bytes_max = 64 * 1024;  // sasl.server.max.receive.size
 };
@@ -127,6 +128,7 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   std::size_t bytes_in_flight_ = 0;   // requests and unsent replies
   std::size_t unanswered_bytes_ = 0;  // requests that have no outcome yet
   std::size_t sending_ = 0;
+  std::size_t arrived_ = 0;  // what the next read is to take, if that is many requests
   std::function<void()> on_login_;
   bool before_login_ = UsesSasl(peer_.protocol);
   bool receiving_ = false;  // or waiting for room to read into

@@ -52,7 +52,9 @@ class Session final : public ByteStream, public std::enable_shared_from_this<Ses
   Session(TcpListener* listener, Peer peer) : listener_(listener), peer_(std::move(peer)) {}
 
   void Start(Descriptor socket);
-  void Receive(MutableBytes into) override { socket_->Receive(into); }
+  void Receive(MutableBytes into) override { socket_->Receive(into, connection_); }
+  // TLS may give fewer bytes than have arrived, which would leave a large block half empty.
+  std::size_t Arrived() override { return UsesTls(peer_.protocol) ? 0 : socket_->Arrived(); }
   void Send(std::span<const Bytes> pieces) override { socket_->Send(pieces, connection_); }
   void Close(std::string reason) override;
   // The client is gone, the listener stops, or nothing moved for too long.
@@ -174,13 +176,15 @@ Status Session::TakePrincipal(const std::optional<Certificate>& certificate) {
 
 void Session::Serve(Descriptor socket, TlsSession tls) {
   const ListenerPlace& shared = listener_->place();
-  socket_.emplace(SocketPlace{*shared.io, *shared.loop, shared.writers}, std::move(socket),
+  socket_.emplace(SocketPlace{*shared.io, *shared.loop, shared.workers}, std::move(socket),
                   std::move(tls),
                   SocketStream::Events{.received = [this](std::size_t count) { OnReceived(count); },
                                        .sent = [this](std::size_t count) { OnSent(count); },
                                        .lost = [this] { Abandon(); }});
-  connection_ = std::make_shared<Connection>(listener_->options().limits, peer_, this,
-                                             listener_->sink(), shared.memory);
+  ConnectionLimits limits = listener_->options().limits;
+  // Reads have to be large to be worth their way to a worker.
+  if (shared.workers != nullptr) limits.read_bytes_max = RequestMemory::kRoomBytesMax;
+  connection_ = std::make_shared<Connection>(limits, peer_, this, listener_->sink(), shared.memory);
   connection_->MeasureInto(shared.times);
   connection_->OnLogin([this] { EndLogin(); });
   connection_->Start();

@@ -31,7 +31,7 @@ class io_context;
 namespace kronika {
 class CryptoPool;
 class TlsReloader;
-class WorkerPool;
+class Workers;
 }  // namespace kronika
 
 namespace kronika::broker::net {
@@ -73,7 +73,7 @@ struct ClientDescriptors {
 struct ListenerPlace {
   boost::asio::io_context* io = nullptr;
   Loop* loop = nullptr;
-  WorkerPool* writers = nullptr;  // of large answers; none: the loop itself
+  Workers* workers = nullptr;  // none: the loop reads and writes everything
   Log* log = nullptr;
   std::shared_ptr<RequestMemory> memory;  // of all listeners
   std::shared_ptr<ClientDescriptors> descriptors = std::make_shared<ClientDescriptors>();

@@ -87,8 +87,9 @@ void Broker::OpenJournal(std::shared_ptr<StoredState> stored, Done<void> done) {
           TakeJournal(std::move(stored), std::move(opened), std::move(done));
         }));
   };
-  wal::Journal::Open({seams_.loop, seams_.journal_files, seams_.log, seams_.segment_files},
-                     config_.journal, std::move(base), scope_.Guard(std::move(on_opened)));
+  wal::Journal::Open(
+      {seams_.loop, seams_.journal_files, seams_.log, seams_.segment_files, seams_.workers},
+      config_.journal, std::move(base), scope_.Guard(std::move(on_opened)));
 }
 
 void Broker::TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal opened,

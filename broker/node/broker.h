@@ -74,6 +74,7 @@ struct BrokerSeams {
   raft::Transport& transport;
   Rng& rng;
   Log& log;
+  Workers* workers = nullptr;  // none: the loop checks and gathers records itself
 };
 
 struct BrokerConfig {

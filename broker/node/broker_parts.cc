@@ -154,6 +154,7 @@ void Broker::MakeClusterParts() {
       .make_state = std::move(make_state),
       .disk = &disk_,
       .rng = &seams_.rng,
+      .workers = seams_.workers,
       .tail_cache_bytes = config_.tail_cache_bytes,
       .segment_descriptors = config_.segment_descriptors,
       .repair = std::move(repair),

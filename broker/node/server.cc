@@ -105,7 +105,7 @@ Result<std::unique_ptr<Server>> Server::Open(Place place, ServerOptions options)
   for (const auto& options : server->options_.listeners) {
     KRONIKA_ASSIGN(auto listener, net::Listener::Open({.io = &place.loop->context(),
                                                        .loop = place.loop,
-                                                       .writers = place.writers,
+                                                       .workers = place.workers,
                                                        .log = place.log,
                                                        .memory = server->memory_,
                                                        .descriptors = descriptors,

@@ -38,7 +38,7 @@ class Server {
   // All of it outlives the server.
   struct Place {
     AsioLoop* loop = nullptr;
-    WorkerPool* writers = nullptr;  // of large answers; none: the loop itself
+    Workers* workers = nullptr;  // none: the loop reads and writes everything
     Log* log = nullptr;
     admin::Handler answer_admin = {};
     admin::HandshakeFailed admin_handshake_failed = {};

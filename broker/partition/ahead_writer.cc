@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "raft/group/journal_log_store.h"
 
 namespace kronika::broker {
 
@@ -16,10 +17,8 @@ void AheadWriter::OnTimer() {
       KRONIKA_PLANTED("references-keep-a-disk-full") || std::exchange(moving_to_journal_, true))
     return;
   std::vector<wal::JournalEntry> entries;
-  for (raft::Entry& entry : log_.group()->DurableUnapplied()) {
-    entries.push_back({entry.index, entry.term, std::to_underlying(entry.type),
-                       entry.append_time_ms, std::move(entry.payload)});
-  }
+  for (raft::Entry& entry : log_.group()->DurableUnapplied())
+    entries.push_back(raft::ToJournal(std::move(entry)));
   log_.environment().take_payloads(log_.group_id(), std::move(entries),
                                    [this, owner = log_.watch()](const Status& taken) {
                                      if (owner.ended()) return;

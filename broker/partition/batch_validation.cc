@@ -51,7 +51,7 @@ std::unexpected<AppendResult> InvalidBatch(KafkaError error, std::string_view te
   return std::unexpected(AppendResult{.error = error, .text = std::string(text)});
 }
 
-wal::RecordRules RulesOf(const metadata::TopicSettings& settings, std::int64_t now_ms) {
+wal::RecordRules RecordRulesOf(const metadata::TopicSettings& settings, std::int64_t now_ms) {
   wal::RecordRules out{.key_required = settings.compacts};
   if (settings.log_append_time) return out;
   if (settings.timestamp_before_max_ms < now_ms)
@@ -81,17 +81,21 @@ Status CheckContent(Bytes batch, const wal::BatchHeader& header) {
 
 }  // namespace
 
-std::expected<ProducedBatch, AppendResult> CheckProducedBatch(
-    const AppendRequest& request, const metadata::TopicSettings& settings, std::int64_t now_ms) {
-  const Bytes batch = request.batch.bytes();
-  const wal::BatchLimits limits{
-      .message_bytes_max = static_cast<std::size_t>(settings.message_bytes_max),
-      .segment_bytes = static_cast<std::size_t>(settings.segment_bytes),
-      .sequence_required = !request.without_sequence};
-  const auto verdict = wal::CheckBatch(batch, limits);
+BatchRules RulesOf(const AppendRequest& request, const metadata::TopicSettings& settings,
+                   std::int64_t now_ms) {
+  return {.limits = {.message_bytes_max = static_cast<std::size_t>(settings.message_bytes_max),
+                     .segment_bytes = static_cast<std::size_t>(settings.segment_bytes),
+                     .sequence_required = !request.without_sequence},
+          .records = RecordRulesOf(settings, now_ms),
+          .zstd_allowed = request.produce_version >= kFirstVersionWithZstd};
+}
+
+BatchOrRefusal CheckProducedBatch(Slice bytes, const BatchRules& rules) {
+  const Bytes batch = bytes.bytes();
+  const auto verdict = wal::CheckBatch(batch, rules.limits);
   if (verdict != wal::BatchVerdict::kOk) return InvalidBatch(ToKafka(verdict), wal::Name(verdict));
   wal::BatchHeader header = *wal::ParseBatchHeader(batch);
-  if (header.codec() == wal::Codec::kZstd && request.produce_version < kFirstVersionWithZstd) {
+  if (header.codec() == wal::Codec::kZstd && !rules.zstd_allowed) {
     return InvalidBatch(KafkaError::kUnsupportedCompressionType, "zstd needs Produce version 7");
   }
   if (wal::HasLinkedBlocks(batch, header)) {
@@ -100,11 +104,14 @@ std::expected<ProducedBatch, AppendResult> CheckProducedBatch(
         "the blocks of the lz4 frame depend on each other, which Java's clients cannot "
         "read: compress with independent blocks");
   }
-  const auto records = wal::CheckRecords(batch, header, RulesOf(settings, now_ms));
+  const auto records = wal::CheckRecords(batch, header, rules.records);
   if (ToKafka(records.verdict) == KafkaError::kNone) {
     // The records' own, whatever the producer's header claims: searches by time go by it.
     header.max_timestamp = records.max_timestamp;
-    return ProducedBatch{header, records.verdict == wal::BatchVerdict::kOffsetDeltas};
+    // Now it is in the cache, and from here on it may be kept for long.
+    return ProducedBatch{.bytes = Detached(std::move(bytes)),
+                         .header = header,
+                         .misnumbered = records.verdict == wal::BatchVerdict::kOffsetDeltas};
   }
   auto out = InvalidBatch(ToKafka(records.verdict), wal::Name(records.verdict));
   for (auto index : records.bad_records)

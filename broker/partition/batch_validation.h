@@ -1,6 +1,6 @@
 // Whether a batch may enter a topic's log: its bytes and its records.
 //
-// Pure. One CRC and one pass over the records; nothing is copied. What a producer sent before is
+// Pure; any thread. One CRC and one pass over the records. What a producer sent before is
 // producer_state.h's business.
 #pragma once
 
@@ -11,17 +11,29 @@
 #include "broker/partition/partition.h"
 #include "metadata/configs/topic_configs.h"
 #include "wal/record_batch.h"
+#include "wal/record_reader.h"
 
 namespace kronika::broker {
 
+// What a batch is held to, as of its arrival.
+struct BatchRules {
+  wal::BatchLimits limits;
+  wal::RecordRules records;
+  bool zstd_allowed = false;
+};
+// `now_ms` is the wall clock that most brokers agree on.
+BatchRules RulesOf(const AppendRequest& request, const metadata::TopicSettings& settings,
+                   std::int64_t now_ms);
+
 struct ProducedBatch {
+  Slice bytes;               // copied if they were a small part of their block
   wal::BatchHeader header;   // with the largest timestamp that its records really have
   bool misnumbered = false;  // its records' offset deltas have to be assigned anew, as Kafka does
 };
+using BatchOrRefusal = std::expected<ProducedBatch, AppendResult>;
 
-// Checks in Kafka's order. `now_ms` is the wall clock that most brokers agree on.
-std::expected<ProducedBatch, AppendResult> CheckProducedBatch(
-    const AppendRequest& request, const metadata::TopicSettings& settings, std::int64_t now_ms);
+// Checks in Kafka's order.
+BatchOrRefusal CheckProducedBatch(Slice bytes, const BatchRules& rules);
 
 // The request's batches, a slice each; or the refusal of all. `bytes_max` is max.message.bytes.
 // They were in a log before, so they may be what no producer sends: markers, and batches that

@@ -27,6 +27,7 @@
 #include <vector>
 
 #include "base/queue.h"
+#include "broker/partition/batch_validation.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/pending_appends.h"
 #include "broker/partition/replica_log.h"
@@ -98,6 +99,7 @@ class Leader {
   // Why some replica might not take a batch of this size, if so.
   std::optional<AppendResult> RefuseLarge(std::size_t bytes) const;
   static AppendResult NotProposed(const Error& why);
+  void OnChecked(BatchOrRefusal produced, const AppendRequest& request, AppendDone done);
   // The batch takes its place in the partition's order.
   void Admit(Checked checked);
   ProducerVerdict CheckProducer(const wal::BatchHeader& header) const;

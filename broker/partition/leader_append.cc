@@ -1,7 +1,6 @@
 // The leader's side of producing: check, stamp, propose, answer.
 //
-// Budget per batch: no copy (the batch is a slice of the frame it came in), one CRC, one pass over
-// the records.
+// Budget per batch: one CRC, one pass over the records, and a copy if it came with many others.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -9,7 +8,7 @@
 #include <utility>
 
 #include "base/planted.h"
-#include "broker/partition/batch_validation.h"
+#include "broker/partition/batch_checker.h"
 #include "broker/partition/confirmations.h"
 #include "broker/partition/leader.h"
 #include "wal/journal/options.h"
@@ -95,9 +94,24 @@ std::optional<AppendResult> Leader::RefuseLarge(std::size_t bytes) const {
 void Leader::Append(AppendRequest request, AppendDone done) {
   if (auto refused = Refuse(request.acks, request.despite_low_disk))
     return done(std::move(*refused));
-  auto produced = CheckProducedBatch(request, settings_, group_.AgreedWallMs());
+  const BatchRules rules = RulesOf(request, settings_, group_.AgreedWallMs());
+  Slice batch = std::move(request.batch);
+  BatchChecker* checker = request.from_client ? environment_.checker : nullptr;
+  if (checker == nullptr || !checker->Wants(batch))
+    return OnChecked(CheckProducedBatch(std::move(batch), rules), request, std::move(done));
+  checker->Check(std::move(batch), rules,
+                 [this, owner = lifetime_.watch(), request = std::move(request),
+                  done = std::move(done)](BatchOrRefusal produced) mutable {
+                   if (owner.ended()) return done(NotLeading(nullptr, request.acks));
+                   if (auto refused = Refuse(request.acks, request.despite_low_disk))
+                     return done(std::move(*refused));
+                   OnChecked(std::move(produced), request, std::move(done));
+                 });
+}
+
+void Leader::OnChecked(BatchOrRefusal produced, const AppendRequest& request, AppendDone done) {
   if (!produced) return done(std::move(produced).error());
-  Checked checked{std::move(request.batch), produced->header, request.acks, std::move(done),
+  Checked checked{std::move(produced->bytes), produced->header, request.acks, std::move(done),
                   request.despite_low_disk};
   checked.misnumbered = produced->misnumbered;
   if (!checked.header.transactional() || !request.ask_coordinator) return Admit(std::move(checked));
@@ -244,7 +258,8 @@ bool Leader::TryAppend(Checked& checked) {
   wal::StampBatch(batch.mutable_bytes(), appended_end_, static_cast<std::int32_t>(term_.value));
   header = *wal::ParseBatchHeader(batch.bytes());
   if (KRONIKA_PLANTED("sequence-moved-by-a-refused-proposal")) producers.Append(Index{}, header);
-  auto index = group_.Propose(raft::EntryType::kData, std::move(batch));
+  const std::uint32_t crc = wal::ExtendCrcOverBatch(0, batch.bytes());
+  auto index = group_.Propose(raft::EntryType::kData, std::move(batch), crc);
   if (!index && index.error().code == ErrorCode::kBusy) return false;
   if (!index) {
     checked.done(NotProposed(index.error()));

@@ -44,7 +44,9 @@ struct AppendRequest {
   bool without_sequence = false;
   // The batch lets a transaction end, so it is taken on a low disk as well.
   bool despite_low_disk = false;
-  // Called inside Append, if the batch would open a transaction that is not confirmed yet. An error
+  // A worker may check it. It then keeps its order only among such batches.
+  bool from_client = false;
+  // Called, perhaps later, if the batch would open a transaction that is not confirmed. An error
   // that it gives is the batch's. Without it such a batch is kInvalidTxnState.
   AskCoordinator ask_coordinator = nullptr;
 };

@@ -15,6 +15,8 @@
 
 namespace kronika::broker {
 
+class BatchChecker;
+
 // What the partitions of one broker count together.
 struct PartitionCounters {
   std::uint64_t duplicates = 0;  // retried batches answered from producer state
@@ -52,6 +54,7 @@ struct PartitionEnvironment {
   // A read has met damage in that group's segments. None: it is fenced for it.
   std::function<void(GroupId)> repair = nullptr;
   TakePayloads take_payloads = nullptr;
+  BatchChecker* checker = nullptr;  // none: each batch is checked at once
 };
 
 }  // namespace kronika::broker

@@ -35,6 +35,7 @@ void PendingAppends::Advance(const AppendProgress& progress) {
   while (end < pending_.size() && pending_[end].index <= std::max(all, one)) ++end;
   // From there back, so that what must wait moves up and what goes stands at the front.
   std::vector<Pending> answered;
+  answered.reserve(end);
   std::size_t left = end;
   for (std::size_t at = end; at-- > 0;) {
     if (ready(pending_[at])) {

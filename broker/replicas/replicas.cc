@@ -290,7 +290,8 @@ PartitionEnvironment Replicas::MakeEnvironment() {
           [this](BrokerId broker) { return environment_.groups.peers().EntryBytesMaxOf(broker); },
           [this] { return image_->format_version >= metadata::kVersionOfPartialInstalls; },
           environment_.repair,
-          environment_.take_payloads};
+          environment_.take_payloads,
+          &checker_};
 }
 
 void Replicas::TakeConfigs(const metadata::Image& image) {

@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "base/scope.h"
+#include "broker/partition/batch_checker.h"
 #include "broker/partition/replica.h"
 #include "broker/replicas/compactor.h"
 #include "broker/replicas/fences.h"
@@ -50,6 +51,7 @@ struct ReplicasEnvironment {
   std::function<std::unique_ptr<PartitionState>(const metadata::PartitionRef& place)> make_state;
   const DiskReserve* disk = nullptr;  // none: room is not looked at
   Rng* rng = nullptr;                 // none: compaction hashes keys without a secret
+  Workers* workers = nullptr;         // none: the loop checks all batches
   std::size_t tail_cache_bytes = 256 << 20;
   std::size_t open_files_max = 1000;           // of segments; above it who is idle is closed
   std::size_t segment_descriptors = SIZE_MAX;  // above it nothing that is written waits for a sync
@@ -154,6 +156,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   wal::OpenFiles open_files_{environment_.loop, environment_.files, environment_.open_files_max,
                              environment_.segment_descriptors};
   PartitionCounters counters_;
+  BatchChecker checker_{environment_.loop, environment_.workers};
   std::map<GroupId, Replica*> partitions_;  // owned by their groups
   Fences fences_{environment_.kv, environment_.log, environment_.self, environment_.directory};
   Index metadata_last_;    // as recovered

@@ -8,11 +8,13 @@
 #include <filesystem>
 #include <set>
 
+#include "base/runtime/thread_workers.h"
 #include "broker/kafka/login/key_file.h"
 #include "broker/recovery/survivor.h"
 #include "cmd/cli/build_info.h"
 #include "cmd/cli/command.h"
 #include "cmd/daemon/admin_service.h"
+#include "cmd/daemon/cores.h"
 #include "cmd/daemon/node_file.h"
 #include "cmd/daemon/peer_addresses.h"
 #include "cmd/daemon/peer_security.h"
@@ -79,6 +81,14 @@ std::string DataDirectoryOf(const config::Options& options) {
   return std::filesystem::absolute(options.data_dir).lexically_normal();
 }
 
+// The loop counts as one of them.
+std::unique_ptr<Workers> MakeWorkers(const config::Options& options, Loop& loop, Log& log) {
+  const std::uint32_t count = options.workers.value_or(WorkersFor(UsableCores()));
+  if (count == 1) return nullptr;
+  log.Info("{} workers", count);
+  return std::make_unique<ThreadWorkers>(loop, count - 1);
+}
+
 // Under Kafka's names.
 metadata::ConfigMap NodeConfigsOf(const config::Options& options) {
   const std::string id = std::to_string(options.node_id.value);
@@ -127,7 +137,7 @@ Daemon::Daemon(const config::Options& options, const DescriptorShares& descripto
       descriptors_(descriptors),
       settings_(metadata::ResolveBrokerSettings(options.broker_defaults)),
       log_(std::move(log)),
-      writers_("writer", options.workers - 1),
+      workers_(MakeWorkers(options, loop_, *log_)),
       rng_(SystemEntropy()),
       process_nonce_(metadata::DrawNonce(rng_)),
       source_(options.node_id, std::string(ThisBuild().version), std::string(ThisBuild().commit)),
@@ -166,7 +176,7 @@ Status Daemon::Open() {
   };
   KRONIKA_ASSIGN(server_,
                  broker::Server::Open({.loop = &loop_,
-                                       .writers = Writers(),
+                                       .workers = workers_.get(),
                                        .log = log_.get(),
                                        .answer_admin = answer,
                                        .admin_handshake_failed = failed,
@@ -226,7 +236,7 @@ Status Daemon::OpenPeers() {
       loop_, *log_,
       {.listen_address = options_.peer_listener.Describe(),
        .self = options_.node_id,
-       .writers = Writers(),
+       .workers = workers_.get(),
        .tls = PeerTlsOptionsOf(options_, identity.cluster),
        .choice = TransportChoiceOf(options_.peer_transport),
        .may_hold_older_brokers =
@@ -255,7 +265,8 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
                           .kv = *directory_->store,
                           .transport = *transport_,
                           .rng = rng_,
-                          .log = *log_},
+                          .log = *log_,
+                          .workers = workers_.get()},
       BrokerConfigOf(options_, directory_->identity, peer_address, process_nonce_,
                      descriptors_.segment_files),
       broker::Broker::Hooks{.on_fatal = [this](const Error&) { EndNow(kExitFatal); },

@@ -16,7 +16,7 @@
 #include "base/rng.h"
 #include "base/runtime/asio_loop.h"
 #include "base/runtime/spdlog_log.h"
-#include "base/runtime/worker_pool.h"
+#include "base/workers.h"
 #include "broker/node/broker.h"
 #include "broker/node/broker_source.h"
 #include "broker/node/server.h"
@@ -49,7 +49,6 @@ class Daemon {
   Status OpenOauthKeys();
   Status OpenPeers();
   void MakeBroker(const HostPort& peer_address);
-  WorkerPool* Writers() { return options_.workers > 1 ? &writers_ : nullptr; }
   void OnStarted(Status started);
   void ServeWhenReady();
   void ServeUntilHeld();
@@ -66,7 +65,7 @@ class Daemon {
   const metadata::BrokerSettings settings_;
   std::unique_ptr<SpdlogLog> log_;
   AsioLoop loop_;
-  WorkerPool writers_;  // the workers beside the loop
+  std::unique_ptr<Workers> workers_;  // null: the loop is the only one
   CryptoPool crypto_{loop_};
   std::shared_ptr<broker::KeyFile> oauth_keys_;
   std::unique_ptr<TlsReloader> client_tls_;  // none: no listener has TLS, nor has the admin port

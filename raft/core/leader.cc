@@ -19,19 +19,22 @@ Leader::Leader(NodeState& state, TermIdentity identity, bool by_transfer)
   MaybeLeaveJoint();
 }
 
-Index Leader::Append(EntryType type, Slice payload, std::int64_t append_time_ms) {
+Index Leader::Append(EntryType type, Slice payload, std::int64_t append_time_ms,
+                     std::uint32_t crc) {
   append_time_ms_ = std::max(append_time_ms_, append_time_ms);
   uncommitted_bytes_ += payload.size();
   state_.log.Append({.index = state_.log.last() + 1,
                      .term = state_.term(),
                      .type = type,
+                     .crc = crc,
                      .append_time_ms = append_time_ms_,
                      .payload = std::move(payload)});
   replication_.WantSend();
   return state_.log.last();
 }
 
-Result<Index> Leader::Propose(EntryType type, Slice payload, std::int64_t append_time_ms) {
+Result<Index> Leader::Propose(EntryType type, Slice payload, std::int64_t append_time_ms,
+                              std::uint32_t crc) {
   if (type == EntryType::kConfig || type == EntryType::kNoOp) {
     return Fail(ErrorCode::kInvalidArgument, "the core makes such entries itself");
   }
@@ -40,7 +43,7 @@ Result<Index> Leader::Propose(EntryType type, Slice payload, std::int64_t append
   if (bytes > 0 && bytes + payload.size() > state_.options.uncommitted_bytes_max) {
     return Fail(ErrorCode::kBusy, "too many bytes are not yet committed");
   }
-  return Append(type, std::move(payload), append_time_ms);
+  return Append(type, std::move(payload), append_time_ms, crc);
 }
 
 Result<Index> Leader::ProposeMembership(const Membership& target, std::int64_t append_time_ms) {
@@ -204,7 +207,7 @@ void Leader::ReadStatus(NodeStatus& out) const {
   out.by_transfer = by_transfer_;
   out.confirmed = confirmed_;
   out.serving = confirmed_ && HasAppliedOwnTerm();
-  for (const ReplicaId& id : AllReplicas(state_.membership)) {
+  for (const ReplicaId& id : replication_.replicas()) {
     ReplicaStatus& replica = out.replicas.emplace_back(
         ReplicaStatus{.id = id, .match = replication_.MatchOf(id), .active = true});
     replica.voter = state_.membership.IsVoter(id);

@@ -22,7 +22,8 @@ class Leader {
   bool confirmed() const { return confirmed_; }
   void ResetLease();
 
-  Result<Index> Propose(EntryType type, Slice payload, std::int64_t append_time_ms);
+  Result<Index> Propose(EntryType type, Slice payload, std::int64_t append_time_ms,
+                        std::uint32_t crc);
   Result<Index> ProposeMembership(const Membership& target, std::int64_t append_time_ms);
   void OnMembershipApplied();
   void MaybeLeaveJoint();
@@ -46,7 +47,7 @@ class Leader {
   void ReadStatus(NodeStatus& out) const;
 
  private:
-  Index Append(EntryType type, Slice payload, std::int64_t append_time_ms);
+  Index Append(EntryType type, Slice payload, std::int64_t append_time_ms, std::uint32_t crc = 0);
   bool HasAppliedOwnTerm() const { return state_.log.Matches(state_.log.applied(), state_.term()); }
   // Whether this replica and the peers for which `counts` is true are a quorum.
   template <class Counts>

@@ -36,12 +36,12 @@ const Entry& Log::At(Index index) const {
 std::vector<Entry> Log::Range(Index first, Index last, std::size_t bytes_max) const {
   std::vector<Entry> out;
   std::size_t bytes = 0;
-  for (Index i = first; i <= last; ++i) {
-    const Entry& entry = At(i);
-    bytes += entry.payload.size();
-    if (!out.empty() && bytes > bytes_max) break;
-    out.push_back(entry);
+  Index end = first;
+  for (; end <= last; ++end) {
+    bytes += At(end).payload.size();
+    if (end > first && bytes > bytes_max) break;
   }
+  if (end > first) out.assign(&At(first), &At(end - 1) + 1);
   return out;
 }
 

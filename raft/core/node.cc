@@ -170,9 +170,10 @@ void Node::Step(Message message, Entries entries) {
   impl_->Step(std::move(message), entries == Entries::kRefuse);
 }
 
-Result<Index> Node::Propose(EntryType type, Slice payload, std::int64_t append_time_ms) {
+Result<Index> Node::Propose(EntryType type, Slice payload, std::int64_t append_time_ms,
+                            std::uint32_t crc) {
   if (!impl_->leading) return Fail(ErrorCode::kNotLeader, "this replica does not lead");
-  return impl_->leading->Propose(type, std::move(payload), append_time_ms);
+  return impl_->leading->Propose(type, std::move(payload), append_time_ms, crc);
 }
 
 Result<Index> Node::ProposeMembership(Membership target, std::int64_t append_time_ms) {

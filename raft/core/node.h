@@ -136,7 +136,8 @@ class Node {
   enum class Entries : std::uint8_t { kTake, kRefuse };
   void Step(Message message, Entries entries = Entries::kTake);
   // kNotLeader; kBusy beyond uncommitted_bytes_max or during a transfer. Returns the entry's index.
-  Result<Index> Propose(EntryType type, Slice payload, std::int64_t append_time_ms);
+  Result<Index> Propose(EntryType type, Slice payload, std::int64_t append_time_ms,
+                        std::uint32_t crc = 0);
   // Starts a change to `target` (voters and learners; `outgoing` must be empty): enters joint
   // consensus if the voters differ by more than nothing, leaves it by itself once the joint entry
   // is applied. kBusy while another change is not applied; kInvalidArgument if

@@ -12,7 +12,8 @@ void Replication::AlignPeers() {
   const Membership& membership = state_.membership;
   const std::int64_t now = state_.now_ticks;
   std::erase_if(peers_, [&](const auto& peer) { return !membership.Contains(peer.first); });
-  for (const ReplicaId& id : AllReplicas(membership)) {
+  replicas_ = AllReplicas(membership);
+  for (const ReplicaId& id : replicas_) {
     if (id == state_.self || peers_.contains(id)) continue;
     Progress& peer = peers_[id];
     peer.next = state_.log.last() + 1;

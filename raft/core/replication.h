@@ -48,6 +48,8 @@ class Replication {
   void Pass(const std::function<std::int64_t(BrokerId)>& silence);
   void Miss(BrokerId broker, int ticks);
   bool AtRest() const;
+  // As of AlignPeers(): the peers and this replica, ascending.
+  const std::vector<ReplicaId>& replicas() const { return replicas_; }
 
  private:
   Progress* Find(ReplicaId id);
@@ -60,6 +62,7 @@ class Replication {
   NodeState& state_;
   const TermIdentity identity_;
   std::map<ReplicaId, Progress> peers_;
+  std::vector<ReplicaId> replicas_;
   bool send_wanted_ = false;
 };
 

@@ -38,6 +38,7 @@ struct Entry {
   Index index;
   Term term;
   EntryType type = EntryType::kNoOp;
+  std::uint32_t crc = 0;  // CRC-32C of the payload, so that nobody reads it for one; 0: not known
   std::int64_t append_time_ms =
       0;  // the leader's wall clock, non-decreasing within a log (SAFETY C11)
   Slice payload;

@@ -207,6 +207,7 @@ void SimNetwork::Arrive(LaneKey key, std::uint64_t epoch, Sent sent) {
     return Break(key, cuts_.contains({from, to}) ? milliseconds(3000) : milliseconds(100));
   }
   if (frame.size() > 0 && rng_.Chance(options.flips)) frame = Altered(frame);
+  frame.payload_crc = 0;  // a receiver goes by the bytes
   const std::uint32_t crc = FrameChecksum(frame);
   if (!Intact(sent.checksum, crc)) return Reset(key, to);
   for (std::uint64_t word :

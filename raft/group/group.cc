@@ -182,7 +182,7 @@ std::int64_t Group::AppendTime() {
   return last_append_time_ms_;
 }
 
-Result<Index> Group::Propose(EntryType type, Slice payload) {
+Result<Index> Group::Propose(EntryType type, Slice payload, std::uint32_t crc) {
   if (!active_ || adopting_) return Fail(ErrorCode::kNotLeader, "the replica is not ready");
   const bool metadata = id_ == kMetadataGroup;
   if (payload.size() > (metadata ? store_.SmallEntryBytesMax() : store_.EntryBytesMax())) {
@@ -190,7 +190,7 @@ Result<Index> Group::Propose(EntryType type, Slice payload) {
   }
   const std::size_t bytes = account_.BytesOf(payload);
   KRONIKA_TRY(account_.Admit(bytes, EntriesOf::kOwnProposal));
-  auto index = AwakeNode().Propose(type, std::move(payload), AppendTime());
+  auto index = AwakeNode().Propose(type, std::move(payload), AppendTime(), crc);
   if (!index) return index;
   if (type == EntryType::kControl) frees_ = *index;
   account_.CountAdmitted(bytes);
@@ -301,7 +301,8 @@ void Group::Hold(std::vector<Entry>& committed) {
   if (committed.empty()) return;
   account_.CountCommitted(committed.back().index);
   if (adopting_ && KRONIKA_PLANTED("install-forgets-what-follows")) return;
-  for (Entry& entry : committed) held_back_.push_back(std::move(entry));
+  for (const Entry& entry : committed) entry.payload.Prefetch();
+  held_back_.Append(std::move(committed));
 }
 
 // Only what this replica's own log has: then whatever is captured of the state may be made durable

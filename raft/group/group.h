@@ -125,7 +125,8 @@ class Group : public std::enable_shared_from_this<Group> {
   void Age(std::uint64_t now, const std::function<std::int64_t(BrokerId)>& silence);
   void Wake() { asleep_since_.reset(), rested_ = 0; }
   void Step(Message message);
-  Result<Index> Propose(EntryType type, Slice payload);
+  // `crc`: as Entry's.
+  Result<Index> Propose(EntryType type, Slice payload, std::uint32_t crc = 0);
   Result<Index> ProposeMembership(Membership target);
   // Runs `done` with the index that the read may be answered at, once it is applied here;
   // kNotLeader if leadership is lost before a quorum confirmed it (SAFETY C1).

@@ -6,15 +6,17 @@
 #include "raft/core/membership.h"
 
 namespace kronika::raft {
-namespace {
 
 wal::JournalEntry ToJournal(Entry entry) {
   return {.index = entry.index,
           .term = entry.term,
           .type = static_cast<std::uint8_t>(entry.type),
+          .crc = entry.crc,
           .append_time_ms = entry.append_time_ms,
           .payload = std::move(entry.payload)};
 }
+
+namespace {
 
 Result<Entry> FromJournal(wal::JournalEntry entry) {
   if (entry.type > static_cast<std::uint8_t>(EntryType::kControl)) {

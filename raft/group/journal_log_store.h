@@ -12,6 +12,8 @@
 
 namespace kronika::raft {
 
+wal::JournalEntry ToJournal(Entry entry);
+
 class JournalLogStore final : public LogStore {
  public:
   explicit JournalLogStore(wal::Journal& journal) : journal_(journal) {}

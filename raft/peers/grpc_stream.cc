@@ -50,7 +50,7 @@ Received Receive(const grpc::ByteBuffer& buffer) {
 
 }  // namespace
 
-bool GrpcStream::Send(const Frame& frame) {
+bool GrpcStream::Send(Frame frame) {
   std::vector<grpc::Slice> parts;
   parts.reserve(frame.payload.size() + 1);
   parts.emplace_back(FrameHead(frame));

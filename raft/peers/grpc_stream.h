@@ -34,7 +34,7 @@ class GrpcStream : public PeerStream, public std::enable_shared_from_this<GrpcSt
     over_grpc = true;
   }
 
-  bool Send(const Frame& frame) override;
+  bool Send(Frame frame) override;
   bool SendHello(const std::string& bytes) override;
   void Close() override;
 

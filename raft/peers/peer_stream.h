@@ -39,7 +39,7 @@ class PeerStream {
   virtual ~PeerStream() = default;
 
   // False if the stream has ended or its queue is full.
-  virtual bool Send(const Frame& frame) = 0;
+  virtual bool Send(Frame frame) = 0;
   // Before any frame.
   virtual bool SendHello(const std::string& bytes) = 0;
   virtual void Close() = 0;

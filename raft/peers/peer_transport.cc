@@ -131,7 +131,7 @@ std::size_t PeerTransportImpl::GrpcLanes() const {
 
 bool PeerTransportImpl::Send(BrokerId to, Lane lane, Frame frame) {
   auto found = lanes_.find({to, lane});
-  return found != lanes_.end() && found->second.up && found->second.up->Send(frame);
+  return found != lanes_.end() && found->second.up && found->second.up->Send(std::move(frame));
 }
 
 // ---- Dialling.

@@ -31,7 +31,7 @@
 
 namespace kronika {
 class TlsReloader;
-class WorkerPool;
+class Workers;
 }  // namespace kronika
 
 namespace kronika::raft {
@@ -42,7 +42,7 @@ struct PeerTransportOptions {
   std::size_t message_bytes_max = 65 << 20;            // largest entry + 1 MiB
   std::size_t queue_bytes_max = 16 << 20;              // per stream, beyond the write in flight
   Duration higher_id_waits = std::chrono::seconds(2);  // for a lower one to dial, before it does
-  WorkerPool* writers = nullptr;                       // of large frames; none: the loop itself
+  Workers* workers = nullptr;                          // for large frames; none: the loop itself
   bool as_earlier_releases = false;                    // speaks gRPC alone; for tests
   PeerTlsOptions tls = {};
   TransportChoice choice = TransportChoice::kSockets;

@@ -4,9 +4,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "base/crc32c.h"
 #include "base/crypto/tls_context.h"
-#include "raft/wire/frame_bytes.h"
 
 namespace kronika::raft {
 namespace {
@@ -15,7 +13,7 @@ namespace {
 constexpr std::size_t kReadBytes = 16 << 10;
 // A gathered write takes so much, or one larger frame.
 constexpr std::size_t kWriteBytesMax = 1 << 20;
-constexpr std::size_t kWritePiecesMax = 64;  // the kernel is given no more at once
+constexpr std::size_t kWritePiecesMax = 1024;  // the kernel is given no more at once
 constexpr std::int64_t kHelloBytesMax = 1 << 20;
 constexpr std::size_t kOwnMemoryBelow = 4;  // a payload of less than a fourth of its block
 
@@ -35,7 +33,11 @@ SocketPeerStream::SocketPeerStream(SocketPlace place, Descriptor connected, TlsS
       socket_(place, std::move(connected), std::move(session),
               {.received = [this](std::size_t count) { OnReceived(count); },
                .sent = [this](std::size_t) { OnSent(); },
-               .lost = [this] { OnLost(); }}),
+               .lost = [this] { OnLost(); },
+               .inspect =
+                   [this](Bytes bytes) {
+                     if (preface_bytes_ == preface_.size()) sums_.Feed(bytes);
+                   }}),
       reader_(limits.message_bytes_max, kReadBytes) {}
 
 void SocketPeerStream::Start() {
@@ -62,10 +64,11 @@ bool SocketPeerStream::SendHello(const std::string& bytes) {
   return Enqueue({.head = std::move(head), .payload = {}, .bytes = size});
 }
 
-bool SocketPeerStream::Send(const Frame& frame) {
+bool SocketPeerStream::Send(Frame frame) {
   const std::string head = FrameHead(frame);
   const std::size_t size = head.size() + TotalSize(frame.payload);
-  return Enqueue({.head = SizeField(size) + head, .payload = frame.payload, .bytes = size});
+  return Enqueue(
+      {.head = SizeField(size) + head, .payload = std::move(frame.payload), .bytes = size});
 }
 
 bool SocketPeerStream::Enqueue(Outgoing message) {
@@ -104,7 +107,8 @@ void SocketPeerStream::OnSent() {
 
 void SocketPeerStream::ReceiveMore() {
   if (closed_) return;
-  if (preface_bytes_ == preface_.size()) return socket_.Receive(reader_.Prepare());
+  if (preface_bytes_ == preface_.size())
+    return socket_.Receive(reader_.Prepare(), shared_from_this());
   const auto preface = std::as_writable_bytes(std::span(preface_));
   socket_.Receive(preface.subspan(preface_bytes_));
 }
@@ -134,17 +138,17 @@ void SocketPeerStream::TakeMessages() {
     auto message = reader_.Next();
     if (!message) return Close();
     if (!*message) return;
+    const std::uint32_t sum = sums_.Take();
     if (std::exchange(greeted_, true)) {
-      TakeFrame(**message);
+      TakeFrame(**message, sum);
     } else {
       events_.hello(shared_from_this(), std::move(**message));
     }
   }
 }
 
-void SocketPeerStream::TakeFrame(const Slice& message) {
-  const std::size_t guarded = std::min(message.size(), kFrameChecksumBytes);
-  auto frame = OpenFrame(message, crc32c::Value(message.bytes().subspan(guarded)));
+void SocketPeerStream::TakeFrame(const Slice& message, std::uint32_t sum) {
+  auto frame = OpenFrame(message, sum);
   if (!frame) {
     events_.frame(shared_from_this(), std::move(frame));
     return Close();

@@ -16,6 +16,7 @@
 #include "base/net/frame_reader.h"
 #include "base/net/socket_stream.h"
 #include "raft/peers/peer_stream.h"
+#include "raft/wire/frame_bytes.h"
 
 namespace kronika::raft {
 
@@ -30,7 +31,7 @@ class SocketPeerStream final : public PeerStream,
 
   // Says the preface and reads; once.
   void Start();
-  bool Send(const Frame& frame) override;
+  bool Send(Frame frame) override;
   bool SendHello(const std::string& bytes) override;
   void Close() override;
 
@@ -48,13 +49,14 @@ class SocketPeerStream final : public PeerStream,
   void OnReceived(std::size_t count);
   bool TakePreface(std::size_t count);
   void TakeMessages();
-  void TakeFrame(const Slice& message);
+  void TakeFrame(const Slice& message, std::uint32_t sum);
 
   Loop& loop_;
   const PeerStreamEvents events_;
   const PeerStreamLimits limits_;
   SocketStream socket_;
   FrameReader reader_;
+  FrameSums sums_;                                                // fed by the thread that reads
   std::string preface_ = std::string(kPeerPreface.size(), '\0');  // as the other side says it
   std::size_t preface_bytes_ = 0;
   std::deque<Outgoing> queue_;

@@ -56,7 +56,7 @@ class PeerTransportImpl final : public PeerTransport {
   Status AcceptGrpc(PeerConnection connected);
   void StopGrpcAfterUpgrade();
   bool DialsGrpc() const { return options_.choice == TransportChoice::kGrpc; }
-  SocketPlace Place() const { return {loop_.context(), loop_, options_.writers}; }
+  SocketPlace Place() const { return {loop_.context(), loop_, options_.workers}; }
   void OnFrame(const StreamPtr& stream, Result<Frame> frame);
   void OnHello(const StreamPtr& stream, Slice message);
   void OnOwnHello(const StreamPtr& stream, Lane lane);

@@ -4,9 +4,11 @@
 // call answers. They are attached, not copied; a decoded entry is a view into the received frame.
 #include <google/protobuf/arena.h>
 
+#include <array>
 #include <utility>
 
 #include "base/check.h"
+#include "base/crc32c.h"
 #include "proto/raft.pb.h"
 #include "raft/core/log_start_bytes.h"
 #include "raft/wire/life_bytes.h"
@@ -17,7 +19,16 @@ namespace {
 
 constexpr std::uint32_t kReject = 1, kBusy = 2, kTransfer = 4;
 
-void PutMessage(const GroupMessage& from, wire::GroupMessage* to, Slices& payload) {
+// On the stack; it holds the header of a frame with about a hundred messages.
+struct alignas(std::max_align_t) ArenaBlock : std::array<char, 32 << 10> {};
+
+void Attach(const Slice& payload, Frame& to, std::uint32_t crc = crc32c::kUnknown) {
+  if (payload.empty()) return;
+  to.payload.push_back(payload);
+  to.payload_crc = crc32c::Extend(to.payload_crc, payload.bytes(), crc);
+}
+
+void PutMessage(const GroupMessage& from, wire::GroupMessage* to, Frame& frame) {
   const Message& message = from.message;
   to->set_group(from.group.value);
   to->set_generation(from.generation.value);
@@ -45,7 +56,8 @@ void PutMessage(const GroupMessage& from, wire::GroupMessage* to, Slices& payloa
     header->set_type(static_cast<std::uint32_t>(entry.type));
     header->set_append_time_ms(entry.append_time_ms);
     header->set_size(static_cast<std::uint32_t>(entry.payload.size()));
-    if (!entry.payload.empty()) payload.push_back(entry.payload);
+    header->set_crc(entry.crc);
+    Attach(entry.payload, frame, entry.crc);
   }
 }
 
@@ -98,7 +110,7 @@ void PutLeader(const LeaderState& from, wire::LeaderState* to) {
   for (BrokerId broker : from.isr) to->add_isr(broker.value);
 }
 
-void PutInstalls(const SuperFrame& from, wire::SuperFrame* to, Slices& payload) {
+void PutInstalls(const SuperFrame& from, wire::SuperFrame* to, Frame& frame) {
   for (const auto& chunk : from.install_chunks) {
     auto* out = to->add_install_chunks();
     out->set_group(chunk.group.value);
@@ -111,7 +123,7 @@ void PutInstalls(const SuperFrame& from, wire::SuperFrame* to, Slices& payload) 
     out->set_header(chunk.header);
     out->set_size(static_cast<std::uint32_t>(chunk.payload.size()));
     out->set_last(chunk.last);
-    if (!chunk.payload.empty()) payload.push_back(chunk.payload);
+    Attach(chunk.payload, frame);
   }
   for (const auto& answer : from.install_answers) {
     auto* out = to->add_install_answers();
@@ -128,21 +140,21 @@ void PutInstalls(const SuperFrame& from, wire::SuperFrame* to, Slices& payload) 
   }
 }
 
-void PutCalls(const SuperFrame& from, wire::SuperFrame* to, Slices& payload) {
+void PutCalls(const SuperFrame& from, wire::SuperFrame* to, Frame& frame) {
   for (const auto& call : from.calls) {
     auto* out = to->add_calls();
     out->set_correlation(call.correlation);
     out->set_kind(call.kind);
     out->set_timeout_ms(call.timeout_ms);
     out->set_size(static_cast<std::uint32_t>(call.payload.size()));
-    if (!call.payload.empty()) payload.push_back(call.payload);
+    Attach(call.payload, frame);
   }
   for (const auto& answer : from.call_answers) {
     auto* out = to->add_call_answers();
     out->set_correlation(answer.correlation);
     if (answer.result) {
       out->set_size(static_cast<std::uint32_t>(answer.result->size()));
-      if (!answer.result->empty()) payload.push_back(*answer.result);
+      Attach(*answer.result, frame);
     } else {
       out->set_code(static_cast<std::uint32_t>(answer.result.error().code) + 1);
       out->set_text(answer.result.error().text);
@@ -238,6 +250,7 @@ Status GetMessage(const wire::GroupMessage& from, BrokerId sender, BrokerId rece
     message.entries.push_back({.index = ++index,
                                .term = Term{header.term()},
                                .type = static_cast<EntryType>(header.type()),
+                               .crc = header.crc(),
                                .append_time_ms = header.append_time_ms(),
                                .payload = std::move(*bytes)});
   }
@@ -337,7 +350,8 @@ Status GetCalls(const wire::SuperFrame& from, PayloadReader& payload, SuperFrame
 }  // namespace
 
 Frame Encode(const SuperFrame& frame) {
-  google::protobuf::Arena arena;
+  ArenaBlock block;
+  google::protobuf::Arena arena(block.data(), block.size());
   auto* out = google::protobuf::Arena::CreateMessage<wire::SuperFrame>(&arena);
   Frame to;
   out->set_metadata_index(frame.metadata_index);
@@ -346,7 +360,7 @@ Frame Encode(const SuperFrame& frame) {
   out->set_leaders_wanted(frame.leaders_wanted);
   out->set_disk_room(std::to_underlying(frame.disk_room));
   if (frame.journal) out->set_journal(EncodeLives({*frame.journal}));
-  for (const auto& message : frame.messages) PutMessage(message, out->add_messages(), to.payload);
+  for (const auto& message : frame.messages) PutMessage(message, out->add_messages(), to);
   if (frame.beat) PutBeat(*frame.beat, out->mutable_beat());
   PutSleep(frame, out);
   for (const auto& answer : frame.beat_answers) {
@@ -363,14 +377,15 @@ Frame Encode(const SuperFrame& frame) {
     not_yet->set_term(refusal.term.value);
   }
   for (const auto& leader : frame.leaders) PutLeader(leader, out->add_leaders());
-  PutInstalls(frame, out, to.payload);
-  PutCalls(frame, out, to.payload);
+  PutInstalls(frame, out, to);
+  PutCalls(frame, out, to);
   to.header = out->SerializeAsString();
   return to;
 }
 
 Result<SuperFrame> Decode(const Frame& frame, BrokerId from, BrokerId to) {
-  google::protobuf::Arena arena;
+  ArenaBlock block;
+  google::protobuf::Arena arena(block.data(), block.size());
   auto* in = google::protobuf::Arena::CreateMessage<wire::SuperFrame>(&arena);
   if (!in->ParseFromString(frame.header)) return Bad("header");
   PayloadReader payload(frame.payload);

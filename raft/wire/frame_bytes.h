@@ -2,15 +2,14 @@
 // (docs/internals/formats.md). A transport computes it when it takes a frame, and compares it
 // before it gives anything of the frame away. Any thread; pure.
 //
-// Budget: one pass over the bytes at either end. A batch at replication 3 passes four times: twice
-// at its leader (measured: 28 GB/s from memory, 51 GB/s from the cache) and once at each follower,
-// piece by piece behind the copy of the receipt and on the transport's thread (that copy falls from
-// 27 to 16 GB/s). Together 0.13 s of CPU per GB produced, about a hundredth of the brokers' use.
+// Budget: the receiver reads the bytes once. The sender reads only payloads whose own checksums it
+// does not know; those of producers' batches it does, so damage in its memory shows, too.
 #pragma once
 
 #include <cstdint>
 #include <string>
 
+#include "base/queue.h"
 #include "base/result.h"
 #include "raft/wire/transport.h"
 
@@ -28,5 +27,20 @@ std::string FrameHead(const Frame& frame);
 // The frame of a message whose bytes behind the checksum have the checksum `found`; its payload is
 // a view. kCorruption: not what was sent.
 Result<Frame> OpenFrame(const Slice& message, std::uint32_t found);
+
+// The checksums that are found for a stream's messages, each of which stands behind its size. They
+// are taken piece by piece, by the thread that has just read the piece.
+class FrameSums {
+ public:
+  void Feed(Bytes bytes);
+  // Of the oldest message, which was fed whole.
+  std::uint32_t Take();
+
+ private:
+  std::size_t position_ = 0;  // in the message, from the first byte of its size
+  std::size_t size_ = 0;
+  std::uint32_t crc_ = 0;
+  Queue<std::uint32_t> sums_;
+};
 
 }  // namespace kronika::raft

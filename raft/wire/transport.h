@@ -27,6 +27,7 @@ inline constexpr int kLanes = 3;
 struct Frame {
   std::string header;
   Slices payload;
+  std::uint32_t payload_crc = 0;  // CRC-32C of all of it; 0: not known
   std::size_t size() const { return header.size() + TotalSize(payload); }
 };
 

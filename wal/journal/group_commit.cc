@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/copy_bytes.h"
 #include "base/crc32c.h"
 
 namespace kronika::wal {
@@ -28,7 +29,11 @@ std::uint32_t StoreRecord(const JournalRecord& record, std::byte* to) {
     const std::uint32_t crc = crc32c::Value({to, kEntryHeaderBytes});
     if (const auto& reference = record.entry.reference)
       return CopyWithChecksum(crc, AsBytes(EncodeBody(*reference)), to + kEntryHeaderBytes);
-    return CopyWithChecksum(crc, record.entry.payload.bytes(), to + kEntryHeaderBytes);
+    const Bytes payload = record.entry.payload.bytes();
+    if (record.entry.crc == crc32c::kUnknown)
+      return CopyWithChecksum(crc, payload, to + kEntryHeaderBytes);
+    CopyBytes(payload, to + kEntryHeaderBytes);
+    return crc32c::Extend(crc, payload, record.entry.crc);
   }
   EncodeRecordHeader(record.kind, 0, record.group, to);
   const std::uint32_t crc = crc32c::Value({to, kRecordHeaderBytes});
@@ -38,7 +43,8 @@ std::uint32_t StoreRecord(const JournalRecord& record, std::byte* to) {
 std::vector<GroupId> GroupsOf(const std::vector<JournalRecord>& records) {
   std::vector<GroupId> groups;
   for (const JournalRecord& record : records) {
-    if (record.group != kNoGroup) groups.push_back(record.group);
+    const bool repeats = !groups.empty() && groups.back() == record.group;
+    if (record.group != kNoGroup && !repeats) groups.push_back(record.group);
   }
   std::ranges::sort(groups);
   groups.erase(std::ranges::unique(groups).begin(), groups.end());
@@ -49,23 +55,28 @@ std::vector<GroupId> GroupsOf(const std::vector<JournalRecord>& records) {
 
 GatheredCommit Gather(CommitHeader header, const std::vector<JournalRecord>& records) {
   KeptBlock fresh(0);
-  return Gather(header, records, fresh);
+  GatheredCommit out = LayOut(header, records, fresh);
+  Fill(out, records);
+  return out;
 }
 
-GatheredCommit Gather(CommitHeader header, const std::vector<JournalRecord>& records,
+GatheredCommit LayOut(CommitHeader header, const std::vector<JournalRecord>& records,
                       KeptBlock& memory) {
-  GatheredCommit out;
   std::size_t record_bytes = 0;
   for (const JournalRecord& record : records) record_bytes += record.stored_size();
-  CommitFooter footer{.directory_id = header.directory_id,
-                      .sequence = header.sequence,
-                      .open_epoch = header.open_epoch,
-                      .blocks = 0,
-                      .groups = GroupsOf(records)};
-  const std::size_t used = CommitBytes(records.size(), record_bytes, footer.groups.size());
-  const std::size_t whole = RoundUpToBlock(used);
-  const std::size_t footer_bytes = kFooterBytes + footer.groups.size() * 4;
-  out.bytes = memory.Take(whole, kBlockBytes);
+  std::vector<GroupId> groups = GroupsOf(records);
+  const std::size_t whole =
+      RoundUpToBlock(CommitBytes(records.size(), record_bytes, groups.size()));
+  header.blocks = static_cast<std::uint32_t>(whole / kBlockBytes);
+  header.record_count = static_cast<std::uint32_t>(records.size());
+  header.record_bytes = static_cast<std::uint32_t>(record_bytes);
+  return {.bytes = memory.Take(whole, kBlockBytes), .header = header, .groups = std::move(groups)};
+}
+
+void Fill(GatheredCommit& out, const std::vector<JournalRecord>& records) {
+  CommitHeader& header = out.header;
+  const std::size_t whole = out.bytes.size();
+  const std::size_t footer_bytes = kFooterBytes + (out.groups.size() * 4);
   std::byte* const base = out.bytes.mutable_bytes().data();
   std::byte* const directory = base + kCommitHeaderBytes;
   std::size_t offset = kCommitHeaderBytes + records.size() * kDirectoryEntryBytes;
@@ -81,14 +92,14 @@ GatheredCommit Gather(CommitHeader header, const std::vector<JournalRecord>& rec
     offset += record.stored_size();
   }
   std::memset(base + offset, 0, whole - footer_bytes - offset);
-  footer.blocks = header.blocks = static_cast<std::uint32_t>(whole / kBlockBytes);
-  EncodeFooter(footer, base + whole);
-  header.record_count = static_cast<std::uint32_t>(records.size());
-  header.record_bytes = static_cast<std::uint32_t>(record_bytes);
+  EncodeFooter({.directory_id = header.directory_id,
+                .sequence = header.sequence,
+                .open_epoch = header.open_epoch,
+                .blocks = header.blocks,
+                .groups = out.groups},
+               base + whole);
   header.directory_crc = crc32c::Value({directory, records.size() * kDirectoryEntryBytes});
   EncodeHeader(header, base);
-  out.header = header;
-  return out;
 }
 
 }  // namespace kronika::wal

@@ -15,6 +15,7 @@ struct GatheredCommit {
   Slice bytes;  // whole blocks, aligned
   CommitHeader header;
   std::vector<DirectoryEntry> directory;  // in the order of the records
+  std::vector<GroupId> groups;            // ascending
 };
 
 // How large a commit of some records becomes; fed record by record.
@@ -36,10 +37,13 @@ class CommitSize {
   std::size_t record_bytes_ = 0;
 };
 
-// `header` names place, epoch, sequence, checkpoint id and the previous header's checksum; the rest
-// is filled in. The bytes are of `memory`.
-GatheredCommit Gather(CommitHeader header, const std::vector<JournalRecord>& records,
+// Makes room for `records` in `memory`, and reads no payload. `header` names place, epoch,
+// sequence, checkpoint id and the previous header's checksum; the sizes are filled in.
+GatheredCommit LayOut(CommitHeader header, const std::vector<JournalRecord>& records,
                       KeptBlock& memory);
+// Writes the same records into that room, and completes header and directory.
+void Fill(GatheredCommit& out, const std::vector<JournalRecord>& records);
+// Both, into fresh memory.
 GatheredCommit Gather(CommitHeader header, const std::vector<JournalRecord>& records);
 
 }  // namespace kronika::wal

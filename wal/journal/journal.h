@@ -33,6 +33,7 @@
 #include "base/disk/files.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/workers.h"
 #include "wal/journal/options.h"
 #include "wal/journal/records.h"
 #include "wal/journal/verdict.h"
@@ -83,7 +84,8 @@ struct JournalSeams {
   Loop& loop;
   Files& files;
   Log& log;
-  Files& segments = files;  // in which references are looked up
+  Files& segments = files;     // in which references are looked up
+  Workers* workers = nullptr;  // gather large group commits; none: the loop does
 };
 
 // Writes the run's payloads to their segment and syncs them; `done` never runs inside the call.

@@ -10,6 +10,7 @@ namespace kronika::wal {
 JournalSpace::JournalSpace(JournalSeams seams, JournalOptions options_in)
     : loop(seams.loop),
       segments(seams.segments),
+      workers(seams.workers),
       options(std::move(options_in)),
       files(loop, seams.files, seams.log, options),
       index(options.SmallEntryBytesMax() + kEntryHeaderBytes) {}

@@ -46,6 +46,7 @@ class JournalSpace : public std::enable_shared_from_this<JournalSpace> {
 
   Loop& loop;
   Files& segments;
+  Workers* const workers;
   const JournalOptions options;
   JournalFiles files;
   PositionIndex index;

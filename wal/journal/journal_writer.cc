@@ -104,8 +104,7 @@ void JournalWriter::WriteCommit(ChosenWrites writes, std::optional<CheckpointMar
                       .sequence = end_.sequence + 1,
                       .checkpoint_id = std::max(end_.checkpoint_id, mark ? mark->id : 0),
                       .previous_crc = end_.previous_crc};
-  GatheredCommit gathered = Gather(header, writes.records, gathered_bytes_);
-  const std::uint64_t position = file.end();
+  GatheredCommit gathered = LayOut(header, writes.records, gathered_bytes_);
   if (file.first_sequence == 0) file.first_sequence = header.sequence;
   file.last_sequence = header.sequence;
   const bool refers = gathered.header.record_bytes < size.record_bytes() &&
@@ -117,16 +116,25 @@ void JournalWriter::WriteCommit(ChosenWrites writes, std::optional<CheckpointMar
     for (Done<void>& done : writes.dones) space_.Answer(std::move(done), {});
     writes.dones.clear();
   }
-  under_way_ = CommitUnderWay{.writes = std::move(writes),
-                              .header = gathered.header,
-                              .directory = std::move(gathered.directory),
-                              .checkpoint = mark,
-                              .saved_bytes = saved,
-                              .since = space_.loop.Now()};
+  under_way_ = std::make_shared<CommitUnderWay>(CommitUnderWay{.writes = std::move(writes),
+                                                               .gathered = std::move(gathered),
+                                                               .checkpoint = mark,
+                                                               .saved_bytes = saved,
+                                                               .since = space_.loop.Now()});
+  const auto fill = [&commit = *under_way_] { Fill(commit.gathered, commit.writes.records); };
+  if (IsForWorkers(space_.workers, under_way_->gathered.header.record_bytes))
+    return space_.workers->Run(fill, space_.Guard([this, kept = under_way_] { WriteGathered(); }));
+  fill();
+  WriteGathered();
+}
+
+void JournalWriter::WriteGathered() {
+  GatheredCommit& gathered = under_way_->gathered;
   Slices slices;
   slices.push_back(std::move(gathered.bytes));
-  file.file->Write(position, std::move(slices), Durability::kSynced,
-                   space_.Guard([this](Status status) { OnWritten(std::move(status)); }));
+  space_.files.current()->file->Write(
+      std::uint64_t{gathered.header.block} * kBlockBytes, std::move(slices), Durability::kSynced,
+      space_.Guard([this](Status status) { OnWritten(std::move(status)); }));
 }
 
 void JournalWriter::OnWritten(Status status) {
@@ -146,14 +154,14 @@ void JournalWriter::OnWritten(Status status) {
 }
 
 void JournalWriter::OnDurable(CommitUnderWay commit) {
-  const std::uint64_t bytes = std::uint64_t{commit.header.blocks} * kBlockBytes;
-  end_.sequence = commit.header.sequence;
+  const std::uint64_t bytes = std::uint64_t{commit.gathered.header.blocks} * kBlockBytes;
+  end_.sequence = commit.gathered.header.sequence;
   if (std::ranges::any_of(commit.writes.records,
                           [](const JournalRecord& record) { return record.group != kNoGroup; })) {
     end_.acknowledged_sequence = end_.sequence;
   }
-  end_.previous_crc = commit.header.crc;
-  end_.checkpoint_id = commit.header.checkpoint_id;
+  end_.previous_crc = commit.gathered.header.crc;
+  end_.checkpoint_id = commit.gathered.header.checkpoint_id;
   sealed_ = commit.writes.records.front().kind == RecordKind::kSeal;
   ++end_.commits;
   end_.bytes_written += bytes;
@@ -174,12 +182,12 @@ void JournalWriter::Complete(std::vector<Done<void>>& dones) {
 }
 
 void JournalWriter::PlaceEntries(const CommitUnderWay& commit) {
-  const auto file = static_cast<std::uint32_t>(commit.header.file_number);
-  const auto base = static_cast<std::uint32_t>(commit.header.block * kBlockBytes);
+  const auto file = static_cast<std::uint32_t>(commit.gathered.header.file_number);
+  const auto base = static_cast<std::uint32_t>(commit.gathered.header.block * kBlockBytes);
   for (std::size_t i = 0; i < commit.writes.records.size(); ++i) {
     const JournalRecord& record = commit.writes.records[i];
     if (record.kind != RecordKind::kEntry && record.kind != RecordKind::kRewritten) continue;
-    const DirectoryEntry& written = commit.directory[i];
+    const DirectoryEntry& written = commit.gathered.directory[i];
     const EntryPlace place{.term = static_cast<std::uint32_t>(record.entry.term.value),
                            .file = file,
                            .position = base + written.offset,

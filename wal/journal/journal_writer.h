@@ -46,11 +46,10 @@ class JournalWriter {
   }
 
  private:
-  // A group commit that was handed to the disk.
+  // A group commit that is gathered, or was handed to the disk.
   struct CommitUnderWay {
     ChosenWrites writes;
-    CommitHeader header;
-    std::vector<DirectoryEntry> directory;
+    GatheredCommit gathered;
     std::optional<CheckpointMark> checkpoint;
     std::uint64_t saved_bytes = 0;  // by references
     Instant since;
@@ -62,6 +61,7 @@ class JournalWriter {
 
   void BeginCommit();
   void WriteCommit(ChosenWrites writes, std::optional<CheckpointMark> mark = std::nullopt);
+  void WriteGathered();
   void OnWritten(Status status);
   void OnDurable(CommitUnderWay commit);
   void Complete(std::vector<Done<void>>& dones);
@@ -77,8 +77,8 @@ class JournalWriter {
   WriteQueue queue_;
   PayloadWriter payloads_{space_, queue_, [this] { Wake(); }};
   std::optional<QueuedCheckpoint> checkpoint_;
-  std::optional<CommitUnderWay> under_way_;
-  KeptBlock gathered_bytes_{8 << 20};  // of the group commit that is written
+  std::shared_ptr<CommitUnderWay> under_way_;  // shared with the worker that gathers it
+  KeptBlock gathered_bytes_{8 << 20};          // of the group commit that is written
   bool wake_posted_ = false;
   bool completing_ = false;  // completions run: what they append goes into one group commit
   ChainEnd end_;

@@ -8,13 +8,13 @@
 namespace kronika::wal {
 
 void PositionIndex::Begin(GroupId group, Index applied) {
-  Log& log = logs_[group];
+  Log& log = logs_[group.value];
   log.first = applied.value + 1;
   log.released = applied.value;
 }
 
 void PositionIndex::Recover(GroupId group, Index first, std::vector<EntryPlace> places) {
-  Log& log = logs_[group];
+  Log& log = logs_[group.value];
   log.first = first.value;
   log.places = std::move(places);
   for (std::uint64_t index = log.first; index < log.end(); ++index) {
@@ -25,14 +25,14 @@ void PositionIndex::Recover(GroupId group, Index first, std::vector<EntryPlace> 
 }
 
 void PositionIndex::Remove(GroupId group) {
-  const auto it = logs_.find(group);
+  const auto it = logs_.find(group.value);
   if (it == logs_.end()) return;
   CutFrom(it->second, it->second.first);
   logs_.erase(it);
 }
 
 void PositionIndex::Install(GroupId group, Index index, Term term) {
-  Log& log = logs_[group];
+  Log& log = logs_[group.value];
   const bool matches = log.Has(index.value) && log.At(index.value).term == term.value;
   if (!matches) {
     CutFrom(log, log.first);
@@ -44,12 +44,12 @@ void PositionIndex::Install(GroupId group, Index index, Term term) {
 }
 
 void PositionIndex::TruncateFrom(GroupId group, Index index) {
-  const auto it = logs_.find(group);
+  const auto it = logs_.find(group.value);
   if (it != logs_.end()) CutFrom(it->second, index.value);
 }
 
 void PositionIndex::AppendPending(GroupId group, const JournalEntry& entry, std::uint32_t ticket) {
-  Log& log = logs_[group];
+  Log& log = logs_[group.value];
   const std::uint64_t index = entry.index.value;
   if (index < log.end()) CutFrom(log, index);
   if (index != log.end()) {
@@ -70,19 +70,21 @@ void PositionIndex::AppendPending(GroupId group, const JournalEntry& entry, std:
 
 void PositionIndex::MarkDurable(GroupId group, Index index, std::uint32_t ticket,
                                 const EntryPlace& place) {
-  const auto it = logs_.find(group);
+  const auto it = logs_.find(group.value);
   if (it == logs_.end() || !it->second.Has(index.value)) return;
   EntryPlace& current = it->second.At(index.value);
   if (!current.pending() || current.position != ticket) return;
   const bool needed = index.value > it->second.released;
   if (needed) Count(current, false);
   current = place;
-  files_[place.file].groups.insert(group);
+  const bool listed =
+      it->second.Has(index.value - 1) && it->second.At(index.value - 1).file == place.file;
+  if (!listed) files_[place.file].groups.insert(group);
   if (needed) Count(current, true);
 }
 
 void PositionIndex::Move(GroupId group, Index index, const EntryPlace& from, const EntryPlace& to) {
-  const auto it = logs_.find(group);
+  const auto it = logs_.find(group.value);
   if (it == logs_.end() || !it->second.Has(index.value)) return;
   EntryPlace& current = it->second.At(index.value);
   if (!(current == from)) return;
@@ -94,7 +96,7 @@ void PositionIndex::Move(GroupId group, Index index, const EntryPlace& from, con
 }
 
 void PositionIndex::ReleaseTo(GroupId group, Index index) {
-  const auto it = logs_.find(group);
+  const auto it = logs_.find(group.value);
   if (it == logs_.end()) return;
   Log& log = it->second;
   if (index.value <= log.released) return;
@@ -108,7 +110,7 @@ void PositionIndex::DropFile(std::uint32_t file) {
   if (it == files_.end()) return;
   KRONIKA_CHECK(it->second.needed.entries == 0, "a file is recycled that recovery needs");
   for (GroupId group : it->second.groups) {
-    const auto found = logs_.find(group);
+    const auto found = logs_.find(group.value);
     if (found == logs_.end()) continue;
     Log& log = found->second;
     std::uint64_t keep_from = log.first;
@@ -122,18 +124,18 @@ void PositionIndex::DropFile(std::uint32_t file) {
 }
 
 std::optional<EntryPlace> PositionIndex::Find(GroupId group, Index index) const {
-  const auto it = logs_.find(group);
+  const auto it = logs_.find(group.value);
   if (it == logs_.end() || !it->second.Has(index.value)) return std::nullopt;
   return it->second.At(index.value);
 }
 
 Index PositionIndex::First(GroupId group) const {
-  const auto it = logs_.find(group);
+  const auto it = logs_.find(group.value);
   return {it == logs_.end() ? 1 : it->second.first};
 }
 
 bool PositionIndex::IsNeeded(GroupId group, Index index) const {
-  const auto it = logs_.find(group);
+  const auto it = logs_.find(group.value);
   return it != logs_.end() && it->second.Has(index.value) && index.value > it->second.released;
 }
 
@@ -152,7 +154,7 @@ std::vector<PlacedEntry> PositionIndex::NeededIn(std::uint32_t file) const {
   const auto it = files_.find(file);
   if (it == files_.end() || it->second.needed.entries == 0) return out;
   for (GroupId group : it->second.groups) {
-    const auto found = logs_.find(group);
+    const auto found = logs_.find(group.value);
     if (found == logs_.end()) continue;
     const Log& log = found->second;
     for (auto i = std::max(log.first, log.released + 1); i < log.end(); ++i) {

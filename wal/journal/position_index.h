@@ -12,6 +12,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <unordered_map>
 #include <vector>
 
 #include "wal/journal/records.h"
@@ -95,7 +96,7 @@ class PositionIndex {
   static void DropBelow(Log& log, std::uint64_t first);
 
   std::size_t small_bytes_max_;
-  std::map<GroupId, Log> logs_;
+  std::unordered_map<std::uint32_t, Log> logs_;  // by group
   std::map<std::uint32_t, FileUse> files_;
   NeededEntries needed_;
 };

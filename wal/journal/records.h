@@ -21,6 +21,7 @@ struct JournalEntry {
   Index index;
   Term term;
   std::uint8_t type = 0;  // the user's; not interpreted
+  std::uint32_t crc = 0;  // CRC-32C of the payload; 0: not known
   std::int64_t append_time_ms = 0;
   Slice payload;
   // The record holds this in place of the payload. Readers are given both.

@@ -76,6 +76,8 @@ bool WriteQueue::TakeRecords(QueuedWrite& write, Limit limit, CommitSize& size,
 
 ChosenWrites WriteQueue::Choose(const QueueRoom& room) {
   ChosenWrites chosen;
+  chosen.records.reserve(chosen_before_);
+  chosen.meanings.reserve(chosen_before_);
   CommitSize size;
   std::set<GroupId> held;
   std::deque<QueuedWrite> left;
@@ -102,6 +104,7 @@ ChosenWrites WriteQueue::Choose(const QueueRoom& room) {
     if (chosen.records.size() > before) lowest = std::min(lowest, priority);
   }
   for (; !left.empty(); left.pop_back()) writes_.push_front(std::move(left.back()));
+  if (!chosen.records.empty()) chosen_before_ = chosen.records.size();
   return chosen;
 }
 

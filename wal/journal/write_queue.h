@@ -105,7 +105,8 @@ class WriteQueue {
   std::size_t small_bytes_max_;
   std::deque<QueuedWrite> writes_;
   std::size_t ordinary_bytes_ = 0;
-  std::size_t large_ = 0;  // records that are not small
+  std::size_t large_ = 0;          // records that are not small
+  std::size_t chosen_before_ = 0;  // records of the last group commit; the next is much like it
 };
 
 }  // namespace kronika::wal

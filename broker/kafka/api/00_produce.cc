@@ -77,7 +77,9 @@ using PartitionName = std::tuple<std::string_view, Uuid, std::int32_t>;
 
 std::set<PartitionName> RepeatedPartitions(const ProduceRequest& request) {
   std::set<PartitionName> seen, repeated;
-  if (KRONIKA_PLANTED("repeats-answered")) return repeated;
+  const bool single =
+      request.topic_data.size() == 1 && request.topic_data[0].partition_data.size() == 1;
+  if (single || KRONIKA_PLANTED("repeats-answered")) return repeated;
   for (const auto& topic : request.topic_data) {
     for (const auto& part : topic.partition_data) {
       const PartitionName name(topic.name, topic.topic_id, part.index);
@@ -160,18 +162,23 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
       return replica.partition->Restore(
           {std::move(batch), data.restore->log_start, data.restore->log_end}, std::move(done));
     }
-    AppendRequest append{
-        .batch = std::move(batch), .acks = acks_, .produce_version = context_.version};
+    AppendRequest append{.batch = std::move(batch),
+                         .acks = acks_,
+                         .produce_version = context_.version,
+                         .from_client = true};
     if (header && header->transactional()) {
       if (auto refused = RefuseTransactional(transactional_id.has_value()))
         return done(std::move(*refused));
-      append.ask_coordinator = [&](ProducerAndEpoch producer, ConfirmationDone done) {
-        services_.confirmer->Confirm({.transactional_id = std::string(*transactional_id),
-                                      .producer = producer,
-                                      .topic = sent.topic,
-                                      .partition = sent.partition,
-                                      .add = context_.version >= kAddsPartitionFirstVersion},
-                                     std::move(done));
+      append.ask_coordinator = [&confirmer = *services_.confirmer, sent,
+                                id = std::string(*transactional_id),
+                                adds = context_.version >= kAddsPartitionFirstVersion](
+                                   ProducerAndEpoch producer, ConfirmationDone done) {
+        confirmer.Confirm({.transactional_id = id,
+                           .producer = producer,
+                           .topic = sent.topic,
+                           .partition = sent.partition,
+                           .add = adds},
+                          std::move(done));
       };
     }
     replica.partition->Append(std::move(append), std::move(done));

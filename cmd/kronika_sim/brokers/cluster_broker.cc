@@ -71,6 +71,8 @@ void SimBroker::Start() {
   stopped_ = false;
   rng_ = std::make_unique<SeededRng>(seeds_.Next());
   loop_ = std::make_unique<SimLoop>(scheduler_);
+  if (plan_.job_bytes_min > 0)
+    workers_ = std::make_unique<BackgroundWorkers>(*loop_, plan_.job_bytes_min);
   journal_files_ = std::make_unique<FakeFiles>(disk_, *loop_);
   segment_files_ = std::make_unique<FakeFiles>(disk_, *loop_);
   kv_ = std::make_unique<FakeKv>(store_, *loop_);
@@ -129,7 +131,7 @@ void SimBroker::Run(const metadata::Identity& identity) {
       id_, network_.Attach(id_, *loop_, std::move(greeting)), promises);
   broker_ = std::make_unique<broker::Broker>(
       broker::BrokerSeams{*loop_, *journal_files_, *segment_files_, *kv_, *transport_, *rng_,
-                          *plan_.log},
+                          *plan_.log, workers_.get()},
       std::move(config),
       broker::Broker::Hooks{.on_fatal = [this](const Error& error) { End(error); },
                             .peer_address =
@@ -210,6 +212,7 @@ void SimBroker::EndLife() {
   kv_.reset();
   segment_files_.reset();
   journal_files_.reset();
+  workers_.reset();
   loop_.reset();
   rng_.reset();
 }

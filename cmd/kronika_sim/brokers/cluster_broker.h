@@ -34,6 +34,7 @@ struct ClusterPlan {
   metadata::ConfigMap broker_defaults;
   metadata::ConfigMap topic_defaults;
   std::uint32_t founding_version = metadata::kFormatVersion;
+  std::size_t job_bytes_min = 0;  // of the brokers' workers; 0: they have none
   Log* log = nullptr;
   std::function<void(const std::string&)> violate;
 
@@ -133,6 +134,7 @@ class SimBroker {
   // One life, in the order of their making.
   std::unique_ptr<SeededRng> rng_;
   std::unique_ptr<SimLoop> loop_;
+  std::unique_ptr<Workers> workers_;
   std::unique_ptr<FakeFiles> journal_files_;
   std::unique_ptr<FakeFiles> segment_files_;
   std::unique_ptr<FakeKv> kv_;

@@ -52,6 +52,9 @@ SimCluster::SimCluster(const Scenario& scenario, SeedArguments::Log log)
   if (undeletes) plan_.broker_defaults["delete.topic.grace.ms"] = "800";
   if (workload == Workload::kTransactions) PlanTransactions(seed);
   if (seed % 7 < 2) plan_.broker_defaults["scrub.interval.ms"] = "2500";
+  // Workers take every batch and group commit, or only the larger ones.
+  if (seed % 11 == 0) plan_.job_bytes_min = 1;
+  if (seed % 11 == 9) plan_.job_bytes_min = 300;
   if (seed % 9 == 8) plan_.groups.ticked_groups_max = 4;
   clients_ = std::make_unique<SimLoop>(scheduler_);
   for (std::size_t i = 0; i < scenario_.founders(); ++i) {

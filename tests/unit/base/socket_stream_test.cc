@@ -1,4 +1,4 @@
-// SocketStream over a pair of sockets, with and without writers.
+// SocketStream over a pair of sockets, with and without workers.
 //
 // Seen to fail: where a path lets go of the owner too early, the text arrives damaged or never.
 #include "base/net/socket_stream.h"
@@ -11,33 +11,39 @@
 #include <array>
 #include <deque>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "base/runtime/asio_loop.h"
-#include "base/runtime/worker_pool.h"
+#include "base/runtime/thread_workers.h"
 
 namespace kronika {
 namespace {
 
 constexpr Duration kLimit = std::chrono::seconds(10);
 
-// The parameter: how many writers.
+// The parameter: how many workers.
 class SocketStreamTest : public testing::TestWithParam<std::size_t> {
  protected:
   SocketStreamTest() {
     int ends[2];
     EXPECT_EQ(0, ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends));
     other = Descriptor(ends[1]);
-    if (GetParam() > 0) writers = std::make_unique<WorkerPool>("writer", GetParam());
+    if (GetParam() > 0) workers = std::make_unique<ThreadWorkers>(loop, GetParam());
     stream = std::make_unique<SocketStream>(
-        SocketPlace{loop.context(), loop, writers.get()}, Descriptor(ends[0]),
+        SocketPlace{loop.context(), loop, workers.get()}, Descriptor(ends[0]),
         SocketStream::Events{.received = [this](std::size_t count) { received += count; },
                              .sent = [this](std::size_t count) { sent.push_back(count); },
-                             .lost = [this] { ++lost; }});
+                             .lost = [this] { ++lost; },
+                             .inspect =
+                                 [this](Bytes bytes) {
+                                   inspected += AsText(bytes);
+                                   reader = std::this_thread::get_id();
+                                 }});
   }
   ~SocketStreamTest() override {
     stream.reset();
-    writers.reset();
+    workers.reset();
   }
 
   // In pieces of every size, kept by the stream alone.
@@ -68,16 +74,18 @@ class SocketStreamTest : public testing::TestWithParam<std::size_t> {
   }
 
   AsioLoop loop;
-  std::unique_ptr<WorkerPool> writers;
+  std::unique_ptr<Workers> workers;
   Descriptor other;
   std::unique_ptr<SocketStream> stream;
   std::weak_ptr<std::string> owner;
   std::string arrived;
+  std::string inspected;
+  std::thread::id reader;  // of the last read
   std::size_t received = 0;
   std::vector<std::size_t> sent;
   int lost = 0;
 };
-INSTANTIATE_TEST_SUITE_P(Writers, SocketStreamTest, testing::Values(0, 1, 3));
+INSTANTIATE_TEST_SUITE_P(Workers, SocketStreamTest, testing::Values(0, 1, 3));
 
 std::string Text(std::size_t size) {
   std::string out(size, '\0');
@@ -150,6 +158,50 @@ TEST_P(SocketStreamTest, BothDirectionsGoOnBesideEachOther) {
   EXPECT_TRUE(Until([&] { return received == 5; }));
   EXPECT_EQ(into.substr(0, 5), "hello");
   EXPECT_TRUE(Until([&] { return Read() && sent.size() == 1; }));
+}
+
+TEST_P(SocketStreamTest, WorkersReadOnlyWhatIsLarge) {
+  const auto into = std::make_shared<std::vector<std::byte>>(1 << 20);
+  std::string all;
+  for (const std::size_t size : {100UL, 100'000UL, 5'000UL, 60'000UL}) {
+    const std::string text = Text(size);
+    all += text;
+    const bool waits = size < 10'000;
+    if (waits) stream->Receive(*into, into);
+    ASSERT_EQ(std::ssize(text), ::write(other.get(), text.data(), size));
+    EXPECT_EQ(stream->Arrived(), size);
+    if (!waits) stream->Receive(*into, into);
+    ASSERT_TRUE(Until([&] { return received == all.size(); }));
+    EXPECT_TRUE(AsText(Bytes(*into).first(size)) == text);
+    EXPECT_EQ(reader != std::this_thread::get_id(), IsForWorkers(workers.get(), size)) << size;
+  }
+  EXPECT_TRUE(inspected == all);
+  stream->Receive(*into, into);
+  other = Descriptor();
+  EXPECT_TRUE(Until([&] { return lost == 1; }));
+}
+
+TEST_P(SocketStreamTest, WhatAWorkerReadsIntoOutlivesAClose) {
+  const std::string text = Text(100'000);
+  ASSERT_EQ(std::ssize(text), ::write(other.get(), text.data(), text.size()));
+  auto into = std::make_shared<std::string>(text.size(), '\0');
+  owner = into;
+  stream->Receive(std::as_writable_bytes(std::span(*into)), into);
+  stream->Close();
+  into.reset();
+  EXPECT_EQ(owner.expired(), workers == nullptr);
+  EXPECT_TRUE(Until([&] { return owner.expired(); }));
+  EXPECT_EQ(received + lost, 0U);
+}
+
+TEST_P(SocketStreamTest, MorePiecesThanOneCallTakesAreSent) {
+  const auto text = std::make_shared<std::string>(Text(3'000));
+  std::vector<Bytes> pieces;
+  for (const std::byte& byte : AsBytes(*text)) pieces.emplace_back(&byte, 1);
+  stream->Send(pieces, text);
+  ASSERT_TRUE(Until([&] { return sent.size() == 1; }));
+  Read();
+  EXPECT_TRUE(arrived == *text);
 }
 
 TEST_P(SocketStreamTest, NobodyIsToldAfterAClose) {

@@ -10,7 +10,7 @@
 #include "base/net/socket_stream.h"
 #include "base/net/tls_handshake.h"
 #include "base/runtime/asio_loop.h"
-#include "base/runtime/worker_pool.h"
+#include "base/runtime/thread_workers.h"
 #include "tests/unit/base/self_signed.h"
 
 namespace kronika::tls_stream_test {
@@ -34,16 +34,16 @@ int Unread(const Descriptor& socket) {
 // Reads all the time.
 struct End {
   End(SocketPlace place, TlsConnection connection, std::size_t room_bytes)
-      : room(room_bytes),
+      : room(std::make_shared<std::vector<std::byte>>(room_bytes)),
         stream(place, std::move(connection.socket), std::move(connection.session),
                {.received =
                     [this](std::size_t count) {
-                      arrived += AsText(Bytes(room).first(count));
-                      stream.Receive(room);
+                      arrived += AsText(Bytes(*room).first(count));
+                      stream.Receive(*room, room);
                     },
                 .sent = [this](std::size_t count) { sent += count; },
                 .lost = [this] { ++lost; }}) {
-    stream.Receive(room);
+    stream.Receive(*room, room);
   }
 
   // In pieces of every size, kept by the stream alone.
@@ -58,7 +58,7 @@ struct End {
     stream.Send(pieces, kept);
   }
 
-  std::vector<std::byte> room;
+  std::shared_ptr<std::vector<std::byte>> room;
   std::string said;
   std::string arrived;
   std::weak_ptr<std::string> owner;
@@ -88,12 +88,12 @@ class TlsTest : public testing::Test {
     EXPECT_TRUE(Until([&] { return done == 2; }));
   }
   bool Until(const std::function<bool()>& condition) { return loop.RunUntil(condition, kLimit); }
-  SocketPlace Place(bool with_writers = false) {
-    return {loop.context(), loop, with_writers ? &writers : nullptr};
+  SocketPlace Place(bool with_workers = false) {
+    return {loop.context(), loop, with_workers ? &workers : nullptr};
   }
 
   AsioLoop loop;
-  WorkerPool writers{"writer", 2};
+  ThreadWorkers workers{loop, 2};
   CryptoPool pool{loop, {.threads = 1, .waiting_max = 24}};
   const TlsPem pem = SelfSigned{}.Make();
   const std::shared_ptr<const TlsContext> context = TlsContext::Make(pem).value();
@@ -165,10 +165,10 @@ TEST_F(TlsTest, AHugeHelloIsRefusedByItsDeclaredLength) {
 }
 
 TEST_F(TlsTest, BothDirectionsArriveWholeAndInOrder) {
-  for (const bool with_writers : {false, true}) {
+  for (const bool with_workers : {false, true}) {
     Shake(pem);
-    End one(Place(with_writers), std::move(server.value()), 1'000);
-    End other(Place(with_writers), std::move(client.value()), 3'000'000);
+    End one(Place(with_workers), std::move(server.value()), 1'000);
+    End other(Place(with_workers), std::move(client.value()), 3'000'000);
     for (const std::size_t size :
          {1UL, 3'000'000UL, 16UL << 10, (16UL << 10) + 1, 256UL << 10, 9UL}) {
       one.Send(size);
@@ -183,10 +183,10 @@ TEST_F(TlsTest, BothDirectionsArriveWholeAndInOrder) {
 }
 
 TEST_F(TlsTest, ACloseWhileBothSendIsToldToTheOtherEndAlone) {
-  for (const bool with_writers : {false, true}) {
+  for (const bool with_workers : {false, true}) {
     Shake(pem);
-    End one(Place(with_writers), std::move(server.value()), 1'000);
-    End other(Place(with_writers), std::move(client.value()), 1'000);
+    End one(Place(with_workers), std::move(server.value()), 1'000);
+    End other(Place(with_workers), std::move(client.value()), 1'000);
     one.Send(3'000'000);
     other.Send(3'000'000);
     one.stream.Close();

@@ -9,8 +9,8 @@ kronika_test(input_lines_test LAYER unit
   SOURCES input_lines_test.cc read_file_test.cc ${CMAKE_SOURCE_DIR}/cmd/cli/terminal/input_lines.cc
   DEPS kronika_base)
 kronika_test(daemon_test LAYER unit
-  SOURCES peer_addresses_test.cc descriptors_test.cc ${CMAKE_SOURCE_DIR}/cmd/daemon/peer_addresses.cc
-    ${CMAKE_SOURCE_DIR}/cmd/daemon/descriptors.cc
+  SOURCES peer_addresses_test.cc descriptors_test.cc cores_test.cc ${CMAKE_SOURCE_DIR}/cmd/daemon/peer_addresses.cc
+    ${CMAKE_SOURCE_DIR}/cmd/daemon/descriptors.cc ${CMAKE_SOURCE_DIR}/cmd/daemon/cores.cc
   DEPS kronika_config kronika_raft)
 kronika_test(backup_test LAYER unit
   SOURCES backup_files_test.cc backup_copy_test.cc backup_kafka_test.cc ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc

@@ -35,7 +35,7 @@ TEST(Options, DefaultsAreWhatTheTableSays) {
   EXPECT_EQ(options->journal_files, 8u);
   EXPECT_EQ(options->journal_file_bytes, 64u << 20);
   EXPECT_EQ(options->durability, "fsync");
-  EXPECT_EQ(options->workers, 1u);
+  EXPECT_EQ(options->workers, std::nullopt);
   ASSERT_EQ(options->listeners.size(), 1u);
   EXPECT_EQ(options->listeners[0].address.Describe(), "127.0.0.1:9092");
   EXPECT_EQ(options->advertised_listeners, options->listeners);

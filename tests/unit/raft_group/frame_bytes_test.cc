@@ -53,6 +53,32 @@ TEST(FrameBytes, EveryAlteredByteIsFound) {
   }
 }
 
+TEST(FrameBytes, AKnownChecksumStandsForThePayload) {
+  Frame frame = kFrame;
+  frame.payload_crc = crc32c::Value(AsBytes("first batchsecond"));
+  EXPECT_EQ(FrameChecksum(frame), FrameChecksum(kFrame));
+  frame.payload.back() = Slice::CopyOf("secund");  // as a flipped bit in the sender's memory would
+  EXPECT_FALSE(Receive(OnTheWire(frame)));
+}
+
+TEST(FrameSums, AreTheSameHoweverTheBytesArrive) {
+  const std::vector<std::string> messages = {"", "ab", "1234", "12345", std::string(700, 'x'), ""};
+  std::string stream;
+  for (const std::string& message : messages) {
+    const std::size_t size = message.size();
+    stream += std::string{0, 0, static_cast<char>(size >> 8), static_cast<char>(size)} + message;
+  }
+  for (const std::size_t step : {1, 3, 7, 500, 5000}) {
+    FrameSums sums;
+    for (std::size_t at = 0; at < stream.size(); at += step)
+      sums.Feed(AsBytes(stream.substr(at, step)));
+    for (const std::string& message : messages) {
+      const std::string guarded = message.substr(std::min(message.size(), kFrameChecksumBytes));
+      EXPECT_EQ(sums.Take(), crc32c::Value(AsBytes(guarded))) << step;
+    }
+  }
+}
+
 TEST(FrameBytes, EveryShorterOneIsFound) {
   const Slice sent = OnTheWire(kFrame);
   for (std::size_t size = 0; size < sent.size(); ++size) {

@@ -24,6 +24,7 @@ struct FakeStream final : ByteStream {
     receiving = true;
     room = into;
   }
+  std::size_t Arrived() override { return arrived; }
   void Send(std::span<const Bytes> pieces) override {
     EXPECT_FALSE(sending);
     sending = true;
@@ -39,6 +40,7 @@ struct FakeStream final : ByteStream {
   MutableBytes room;
   std::string sent;
   std::string reason;
+  std::size_t arrived = 0;
   int sends = 0;
   bool receiving = false;
   bool sending = false;

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -64,6 +65,23 @@ TEST_F(ConnectionTest, RepliesLeaveInTheOrderOfTheRequests) {
   sink.Reply(0, "A");
   EXPECT_EQ(stream.sent, Framed("A") + Framed("B") + Framed("C"));
   EXPECT_EQ(stream.sends, 1) << "due replies share one write";
+}
+
+TEST_F(ConnectionTest, SmallRequestsThatHaveArrivedAreReadTogether) {
+  Open();
+  std::string bytes;
+  for (int i = 0; i < 200; ++i) bytes += Produce(std::string(1000, static_cast<char>(i)));
+  std::vector<std::size_t> reads;
+  for (std::string_view left = bytes; !left.empty(); left.remove_prefix(reads.back())) {
+    reads.push_back(std::min(left.size(), stream.room.size()));
+    stream.arrived = left.size() - reads.back();
+    Give(left.substr(0, reads.back()));
+  }
+  EXPECT_EQ(std::ranges::max(reads), ConnectionLimits().read_bytes_max);
+  EXPECT_LT(reads.size(), 10U);
+  ASSERT_EQ(sink.requests.size(), 200U);
+  EXPECT_EQ(sink.requests[77], AsProduce(std::string(1000, 77)));
+  EXPECT_EQ(stream.room.size(), FrameReader::kBlockBytesMin) << "a silent client has a small block";
 }
 
 TEST_F(ConnectionTest, ARequestWaitsForAllOverlappingOnesBeforeIt) {

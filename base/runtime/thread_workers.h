@@ -1,0 +1,29 @@
+// ThreadWorkers: Workers (base/workers.h) on threads of their own. The loop outlives them; their
+// destructor lets all jobs end.
+#pragma once
+
+#include <cstddef>
+#include <utility>
+
+#include "base/runtime/worker_pool.h"
+#include "base/workers.h"
+
+namespace kronika {
+
+class ThreadWorkers final : public Workers {
+ public:
+  ThreadWorkers(Loop& loop, std::size_t threads) : loop_(loop), pool_("worker", threads) {}
+
+  void Run(Thunk work, Thunk done, Origin origin) override {
+    pool_.Submit([this, origin, work = std::move(work), done = std::move(done)]() mutable {
+      std::exchange(work, nullptr)();
+      loop_.Post(std::move(done), origin);
+    });
+  }
+
+ private:
+  Loop& loop_;
+  WorkerPool pool_;
+};
+
+}  // namespace kronika

@@ -1,0 +1,65 @@
+// See batch_checker.h.
+#include "broker/partition/batch_checker.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/planted.h"
+
+namespace kronika::broker {
+namespace {
+
+// A compressed byte takes about so many times as long to check as a plain one.
+constexpr std::size_t kCompressedFactor = 64;
+// In the smallest jobs. What a turn brings beyond it goes to the next worker.
+constexpr std::size_t kJobSizeMax = 64;
+
+std::size_t CostOf(const Slice& batch) {
+  const auto header = wal::ParseBatchHeader(batch.bytes());
+  const bool compressed = header && header->codec() != wal::Codec::kNone;
+  return batch.size() * (compressed ? kCompressedFactor : 1);
+}
+
+}  // namespace
+
+bool BatchChecker::Wants(const Slice& batch) {
+  if (workers_ == nullptr) return false;
+  if (!jobs_.empty() && !KRONIKA_PLANTED("small-batch-passes-a-job")) return true;
+  if (std::exchange(turn_, scope_.Now()) != scope_.Now()) cost_in_turn_ = 0;
+  cost_in_turn_ += CostOf(batch);
+  return IsForWorkers(workers_, cost_in_turn_);
+}
+
+void BatchChecker::Check(Slice batch, const BatchRules& rules, Done done) {
+  if (!open_) {
+    open_ = jobs_.emplace_back(std::make_shared<Job>());
+    scope_.Post([this] { HandOver(); });
+  }
+  open_->cost += CostOf(batch);
+  open_->items.push_back({.batch = std::move(batch), .rules = rules, .done = std::move(done)});
+  if (open_->cost >= kJobSizeMax * workers_->job_bytes_min()) HandOver();
+}
+
+void BatchChecker::HandOver() {
+  const auto job = std::exchange(open_, nullptr);
+  if (!job) return;
+  auto check = [&items = job->items] {
+    for (Item& item : items) item.verdict = CheckProducedBatch(std::move(item.batch), item.rules);
+  };
+  workers_->Run(check, scope_.Guard([this, job] {
+    job->ended = true;
+    if (KRONIKA_PLANTED("jobs-told-as-they-end"))
+      std::swap(*std::ranges::find(jobs_, job), jobs_[0]);
+    TellEnded();
+  }));
+}
+
+// A job leaves only when all of it is told: a batch that comes meanwhile stays behind it.
+void BatchChecker::TellEnded() {
+  while (!jobs_.empty() && jobs_.front()->ended) {
+    for (Item& item : jobs_.front()->items) item.done(std::move(item.verdict));
+    jobs_.pop_front();
+  }
+}
+
+}  // namespace kronika::broker

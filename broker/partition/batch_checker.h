@@ -1,0 +1,56 @@
+// BatchChecker: checks producers' batches for all partitions of a broker. With workers it hands
+// them what a turn brings beyond a little, so that the loop neither sums nor decompresses it.
+//
+// On the broker's loop.
+// 1. Verdicts are told in the order of the calls, whichever job ends first: a producer's batches
+//    reach their partition in the order in which they were sent.
+// 2. What waits here is part of a request that is not answered, and so has that bound.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "base/scope.h"
+#include "base/workers.h"
+#include "broker/partition/batch_validation.h"
+
+namespace kronika::broker {
+
+class BatchChecker {
+ public:
+  using Done = std::move_only_function<void(BatchOrRefusal)>;
+
+  // `workers` may be null.
+  BatchChecker(Loop& loop, Workers* workers) : workers_(workers), scope_(loop) {}
+
+  // False: the caller checks `batch` at once. True: it calls Check().
+  bool Wants(const Slice& batch);
+  // `done` runs in a later turn, unless this object ends first.
+  void Check(Slice batch, const BatchRules& rules, Done done);
+
+ private:
+  struct Item {
+    Slice batch;
+    BatchRules rules;
+    Done done;
+    BatchOrRefusal verdict = {};
+  };
+  struct Job {
+    std::vector<Item> items;
+    std::size_t cost = 0;
+    bool ended = false;
+  };
+  void HandOver();
+  void TellEnded();
+
+  Workers* const workers_;
+  std::deque<std::shared_ptr<Job>> jobs_;  // oldest first
+  std::shared_ptr<Job> open_;              // the last of them, while it is filled
+  Instant turn_;
+  std::size_t cost_in_turn_ = 0;
+  Scope scope_;
+};
+
+}  // namespace kronika::broker
