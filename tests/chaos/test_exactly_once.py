@@ -111,7 +111,9 @@ class ExactlyOnce(ClusterTest):
     def outrun_broker(self, broker):
         """Its replicas need installs: the others write their journals over, and a kill takes the entries in their memory."""
         def written():
-            return self.cluster.metric(self.others(broker)[0], "kronika_journal_bytes_written_total")
+            """A reference takes as much of the journal's room as its payload."""
+            return sum(self.cluster.metric(self.others(broker)[0], f"kronika_journal_bytes_{how}_total")
+                       for how in ("written", "referenced"))
         self.counters.note(broker)
         self.signal(broker, signal.SIGKILL)
         self.wait_for_lines("committed", 20)
