@@ -42,11 +42,12 @@ Instant SimWire::Arrival(Instant& last) {
 
 void SimWire::Send(const Slices& frame) {
   if (broken_ || !loop_) return;
-  loop_->RunAt(Arrival(last_to_broker_),
-               [self = shared_from_this(), bytes = WithSizeField(frame)] { self->Arrived(bytes); });
+  loop_->RunAt(Arrival(last_to_broker_), [self = shared_from_this(), bytes = WithSizeField(frame)] {
+    self->OnArrived(bytes);
+  });
 }
 
-void SimWire::Arrived(const Slice& bytes) {
+void SimWire::OnArrived(const Slice& bytes) {
   if (broken_) return;
   if (wires_.IsCut(broker_)) {
     broken_ = true;  // nothing behind a gap; the client finds out by itself

@@ -55,7 +55,7 @@ class SimWire final : public std::enable_shared_from_this<SimWire>, public ByteS
   void ServerDies();
   void TellClient();
   Instant Arrival(Instant& last);
-  void Arrived(const Slice& bytes);
+  void OnArrived(const Slice& bytes);
 
   SimWires& wires_;
   const BrokerId broker_;
