@@ -3,10 +3,23 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/crc32c.h"
 #include "base/planted.h"
 #include "raft/core/membership.h"
 
 namespace kronika::raft {
+namespace {
+
+// A frame with an altered entry resets the lane of all groups, each time it is sent. Probes follow
+// each reset, so that is where the sender looks. Stepping down would leave the entry to be applied.
+void CheckUnaltered(const Entry& entry) {
+  if (entry.crc == crc32c::kUnknown) return;
+  KRONIKA_CHECK(crc32c::Value(entry.payload.bytes()) == entry.crc,
+                "records have changed in this broker's memory; no other broker has taken the "
+                "changed bytes. Test this machine's memory before you start the broker again");
+}
+
+}  // namespace
 
 void Replication::AlignPeers() {
   const Membership& membership = state_.membership;
@@ -85,6 +98,7 @@ void Replication::SendAppend(ReplicaId to, Progress& peer, Term previous_term,
     }
   }
   peer.probe_sent = peer.state == ProgressState::kProbe;
+  if (peer.probe_sent) std::ranges::for_each(entries, CheckUnaltered);
   peer.told_commit = std::max(peer.told_commit, std::min(log.commit(), last));
   const bool own_term = previous_term == state_.term();
   state_.Send({.type = MessageType::kAppend,

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/crc32c.h"
 #include "raft/core/membership.h"
 
 namespace kronika::raft::node_test {
@@ -65,6 +66,25 @@ TEST(Node, AFollowerStopsWhenItsLeaderNamesAnotherTermForACommittedEntry) {
   first.Step(append);
   append.log_term = Term{2};
   EXPECT_DEATH(first.Step(append), "Keep this data directory");
+}
+
+TEST(Node, ALeaderStopsRatherThanSendAgainWhatChangedInItsMemory) {
+  SeededRng rng(1);
+  Node leader(Replica(1), {}, Founding({1, 2, 3}), rng);
+  Node follower(Replica(2), {}, Founding({1, 2, 3}), rng);
+  leader.Campaign();
+  Settle({&leader, &follower});
+  Slice payload = Slice::CopyOf("record");
+  const MutableBytes memory = payload.mutable_bytes();
+  const std::uint32_t crc = crc32c::Value(payload.bytes());
+  ASSERT_TRUE(leader.Propose(EntryType::kData, payload, 0, crc).has_value());
+  const auto send_again = [&] {
+    leader.ResetProgress(BrokerId{2});
+    return Serve(leader).messages;
+  };
+  ASSERT_EQ(send_again().at(0).entries.size(), 1U);
+  memory[0] ^= std::byte{1};
+  EXPECT_DEATH(send_again(), "Test this machine's memory");
 }
 
 TEST(Node, AloneItLeadsAndCommitsOnlyWhatIsDurable) {
