@@ -21,6 +21,7 @@ constexpr int kWriteUncached = 0x80;
 // From here on a direct write saves more than its own system calls and its wait cost.
 constexpr std::uint64_t kDirectBytesMin = 512 << 10;
 constexpr std::uint64_t kDirectPieceBytes = 2 << 20;
+constexpr std::uint64_t kWriteBackBytes = 1 << 20;
 
 // Fills `to` with the bytes of `slices` behind the first `skip`.
 void CopyPart(const Slices& slices, std::uint64_t skip, MutableBytes to) {
@@ -29,6 +30,15 @@ void CopyPart(const Slices& slices, std::uint64_t skip, MutableBytes to) {
     std::memcpy(to.data(), vector.iov_base, size);
     to = to.subspan(size);
   }
+}
+
+// Sends each whole kWriteBackBytes that a write has completed on its way to the disk. Left to a
+// checkpoint's sync, they would all stand in front of the journal's next one. This does not wait,
+// and so leaves an error for the next sync to report.
+void BeginWriteBack(int descriptor, std::uint64_t begin, std::uint64_t end) {
+  const auto from = static_cast<off_t>(begin - (begin % kWriteBackBytes));
+  const auto to = static_cast<off_t>(end - (end % kWriteBackBytes));
+  if (from < to) ::sync_file_range(descriptor, from, to - from, SYNC_FILE_RANGE_WRITE);
 }
 
 }  // namespace
@@ -128,7 +138,7 @@ Result<std::uint64_t> PosixFile::AppendDirect(std::uint64_t position, const Slic
   const Descriptor direct(::open(self.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC));
   if (!direct.valid()) return 0;
   const std::uint64_t total = TotalSize(slices);
-  Slice buffer = Slice::Allocate(kDirectPieceBytes, kBlockBytes);
+  Slice buffer = Slice::Allocate(std::min(total, kDirectPieceBytes), kBlockBytes);
   std::uint64_t written = 0;
   while (written < total) {
     const std::uint64_t at = position + written, left = total - written;
@@ -173,6 +183,8 @@ Status PosixFile::Write(std::uint64_t position, const Slices& slices, Durability
   if (status && durability == Durability::kSynced && ::fdatasync(descriptor_) != 0) {
     status = std::unexpected(ErrnoError(errno, "sync", path_));
   }
+  if (status && durability == Durability::kBuffered && !options_.direct)
+    BeginWriteBack(descriptor_, position, position + TotalSize(slices));
   return Conclude(std::move(status));
 }
 
