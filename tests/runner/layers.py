@@ -55,8 +55,9 @@ LAYERS = (
     Layer("grpc_tls", "^chaos$", long_budget_seconds=1200, jobs=3, forms=("long",), peers="grpc+tls"),
     Layer("asan_brokers", "^clients$", tests="^clients_tls$", short_budget_seconds=20, forms=("short",), program="asan_short"),
     Layer("asan_brokers", REAL_BROKERS, long_budget_seconds=2400, jobs=5, forms=("long",), program="asan"),
+    Layer("asan_workers", "^chaos$", long_budget_seconds=1200, jobs=5, forms=("long",), program="asan", workers=4),
     Layer("tsan_brokers", REAL_BROKERS, long_budget_seconds=2400, jobs=5, forms=("long",), program="tsan", workers=1),
-    Layer("tsan_workers", REAL_BROKERS, long_budget_seconds=2400, jobs=5, forms=("long",), program="tsan", workers=2),
+    Layer("tsan_workers", REAL_BROKERS, long_budget_seconds=2400, jobs=5, forms=("long",), program="tsan", workers=4),
 )
 # A layer or build that has taken so many times its budget hangs; less may be a busy machine.
 BUDGETS_UNTIL_STOP = 5
