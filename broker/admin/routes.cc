@@ -100,6 +100,8 @@ std::string LineOf(const BrokerEntry& broker) {
 HttpAnswer State(const Question& question, const Source& source) {
   const auto state = source.StateOf(question.broker());
   if (!state) {
+    if (const Readiness asked = source.Ready(); !asked.ready)
+      return {.status = 503, .body = fmt::format("this broker is not ready: {}\n", asked.reason)};
     return {.status = 404, .body = fmt::format("there is no broker {}\n", question.broker().value)};
   }
   std::string out =

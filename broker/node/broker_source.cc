@@ -194,6 +194,9 @@ std::vector<admin::StateSummary> BrokerSource::States(const std::vector<BrokerId
 
 std::optional<admin::StateSummary> BrokerSource::StateOf(BrokerId broker) const {
   if (!running()) return std::nullopt;
+  // Until the listeners open, the image may be passing through states that are long over.
+  const bool current = server_ != nullptr && server_->serving();
+  if (!current && !broker_->decommissioned()) return std::nullopt;
   auto states = States({broker});
   return states.empty() ? std::nullopt : std::optional(std::move(states.front()));
 }

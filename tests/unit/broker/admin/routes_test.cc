@@ -231,6 +231,10 @@ TEST(AdminRoutes, ABrokersStateIsToldAndChanged) {
   } source;
   EXPECT_EQ(Answer({"GET", "/v1/brokers/4/state"}, source).body,
             "state leaving\nleads 0\nreplicas 2\nbytes 0\nstuck 0\nalone 0\na\nb\n");
+  source.readiness = {.ready = false, .reason = "not registered yet"};
+  EXPECT_EQ(Answer({"GET", "/v1/brokers/5/state"}, source).body,
+            "this broker is not ready: not registered yet\n");
+  source.readiness = {.ready = true, .reason = ""};
   EXPECT_EQ(Answer({"GET", "/v1/brokers/5/state"}, source).status, 404);
   EXPECT_EQ(Answer({"GET", "/v1/brokers/x/state"}, source).status, 400);
   const auto change = [&](const std::string& what, bool here = true) {
