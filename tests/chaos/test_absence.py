@@ -15,6 +15,7 @@ import results  # noqa: E402
 import wire  # noqa: E402
 from chaos import ChaosTest  # noqa: E402
 from cluster import LONG_FORM, SMALL_JOURNAL  # noqa: E402
+from counters import journal_room_used
 from process import wait_for  # noqa: E402
 
 JOURNAL_BYTES = 4 * 16 * 2**20
@@ -89,7 +90,7 @@ class Absence(ChaosTest):
         return [sum(self.cluster.metric(broker, name) for broker in brokers) for name in names]
 
     def written(self, broker):
-        return self.cluster.metric(broker, "kronika_journal_bytes_written_total")
+        return journal_room_used(self.cluster, broker)
 
 
 if __name__ == "__main__":

@@ -21,7 +21,7 @@ import clients
 import results
 from chaos import ChaosTest
 from cluster import BINARY, LONG_FORM
-from counters import Counters
+from counters import Counters, journal_room_used
 from process import Process, wait_for
 
 MIB = 2**20
@@ -64,7 +64,7 @@ class RollingRestart(CatchUpTest):
         others = [other for other in range(self.BROKERS) if other != broker]
 
         def written():
-            return self.cluster.metric(others[0], "kronika_journal_bytes_written_total")
+            return journal_room_used(self.cluster, others[0])
         os.kill(self.cluster.pid(broker), signal.SIGTERM)
         wait_for(lambda: self.cluster.exit_code(broker) == 0, PATIENCE, f"broker {broker} ends")
         left, before, sent = time.monotonic(), written(), self.sent(others)

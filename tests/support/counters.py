@@ -4,6 +4,11 @@ WATCHED = {"recycled": "kronika_journal_files_recycled_total", "written": "kroni
            "duplicates": "kronika_produce_duplicates_total", "installs": "kronika_installs_received_total"}
 
 
+def journal_room_used(cluster, broker):
+    """Bytes since the broker's start. A reference takes as much of the journal's room as the batch that it names."""
+    return sum(cluster.metric(broker, f"kronika_journal_bytes_{kind}_total") for kind in ("written", "referenced"))
+
+
 class Counters:
     def __init__(self, cluster, watched=WATCHED):
         self._cluster, self._watched = cluster, watched

@@ -25,6 +25,7 @@ from process import Process, run, wait_for
 SECONDS_MAX = 300
 MEBIBYTES = 10  # of each partition in the long form, before the broker leaves
 DRAINED, LEAVES = 1, 3  # as deploy/cluster.sh numbers them; their ids are one higher
+MOVE_RATE = "leader.replication.throttled.rate"
 GONE = "broker 4 was decommissioned: switch it off"
 
 
@@ -117,6 +118,8 @@ class Leave(ChaosTest):
         self.client("topic", "delete", name)
 
     def take_out(self):
+        # Else the broker could be gone before it is taken back, or before the controller is killed.
+        self.client("config", "set", f"{MOVE_RATE}=1000")
         self.kronika("broker", "decommission", "4", "--no-wait", *self.admin(0))
         self.assertEqual("leaving", self.set_aside(0)[4])
         self.assertIn("comes back with `kronika partition move`", self.kronika("broker", "undrain", "4", *self.admin(0)).stdout)
@@ -133,6 +136,8 @@ class Leave(ChaosTest):
         wait_for(lambda: self.controller(other) not in (0, -1, victim + 1), 20, "another broker is the controller")
         # A partition may be on its way there, and there is no other broker for it.
         self.cluster.restart(victim)
+        self.assertEqual("leaving", self.set_aside(other)[4])
+        self.client("config", "set", f"--reset={MOVE_RATE}")
         self.assertEqual(0, again.wait(SECONDS_MAX), again.output())
         self.assertIn("broker 4 is decommissioned", again.output())
         self.assertEqual(0, leave.wait(SECONDS_MAX), leave.output())
