@@ -65,6 +65,7 @@ def say_row(system: systems.System, row: Load, figures: dict[str, Any]) -> None:
 
 def run_loads(system: systems.System, loads: list[Load], scale: float, profile: Path | None = None) -> dict[str, Any]:
     found: dict[str, Any] = {}
+    system.wait_for_first_start()
     for load in loads:
         if not load.reads:
             system.create(load.name, load.partitions, load.configs)

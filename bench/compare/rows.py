@@ -56,7 +56,7 @@ LOADS = (
     Load("one-in-flight", "1 KiB records, one in flight", 1, ("--one-in-flight", "1", "--set", "linger.ms=0"), seconds=15,
          warmed=True, metrics=("mb_per_s", "p50_ms", "p99_ms"), bars=(Bar("p50_ms", 0.5, False),)),
     Load("consume", "consume what 'saturated' wrote, page cache warm, 6 partitions", 6, reads="saturated", follows="saturated", passes=4,
-         bars=(Bar("mb_per_s", 1.2, True), Bar("cpu_s_per_gb", 0.5, False))),
+         metrics=("mb_per_s", "cpu_s_per_gb", "disk_read_mb"), bars=(Bar("mb_per_s", 1.2, True), Bar("cpu_s_per_gb", 0.5, False))),
     Load("steady", "20 MB/s through checkpoints and rolls", 6, (*LARGE_BATCHES, "--mb-per-s", 20), seconds=300, kept=False,
          configs=(f"segment.bytes={128 << 20}",), follows="saturated", metrics=("p50_ms", "p99_ms", "p999_ms", "p999_by_p50"),
          bars=(Bar("p50_ms", 1, False), Bar("p999_ms", 0.1, False), Bar("p999_by_p50", 8, False, own=True))),

@@ -16,6 +16,7 @@ from process import run, wait_for
 from rows import HEARTBEAT_MS
 
 BROKERS = 3
+JOURNAL_FILES, JOURNAL_FILE_BYTES = 8, 64 << 20  # a broker's defaults
 # With --tuned both systems get the first, and Kafka loses the pauses that Kronika does not make.
 TUNED = {"group.consumer.heartbeat.interval.ms": HEARTBEAT_MS[True]}
 TUNED_KAFKA = {"group.consumer.min.heartbeat.interval.ms": HEARTBEAT_MS[True], "group.consumer.assignment.interval.ms": 0,
@@ -49,6 +50,9 @@ class System:
     def __exit__(self, *_):
         self.cluster.stop()
 
+    def wait_for_first_start(self) -> None:
+        """Until the brokers have done what they do only once in their lives."""
+
     def command(self, *words: str) -> None:
         run([cluster.BINARY, *words, "-b", self.bootstrap])
 
@@ -77,6 +81,11 @@ class System:
 class Kronika(System):
     name = "kronika"
     cluster_class = cluster.Kronika
+
+    def wait_for_first_start(self) -> None:
+        def files(broker: int) -> int:
+            return len(list(self.cluster.data(broker).glob(f"journal/*-{JOURNAL_FILE_BYTES}.wal")))
+        wait_for(lambda: min(map(files, range(BROKERS))) >= JOURNAL_FILES, 300, "the journals are filled with zeros", 0.2)
 
     def own_counters(self):
         """Sums over the brokers of what only Kronika tells."""
