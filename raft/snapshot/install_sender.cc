@@ -11,6 +11,8 @@ namespace kronika::raft {
 namespace {
 
 constexpr Duration kLookForAwaited = std::chrono::milliseconds(250);
+// The operator may raise the rate of moves while one waits for the old.
+constexpr Duration kLookAtMoveRate = std::chrono::seconds(5);
 constexpr std::size_t kLookedAtOnce = 2'000;
 constexpr std::size_t kAwaitedInstallsMax = 32;  // beyond kInstallsPerPeerMax
 
@@ -183,7 +185,7 @@ void InstallSender::Send(const RunPtr& run) {
   const Group* group = hooks_.find(run->group);
   if (!group) return End(run, Fail(ErrorCode::kUnavailable, "the group is gone"));
   if (const Duration wait = hooks_.wait(*group, run->to); wait > Duration::zero()) {
-    run->pause = loop_.RunAfter(wait, [this, run] {
+    run->pause = loop_.RunAfter(std::min(wait, kLookAtMoveRate), [this, run] {
       peers_[run->to.broker].with_chunk.push_back(run);
       SendWaiting(run->to.broker);
     });
