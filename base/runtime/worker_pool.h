@@ -6,6 +6,8 @@
 // 2. The destructor runs what is still queued to its end, then joins. What they submit meanwhile
 //    runs, too.
 // 3. The queue has no bound of its own: whoever submits bounds what it has under way.
+// 4. The thread that fell asleep last is woken first: its stack and its allocator's memory are
+//    still in the processor's cache.
 #pragma once
 
 #include <condition_variable>
@@ -33,10 +35,11 @@ class WorkerPool {
   void WaitUntilIdle();
 
  private:
-  void Run();
+  void Run(std::size_t number);
 
   std::mutex mutex_;
-  std::condition_variable wake_;
+  std::vector<std::condition_variable> wakes_;  // by thread
+  std::vector<std::size_t> sleepers_;           // threads, in the order in which they fell asleep
   std::condition_variable idle_;
   std::deque<Thunk> queue_;
   std::size_t running_ = 0;
