@@ -16,6 +16,8 @@ constexpr std::int16_t kStorageErrorFirstVersion = 6;
 constexpr std::int16_t kAnyReplicaFirstVersion = 11;
 constexpr std::int16_t kFetchAnswerTopicIdsFirstVersion = 13;
 constexpr std::int16_t kFetchHintsFirstVersion = 16;
+// Many partitions on a slow disk would else outlast the client's request.timeout.ms.
+constexpr Duration kFetchRoundMax = std::chrono::seconds(5);
 
 std::size_t NotNegative(std::int32_t value) {
   return static_cast<std::size_t>(std::max(value, 0));
@@ -99,6 +101,7 @@ void FetchCall::AddTargets(const kafka::FetchRequest& request) {
 
 void FetchCall::ReadAll() {
   reading_ = 0;
+  round_began_ = services_.loop->Now();
   bytes_read_ = 0;
   bytes_grown_ = 0;
   unstable_grown_ = false;
@@ -144,7 +147,8 @@ void FetchCall::ReadOne(Target& target) {
     if (nearer != kNoBroker) return SendElsewhere(target, nearer, status);
   }
   if (!must_answer_) replica.partition->waiters().Join(places_.emplace_back(this));
-  const std::size_t left = bytes_max_ - std::min(bytes_max_, bytes_read_);
+  const bool late = bytes_read_ > 0 && services_.loop->Now() - round_began_ > kFetchRoundMax;
+  const std::size_t left = late ? 0 : bytes_max_ - std::min(bytes_max_, bytes_read_);
   replica.partition->Read({.offset = target.offset,
                            .bytes_max = std::min(target.bytes_max, left),
                            .first_batch_whole = bytes_read_ == 0,

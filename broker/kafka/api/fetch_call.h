@@ -10,7 +10,7 @@
 //    meanwhile is missed.
 // 2. Being woken costs a count; the second read is posted once, however many appends a turn brings.
 // 3. At most `max_bytes` are answered (and fetch.max.bytes), except that the first batch found is
-//    given whole.
+//    given whole. A round that has records, and has taken seconds, takes no more.
 // 4. It ends with its connection, and answers what there is when memory for requests is short.
 // 5. A follower that has not heard yet of the offset asked for is given the time to hear of it.
 // 6. A topic is read only with the right to it, and answered only if that right still holds.
@@ -122,6 +122,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   std::size_t reading_ = 0;  // the target whose turn it is
   bool read_done_ = false;   // its completion ran inside the call
   bool in_read_on_ = false;
+  Instant round_began_;
   std::size_t bytes_read_ = 0;     // in this round
   std::uint64_t bytes_grown_ = 0;  // since this round began
   bool unstable_grown_ = false;    // since then, behind what read_committed sees

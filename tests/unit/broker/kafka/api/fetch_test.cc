@@ -167,6 +167,21 @@ TEST_F(FetchTest, ReadsThatCompleteLaterKeepTheirOrder) {
   EXPECT_FALSE(cluster.At(topic, 1).reads.at(0).first_batch_whole);
 }
 
+TEST_F(FetchTest, ASlowDiskEndsTheReadingOnceThereAreRecords) {
+  Fill(1, 1);
+  Fill(2, 1);
+  cluster.At(topic, 0).hold_reads = true;
+  const auto position = cluster.Send(MakeRequest({{"t", 0}, {"t", 1}, {"t", 2}}), 11);
+  Run(5001);
+  auto held = std::move(cluster.At(topic, 0).held_reads[0]);
+  held.second({});
+  ASSERT_TRUE(IsAnswered(position));
+  const auto parts = cluster.Answer<FetchRequest>(position, 11).responses[0].partitions;
+  EXPECT_EQ(BytesOf(parts[1]), 100U);
+  EXPECT_EQ(BytesOf(parts[2]), 0U);
+  EXPECT_EQ(parts[2].high_watermark, 1);
+}
+
 TEST_F(FetchTest, ErrorsAreAnsweredAtOnce) {
   cluster.replicas.erase({topic, 2});
   const auto response =
