@@ -2,10 +2,12 @@
 # Kronika beside Apache Kafka on this machine: the same load on each in turn, medians and ratios, and where
 # Kronika misses its bar, where its time goes. Kronika syncs before it acknowledges, Kafka does not.
 #
-#   compare.sh [--quick] [--rounds N] [--only ROW]... [--system kronika|kafka]... [--in-memory] [--tuned] [--profile] [--json FILE]
+#   compare.sh [--quick] [--rounds N] [--attempts N] [--only ROW]... [--system kronika|kafka]... [--in-memory] [--tuned]
+#              [--profile] [--json FILE]
 #
 # ROW: saturated, small, one-in-flight, consume, steady, cold, behind, java, compaction, workers, groups, big-group, idle,
 # transactions, leave. --quick: one round with fewer bytes. --profile: perf on Kronika's brokers in each row.
+# --attempts 1: a round from which the host steals CPU is not repeated.
 # --in-memory: data directories in memory, where no disk is shared.
 # --tuned: equal, short heartbeat intervals, and Kafka's coordinators without their pauses. Nothing else should run meanwhile;
 # what did is printed beside each row.

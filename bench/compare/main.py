@@ -10,6 +10,7 @@ import shutil
 import sys
 import tempfile
 import time
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -26,13 +27,13 @@ from rows import COORDINATED, GROUPS, LOADS, ROWS, SCENARIOS, UNITS, WORKERS, WO
 QUICK_SCALE = 0.15
 MEMORY = "/dev/shm"
 IDLE_SECONDS = {True: 10, False: 60}
-ATTEMPTS_MAX = 3
 
 
 def parse(words):
     parser = argparse.ArgumentParser(prog="compare.sh", description="Kronika (fsync on) beside Apache Kafka (no fsync).")
     parser.add_argument("--quick", action="store_true", help="one round, fewer bytes")
     parser.add_argument("--rounds", type=int, help="3; with --quick 1")
+    parser.add_argument("--attempts", type=int, choices=(1, 2, 3), default=3, help="of a round from which the host steals CPU; 3")
     parser.add_argument("--only", action="append", choices=ROWS, help="only this row; may be given again")
     parser.add_argument("--system", action="append", choices=("kafka", "kronika"), help="only this one")
     parser.add_argument("--in-memory", action="store_true", help=f"data directories in {MEMORY}, fewer bytes")
@@ -74,7 +75,10 @@ def run_loads(system: systems.System, loads: list[Load], scale: float, profile: 
             said = ", ".join(map(report.number, costs))
             say(f"{system.name}: warm-up for {load.name}: {said} CPU s/GB{'' if measure.agree(costs) else ': NO TWO AGREE'}")
         os.sync()  # what the row before left to write is not this one's
-        found[load.name] = measure.run_load(system, load, scale, found[load.reads]["records"] if load.reads else 0, profile)
+        written = found[load.reads]["records"] if load.reads else 0
+        if load.reads:  # some machines drop pages that lay idle
+            measure.run_load(system, replace(load, passes=1), scale, written)
+        found[load.name] = measure.run_load(system, load, scale, written, profile)
         say_row(system, load, found[load.name])
         if not load.kept:
             system.delete(load.name)
@@ -134,7 +138,7 @@ def add_bounds(name: str, options: argparse.Namespace, found: dict[str, Any]) ->
 
 def undisturbed_round(name: str, options: argparse.Namespace) -> dict[str, Any]:
     """A round in which the host of a virtual machine took its processors away, if only from one row, is repeated."""
-    for _ in range(ATTEMPTS_MAX):
+    for _ in range(options.attempts):
         stolen, begin = processes.stolen_seconds(), time.monotonic()
         with new_folder(options) as folder:
             found: dict[str, Any] = one_round(name, options, Path(folder))

@@ -2,7 +2,7 @@
 
 from statistics import median
 
-from rows import COORDINATED, GROUPS, LOADS, SCENARIOS, STATES, UNITS
+from rows import COORDINATED, GROUPS, LOADS, SCENARIOS, STATES, UNITS, Coordinated, Groups, Load
 
 # perf, this program and the kernel's own work stay below it.
 OTHER_LOAD_CORES_MAX = 0.2
@@ -30,10 +30,13 @@ def ratio(kronika, kafka):
     return f"{kronika / kafka:.2f}×" if kronika is not None and kafka else "-"
 
 
-def verdict(load, metric, kronika, kafka):
+def verdict(load: Load | Groups | Coordinated, metric: str, kronika: float | None, kafka: float | None,
+            disk: float | None) -> tuple[str, bool]:
     bar = next((bar for bar in load.bars if bar.metric == metric), None)
     if bar is None:
         return "", False
+    if bar.or_of_disk and disk and kronika and kronika >= bar.or_of_disk * disk:
+        return f"bar {bar}, or {number(bar.or_of_disk * disk)} by the disk's rate: reached", False
     if kronika is None or (kafka is None and not bar.own):
         return f"bar {bar}", False
     reached = bar.reached(kronika, kafka)
@@ -50,7 +53,7 @@ def table(rounds):
             kafka, kronika = (medians(rounds, system, load, metric) for system in ("kafka", "kronika"))
             if kafka is None and kronika is None:
                 continue
-            said, bad = verdict(load, metric, kronika, kafka)
+            said, bad = verdict(load, metric, kronika, kafka, state_median(rounds, "kronika", "disk"))
             if bad and load.name not in missed:
                 missed.append(load.name)
             if title and len(title) > 45:

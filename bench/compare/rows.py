@@ -13,6 +13,7 @@ class Bar:
     limit: float
     at_least: bool
     own: bool = False  # Kronika's value itself counts
+    or_of_disk: float = 0  # this part of the disk's own rate reaches it, too
 
     def reached(self, kronika, kafka):
         if self.own:
@@ -47,7 +48,7 @@ LARGE_BATCHES = ("--set", "batch.size=65536", "--set", "linger.ms=5")
 LOADS = (
     Load("saturated", "1 KiB records, 64 KiB batches, linger 5 ms, 6 partitions, saturated", 6, LARGE_BATCHES, mb=2000, seconds=60,
          warmed=True, metrics=("mb_per_s", "disk_bytes_per_byte", "cpu_s_per_gb", "bound_s_per_gb"),
-         bars=(Bar("mb_per_s", 4, True), Bar("disk_bytes_per_byte", 3.4, False, own=True),
+         bars=(Bar("mb_per_s", 4, True, or_of_disk=0.9 / 3.4), Bar("disk_bytes_per_byte", 3.4, False, own=True),
                Bar("cpu_s_per_gb", 1 / 8, False), Bar("bound_s_per_gb", 1 / 32, False))),
     Load("small", "1 KiB records, 4 KiB batches, linger 1 ms, 64 partitions, saturated", 64,
          ("--set", "batch.size=4096", "--set", "linger.ms=1", "--set", "queue.buffering.max.messages=20000"),

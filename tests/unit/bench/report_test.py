@@ -36,6 +36,12 @@ class ReportTest(unittest.TestCase):
         self.assertIn("largest: thread main", text)
         self.assertRegex(text, r"syncs per batch +0\.25")
 
+    def test_a_saturated_disk_reaches_the_bar_too(self):
+        for rate, verdict in ((91, "bar ≥ 4×, or 90.0 by the disk's rate: reached"), (89, "bar ≥ 4×: MISSED")):
+            found = rounds((rate,), (50,))
+            found[0]["kronika"]["states"]["disk"] = 340
+            self.assertIn(verdict, report.text(found))
+
     def test_more_transactions_and_a_shorter_wait_are_better(self):
         def both(value):
             return {"txn-10x16": {"transactions_per_s": value, "other_load_cores": 0},
