@@ -1,5 +1,7 @@
 #include "base/buffer.h"
 
+#include <sys/mman.h>
+
 #include <new>
 
 #include "base/check.h"
@@ -53,7 +55,7 @@ constexpr std::size_t kLentFieldBytes = 0;
 struct Slice::Block {
   std::atomic<std::uint32_t> references{1};
   std::size_t size = 0;
-  std::size_t alignment = 16;
+  std::align_val_t alignment{};
   std::size_t header = 0;  // distance from the allocation's start to the first byte
 };
 
@@ -62,13 +64,24 @@ Slice Slice::Allocate(std::size_t size, std::size_t alignment) {
   std::size_t header = (sizeof(Block) + kLentFieldBytes + alignment - 1) / alignment * alignment;
   auto* memory =
       static_cast<std::byte*>(::operator new(header + size, std::align_val_t(alignment)));
+  return Adopt({memory, header + size}, std::align_val_t(alignment), header);
+}
+
+Slice Slice::InHugePages(std::size_t size_min) {
+  constexpr std::size_t kHugePage = 2 << 20, kHeader = 4096;
+  const std::size_t whole = (kHeader + size_min + kHugePage - 1) / kHugePage * kHugePage;
+  auto* memory = static_cast<std::byte*>(::operator new(whole, std::align_val_t(kHugePage)));
+  ::madvise(memory, whole, MADV_DONTNEED);  // small pages that are there already would stay
+  ::madvise(memory, whole, MADV_HUGEPAGE);
+  return Adopt({memory, whole}, std::align_val_t(kHugePage), kHeader);
+}
+
+Slice Slice::Adopt(MutableBytes memory, std::align_val_t alignment, std::size_t header) {
   Slice out;
-  out.block_ = new (memory) Block;
-  out.block_->size = size;
-  out.block_->alignment = alignment;
-  out.block_->header = header;
-  out.data_ = memory + header;
-  out.size_ = size;
+  out.data_ = memory.data() + header;
+  out.size_ = memory.size() - header;
+  out.block_ =
+      new (memory.data()) Block{.size = out.size_, .alignment = alignment, .header = header};
 #ifdef KRONIKA_ADDRESS_SANITIZER
   new (out.data_ - kLentFieldBytes) LentBytes(0);
 #endif
@@ -91,7 +104,7 @@ void Slice::Release() noexcept {
                    block_->references);
 #endif
   if (block_->references.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
-  auto alignment = std::align_val_t(block_->alignment);
+  const std::align_val_t alignment = block_->alignment;
   block_->~Block();
   ::operator delete(static_cast<void*>(block_), alignment);
 }

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <new>
 #include <span>
 #include <string>
 #include <string_view>
@@ -35,6 +36,9 @@ class Slice {
   Slice() = default;
   // A fresh block of `size` bytes, uninitialised, aligned to `alignment` (a power of two).
   static Slice Allocate(std::size_t size, std::size_t alignment = 16);
+  // At least `size_min` bytes, in whole pages of 4 KiB. They lie in huge pages if the kernel has
+  // some, so a direct write has few pieces. Finding those may take long: the block is to be kept.
+  static Slice InHugePages(std::size_t size_min);
   static Slice CopyOf(Bytes bytes);
   static Slice CopyOf(std::string_view text) { return CopyOf(AsBytes(text)); }
 
@@ -74,6 +78,7 @@ class Slice {
 
  private:
   struct Block;
+  static Slice Adopt(MutableBytes memory, std::align_val_t alignment, std::size_t header);
   // Of a slice with a block. Most that end have none, as they were moved from.
   void Retain() noexcept;
   void Release() noexcept;

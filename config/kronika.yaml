@@ -56,6 +56,10 @@ data_dir: /var/lib/kronika
 # that works. (choice; auto, uring, thread)
 # journal_io: auto
 
+# While syncs of the journal take longer than this, consumers' reads from the disk are slowed. 0:
+# never. (integer; 0 to 60000)
+# slow_sync_ms: 10
+
 # Memory for the newest records of all partitions. (size; 16MiB to 1024GiB)
 # tail_cache_bytes: 256MiB
 

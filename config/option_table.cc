@@ -282,6 +282,10 @@ constexpr OptionDefinition kTable[] = {
                          {"uring", JournalIo::kUring},
                          {"thread", JournalIo::kThread}});
      }},
+    {"slow_sync_ms", "integer", "10", "0 to 60000",
+     "While syncs of the journal take longer than this, consumers' reads from the disk are slowed. "
+     "0: never.",
+     [](Options& o, std::string_view text) { return SetCount(o.slow_sync_ms, text, {0, 60000}); }},
     {"tail_cache_bytes", "size", "256MiB", "16MiB to 1024GiB",
      "Memory for the newest records of all partitions.",
      [](Options& o, std::string_view text) {
@@ -412,7 +416,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 46);
+static_assert(std::size(kTable) == 47);
 
 struct ByteUnit {
   std::string_view name;

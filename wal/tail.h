@@ -66,6 +66,8 @@ struct ReadLimits {
   // The range does not begin with a batch that only fills a gap, and ends before this offset. Such
   // a batch has neither records nor a producer; a restore makes them.
   std::int64_t skip_gaps_before = 0;
+  // Its reads from the disk give way to the journal, and a follower keeps its page cache for it.
+  bool for_consumer = false;
 };
 
 // Appends to `range` the batches of `run` (whole batches, in order, checked) from the one that

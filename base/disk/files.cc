@@ -4,7 +4,8 @@
 
 namespace kronika {
 
-void File::ReadChecked(std::uint64_t position, std::size_t size, Check check, Done<Slice> done) {
+void File::ReadChecked(std::uint64_t position, std::size_t size, ReadSpeed, Check check,
+                       Done<Slice> done) {
   Read(position, size,
        [check = std::move(check), done = std::move(done)](Result<Slice> read) mutable {
          if (const Status sound = read ? check(read->bytes()) : Status(); !sound)

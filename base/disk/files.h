@@ -33,6 +33,9 @@ inline constexpr std::size_t kBlockBytes = 4096;
 
 enum class Durability { kBuffered, kSynced };
 
+// A paced read may be slowed down in favour of the journal (read_pacer.h).
+enum class ReadSpeed : std::uint8_t { kFull, kPaced };
+
 struct OpenOptions {
   bool direct = false;  // bypass the page cache where the file system allows it
 };
@@ -59,7 +62,8 @@ class File {
   // The same, and bytes that `check` refuses are its error. It may run on the thread that read
   // them, which has them in its cache, and so touches nothing else.
   using Check = std::move_only_function<Status(Bytes) const>;
-  virtual void ReadChecked(std::uint64_t position, std::size_t size, Check check, Done<Slice> done);
+  virtual void ReadChecked(std::uint64_t position, std::size_t size, ReadSpeed speed, Check check,
+                           Done<Slice> done);
   virtual void Sync(Done<void> done) = 0;
   virtual void Truncate(std::uint64_t size, Done<void> done) = 0;
   // The size that the last completed operation left.

@@ -1,6 +1,7 @@
 #include "base/disk/posix_file.h"
 
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -15,13 +16,12 @@
 namespace kronika {
 namespace {
 
-// RWF_DONTCACHE, which the C library's headers do not have yet: a buffered write whose pages are
-// dropped when they are on the disk.
-constexpr int kWriteUncached = 0x80;
 // From here on a direct write saves more than its own system calls and its wait cost.
 constexpr std::uint64_t kDirectBytesMin = 512 << 10;
-constexpr std::uint64_t kDirectPieceBytes = 2 << 20;
-constexpr std::uint64_t kWriteBackBytes = 1 << 20;
+constexpr std::uint64_t kWriteBackBytes = 256 << 10;
+// The size of the page cache's largest folios, which are only dropped whole. What lies so far before
+// a write is usually on the disk, too.
+constexpr off_t kDropBytes = 2 << 20;
 
 // Fills `to` with the bytes of `slices` behind the first `skip`.
 void CopyPart(const Slices& slices, std::uint64_t skip, MutableBytes to) {
@@ -32,13 +32,10 @@ void CopyPart(const Slices& slices, std::uint64_t skip, MutableBytes to) {
   }
 }
 
-// Sends each whole kWriteBackBytes that a write has completed on its way to the disk. Left to a
-// checkpoint's sync, they would all stand in front of the journal's next one. This does not wait,
-// and so leaves an error for the next sync to report.
-void BeginWriteBack(int descriptor, std::uint64_t begin, std::uint64_t end) {
-  const auto from = static_cast<off_t>(begin - (begin % kWriteBackBytes));
-  const auto to = static_cast<off_t>(end - (end % kWriteBackBytes));
-  if (from < to) ::sync_file_range(descriptor, from, to - from, SYNC_FILE_RANGE_WRITE);
+std::uint64_t DiskBytesReadByThisThread() {
+  rusage usage = {};
+  ::getrusage(RUSAGE_THREAD, &usage);
+  return static_cast<std::uint64_t>(usage.ru_inblock) * 512;
 }
 
 }  // namespace
@@ -119,15 +116,20 @@ std::size_t PosixFile::ReadableBytes(std::uint64_t position, std::size_t size) c
   return static_cast<std::size_t>(std::min<std::uint64_t>(size, left));
 }
 
-ssize_t PosixFile::WriteOnce(const std::vector<iovec>& vectors, std::uint64_t position) {
-  const auto count = static_cast<int>(vectors.size());
-  const auto at = static_cast<off_t>(position);
-  if (!expects_reads_ && writes_uncached_) {
-    const ssize_t written = ::pwritev2(descriptor_, vectors.data(), count, at, kWriteUncached);
-    if (written >= 0 || (errno != EOPNOTSUPP && errno != EINVAL)) return written;
-    writes_uncached_ = false;
-  }
-  return ::pwritev(descriptor_, vectors.data(), count, at);
+// Sends each whole kWriteBackBytes that a write has completed on its way to the disk. Left to a
+// checkpoint's sync, they would all stand in front of the journal's next one. This does not wait,
+// and so leaves an error for the next sync to report.
+void PosixFile::ManageCache(std::uint64_t position, std::uint64_t bytes,
+                            Durability durability) const {
+  const auto from = static_cast<off_t>(position / kWriteBackBytes * kWriteBackBytes);
+  const auto to = static_cast<off_t>((position + bytes) / kWriteBackBytes * kWriteBackBytes);
+  if (from == to) return;
+  if (durability == Durability::kBuffered)
+    ::sync_file_range(descriptor_, from, to - from, SYNC_FILE_RANGE_WRITE);
+  const off_t drop_from = std::max<off_t>((from / kDropBytes) - 1, 0) * kDropBytes;
+  const off_t drop_to = ((to / kDropBytes) - 1) * kDropBytes;
+  if (!expects_reads_ && drop_from < drop_to)
+    ::posix_fadvise(descriptor_, drop_from, drop_to - drop_from, POSIX_FADV_DONTNEED);
 }
 
 // Whole blocks go straight to the disk, through a second descriptor. The two blocks that are shared
@@ -138,12 +140,12 @@ Result<std::uint64_t> PosixFile::AppendDirect(std::uint64_t position, const Slic
   const Descriptor direct(::open(self.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC));
   if (!direct.valid()) return 0;
   const std::uint64_t total = TotalSize(slices);
-  Slice buffer = Slice::Allocate(std::min(total, kDirectPieceBytes), kBlockBytes);
+  Slice buffer = buffers_->Take();
   std::uint64_t written = 0;
   while (written < total) {
     const std::uint64_t at = position + written, left = total - written;
     const bool whole = at % kBlockBytes == 0 && left >= kBlockBytes;
-    const std::size_t size = whole ? std::min(left - (left % kBlockBytes), kDirectPieceBytes)
+    const std::size_t size = whole ? std::min(left - (left % kBlockBytes), buffer.size())
                                    : std::min(left, kBlockBytes - (at % kBlockBytes));
     CopyPart(slices, written, buffer.mutable_bytes().first(size));
     const ssize_t count =
@@ -164,7 +166,8 @@ Status PosixFile::WriteAll(std::uint64_t position, const Slices& slices) {
   }
   while (written < total) {
     const auto vectors = MakeVectors(slices, written, kVectorsMax);
-    const ssize_t count = WriteOnce(vectors, position + written);
+    const ssize_t count = ::pwritev(descriptor_, vectors.data(), static_cast<int>(vectors.size()),
+                                    static_cast<off_t>(position + written));
     if (count < 0 && errno == EINTR) continue;
     if (count < 0) return std::unexpected(ErrnoError(errno, "write", path_));
     if (count == 0) return Fail(ErrorCode::kIo, "the disk takes no bytes", path_);
@@ -183,9 +186,14 @@ Status PosixFile::Write(std::uint64_t position, const Slices& slices, Durability
   if (status && durability == Durability::kSynced && ::fdatasync(descriptor_) != 0) {
     status = std::unexpected(ErrnoError(errno, "sync", path_));
   }
-  if (status && durability == Durability::kBuffered && !options_.direct)
-    BeginWriteBack(descriptor_, position, position + TotalSize(slices));
+  if (status && !options_.direct) ManageCache(position, TotalSize(slices), durability);
   return Conclude(std::move(status));
+}
+
+Result<CountedRead> PosixFile::ReadCounted(std::uint64_t position, std::size_t size) const {
+  const std::uint64_t before = DiskBytesReadByThisThread();
+  KRONIKA_ASSIGN(Slice bytes, Read(position, size));
+  return CountedRead{.bytes = std::move(bytes), .disk_bytes = DiskBytesReadByThisThread() - before};
 }
 
 Result<Slice> PosixFile::Read(std::uint64_t position, std::size_t size) const {

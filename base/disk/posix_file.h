@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "base/disk/direct_buffers.h"
 #include "base/disk/files.h"
 
 namespace kronika {
@@ -29,10 +30,20 @@ Error ErrnoError(int number, std::string text, std::string where);
 std::vector<iovec> MakeVectors(const Slices& slices, std::uint64_t skip, std::size_t max);
 inline constexpr std::size_t kVectorsMax = 1024;  // Linux' UIO_MAXIOV
 
+struct CountedRead {
+  Slice bytes;
+  std::uint64_t disk_bytes = 0;  // that it asked the disk for, read-ahead included
+};
+
 class PosixFile {
  public:
-  PosixFile(int descriptor, std::string path, OpenOptions options, std::uint64_t size)
-      : descriptor_(descriptor), path_(std::move(path)), options_(options), size_(size) {}
+  PosixFile(int descriptor, std::string path, OpenOptions options, std::uint64_t size,
+            std::shared_ptr<DirectBuffers> buffers)
+      : descriptor_(descriptor),
+        path_(std::move(path)),
+        options_(options),
+        buffers_(std::move(buffers)),
+        size_(size) {}
   ~PosixFile();
   PosixFile(const PosixFile&) = delete;
   PosixFile& operator=(const PosixFile&) = delete;
@@ -45,6 +56,7 @@ class PosixFile {
   Status Write(std::uint64_t position, const Slices& slices, Durability durability,
                bool again_when_full = false);
   Result<Slice> Read(std::uint64_t position, std::size_t size) const;
+  Result<CountedRead> ReadCounted(std::uint64_t position, std::size_t size) const;
   Status Sync();
   Status Truncate(std::uint64_t size);
 
@@ -58,21 +70,20 @@ class PosixFile {
 
   std::uint64_t size() const;
   void GrowTo(std::uint64_t size);
-  // As File::ExpectReads. Large appends then go past the page cache, and Linux 6.14 and later
-  // leave no pages of other writes behind either.
+  // As File::ExpectReads. Large appends then go past the page cache, and others leave it soon.
   void ExpectReads(bool expected) { expects_reads_ = expected; }
 
  private:
   Status WriteAll(std::uint64_t position, const Slices& slices);
   Result<std::uint64_t> AppendDirect(std::uint64_t position, const Slices& slices);
-  ssize_t WriteOnce(const std::vector<iovec>& vectors, std::uint64_t position);
+  void ManageCache(std::uint64_t position, std::uint64_t bytes, Durability durability) const;
 
   const int descriptor_;
   const std::string path_;
   const OpenOptions options_;
+  const std::shared_ptr<DirectBuffers> buffers_;
   std::atomic<bool> expects_reads_ = true;
-  std::atomic<bool> writes_uncached_ = true;  // until the file system says that it cannot
-  mutable std::mutex mutex_;                  // guards the next two
+  mutable std::mutex mutex_;  // guards the next two
   std::uint64_t size_;
   std::optional<Error> condemned_;
 };
@@ -102,6 +113,7 @@ class PosixRoot {
   Result<std::shared_ptr<PosixFile>> OpenWith(const std::string& path, OpenOptions options,
                                               int flags) const;
   const int descriptor_;
+  const std::shared_ptr<DirectBuffers> buffers_ = std::make_shared<DirectBuffers>();
 };
 
 }  // namespace kronika

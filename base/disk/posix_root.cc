@@ -72,7 +72,7 @@ Result<std::shared_ptr<PosixFile>> PosixRoot::OpenWith(const std::string& path, 
     return failed;
   }
   return std::make_shared<PosixFile>(descriptor, path, options,
-                                     static_cast<std::uint64_t>(info.st_size));
+                                     static_cast<std::uint64_t>(info.st_size), buffers_);
 }
 
 Result<std::shared_ptr<PosixFile>> PosixRoot::Open(const std::string& path,

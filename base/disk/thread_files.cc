@@ -53,6 +53,7 @@ ThreadFiles::ThreadFiles(std::unique_ptr<PosixRoot> root, const RealFilesOptions
                          Loop& loop)
     : loop_(loop),
       pool_(std::make_shared<WorkerPool>("files", options.threads)),
+      pacer_(options.pacer),
       log_(options.log),
       waits_for_room_(options.waits_for_room),
       root_(std::move(root)) {}
@@ -63,7 +64,7 @@ ThreadFiles::~ThreadFiles() {
 }
 
 std::unique_ptr<File> ThreadFiles::Wrap(std::shared_ptr<PosixFile> file) {
-  return std::make_unique<ThreadFile>(loop_, pool_, std::move(file), waits_for_room_);
+  return std::make_unique<ThreadFile>(loop_, pool_, std::move(file), pacer_, waits_for_room_);
 }
 
 // Runs `call` on the pool and completes on the loop, unless this object is gone by then.
@@ -186,10 +187,12 @@ void ThreadFiles::Space(Done<SpaceInfo> done) {
 }
 
 ThreadFile::ThreadFile(Loop& loop, std::shared_ptr<WorkerPool> pool,
-                       std::shared_ptr<PosixFile> file, bool waits_for_room)
+                       std::shared_ptr<PosixFile> file, std::shared_ptr<ReadPacer> pacer,
+                       bool waits_for_room)
     : loop_(loop),
       handle_(std::make_shared<RealHandle>(std::move(file))),
       pool_(std::move(pool)),
+      pacer_(std::move(pacer)),
       waits_for_room_(waits_for_room) {}
 
 // The same for a file: `open` is read on the loop only.
@@ -205,8 +208,18 @@ void ThreadFile::Run(Done<T> done, Call call) {
       });
 }
 
+Done<void> ThreadFile::TellPacer(std::uint64_t bytes, Durability durability, Done<void> done) {
+  if (!pacer_) return done;
+  if (!handle_->file->options().direct) {
+    pacer_->OnSegmentWrite(bytes);
+    return done;
+  }
+  return durability == Durability::kSynced ? pacer_->TimeSync(std::move(done)) : std::move(done);
+}
+
 void ThreadFile::Write(std::uint64_t position, Slices slices, Durability durability,
                        Done<void> done) {
+  done = TellPacer(TotalSize(slices), durability, std::move(done));
   if (waits_for_room_) {
     return Begin(std::make_shared<PatientWrite>(PatientWrite{
         loop_, pool_, handle_, position, std::move(slices), durability, std::move(done)}));
@@ -220,13 +233,35 @@ void ThreadFile::Read(std::uint64_t position, std::size_t size, Done<Slice> done
   Run(std::move(done), [position, size](PosixFile& file) { return file.Read(position, size); });
 }
 
-void ThreadFile::ReadChecked(std::uint64_t position, std::size_t size, Check check,
+void ThreadFile::ReadChecked(std::uint64_t position, std::size_t size, ReadSpeed speed, Check check,
                              Done<Slice> done) {
+  if (speed == ReadSpeed::kPaced && pacer_)
+    return ReadPaced(position, size, std::move(check), std::move(done));
   Run(std::move(done),
       [position, size, check = std::move(check)](PosixFile& file) -> Result<Slice> {
         KRONIKA_ASSIGN(Slice bytes, file.Read(position, size));
         KRONIKA_TRY(check(bytes.bytes()));
         return bytes;
+      });
+}
+
+void ThreadFile::ReadPaced(std::uint64_t position, std::size_t size, Check check,
+                           Done<Slice> done) {
+  auto after_pause = [this, done = std::move(done)](Result<CountedRead> read) mutable {
+    if (!read) return done(std::unexpected(std::move(read).error()));
+    const Duration pause = pacer_->PauseAfter(read->disk_bytes);
+    if (pause == Duration::zero()) return done(std::move(read->bytes));
+    loop_.RunAfter(pause, [handle = handle_, bytes = std::move(read->bytes),
+                           done = std::move(done)]() mutable {
+      if (handle->open) done(std::move(bytes));
+    });
+  };
+  Run<CountedRead>(
+      std::move(after_pause),
+      [position, size, check = std::move(check)](PosixFile& file) -> Result<CountedRead> {
+        KRONIKA_ASSIGN(CountedRead read, file.ReadCounted(position, size));
+        KRONIKA_TRY(check(read.bytes.bytes()));
+        return read;
       });
 }
 

@@ -17,6 +17,7 @@
 
 #include "base/disk/files.h"
 #include "base/disk/posix_file.h"
+#include "base/disk/read_pacer.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rarely.h"
@@ -31,6 +32,8 @@ struct RealFilesOptions {
   Log* log = nullptr;       // told when calls have to wait for descriptors; outlives the object
   // On a full disk writes and new files wait until there is room, instead of failing.
   bool waits_for_room = false;
+  // Paces reads. It takes direct files for the journal's, and the others for segments.
+  std::shared_ptr<ReadPacer> pacer = nullptr;
 };
 
 // What a real File and its calls under way share. `open` belongs to the loop.
@@ -63,6 +66,7 @@ class ThreadFiles : public Files {
   Loop& loop_;
   // Shared with the Files that were handed out: they may outlive this object.
   std::shared_ptr<WorkerPool> pool_;
+  const std::shared_ptr<ReadPacer> pacer_;
 
  private:
   template <class T, class Call>
@@ -83,13 +87,13 @@ class ThreadFiles : public Files {
 class ThreadFile : public File {
  public:
   ThreadFile(Loop& loop, std::shared_ptr<WorkerPool> pool, std::shared_ptr<PosixFile> file,
-             bool waits_for_room = false);
+             std::shared_ptr<ReadPacer> pacer, bool waits_for_room = false);
   ~ThreadFile() override { handle_->open = false; }
 
   void Write(std::uint64_t position, Slices slices, Durability durability,
              Done<void> done) override;
   void Read(std::uint64_t position, std::size_t size, Done<Slice> done) override;
-  void ReadChecked(std::uint64_t position, std::size_t size, Check check,
+  void ReadChecked(std::uint64_t position, std::size_t size, ReadSpeed speed, Check check,
                    Done<Slice> done) override;
   void Sync(Done<void> done) override;
   void Truncate(std::uint64_t size, Done<void> done) override;
@@ -97,14 +101,19 @@ class ThreadFile : public File {
   void ExpectReads(bool expected) override { handle_->file->ExpectReads(expected); }
 
  protected:
+  // Of a write that begins; returns its completion.
+  Done<void> TellPacer(std::uint64_t bytes, Durability durability, Done<void> done);
+
   Loop& loop_;
   const std::shared_ptr<RealHandle> handle_;
 
  private:
   template <class T, class Call>
   void Run(Done<T> done, Call call);
+  void ReadPaced(std::uint64_t position, std::size_t size, Check check, Done<Slice> done);
 
   const std::shared_ptr<WorkerPool> pool_;
+  const std::shared_ptr<ReadPacer> pacer_;
   const bool waits_for_room_;
 };
 

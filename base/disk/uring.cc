@@ -111,6 +111,7 @@ void Uring::Prepare(std::uint64_t number, UringOp& op) {
     } else {
       io_uring_prep_readv(entry, descriptor, op.vectors.data(), count, op.position + op.moved);
     }
+    if (op.dsync) entry->rw_flags = RWF_DSYNC;
     io_uring_sqe_set_data64(entry, tag);
     if (sync) io_uring_sqe_set_flags(entry, IOSQE_IO_LINK);
   }

@@ -24,9 +24,10 @@ struct UringOp {
   Kind kind = Kind::kWrite;
   std::shared_ptr<PosixFile> file;
   std::uint64_t position = 0;
-  Slices slices;      // what is written; or the one buffer that is read into
-  bool sync = false;  // a write that is followed by a sync
-  Thunk finished;     // on the loop, with `status` and `moved` set
+  Slices slices;       // what is written; or the one buffer that is read into
+  bool sync = false;   // a write that is followed by a sync
+  bool dsync = false;  // a write that is durable by itself
+  Thunk finished;      // on the loop, with `status` and `moved` set
 
   Status status;
   std::uint64_t moved = 0;  // bytes written or read so far

@@ -11,8 +11,9 @@ namespace {
 class UringFile final : public ThreadFile {
  public:
   UringFile(Loop& loop, std::shared_ptr<WorkerPool> pool, std::shared_ptr<PosixFile> file,
-            std::shared_ptr<Uring> ring)
-      : ThreadFile(loop, std::move(pool), std::move(file)), ring_(std::move(ring)) {}
+            std::shared_ptr<ReadPacer> pacer, std::shared_ptr<Uring> ring)
+      : ThreadFile(loop, std::move(pool), std::move(file), std::move(pacer)),
+        ring_(std::move(ring)) {}
 
   void Write(std::uint64_t position, Slices slices, Durability durability,
              Done<void> done) override {
@@ -24,12 +25,15 @@ class UringFile final : public ThreadFile {
     auto op = MakeOp(UringOp::Kind::kWrite, position);
     op->slices = std::move(slices);
     op->sync = durability == Durability::kSynced;
-    if (TotalSize(op->slices) == 0) {
+    const std::uint64_t bytes = TotalSize(op->slices);
+    if (bytes == 0) {
       // Without bytes there is nothing to link a sync to.
       if (!op->sync) return Later(std::move(done), Status{});
       return Sync(std::move(done));
     }
-    Finish(*op, std::move(done));
+    if (file.options().direct && position + bytes <= file.size())
+      op->dsync = std::exchange(op->sync, false);
+    Finish(*op, TellPacer(bytes, durability, std::move(done)));
     ring_->Start(std::move(op));
   }
 
@@ -104,7 +108,7 @@ UringFiles::~UringFiles() {
 }
 
 std::unique_ptr<File> UringFiles::Wrap(std::shared_ptr<PosixFile> file) {
-  return std::make_unique<UringFile>(loop_, pool_, std::move(file), ring_);
+  return std::make_unique<UringFile>(loop_, pool_, std::move(file), pacer_, ring_);
 }
 
 }  // namespace kronika

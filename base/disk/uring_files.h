@@ -4,7 +4,8 @@
 // Called on the loop it was made with.
 // 1. A kSynced write is a write and a linked fdatasync. After a short write the kernel breaks the
 //    link, and the rest goes out with a new sync, so that a completion always follows a sync that
-//    follows the last byte.
+//    follows the last byte. A direct write within the file's size is one write with RWF_DSYNC,
+//    which needs no thread of the ring, and on a device with FUA no flush of its cache.
 // 2. At most kUringOpsMax operations are with the kernel; later ones wait here, in order.
 // 3. The Files waits for what is with the kernel when it goes, and so does the last File that
 //    outlives it, because the kernel holds addresses of our slices.

@@ -1,6 +1,5 @@
 #include "base/net/kept_block.h"
 
-#include <algorithm>
 #include <bit>
 
 #include "base/poison.h"
@@ -8,11 +7,13 @@
 namespace kronika {
 
 Slice KeptBlock::Take(std::size_t size, std::size_t alignment) {
-  if (size > bytes_max_) return Slice::Allocate(size, alignment);
-  const bool fits = block_.size() >= size + kPoolGuardBytes && alignment_ >= alignment;
-  if (!fits || !block_.unique()) {
-    block_ =
-        Slice::Allocate(std::min(std::bit_ceil(size), bytes_max_) + kPoolGuardBytes, alignment);
+  constexpr std::size_t kSmallBytesMax = 128 << 10;
+  const bool lent = !block_.empty() && !block_.unique();
+  if (size > bytes_max_ || lent) return Slice::Allocate(size, alignment);
+  if (block_.size() < size + kPoolGuardBytes || alignment_ < alignment) {
+    block_ = size > kSmallBytesMax
+                 ? Slice::InHugePages(size + kPoolGuardBytes)
+                 : Slice::Allocate(std::bit_ceil(size) + kPoolGuardBytes, alignment);
     alignment_ = alignment;
   }
   UnpoisonForReuse(block_, size);

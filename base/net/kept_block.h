@@ -13,10 +13,8 @@ class KeptBlock {
   // Larger pieces are given and not kept.
   explicit KeptBlock(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  // As Slice::Allocate.
+  // As Slice::Allocate, with an alignment of at most 4 KiB. Large pieces lie in huge pages.
   Slice Take(std::size_t size, std::size_t alignment);
-  // Gives the memory back, now or when it is let go.
-  void Forget() { block_ = Slice(); }
 
  private:
   const std::size_t bytes_max_;

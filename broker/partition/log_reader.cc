@@ -37,8 +37,12 @@ void LogReader::Read(ReadRequest request, ReadDone done) {
   if (request.offset < log_.local()->log_start_offset() || request.offset > end)
     return RefuseOffset(request.offset > end, EmptyRead(KafkaError::kOffsetOutOfRange),
                         std::move(done));
-  if (request.offset >= ReadableEnd(request.isolation)) return done(EmptyRead(KafkaError::kNone));
-  wal::ReadLimits limits{.bytes_max = request.bytes_max, .at_least_one = request.first_batch_whole};
+  const bool no_room = request.bytes_max == 0 && !request.first_batch_whole;
+  if (no_room || request.offset >= ReadableEnd(request.isolation))
+    return done(EmptyRead(KafkaError::kNone));
+  wal::ReadLimits limits{.bytes_max = request.bytes_max,
+                         .at_least_one = request.first_batch_whole,
+                         .for_consumer = true};
   if (request.isolation == Isolation::kReadCommitted) limits.offset_max = log_.last_stable_offset();
   // kafkajs asks again for ever if an answer has nothing but empty batches. One at the end has to
   // be given, or no client would reach the end.

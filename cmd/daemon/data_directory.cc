@@ -139,8 +139,11 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
                  LockFile::Acquire(fmt::format("{}/{}", root, metadata::kDirectoryLock)));
   KRONIKA_TRY(CheckRights(root));
   GiveBallastBack(root, log);
-  KRONIKA_ASSIGN(auto journal,
-                 MakeFiles(IoOf(options.journal_io), {.root = root, .log = &log}, loop));
+  std::shared_ptr<ReadPacer> pacer;
+  if (options.slow_sync_ms > 0)
+    pacer = std::make_shared<ReadPacer>(loop, log, std::chrono::milliseconds(options.slow_sync_ms));
+  KRONIKA_ASSIGN(auto journal, MakeFiles(IoOf(options.journal_io),
+                                         {.root = root, .log = &log, .pacer = pacer}, loop));
   auto identity = Await<metadata::Identity>(loop, [&](auto done) {
     metadata::OpenIdentity(*journal.files,
                            {.node_id = options.node_id, .process_nonce = process_nonce},
@@ -152,7 +155,8 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
   KRONIKA_ASSIGN(auto segments, ThreadFiles::Make({.root = root + "/topics",
                                                    .threads = kSegmentThreads,
                                                    .log = &log,
-                                                   .waits_for_room = true},
+                                                   .waits_for_room = true,
+                                                   .pacer = pacer},
                                                   loop));
   KRONIKA_ASSIGN(auto store, RocksKv::Open({.path = root + "/store"}, loop));
   log.Info("broker {} of cluster {}, directory {}, boot epoch {}; journal through {} ({})",

@@ -231,7 +231,6 @@ void JournalWriter::ArmSeal() {
 void JournalWriter::OnIdle() {
   if (failure_ || sealed_ || under_way_ || wake_posted_) return;
   if (end_.commits != commits_at_arming_) return ArmSeal();
-  gathered_bytes_.Forget();
   if (space_.Room(queue_).For(WritePriority::kReserve) < kBlockBytes) return;
   WriteCommit(Alone({.kind = RecordKind::kSeal}, nullptr));
 }

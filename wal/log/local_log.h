@@ -42,6 +42,8 @@ struct LocalLog : std::enable_shared_from_this<LocalLog> {
   std::int64_t written_offset;
   bool names_changed = false;  // files were created since the folder was synced
   bool expects_reads = false;  // of what is written next
+  bool has_consumers = false;  // one has read since `expects_reads` changed
+  bool KeepsPageCache() const { return expects_reads || has_consumers; }
   bool closed = false;
 };
 

@@ -156,7 +156,7 @@ void LogCore::WriteTo(std::shared_ptr<Segment> segment, std::shared_ptr<File> fi
     if (!status) return self->Fail(std::move(status).error());
     self->ChunkWritten(segment, batches, file);
   };
-  file->ExpectReads(expects_reads);
+  file->ExpectReads(KeepsPageCache());
   file->Write(segment->bytes(), std::move(batches), Durability::kBuffered, std::move(written));
 }
 

@@ -85,7 +85,7 @@ void PartitionLog::SetOptions(LogOptions options) {
 }
 
 void PartitionLog::ExpectReads(bool expected) {
-  core_->expects_reads = expected;
+  if (std::exchange(core_->expects_reads, expected) != expected) core_->has_consumers = false;
 }
 
 std::int64_t PartitionLog::log_start_offset() const {
@@ -126,6 +126,7 @@ std::uint64_t PartitionLog::bytes() const {
 }
 
 bool PartitionLog::ReadFromMemory(const ReadLimits& limits, BatchRange& range) {
+  if (limits.for_consumer) core_->has_consumers = true;
   return core_->tail.Read(limits, range);
 }
 

@@ -56,7 +56,8 @@ struct ReadRun : std::enable_shared_from_this<ReadRun> {
       self->range.next_offset = std::max(self->range.next_offset, next_offset);
       self->Next();
     };
-    segment->ReadChunk(core->environment.open_files, chunk, next_offset, std::move(read));
+    segment->ReadChunk(core->environment.open_files, chunk, next_offset, std::move(read),
+                       limits.for_consumer ? ReadSpeed::kPaced : ReadSpeed::kFull);
   }
 };
 

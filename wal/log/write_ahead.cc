@@ -110,7 +110,7 @@ void WriteAhead::Write(Done<void> done) {
   applied_ = pending_.batches().size();
   auto write = [this, position, batches = std::move(plan->batches)](File& file,
                                                                     Done<void> next) mutable {
-    file.ExpectReads(log_.expects_reads);
+    file.ExpectReads(log_.KeepsPageCache());
     // A synced write answers for its own bytes only.
     const bool early = KRONIKA_PLANTED("reference-before-sync");
     const bool behind = log_.segments.back()->unsynced_bytes() > 0 && !early &&

@@ -54,7 +54,7 @@ TEST_P(FilesContract, OneHandleReadsWhatAnotherAppended) {
 TEST_P(FilesContract, WhatIsNotExpectedToBeReadIsReadAllTheSame) {
   auto file = at_.Create("a");
   (*file)->ExpectReads(false);
-  // No multiple of a page, so that the second write meets the page that the first let go of.
+  // No multiple of a page, so that the two writes share one.
   const std::string first(300'001, 'x'), second(70'000, 'y');
   ASSERT_TRUE(at_.Write(**file, 0, first));
   ASSERT_TRUE(at_.Sync(**file));
@@ -92,8 +92,9 @@ TEST_P(FilesContract, AReadThatIsCheckedGivesTheBytesOrTheRefusal) {
       if (AsText(bytes) == "good") return {};
       return Fail(ErrorCode::kCorruption, std::string(AsText(bytes)));
     };
-    return at_.world().Await<Slice>(
-        [&](Done<Slice> done) { (*file)->ReadChecked(position, 4, check, std::move(done)); });
+    return at_.world().Await<Slice>([&](Done<Slice> done) {
+      (*file)->ReadChecked(position, 4, ReadSpeed::kFull, check, std::move(done));
+    });
   };
   EXPECT_EQ(read(0).value().text(), "good");
   EXPECT_EQ(CodeOf(read(6)), ErrorCode::kCorruption);
@@ -226,6 +227,19 @@ TEST_P(FilesContract, ARemovedFileIsReadableThroughItsHandle) {
 }
 
 // Catches a Read() or Write() without CheckAligned().
+TEST_P(FilesContract, ADirectFileIsWrittenInPlaceAndAcrossItsEnd) {
+  auto file = at_.Create("file", {.direct = true});
+  const auto write = [&](std::uint64_t position, const Slice& slice) {
+    return at_.world().Await<void>([&](auto done) {
+      (*file)->Write(position, {slice}, Durability::kSynced, std::move(done));
+    });
+  };
+  ASSERT_TRUE(write(0, Aligned(8192, 'a')));
+  ASSERT_TRUE(write(0, Aligned(8192, 'b')));
+  ASSERT_TRUE(write(4096, Aligned(8192, 'c')));
+  EXPECT_EQ(at_.Read(**file, 0, 16384), std::string(4096, 'b') + std::string(8192, 'c'));
+}
+
 TEST_P(FilesContract, DirectFilesRefuseWhatIsNotAligned) {
   const OpenOptions direct{.direct = true};
   auto file = at_.Create("file", direct);

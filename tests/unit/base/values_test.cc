@@ -204,6 +204,17 @@ TEST(KeptBlock, IsUsedAgainOnceNobodyRefersToIt) {
   EXPECT_EQ((2U << 20), kept.Take(2 << 20, 4096).block_size()) << "too large to be kept";
 }
 
+TEST(KeptBlock, KeepsItsHugePagesWhileTheyAreLent) {
+  KeptBlock kept(8 << 20);
+  Slice first = kept.Take(2 << 20, 4096);
+  std::ranges::fill(first.mutable_bytes(), std::byte{1});
+  const std::byte* const at = first.data();
+  EXPECT_EQ(0U, reinterpret_cast<std::uintptr_t>(at) % 4096);
+  EXPECT_EQ(kept.Take(1 << 20, 4096).block_size(), 1U << 20);
+  first = Slice();
+  EXPECT_EQ(at, kept.Take(3 << 20, 4096).data());
+}
+
 // The same on every platform and for ever: seeds in commit messages and scripts depend on it.
 TEST(SeededRng, GoldenValues) {
   SeededRng rng(42);

@@ -186,11 +186,11 @@ void Segment::LoadChunks(OpenFiles& files, Done<void> done) {
 }
 
 void Segment::ReadChunk(OpenFiles& files, std::size_t number, std::int64_t next_offset,
-                        Done<Slice> done) {
+                        Done<Slice> done, ReadSpeed speed) {
   KRONIKA_CHECK(chunks_loaded_ && number < chunks_.size());
-  auto read = [self = shared_from_this(), number, next_offset,
+  auto read = [self = shared_from_this(), number, next_offset, speed,
                done = std::move(done)](Result<std::shared_ptr<File>> file) mutable {
-    if (file) return self->ReadChunkFrom(*file, number, next_offset, std::move(done));
+    if (file) return self->ReadChunkFrom(*file, number, next_offset, std::move(done), speed);
     if (file.error().code == ErrorCode::kNotFound)
       file = Damaged("the manifest names it, and it is missing", self->Path(SegmentFile::kLog));
     done(std::unexpected(self->ChunkFailed(number, std::move(file).error())));
@@ -199,24 +199,24 @@ void Segment::ReadChunk(OpenFiles& files, std::size_t number, std::int64_t next_
 }
 
 void Segment::ReadChunkFrom(const std::shared_ptr<File>& file, std::size_t number,
-                            std::int64_t next_offset, Done<Slice> done) {
+                            std::int64_t next_offset, Done<Slice> done, ReadSpeed speed) {
   const Chunk chunk = chunks_[number];
   const bool sparse = sparse_;
   auto verify = [chunk, next_offset, sparse](Bytes bytes) {
     return VerifyChunk(chunk, next_offset, sparse ? Density::kSparse : Density::kDense, bytes);
   };
-  auto verified = [self = shared_from_this(), file, chunk, number, next_offset, sparse,
+  auto verified = [self = shared_from_this(), file, chunk, number, next_offset, sparse, speed,
                    repairs = repairs_, done = std::move(done)](Result<Slice> read) mutable {
     if (read) return done(std::move(read));
     if (read.error().code == ErrorCode::kCorruption) {
       if (repairs != self->repairs_ || sparse != self->sparse_)
-        return self->ReadChunkFrom(file, number, next_offset, std::move(done));
+        return self->ReadChunkFrom(file, number, next_offset, std::move(done), speed);
       read = Damaged(read.error().text + " at position " + std::to_string(chunk.position),
                      self->Path(SegmentFile::kLog));
     }
     done(std::unexpected(self->ChunkFailed(number, std::move(read).error())));
   };
-  file->ReadChecked(chunk.position, chunk.length, verify, std::move(verified));
+  file->ReadChecked(chunk.position, chunk.length, speed, verify, std::move(verified));
 }
 
 Error Segment::ChunkFailed(std::size_t number, Error error) {

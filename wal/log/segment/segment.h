@@ -101,7 +101,8 @@ class Segment : public std::enable_shared_from_this<Segment> {
   Result<std::vector<Chunk>> DecodeSums(Bytes bytes) const;
   // Chunk `number` with its sum, batches and offsets checked; it ends at `next_offset`.
   // kCorruption.
-  void ReadChunk(OpenFiles& files, std::size_t number, std::int64_t next_offset, Done<Slice> done);
+  void ReadChunk(OpenFiles& files, std::size_t number, std::int64_t next_offset, Done<Slice> done,
+                 ReadSpeed speed = ReadSpeed::kFull);
 
   // A chunk of `batches` was written by `file` at bytes(); null: the file is synced up to the
   // end of it. Chunks are loaded.
@@ -127,7 +128,7 @@ class Segment : public std::enable_shared_from_this<Segment> {
   bool IsDamageOfLog(Error& error) const;
   void OpenFile(OpenFiles& files, SegmentFile file, Done<std::shared_ptr<File>> done);
   void ReadChunkFrom(const std::shared_ptr<File>& file, std::size_t number,
-                     std::int64_t next_offset, Done<Slice> done);
+                     std::int64_t next_offset, Done<Slice> done, ReadSpeed speed);
   Error ChunkFailed(std::size_t number, Error error);
   void WriteSideFile(OpenFiles& files, SegmentFile file, Done<void> done);
   void SideFileWritten(SegmentFile file, const Slice& bytes, std::shared_ptr<File> opened);

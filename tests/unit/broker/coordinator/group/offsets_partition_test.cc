@@ -282,9 +282,13 @@ TEST_F(OffsetsPartitionTest, AReadThatAnInstallOvertakesIsRefused) {
   std::optional<KafkaError> read;
   for (const bool overtaken : {false, true}) {
     Install(*behind, start, manifest);
-    // Memory has no batch for a request of 0 bytes, so the segments are asked.
-    if (overtaken)
-      behind->Read({.offset = 0, .bytes_max = 0}, [&](ReadResult got) { read = got.error; });
+    if (overtaken) {
+      const auto keep = [&](const ReadResult& got) { read = got.error; };
+      behind->Read({.offset = 0, .bytes_max = 0}, keep);
+      EXPECT_EQ(std::exchange(read, {}), KafkaError::kNone) << "a full answer reads no segment";
+      // Memory has no batch for a request of 1 byte, so the segments are asked.
+      behind->Read({.offset = 0, .bytes_max = 1}, keep);
+    }
     EXPECT_FALSE(read);
     behind->AdoptInstall(start, manifest, [](const Status& adopted) { ASSERT_TRUE(adopted); });
     Run();

@@ -1,0 +1,38 @@
+#include "base/disk/read_pacer.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kronika {
+
+Done<void> ReadPacer::TimeSync(Done<void> done) {
+  return [this, began = loop_.Now(), done = std::move(done)](Status status) mutable {
+    const Duration took = loop_.Now() - began;
+    mean_sync_ += (took - mean_sync_) / 8;
+    if (took > slow_sync_) until_ = loop_.Now() + kHold;
+    done(std::move(status));
+  };
+}
+
+void ReadPacer::OnSegmentWrite(std::uint64_t bytes) {
+  credit_bytes_ = std::min(credit_bytes_ + static_cast<std::int64_t>(2 * bytes), kCreditBytesMax);
+}
+
+Duration ReadPacer::PauseAfter(std::uint64_t disk_bytes) {
+  constexpr std::int64_t kBytesPerSync = 512 << 10;
+  const auto bytes = static_cast<std::int64_t>(disk_bytes);
+  if (credit_bytes_ > 0) {
+    credit_bytes_ -= bytes;
+    return {};
+  }
+  if (bytes == 0 || loop_.Now() >= until_) return {};
+  if (const auto reads = logged_.Next(loop_.Now())) {
+    log_.Info(
+        "consumers' reads from the disk are slowed, because syncs of the journal take more than {} "
+        "ms (slow_sync_ms); such reads since this was last said: {}",
+        slow_sync_ / std::chrono::milliseconds(1), *reads);
+  }
+  return std::min(std::min(mean_sync_, kPauseMax) * bytes / kBytesPerSync, kPauseMax);
+}
+
+}  // namespace kronika
