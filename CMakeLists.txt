@@ -59,11 +59,12 @@ if(KRONIKA_SANITIZE)
 endif()
 
 # kronika_wraps_uninstrumented(TARGET): it is full of templates of a library that is not built for ThreadSanitizer (gRPC):
-# half of each exchange between its threads would be seen, and nothing of what orders it. Locks and loops of ours are still
-# seen, as they are called in other files.
+# half of each exchange between its threads would be seen, and nothing of what orders it. Its locks and atomic operations
+# are still seen: without them, other files would seem to race.
 function(kronika_wraps_uninstrumented target)
   if(KRONIKA_SANITIZE MATCHES thread)
-    target_compile_options(${target} PRIVATE -fno-sanitize=thread)
+    target_compile_options(${target} PRIVATE "SHELL:-mllvm -tsan-instrument-memory-accesses=0 -mllvm -tsan-instrument-memintrinsics=0")
+    target_compile_definitions(${target} PRIVATE KRONIKA_THREAD_SANITIZER)
   endif()
 endfunction()
 

@@ -10,15 +10,47 @@
 #include "base/planted.h"
 #include "raft/wire/frame_bytes.h"
 
+#ifdef KRONIKA_THREAD_SANITIZER
+#include <sanitizer/tsan_interface.h>
+#endif
+
 namespace kronika::raft {
 namespace {
+
+// gRPC orders a call before the callback that follows from it, where ThreadSanitizer cannot see it.
+#ifdef KRONIKA_THREAD_SANITIZER
+void HappensBefore(void* object) {
+  __tsan_release(object);
+}
+void HappensAfter(void* object) {
+  __tsan_acquire(object);
+}
+#else
+void HappensBefore(void*) {}
+void HappensAfter(void*) {}
+#endif
+
+// For as long as a callback runs: it follows the stream's start, and comes before OnDone().
+class InCallback {
+ public:
+  explicit InCallback(GrpcStream* stream) : stream_(stream) { HappensAfter(stream_); }
+  ~InCallback() { HappensBefore(stream_); }
+
+ private:
+  GrpcStream* stream_;
+};
 
 // Lends the bytes of `slice` to gRPC; its block lives until gRPC is done with it.
 grpc::Slice Lend(const Slice& slice) {
   auto* kept = new Slice(slice);
+  HappensBefore(kept);
   return grpc::Slice(
       const_cast<std::byte*>(kept->data()), kept->size(),
-      [](void* user_data) { delete static_cast<Slice*>(user_data); }, kept);
+      [](void* user_data) {
+        HappensAfter(user_data);
+        delete static_cast<Slice*>(user_data);
+      },
+      kept);
 }
 
 struct Received {
@@ -87,10 +119,12 @@ void GrpcStream::WriteNextLocked() {
 }
 
 void GrpcStream::BeginReading() {
+  HappensBefore(this);
   StartReadOp(&reading_buffer_);
 }
 
 void GrpcStream::OnRead(bool ok) {
+  const InCallback callback(this);
   // No broker sends an empty message, but a call that a proxy refuses may end with one.
   if (!ok || reading_buffer_.Length() == 0) return Close();
   read_ahead_bytes_ += reading_buffer_.Length();
@@ -115,6 +149,7 @@ void GrpcStream::OnRead(bool ok) {
 }
 
 void GrpcStream::OnWritten(bool ok) {
+  const InCallback callback(this);
   std::lock_guard lock(mutex_);
   writing_ = false;
   if (!ok) CloseLocked();
@@ -126,6 +161,11 @@ void GrpcStream::OnWritten(bool ok) {
     return;
   }
   if (!queue_.empty()) WriteNextLocked();
+}
+
+void GrpcStream::OnCancelled() {
+  const InCallback callback(this);
+  Close();
 }
 
 void GrpcStream::Close() {
@@ -145,11 +185,13 @@ void GrpcStream::CloseLocked() {
 }
 
 void GrpcStream::Finished() {
+  HappensAfter(this);
   std::lock_guard lock(mutex_);
   closed_ = finished_ = true;
 }
 
 void GrpcStream::OnEnded() {
+  HappensAfter(this);
   told_.end(shared_from_this());
 }
 
@@ -166,8 +208,8 @@ void DialledStream::Dial(const std::shared_ptr<grpc::Channel>& channel) {
 // its own, which would wait for itself.
 void DialledStream::OnDone(const grpc::Status& status) {
   constexpr std::size_t kFailureBytesMax = 200;
-  grpc_failure = status.error_message().substr(0, kFailureBytesMax);
   Finished();
+  grpc_failure = status.error_message().substr(0, kFailureBytesMax);
   context_.reset();
   stub_.reset();
   OnEnded();

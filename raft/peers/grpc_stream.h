@@ -49,6 +49,7 @@ class GrpcStream : public PeerStream, public std::enable_shared_from_this<GrpcSt
   void BeginReading();
   void OnRead(bool ok);
   void OnWritten(bool ok);
+  void OnCancelled();
   void OnEnded();
   // Nothing is asked of gRPC any more.
   void Finished();
@@ -113,7 +114,7 @@ class AcceptedStream final : public GrpcStream, public grpc::ServerGenericBidiRe
   void FinishOp() override { Finish(grpc::Status::CANCELLED); }
   void OnReadDone(bool ok) override { OnRead(ok); }
   void OnWriteDone(bool ok) override { OnWritten(ok); }
-  void OnCancel() override { Close(); }
+  void OnCancel() override { OnCancelled(); }
   void OnDone() override;
 
   grpc::GenericCallbackServerContext* context_;
