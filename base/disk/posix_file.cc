@@ -19,8 +19,8 @@ namespace {
 // From here on a direct write saves more than its own system calls and its wait cost.
 constexpr std::uint64_t kDirectBytesMin = 512 << 10;
 constexpr std::uint64_t kWriteBackBytes = 256 << 10;
-// The size of the page cache's largest folios, which are only dropped whole. What lies so far before
-// a write is usually on the disk, too.
+// The size of the page cache's largest folios, which are only dropped whole. What lies so far
+// before a write is usually on the disk, too.
 constexpr off_t kDropBytes = 2 << 20;
 
 // Fills `to` with the bytes of `slices` behind the first `skip`.
