@@ -32,7 +32,10 @@ Duration ReadPacer::PauseAfter(std::uint64_t disk_bytes) {
         "ms (slow_sync_ms); such reads since this was last said: {}",
         slow_sync_ / std::chrono::milliseconds(1), *reads);
   }
-  return std::min(std::min(mean_sync_, kPauseMax) * bytes / kBytesPerSync, kPauseMax);
+  const Duration pause =
+      std::min(std::min(mean_sync_, kPauseMax) * bytes / kBytesPerSync, kPauseMax);
+  paused_ += pause;
+  return pause;
 }
 
 }  // namespace kronika

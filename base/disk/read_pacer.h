@@ -29,12 +29,14 @@ class ReadPacer {
   void OnSegmentWrite(std::uint64_t bytes);
   // How long to hold back the bytes of a read that asked the disk for so much; often zero.
   Duration PauseAfter(std::uint64_t disk_bytes);
+  Duration paused() const { return paused_; }  // the sum of all pauses
 
  private:
   Loop& loop_;
   Log& log_;
   const Duration slow_sync_;
   Duration mean_sync_{};  // moving
+  Duration paused_{};
   Instant until_;
   std::int64_t credit_bytes_ = 0;  // below zero after a read that was larger
   Rarely logged_{std::chrono::minutes(10)};

@@ -31,6 +31,9 @@ constexpr Duration kHeldInterval = std::chrono::milliseconds(200);
 constexpr broker::admin::MetricFamily kLinesDropped{
     "kronika_log_lines_dropped_total", broker::admin::MetricType::kCounter,
     "Log lines dropped because the log's file or pipe was too slow."};
+constexpr broker::admin::MetricFamily kReadsPaused{
+    "kronika_disk_read_pause_seconds_total", broker::admin::MetricType::kCounter,
+    "Time for which consumers' reads from the disk gave way to the journal."};
 
 broker::ServerOptions ServerOptionsOf(const config::Options& options,
                                       const metadata::BrokerSettings& settings,
@@ -185,8 +188,11 @@ Status Daemon::Open() {
                                        .oauth_keys = oauth_keys_.get()},
                                       ServerOptionsOf(options_, settings_, descriptors_.clients)));
   source_.Attach(server_.get());
-  server_->AlsoCollect(
-      [this](auto& out) { out.Single(kLinesDropped, static_cast<double>(log_->dropped())); });
+  server_->AlsoCollect([this](auto& out) {
+    out.Single(kLinesDropped, static_cast<double>(log_->dropped()));
+    const Duration paused = directory_->pacer ? directory_->pacer->paused() : Duration::zero();
+    out.Single(kReadsPaused, std::chrono::duration<double>(paused).count());
+  });
   KRONIKA_ASSIGN(const auto peer_address, OwnPeerAddress(options_, directory_->identity));
   KRONIKA_TRY(OpenPeers());
   MakeBroker(peer_address);

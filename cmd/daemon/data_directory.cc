@@ -166,7 +166,8 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
                                                           .identity = std::move(*identity),
                                                           .journal = std::move(journal),
                                                           .segments = std::move(segments),
-                                                          .store = std::move(store)});
+                                                          .store = std::move(store),
+                                                          .pacer = std::move(pacer)});
 }
 
 }  // namespace kronika::cmd

@@ -28,6 +28,7 @@ struct DataDirectory {
   ChosenFiles journal;
   std::unique_ptr<Files> segments;
   std::unique_ptr<RocksKv> store;
+  std::shared_ptr<const ReadPacer> pacer;  // null with slow_sync_ms: 0
 
   // One line for people on failure: kNotFound: never formatted; kBusy: another process has it;
   // kFenced: it belongs to another broker; kShutdown: the loop was stopped meanwhile; kIo,

@@ -62,6 +62,7 @@ TEST_F(Pacer, PausesFollowTheSyncsAndTheBytes) {
   EXPECT_EQ(std::chrono::round<milliseconds>(pacer_->PauseAfter(kMiB)), milliseconds(40));
   for (int i = 0; i < 100; ++i) Sync(milliseconds(2));
   EXPECT_EQ(std::chrono::round<milliseconds>(pacer_->PauseAfter(kMiB / 4)), milliseconds(1));
+  EXPECT_EQ(std::chrono::round<milliseconds>(pacer_->paused()), milliseconds(41));
   EXPECT_EQ(log_.lines.size(), 1U);
 }
 
@@ -106,14 +107,18 @@ TEST_F(ColdFile, OnlyPacedReadsFromTheDiskPause) {
   ThreadFile file(real.loop(), std::make_shared<WorkerPool>("files", 1), file_, pacer_);
   const auto read = [&](std::uint64_t position, ReadSpeed speed, const Status& verdict = {}) {
     return real.Await<Slice>([&](Done<Slice> done) {
-      file.ReadChecked(position, 3, speed, [verdict](Bytes) { return verdict; }, std::move(done));
+      file.ReadChecked(
+          position, kMiB, speed, [verdict](Bytes) { return verdict; }, std::move(done));
     });
   };
   Sync(milliseconds(50));
   EXPECT_TRUE(read(0, ReadSpeed::kFull));
   EXPECT_TRUE(read(0, ReadSpeed::kPaced));
   EXPECT_TRUE(log_.lines.empty());
-  EXPECT_EQ(read(kMiB, ReadSpeed::kPaced).value().text(), "xxx");
+  Sync(std::chrono::seconds(1));
+  const Instant began = real.loop().Now();
+  EXPECT_EQ(read(kMiB, ReadSpeed::kPaced).value().text().substr(0, 3), "xxx");
+  EXPECT_GE(real.loop().Now() - began, ReadPacer::kPauseMax);
   EXPECT_EQ(log_.lines.size(), 1U);
   EXPECT_FALSE(read(2 * kMiB, ReadSpeed::kPaced, Fail(ErrorCode::kCorruption, "damaged")));
 }
