@@ -40,17 +40,6 @@ std::uint32_t StoreRecord(const JournalRecord& record, std::byte* to) {
   return CopyWithChecksum(crc, AsBytes(record.body), to + kRecordHeaderBytes);
 }
 
-std::vector<GroupId> GroupsOf(const std::vector<JournalRecord>& records) {
-  std::vector<GroupId> groups;
-  for (const JournalRecord& record : records) {
-    const bool repeats = !groups.empty() && groups.back() == record.group;
-    if (record.group != kNoGroup && !repeats) groups.push_back(record.group);
-  }
-  std::ranges::sort(groups);
-  groups.erase(std::ranges::unique(groups).begin(), groups.end());
-  return groups;
-}
-
 }  // namespace
 
 GatheredCommit Gather(CommitHeader header, const std::vector<JournalRecord>& records) {

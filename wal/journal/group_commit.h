@@ -4,6 +4,7 @@
 // Any thread. Source: docs/internals/formats.md, "Group commits".
 #pragma once
 
+#include <algorithm>
 #include <vector>
 
 #include "base/net/kept_block.h"
@@ -36,6 +37,19 @@ class CommitSize {
   std::size_t records_ = 0;
   std::size_t record_bytes_ = 0;
 };
+
+// The groups of a commit's records or of its directory: ascending, each once.
+template <class Record>
+std::vector<GroupId> GroupsOf(const std::vector<Record>& records) {
+  std::vector<GroupId> groups;
+  for (const Record& record : records) {
+    const bool repeats = !groups.empty() && groups.back() == record.group;
+    if (record.group != kNoGroup && !repeats) groups.push_back(record.group);
+  }
+  std::ranges::sort(groups);
+  groups.erase(std::ranges::unique(groups).begin(), groups.end());
+  return groups;
+}
 
 // Makes room for `records` in `memory`, and reads no payload. `header` names place, epoch,
 // sequence, checkpoint id and the previous header's checksum; the sizes are filled in.

@@ -24,8 +24,9 @@ class PayloadReading : public std::enable_shared_from_this<PayloadReading> {
     while (next_ < entries_.size() && !entries_[next_].reference) ++next_;
     if (next_ == entries_.size()) return done_(std::move(entries_));
     if (!file_ || path_ != next().path) return Open();
-    file_->Read(next().position, AdjacentBytes(),
-                [self = shared_from_this(), wanted = AdjacentBytes()](const Result<Slice>& read) {
+    const std::size_t wanted = AdjacentBytes();
+    file_->Read(next().position, wanted,
+                [self = shared_from_this(), wanted](const Result<Slice>& read) {
                   if (!read) return self->Damaged("cannot be read: " + read.error().text);
                   self->Take(*read, wanted);
                 });

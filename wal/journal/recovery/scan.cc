@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/crc32c.h"
 #include "base/planted.h"
+#include "wal/journal/group_commit.h"
 
 namespace kronika::wal {
 namespace {
@@ -20,16 +21,6 @@ void Break(ScannedCommit& commit, std::size_t position, std::string what) {
   commit.broken = std::move(what);
   commit.broken_block = commit.header.block + static_cast<std::uint32_t>(position / kBlockBytes);
   commit.records.clear();
-}
-
-std::vector<GroupId> GroupsOf(const std::vector<DirectoryEntry>& directory) {
-  std::vector<GroupId> groups;
-  for (const DirectoryEntry& entry : directory) {
-    if (entry.group != kNoGroup) groups.push_back(entry.group);
-  }
-  std::ranges::sort(groups);
-  groups.erase(std::ranges::unique(groups).begin(), groups.end());
-  return groups;
 }
 
 // None if the directory's bytes are damaged or name other bytes than those of the records.
