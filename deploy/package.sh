@@ -31,12 +31,15 @@ while (($#)); do
   esac
 done
 
-# build_with PHASE: see cmake/pgo.cmake.
+# build_with PHASE: see deploy/cmake/pgo.cmake.
 build_with() {
   (cd "$root" && cmake --preset package -DKRONIKA_PGO="$1" >/dev/null && cmake --build --preset package --target kronika >&2)
 }
 
 build_optimized() {
+  mkdir -p "$root/build"
+  exec 9>"$build.lock"
+  flock -n 9 || die "another package.sh builds in $build; wait for its end"
   say "step 1 of 3: building a program that counts its branches"
   rm -rf "$build"  # counts of other code would be added to the new ones
   build_with generate
