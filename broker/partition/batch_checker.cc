@@ -13,6 +13,8 @@ namespace {
 constexpr std::size_t kCompressedFactor = 64;
 // In the smallest jobs. What a turn brings beyond it goes to the next worker.
 constexpr std::size_t kJobSizeMax = 64;
+// About what a waiting batch keeps in memory beside its bytes.
+constexpr std::size_t kOverheadBytes = 1024;
 
 std::size_t CostOf(const Slice& batch) {
   const auto header = wal::ParseBatchHeader(batch.bytes());
@@ -31,23 +33,41 @@ bool BatchChecker::Wants(const Slice& batch) {
 }
 
 void BatchChecker::Check(Slice batch, const BatchRules& rules, Done done) {
+  if (waiting_bytes_ >= kWaitingBytesMax) {
+    return done(
+        std::unexpected(AppendResult{.error = KafkaError::kNotEnoughReplicas,
+                                     .text = "too many batches wait for the leader's workers"}));
+  }
   if (!open_) {
     open_ = jobs_.emplace_back(std::make_shared<Job>());
     scope_.Post([this] { HandOver(); });
   }
+  const std::size_t bytes = batch.size() + kOverheadBytes;
+  open_->bytes += bytes;
+  waiting_bytes_ += bytes;
   open_->cost += CostOf(batch);
   open_->items.push_back({.batch = std::move(batch), .rules = rules, .done = std::move(done)});
   if (open_->cost >= kJobSizeMax * workers_->job_bytes_min()) HandOver();
 }
 
 void BatchChecker::HandOver() {
-  const auto job = std::exchange(open_, nullptr);
-  if (!job) return;
+  if (!open_) return;
+  queued_.push_back(std::exchange(open_, nullptr));
+  RunQueued();
+}
+
+void BatchChecker::RunQueued() {
+  if (queued_.empty() || running_ == kJobsAtOnce) return;
+  const auto job = std::move(queued_.front());
+  queued_.pop_front();
+  ++running_;
   auto check = [&items = job->items] {
     for (Item& item : items) item.verdict = CheckProducedBatch(std::move(item.batch), item.rules);
   };
   workers_->Run(check, scope_.Guard([this, job] {
     job->ended = true;
+    --running_;
+    RunQueued();
     if (KRONIKA_PLANTED("jobs-told-as-they-end"))
       std::swap(*std::ranges::find(jobs_, job), jobs_[0]);
     TellEnded();
@@ -58,6 +78,7 @@ void BatchChecker::HandOver() {
 void BatchChecker::TellEnded() {
   while (!jobs_.empty() && jobs_.front()->ended) {
     for (Item& item : jobs_.front()->items) item.done(std::move(item.verdict));
+    waiting_bytes_ -= jobs_.front()->bytes;
     jobs_.pop_front();
   }
 }

@@ -4,7 +4,8 @@
 // On the broker's loop.
 // 1. Verdicts are told in the order of the calls, whichever job ends first: a producer's batches
 //    reach their partition in the order in which they were sent.
-// 2. What waits here is part of a request that is not answered, and so has that bound.
+// 2. Batches wait here even after their request has timed out, so they have a bound of their own.
+// 3. Few jobs are with the workers at a time: group commits and peers' frames queue behind them.
 #pragma once
 
 #include <deque>
@@ -22,12 +23,16 @@ class BatchChecker {
  public:
   using Done = std::move_only_function<void(BatchOrRefusal)>;
 
+  static constexpr std::size_t kJobsAtOnce = 8;
+  static constexpr std::size_t kWaitingBytesMax = std::size_t{512} << 20;
+
   // `workers` may be null.
   BatchChecker(Loop& loop, Workers* workers) : workers_(workers), scope_(loop) {}
 
   // False: the caller checks `batch` at once. True: it calls Check().
   bool Wants(const Slice& batch);
-  // `done` runs in a later turn, unless this object ends first.
+  // `done` runs in a later turn, unless this object ends first; inside the call with a retriable
+  // refusal, if too much waits.
   void Check(Slice batch, const BatchRules& rules, Done done);
 
  private:
@@ -40,14 +45,19 @@ class BatchChecker {
   struct Job {
     std::vector<Item> items;
     std::size_t cost = 0;
+    std::size_t bytes = 0;
     bool ended = false;
   };
   void HandOver();
+  void RunQueued();
   void TellEnded();
 
   Workers* const workers_;
-  std::deque<std::shared_ptr<Job>> jobs_;  // oldest first
-  std::shared_ptr<Job> open_;              // the last of them, while it is filled
+  std::deque<std::shared_ptr<Job>> jobs_;    // oldest first
+  std::shared_ptr<Job> open_;                // the last of them, while it is filled
+  std::deque<std::shared_ptr<Job>> queued_;  // those that are filled, and not with a worker yet
+  std::size_t running_ = 0;
+  std::size_t waiting_bytes_ = 0;
   Instant turn_;
   std::size_t cost_in_turn_ = 0;
   Scope scope_;

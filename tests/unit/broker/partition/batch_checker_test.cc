@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <string>
-#include <vector>
 
 #include "base/fake/sim_loop.h"
 #include "wal/record_builder.h"
@@ -21,7 +21,7 @@ struct HeldWorkers final : Workers {
       done();
     });
   }
-  std::vector<Thunk> jobs;
+  std::deque<Thunk> jobs;
 };
 
 class BatchCheckerTest : public testing::Test {
@@ -77,6 +77,17 @@ TEST_F(BatchCheckerTest, ALargeTurnIsDealtOverSeveralJobs) {
   for (int i = 0; i < 5; ++i) Produce("a", BatchOf(40'000));
   EndTurn();
   EXPECT_EQ(workers.jobs.size(), 3U);
+}
+
+TEST_F(BatchCheckerTest, ABacklogStaysOutOfTheWorkersQueueAndIsBounded) {
+  const Slice batch = BatchOf(1 << 19);
+  for (int i = 0; i < 2000 && told.empty(); ++i) Produce("a", batch);
+  EXPECT_EQ(told, "-");
+  ASSERT_EQ(workers.jobs.size(), BatchChecker::kJobsAtOnce);
+  workers.jobs[0]();
+  EXPECT_EQ(workers.jobs.size(), BatchChecker::kJobsAtOnce + 1);
+  Produce("b", batch);
+  EXPECT_EQ(told, "-a") << "there is room for one again";
 }
 
 TEST_F(BatchCheckerTest, ABatchKeepsNoLargeBlock) {
