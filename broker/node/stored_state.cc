@@ -71,7 +71,7 @@ Status StoredState::Replay(wal::OpenedJournal& opened) {
 
 // Of the partitions whose segments the store knows, and of whose end the journal knows nothing,
 // some folder has to be there; a single one that is missing concerns its partition alone.
-void StoredState::CheckSegments(Files& segment_files, Done<void> done) const {
+void StoredState::CheckSegments(Files& segment_files, Done<void> done) {
   std::set<std::string> expected;
   for (const auto& [group, manifest] : replicas_.manifests) {
     const auto found = replicas_.journal.find(group);
@@ -82,19 +82,21 @@ void StoredState::CheckSegments(Files& segment_files, Done<void> done) const {
       expected.insert(manifest.directory);
   }
   if (expected.empty()) return done({});
-  segment_files.List("", [self = self_.broker, expected = std::move(expected),
-                          done = std::move(done)](auto entries) mutable {
-    if (!entries) return done(std::unexpected(std::move(entries).error()));
-    const bool any = std::ranges::any_of(
-        *entries, [&](const DirEntry& entry) { return expected.contains(entry.name); });
-    if (any) return done({});
-    done(Fail(ErrorCode::kFenced,
-              metadata::MissingPart(
-                  fmt::format("{} is not in the folder of the topics, nor any other partition",
-                              *expected.begin()),
-                  self),
-              "data directory"));
-  });
+  segment_files.List(
+      "", [this, expected = std::move(expected), done = std::move(done)](auto entries) mutable {
+        if (!entries) return done(std::unexpected(std::move(entries).error()));
+        auto& folders = replicas_.folders.emplace();
+        for (DirEntry& entry : *entries) folders.insert(std::move(entry.name));
+        const bool any = std::ranges::any_of(
+            expected, [&](const std::string& name) { return folders.contains(name); });
+        if (any) return done({});
+        done(Fail(ErrorCode::kFenced,
+                  metadata::MissingPart(
+                      fmt::format("{} is not in the folder of the topics, nor any other partition",
+                                  *expected.begin()),
+                      self_.broker),
+                  "data directory"));
+      });
 }
 
 }  // namespace kronika::broker

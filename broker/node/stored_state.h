@@ -27,7 +27,8 @@ class StoredState {
   // Takes the groups and the verdict out of `opened`.
   Status Replay(wal::OpenedJournal& opened);
   // `done` runs inside the call if no segments are expected.
-  void CheckSegments(Files& segment_files, Done<void> done) const;
+  // Notes the folders in replicas(), so `done` has to keep this object alive.
+  void CheckSegments(Files& segment_files, Done<void> done);
 
   const std::optional<Hold>& hold() const { return hold_; }
   const wal::CheckpointMark& mark() const { return mark_; }

@@ -17,6 +17,17 @@ void Fences::AddAndStore(GroupId group, const FencedReplica& replica) {
   kv_.Apply(std::move(batch), Durability::kBuffered, [](Status) {});
 }
 
+// The next checkpoint syncs the store before it frees the journal's record of term and vote.
+void Fences::AwaitFiles(const wal::Manifest& manifest) {
+  log_.Error(
+      "group {}: this replica is fenced and answers nothing: {}; put the sound files back while "
+      "this broker is stopped, or it is copied anew once other replicas are a majority without it",
+      manifest.group.value, fenced_.at(manifest.group).why);
+  KvBatch batch;
+  batch.Put(PartitionKey(manifest.group), wal::EncodeManifest(manifest));
+  kv_.Apply(std::move(batch), Durability::kBuffered, [](const Status&) {});
+}
+
 void Fences::RemoveStored(GroupId group) {
   KvBatch batch;
   batch.Delete(FencedKey(group));

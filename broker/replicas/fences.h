@@ -13,6 +13,7 @@
 #include "broker/model/store_keys.h"
 #include "broker/partition/partition.h"
 #include "metadata/image/image.h"
+#include "wal/log/segment/manifest.h"
 
 namespace kronika::broker {
 
@@ -62,6 +63,8 @@ class Fences {
   void Add(GroupId group, FencedReplica replica) { fenced_[group] = std::move(replica); }
   // Also logs the fence, and keeps it in the store.
   void AddAndStore(GroupId group, const FencedReplica& replica);
+  // Logs a fence that was added in memory, and stores what the replica needs for its next start.
+  void AwaitFiles(const wal::Manifest& manifest);
   // In memory only. Returns whether the replica was fenced.
   bool Remove(GroupId group) { return fenced_.erase(group) > 0; }
   void RemoveStored(GroupId group);

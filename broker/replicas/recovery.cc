@@ -57,8 +57,30 @@ bool FindWrittenAhead(const wal::LastReference& last, Recovery::Restart& restart
          end == std::uint64_t{last.payload.position} + last.payload.bytes;
 }
 
-void RestartOrFence(GroupId id, wal::Manifest* manifest, raft::RecoveredGroup* journal,
-                    Recovery& out) {
+// Empty: none is known to be missing or damaged.
+std::string UnreadableFiles(const Recovery::Restart& restart, const RecoveredReplicas& held) {
+  for (const wal::JournalDamage& damage : held.verdict.damages) {
+    if (damage.in_segment && damage.groups.contains(restart.spec.id))
+      return damage.file + ": " + damage.what;
+  }
+  const wal::Manifest& manifest = restart.manifest;
+  const bool appends = !restart.install && !restart.spec.recovered.entries.empty();
+  const bool gone =
+      !manifest.segments.empty() && held.folders && !held.folders->contains(manifest.directory);
+  return appends && gone ? "the folder " + manifest.directory + " is gone" : "";
+}
+
+wal::Manifest WithHardState(wal::Manifest manifest, const raft::GroupSpec& spec) {
+  raft::HardState hard_state = spec.recovered.hard_state;
+  hard_state.commit = std::min(hard_state.commit, spec.recovered.start.index);
+  manifest.replica =
+      raft::EncodeReplicaRecord({spec.generation, spec.self, hard_state, spec.recovered.start});
+  return manifest;
+}
+
+void RestartOrFence(GroupId id, RecoveredReplicas& held, Recovery& out) {
+  raft::RecoveredGroup* journal = Find(held.journal, id);
+  wal::Manifest* manifest = Find(held.manifests, id);
   std::optional<raft::ReplicaRecord> stored;
   if (manifest) {
     auto record = raft::DecodeReplicaRecord(manifest->replica);
@@ -86,6 +108,12 @@ void RestartOrFence(GroupId id, wal::Manifest* manifest, raft::RecoveredGroup* j
                           .incarnation = restart.spec.self.incarnation};
       break;
   }
+  if (std::string why = UnreadableFiles(restart, held); !why.empty()) {
+    out.fence[id] = {restart.spec.self.incarnation, std::move(why)};
+    if (start.from == StartsFrom::kStore && !restart.install)
+      out.awaits_files[id] = WithHardState(std::move(restart.manifest), restart.spec);
+    return;
+  }
   if (journal != nullptr && !FindWrittenAhead(journal->last_reference, restart)) {
     out.fence[id] = {restart.spec.self.incarnation,
                      "the store is older than the journal's references into " +
@@ -95,11 +123,10 @@ void RestartOrFence(GroupId id, wal::Manifest* manifest, raft::RecoveredGroup* j
   out.restart.emplace(id, std::move(restart));
 }
 
-std::string DamageOf(GroupId id, const wal::JournalVerdict& verdict) {
-  for (const wal::JournalDamage& damage : verdict.damages) {
-    if (damage.in_segment && damage.groups.contains(id)) return damage.file + ": " + damage.what;
-  }
-  return "the journal lost records that this replica had acknowledged";
+bool OnlyInSegments(GroupId id, const wal::JournalVerdict& verdict) {
+  return std::ranges::all_of(verdict.damages, [id](const wal::JournalDamage& damage) {
+    return damage.in_segment || (!damage.all_groups && !damage.groups.contains(id));
+  });
 }
 
 void Judge(GroupId id, RecoveredReplicas& held, Recovery& out) {
@@ -119,11 +146,11 @@ void Judge(GroupId id, RecoveredReplicas& held, Recovery& out) {
     }
     out.forget_fences.push_back(id);
   }
-  if (held.verdict.Concerns(id)) {
-    out.fence[id] = {newest, DamageOf(id, held.verdict)};
+  if (held.verdict.Concerns(id) && (manifest == nullptr || !OnlyInSegments(id, held.verdict))) {
+    out.fence[id] = {newest, "the journal lost records that this replica had acknowledged"};
     return;
   }
-  RestartOrFence(id, manifest, journal, out);
+  RestartOrFence(id, held, out);
 }
 
 }  // namespace

@@ -10,6 +10,8 @@
 //   a stored record that cannot be read               fenced
 //   a stored record of a later life than the          fenced
 //   journal's
+//   entries above its checkpoint, whose folder is     fenced until the next start, by which the
+//   gone or whose references cannot be read           files may have been put back
 //   a checkpoint, or the record that created it       made, as it was (group_start.h)
 //   nothing, and a record that was carried out        fenced: its data is gone (SAFETY A3)
 //   placed it here
@@ -18,6 +20,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -43,6 +46,8 @@ struct RecoveredReplicas {
   // Of the metadata group's log. Records up to there are applied again from the image on: what they
   // placed here may have been made, and lost, in an earlier life.
   Index metadata_last;
+  std::optional<std::set<std::string>> folders =
+      std::nullopt;  // of partitions, if they were listed
 };
 
 struct Recovery {
@@ -55,6 +60,9 @@ struct Recovery {
   std::map<GroupId, Restart> restart;
   std::map<GroupId, raft::ReplicaId> create;  // placed here, and never made
   std::map<GroupId, FencedReplica> fence;
+  // Those of `fence` that the next start judges anew, each with the manifest to store for that. The
+  // journal keeps their entries, but not their term and vote.
+  std::map<GroupId, wal::Manifest> awaits_files;
   // What the store still holds of replicas that are no more. A folder is named if it goes, too.
   std::map<GroupId, std::string> forget;
   std::vector<GroupId> forget_fences;  // of replicas that a later one succeeded

@@ -118,7 +118,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   void RemoveFenced(GroupId group);
   void RemoveFromJournal(Leftovers left);
   void ForgetData(const Leftovers& left);
-  void ForgetUnknownStates();
+  void ForgetUnknownStates(const Recovery& recovery);
   void KeepState(Replica& partition, const metadata::PartitionRef& place);
   void Fence(GroupId group, const FencedReplica& replica);
   // For its successor, which takes its folder. Whether it was fenced.

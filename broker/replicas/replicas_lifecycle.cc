@@ -32,13 +32,18 @@ void Replicas::Recover(RecoveredReplicas recovered, const metadata::ImagePtr& im
   for (auto& [id, fenced] : recovery.fence) fences_.Add(id, std::move(fenced));
   for (auto& [id, restart] : recovery.restart) Restart(std::move(restart), image->FindGroup(id));
   ForgetStaged();
-  ForgetUnknownStates();
+  ForgetUnknownStates(recovery);
   RemoveUnplaced(*image);
   for (const auto& [id, self] : recovery.create) {
     if (!fences_.contains(id)) Create(image->FindGroup(id), self, false);
   }
-  // Remembered: what showed the damage may be gone at the next start.
-  for (const auto& [id, fenced] : std::map(fences_.all())) Fence(id, fenced);
+  for (const auto& [id, fenced] : std::map(fences_.all())) {
+    if (recovery.awaits_files.contains(id)) {
+      fences_.AwaitFiles(recovery.awaits_files.at(id));
+    } else {
+      Fence(id, fenced);  // stored: what showed the damage may be gone at the next start
+    }
+  }
   std::set<GroupId> here;
   for (const auto& [id, partition] : partitions_) here.insert(id);
   for (const auto& [id, fenced] : fences_.all()) here.insert(id);
@@ -82,8 +87,10 @@ void Replicas::ForgetStaged() {
 }
 
 // Of replicas that are no more, or came back as new ones.
-void Replicas::ForgetUnknownStates() {
+void Replicas::ForgetUnknownStates(const Recovery& recovery) {
   std::set<std::string> known;
+  for (const auto& [id, manifest] : recovery.awaits_files)
+    known.insert(StateKeyPrefix(id, manifest.incarnation));
   for (const auto& [id, partition] : partitions_) {
     if (const auto* group = environment_.groups.Find(id))
       known.insert(StateKeyPrefix(id, group->self().incarnation));

@@ -75,6 +75,11 @@ std::string Describe(const Recovery& recovery) {
     out += fmt::format("create life {}; ", self.incarnation.value);
   for (const auto& [id, fenced] : recovery.fence)
     out += fmt::format("fence life {}: {}; ", fenced.incarnation.value, fenced.why);
+  for (const auto& [id, manifest] : recovery.awaits_files) {
+    const raft::HardState kept = raft::DecodeReplicaRecord(manifest.replica).value().hard_state;
+    out +=
+        fmt::format("await files in term {} with commit {}; ", kept.term.value, kept.commit.value);
+  }
   if (!out.empty()) out.resize(out.size() - 2);
   return out;
 }
@@ -127,6 +132,29 @@ const Row kRows[] = {
        disk.manifests[kGroup] = Checkpoint(6, 10);
      },
      "fence life 6: the journal lost records that this replica had acknowledged"},
+    {"a reference that cannot be read, and a term that only the journal knows",
+     [](auto& disk) {
+       disk.verdict.damages.push_back(
+           {.file = "t-0/0.log", .groups = {kGroup}, .what = "cut off", .in_segment = true});
+       disk.manifests[kGroup] = Checkpoint(6, 10);
+       disk.journal[kGroup].hard_state = raft::HardState{.term = Term{5}, .commit = Index{12}};
+     },
+     "fence life 6: t-0/0.log: cut off; await files in term 5 with commit 10"},
+    {"such a reference, and damage to its records",
+     [](auto& disk) {
+       disk.verdict.damages.push_back({.groups = {kGroup}, .in_segment = true});
+       disk.verdict.damages.push_back({.groups = {kGroup}});
+       disk.manifests[kGroup] = Checkpoint(6, 10);
+     },
+     "fence life 6: the journal lost records that this replica had acknowledged"},
+    {"entries above a checkpoint, and no folder",
+     [](auto& disk) {
+       disk.manifests[kGroup] = Checkpoint(6, 10);
+       disk.manifests[kGroup].segments.emplace_back();
+       disk.journal[kGroup] = Entries(11, 12);
+       disk.folders.emplace();
+     },
+     "fence life 6: the folder t-0 is gone; await files in term 3 with commit 0"},
     {"a checkpoint that names no replica",
      [](auto& disk) {
        disk.manifests[kGroup] = Checkpoint(6, 10);
