@@ -206,6 +206,20 @@ bool DumpJournalBatches(Slices batches, DumpedEnd end, const LogDump& dump) {
   return DumpSegment("journal", Flatten(batches).bytes(), dump, end);
 }
 
+// Whether its segment is long enough.
+bool CheckReference(const fs::path& topics, const wal::PayloadReference& reference,
+                    const LogDump& dump) {
+  const fs::path segment = topics / reference.path;
+  const std::uint64_t end = std::uint64_t{reference.position} + reference.bytes;
+  std::error_code gone;
+  if (fs::file_size(segment, gone) >= end && !gone) return true;
+  PrintNote(
+      dump, segment.filename().string(),
+      fmt::format("DAMAGED: the file is {}; the journal refers to its batches up to position {}",
+                  gone ? "missing" : "cut short", end));
+  return false;
+}
+
 int RunDumpLog(const Arguments& arguments) {
   auto format = ParseFormat(arguments.Text("--format"));
   if (!format) return UsageError(format.error());
@@ -214,12 +228,12 @@ int RunDumpLog(const Arguments& arguments) {
   std::error_code ignored;
   const fs::path whole = (fs::absolute(path, ignored) / "").lexically_normal().parent_path();
   const auto data = DataDirectoryOf(whole);
-  const auto journal = data ? ReadJournalBatches(*data, whole.filename()) : Slices();
+  const auto journal = data ? ReadJournalBatches(*data, whole.filename()) : JournalBatches();
   // The segments are worth reading all the same.
   if (!journal)
     std::fprintf(stderr, "kronika: the journal is left out: %s\n",
                  Printable(journal.error().Describe()).c_str());
-  const bool in_journal = journal && !journal->empty();
+  const bool in_journal = journal && !journal->batches.empty();
   std::vector<fs::path> files;
   if (fs::is_directory(path, ignored)) {
     auto found = FilesOf(path);
@@ -245,7 +259,9 @@ int RunDumpLog(const Arguments& arguments) {
     right = DumpSegment(file.filename().string(), AsBytes(*content), dump, of_file) && right;
     if (of_file.offset > end.offset) end = of_file;
   }
-  if (in_journal) right = DumpJournalBatches(*journal, end, dump) && right;
+  if (journal && journal->last_reference)
+    right = CheckReference(whole.parent_path(), *journal->last_reference, dump) && right;
+  if (in_journal) right = DumpJournalBatches(journal->batches, end, dump) && right;
   return right ? kExitOk : kExitError;
 }
 

@@ -7,8 +7,10 @@
 
 #include "base/disk/read_file.h"
 #include "base/runtime/asio_loop.h"
+#include "broker/model/store_keys.h"
 #include "metadata/store/codec.h"
 #include "metadata/store/state_machine.h"
+#include "wal/log/segment/manifest.h"
 #include "wal/log/segment/names.h"
 #include "wal/rocks_kv.h"
 
@@ -32,12 +34,17 @@ bool IsData(const wal::JournalEntry& entry) {
 }
 
 // Before the first checkpoint the journal has the metadata from its founding on.
-Result<metadata::ImagePtr> ReadStoredImage(const fs::path& data) {
-  AsioLoop loop;
-  KRONIKA_ASSIGN(const auto store,
-                 RocksKv::Open({.path = data / "store", .read_only = true}, loop));
-  KRONIKA_ASSIGN(const auto stored, metadata::StateMachine::Load(*store));
+Result<metadata::ImagePtr> ReadStoredImage(Kv& store) {
+  KRONIKA_ASSIGN(const auto stored, metadata::StateMachine::Load(store));
   return stored ? stored->image : std::make_shared<const metadata::Image>();
+}
+
+// Retention may have removed the segments that entries up to this one refer to.
+Index ReadCheckpointedIndex(Kv& store, GroupId group) {
+  const auto stored = store.Get(broker::PartitionKey(group));
+  if (!stored || !*stored) return {};
+  const auto manifest = wal::DecodeManifest(AsBytes(**stored));
+  return manifest ? manifest->applied : Index{};
 }
 
 std::optional<GroupId> GroupOfFolder(const metadata::Image& image, const std::string& name) {
@@ -69,8 +76,11 @@ Result<std::vector<wal::NamedJournalFile>> ReadJournalFiles(const fs::path& fold
   return out;
 }
 
-Result<Slices> ReadJournalBatches(const fs::path& data, const std::string& name) {
-  auto image = ReadStoredImage(data);
+Result<JournalBatches> ReadJournalBatches(const fs::path& data, const std::string& name) {
+  AsioLoop loop;
+  KRONIKA_ASSIGN(const auto store,
+                 RocksKv::Open({.path = data / "store", .read_only = true}, loop));
+  auto image = ReadStoredImage(*store);
   if (!image) return std::unexpected(std::move(image).error());
   KRONIKA_ASSIGN(const auto files, ReadJournalFiles(data / "journal"));
   for (const wal::JournalEntry& entry : wal::EntriesOf(files, kMetadataGroup)) {
@@ -83,9 +93,11 @@ Result<Slices> ReadJournalBatches(const fs::path& data, const std::string& name)
   if (!group)
     return Fail(ErrorCode::kNotFound, "the broker's metadata has no partition with this folder",
                 name);
-  Slices out;
+  const Index checkpointed = ReadCheckpointedIndex(*store, *group);
+  JournalBatches out;
   for (wal::JournalEntry& entry : wal::EntriesOf(files, *group)) {
-    if (IsData(entry) && !entry.reference) out.push_back(std::move(entry.payload));
+    if (IsData(entry) && !entry.reference) out.batches.push_back(std::move(entry.payload));
+    if (entry.reference && entry.index > checkpointed) out.last_reference = entry.reference;
   }
   return out;
 }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <filesystem>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -17,9 +18,15 @@ namespace kronika::cmd {
 // kNotFound; kIo: it does not fit into memory.
 Result<std::vector<wal::NamedJournalFile>> ReadJournalFiles(const std::filesystem::path& folder);
 
-// Of the partition whose folder is `data`/topics/`name`, in order. The last ones may not have been
-// committed; those that only a segment holds are left out. kNotFound: the directory's metadata
-// knows no such partition.
-Result<Slices> ReadJournalBatches(const std::filesystem::path& data, const std::string& name);
+struct JournalBatches {
+  Slices batches;  // in order; the last ones may not have been committed
+  // To the last batch above the checkpoint that only a segment holds; null: there is none.
+  std::shared_ptr<const wal::PayloadReference> last_reference;
+};
+
+// Of the partition whose folder is `data`/topics/`name`. kNotFound: the directory's metadata knows
+// no such partition.
+Result<JournalBatches> ReadJournalBatches(const std::filesystem::path& data,
+                                          const std::string& name);
 
 }  // namespace kronika::cmd
