@@ -83,7 +83,7 @@ void Relief::Tell(std::size_t begun) {
   } else if (const std::size_t all = std::exchange(begun_, 0); all > 0) {
     environment_.log.Info("{}: {} leaderships were offered to others",
                           told_reason_ == TransferReason::kDisk
-                              ? "the disk is short of room"
+                              ? "the disk is short of room, or the write of a segment hangs"
                               : "this broker is to lead nothing, as its operator says",
                           all);
   }

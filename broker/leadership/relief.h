@@ -31,7 +31,7 @@ class Relief {
     Log& log;
     raft::GroupManager& groups;
     LeaderTransfers& transfers;
-    std::function<bool()> disk_is_short;  // this broker's
+    std::function<bool()> disk_is_short;  // this broker's; also while a segment's write hangs
     std::function<bool()> is_set_aside;   // by its operator
   };
 

@@ -135,7 +135,10 @@ void Broker::Assemble(StoredState& stored) {
   replicas_->Recover(std::move(stored.replicas()), image);
   SetMoveRates(*image);
   SetScrubOptions(*image);
-  groups_->admission().SetDiskRoom([this] { return disk_.room(); });
+  groups_->admission().SetDiskRoom([this] {
+    const bool hangs = segment_sink_ && segment_sink_->Hangs();
+    return hangs ? std::max(disk_.room(), raft::DiskRoom::kLow) : disk_.room();
+  });
   groups_->hooks().journal = [this] {
     return raft::Life{.boot_epoch = config_.self.boot_epoch,
                       .process_nonce = config_.self.process_nonce,
@@ -157,7 +160,7 @@ void Broker::Assemble(StoredState& stored) {
                                 std::move(creations_pending)},
       stored.mark());
   segment_sink_ =
-      std::make_unique<SegmentSink>(*journal_, *replicas_, *checkpointer_,
+      std::make_unique<SegmentSink>(seams_.loop, *journal_, *replicas_, *checkpointer_,
                                     stored.image() ? stored.image()->image->format_version : 0);
   segment_sink_->OnVersion(image->format_version);
   for (const auto& founder : config_.founders) groups_->AddPeer(founder.broker);

@@ -320,7 +320,8 @@ void Broker::MakeLeaderParts() {
     returns_->OnPeerDisk(peer, room);
   };
   relief_ = std::make_unique<Relief>(Relief::Environment{
-      balancing_, seams_.log, *groups_, *transfers_, [this] { return disk_.low(); },
+      balancing_, seams_.log, *groups_, *transfers_,
+      [this] { return raft::IsShort(groups_->admission().disk_room()); },
       [this] { return !metadata::ShouldLead(*machine_->image(), config_.self.broker); }});
   relief_->Start();
 }

@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::size_t kRunsAtOnce = 4;
 constexpr std::size_t kRunBytesMax = 8 << 20;
+// For the runs before it. Well below the timeout of a producer's request.
+constexpr Duration kRunWaitMax = std::chrono::seconds(3);
 // Else each group in turn would wait for a disk that hangs.
 constexpr Duration kPauseAfterTimeout = std::chrono::seconds(10);
 
@@ -56,14 +58,16 @@ void PayloadWriter::FindRuns() {
     suffixes.erase(found);
     if (!runs_.try_emplace(write.group).second) continue;
     write.run = RunState::kHeld;
-    waiting_.push_back(write.group);
+    waiting_.push_back({write.group, space_.loop.Now()});
   }
   StartWaiting();
 }
 
 void PayloadWriter::StartWaiting() {
+  while (!waiting_.empty() && space_.loop.Now() - waiting_.front().since > kRunWaitMax)
+    Release(waiting_.front().group);
   while (!waiting_.empty() && runs_.size() - waiting_.size() < kRunsAtOnce) {
-    const GroupId group = waiting_.front();
+    const GroupId group = waiting_.front().group;
     waiting_.pop_front();
     Start(group);
   }
@@ -118,7 +122,7 @@ void PayloadWriter::Release(GroupId group) {
   if (run == runs_.end()) return;
   if (run->second) space_.loop.Cancel(run->second->timeout);
   runs_.erase(run);
-  std::erase(waiting_, group);
+  std::erase_if(waiting_, [group](const Waiting& each) { return each.group == group; });
   for (QueuedWrite& write : queue_.writes()) {
     if (write.group == group && write.run == RunState::kHeld) write.run = RunState::kNone;
   }

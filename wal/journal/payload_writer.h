@@ -35,6 +35,10 @@ class PayloadWriter {
     std::uint64_t number = 0;
     TimerId timeout;
   };
+  struct Waiting {
+    GroupId group;
+    Instant since;
+  };
   void StartWaiting();
   void Start(GroupId group);
   void OnWritten(GroupId group, std::uint64_t number, const Result<RunReferences>& references);
@@ -45,7 +49,7 @@ class PayloadWriter {
   const std::function<void()> wake_;
   PayloadSink sink_;
   std::map<GroupId, std::optional<Writing>> runs_;  // none: it is among waiting_
-  std::deque<GroupId> waiting_;
+  std::deque<Waiting> waiting_;
   std::uint64_t last_number_ = 0;
   std::uint64_t timeouts_ = 0;
   Instant paused_until_;

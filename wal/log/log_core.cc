@@ -207,6 +207,8 @@ void LogCore::SyncCheckpoint() {
   flusher.Sync([self = Self()](Result<Manifest> manifest) {
     if (self->closed) return;
     if (!manifest) return self->Fail(std::move(manifest).error());
+    if (KRONIKA_PLANTED("manifest-names-what-is-ahead") && self->ahead)
+      manifest->segments.back().bytes += self->ahead->bytes();
     self->flusher.Finish(std::move(manifest));
     self->Idle();
   });

@@ -26,10 +26,10 @@ class StuckSync(ChaosTest):
     SETTINGS = {"journal_io": "thread", "disk_reserve_bytes": "0"}
     PARTITIONS = 6
 
-    def hang_syncs(self, broker):
+    def hang_syncs(self, broker, seconds=DELAY_SECONDS, only=()):
         tracer = Process(["strace", "-f", "-p", self.cluster.pid(broker), "-e", "trace=fdatasync", "-o",
                           self.folder / f"strace{broker}.calls", "-e",
-                          f"inject=fdatasync:delay_enter={int(DELAY_SECONDS * 1e6)}"], self.folder / f"strace{broker}.log")
+                          f"inject=fdatasync:delay_enter={int(seconds * 1e6)}", *only], self.folder / f"strace{broker}.log")
         self.addCleanup(tracer.stop)
         wait_for(lambda: "attached" in tracer.output() or not tracer.running(), 20, "strace is attached")
         if not tracer.running():
@@ -57,6 +57,23 @@ class StuckSync(ChaosTest):
         self.assertEqual([], load.fatal)
         self.assert_everything_is_there(load, load.acks, range(self.BROKERS), "stuck")
         bounds.within(TAKEN_OVER_SECONDS, taken, "stuck: led by others, s")
+
+    def test_others_take_over_when_only_a_segment_hangs(self):
+        topic = self.create("segment", 1)
+        self.cluster.stop()  # the store gets the metadata version, so large batches are written once
+        self.cluster.start()
+        self.wait_in_sync(topic)
+        load = self.load(topic, 1, settings=("linger.ms=500",), bytes_per_second=1_500_000)
+        victim = self.partitions(topic)[0][1] - 1
+        wait_for(lambda: self.cluster.metric(victim, "kronika_journal_bytes_referenced_total") > 0, 30, "batches are written once")
+        (segment,) = self.cluster.data(victim).glob(f"topics/{topic}-0/*.log")
+        tracer = self.hang_syncs(victim, 60, only=("-P", segment))
+        wait_for(lambda: "the write of a segment hangs" in self.cluster.log(victim), 40, "the broker offers its leadership")
+        wait_for(lambda: self.partitions(topic)[0][1] not in (-1, victim + 1), 20, "another broker leads")
+        tracer.stop()
+        self.wait_in_sync(topic)
+        self.assert_load_is_well(load.finish())
+        self.assert_everything_is_there(load, load.acks, range(self.BROKERS), "a hanging segment")
 
 
 if __name__ == "__main__":

@@ -295,6 +295,22 @@ TEST_F(WrittenAhead, AStoreThatDoesNotKnowTheSegmentFencesAndRemovesNothing) {
   EXPECT_TRUE(disk_.ReadAll(path));
 }
 
+TEST_F(WrittenAhead, ADiskThatIsShortOfRoomTakesNoRun) {
+  RestartWithReferenceInto("t-0/00000000000000000000.log");
+  const auto takes = [this] {
+    const wal::PayloadRun run{.group = kGroup, .first = {3}, .last = {3}, .last_term = {3}};
+    const bool taken = replicas_->FindGroup(kGroup)->ahead().Write(run, [](const auto&) {});
+    Run();
+    return taken;
+  };
+  takes();  // has the manifest stored
+  EXPECT_TRUE(takes());
+  disk_.SetCapacity(900'000);
+  reserve_.Start();
+  Run();
+  EXPECT_FALSE(takes());
+}
+
 TEST_F(WrittenAhead, OnAFullDiskADeletedSegmentGoesOnceTheJournalHasItsLastBatches) {
   Done<void> taken;
   take_payloads_ = [&](GroupId, const std::vector<wal::JournalEntry>& entries, Done<void> done) {

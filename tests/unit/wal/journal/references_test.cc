@@ -88,6 +88,18 @@ TEST_F(References, RunsGrowWhileTheyWaitForOthers) {
   EXPECT_EQ(runs_.back().first.bytes, 4 * kBytes);
 }
 
+TEST_F(References, ARunWaitsThreeSecondsForOthersAtMost) {
+  constexpr int kGroups = 24;
+  for (std::uint32_t group = 1; group <= kGroups; ++group)
+    world_.journal().Append(Entries(group, 1), [this](const Status&) { ++durable_; });
+  for (int run = 0; run < 16; ++run) {
+    world_.RunFor(3 * kMoment);
+    WriteOldestRun();
+  }
+  EXPECT_EQ(durable_ + std::ssize(runs_), kGroups) << "none waits any more";
+  EXPECT_EQ(world_.journal().status().run_timeouts, 0U);
+}
+
 TEST_F(References, AVoteWaitsForNoSegment) {
   Append(Entries(1, 1));
   Append(MakeVote(1, 2, 3));
