@@ -17,6 +17,7 @@ import hashlib
 import json
 import os
 import re
+import shutil
 import sys
 import tarfile
 import tempfile
@@ -29,7 +30,7 @@ import clients
 import ports
 import results
 import stepped
-from cluster import BINARY, ROOT, SMALL_JOURNAL, Kronika
+from cluster import BINARY, ROOT, SMALL_JOURNAL, TEST_BUILD, Kronika
 from process import Process, run, wait_for
 
 SAMPLES = ROOT / "tests" / "released"
@@ -58,7 +59,7 @@ class SampleTest(unittest.TestCase):
             sample.extractall(self.folder)
         (self.founded,) = self.folder.iterdir()
 
-    def start(self, until="ok"):
+    def start(self, until="ok", program=(BINARY,)):
         peers = ",".join(f"{i + 1}@127.0.0.1:{self.port + 100 + i}" for i in range(self.BROKERS))
         for i in range(self.BROKERS):
             file = self.founded / f"node{i}" / "kronika.yaml"
@@ -67,7 +68,7 @@ class SampleTest(unittest.TestCase):
                 f"peer_listener: 127.0.0.1:{self.port + 100 + i}", f"admin_listener: 127.0.0.1:{self.port + 552 + i}",
                 f"cluster_peers: {peers}", "journal_files: 4", "journal_file_bytes: 16MiB",
                 f"broker_defaults: {self.DEFAULTS}", "")))
-            self.brokers.append(Process([BINARY, "start", "--config", file], file.parent / "log"))
+            self.brokers.append(Process([*program, "start", "--config", file], file.parent / "log"))
         wait_for(lambda: all(self.get(i, "/readyz").startswith(until) for i in range(self.BROKERS)), 30, f"the brokers say {until}")
 
     def stop(self):
@@ -240,16 +241,21 @@ class MetadataVersion7(MetadataVersion4):
         age = re.search(r"^kronika_scrub_age_seconds (\S+)", self.get(0, "/metrics"), re.MULTILINE)
         self.assertGreater(float(age[1]), time.monotonic() - began + 1)
 
-    def test_the_journal_refers_to_no_segment_before_the_raise(self):
-        def refers():
-            produce(self.port, "large", [LARGE] * 100)  # more than lies between two checkpoints
-            return f"\n{REFERENCED} 0\n" not in self.get(0, "/metrics")
+    def refers(self):
+        produce(self.port, "large", [LARGE] * 100)  # more than lies between two checkpoints
+        return f"\n{REFERENCED} 0\n" not in self.get(0, "/metrics")
 
+    def test_the_journal_refers_to_no_segment_before_the_raise(self):
         self.start()
         self.kronika("topic", "create", "large", "-p", "1")
-        self.assertFalse(refers() or refers())
+        self.assertFalse(self.refers() or self.refers())
         self.kronika("cluster", "upgrade")
-        wait_for(refers, 30, "batches are written once")
+        wait_for(self.refers, 30, "batches are written once")
+
+    def test_the_planted_bug_refers_before_the_raise(self):
+        self.start(program=("env", "KRONIKA_PLANTED=references-before-the-raise", TEST_BUILD))
+        self.kronika("topic", "create", "large", "-p", "1")
+        self.assertTrue(self.refers() or self.refers())
 
 
 @clients.needs("kcat")
@@ -283,6 +289,47 @@ class MetadataVersion8(MetadataVersion4):
         self.start()
         self.assertRegex(self.brokers[0].output(), r"is fenced.* large-0/0+\.log: the batch of entry \d+ .* has a wrong checksum")
         self.assert_all_there()
+
+    def assert_a_life_without_the_folder_loses_nothing(self, records):
+        away = self.segment.parent.rename(self.folder / "away")
+        self.start()
+        self.assertRegex(self.brokers[0].output(), "is fenced.*large-0.*put the sound files back")
+        self.kronika("topic", "create", "filler", "-p", "1")
+        for _ in range(3):  # more than the journal holds
+            produce(self.port, "filler", [LARGE] * 100)
+        self.stop()
+        away.rename(self.segment.parent)
+        self.start()
+        produce(self.port, "large", ["later"])
+        self.assertEqual([*records, "later"], clients.kcat(self.bootstrap, "-C", "-t", "large", "-e", "-q").splitlines())
+
+    def test_a_folder_that_the_journal_refers_to_can_be_put_back(self):
+        self.assert_a_life_without_the_folder_loses_nothing([LARGE] * self.COUNT)
+
+    def test_a_folder_whose_newest_records_are_in_the_journal_can_be_put_back(self):
+        self.start()
+        self.stop()
+        self.start()
+        produce(self.port, "large", ["small"])
+        self.brokers[0].signal(9)
+        self.stop()
+        self.assert_a_life_without_the_folder_loses_nothing([LARGE] * self.COUNT + ["small"])
+
+    def test_the_records_before_damage_are_saved_as_check_md_says(self):
+        self.segment.write_bytes(self.segment.read_bytes()[:-10] + b"y" * 10)
+        self.start()
+        copy = shutil.copytree(self.segment.parent, self.folder / "saved" / "rescued-0")
+        (copy.parent / "meta.properties").touch()
+        position = re.search(r"DAMAGED at position (\d+)", run([BINARY, "dump", "log", copy], check=False).stdout)
+        os.truncate(copy / self.segment.name, int(position[1]))
+        self.kronika("import", copy.parent, "--config", "cleanup.policy=delete", "--config", "retention.ms=-1")
+        self.assertEqual([LARGE] * (self.COUNT - 1), clients.kcat(self.bootstrap, "-C", "-t", "rescued", "-e", "-q").splitlines())
+
+    def test_a_dump_tells_of_batches_that_the_segment_has_lost(self):
+        os.truncate(self.segment, self.segment.stat().st_size // self.COUNT)
+        dumped = run([BINARY, "dump", "log", self.segment.parent], check=False)
+        self.assertEqual(1, dumped.returncode)
+        self.assertIn("DAMAGED: the file is cut short", dumped.stdout)
 
     def test_a_dump_shows_what_replaced_a_batch_that_was_never_committed(self):
         whole = self.segment.read_bytes()

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import ClassVar
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+import bounds
 import clients
 import results
 from chaos import ChaosTest
@@ -33,7 +34,7 @@ class Start(ChaosTest):
         self.cluster.start()
         seconds = time.monotonic() - begin
         print(f"{self.TOPICS * self.PARTITIONS} partitions, {what}: ready after {seconds:.1f} s", flush=True)
-        self.assertLess(seconds, SECONDS_MAX, what)
+        bounds.within(SECONDS_MAX, seconds, what)
 
     def test_a_start(self):
         topics = [self.create("many") for _ in range(self.TOPICS)]

@@ -45,6 +45,8 @@ class WriteOnce(unittest.TestCase):
             to_journal = self.await_references(0, 24 * MIB)
             if self.cluster.metric(0, "kronika_journal_segment_timeouts_total") == 0:
                 self.assertLess(to_journal, 8 * MIB)
+            else:
+                print("a segment took over a second, so the bytes in the journal are not checked", flush=True)
             self.cluster.kill(2)
             self.await_references(0, 8 * MIB)
             self.start()
