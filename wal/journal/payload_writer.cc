@@ -64,8 +64,14 @@ void PayloadWriter::FindRuns() {
 }
 
 void PayloadWriter::StartWaiting() {
-  while (!waiting_.empty() && space_.loop.Now() - waiting_.front().since > kRunWaitMax)
-    Release(waiting_.front().group);
+  while (!waiting_.empty() && space_.loop.Now() - waiting_.front().since > kRunWaitMax) {
+    const GroupId group = waiting_.front().group;
+    Release(group);
+    // The writes behind its first one would begin a run again, and wait anew.
+    for (QueuedWrite& write : queue_.writes()) {
+      if (write.group == group) write.run = RunState::kNone;
+    }
+  }
   while (!waiting_.empty() && runs_.size() - waiting_.size() < kRunsAtOnce) {
     const GroupId group = waiting_.front().group;
     waiting_.pop_front();

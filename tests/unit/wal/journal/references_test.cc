@@ -92,11 +92,12 @@ TEST_F(References, ARunWaitsThreeSecondsForOthersAtMost) {
   constexpr int kGroups = 24;
   for (std::uint32_t group = 1; group <= kGroups; ++group)
     world_.journal().Append(Entries(group, 1), [this](const Status&) { ++durable_; });
+  world_.journal().Append(Entries(kGroups, 3), [this](const Status&) { ++durable_; });
   for (int run = 0; run < 16; ++run) {
     world_.RunFor(3 * kMoment);
     WriteOldestRun();
   }
-  EXPECT_EQ(durable_ + std::ssize(runs_), kGroups) << "none waits any more";
+  EXPECT_EQ(durable_ + std::ssize(runs_), kGroups + 1) << "none waits any more";
   EXPECT_EQ(world_.journal().status().run_timeouts, 0U);
 }
 
