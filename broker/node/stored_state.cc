@@ -81,7 +81,8 @@ void StoredState::CheckSegments(Files& segment_files, Done<void> done) {
     if (!manifest.segments.empty() && !moves_on && !replicas_.fenced.contains(group))
       expected.insert(manifest.directory);
   }
-  if (expected.empty()) return done({});
+  const auto has_segments = [](const auto& item) { return !item.second.segments.empty(); };
+  if (std::ranges::none_of(replicas_.manifests, has_segments)) return done({});
   segment_files.List(
       "", [this, expected = std::move(expected), done = std::move(done)](auto entries) mutable {
         if (!entries) return done(std::unexpected(std::move(entries).error()));
@@ -89,7 +90,7 @@ void StoredState::CheckSegments(Files& segment_files, Done<void> done) {
         for (DirEntry& entry : *entries) folders.insert(std::move(entry.name));
         const bool any = std::ranges::any_of(
             expected, [&](const std::string& name) { return folders.contains(name); });
-        if (any) return done({});
+        if (any || expected.empty()) return done({});
         done(Fail(ErrorCode::kFenced,
                   metadata::MissingPart(
                       fmt::format("{} is not in the folder of the topics, nor any other partition",

@@ -34,6 +34,10 @@ void Replicas::Recover(RecoveredReplicas recovered, const metadata::ImagePtr& im
   ForgetStaged();
   ForgetUnknownStates(recovery);
   RemoveUnplaced(*image);
+  for (const auto& [id, manifest] : recovery.awaits_files) {
+    // As RemoveUnplaced does for a replica that is newer than the image.
+    if (manifest.incarnation.value > image->applied.value) folders_.Reserve(manifest.directory, id);
+  }
   for (const auto& [id, self] : recovery.create) {
     if (!fences_.contains(id)) Create(image->FindGroup(id), self, false);
   }
@@ -212,9 +216,12 @@ void Replicas::Remove(GroupId group) {
                  .staged = partition->snapshots().staged(),
                  .state_keys = partition->StateKeys(),
                  .log = partition->snapshots().FolderInUse()};
+  // It was set aside. A later replica that is placed here, and missing, stays fenced.
+  const raft::Group* replica = environment_.groups.Find(group);
+  if (fences_.contains(group) && fenced().at(group).incarnation <= replica->self().incarnation)
+    fences_.Remove(group);
   partition->Close();
   partitions_.erase(group);
-  fences_.Remove(group);  // it was set aside
   RemoveFromJournal(std::move(left));
 }
 

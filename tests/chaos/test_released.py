@@ -253,7 +253,8 @@ class MetadataVersion7(MetadataVersion4):
         wait_for(self.refers, 30, "batches are written once")
 
     def test_the_planted_bug_refers_before_the_raise(self):
-        self.start(program=("env", "KRONIKA_PLANTED=references-before-the-raise", TEST_BUILD))
+        bug = "references-before-the-raise"
+        self.start(program=("env", f"KRONIKA_PLANTED={bug}", TEST_BUILD))
         self.kronika("topic", "create", "large", "-p", "1")
         self.assertTrue(self.refers() or self.refers())
 

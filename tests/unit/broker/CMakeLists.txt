@@ -50,7 +50,8 @@ kronika_test(unit_broker_partition LAYER unit
   DEPS kronika_broker_partition)
 kronika_test(unit_broker_replicas LAYER unit
   SOURCES partition/pending_appends_test.cc partition/isr_test.cc partition/disk_reserve_test.cc replicas/ballast_test.cc
-    replicas/recovery_test.cc replicas/replicas_test.cc partition/replica_test.cc coordinator/group/offsets_partition_test.cc
+    replicas/recovery_test.cc replicas/replicas_test.cc replicas/written_ahead_test.cc
+    partition/replica_test.cc coordinator/group/offsets_partition_test.cc
     partition/staged_installs_test.cc partition/batch_checker_test.cc replicas/retention_test.cc ${planted}
   DEPS kronika_replicas kronika_group kronika_fake_log_store kronika_raft_fakes kronika_fakes)
 kronika_test(unit_replica_transactions LAYER unit

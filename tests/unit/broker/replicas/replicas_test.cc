@@ -5,102 +5,12 @@
 
 #include <optional>
 
-#include "base/fake/fake_disk.h"
-#include "base/fake/fake_files.h"
-#include "base/fake/fake_kv.h"
-#include "base/fake/sim_loop.h"
-#include "base/rng.h"
-#include "metadata/image/delta.h"
-#include "metadata/image/image.h"
-#include "raft/fake/fake_log_store.h"
-#include "raft/fake/fake_transport.h"
 #include "raft/group/replica_record.h"
+#include "tests/unit/broker/replicas/replicas_fixture.h"
 #include "wal/record_builder.h"
 
 namespace kronika::broker::replicas_test {
 namespace {
-
-constexpr GroupId kGroup{1};
-
-Uuid Directory(std::uint8_t number) {
-  Uuid out;
-  out.bytes.back() = number;
-  return out;
-}
-
-raft::ReplicaId Replica(std::int32_t broker, std::uint64_t incarnation) {
-  return {BrokerId{broker}, Incarnation{incarnation}};
-}
-
-// One broker's replicas over fakes. The image is the one before any record, as after a crash
-// before the first checkpoint.
-class ReplicasTest : public testing::Test {
- protected:
-  void Recover(std::int32_t self, std::uint8_t directory, RecoveredReplicas recovered) {
-    manager_.emplace(
-        raft::ManagerEnvironment{loop_, *transport_.emplace(network_.Attach({self}, loop_, 1)),
-                                 store_, rng_, NullLog()},
-        BrokerId{self}, raft::ManagerOptions{});
-    replicas_.emplace(ReplicasEnvironment{.loop = loop_,
-                                          .files = files_,
-                                          .kv = kv_,
-                                          .groups = *manager_,
-                                          .log = NullLog(),
-                                          .self = BrokerId{self},
-                                          .directory = Directory(directory),
-                                          .disk = &reserve_,
-                                          .take_payloads = take_payloads_});
-    replicas_->Recover(std::move(recovered), image_);
-    Run();
-  }
-
-  void Apply(std::uint64_t index, metadata::Record record) {
-    auto next = metadata::Apply(*image_, Index{index}, {std::move(record)});
-    ASSERT_TRUE(next) << next.error().Describe();
-    const auto before = std::exchange(image_, *next);
-    if (replicas_) replicas_->OnImage(image_, metadata::Diff(*before, *image_));
-    Run();
-  }
-
-  void ApplyTopicCreated() {
-    const raft::ReplicaId here[] = {{BrokerId{1}, metadata::kPlacedHere},
-                                    {BrokerId{2}, metadata::kPlacedHere},
-                                    {BrokerId{3}, metadata::kPlacedHere}};
-    Apply(6,
-          metadata::TopicCreated{.name = "t",
-                                 .topic = Directory(100),
-                                 .partitions = {{.group = kGroup, .replicas = {here, here + 3}}}});
-  }
-
-  void Run() { scheduler_.RunFor(std::chrono::milliseconds(100)); }
-
-  static raft::RecoveredGroup WithEntries(raft::ReplicaId self) {
-    raft::RecoveredGroup out{.created = raft::Created{.self = self}};
-    out.hard_state = raft::HardState{.term = Term{3}};
-    out.entries = {{.index = Index{1}, .term = Term{3}}, {.index = Index{2}, .term = Term{3}}};
-    return out;
-  }
-
-  SeededRng rng_{1};
-  SimScheduler scheduler_{rng_};
-  SimLoop loop_{scheduler_};
-  FakeDisk disk_{rng_};
-  FakeFiles files_{disk_, loop_};
-  DiskReserve reserve_{loop_, files_, NullLog(), 1 << 20};  // a test that needs it starts it
-  TakePayloads take_payloads_;
-  FakeKvStore kv_store_{rng_};
-  FakeKv kv_{kv_store_, loop_};
-  raft::SimNetwork network_{scheduler_, rng_};
-  raft::FakeLogDisk log_disk_;
-  raft::FakeLogStore store_{loop_, log_disk_};
-  std::optional<std::unique_ptr<raft::Transport>> transport_;
-  metadata::ImagePtr image_ =
-      metadata::FoundingImage(Directory(99), {{.broker = {1}, .directory = Directory(1)},
-                                              {.broker = {2}, .directory = Directory(2)},
-                                              {.broker = {3}, .directory = Directory(3)}});
-  std::optional<raft::GroupManager> manager_;
-  std::optional<Replicas> replicas_;
-};
 
 TEST_F(ReplicasTest, AStopClosesManyReplicasInSteps) {
   Recover(1, 1, {});
@@ -252,84 +162,6 @@ TEST_F(ReplicasTest, AnUndeletedTopicIsLedAboveTheFloorOfItsName) {
   EXPECT_EQ(status.leader_epoch, 41);
 }
 
-// The first life stores entry 2. The second finds a reference for entry 3, which is not committed.
-class WrittenAhead : public ReplicasTest {
- protected:
-  static raft::Entry Batch(std::int64_t offset) {
-    wal::RecordBuilder builder({.base_offset = offset, .leader_epoch = 3});
-    builder.Add({.value = "x"});
-    return {.index = {static_cast<std::uint64_t>(offset) + 2},
-            .term = {3},
-            .type = raft::EntryType::kData,
-            .payload = builder.Build()};
-  }
-  void RestartWithReferenceInto(const std::string& path) {
-    RecoveredReplicas recovered{.metadata_last = Index{6}};
-    raft::RecoveredGroup& journal = recovered.journal[kGroup] = WithEntries(Replica(1, 6));
-    journal.hard_state = raft::HardState{.term = {3}, .commit = {2}};
-    journal.entries[1] = Batch(0);
-    Recover(1, 1, recovered);
-    ApplyTopicCreated();
-    replicas_->FindGroup(kGroup)->log().MakeManifestDurable([](const Status&) {});
-    Run();
-    replicas_.reset();
-    manager_.reset();
-    transport_.reset();
-    const std::string stored = kv_.Get(PartitionKey(kGroup))->value_or("");
-    recovered.manifests[kGroup] = wal::DecodeManifest(AsBytes(stored)).value();
-    const Slice batch = journal.entries.emplace_back(Batch(1)).payload;
-    const std::string before = disk_.ReadAll(path).value_or("");
-    disk_.WriteAll(path, before + std::string(batch.text()));
-    journal.last_reference = {{3},
-                              {path, static_cast<std::uint32_t>(before.size()),
-                               static_cast<std::uint32_t>(batch.size())}};
-    Recover(1, 1, std::move(recovered));
-  }
-};
-
-TEST_F(WrittenAhead, AStoreThatDoesNotKnowTheSegmentFencesAndRemovesNothing) {
-  const std::string path = "t-0/00000000000000000001.log";
-  RestartWithReferenceInto(path);
-  EXPECT_EQ(replicas_->FindGroup(kGroup), nullptr);
-  EXPECT_TRUE(kv_.Get(FencedKey(kGroup)).value());
-  EXPECT_TRUE(disk_.ReadAll(path));
-}
-
-TEST_F(WrittenAhead, ADiskThatIsShortOfRoomTakesNoRun) {
-  RestartWithReferenceInto("t-0/00000000000000000000.log");
-  const auto takes = [this] {
-    const wal::PayloadRun run{.group = kGroup, .first = {3}, .last = {3}, .last_term = {3}};
-    const bool taken = replicas_->FindGroup(kGroup)->ahead().Write(run, [](const auto&) {});
-    Run();
-    return taken;
-  };
-  takes();  // has the manifest stored
-  EXPECT_TRUE(takes());
-  disk_.SetCapacity(900'000);
-  reserve_.Start();
-  Run();
-  EXPECT_FALSE(takes());
-}
-
-TEST_F(WrittenAhead, OnAFullDiskADeletedSegmentGoesOnceTheJournalHasItsLastBatches) {
-  Done<void> taken;
-  take_payloads_ = [&](GroupId, const std::vector<wal::JournalEntry>& entries, Done<void> done) {
-    EXPECT_EQ(entries.at(0).payload.text(), Batch(1).payload.text());
-    taken = std::move(done);
-  };
-  const std::string path = "t-0/00000000000000000000.log";
-  RestartWithReferenceInto(path);
-  disk_.SetCapacity(100'000);
-  reserve_.Start();
-  manager_->leader_states().Learn({.group = kGroup, .term = {4}, .leader = {2}, .log_start = 50});
-  scheduler_.RunFor(std::chrono::seconds(2));
-  EXPECT_TRUE(disk_.ReadAll(path));
-  ASSERT_TRUE(taken);
-  taken({});
-  scheduler_.RunFor(std::chrono::seconds(2));
-  EXPECT_FALSE(disk_.ReadAll(path));
-}
-
 // What is under way in a folder would bring it back.
 TEST_F(ReplicasTest, ATopicThatIsDeletedWhileItsFilesAreMadeLeavesNoFolder) {
   wal::RecordBuilder builder({});
@@ -366,6 +198,31 @@ wal::Manifest ManifestOf(raft::ReplicaId self, Index applied) {
           .applied = applied,
           .applied_term = Term{3},
           .replica = raft::EncodeReplicaRecord(record)};
+}
+
+// Records 6 and 7 made and deleted an earlier topic of its name.
+TEST_F(ReplicasTest, ReplayedRecordsLeaveTheFolderOfAReplicaThatAwaitsFiles) {
+  constexpr GroupId kLater{2};
+  RecoveredReplicas recovered{.metadata_last = Index{8}};
+  recovered.manifests[kLater] = ManifestOf(Replica(1, 8), Index{10});
+  recovered.manifests[kLater].group = kLater;
+  recovered.verdict.damages.push_back({.groups = {kLater}, .in_segment = true});
+  disk_.WriteAll("t-0/00000000000000000000.log", "records");
+  Recover(1, 1, std::move(recovered));
+  ApplyTopicCreated();
+  Apply(7, metadata::TopicDeleted{.topic = Directory(100)});
+  EXPECT_TRUE(disk_.ReadAll("t-0/00000000000000000000.log"));
+  EXPECT_TRUE(replicas_->fenced().contains(kLater));
+  EXPECT_FALSE(kv_.Get(FencedKey(kLater)).value());
+}
+
+TEST_F(ReplicasTest, AReplacedReplicaThatComesBackLeavesTheFenceOfItsSuccessor) {
+  ApplyTopicCreated();
+  RecoveredReplicas recovered{.carried_out = Index{6}, .metadata_last = Index{6}};
+  recovered.manifests[kGroup] = ManifestOf(Replica(1, 5), Index{10});
+  Recover(1, 1, std::move(recovered));
+  EXPECT_EQ(replicas_->FindGroup(kGroup), nullptr);
+  EXPECT_TRUE(replicas_->fenced().contains(kGroup));
 }
 
 // The replica was fenced, and the next one was created; then the power went before the store's
