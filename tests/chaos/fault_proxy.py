@@ -15,6 +15,8 @@ The proxy has one thread with its own loop; its methods may be called from any t
 """
 
 import asyncio
+import contextlib
+import glob
 import os
 import re
 import struct
@@ -175,11 +177,9 @@ def dialler(client_port, pids):
             if fields[1].endswith(wanted):
                 inodes.add(fields[9])
     for pid in pids:
-        try:
-            for descriptor in Path(f"/proc/{pid}/fd").iterdir():
+        for descriptor in glob.glob(f"/proc/{pid}/fd/*"):
+            with contextlib.suppress(OSError):  # closed meanwhile
                 match = re.fullmatch(r"socket:\[(\d+)\]", os.readlink(descriptor))
                 if match and match.group(1) in inodes:
                     return pid
-        except OSError:
-            continue
     return None
