@@ -32,8 +32,9 @@ IDLE_SECONDS = {True: 10, False: 60}
 def parse(words):
     parser = argparse.ArgumentParser(prog="compare.sh", description="Kronika (fsync on) beside Apache Kafka (no fsync).")
     parser.add_argument("--quick", action="store_true", help="one round, fewer bytes")
-    parser.add_argument("--rounds", type=int, help="3; with --quick 1")
-    parser.add_argument("--attempts", type=int, choices=(1, 2, 3), default=3, help="of a round from which the host steals CPU; 3")
+    parser.add_argument("--rounds", type=int, help="default 3; 1 with --quick")
+    parser.add_argument("--attempts", type=int, choices=(1, 2, 3), default=3,
+                        help="tries of a round from which the host steals CPU; default 3")
     parser.add_argument("--only", action="append", choices=ROWS, help="only this row; may be given again")
     parser.add_argument("--system", action="append", choices=("kafka", "kronika"), help="only this one")
     parser.add_argument("--in-memory", action="store_true", help=f"data directories in {MEMORY}, fewer bytes")
