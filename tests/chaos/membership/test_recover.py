@@ -169,10 +169,10 @@ class Recover(Recovery, ChaosTest):
         topic = self.create("witness")
         self.write(topic, 0)
         self.assert_replicas_equal(topic)
+        self.cluster.kill(1)  # before the copy, so that it knows of no later write and lets the copy in
         self.cluster.pause(2)
         copy = self.copy(2, "older")
         self.cluster.resume(2)
-        self.cluster.kill(1)
         self.write(topic, 100)
         self.cluster.restart(0)  # the stop writes down what it knows of broker 3
         self.wait_until_ready(0)
