@@ -7,7 +7,7 @@
 #
 # ROW: saturated, small, one-in-flight, consume, steady, cold, behind, java, compaction, workers, groups, big-group, idle,
 # transactions, leave. --quick: one round with fewer bytes. --profile: perf on Kronika's brokers in each row.
-# --attempts 1: a round from which the host steals CPU is not repeated.
+# --attempts 1: a row from which the host steals CPU is not repeated.
 # --in-memory: data directories in memory, where no disk is shared.
 # --tuned: equal, short heartbeat intervals, and Kafka's coordinators without their pauses. Nothing else should run meanwhile;
 # what did is printed beside each row.

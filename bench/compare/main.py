@@ -9,8 +9,9 @@ import os
 import shutil
 import sys
 import tempfile
-import time
+from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -34,7 +35,7 @@ def parse(words):
     parser.add_argument("--quick", action="store_true", help="one round, fewer bytes")
     parser.add_argument("--rounds", type=int, help="default 3; 1 with --quick")
     parser.add_argument("--attempts", type=int, choices=(1, 2, 3), default=3,
-                        help="tries of a round from which the host steals CPU; default 3")
+                        help="tries of a row from which the host steals CPU; default 3")
     parser.add_argument("--only", action="append", choices=ROWS, help="only this row; may be given again")
     parser.add_argument("--system", action="append", choices=("kafka", "kronika"), help="only this one")
     parser.add_argument("--in-memory", action="store_true", help=f"data directories in {MEMORY}, fewer bytes")
@@ -62,11 +63,31 @@ def scale_of(options: argparse.Namespace) -> float:
 
 def say_row(system: systems.System, row: Load, figures: dict[str, Any]) -> None:
     said = ", ".join(f"{report.number(figures[metric])} {UNITS[metric]}" for metric in row.metrics if metric in figures)
-    say(f"{system.name}: {row.name}: {said}; other load {figures['other_load_cores']:.2f} cores")
+    say(f"{system.name}: {row.name}: {said}; other load {figures['other_load_cores']:.2f} cores, stolen {figures['stolen']:.2f}")
 
 
-def run_loads(system: systems.System, loads: list[Load], scale: float, profile: Path | None = None) -> dict[str, Any]:
+def undisturbed(system: systems.System, row: Load, options: argparse.Namespace, attempt: Callable[[], dict[str, Any]],
+                between: Callable[[], None] = lambda: None) -> dict[str, Any]:
+    """The row is repeated while the host of a virtual machine takes its processors away. The last attempt counts."""
+    for left in reversed(range(1 if options.quick else options.attempts)):
+        figures = attempt()
+        say_row(system, row, figures)
+        if figures["stolen"] <= report.STOLEN_CORES_MAX or not left:
+            break
+        between()
+    return figures
+
+
+def empty_topic(system: systems.System, load: Load) -> None:
+    if not load.reads:
+        system.delete(load.name)
+        system.create(load.name, load.partitions, load.configs)
+        os.sync()
+
+
+def run_loads(system: systems.System, loads: list[Load], options: argparse.Namespace, profile: Path | None = None) -> dict[str, Any]:
     found: dict[str, Any] = {}
+    scale = scale_of(options)
     system.wait_for_first_start()
     for load in loads:
         if not load.reads:
@@ -79,8 +100,8 @@ def run_loads(system: systems.System, loads: list[Load], scale: float, profile: 
         written = found[load.reads]["records"] if load.reads else 0
         if load.reads:  # some machines drop pages that lay idle
             measure.run_load(system, replace(load, passes=1), scale, written)
-        found[load.name] = measure.run_load(system, load, scale, written, profile)
-        say_row(system, load, found[load.name])
+        found[load.name] = undisturbed(system, load, options, partial(measure.run_load, system, load, scale, written, profile),
+                                       partial(empty_topic, system, load))
         if not load.kept:
             system.delete(load.name)
     return found
@@ -98,7 +119,7 @@ def one_round(name, options, folder):
         states["start"] = system.start_seconds
         states["rss-fresh"] = processes.resident_mib(system.pids)
         say(f"{name}: started in {states['start']:.2f} s, {states['rss-fresh']:.0f} MiB")
-        found |= run_loads(system, wanted, scale, folder if options.profile and name == "kronika" else None)
+        found |= run_loads(system, wanted, options, folder if options.profile and name == "kronika" else None)
         partitions = sum(load.partitions for load in wanted if load.kept and not load.reads)
         if wanted:
             states["rss-loaded"] = processes.resident_mib(system.pids)
@@ -106,8 +127,8 @@ def one_round(name, options, folder):
             states["idle"] = measure.idle_percent(system, IDLE_SECONDS[options.quick], partitions)
         # Before the groups, whose thousands of members would expire during these rows.
         for scenario in [row for row in SCENARIOS if row.name in rows and not (options.in_memory and row.name == "cold")]:
-            found[scenario.name] = scenarios.run_row(system, scenario, scale, found.get("saturated", {}))
-            say_row(system, scenario, found[scenario.name])
+            attempt = partial(scenarios.run_row, system, scenario, scale, found.get("saturated", {}))
+            found[scenario.name] = undisturbed(system, scenario, options, attempt)
         for row in [row for row in GROUPS if row.name in rows]:
             system.create(row.name, row.partitions)
             figures = found[row.name] = measure.run_groups(system, row, scale)
@@ -133,23 +154,16 @@ def add_bounds(name: str, options: argparse.Namespace, found: dict[str, Any]) ->
         return
     say(f"kronika: with {WORKERS} workers")
     with new_folder(options) as folder, systems.Kronika(Path(folder), options.tuned, WORKERS) as system:
-        for row, figures in run_loads(system, [load for load in LOADS if load.name in WORKERS_LOADS], scale_of(options)).items():
+        for row, figures in run_loads(system, [load for load in LOADS if load.name in WORKERS_LOADS], options).items():
             found[row]["bound_s_per_gb"] = figures["thread_s_per_gb"]
+            found[row]["stolen"] = max(found[row]["stolen"], figures["stolen"])
 
 
-def undisturbed_round(name: str, options: argparse.Namespace) -> dict[str, Any]:
-    """A round in which the host of a virtual machine took its processors away, if only from one row, is repeated."""
-    for _ in range(options.attempts):
-        stolen, begin = processes.stolen_seconds(), time.monotonic()
-        with new_folder(options) as folder:
-            found: dict[str, Any] = one_round(name, options, Path(folder))
-        if "workers" in (options.only or ROWS):
-            add_bounds(name, options, found)
-        mean = (processes.stolen_seconds() - stolen) / (time.monotonic() - begin)
-        cores = found["states"]["stolen"] = max(mean, *(row.get("stolen", 0) for row in found.values()))
-        if cores <= report.STOLEN_CORES_MAX or options.quick:
-            break
-        say(f"{name}: the host took {cores:.2f} cores from this round")
+def round_with_bounds(name: str, options: argparse.Namespace) -> dict[str, Any]:
+    with new_folder(options) as folder:
+        found: dict[str, Any] = one_round(name, options, Path(folder))
+    if "workers" in (options.only or ROWS):
+        add_bounds(name, options, found)
     return found
 
 
@@ -160,7 +174,7 @@ def profile_of_missed(rounds, options):
     if not missed or options.profile or shutil.which("perf") is None:
         return None
     say(f"-- once more under perf, for {', '.join(missed)}")
-    again = argparse.Namespace(**{**vars(options), "only": missed, "profile": True})
+    again = argparse.Namespace(**{**vars(options), "only": missed, "profile": True, "attempts": 1})
     with new_folder(options) as folder:
         return {"kronika": one_round("kronika", again, Path(folder))}
 
@@ -179,7 +193,7 @@ def main(words):
         rounds.append({})
         for name in names[::-1] if number % 2 else names:
             say(f"-- round {number + 1}, {name}; load of this machine {os.getloadavg()[0]:.2f} on {os.cpu_count()} processors")
-            rounds[-1][name] = undisturbed_round(name, options)
+            rounds[-1][name] = round_with_bounds(name, options)
         if options.json:
             options.json.write_text(json.dumps(rounds, indent=1))
     profiled = profile_of_missed(rounds, options)

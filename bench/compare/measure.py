@@ -6,6 +6,7 @@ import signal
 import subprocess
 import time
 from dataclasses import replace
+from typing import Any
 
 import processes
 from rows import IDLE_PARTITIONS, Load
@@ -61,6 +62,11 @@ def parts(before, after, gigabytes, batches_known):
     return found
 
 
+def stolen_cores(before: dict[str, Any], after: dict[str, Any]) -> float:
+    """What the host of a virtual machine took between two of a system's counters()."""
+    return float((after["stolen"] - before["stolen"]) / (after["at"] - before["at"]))
+
+
 def words_of(load, scale, written):
     words = ["consume" if load.reads else "produce", *load.words]
     if load.reads:
@@ -91,7 +97,7 @@ def run_load(system, load, scale=1.0, written=0, profile_folder=None):
     found["other_load_cores"] = max(0.0, others / (after["at"] - before["at"]))
     found["budget"] = parts(before, after, gigabytes, not load.reads)
     found["disk_bytes_per_byte"] = found["budget"]["disk_bytes_per_byte"]
-    found["stolen"] = (after["stolen"] - before["stolen"]) / (after["at"] - before["at"])
+    found["stolen"] = stolen_cores(before, after)
     found["disk_read_mb"] = (after["read"] - before["read"]) / 1e6
     found["p999_by_p50"] = found["p999_ms"] / found["p50_ms"] if found["p50_ms"] else 0
     found["thread_s_per_gb"] = max(seconds - was.get(task, ("", 0))[1] for was, now in zip(before["tasks"], after["tasks"], strict=True)
@@ -128,6 +134,7 @@ def run_groups(system, row, scale=1.0):
         raise RuntimeError(f"{system.name}, {row.name}: {done.stdout}{done.stderr}")
     found = json.loads(done.stdout)
     found["cpu_s"] = after["cpu"] - before["cpu"]
+    found["stolen"] = stolen_cores(before, after)
     others = after["machine"] - before["machine"] - found["cpu_s"] - found["client_cpu_s"]
     found["other_load_cores"] = max(0.0, others / (after["at"] - before["at"]))
     return found

@@ -1,6 +1,7 @@
 """Medians, ratios and bars of all rounds as text; pure functions over the figures."""
 
 from statistics import median
+from typing import Any
 
 from rows import COORDINATED, GROUPS, LOADS, SCENARIOS, STATES, UNITS, Coordinated, Groups, Load
 
@@ -116,12 +117,18 @@ def other_load(rounds):
     return line + (": TOO MUCH to compare" if max(worst.values()) > OTHER_LOAD_CORES_MAX else "")
 
 
+def stolen(rounds: list[dict[str, Any]]) -> str:
+    """What the host of a virtual machine took, and the rows that it spoiled."""
+    taken = [(name, figures.get("stolen", 0)) for one in rounds for found in one.values() for name, figures in found.items()]
+    spoiled = dict.fromkeys(name for name, cores in taken if cores > STOLEN_CORES_MAX)
+    line = f"stolen by the host at most: {max((cores for _, cores in taken), default=0):.2f} cores"
+    return line + (f": TOO MUCH to compare {', '.join(spoiled)}" if spoiled else "")
+
+
 def text(rounds, profiled=None):
     """`profiled`: a round of Kronika alone under perf, for the rows that missed their bars."""
     lines, missed = table(rounds)
-    lines += [other_load(rounds)]
-    stolen = max((found.get("states", {}).get("stolen", 0) for one in rounds for found in one.values()), default=0)
-    lines += [f"stolen by the host at most: {stolen:.2f} cores" + (": TOO MUCH to compare" if stolen > STOLEN_CORES_MAX else "")]
+    lines += [other_load(rounds), stolen(rounds)]
     alone = not any("kafka" in one for one in rounds)
     for load in LOADS:
         has_profile = any("profile" in one.get("kronika", {}).get(load.name, {}) for one in rounds)

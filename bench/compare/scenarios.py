@@ -101,8 +101,9 @@ def run_row(system: System, row: Load, scale: float, saturated: Figures) -> Figu
         return float(processes.machine_busy_seconds() - processes.cpu_seconds(system.pids) - sum(os.times()[:4]))
 
     os.sync()
-    before, begin = others(), time.monotonic()
+    before, stolen, begin = others(), processes.stolen_seconds(), time.monotonic()
     found = RUNNERS[row.name](system, row, scale, saturated)
     found["other_load_cores"] = max(0.0, (others() - before) / (time.monotonic() - begin))
+    found["stolen"] = (processes.stolen_seconds() - stolen) / (time.monotonic() - begin)
     system.delete(row.name)
     return found

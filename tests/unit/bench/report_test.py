@@ -67,7 +67,8 @@ class ReportTest(unittest.TestCase):
             self.assertIn(f"bar ≤ 3.4: {verdict}", text)
 
     def test_stolen_processors_spoil_a_comparison(self):
-        self.assertIn("0.30 cores: TOO MUCH", report.text([{"kafka": {"states": {"stolen": 0.3}}}]))
+        kafka = {"saturated": figures(50, 50) | {"stolen": 0.01}, "small": figures(5, 500) | {"stolen": 0.3}}
+        self.assertIn("0.30 cores: TOO MUCH to compare small", report.text([{"kafka": kafka}]))
 
     def test_bars(self):
         self.assertTrue(Bar("x", 2, True).reached(4, 2))
