@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from measure import stolen_cores
+from measure import disturbances
 from rows import COORDINATOR_WARM_UPS, HEARTBEAT_MS, Coordinated
 from systems import ROOT
 
@@ -39,9 +39,7 @@ def run_row(system: Any, row: Coordinated, scale: float) -> Figures:
         raise RuntimeError(f"{system.name}, {row.name}: {done.stdout}{done.stderr}")
     found: Figures = json.loads(done.stdout)
     found["cpu_s"] = after["cpu"] - before["cpu"]
-    found["stolen"] = stolen_cores(before, after)
-    others = after["machine"] - before["machine"] - found["cpu_s"] - found["client_cpu_s"]
-    found["other_load_cores"] = max(0.0, others / (after["at"] - before["at"]))
+    found |= disturbances(before, after, found["client_cpu_s"])
     return found
 
 

@@ -62,9 +62,11 @@ def parts(before, after, gigabytes, batches_known):
     return found
 
 
-def stolen_cores(before: dict[str, Any], after: dict[str, Any]) -> float:
-    """What the host of a virtual machine took between two of a system's counters()."""
-    return float((after["stolen"] - before["stolen"]) / (after["at"] - before["at"]))
+def disturbances(before: dict[str, Any], after: dict[str, Any], client_cpu_s: float) -> dict[str, float]:
+    """The cores that other work and the host of a virtual machine took between two of a system's counters()."""
+    seconds = after["at"] - before["at"]
+    others = after["machine"] - before["machine"] - (after["cpu"] - before["cpu"]) - client_cpu_s
+    return {"other_load_cores": max(0.0, others / seconds), "stolen": (after["stolen"] - before["stolen"]) / seconds}
 
 
 def words_of(load, scale, written):
@@ -93,11 +95,9 @@ def run_load(system, load, scale=1.0, written=0, profile_folder=None):
     cpu = after["cpu"] - before["cpu"]
     found["cpu_s_per_gb"] = cpu / gigabytes
     found["client_cpu_s_per_gb"] = found["client_cpu_s"] / gigabytes
-    others = after["machine"] - before["machine"] - cpu - found["client_cpu_s"]
-    found["other_load_cores"] = max(0.0, others / (after["at"] - before["at"]))
+    found |= disturbances(before, after, found["client_cpu_s"])
     found["budget"] = parts(before, after, gigabytes, not load.reads)
     found["disk_bytes_per_byte"] = found["budget"]["disk_bytes_per_byte"]
-    found["stolen"] = stolen_cores(before, after)
     found["disk_read_mb"] = (after["read"] - before["read"]) / 1e6
     found["p999_by_p50"] = found["p999_ms"] / found["p50_ms"] if found["p50_ms"] else 0
     found["thread_s_per_gb"] = max(seconds - was.get(task, ("", 0))[1] for was, now in zip(before["tasks"], after["tasks"], strict=True)
@@ -134,9 +134,7 @@ def run_groups(system, row, scale=1.0):
         raise RuntimeError(f"{system.name}, {row.name}: {done.stdout}{done.stderr}")
     found = json.loads(done.stdout)
     found["cpu_s"] = after["cpu"] - before["cpu"]
-    found["stolen"] = stolen_cores(before, after)
-    others = after["machine"] - before["machine"] - found["cpu_s"] - found["client_cpu_s"]
-    found["other_load_cores"] = max(0.0, others / (after["at"] - before["at"]))
+    found |= disturbances(before, after, found["client_cpu_s"])
     return found
 
 
