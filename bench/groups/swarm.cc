@@ -2,10 +2,14 @@
 
 #include <algorithm>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <queue>
 #include <set>
+#include <utility>
 
+#include "bench/groups/readable_set.h"
 #include "cmd/client/assignors.h"
 #include "cmd/client/coordinator.h"
 #include "proto/kafka/heartbeat.h"
@@ -102,7 +106,10 @@ class Swarm {
   client::Cluster cluster_;
   std::deque<Group> groups_;
   std::deque<Member> members_;
-  std::vector<int> descriptors_;  // of members_
+  ReadableSet readable_;  // by index of members_
+  // When which of members_ is due, the earliest first. One that has sent since is skipped.
+  using Due = std::pair<Moment, std::size_t>;
+  std::priority_queue<Due, std::vector<Due>, std::greater<>> due_;
   std::set<const Member*> committers_;
   Moment joined_at_{};
   SwarmResult result_;
@@ -123,7 +130,8 @@ Status Swarm::Connect() {
       Member& member = members_.emplace_back();
       member.group = &group;
       member.partition = static_cast<std::int32_t>(m) % options_.partitions;
-      descriptors_.push_back(connection->descriptor());
+      KRONIKA_TRY(readable_.Add(connection->descriptor(), members_.size() - 1));
+      due_.emplace(member.due, members_.size() - 1);
       member.connection.emplace(std::move(*connection));
     }
   }
@@ -132,8 +140,10 @@ Status Swarm::Connect() {
 }
 
 Status Swarm::Turn(Moment until) {
-  for (const std::size_t i : client::AwaitReadable(descriptors_, until)) {
-    KRONIKA_TRY(Take(members_[i]));
+  for (const std::size_t i : readable_.Await(until)) {
+    Member& member = members_[i];
+    KRONIKA_TRY(Take(member));
+    if (member.waits == Waits::kNothing) due_.emplace(member.due, i);
   }
   return {};
 }
@@ -257,7 +267,9 @@ Status Swarm::TakeBeat(Member& member) {
 
 Status Swarm::SendWhatIsDue() {
   const Moment now = Now();
-  for (Member& member : members_) {
+  while (!due_.empty() && due_.top().first <= now) {
+    Member& member = members_[due_.top().second];
+    due_.pop();
     if (member.waits != Waits::kNothing || member.due > now) continue;
     KRONIKA_TRY(member.assigned ? Beat(member) : Join(member));
   }
