@@ -28,8 +28,9 @@ def reader(topic: str, partitions: int, *words: object) -> Load:
 
 
 def cold(system: System, row: Load, scale: float, saturated: Figures) -> Figures:
+    """Of the runs alone, before and after, the better counts: the first may share the disk with the deletion of a topic."""
     system.create(row.name, row.partitions)
-    alone = measure.run_load(system, row, scale)
+    before = measure.run_load(system, row, scale)
     passes = []
     with ThreadPoolExecutor(1) as pool:
         producer = pool.submit(measure.run_load, system, row, scale)
@@ -37,7 +38,8 @@ def cold(system: System, row: Load, scale: float, saturated: Figures) -> Figures
             disk.evict(system.cluster.dir, "saturated")
             passes.append(measure.run_load(system, reader("saturated", row.partitions), written=saturated["records"]))
     found: Figures = producer.result()
-    return found | {"p99_by_alone": found["p99_ms"] / alone["p99_ms"],
+    after = measure.run_load(system, row, scale)
+    return found | {"p99_by_alone": found["p99_ms"] / min(before["p99_ms"], after["p99_ms"]),
                     "read_mb_per_s": sum(each["bytes"] for each in passes) / 1e6 / sum(each["seconds"] for each in passes)}
 
 
