@@ -27,6 +27,7 @@ from rows import COORDINATED, GROUPS, LOADS, ROWS, SCENARIOS, UNITS, WORKERS, WO
 
 QUICK_SCALE = 0.15
 MEMORY = "/dev/shm"
+AFTER_DELETION_SECONDS = 20
 IDLE_SECONDS = {True: 10, False: 60}
 
 
@@ -82,6 +83,8 @@ def empty_topic(system: systems.System, load: Load) -> None:
     if not load.reads:
         system.delete(load.name)
         system.create(load.name, load.partitions, load.configs)
+        if not load.kept:  # its many gigabytes keep the disk busy after they are deleted
+            measure.run_load(system, replace(load, seconds=AFTER_DELETION_SECONDS))
         os.sync()
 
 
@@ -186,6 +189,8 @@ def main(words):
         missing = systems.of_name(name).cluster_class.missing()
         if missing:
             sys.exit(f"compare: {name}: {missing}")
+    if "java" in (options.only or ROWS) and (missing := systems.PeerKafka.missing()):
+        sys.exit(f"compare: the row 'java' runs Kafka's producer; choose others with --only: {missing}")
     if coordinated_rows(options) and (failure := coordinators.build()):
         sys.exit(f"compare: the rows 'transactions' and 'leave' need Go 1.26; choose others with --only: {failure}")
     rounds = []

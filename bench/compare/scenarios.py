@@ -84,14 +84,14 @@ def compaction(system: System, row: Load, scale: float, _: Figures) -> Figures:
     run([*kcat, "-P", "-K:", "-X", "enable.idempotence=true"], 600, stdin=lines + roll)
     time.sleep(15)  # the rest that a cleaner has begun under the default
     system.command("topic", "alter", row.name, "--config", "cleanup.policy=compact")
-    begin = time.monotonic()
+    stolen, begin = processes.stolen_seconds(), time.monotonic()
     while run([*kcat, "-C", "-o", str(records - 2), "-c", "1", "-f", "%o"]).stdout != str(records - 1):
         if time.monotonic() - begin > COMPACTION_SECONDS_MAX:
             raise RuntimeError(f"{system.name}, {row.name}: not compacted within {COMPACTION_SECONDS_MAX} s")
         time.sleep(0.1)
-    seconds = time.monotonic() - begin
+    seconds, stolen = time.monotonic() - begin, processes.stolen_seconds() - stolen
     system.command("config", "set", *(f"--reset={key}" for key in EAGER_CLEANER))
-    return {"records_per_s": records / seconds}
+    return {"records_per_s": records / seconds, "stolen": stolen / seconds}
 
 
 RUNNERS: dict[str, Callable[[System, Load, float, Figures], Figures]] = {
@@ -106,6 +106,6 @@ def run_row(system: System, row: Load, scale: float, saturated: Figures) -> Figu
     before, stolen, begin = others(), processes.stolen_seconds(), time.monotonic()
     found = RUNNERS[row.name](system, row, scale, saturated)
     found["other_load_cores"] = max(0.0, (others() - before) / (time.monotonic() - begin))
-    found["stolen"] = (processes.stolen_seconds() - stolen) / (time.monotonic() - begin)
+    found.setdefault("stolen", (processes.stolen_seconds() - stolen) / (time.monotonic() - begin))  # else that of its timed part
     system.delete(row.name)
     return found
