@@ -29,7 +29,7 @@ std::vector<std::size_t> ReadableSet::Await(client::Moment deadline) const {
                                static_cast<int>(client::Left(deadline).count()));
   std::vector<std::size_t> indexes;
   for (const epoll_event& event : std::span(events).first(std::size_t(std::max(count, 0)))) {
-    indexes.push_back(event.data.u64);
+    indexes.push_back(std::size_t{event.data.u64});
   }
   return indexes;
 }

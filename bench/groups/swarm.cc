@@ -76,7 +76,7 @@ class Swarm {
   Status Commit();
   bool AllStable() const;
 
-  // Takes every answer that is there, waiting at most until `until`.
+  // Takes answers that are there, waiting at most until `until`.
   Status Turn(Moment until);
   Status Take(Member& member);
   Status SendWhatIsDue();
