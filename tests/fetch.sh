@@ -9,6 +9,7 @@ cache="$HOME/.cache/kronika-kafka"
 
 "$root/bench/peer/kafka.sh" fetch || echo "fetch: no Apache Kafka; the tests of its tools skip"
 "$root/tests/fetch_prometheus.sh" || echo "fetch: no Prometheus; the tests of metrics and alerts skip"
+"$root/tests/fetch_image_base.sh" || echo "fetch: no base system, which needs root and debootstrap; the tests of the image skip"
 
 have() { compgen -G "$cache/schemas/$1-[0-9]*.jar" >/dev/null; }
 if ! have kafka-clients || ! have kafka-group-coordinator || ! have kafka-transaction-coordinator; then

@@ -9,7 +9,7 @@ if(KRONIKA_TEST_BUILD)
   endforeach()
   # Several tests run at a time; the long ones begin first.
   set_tests_properties(clients_manual clients_matrix clients_command_line clients_every_key clients_import_export clients_tool_output
-    clients_console clients_undelete PROPERTIES COST 200)
+    clients_console clients_undelete clients_image PROPERTIES COST 200)
 
   pkg_check_modules(RDKAFKA IMPORTED_TARGET rdkafka)
   if(RDKAFKA_FOUND)

@@ -24,7 +24,7 @@ from process import ROOT, Process, run, wait_for
 from secured import ROOT_USER, Secured
 
 PAGES = sorted(page.name for page in manual.DOCS.glob(os.environ.get("KRONIKA_PAGE", "*.md")))
-STAGED = ("start.md", "operate.md", "install.md", "security.md", "clients.md", "recover.md")
+STAGED = ("start.md", "operate.md", "install.md", "security.md", "clients.md", "recover.md", "containers.md")
 SECURED = ("encryption.md", "login.md", "rights.md")
 _, PEER_OFFSET, ADMIN_OFFSET = ports.OFFSETS
 

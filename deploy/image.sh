@@ -1,0 +1,65 @@
+#!/usr/bin/env bash
+# Makes a container image from the tarball of deploy/package.sh, and prints its name; see docs/containers.md.
+#
+#   image.sh [--tag NAME] [--from BUILD] [--base IMAGE] [--builder docker|podman|buildah]
+#
+# --tag: the image's name (kronika:local). --from: a build tree that is taken as it is, as by package.sh.
+# --base: an image with a shell and a glibc as new as this machine's (that of this machine's distribution).
+# --builder: by default the first of the three that works.
+# Exit codes: 0 done, 1 failed, 2 usage.
+set -euo pipefail
+umask 022
+root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
+parts="$root/deploy/image" tag=kronika:local base="" builders=(docker podman buildah) from=()
+
+say() { echo "image: $*" >&2; }
+die() { say "$@"; exit 1; }
+help() { sed -n '2,9s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
+usage() { say "$@"; help >&2; exit 2; }
+
+while (($#)); do
+  case $1 in
+    -h | --help) help; exit 0 ;;
+    --tag) [[ -n ${2:-} ]] || usage "--tag needs a name"; tag=$2 ;;
+    --from) [[ -n ${2:-} ]] || usage "--from needs a folder"; from=(--from "$2") ;;
+    --base) [[ -n ${2:-} ]] || usage "--base needs an image"; base=$2 ;;
+    --builder) [[ ${2:-} =~ ^(docker|podman|buildah)$ ]] || usage "--builder needs docker, podman or buildah"; builders=("$2") ;;
+    *) usage "unknown word '$1'" ;;
+  esac
+  shift 2
+done
+
+working_builder() {
+  local each
+  for each in "${builders[@]}"; do
+    if "$each" info >/dev/null 2>&1; then echo "$each"; return; fi
+  done
+  die "no builder works here (tried: ${builders[*]}); install one, or see what '${builders[0]} info' says"
+}
+
+base_of_this_machine() {
+  # shellcheck source=/dev/null
+  . /etc/os-release
+  case $ID in
+    debian) echo "debian:$VERSION_CODENAME-slim" ;;
+    ubuntu) echo "ubuntu:$VERSION_ID" ;;
+    *) die "no base image is known for $PRETTY_NAME; name one with --base" ;;
+  esac
+}
+
+builder="$(working_builder)"
+[[ -n $base ]] || base="$(base_of_this_machine)"
+stage="$(mktemp -d)"
+trap 'rm -rf "$stage"' EXIT
+"$root/deploy/package.sh" --out "$stage" "${from[@]}" >/dev/null
+
+context="$stage/context"
+mkdir -p "$context/local"
+tar -C "$context/local" --strip-components=1 -xzf "$stage"/*.tar.gz
+install -m 755 -t "$context/local/bin" "$parts"/kronika-{entrypoint,found}
+install -D -m 644 -t "$context/local/share/kronika/image" "$parts"/{kronika,trial}.yaml
+install -m 644 "$parts/Dockerfile" "$context/"
+say "building $tag on $base with $builder"
+"$builder" build --build-arg "BASE=$base" --tag "$tag" "$context" >&2 ||
+  die "$builder failed, see above; ${from[*]:---from build/package} tries again without compiling"
+echo "$tag"
