@@ -23,6 +23,8 @@ def missing():
     absent = [program for program in ("buildah", "umoci", "runc") if not shutil.which(program)]
     if absent:
         return f"not installed: {', '.join(absent)}"
+    if not any(Path("/sys/fs/cgroup").glob("*")):
+        return "runc needs control groups, and none are mounted"
     return hosts.missing() or (None if BASE.exists() else "there is no base system for the image (deploy/setup.sh --tests)")
 
 
