@@ -156,6 +156,7 @@ class Image(unittest.TestCase):
     def test_two_lost_volumes_found_no_second_cluster(self):
         stage = self.started(services_of("three.yaml"), *THREE)
         self.assertEqual(0, stage.containers["kronika-3"].stop())
+        stage.volume("data-3").chmod(0o500)  # a volume that has become read-only does not fail the service `found`
         self.lose_volumes(stage, 1, 2)
 
     def lose_volumes(self, stage, *brokers):
