@@ -11,10 +11,11 @@ import shutil
 from pathlib import Path
 
 import hosts
+import system
 from cluster import BINARY
 from process import ROOT, Process, run, wait_for
 
-BASE = Path.home() / ".cache" / "kronika-systems" / f"{platform.freedesktop_os_release().get('VERSION_CODENAME')}-slim"
+BASE = system.CACHE / f"{platform.freedesktop_os_release().get('VERSION_CODENAME')}-slim"
 WITHOUT_IO_URING = {"defaultAction": "SCMP_ACT_ALLOW",
                     "syscalls": [{"names": ["io_uring_setup", "io_uring_enter", "io_uring_register"], "action": "SCMP_ACT_ERRNO"}]}
 
