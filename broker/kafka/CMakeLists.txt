@@ -1,6 +1,6 @@
 # The Kafka protocol. The dispatcher and the handlers are one library, as a handler is small.
 kronika_library(kronika_request
-  SOURCES request/lookup.cc request/repeats.cc
+  SOURCES request/lookup.cc request/refused_batches.cc request/repeats.cc
   DEPS kronika_broker_model kronika_broker_net kronika_broker_partition)
 add_subdirectory(rights)
 kronika_library(kronika_broker_api

@@ -83,6 +83,7 @@ void Dispatcher::HandleAs(std::shared_ptr<const metadata::Caller> caller, const 
       .request_bytes = frame_bytes,
       .connection = &connections_[peer.id],
       .traffic = &traffic_,
+      .refused_batches = &refused_batches_,
       .caller = std::move(caller),
       .encrypted = UsesTls(peer.protocol)};
   const auto served = serve(services_, context, std::move(request->body), path);

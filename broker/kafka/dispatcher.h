@@ -22,6 +22,7 @@
 #include <tuple>
 
 #include "base/rarely.h"
+#include "broker/kafka/request/refused_batches.h"
 #include "broker/kafka/request/request.h"
 #include "broker/kafka/request/services.h"
 #include "broker/model/topic_traffic.h"
@@ -71,6 +72,7 @@ class Dispatcher final : public net::RequestSink {
   DispatcherStats stats_;
   const std::shared_ptr<ErrorCounts> errors_ = std::make_shared<ErrorCounts>();
   TopicTraffic traffic_;
+  RefusedBatches refused_batches_;
 };
 
 }  // namespace kronika::broker

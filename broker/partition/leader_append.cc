@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "base/contains.h"
 #include "base/planted.h"
 #include "broker/partition/batch_checker.h"
 #include "broker/partition/confirmations.h"
@@ -225,6 +226,9 @@ ProducerVerdict Leader::CheckProducer(const wal::BatchHeader& header) const {
 }
 
 bool Leader::TryAppend(Checked& checked) {
+  // A leader that is leaving the group would step down before it could answer.
+  const raft::Membership& members = group_.status().membership;
+  if (members.joint() && !Contains(members.voters, group_.self())) return false;
   ProducerState& producers = log_.producers();
   wal::BatchHeader& header = checked.header;
   Slice batch = checked.batch;

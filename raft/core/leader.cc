@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/contains.h"
 #include "base/planted.h"
 #include "raft/core/membership.h"
 #include "raft/core/quorum.h"
@@ -38,7 +39,8 @@ Result<Index> Leader::Propose(EntryType type, Slice payload, std::int64_t append
   if (type == EntryType::kConfig || type == EntryType::kNoOp) {
     return Fail(ErrorCode::kInvalidArgument, "the core makes such entries itself");
   }
-  if (transfer_to_) return Fail(ErrorCode::kBusy, "the leadership is being transferred");
+  if (transfer_to_ || WaitsToLeave())
+    return Fail(ErrorCode::kBusy, "the leadership is being transferred");
   const std::size_t bytes = uncommitted_bytes_;
   if (bytes > 0 && bytes + payload.size() > state_.options.uncommitted_bytes_max) {
     return Fail(ErrorCode::kBusy, "too many bytes are not yet committed");
@@ -69,9 +71,22 @@ void Leader::OnMembershipApplied() {
   if (transfer_to_ && !state_.membership.IsVoter(*transfer_to_)) transfer_to_.reset();
 }
 
+void Leader::OnApplied() {
+  MaybeLeaveJoint();
+  MaybeTransfer();
+}
+
+// A leader that steps down when the joint configuration ends applies its clients' entries before.
+bool Leader::WaitsToLeave() const {
+  const Log& log = state_.log;
+  return state_.membership.joint() && !Contains(state_.membership.voters, state_.self) &&
+         log.applied() < log.last() && !log.ConfigIn(log.applied(), log.last());
+}
+
 void Leader::MaybeLeaveJoint() {
   const Log& log = state_.log;
   if (!state_.membership.joint() || log.ConfigIn(log.applied(), log.last())) return;
+  if (WaitsToLeave()) return;
   const std::string payload = EncodeMembership(LeaveJoint(state_.membership));
   Append(EntryType::kConfig, Slice::CopyOf(payload), append_time_ms_);
 }
@@ -98,10 +113,15 @@ Status Leader::TransferLeadership(ReplicaId to) {
   return {};
 }
 
+// A client whose entry is not applied when the leader steps down cannot know whether it is stored.
+// But the transfer may be the way out of a disk that hangs, so the wait for that is short.
 void Leader::MaybeTransfer() {
   if (!transfer_to_) return;
   const bool caught_up = replication_.MatchOf(*transfer_to_) == state_.log.last();
   if (!caught_up && !KRONIKA_PLANTED("transfer-to-lagging")) return;
+  const bool waits = state_.log.applied() < state_.log.last() &&
+                     transfer_ticks_ < state_.options.election_timeout_ticks / 2;
+  if (caught_up && waits) return;
   state_.Send({.type = MessageType::kTimeoutNow, .to = *transfer_to_});
 }
 
@@ -172,6 +192,7 @@ bool Leader::Tick(std::optional<std::uint64_t> shared) {
   const Options& options = state_.options;
   replication_.Tick();
   if (transfer_to_ && ++transfer_ticks_ >= options.election_timeout_ticks) transfer_to_.reset();
+  if (transfer_ticks_ == options.election_timeout_ticks / 2) MaybeTransfer();
   const std::uint64_t number = shared.value_or(++own_ticks_);
   if (number % static_cast<std::uint64_t>(options.heartbeat_ticks) != 0) return true;
   const std::uint64_t round = reads_.HasOpenRound() ? reads_.last_round() : 0;

@@ -26,7 +26,7 @@ class Leader {
                         std::uint32_t crc);
   Result<Index> ProposeMembership(const Membership& target, std::int64_t append_time_ms);
   void OnMembershipApplied();
-  void MaybeLeaveJoint();
+  void OnApplied();
   Status TransferLeadership(ReplicaId to);
   // Lets the best other voter campaign at once. The caller then steps down.
   void HandOver();
@@ -54,6 +54,8 @@ class Leader {
   bool HasQuorumOf(Counts counts) const;
   void MaybeCommit();
   void MaybeConfirm();
+  bool WaitsToLeave() const;
+  void MaybeLeaveJoint();
   void MaybeTransfer();
   void ResumeReads();
 

@@ -271,7 +271,7 @@ void Node::OnApplied(Index applied) {
     // Committed bytes that do not decode are void on every replica alike.
     if (next && TakesEffect(impl_->membership, *next)) impl_->Adopt(*next);
   }
-  if (impl_->leading) impl_->leading->MaybeLeaveJoint();
+  if (impl_->leading) impl_->leading->OnApplied();
   impl_->election.OnApplied();
 }
 

@@ -31,6 +31,7 @@
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/api/time_limit.h"
 #include "broker/kafka/request/lookup.h"
+#include "broker/kafka/request/refused_batches.h"
 #include "broker/model/topic_traffic.h"
 #include "metadata/configs/topic_configs.h"
 #include "metadata/image/format_version.h"
@@ -48,14 +49,6 @@ constexpr std::int16_t kAbortableFirstVersion = 11;
 constexpr std::int16_t kAddsPartitionFirstVersion = 12;
 constexpr std::int16_t kProduceTopicIdsFirstVersion = 13;
 constexpr std::string_view kAdminClientId = "__admin_client";
-
-// What is kept of a batch while its partition has it.
-struct SentBatch {
-  Uuid topic;
-  std::int32_t partition = 0;
-  std::int32_t records = 0;  // as its header says; true if the partition takes it
-  std::size_t bytes = 0;
-};
 
 // Turns what a transaction's coordinator said into an error that producers of `version` act on.
 // They retry after NOT_ENOUGH_REPLICAS without looking for another leader.
@@ -152,7 +145,10 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     const SentBatch sent{.topic = topic->id,
                          .partition = data.index,
                          .records = header ? header->record_count : 0,
-                         .bytes = batch.size()};
+                         .bytes = batch.size(),
+                         .producer_id = header ? header->producer_id : -1,
+                         .first_sequence = header ? header->base_sequence : -1,
+                         .producer_epoch = header ? header->producer_epoch : std::int16_t{-1}};
     AppendDone done = [self = shared_from_this(), place, sent](AppendResult result) {
       self->OnAppended(place, sent, std::move(result));
     };
@@ -228,6 +224,11 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   void OnAppended(Place place, const SentBatch& sent, AppendResult result) {
     if (finished_) return;
     TranslateForProducer(result, context_.version);
+    if (result.error != KafkaError::kNone) {
+      const KafkaError error = context_.refused_batches->Note(sent, result.error);
+      if (error != result.error)
+        result = {.error = error, .text = "the batch before this one was refused: send both again"};
+    }
     Appended& out = At(place);
     out.error_code = result.error;
     out.base_offset = result.base_offset;

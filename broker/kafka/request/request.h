@@ -27,6 +27,7 @@ struct Caller;
 namespace kronika::broker {
 
 class FetchSession;
+class RefusedBatches;
 class TopicTraffic;
 
 // What is kept per connection.
@@ -48,8 +49,9 @@ struct RequestContext {
   std::int16_t version = 0;
   std::int32_t correlation_id = 0;
   std::size_t request_bytes = 0;
-  ConnectionState* connection = nullptr;  // good until `waiting` is woken with OnChanged
-  TopicTraffic* traffic = nullptr;        // good as long as the Services
+  ConnectionState* connection = nullptr;      // good until `waiting` is woken with OnChanged
+  TopicTraffic* traffic = nullptr;            // good as long as the Services
+  RefusedBatches* refused_batches = nullptr;  // the same
   std::shared_ptr<const metadata::Caller> caller = nullptr;  // never null for a handler
   bool encrypted = false;                                    // the connection has TLS
 };

@@ -257,13 +257,19 @@ TEST_F(ReplicaTest, WhileTheVotersChangeOneAcknowledgementIsNotEnough) {
   EXPECT_TRUE(before->has_value());
   ASSERT_TRUE(group_->ProposeMembership({.voters = {kSecond, kThird}, .metadata_index = 9}));
   Run();
+  wal::RecordBuilder builder({});
+  builder.Add({.value = "x"});
+  const auto meanwhile = Append(builder.Build(), Acks::kLeader);
   Acknowledge(kSecond, 3);
   ASSERT_TRUE(group_->status().membership.joint());
-  const auto meanwhile = Produce(1, Acks::kLeader);
   EXPECT_FALSE(meanwhile->has_value());
-  Acknowledge(kSecond, 5);
-  Acknowledge(kThird, 5);
-  EXPECT_TRUE(meanwhile->has_value());
+  for (const auto voter : {kSecond, kThird}) Acknowledge(voter, 4);
+  ASSERT_TRUE(meanwhile->has_value());
+  EXPECT_EQ((*meanwhile)->error, KafkaError::kNone);
+  const auto late = Produce(1);
+  for (const auto voter : {kSecond, kThird}) Acknowledge(voter, 5);
+  ASSERT_TRUE(late->has_value());
+  EXPECT_FALSE((*late)->may_be_in_log) << "a leader that leaves answers all that it appends";
 }
 
 // Kafka's bounds around now: a time in microseconds would keep its segment for ever.

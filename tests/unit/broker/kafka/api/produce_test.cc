@@ -109,6 +109,28 @@ TEST_F(ProduceTest, DoesNotWaitForTheRequestBefore) {
       cluster.Answer<ProduceRequest>(first, 9).responses[0].partition_responses[0].base_offset, 10);
 }
 
+TEST_F(ProduceTest, BatchesBehindARefusedOneAreNotBlamedForTheGap) {
+  const auto told = [this](std::int32_t sequence, KafkaError of_partition) {
+    Slice batch = MakeBatch();
+    wal::StoreBatchHeader(batch.mutable_bytes(), {.total_bytes = wal::kBatchHeaderBytes,
+                                                  .producer_id = 7,
+                                                  .base_sequence = sequence,
+                                                  .record_count = 1});
+    cluster.At(topic, 0).append_error = of_partition;
+    const auto response = cluster.Call(MakeRequest({{"t", 0, batch}}), 9);
+    return response.responses.at(0).partition_responses.at(0).error_code;
+  };
+  constexpr KafkaError kGap = KafkaError::kOutOfOrderSequenceNumber;
+  constexpr KafkaError kAgain = KafkaError::kNotLeaderOrFollower;
+  EXPECT_EQ(told(5, kGap), kGap);
+  EXPECT_EQ(told(4, kAgain), kAgain);
+  EXPECT_EQ(told(5, kGap), kAgain);
+  EXPECT_EQ(told(6, kGap), kAgain);
+  EXPECT_EQ(told(5, kGap), kGap) << "the producer has given 4 up";
+  told(8, KafkaError::kMessageTooLarge);
+  EXPECT_EQ(told(9, kGap), kGap) << "8 does not come again";
+}
+
 TEST_F(ProduceTest, TheBatchIsNotCopied) {
   const auto request = MakeRequest({{"t", 0}});
   const Slice frame = Flatten(kafka::EncodeRequest(request, {.version = 9, .correlation_id = 1}));
