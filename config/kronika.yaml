@@ -4,8 +4,8 @@
 # This broker's number; no other broker of the cluster has it. (integer; 1 to 2147483647)
 node_id: 1
 
-# Where the broker stands. Replicas of a partition are spread over racks. Empty: no rack. (text; any
-# text)
+# Where the broker stands. Replicas of a partition are spread over racks; with zone/host, first over
+# zones. Empty: no rack. (text; any text)
 # rack:
 
 # Journal, segments and state. Made ready by `kronika format`. (text; a folder)
@@ -218,6 +218,15 @@ data_dir: /var/lib/kronika
 #   auto.create.topics.enable: true
 #   # Whether leaders return to their preferred replicas, the first ones, by themselves.
 #   auto.leader.rebalance.enable: true
+#   # The balancer moves replicas off a disk that is fuller. Not in Kafka. Can be changed while the
+#   # cluster runs.
+#   balance.disk.percent: 80
+#   # Other brokers take the replicas and the vote of one that is away for so long. Not in Kafka.
+#   # Can be changed while the cluster runs.
+#   balance.repair.after.ms: 900000
+#   # The balancer only repairs for so long after a broker came, went or restarted. Not in Kafka.
+#   # Can be changed while the cluster runs.
+#   balance.settle.ms: 300000
 #   # How long the answer to a failed login is held back.
 #   connection.failed.authentication.delay.ms: 100
 #   # A client connection without requests is closed after this time.

@@ -205,7 +205,7 @@ constexpr OptionDefinition kTable[] = {
        return SetCount(o.node_id.value, text, {1, 0x7fffffff});
      }},
     {"rack", "text", "", "any text",
-     "Where the broker stands. Replicas of a partition are spread over racks. Empty: no rack.",
+     "Where the broker stands, also as zone/host. Replicas are spread over racks. Empty: none.",
      [](Options& o, std::string_view text) -> Status {
        // It becomes a string of protobuf, which would never be understood.
        if (!IsUtf8(text))

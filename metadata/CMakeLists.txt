@@ -12,4 +12,6 @@ kronika_library(kronika_metadata
     identity/life_book.cc identity/founding_advice.cc image/image.cc image/apply.cc image/delta.cc image/records.cc image/wish.cc
     image/format_version.cc image/directory_claim.cc image/losses.cc store/codec.cc store/codec_parts.cc store/stored_codec.cc
     store/access_codec.cc store/store.cc store/state_machine.cc store/install.cc
+    balance/commands.cc balance/even_bytes.cc balance/even_counts.cc balance/layout.cc balance/plan.cc balance/safety_goals.cc
+    balance/schedule.cc
   DEPS kronika_base kronika_raft_core kronika_metadata_wire fmt::fmt)

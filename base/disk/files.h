@@ -48,7 +48,8 @@ struct DirEntry {
 
 struct SpaceInfo {
   std::uint64_t total_bytes = 0;
-  std::uint64_t free_bytes = 0;  // available to this process
+  std::uint64_t free_bytes = 0;      // available to this process
+  std::uint64_t reserved_bytes = 0;  // unused, and not available to it
 };
 
 class File {

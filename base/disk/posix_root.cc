@@ -179,8 +179,9 @@ Status PosixRoot::SyncDir(const std::string& path) const {
 Result<SpaceInfo> PosixRoot::Space() const {
   struct statvfs info = {};
   if (::fstatvfs(descriptor_, &info) != 0) return Failed("space", "");
-  return SpaceInfo{std::uint64_t{info.f_blocks} * info.f_frsize,
-                   std::uint64_t{info.f_bavail} * info.f_frsize};
+  return SpaceInfo{
+      std::uint64_t{info.f_blocks} * info.f_frsize, std::uint64_t{info.f_bavail} * info.f_frsize,
+      std::uint64_t{info.f_bfree - std::min(info.f_bfree, info.f_bavail)} * info.f_frsize};
 }
 
 bool PosixRoot::SupportsDirect() const {

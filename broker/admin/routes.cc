@@ -183,6 +183,26 @@ std::string_view LastWord(const HttpRequest& request) {
   return request.path().substr(request.path().rfind('/') + 1);
 }
 
+HttpAnswer AnswerBalance(const HttpRequest& request, const Source& source) {
+  return source.Balance({}, request.caller);
+}
+
+HttpAnswer AnswerBalanceMode(const HttpRequest& request, const Source& source) {
+  return source.Balance({BalanceRequest::Step::kSetMode, std::string(LastWord(request))},
+                        request.caller);
+}
+
+HttpAnswer AnswerRelease(const HttpRequest& request, const Source& source) {
+  BalanceRequest release{BalanceRequest::Step::kRelease, std::string(request.body)};
+  if (const auto query = request.target.substr(request.path().size()); !query.empty()) {
+    std::uint64_t number = 0;
+    if (!ReadNumberBehind("?partition=", query, number) || number > INT32_MAX)
+      return Refused("only ?partition=NUMBER is known here");
+    release.partition = static_cast<std::int32_t>(number);
+  }
+  return source.Balance(release, request.caller);
+}
+
 HttpAnswer AnswerSurvey(const HttpRequest& request, const Source& source) {
   return source.Recover({.step = RecoveryRequest::Step::kSurvey}, request.caller);
 }
@@ -226,6 +246,9 @@ constexpr Route kRoutes[] = {
     {"POST", "/v1/check", Need::kAlter, &AnswerBeginCheck},
     {"POST", "/v1/check/digest", Need::kRecover, &AnswerDigest},
     {"GET", "/v1/check/*", Need::kDescribe, &AnswerCheckReport},
+    {"GET", "/v1/balance", Need::kDescribe, &AnswerBalance},
+    {"POST", "/v1/balance/mode/*", Need::kAlter, &AnswerBalanceMode},
+    {"POST", "/v1/balance/release", Need::kAlter, &AnswerRelease},
     {"POST", "/v1/recovery/survey", Need::kRecover, &AnswerSurvey},
     {"POST", "/v1/recovery/hold/*", Need::kRecover, &AnswerHold},
     {"POST", "/v1/recovery/plan/*", Need::kRecover, &AnswerPlan},

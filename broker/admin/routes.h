@@ -24,6 +24,10 @@
 //   POST /v1/check?rate=N    begins a check on all brokers; the body names a topic, or is empty
 //   GET  /v1/check/ID        how far it is, and its findings
 //   POST /v1/check/digest    one digest; the bytes are those of scrub/messages.h
+// For `kronika cluster balance`; docs/balance.md has their answers:
+//   GET  /v1/balance                          the plan
+//   POST /v1/balance/mode/M
+//   POST /v1/balance/release[?partition=N]    the body names the topic
 // For `kronika cluster recover`, in this order. All are POST: a survey holds users' verifiers.
 //   /v1/recovery/survey     what the broker holds (broker/recovery/survey.h)
 //   /v1/recovery/hold/G     it takes part in nothing until generation G begins
@@ -95,6 +99,14 @@ struct CheckRequest {
   std::string_view body = {};  // of kBegin: a topic, or nothing; of kDigest: the question
 };
 
+// One step of `kronika cluster balance`.
+struct BalanceRequest {
+  enum class Step : std::uint8_t { kDescribe, kSetMode, kRelease };
+  Step step = Step::kDescribe;
+  std::string name = {};        // of the mode, or of the topic
+  std::int32_t partition = -1;  // of kRelease; -1: all
+};
+
 // What the broker tells; read at each request.
 class Source {
  public:
@@ -113,6 +125,7 @@ class Source {
   // The operator's word, passed on to the controller.
   virtual HttpAnswer ReplaceBroker(const ReplacementRequest&, const metadata::Caller&) const = 0;
   virtual HttpAnswer Check(const CheckRequest&) const = 0;
+  virtual HttpAnswer Balance(const BalanceRequest&, const metadata::Caller&) const = 0;
   virtual HttpAnswer Recover(const RecoveryRequest&, const metadata::Caller&) const = 0;
 };
 

@@ -16,6 +16,7 @@ metadata::TopicPtr TopicOf(const metadata::Image& image, const metadata::Record&
     return image.FindStoredTopic(undeleted->topic);
   if (const auto* added = std::get_if<metadata::PartitionsAdded>(&record))
     return image.FindTopic(added->topic);
+  if (const auto* pin = std::get_if<metadata::PinSet>(&record)) return image.FindTopic(pin->topic);
   if (const auto* moved = std::get_if<metadata::MembershipWished>(&record))
     return image.FindGroup(moved->group).topic;
   return nullptr;

@@ -136,6 +136,20 @@ void ControllerCalls::Run(op::DescribeQuorum, const Requester& who, Nothing, Don
   done(Slice::CopyOf(EncodePayload(*quorum)));
 }
 
+void ControllerCalls::Run(op::DescribeBalance, const Requester& who, Nothing, Done<Slice> done) {
+  const auto nothing = [](const metadata::ControllerView&) { return metadata::Records{}; };
+  auto describe = [this, done = std::move(done)](const Result<Index>& allowed) mutable {
+    if (!allowed) return done(std::unexpected(allowed.error()));
+    describe_balance_([done = std::move(done)](const Result<std::string>& lines) mutable {
+      if (!lines) return done(std::unexpected(lines.error()));
+      wire::BalanceText text;
+      text.set_lines(*lines);
+      done(Slice::CopyOf(EncodePayload(text)));
+    });
+  };
+  service_.Submit(who.Authorize(op::DescribeBalance::kSpec.rights, nothing), std::move(describe));
+}
+
 void ControllerCalls::Run(op::ConfirmedIndex, const Requester&, Nothing, Done<Slice> done) {
   service_.ConfirmIndex(RespondWhenApplied<op::ConfirmedIndex>(std::move(done)));
 }

@@ -68,6 +68,10 @@ class ControllerCalls {
   // Who answers op::AddBroker.
   using AddBroker = std::function<void(const Requester&, const AdditionRequest&, Done<Slice>)>;
   void SetAdditions(AddBroker add) { add_broker_ = std::move(add); }
+  // Who answers op::DescribeBalance.
+  void SetBalancer(std::function<void(Done<std::string>)> describe) {
+    describe_balance_ = std::move(describe);
+  }
   // Lets other brokers ask for the operations that are registered.
   void Serve(raft::Calls& calls);
   // `done` once, perhaps inside the call. kNotLeader: nothing was done; kUnavailable: the outcome
@@ -95,6 +99,7 @@ class ControllerCalls {
            Done<Slice> done);
   void Run(op::ChangeState, const Requester& who, StateRequest request, Done<Slice> done);
   void Run(op::DescribeQuorum, const Requester& who, Nothing, Done<Slice> done);
+  void Run(op::DescribeBalance, const Requester& who, Nothing, Done<Slice> done);
   void Run(op::ConfirmedIndex, const Requester& who, Nothing, Done<Slice> done);
 
   ControllerService& service_;
@@ -102,6 +107,7 @@ class ControllerCalls {
   CheckReplacement check_replacement_;
   CheckState check_state_;
   AddBroker add_broker_;
+  std::function<void(Done<std::string>)> describe_balance_;
   std::function<raft::Lives(const metadata::BrokerRegistered&)> lives_;
   std::map<CallKind, Registered> operations_;
 };

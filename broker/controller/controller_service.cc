@@ -44,6 +44,7 @@ metadata::ControllerView ControllerService::View() const {
                                 .settings = environment_.settings,
                                 .entry_bytes_max = environment_.entry_bytes_max};
   view.away = liveness_.SilentFor(kAwayAfter, environment_.loop.Now());
+  view.replaced = replaced_;
   view.wall_ms =
       environment_.agreed_wall_ms ? environment_.agreed_wall_ms() : environment_.loop.WallNowMs();
   if (group_)

@@ -84,6 +84,8 @@ class ControllerService {
   void Can(BrokerId broker, const metadata::BrokerAbilities& abilities) {
     abilities_[broker] = abilities;
   }
+  // The absent brokers whose votes go to others.
+  void SetReplaced(std::vector<BrokerId> brokers) { replaced_ = std::move(brokers); }
   std::vector<BrokerId> Live() const { return liveness_.Live(environment_.loop.Now()); }
 
  private:
@@ -101,6 +103,7 @@ class ControllerService {
   raft::Group* group_ = nullptr;
   metadata::Liveness liveness_;
   std::map<BrokerId, metadata::BrokerAbilities> abilities_;
+  std::vector<BrokerId> replaced_;
   std::deque<Job> jobs_;
   Done<Index> in_flight_;
   Index in_flight_index_;

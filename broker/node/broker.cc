@@ -4,6 +4,7 @@
 
 #include "base/planted.h"
 #include "base/steps.h"
+#include "broker/balance/balancer.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
 #include "broker/kafka/rights/recent_rights.h"
 #include "broker/leadership/leader_wait.h"

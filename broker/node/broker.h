@@ -57,6 +57,7 @@
 namespace kronika::broker {
 
 class AuditLog;
+class Balancer;
 class RecentRights;
 class Freshness;
 class LeaderWait;
@@ -240,6 +241,7 @@ class Broker final : private metadata::Observer {
   std::unique_ptr<Watermarks> watermarks_;
   std::unique_ptr<Survivor> survivor_;
   std::unique_ptr<ScrubParts> scrub_;
+  std::unique_ptr<Balancer> balancer_;
   std::unique_ptr<Checkpointer> checkpointer_;
   std::unique_ptr<SegmentSink> segment_sink_;
 };

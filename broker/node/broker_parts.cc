@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/balance/balancer.h"
 #include "broker/controller/change_trace.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
 #include "broker/membership/freshness.h"
@@ -243,6 +244,15 @@ void Broker::MakeRepairs() {
       seams_.loop, seams_.kv, seams_.log, *groups_, *replicas_, config_.self.broker,
       [this] { return machine_->image(); }, [this] { return !survivor_->WhyHeld().empty(); },
       [this](BrokerId peer) { return leadership_->IsLive(peer); }});
+  balancer_ = std::make_unique<Balancer>(
+      LoadReports::Environment{
+          balancing_, *groups_, [this](GroupId from) { return replicas_->WalkFrom(from); }, disk_,
+          [this] { return machine_->image(); },
+          [this](BrokerId peer) { return survivor_->IsHeld(peer); }, config_.self.broker,
+          std::chrono::milliseconds(settings_.replica_lag_max_ms) / groups_->options().tick},
+      *service_, seams_.log);
+  controller_calls_->SetBalancer(
+      [this](Done<std::string> done) { balancer_->Describe(std::move(done)); });
 }
 
 void Broker::SetScrubOptions(const metadata::Image& image) {

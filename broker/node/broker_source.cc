@@ -14,6 +14,7 @@
 #include "broker/rpc/operations.h"
 #include "metadata/controller/broker_states.h"
 #include "metadata/identity/founding_advice.h"
+#include "proto/controller.pb.h"
 
 namespace kronika::broker {
 namespace {
@@ -238,6 +239,32 @@ admin::HttpAnswer BrokerSource::Check(const admin::CheckRequest& request) const 
   if (!running() || stopping_)
     return {.status = 503, .body = "this broker is starting or stopping: ask again\n"};
   return AnswerCheck(request, *broker_->scrub(), broker_->leadership(), answering_.watch());
+}
+
+admin::HttpAnswer BrokerSource::Balance(const admin::BalanceRequest& request,
+                                        const metadata::Caller& caller) const {
+  if (!running()) return {.status = 503, .body = "not while starting\n"};
+  return {.later = [this, request, caller](const admin::Tell& tell) {
+    const Instant deadline = broker_->loop().Now() + kPatience;
+    const auto changed = [tell](const Result<Nothing>& done) {
+      tell(done ? admin::HttpAnswer{.body = "ok\n"} : Refusal(done.error()));
+    };
+    if (request.step == admin::BalanceRequest::Step::kSetMode) {
+      wire::SetBalanceMode change;
+      change.set_mode(request.name);
+      return broker_->admin().Call<op::SetBalanceMode>(caller, change, deadline, changed);
+    }
+    if (request.step == admin::BalanceRequest::Step::kRelease) {
+      wire::ReleasePins change;
+      change.set_topic(request.name);
+      change.set_partition(request.partition);
+      return broker_->admin().Call<op::ReleasePins>(caller, change, deadline, changed);
+    }
+    broker_->admin().Call<op::DescribeBalance>(
+        caller, {}, deadline, [tell](const Result<wire::BalanceText>& text) {
+          tell(text ? admin::HttpAnswer{.body = text->lines()} : Refusal(text.error()));
+        });
+  }};
 }
 
 admin::HttpAnswer BrokerSource::Recover(const admin::RecoveryRequest& request,

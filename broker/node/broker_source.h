@@ -43,6 +43,8 @@ class BrokerSource final : public admin::Source {
   admin::HttpAnswer ChangeState(const StateRequest& request,
                                 const metadata::Caller& caller) const override;
   admin::HttpAnswer Check(const admin::CheckRequest& request) const override;
+  admin::HttpAnswer Balance(const admin::BalanceRequest& request,
+                            const metadata::Caller& caller) const override;
   admin::HttpAnswer Recover(const admin::RecoveryRequest& request,
                             const metadata::Caller& caller) const override;
 

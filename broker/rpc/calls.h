@@ -69,6 +69,7 @@ enum class CallKind : std::uint32_t {
   kFetchRange = 44,    // RangeQuestion → FetchedRange
   kCheck = 45,         // CheckQuestion → CheckReport
   kConfirmVoter = 46,  // group → nothing, or an error; see scrub/fence_check.h
+  kLoadReport = 60,    // nothing → LoadReport of controller.proto; any broker answers
 };
 
 // What a leader's broker says of handing a partition over.

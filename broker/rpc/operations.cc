@@ -7,9 +7,11 @@
 
 #include "base/check.h"
 #include "base/planted.h"
+#include "metadata/balance/commands.h"
 #include "metadata/identity/additions.h"
 #include "metadata/identity/identity.h"
 #include "metadata/image/format_version.h"
+#include "proto/controller.pb.h"
 
 namespace kronika::broker::op {
 namespace {
@@ -138,6 +140,14 @@ Result<Plan<AllocateProducerIds::Response>> AllocateProducerIds::Decide(const Vi
 
 Result<metadata::Records> ReplaceReplica::Decide(const View& view, const Request& request) {
   return metadata::ReplaceReplica(view.image, request.group, request.damaged);
+}
+
+Result<metadata::Records> SetBalanceMode::Decide(const View& view, const Request& request) {
+  return metadata::SetBalanceMode(view.image, request.mode());
+}
+
+Result<metadata::Records> ReleasePins::Decide(const View& view, const Request& request) {
+  return metadata::ReleasePins(view.image, request.topic(), request.partition());
 }
 
 }  // namespace kronika::broker::op

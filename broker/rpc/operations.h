@@ -23,6 +23,12 @@
 #include "metadata/controller/moves.h"
 #include "metadata/store/codec.h"
 
+namespace kronika::broker::wire {
+class BalanceText;
+class ReleasePins;
+class SetBalanceMode;
+}  // namespace kronika::broker::wire
+
 namespace kronika::broker::op {
 
 using View = metadata::ControllerView;
@@ -187,6 +193,32 @@ struct ConfirmedIndex {
   using Response = Nothing;
 };
 
+struct SetBalanceMode {
+  static constexpr OperationSpec kSpec{
+      .kind = CallKind{101}, .rights = OnCluster(metadata::Operation::kAlter), .repeatable = true};
+  using Request = wire::SetBalanceMode;
+  using Response = Nothing;
+  static Result<metadata::Records> Decide(const View& view, const Request& request);
+};
+
+struct ReleasePins {
+  static constexpr OperationSpec kSpec{
+      .kind = CallKind{102}, .rights = OnCluster(metadata::Operation::kAlter), .repeatable = true};
+  using Request = wire::ReleasePins;
+  using Response = Nothing;
+  static Result<metadata::Records> Decide(const View& view, const Request& request);
+};
+
+// The controller asks all brokers for their reports, and plans.
+struct DescribeBalance {
+  static constexpr OperationSpec kSpec{.kind = CallKind{103},
+                                       .rights = OnCluster(metadata::Operation::kDescribe),
+                                       .repeatable = true,
+                                       .waits_until_applied = false};
+  using Request = Nothing;
+  using Response = wire::BalanceText;
+};
+
 // What a broker says of itself, as the one record that it would become.
 template <CallKind Kind>
 struct Statement {
@@ -200,8 +232,8 @@ struct Statement {
 using All = std::tuple<CreateTopics, CreatePartitions, DeleteTopics, MovePartitions, AlterConfigs,
                        ChangeAccess, RaiseVersion, DescribeQuorum, AddBroker, ReplaceLostBroker,
                        ChangeState, AllocateProducerIds, ReplaceReplica, ConfirmedIndex,
-                       Statement<CallKind::kRegister>, Statement<CallKind::kReplaceBroker>,
-                       Statement<CallKind::kReportMembership>>;
+                       SetBalanceMode, ReleasePins, DescribeBalance, Statement<CallKind::kRegister>,
+                       Statement<CallKind::kReplaceBroker>, Statement<CallKind::kReportMembership>>;
 
 // `kind` is that of one of All.
 const OperationSpec& SpecOf(CallKind kind);

@@ -86,6 +86,7 @@ CommandList TopicTrimCommands();
 CommandList GroupCommands();
 CommandList TxnCommands();
 CommandList ClusterCommands();
+CommandList BalanceCommands();
 CommandList CheckCommands();
 CommandList RecoverCommands();
 CommandList HoldCommands();

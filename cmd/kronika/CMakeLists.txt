@@ -12,7 +12,8 @@ kronika_library(kronika_commands
   SOURCES topic/config_edits.cc topic/format_string.cc topic/partition.cc topic/record_printer.cc topic/topic.cc topic/topic_change.cc
     topic/topic_consume.cc topic/topic_consume_group.cc topic/topic_describe.cc topic/topic_records.cc topic/topic_trim.cc
     group/group.cc group/group_offsets.cc group/group_report.cc group/txn.cc cluster/admin_port.cc cluster/broker.cc
-    cluster/broker_leave.cc cluster/broker_members.cc cluster/broker_target.cc cluster/cluster.cc cluster/cluster_check.cc
+    cluster/broker_leave.cc cluster/broker_members.cc cluster/broker_target.cc cluster/cluster.cc cluster/cluster_balance.cc
+    cluster/cluster_check.cc
     cluster/cluster_hold.cc cluster/cluster_recover.cc cluster/cluster_upgrade.cc cluster/config.cc cluster/first_administrator.cc
     cluster/format.cc cluster/founding.cc cluster/held_comparison.cc cluster/live_config.cc cluster/recovery_report.cc
     cluster/survivor_ports.cc security/acl.cc security/acl_choice.cc security/cert.cc security/cert_authority.cc security/cert_folder.cc

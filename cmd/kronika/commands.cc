@@ -6,14 +6,14 @@ namespace kronika::cmd {
 CommandList AllCommands() {
   CommandList all;
   for (auto* list :
-       {&DevCommands,        &StartCommands,      &FormatCommands,       &CertCommands,
-        &ConfigCommands,     &LiveConfigCommands, &TopicCommands,        &TopicChangeCommands,
-        &TopicTrimCommands,  &GroupCommands,      &TxnCommands,          &ClusterCommands,
-        &FoundingCommands,   &CheckCommands,      &RecoverCommands,      &HoldCommands,
-        &PartitionCommands,  &BrokerCommands,     &BrokerMemberCommands, &BrokerStateCommands,
-        &BackupCommands,     &UserCommands,       &AclCommands,          &RightsCommands,
-        &VerifyCommands,     &BenchCommands,      &DumpCommands,         &ProfileCommands,
-        &CompletionCommands, &LinkCommands,       &VersionCommands}) {
+       {&DevCommands,         &StartCommands,      &FormatCommands, &CertCommands,
+        &ConfigCommands,      &LiveConfigCommands, &TopicCommands,  &TopicChangeCommands,
+        &TopicTrimCommands,   &GroupCommands,      &TxnCommands,    &ClusterCommands,
+        &FoundingCommands,    &BalanceCommands,    &CheckCommands,  &RecoverCommands,
+        &HoldCommands,        &PartitionCommands,  &BrokerCommands, &BrokerMemberCommands,
+        &BrokerStateCommands, &BackupCommands,     &UserCommands,   &AclCommands,
+        &RightsCommands,      &VerifyCommands,     &BenchCommands,  &DumpCommands,
+        &ProfileCommands,     &CompletionCommands, &LinkCommands,   &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;

@@ -9,7 +9,7 @@ kronika_sources(kronika-sim
   clients/cluster_groups.cc clients/cluster_grower.cc clients/cluster_keyed.cc clients/cluster_load.cc clients/cluster_member.cc
   clients/cluster_mover.cc clients/cluster_producer.cc clients/cluster_reader.cc clients/cluster_recycler.cc clients/cluster_trimmer.cc
   clients/consumer.cc clients/consumer_classic.cc clients/transaction_load.cc clients/transaction_producer.cc clients/transaction_readers.cc
-  clients/transaction_writer.cc cluster/cluster_check.cc cluster/cluster_copies.cc cluster/cluster_damage.cc
+  clients/transaction_writer.cc cluster/cluster_balance.cc cluster/cluster_check.cc cluster/cluster_copies.cc cluster/cluster_damage.cc
   cluster/cluster_disks.cc cluster/cluster_faults.cc cluster/cluster_growth.cc cluster/cluster_leaving.cc cluster/cluster_replace.cc
   cluster/cluster_schedules.cc cluster/cluster_stops.cc cluster/cluster_world.cc cluster/fault_schedule.cc cluster/sim_cluster.cc
   cluster/transaction_check.cc cluster/transaction_schedules.cc core/core_faults.cc core/core_group.cc core/core_world.cc

@@ -53,7 +53,10 @@ struct BrokerSettings {
   std::int64_t move_bytes_sent_per_second = 9'223'372'036'854'775'807;
   std::int64_t move_bytes_received_per_second = 9'223'372'036'854'775'807;
   std::int64_t catch_up_bytes_per_second = 0;  // 0 = a share that leaves room for producers
-  std::int32_t connections_max = 20'000;       // these three: of one listener
+  std::int64_t balance_disk_percent = 80;
+  std::int64_t balance_repair_after_ms = 900'000;
+  std::int64_t balance_settle_ms = 300'000;
+  std::int32_t connections_max = 20'000;  // these three: of one listener
   std::int32_t connections_per_address_max = 20'000;
   std::int32_t connection_rate_max = 2'147'483'647;
   std::int32_t login_bytes_max = 65'536;

@@ -8,7 +8,10 @@ namespace kronika::metadata {
 namespace {
 
 // Of the brokers' own table: everything else there is read when a broker starts, as in Kafka.
-constexpr std::array kDynamic = {std::string_view("delete.topic.grace.ms"),
+constexpr std::array kDynamic = {std::string_view("balance.disk.percent"),
+                                 std::string_view("balance.repair.after.ms"),
+                                 std::string_view("balance.settle.ms"),
+                                 std::string_view("delete.topic.grace.ms"),
                                  std::string_view("follower.replication.throttled.rate"),
                                  std::string_view("leader.replication.throttled.rate"),
                                  std::string_view("log.cleaner.backoff.ms"),
@@ -69,6 +72,9 @@ BrokerSettings SettingsInForce(const Image& image, BrokerId broker, BrokerSettin
   const auto take = [&](std::string_view name, std::int64_t& value) {
     value = NumberInForce(image, broker, name, value);
   };
+  take("balance.disk.percent", node_file.balance_disk_percent);
+  take("balance.repair.after.ms", node_file.balance_repair_after_ms);
+  take("balance.settle.ms", node_file.balance_settle_ms);
   take("delete.topic.grace.ms", node_file.delete_topic_grace_ms);
   take("log.cleaner.backoff.ms", node_file.cleaner_backoff_ms);
   take("log.cleaner.dedupe.buffer.size", node_file.cleaner_map_bytes);

@@ -18,6 +18,6 @@ Candidates CandidatesFor(const ControllerView& view);
 // New partitions with replicas on these brokers, as a record names them; `next` goes on behind
 // their groups.
 std::vector<PartitionPlaced> PlacedOn(const std::vector<std::vector<BrokerId>>& brokers,
-                                      GroupId& next);
+                                      GroupId& next, bool pinned);
 
 }  // namespace kronika::metadata

@@ -67,7 +67,8 @@ struct ControllerView {
   std::vector<BrokerId> away = {};  // not heard of for so long that nobody should wait for them
   Caller caller = {};               // who asks for the decision
   std::vector<BrokerId> short_of_disk = {};
-  std::int64_t wall_ms = 0;  // the brokers' agreed clock
+  std::int64_t wall_ms = 0;             // the brokers' agreed clock
+  std::vector<BrokerId> replaced = {};  // see BalancePlan
 };
 
 // --- topics

@@ -127,7 +127,10 @@ class PartitionPlanner {
         request.assignment.empty()
             ? Place(candidates_.brokers, added, static_cast<std::int32_t>(FactorOf(topic)), load_)
             : request.assignment;
-    return {.topic = topic.id, .partitions = PlacedOn(placed, next_group_)};
+    return {.topic = topic.id,
+            .partitions = PlacedOn(
+                placed, next_group_,
+                !request.assignment.empty() && view_.image.format_version >= kVersionOfBalance)};
   }
 
   const ControllerView& view_;

@@ -184,7 +184,8 @@ class TopicPlanner {
       return Refused(result, std::move(*refusal));
     TopicCreated record{.name = request.name, .topic = request.id, .configs = std::move(configs)};
     GroupId group = next_group_;
-    record.partitions = PlacedOn(placed, group);
+    record.partitions = PlacedOn(
+        placed, group, !request.assignment.empty() && image_.format_version >= kVersionOfBalance);
     record.default_replicas = request.assignment.empty() && request.replication_factor == -1 &&
                               image_.format_version >= kVersionOfLateFounders;
     // In earlier versions a hidden topic of the name ends: the two would have the same folders.

@@ -52,6 +52,12 @@ class Departures {
     return Contains(view_.away, broker) && !Contains(BrokersOf(members.voters), broker);
   }
 
+  bool LearnerLeaves(const GroupMembers& members) const {
+    return std::ranges::any_of(
+        members.wish ? members.wish->learners : members.learners,
+        [this](raft::ReplicaId learner) { return Contains(leaving_, learner.broker); });
+  }
+
   // The partitions that have a replica on a leaving broker: on their way, or waiting for one.
   void Sort() {
     view_.image.topics.ForEach([this](const Uuid&, const TopicPtr& topic) {
@@ -60,7 +66,8 @@ class Departures {
         const auto is_on = [&](BrokerId id) { return members.ReplicaOf(id).valid(); };
         if (std::ranges::none_of(leaving_, is_on)) continue;
         const auto wished = Wished(members);
-        if (std::ranges::any_of(wished, [&](BrokerId id) { return Unwanted(members, id); })) {
+        if (LearnerLeaves(members) ||
+            std::ranges::any_of(wished, [&](BrokerId id) { return Unwanted(members, id); })) {
           waiting_.push_back(partition.get());
         } else if (std::ranges::all_of(wished,
                                        [&](BrokerId id) { return Contains(view_.live, id); })) {
@@ -73,7 +80,7 @@ class Departures {
   // None: nobody else can take anything over.
   std::optional<std::vector<BrokerId>> NewPlaces(const GroupMembers& members, PlacementLoad& load) {
     std::vector<BrokerId> places = Wished(members);
-    bool changed = false;
+    bool changed = LearnerLeaves(members);
     for (BrokerId& place : places) {
       if (!Unwanted(members, place)) continue;
       const auto successor = Successor(members, places, place, load);
@@ -94,12 +101,11 @@ class Departures {
     for (const BrokerId id : view_.live) {
       if (!MayTakeOver(view_.image, places, leaves, id)) continue;
       const Broker* broker = view_.image.FindBroker(id);
-      const auto shared = std::ranges::count_if(places, [&](BrokerId other) {
-        return other != leaves && !broker->rack.empty() && rack(other) == broker->rack;
-      });
-      const std::tuple rank(static_cast<std::int64_t>(shared),
-                            broker->state == BrokerState::kDrained, !members.ReplicaOf(id).valid(),
-                            load[id].replicas, id);
+      std::int64_t shared = 0;
+      for (const BrokerId other : places)
+        shared += other == leaves ? 0 : RackOverlap(rack(other), broker->rack);
+      const std::tuple rank(shared, broker->state == BrokerState::kDrained,
+                            !members.ReplicaOf(id).valid(), load[id].replicas, id);
       if (!best || rank < *best) best = rank;
     }
     if (!best) return std::nullopt;

@@ -58,6 +58,22 @@ std::vector<raft::ReplicaId> ReplicasOn(const Image& image, const GroupMembers& 
   return out;
 }
 
+// Whatever else moves, they wait for their brokers' return (safety rule A20).
+std::vector<raft::ReplicaId> LearnersThatStay(const Image& image, const GroupMembers& members,
+                                              const std::vector<BrokerId>& target) {
+  std::set<BrokerId> brokers;
+  for (const auto& learner : members.learners) brokers.insert(learner.broker);
+  if (members.wish) {
+    for (const auto& learner : members.wish->learners) brokers.insert(learner.broker);
+  }
+  std::vector<raft::ReplicaId> out;
+  for (const BrokerId id : brokers) {
+    if (!Contains(target, id) && image.FindBroker(id)->state != BrokerState::kLeaving)
+      out.push_back(members.ReplicaOf(id));
+  }
+  return out;
+}
+
 class Mover {
  public:
   Mover(const ControllerView& view, bool factor_may_change)
@@ -92,22 +108,27 @@ class Mover {
       }
       target = *request.replicas;
     }
-    return Wish(partition, target, records);
+    return Wish(*topic, partition, target, records);
   }
 
  private:
-  std::optional<Refusal> Wish(const Partition& partition, const std::vector<BrokerId>& target,
-                              Records& records) {
+  std::optional<Refusal> Wish(const Topic& topic, const Partition& partition,
+                              const std::vector<BrokerId>& target, Records& records) {
     const GroupMembers& members = partition.members;
     MembershipWished wish = MoveTo(view_.image, partition, target);
+    const bool pins = view_.image.format_version >= kVersionOfBalance;
+    if (pins) wish.reason = MoveReason::kOperator;
     // Asked for again: what is under way goes on.
-    if (wish.voters == (members.wish ? members.wish->voters : members.voters)) return std::nullopt;
-    bytes_ += EncodeRecords({wish}).size();
+    const bool same = wish.voters == (members.wish ? members.wish->voters : members.voters);
+    if (same && (!pins || partition.pinned)) return std::nullopt;
+    Record record = std::move(wish);
+    if (same) record = PinSet{.topic = topic.id, .partition = partition.number, .pinned = true};
+    bytes_ += EncodeRecords({record}).size();
     if (bytes_ > view_.entry_bytes_max) {
       return Refuse(RefusalCode::kPolicyViolation,
                     "The request needs too large a metadata entry: move fewer partitions at once.");
     }
-    records.emplace_back(std::move(wish));
+    records.push_back(std::move(record));
     return std::nullopt;
   }
 
@@ -176,7 +197,7 @@ MembershipWished MoveTo(const Image& image, const Partition& partition,
                         const std::vector<BrokerId>& target) {
   return {.group = partition.group,
           .voters = ReplicasOn(image, partition.members, target),
-          .learners = {}};
+          .learners = LearnersThatStay(image, partition.members, target)};
 }
 
 }  // namespace kronika::metadata

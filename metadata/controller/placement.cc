@@ -59,9 +59,9 @@ class TopicPlacer {
 
   static std::int64_t SharedRacks(const std::vector<const PlacementBroker*>& chosen,
                                   const PlacementBroker& broker) {
-    if (broker.rack.empty()) return 0;
-    return std::ranges::count(chosen, broker.rack,
-                              [](const PlacementBroker* other) { return other->rack; });
+    std::int64_t out = 0;
+    for (const auto* other : chosen) out += RackOverlap(other->rack, broker.rack);
+    return out;
   }
 
   template <class Key>
@@ -76,6 +76,13 @@ class TopicPlacer {
 };
 
 }  // namespace
+
+std::int64_t RackOverlap(std::string_view one, std::string_view other) {
+  constexpr std::int64_t kSameZone = 1 << 16;
+  const auto zone = [](std::string_view rack) { return rack.substr(0, rack.rfind('/')); };
+  if (one.empty() || other.empty() || zone(one) != zone(other)) return 0;
+  return kSameZone + (one == other ? 1 : 0);
+}
 
 PlacementLoad LoadOf(const Image& image) {
   PlacementLoad load;

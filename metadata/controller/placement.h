@@ -25,6 +25,10 @@ struct PlacementBroker {
   bool drained = false;
 };
 
+// How much two brokers are likely to fail together; 0: not at all. A rack may be written as
+// "zone/host", and in a sum one shared zone outweighs any number of shared hosts.
+std::int64_t RackOverlap(std::string_view one, std::string_view other);
+
 // What a broker has been given so far.
 struct BrokerLoad {
   std::int64_t leaders = 0;

@@ -6,6 +6,7 @@
 
 #include "base/contains.h"
 #include "base/planted.h"
+#include "metadata/controller/placement.h"
 #include "metadata/image/format_version.h"
 #include "metadata/image/losses.h"
 #include "raft/core/membership.h"
@@ -92,7 +93,8 @@ class Electorate {
         const bool drained = broker.state == BrokerState::kDrained;
         if (Electable(broker)) (drained ? drained_ : learners_).push_back(id);
       } else if (broker.state != BrokerState::kLeaving) {
-        staying_.push_back(id);
+        const bool absent = Contains(view_.replaced, id) && !Contains(view_.live, id);
+        (absent ? absent_ : staying_).push_back(id);
       } else if (!HasLeft(broker)) {
         leaving_.push_back(id);
       }
@@ -100,7 +102,7 @@ class Electorate {
   }
 
   std::size_t Seats() const {
-    const std::size_t all = staying_.size() + learners_.size() + leaving_.size();
+    const std::size_t all = staying_.size() + learners_.size() + leaving_.size() + absent_.size();
     if (!chooses_) return all;
     const std::size_t most = std::min(all, kMetadataVotersMax);
     return std::max(staying_.size(), most - (most > 0 && most % 2 == 0 ? 1 : 0));
@@ -109,7 +111,7 @@ class Electorate {
   std::vector<BrokerId> Choose() {
     std::vector<BrokerId> voters = staying_;
     const std::size_t seats = Seats();
-    for (auto* from : {&learners_, &leaving_}) {
+    for (auto* from : {&learners_, &leaving_, &absent_}) {
       while (voters.size() < seats && !from->empty()) voters.push_back(TakeFrom(*from, voters));
     }
     const bool is_even = !voters.empty() && voters.size() % 2 == 0;
@@ -121,8 +123,8 @@ class Electorate {
   BrokerId TakeFrom(std::vector<BrokerId>& from, const std::vector<BrokerId>& voters) const {
     const auto rack = [this](BrokerId id) { return image_.FindBroker(id)->rack; };
     const auto next = std::ranges::min_element(from, {}, [&](BrokerId id) {
-      const auto shared = std::ranges::count_if(
-          voters, [&](BrokerId voter) { return !rack(id).empty() && rack(voter) == rack(id); });
+      std::int64_t shared = 0;
+      for (const BrokerId voter : voters) shared += RackOverlap(rack(voter), rack(id));
       return std::tuple(shared, id);
     });
     const BrokerId out = *next;
@@ -151,6 +153,7 @@ class Electorate {
   std::vector<BrokerId> learners_;  // may get one
   std::vector<BrokerId> drained_;   // may get one that makes the number odd
   std::vector<BrokerId> leaving_;   // vote until somebody takes it over
+  std::vector<BrokerId> absent_;    // the same
 };
 
 }  // namespace

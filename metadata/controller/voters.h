@@ -8,8 +8,8 @@
 // Pure; any thread. To be asked after each image and now and then, as brokers come and go in
 // between. Source: safety rules A4 and A13. From metadata version 2 on:
 // 1. An odd number votes where that can be had, kMetadataVotersMax at most. A broker loses its
-//    vote only when it leaves or loses its disk, so a number that is even for want of brokers
-//    stays even.
+//    vote only when it leaves, loses its disk or is replaced by the balancer, so a number that is
+//    even for want of brokers stays even.
 // 2. A vote is given only to a broker that is alive and serving. One that is drained keeps its own;
 //    it gets one only where that makes the number odd, as the majority is then no larger: else the
 //    next disk that is lost could end the group.

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <span>
 
 #include <fmt/format.h>
 
@@ -48,6 +49,8 @@ class Applier {
   Status operator()(const VerifierRemoved& record);
   Status operator()(const AclAdded& record);
   Status operator()(const AclRemoved& record);
+  Status operator()(const BalanceModeSet& record);
+  Status operator()(const PinSet& record);
 
   // The finished image; the object is used up.
   ImagePtr Finish() {
@@ -66,6 +69,7 @@ class Applier {
     return (open_topics_[id] = std::make_shared<Topic>(**topic)).get();
   }
 
+  bool balances() const { return next_->format_version >= kVersionOfBalance; }
   Status CheckVersionOfRights() const;
   Status CheckPlaced(const std::vector<PartitionPlaced>& partitions) const;
   void AddPartitions(Topic& topic, const std::vector<PartitionPlaced>& partitions);
@@ -106,6 +110,8 @@ Status Applier::operator()(const FormatVersionSet& record) {
   if (deletes_from_now_on && !KRONIKA_PLANTED("old-topics-expire")) {
     next_->topics.ForEach([this](Uuid id, const TopicPtr&) { OpenTopic(id)->keeps_all = true; });
   }
+  const bool founds = next_->format_version == 0;
+  if (founds && record.version >= kVersionOfBalance) next_->balance_mode = BalanceMode::kFull;
   next_->format_version = record.version;
   return {};
 }
@@ -205,6 +211,7 @@ void Applier::AddPartitions(Topic& topic, const std::vector<PartitionPlaced>& pa
       partition.members.founding.push_back(
           {.broker = replica.broker, .incarnation = {index_.value}});
     }
+    partition.pinned = placed.pinned && balances();
     partition.members.voters = partition.members.founding;
     partition.members.metadata_index = index_.value;
     next_->groups.Set(placed.group, {.topic = topic.id, .partition = partition.number});
@@ -359,10 +366,13 @@ Status Applier::operator()(const MembershipWished& record) {
     Topic& topic = *OpenTopic(place->topic);
     const auto& now = topic.partitions[static_cast<std::size_t>(place->partition)]->members.voters;
     if (record.voters.size() < now.size()) topic.default_replicas = false;
+    if (record.reason == MoveReason::kOperator && balances())
+      KRONIKA_TRY((*this)(PinSet{topic.id, place->partition, /*pinned=*/true}));
   }
   return ChangeMembers(record.group, [&](GroupMembers& members) -> Status {
     MembershipWish wish{
         .metadata_index = index_.value, .voters = record.voters, .learners = record.learners};
+    if (balances()) wish.reason = record.reason;
     KRONIKA_TRY(Place(members, wish.voters));
     KRONIKA_TRY(Place(members, wish.learners));
     std::set<BrokerId> brokers;
@@ -389,6 +399,30 @@ Status Applier::operator()(const MembershipDone& record) {
     members.superseded.clear();
     return {};
   });
+}
+
+Status Applier::operator()(const BalanceModeSet& record) {
+  if (!balances()) return Void("a record of a later metadata version");
+  next_->balance_mode = record.mode;
+  return {};
+}
+
+Status Applier::operator()(const PinSet& record) {
+  if (!balances()) return Void("a record of a later metadata version");
+  Topic* topic = OpenTopic(record.topic);
+  if (!topic || record.partition < kAllPartitions ||
+      record.partition >= std::ssize(topic->partitions))
+    return Void("pin of an unknown partition");
+  std::span slots(topic->partitions);
+  if (record.partition != kAllPartitions)
+    slots = slots.subspan(static_cast<std::size_t>(record.partition), 1);
+  for (PartitionPtr& slot : slots) {
+    if (slot->pinned == record.pinned) continue;
+    auto partition = std::make_shared<Partition>(*slot);
+    partition->pinned = record.pinned;
+    slot = std::move(partition);
+  }
+  return {};
 }
 
 Status Applier::operator()(const ProducerIdsAllocated& record) {

@@ -56,6 +56,9 @@ inline constexpr std::uint32_t kVersionOfScrubRecords = 7;
 // The journal may hold references to batches in segments, in place of their bytes.
 inline constexpr std::uint32_t kVersionOfReferences = 8;
 
+// The cluster has a balance mode, wishes have reasons, and partitions pins and learners.
+inline constexpr std::uint32_t kVersionOfBalance = 9;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 

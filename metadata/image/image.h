@@ -53,6 +53,7 @@ struct MembershipWish {
   std::uint64_t metadata_index = 0;  // the wish's number
   std::vector<raft::ReplicaId> voters;
   std::vector<raft::ReplicaId> learners;
+  MoveReason reason = MoveReason::kNone;
   bool operator==(const MembershipWish&) const = default;
 };
 
@@ -60,7 +61,7 @@ struct MembershipWish {
 struct GroupMembers {
   std::vector<raft::ReplicaId> founding;  // membership at index 0, the same for ever
   std::vector<raft::ReplicaId> voters;    // confirmed; assignment order
-  std::vector<raft::ReplicaId> learners;  // confirmed; only of the metadata group
+  std::vector<raft::ReplicaId> learners;  // confirmed; of a partition: see safety rule A20
   std::uint64_t metadata_index =
       0;  // of the confirmed wish; for a partition as created: its creation
   std::optional<MembershipWish> wish;
@@ -91,6 +92,7 @@ struct Partition {
   Term epoch_floor;  // the term that the `created` record of a founding replica carries (safety
                      // rules A3, C10)
   GroupMembers members;
+  bool pinned = false;  // somebody chose its brokers, and has not released it
   bool operator==(const Partition&) const = default;
   bool BootsFounding(raft::ReplicaId replica) const {
     return replica.incarnation.value == created_at.value;
@@ -150,6 +152,7 @@ class Image {
   std::int64_t next_producer_id = 0;
   GroupId next_group{1};
   GroupMembers metadata_group;
+  BalanceMode balance_mode = BalanceMode::kOff;
 
   PersistentMap<BrokerId, Broker> brokers;
   PersistentMap<Uuid, TopicPtr> topics;  // the hidden ones, too

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <array>
+
 #include <utility>
 
 namespace kronika::metadata {
@@ -78,6 +80,15 @@ struct Describer {
     return fmt::format("group {} wished: voters {}, learners {}", record.group.value,
                        Join(record.voters), Join(record.learners));
   }
+  std::string operator()(const BalanceModeSet& record) const {
+    return fmt::format("balance mode {}", NameOf(record.mode));
+  }
+  std::string operator()(const PinSet& record) const {
+    const bool all = record.partition == kAllPartitions;
+    return fmt::format("{} of topic {} {}",
+                       all ? "all partitions" : fmt::format("partition {}", record.partition),
+                       record.topic.ToString(), record.pinned ? "pinned" : "released");
+  }
   std::string operator()(const MembershipDone& record) const {
     return fmt::format("group {} has done wish {}", record.group.value, record.metadata_index);
   }
@@ -108,6 +119,16 @@ struct Describer {
 };
 
 }  // namespace
+
+std::string_view NameOf(MoveReason reason) {
+  constexpr std::array kNames = {"other", "operator", "repair", "factor",  "racks",
+                                 "disk",  "replicas", "bytes",  "leaders", "surplus"};
+  return kNames.at(static_cast<std::size_t>(reason));
+}
+
+std::string_view NameOf(BalanceMode mode) {
+  return std::array{"off", "repair", "full"}.at(static_cast<std::size_t>(mode));
+}
 
 std::string_view NameOf(BrokerState state) {
   switch (state) {

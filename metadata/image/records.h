@@ -35,7 +35,7 @@ inline constexpr Incarnation kPlacedHere{std::numeric_limits<std::uint64_t>::max
 // The highest metadata version that this program knows: it covers all that is written to a
 // metadata log, and how that is applied. A record of a version above the image's own may not be
 // written (format_version.h); decision 0013 says what each version brought.
-inline constexpr std::uint32_t kFormatVersion = 8;
+inline constexpr std::uint32_t kFormatVersion = 9;
 
 // One Kafka listener as clients are told to reach it.
 struct Listener {
@@ -121,6 +121,7 @@ struct ConfigValue {
 struct PartitionPlaced {
   GroupId group;
   std::vector<raft::ReplicaId> replicas;  // assignment order: the first is the preferred leader
+  bool pinned = false;                    // the request named the brokers
   bool operator==(const PartitionPlaced&) const = default;
 };
 
@@ -182,12 +183,44 @@ struct ConfigSet {
   bool operator==(const ConfigSet&) const = default;
 };
 
+// Who wants a partition elsewhere. From kRepair on they are the balancer's goals, in their order.
+enum class MoveReason : std::uint8_t {
+  kNone = 0,  // a broker leaves, a replica is renewed, or the wish is older than metadata version 9
+  kOperator = 1,  // it pins the partition
+  kRepair = 2,
+  kFactor = 3,
+  kRacks = 4,
+  kDisk = 5,
+  kReplicas = 6,
+  kBytes = 7,
+  kLeaders = 8,
+  kSurplus = 9,
+};
+
+enum class BalanceMode : std::uint8_t { kOff = 0, kRepair = 1, kFull = 2 };
+
+struct BalanceModeSet {
+  BalanceMode mode = BalanceMode::kOff;
+  bool operator==(const BalanceModeSet&) const = default;
+};
+
+inline constexpr std::int32_t kAllPartitions = -1;
+
+// The balancer moves a pinned partition only to repair it.
+struct PinSet {
+  Uuid topic;
+  std::int32_t partition = kAllPartitions;
+  bool pinned = false;
+  bool operator==(const PinSet&) const = default;
+};
+
 // The wish: who shall make up the group (safety rule A13). Its number is the index of the entry
 // that holds it. Members that stay keep their incarnation; new ones carry kPlacedHere.
 struct MembershipWished {
   GroupId group;
   std::vector<raft::ReplicaId> voters;    // assignment order
-  std::vector<raft::ReplicaId> learners;  // only of the metadata group
+  std::vector<raft::ReplicaId> learners;  // of a partition: see safety rule A20
+  MoveReason reason = MoveReason::kNone;
   bool operator==(const MembershipWished&) const = default;
 };
 
@@ -238,15 +271,18 @@ struct AclRemoved {
   bool operator==(const AclRemoved&) const = default;
 };
 
-using Record =
-    std::variant<ClusterFounded, FormatVersionSet, BrokerRegistered, BrokerReplaced, TopicCreated,
-                 TopicDeleted, ConfigSet, MembershipWished, MembershipDone, ProducerIdsAllocated,
-                 BrokerAdded, BrokerStateSet, PartitionsAdded, AskedBy, VerifierSet,
-                 VerifierRemoved, AclAdded, AclRemoved, TopicHidden, TopicUndeleted>;
+using Record = std::variant<ClusterFounded, FormatVersionSet, BrokerRegistered, BrokerReplaced,
+                            TopicCreated, TopicDeleted, ConfigSet, MembershipWished, MembershipDone,
+                            ProducerIdsAllocated, BrokerAdded, BrokerStateSet, PartitionsAdded,
+                            AskedBy, VerifierSet, VerifierRemoved, AclAdded, AclRemoved,
+                            TopicHidden, TopicUndeleted, BalanceModeSet, PinSet>;
 using Records = std::vector<Record>;
 
 // "serving", "drained", "leaving", "gone".
 std::string_view NameOf(BrokerState state);
+// The words of docs/balance.md.
+std::string_view NameOf(MoveReason reason);
+std::string_view NameOf(BalanceMode mode);
 
 // One line for logs and traces. It holds neither salts nor keys.
 std::string Describe(const Record& record);

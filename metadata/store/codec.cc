@@ -56,6 +56,7 @@ void Put(WirePartitions& out, const std::vector<PartitionPlaced>& partitions) {
   for (const auto& partition : partitions) {
     auto& added = *out.Add();
     added.set_group(partition.group.value);
+    added.set_pinned(partition.pinned);
     Put(*added.mutable_replicas(), partition.replicas);
   }
 }
@@ -64,6 +65,7 @@ void Take(const WirePartitions& in, std::vector<PartitionPlaced>& partitions) {
   for (const auto& partition : in) {
     auto& added = partitions.emplace_back();
     added.group = {partition.group()};
+    added.pinned = partition.pinned();
     Take(partition.replicas(), added.replicas);
   }
 }
@@ -145,11 +147,29 @@ void Put(wire::MembershipWished& out, const MembershipWished& record) {
   out.set_group(record.group.value);
   Put(*out.mutable_voters(), record.voters);
   Put(*out.mutable_learners(), record.learners);
+  out.set_reason(std::to_underlying(record.reason));
 }
 
 bool Take(const wire::MembershipWished& in, MembershipWished& record) {
   record.group = {in.group()};
-  return Take(in.voters(), record.voters) && Take(in.learners(), record.learners);
+  return Take(in.voters(), record.voters) && Take(in.learners(), record.learners) &&
+         TakeUpTo(in.reason(), MoveReason::kSurplus, record.reason);
+}
+
+bool Take(std::uint32_t in, BalanceModeSet& record) {
+  return TakeUpTo(in, BalanceMode::kFull, record.mode);
+}
+
+void Put(wire::PinSet& out, const PinSet& record) {
+  Put(*out.mutable_topic(), record.topic);
+  out.set_partition(record.partition);
+  out.set_pinned(record.pinned);
+}
+
+bool Take(const wire::PinSet& in, PinSet& record) {
+  record.partition = in.partition();
+  record.pinned = in.pinned();
+  return Take(in.topic(), record.topic);
 }
 
 void Put(wire::MembershipDone& out, const MembershipDone& record) {
@@ -227,6 +247,10 @@ struct RecordEncoder {
   void operator()(const VerifierRemoved& record) { Put(*out.mutable_verifier_removed(), record); }
   void operator()(const AclAdded& record) { Put(*out.mutable_acl_added(), record.acl); }
   void operator()(const AclRemoved& record) { Put(*out.mutable_acl_removed(), record.acl); }
+  void operator()(const BalanceModeSet& record) {
+    out.set_balance_mode_set(std::to_underlying(record.mode));
+  }
+  void operator()(const PinSet& record) { Put(*out.mutable_pin_set(), record); }
 };
 
 template <class Fact, class Wire>
@@ -277,6 +301,10 @@ Status TakeRecord(const wire::Record& in, Records& out) {
       return TakeAs<AclAdded>(in.acl_added(), out);
     case wire::Record::kAclRemoved:
       return TakeAs<AclRemoved>(in.acl_removed(), out);
+    case wire::Record::kBalanceModeSet:
+      return TakeAs<BalanceModeSet>(in.balance_mode_set(), out);
+    case wire::Record::kPinSet:
+      return TakeAs<PinSet>(in.pin_set(), out);
     case wire::Record::KIND_NOT_SET:
       break;
   }

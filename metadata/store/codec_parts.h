@@ -47,4 +47,12 @@ bool Parse(Message& message, Bytes bytes) {
          message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
 }
 
+// False: the enum, whose values go from 0 to `last`, has no such value.
+template <class Enum>
+bool TakeUpTo(std::uint32_t in, Enum last, Enum& out) {
+  if (in > static_cast<std::uint32_t>(last)) return false;
+  out = static_cast<Enum>(in);
+  return true;
+}
+
 }  // namespace kronika::metadata

@@ -30,22 +30,24 @@ void Put(wire::Members& out, const GroupMembers& members) {
   out.set_metadata_index(members.metadata_index);
   if (!members.wish) return;
   out.set_wish_index(members.wish->metadata_index);
+  out.set_wish_reason(std::to_underlying(members.wish->reason));
   Put(*out.mutable_wish_voters(), members.wish->voters);
   Put(*out.mutable_wish_learners(), members.wish->learners);
 }
 
-void Take(const wire::Members& in, GroupMembers& members) {
+bool Take(const wire::Members& in, GroupMembers& members) {
   members = {};
   Take(in.founding(), members.founding);
   Take(in.voters(), members.voters);
   Take(in.learners(), members.learners);
   Take(in.superseded(), members.superseded);
   members.metadata_index = in.metadata_index();
-  if (!in.has_wish_index()) return;
+  if (!in.has_wish_index()) return true;
   auto& wish = members.wish.emplace();
   wish.metadata_index = in.wish_index();
   Take(in.wish_voters(), wish.voters);
   Take(in.wish_learners(), wish.learners);
+  return TakeUpTo(in.wish_reason(), MoveReason::kSurplus, wish.reason);
 }
 
 }  // namespace
@@ -63,6 +65,7 @@ std::string EncodeState(const Image& image) {
   state.set_epoch_floor(image.epoch_floor.value);
   state.set_next_producer_id(image.next_producer_id);
   state.set_next_group(image.next_group.value);
+  state.set_balance_mode(std::to_underlying(image.balance_mode));
   Put(*state.mutable_metadata_group(), image.metadata_group);
   return state.SerializeAsString();
 }
@@ -84,7 +87,9 @@ Status DecodeState(Bytes bytes, Image& image) {
   image.epoch_floor = {state.epoch_floor()};
   image.next_producer_id = state.next_producer_id();
   image.next_group = {state.next_group()};
-  Take(state.metadata_group(), image.metadata_group);
+  if (!Take(state.metadata_group(), image.metadata_group) ||
+      !TakeUpTo(state.balance_mode(), BalanceMode::kFull, image.balance_mode))
+    return Corrupt("the metadata state");
   return {};
 }
 
@@ -164,6 +169,7 @@ std::string EncodePartition(const Uuid& topic, const Partition& partition) {
   wire::StoredPartition stored;
   Put(*stored.mutable_topic(), topic);
   stored.set_number(partition.number);
+  stored.set_pinned(partition.pinned);
   stored.set_created_at(partition.created_at.value);
   stored.set_epoch_floor(partition.epoch_floor.value);
   Put(*stored.mutable_members(), partition.members);
@@ -177,7 +183,8 @@ Result<DecodedPartition> DecodePartition(Bytes bytes) {
   out.partition.number = stored.number();
   out.partition.created_at = {stored.created_at()};
   out.partition.epoch_floor = {stored.epoch_floor()};
-  Take(stored.members(), out.partition.members);
+  out.partition.pinned = stored.pinned();
+  if (!Take(stored.members(), out.partition.members)) return Corrupt("a partition");
   return out;
 }
 

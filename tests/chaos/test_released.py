@@ -10,6 +10,7 @@ KIP-848. metadata-5.tar.xz has the same, in a topic that is deleted and kept for
 topic beside two successors: one that was undeleted under another name, and one that has the name. metadata-7.tar.xz has the first
 with the identities of two terms and the scrubber's record. generation-2.tar.xz has the first after a recovery, and is held as a copy.
 metadata-8.tar.xz has the first, and large batches that the journal of the killed broker only refers to.
+metadata-9.tar.xz has the first, pinned, in the balance mode `repair`.
 The test makes each only where the file is missing and REWRITE=1 is set.
 """
 
@@ -129,6 +130,7 @@ class Released(SampleTest):
         expected = json.loads(expected_file.read_text())
         self.assertEqual(expected, found)
         self.kronika("cluster", "upgrade")
+        self.assertIn("mode off\n", self.get(0, "/v1/balance"))
         expected["topics"][f"{LIMITED}-0"] = [0, hashlib.sha256(b"").hexdigest()]
         wait_for(lambda: not self.records(LIMITED), 20, "the topic with a limit of its own empties")
         self.assertEqual(expected, self.content())
@@ -341,6 +343,20 @@ class MetadataVersion8(MetadataVersion4):
         self.segment.write_bytes(whole + self.COUNT.to_bytes(8, "big") + whole[8:len(whole) // self.COUNT])
         dumped = run([BINARY, "dump", "log", self.segment.parent, "--records"]).stdout[-2000:]
         self.assertRegex(dumped, f"(?s)replaces the segment's batches from offset {self.COUNT} on.*of the next leader")
+
+
+class MetadataVersion9(MetadataVersion4):
+    SAMPLE = SAMPLES / "metadata-9.tar.xz"
+
+    @staticmethod
+    def fill(cluster):
+        MetadataVersion4.fill(cluster)
+        cluster.command("partition", "move", "orders", "--to", "1")
+        run([BINARY, "cluster", "balance", "--mode", "repair", "--admin", f"127.0.0.1:{cluster.admin_port(0)}"])
+
+    def assert_all_there(self):
+        super().assert_all_there()
+        self.assertLessEqual({"mode repair", "pinned_topic orders"}, set(self.get(0, "/v1/balance").splitlines()))
 
 
 class Generation2(MetadataVersion4):

@@ -9,9 +9,6 @@ namespace kronika::sim {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-ClusterWorld::ClusterWorld(std::uint64_t seed, SeedArguments::Log log, Workload workload)
-    : cluster_({.seed = seed, .workload = workload}, log) {}
-
 SeedReport ClusterWorld::Run() {
   if (StartAndCreateTopics()) {
     cluster_.load().Start();
@@ -54,6 +51,7 @@ void ClusterWorld::Load() {
     if (cluster_.rng().Chance(0.8)) cluster_.HealFaults();
     expansion_.Pursue();
     decommission_.Pursue();
+    balancing_.Pursue();
     if (cluster_.Failed() || !expansion_.Grown() || decommission_.begun() ||
         !cluster_.rng().Chance(0.1))
       continue;
@@ -96,6 +94,7 @@ void ClusterWorld::Heal() {
   expansion_.Finish();
   decommission_.Finish();
   cluster_.load().Finish();
+  balancing_.Finish();
   const auto at_rest = [this] { return cluster_.Failed() || check_.Converged(); };
   // Twice: what an acks=1 producer gave up waiting for may still arrive after the first time.
   if (cluster_.RunUntilTrue(at_rest, seconds(60))) {
@@ -107,13 +106,19 @@ void ClusterWorld::Heal() {
 
 int RunCluster(const std::vector<std::string>& arguments) {
   return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
-    return ClusterWorld(seed, log, Workload::kPlain).Run();
+    return ClusterWorld({.seed = seed}, log).Run();
+  });
+}
+
+int RunBalance(const std::vector<std::string>& arguments) {
+  return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
+    return ClusterWorld({.seed = seed, .balances = true}, log).Run();
   });
 }
 
 int RunTransactions(const std::vector<std::string>& arguments) {
   return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
-    return ClusterWorld(seed, log, Workload::kTransactions).Run();
+    return ClusterWorld({.seed = seed, .workload = Workload::kTransactions}, log).Run();
   });
 }
 

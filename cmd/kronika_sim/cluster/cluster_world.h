@@ -9,6 +9,7 @@
 
 #include <cstdint>
 
+#include "cmd/kronika_sim/cluster/cluster_balance.h"
 #include "cmd/kronika_sim/cluster/cluster_check.h"
 #include "cmd/kronika_sim/cluster/cluster_damage.h"
 #include "cmd/kronika_sim/cluster/cluster_growth.h"
@@ -21,7 +22,7 @@ namespace kronika::sim {
 
 class ClusterWorld {
  public:
-  ClusterWorld(std::uint64_t seed, SeedArguments::Log log, Workload workload);
+  ClusterWorld(const Scenario& scenario, SeedArguments::Log log) : cluster_(scenario, log) {}
   SeedReport Run();
 
  private:
@@ -35,6 +36,7 @@ class ClusterWorld {
   Expansion expansion_{cluster_};
   Decommission decommission_{cluster_};
   Replacement replacement_{cluster_};
+  Balancing balancing_{cluster_};
   Drainer drainer_{cluster_};
   Corruption corruption_{cluster_, decommission_};
   FaultSchedule faults_{cluster_, drainer_, corruption_};

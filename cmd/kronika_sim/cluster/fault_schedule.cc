@@ -61,7 +61,7 @@ FaultSchedule::FaultSchedule(SimCluster& cluster, Drainer& drainer, Corruption& 
     : cluster_(cluster),
       faults_(ClusterFaults(drainer, corruption)),
       transaction_faults_(TransactionFaults()) {
-  const auto [seed, workload] = cluster.scenario();
+  const auto [seed, workload, balances] = cluster.scenario();
   if (workload != Workload::kTransactions) return;
   // The classes take turns, shifted each time round so that each meets every kind of cluster.
   const std::size_t classes = transaction_faults_.size();
@@ -119,6 +119,8 @@ std::set<std::string> FaultSchedule::RequiredCounts() const {
          "moves taken back",
          "targets changed on the way",
          "groups fallen asleep"};
+  if (cluster_.scenario().balances)
+    out = {"moves for repair", "moves for replicas", "moves for leaders", "moves for surplus"};
   for (const Fault& fault : faults_) out.insert(fault.name);
   return out;
 }

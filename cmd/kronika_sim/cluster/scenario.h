@@ -16,13 +16,14 @@ struct Scenario {
 
   std::uint64_t seed = 0;
   Workload workload = Workload::kPlain;
+  bool balances = false;  // the balancer waits for seconds instead of minutes
 
   // Two seeds of five have a compacted topic.
   bool keyed() const { return workload == Workload::kPlain && seed % 5 < 2; }
   // One of five has topics with retention, and clocks that jump.
   bool expires() const { return seed % 5 == 3; }
   // Brokers that join.
-  std::size_t newcomers() const { return seed % 4 == 0 ? 2 : 0; }
+  std::size_t newcomers() const { return seed % 4 < (balances ? 3 : 1) ? 2 : 0; }
   // A fourth one leaves.
   std::size_t founders() const { return kBrokersThatStay + (seed % 4 == 3 ? 1 : 0); }
   // The broker that comes back at other addresses.

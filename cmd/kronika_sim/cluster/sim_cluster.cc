@@ -46,8 +46,11 @@ std::string Unrest(SimBroker& broker, std::string_view topic, std::int32_t parti
 
 SimCluster::SimCluster(const Scenario& scenario, SeedArguments::Log log)
     : SimEnvironment(scenario.seed, log, /*with_clients=*/true), scenario_(scenario) {
-  const auto [seed, workload] = scenario;
+  const auto [seed, workload, balances] = scenario;
   MakePlan();
+  if (balances)
+    plan_.broker_defaults.insert(
+        {{"balance.repair.after.ms", "1500"}, {"balance.settle.ms", "500"}});
   const bool undeletes = seed % 13 >= 11 && workload == Workload::kPlain;
   if (undeletes) plan_.broker_defaults["delete.topic.grace.ms"] = "800";
   if (workload == Workload::kTransactions) PlanTransactions(seed);

@@ -35,7 +35,12 @@ Records OneOfEachKind() {
       TopicUndeleted{.topic = TestUuid(5), .name = "u"},
       ConfigSet{.scope = ConfigScope::kBroker, .subject = "", .name = "n", .value = ""},
       ConfigSet{.scope = ConfigScope::kTopic, .subject = "t", .name = "n", .value = std::nullopt},
-      MembershipWished{.group = {9}, .voters = {{{1}, {5}}}, .learners = {{{2}, kPlacedHere}}},
+      MembershipWished{.group = {9},
+                       .voters = {{{1}, {5}}},
+                       .learners = {{{2}, kPlacedHere}},
+                       .reason = MoveReason::kRacks},
+      BalanceModeSet{BalanceMode::kOff},
+      PinSet{.topic = TestUuid(5), .pinned = true},
       MembershipDone{.group = {9}, .metadata_index = 77},
       AskedBy{"User:a", "::1"},
       VerifierSet{"a",
@@ -48,8 +53,9 @@ Records OneOfEachKind() {
       ProducerIdsAllocated{.broker = {2}, .first = 4000, .count = 1000},
       BrokerAdded{.broker = {4}, .directory = TestUuid(6)},
       BrokerStateSet{.broker = {4}, .state = BrokerState::kLeaving},
-      PartitionsAdded{.topic = TestUuid(5),
-                      .partitions = {{.group = {10}, .replicas = {{{3}, kPlacedHere}}}}},
+      PartitionsAdded{
+          .topic = TestUuid(5),
+          .partitions = {{.group = {10}, .replicas = {{{3}, kPlacedHere}}, .pinned = true}}},
   };
 }
 

@@ -223,7 +223,7 @@ TEST_F(StateMachineTest, AnEntryOfALaterVersionStopsIt) {
   machine->SetFailureHandler([&](const Error& error) { failure = error.text; });
   const auto entries = Life(0);
   machine->Apply(entries[0]);
-  machine->Apply(EntryOf(2, {FormatVersionSet{.version = 9}}));
+  machine->Apply(EntryOf(2, {FormatVersionSet{.version = kFormatVersion + 1}}));
   EXPECT_NE(failure.find("upgrade this broker"), std::string::npos);
   machine->Apply(EntryOf(3, {AllocateProducerIds(*machine->image(), {1})}));
   EXPECT_EQ(machine->image()->applied, Index{1});

@@ -34,6 +34,9 @@ struct FakeSource : Source {
     return {.status = 503};
   }
   HttpAnswer Check(const CheckRequest&) const override { return {.status = 503}; }
+  HttpAnswer Balance(const BalanceRequest& request, const metadata::Caller&) const override {
+    return {.body = request.name + " " + std::to_string(request.partition)};
+  }
   HttpAnswer Recover(const RecoveryRequest&, const metadata::Caller&) const override {
     return {.status = 503};
   }

@@ -222,7 +222,7 @@ TEST_F(PlanTest, WhatIsStoredStaysAsItIs) {
   EXPECT_FALSE(DecodeHold(sample.substr(0, 8)));
   const std::string state = metadata::EncodeState(*Plan({Survivor(3, At(2, 10))}).image);
   EXPECT_TRUE(state.starts_with("\x08\x03"));
-  EXPECT_TRUE(state.ends_with("\x48\x02"));
+  EXPECT_TRUE(state.ends_with("\x48\x02\x50\x02")) << "the generation, and the balance mode";
 }
 
 }  // namespace

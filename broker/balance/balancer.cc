@@ -1,0 +1,184 @@
+// See balancer.h.
+#include "broker/balance/balancer.h"
+
+#include <algorithm>
+
+#include "base/contains.h"
+#include "broker/balance/plan_text.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr Duration kIdlePeriod = std::chrono::seconds(1);
+constexpr Duration kMovingPeriod = std::chrono::milliseconds(250);
+constexpr Duration kRestAfterMove = std::chrono::hours(1);
+
+Duration TimeBetweenRounds(const metadata::BrokerSettings& settings) {
+  const std::int64_t shorter_ms =
+      std::min(settings.balance_settle_ms, settings.balance_repair_after_ms);
+  return std::chrono::milliseconds(std::clamp<std::int64_t>(shorter_ms / 5, 1'000, 60'000));
+}
+
+// If not, the brokers are spared their reports.
+bool MayMove(const metadata::BalanceFacts& facts) {
+  const auto overdue = [&](const auto& away) {
+    return away.second >= facts.settings.balance_repair_after_ms;
+  };
+  return facts.image->balance_mode != metadata::BalanceMode::kOff &&
+         (facts.steady_ms >= facts.settings.balance_settle_ms ||
+          std::ranges::any_of(facts.away_ms, overdue));
+}
+
+}  // namespace
+
+struct Balancer::Round {
+  metadata::BalanceFacts facts;
+  std::uint64_t plans_ended = 0;
+  Instant began;
+  std::vector<Done<std::string>> askers;
+  LoadReports::Encoded reports;
+  std::shared_ptr<metadata::BalancePlan> plan;
+  std::string text;
+
+  // In the background. What is large is freed here, too.
+  void Plan() {
+    // Far more than can begin before the next round.
+    constexpr std::size_t kMovesKeptMax = 10'000;
+    const CopyProgress progress = LoadReports::Decode(reports, facts);
+    plan = std::make_shared<metadata::BalancePlan>(metadata::PlanBalance(facts));
+    if (!askers.empty()) text = PlanText(facts, *plan, progress);
+    facts.bytes.clear();
+    if (plan->ready > kMovesKeptMax)
+      plan->ready = kMovesKeptMax + (plan->moves[kMovesKeptMax - 1].with_next ? 1 : 0);
+    plan->moves.resize(plan->ready);
+  }
+};
+
+Balancer::Balancer(LoadReports::Environment environment, ControllerService& service, Log& log)
+    : service_(service),
+      log_(log),
+      image_(environment.image),
+      scope_(environment.loop),
+      reports_(std::move(environment)) {
+  scope_.RunAfter(kIdlePeriod, [this] { OnTimer(); });
+}
+
+void Balancer::Describe(Done<std::string> done) {
+  if (scope_.ended()) return done(Fail(ErrorCode::kNotLeader, "this broker is stopping"));
+  askers_.push_back(std::move(done));
+  Advance();
+}
+
+void Balancer::OnTimer() {
+  Advance();
+  scope_.RunAfter(schedule_ || in_round_ ? kMovingPeriod : kIdlePeriod, [this] { OnTimer(); });
+}
+
+void Balancer::Advance() {
+  if (!service_.leads()) {
+    presence_ = {};
+    EndPlan();
+    for (auto& done : std::exchange(askers_, {}))
+      done(Fail(ErrorCode::kNotLeader, "this broker is not the controller"));
+    return;
+  }
+  const metadata::ControllerView view = service_.View();
+  Observe(view);
+  if (in_round_ || proposing_) return;
+  if (!askers_.empty() || !IsFresh(view)) return BeginRound(view);
+  ProposeMoves();
+}
+
+bool Balancer::IsFresh(const metadata::ControllerView& view) const {
+  return planned_at_ && scope_.Now() - *planned_at_ < TimeBetweenRounds(view.settings);
+}
+
+void Balancer::Observe(const metadata::ControllerView& view) {
+  const bool other_mode = std::exchange(mode_, view.image.balance_mode) != view.image.balance_mode;
+  if (presence_.Observe(view.image, view.live, scope_.Now()) || other_mode) EndPlan();
+}
+
+void Balancer::EndPlan() {
+  ++plans_ended_;
+  schedule_.reset();
+  planned_at_.reset();
+  service_.SetReplaced({});
+}
+
+void Balancer::BeginRound(const metadata::ControllerView& view) {
+  schedule_.reset();
+  const auto round = std::make_shared<Round>();
+  round->facts = {.image = image_(), .settings = view.settings};
+  presence_.Tell(round->facts, scope_.Now());
+  if (view.live.empty() || (askers_.empty() && !MayMove(round->facts))) return;
+  while (!resting_.empty() && resting_.front().first <= scope_.Now()) resting_.pop_front();
+  for (const auto& [until, group] : resting_) round->facts.resting.insert(group);
+  round->plans_ended = plans_ended_;
+  round->askers = std::exchange(askers_, {});
+  round->began = scope_.Now();
+  in_round_ = true;
+  reports_.Collect(view.live, [this, round](LoadReports::Encoded reports) {
+    round->reports = std::move(reports);
+    scope_.Background([round] { round->Plan(); }, [this, round] { EndRound(*round); });
+  });
+}
+
+void Balancer::EndRound(Round& round) {
+  constexpr Duration kRoundMax = std::chrono::minutes(1);
+  in_round_ = false;
+  if (round.plans_ended == plans_ended_ && scope_.Now() - round.began < kRoundMax) {
+    planned_at_ = scope_.Now();
+    service_.SetReplaced(round.plan->replaced);
+    LogChanges(*round.plan);
+    if (round.plan->ready > 0) schedule_.emplace(round.plan);
+    ProposeMoves();
+  }
+  for (auto& done : std::exchange(round.askers, {})) done(round.text);
+}
+
+void Balancer::LogChanges(const metadata::BalancePlan& plan) {
+  for (const BrokerId id : plan.replaced) {
+    if (Contains(told_replaced_, id)) continue;
+    log_.Warn(
+        "broker {} has been away for balance.repair.after.ms: other brokers take its replicas "
+        "and its vote, as far as they can; see `kronika cluster balance`",
+        id.value);
+  }
+  told_replaced_ = plan.replaced;
+  if (plan.ready > 0 && !std::exchange(told_moving_, true)) {
+    log_.Info(
+        "the balancer begins to move partitions, the first for the reason \"{}\"; see "
+        "`kronika cluster balance`",
+        NameOf(plan.moves.front().reason));
+  }
+  if (plan.ready == 0 && plan.under_way.empty() && std::exchange(told_moving_, false))
+    log_.Info("the balancer's moves have ended");
+}
+
+void Balancer::ProposeMoves() {
+  if (!schedule_) return;
+  proposing_ = true;
+  service_.Submit(
+      [this, owner = scope_.watch()](const metadata::ControllerView& view) {
+        return owner.ended() ? metadata::Records() : NextMoves(view);
+      },
+      scope_.Guard([this](const Result<Index>& applied) {
+        proposing_ = false;
+        if (!applied) return EndPlan();
+        if (schedule_ && schedule_->done()) planned_at_.reset();
+      }));
+}
+
+metadata::Records Balancer::NextMoves(const metadata::ControllerView& view) {
+  Observe(view);
+  if (!schedule_ || !IsFresh(view)) return {};
+  metadata::Records records = schedule_->Next(view);
+  for (const metadata::Record& record : records) {
+    const auto& wish = std::get<metadata::MembershipWished>(record);
+    if (wish.reason == metadata::MoveReason::kBytes)
+      resting_.emplace_back(scope_.Now() + kRestAfterMove, wish.group);
+  }
+  return records;
+}
+
+}  // namespace kronika::broker

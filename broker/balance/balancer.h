@@ -1,0 +1,65 @@
+// Balancer: repairs and balances the cluster while this broker is the controller.
+//
+//   a round: image ─▶ the brokers' reports ─▶ PlanBalance, in the background ─▶ MoveSchedule
+//
+// On the broker's loop. Source: decision 0046.
+// 1. All that it has begun is in the image, so the next controller goes on with a plan of its own.
+// 2. No move begins during a round, or from a plan that is older than the time between two rounds.
+//    A change of the brokers or of the mode ends a plan at once.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/balance/load_reports.h"
+#include "broker/balance/presence.h"
+#include "broker/controller/controller_service.h"
+#include "metadata/balance/schedule.h"
+
+namespace kronika::broker {
+
+class Balancer {
+ public:
+  Balancer(LoadReports::Environment environment, ControllerService& service, Log& log);
+
+  // The text (plan_text.h) of a plan that is made after the call. kNotLeader.
+  void Describe(Done<std::string> done);
+
+ private:
+  struct Round;
+
+  void OnTimer();
+  void Advance();
+  bool IsFresh(const metadata::ControllerView& view) const;
+  // Ends the plan if what it rests on has changed.
+  void Observe(const metadata::ControllerView& view);
+  void EndPlan();
+  void BeginRound(const metadata::ControllerView& view);
+  void EndRound(Round& round);
+  void LogChanges(const metadata::BalancePlan& plan);
+  void ProposeMoves();
+  metadata::Records NextMoves(const metadata::ControllerView& view);
+
+  ControllerService& service_;
+  Log& log_;
+  const std::function<metadata::ImagePtr()> image_;
+  Scope scope_;
+  LoadReports reports_;
+  Presence presence_;
+  metadata::BalanceMode mode_ = metadata::BalanceMode::kOff;
+  std::uint64_t plans_ended_ = 0;
+  bool in_round_ = false;
+  bool proposing_ = false;
+  std::optional<Instant> planned_at_;  // none: a round is due
+  std::optional<metadata::MoveSchedule> schedule_;
+  std::deque<std::pair<Instant, GroupId>> resting_;  // until when; the oldest first
+  std::vector<Done<std::string>> askers_;
+  std::vector<BrokerId> told_replaced_;
+  bool told_moving_ = false;
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,111 @@
+// See load_reports.h.
+#include "broker/balance/load_reports.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "base/contains.h"
+#include "base/steps.h"
+#include "broker/rpc/calls.h"
+#include "proto/controller.pb.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr std::uint32_t kLoadReportKind = std::to_underlying(CallKind::kLoadReport);
+constexpr Duration kLoadReportTimeout = std::chrono::seconds(3);
+
+// Only confirmed members count: a replica that is being added is behind as a matter of course.
+void NoteBehind(const raft::NodeStatus& leader, const metadata::GroupMembers& members,
+                std::int64_t in_sync_ticks, wire::LoadReport& report) {
+  for (const raft::ReplicaStatus& replica : leader.replicas) {
+    const bool votes = Contains(members.voters, replica.id);
+    if (replica.id == leader.self || (!votes && !Contains(members.learners, replica.id))) continue;
+    // A learner's acknowledgement is the proof that its history is the leader's (SAFETY A20).
+    const bool proven = votes || replica.match != Index{};
+    const bool in_sync = proven && replica.ticks_since_caught_up <= in_sync_ticks;
+    if (!in_sync && std::ranges::count(report.behind(), replica.id.broker.value) == 0)
+      report.add_behind(replica.id.broker.value);
+  }
+}
+
+}  // namespace
+
+LoadReports::LoadReports(Environment environment) : environment_(std::move(environment)) {
+  environment_.groups.calls().SetHandler(
+      kLoadReportKind, scope_.Guard([this](BrokerId, const raft::Call&, Done<Slice> answer) {
+        Make(std::move(answer));
+      }));
+}
+
+void LoadReports::Make(Done<Slice> done) {
+  const auto& space = environment_.disk.space();
+  if (!space) return done(Fail(ErrorCode::kUnavailable, "the disk has not told its size"));
+  wire::LoadReport report;
+  report.set_total_bytes(space->total_bytes - std::min(space->total_bytes, space->reserved_bytes));
+  report.set_used_bytes(report.total_bytes() - std::min(report.total_bytes(), space->free_bytes));
+  report.set_usable_bytes(environment_.disk.usable_bytes());
+  for (const BrokerId id : metadata::BalancedBrokers(*environment_.image())) {
+    if (environment_.is_held(id)) report.add_held(id.value);
+  }
+  for (const raft::CatchUp& copy : environment_.groups.snapshots().CatchUps()) {
+    report.set_copy_bytes_left(report.copy_bytes_left() + copy.bytes_left);
+    report.set_copy_bytes_per_second(report.copy_bytes_per_second() + copy.bytes_per_second);
+  }
+  auto step = [this, report = std::move(report), walk = LogWalk(),
+               done = std::move(done)]() mutable {
+    const metadata::ImagePtr image = environment_.image();
+    const auto add = [&](GroupId id, const Replica& replica) {
+      raft::Group* group = environment_.groups.Find(id);
+      const auto* members = group && group->status().serving ? image->FindMembers(id) : nullptr;
+      if (!members) return;
+      report.add_groups(id.value);
+      report.add_bytes(replica.LogBytes());
+      NoteBehind(group->node().status(), *members, environment_.in_sync_ticks, report);
+    };
+    if (!walk.Step(environment_.replicas, add)) return false;
+    done(Slice::CopyOf(EncodePayload(report)));
+    return true;
+  };
+  RunInSteps(scope_, "a report for the balancer", std::move(step));
+}
+
+void LoadReports::Collect(const std::vector<BrokerId>& brokers, std::function<void(Encoded)> done) {
+  struct Collection {
+    std::size_t awaited;
+    std::function<void(Encoded)> done;
+    Encoded reports = {};
+  };
+  const auto all = std::make_shared<Collection>(Collection{brokers.size(), std::move(done)});
+  for (const BrokerId id : brokers) {
+    auto take = scope_.Guard([all, id](Result<Slice> report) {
+      if (report) all->reports[id] = std::move(*report);
+      if (--all->awaited == 0) all->done(std::move(all->reports));
+    });
+    if (id == environment_.self) {
+      Make(std::move(take));
+    } else {
+      environment_.groups.calls().Start(id, kLoadReportKind, Slice(), kLoadReportTimeout,
+                                        std::move(take));
+    }
+  }
+}
+
+CopyProgress LoadReports::Decode(const Encoded& reports, metadata::BalanceFacts& facts) {
+  CopyProgress progress;
+  for (const auto& [id, bytes] : reports) {
+    const auto report = DecodePayload<wire::LoadReport>(bytes.bytes());
+    if (!report || report->groups_size() != report->bytes_size()) continue;
+    facts.disks[id] = {report->total_bytes(), report->used_bytes(), report->usable_bytes()};
+    for (int i = 0; i < report->groups_size(); ++i)
+      facts.bytes[GroupId{report->groups(i)}] = report->bytes(i);
+    for (const std::int32_t other : report->behind()) facts.behind.insert(BrokerId{other});
+    for (const std::int32_t other : report->held()) facts.held.insert(BrokerId{other});
+    progress.bytes_left += report->copy_bytes_left();
+    progress.bytes_per_second += report->copy_bytes_per_second();
+  }
+  return progress;
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,156 @@
+// See layout.h.
+#include "metadata/balance/layout.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/contains.h"
+#include "base/planted.h"
+#include "metadata/controller/placement.h"
+
+namespace kronika::metadata {
+namespace {
+
+// The steps between them keep one goal from undoing another.
+std::int64_t FullestPercent(std::int64_t relieved_above, MoveReason reason) {
+  if (reason == MoveReason::kRepair) return (relieved_above + 100) / 2;
+  if (reason < MoveReason::kDisk) return relieved_above;
+  return relieved_above - (reason == MoveReason::kDisk ? 5 : 10);
+}
+
+}  // namespace
+
+Layout::Layout(const BalanceFacts& facts, BalancePlan& plan) : facts_(facts), plan_(plan) {
+  AddNodes();
+  items_.reserve(facts.image->groups.size());  // the topics point into it
+  facts.image->topics.ForEach([this](const Uuid&, const TopicPtr& topic) {
+    if (topic->hidden) return;
+    topics_.push_back({.topic = topic.get()});
+    for (const PartitionPtr& partition : topic->partitions) AddItem(*partition);
+    topics_.back().items = std::span(items_).last(topic->partitions.size());
+  });
+}
+
+void Layout::AddNodes() {
+  const Image& image = *facts_.image;
+  std::vector<std::string_view> racks;
+  image.brokers.ForEach([&](BrokerId id, const Broker& broker) {
+    if (broker.state == BrokerState::kGone) return;
+    const bool live = facts_.disks.contains(id) && !facts_.away_ms.contains(id);
+    Node& node = nodes_[id] = {.id = id, .number = racks.size(), .live = live};
+    racks.push_back(broker.rack);
+    if (live) node.disk = facts_.disks.at(id);
+    if (live && broker.registered && broker.state == BrokerState::kServing)
+      targets_.push_back(&node);
+  });
+  for (auto& [id, node] : nodes_) {
+    for (const auto rack : racks)
+      node.rack_overlaps.push_back(RackOverlap(racks[node.number], rack));
+  }
+}
+
+Layout::Places Layout::NodesOf(const std::vector<raft::ReplicaId>& replicas) {
+  Places out;
+  out.reserve(replicas.size());
+  for (const raft::ReplicaId& replica : replicas) out.push_back(&nodes_.at(replica.broker));
+  return out;
+}
+
+void Layout::AddItem(const Partition& partition) {
+  const GroupMembers& members = partition.members;
+  const auto bytes = facts_.bytes.find(partition.group);
+  Item& item = items_.emplace_back(Item{.partition = &partition,
+                                        .topic = topics_.size() - 1,
+                                        .places = NodesOf(members.voters),
+                                        .led = bytes != facts_.bytes.end()});
+  if (item.led) item.bytes = bytes->second;
+  const bool pinned = partition.pinned && !KRONIKA_PLANTED("pins-ignored");
+  item.movable =
+      item.led && !pinned && !members.wish && std::ranges::all_of(item.places, &Node::live);
+  if (pinned) plan_.pinned.push_back(partition.group);
+  Count(item, 1);
+  if (members.wish)
+    plan_.under_way.push_back(Shift(item, NodesOf(members.wish->voters), members.wish->reason));
+}
+
+void Layout::Count(const Item& item, std::int64_t sign) {
+  for (Node* node : item.places) {
+    for (Counts* counts : {&node->counts, &topics_[item.topic].counts[node->id]}) {
+      counts->replicas += sign;
+      if (node == item.places.front()) counts->leaders += sign;
+    }
+    node->bytes = sign > 0 ? node->bytes + item.bytes : node->bytes - item.bytes;
+  }
+}
+
+Layout::Counts Layout::CountsOf(std::size_t topic, const Node& node) const {
+  const auto found = topics_[topic].counts.find(node.id);
+  return found == topics_[topic].counts.end() ? Counts{} : found->second;
+}
+
+// After a planned move the broker may have removed what it has today.
+bool Layout::Stores(const Node& node, const Item& item) {
+  const GroupMembers& members = item.partition->members;
+  const auto is_there = [&](raft::ReplicaId replica) { return replica.broker == node.id; };
+  return !item.planned && (std::ranges::any_of(members.voters, is_there) ||
+                           std::ranges::any_of(members.learners, is_there));
+}
+
+std::int64_t Layout::Overlap(const Places& places, const Node* except, const Node& node) {
+  std::int64_t out = 0;
+  for (const Node* other : places) out += other == except ? 0 : node.rack_overlaps[other->number];
+  return out;
+}
+
+bool Layout::HasRoom(const Node& node, const Item& item, MoveReason reason) const {
+  const std::uint64_t on_the_way =
+      KRONIKA_PLANTED("incoming-bytes-uncounted") ? 0 : node.incoming_bytes;
+  const std::uint64_t added = on_the_way + (Stores(node, item) ? 0 : item.bytes);
+  const auto percent =
+      static_cast<std::uint64_t>(FullestPercent(facts_.settings.balance_disk_percent, reason));
+  return added < node.disk.usable_bytes &&
+         node.disk.used_bytes + added <= node.disk.total_bytes / 100 * percent;
+}
+
+bool Layout::MayTake(const Item& item, const Node& from, const Node& to, MoveReason reason) const {
+  const bool keeps_racks = Overlap(item.places, &from, to) <= Overlap(item.places, &from, from) ||
+                           KRONIKA_PLANTED("evening-ignores-racks");
+  return keeps_racks && std::ranges::count(item.places, &to) == 0 && HasRoom(to, item, reason);
+}
+
+PlannedMove Layout::Shift(Item& item, Places to, MoveReason reason) {
+  PlannedMove move{.group = item.partition->group, .reason = reason, .from = {}, .to = {}};
+  for (Node* node : item.places) {
+    move.from.push_back(node->id);
+    if (!Contains(to, node)) node->outgoing_bytes += item.bytes;
+  }
+  for (Node* node : to) {
+    move.to.push_back(node->id);
+    if (Contains(item.places, node) || Stores(*node, item)) continue;
+    node->incoming_bytes += item.bytes;
+    move.bytes += item.bytes;
+  }
+  Count(item, -1);
+  item.places = std::move(to);
+  Count(item, 1);
+  return move;
+}
+
+PlannedMove& Layout::Move(Item& item, Places to, MoveReason reason) {
+  plan_.moves.push_back(Shift(item, std::move(to), reason));
+  item.planned = true;
+  return plan_.moves.back();
+}
+
+PlannedMove& Layout::MoveReplica(Item& item, Node& from, Node& to, MoveReason reason) {
+  Places places = item.places;
+  std::ranges::replace(places, &from, &to);
+  return Move(item, std::move(places), reason);
+}
+
+void Layout::Obstacle(const std::string& why, const Item* item) {
+  std::vector<GroupId>& groups = plan_.obstacles[why];
+  if (item) groups.push_back(item->partition->group);
+}
+
+}  // namespace kronika::metadata

@@ -1,0 +1,109 @@
+// When which goals are pursued; see plan.h.
+#include "metadata/balance/plan.h"
+
+#include <fmt/format.h>
+
+#include "base/planted.h"
+#include "metadata/balance/goals.h"
+
+namespace kronika::metadata {
+namespace {
+
+std::int64_t SecondsUp(std::int64_t ms) {
+  return (ms + 999) / 1000;
+}
+
+std::string WhyNothingMoves(const BalanceFacts& facts, const std::vector<BrokerId>& brokers) {
+  if (3 * facts.away_ms.size() > brokers.size() && !KRONIKA_PLANTED("repairs-in-an-outage")) {
+    return fmt::format(
+        "{} of {} brokers are away, which is more than a third: start them, or "
+        "decommission those that are dead",
+        facts.away_ms.size(), brokers.size());
+  }
+  for (const BrokerId id : brokers) {
+    if (!facts.away_ms.contains(id) && !facts.disks.contains(id))
+      return fmt::format("broker {} has not reported on its disk and replicas", id.value);
+  }
+  return "";
+}
+
+// Empty: the broker is there and serves, or is to be replaced.
+std::string WhyAwaited(const BalanceFacts& facts, BrokerId id) {
+  const BrokerState state = facts.image->FindBroker(id)->state;
+  if (state != BrokerState::kServing)
+    return fmt::format("broker {} is {}", id.value, NameOf(state));
+  const auto away = facts.away_ms.find(id);
+  if (away == facts.away_ms.end()) return "";
+  if (facts.held.contains(id) && !KRONIKA_PLANTED("held-broker-replaced"))
+    return fmt::format("broker {} is held, and a person has to decide: see recover.md", id.value);
+  const std::int64_t left_ms = facts.settings.balance_repair_after_ms - away->second;
+  if (left_ms <= 0) return "";
+  return fmt::format("broker {} is away, and is due for repair in {} s", id.value,
+                     SecondsUp(left_ms));
+}
+
+std::string WhyUnsettled(const BalanceFacts& facts) {
+  for (const auto& [id, disk] : facts.disks) {
+    // A full disk does not catch up before it is relieved.
+    if (facts.behind.contains(id) && disk.usable_bytes > 0)
+      return fmt::format("broker {} has replicas that are not in sync", id.value);
+  }
+  const std::int64_t left_ms = facts.settings.balance_settle_ms - facts.steady_ms;
+  if (left_ms <= 0 || KRONIKA_PLANTED("moves-in-a-rolling-restart")) return "";
+  return fmt::format(
+      "a broker or the controller has changed lately; moves may begin in {} s "
+      "(balance.settle.ms)",
+      SecondsUp(left_ms));
+}
+
+void PursueLaterGoals(Layout& layout, BalanceMode mode) {
+  CompleteReplicas(layout);
+  SpreadOverRacks(layout);
+  if (mode != BalanceMode::kRepair) {
+    RelieveDisks(layout);
+    EvenReplicas(layout);
+    EvenBytes(layout);
+    EvenLeaders(layout);
+  }
+  DropSurplus(layout);
+}
+
+}  // namespace
+
+std::vector<BrokerId> BalancedBrokers(const Image& image) {
+  std::vector<BrokerId> out;
+  image.brokers.ForEach([&](BrokerId id, const Broker& broker) {
+    const bool counts =
+        broker.registered || broker.replaced_at != Index{} || image.IsLateFounder(id);
+    if (counts && broker.state != BrokerState::kGone) out.push_back(id);
+  });
+  return out;
+}
+
+BalancePlan PlanBalance(const BalanceFacts& facts) {
+  const std::vector<BrokerId> brokers = BalancedBrokers(*facts.image);
+  BalancePlan plan;
+  Layout layout(facts, plan);
+  plan.waits = WhyNothingMoves(facts, brokers);
+  if (!plan.waits.empty()) return plan;
+  for (const BrokerId id : brokers) {
+    std::string why = WhyAwaited(facts, id);
+    if (why.empty() && facts.away_ms.contains(id)) plan.replaced.push_back(id);
+    if (plan.waits.empty()) plan.waits = std::move(why);
+  }
+  ReplaceAbsent(layout, plan.replaced);
+  plan.ready = plan.moves.size();
+  if (plan.waits.empty()) {
+    PursueLaterGoals(layout, facts.image->balance_mode);
+    plan.waits = WhyUnsettled(facts);
+    if (plan.waits.empty()) plan.ready = plan.moves.size();
+  }
+  if (facts.image->balance_mode == BalanceMode::kOff) {
+    plan.ready = 0;
+    plan.replaced.clear();
+    plan.waits = "the mode is off; `kronika cluster balance --mode full` switches it on";
+  }
+  return plan;
+}
+
+}  // namespace kronika::metadata

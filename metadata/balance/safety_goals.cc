@@ -1,0 +1,173 @@
+// The goals that keep records safe: enough replicas, in different racks, on disks with room; see
+// goals.h.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <tuple>
+
+#include "base/contains.h"
+#include "base/planted.h"
+#include "metadata/balance/goals.h"
+#include "metadata/controller/moves.h"
+
+namespace kronika::metadata {
+namespace {
+
+// The best broker to join `places`, in the place of `leaves` if that is not null. Null: no other
+// one has room.
+Layout::Node* BestTarget(const Layout& layout, const Layout::Item& item,
+                         const Layout::Places& places, const Layout::Node* leaves,
+                         MoveReason reason) {
+  Layout::Node* best = nullptr;
+  std::tuple<std::int64_t, bool, std::int64_t, std::int64_t> best_rank;
+  for (Layout::Node* node : layout.targets()) {
+    const std::int64_t overlap = Layout::Overlap(places, leaves, *node);
+    if (best && overlap > std::get<0>(best_rank)) continue;
+    if (Contains(places, node) || !layout.HasRoom(*node, item, reason)) continue;
+    const std::tuple rank(overlap, !Layout::Stores(*node, item),
+                          layout.CountsOf(item.topic, *node).replicas, node->counts.replicas);
+    if (!best || rank < best_rank) std::tie(best, best_rank) = std::tie(node, rank);
+  }
+  return best;
+}
+
+// Null: the replica on `absent` stays for now.
+Layout::Node* Substitute(Layout& layout, const Layout::Item& item, const Layout::Places& places,
+                         const Layout::Node& absent) {
+  const GroupMembers& members = item.partition->members;
+  // A move that needs nothing of the absent broker ends first.
+  if (members.wish && Contains(BrokersOf(members.voters), absent.id)) return nullptr;
+  std::string_view why = "no other broker is there with room for it; add one";
+  if (!item.led) {
+    why = "the partition has no leader; start that broker, or see recover.md";
+  } else if (members.wish && members.wish->reason == MoveReason::kOperator &&
+             item.partition->pinned) {
+    why = "an operator is moving the partition there; cancel that move";
+  } else if (auto* target = BestTarget(layout, item, places, &absent, MoveReason::kRepair)) {
+    return target;
+  }
+  layout.Obstacle(
+      fmt::format("a replica on broker {} cannot be replaced: {}", absent.id.value, why), &item);
+  return nullptr;
+}
+
+// 0: somebody chose its number of replicas.
+std::size_t FullReplicas(const Topic& topic, const BrokerSettings& settings) {
+  std::int32_t factor = 0;
+  if (topic.internal()) {
+    factor = topic.name == "__consumer_offsets" ? settings.offsets_replication_factor
+                                                : settings.transaction_replication_factor;
+  } else if (topic.default_replicas) {
+    factor = settings.replication_factor > 0 ? settings.replication_factor : kDefaultReplicas;
+  }
+  return static_cast<std::size_t>(factor);
+}
+
+void SpreadOne(Layout& layout, Layout::Item& item) {
+  Layout::Places places = item.places;
+  bool blocked = false;
+  Layout::Places fullest_first = places;
+  std::ranges::sort(fullest_first, std::greater{}, [](const Layout::Node* node) {
+    return std::pair(node->counts.replicas, node->id);
+  });
+  for (Layout::Node* from : fullest_first) {
+    const std::int64_t now = Layout::Overlap(places, from, *from);
+    const auto is_better = [&](Layout::Node* to) {
+      return Layout::Overlap(places, from, *to) < now && !Contains(places, to);
+    };
+    if (now == 0 || std::ranges::none_of(layout.targets(), is_better)) continue;
+    Layout::Node* to = BestTarget(layout, item, places, from, MoveReason::kRacks);
+    blocked = !to || !is_better(to);
+    if (!blocked) std::ranges::replace(places, from, to);
+  }
+  if (places != item.places) layout.Move(item, std::move(places), MoveReason::kRacks);
+  if (blocked) layout.Obstacle("replicas share a rack: no broker of another one has room", &item);
+}
+
+}  // namespace
+
+void ReplaceAbsent(Layout& layout, const std::vector<BrokerId>& replaced) {
+  if (replaced.empty()) return;
+  for (Layout::Item& item : layout.items()) {
+    Layout::Places places = item.places;
+    for (Layout::Node*& place : places) {
+      if (!Contains(replaced, place->id)) continue;
+      if (auto* target = Substitute(layout, item, places, *place)) place = target;
+    }
+    if (places != item.places) layout.Move(item, std::move(places), MoveReason::kRepair);
+  }
+}
+
+// All at once: two replicas stop at the loss of either.
+void CompleteReplicas(Layout& layout) {
+  for (const Layout::TopicItems& topic : layout.topics()) {
+    const std::size_t full = FullReplicas(*topic.topic, layout.facts().settings);
+    if (full > layout.targets().size()) continue;
+    for (Layout::Item& item : topic.items) {
+      if (!item.movable || item.places.size() >= full) continue;
+      Layout::Places places = item.places;
+      while (places.size() < full && places.back())
+        places.push_back(BestTarget(layout, item, places, nullptr, MoveReason::kFactor));
+      if (places.back()) {
+        layout.Move(item, std::move(places), MoveReason::kFactor);
+      } else {
+        layout.Obstacle("replicas are missing: too few brokers have room for them", &item);
+      }
+    }
+  }
+}
+
+void SpreadOverRacks(Layout& layout) {
+  for (Layout::Item& item : layout.items()) {
+    if (item.movable) SpreadOne(layout, item);
+  }
+}
+
+// What is on its way to a disk does not count here: a part of it is in `used_bytes` already.
+void RelieveDisks(Layout& layout) {
+  const auto percent = static_cast<std::uint64_t>(layout.facts().settings.balance_disk_percent);
+  const auto is_full = [percent](const Layout::Node* node) {
+    return node->disk.used_bytes > node->disk.total_bytes / 100 * percent + node->outgoing_bytes;
+  };
+  if (std::ranges::none_of(layout.targets(), is_full)) return;
+  std::vector<Layout::Item*> largest_first;
+  for (Layout::Item& item : layout.items()) {
+    if (item.movable && item.bytes > 0) largest_first.push_back(&item);
+  }
+  std::ranges::sort(largest_first, std::greater{}, [](const Layout::Item* item) {
+    return std::pair(item->bytes, item->partition->group);
+  });
+  for (Layout::Item* item : largest_first) {
+    for (Layout::Node* from : Layout::Places(item->places)) {
+      if (!is_full(from)) continue;
+      Layout::Node* to = BestTarget(layout, *item, item->places, from, MoveReason::kDisk);
+      if (to && layout.MayTake(*item, *from, *to, MoveReason::kDisk))
+        layout.MoveReplica(*item, *from, *to, MoveReason::kDisk);
+    }
+  }
+  for (const Layout::Node* node : layout.targets()) {
+    if (!is_full(node)) continue;
+    layout.Obstacle(
+        fmt::format("the disk of broker {} stays above {} %: no other broker can take "
+                    "more of its replicas; add one, or lower retention",
+                    node->id.value, percent));
+  }
+}
+
+void DropSurplus(Layout& layout) {
+  const BalanceFacts& facts = layout.facts();
+  const auto is_checked = [&](raft::ReplicaId learner) {
+    return (!facts.away_ms.contains(learner.broker) && !facts.behind.contains(learner.broker)) ||
+           KRONIKA_PLANTED("surplus-dropped-unchecked");
+  };
+  for (Layout::Item& item : layout.items()) {
+    const GroupMembers& members = item.partition->members;
+    if (members.learners.empty() || members.wish || item.planned || !item.led) continue;
+    if (std::ranges::all_of(members.learners, is_checked))
+      layout.Move(item, item.places, MoveReason::kSurplus);
+  }
+}
+
+}  // namespace kronika::metadata

@@ -1,0 +1,163 @@
+"""The cluster repairs and balances itself while `kronika verify` writes: three brokers become five, one of four dies and returns, one
+grows to three. Where the replicas are is asked of kcat, and what they take of the disks.
+"""
+
+import collections
+import json
+import signal
+import sys
+import time
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import clients
+import results
+from chaos import ChaosTest
+from cluster import BINARY, LONG_FORM, SMALL_JOURNAL, repeats
+from process import Process, run, wait_for
+
+PATIENCE = 120
+TOPIC = "verify"
+
+
+@clients.needs("kcat")
+class BalanceTest(ChaosTest):
+    # The disk that the test runs on may be full of other things.
+    SETTINGS = SMALL_JOURNAL | {"broker_defaults": "{balance.disk.percent: 100, offsets.topic.num.partitions: 5}"}
+
+    def admin(self, *words, check=True):
+        return run([BINARY, *words, "--admin", f"127.0.0.1:{self.cluster.admin_port(0)}"], 60, check)
+
+    def plan(self, *words):
+        return json.loads(self.admin("cluster", "balance", *words, "--format", "json").stdout)
+
+    def configure(self, *settings):
+        self.cluster.command("config", "set", *settings)
+
+    def places(self, topic=TOPIC):
+        partitions = clients.kcat_metadata(self.at(0), "-t", topic)["topics"][0]["partitions"]
+        return {each["partition"]: [replica["id"] for replica in each["replicas"]] for each in partitions}
+
+    def replicas(self):
+        return collections.Counter(node for nodes in self.places().values() for node in nodes)
+
+    def voters(self):
+        return [each["broker"] for each in json.loads(self.admin("broker", "list", "--format", "json").stdout) if each["votes"]]
+
+    def wait_at_rest(self):
+        def rests():
+            plan = self.plan()
+            return not plan["moves"] and not plan["waits"]
+        wait_for(rests, PATIENCE, "nothing is left to move", 0.5)
+
+    def begin_load(self, partitions):
+        self.cluster.command("topic", "create", TOPIC, "-p", str(partitions))
+        self.history = self.folder / "history"
+        self.writer = Process([BINARY, "verify", "write", "-b", self.cluster.bootstrap, "--seconds", "3600", "--history", self.history,
+                               "--rate", "4000" if LONG_FORM else "400"], self.folder / "verify.log")
+        self.addCleanup(self.writer.stop)
+        self.wait_for_acknowledgements()
+
+    def wait_for_acknowledgements(self):
+        def count():
+            return self.history.read_text().count("\nack ") if self.history.exists() else 0
+        before = count()
+        wait_for(lambda: count() > before + 30, PATIENCE, "the load is acknowledged", 0.2)
+
+    def assert_nothing_is_lost(self):
+        self.wait_for_acknowledgements()
+        self.writer.signal(signal.SIGKILL)
+        check = self.cluster.command("verify", "check", self.history, seconds=PATIENCE, check=False)
+        self.assertEqual(0, check.returncode, check.stdout + check.stderr)
+
+
+class OneOfFourDies(BalanceTest):
+    def test_others_take_its_replicas_and_its_vote(self):
+        self.begin_load(8)
+        self.cluster.grow()
+        self.configure("balance.settle.ms=1000")
+        wait_for(lambda: self.replicas() == dict.fromkeys((1, 2, 3, 4), 6), PATIENCE, "the fourth broker has its share", 0.5)
+        self.wait_at_rest()
+        self.cluster.kill(2)
+        wait_for(lambda: "broker 3 is away" in self.plan()["waits"], PATIENCE, "the plan says what it waits for", 0.5)
+        self.configure("balance.repair.after.ms=1000")
+        wait_for(lambda: all(in_sync == [1, 2, 4] for _, _, in_sync in self.partitions(TOPIC, 0)), PATIENCE, "three replicas again", 0.5)
+        wait_for(lambda: self.voters() == [1, 2, 4], PATIENCE, "the fourth broker votes", 0.5)
+        self.configure("balance.repair.after.ms=900000")
+        self.cluster.restart(2)
+        self.wait_at_rest()
+        wait_for(lambda: self.replicas() == dict.fromkeys((1, 2, 3, 4), 6), PATIENCE, "the broker has its share again", 0.5)
+        self.assert_nothing_is_lost()
+
+
+class OneGrowsToThree(BalanceTest):
+    BROKERS = 1
+
+    def test_it_survives_a_kill(self):
+        self.cluster.bootstrap = ",".join(map(self.at, range(3)))  # else the writer might never hear of the new brokers
+        self.begin_load(3)
+        self.cluster.command("topic", "create", "placed", "-p", "1")
+        self.cluster.command("partition", "move", "placed", "--to", "1")
+        clients.kcat(self.at(0), "-G", "readers", "-o", "beginning", "-c", "1", TOPIC)
+        self.assertEqual("off", self.plan("--mode", "off")["mode"])
+        self.configure("balance.settle.ms=1000")
+        for _ in range(2):
+            self.cluster.grow()
+        wait_for(lambda: [move["reason"] for move in self.plan()["moves"]].count("factor") == 8, PATIENCE, "the plan is shown", 0.5)
+        self.assertEqual({1: 3}, self.replicas())
+        self.assertEqual(1, self.plan("--mode", "full")["pinned"])
+        self.wait_at_rest()
+        self.assertEqual({0: [1]}, self.places("placed"))
+        self.assertIn("no such topic", self.admin("cluster", "balance", "--release", "plaecd", check=False).stderr)
+        self.plan("--release", "placed")
+        for topic in (TOPIC, "placed", "__consumer_offsets"):
+            wait_for(lambda t=topic: all(len(isr) == 3 for _, _, isr in self.partitions(t, 0)), PATIENCE, f"three of {topic}", 0.5)
+        wait_for(lambda: len(self.voters()) == 3, PATIENCE, "three vote", 0.5)
+        self.cluster.kill(0)
+        clients.kcat(self.at(1), "-P", "-t", "placed", stdin="without the first broker\n")
+        self.wait_for_acknowledgements()
+        self.cluster.start()
+        self.assert_nothing_is_lost()
+
+
+@repeats("OneOfFourDies")
+class ThreeBecomeFive(BalanceTest):
+    SETTLE_S = 20
+
+    def stored_bytes(self, broker):
+        return sum(file.stat().st_size for file in (self.cluster.data(broker) / "topics").glob("*[0-9]/*.log"))
+
+    def test_they_become_even_and_stay(self):
+        self.begin_load(20)
+        self.cluster.command("topic", "create", "skewed", "-p", "20")
+        for partition in range(20):
+            megabytes = 130 if partition % 5 == 0 else 10 + 3 * partition
+            clients.kcat(self.at(0), "-P", "-t", "skewed", "-p", str(partition), stdin=f"{'x' * 99_999}\n" * 10 * megabytes)
+        for _ in range(2):
+            self.cluster.grow()
+        self.a_rolling_restart_moves_nothing()
+        self.wait_at_rest()
+        self.assertEqual(dict.fromkeys(range(1, 6), 12), self.replicas())
+        placed = self.places(), self.places("skewed")
+        time.sleep(self.SETTLE_S)  # five rounds of the balancer
+        self.assertEqual(placed, (self.places(), self.places("skewed")))
+        sizes = [self.stored_bytes(broker) for broker in range(5)]
+        print("MB by broker:", [size // 1_000_000 for size in sizes], flush=True)
+        self.assertLessEqual(max(sizes), 1.1 * min(sizes))
+        self.assert_nothing_is_lost()
+
+    def a_rolling_restart_moves_nothing(self):
+        """It takes twice the time after which the new brokers would get replicas."""
+        before = self.places(), self.places("skewed")
+        self.configure(f"balance.settle.ms={self.SETTLE_S * 1000}")
+        end = time.monotonic() + 2 * self.SETTLE_S
+        while time.monotonic() < end:
+            for broker in range(5):
+                self.cluster.restart(broker)
+                self.wait_until_ready(broker)
+                self.wait_in_sync(TOPIC)
+        self.assertEqual(before, (self.places(), self.places("skewed")))
+
+
+if __name__ == "__main__":
+    results.main()

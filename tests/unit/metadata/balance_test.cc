@@ -1,0 +1,203 @@
+// The balancer's goals one by one, when it waits, and what an operator's word does to it.
+#include "metadata/balance/commands.h"
+#include "metadata/controller/departures.h"
+#include "metadata/controller/placement.h"
+#include "metadata/image/format_version.h"
+#include "metadata/store/codec.h"
+#include "tests/unit/metadata/balance_world.h"
+
+namespace kronika::metadata {
+namespace {
+
+// Three brokers have all 20 partitions of "t", and a fourth has just joined.
+class BalanceTest : public testing::Test, public BalanceWorld {
+ protected:
+  BalanceTest() : BalanceWorld(3) {
+    Create({.name = "t", .partitions = 20});
+    Join(4);
+  }
+  std::int64_t VotersOn(std::int32_t id) const { return LoadOf(*image)[{id}].replicas; }
+  const Partition& First() const { return *image->FindTopic("t")->partitions[0]; }
+  void MoveByHand(std::vector<BrokerId> to) {
+    const MoveRequest request{"t", 0, std::move(to)};
+    Must(MovePartitions(View(), {&request, 1}, true).records);
+  }
+  static void ExpectWaits(const BalanceFacts& facts, std::string_view why) {
+    const BalancePlan plan = PlanBalance(facts);
+    EXPECT_EQ(plan.ready, 0u) << why;
+    EXPECT_TRUE(plan.replaced.empty()) << why;
+    EXPECT_TRUE(plan.waits.contains(why)) << plan.waits;
+  }
+};
+
+TEST_F(BalanceTest, NewBrokersGetTheirShareAndNothingMoreIsCopied) {
+  Join(5);
+  std::uint64_t copied = 0;
+  for (const PlannedMove& move : PlanBalance(Facts()).moves) copied += move.bytes;
+  EXPECT_EQ(copied, 24 * kGiB);
+  EXPECT_EQ(Schedule().Next(View()).size(), MoveSchedule::kAtOnceMax);
+  Settle();
+  for (const auto& [id, load] : LoadOf(*image)) {
+    EXPECT_EQ(load.replicas, 12);
+    EXPECT_EQ(load.leaders, 4);
+  }
+}
+
+TEST_F(BalanceTest, LargeReplicasAreSwappedForSmallOnes) {
+  Settle();
+  for (const auto& [topic, partition] : Partitions()) {
+    if (!partition->members.ReplicaOf({4}).valid()) sizes[partition->group] = 3 * kGiB;
+  }
+  BalanceFacts rested = Facts();
+  for (const auto& [group, bytes] : sizes) rested.resting.insert(group);
+  EXPECT_TRUE(PlanBalance(rested).moves.empty());
+  Settle();
+  for (const auto& [id, disk] : Facts().disks) {
+    EXPECT_EQ(VotersOn(id.value), 15);
+    EXPECT_GE(disk.used_bytes, 21 * kGiB);
+    EXPECT_LE(disk.used_bytes, 23 * kGiB);
+  }
+}
+
+TEST_F(BalanceTest, AFullDiskIsRelievedAsFarAsOthersHaveRoom) {
+  disks = {{{1}, 11 * kGiB}, {{4}, 10 * kGiB}};
+  Settle();
+  EXPECT_EQ(VotersOn(1), 13);
+  EXPECT_TRUE(PlanBalance(Facts()).obstacles.rbegin()->first.contains("broker 1 stays above 80 %"));
+  disks.erase({4});
+  Settle();
+  EXPECT_EQ(VotersOn(1), 8);
+}
+
+TEST_F(BalanceTest, ZonesComeBeforeHosts) {
+  Must(*SetBalanceMode(*image, "repair"));
+  EXPECT_TRUE(PlanBalance(Facts()).moves.empty()) << "this mode evens nothing out";
+  std::int32_t id = 0;
+  for (const char* rack : {"a/1", "a/1", "a/2", "b/1"}) Join(++id, rack);
+  Settle();
+  EXPECT_EQ(VotersOn(4), 20);
+  EXPECT_EQ(VotersOn(3), 20);
+}
+
+TEST_F(BalanceTest, NothingMovesInARollingRestartOrWithoutReports) {
+  BalanceFacts facts = Facts();
+  facts.steady_ms = 290'000;
+  ExpectWaits(facts, "may begin in 10 s");
+  facts = Facts();
+  facts.behind = {{2}};
+  ExpectWaits(facts, "broker 2 has replicas that are not in sync");
+  facts.disks.erase({2});
+  ExpectWaits(facts, "broker 2 has not reported");
+  facts.away_ms[{2}] = 899'000;
+  ExpectWaits(facts, "due for repair in 1 s");
+}
+
+TEST_F(BalanceTest, NoRepairOfAHeldOrDrainedBrokerOrInAnOutage) {
+  silent = {{3}};
+  BalanceFacts facts = Facts();
+  facts.held = {{3}};
+  ExpectWaits(facts, "broker 3 is held");
+  Join(5);
+  silent = {{3}, {5}};
+  ExpectWaits(Facts(), "2 of 5 brokers are away");
+  silent = {{3}};
+  Must({BrokerStateSet{{3}, BrokerState::kDrained}});
+  ExpectWaits(Facts(), "broker 3 is drained");
+}
+
+TEST_F(BalanceTest, AnAbsentBrokerKeepsItsRecordsUntilItIsBackAndInSync) {
+  Must(*SetBalanceMode(*image, "repair"));
+  const raft::ReplicaId absent = First().members.ReplicaOf({3});
+  silent = {{3}};
+  Settle();
+  EXPECT_EQ(VotersOn(4), 20);
+  MoveByHand({{4}, {2}, {1}});
+  Settle();
+  EXPECT_EQ(First().members.learners, std::vector{absent});
+  silent.clear();
+  BalanceFacts facts = Facts();
+  facts.behind = {{3}};
+  EXPECT_TRUE(PlanBalance(facts).moves.empty());
+  Settle();
+  EXPECT_FALSE(image->HasPartitionOn({3}));
+}
+
+TEST_F(BalanceTest, WhatAReturningBrokerHasKeptIsNotCopiedAgain) {
+  silent = {{3}};
+  Settle();
+  silent.clear();
+  for (const PlannedMove& move : PlanBalance(Facts()).moves) EXPECT_EQ(move.bytes, 0u);
+  Settle();
+  EXPECT_EQ(VotersOn(3), 15);
+}
+
+TEST_F(BalanceTest, AReplacedBrokerLosesItsVoteAndCanBeDecommissioned) {
+  silent = {{3}};
+  Settle();
+  ControllerView view = View();
+  EXPECT_FALSE(NextMetadataMembers(view));
+  view.replaced = PlanBalance(Facts()).replaced;
+  EXPECT_EQ(BrokersOf(NextMetadataMembers(view).value_or(MembershipWished{}).voters),
+            (std::vector<BrokerId>{{1}, {2}, {4}}));
+  Must({BrokerStateSet{{3}, BrokerState::kLeaving}});
+  Must(PlanDepartures(View(), 20));
+  EndMoves();
+  EXPECT_FALSE(image->HasPartitionOn({3}));
+}
+
+TEST_F(BalanceTest, AMoveToABrokerThatDiesIsTakenBack) {
+  Must(Schedule().Next(View()));
+  silent = {{4}};
+  Settle();
+  EXPECT_FALSE(image->HasPartitionOn({4}));
+}
+
+TEST_F(BalanceTest, AnOperatorsMoveWinsUntilItIsReleased) {
+  MoveSchedule earlier = Schedule();
+  const auto places = BrokersOf(First().members.voters);
+  MoveByHand(places);
+  EXPECT_TRUE(earlier.Next(View()).empty());
+  EXPECT_NE(PlanBalance(Facts()).moves.at(0).group, First().group);
+  EXPECT_FALSE(ReleasePins(*image, "t", 20));
+  EXPECT_TRUE(ReleasePins(*image, "t", 1)->empty());
+  Must(*ReleasePins(*image, "t", kAllPartitions));
+  EXPECT_EQ(PlanBalance(Facts()).moves.at(0).group, First().group);
+  Create({.name = "placed", .assignment = {places}});
+  MoveByHand({{1}, {2}, {4}});
+  EXPECT_EQ(PlanBalance(Facts()).pinned.size(), 2u);
+}
+
+TEST_F(BalanceTest, ModePinsAndReasonsAreStored) {
+  MoveByHand({{1}, {2}, {4}});
+  EXPECT_EQ(DecodePartition(AsBytes(EncodePartition(TestUuid(1), First())))->partition.members,
+            First().members);
+  EXPECT_TRUE(DecodePartition(AsBytes(EncodePartition(TestUuid(1), First())))->partition.pinned);
+  Image read;
+  ASSERT_TRUE(DecodeState(AsBytes(EncodeState(*image)), read));
+  EXPECT_EQ(read.balance_mode, BalanceMode::kFull);
+}
+
+TEST(BalanceOfAGrownCluster, OnlyTopicsWithTheDefaultGetMoreReplicas) {
+  BalanceWorld world(1, kVersionOfBalance - 1);
+  world.Create({.name = "default"});
+  world.Create({.name = "chosen", .replication_factor = 1});
+  world.Create({.name = "__consumer_offsets", .replication_factor = 1});
+  const auto factors = [&] {
+    world.Settle();
+    std::vector<std::size_t> out;
+    for (const auto& each : world.Partitions())
+      out.push_back(each.partition->members.voters.size());
+    return out;
+  };
+  EXPECT_FALSE(SetBalanceMode(*world.image, "full"));
+  world.Must({FormatVersionSet{kVersionOfBalance}});
+  world.Join(2);
+  EXPECT_EQ(PlanBalance(world.Facts()).ready, 0u) << "an upgraded cluster begins with off";
+  world.Must(*SetBalanceMode(*world.image, "full"));
+  EXPECT_EQ(factors(), (std::vector<std::size_t>{1, 1, 1}));
+  world.Join(3);
+  EXPECT_EQ(factors(), (std::vector<std::size_t>{3, 1, 3}));
+}
+
+}  // namespace
+}  // namespace kronika::metadata
