@@ -10,8 +10,8 @@ build="${1:-$root/build/dev}"
 last="${2:-1000}"
 cd "$root"
 # The seeds that found the rare ones last; they are asked first.
-declare -A found_last=([lease-of-a-bystander]=953 [entries-of-another-place]=271 [votes-carry-no-commit]=195 [append-without-match]=77
-  [aba-durable-mark]=69 [read-before-own-term]=54)
+declare -A found_last=([lease-of-a-bystander]=7707 [entries-of-another-place]=1294 [votes-carry-no-commit]=35 [append-without-match]=124
+  [aba-durable-mark]=69 [read-before-own-term]=72 [campaign-with-unapplied-config]=89)
 hunt() { "$build/kronika-sim" core --seeds "$2" --bug "$1" 2>/dev/null | tail -1; }
 missed=0
 count=0
