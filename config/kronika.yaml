@@ -4,8 +4,8 @@
 # This broker's number; no other broker of the cluster has it. (integer; 1 to 2147483647)
 node_id: 1
 
-# Where the broker stands. Replicas of a partition are spread over racks; with zone/host, first over
-# zones. Empty: no rack. (text; any text)
+# Where the broker stands, also as zone/host. Replicas are spread over racks. Empty: none. (text;
+# any text)
 # rack:
 
 # Journal, segments and state. Made ready by `kronika format`. (text; a folder)

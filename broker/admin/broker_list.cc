@@ -17,6 +17,7 @@ void BrokerList::Count(const metadata::Topic& topic,
                        const LeadershipView& leadership) {
   for (const auto& partition : partitions) {
     for (const auto& replica : partition->members.voters) ++counts_[replica.broker].replicas;
+    for (const auto& replica : partition->members.learners) ++counts_[replica.broker].replicas;
     ++counts_[leadership.Find(topic.id, partition->number).leader].leads;
   }
 }

@@ -36,7 +36,7 @@ std::string MoveLines(const metadata::Image& image, std::string_view state,
 
 std::string BrokerLines(const metadata::BalanceFacts& facts) {
   struct Load {
-    std::uint64_t replicas = 0, leaders = 0, bytes = 0;
+    std::uint64_t replicas = 0, learners = 0, leaders = 0, bytes = 0;
   };
   std::map<BrokerId, Load> loads;
   facts.image->topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
@@ -44,6 +44,8 @@ std::string BrokerLines(const metadata::BalanceFacts& facts) {
     for (const auto& partition : topic->partitions) {
       const auto bytes = facts.bytes.find(partition->group);
       ++loads[partition->members.voters.front().broker].leaders;
+      for (const raft::ReplicaId learner : partition->members.learners)
+        ++loads[learner.broker].learners;
       for (const raft::ReplicaId voter : partition->members.voters) {
         ++loads[voter.broker].replicas;
         if (bytes != facts.bytes.end()) loads[voter.broker].bytes += bytes->second;
@@ -56,7 +58,8 @@ std::string BrokerLines(const metadata::BalanceFacts& facts) {
     const bool known = disk != facts.disks.end() && disk->second.total_bytes >= 100;
     const Load& load = loads[id];
     out += fmt::format(
-        "broker {} {} {} {} {}\n", id.value, load.replicas, load.leaders, load.bytes,
+        "broker {} {} {} {} {} {}\n", id.value, load.replicas, load.learners, load.leaders,
+        load.bytes,
         known ? std::to_string(disk->second.used_bytes / (disk->second.total_bytes / 100)) : "-");
   }
   return out;

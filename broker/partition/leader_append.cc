@@ -74,7 +74,8 @@ std::optional<AppendResult> Leader::RefuseLarge(std::size_t bytes) const {
   BrokerId unknown = kNoBroker;
   for (const raft::ReplicaStatus& replica : group_.status().replicas) {
     const auto most = environment_.batch_bytes_max(replica.id.broker);
-    if (!most) unknown = replica.id.broker;
+    // A dead broker may stay a learner for long. What its journal cannot take it gets by an install.
+    if (!most && (replica.voter || replica.active)) unknown = replica.id.broker;
     if (most && *most < smallest.first) smallest = {*most, replica.id.broker};
   }
   if (bytes > smallest.first) {

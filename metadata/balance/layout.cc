@@ -69,8 +69,15 @@ void Layout::AddItem(const Partition& partition) {
       item.led && !pinned && !members.wish && std::ranges::all_of(item.places, &Node::live);
   if (pinned) plan_.pinned.push_back(partition.group);
   Count(item, 1);
-  if (members.wish)
-    plan_.under_way.push_back(Shift(item, NodesOf(members.wish->voters), members.wish->reason));
+  if (!members.wish) return;
+  PlannedMove move = Shift(item, NodesOf(members.wish->voters), members.wish->reason);
+  for (const raft::ReplicaId voter : members.wish->voters) {
+    const bool renewed = Contains(move.from, voter.broker) && !Contains(members.voters, voter);
+    if (!renewed) continue;
+    nodes_.at(voter.broker).incoming_bytes += item.bytes;
+    move.bytes += item.bytes;
+  }
+  plan_.under_way.push_back(std::move(move));
 }
 
 void Layout::Count(const Item& item, std::int64_t sign) {

@@ -4,13 +4,11 @@
 
 #include <algorithm>
 #include <functional>
-#include <optional>
 #include <tuple>
 
 #include "base/contains.h"
 #include "base/planted.h"
 #include "metadata/balance/goals.h"
-#include "metadata/controller/moves.h"
 
 namespace kronika::metadata {
 namespace {
@@ -38,7 +36,7 @@ Layout::Node* Substitute(Layout& layout, const Layout::Item& item, const Layout:
                          const Layout::Node& absent) {
   const GroupMembers& members = item.partition->members;
   // A move that needs nothing of the absent broker ends first.
-  if (members.wish && Contains(BrokersOf(members.voters), absent.id)) return nullptr;
+  if (members.wish && Contains(members.voters, members.ReplicaOf(absent.id))) return nullptr;
   std::string_view why = "no other broker is there with room for it; add one";
   if (!item.led) {
     why = "the partition has no leader; start that broker, or see recover.md";

@@ -18,7 +18,8 @@ MembershipWished WishFor(const Image& image, const PlannedMove& move) {
   if (move.reason == MoveReason::kSurplus) wish.learners.clear();
   if (move.reason != MoveReason::kRepair || KRONIKA_PLANTED("absent-replica-removed")) return wish;
   for (const raft::ReplicaId voter : partition->members.voters) {
-    if (Contains(move.from, voter.broker) && !Contains(move.to, voter.broker))
+    const bool given_up = partition->members.ReplicaOf(voter.broker) != voter;  // lost or damaged
+    if (!given_up && Contains(move.from, voter.broker) && !Contains(move.to, voter.broker))
       wish.learners.push_back(voter);
   }
   return wish;
@@ -32,7 +33,9 @@ bool GoesOn(const ControllerView& view, const PlannedMove& move) {
   const auto live_voters =
       static_cast<std::size_t>(std::ranges::count_if(BrokersOf(members->voters), is_live));
   return 2 * live_voters > members->voters.size() &&
-         std::ranges::all_of(PlacesOf(*members).adding, is_live);
+         std::ranges::all_of(members->wish->voters, [&](raft::ReplicaId voter) {
+           return is_live(voter.broker) || Contains(members->voters, voter);
+         });
 }
 
 }  // namespace

@@ -161,8 +161,8 @@ int BrokerAdd(const Arguments& arguments) {
   if (const Status joined = AwaitMember(target->admin, broker); !joined)
     return OperationError(joined.error());
   PrintLine(
-      fmt::format("broker {0} has joined. New topics use it; what there is stays where it is until "
-                  "it is moved: `kronika partition move TOPIC --to {0},...`",
+      fmt::format("broker {0} has joined. New topics use it; `kronika cluster balance` shows when "
+                  "it gets its share of the others",
                   broker));
   return kExitOk;
 }

@@ -18,6 +18,7 @@ struct ShownPlan {
   std::vector<std::string> obstacles;
   Table brokers{{{"BROKER", "broker", CellKind::kNumber},
                  {"REPLICAS", "replicas", CellKind::kNumber},
+                 {"LEARNERS", "learners", CellKind::kNumber},
                  {"PREFERRED LEADERS", "preferred_leaders", CellKind::kNumber},
                  {"SIZE", "bytes", CellKind::kBytes},
                  {"DISK %", "disk_percent", CellKind::kNumber}}};
@@ -44,7 +45,7 @@ ShownPlan ParsePlan(const std::string& text) {
     std::istringstream words(line);
     words >> kind >> std::ws;
     if (kind == "broker") {
-      plan.brokers.Add(NextWords(words, 5));
+      plan.brokers.Add(NextWords(words, 6));
     } else if (kind == "move") {
       plan.moves.Add(NextWords(words, 7));
     } else {

@@ -152,6 +152,16 @@ TEST_F(BalanceTest, AMoveToABrokerThatDiesIsTakenBack) {
   EXPECT_FALSE(image->HasPartitionOn({4}));
 }
 
+TEST_F(BalanceTest, ABrokerThatDiesWhileAReplicaIsRenewedIsReplaced) {
+  Must(*ReplaceReplica(*image, First().group, First().members.ReplicaOf({3})));
+  EXPECT_EQ(PlanBalance(Facts()).under_way.at(0).bytes, kGiB);
+  silent = {{3}};
+  Must(Schedule().Next(View()));
+  EXPECT_EQ(VotersOn(3), 0);
+  EndMoves();
+  EXPECT_TRUE(First().members.learners.empty());
+}
+
 TEST_F(BalanceTest, AnOperatorsMoveWinsUntilItIsReleased) {
   MoveSchedule earlier = Schedule();
   const auto places = BrokersOf(First().members.voters);
