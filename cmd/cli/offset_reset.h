@@ -1,0 +1,35 @@
+// Plans the reset of a consumer group's offsets, for `kronika group` and the console.
+//
+// Blocking, through a Coordinator that the caller owns.
+// 1. A group with members is left alone: they would go on where they are and commit over it.
+// 2. A new offset lies between the start and the end of its partition's log.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "cmd/cli/client_arguments.h"
+#include "cmd/client/consumer_groups.h"
+
+namespace kronika::cmd {
+
+struct SeekTarget {
+  enum class To { kEarliest, kLatest, kCurrent, kOffset, kShift, kTime };
+  To to = To::kEarliest;
+  std::int64_t number = 0;  // of kOffset, kShift and kTime (milliseconds since 1970)
+};
+
+struct OffsetMove {
+  client::TopicPartition where;
+  std::optional<std::int64_t> from;
+  std::int64_t to = 0;
+};
+
+// kInvalidArgument: it has members.
+Status RequireNoMembers(client::Coordinator& coordinator, client::Moment deadline);
+// Sorted by partition. Without `choices`: of all that have a committed offset; kNotFound if none has.
+Result<std::vector<OffsetMove>> PlanReset(client::Coordinator& coordinator,
+                                          std::vector<TopicChoice> choices,
+                                          const SeekTarget& target, client::Moment deadline);
+
+}  // namespace kronika::cmd
