@@ -23,6 +23,7 @@ class TopicTraffic {
     std::uint64_t produced_bytes = 0;
     std::uint64_t produced_records = 0;
     std::uint64_t fetched_bytes = 0;
+    std::uint64_t fetched_records = 0;
   };
 
   Counts& Of(const Uuid& topic) {

@@ -4,5 +4,6 @@ kronika_library(kronika_broker_core
   DEPS kronika_survivor kronika_balance kronika_scrub kronika_broker_api kronika_broker_admin kronika_membership kronika_journal_log_store)
 # Its ports.
 kronika_library(kronika_broker
-  SOURCES broker_metrics.cc broker_source.cc console_relay.cc server.cc status_lists.cc
+  SOURCES broker_metrics.cc broker_source.cc chart_sampler.cc console_answers.cc console_query.cc console_relay.cc server.cc
+    status_lists.cc
   DEPS kronika_broker_core kronika_broker_metrics kronika_asio_loop)

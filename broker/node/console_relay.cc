@@ -8,6 +8,7 @@
 #include "broker/kafka/dispatcher.h"
 #include "broker/kafka/login/freshness.h"
 #include "broker/node/broker.h"
+#include "broker/node/console_answers.h"
 #include "broker/rpc/calls.h"
 #include "proto/kafka/api_table.h"
 
@@ -18,11 +19,14 @@ using kafka::ApiKey;
 
 constexpr auto kCall = std::to_underlying(CallKind::kConsoleRequest);
 constexpr std::array kRelayed = {
-    ApiKey::kApiVersions,          ApiKey::kMetadata,        ApiKey::kDescribeCluster,
-    ApiKey::kDescribeConfigs,      ApiKey::kDescribeLogDirs, ApiKey::kListPartitionReassignments,
-    ApiKey::kListOffsets,          ApiKey::kFetch,           ApiKey::kFindCoordinator,
-    ApiKey::kListGroups,           ApiKey::kDescribeGroups,  ApiKey::kOffsetFetch,
-    ApiKey::kConsumerGroupDescribe};
+    ApiKey::kApiVersions, ApiKey::kMetadata, ApiKey::kDescribeCluster, ApiKey::kDescribeConfigs,
+    ApiKey::kDescribeLogDirs, ApiKey::kListPartitionReassignments, ApiKey::kListOffsets,
+    ApiKey::kFetch, ApiKey::kFindCoordinator, ApiKey::kListGroups, ApiKey::kDescribeGroups,
+    ApiKey::kOffsetFetch, ApiKey::kConsumerGroupDescribe, ApiKey::kListTransactions,
+    ApiKey::kDescribeTransactions, ApiKey::kDescribeAcls, ApiKey::kDescribeUserScramCredentials,
+    // These change the cluster. DeleteTopics also lists the deleted ones.
+    ApiKey::kCreateTopics, ApiKey::kCreatePartitions, ApiKey::kIncrementalAlterConfigs,
+    ApiKey::kDeleteTopics, ApiKey::kProduce, ApiKey::kOffsetCommit};
 
 bool IsRelayed(const Slice& frame) {
   return frame.size() >= sizeof(std::int16_t) &&
@@ -57,6 +61,11 @@ bool Advertises(const std::vector<metadata::Listener>& listeners, const HostPort
 
 }  // namespace
 
+ConsoleRelay::ConsoleRelay(Broker& broker, Server& server)
+    : broker_(broker), answers_(std::make_unique<ConsoleAnswers>(broker, server)) {}
+
+ConsoleRelay::~ConsoleRelay() = default;
+
 void ConsoleRelay::ListenToPeers() {
   broker_.groups().calls().SetHandler(
       kCall, [this](BrokerId, const raft::Call& call, Done<Slice> answer) {
@@ -82,11 +91,12 @@ void ConsoleRelay::Ask(const HostPort& address, RelayedRequest request, Duration
 void ConsoleRelay::AnswerHere(RelayedRequest request, Done<Slice> done) {
   if (dispatcher_ == nullptr)
     return done(Fail(ErrorCode::kUnavailable, "the broker serves no clients"));
-  if (!IsRelayed(request.frame))
+  if (!IsRelayed(request.frame) && !IsConsoleQuery(request.frame))
     return done(Fail(ErrorCode::kUnsupported, "the console may not send this request"));
   if (broker_.Image()->rights == metadata::RightsMode::kEnforce && !request.caller.super_user &&
       !IsFreshEnough(broker_.MetadataAge()))
     return done(Fail(ErrorCode::kUnavailable, "the broker's rights may be out of date"));
+  if (IsConsoleQuery(request.frame)) return AnswerQuery(request, std::move(done));
   const auto peer = std::make_shared<const net::Peer>(net::Peer{.id = ++last_connection_,
                                                                 .address = request.caller.address,
                                                                 .host = request.caller.address,
@@ -105,6 +115,16 @@ void ConsoleRelay::AnswerHere(RelayedRequest request, Done<Slice> done) {
         if (outcome.kind == net::Outcome::Kind::kReply) return done(Flatten(outcome.bytes));
         done(Fail(ErrorCode::kUnavailable, std::move(outcome.reason)));
       });
+}
+
+void ConsoleRelay::AnswerQuery(const RelayedRequest& request, Done<Slice> done) {
+  const auto query = DecodeConsoleQuery(request.frame);
+  if (!query) return done(std::unexpected(query.error()));
+  answers_->Answer(*query, request.caller,
+                   [done = std::move(done)](const Result<ConsoleRows>& rows) mutable {
+                     if (!rows) return done(std::unexpected(rows.error()));
+                     done(EncodeConsoleRows(*rows));
+                   });
 }
 
 }  // namespace kronika::broker

@@ -5,7 +5,8 @@
 //                   └─▶ peer port ──▶ another broker's relay ──▶ its dispatcher
 //
 // Called on the broker's loop. Invariants:
-// 1. Only requests that read are taken. The broker that answers checks the visitor's rights.
+// 1. Only the requests that the console needs are taken, and its queries (console_query.h).
+//    The broker that answers checks the visitor's rights.
 // 2. Under enforced rights, a broker whose metadata is not fresh answers only super users.
 #pragma once
 
@@ -21,7 +22,9 @@
 namespace kronika::broker {
 
 class Broker;
+class ConsoleAnswers;
 class Dispatcher;
+class Server;
 
 struct RelayedRequest {
   metadata::Caller caller;
@@ -32,7 +35,8 @@ struct RelayedRequest {
 class ConsoleRelay {
  public:
   // It lives as long as the loop turns.
-  explicit ConsoleRelay(Broker& broker) : broker_(broker) {}
+  ConsoleRelay(Broker& broker, Server& server);
+  ~ConsoleRelay();
 
   // After the broker's start.
   void ListenToPeers();
@@ -44,8 +48,10 @@ class ConsoleRelay {
 
  private:
   void AnswerHere(RelayedRequest request, Done<Slice> done);
+  void AnswerQuery(const RelayedRequest& request, Done<Slice> done);
 
   Broker& broker_;
+  const std::unique_ptr<ConsoleAnswers> answers_;
   Dispatcher* dispatcher_ = nullptr;
   std::uint64_t last_connection_ = std::uint64_t{1} << 63;  // far from the ids of real ones
 };

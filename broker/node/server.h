@@ -65,6 +65,7 @@ class Server {
   std::uint16_t admin_port() const { return http_->port(); }
   // By position in ServerOptions.
   std::uint16_t port(std::size_t listener) const { return listeners_.at(listener)->port(); }
+  const net::RequestTimes& request_times() const { return times_; }
   // None before Serve().
   Dispatcher* dispatcher() { return dispatcher_.get(); }
 

@@ -27,7 +27,7 @@ struct OffsetMove {
 
 // kInvalidArgument: it has members.
 Status RequireNoMembers(client::Coordinator& coordinator, client::Moment deadline);
-// Sorted by partition. Without `choices`: of all that have a committed offset; kNotFound if none has.
+// Sorted by partition. Without `choices`: of all with a committed offset, or kNotFound.
 Result<std::vector<OffsetMove>> PlanReset(client::Coordinator& coordinator,
                                           std::vector<TopicChoice> choices,
                                           const SeekTarget& target, client::Moment deadline);

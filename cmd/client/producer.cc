@@ -205,7 +205,7 @@ void Producer::Await(Moment deadline) {
     if (requests.empty()) continue;
     auto connection = cluster_.To(broker);
     if (!connection) continue;  // LoseBroker() has emptied its requests, or EndOverdue() will
-    if ((*connection)->has_input()) return Receive(broker);
+    if (cluster_.options().relay || (*connection)->has_input()) return Receive(broker);
     descriptors.push_back((*connection)->descriptor());
     brokers.push_back(broker);
     deadline = std::min(deadline, requests.front().deadline);

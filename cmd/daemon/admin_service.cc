@@ -24,14 +24,14 @@ broker::admin::GuardOptions GuardOptionsOf(const config::Options& options) {
 
 AdminService::AdminService(Parts parts, const config::Options& options)
     : parts_(parts),
-      relay_(parts.broker),
+      relay_(parts.broker, parts.server),
       guard_({.loop = parts.broker.loop(),
               .crypto = parts.crypto,
               .audit = parts.broker.audit(),
               .known = [this] { return Known(); },
               .admitted = [this](const HttpRequest& request) { return Route(request); }},
              GuardOptionsOf(options)) {
-  parts_.console.Attach(parts_.broker.loop(), parts_.source, relay_);
+  parts_.console.Attach(parts_.broker.loop(), parts_.source, relay_, parts_.broker.audit());
 }
 
 AdminService::~AdminService() {

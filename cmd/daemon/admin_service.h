@@ -24,6 +24,7 @@ class AdminService {
   // All of it outlives the service.
   struct Parts {
     broker::Broker& broker;
+    broker::Server& server;
     const broker::admin::Source& source;
     CryptoPool& crypto;
     web::Console& console;

@@ -196,8 +196,8 @@ Status Daemon::Open() {
   KRONIKA_ASSIGN(const auto peer_address, OwnPeerAddress(options_, directory_->identity));
   KRONIKA_TRY(OpenPeers());
   MakeBroker(peer_address);
-  admin_ = std::make_unique<AdminService>(AdminService::Parts{*broker_, source_, crypto_, console_},
-                                          options_);
+  admin_ = std::make_unique<AdminService>(
+      AdminService::Parts{*broker_, *server_, source_, crypto_, console_}, options_);
   broker_->Start([this](Status started) { OnStarted(std::move(started)); });
   return {};
 }

@@ -61,7 +61,7 @@ DescriptorShares TakeDescriptors(Log& log, const config::Options& options) {
   return shares;
 }
 
-int RunDaemon(const config::Options& options, Signals& signals) {
+int RunDaemon(const config::Options& options, Signals& signals, bool dev) {
   auto log = SpdlogLog::Make({.path = options.log_file,
                               .level = options.log_level,
                               .format = options.log_format == config::LogFormat::kJson
@@ -70,7 +70,7 @@ int RunDaemon(const config::Options& options, Signals& signals) {
   if (!log) return PrintError(log.error());
   LogFirstLine(**log, options);
   const DescriptorShares descriptors = TakeDescriptors(**log, options);
-  web::Console console(options, ThisBuild().version);
+  web::Console console(options, ThisBuild().version, dev);
   if (options.console == config::ConsoleMode::kOpen) {
     (*log)->Warn("the console is open: everybody who reaches {} can read all records",
                  options.admin_listener.Describe());
@@ -89,15 +89,19 @@ int Start(const Arguments& arguments) {
     PrintError(options.error());
     return kExitUsage;
   }
-  return RunDaemon(*options, signals);
+  return RunDaemon(*options, signals, arguments.Has("--dev"));
 }
 
 }  // namespace
 
 CommandList StartCommands() {
+  std::vector<Option> options = NodeFileOptions();
+  options.push_back(
+      {.name = "--dev",
+       .help = "As in `kronika dev`: on loopback the console's changes need no login"});
   return {{.noun = "start",
            .help = "Run a broker until SIGTERM or SIGINT",
-           .options = NodeFileOptions(),
+           .options = std::move(options),
            .run = &Start}};
 }
 

@@ -35,15 +35,31 @@ bool NamesThisBroker(const std::string& host, const config::Options& options) {
                              [&](const auto& each) { return same(each.address.host); });
 }
 
+bool IsProxied(const broker::admin::HttpRequest& request) {
+  return request.Header("Forwarded") || request.Header("X-Forwarded-For") ||
+         request.Header("X-Real-IP") || request.Header("Via");
+}
+
+// Sec-Fetch-Site also holds behind a proxy that rewrites Host, but browsers send it only over TLS
+// and to loopback. Who sends neither header is no browser.
+bool IsFromAnotherSite(const broker::admin::HttpRequest& request) {
+  if (const auto site = request.Header("Sec-Fetch-Site")) return *site != "same-origin";
+  const auto origin = request.Header("Origin");
+  return origin && !origin->ends_with(fmt::format("://{}", request.Header("Host").value_or("")));
+}
+
+bool IsLoopback(const std::string& host) {
+  return (host == "localhost" || IsAddress(host)) && HostPort{.host = host}.loopback();
+}
+
 }  // namespace
 
 std::optional<std::string> WhyRefused(const broker::admin::HttpRequest& request,
                                       const config::Options& options) {
   if (options.console == config::ConsoleMode::kOff)
     return "The console is switched off. `console: local` in the node file switches it on.";
-  const bool proxied = request.Header("Forwarded") || request.Header("X-Forwarded-For") ||
-                       request.Header("X-Real-IP") || request.Header("Via");
-  if (options.console == config::ConsoleMode::kLocal && (!request.from_this_machine || proxied)) {
+  if (options.console == config::ConsoleMode::kLocal &&
+      (!request.from_this_machine || IsProxied(request))) {
     HostPort admin = options.admin_listener;
     if (admin.wildcard()) admin.host = "127.0.0.1";
     return fmt::format(
@@ -55,6 +71,19 @@ std::optional<std::string> WhyRefused(const broker::admin::HttpRequest& request,
   if (NamesThisBroker(HostOf(request.Header("Host").value_or("")), options)) return std::nullopt;
   return "The console does not know the host name in this address. Use localhost, or add the name "
          "to `console_hosts` in the node file.";
+}
+
+std::optional<std::string> WhyNoChanges(const broker::admin::HttpRequest& request,
+                                        const config::Options& options, bool dev) {
+  if (IsFromAnotherSite(request))
+    return "Another site's page may not change the cluster. Open the console itself; a proxy in "
+           "front of it has to pass on the Host header.";
+  if (request.caller.principal != metadata::kAnonymous) return std::nullopt;
+  if (dev && options.admin_listener.loopback() && IsLoopback(request.caller.address) &&
+      IsLoopback(HostOf(request.Header("Host").value_or(""))) && !IsProxied(request))
+    return std::nullopt;
+  return "Without a login the console changes nothing, except in `kronika dev` on loopback. Set "
+         "`admin_login: required` in the node file, or use the command line.";
 }
 
 }  // namespace kronika::web

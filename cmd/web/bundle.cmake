@@ -25,7 +25,7 @@ function(install_packages)
     execute_process(COMMAND ${esbuild} --version RESULT_VARIABLE failed OUTPUT_QUIET)
   endif()
   if(failed)
-    set(why "npm could not install Preact and esbuild. Give it access to the network" PARENT_SCOPE)
+    set(why "npm could not install Preact, uPlot and esbuild. Give it access to the network" PARENT_SCOPE)
   else()
     file(TOUCH ${modules}/.installed-${lock})
   endif()
@@ -56,12 +56,13 @@ else()
   set(ENV{NODE_PATH} ${modules})
   execute_process(COMMAND ${esbuild} ${page}/console.jsx --outdir=${work}/bundle --bundle --minify --target=es2022
     --jsx=automatic --jsx-import-source=preact --log-level=warning
-    "--banner:js=/* Contains Preact, under the MIT licence: see preact-licence.txt beside this file. */"
+    "--banner:js=/* Contains Preact and uPlot, under the MIT licence: see preact-licence.txt and uplot-licence.txt beside this file. */"
     COMMAND_ERROR_IS_FATAL ANY)
   embed(index.html ${page}/index.html)
   embed(icon.svg ${page}/icon.svg)
   embed(console.js ${work}/bundle/console.js)
   embed(console.css ${work}/bundle/console.css)
   embed(preact-licence.txt ${modules}/preact/LICENSE)
+  embed(uplot-licence.txt ${modules}/uplot/LICENSE)
 endif()
 configure_file(${CMAKE_CURRENT_LIST_DIR}/page_files.cc.in ${OUTPUT} @ONLY)

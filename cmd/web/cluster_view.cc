@@ -86,7 +86,7 @@ Status ShowCluster(const Question& question, Inquiry& inquiry, Json& out) {
 
 Status ShowConfigs(const Question& question, Inquiry& inquiry, Json& out) {
   const Form& form = question.form;
-  KRONIKA_TRY(inquiry.Describe(std::vector<std::string>{}));
+  KRONIKA_TRY(inquiry.DescribeBrokers());
   const auto owner = form.broker
                          ? client::ConfigOwner::Broker(static_cast<std::int32_t>(*form.broker))
                          : client::ConfigOwner::Topic(form.topic);
@@ -95,6 +95,7 @@ Status ShowConfigs(const Question& question, Inquiry& inquiry, Json& out) {
     out.Set("name", each.name);
     out.Set("value", each.value);
     out.Set("source", each.source);
+    out.Set("read_only", each.read_only);
     out.Set("documentation", each.documentation);
   });
   return {};

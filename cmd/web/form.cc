@@ -16,11 +16,16 @@ struct TextField {
   std::string Form::* field;
   std::size_t bytes_max;
 };
-constexpr TextField kTexts[] = {{"topic", &Form::topic, 249},
+constexpr TextField kTexts[] = {{"topic", &Form::topic, kTopicBytesMax},
                                 {"group", &Form::group, INT16_MAX},
                                 {"filter", &Form::filter, 1024},
                                 {"from", &Form::from, 16},
-                                {"ranges", &Form::ranges, 1 << 20}};
+                                {"ranges", &Form::ranges, 1 << 20},
+                                {"confirm", &Form::confirm, INT16_MAX},
+                                {"id", &Form::id, 22},
+                                {"key", &Form::key, 1 << 20},
+                                {"text", &Form::text, 1 << 20},
+                                {"partitioner", &Form::partitioner, 16}};
 
 struct NumberField {
   std::string_view name;
@@ -30,7 +35,14 @@ struct NumberField {
 constexpr NumberField kNumbers[] = {{"broker", &Form::broker, INT32_MAX},
                                     {"partition", &Form::partition, INT32_MAX},
                                     {"at", &Form::at, INT64_MAX - 1},
-                                    {"page", &Form::page, INT32_MAX}};
+                                    {"page", &Form::page, INT32_MAX},
+                                    {"partitions", &Form::partitions, INT32_MAX},
+                                    {"replicas", &Form::replicas, INT16_MAX}};
+
+constexpr std::pair<std::string_view, bool Form::*> kFlags[] = {
+    {"problems", &Form::only_problems},
+    {"committed", &Form::only_committed},
+    {"tombstone", &Form::tombstone}};
 
 std::string Unescape(std::string_view text) {
   std::string out;
@@ -67,9 +79,18 @@ Status Set(Form& form, std::string_view name, const std::string& value) {
     form.*each.field = number;
     return {};
   }
-  if (name != "problems" && name != "committed")
+  for (const auto& [flag, field] : kFlags) {
+    if (flag != name) continue;
+    form.*field = true;
+    return {};
+  }
+  if (name == "name") {
+    form.pairs.push_back({.name = value});
+  } else if (name == "value" && !form.pairs.empty()) {
+    form.pairs.back().value = value;
+  } else {
     return refuse("it is not known; load the page again");
-  (name == "problems" ? form.only_problems : form.only_committed) = true;
+  }
   return {};
 }
 
@@ -100,6 +121,11 @@ Result<Form> ParseForm(std::string_view text) {
     KRONIKA_TRY(Set(out, pair.substr(0, equals), value));
   }
   return out;
+}
+
+Status RequireConfirmed(const Form& form, std::string_view name) {
+  if (form.confirm == name) return {};
+  return Fail(ErrorCode::kInvalidArgument, fmt::format("to confirm, repeat the name '{}'", name));
 }
 
 }  // namespace kronika::web

@@ -7,10 +7,13 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 
 namespace kronika::web {
+
+inline constexpr std::size_t kTopicBytesMax = 249;
 
 // Decimal digits alone.
 std::optional<std::int64_t> ParseNatural(std::string_view text);
@@ -37,9 +40,26 @@ struct Form {
   std::optional<std::int64_t> page;  // of a long list, from 0
   bool only_problems = false;
   bool only_committed = false;  // records as read_committed gives them
+
+  // Of changes; see changes.h.
+  struct Pair {
+    std::string name;
+    std::optional<std::string> value = {};
+  };
+  std::vector<Pair> pairs;  // each parameter `name`, with the `value` that follows it
+  std::string confirm;
+  std::string id;
+  std::string key;
+  std::string text;
+  std::string partitioner;
+  std::optional<std::int64_t> partitions;
+  std::optional<std::int64_t> replicas;
+  bool tombstone = false;
 };
 
 // kInvalidArgument names the parameter that is unknown, too long or no number.
 Result<Form> ParseForm(std::string_view text);
+// kInvalidArgument unless `confirm` repeats the name.
+Status RequireConfirmed(const Form& form, std::string_view name);
 
 }  // namespace kronika::web

@@ -6,8 +6,6 @@
 namespace kronika::web {
 namespace {
 
-constexpr std::size_t kAssignedShownMax = 20;
-
 struct Group {
   client::GroupInfo info;
   ByPartition committed;
@@ -65,7 +63,7 @@ std::vector<std::string> GroupIds(Inquiry& inquiry, const Filter& filter) {
 
 Result<Group> FindGroup(Inquiry& inquiry, const std::string& id) {
   const auto missing = Fail(ErrorCode::kNotFound, "there is no such consumer group");
-  // Asking for a coordinator would make the offsets topic, and the console changes nothing.
+  // Asking for a coordinator would make the offsets topic, and a view changes nothing.
   if (!inquiry.visitor().sees_offsets_topic) {
     KRONIKA_TRY(DescribeCoordinators(inquiry));
     if (std::ranges::count(GroupIds(inquiry, Filter(id)), id) == 0) {
@@ -130,24 +128,34 @@ void AddSummary(const Group& group, const ByPartition& ends, Json& out) {
   out.Set("lag_is_partial", known < group.partitions.size());
 }
 
-std::vector<std::string> FirstNames(const std::vector<TopicPartition>& partitions) {
-  std::vector<std::string> out;
-  for (const auto& where : partitions) {
-    if (out.size() < kAssignedShownMax) out.push_back(where.Describe());
+Result<std::vector<std::string>> GroupIdsOfTopic(Inquiry& inquiry, const Form& form) {
+  KRONIKA_TRY(inquiry.DescribeTopic(form.topic));
+  KRONIKA_ASSIGN(const auto answers, inquiry.Query({QueryKind::kGroupsOfTopic, {form.topic}}));
+  const Filter filter(form.filter);
+  std::set<std::string> ids;
+  for (const auto& [id, rows] : answers) {
+    for (const auto& row : rows) {
+      if (filter.Matches(row.name)) ids.insert(row.name);
+    }
   }
-  return out;
+  return std::vector(ids.begin(), ids.end());
 }
 
 }  // namespace
 
 Status ShowGroups(const Question& question, Inquiry& inquiry, Json& out) {
   KRONIKA_TRY(DescribeCoordinators(inquiry));
-  const auto ids = GroupIds(inquiry, Filter(question.form.filter));
+  const std::string& topic = question.form.topic;
+  KRONIKA_ASSIGN(const auto ids, topic.empty() ? GroupIds(inquiry, Filter(question.form.filter))
+                                               : GroupIdsOfTopic(inquiry, question.form));
   std::vector<Group> groups;
   for (const auto& id : out.Page(ids, question.form.page)) {
     groups.push_back({.info = {.group = id}});
     if (inquiry.OutOfTime()) continue;
     if (auto group = ReadGroup(inquiry, id); group) {
+      if (!topic.empty())
+        std::erase_if(group->partitions,
+                      [&](const auto& each) { return each.first.topic != topic; });
       groups.back() = std::move(*group);
     } else {
       inquiry.Note(Sentence(group.error()));

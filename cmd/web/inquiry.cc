@@ -15,10 +15,18 @@ namespace {
 
 using kafka::KafkaError;
 
-constexpr client::Milliseconds kCallMax{3000};
-// Shorter, so that a leader tells the offsets that it has before it is given up on.
+// Shorter than a call, so that a leader tells the offsets that it has before it is given up on.
 constexpr std::int32_t kOffsetsWaitMs = 2000;
 constexpr std::size_t kNotesMax = 5;
+constexpr std::size_t kNamesShownMax = 20;
+
+// The functions of cmd/client may send many requests, each with a timeout of its own.
+client::Relay RelayUntil(const client::Relay& relay, client::Moment end) {
+  return [&relay, end](const HostPort& to, Slices frame, client::Moment deadline) -> Result<Slice> {
+    if (client::Now() < end) return relay(to, std::move(frame), deadline);
+    return Fail(ErrorCode::kTimedOut, "it takes too long for the console; use the command line");
+  };
+}
 
 }  // namespace
 
@@ -26,10 +34,20 @@ std::string Sentence(const Error& error) {
   return error.where.empty() ? error.text : error.where + ": " + error.text;
 }
 
-Inquiry::Inquiry(std::vector<HostPort> brokers, client::Moment deadline, Visitor visitor)
+std::vector<std::string> FirstNames(const std::vector<TopicPartition>& partitions) {
+  std::vector<std::string> out;
+  for (const auto& where : partitions) {
+    if (out.size() < kNamesShownMax) out.push_back(where.Describe());
+  }
+  return out;
+}
+
+Inquiry::Inquiry(std::vector<HostPort> brokers, client::Moment deadline, Visitor visitor,
+                 client::Milliseconds call_max)
     : visitor_(std::move(visitor)),
-      cluster_(
-          {.brokers = std::move(brokers), .request_timeout = kCallMax, .relay = visitor_.relay}),
+      cluster_({.brokers = std::move(brokers),
+                .request_timeout = call_max,
+                .relay = visitor_.relays_all ? RelayUntil(visitor_.relay, deadline) : nullptr}),
       deadline_(deadline) {}
 
 Status Inquiry::Describe(const std::optional<std::vector<std::string>>& topics) {
@@ -100,6 +118,15 @@ ByPartition Inquiry::Offsets(const std::set<TopicPartition>& partitions, std::in
 }
 
 ByPartition Inquiry::Sizes(std::span<const client::TopicInfo> topics) {
+  ByPartition out;
+  for (const auto& [id, sizes] : SizesByBroker(topics)) {
+    for (const auto& [where, size] : sizes) out[where] = std::max(out[where], size);
+  }
+  return out;
+}
+
+std::map<std::int32_t, ByPartition> Inquiry::SizesByBroker(
+    std::span<const client::TopicInfo> topics) {
   if (!visitor_.sees_cluster) return {};
   kafka::DescribeLogDirsRequest request;
   auto& asked = request.topics.emplace();
@@ -107,24 +134,44 @@ ByPartition Inquiry::Sizes(std::span<const client::TopicInfo> topics) {
     asked.emplace_back().topic = topic.name;
     for (const auto& each : topic.partitions) asked.back().partitions.push_back(each.index);
   }
-  ByPartition out;
+  std::map<std::int32_t, ByPartition> out;
   for (const auto& broker : info_.brokers) {
     const auto answer = Ask(broker.id, request);
     if (!answer) continue;
     for (const auto& directory : answer->results) {
       for (const auto& topic : directory.topics) {
-        for (const auto& each : topic.partitions) {
-          auto& size = out[{std::string(topic.name), each.partition_index}];
-          size = std::max(size, each.partition_size);
-        }
+        for (const auto& each : topic.partitions)
+          out[broker.id][{std::string(topic.name), each.partition_index}] = each.partition_size;
       }
     }
   }
   return out;
 }
 
+Result<RowsByBroker> Inquiry::Query(const broker::ConsoleQuery& query,
+                                    std::optional<std::int64_t> only) {
+  const Slices frame{broker::EncodeConsoleQuery(query)};
+  RowsByBroker out;
+  for (const auto& each : info_.brokers) {
+    if (only.value_or(each.id) != each.id || silent_.contains(each.id) || OutOfTime()) continue;
+    const auto answer = visitor_.relay(each.address, frame, CallDeadline());
+    auto rows = answer ? broker::DecodeConsoleRows(*answer) : std::unexpected(answer.error());
+    if (client::IsDenied(rows)) return std::unexpected(rows.error());
+    if (rows) {
+      out[each.id] = std::move(*rows);
+    } else if (rows.error().code == ErrorCode::kUnsupported) {
+      Note(fmt::format("Some values lack broker {} until it is upgraded.", each.id));
+    } else if (rows.error().code == ErrorCode::kNotFound) {
+      Note(fmt::format("Broker {} is left out: {}.", each.id, rows.error().text));
+    } else {
+      GiveUpOn(each.id, rows.error());
+    }
+  }
+  return out;
+}
+
 client::Moment Inquiry::CallDeadline() const {
-  return std::min(deadline_, client::Now() + kCallMax);
+  return std::min(deadline_, cluster_.RequestDeadline());
 }
 
 bool Inquiry::OutOfTime() {

@@ -12,13 +12,17 @@
 #include <string>
 #include <vector>
 
+#include "broker/node/console_query.h"
 #include "cmd/cli/health.h"
 #include "cmd/client/consumer_groups.h"
+#include "metadata/acl/caller.h"
 
 namespace kronika::web {
 
 using client::TopicPartition;
 using ByPartition = std::map<TopicPartition, std::int64_t>;
+using QueryKind = broker::ConsoleQuery::Kind;
+using RowsByBroker = std::map<std::int32_t, broker::ConsoleRows>;
 
 inline constexpr auto kOffsetsTopic = "__consumer_offsets";
 
@@ -31,11 +35,16 @@ std::optional<typename Map::mapped_type> ValueAt(const Map& map,
 
 // "where: text", for people.
 std::string Sentence(const Error& error);
+// As many as a cell of a table shows.
+std::vector<std::string> FirstNames(const std::vector<TopicPartition>& partitions);
 
-// The visitor of a secured broker. The brokers check its rights; the flags only spare the
+// Who sent the request. The brokers check its rights; the `sees_` flags only spare the
 // audit log a denial at each refresh, and let the page say that something is left out.
 struct Visitor {
-  client::Relay relay = {};  // empty: an anonymous client of the first listener
+  metadata::Caller caller;
+  std::optional<std::string> why_no_changes;
+  client::Relay relay;
+  bool relays_all = false;  // false: Kafka's requests go to the first listener, without a login
   bool sees_cluster = true;
   bool sees_all_topics = true;
   bool sees_offsets_topic = true;
@@ -43,10 +52,12 @@ struct Visitor {
 
 class Inquiry {
  public:
-  Inquiry(std::vector<HostPort> brokers, client::Moment deadline, Visitor visitor);
+  Inquiry(std::vector<HostPort> brokers, client::Moment deadline, Visitor visitor,
+          client::Milliseconds call_max);
 
   // Asks for the brokers and for these topics (none: all), which info() has from then on.
   Status Describe(const std::optional<std::vector<std::string>>& topics);
+  Status DescribeBrokers() { return Describe(std::vector<std::string>{}); }
   // The same for one topic. kNotFound.
   Status DescribeTopic(const std::string& topic);
   const client::ClusterInfo& info() const { return info_; }
@@ -58,6 +69,10 @@ class Inquiry {
   ByPartition Offsets(const std::set<TopicPartition>& partitions, std::int64_t timestamp);
   // The bytes of each partition's largest replica.
   ByPartition Sizes(std::span<const client::TopicInfo> topics);
+  std::map<std::int32_t, ByPartition> SizesByBroker(std::span<const client::TopicInfo> topics);
+  // Asks each broker of info(), or only one. kDenied; other errors become notes.
+  Result<RowsByBroker> Query(const broker::ConsoleQuery& query,
+                             std::optional<std::int64_t> only = std::nullopt);
 
   // `call(connection)` returns a Result<T>. None: the broker did not answer.
   template <class T, class Call>

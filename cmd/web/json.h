@@ -69,6 +69,7 @@ class Json {
   void Write(std::string_view text) { text_.Value(ToUtf8(text)); }
   // As a string: a number in JavaScript has only 53 bits.
   void Write(std::int64_t number) { text_.Value(std::to_string(number)); }
+  void Write(double number) { text_.Value(number); }
   template <std::integral T>
   void Write(T value) {
     text_.Value(value);

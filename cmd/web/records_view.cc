@@ -61,7 +61,7 @@ class Reader {
     client::FetchCall call{
         .topic = topic_.name, .topic_id = topic_.id, .committed_only = committed_only_};
     std::size_t partitions_max = kFetchPartitionsMax;
-    if (inquiry_.visitor().relay) {
+    if (inquiry_.visitor().relays_all) {
       call.bytes_max /= kRelayedFetchDivisor;
       partitions_max /= kRelayedFetchDivisor;
     }

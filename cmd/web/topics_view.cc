@@ -1,7 +1,8 @@
-// The views of all topics and of one topic's partitions; see views.h.
+// The views of all topics, of the deleted ones, and of one topic's partitions; see views.h.
 #include <tuple>
 
 #include "cmd/client/admin/admin.h"
+#include "cmd/client/admin/topic_changes.h"
 #include "cmd/web/views.h"
 
 namespace kronika::web {
@@ -16,6 +17,35 @@ std::optional<std::int64_t> SizeOf(const client::TopicInfo& topic, const ByParti
     sum += *size;
   }
   return sum;
+}
+
+struct TopicSummary {
+  std::size_t partitions = 0;  // whose records are counted
+  std::int64_t records = 0;
+  std::optional<std::string> policy;
+};
+
+// Not by ListOffsets, for which each partition's leader would have to ask its quorum.
+Result<std::map<std::string, TopicSummary>> SummariesOf(std::span<const client::TopicInfo> topics,
+                                                        Inquiry& inquiry) {
+  broker::ConsoleQuery query{.kind = QueryKind::kTopicSummaries};
+  for (const auto& topic : topics) query.names.push_back(topic.name);
+  KRONIKA_ASSIGN(const auto answers, inquiry.Query(query));
+  std::map<std::string, TopicSummary> out;
+  std::set<std::string> with_configs;
+  for (const auto& [id, rows] : answers) {
+    for (const auto& row : rows) {
+      if (row.values.size() < broker::kTopicSummaryValues) continue;
+      out[row.name].partitions += static_cast<std::size_t>(row.values[broker::kPartitionsLed]);
+      out[row.name].records += static_cast<std::int64_t>(row.values[broker::kOffsetsInLogs]);
+      if (row.values[broker::kMayDescribeConfigs] > 0) with_configs.insert(row.name);
+    }
+  }
+  if (const auto policies = client::DescribeOneConfig(
+          inquiry.cluster(), {with_configs.begin(), with_configs.end()}, "cleanup.policy")) {
+    for (const auto& [topic, policy] : *policies) out[topic].policy = policy;
+  }
+  return out;
 }
 
 }  // namespace
@@ -37,14 +67,32 @@ Status ShowTopics(const Question& question, Inquiry& inquiry, Json& out) {
                     [](const auto& each) { return std::tie(each.internal, each.name); });
   const auto page = out.Page(topics, form.page);
   const ByPartition sizes = inquiry.Sizes(page);
+  KRONIKA_ASSIGN(auto summaries, SummariesOf(page, inquiry));
   out.Objects("topics", page, [&](const client::TopicInfo& topic) {
     out.Set("name", topic.name);
     out.Set("internal", topic.internal);
     out.Set("partitions", topic.partitions.size());
     if (!topic.partitions.empty()) out.Set("replicas", topic.partitions.front().replicas.size());
     out.Set("bytes", SizeOf(topic, sizes));
+    const TopicSummary& summary = summaries[topic.name];
+    if (summary.partitions == topic.partitions.size()) out.Set("records", summary.records);
+    out.Set("policy", summary.policy);
     out.Set("problems", problems[topic.name]);
     out.Set("unwritable", unwritable[topic.name]);
+  });
+  return {};
+}
+
+Status ShowDeletedTopics(const Question& question, Inquiry& inquiry, Json& out) {
+  KRONIKA_ASSIGN(auto topics, client::ListHiddenTopics(inquiry.cluster()));
+  const Filter filter(question.form.filter);
+  std::erase_if(topics, [&](const auto& each) { return !filter.Matches(each.name); });
+  out.Objects("topics", out.Page(topics, question.form.page), [&](const client::HiddenTopic& each) {
+    out.Set("name", each.name);
+    out.Set("id", each.id.ToString());
+    out.Set("partitions", each.partitions);
+    out.Set("from_ms", each.from_ms);
+    out.Set("until_ms", each.until_ms);
   });
   return {};
 }

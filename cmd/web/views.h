@@ -18,7 +18,8 @@ struct LocalFacts {
   BrokerId self = kNoBroker;
   std::string_view version;
   bool ready = false;
-  std::string reason;  // as /readyz tells it
+  std::string reason;       // as /readyz tells it
+  std::string_view rights;  // the mode; empty while the broker starts
   std::vector<broker::admin::BrokerEntry> brokers;
 };
 
@@ -38,5 +39,13 @@ Status ShowRecord(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowGroups(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowGroup(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowMembers(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowTraffic(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowLag(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowMoves(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowDeletedTopics(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowTransactions(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowUsers(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowAcls(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowVisitor(const Question& question, Inquiry& inquiry, Json& out);
 
 }  // namespace kronika::web

@@ -149,6 +149,10 @@ class InterruptedCopy(CatchUpTest):
         view = urllib.request.Request(f"http://127.0.0.1:{self.cluster.admin_port(0)}/console/api/cluster", b"", {"X-Kronika-Console": "1"})
         with urllib.request.urlopen(view, timeout=PATIENCE) as answer:
             self.assertRegex(json.load(answer)["catching_up"][0], line)
+        view.full_url = view.full_url.replace("cluster", "moves")
+        with urllib.request.urlopen(view, timeout=PATIENCE) as answer:
+            moves = json.load(answer)
+        self.assertEqual((told["broker"], self.PARTITIONS), (moves["catching_up"][0]["broker"], len(moves["moves"])))
 
     def test_ten_interruptions(self):
         size, counters = self.fill(), Counters(self.cluster, SENT)

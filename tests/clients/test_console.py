@@ -8,12 +8,10 @@ from typing import ClassVar
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import results
-from browser import BrowserTest
+from browser import CHANGES, ENTER, ESCAPE, MARKUP, BrowserTest
 from cluster import LONG_FORM
 from process import Process
 
-MARKUP = """<img src=x onerror="window.ran=1"><script>window.ran=1</script> &amp; ?a=b#%41+é"""
-TAB, ENTER, ESCAPE = "\ue004", "\ue007", "\ue00c"  # WebDriver's codes
 HOUR_AGO = int(time.time()) - 3600
 
 
@@ -30,16 +28,6 @@ def orders(numbers):
 class Views(BrowserTest):
     def expect_orders(self, numbers):
         self.expect_rows([order(number) for number in numbers], "Records", "Value")
-
-    def expect_no_markup(self):
-        self.assertIsNone(self.browser.execute_script("return window.ran ?? document.querySelector('main img, main script')"))
-
-    def tab_to(self, text):
-        for _ in range(15):
-            self.press(TAB)
-            if self.text(":focus-visible") == text:
-                return
-        self.fail(f"Tab does not reach {text}")
 
     def test_brokers_and_size(self):
         self.browser.get(self.origin)
@@ -186,6 +174,14 @@ class Views(BrowserTest):
         self.expect_text(order(1), "button:focus")
         self.press("3")
         self.expect_text("Consumer groups", "h1:focus")
+
+    def test_without_a_login_nothing_is_changed(self):
+        self.open("topics")
+        self.click("Create topic")
+        self.expect_text("admin_login: required", "dialog [role=alert]")
+        for route in CHANGES:
+            status, text = self.ask(route, {"topic": "unwanted"})
+            self.assertEqual((403, "Without a login"), (status, text[:15]), route)
 
     def test_themes(self):
         def shown():

@@ -27,6 +27,22 @@ FLAGS = ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--d
          "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--window-size=1360,900",
          "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1")
 SECONDS = 60
+MARKUP = """<img src=x onerror="window.ran=1"><script>window.ran=1</script> &amp; ?a=b#%41+é"""
+TAB, ENTER, ESCAPE = "\ue004", "\ue007", "\ue00c"  # WebDriver's codes
+CHANGES = ("create-topic", "alter-topic", "add-partitions", "delete-topic", "undelete-topic", "write-record", "preview-reset",
+           "reset-offsets")
+FAINT_TEXTS = r"""
+    const ground = (each) => {
+        const colour = getComputedStyle(each).backgroundColor;
+        return colour === "rgba(0, 0, 0, 0)" ? ground(each.parentElement) : colour;
+    };
+    const light = (colour) => colour.match(/[\d.]+/g).slice(0, 3).map((part) => colour.startsWith("rgb") ? part / 255 : +part)
+        .reduce((sum, part, i) => sum + [0.2126, 0.7152, 0.0722][i] * ((part + 0.055) / 1.055) ** 2.4, 0.05);
+    return [...document.querySelectorAll("main :not(option)")]
+        .filter((each) => [...each.childNodes].some((node) => node.nodeType === Node.TEXT_NODE && node.data.trim()))
+        .filter((each) => Math.abs(Math.log(light(getComputedStyle(each).color) / light(ground(each)))) < Math.log(4.5))
+        .map((each) => each.textContent);
+"""
 
 
 @unittest.skipIf(PEER_IS_KAFKA, "Apache Kafka has no console")
@@ -129,6 +145,24 @@ class BrowserTest(ConsoleTest):
 
     def expect_text(self, text, selector="main"):
         self.until(lambda: text in self.text(selector), f"{selector} has {text!r}")
+
+    def expect_no_markup(self):
+        self.assertIsNone(self.browser.execute_script("return window.ran ?? document.querySelector('main img, main script')"))
+
+    def tab_to(self, text):
+        for _ in range(25):
+            self.press(TAB)
+            if self.text(":focus-visible") == text:
+                return
+        self.fail(f"Tab does not reach {text}")
+
+    def expect_readable(self, name):
+        """In both themes all text has the contrast of WCAG's level AA, and users' text has stayed text."""
+        self.expect_no_markup()
+        for theme in ("dark", "light"):
+            self.browser.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": theme}]})
+            self.assertEqual([], self.browser.execute_script(FAINT_TEXTS), theme)
+            self.screenshot(f"{name}-{theme}")
 
     def screenshot(self, name):
         if folder := os.environ.get("KRONIKA_TEST_SCREENSHOTS"):

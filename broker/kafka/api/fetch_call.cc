@@ -8,6 +8,7 @@
 #include "broker/kafka/request/lookup.h"
 #include "broker/kafka/rights/needs.h"
 #include "broker/model/topic_traffic.h"
+#include "wal/record_batch.h"
 
 namespace kronika::broker {
 namespace {
@@ -36,6 +37,20 @@ KafkaError ErrorOfDeleted(const Services& services, const metadata::TopicPtr& su
   if (!successor) return KafkaError::kUnknownTopicOrPartition;
   const FoundReplica replica = FindReplica(services, *successor, partition);
   return replica.partition ? KafkaError::kInconsistentTopicId : replica.error;
+}
+
+// Each slice holds whole batches. Markers do not count.
+std::uint64_t RecordsIn(const Slices& batches) {
+  std::uint64_t out = 0;
+  for (const Slice& slice : batches) {
+    for (std::size_t position = 0; position < slice.size();) {
+      const auto header = wal::ParseBatchHeader(slice.bytes().subspan(position));
+      if (!header) break;
+      if (!header->control()) out += static_cast<std::uint64_t>(header->record_count);
+      position += header->total_bytes;
+    }
+  }
+  return out;
 }
 
 }  // namespace
@@ -289,7 +304,10 @@ void FetchCall::Finish() {
   connection_place_.Leave();
   for (const Target& target : targets_) {
     const std::size_t bytes = target.out->records ? TotalSize(*target.out->records) : 0;
-    if (bytes > 0) context_.traffic->Of(target.topic).fetched_bytes += bytes;
+    if (bytes == 0) continue;
+    TopicTraffic::Counts& counts = context_.traffic->Of(target.topic);
+    counts.fetched_bytes += bytes;
+    counts.fetched_records += RecordsIn(*target.out->records);
   }
   done_(response_);
 }

@@ -87,6 +87,7 @@ std::vector<std::string> DevFolder::Words(std::string command, const DevBroker& 
     peers += fmt::format("{}{}@{}", peers.empty() ? "" : ",", each.id, each.peer.Describe());
   const std::string listener = "PLAINTEXT://" + broker.kafka.Describe();
   std::vector<std::string> out{std::move(command), "--config", path_ + kNodeFile};
+  if (out.front() == "start") out.emplace_back("--dev");
   for (const std::string& setting :
        {"node_id=" + std::to_string(broker.id), "data_dir=" + DataOf(broker),
         "listeners=" + listener, "advertised_listeners=" + listener,

@@ -1,18 +1,23 @@
-// Requests to the broker that served the page (cmd/web/views.h). 64-bit numbers come as strings.
+// Requests to the broker that served the page (cmd/web/api.h). 64-bit numbers come as strings.
 import { useEffect, useState } from "preact/hooks";
 import { formOf } from "./address.js";
 
 const REFRESH_MS = 3000;
 const TIMEOUT_MS = 30000;
 
-// Gives { data } or { error }, a sentence.
-export async function ask(view, params) {
+// Gives { data } or { error }, a sentence. pairs: [name, value or null], ...
+export async function ask(view, params, pairs = []) {
+  const body = formOf(params);
+  for (const [name, value] of pairs) {
+    body.append("name", name);
+    if (value != null) body.append("value", value);
+  }
   try {
     // fetch() refuses a relative address if the page was opened with a login in its own.
     const answer = await fetch(new URL(`api/${view}`, location.origin + location.pathname), {
       method: "POST",
       headers: { "X-Kronika-Console": "1" },
-      body: formOf(params),
+      body,
       signal: AbortSignal.timeout(TIMEOUT_MS),
     });
     return answer.ok
@@ -38,11 +43,18 @@ export function poll(request, take, pauseMs) {
   return () => (stopped = true);
 }
 
+export const refreshViews = () => dispatchEvent(new Event("refresh"));
+
 // The newest answer of a view. After an error, `data` is that of the last good answer.
 export function useView(view, params) {
   const [answer, setAnswer] = useState({});
   const key = `${view}?${formOf(params)}`;
   const take = ({ data, error }) => setAnswer((old) => ({ data: data ?? old.data, error, key }));
-  useEffect(() => poll(() => ask(view, params), take, REFRESH_MS), [key]);
+  const [refresh, setRefresh] = useState(null);
+  useEffect(() => {
+    addEventListener("refresh", setRefresh);
+    return () => removeEventListener("refresh", setRefresh);
+  }, []);
+  useEffect(() => poll(() => ask(view, params), take, REFRESH_MS), [key, refresh]);
   return { ...answer, loading: answer.key !== key };
 }

@@ -1,8 +1,11 @@
 // The views of brokers and health, and of the configs of a broker or a topic.
 import { link } from "./address.js";
 import { useView } from "./api.js";
-import { UNKNOWN, count, size } from "./format.js";
+import { Opener } from "./change.jsx";
+import { Traffic } from "./charts.jsx";
+import { UNKNOWN, count, inUnits, size } from "./format.js";
 import { Answer, Badge, Check, Facts, Problem, Search, Table, TopicLink } from "./parts.jsx";
+import { EditConfig } from "./topic_changes.jsx";
 
 function Health({ reasons, catchingUp }) {
   const healthy = reasons.length === 0;
@@ -75,6 +78,7 @@ export function Cluster({ page }) {
         <>
           <Health reasons={data.reasons} catchingUp={data.catching_up} />
           <Facts facts={clusterFacts(data)} />
+          {data.cluster && <Traffic />}
           <h2>Brokers</h2>
           <Table label="Brokers" columns={brokerColumns(data)} rows={data.brokers} empty="No broker is known yet." />
           <p class="quiet">
@@ -101,9 +105,13 @@ const SOURCES = {
 
 const isSet = (config) => config.source !== "DEFAULT_CONFIG";
 
+// The nearer to its owner a value was set, the earlier it comes.
+const rank = (config) => [...Object.keys(SOURCES), config.source].indexOf(config.source);
+
 const CONFIG_COLUMNS = [
   ["Name", (config) => config.name, "code short"],
   ["Value", (config) => config.value, "code name"],
+  ["In units", (config) => inUnits(config.name, config.value), "short"],
   [
     "Source",
     (config) => (isSet(config) ? <Badge>{SOURCES[config.source] ?? config.source}</Badge> : "default"),
@@ -114,6 +122,12 @@ const CONFIG_COLUMNS = [
 
 export function Configs({ topic, broker, filter = "", set }) {
   const shown = (config) => config.name.includes(filter.toLowerCase()) && (!set || isSet(config));
+  const edit = (config) =>
+    !config.read_only && (
+      <Opener dialog={<EditConfig topic={topic} config={config} />} label={`Edit ${config.name}`}>
+        Edit
+      </Opener>
+    );
   return (
     <>
       <div class="bar">
@@ -126,8 +140,9 @@ export function Configs({ topic, broker, filter = "", set }) {
         {(data) => (
           <Table
             label="Configs"
-            columns={CONFIG_COLUMNS}
-            rows={data.configs.filter(shown)}
+            columns={topic ? [...CONFIG_COLUMNS, ["Change", edit, "number action"]] : CONFIG_COLUMNS}
+            rows={data.configs.filter(shown).sort((one, other) => rank(one) - rank(other))}
+            keyOf={(config) => config.name}
             empty="No config matches."
           />
         )}

@@ -2,25 +2,39 @@
 import { render } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { link, useAddress } from "./address.js";
+import { Changes } from "./change.jsx";
+import { Traffic } from "./charts.jsx";
 import { Cluster, Configs } from "./cluster.jsx";
 import { Group, Groups, Members } from "./groups.jsx";
+import { Moves } from "./moves.jsx";
 import { Records } from "./records.jsx";
-import { Partitions, Topics } from "./topics.jsx";
+import { DeletedTopics, Partitions, Topics } from "./topics.jsx";
+import { Transactions } from "./transactions.jsx";
+import { Acls, Users } from "./users.jsx";
 import "./console.css";
 
 // A section lists things of one `subject`. A tab is `about` one of them, which the parameter of that name chooses.
+// Or it stands `beside` a section's own view, which then has the title `tab`.
 const VIEWS = [
-  { name: "cluster", title: "Cluster", View: Cluster, subject: "broker" },
-  { name: "topics", title: "Topics", View: Topics, subject: "topic" },
+  { name: "cluster", title: "Cluster", tab: "Overview", View: Cluster, subject: "broker" },
+  { name: "topics", title: "Topics", tab: "Existing", View: Topics, subject: "topic" },
   { name: "groups", title: "Consumer groups", View: Groups, subject: "group" },
+  { name: "transactions", title: "Transactions", View: Transactions },
+  { name: "users", title: "Access", tab: "Users", View: Users },
+  { name: "moves", title: "Moves", View: Moves, beside: "cluster" },
+  { name: "deleted", title: "Deleted", View: DeletedTopics, beside: "topics" },
+  { name: "acls", title: "ACLs", View: Acls, beside: "users" },
   { name: "broker", title: "Configs", View: Configs, about: "broker" },
+  { name: "broker-traffic", title: "Traffic", View: Traffic, about: "broker" },
   { name: "partitions", title: "Partitions", View: Partitions, about: "topic" },
   { name: "records", title: "Records", View: Records, about: "topic" },
+  { name: "traffic", title: "Traffic", View: Traffic, about: "topic" },
+  { name: "consumers", title: "Consumers", View: Groups, about: "topic" },
   { name: "configs", title: "Configs", View: Configs, about: "topic" },
   { name: "group", title: "Lag", View: Group, about: "group" },
   { name: "members", title: "Members", View: Members, about: "group" },
 ];
-const SECTIONS = VIEWS.filter((view) => !view.about);
+const SECTIONS = VIEWS.filter((view) => !view.about && !view.beside);
 const NOT_FOUND = { title: "Not found", View: () => <p class="empty">The console has no view at this address.</p> };
 
 function onKey(event) {
@@ -57,12 +71,12 @@ function Theme() {
   );
 }
 
-function Tabs({ label, views, current, params }) {
+function Tabs({ label, views, current, params, titleOf = (view) => view.title }) {
   return (
     <nav class="tabs" aria-label={label}>
       {views.map((view) => (
         <a href={link(view.name, params)} aria-current={view === current && "page"}>
-          {view.title}
+          {titleOf(view)}
         </a>
       ))}
     </nav>
@@ -73,7 +87,11 @@ function Console() {
   const { view: name, params } = useAddress();
   const view = VIEWS.find((each) => each.name === name) ?? NOT_FOUND;
   const { about, View } = view;
-  const title = about ? (about === "broker" ? "Broker " : "") + (params[about] ?? "") : view.title;
+  const section = SECTIONS.find((each) => (about ? each.subject === about : each.name === view.beside)) ?? view;
+  const tabs = VIEWS.filter((each) =>
+    about ? each.about === about : section.tab && (each.beside ?? each.name) === section.name,
+  );
+  const title = about ? (about === "broker" ? "Broker " : "") + (params[about] ?? "") : section.title;
   const heading = useRef();
   useLayoutEffect(() => {
     document.title = `${title} · Kronika`;
@@ -87,31 +105,36 @@ function Console() {
           <img src="icon.svg" alt="" width="24" height="24" />
           Kronika
         </span>
-        <Tabs label="Sections" views={SECTIONS} current={SECTIONS.find((each) => each.subject === about) ?? view} />
+        <Tabs label="Sections" views={SECTIONS} current={section} />
         <Theme />
       </header>
       <main>
         <h1 ref={heading} tabIndex={-1}>
           {title}
         </h1>
-        {about && (
+        {tabs.length > 0 && (
           <Tabs
             label="Views"
-            views={VIEWS.filter((each) => each.about === about)}
+            views={tabs}
+            titleOf={(each) => each.tab ?? each.title}
             current={view}
             params={{ [about]: params[about] }}
           />
         )}
-        <View key={`${name} ${title}`} {...params} />
+        <Changes>
+          <View key={`${name} ${title}`} {...params} />
+        </Changes>
       </main>
       <footer class="quiet">
         <span>
-          <kbd>1</kbd> <kbd>2</kbd> <kbd>3</kbd> sections
+          <kbd>1</kbd> to <kbd>{SECTIONS.length}</kbd> sections
         </span>
         <span>
           <kbd>/</kbd> filter
         </span>
-        <a href="preact-licence.txt">Preact's licence</a>
+        <span>
+          Licences: <a href="preact-licence.txt">Preact</a>, <a href="uplot-licence.txt">uPlot</a>
+        </span>
       </footer>
     </>
   );

@@ -13,11 +13,40 @@ export function size(bytes) {
   return `${(bytes / 1024 ** power).toFixed(1)} ${"KMGTPE"[power - 1]}iB`;
 }
 
+export const rounded = (number) => number.toLocaleString("en-US", { notation: "compact", maximumSignificantDigits: 3 });
+
+const TIME_UNITS = Object.entries({ d: 86400000, h: 3600000, min: 60000, s: 1000 });
+
+export function duration(milliseconds) {
+  const [unit, length] = TIME_UNITS.find(([, each]) => milliseconds >= each) ?? ["ms", 1];
+  return `${(milliseconds / length).toLocaleString("en-US", { maximumSignificantDigits: 3 })} ${unit}`;
+}
+
+const CONFIG_TIME_UNITS = { ms: 1, seconds: 1000, minutes: 60000, hours: 3600000 };
+
+// A config's value in the unit that its name tells; null if it has none.
+export function inUnits(name, value) {
+  if (value === "9223372036854775807" || (value === "-1" && name.includes("retention"))) return "no limit";
+  if (!/^\d{1,19}$/.test(value)) return null;
+  const length = CONFIG_TIME_UNITS[name.split(".").at(-1)];
+  if (length) return duration(value * length);
+  if (/throttled\.rate$|bytes\.per\.second$/.test(name)) return `${size(value)}/s`;
+  return /\bbytes\b/.test(name) ? size(value) : null;
+}
+
+// The first names of `total`.
+export function someOf(names, total) {
+  const more = total - names.length;
+  return (names.join(", ") || "none") + (more > 0 ? ` and ${count(more)} more` : "");
+}
+
 // In UTC. A timestamp that is no date stays a number.
 export function time(milliseconds) {
   const date = new Date(Number(milliseconds));
   return milliseconds < 0 || isNaN(date) ? milliseconds : date.toISOString().replace("T", " ").slice(0, -1);
 }
+
+export const toTheSecond = (milliseconds) => time(milliseconds).replace(/\.\d+$/, "");
 
 export const spaced = (hex) => hex.replace(/..(?=.)/g, "$& ");
 

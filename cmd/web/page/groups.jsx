@@ -1,8 +1,11 @@
 // The views of all consumer groups, and of one group's lag and members.
 import { link } from "./address.js";
 import { useView } from "./api.js";
-import { UNKNOWN, count } from "./format.js";
-import { Answer, Badge, Check, Facts, Search, Table, TopicLink } from "./parts.jsx";
+import { Opener } from "./change.jsx";
+import { LagCharts } from "./charts.jsx";
+import { UNKNOWN, count, someOf } from "./format.js";
+import { Answer, Badge, Check, Facts, List, Table, TopicLink } from "./parts.jsx";
+import { ResetOffsets } from "./reset.jsx";
 
 const STATE_KINDS = { Stable: "good", Empty: "" };
 
@@ -16,27 +19,17 @@ const GROUP_COLUMNS = [
   ["Lag", lag, "number"],
 ];
 
-export function Groups({ filter, page }) {
-  return (
-    <>
-      <div class="bar">
-        <Search label="Filter by id" value={filter} />
-      </div>
-      <Answer of={useView("groups", { filter, page })}>
-        {(data) => (
-          <Table
-            label="Groups"
-            columns={GROUP_COLUMNS}
-            rows={data.groups}
-            keyOf={(row) => row.group}
-            paging={data.paging}
-            empty="No consumer group was found."
-          />
-        )}
-      </Answer>
-    </>
-  );
-}
+export const Groups = ({ topic, filter, page }) => (
+  <List
+    view="groups"
+    params={{ topic, filter, page }}
+    by="id"
+    label="Groups"
+    columns={GROUP_COLUMNS}
+    keyOf={(row) => row.group}
+    empty="No consumer group was found."
+  />
+);
 
 // Leads to the records that the group reads next.
 function Committed({ topic, partition, committed }) {
@@ -71,10 +64,12 @@ export function Group({ group, problems, page }) {
               ["Coordinator", `Broker ${data.coordinator}`],
             ]}
           />
+          <LagCharts group={group} />
           <div class="bar">
             <Check name="problems" value={problems}>
               Only with lag
             </Check>
+            <Opener dialog={<ResetOffsets group={group} />}>Reset offsets</Opener>
           </div>
           <Table
             label="Lag"
@@ -89,22 +84,17 @@ export function Group({ group, problems, page }) {
   );
 }
 
-function assignment({ assigned, partition_count }) {
-  const more = partition_count - assigned.length;
-  return (assigned.join(", ") || "none") + (more > 0 ? ` and ${count(more)} more` : "");
-}
-
 const MEMBER_COLUMNS = [
   ["Member", (row) => row.member, "code name"],
   ["Instance", (row) => row.instance ?? UNKNOWN, "name"],
   ["Client", (row) => row.client, "name"],
   ["Host", (row) => row.host, "code short"],
-  ["Partitions", assignment, "name"],
+  ["Partitions", (row) => someOf(row.assigned, row.partition_count), "name"],
 ];
 
 // In a group of the type "consumer" each member moves towards its target by itself.
 const TARGET_COLUMNS = [
-  ["Target", (row) => assignment({ assigned: row.target, partition_count: row.target_count }), "name"],
+  ["Target", (row) => someOf(row.target, row.target_count), "name"],
   ["Epoch", (row) => row.epoch, "number"],
   ["Type", (row) => (row.classic ? "classic" : "consumer"), "short"],
 ];

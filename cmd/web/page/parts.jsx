@@ -1,6 +1,7 @@
 // The pieces that the views are made of.
 import { useLayoutEffect, useState } from "preact/hooks";
 import { change, link } from "./address.js";
+import { useView } from "./api.js";
 import { count } from "./format.js";
 
 const TYPING_MS = 250;
@@ -89,6 +90,26 @@ export function Table({ label, columns, rows, keyOf, paging, empty }) {
           </tbody>
         </table>
       </div>
+    </>
+  );
+}
+
+// A filter `by` something, more controls, and the table of the answer's member `rows`.
+export function List({ view, params, by, rows = view, remark, children, ...table }) {
+  return (
+    <>
+      <div class="bar">
+        <Search label={`Filter by ${by}`} value={params.filter} />
+        {children}
+      </div>
+      <Answer of={useView(view, params)}>
+        {(data) => (
+          <>
+            {remark && <p class="quiet">{remark(data)}</p>}
+            <Table rows={data[rows]} paging={data.paging} {...table} />
+          </>
+        )}
+      </Answer>
     </>
   );
 }

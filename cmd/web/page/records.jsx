@@ -2,9 +2,11 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { change, formOf } from "./address.js";
 import { ask, poll } from "./api.js";
+import { Opener } from "./change.jsx";
 import { plural, size, time } from "./format.js";
 import { Badge, Button, Check, Field, Notices, Search, Table } from "./parts.jsx";
 import { Bytes, RecordDialog } from "./record.jsx";
+import { WriteRecord } from "./topic_changes.jsx";
 
 const ROWS_MAX = 500;
 const TAIL_MS = 1000;
@@ -130,6 +132,7 @@ export function Records({ topic, partition, filter, from = "newest", at, live, c
         <Check name="committed" value={committed}>
           Only committed
         </Check>
+        <Opener dialog={<WriteRecord topic={topic} />}>Write record</Opener>
       </div>
       <RecordList key={String(formOf(query))} query={query} live={from === "newest" && Boolean(live)} />
     </>

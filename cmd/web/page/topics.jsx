@@ -1,8 +1,10 @@
-// The views of all topics and of one topic's partitions.
+// The views of all topics, of the deleted ones, and of one topic's partitions.
 import { link } from "./address.js";
 import { useView } from "./api.js";
-import { UNKNOWN, count, plural, size } from "./format.js";
-import { Answer, Badge, Check, Problem, Search, Table, TopicLink } from "./parts.jsx";
+import { Opener } from "./change.jsx";
+import { UNKNOWN, count, plural, size, toTheSecond } from "./format.js";
+import { Answer, Badge, Check, List, Problem, Table, TopicLink } from "./parts.jsx";
+import { AddPartitions, CreateTopic, DeleteTopic, UndeleteTopic } from "./topic_changes.jsx";
 
 function TopicHealth({ problems, unwritable }) {
   if (unwritable > 0) return <Problem problem={`${plural(unwritable, "partition")} cannot be written`} />;
@@ -21,7 +23,13 @@ const TOPIC_COLUMNS = [
   ],
   ["Partitions", (topic) => count(topic.partitions), "number"],
   ["Replicas", (topic) => count(topic.replicas), "number"],
+  [
+    "Records",
+    (topic) => (topic.records > 0 && topic.policy?.includes("compact") ? "≤ " : "") + count(topic.records),
+    "number",
+  ],
   ["Size", (topic) => size(topic.bytes), "number"],
+  ["Policy", (topic) => topic.policy ?? UNKNOWN],
   ["Health", TopicHealth],
 ];
 
@@ -35,28 +43,51 @@ export function Topics({ filter, problems, page }) {
       </>
     );
   return (
-    <>
-      <div class="bar">
-        <Search label="Filter by name" value={filter} />
-        <Check name="problems" value={problems}>
-          Only with problems
-        </Check>
-      </div>
-      <Answer of={useView("topics", { filter, problems, page })}>
-        {(data) => (
-          <Table
-            label="Topics"
-            columns={TOPIC_COLUMNS}
-            rows={data.topics}
-            keyOf={(topic) => topic.name}
-            paging={data.paging}
-            empty={empty}
-          />
-        )}
-      </Answer>
-    </>
+    <List
+      view="topics"
+      params={{ filter, problems, page }}
+      by="name"
+      label="Topics"
+      columns={TOPIC_COLUMNS}
+      keyOf={(topic) => topic.name}
+      empty={empty}
+    >
+      <Check name="problems" value={problems}>
+        Only with problems
+      </Check>
+      <Opener dialog={<CreateTopic />}>Create topic</Opener>
+    </List>
   );
 }
+
+const DELETED_COLUMNS = [
+  ["Topic", (topic) => topic.name, "name"],
+  ["Partitions", (topic) => count(topic.partitions), "number"],
+  ["Deleted (UTC)", (topic) => toTheSecond(topic.from_ms), "short"],
+  ["Kept until (UTC)", (topic) => toTheSecond(topic.until_ms), "short"],
+  [
+    "Change",
+    (topic) => (
+      <Opener dialog={<UndeleteTopic {...topic} />} label={`Undelete ${topic.name}`}>
+        Undelete
+      </Opener>
+    ),
+    "number action",
+  ],
+];
+
+export const DeletedTopics = ({ filter, page }) => (
+  <List
+    view="deleted"
+    params={{ filter, page }}
+    by="name"
+    rows="topics"
+    label="Deleted topics"
+    columns={DELETED_COLUMNS}
+    keyOf={(topic) => topic.id}
+    empty="No deleted topic was found."
+  />
+);
 
 export function Partitions({ topic, problems, page }) {
   const columns = [
@@ -75,6 +106,8 @@ export function Partitions({ topic, problems, page }) {
         <Check name="problems" value={problems}>
           Only with problems
         </Check>
+        <Opener dialog={<AddPartitions topic={topic} />}>Add partitions</Opener>
+        <Opener dialog={<DeleteTopic topic={topic} />}>Delete topic</Opener>
       </div>
       <Answer of={useView("partitions", { topic, problems, page })}>
         {(data) => (

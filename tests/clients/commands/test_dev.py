@@ -11,6 +11,8 @@ import sys
 import tempfile
 import time
 import unittest
+import urllib.error
+import urllib.request
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
@@ -67,6 +69,16 @@ class Dev(unittest.TestCase):
         done = run(self.words(*more), check=False)
         self.assertEqual((code, ""), (done.returncode, done.stdout), done.stderr)
         return done.stderr
+
+    def test_the_console_makes_changes_without_a_login(self):
+        self.start()
+        request = urllib.request.Request(f"http://127.0.0.1:{self.port + 552}/console/api/create-topic", b"topic=by-the-page",
+                                         {"X-Kronika-Console": "1"})
+        try:
+            urllib.request.urlopen(request, timeout=60).close()
+        except urllib.error.HTTPError as refusal:
+            (self.skipTest if refusal.status == 501 else self.fail)(refusal.read().decode())
+        self.assertIn("by-the-page", self.kronika("topic", "list"))
 
     def test_one_broker_keeps_records_and_groups_through_kill_9(self):
         dev, (broker,) = self.start()

@@ -10,7 +10,7 @@ from typing import ClassVar
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import results
 import wire
-from browser import SECONDS, BrowserTest
+from browser import MARKUP, SECONDS, BrowserTest
 from cluster import BINARY, ClusterTest
 from process import Process, run, wait_for
 from scenes import link
@@ -42,8 +42,8 @@ def accepted(api, connection, **request):
 class Producer:
     """Of the second version, with one batch a partition and transaction."""
 
-    def __init__(self, test, topic):
-        self.topic, self.id = topic, test.topic("payer é")
+    def __init__(self, test, topic, name="payer é"):
+        self.topic, self.id = topic, test.topic(name)
         self.connection = connect(test, self.id, 1)
         answer = accepted("InitProducerId", self.connection, transactional_id=self.id, transaction_timeout_ms=600_000)
         self.producer, self.epoch = answer["producer_id"], answer["producer_epoch"]
@@ -229,6 +229,18 @@ class Console(BrowserTest):
         self.click("Live tail")
         self.expect_rows(["plain", "open", "kept"], "Records", "Value")
         self.screenshot("committed")
+
+    def test_open_transactions(self):
+        topic = self.create("open")
+        producer = Producer(self, topic, MARKUP).send("open")
+        self.open("topics")
+        self.press("4")
+        self.expect_rows([(producer.id, "Ongoing", "10 min", f"{topic}-0")], "Transactions", "Transactional id", "State", "Timeout",
+                         "Partitions")
+        self.expect_readable("transactions")
+        producer.end(True)
+        self.browser.refresh()
+        self.expect_text("No open transaction")
 
     def test_a_group_of_the_new_protocol(self):
         name = reconciling_group(self)

@@ -41,5 +41,41 @@ TEST(Access, NeverUnderAForeignName) {
   }
 }
 
+struct Change {
+  bool dev = true;
+  std::string listener = "127.0.0.1";
+  metadata::Caller caller = {.address = "127.0.0.1"};
+  std::string_view host = "localhost:9644";
+  broker::admin::HttpHeader header = {};
+};
+
+bool MayMake(const Change& change) {
+  return !WhyNoChanges({.from_this_machine = true,
+                        .headers = {{"Host", change.host}, change.header},
+                        .caller = change.caller},
+                       {.admin_listener = {change.listener, 9644}}, change.dev);
+}
+
+TEST(Access, ChangesWithoutALoginOnlyInDevOnLoopback) {
+  EXPECT_TRUE(MayMake({}));
+  EXPECT_TRUE(MayMake({.listener = "::1", .caller = {.address = "::1"}, .host = "[::1]:1"}));
+  EXPECT_FALSE(MayMake({.dev = false}));
+  EXPECT_FALSE(MayMake({.listener = "0.0.0.0"}));
+  EXPECT_FALSE(MayMake({.caller = {.address = "192.0.2.7"}}));
+  EXPECT_FALSE(MayMake({.host = "front.test"}));
+  EXPECT_FALSE(MayMake({.host = "127.0.0.1.front.test"}));
+  EXPECT_FALSE(MayMake({.header = {"Via", "1.1 front"}}));
+  EXPECT_TRUE(MayMake({.dev = false, .listener = "0.0.0.0", .caller = {"User:a", "192.0.2.7"}}));
+}
+
+TEST(Access, NoChangeFromAnotherSite) {
+  EXPECT_TRUE(MayMake({.header = {"Origin", "http://localhost:9644"}}));
+  EXPECT_TRUE(MayMake({.header = {"Sec-Fetch-Site", "same-origin"}}));
+  for (const auto* origin : {"null", "http://localhost:9645", "http://notlocalhost:9644"})
+    EXPECT_FALSE(MayMake({.caller = {"User:a"}, .header = {"Origin", origin}})) << origin;
+  for (const auto* site : {"same-site", "cross-site"})
+    EXPECT_FALSE(MayMake({.caller = {"User:a"}, .header = {"Sec-Fetch-Site", site}})) << site;
+}
+
 }  // namespace
 }  // namespace kronika::web

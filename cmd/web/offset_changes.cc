@@ -1,0 +1,91 @@
+// The reset of a consumer group's offsets; see changes.h. It commits the very offsets that the
+// preview showed, so "to the end" skips no record that came while the visitor read it.
+#include <fmt/format.h>
+
+#include <ranges>
+
+#include "cmd/cli/offset_reset.h"
+#include "cmd/web/changes.h"
+
+namespace kronika::web {
+namespace {
+
+constexpr std::size_t kResetPartitionsMax = 20'000;  // their offsets fit into the body of a request
+
+Result<cmd::SeekTarget> TargetOf(const Form& form) {
+  using enum cmd::SeekTarget::To;
+  if (form.from == "oldest") return cmd::SeekTarget{.to = kEarliest};
+  if (form.from == "newest") return cmd::SeekTarget{.to = kLatest};
+  if (form.from == "offset" && form.at) return cmd::SeekTarget{.to = kOffset, .number = *form.at};
+  if (form.from == "time" && form.at) return cmd::SeekTarget{.to = kTime, .number = *form.at};
+  return Fail(ErrorCode::kInvalidArgument,
+              "oldest or newest is expected, or offset or time with 'at'", "parameter 'from'");
+}
+
+Result<client::CommittedOffsets> OffsetsOf(const Form& form) {
+  const auto malformed = Fail(ErrorCode::kInvalidArgument, "the offsets of a preview are expected",
+                              "parameter 'value'");
+  client::CommittedOffsets out;
+  for (const auto& [topic, list] : form.pairs) {
+    if (!list || topic.size() > kTopicBytesMax) return malformed;
+    for (const auto part : std::views::split(std::string_view(*list), '_')) {
+      const std::string_view pair(part.begin(), part.end());
+      const std::size_t dot = pair.find('.');
+      const auto partition = ParseNatural(pair.substr(0, dot));
+      const auto offset = dot == pair.npos ? std::nullopt : ParseNatural(pair.substr(dot + 1));
+      if (!partition || *partition > INT32_MAX || !offset || out.size() == kResetPartitionsMax)
+        return malformed;
+      out[{topic, static_cast<std::int32_t>(*partition)}] = {.offset = *offset};
+    }
+  }
+  if (out.empty()) return malformed;
+  return out;
+}
+
+}  // namespace
+
+Status PreviewReset(const Question& question, Inquiry& inquiry, Json& out) {
+  const Form& form = question.form;
+  KRONIKA_ASSIGN(const auto target, TargetOf(form));
+  if (form.partition && form.topic.empty())
+    return Fail(ErrorCode::kInvalidArgument, "name the topic of this partition");
+  std::vector<cmd::TopicChoice> choices;
+  if (!form.topic.empty()) choices.push_back({.topic = form.topic});
+  if (form.partition) choices.front().partitions = {static_cast<std::int32_t>(*form.partition)};
+  client::Coordinator coordinator(inquiry.cluster(), form.group);
+  KRONIKA_TRY(cmd::RequireNoMembers(coordinator, inquiry.CallDeadline()));
+  KRONIKA_ASSIGN(const auto moves,
+                 cmd::PlanReset(coordinator, choices, target, inquiry.CallDeadline()));
+  if (moves.size() > kResetPartitionsMax) {
+    return Fail(ErrorCode::kInvalidArgument,
+                fmt::format("these are more than {} partitions; choose a topic, or use `kronika "
+                            "group reset-offsets`",
+                            kResetPartitionsMax));
+  }
+  out.Objects("offsets", moves, [&](const cmd::OffsetMove& each) {
+    out.Set("topic", each.where.topic);
+    out.Set("partition", each.where.partition);
+    out.Set("from", each.from);
+    out.Set("to", each.to);
+  });
+  return {};
+}
+
+Status ResetOffsets(const Question& question, Inquiry& inquiry, Json& out) {
+  const Form& form = question.form;
+  KRONIKA_TRY(RequireConfirmed(form, form.group));
+  KRONIKA_ASSIGN(const auto offsets, OffsetsOf(form));
+  client::Coordinator coordinator(inquiry.cluster(), form.group);
+  KRONIKA_TRY(cmd::RequireNoMembers(coordinator, inquiry.CallDeadline()));
+  KRONIKA_ASSIGN(const auto refused,
+                 client::CommitOffsets(coordinator, {}, offsets, inquiry.CallDeadline()));
+  for (const auto& [where, code] : refused) {
+    const Error why = client::FromKafka(code, where.Describe());
+    if (refused.size() == offsets.size()) return std::unexpected(why);
+    inquiry.Note(Sentence(why));
+  }
+  out.Set("changed", offsets.size() - refused.size());
+  return {};
+}
+
+}  // namespace kronika::web

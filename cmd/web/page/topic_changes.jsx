@@ -1,0 +1,147 @@
+// The dialogs that create, alter, delete and undelete a topic, and that write a record.
+import { useState } from "preact/hooks";
+import { link } from "./address.js";
+import { ask } from "./api.js";
+import { Change, Confirm, Input, Warning, WholeNumber } from "./change.jsx";
+import { inUnits, plural, toTheSecond } from "./format.js";
+
+const REMOVES_RECORDS = /retention|cleanup|compaction/;
+
+// Of lines NAME=VALUE.
+const pairsOf = (text) =>
+  text
+    .split("\n")
+    .filter((line) => line.trim())
+    .map((line) => line.match(/^([^=]*)(?:=(.*))?/s).slice(1));
+
+export const CreateTopic = () => (
+  <Change
+    title="Create a topic"
+    action="Create"
+    send={({ configs, ...fields }) =>
+      ask(
+        "create-topic",
+        fields,
+        pairsOf(configs).map((pair) => pair.map((part) => part?.trim())),
+      )
+    }
+    done={(_, { topic }) => ({ text: `${topic} was created.`, next: link("partitions", { topic }) })}
+  >
+    <Input label="Name" name="topic" required />
+    <WholeNumber label="Partitions" name="partitions" placeholder="the cluster's default" />
+    <WholeNumber label="Replicas" name="replicas" placeholder="the cluster's default" />
+    <Input label="Configs, one a line" name="configs" as="textarea" placeholder="cleanup.policy=compact" />
+  </Change>
+);
+
+export function EditConfig({ topic, config: { name, value, documentation, source } }) {
+  const [typed, setTyped] = useState(value);
+  const [reset, setReset] = useState(false);
+  const destroys = REMOVES_RECORDS.test(name);
+  return (
+    <Change
+      title={`${name} of ${topic}`}
+      action="Save"
+      destroys={destroys}
+      send={({ confirm = topic }) => ask("alter-topic", { topic, confirm }, [[name, reset ? null : typed]])}
+      done={() => ({ text: reset ? `${name} has its default again.` : `${name} is now ${typed}.` })}
+    >
+      <p class="quiet">{documentation}</p>
+      <Input
+        label="Value"
+        name="value"
+        value={typed}
+        disabled={reset}
+        onFocus={(event) => event.target.select()}
+        onInput={(event) => setTyped(event.target.value)}
+      />
+      <p class="quiet">
+        From {inUnits(name, value) ?? (value || "empty")} to{" "}
+        {reset ? "the default" : (inUnits(name, typed) ?? (typed || "empty"))}
+      </p>
+      {source === "DYNAMIC_TOPIC_CONFIG" && (
+        <label>
+          <input type="checkbox" checked={reset} onChange={() => setReset(!reset)} />
+          Return to the default
+        </label>
+      )}
+      {destroys && <Confirm name={topic}>Records that the new value does not keep are removed for good.</Confirm>}
+    </Change>
+  );
+}
+
+export const AddPartitions = ({ topic }) => (
+  <Change
+    title={`Add partitions to ${topic}`}
+    action="Add"
+    send={(fields) => ask("add-partitions", { topic, confirm: topic, ...fields })}
+    done={(_, { partitions }) => ({ text: `${topic} has ${plural(partitions, "partition")}.` })}
+  >
+    <WholeNumber label="Partitions afterwards" name="partitions" required />
+    <Warning>Partitions cannot be removed again, and keys will go to other partitions than before.</Warning>
+  </Change>
+);
+
+export const DeleteTopic = ({ topic }) => (
+  <Change
+    title={`Delete ${topic}`}
+    action="Delete"
+    destroys
+    send={(fields) => ask("delete-topic", { topic, ...fields })}
+    done={({ until_ms }) =>
+      until_ms
+        ? {
+            text: `${topic} was deleted. It can be brought back until ${toTheSecond(until_ms)} UTC.`,
+            next: link("deleted"),
+          }
+        : { text: `${topic} was deleted for good.`, next: link("topics") }
+    }
+  >
+    <Confirm name={topic}>
+      Clients lose the topic and its records at once. It can be brought back only within delete.topic.grace.ms, and
+      while the disks have room.
+    </Confirm>
+  </Change>
+);
+
+export const UndeleteTopic = ({ name, id }) => (
+  <Change
+    title={`Undelete ${name}`}
+    action="Bring back"
+    send={(fields) => ask("undelete-topic", { id, ...fields })}
+    done={(_, { topic }) => ({ text: `${topic} is back.`, next: link("partitions", { topic }) })}
+  >
+    <Input label="Under the name" name="topic" defaultValue={name} required />
+  </Change>
+);
+
+export function WriteRecord({ topic }) {
+  const [tombstone, setTombstone] = useState(false);
+  return (
+    <Change
+      title={`Write a record to ${topic}`}
+      action="Write"
+      destroys={tombstone}
+      send={({ headers, ...fields }) => ask("write-record", { topic, ...fields }, pairsOf(headers))}
+      done={({ partition, offset }) => ({
+        text: `The record has offset ${offset} in partition ${partition}.`,
+        next: link("records", { topic, partition, from: "offset", at: offset }),
+      })}
+    >
+      <Input label="Key" name="key" placeholder="null" />
+      <Input label="Value" name="text" as="textarea" rows={4} disabled={tombstone} />
+      <Input label="Headers, one a line" name="headers" as="textarea" placeholder="name=value" />
+      <WholeNumber label="Partition" name="partition" placeholder="by the key, or any" />
+      <Input label="Hash the key as" name="partitioner" as="select">
+        <option value="java">Java's producer does</option>
+        <option value="librdkafka">librdkafka does</option>
+        <option value="crc32c">kronika topic produce does</option>
+      </Input>
+      <label>
+        <input type="checkbox" name="tombstone" checked={tombstone} onChange={() => setTombstone(!tombstone)} />
+        Tombstone: the value is null
+      </label>
+      {tombstone && <Confirm name={topic}>In a compacted topic this removes the key's earlier records.</Confirm>}
+    </Change>
+  );
+}

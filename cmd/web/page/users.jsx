@@ -1,0 +1,50 @@
+// The views of users and of ACLs.
+import { link } from "./address.js";
+import { count } from "./format.js";
+import { Badge, List } from "./parts.jsx";
+
+const credential = ({ mechanism, iterations }) => `${mechanism} (${count(iterations)} iterations)`;
+
+const USER_COLUMNS = [
+  ["User", ({ name }) => <a href={link("acls", { filter: `User:${name}` })}>{name}</a>, "name"],
+  ["Passwords", (user) => user.credentials.map(credential).join(", ")],
+];
+
+export const Users = ({ filter, page }) => (
+  <List
+    view="users"
+    params={{ filter, page }}
+    by="name"
+    label="Users"
+    columns={USER_COLUMNS}
+    empty="No user with a password was found."
+  />
+);
+
+const ACL_COLUMNS = [
+  ["Principal", (acl) => acl.principal, "name"],
+  ["Permission", ({ permission }) => <Badge kind={permission === "ALLOW" ? "good" : "bad"}>{permission}</Badge>],
+  ["Operation", (acl) => acl.operation],
+  ["Resource", (acl) => acl.type],
+  ["Name", (acl) => acl.name, "code name"],
+  ["Pattern", (acl) => acl.pattern],
+  ["Host", (acl) => acl.host, "code short"],
+];
+
+const MODES = {
+  off: "Rights are off: ACLs have no effect.",
+  report: "Rights are only reported: what the ACLs would refuse is logged, and allowed.",
+  enforce: "Rights are enforced. Super users need no ACL.",
+};
+
+export const Acls = ({ filter, page }) => (
+  <List
+    view="acls"
+    params={{ filter, page }}
+    by="principal or name"
+    label="ACLs"
+    columns={ACL_COLUMNS}
+    empty="No ACL was found."
+    remark={(data) => MODES[data.mode]}
+  />
+);

@@ -1,0 +1,273 @@
+"""The console's changes, charts and views of moves and rights in a browser: by keyboard, in both themes, with markup in names, and as
+a visitor who lacks the right."""
+
+import json
+import re
+import sys
+from base64 import b64encode
+from pathlib import Path
+from typing import ClassVar
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import results
+from browser import CHANGES, ENTER, ESCAPE, MARKUP, SECONDS, TAB, BrowserTest
+from cluster import BINARY, repeats
+from process import Process, wait_for
+from secured import ROOT_USER, SecuredTest
+
+OUTCOME, REFUSAL = "[aria-label=Outcome]", "dialog [role=alert]"
+CHARTED = "charted"
+
+
+class Visitors(SecuredTest, BrowserTest):
+    BROKERS = 3
+    SETTINGS: ClassVar = {"broker_defaults": "{group.initial.rebalance.delay.ms: 0, offsets.topic.num.partitions: 1}"}
+    USERS = ("alice", MARKUP)
+    RIGHTS = "enforce"
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        # The brokers sample this while the other cases run.
+        cls.cluster.command("topic", "create", CHARTED, "-p", "3")
+        for partition in "012":
+            cls.cluster.command("topic", "produce", CHARTED, "--partition", partition, stdin="record\n" * 100)
+        cls.cluster.command("topic", "consume", CHARTED)
+        cls.cluster.command("group", "reset-offsets", CHARTED, "--topic", CHARTED, "--to-offset", "60")
+
+    def setUp(self):
+        self.log_in(ROOT_USER)
+
+    def log_in(self, user):
+        self.login = {"Authorization": "Basic " + b64encode(f"{user}:{self.cluster.password(user)}".encode()).decode()}
+        self.browser.get("about:blank")
+        self.browser.execute_cdp_cmd("Network.setExtraHTTPHeaders", {"headers": self.login})
+
+    def view(self, name, **form):
+        status, text = self.ask(name, form, self.login)
+        self.assertEqual(200, status, text)
+        return json.loads(text)
+
+    def use(self, control):
+        self.expect_text(control)
+        self.tab_to(control)
+        self.press(ENTER)
+
+    def fill(self, opener, *keys):
+        self.use(opener)
+        self.expect_text("as User:", "dialog")
+        self.press(*keys)
+
+    def submit(self, outcome):
+        self.expect_readable(re.sub(r"\W", "", self.text("dialog .primary")).lower())
+        self.press(ENTER)
+        self.expect_text(outcome, OUTCOME)
+
+    def audited(self, user, name):
+        return re.findall(rf'event=change principal="User:{user}" address="127.0.0.1" api="console" change="(\S+)" \w+="{name}.*"done"',
+                          self.cluster.log(0))
+
+    def test_a_topic_from_creation_to_undeletion(self):
+        self.open("topics")
+        self.fill("Create topic", MARKUP, ENTER)
+        self.expect_text("INVALID_TOPIC", REFUSAL)
+        self.press(ESCAPE)
+        self.expect_text("Create topic", "button:focus")
+        self.fill("Create topic", "life", TAB, "2", TAB, TAB, "retention.ms = 7200000", TAB)
+        self.submit("life was created")
+        self.fill("Add partitions", "3")
+        self.submit("life has 3 partitions")
+        self.expect_rows(["0"] * 3, "Partitions", "End offset")
+        self.use("Records")
+        self.fill("Write record", "abc", TAB, MARKUP, TAB, "trace=a=b", TAB)
+        self.submit("offset 0 in partition 0")  # murmur2 of "abc" is 479470107
+        self.expect_rows([("abc", MARKUP)], "Records", "Key", "Value")
+        self.assertEqual("a=b", self.view("record", topic="life", partition=0, at=0)["headers"][0]["value"]["text"])
+        for partition in range(3):  # one for each leader
+            self.view("write-record", topic="life", partition=partition, key="k", tombstone=1, confirm="life")
+        self.assertNotIn("value", self.view("record", topic="life", partition=2, at=0))
+        self.use("Configs")
+        self.fill("Edit", "86400000", TAB, TAB, "life")
+        self.expect_text("From 2 h to 1 d", "dialog")
+        self.submit("retention.ms is now 86400000")
+        self.until(lambda: self.rows("Configs", "Name", "In units")[0] == ("retention.ms", "1 d"), "what was set comes first")
+        self.open("partitions", topic="life")
+        self.fill("Delete topic", "li", ENTER)
+        self.expect_text("to confirm, repeat the name", REFUSAL)
+        self.press("fe")
+        self.submit("It can be brought back until")
+        self.open("deleted", filter="life")
+        self.expect_rows([("life", "3")], "Deleted topics", "Topic", "Partitions")
+        self.fill("Undelete")
+        self.submit("life is back")
+        self.open("topics", filter="life")
+        self.expect_rows([("life", "4", "delete")], "Topics", "Topic", "Records", "Policy")
+        self.expect_readable("topics")
+        self.open("configs", topic="life", set=1)
+        self.fill("Edit", TAB, " ", TAB, "life", ENTER)
+        self.expect_text("No config matches")
+        made = ["create-topic", "add-partitions", *["write-record"] * 4, "alter-topic", "delete-topic", "undelete-topic", "alter-topic"]
+        self.until(lambda: self.audited(ROOT_USER, "life") == made, "each change has its audit line")
+
+    def test_a_reset_commits_what_the_preview_showed(self):
+        topic = self.create("reset")
+        self.cluster.command("topic", "produce", topic, stdin="record\n" * 10)
+        self.cluster.command("group", "reset-offsets", MARKUP, "--topic", topic, "--to-offset", "4")
+        self.open("consumers", topic=topic)
+        self.expect_rows([(MARKUP, "6")], "Groups", "Group", "Lag")
+        self.expect_readable("consumers")
+        self.use(MARKUP)
+        self.fill("Reset offsets", ENTER)
+        self.expect_text("skip 0 records and read 4 again", "dialog")
+        self.press(TAB, TAB, "the e")
+        self.expect_rows([], "Preview", "New")
+        self.use("Preview")
+        self.expect_rows([("4", "10")], "Preview", "Committed", "New")
+        self.assertEqual("6", self.view("group", group=MARKUP)["lag"])
+        self.cluster.command("topic", "produce", topic, stdin="after the preview\n")
+        self.submit("reset in 1 of 1 partition")
+        self.expect_rows([("10", "1")], "Lag", "Committed offset", "Lag")
+        self.until(lambda: self.audited(ROOT_USER, "<img") == ["reset-offsets"], "the audit line")
+        for start, at, offset in (("offset", 99, "11"), ("time", 1, "0"), ("time", 2**62, "11")):
+            self.assertEqual(offset, self.view("preview-reset", group=MARKUP, at=at, **{"from": start})["offsets"][0]["to"])
+
+    def test_a_visitor_who_lacks_the_right(self):
+        topic, gone = self.create("seen"), self.create("seen")
+        self.cluster.command("topic", "delete", gone)
+        for group in ("seen", "unseen"):
+            self.cluster.command("group", "reset-offsets", group, "--topic", topic, "--to-earliest")
+        for right in (("describe", "topic"), ("describe_configs", "topic"), ("describe", "group")):
+            self.cluster.allow("User:alice", *right, "seen", prefixed=True)
+        self.log_in("alice")
+        for view, opener, keys in (("topics", "Create topic", ["new"]), ("partitions", "Add partitions", ["2"]),
+                                   ("partitions", "Delete topic", [topic]), ("records", "Write record", []),
+                                   ("configs", "Edit", ["compact", TAB, topic]), ("deleted", "Undelete", []),
+                                   ("group", "Reset offsets", [])):
+            self.open(view, topic=topic, group="seen")
+            self.click(opener)
+            self.press(*keys, ENTER)
+            if view == "group":
+                self.click("Reset")
+            self.expect_text("AUTHORIZATION_FAILED", REFUSAL)
+            self.press(ESCAPE)
+        self.assertEqual([], self.audited("alice", ""))
+        self.assertEqual(["seen"], [each["group"] for each in self.view("groups", topic=topic)["groups"]])
+        self.view("traffic", topic=topic)
+        self.view("lag", group="seen")
+        self.assertEqual(403, self.ask("lag", {"group": "unseen"}, self.login)[0])
+        self.cluster.allow("User:alice", "describe", "group", CHARTED)
+        self.assertEqual(403, self.ask("lag", {"group": CHARTED}, self.login)[0], "it lacks the group's topic")
+        for view, form in (("users", {}), ("acls", {}), ("moves", {}), ("broker-traffic", {"broker": 2}),
+                           ("traffic", {"topic": CHARTED}), ("consumers", {"topic": CHARTED})):
+            self.log_in("alice")
+            self.open(view, **form)
+            self.expect_text("kronika acl add", "[role=alert]")
+        self.cluster.allow("User:alice", "write", "topic", topic)
+        self.assertEqual("0", self.view("write-record", topic=topic, text="allowed")["offset"])
+
+    def test_another_sites_page_changes_nothing(self):
+        self.browser.get(f"http://127.0.0.1:{self.admin_port + 1}/livez")  # another origin, without a CSP
+        self.browser.execute_async_script("""
+            const post = (more) => fetch(arguments[0], {method: "POST", body: "topic=forged", credentials: "include", ...more});
+            Promise.allSettled([post({mode: "no-cors"}), post({headers: {"X-Kronika-Console": "1"}})]).then(() => arguments[1]());
+        """, f"{self.origin}/console/api/create-topic")
+        self.assertIn("CORS", str(self.browser.get_log("browser")))
+        self.log_in(ROOT_USER)
+        self.browser.get_log("performance")  # tearDown allows only one origin
+        for header in ({"Origin": "http://other.test"}, {"Sec-Fetch-Site": "same-site"}, {"Host": "rebound.test"}):
+            self.assertEqual({403}, {self.ask(route, {"topic": "forged"}, self.login | header)[0] for route in CHANGES}, header)
+        self.open("topics", filter="forged")
+        self.expect_text("No topic matches")
+
+    def test_bad_changes_are_named(self):
+        self.open("topics")
+        topic, group = {"topic": CHARTED}, {"group": CHARTED, "confirm": CHARTED, "name": CHARTED}
+        for route, form, status, words in (
+                ("create-topic", topic, 409, "ALREADY_EXISTS"),
+                ("create-topic", {"topic": "new", "replicas": 65537}, 400, "'replicas'"),
+                ("alter-topic", topic | {"name": "retention.ms", "value": 1}, 400, "to confirm"),
+                ("alter-topic", topic | {"confirm": CHARTED, "name": "retention.ms", "value": "soon"}, 400, "INVALID_CONFIG"),
+                ("alter-topic", topic | {"confirm": CHARTED, "name": "n" * 70_000, "value": "v" * 70_000}, 400, "INVALID"),
+                ("add-partitions", topic | {"confirm": CHARTED, "partitions": 1}, 400, "INVALID_PARTITIONS"),
+                ("delete-topic", dict.fromkeys(("topic", "confirm"), "__consumer_offsets"), 400, "internal"),
+                ("undelete-topic", topic | {"id": "x"}, 404, "not among the deleted"),
+                ("write-record", {"topic": "absent"}, 404, "no such topic"),
+                ("write-record", topic | {"partition": 3}, 404, "0 to 2"),
+                ("write-record", topic | {"tombstone": 1}, 400, "to confirm"),
+                ("preview-reset", group | {"from": "offset"}, 400, "'from'"),
+                ("reset-offsets", group | {"value": "0.-1"}, 400, "'value'"),
+                ("reset-offsets", group | {"value": "0.1", "confirm": ""}, 400, "to confirm")):
+            with self.subTest(route=route, words=words):
+                answer = self.ask(route, form, self.login)
+                self.assertIn(words, answer[1])
+                self.assertEqual(status, answer[0])
+
+    @repeats("that check in `kronika group reset-offsets`")
+    def test_a_group_with_members_is_not_reset(self):
+        topic = self.create("read")
+        with Process([BINARY, "topic", "consume", topic, "--group", topic, "--follow", "-b", self.cluster.addresses("SSL"),
+                      "--command-config", self.cluster.properties("SSL")], self.folder / "consumer.log"):
+            self.open("group", group=topic)
+            self.expect_text("Stable")
+            self.fill("Reset offsets", topic, ENTER)
+            self.expect_text("have to stop first", REFUSAL)
+            form = {"group": topic, "confirm": topic, "name": topic, "value": "0.0"}
+            self.assertEqual(400, self.ask("reset-offsets", form, self.login)[0])
+
+    @repeats("the route in test_catch_up.py")
+    def test_moves(self):
+        topic = self.create("moved", 1, "-r", "1")
+        self.cluster.command("partition", "move", topic, "--to", "1", "--wait")
+        self.cluster.command("topic", "produce", topic, stdin=("x" * 2**16 + "\n") * 128)
+        self.cluster.command("config", "set", "leader.replication.throttled.rate=10000")
+        self.cluster.command("partition", "move", topic, "--to", "2")
+        self.open("cluster")
+        self.use("Moves")
+        self.expect_rows([(topic, "2", "1")], "Moves", "Topic", "Adding", "Removing")
+        self.expect_text("B of 8.0 MiB")
+        self.assertLess(self.element("meter").get_property("value"), 1)
+        self.expect_readable("moves")
+        self.cluster.command("partition", "move", topic, "--cancel")
+        self.browser.refresh()
+        self.expect_text("No partition is moving")
+
+    def test_users_and_acls(self):
+        self.cluster.allow(f"User:{MARKUP}", "read", "group", MARKUP, deny=True)
+        self.open("topics")
+        self.press("5")
+        self.until(lambda: {MARKUP, "alice"} < set(self.rows("Users", "User")), "the users")
+        self.expect_readable("users")
+        self.use(MARKUP)
+        self.expect_rows([(f"User:{MARKUP}", "DENY", "READ", MARKUP)], "ACLs", "Principal", "Permission", "Operation", "Name")
+        self.expect_text("Rights are enforced")
+        self.expect_readable("acls")
+
+    def test_what_the_charts_show(self):
+        def records(line):
+            return 10 * sum(filter(None, self.view("traffic", topic=CHARTED)[line]))
+
+        self.open("group", group=CHARTED)
+        self.expect_text("120", "[aria-label='Lag in records'] b")
+        self.expect_readable("lag")
+        for line in ("records_in", "records_out"):
+            # Two brokers alone have 200. A sample that is late covers more than its 10 s.
+            wait_for(lambda line=line: 205 < records(line) < 590, SECONDS, f"{line} adds up to about 300", 0.5)
+        for view, form, chart in (("traffic", {"topic": CHARTED}, "Bytes per second"), ("broker-traffic", {"broker": 3}, "Produce latency"),
+                                  ("cluster", {}, "Produce latency")):
+            self.open(view, **form)
+            self.until(lambda chart=chart: re.search(r"peak [0.]*[1-9]", self.text(f"[aria-label='{chart}']")), chart)
+            self.expect_readable(view)
+        self.element("figure canvas")
+        self.tab_to("Moves")
+        self.press(TAB, "\ue012", "\ue012")  # the left arrow
+        self.until(lambda: self.text("figure:focus time") not in ("", self.text("figure + figure time")), "an earlier sample is shown")
+
+    @repeats("the lag in time as a unit test")
+    def test_when_a_group_stands_still_its_lag_in_time_grows(self):
+        self.open("group", group=CHARTED)
+        self.until(lambda: (self.view("lag", group=CHARTED)["seconds"][-1] or 0) >= 20, "the oldest record has waited")
+        self.until(lambda: re.match("[1-9]", self.text("[aria-label='Lag in time'] b")), "the chart says so")
+
+
+if __name__ == "__main__":
+    results.main()
