@@ -11,7 +11,7 @@ from typing import ClassVar
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import results
 from browser import CHANGES, ENTER, ESCAPE, MARKUP, SECONDS, TAB, BrowserTest
-from cluster import BINARY, repeats
+from cluster import BINARY, LONG_FORM, repeats
 from process import Process, wait_for
 from secured import ROOT_USER, SecuredTest
 
@@ -49,8 +49,13 @@ class Visitors(SecuredTest, BrowserTest):
         return json.loads(text)
 
     def use(self, control):
+        """The way there by Tab takes a second, so the short form puts the focus on it."""
         self.expect_text(control)
-        self.tab_to(control)
+        if LONG_FORM:
+            self.tab_to(control)
+        else:
+            self.browser.execute_script(
+                "[...document.querySelectorAll('a, button')].find(each => each.textContent === arguments[0]).focus()", control)
         self.press(ENTER)
 
     def fill(self, opener, *keys):
@@ -58,10 +63,14 @@ class Visitors(SecuredTest, BrowserTest):
         self.expect_text("as User:", "dialog")
         self.press(*keys)
 
+    def expect_no_dialog(self):
+        self.until(lambda: not self.text("dialog"), "the dialog is gone")
+
     def submit(self, outcome):
         self.expect_readable(re.sub(r"\W", "", self.text("dialog .primary")).lower())
         self.press(ENTER)
         self.expect_text(outcome, OUTCOME)
+        self.expect_no_dialog()
 
     def audited(self, user, name):
         return re.findall(rf'event=change principal="User:{user}" address="127.0.0.1" api="console" change="(\S+)" \w+="{name}.*"done"',
@@ -73,6 +82,7 @@ class Visitors(SecuredTest, BrowserTest):
         self.expect_text("INVALID_TOPIC", REFUSAL)
         self.press(ESCAPE)
         self.expect_text("Create topic", "button:focus")
+        self.expect_no_dialog()
         self.fill("Create topic", "life", TAB, "2", TAB, TAB, "retention.ms = 7200000", TAB)
         self.submit("life was created")
         self.fill("Add partitions", "3")
@@ -150,6 +160,7 @@ class Visitors(SecuredTest, BrowserTest):
                 self.click("Reset")
             self.expect_text("AUTHORIZATION_FAILED", REFUSAL)
             self.press(ESCAPE)
+            self.expect_no_dialog()
         self.assertEqual([], self.audited("alice", ""))
         self.assertEqual(["seen"], [each["group"] for each in self.view("groups", topic=topic)["groups"]])
         self.view("traffic", topic=topic)
