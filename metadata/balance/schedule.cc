@@ -38,6 +38,18 @@ bool GoesOn(const ControllerView& view, const PlannedMove& move) {
          });
 }
 
+bool MeetsLargeCopy(const std::vector<const PlannedMove*>& running, const PlannedMove& move) {
+  constexpr std::uint64_t kSideBySideBytesMax = std::uint64_t{16} << 20;
+  const auto copies_to = [](const PlannedMove& each, BrokerId id) {
+    return each.bytes > 0 && Contains(each.to, id) && !Contains(each.from, id);
+  };
+  return std::ranges::any_of(move.to, [&](BrokerId id) {
+    std::uint64_t bytes = 0;
+    for (const PlannedMove* other : running) bytes += copies_to(*other, id) ? other->bytes : 0;
+    return copies_to(move, id) && bytes >= kSideBySideBytesMax;
+  });
+}
+
 }  // namespace
 
 MoveSchedule::MoveSchedule(std::shared_ptr<const BalancePlan> plan)
@@ -62,6 +74,7 @@ MoveSchedule::Fit MoveSchedule::FitOf(const Image& image, const PlannedMove& mov
 }
 
 bool MoveSchedule::HasPlaceFor(const PlannedMove& move) const {
+  if (move.reason > MoveReason::kFactor && MeetsLargeCopy(running_, move)) return false;
   if (move.reason != MoveReason::kRepair) return running_.size() < kAtOnceMax;
   return std::cmp_less(std::ranges::count(running_, move.reason, &PlannedMove::reason), kAtOnceMax);
 }

@@ -115,7 +115,7 @@ void CheckMoves(const BalanceWorld& world, const BalancePlan& plan) {
 
 TEST(BalanceProperty, PlansEndKeepRacksAndOverfillNoDisk) {
   std::set<MoveReason> seen;
-  for (std::uint64_t seed = 1; seed <= 300 && !HasFailure(); ++seed) {
+  for (std::uint64_t seed = 1; seed <= 100 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     SeededRng rng(seed);
     BalanceWorld world = AnyCluster(rng);

@@ -35,6 +35,8 @@ TEST_F(BalanceTest, NewBrokersGetTheirShareAndNothingMoreIsCopied) {
   std::uint64_t copied = 0;
   for (const PlannedMove& move : PlanBalance(Facts()).moves) copied += move.bytes;
   EXPECT_EQ(copied, 24 * kGiB);
+  EXPECT_EQ(Schedule().Next(View()).size(), 2u) << "one large copy to each";
+  for (const auto& each : Partitions()) sizes[each.partition->group] = 1000;
   EXPECT_EQ(Schedule().Next(View()).size(), MoveSchedule::kAtOnceMax);
   Settle();
   for (const auto& [id, load] : LoadOf(*image)) {

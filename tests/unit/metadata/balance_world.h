@@ -75,7 +75,7 @@ class BalanceWorld : public World {
   }
 
   void Settle() {
-    for (int round = 0; round < 100; ++round) {
+    for (int round = 0; round < 1000; ++round) {
       Must(Schedule().Next(View()));
       if (!EndMoves()) return;
     }
