@@ -16,7 +16,7 @@ constexpr std::string_view kNodeFile = R"(# Configure
 ## The node file
 
 A broker reads its node file, in YAML, when it starts. `KRONIKA_<KEY>` in the environment and
-`--set KEY=VALUE` win over the file.
+`--set KEY=VALUE` win over the file. With them, `kronika format` and `kronika start` need no file.
 
 ```sh
 kronika config example >kronika.yaml

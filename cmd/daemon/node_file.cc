@@ -50,6 +50,13 @@ std::vector<Option> NodeFileOptions() {
 }
 
 Result<config::Options> LoadNodeFile(const Arguments& arguments, std::string_view option) {
+  if (!arguments.Has(option)) {
+    auto options =
+        config::Load({.environment = ReadEnvironment(), .overrides = arguments.List("--set")});
+    if (!options)
+      options.error().text += "; without --config FILE, keys come from KRONIKA_<KEY> and --set";
+    return options;
+  }
   const std::string& path = arguments.Text(option);
   KRONIKA_ASSIGN(const auto text, ReadTextFile(path));
   if (config::IsPropertiesFile(path)) TellIgnored(path, text);

@@ -11,7 +11,7 @@ namespace kronika::cmd {
 // The options that LoadNodeFile() reads.
 std::vector<Option> NodeFileOptions();
 // kNotFound and kIo for the file, kInvalidArgument for what it says.
-// `path` is the option that names the file.
+// `path` is the option that names the file; if it is not given, the environment and --set say all.
 Result<config::Options> LoadNodeFile(const Arguments& arguments,
                                      std::string_view path = "--config");
 // "PLAINTEXT://HOST:PORT,..."

@@ -99,8 +99,9 @@ CommandList StartCommands() {
   options.push_back(
       {.name = "--dev",
        .help = "As in `kronika dev`: on loopback the console's changes need no login"});
+  options.front().required = false;  // --config
   return {{.noun = "start",
-           .help = "Run a broker until SIGTERM or SIGINT",
+           .help = "Run a broker until SIGTERM or SIGINT, from a node file or KRONIKA_<KEY> alone",
            .options = std::move(options),
            .run = &Start}};
 }

@@ -209,7 +209,7 @@ Result<Purpose> ReadPurpose(const Arguments& arguments, BrokerId node) {
 
 int RunFormat(const Arguments& arguments) {
   const bool founds = arguments.Has("--brokers");
-  if (founds == arguments.Has("--from") || founds == arguments.Has("--config")) {
+  if (founds == arguments.Has("--from") || (founds && arguments.Has("--config"))) {
     return WrongUsage(
         "give either --brokers, to print the founding text of a new cluster, or --config and "
         "--from, to format a broker's directory from it");
