@@ -14,8 +14,9 @@ HttpAnswer Live(const HttpRequest&, const Source&) {
   return {.body = "ok\n"};
 }
 
-HttpAnswer Ready(const HttpRequest&, const Source& source) {
-  const Readiness readiness = source.Ready();
+template <Readiness (Source::*kProbe)() const>
+HttpAnswer Probe(const HttpRequest&, const Source& source) {
+  const Readiness readiness = (source.*kProbe)();
   const std::string more = readiness.reason.empty() ? "" : readiness.reason + "\n";
   if (readiness.ready) return {.body = "ok\n" + more};
   return {.status = 503, .body = more};
@@ -109,6 +110,10 @@ HttpAnswer State(const Question& question, const Source& source) {
                   state->leads, state->replicas, state->bytes, state->stuck, state->alone);
   for (const auto& reason : state->reasons) out += reason + "\n";
   return {.body = std::move(out)};
+}
+
+HttpAnswer CanStop(const Question& question, const Source& source) {
+  return source.CanStop(question.broker(), question.caller());
 }
 
 HttpAnswer Add(const Question& question, const Source& source) {
@@ -231,12 +236,14 @@ constexpr std::nullptr_t kConsole = nullptr;
 // that they make for their visitor.
 constexpr Route kRoutes[] = {
     {"GET", "/livez", Need::kNothing, &Live},
-    {"GET", "/readyz", Need::kNothing, &Ready},
+    {"GET", "/readyz", Need::kNothing, &Probe<&Source::Ready>},
+    {"GET", "/readyz/replicas", Need::kNothing, &Probe<&Source::CaughtUp>},
     {"GET", "/metrics", Need::kDescribe, &Metrics},
     {"GET", "/v1/status", Need::kDescribe, &Describe},
     {"GET", "/v1/founding", Need::kAlter, &Founding},
     {"GET", "/v1/brokers", Need::kDescribe, &AnswerBrokers},
     {"GET", "/v1/brokers/*/state", Need::kDescribe, &AboutOne<State>},
+    {"GET", "/v1/brokers/*/can-stop", Need::kDescribe, &AboutOne<CanStop>},
     {"POST", "/v1/brokers/*/add", Need::kAlter, &AboutOne<Add>},
     {"POST", "/v1/brokers/*/replace", Need::kAlter, &AboutOne<Replace>},
     {"POST", "/v1/brokers/*/drain", Need::kAlter, &AboutOne<Change<StateChange::kDrain>>},

@@ -4,6 +4,7 @@
 // Called on the broker's loop.
 //   GET /livez         200 while the loop turns
 //   GET /readyz        200 when clients are served, else 503 with the reason
+//   GET /readyz/replicas   200 once it was ready and its replicas have caught up, until it stops
 //   GET /v1/status     JSON (status.h), all or a part (status_query.h)
 //   GET /metrics       Prometheus text (metrics.h)
 //   GET /v1/founding   the founding text of the cluster as it is now
@@ -13,6 +14,7 @@
 //                                  leads, directory; the rack is the rest of the line
 //   GET  /v1/brokers/N/state       what is left to do, one word and its value a line: state, leads,
 //                                  replicas, bytes, stuck, alone; then the reasons of what is stuck
+//   GET  /v1/brokers/N/can-stop    200, or 409 and what would halt
 //   POST /v1/brokers/N/add[?uuid=U]   the directory that asks to join as broker N is let in, or U;
 //                                  "added U" or "known U"
 //   POST /v1/brokers/N/replace?uuid=U[&accept_loss=P]   broker N lost its disk and is now directory
@@ -112,6 +114,8 @@ class Source {
  public:
   virtual ~Source() = default;
   virtual Readiness Ready() const = 0;
+  virtual Readiness CaughtUp() const = 0;
+  virtual HttpAnswer CanStop(BrokerId, const metadata::Caller&) const = 0;
   // StatusAnswer() and MetricsAnswer(), now or later.
   virtual HttpAnswer Describe(const StatusQuery& query) const = 0;
   virtual HttpAnswer Metrics() const = 0;

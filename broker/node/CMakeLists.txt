@@ -5,5 +5,5 @@ kronika_library(kronika_broker_core
 # Its ports.
 kronika_library(kronika_broker
   SOURCES broker_metrics.cc broker_source.cc chart_sampler.cc console_answers.cc console_query.cc console_relay.cc server.cc
-    status_lists.cc
+    status_lists.cc catch_up_wait.cc stop_check.cc
   DEPS kronika_broker_core kronika_broker_metrics kronika_asio_loop)

@@ -10,6 +10,7 @@
 #include "broker/admin/state_report.h"
 #include "broker/model/audit_log.h"
 #include "broker/node/status_lists.h"
+#include "broker/node/stop_check.h"
 #include "broker/recovery/survivor.h"
 #include "broker/rpc/operations.h"
 #include "metadata/controller/broker_states.h"
@@ -21,6 +22,8 @@ namespace {
 
 // Longer than the controller looks for whoever asks to join.
 constexpr Duration kPatience = std::chrono::seconds(10);
+// Enough for an election.
+constexpr Duration kQuorumPatience = std::chrono::seconds(5);
 
 // 409: it is not to be done; 503: it may be asked again.
 admin::HttpAnswer Refusal(const Error& error) {
@@ -85,6 +88,41 @@ admin::Readiness BrokerSource::Ready() const {
   if (std::string reason = broker_->AwaitedLeader(); !reason.empty())
     return {.ready = false, .reason = std::move(reason)};
   return {.ready = true, .reason = broker_->UnreachedPeers()};
+}
+
+admin::Readiness BrokerSource::CaughtUp() const {
+  // From then on only its own state counts, and not a quorum that others have ended.
+  const bool settled = catch_up_ && catch_up_->awaited().empty() && !stopping_ &&
+                       !broker_->decommissioned() && broker_->survivor().WhyHeld().empty();
+  if (settled) return {.ready = true};
+  if (admin::Readiness now = Ready(); !now.ready) return now;
+  if (!catch_up_) {
+    catch_up_.emplace(CatchUpWait::Environment{broker_->loop(), broker_->groups().calls(),
+                                               broker_->leadership(), broker_->replicas(), id_,
+                                               [this] { return broker_->Image(); }});
+  }
+  return {.ready = catch_up_->awaited().empty(), .reason = catch_up_->awaited()};
+}
+
+admin::HttpAnswer BrokerSource::CanStop(BrokerId broker, const metadata::Caller& caller) const {
+  if (const admin::Readiness now = Ready(); !now.ready)
+    return {.status = 503, .body = "this broker is not ready: " + now.reason + "\n"};
+  if (!broker_->Image()->FindBroker(broker)) {
+    return {.status = 404,
+            .body = fmt::format("there is no broker {}; `kronika broker list` names them\n",
+                                broker.value)};
+  }
+  return {.later = [this, broker, caller](admin::Tell tell) {
+    broker_->admin().Call<op::DescribeQuorum>(
+        caller, {}, broker_->loop().Now() + kQuorumPatience,
+        [this, broker, owner = answering_.watch(), tell = std::move(tell)](Result<Quorum> quorum) {
+          if (owner.ended()) return;
+          if (!quorum) return tell(Refusal(quorum.error()));
+          admin::AnswerInSteps(broker_->loop(), owner, "/v1/brokers/N/can-stop",
+                               std::make_shared<StopCheck>(*broker_, broker, *quorum))
+              .later(tell);
+        });
+  }};
 }
 
 admin::BrokerStatus BrokerSource::Overview() const {

@@ -10,6 +10,7 @@
 #include "base/lifetime.h"
 #include "broker/admin/routes.h"
 #include "broker/node/broker.h"
+#include "broker/node/catch_up_wait.h"
 #include "broker/node/server.h"
 
 namespace kronika::broker {
@@ -28,9 +29,14 @@ class BrokerSource final : public admin::Source {
   }
   void SetStopping() { stopping_ = true; }
   // Before the broker stops: answers that are being gathered read its parts no more.
-  void EndAnswers() { answering_.End(); }
+  void EndAnswers() {
+    answering_.End();
+    catch_up_.reset();
+  }
 
   admin::Readiness Ready() const override;
+  admin::Readiness CaughtUp() const override;
+  admin::HttpAnswer CanStop(BrokerId broker, const metadata::Caller& caller) const override;
   admin::HttpAnswer Describe(const admin::StatusQuery& query) const override;
   admin::HttpAnswer Metrics() const override;
   admin::HttpAnswer FoundingText() const override;
@@ -62,7 +68,8 @@ class BrokerSource final : public admin::Source {
   Broker* broker_ = nullptr;
   bool stopping_ = false;
   Lifetime answering_;
-  mutable std::string plan_;  // of a recovery, as far as it has come
+  mutable std::optional<CatchUpWait> catch_up_;  // from the first probe that finds it ready
+  mutable std::string plan_;                     // of a recovery, as far as it has come
 };
 
 }  // namespace kronika::broker

@@ -29,6 +29,7 @@ ROUTES = {
     "/v1/founding": ("GET /v1/founding", ALTER, 200),
     "/v1/brokers": ("GET /v1/brokers", DESCRIBE, 200),
     "/v1/brokers/*/state": ("GET /v1/brokers/1/state", DESCRIBE, 200),
+    "/v1/brokers/*/can-stop": ("GET /v1/brokers/9/can-stop", DESCRIBE, 404),
     "/v1/brokers/*/add": ("POST /v1/brokers/1/add?uuid=AgEAAAAAAAAAAAAAAAAAAA", ALTER, 409),
     "/v1/brokers/*/replace": ("POST /v1/brokers/9/replace?uuid=AgEAAAAAAAAAAAAAAAAAAA", ALTER, 409),
     "/v1/brokers/*/drain": ("POST /v1/brokers/9/drain", ALTER, 409),
@@ -95,7 +96,7 @@ class OnlySecureListeners(AdminTest):
 
     def test_every_route_with_every_right(self):
         table = re.findall(r'"(/\S*)", Need::', (ROOT / "broker/admin/routes.cc").read_text())
-        self.assertCountEqual(table, ["/livez", "/readyz", *ROUTES])
+        self.assertCountEqual(table, ["/livez", "/readyz", "/readyz/replicas", *ROUTES])
         for right in ("none", *OPERATIONS[2:]):
             self.cluster.allow(f"User:CN={right}", *(("all", "topic", "*") if right == "none" else (right, "cluster")))
             connection = self.connect(right)

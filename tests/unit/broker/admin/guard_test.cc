@@ -83,7 +83,8 @@ TEST_F(GuardTest, OnlyTheTwoProbesNeedNoLogin) {
   for (const Route& route : Routes()) {
     request.method = route.method;
     request.target = route.path;
-    const bool probe = route.path == "/livez" || route.path == "/readyz";
+    const bool probe =
+        route.path == "/livez" || route.path == "/readyz" || route.path == "/readyz/replicas";
     EXPECT_EQ(Ask().status, probe ? 200 : 401) << route.path;
     EXPECT_EQ(NeedOf(request), route.need) << "an earlier row hides " << route.path;
   }

@@ -8,6 +8,8 @@ namespace {
 
 struct FakeSource : Source {
   Readiness Ready() const override { return readiness; }
+  Readiness CaughtUp() const override { return {}; }
+  HttpAnswer CanStop(BrokerId, const metadata::Caller&) const override { return {.status = 503}; }
   HttpAnswer Describe(const StatusQuery& query) const override {
     asked = query;
     return StatusAnswer(status, query);
