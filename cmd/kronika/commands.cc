@@ -1,5 +1,7 @@
 // The list of subcommands; see command.h.
 #include "cmd/cli/command.h"
+#include "cmd/kronika/cluster/broker_can_stop.h"
+#include "cmd/kronika/tools/kubernetes.h"
 
 namespace kronika::cmd {
 
@@ -13,7 +15,8 @@ CommandList AllCommands() {
         &HoldCommands,        &PartitionCommands,  &BrokerCommands, &BrokerMemberCommands,
         &BrokerStateCommands, &BackupCommands,     &UserCommands,   &AclCommands,
         &RightsCommands,      &VerifyCommands,     &BenchCommands,  &DumpCommands,
-        &ProfileCommands,     &CompletionCommands, &LinkCommands,   &VersionCommands}) {
+        &ProfileCommands,     &CompletionCommands, &LinkCommands,   &CanStopCommands,
+        &KubernetesCommands,  &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;

@@ -1,7 +1,8 @@
-// `kronika dev`: a cluster on 127.0.0.1 to try things on, whose brokers are child processes.
+// `kronika dev`: a cluster on one machine to try things on, whose brokers are child processes.
 //
 // Main thread. A broker that ends before all are ready ends the command, unless no new start would
 // help it. Later the others go on, since killing one is how people try a failure.
+#include <arpa/inet.h>
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -38,6 +39,45 @@ constexpr std::pair<std::string_view, HostPort DevBroker::*> kPorts[] = {
     {"--peer-port", &DevBroker::peer},
     {"--admin-port", &DevBroker::admin}};
 
+HostPort FromThisMachine(const HostPort& listener) {
+  return {.host = listener.wildcard() ? "127.0.0.1" : listener.host, .port = listener.port};
+}
+
+// "HOST" or "HOST:PORT" of the first broker; the others take the next ports.
+Result<HostPort> ReadAdvertised(const Arguments& arguments, const std::vector<DevBroker>& brokers) {
+  const HostPort& listens = brokers.front().kafka;
+  if (!arguments.Has("--advertise")) return FromThisMachine(listens);
+  const std::string& text = arguments.Text("--advertise");
+  const bool has_port = text.contains(':') && !text.ends_with(']');
+  const auto first = HostPort::Parse(has_port ? text : fmt::format("{}:{}", text, listens.port));
+  if (first && !first->wildcard() && first->port > 0 && first->port + brokers.size() <= 65'536 &&
+      text.find_first_of(", /") == std::string::npos)
+    return *first;
+  return Fail(ErrorCode::kInvalidArgument,
+              fmt::format("clients cannot connect to {:?}: give the HOST or HOST:PORT under which "
+                          "they reach the first broker",
+                          text),
+              "--advertise");
+}
+
+Status ReadClientAddresses(const Arguments& arguments, std::vector<DevBroker>& brokers) {
+  const std::string& host = arguments.Text("--listen");
+  if (in_addr parsed{}; inet_pton(AF_INET, host.c_str(), &parsed) != 1) {
+    return Fail(ErrorCode::kInvalidArgument,
+                fmt::format("{:?} is no IPv4 address: give one of this machine or 0.0.0.0, and the "
+                            "port with --port",
+                            host),
+                "--listen");
+  }
+  for (auto& broker : brokers) broker.kafka.host = host;
+  KRONIKA_ASSIGN(auto next, ReadAdvertised(arguments, brokers));
+  for (auto& broker : brokers) {
+    broker.advertised = next;
+    ++next.port;
+  }
+  return {};
+}
+
 Result<std::vector<DevBroker>> ReadBrokers(const Arguments& arguments, std::size_t nodes_default) {
   Result<std::int64_t> nodes = static_cast<std::int64_t>(nodes_default);
   if (arguments.Has("--nodes"))
@@ -58,17 +98,19 @@ Result<std::vector<DevBroker>> ReadBrokers(const Arguments& arguments, std::size
                               taken[port], option, port, *nodes));
     }
   }
+  KRONIKA_TRY(ReadClientAddresses(arguments, out));
   return out;
 }
 
-// The errno of listening at `port`; 0: it is free.
-int TryPort(std::uint16_t port) {
+// The errno of listening there; 0: it is free.
+int TryPort(const HostPort& listener) {
   const int descriptor = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (descriptor < 0) return errno;
   const int on = 1;
   setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  const sockaddr_in address{
-      .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+  const sockaddr_in address{.sin_family = AF_INET,
+                            .sin_port = htons(listener.port),
+                            .sin_addr = {inet_addr(listener.host.c_str())}};
   const bool bound =
       bind(descriptor, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
   const int error = bound ? 0 : errno;
@@ -82,13 +124,14 @@ Status CheckPorts(const std::vector<DevBroker>& brokers) {
   std::string problems;
   for (const auto& [option, field] : kPorts) {
     for (const auto& broker : brokers) {
-      const std::uint16_t port = (broker.*field).port;
-      while (TryPort(port) == EADDRINUSE && client::Now() < deadline) client::Pause(kLookOften);
-      const int error = TryPort(port);
+      const HostPort& at = broker.*field;
+      while (TryPort(at) == EADDRINUSE && client::Now() < deadline) client::Pause(kLookOften);
+      const int error = TryPort(at);
       if (error == 0) continue;
-      problems += fmt::format(
-          "{}port {} cannot be listened at ({}): choose another {}", problems.empty() ? "" : "; ",
-          port, error == EADDRINUSE ? "another process has it" : std::strerror(error), option);
+      problems += fmt::format("{}port {} cannot be listened at ({}): choose another {}",
+                              problems.empty() ? "" : "; ", at.port,
+                              error == EADDRINUSE ? "another process has it" : std::strerror(error),
+                              error == EADDRNOTAVAIL ? "--listen" : option);
       break;
     }
   }
@@ -106,9 +149,10 @@ Status CheckReady(const DevBroker& broker) {
 
 // Only when each broker tells clients of all does the next topic get all its replicas.
 Status CheckListsAll(const DevBroker& broker, const std::vector<DevBroker>& all) {
-  KRONIKA_ASSIGN(const auto info, client::Cluster({.brokers = {broker.kafka}}).DescribeBrokers());
+  KRONIKA_ASSIGN(const auto info,
+                 client::Cluster({.brokers = {FromThisMachine(broker.kafka)}}).DescribeBrokers());
   for (const auto& other : all) {
-    if (std::ranges::count(info.brokers, other.kafka, &client::BrokerInfo::address) == 0)
+    if (std::ranges::count(info.brokers, other.advertised, &client::BrokerInfo::address) == 0)
       return Fail(ErrorCode::kUnavailable, fmt::format("it does not list broker {} yet", other.id),
                   fmt::format("broker {}", broker.id));
   }
@@ -197,9 +241,14 @@ class DevCluster {
   void PrintReady() const {
     std::string addresses, details;
     for (const auto& broker : brokers_) {
-      addresses += (addresses.empty() ? "" : ",") + broker.kafka.Describe();
+      addresses += (addresses.empty() ? "" : ",") + broker.advertised.Describe();
       details += fmt::format("  broker {}: process {}, log {}\n", broker.id,
                              children_.at(broker.id)->id(), folder_.LogOf(broker));
+    }
+    if (const HostPort& first = brokers_.front().kafka; !first.loopback()) {
+      details +=
+          fmt::format("Whoever reaches {} can read and change all topics, without a login.\n",
+                      first.Describe());
     }
     PrintLine(
         fmt::format("ready: brokers {0}  admin {1}  page http://{1}/console/\n{2}Ctrl-C stops the "
@@ -277,6 +326,15 @@ CommandList DevCommands() {
                     .value = "PORT",
                     .help = "The first broker's port for clients; the others take the next ones",
                     .default_value = "9092"},
+                   {.name = "--listen",
+                    .value = "ADDRESS",
+                    .help = "Where clients are listened for, such as 0.0.0.0; peer and admin ports "
+                            "stay on 127.0.0.1",
+                    .default_value = "127.0.0.1"},
+                   {.name = "--advertise",
+                    .value = "HOST[:PORT]",
+                    .help = "Where clients are told to find the first broker; by default where it "
+                            "listens, and 127.0.0.1 for 0.0.0.0"},
                    {.name = "--peer-port",
                     .value = "PORT",
                     .help = "The first broker's port for other brokers",

@@ -90,10 +90,11 @@ std::vector<std::string> DevFolder::Words(std::string command, const DevBroker& 
   if (out.front() == "start") out.emplace_back("--dev");
   for (const std::string& setting :
        {"node_id=" + std::to_string(broker.id), "data_dir=" + DataOf(broker),
-        "listeners=" + listener, "advertised_listeners=" + listener,
+        "listeners=" + listener, "advertised_listeners=PLAINTEXT://" + broker.advertised.Describe(),
         "peer_listener=" + broker.peer.Describe(), "admin_listener=" + broker.admin.Describe(),
         "cluster_peers=" + peers, std::string("log_file=")})
     out.insert(out.end(), {"--set", setting});
+  if (!broker.kafka.loopback()) out.insert(out.end(), {"--set", "allow_insecure=PLAINTEXT"});
   return out;
 }
 

@@ -24,6 +24,7 @@ struct DevBroker {
   HostPort kafka;
   HostPort peer;
   HostPort admin;
+  HostPort advertised;  // what clients are told in place of `kafka`
 };
 
 class DevFolder {

@@ -16,6 +16,7 @@ import urllib.request
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import hosts
 import ports
 import results
 from cluster import BINARY, Kronika
@@ -79,6 +80,21 @@ class Dev(unittest.TestCase):
         except urllib.error.HTTPError as refusal:
             (self.skipTest if refusal.status == 501 else self.fail)(refusal.read().decode())
         self.assertIn("by-the-page", self.kronika("topic", "list"))
+
+    def test_it_listens_and_advertises_where_it_is_told(self):
+        for option, value in (("--listen", "127.0.0.1:9092"), ("--advertise", "0.0.0.0"), ("--advertise", "localhost:0")):
+            self.assertIn(option, self.refused(2, option, value))
+        if reason := hosts.missing():
+            self.skipTest(reason)
+        network = hosts.Network(["inside", "outside"])
+        self.addCleanup(network.close)
+        dev = self.enterContext(network.run("inside", self.words("--nodes", "2", "--listen", "0.0.0.0", "--advertise", "inside"), self.log))
+        wait_for(lambda: "Ctrl-C" in dev.output() or not dev.running(), 60, "it is ready")
+        self.assertRegex(dev.output(), f"(?s)ready: brokers inside:{self.port},inside:{self.port + 1} .*without a login")
+        for verb in ("create", "produce"):
+            run(["ip", "netns", "exec", network.namespace("outside"), BINARY, "topic", verb, "t", "-b", f"inside:{self.port}"], stdin="a\n")
+        listening = run(["ip", "netns", "exec", network.namespace("inside"), "ss", "-Hltn"]).stdout
+        self.assertCountEqual([self.port, self.port + 1], map(int, re.findall(r"0\.0\.0\.0:(\d+)", listening)))
 
     def test_one_broker_keeps_records_and_groups_through_kill_9(self):
         dev, (broker,) = self.start()

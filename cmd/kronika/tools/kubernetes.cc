@@ -1,0 +1,100 @@
+// See kubernetes.h.
+#include "cmd/kronika/tools/kubernetes.h"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <cstdlib>
+
+#include "base/disk/read_file.h"
+#include "cmd/cli/client_arguments.h"
+#include "cmd/client/net/socket.h"
+#include "cmd/client/net/tls_client.h"
+
+namespace kronika::cmd {
+namespace {
+
+constexpr char kAccountToken[] = "/var/run/secrets/kubernetes.io/serviceaccount/token";
+constexpr char kAccountAuthority[] = "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt";
+constexpr client::Milliseconds kApiAnswerMax{30'000};
+constexpr std::size_t kApiAnswerBytesMax = 8 << 20;
+
+Result<HostPort> FindApiServer() {
+  const char* host = std::getenv("KUBERNETES_SERVICE_HOST");
+  const char* port = std::getenv("KUBERNETES_SERVICE_PORT");
+  if (host == nullptr || port == nullptr) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "KUBERNETES_SERVICE_HOST and _PORT are not set: this command runs in a pod");
+  }
+  const bool ipv6 = std::string_view(host).contains(':');
+  return HostPort::Parse(ipv6 ? fmt::format("[{}]:{}", host, port)
+                              : fmt::format("{}:{}", host, port));
+}
+
+// HTTP/1.0, so that the answer is not chunked, and ends with the connection.
+Result<std::string> MakeApiRequest(const HostPort& server, const std::string& method,
+                                   const std::string& path) {
+  KRONIKA_ASSIGN(const auto token, ReadTextFile(kAccountToken));
+  KRONIKA_ASSIGN(const auto body, method == "GET" ? Result<std::string>() : ReadStandardInput());
+  return fmt::format(
+      "{} {} HTTP/1.0\r\nHost: {}\r\nUser-Agent: kronika\r\nAuthorization: Bearer {}\r\n"
+      "Accept: application/json\r\nContent-Type: application/{}\r\nContent-Length: {}\r\n\r\n{}",
+      method, path, server.Describe(), token.substr(0, token.find('\n')),
+      method == "PATCH" ? "merge-patch+json" : "json", body.size(), body);
+}
+
+// Head and body.
+Result<std::string> AskApiServer(const HostPort& server, const std::string& request) {
+  KRONIKA_ASSIGN(const auto authority, ReadTextFile(kAccountAuthority));
+  const client::TlsSettings settings{.trusted = {.content = authority, .name = kAccountAuthority},
+                                     .trust_system = false};
+  KRONIKA_ASSIGN(const auto tls, client::TlsClient::Make(settings));
+  const client::Moment deadline = client::Now() + kApiAnswerMax;
+  KRONIKA_ASSIGN(auto socket, client::Socket::Connect(server, deadline));
+  KRONIKA_TRY(socket.StartTls(*tls, server.host, deadline));
+  KRONIKA_TRY(socket.Write({Slice::CopyOf(request)}, deadline));
+  std::string answer;
+  std::byte next{};
+  while (answer.size() < kApiAnswerBytesMax && socket.Read(MutableBytes(&next, 1), deadline))
+    answer.push_back(static_cast<char>(next));
+  // The body is one line, so this end shows that nothing was cut off.
+  if (answer.contains("\r\n\r\n{") && answer.ends_with("}\n")) return answer;
+  return Fail(ErrorCode::kUnavailable, "the API server gave no whole JSON answer: ask again",
+              server.Describe());
+}
+
+int RunApiRequest(const Arguments& arguments) {
+  const std::string& method = arguments.Text("--method");
+  const std::string& path = arguments.Text("PATH");
+  if ((method != "GET" && method != "POST" && method != "PATCH") || !path.starts_with('/') ||
+      path.find_first_of(" \r\n") != std::string::npos) {
+    return UsageError({ErrorCode::kInvalidArgument,
+                       "give a path such as /api/v1, and GET, POST or PATCH as --method"});
+  }
+  const auto server = FindApiServer();
+  if (!server) return UsageError(server.error());
+  const auto request = MakeApiRequest(*server, method, path);
+  if (!request) return OperationError(request.error());
+  const auto answer = AskApiServer(*server, *request);
+  if (!answer) return OperationError(answer.error());
+  std::fputs(answer->c_str() + answer->find("\r\n\r\n") + 4, stdout);
+  const std::string status = answer->substr(0, answer->find('\r'));
+  if (status.substr(status.find(' ') + 1).starts_with('2')) return kExitOk;
+  return OperationError({ErrorCode::kUnavailable, status, method + " " + path});
+}
+
+}  // namespace
+
+CommandList KubernetesCommands() {
+  return {
+      {.noun = "kubernetes",
+       .help = "For the Helm chart's scripts: ask the API server from a pod, and print its JSON",
+       .options = {{.name = "--method",
+                    .value = "GET|POST|PATCH",
+                    .help = "POST and PATCH send the JSON of the standard input",
+                    .default_value = "GET"},
+                   {.name = "PATH", .help = "Such as /api/v1/nodes/NAME", .required = true}},
+       .run = &RunApiRequest}};
+}
+
+}  // namespace kronika::cmd
