@@ -104,6 +104,19 @@ class Image(unittest.TestCase):
             stage.wait_until_healthy("kronika")
             self.assertEqual("hello\n", stage.containers["kronika"].execute(*words_behind("kronika", consume)).stdout)
 
+    def test_a_founding_that_is_killed_leaves_no_cluster_without_its_password(self):
+        stage = self.compose(without_arguments())
+        stage.volume("killer").write_text('#!/bin/sh\nkill -KILL "$PPID"\n')
+        stage.volume("killer").chmod(0o755)
+        for program in ("install", "mv"):
+            killed = stage.create("kronika", volumes=["kronika:/var/lib/kronika", f"killer:/usr/bin/{program}"]).run(check=False)
+            self.assertEqual(137, killed.returncode)
+            self.assertFalse((stage.volume("kronika") / "identity").exists())
+        unused = (stage.volume("kronika") / "admin.password").read_text()
+        stage.up("kronika")
+        stage.wait_until_healthy("kronika")
+        self.assertNotEqual(unused, (stage.volume("kronika") / "admin.password").read_text())
+
     def test_arguments_go_to_the_program_and_found_nothing(self):
         stage = self.compose(without_arguments())
         for words in (["version"], ["kronika", "version"]):
