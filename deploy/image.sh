@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
 # Makes a container image from the tarball of deploy/package.sh, and prints its name; see docs/containers.md.
 #
-#   image.sh [--tag NAME] [--from BUILD] [--base IMAGE] [--builder docker|podman|buildah]
+#   image.sh [--tag NAME] [--from BUILD] [--base IMAGE] [--builder docker|podman|buildah] [--chart DIR]
 #
 # --tag: the image's name (kronika:local). --from: a build tree that is taken as it is, as by package.sh.
-# --base: an image with a shell and a glibc as new as this machine's (that of this machine's distribution).
-# --builder: by default the first of the three that works.
+# --base: an image with bash and a glibc as new as this machine's (that of this machine's distribution).
+# --builder: by default the first of the three that works. --chart: also packs the Helm chart, for that image, into this folder.
 # Exit codes: 0 done, 1 failed, 2 usage.
 set -euo pipefail
 umask 022
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
-parts="$root/deploy/image" tag=kronika:local base="" builders=(docker podman buildah) from=()
+parts="$root/deploy/image" tag=kronika:local base="" builders=(docker podman buildah) from=() chart=""
 
 say() { echo "image: $*" >&2; }
 die() { say "$@"; exit 1; }
@@ -22,6 +22,7 @@ while (($#)); do
     -h | --help) help; exit 0 ;;
     --tag) [[ -n ${2:-} ]] || usage "--tag needs a name"; tag=$2 ;;
     --from) [[ -n ${2:-} ]] || usage "--from needs a folder"; from=(--from "$2") ;;
+    --chart) [[ -n ${2:-} ]] || usage "--chart needs a folder"; chart=$2 ;;
     --base) [[ -n ${2:-} ]] || usage "--base needs an image"; base=$2 ;;
     --builder) [[ ${2:-} =~ ^(docker|podman|buildah)$ ]] || usage "--builder needs docker, podman or buildah"; builders=("$2") ;;
     *) usage "unknown word '$1'" ;;
@@ -47,6 +48,15 @@ base_of_this_machine() {
   esac
 }
 
+pack_chart() {
+  local version
+  version="$("$context/local/bin/kronika" version | awk 'NR == 1 {print $2}')"
+  cp -r "$root/deploy/chart" "$stage/chart"
+  sed -i "s|^image: .*|image: $tag|" "$stage/chart/values.yaml"
+  helm package "$stage/chart" --version "$version" --app-version "$version" --destination "$chart" >&2
+}
+
+[[ -z $chart ]] || command -v helm >/dev/null || die "--chart needs the program helm; install it"
 builder="$(working_builder)"
 [[ -n $base ]] || base="$(base_of_this_machine)"
 stage="$(mktemp -d)"
@@ -58,8 +68,10 @@ mkdir -p "$context/local"
 tar -C "$context/local" --strip-components=1 -xzf "$stage"/*.tar.gz
 install -m 755 -t "$context/local/bin" "$parts"/kronika-{entrypoint,found}
 install -D -m 644 -t "$context/local/share/kronika/image" "$parts"/{kronika,trial}.yaml
+install -D -m 755 -t "$context/local/share/kronika/pod" "$parts"/pod/*.sh
 install -m 644 "$parts/Dockerfile" "$context/"
 say "building $tag on $base with $builder"
 "$builder" build --build-arg "BASE=$base" --tag "$tag" "$context" >&2 ||
   die "$builder failed, see above; ${from[*]:---from build/package} tries again without compiling"
+[[ -z $chart ]] || pack_chart
 echo "$tag"

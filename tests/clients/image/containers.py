@@ -30,9 +30,9 @@ def missing():
 
 
 class Image:
-    """Built in `folder` on a base system of this machine's release, and unpacked there."""
+    """Built in `folder` on a base system of this machine's release, and unpacked there. `more`: words for deploy/image.sh."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, *more):
         folder = Path(folder)
         settings = folder / "storage.conf"
         settings.write_text(f'[storage]\ndriver = "vfs"\ngraphroot = "{folder}/storage"\nrunroot = "{folder}/run"\n')
@@ -44,7 +44,7 @@ class Image:
         base = call("buildah", "from", "scratch")
         call("buildah", "add", base, BASE, "/")
         base = call("buildah", "commit", "--quiet", "--rm", base)
-        self.name = call(ROOT / "deploy" / "image.sh", "--from", BINARY.parent, "--builder", "buildah", "--base", base)
+        self.name = call(ROOT / "deploy" / "image.sh", "--from", BINARY.parent, "--builder", "buildah", "--base", base, *more)
         call("buildah", "push", "--disable-compression", self.name, f"oci:{folder}/oci:test")
         call("umoci", "unpack", "--image", f"{folder}/oci:test", folder / "bundle")
         self.root = folder / "bundle" / "rootfs"
@@ -94,8 +94,8 @@ class Container:
     def output(self):
         return self._process.output()
 
-    def execute(self, *words, check=True):
-        return run([*self._runc, "exec", self._name, *words], 120, check)
+    def execute(self, *words, check=True, stdin=None, seconds=120):
+        return run([*self._runc, "exec", self._name, *words], seconds, check, stdin=stdin)
 
     def wait(self):
         return self._process.wait(60)

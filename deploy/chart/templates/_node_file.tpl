@@ -1,0 +1,36 @@
+{{/* The node file of all brokers. deploy/image/pod/prepare.sh adds the keys that differ between them. */}}
+
+{{- define "kronika.fixedKeys" -}}
+listeners: SASL_SSL://0.0.0.0:9094,SSL://0.0.0.0:9093{{ if .Values.external.type }},EXTERNAL://0.0.0.0:9095
+listener_protocols: EXTERNAL:SASL_SSL
+{{- end }}
+peer_listener: 0.0.0.0:9192
+admin_listener: 0.0.0.0:9644
+admin_tls: true
+admin_login: required
+{{- if .Values.tls.secretName }}
+tls_certificate: /etc/kronika/tls/tls.crt
+tls_key: /etc/kronika/tls/tls.key
+{{- else }}
+tls_certificate: /run/kronika/tls/server.pem
+tls_key: /run/kronika/tls/server.key
+{{- end }}
+tls_client_authority: /run/kronika/tls/ca.pem
+tls_client_auth: required
+tls_principal_rules: DEFAULT
+super_users: ["User:CN=kronika-chart"]
+peer_tls: require
+peer_tls_certificate: /run/kronika/tls/peer.pem
+peer_tls_key: /run/kronika/tls/peer.key
+peer_tls_authority: /run/kronika/tls/peer-ca.pem
+{{- end -}}
+
+{{- define "kronika.nodeFile" -}}
+{{- $fixed := include "kronika.fixedKeys" . -}}
+{{- $taken := concat (keys (fromYaml $fixed)) (list "node_id" "data_dir" "rack" "advertised_listeners" "cluster_peers") -}}
+{{- $fixed }}
+{{- range $key, $value := .Values.config }}
+{{- if has $key $taken }}{{ fail (printf "config.%s: the chart sets this key; leave it out" $key) }}{{ end }}
+{{ $key }}: {{ toJson $value }}
+{{- end }}
+{{- end -}}

@@ -1,0 +1,28 @@
+#!/bin/bash
+# A broker's container, which becomes `kronika start`. A new data directory can be let in only while it runs, so a child asks for that.
+source "${0%/*}/cluster.sh"
+source "$run/prepared"
+
+ask_to_join() {
+  reach "${others[@]}" || { echo "no other broker answers"; return 1; }
+  case $(member "$id" directory) in
+    "$1") ;;
+    "") kronika broker add "$id" --uuid "$1" --no-wait ;;
+    *) kronika broker replace "$id" --uuid "$1" ;;  # never with --accept-loss
+  esac
+}
+
+join() {
+  local directory refusal
+  directory=$(sed -n 's/^directory //p' "$data/identity")
+  until refusal=$(ask_to_join "$directory" 2>&1); do
+    waiting "broker $id is not let in yet (${refusal#kronika: }). If that lasts, bring the other brokers back, or decide what to" \
+      "give up, in a pod that has its data: 'kronika cluster recover --dry-run' if most volumes are lost, else" \
+      "'kronika broker replace $id --uuid $directory'"
+  done
+  rm "$data.joining"
+  say "broker $id is let in"
+}
+
+if [[ -e $data.joining ]]; then join & fi
+exec kronika start --config "$run/kronika.yaml"
