@@ -1,5 +1,6 @@
 """What a rolling restart asks: `kronika broker can-stop` before a stop, and /readyz/replicas after the start."""
 
+import json
 import sys
 import urllib.error
 from pathlib import Path
@@ -36,6 +37,13 @@ class Rolling(ClusterTest):
     def await_caught_up(self, broker):
         wait_for(lambda: self.probe(broker) == "ok\n", 120, f"broker {broker + 1} has caught up")
 
+    def missed_on(self, broker):
+        return next(iter(json.loads(self.cluster.get(broker, "/v1/status?only=groups&topic=missed"))["groups"]), None)
+
+    def leader_that_all_follow(self):
+        return next((group["leader"] for group in map(self.missed_on, range(3)) if group and group["role"] == "leader"
+                     and all(member["match"] == group["last"] for member in group["members"])), None)
+
     def test_a_broker_can_stop_while_the_others_are_enough(self):
         self.cluster.command("topic", "create", "usual", "-p", "1", "-r", "3")
         self.await_answer(1, 0, "broker 1 can stop")
@@ -59,19 +67,21 @@ class Rolling(ClusterTest):
     def test_the_probe_waits_for_what_was_missed(self):
         self.cluster.command("topic", "create", "idle", "-p", "1100", "-r", "3", "--timeout-ms", "60000")  # more than one step
         self.cluster.command("topic", "create", "missed", "-p", "1", "-r", "3")
-        self.cluster.command("partition", "move", "missed:0", "--to", "1,2,3", "--wait")
-        self.cluster.command("cluster", "elect-leaders")
-        self.cluster.command("config", "set", "replica.catch.up.bytes.per.second=1000")
-        self.cluster.kill(2)
-        self.await_answer(2, 10, " more\n")
+        self.cluster.command("config", "set", "replica.catch.up.bytes.per.second=1000000")
+        leading = wait_for(self.leader_that_all_follow, 60, "all have acknowledged the last entry") - 1
+        away = 1 if leading == 2 else 2
+        self.cluster.kill(away)
+        self.await_answer(1, 10, " more\n")
         self.cluster.command("topic", "produce", "missed", stdin=f"{'x' * 99_999}\n" * 1500, seconds=300)  # more than a journal
         self.cluster.start()
-        wait_for(lambda: "since the start: 1" in self.probe(2) and self.cluster.status(0)["catching_up"], 60, "it awaits the copy")
-        (leader,) = (group for group in self.cluster.status(0)["groups"] if group["topic"] == "missed")
+        wait_for(lambda: self.probe(away) and any(each["bytes_per_second"] > 0 for each in self.cluster.status(leading)["catching_up"]), 60,
+                 "the copy has run for long enough to have a rate")
+        leader = self.missed_on(leading)
+        self.assertTrue(all(member["isr"] for member in leader["members"]), leader)
+        self.assertIn("not caught up", self.probe(away))
         self.cluster.command("config", "set", "--reset", "replica.catch.up.bytes.per.second")
-        self.await_caught_up(2)
-        (replica,) = (group for group in self.cluster.status(2)["groups"] if group["topic"] == "missed")
-        self.assertGreaterEqual(replica["applied"], leader["commit"])
+        self.await_caught_up(away)
+        self.assertGreaterEqual(self.missed_on(away)["applied"], leader["commit"])
 
     @repeats("a broker that has missed nothing")
     def test_the_probe_does_not_wait_for_another_broker(self):
