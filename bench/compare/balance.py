@@ -11,7 +11,7 @@ import scale
 import systems
 
 ROUND_S = 4
-QUIET_ROUNDS = 5
+QUIET_ROUNDS = 6
 
 
 def measure(brokers: systems.System, words: argparse.Namespace) -> None:
