@@ -87,6 +87,11 @@ Status ShowCluster(const Question& question, Inquiry& inquiry, Json& out) {
 Status ShowConfigs(const Question& question, Inquiry& inquiry, Json& out) {
   const Form& form = question.form;
   KRONIKA_TRY(inquiry.DescribeBrokers());
+  // The right to describe a topic's configs does not include the topic itself.
+  if (!form.broker && inquiry.DescribeTopic(form.topic)) {
+    out.Set("id", inquiry.IdOf(form.topic));
+    out.Set("internal", inquiry.info().topics.front().internal);
+  }
   const auto owner = form.broker
                          ? client::ConfigOwner::Broker(static_cast<std::int32_t>(*form.broker))
                          : client::ConfigOwner::Topic(form.topic);
@@ -95,6 +100,7 @@ Status ShowConfigs(const Question& question, Inquiry& inquiry, Json& out) {
     out.Set("name", each.name);
     out.Set("value", each.value);
     out.Set("source", each.source);
+    if (each.synonyms.size() > 1) out.Set("inherited", each.synonyms[1].value);
     out.Set("read_only", each.read_only);
     out.Set("documentation", each.documentation);
   });

@@ -67,6 +67,19 @@ Status Inquiry::DescribeTopic(const std::string& topic) {
   return std::unexpected(client::FromKafka(info_.topics.front().error, "topic " + topic));
 }
 
+std::optional<std::string> Inquiry::IdOf(const std::string& topic) const {
+  const auto found = std::ranges::lower_bound(info_.topics, topic, {}, &client::TopicInfo::name);
+  if (found == info_.topics.end() || found->name != topic || found->id.IsZero())
+    return std::nullopt;
+  return found->id.ToString();
+}
+
+Status Inquiry::RequireId(const std::string& topic, std::string_view id) const {
+  if (IdOf(topic) == id) return {};
+  return Fail(ErrorCode::kNotFound,
+              "the topic that the page showed was deleted; load the page again", "topic " + topic);
+}
+
 std::int32_t Inquiry::LeaderOf(const TopicPartition& where) const {
   const auto topic =
       std::ranges::lower_bound(info_.topics, where.topic, {}, &client::TopicInfo::name);

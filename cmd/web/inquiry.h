@@ -25,6 +25,7 @@ using QueryKind = broker::ConsoleQuery::Kind;
 using RowsByBroker = std::map<std::int32_t, broker::ConsoleRows>;
 
 inline constexpr auto kOffsetsTopic = "__consumer_offsets";
+inline constexpr auto kTransactionTopic = "__transaction_state";
 
 template <class Map>
 std::optional<typename Map::mapped_type> ValueAt(const Map& map,
@@ -61,6 +62,9 @@ class Inquiry {
   // The same for one topic. kNotFound.
   Status DescribeTopic(const std::string& topic);
   const client::ClusterInfo& info() const { return info_; }
+  std::optional<std::string> IdOf(const std::string& topic) const;
+  // kNotFound unless info() has the topic with this id.
+  Status RequireId(const std::string& topic, std::string_view id) const;
   std::int32_t LeaderOf(const TopicPartition& where) const;  // -1: it has none
 
   // What `kronika cluster health` says of the brokers and topics of info().

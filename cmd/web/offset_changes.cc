@@ -22,23 +22,49 @@ Result<cmd::SeekTarget> TargetOf(const Form& form) {
               "oldest or newest is expected, or offset or time with 'at'", "parameter 'from'");
 }
 
-Result<client::CommittedOffsets> OffsetsOf(const Form& form) {
+Status DescribeTopicsToReset(const Form& form, client::Coordinator& coordinator, Inquiry& inquiry) {
+  if (!form.topic.empty()) return inquiry.DescribeTopic(form.topic);
+  KRONIKA_ASSIGN(const auto committed,
+                 client::FetchCommitted(coordinator, {}, inquiry.CallDeadline()));
+  if (committed.empty())
+    return Fail(ErrorCode::kNotFound, "the group has no committed offsets; name a topic");
+  std::set<std::string> topics;
+  for (const auto& [where, offset] : committed) topics.insert(where.topic);
+  return inquiry.Describe(std::vector(topics.begin(), topics.end()));
+}
+
+struct Previewed {
+  std::map<std::string, std::string> topic_ids;
+  client::CommittedOffsets offsets;
+};
+
+Status RequireSameTopics(const Previewed& previewed, Inquiry& inquiry) {
+  const auto topics = std::views::keys(previewed.topic_ids);
+  KRONIKA_TRY(inquiry.Describe(std::vector<std::string>(topics.begin(), topics.end())));
+  for (const auto& [topic, id] : previewed.topic_ids) KRONIKA_TRY(inquiry.RequireId(topic, id));
+  return {};
+}
+
+Result<Previewed> PreviewedOf(const Form& form) {
   const auto malformed = Fail(ErrorCode::kInvalidArgument, "the offsets of a preview are expected",
                               "parameter 'value'");
-  client::CommittedOffsets out;
+  Previewed out;
   for (const auto& [topic, list] : form.pairs) {
-    if (!list || topic.size() > kTopicBytesMax) return malformed;
-    for (const auto part : std::views::split(std::string_view(*list), '_')) {
+    if (!list || !list->contains(':') || topic.size() > kTopicBytesMax) return malformed;
+    const std::size_t colon = list->find(':');
+    out.topic_ids[topic] = list->substr(0, colon);
+    for (const auto part : std::views::split(std::string_view(*list).substr(colon + 1), '_')) {
       const std::string_view pair(part.begin(), part.end());
       const std::size_t dot = pair.find('.');
       const auto partition = ParseNatural(pair.substr(0, dot));
       const auto offset = dot == pair.npos ? std::nullopt : ParseNatural(pair.substr(dot + 1));
-      if (!partition || *partition > INT32_MAX || !offset || out.size() == kResetPartitionsMax)
+      if (!partition || *partition > INT32_MAX || !offset ||
+          out.offsets.size() == kResetPartitionsMax)
         return malformed;
-      out[{topic, static_cast<std::int32_t>(*partition)}] = {.offset = *offset};
+      out.offsets[{topic, static_cast<std::int32_t>(*partition)}] = {.offset = *offset};
     }
   }
-  if (out.empty()) return malformed;
+  if (out.offsets.empty()) return malformed;
   return out;
 }
 
@@ -54,6 +80,8 @@ Status PreviewReset(const Question& question, Inquiry& inquiry, Json& out) {
   if (form.partition) choices.front().partitions = {static_cast<std::int32_t>(*form.partition)};
   client::Coordinator coordinator(inquiry.cluster(), form.group);
   KRONIKA_TRY(cmd::RequireNoMembers(coordinator, inquiry.CallDeadline()));
+  // The ids come first, so that an old topic's offsets never go with a new topic's id.
+  KRONIKA_TRY(DescribeTopicsToReset(form, coordinator, inquiry));
   KRONIKA_ASSIGN(const auto moves,
                  cmd::PlanReset(coordinator, choices, target, inquiry.CallDeadline()));
   if (moves.size() > kResetPartitionsMax) {
@@ -64,6 +92,7 @@ Status PreviewReset(const Question& question, Inquiry& inquiry, Json& out) {
   }
   out.Objects("offsets", moves, [&](const cmd::OffsetMove& each) {
     out.Set("topic", each.where.topic);
+    out.Set("id", inquiry.IdOf(each.where.topic));
     out.Set("partition", each.where.partition);
     out.Set("from", each.from);
     out.Set("to", each.to);
@@ -74,9 +103,11 @@ Status PreviewReset(const Question& question, Inquiry& inquiry, Json& out) {
 Status ResetOffsets(const Question& question, Inquiry& inquiry, Json& out) {
   const Form& form = question.form;
   KRONIKA_TRY(RequireConfirmed(form, form.group));
-  KRONIKA_ASSIGN(const auto offsets, OffsetsOf(form));
+  KRONIKA_ASSIGN(const auto previewed, PreviewedOf(form));
+  const auto& offsets = previewed.offsets;
   client::Coordinator coordinator(inquiry.cluster(), form.group);
   KRONIKA_TRY(cmd::RequireNoMembers(coordinator, inquiry.CallDeadline()));
+  KRONIKA_TRY(RequireSameTopics(previewed, inquiry));
   KRONIKA_ASSIGN(const auto refused,
                  client::CommitOffsets(coordinator, {}, offsets, inquiry.CallDeadline()));
   for (const auto& [where, code] : refused) {

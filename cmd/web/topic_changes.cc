@@ -11,16 +11,17 @@
 namespace kronika::web {
 namespace {
 
-Status RequireOrdinaryTopic(const std::string& topic, Inquiry& inquiry) {
-  KRONIKA_TRY(inquiry.DescribeTopic(topic));
-  if (!inquiry.info().topics.front().internal) return {};
+Status RequireNotInternal(const std::string& topic) {
+  if (topic != kOffsetsTopic && topic != kTransactionTopic) return {};
   return Fail(ErrorCode::kInvalidArgument,
               "the console changes no internal topic; use `kronika topic`", "topic " + topic);
 }
 
 Status RequireConfirmedTopic(const Form& form, Inquiry& inquiry) {
   KRONIKA_TRY(RequireConfirmed(form, form.topic));
-  return RequireOrdinaryTopic(form.topic, inquiry);
+  KRONIKA_TRY(RequireNotInternal(form.topic));
+  KRONIKA_TRY(inquiry.DescribeTopic(form.topic));
+  return inquiry.RequireId(form.topic, form.id);
 }
 
 Result<std::int32_t> PartitionFor(const Form& form, const wal::NewRecord& record,
@@ -43,6 +44,7 @@ Result<std::int32_t> PartitionFor(const Form& form, const wal::NewRecord& record
 
 Status CreateTopic(const Question& question, Inquiry& inquiry, Json&) {
   const Form& form = question.form;
+  KRONIKA_TRY(RequireNotInternal(form.topic));
   client::NewTopic topic{
       .name = form.topic,
       .partitions = static_cast<std::int32_t>(form.partitions.value_or(-1)),
@@ -72,7 +74,7 @@ Status AddPartitions(const Question& question, Inquiry& inquiry, Json&) {
 Status DeleteTopic(const Question& question, Inquiry& inquiry, Json& out) {
   KRONIKA_TRY(RequireConfirmedTopic(question.form, inquiry));
   KRONIKA_ASSIGN(const auto kept,
-                 client::RemoveTopic(inquiry.cluster(), question.form.topic, false));
+                 client::RemoveTopic(inquiry.cluster(), inquiry.info().topics.front()));
   if (kept) out.Set("until_ms", kept->until_ms);
   return {};
 }
@@ -90,7 +92,8 @@ Status UndeleteTopic(const Question& question, Inquiry& inquiry, Json&) {
 Status WriteRecord(const Question& question, Inquiry& inquiry, Json& out) {
   const Form& form = question.form;
   if (form.tombstone) KRONIKA_TRY(RequireConfirmed(form, form.topic));
-  KRONIKA_TRY(RequireOrdinaryTopic(form.topic, inquiry));
+  KRONIKA_TRY(RequireNotInternal(form.topic));
+  KRONIKA_TRY(inquiry.DescribeTopic(form.topic));
   wal::NewRecord record{.timestamp = client::WallMilliseconds()};
   if (!form.key.empty()) record.key = form.key;
   if (!form.tombstone) record.value = form.text;

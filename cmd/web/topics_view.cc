@@ -100,6 +100,8 @@ Status ShowDeletedTopics(const Question& question, Inquiry& inquiry, Json& out) 
 Status ShowPartitions(const Question& question, Inquiry& inquiry, Json& out) {
   const Form& form = question.form;
   KRONIKA_TRY(inquiry.DescribeTopic(form.topic));
+  out.Set("id", inquiry.IdOf(form.topic));
+  out.Set("internal", inquiry.info().topics.front().internal);
   std::map<std::int32_t, cmd::PartitionProblem> problems;
   for (const auto& each : inquiry.Health().partitions) problems[each.partition] = each;
   auto partitions = inquiry.info().topics.front().partitions;

@@ -150,7 +150,7 @@ class BrowserTest(ConsoleTest):
         self.assertIsNone(self.browser.execute_script("return window.ran ?? document.querySelector('main img, main script')"))
 
     def tab_to(self, text):
-        for _ in range(25):
+        for _ in range(60):
             self.press(TAB)
             if self.text(":focus-visible") == text:
                 return

@@ -17,6 +17,11 @@ constexpr std::int8_t kUndoAs = 4;
 struct HiddenAfterwards {
   Uuid changed;  // the topic that the request named
   std::vector<HiddenTopic> topics;
+
+  std::optional<HiddenTopic> Kept() const {
+    const auto kept = std::ranges::find(topics, changed, &HiddenTopic::id);
+    return kept == topics.end() ? std::nullopt : std::optional(*kept);
+  }
 };
 
 // `name` is for errors.
@@ -79,8 +84,14 @@ Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const std::stri
     KRONIKA_TRY(SpareNamesakes(cluster, request, topic));
   }
   KRONIKA_ASSIGN(const auto hidden, Ask(cluster, std::move(request), topic));
-  const auto kept = std::ranges::find(hidden.topics, hidden.changed, &HiddenTopic::id);
-  return kept == hidden.topics.end() ? std::nullopt : std::optional(*kept);
+  return hidden.Kept();
+}
+
+Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const TopicInfo& topic) {
+  kafka::DeleteTopicsRequest request;
+  request.topics.emplace_back().topic_id = topic.id;
+  KRONIKA_ASSIGN(const auto hidden, Ask(cluster, std::move(request), topic.name));
+  return hidden.Kept();
 }
 
 Status DiscardTopic(Cluster& cluster, const HiddenTopic& topic) {

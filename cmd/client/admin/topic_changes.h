@@ -31,6 +31,8 @@ Result<std::vector<HiddenTopic>> ListHiddenTopics(Cluster& cluster);
 // Deletes a topic, and gives what is kept of it. `for_good`: nothing is, and it may be hidden.
 Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const std::string& topic,
                                                bool for_good);
+// By its id, which spares a later topic of the same name.
+Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const TopicInfo& topic);
 
 // Ends this very topic for good, unless it was brought back meanwhile.
 Status DiscardTopic(Cluster& cluster, const HiddenTopic& topic);

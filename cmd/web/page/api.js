@@ -4,8 +4,14 @@ import { formOf } from "./address.js";
 
 const REFRESH_MS = 3000;
 const TIMEOUT_MS = 30000;
+const GATEWAY_ERRORS = [502, 504];
+const NO_ANSWER = {
+  error: "This broker does not answer. Wait for it, or open the console of another broker.",
+  lost: true,
+};
 
-// Gives { data } or { error }, a sentence. pairs: [name, value or null], ...
+// Gives { data } or { error }, a sentence, with `lost` if the broker's answer did not come.
+// pairs: [name, value or null], ...
 export async function ask(view, params, pairs = []) {
   const body = formOf(params);
   for (const [name, value] of pairs) {
@@ -20,12 +26,19 @@ export async function ask(view, params, pairs = []) {
       body,
       signal: AbortSignal.timeout(TIMEOUT_MS),
     });
+    if (GATEWAY_ERRORS.includes(answer.status)) return NO_ANSWER;
     return answer.ok
       ? { data: await answer.json() }
       : { error: (await answer.text()) || `HTTP status ${answer.status}` };
   } catch {
-    return { error: "This broker does not answer. Wait for it, or open the console of another broker." };
+    return NO_ANSWER;
   }
+}
+
+export async function askToChange(...request) {
+  const answer = await ask(...request);
+  if (!answer.lost) return answer;
+  return { error: `${answer.error}\nThe change may have been made all the same. Look before you try again.` };
 }
 
 // Asks until the returned function is called. A hidden tab asks only once, and a slow cluster is asked less often.

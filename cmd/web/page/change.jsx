@@ -6,14 +6,16 @@ import { Button, Notices } from "./parts.jsx";
 
 const Frame = createContext();
 
-// Around a view: the open dialog, and the outcome of the last change until the address is another.
+// Around a view: the open dialog and the outcome of the last change, until the address is another.
 export function Changes({ children }) {
   const [dialog, open] = useState(null);
   const [outcome, tell] = useState(null);
-  useLayoutEffect(
-    () => addEventListener("hashchange", () => tell((old) => (old?.at === location.hash ? old : null))),
-    [],
-  );
+  useLayoutEffect(() => {
+    addEventListener("hashchange", () => {
+      open(null);
+      tell((old) => (old?.at === location.hash ? old : null));
+    });
+  }, []);
   return (
     <Frame.Provider value={{ open, tell: (told) => tell({ ...told, at: location.hash }) }}>
       <div role="status" aria-label="Outcome">
@@ -36,8 +38,8 @@ export function Opener({ dialog, label, children }) {
 }
 
 // `send(fields)` gives the answer of ask(). `done(data, fields)` gives { text, next }: what to say, and at which
-// address; or nothing, and the dialog stays open.
-export function Change({ title, action, destroys, send, done, onInput, children }) {
+// address; or nothing, and the dialog stays open. With `buttonOnly`, Enter in a field sends nothing.
+export function Change({ title, action, destroys, buttonOnly, send, done, onInput, children }) {
   const { open, tell } = useContext(Frame);
   const dialog = useRef();
   const [visitor, setVisitor] = useState({});
@@ -64,7 +66,10 @@ export function Change({ title, action, destroys, send, done, onInput, children 
   }
   // A double click, or an Enter that is held down, would confirm a preview that nobody has read.
   const onClick = (event) => event.detail > 1 && event.preventDefault();
-  const onKeyDown = (event) => event.repeat && event.key === "Enter" && event.preventDefault();
+  function onKeyDown(event) {
+    const unmeant = event.repeat || (buttonOnly && !event.target.matches("button"));
+    if (event.key === "Enter" && unmeant) event.preventDefault();
+  }
   return (
     <dialog ref={dialog} class="change" onClose={() => open(null)} aria-labelledby="change-title">
       <h2 id="change-title">{title}</h2>

@@ -5,7 +5,7 @@ import { Opener } from "./change.jsx";
 import { Traffic } from "./charts.jsx";
 import { UNKNOWN, count, inUnits, size } from "./format.js";
 import { Answer, Badge, Check, Facts, Problem, Search, Table, TopicLink } from "./parts.jsx";
-import { EditConfig } from "./topic_changes.jsx";
+import { EditConfig, idToChange } from "./topic_changes.jsx";
 
 function Health({ reasons, catchingUp }) {
   const healthy = reasons.length === 0;
@@ -121,10 +121,12 @@ const CONFIG_COLUMNS = [
 ];
 
 export function Configs({ topic, broker, filter = "", set }) {
+  const answer = useView("configs", { topic, broker });
+  const id = idToChange(answer);
   const shown = (config) => config.name.includes(filter.toLowerCase()) && (!set || isSet(config));
   const edit = (config) =>
     !config.read_only && (
-      <Opener dialog={<EditConfig topic={topic} config={config} />} label={`Edit ${config.name}`}>
+      <Opener dialog={<EditConfig topic={topic} id={id} config={config} />} label={`Edit ${config.name}`}>
         Edit
       </Opener>
     );
@@ -136,11 +138,11 @@ export function Configs({ topic, broker, filter = "", set }) {
           Hide defaults
         </Check>
       </div>
-      <Answer of={useView("configs", { topic, broker })}>
+      <Answer of={answer}>
         {(data) => (
           <Table
             label="Configs"
-            columns={topic ? [...CONFIG_COLUMNS, ["Change", edit, "number action"]] : CONFIG_COLUMNS}
+            columns={id ? [...CONFIG_COLUMNS, ["Change", edit, "number action"]] : CONFIG_COLUMNS}
             rows={data.configs.filter(shown).sort((one, other) => rank(one) - rank(other))}
             keyOf={(config) => config.name}
             empty="No config matches."

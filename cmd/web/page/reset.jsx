@@ -1,6 +1,6 @@
 // The dialog that resets a group's offsets: first a preview, then exactly its offsets (cmd/web/offset_changes.cc).
-import { useState } from "preact/hooks";
-import { ask } from "./api.js";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { ask, askToChange } from "./api.js";
 import { Change, Input, Warning, WholeNumber } from "./change.jsx";
 import { UNKNOWN, count, plural } from "./format.js";
 import { Table } from "./parts.jsx";
@@ -18,22 +18,25 @@ const COLUMNS = [
 function Preview({ offsets }) {
   const shifts = offsets.map(({ from, to }) => BigInt(to) - BigInt(from ?? to));
   const sum = (sign) => shifts.reduce((all, each) => (each * sign > 0 ? all + each * sign : all), 0n);
+  // The button that asked for the preview now commits it, so it must not keep the focus.
+  const section = useRef();
+  useLayoutEffect(() => section.current.focus(), []);
   return (
-    <>
+    <section ref={section} tabIndex={-1} aria-label="What will change">
       <Table label="Preview" columns={COLUMNS} rows={offsets.slice(0, ROWS_MAX)} />
       <Warning>
         The group will skip {plural(sum(1n), "record")} and read {count(sum(-1n))} again.
         {offsets.some((row) => row.from == null) && " Partitions without a committed offset are not counted."}
         {offsets.length > ROWS_MAX && ` The first ${ROWS_MAX} of ${count(offsets.length)} partitions are shown.`}
       </Warning>
-    </>
+    </section>
   );
 }
 
 const pairsOf = (offsets) =>
   [...Map.groupBy(offsets, (row) => row.topic)].map(([topic, rows]) => [
     topic,
-    rows.map((row) => `${row.partition}.${row.to}`).join("_"),
+    `${rows[0].id}:` + rows.map((row) => `${row.partition}.${row.to}`).join("_"),
   ]);
 
 export function ResetOffsets({ group }) {
@@ -46,7 +49,8 @@ export function ResetOffsets({ group }) {
     ? {
         action: "Reset",
         destroys: true,
-        send: () => ask("reset-offsets", { group, confirm: group }, pairsOf(offsets)),
+        buttonOnly: true,
+        send: () => askToChange("reset-offsets", { group, confirm: group }, pairsOf(offsets)),
         done: ({ changed }) => ({
           text: `Offsets were reset in ${count(changed)} of ${plural(offsets.length, "partition")}.`,
         }),

@@ -1,11 +1,14 @@
 // The dialogs that create, alter, delete and undelete a topic, and that write a record.
 import { useState } from "preact/hooks";
 import { link } from "./address.js";
-import { ask } from "./api.js";
+import { askToChange } from "./api.js";
 import { Change, Confirm, Input, Warning, WholeNumber } from "./change.jsx";
 import { inUnits, plural, toTheSecond } from "./format.js";
 
 const REMOVES_RECORDS = /retention|cleanup|compaction/;
+
+// Of a view's answer: the id of its topic, if that is there and the console may change it.
+export const idToChange = ({ data, error }) => !error && !data?.internal && data?.id;
 
 // Of lines NAME=VALUE.
 const pairsOf = (text) =>
@@ -19,7 +22,7 @@ export const CreateTopic = () => (
     title="Create a topic"
     action="Create"
     send={({ configs, ...fields }) =>
-      ask(
+      askToChange(
         "create-topic",
         fields,
         pairsOf(configs).map((pair) => pair.map((part) => part?.trim())),
@@ -34,35 +37,35 @@ export const CreateTopic = () => (
   </Change>
 );
 
-export function EditConfig({ topic, config: { name, value, documentation, source } }) {
+export function EditConfig({ topic, id, config: { name, value, inherited, documentation, source } }) {
   const [typed, setTyped] = useState(value);
   const [reset, setReset] = useState(false);
   const destroys = REMOVES_RECORDS.test(name);
+  const shown = (text) => inUnits(name, text) ?? (text || "empty");
   return (
     <Change
       title={`${name} of ${topic}`}
       action="Save"
       destroys={destroys}
-      send={({ confirm = topic }) => ask("alter-topic", { topic, confirm }, [[name, reset ? null : typed]])}
+      send={({ confirm = topic }) => askToChange("alter-topic", { topic, id, confirm }, [[name, reset ? null : typed]])}
       done={() => ({ text: reset ? `${name} has its default again.` : `${name} is now ${typed}.` })}
     >
       <p class="quiet">{documentation}</p>
       <Input
         label="Value"
         name="value"
-        value={typed}
+        value={reset ? (inherited ?? "") : typed}
         disabled={reset}
         onFocus={(event) => event.target.select()}
         onInput={(event) => setTyped(event.target.value)}
       />
       <p class="quiet">
-        From {inUnits(name, value) ?? (value || "empty")} to{" "}
-        {reset ? "the default" : (inUnits(name, typed) ?? (typed || "empty"))}
+        From {shown(value)} to {shown(reset ? inherited : typed)}
       </p>
       {source === "DYNAMIC_TOPIC_CONFIG" && (
         <label>
           <input type="checkbox" checked={reset} onChange={() => setReset(!reset)} />
-          Return to the default
+          Return to the default: {shown(inherited)}
         </label>
       )}
       {destroys && <Confirm name={topic}>Records that the new value does not keep are removed for good.</Confirm>}
@@ -70,11 +73,11 @@ export function EditConfig({ topic, config: { name, value, documentation, source
   );
 }
 
-export const AddPartitions = ({ topic }) => (
+export const AddPartitions = ({ topic, id }) => (
   <Change
     title={`Add partitions to ${topic}`}
     action="Add"
-    send={(fields) => ask("add-partitions", { topic, confirm: topic, ...fields })}
+    send={(fields) => askToChange("add-partitions", { topic, id, confirm: topic, ...fields })}
     done={(_, { partitions }) => ({ text: `${topic} has ${plural(partitions, "partition")}.` })}
   >
     <WholeNumber label="Partitions afterwards" name="partitions" required />
@@ -82,12 +85,12 @@ export const AddPartitions = ({ topic }) => (
   </Change>
 );
 
-export const DeleteTopic = ({ topic }) => (
+export const DeleteTopic = ({ topic, id }) => (
   <Change
     title={`Delete ${topic}`}
     action="Delete"
     destroys
-    send={(fields) => ask("delete-topic", { topic, ...fields })}
+    send={(fields) => askToChange("delete-topic", { topic, id, ...fields })}
     done={({ until_ms }) =>
       until_ms
         ? {
@@ -108,7 +111,7 @@ export const UndeleteTopic = ({ name, id }) => (
   <Change
     title={`Undelete ${name}`}
     action="Bring back"
-    send={(fields) => ask("undelete-topic", { id, ...fields })}
+    send={(fields) => askToChange("undelete-topic", { id, ...fields })}
     done={(_, { topic }) => ({ text: `${topic} is back.`, next: link("partitions", { topic }) })}
   >
     <Input label="Under the name" name="topic" defaultValue={name} required />
@@ -122,7 +125,7 @@ export function WriteRecord({ topic }) {
       title={`Write a record to ${topic}`}
       action="Write"
       destroys={tombstone}
-      send={({ headers, ...fields }) => ask("write-record", { topic, ...fields }, pairsOf(headers))}
+      send={({ headers, ...fields }) => askToChange("write-record", { topic, ...fields }, pairsOf(headers))}
       done={({ partition, offset }) => ({
         text: `The record has offset ${offset} in partition ${partition}.`,
         next: link("records", { topic, partition, from: "offset", at: offset }),

@@ -4,7 +4,7 @@ import { useView } from "./api.js";
 import { Opener } from "./change.jsx";
 import { UNKNOWN, count, plural, size, toTheSecond } from "./format.js";
 import { Answer, Badge, Check, List, Problem, Table, TopicLink } from "./parts.jsx";
-import { AddPartitions, CreateTopic, DeleteTopic, UndeleteTopic } from "./topic_changes.jsx";
+import { AddPartitions, CreateTopic, DeleteTopic, UndeleteTopic, idToChange } from "./topic_changes.jsx";
 
 function TopicHealth({ problems, unwritable }) {
   if (unwritable > 0) return <Problem problem={`${plural(unwritable, "partition")} cannot be written`} />;
@@ -90,6 +90,8 @@ export const DeletedTopics = ({ filter, page }) => (
 );
 
 export function Partitions({ topic, problems, page }) {
+  const answer = useView("partitions", { topic, problems, page });
+  const id = idToChange(answer);
   const columns = [
     ["Partition", ({ partition }) => <a href={link("records", { topic, partition })}>{partition}</a>],
     ["Leader", (row) => (row.leader < 0 ? "none" : row.leader)],
@@ -106,10 +108,14 @@ export function Partitions({ topic, problems, page }) {
         <Check name="problems" value={problems}>
           Only with problems
         </Check>
-        <Opener dialog={<AddPartitions topic={topic} />}>Add partitions</Opener>
-        <Opener dialog={<DeleteTopic topic={topic} />}>Delete topic</Opener>
+        {id && (
+          <>
+            <Opener dialog={<AddPartitions topic={topic} id={id} />}>Add partitions</Opener>
+            <Opener dialog={<DeleteTopic topic={topic} id={id} />}>Delete topic</Opener>
+          </>
+        )}
       </div>
-      <Answer of={useView("partitions", { topic, problems, page })}>
+      <Answer of={answer}>
         {(data) => (
           <Table
             label="Partitions"

@@ -1,30 +1,23 @@
 """The console's changes, charts and views of moves and rights in a browser: by keyboard, in both themes, with markup in names, and as
 a visitor who lacks the right."""
 
-import json
+import math
 import re
 import sys
-from base64 import b64encode
 from pathlib import Path
-from typing import ClassVar
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import results
-from browser import CHANGES, ENTER, ESCAPE, MARKUP, SECONDS, TAB, BrowserTest
+from browser import CHANGES, ENTER, ESCAPE, MARKUP, SECONDS, TAB
 from cluster import BINARY, LONG_FORM, repeats
 from process import Process, wait_for
-from secured import ROOT_USER, SecuredTest
+from secured import ROOT_USER
+from visitors import REFUSAL, VisitorTest
 
-OUTCOME, REFUSAL = "[aria-label=Outcome]", "dialog [role=alert]"
 CHARTED = "charted"
 
 
-class Visitors(SecuredTest, BrowserTest):
-    BROKERS = 3
-    SETTINGS: ClassVar = {"broker_defaults": "{group.initial.rebalance.delay.ms: 0, offsets.topic.num.partitions: 1}"}
-    USERS = ("alice", MARKUP)
-    RIGHTS = "enforce"
-
+class Visitors(VisitorTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -34,43 +27,6 @@ class Visitors(SecuredTest, BrowserTest):
             cls.cluster.command("topic", "produce", CHARTED, "--partition", partition, stdin="record\n" * 100)
         cls.cluster.command("topic", "consume", CHARTED)
         cls.cluster.command("group", "reset-offsets", CHARTED, "--topic", CHARTED, "--to-offset", "60")
-
-    def setUp(self):
-        self.log_in(ROOT_USER)
-
-    def log_in(self, user):
-        self.login = {"Authorization": "Basic " + b64encode(f"{user}:{self.cluster.password(user)}".encode()).decode()}
-        self.browser.get("about:blank")
-        self.browser.execute_cdp_cmd("Network.setExtraHTTPHeaders", {"headers": self.login})
-
-    def view(self, name, **form):
-        status, text = self.ask(name, form, self.login)
-        self.assertEqual(200, status, text)
-        return json.loads(text)
-
-    def use(self, control):
-        """The way there by Tab takes a second, so the short form puts the focus on it."""
-        self.expect_text(control)
-        if LONG_FORM:
-            self.tab_to(control)
-        else:
-            self.browser.execute_script(
-                "[...document.querySelectorAll('a, button')].find(each => each.textContent === arguments[0]).focus()", control)
-        self.press(ENTER)
-
-    def fill(self, opener, *keys):
-        self.use(opener)
-        self.expect_text("as User:", "dialog")
-        self.press(*keys)
-
-    def expect_no_dialog(self):
-        self.until(lambda: not self.text("dialog"), "the dialog is gone")
-
-    def submit(self, outcome):
-        self.expect_readable(re.sub(r"\W", "", self.text("dialog .primary")).lower())
-        self.press(ENTER)
-        self.expect_text(outcome, OUTCOME)
-        self.expect_no_dialog()
 
     def audited(self, user, name):
         return re.findall(rf'event=change principal="User:{user}" address="127.0.0.1" api="console" change="(\S+)" \w+="{name}.*"done"',
@@ -129,12 +85,16 @@ class Visitors(SecuredTest, BrowserTest):
         self.use(MARKUP)
         self.fill("Reset offsets", ENTER)
         self.expect_text("skip 0 records and read 4 again", "dialog")
-        self.press(TAB, TAB, "the e")
+        self.expect_text("read 4 again", "section:focus")
+        self.press(ENTER)
+        self.element("[name=partition]").send_keys(ENTER)  # neither Enter commits
+        self.press(TAB, "the e")
         self.expect_rows([], "Preview", "New")
         self.use("Preview")
         self.expect_rows([("4", "10")], "Preview", "Committed", "New")
         self.assertEqual("6", self.view("group", group=MARKUP)["lag"])
         self.cluster.command("topic", "produce", topic, stdin="after the preview\n")
+        self.tab_to("Reset")
         self.submit("reset in 1 of 1 partition")
         self.expect_rows([("10", "1")], "Lag", "Committed offset", "Lag")
         self.until(lambda: self.audited(ROOT_USER, "<img") == ["reset-offsets"], "the audit line")
@@ -159,6 +119,8 @@ class Visitors(SecuredTest, BrowserTest):
             if view == "group":
                 self.click("Reset")
             self.expect_text("AUTHORIZATION_FAILED", REFUSAL)
+            if LONG_FORM:
+                self.expect_readable(f"refused-{view}")
             self.press(ESCAPE)
             self.expect_no_dialog()
         self.assertEqual([], self.audited("alice", ""))
@@ -168,11 +130,9 @@ class Visitors(SecuredTest, BrowserTest):
         self.assertEqual(403, self.ask("lag", {"group": "unseen"}, self.login)[0])
         self.cluster.allow("User:alice", "describe", "group", CHARTED)
         self.assertEqual(403, self.ask("lag", {"group": CHARTED}, self.login)[0], "it lacks the group's topic")
-        for view, form in (("users", {}), ("acls", {}), ("moves", {}), ("broker-traffic", {"broker": 2}),
-                           ("traffic", {"topic": CHARTED}), ("consumers", {"topic": CHARTED})):
-            self.log_in("alice")
-            self.open(view, **form)
-            self.expect_text("kronika acl add", "[role=alert]")
+        for route, form in (("users", {}), ("acls", {}), ("moves", {}), ("traffic", {"broker": 2}),
+                            ("traffic", {"topic": CHARTED}), ("groups", {"topic": CHARTED})):
+            self.assertIn("kronika acl add", self.ask(route, form, self.login)[1])
         self.cluster.allow("User:alice", "write", "topic", topic)
         self.assertEqual("0", self.view("write-record", topic=topic, text="allowed")["offset"])
 
@@ -192,7 +152,8 @@ class Visitors(SecuredTest, BrowserTest):
 
     def test_bad_changes_are_named(self):
         self.open("topics")
-        topic, group = {"topic": CHARTED}, {"group": CHARTED, "confirm": CHARTED, "name": CHARTED}
+        topic_id = self.view("configs", topic=CHARTED)["id"]
+        topic, group = {"topic": CHARTED, "id": topic_id}, {"group": CHARTED, "confirm": CHARTED, "name": CHARTED}
         for route, form, status, words in (
                 ("create-topic", topic, 409, "ALREADY_EXISTS"),
                 ("create-topic", {"topic": "new", "replicas": 65537}, 400, "'replicas'"),
@@ -201,12 +162,17 @@ class Visitors(SecuredTest, BrowserTest):
                 ("alter-topic", topic | {"confirm": CHARTED, "name": "n" * 70_000, "value": "v" * 70_000}, 400, "INVALID"),
                 ("add-partitions", topic | {"confirm": CHARTED, "partitions": 1}, 400, "INVALID_PARTITIONS"),
                 ("delete-topic", dict.fromkeys(("topic", "confirm"), "__consumer_offsets"), 400, "internal"),
+                ("delete-topic", topic | {"confirm": CHARTED, "id": "earlier"}, 404, "was deleted"),
+                ("create-topic", {"topic": "__consumer_offsets"}, 400, "internal"),
+                ("create-topic", {"topic": "__transaction_state"}, 400, "internal"),
                 ("undelete-topic", topic | {"id": "x"}, 404, "not among the deleted"),
                 ("write-record", {"topic": "absent"}, 404, "no such topic"),
                 ("write-record", topic | {"partition": 3}, 404, "0 to 2"),
                 ("write-record", topic | {"tombstone": 1}, 400, "to confirm"),
                 ("preview-reset", group | {"from": "offset"}, 400, "'from'"),
-                ("reset-offsets", group | {"value": "0.-1"}, 400, "'value'"),
+                ("reset-offsets", group | {"value": f"{topic_id}:0.-1"}, 400, "'value'"),
+                ("reset-offsets", group | {"value": "earlier:0.1"}, 404, "was deleted"),
+                ("preview-reset", {"group": "new", "from": "oldest"}, 404, "name a topic"),
                 ("reset-offsets", group | {"value": "0.1", "confirm": ""}, 400, "to confirm")):
             with self.subTest(route=route, words=words):
                 answer = self.ask(route, form, self.login)
@@ -222,20 +188,22 @@ class Visitors(SecuredTest, BrowserTest):
             self.expect_text("Stable")
             self.fill("Reset offsets", topic, ENTER)
             self.expect_text("have to stop first", REFUSAL)
-            form = {"group": topic, "confirm": topic, "name": topic, "value": "0.0"}
-            self.assertEqual(400, self.ask("reset-offsets", form, self.login)[0])
+            form = {"group": topic, "confirm": topic, "name": topic, "value": self.view("configs", topic=topic)["id"] + ":0.0"}
+            self.assertIn("have to stop first", self.ask("reset-offsets", form, self.login)[1])
 
     @repeats("the route in test_catch_up.py")
     def test_moves(self):
         topic = self.create("moved", 1, "-r", "1")
         self.cluster.command("partition", "move", topic, "--to", "1", "--wait")
-        self.cluster.command("topic", "produce", topic, stdin=("x" * 2**16 + "\n") * 128)
-        self.cluster.command("config", "set", "leader.replication.throttled.rate=10000")
+        # More than the journal holds, so that the copy comes from segments.
+        self.cluster.command("topic", "produce", topic, stdin=("x" * 2**16 + "\n") * 1536, seconds=300)
+        self.cluster.command("config", "set", "leader.replication.throttled.rate=10000", "replica.catch.up.bytes.per.second=10000")
         self.cluster.command("partition", "move", topic, "--to", "2")
         self.open("cluster")
         self.use("Moves")
         self.expect_rows([(topic, "2", "1")], "Moves", "Topic", "Adding", "Removing")
-        self.expect_text("B of 8.0 MiB")
+        self.expect_text(" of 96.")
+        self.expect_rows([("Broker 2", "1")], "Catching up", "Broker", "Partitions")
         self.assertLess(self.element("meter").get_property("value"), 1)
         self.expect_readable("moves")
         self.cluster.command("partition", "move", topic, "--cancel")
@@ -254,15 +222,19 @@ class Visitors(SecuredTest, BrowserTest):
         self.expect_readable("acls")
 
     def test_what_the_charts_show(self):
-        def records(line):
-            return 10 * sum(filter(None, self.view("traffic", topic=CHARTED)[line]))
+        def rates(line, **broker):
+            return sum(filter(None, self.view("traffic", topic=CHARTED, **broker)[line]))
+
+        def adds_up(line):
+            parts = sum(rates(line, broker=broker) for broker in (1, 2, 3))
+            return parts > 0 and math.isclose(parts, rates(line), rel_tol=0.02)
 
         self.open("group", group=CHARTED)
         self.expect_text("120", "[aria-label='Lag in records'] b")
         self.expect_readable("lag")
         for line in ("records_in", "records_out"):
-            # Two brokers alone have 200. A sample that is late covers more than its 10 s.
-            wait_for(lambda line=line: 205 < records(line) < 590, SECONDS, f"{line} adds up to about 300", 0.5)
+            # How high a rate is depends on when its sample was taken; unit/web/history_test.cc has that.
+            wait_for(lambda line=line: adds_up(line), SECONDS, f"{line} is the sum over the brokers", 0.5)
         for view, form, chart in (("traffic", {"topic": CHARTED}, "Bytes per second"), ("broker-traffic", {"broker": 3}, "Produce latency"),
                                   ("cluster", {}, "Produce latency")):
             self.open(view, **form)
