@@ -14,6 +14,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {{- include "kronika.membersHook" . }}
 rules:
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ include "kronika.name" . }}], verbs: [get]}
   - {apiGroups: [""], resources: [secrets, configmaps], verbs: [create]}
   - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-cluster], verbs: [get, patch]}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-ca], verbs: [get, patch]}

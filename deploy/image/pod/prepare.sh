@@ -53,6 +53,11 @@ format_to_join() {
 }
 
 need_record
+for identity in /var/lib/kronika/broker-*/identity; do
+  [[ ! -e $identity ]] || grep -qxF "cluster ${record[cluster-id]}" "$identity" ||
+    die "this volume is of another cluster than the Secret $record_name. Keep it: uninstall, restore that cluster's Secret," \
+      "delete the claims that were new, and install again"
+done
 others=()
 for each in $(brokers_that_are 'founder|started|leaving'); do
   (($(ordinal_of "$each") == ordinal)) || others+=("$each")

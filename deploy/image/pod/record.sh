@@ -13,14 +13,14 @@ declare -A record
 # fetch PATH: sets $object; false if there is none. Any other failure ends the script.
 fetch() {
   if object=$(kronika kubernetes "$1" 2>&1); then return; fi
-  [[ $object == *'"reason":"NotFound"'* ]] || die "the API server does not give $1: $object"
+  [[ $object == *'"reason":"NotFound"'* ]] || die "the API server does not give $1: ${object%%\"data\":*}"
   return 1
 }
 
 # send METHOD PATH JSON
 send() {
   local answer
-  answer=$(kronika kubernetes --method "$1" "$2" <<<"$3") || die "the API server does not take the change: $answer"
+  answer=$(kronika kubernetes --method "$1" "$2" <<<"$3") || die "the API server does not take the change: ${answer%%\"data\":*}"
 }
 
 # False if there is none.

@@ -5,7 +5,10 @@ source "${0%/*}/cluster.sh"
 source "${0%/*}/record.sh"
 
 need_record
-note replicas "$REPLICAS"
+pods=0
+if fetch "/apis/apps/v1/namespaces/$NAMESPACE/statefulsets/$CLUSTER" && [[ $object =~ \"spec\":\{\"replicas\":([0-9]+) ]]; then
+  pods=${BASH_REMATCH[1]}
+fi
 staying=() leaving=() returning=()
 for id in $(brokers_that_are 'founder|started|leaving'); do
   if (($(ordinal_of "$id") >= REPLICAS)); then
@@ -15,9 +18,18 @@ for id in $(brokers_that_are 'founder|started|leaving'); do
     [[ ${record[broker-$id]} != leaving ]] || returning+=("$id")
   fi
 done
-((${#leaving[@]} + ${#returning[@]})) || exit 0
+if ((${#leaving[@]} + ${#returning[@]} == 0 && pods <= REPLICAS)); then
+  note replicas "$REPLICAS"
+  exit 0
+fi
 issue_certificates
-reach "${staying[@]}" || die "no broker answers, so their number cannot change: see their pods' logs"
+reach "${staying[@]}" || die "no broker answers, so their number cannot change: see their pods' logs." \
+  "After an uninstall, install with the former number first (replicas=${record[replicas]:-N})"
+note replicas "$REPLICAS"
+# A record that was restored from a backup lacks the brokers that have joined since.
+for id in $(grep -oE '"broker":[0-9]+' <<<"$members" | cut -d: -f2); do
+  if (($(ordinal_of "$id") >= REPLICAS)) && [[ $(member "$id" state) != gone && " ${leaving[*]} " != *" $id "* ]]; then leaving+=("$id"); fi
+done
 
 for id in "${returning[@]}"; do
   case $(member "$id" state) in
@@ -31,17 +43,21 @@ for id in "${returning[@]}"; do
   note "broker-$id" started
 done
 
-# One that was never let in has nothing to hand over.
-decommission() {
-  [[ -z $(member "$1" state) ]] || kronika broker decommission "$@" ||
-    die "broker $1 has not left, so no pod is removed. Mend that and upgrade again, or upgrade with the former replicas"
+stays() { die "broker $1 has not left, so no pod is removed. Mend that and upgrade again, or upgrade with the former replicas"; }
+# False: it was never let in. Only the controller can tell that; $members may be old.
+begin_decommission() {
+  local told
+  if told=$(kronika broker decommission "$1" --no-wait 2>&1); then return; fi
+  [[ $told != *"there is no broker $1"* ]] || return 1
+  say "$told"
+  stays "$1"
 }
 # All are told first, so that nothing moves to a broker that leaves next.
 for id in "${leaving[@]}"; do
   note "broker-$id" leaving
-  decommission "$id" --no-wait
+  begin_decommission "$id" || true
 done
 for id in "${leaving[@]}"; do
-  decommission "$id"
+  if begin_decommission "$id"; then kronika broker decommission "$id" || stays "$id"; fi
   note "broker-$id" gone
 done

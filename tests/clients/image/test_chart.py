@@ -241,6 +241,7 @@ class Chart(unittest.TestCase):
         with self.under_load():
             self.scale(1, 2, 3, 4, 5)
             self.kronika(0, "partition", "move", "load-0:0", "--to", "5,4,3", "--wait")
+            self.ask("PATCH", f"{API}/secrets/kronika-cluster", {"data": {"broker-4": None, "broker-5": None}})  # as an older backup has it
             self.scale(1, 2, 3)
             self.assertNotEqual(0, self.helm("upgrade", "--set", "replicas=2", check=False).returncode)
             self.assertIn("no pod is removed", self.kubelet.newest("kronika-members").output())
