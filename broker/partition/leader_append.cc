@@ -74,7 +74,7 @@ std::optional<AppendResult> Leader::RefuseLarge(std::size_t bytes) const {
   BrokerId unknown = kNoBroker;
   for (const raft::ReplicaStatus& replica : group_.status().replicas) {
     const auto most = environment_.batch_bytes_max(replica.id.broker);
-    // A dead broker may stay a learner for long. What its journal cannot take it gets by an install.
+    // A dead broker may stay a learner for long. An install brings what its journal cannot take.
     if (!most && (replica.voter || replica.active)) unknown = replica.id.broker;
     if (most && *most < smallest.first) smallest = {*most, replica.id.broker};
   }

@@ -6,7 +6,7 @@ clang-tidy takes seconds a file. When the layer `lint` nears its budget, move SI
 import re
 import subprocess
 
-SINCE = "4bdc4b18"
+SINCE = "a144891f"
 HUNK = re.compile(r"@@ \S+ \+(\d+)(?:,(\d+))? @@")
 
 

@@ -9,6 +9,7 @@
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/watch.h"
 #include "cmd/kronika/cluster/admin_port.h"
+#include "cmd/kronika/cluster/broker_target.h"
 
 namespace kronika::cmd {
 namespace {
