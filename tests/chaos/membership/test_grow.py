@@ -113,7 +113,7 @@ class Grow(ChaosTest):
 
     def fifth_joins(self):
         said = self.add(5).stdout
-        self.assertIn("partition move", said)
+        self.assertIn("cluster balance", said)
         self.assertTrue(self.members()[5]["alive"])
         wait_for(lambda: self.cluster.ready(self.FIFTH), 30, "the fifth broker serves")
         self.assertIn("was of the cluster before", self.add(5).stdout)
