@@ -8,7 +8,8 @@
 # Exit codes: 0 measured (whatever the figures), 1 failed, 2 usage.
 set -euo pipefail
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
-if [[ " $* " != *" -h "* && " $* " != *" --help "* && -z ${KRONIKA_BIN:-} ]]; then
-  (cd "$root" && cmake --preset release >/dev/null && cmake --build --preset release --target kronika >/dev/null)
+if [[ " $* " != *" -h "* && " $* " != *" --help "* ]]; then
+  (cd "$root" && cmake --preset release >/dev/null && cmake --build --preset release --target bench_load >/dev/null)
+  [[ -n ${KRONIKA_BIN:-} ]] || cmake --build "$root/build/release" --target kronika >/dev/null
 fi
 exec /usr/bin/python3 "$root/bench/compare/balance.py" "$@"

@@ -1,38 +1,58 @@
 """What the balancer's moves cost a steady load, while three brokers become five; bench/balance.sh starts this."""
 
 import argparse
+import json
 import os
-import statistics
+import signal
+import subprocess
 import tempfile
 import time
+from collections.abc import Callable
 from pathlib import Path
 
 import scale
 import systems
+from measure import BENCH_LOAD
 
-ROUND_S = 4
-QUIET_ROUNDS = 6
+QUIET_S = 20
+LOAD_S_MAX = 3600
+
+
+def load_during(brokers: systems.System, load_mb: float, when: str, wait: Callable[[], None]) -> float:
+    """The p99 of all records that one librdkafka producer writes until `wait` returns."""
+    words = [BENCH_LOAD, "produce", "--bootstrap", brokers.bootstrap, "--topic", scale.TOPIC, "--partitions", scale.PARTITIONS,
+             "--mb-per-s", load_mb, "--seconds", LOAD_S_MAX]
+    with subprocess.Popen([str(word) for word in words], stdout=subprocess.PIPE, text=True) as load:
+        try:
+            wait()
+        finally:
+            load.send_signal(signal.SIGUSR1)
+        output = load.communicate()[0]
+    if load.returncode != 0:
+        raise RuntimeError(f"the load {when} failed: {output}")
+    found = json.loads(output)
+    print(f"{when}, {found['seconds']:.0f} s: p50 {found['p50_ms']:.1f}, p99 {found['p99_ms']:.1f}, p99.9 {found['p999_ms']:.1f} ms",
+          flush=True)
+    return float(found["p99_ms"])
+
+
+def move(brokers: systems.System) -> None:
+    scale.command(brokers, "config", "set", "balance.settle.ms=0")
+    while "\nmove " in brokers.cluster.get(0, "/v1/balance"):
+        time.sleep(1)
 
 
 def measure(brokers: systems.System, words: argparse.Namespace) -> None:
-    def p99() -> float:
-        return float(scale.produce(brokers, ROUND_S, words.load_mb)["p99_ms"])
-
-    def tell(when: str, rounds: list[float]) -> None:
-        print(f"{when}: median p99 {statistics.median(rounds):.1f} ms, from {min(rounds):.1f} to {max(rounds):.1f}", flush=True)
-
     brokers.create(scale.TOPIC, scale.PARTITIONS)
-    scale.fill(brokers, words.gib * 2**30 / 1e6)
     for _ in range(2):
         brokers.cluster.grow()
+    scale.command(brokers, "config", "set", f"balance.settle.ms={LOAD_S_MAX * 1000}")
+    scale.fill(brokers, words.gib * 2**30 / 1e6)
     os.sync()
-    tell("before", [p99() for _ in range(QUIET_ROUNDS)])
-    scale.command(brokers, "config", "set", "balance.settle.ms=0")
-    began, during = time.monotonic(), [p99()]
-    while "\nmove " in brokers.cluster.get(0, "/v1/balance"):
-        during.append(p99())
-    tell(f"during {time.monotonic() - began:.0f} s of moves", during)
-    tell("afterwards", [p99() for _ in range(QUIET_ROUNDS)])
+    before = load_during(brokers, words.load_mb, "before", lambda: time.sleep(QUIET_S))
+    during = load_during(brokers, words.load_mb, "during the moves", lambda: move(brokers))
+    after = load_during(brokers, words.load_mb, "afterwards", lambda: time.sleep(QUIET_S))
+    print(f"the p99 during the moves is {during / min(before, after):.2f} times the lower of the other two; the bar is 2")
 
 
 def main() -> None:

@@ -8,7 +8,8 @@
 //
 // KEY=VALUE are settings of librdkafka. Latency is from the call of produce to the answer, so in a
 // saturated load it is mostly the time in librdkafka's queue. With a rate it is from when the
-// record was due, so a stall counts for all records that it holds up.
+// record was due, so a stall counts for all records that it holds up. SIGUSR1 ends the producing
+// before its time.
 // Exit codes: 0 done, 1 not every record was acknowledged or read, 2 usage.
 #include <algorithm>
 #include <cstdio>

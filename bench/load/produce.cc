@@ -2,6 +2,7 @@
 #include <librdkafka/rdkafka.h>
 
 #include <chrono>
+#include <csignal>
 
 #include "bench/load/load.h"
 #include "bench/load/pace.h"
@@ -11,6 +12,8 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 constexpr int kFlushMilliseconds = 120'000;
+
+volatile std::sig_atomic_t asked_to_end = 0;
 
 struct Client {
   LoadResult result;
@@ -96,7 +99,8 @@ class Producer {
                                  std::chrono::duration<double>(options_.seconds_max));
     const Pace pace(options_.mb_per_second);
     std::int64_t bytes = 0;
-    while (Clock::now() < end && (options_.bytes_max == 0 || bytes < options_.bytes_max)) {
+    while (asked_to_end == 0 && Clock::now() < end &&
+           (options_.bytes_max == 0 || bytes < options_.bytes_max)) {
       const auto due = pace.DueAfter(bytes);
       if ((options_.mb_per_second > 0 && due > Clock::now()) || !ProduceOne(due)) {
         rd_kafka_poll(rk_, 1);
@@ -139,6 +143,7 @@ class Producer {
 }  // namespace
 
 LoadResult Produce(const LoadOptions& options) {
+  std::signal(SIGUSR1, [](int) { asked_to_end = 1; });
   return Producer(options).Run();
 }
 
