@@ -211,7 +211,7 @@ int RunFormat(const Arguments& arguments) {
   const bool founds = arguments.Has("--brokers");
   if (founds == arguments.Has("--from") || (founds && arguments.Has("--config"))) {
     return WrongUsage(
-        "give either --brokers, to print the founding text of a new cluster, or --config and "
+        "give either --brokers, to print the founding text of a new cluster, or "
         "--from, to format a broker's directory from it");
   }
   const auto format = ParseFormat(arguments.Text("--format"));
