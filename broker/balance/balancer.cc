@@ -39,6 +39,7 @@ struct Balancer::Round {
   LoadReports::Encoded reports;
   std::shared_ptr<metadata::BalancePlan> plan;
   std::string text;
+  std::size_t moves_left = 0;
 
   // In the background. What is large is freed here, too.
   void Plan() {
@@ -48,6 +49,7 @@ struct Balancer::Round {
     plan = std::make_shared<metadata::BalancePlan>(metadata::PlanBalance(facts));
     if (!askers.empty()) text = PlanText(facts, *plan, progress);
     facts.bytes.clear();
+    moves_left = plan->under_way.size() + plan->ready;
     if (plan->ready > kMovesKeptMax)
       plan->ready = kMovesKeptMax + (plan->moves[kMovesKeptMax - 1].with_next ? 1 : 0);
     plan->moves.resize(plan->ready);
@@ -100,6 +102,7 @@ void Balancer::Observe(const metadata::ControllerView& view) {
 
 void Balancer::EndPlan() {
   ++plans_ended_;
+  counters_ = {.moves = counters_.moves};
   schedule_.reset();
   planned_at_.reset();
   service_.SetReplaced({});
@@ -110,7 +113,10 @@ void Balancer::BeginRound(const metadata::ControllerView& view) {
   const auto round = std::make_shared<Round>();
   round->facts = {.image = image_(), .settings = view.settings};
   presence_.Tell(round->facts, scope_.Now());
-  if (view.live.empty() || (askers_.empty() && !MayMove(round->facts))) return;
+  if (view.live.empty() || (askers_.empty() && !MayMove(round->facts))) {
+    counters_ = {.moves = counters_.moves};
+    return;
+  }
   while (!resting_.empty() && resting_.front().first <= scope_.Now()) resting_.pop_front();
   for (const auto& [until, group] : resting_) round->facts.resting.insert(group);
   round->plans_ended = plans_ended_;
@@ -130,6 +136,8 @@ void Balancer::EndRound(Round& round) {
     planned_at_ = scope_.Now();
     service_.SetReplaced(round.plan->replaced);
     LogChanges(*round.plan);
+    counters_.moves_left = round.moves_left;
+    counters_.obstacles = round.plan->obstacles.size();
     if (round.plan->ready > 0) schedule_.emplace(round.plan);
     ProposeMoves();
   }
@@ -173,6 +181,7 @@ metadata::Records Balancer::NextMoves(const metadata::ControllerView& view) {
   Observe(view);
   if (!schedule_ || !IsFresh(view)) return {};
   metadata::Records records = schedule_->Next(view);
+  counters_.moves += records.size();
   for (const metadata::Record& record : records) {
     const auto& wish = std::get<metadata::MembershipWished>(record);
     if (wish.reason == metadata::MoveReason::kBytes)

@@ -22,12 +22,20 @@
 
 namespace kronika::broker {
 
+struct BalanceCounters {
+  std::uint64_t moves = 0;  // proposed
+  // Of the current plan:
+  std::size_t moves_left = 0;
+  std::size_t obstacles = 0;
+};
+
 class Balancer {
  public:
   Balancer(LoadReports::Environment environment, ControllerService& service, Log& log);
 
   // The text (plan_text.h) of a plan that is made after the call. kNotLeader.
   void Describe(Done<std::string> done);
+  const BalanceCounters& counters() const { return counters_; }
 
  private:
   struct Round;
@@ -58,6 +66,7 @@ class Balancer {
   std::optional<metadata::MoveSchedule> schedule_;
   std::deque<std::pair<Instant, GroupId>> resting_;  // until when; the oldest first
   std::vector<Done<std::string>> askers_;
+  BalanceCounters counters_;
   std::vector<BrokerId> told_replaced_;
   bool told_moving_ = false;
 };

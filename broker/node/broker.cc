@@ -346,6 +346,7 @@ raft::PeerHello Broker::Hello() const {
   hello.registered = membership_ && membership_->registered();
   if (survivor_) hello.admitted = survivor_->Admitted();
   hello.held = survivor_ && survivor_->HasOtherHistory();
+  hello.held_as_copy = survivor_ && survivor_->IsCopy();
   return hello;
 }
 

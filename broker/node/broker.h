@@ -165,6 +165,7 @@ class Broker final : private metadata::Observer {
   const ReplicaRepairs& repairs() const { return *repairs_; }
   // Null once it stops.
   ScrubParts* scrub() const { return scrub_.get(); }
+  const Balancer* balancer() const { return balancer_.get(); }
   const BrokerConfig& config() const { return config_; }
   BrokerId ControllerId() const;
 

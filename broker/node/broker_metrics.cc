@@ -6,6 +6,7 @@
 #include "broker/admin/metrics/cluster_metrics.h"
 #include "broker/admin/metrics/scrub_metrics.h"
 #include "broker/admin/metrics/topic_metrics.h"
+#include "broker/balance/balancer.h"
 #include "broker/coordinator/transaction/transactions.h"
 #include "broker/leadership/replica_walk.h"
 #include "broker/node/broker_source.h"
@@ -229,6 +230,14 @@ void CollectReplicas(admin::MetricsText& out, Broker& broker) {
   out.Counter("kronika_retention_bytes_total", retention.bytes, "Their bytes, in one replica.");
 }
 
+void CollectBalancer(admin::MetricsText& out, const BalanceCounters& counters) {
+  out.Counter("kronika_balance_moves_total", counters.moves, "Moves that the balancer began here.");
+  out.Gauge("kronika_balance_moves_left", counters.moves_left,
+            "Moves of the current plan that are under way or may begin.");
+  out.Gauge("kronika_balance_obstacles", counters.obstacles,
+            "Reasons why the current plan cannot reach its goals.");
+}
+
 void CollectInstalls(admin::MetricsText& out, Broker& broker) {
   const raft::InstallCounters& installs = broker.groups().snapshots().installs();
   out.Counter("kronika_installs_sent_total", installs.sent,
@@ -350,6 +359,7 @@ admin::HttpAnswer BrokerSource::Metrics() const {
   CollectReplicas(out, *broker_);
   CollectLeaderships(out, broker_->groups().leaderships_gained(), broker_->transfers().counters());
   CollectInstalls(out, *broker_);
+  if (const Balancer* balancer = broker_->balancer()) CollectBalancer(out, balancer->counters());
   CollectCoordinators(out, broker_->group_coordinator().counters());
   CollectTransactions(out, broker_->transactions());
   const auto peers = broker_->groups().peers().All();

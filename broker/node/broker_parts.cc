@@ -248,7 +248,7 @@ void Broker::MakeRepairs() {
       LoadReports::Environment{
           balancing_, *groups_, [this](GroupId from) { return replicas_->WalkFrom(from); }, disk_,
           [this] { return machine_->image(); },
-          [this](BrokerId peer) { return survivor_->IsHeld(peer); }, config_.self.broker,
+          [this](BrokerId peer) { return survivor_->AwaitsOperator(peer); }, config_.self.broker,
           std::chrono::milliseconds(settings_.replica_lag_max_ms) / groups_->options().tick},
       *service_, seams_.log);
   controller_calls_->SetBalancer(

@@ -185,6 +185,10 @@ raft::HelloVerdict Survivor::CheckHello(const raft::PeerHello& peer) {
   // The ids of strangers would pile up.
   const metadata::Broker* known = environment_.machine.image()->FindBroker(peer.broker);
   if (known && peer.metadata_end != 0) greeted_[peer.broker] = environment_.loop.Now();
+  if (known && known->directory == peer.uuid) {
+    held_copies_.erase(peer.broker);
+    if (peer.held_as_copy && peer.generation == generation()) held_copies_.insert(peer.broker);
+  }
   const bool later = both_have_one && peer.generation > generation();
   if (later && IsKnown(peer)) Yield(peer.generation);
   if (hold_) return Fail(ErrorCode::kUnavailable, "held");

@@ -72,6 +72,10 @@ class Survivor {
   bool HasOtherHistory() const;
   // That peer is, by its last hello, which may have come before a restart.
   bool IsHeld(BrokerId peer) const { return held_peers_.contains(peer); }
+  // This broker is held as a copy.
+  bool IsCopy() const { return hold_ && hold_->copy; }
+  // That peer is held for either reason. Of a copy only hellos since this broker's start count.
+  bool AwaitsOperator(BrokerId peer) const { return IsHeld(peer) || held_copies_.contains(peer); }
 
   Survey Describe() const;
   // `done` runs when the hold is durable. kInvalidArgument: `generation` is not above this broker's
@@ -108,6 +112,7 @@ class Survivor {
   std::optional<Hold> hold_;
   std::map<BrokerId, Instant> greeted_;  // last, by brokers with metadata; also if refused
   std::set<BrokerId> held_peers_;
+  std::set<BrokerId> held_copies_;
   Rarely fork_told_;
   std::set<BrokerId> forked_;  // of whose directories a peer has let in another copy
   bool begins_ = false;

@@ -80,6 +80,7 @@ std::string EncodeHello(const PeerHello& self, Lane lane, const std::optional<Re
     admitted->set_lives(EncodeLives(each.lives));
   }
   hello.set_held(self.held);
+  hello.set_held_as_copy(self.held_as_copy);
   hello.set_checksum(ChecksumOf(hello));
   return hello.SerializeAsString();
 }
@@ -120,6 +121,7 @@ Result<DecodedHello> DecodeHello(const Slice& bytes) {
     out.peer.admitted.push_back({BrokerId{each.broker()}, UuidOf(each.uuid()), std::move(*lives)});
   }
   out.peer.held = hello.held();
+  out.peer.held_as_copy = hello.held_as_copy();
   if (!hello.refusal().empty()) out.refusal = GetRefusal(hello);
   return out;
 }

@@ -41,7 +41,8 @@ struct PeerHello {
   Generation generation{1};                   // of that log (safety rule B14)
   bool registered = false;                    // that log names this life
   std::vector<AdmittedDirectory> admitted{};  // safety rule A18
-  bool held = false;  // it has another history than the cluster, and takes no stream
+  bool held = false;          // it has another history than the cluster, and takes no stream
+  bool held_as_copy = false;  // by `kronika cluster hold`
 };
 
 // What a transport asks of its broker whenever a stream opens, on the loop: what this life says of

@@ -90,6 +90,28 @@ class OneOfFourDies(BalanceTest):
         self.assert_nothing_is_lost()
 
 
+class OneIsHeld(BalanceTest):
+    def test_a_copy_is_not_replaced(self):
+        self.cluster.command("topic", "create", TOPIC, "-p", "2")
+        self.cluster.grow()
+        self.cluster.kill(2)
+        run([BINARY, "cluster", "hold", "--config", self.cluster.config(2)])
+        with Process([BINARY, "start", "--config", self.cluster.config(2)], self.folder / "copy.log"):
+            wait_for(lambda: "broker 3 is held" in self.plan()["waits"], PATIENCE, "the plan names the hold", 0.2)
+        self.configure("balance.repair.after.ms=1000")
+        self.assertIn("broker 3 is held", self.plan()["waits"])
+        self.assertEqual(dict.fromkeys((1, 2, 3), 2), self.replicas())
+        run([BINARY, "cluster", "hold", "--undo", "--config", self.cluster.config(2)])
+        self.configure("balance.repair.after.ms=900000")
+        self.cluster.restart(2)
+        self.wait_until_ready(2)
+        wait_for(lambda: self.cluster.metric(2, "kronika_peer_connected") == 3, PATIENCE, "all have heard that the hold has ended")
+        self.cluster.kill(2)
+        self.configure("balance.repair.after.ms=1000")
+        wait_for(lambda: self.replicas() == dict.fromkeys((1, 2, 4), 2), PATIENCE, "without the hold it is replaced", 0.5)
+        self.assertLessEqual(2, sum(self.cluster.metric(broker, "kronika_balance_moves_total") for broker in (0, 1, 3)))
+
+
 class OneGrowsToThree(BalanceTest):
     BROKERS = 1
 
