@@ -13,6 +13,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 constexpr int kFlushMilliseconds = 120'000;
 
+// NOLINTNEXTLINE(cppcoreguidelines-avoid-non-const-global-variables): a signal handler sets it
 volatile std::sig_atomic_t asked_to_end = 0;
 
 struct Client {
