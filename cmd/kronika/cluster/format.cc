@@ -212,7 +212,7 @@ int RunFormat(const Arguments& arguments) {
   if (founds == arguments.Has("--from") || (founds && arguments.Has("--config"))) {
     return WrongUsage(
         "give either --brokers, to print the founding text of a new cluster, or "
-        "--from, to format a broker's directory from it");
+        "--from, to format a broker's directory from it; --config goes only with --from");
   }
   const auto format = ParseFormat(arguments.Text("--format"));
   if (!format) return WrongUsage(format.error().Describe());
