@@ -1,5 +1,10 @@
 #!/bin/bash
-# A broker's preStop hook: waits, for $1 seconds at most, # A broker that has just died is missed only after a second, and nobody answers while a controller is elected.
+# A broker's preStop hook: waits, for $1 seconds at most, while its stop would halt a partition until another broker is back.
+# A rolling update knows no disruption budget, and does not wait for unready pods with a lower ordinal.
+source "${0%/*}/cluster.sh"
+source "$run/prepared"
+
+# A broker that has just died is missed only after a second, and nobody answers while a controller is elected.
 consents=0 answered=0
 while ((SECONDS < $1 && SECONDS - answered < 15)); do
   case $(kronika broker can-stop "$id") in

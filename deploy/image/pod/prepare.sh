@@ -10,7 +10,7 @@ ordinal=${POD_NAME##*-}
 find_id() {
   for ((id = ordinal + 1; ; id += id_step)); do
     state=${record[broker-$id]:-new}
-    if [[ $state =~ started|leaving ]] && reach "${others[@]}" && [[ $(member "$id" state) == gone ]]; then
+    if [[ $state =~ new|started|leaving ]] && reach "${others[@]}" && [[ $(member "$id" state) == gone ]]; then
       note "broker-$id" gone
     elif [[ $state != gone ]]; then
       return

@@ -23,8 +23,13 @@ if ((${#leaving[@]} + ${#returning[@]} == 0 && pods <= REPLICAS)); then
   exit 0
 fi
 issue_certificates
-reach "${staying[@]}" || die "no broker answers, so their number cannot change: see their pods' logs." \
-  "After an uninstall, install with the former number first (replicas=${record[replicas]:-N})"
+if ! reach "${staying[@]}"; then
+  ((${#leaving[@]} == 0 && pods <= REPLICAS)) || die "no broker answers, so none can leave: see their pods' logs." \
+    "After an uninstall, install with the former number first (replicas=$((${#staying[@]} + ${#leaving[@]})))"
+  note replicas "$REPLICAS"
+  say "no broker answers: upgrade once more when they run, to take back the decommission of ${returning[*]}"
+  exit 0
+fi
 note replicas "$REPLICAS"
 # A record that was restored from a backup lacks the brokers that have joined since.
 for id in $(grep -oE '"broker":[0-9]+' <<<"$members" | cut -d: -f2); do

@@ -196,7 +196,7 @@ class Chart(unittest.TestCase):
             self.helm("upgrade", "--set", "config.log_format=text")
             wait_for(lambda: next_to_stop.stopping, 60, "the update has begun")
             loads = len(self.histories)
-            wait_for(lambda: len(self.histories) > loads + 1, 120, "a whole load is acknowledged")
+            wait_for(lambda: len(self.histories) > loads + 4, 180, "loads outlast the 15 s for which the hook waits without any answer")
             self.assertTrue(next_to_stop.containers[-1].running())
             self.delete_pods(0)
             self.await_pods(3)
@@ -246,6 +246,7 @@ class Chart(unittest.TestCase):
             self.assertNotEqual(0, self.helm("upgrade", "--set", "replicas=2", check=False).returncode)
             self.assertIn("no pod is removed", self.kubelet.newest("kronika-members").output())
             self.assertEqual(3, self.ask("GET", STATEFUL_SET)["spec"]["replicas"])
+            self.ask("PATCH", f"{API}/secrets/kronika-cluster", {"data": {"broker-4": None}})
             self.scale(1, 2, 3, 1004, 1005)
             self.kronika(0, "broker", "decommission", "1005")
             self.delete_pods(4)
@@ -269,6 +270,7 @@ class Chart(unittest.TestCase):
     def test_another_install_goes_on_with_the_claims_or_is_refused(self):
         self.install("--set", "stopWaitSeconds=0")
         self.write()
+        self.assertNotEqual(0, self.helm("upgrade", "--set", "replicas=2", check=False).returncode)
         self.uninstall()
         backup = self.ask("GET", f"{API}/secrets/kronika-cluster")["data"]
         self.ask("DELETE", f"{API}/secrets/kronika-cluster")
