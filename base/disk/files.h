@@ -33,8 +33,11 @@ inline constexpr std::size_t kBlockBytes = 4096;
 
 enum class Durability { kBuffered, kSynced };
 
-// A paced read may be slowed down in favour of the journal (read_pacer.h).
-enum class ReadSpeed : std::uint8_t { kFull, kPaced };
+enum class ReadSpeed : std::uint8_t {
+  kFull,
+  kPaced,       // may be slowed down in favour of the journal (read_pacer.h)
+  kDropBehind,  // full speed, front to back; what came from the disk leaves the page cache again
+};
 
 struct OpenOptions {
   bool direct = false;  // bypass the page cache where the file system allows it

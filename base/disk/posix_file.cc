@@ -196,6 +196,17 @@ Result<CountedRead> PosixFile::ReadCounted(std::uint64_t position, std::size_t s
   return CountedRead{.bytes = std::move(bytes), .disk_bytes = DiskBytesReadByThisThread() - before};
 }
 
+Result<Slice> PosixFile::ReadDroppingBehind(std::uint64_t position, std::size_t size) const {
+  KRONIKA_ASSIGN(CountedRead read, ReadCounted(position, size));
+  // The disk was last asked one read-ahead window earlier, which is about `disk_bytes`.
+  const off_t to = static_cast<off_t>(position) / kDropBytes * kDropBytes;
+  const off_t bytes =
+      std::min(to, ((static_cast<off_t>(read.disk_bytes) / kDropBytes) + 2) * kDropBytes);
+  if (read.disk_bytes > 0 && bytes > 0)
+    ::posix_fadvise(descriptor_, to - bytes, bytes, POSIX_FADV_DONTNEED);
+  return std::move(read.bytes);
+}
+
 Result<Slice> PosixFile::Read(std::uint64_t position, std::size_t size) const {
   KRONIKA_TRY(CheckAligned(options_, position, size));
   auto out = Slice::Allocate(ReadableBytes(position, size), kBlockBytes);

@@ -19,6 +19,7 @@
 
 #include "base/disk/direct_buffers.h"
 #include "base/disk/files.h"
+#include "base/disk/space_reclaimer.h"
 
 namespace kronika {
 
@@ -57,6 +58,8 @@ class PosixFile {
                bool again_when_full = false);
   Result<Slice> Read(std::uint64_t position, std::size_t size) const;
   Result<CountedRead> ReadCounted(std::uint64_t position, std::size_t size) const;
+  // If it has to ask the disk, the page cache lets go of what lies just before `position`.
+  Result<Slice> ReadDroppingBehind(std::uint64_t position, std::size_t size) const;
   Status Sync();
   Status Truncate(std::uint64_t size);
 
@@ -90,8 +93,9 @@ class PosixFile {
 
 class PosixRoot {
  public:
-  // The root folder, made with its parents if missing.
-  static Result<std::unique_ptr<PosixRoot>> Make(const std::string& path);
+  // The root folder, made with its parents if missing. Files are removed by `reclaimer`, if any.
+  static Result<std::unique_ptr<PosixRoot>> Make(
+      const std::string& path, std::shared_ptr<SpaceReclaimer> reclaimer = nullptr);
   ~PosixRoot();
   PosixRoot(const PosixRoot&) = delete;
   PosixRoot& operator=(const PosixRoot&) = delete;
@@ -109,10 +113,13 @@ class PosixRoot {
   bool SupportsDirect() const;
 
  private:
-  explicit PosixRoot(int descriptor) : descriptor_(descriptor) {}
+  PosixRoot(int descriptor, std::shared_ptr<SpaceReclaimer> reclaimer)
+      : descriptor_(descriptor), reclaimer_(std::move(reclaimer)) {}
+  int Unlink(const std::string& path) const;  // the errno, or 0
   Result<std::shared_ptr<PosixFile>> OpenWith(const std::string& path, OpenOptions options,
                                               int flags) const;
   const int descriptor_;
+  const std::shared_ptr<SpaceReclaimer> reclaimer_;
   const std::shared_ptr<DirectBuffers> buffers_ = std::make_shared<DirectBuffers>();
 };
 

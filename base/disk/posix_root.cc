@@ -41,13 +41,14 @@ struct OwnedDescriptor {
 
 }  // namespace
 
-Result<std::unique_ptr<PosixRoot>> PosixRoot::Make(const std::string& path) {
+Result<std::unique_ptr<PosixRoot>> PosixRoot::Make(const std::string& path,
+                                                   std::shared_ptr<SpaceReclaimer> reclaimer) {
   std::error_code error;
   std::filesystem::create_directories(path, error);
   if (error) return std::unexpected(ErrnoError(error.value(), "make folder", path));
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (descriptor < 0) return Failed("open folder", path);
-  return std::unique_ptr<PosixRoot>(new PosixRoot(descriptor));
+  return std::unique_ptr<PosixRoot>(new PosixRoot(descriptor, std::move(reclaimer)));
 }
 
 PosixRoot::~PosixRoot() {
@@ -126,16 +127,21 @@ Status PosixRoot::Rename(const std::string& from, const std::string& to) const {
   return {};
 }
 
+int PosixRoot::Unlink(const std::string& path) const {
+  if (reclaimer_) return reclaimer_->Unlink(descriptor_, path.c_str());
+  return ::unlinkat(descriptor_, path.c_str(), 0) == 0 ? 0 : errno;
+}
+
 Status PosixRoot::Remove(const std::string& path) const {
-  if (::unlinkat(descriptor_, path.c_str(), 0) != 0) return Failed("remove", path);
+  if (const int error = Unlink(path)) return std::unexpected(ErrnoError(error, "remove", path));
   return {};
 }
 
 Status PosixRoot::RemoveAll(const std::string& path) const {
   if (path.empty()) return Fail(ErrorCode::kInvalidArgument, "the root stays");
-  if (::unlinkat(descriptor_, path.c_str(), 0) == 0 || errno == ENOENT || errno == ENOTDIR)
-    return {};
-  if (errno != EISDIR) return Failed("remove", path);
+  const int error = Unlink(path);
+  if (error == 0 || error == ENOENT || error == ENOTDIR) return {};
+  if (error != EISDIR) return std::unexpected(ErrnoError(error, "remove", path));
   KRONIKA_ASSIGN(auto entries, List(path));
   for (const auto& entry : entries) KRONIKA_TRY(RemoveAll(path + "/" + entry.name));
   if (::unlinkat(descriptor_, path.c_str(), AT_REMOVEDIR) != 0 && errno != ENOENT) {

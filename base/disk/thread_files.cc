@@ -45,7 +45,7 @@ void Begin(std::shared_ptr<PatientWrite> write) {
 }  // namespace
 
 Result<std::unique_ptr<Files>> ThreadFiles::Make(const RealFilesOptions& options, Loop& loop) {
-  KRONIKA_ASSIGN(auto root, PosixRoot::Make(options.root));
+  KRONIKA_ASSIGN(auto root, PosixRoot::Make(options.root, options.reclaimer));
   return std::unique_ptr<Files>(new ThreadFiles(std::move(root), options, loop));
 }
 
@@ -238,8 +238,10 @@ void ThreadFile::ReadChecked(std::uint64_t position, std::size_t size, ReadSpeed
   if (speed == ReadSpeed::kPaced && pacer_)
     return ReadPaced(position, size, std::move(check), std::move(done));
   Run(std::move(done),
-      [position, size, check = std::move(check)](PosixFile& file) -> Result<Slice> {
-        KRONIKA_ASSIGN(Slice bytes, file.Read(position, size));
+      [position, size, speed, check = std::move(check)](PosixFile& file) -> Result<Slice> {
+        KRONIKA_ASSIGN(Slice bytes, speed == ReadSpeed::kDropBehind
+                                        ? file.ReadDroppingBehind(position, size)
+                                        : file.Read(position, size));
         KRONIKA_TRY(check(bytes.bytes()));
         return bytes;
       });

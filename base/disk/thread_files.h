@@ -34,6 +34,7 @@ struct RealFilesOptions {
   bool waits_for_room = false;
   // Paces reads. It takes direct files for the journal's, and the others for segments.
   std::shared_ptr<ReadPacer> pacer = nullptr;
+  std::shared_ptr<SpaceReclaimer> reclaimer = nullptr;
 };
 
 // What a real File and its calls under way share. `open` belongs to the loop.

@@ -156,7 +156,8 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
                                                    .threads = kSegmentThreads,
                                                    .log = &log,
                                                    .waits_for_room = true,
-                                                   .pacer = pacer},
+                                                   .pacer = pacer,
+                                                   .reclaimer = std::make_shared<SpaceReclaimer>()},
                                                   loop));
   KRONIKA_ASSIGN(auto store, RocksKv::Open({.path = root + "/store"}, loop));
   log.Info("broker {} of cluster {}, directory {}, boot epoch {}; journal through {} ({})",

@@ -102,6 +102,14 @@ TEST_F(ColdFile, LargeAppendsGoPastThePageCacheUnlessReadsAreExpected) {
   EXPECT_GT(DiskBytesOf(9 * kMiB), 0U);
 }
 
+TEST_F(ColdFile, OnlyAReadFromTheDiskDropsWhatIsBehindIt) {
+  ASSERT_TRUE(file_->Read(0, 3 * kMiB));
+  ASSERT_TRUE(file_->ReadDroppingBehind(2 * kMiB, kMiB));
+  EXPECT_EQ(DiskBytesOf(kMiB), 0U);
+  ASSERT_TRUE(file_->ReadDroppingBehind(3 * kMiB, kMiB));
+  EXPECT_GT(DiskBytesOf(kMiB), 0U);
+}
+
 TEST_F(ColdFile, OnlyPacedReadsFromTheDiskPause) {
   AsioWorld real;
   ThreadFile file(real.loop(), std::make_shared<WorkerPool>("files", 1), file_, pacer_);

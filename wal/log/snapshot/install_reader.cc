@@ -139,7 +139,8 @@ struct InstallReader::Run : LogCore::Stream {
       header.Int(kChunkPiece).Int(ChunkDataCrc(range.batches));
       done(InstallPiece{header.Take(), std::move(range.batches)});
     };
-    segment->ReadChunk(core->environment.open_files, chunk, end, std::move(read));
+    segment->ReadChunk(core->environment.open_files, chunk, end, std::move(read),
+                       ReadSpeed::kDropBehind);
   }
 };
 
