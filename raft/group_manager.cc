@@ -118,7 +118,7 @@ void GroupManager::CloseGroup(GroupId id) {
     link->beats_out.Forget(id);
     link->beats_in.Forget(id);
   }
-  leader_states_.Withdraw(id);
+  leader_states_.Withdraw(id, group->self().broker);
   snapshots_.OnGroupGone(id);
 }
 

@@ -51,9 +51,12 @@ void LeaderStates::Publish(LeaderState state, bool leading) {
   if (leading && (is_new || goes_on)) changed_.push_back(state.group);
 }
 
-void LeaderStates::Withdraw(GroupId group) {
+void LeaderStates::Withdraw(GroupId group, BrokerId self) {
   led_.erase(group);
-  forgot_ = states_.erase(group) > 0 || forgot_;
+  const LeaderState* known = Find(group);
+  if (known == nullptr || (known->leader != kNoBroker && known->leader != self)) return;
+  Erase(group);
+  forgot_ = true;
 }
 
 const LeaderState* LeaderStates::Find(GroupId group) const {

@@ -26,8 +26,10 @@ class LeaderStates {
   void Yield(GroupId group) { led_.erase(group); }
   // From a peer. True if it is newer than what was known.
   bool Learn(const LeaderState& state);
-  // The local replica left or lost the group.
-  void Withdraw(GroupId group);
+  // The replica of broker `self` left or lost the group. That another broker leads stays known.
+  void Withdraw(GroupId group, BrokerId self);
+  // The group was deleted.
+  void Erase(GroupId group) { states_.erase(group); }
 
   const LeaderState* Find(GroupId group) const;
   // States that changed since the last call and are to be pushed to every peer.

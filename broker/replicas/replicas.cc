@@ -85,6 +85,7 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
       Remove(id);  // gone, or replaced by a newer incarnation of this broker
       local = nullptr;
     }
+    if (!place) environment_.groups.leader_states().Erase(id);
     if (fences_.StaysFenced(id, place, *image, metadata_last_)) continue;
     if (!place || !self.valid() ||
         (!local && !metadata::PlacedIn(*image, self, environment_.directory))) {

@@ -40,6 +40,18 @@ TEST(LeaderStates, ACandidateThatLagsDoesNotTakeTheEpochBack) {
   EXPECT_EQ(states.Find(kGroup)->leader_epoch, Term{5});
 }
 
+TEST(LeaderStates, ABrokerThatLosesItsReplicaForgetsOnlyItsOwnLeadership) {
+  LeaderStates states;
+  states.Learn(Said(5, BrokerId{2}, 1));
+  states.Withdraw(kGroup, BrokerId{1});
+  ASSERT_NE(states.Find(kGroup), nullptr);
+  EXPECT_FALSE(states.Forgot());
+  states.Publish(Said(6, BrokerId{1}), true);
+  states.Withdraw(kGroup, BrokerId{1});
+  EXPECT_EQ(states.Find(kGroup), nullptr);
+  EXPECT_TRUE(states.Forgot());
+}
+
 // In doubt for a moment before its first word was sent: it is sent all the same.
 TEST(LeaderStates, ALeaderThatGoesOnIsPushedAgain) {
   LeaderStates states;
