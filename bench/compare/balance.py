@@ -10,6 +10,8 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+import disk
+import processes
 import scale
 import systems
 from measure import BENCH_LOAD
@@ -22,6 +24,7 @@ def load_during(brokers: systems.System, load_mb: float, when: str, wait: Callab
     """The p99 of all records that one librdkafka producer writes until `wait` returns."""
     words = [BENCH_LOAD, "produce", "--bootstrap", brokers.bootstrap, "--topic", scale.TOPIC, "--partitions", scale.PARTITIONS,
              "--mb-per-s", load_mb, "--seconds", LOAD_S_MAX]
+    stolen = processes.stolen_seconds()
     with subprocess.Popen([str(word) for word in words], stdout=subprocess.PIPE, text=True) as load:
         try:
             wait()
@@ -31,8 +34,8 @@ def load_during(brokers: systems.System, load_mb: float, when: str, wait: Callab
     if load.returncode != 0:
         raise RuntimeError(f"the load {when} failed: {output}")
     found = json.loads(output)
-    print(f"{when}, {found['seconds']:.0f} s: p50 {found['p50_ms']:.1f}, p99 {found['p99_ms']:.1f}, p99.9 {found['p999_ms']:.1f} ms",
-          flush=True)
+    print(f"{when}, {found['seconds']:.0f} s: p50 {found['p50_ms']:.1f}, p99 {found['p99_ms']:.1f}, p99.9 {found['p999_ms']:.1f} ms; "
+          f"a virtual machine's host took {(processes.stolen_seconds() - stolen) / found['seconds']:.2f} cores", flush=True)
     return float(found["p99_ms"])
 
 
@@ -49,6 +52,8 @@ def measure(brokers: systems.System, words: argparse.Namespace) -> None:
     scale.command(brokers, "config", "set", f"balance.settle.ms={LOAD_S_MAX * 1000}")
     scale.fill(brokers, words.gib * 2**30 / 1e6)
     os.sync()
+    for broker in range(3):  # what a real cluster moves is mostly not in memory
+        disk.evict(brokers.cluster.data(broker), scale.TOPIC)
     before = load_during(brokers, words.load_mb, "before", lambda: time.sleep(QUIET_S))
     during = load_during(brokers, words.load_mb, "during the moves", lambda: move(brokers))
     after = load_during(brokers, words.load_mb, "afterwards", lambda: time.sleep(QUIET_S))

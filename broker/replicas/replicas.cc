@@ -175,7 +175,10 @@ void Replicas::OnFolderFree(const std::string& folder) {
 void Replicas::PursueWish(const metadata::PartitionRef& place) {
   raft::Group* group = environment_.groups.Find(place.partition->group);
   const auto& wish = place.partition->members.wish;
-  if (!group || !wish || !group->status().serving) return;
+  if (!group) return;
+  group->SetLowPriority(wish && (wish->reason == metadata::MoveReason::kReplicas ||
+                                 wish->reason == metadata::MoveReason::kBytes));
+  if (!wish || !group->status().serving) return;
   auto step = metadata::NextWishStep(place.partition->members, group->node().status(),
                                      environment_.groups.LevelTicks());
   if (step.done) return environment_.report_membership(group->id(), wish->metadata_index);

@@ -13,7 +13,9 @@ namespace {
 using Seconds = std::chrono::duration<double>;
 
 constexpr double kShareOfTime = 0.1;
+constexpr double kLowPriorityShareOfTime = 0.05;
 constexpr double kRateMin = 32 << 20;
+constexpr double kLowPriorityRateMin = 4 << 20;
 constexpr double kTimesWrittenMin = 1.5;
 constexpr double kFading = 15.0 / 16;
 constexpr Duration kIdleAfter = std::chrono::seconds(1);
@@ -28,7 +30,7 @@ constexpr Seconds kWaitMax = std::chrono::milliseconds(100);
 Duration InstallPace::Wait(Demand demand, Instant now) {
   MeasureWrites(demand.written, now);
   const Seconds passed = now - std::exchange(budget_at_, now);
-  const auto rate = Rate(demand.rate, now);
+  const auto rate = Rate(demand, now);
   const double earned = rate.value_or(0) * passed.count();
   // A chunk that waited is owed its time, however late a busy loop comes back to it.
   const double most = std::max(budget_, rate.value_or(0) * (waits_ ? kWaitMax : kSavedMax).count());
@@ -59,12 +61,14 @@ void InstallPace::MeasureWrites(std::uint64_t written, Instant now) {
   written_per_second_ = static_cast<double>(written - older_->written) / span.count();
 }
 
-std::optional<double> InstallPace::Rate(std::int64_t set, Instant now) const {
-  if (set > 0) return static_cast<double>(set);
+std::optional<double> InstallPace::Rate(Demand demand, Instant now) const {
+  if (demand.rate > 0) return static_cast<double>(demand.rate);
   if (now - last_write_->at >= kIdleAfter) return std::nullopt;
-  const double share = busy_seconds_ > 0 ? kShareOfTime * busy_bytes_ / busy_seconds_ : 0;
+  const double of_time = demand.low_priority ? kLowPriorityShareOfTime : kShareOfTime;
+  const double share = busy_seconds_ > 0 ? of_time * busy_bytes_ / busy_seconds_ : 0;
   if (KRONIKA_PLANTED("share-starves-the-follower")) return std::max(share, kRateMin);
-  return std::max(share, kRateMin + kTimesWrittenMin * written_per_second_);
+  const double fixed = demand.low_priority ? kLowPriorityRateMin : kRateMin;
+  return std::max(share, fixed + (kTimesWrittenMin * written_per_second_));
 }
 
 }  // namespace kronika::raft

@@ -6,7 +6,7 @@
 //    that the link, the peer and its disk were busy with the chunk. A pause follows in proportion,
 //    so slow or loaded machines are sent less, and the mere delay of a link costs nothing.
 // 4. The share is never less than a fixed rate plus more than producers write, so that an install
-//    gains on them whenever the peer can take it.
+//    gains on them whenever the peer can take it. At low priority the fixed rate is smaller.
 // 5. Chunks go one by one: a pause is not saved up for a burst.
 #pragma once
 
@@ -22,6 +22,7 @@ class InstallPace {
   struct Demand {
     std::int64_t rate = 0;      // bytes a second, as set; 0: none is
     std::uint64_t written = 0;  // bytes of all records that this broker took since its start
+    bool low_priority = false;  // of all installs that wait
   };
 
   // How long until it is worth asking again; zero: a chunk may go.
@@ -33,7 +34,7 @@ class InstallPace {
  private:
   void MeasureWrites(std::uint64_t written, Instant now);
   // Bytes a second; none: no limit.
-  std::optional<double> Rate(std::int64_t set, Instant now) const;
+  std::optional<double> Rate(Demand demand, Instant now) const;
 
   struct Sample {
     Instant at;

@@ -170,7 +170,12 @@ bool InstallSender::ReleasePaced(BrokerId peer) {
   Peer& state = peers_[peer];
   if (state.paced.empty()) return false;
   loop_.Cancel(state.pause);
-  const Duration wait = state.pace.Wait({rate_, hooks_.written()}, loop_.Now());
+  const bool low_priority = std::ranges::all_of(state.paced, [this](const RunPtr& run) {
+    const Group* group = hooks_.find(run->group);
+    return group && group->HasLowPriority(run->to);
+  });
+  const Duration wait = state.pace.Wait(
+      {.rate = rate_, .written = hooks_.written(), .low_priority = low_priority}, loop_.Now());
   if (wait > Duration::zero() && IsPaced(*state.paced.front())) {
     state.pause = loop_.RunAfter(wait, [this, peer] { SendWaiting(peer); });
     return false;

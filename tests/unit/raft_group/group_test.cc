@@ -219,6 +219,14 @@ TEST_F(InstallSenderTest, AQueuedReplicaThatBecomesAwaitedPassesThePacedOnes) {
   EXPECT_EQ(counters_.started, kInstallsPerPeerMax + 1);
 }
 
+TEST_F(GroupTest, AVoterNeverHasLowPriority) {
+  const ReplicaId learner{BrokerId{9}, kOther.incarnation};
+  EXPECT_FALSE(group_->HasLowPriority(learner));
+  group_->SetLowPriority(true);
+  EXPECT_TRUE(group_->HasLowPriority(learner));
+  EXPECT_FALSE(group_->HasLowPriority(kOther));
+}
+
 TEST_F(InstallSenderTest, ASilentReceiverIsGivenUp) {
   Begin({10, 10, 10});
   Answer(0, 8);

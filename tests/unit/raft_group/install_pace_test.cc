@@ -65,6 +65,14 @@ TEST(InstallPace, GainsOnProducersHoweverSlowTheAnswersAre) {
     EXPECT_GT((Link{.producers = producers, .busy = milliseconds(900)}.Run()), 1.4 * producers);
 }
 
+TEST(InstallPace, LowPriorityIsSlowerAndStillGainsOnProducers) {
+  EXPECT_NEAR(Link{.demand = {.low_priority = true}}.Run(), Link{}.Run() / 2, 1);
+  Link slow{.producers = 10, .busy = milliseconds(900)};
+  EXPECT_NEAR(slow.Run(), 48, 1);
+  slow.demand.low_priority = true;
+  EXPECT_NEAR(slow.Run(), 19, 1);
+}
+
 TEST(InstallPace, ARateThatIsSetCountsWithAndWithoutProducers) {
   for (const double producers : {0, 500}) {
     Link link{.producers = producers, .demand = {.rate = 1}};
