@@ -102,7 +102,7 @@ void Balancer::Observe(const metadata::ControllerView& view) {
 
 void Balancer::EndPlan() {
   ++plans_ended_;
-  counters_ = {.moves = counters_.moves};
+  counters_.plan = {};
   schedule_.reset();
   planned_at_.reset();
   service_.SetReplaced({});
@@ -114,7 +114,7 @@ void Balancer::BeginRound(const metadata::ControllerView& view) {
   round->facts = {.image = image_(), .settings = view.settings};
   presence_.Tell(round->facts, scope_.Now());
   if (view.live.empty() || (askers_.empty() && !MayMove(round->facts))) {
-    counters_ = {.moves = counters_.moves};
+    counters_.plan = {.waits = mode_ != metadata::BalanceMode::kOff};
     return;
   }
   while (!resting_.empty() && resting_.front().first <= scope_.Now()) resting_.pop_front();
@@ -136,8 +136,9 @@ void Balancer::EndRound(Round& round) {
     planned_at_ = scope_.Now();
     service_.SetReplaced(round.plan->replaced);
     LogChanges(*round.plan);
-    counters_.moves_left = round.moves_left;
-    counters_.obstacles = round.plan->obstacles.size();
+    counters_.plan = {.moves_left = round.moves_left,
+                      .obstacles = round.plan->obstacles.size(),
+                      .waits = mode_ != metadata::BalanceMode::kOff && !round.plan->waits.empty()};
     if (round.plan->ready > 0) schedule_.emplace(round.plan);
     ProposeMoves();
   }

@@ -24,9 +24,11 @@ namespace kronika::broker {
 
 struct BalanceCounters {
   std::uint64_t moves = 0;  // proposed
-  // Of the current plan:
-  std::size_t moves_left = 0;
-  std::size_t obstacles = 0;
+  struct OfPlan {
+    std::size_t moves_left = 0;
+    std::size_t obstacles = 0;
+    bool waits = false;
+  } plan;  // the current one
 };
 
 class Balancer {

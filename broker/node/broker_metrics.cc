@@ -232,10 +232,12 @@ void CollectReplicas(admin::MetricsText& out, Broker& broker) {
 
 void CollectBalancer(admin::MetricsText& out, const BalanceCounters& counters) {
   out.Counter("kronika_balance_moves_total", counters.moves, "Moves that the balancer began here.");
-  out.Gauge("kronika_balance_moves_left", counters.moves_left,
+  out.Gauge("kronika_balance_moves_left", counters.plan.moves_left,
             "Moves of the current plan that are under way or may begin.");
-  out.Gauge("kronika_balance_obstacles", counters.obstacles,
+  out.Gauge("kronika_balance_obstacles", counters.plan.obstacles,
             "Reasons why the current plan cannot reach its goals.");
+  out.Gauge("kronika_balance_waiting", counters.plan.waits ? 1 : 0,
+            "1 while the balancer is on, and has to wait.");
 }
 
 void CollectInstalls(admin::MetricsText& out, Broker& broker) {

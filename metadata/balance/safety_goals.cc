@@ -104,7 +104,10 @@ void CompleteReplicas(Layout& layout) {
     const std::size_t full = FullReplicas(*topic.topic, layout.facts().settings);
     if (full > layout.targets().size()) continue;
     for (Layout::Item& item : topic.items) {
-      if (!item.movable || item.places.size() >= full) continue;
+      if (item.places.size() >= full) continue;
+      if (item.partition->pinned)
+        layout.Obstacle("replicas are missing: the partition is pinned; see --release", &item);
+      if (!item.movable) continue;
       Layout::Places places = item.places;
       while (places.size() < full && places.back())
         places.push_back(BestTarget(layout, item, places, nullptr, MoveReason::kFactor));

@@ -91,6 +91,9 @@ class OneOfFourDies(BalanceTest):
 
 
 class OneIsHeld(BalanceTest):
+    def of_the_others(self, metric):
+        return sum(self.cluster.metric(broker, metric) for broker in (0, 1, 3))
+
     def test_a_copy_is_not_replaced(self):
         self.cluster.command("topic", "create", TOPIC, "-p", "2")
         self.cluster.grow()
@@ -100,6 +103,7 @@ class OneIsHeld(BalanceTest):
             wait_for(lambda: "broker 3 is held" in self.plan()["waits"], PATIENCE, "the plan names the hold", 0.2)
         self.configure("balance.repair.after.ms=1000")
         self.assertIn("broker 3 is held", self.plan()["waits"])
+        wait_for(lambda: self.of_the_others("kronika_balance_waiting") == 1, PATIENCE, "the controller's gauge shows the wait")
         self.assertEqual(dict.fromkeys((1, 2, 3), 2), self.replicas())
         run([BINARY, "cluster", "hold", "--undo", "--config", self.cluster.config(2)])
         self.configure("balance.repair.after.ms=900000")
@@ -109,7 +113,7 @@ class OneIsHeld(BalanceTest):
         self.cluster.kill(2)
         self.configure("balance.repair.after.ms=1000")
         wait_for(lambda: self.replicas() == dict.fromkeys((1, 2, 4), 2), PATIENCE, "without the hold it is replaced", 0.5)
-        self.assertLessEqual(2, sum(self.cluster.metric(broker, "kronika_balance_moves_total") for broker in (0, 1, 3)))
+        self.assertLessEqual(2, self.of_the_others("kronika_balance_moves_total"))
 
 
 class OneGrowsToThree(BalanceTest):

@@ -189,6 +189,17 @@ TEST_F(BalanceTest, ModePinsAndReasonsAreStored) {
   EXPECT_EQ(read.balance_mode, BalanceMode::kFull);
 }
 
+TEST(BalanceOfAGrownCluster, APinThatKeepsReplicasAwayIsAnObstacle) {
+  BalanceWorld world(3);
+  world.Create({.name = "__consumer_offsets", .replication_factor = 1});
+  world.Must({PinSet{
+      .topic = world.image->FindTopic("__consumer_offsets")->id, .partition = 0, .pinned = true}});
+  const BalancePlan plan = PlanBalance(world.Facts());
+  EXPECT_TRUE(plan.moves.empty());
+  EXPECT_TRUE(
+      plan.obstacles.contains("replicas are missing: the partition is pinned; see --release"));
+}
+
 TEST(BalanceOfAGrownCluster, OnlyTopicsWithTheDefaultGetMoreReplicas) {
   BalanceWorld world(1, kVersionOfBalance - 1);
   world.Create({.name = "default"});
