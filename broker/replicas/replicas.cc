@@ -35,6 +35,16 @@ std::string WhyMetadataIsOld(raft::GroupManager& groups, BrokerId self) {
   return status.applied < status.commit ? "the metadata is not applied to its end" : "";
 }
 
+// Whether the partition moves only to even the brokers out, and has all its replicas meanwhile.
+bool IsLowPriority(const metadata::GroupMembers& members, const ReplicasEnvironment& environment) {
+  using enum metadata::MoveReason;
+  if (!members.wish || (members.wish->reason != kReplicas && members.wish->reason != kBytes))
+    return false;
+  return std::ranges::all_of(members.voters, [&](raft::ReplicaId voter) {
+    return voter.broker == environment.self || environment.groups.peers().IsLive(voter.broker);
+  });
+}
+
 }  // namespace
 
 Replicas::Replicas(ReplicasEnvironment environment)
@@ -176,8 +186,7 @@ void Replicas::PursueWish(const metadata::PartitionRef& place) {
   raft::Group* group = environment_.groups.Find(place.partition->group);
   const auto& wish = place.partition->members.wish;
   if (!group) return;
-  group->SetLowPriority(wish && (wish->reason == metadata::MoveReason::kReplicas ||
-                                 wish->reason == metadata::MoveReason::kBytes));
+  group->SetLowPriority(IsLowPriority(place.partition->members, environment_));
   if (!wish || !group->status().serving) return;
   auto step = metadata::NextWishStep(place.partition->members, group->node().status(),
                                      environment_.groups.LevelTicks());
