@@ -167,7 +167,8 @@ class Chart(unittest.TestCase):
 
     def uninstall(self):
         self.helm("uninstall")
-        wait_for(lambda: not self.ask("GET", f"{API}/pods")["items"], 120, "the pods are gone", 0.5)
+        wait_for(lambda: not self.ask("GET", f"{API}/pods?fieldSelector=status.phase!=Failed")["items"], 120,
+                 "the pods are gone, but for that of a failed hook", 0.5)
 
     def scale(self, *broker_ids):
         self.helm("upgrade", "--set", f"replicas={len(broker_ids)}")
