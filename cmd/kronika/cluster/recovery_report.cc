@@ -184,7 +184,7 @@ std::string OutcomeOf(const RecoveryPlan& plan) {
         "\nPartitions lack replicas until broker {} is replaced or decommissioned. For each, with "
         "an empty data directory: `{}`, start it, then `kronika broker replace`. Do that before "
         "clients start: topics that are made meanwhile, those for groups and transactions too, "
-        "keep fewer replicas.",
+        "get fewer replicas.",
         IdList(plan.given_up), metadata::ReplaceCommand(plan.given_up.front()));
   }
   if (std::ranges::any_of(plan.groups,
