@@ -17,6 +17,7 @@ class SnapshotRouter {
   const InstallCounters& installs() const { return counters_; }
   std::vector<CatchUp> CatchUps() const { return sender_.CatchUps(); }
   void SetCatchUpRate(std::int64_t rate) { sender_.SetRate(rate); }
+  void SetLowPriority(GroupId group, bool low) { sender_.SetLowPriority(group, low); }
   // Of what goes to learners of partitions.
   MoveLimit& move_limit() { return move_limit_; }
 

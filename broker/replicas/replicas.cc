@@ -186,7 +186,8 @@ void Replicas::PursueWish(const metadata::PartitionRef& place) {
   raft::Group* group = environment_.groups.Find(place.partition->group);
   const auto& wish = place.partition->members.wish;
   if (!group) return;
-  group->SetLowPriority(IsLowPriority(place.partition->members, environment_));
+  environment_.groups.snapshots().SetLowPriority(
+      group->id(), IsLowPriority(place.partition->members, environment_));
   if (!wish || !group->status().serving) return;
   auto step = metadata::NextWishStep(place.partition->members, group->node().status(),
                                      environment_.groups.LevelTicks());

@@ -141,12 +141,6 @@ class Group : public std::enable_shared_from_this<Group> {
   bool MarkQueued() { return !std::exchange(queued_, true); }
   void Process();
 
-  // Of installs to learners (snapshot/install_pace.h).
-  void SetLowPriority(bool low) { low_priority_ = low; }
-  bool HasLowPriority(ReplicaId to) const {
-    return low_priority_ && !status_.membership.IsVoter(to);
-  }
-
   // Whether an install of that leader is of this replica's history. If not, the host is told.
   bool MayInstall(BrokerId leader, const LogStart& start);
   // The state machine has found that it is not, although the terms do not show it.
@@ -236,7 +230,6 @@ class Group : public std::enable_shared_from_this<Group> {
   bool active_ = false;
   Silence silence_ = Silence::kNone;
   bool aside_ = false;
-  bool low_priority_ = false;
   bool queued_ = false;
   std::optional<std::uint64_t> asleep_since_;  // the tick up to which its ages are told
   int rested_ = 0;                             // times in a row

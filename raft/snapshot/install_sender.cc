@@ -160,6 +160,14 @@ void InstallSender::SendWaiting(BrokerId peer) {
   }
 }
 
+void InstallSender::SetLowPriority(GroupId group, bool low) {
+  if (low) {
+    low_priority_.insert(group);
+  } else {
+    low_priority_.erase(group);
+  }
+}
+
 bool InstallSender::IsPaced(const Run& run) const {
   Group* group = hooks_.find(run.group);
   return group && !run.chunk->payload.empty() && !hooks_.awaited(*group, run.to);
@@ -172,7 +180,8 @@ bool InstallSender::ReleasePaced(BrokerId peer) {
   loop_.Cancel(state.pause);
   const bool low_priority = std::ranges::all_of(state.paced, [this](const RunPtr& run) {
     const Group* group = hooks_.find(run->group);
-    return group && group->HasLowPriority(run->to);
+    return group && low_priority_.contains(run->group) &&
+           !group->status().membership.IsVoter(run->to);
   });
   const Duration wait = state.pace.Wait(
       {.rate = rate_, .written = hooks_.written(), .low_priority = low_priority}, loop_.Now());
@@ -310,6 +319,7 @@ void InstallSender::OnPeerLost(BrokerId peer) {
 }
 
 void InstallSender::OnGroupGone(GroupId group) {
+  low_priority_.erase(group);
   for (auto at = runs_.lower_bound({group, {}}); at != runs_.end() && at->first.first == group;)
     End((at++)->second, Fail(ErrorCode::kUnavailable, "the group is gone"));
 }

@@ -60,6 +60,8 @@ class InstallSender {
 
   // Bytes a second to each peer; 0: a share that leaves room for producers.
   void SetRate(std::int64_t rate) { rate_ = rate; }
+  // Of installs to the group's learners (install_pace.h).
+  void SetLowPriority(GroupId group, bool low);
   // By broker. Looks only at the runs that are under way.
   std::vector<CatchUp> CatchUps() const;
 
@@ -98,6 +100,7 @@ class InstallSender {
   InstallCounters& counters_;
   Hooks hooks_;
   std::int64_t rate_ = 0;
+  std::set<GroupId> low_priority_;
   std::map<Key, RunPtr> runs_;
   std::map<BrokerId, Peer> peers_;
   std::uint64_t next_install_;

@@ -130,14 +130,15 @@ class InstallSenderTest : public GroupTest {
     std::deque<std::size_t> sizes_;
   };
 
-  void Begin(std::deque<std::size_t> sizes) {
-    sender_.Begin(*group_, kOther);
+  void Begin(std::deque<std::size_t> sizes, ReplicaId to = kOther) {
+    sender_.Begin(*group_, to);
     Run();
     machine_->opening.back()(std::make_unique<Sizes>(loop_, std::move(sizes)));
     Run();
   }
   void Answer(std::uint64_t sequence, std::uint32_t window = 0) {
     sender_.OnAnswer(kOther.broker, {.group = group_->id(),
+                                     .to = chunks_.at(0).to,
                                      .install = chunks_.at(0).install,
                                      .sequence = sequence,
                                      .ok = true,
@@ -219,12 +220,20 @@ TEST_F(InstallSenderTest, AQueuedReplicaThatBecomesAwaitedPassesThePacedOnes) {
   EXPECT_EQ(counters_.started, kInstallsPerPeerMax + 1);
 }
 
-TEST_F(GroupTest, AVoterNeverHasLowPriority) {
-  const ReplicaId learner{BrokerId{9}, kOther.incarnation};
-  EXPECT_FALSE(group_->HasLowPriority(learner));
-  group_->SetLowPriority(true);
-  EXPECT_TRUE(group_->HasLowPriority(learner));
-  EXPECT_FALSE(group_->HasLowPriority(kOther));
+TEST_F(InstallSenderTest, LowPrioritySlowsOnlyLearners) {
+  awaited_ = false;
+  const auto chunks_to = [this](ReplicaId to, bool low) {
+    sender_.SetLowPriority(group_->id(), low);
+    Begin(std::deque<std::size_t>(100, kInstallChunkBytes), to);
+    Answer(0, 8);
+    sender_.OnPeerLost(to.broker);
+    scheduler_.RunFor(std::chrono::minutes(1));
+    return std::exchange(chunks_, {}).size();
+  };
+  const ReplicaId learner{.broker = kOther.broker, .incarnation = kOther.incarnation + 1};
+  const std::size_t usual = chunks_to(learner, false);
+  EXPECT_LT(chunks_to(learner, true), usual);
+  EXPECT_EQ(chunks_to(kOther, true), usual);
 }
 
 TEST_F(InstallSenderTest, ASilentReceiverIsGivenUp) {
