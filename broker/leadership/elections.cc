@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "metadata/controller/broker_states.h"
+#include "metadata/controller/moves.h"
 
 namespace kronika::broker {
 namespace {
@@ -44,7 +45,7 @@ void Elections::Judge(Item& item, bool first,
     item.outcome = Told(KafkaError::kUnknownTopicOrPartition);
     return;
   }
-  const BrokerId preferred = topic->partitions[number]->members.voters.front().broker;
+  const BrokerId preferred = metadata::PreferredLeader(topic->partitions[number]->members);
   const BrokerId leader =
       environment_.leadership.Find(item.partition.topic, item.partition.number).leader;
   if (leader == preferred) {

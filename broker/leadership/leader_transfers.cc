@@ -7,6 +7,7 @@
 #include "base/planted.h"
 #include "broker/partition/isr.h"
 #include "metadata/controller/broker_states.h"
+#include "metadata/controller/moves.h"
 
 namespace kronika::broker {
 namespace {
@@ -110,7 +111,7 @@ TransferAnswer LeaderTransfers::StartPreferred(const PartitionId& partition) {
       static_cast<std::size_t>(partition.number) >= topic->partitions.size())
     return TransferAnswer::kNotLeader;
   const auto& place = topic->partitions[static_cast<std::size_t>(partition.number)];
-  const BrokerId preferred = place->members.voters.front().broker;
+  const BrokerId preferred = metadata::PreferredLeader(place->members);
   // This broker was asked because it leads; only between two leaders that may be wrong.
   if (preferred == environment_.self) return TransferAnswer::kNotLeader;
   return Start(place->group, preferred, TransferReason::kElection);

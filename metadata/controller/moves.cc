@@ -170,6 +170,11 @@ ReplicaPlaces PlacesOf(const GroupMembers& members) {
   return out;
 }
 
+BrokerId PreferredLeader(const GroupMembers& members) {
+  if (members.wish && !PlacesOf(members).moving()) return members.wish->voters.front().broker;
+  return members.voters.front().broker;
+}
+
 std::vector<BrokerId> BrokersOf(const std::vector<raft::ReplicaId>& replicas) {
   std::vector<BrokerId> out;
   for (const auto& replica : replicas) out.push_back(replica.broker);

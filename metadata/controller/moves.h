@@ -42,6 +42,8 @@ struct ReplicaPlaces {
   bool moving() const { return !adding.empty() || !removing.empty(); }
 };
 ReplicaPlaces PlacesOf(const GroupMembers& members);
+// A new order of the same brokers counts at once, since no move is listed that one could wait for.
+BrokerId PreferredLeader(const GroupMembers& members);
 
 std::vector<BrokerId> BrokersOf(const std::vector<raft::ReplicaId>& replicas);
 

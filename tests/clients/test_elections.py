@@ -15,9 +15,11 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients  # noqa: E402
 import members  # noqa: E402
 import results  # noqa: E402
+import wire
 from cluster import BINARY, PEER_IS_KAFKA, ClusterTest, repeats
 from process import run, wait_for  # noqa: E402
 from scenes import Scene  # noqa: E402
+from schemas import APIS
 
 
 @clients.needs("java")
@@ -74,6 +76,17 @@ class Elections(ClusterTest):
         elect("preferred", "--topic", "elected", "--partition", "0")
         self.restart_first()
         scene.compare("elections")
+
+    def test_a_new_order_of_the_replicas_counts_at_once(self):
+        members.create(self.cluster.bootstrap, "reordered", 1, self.BROKERS)
+        last = f"127.0.0.1:{self.cluster.port(self.BROKERS - 1)}"
+        self.addCleanup(run, [BINARY, "topic", "delete", "reordered", "-b", last], 60)
+        wait_for(lambda: [in_sync for _, _, in_sync in self.placed("reordered").values()] == [self.BROKERS], 30, "all are in sync")
+        with wire.Connection(self.cluster.port(self.BROKERS - 1), 30) as connection:
+            for order in ([1, 2, 3], [2, 3, 1], [3, 1, 2]):
+                APIS["AlterPartitionReassignments"].ask(connection, topics=[{"name": "reordered", "partitions": [{"replicas": order}]}])
+                told = APIS["ElectLeaders"].ask(connection, topic_partitions=[{"topic": "reordered", "partitions": [0]}])
+                self.assertEqual(order[0], self.placed("reordered")[0][0], told)
 
     def test_command_line(self):
         """All partitions of all topics; every broker names the preferred leaders once the command has ended."""

@@ -14,6 +14,7 @@
 #include "base/check.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/request/lookup.h"
+#include "metadata/controller/moves.h"
 
 namespace kronika::broker {
 namespace {
@@ -71,9 +72,11 @@ bool IsLed(const Services& services, const PartitionId& partition) {
 std::string WhyNotElected(const Services& services, const metadata::Topic& topic,
                           std::int32_t number) {
   if (IsLed(services, {topic.id, number})) return {};
-  const auto& voters = topic.partitions[static_cast<std::size_t>(number)]->members.voters;
+  const auto& members = topic.partitions[static_cast<std::size_t>(number)]->members;
+  const auto& voters = members.voters;
   const auto is_live = [&](const auto& voter) { return IsLive(services, voter.broker); };
-  if (!is_live(voters.front())) return "The preferred leader was not available.";
+  if (!IsLive(services, metadata::PreferredLeader(members)))
+    return "The preferred leader was not available.";
   if (2 * std::ranges::count_if(voters, is_live) > std::ssize(voters)) return {};
   return "The preferred leader was not available: it needs a majority of the partition's replicas. "
          "Start their brokers.";
