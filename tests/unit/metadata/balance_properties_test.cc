@@ -135,5 +135,32 @@ TEST(BalanceProperty, PlansEndKeepRacksAndOverfillNoDisk) {
   EXPECT_EQ(seen.size(), 7u) << "every goal has moved something";
 }
 
+std::size_t CountZones(const BalanceWorld& world, const auto& brokers) {
+  std::set<std::string> zones;
+  for (const BrokerId id : brokers) {
+    const std::string& rack = world.image->FindBroker(id)->rack;
+    zones.insert(rack.substr(0, rack.find('/')));
+  }
+  return zones.size();
+}
+
+// The measure would let a repair or an added replica go to any rack.
+TEST(BalanceProperty, WithRoomEveryPartitionEndsInAsManyZonesAsItCan) {
+  for (std::uint64_t seed = 1; seed <= 100 && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    SeededRng rng(seed);
+    BalanceWorld world = AnyCluster(rng);
+    world.disks.clear();
+    world.Settle();
+    const std::size_t zones = CountZones(world, world.View().live);
+    const auto is_silent = [&](BrokerId id) { return world.silent.contains(id); };
+    for (const auto& [topic, partition] : world.Partitions()) {
+      const auto places = BrokersOf(partition->members.voters);
+      if (partition->pinned || std::ranges::any_of(places, is_silent)) continue;
+      EXPECT_EQ(CountZones(world, places), std::min(places.size(), zones)) << topic->name;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace kronika::metadata
