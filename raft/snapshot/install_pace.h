@@ -6,7 +6,7 @@
 //    that the link, the peer and its disk were busy with the chunk. A pause follows in proportion,
 //    so slow or loaded machines are sent less, and the mere delay of a link costs nothing.
 // 4. The share is never less than a fixed rate plus more than producers write, so that an install
-//    gains on them whenever the peer can take it. At low priority the fixed rate is smaller.
+//    gains on them whenever the peer can take it. At low priority share and rate are smaller.
 // 5. Chunks go one by one: a pause is not saved up for a burst.
 #pragma once
 
