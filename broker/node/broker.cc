@@ -189,6 +189,11 @@ void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& del
   if (!delta.broker_configs.empty() || !delta.brokers.empty()) SetMoveRates(*image);
   if (!delta.broker_configs.empty()) SetScrubOptions(*image);
   segment_sink_->OnVersion(image->format_version);
+  if (membership_->registered()) {
+    leadership_->new_groups().OnCreated(image->next_group, seams_.loop.Now());
+  } else {
+    leadership_->new_groups().OnLoaded(image->next_group);
+  }
   replicas_->OnImage(image, delta);
   group_coordinator_->OnImage(delta);
   membership_->OnImage(image, delta);
@@ -396,7 +401,11 @@ Services Broker::MakeServices() {
           [this] {
             return replicas_->fenced().size() + (scrub_ ? scrub_->repairs.damaged_replicas() : 0);
           },
-      .is_held = [this](BrokerId peer) { return survivor_->IsHeld(peer); }};
+      .is_held = [this](BrokerId peer) { return survivor_->IsHeld(peer); },
+      .is_new_group =
+          [this](GroupId group) {
+            return leadership_->new_groups().Contains(group, seams_.loop.Now());
+          }};
 }
 
 }  // namespace kronika::broker

@@ -24,6 +24,9 @@ class KafkaJs(ClusterTest):
         self.assertEqual([("0", "0"), ("1", "0")], sorted((str(o["partition"]), o["offset"]) for o in offsets))
         self.assertFalse(still_there)
 
+    def test_topics_are_listed_while_another_client_creates_some(self):
+        self.assertEqual([True] * 10, clients.kafkajs("list", self.cluster.bootstrap, self.topic("js")))
+
     @clients.needs("kcat")
     def test_producer(self):
         topic = self.topic("js")

@@ -11,6 +11,9 @@
 // Unknown topics that are created on demand are answered UNKNOWN_TOPIC_OR_PARTITION; the client
 // asks again.
 //
+// An answer waits for the first leader of a new partition. In Kafka that has one from its creation,
+// and kafkajs fails to list topics while any partition has none.
+//
 // A large answer is gathered in steps, from the image of its first one, and encoded in the
 // background. Each leader is that of its step.
 #include "proto/kafka/metadata.h"
@@ -19,7 +22,7 @@
 #include <memory>
 #include <set>
 
-#include "base/steps.h"
+#include "base/lifetime.h"
 #include "broker/controller/topic_creator.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/request/lookup.h"
@@ -40,6 +43,7 @@ constexpr std::int16_t kAskedByIdFirst = 12;
 constexpr std::size_t kPerStep = 2'000;
 // A smaller answer is encoded in a few milliseconds, and does not wait behind background work.
 constexpr std::size_t kEncodedOnLoopMax = 20'000;
+constexpr Duration kLeaderPoll = std::chrono::milliseconds(10);
 
 class MetadataAnswer {
  public:
@@ -62,28 +66,40 @@ class MetadataAnswer {
     each_once_ = true;
   }
 
-  // True: it has answered.
-  bool Step() {
+  bool is_large() const { return items_ >= kPerStep; }
+
+  // The pause until the next step. Nothing: it has answered.
+  std::optional<Duration> Step() {
     AddBrokers();
     for (const std::size_t end = items_ + kPerStep; items_ < end; ++items_) {
       if (topic_ && response_.topics.back().partitions.size() < topic_->partitions.size()) {
         auto& partitions = response_.topics.back().partitions;
-        partitions.push_back(MakePartition(*topic_, *topic_->partitions[partitions.size()]));
+        const metadata::Partition& known = *topic_->partitions[partitions.size()];
+        AnsweredPartition partition = MakePartition(*topic_, known);
+        if (ExpectsFirstLeader(known.group, partition)) return kLeaderPoll;
+        partitions.push_back(std::move(partition));
       } else if (next_ < request_.topics->size()) {
         topic_ = nullptr;
         AddAsked((*request_.topics)[next_++]);
       } else {
         Send();
-        return true;
+        return std::nullopt;
       }
     }
-    return false;
+    return Duration{};
   }
 
  private:
   bool WantsAll() const {
     return !request_.topics.has_value() ||
            (context_.version < kNullMeansAll && request_.topics->empty());
+  }
+
+  bool ExpectsFirstLeader(GroupId group, const AnsweredPartition& partition) const {
+    return partition.error_code == KafkaError::kLeaderNotAvailable &&
+           services_.is_new_group(group) &&
+           2 * partition.offline_replicas.size() < partition.replica_nodes.size() &&
+           services_.metadata->Image()->FindGroup(group);
   }
 
   void Send() {
@@ -189,22 +205,46 @@ class MetadataAnswer {
   std::size_t items_ = 0;     // topics and partitions so far
 };
 
+void RunLater(const Services& services, Duration pause, Thunk step) {
+  auto guarded = [owner = Lifetime::Watch(services.large_answers),
+                  step = std::move(step)]() mutable {
+    if (!owner.ended()) step();
+  };
+  if (pause == Duration{}) {
+    services.loop->Post(std::move(guarded));
+  } else {
+    services.loop->RunAfter(pause, std::move(guarded));
+  }
+}
+
+void ContinueLargeAnswers(const Services& services, Duration pause) {
+  RunLater(services, pause, [&services] {
+    services.loop->NameTurn("Metadata");
+    AnswerSteps& waiting = *services.large_answers;
+    const std::optional<Duration> next = waiting.front()();
+    if (!next) waiting.pop_front();
+    if (!waiting.empty()) ContinueLargeAnswers(services, next.value_or(Duration{}));
+  });
+}
+
+void Gather(const Services& services, std::unique_ptr<MetadataAnswer> answer) {
+  const std::optional<Duration> pause = answer->Step();
+  if (!pause) return;
+  if (!answer->is_large()) {
+    RunLater(services, *pause, [&services, answer = std::move(answer)]() mutable {
+      Gather(services, std::move(answer));
+    });
+    return;
+  }
+  // Side by side they would all be whole, and in memory, at the same time.
+  services.large_answers->emplace_back([answer = std::move(answer)] { return answer->Step(); });
+  if (services.large_answers->size() == 1) ContinueLargeAnswers(services, *pause);
+}
+
 void Answer(const Services& services, const RequestContext& context,
             Allowed<MetadataRequest> request, Reply<MetadataResponse> reply) {
-  auto answer =
-      std::make_unique<MetadataAnswer>(services, context, std::move(*request), std::move(reply));
-  if (answer->Step()) return;
-  // Side by side they would all be whole, and in memory, at the same time.
-  auto& waiting = *services.large_answers;
-  waiting.emplace_back([answer = std::move(answer)] { return answer->Step(); });
-  if (waiting.size() > 1) return;
-  services.loop->Post(
-      [&loop = *services.loop, &waiting, owner = Lifetime::Watch(services.large_answers)] {
-        RunInSteps(loop, owner, "Metadata", [&waiting] {
-          if (waiting.front()()) waiting.pop_front();
-          return waiting.empty();
-        });
-      });
+  Gather(services, std::make_unique<MetadataAnswer>(services, context, std::move(*request),
+                                                    std::move(reply)));
 }
 
 }  // namespace

@@ -15,7 +15,6 @@
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "base/steps.h"
 #include "broker/model/leadership_view.h"
 #include "broker/model/metadata_view.h"
 #include "broker/partition/partition.h"
@@ -48,6 +47,9 @@ struct FetchSessionTotals {
   std::size_t partitions = 0;
 };
 
+// Each returns the pause until its next call, or nothing when it has answered.
+using AnswerSteps = std::deque<std::move_only_function<std::optional<Duration>()>>;
+
 struct Services {
   BrokerId broker = kNoBroker;
   Loop* loop = nullptr;
@@ -62,7 +64,7 @@ struct Services {
   TransactionConfirmer* confirmer = nullptr;
   std::shared_ptr<FetchSessionTotals> fetch_sessions = std::make_shared<FetchSessionTotals>();
   // The next steps of Metadata answers that take more than one; only the first goes on.
-  std::shared_ptr<std::deque<NextStep>> large_answers = std::make_shared<std::deque<NextStep>>();
+  std::shared_ptr<AnswerSteps> large_answers = std::make_shared<AnswerSteps>();
   std::function<DataDirectoryRoom()> data_directory = nullptr;
   std::function<std::vector<raft::CatchUp>()> catch_ups = nullptr;
   metadata::BrokerSettings settings = {};
@@ -79,6 +81,8 @@ struct Services {
   std::function<std::size_t()> replicas_damaged = [] { return 0; };
   // Whether that broker has said that it holds itself, as it has another history than the cluster.
   std::function<bool(BrokerId)> is_held = [](BrokerId) { return false; };
+  // See leadership/new_groups.h.
+  std::function<bool(GroupId)> is_new_group = [](GroupId) { return false; };
   std::function<void(LogLevel)> set_log_level = [](LogLevel) {};  // of `log`
 };
 

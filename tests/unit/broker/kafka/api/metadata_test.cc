@@ -47,6 +47,34 @@ TEST(Metadata, ListsLiveBrokersOnlyAndAlwaysItself) {
   EXPECT_EQ(response.brokers[1].node_id, 2);
 }
 
+TEST(Metadata, WaitsForALeaderOnlyWhileItsPartitionIsNew) {
+  for (const std::int32_t partitions : {2, 3'000}) {
+    FakeCluster cluster;
+    bool is_new = true;
+    cluster.services.is_new_group = [&](GroupId) { return is_new; };
+    cluster.dispatcher = std::make_unique<Dispatcher>(cluster.services);
+    const FakeCluster::Key last{cluster.AddTopic("t", partitions), partitions - 1};
+    const auto error_after = [&](const auto& change) {
+      cluster.led.erase(last);
+      const std::size_t position = cluster.Send(ForAll(), 12);
+      cluster.scheduler.RunFor(std::chrono::milliseconds(100));
+      EXPECT_FALSE(cluster.outcomes[position].has_value());
+      EXPECT_EQ(cluster.Call(For({}), 12).brokers.size(), 3u);
+      change();
+      cluster.scheduler.RunFor(std::chrono::milliseconds(100));
+      const auto response = cluster.Answer<MetadataRequest>(position, 12);
+      EXPECT_EQ(std::ssize(response.topics.at(0).partitions), partitions);
+      return response.topics.at(0).partitions.back().error_code;
+    };
+    EXPECT_EQ(error_after([&] { cluster.led[last] = {.leader = BrokerId{2}}; }), KafkaError::kNone);
+    EXPECT_EQ(error_after([&] { cluster.down = {BrokerId{2}, BrokerId{3}}; }),
+              KafkaError::kLeaderNotAvailable)
+        << "no majority";
+    cluster.down.clear();
+    EXPECT_EQ(error_after([&] { is_new = false; }), KafkaError::kLeaderNotAvailable);
+  }
+}
+
 TEST(Metadata, ALargeAnswerComesInStepsAndListsEveryLeader) {
   FakeCluster cluster;
   for (const char* name : {"a", "b", "c"}) cluster.AddTopic(name, 7'000);

@@ -1,0 +1,23 @@
+#include "broker/leadership/new_groups.h"
+
+#include <algorithm>
+
+namespace kronika::broker {
+
+void NewGroups::OnCreated(GroupId next, Instant now) {
+  while (!creations_.empty() && creations_.front().old_at <= now) creations_.pop_front();
+  if (next > next_) creations_.push_back({.first = next_, .old_at = now + kAgeMax});
+  next_ = next;
+}
+
+void NewGroups::OnLoaded(GroupId next) {
+  creations_.clear();
+  next_ = next;
+}
+
+bool NewGroups::Contains(GroupId group, Instant now) const {
+  const auto oldest = std::ranges::upper_bound(creations_, now, {}, &Creation::old_at);
+  return oldest != creations_.end() && group >= oldest->first;
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,35 @@
+// NewGroups: the Raft groups that were created so recently that their first election may still run.
+//
+// On the worker's loop. Ids of groups only rise, so a creation of any size takes one entry.
+#pragma once
+
+#include <chrono>
+#include <deque>
+
+#include "base/ids.h"
+#include "base/loop.h"
+
+namespace kronika::broker {
+
+class NewGroups {
+ public:
+  // Metadata waits so long, and `cluster health` waits a second for its answer.
+  static constexpr Duration kAgeMax = std::chrono::milliseconds(500);
+
+  // The groups below `next` exist now.
+  void OnCreated(GroupId next, Instant now);
+  // The same for groups that a starting broker reads of: they are old.
+  void OnLoaded(GroupId next);
+  bool Contains(GroupId group, Instant now) const;
+
+ private:
+  struct Creation {
+    GroupId first;
+    Instant old_at;
+  };
+
+  std::deque<Creation> creations_;
+  GroupId next_;
+};
+
+}  // namespace kronika::broker
