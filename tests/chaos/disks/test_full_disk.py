@@ -7,6 +7,7 @@ Seen to fail: with failed-segments-ignored (KRONIKA_BIN=build/dev/kronika, KRONI
 still with room again, too.
 """
 
+import errno
 import os
 import shutil
 import subprocess
@@ -19,7 +20,7 @@ import clients  # noqa: E402
 import results  # noqa: E402
 from chaos import ChaosTest  # noqa: E402
 from cluster import SMALL_JOURNAL  # noqa: E402
-from process import run, wait_for  # noqa: E402
+from process import wait_for
 
 DISK_BYTES = 640 * 2**20
 CLEAN_EXIT_CODES = (None, 3)  # it goes on, or it ends with the code of a failed disk
@@ -55,6 +56,15 @@ class FullDisk(ChaosTest):
     def free(self):
         return shutil.disk_usage(self.cluster.data(self.VICTIM)).free
 
+    def fill_nearly(self, ballast):
+        """In steps, since the broker takes room meanwhile."""
+        with ballast.open("wb") as file:
+            try:
+                while self.free() > 32 * 2**20:
+                    os.posix_fallocate(file.fileno(), ballast.stat().st_size, 4 * 2**20)
+            except OSError as error:
+                self.assertEqual(errno.ENOSPC, error.errno)
+
     def still(self):
         """What the victim did of itself; a broker that ends says why."""
         code = self.cluster.exit_code(self.VICTIM)
@@ -71,11 +81,7 @@ class FullDisk(ChaosTest):
         load = self.load(topic, bytes_per_second=6_000_000, record_bytes=4096)
         wait_for(lambda: len(load.read().acks) > 1000, 30, "the load is acknowledged")
         ballast = self.cluster.data(self.VICTIM) / "ballast"
-
-        def nearly_filled():  # fails if a checkpoint takes the room first
-            ballast.unlink(missing_ok=True)
-            return run(["fallocate", "-l", str(self.free() - 32 * 2**20), ballast], check=False).returncode == 0
-        wait_for(nearly_filled, 20, "another file takes nearly all of the disk")
+        self.fill_nearly(ballast)
         wait_for(lambda: self.free() < 2**20 or self.cluster.exit_code(self.VICTIM) is not None, 60, "the disk is full")
         before, begin, led = len(load.read().acks), time.monotonic(), self.led_by(topic, self.VICTIM + 1, 0)
         # The others hold a majority: they go on, whatever the full one does.
