@@ -20,7 +20,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import results
 from chaos import ChaosTest
-from cluster import BINARY, LONG_FORM
+from cluster import BINARY, LONG_FORM, SANITIZED
 from counters import Counters, journal_room_used
 from process import Process, wait_for
 
@@ -177,7 +177,9 @@ class InterruptedCopy(CatchUpTest):
         self.cluster.command("partition", "moves", "--wait", seconds=PATIENCE)
         self.wait_until_healthy()
         print(f"a copy of {size / MIB:.0f} MiB sent {sent() / size:.3f} times that", flush=True)
-        self.assertAlmostEqual(1.1, sent() / size, delta=0.1)
+        self.assertGreaterEqual(sent() / size, 1)
+        # Each kill loses the chunks in flight, and more of them queue before a sanitized receiver.
+        self.assertLessEqual(sent() / size, 1.4 if SANITIZED else 1.2)
         self.assert_replicas_equal("copied")
 
 
