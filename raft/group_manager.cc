@@ -322,19 +322,40 @@ void GroupManager::ResetProgress(BrokerId peer) {
 void GroupManager::OnLivenessChanged(PeerLink& link) {
   link.disk_room = DiskRoom::kUnsaid;
   if (!link.up(Lane::kLiveness) && hooks_.peer_lost) hooks_.peer_lost(link.peer());
-  ForEachInSteps("a peer that came or went", [this, peer = link.peer()](Group& group) {
-    if (!HasReplicaOn(group, peer)) return;
-    int rank = peers_.ElectionRank(group);
-    group.AwakeNode().SetElectionRank(rank);
-    if (!group.active()) return;
-    if (!peers_.IsLive(peer)) {
-      group.AwakeNode().OnPeerSilent(peer);
-    } else if (!group.status().leader.valid() && rank == 0 &&
-               group.status().membership.IsVoter(group.self())) {
-      group.Campaign();  // a group without a leader has a new voter to ask
-    }
-    MarkDirty(group);
+  const BrokerId peer = link.peer();
+  const auto entry = liveness_walks_.insert(peer);
+  RunInSteps(scope_, "a peer that came or went", [this, peer, entry, walk = GroupWalk()]() mutable {
+    const bool done =
+        stopped_ || walk.Step(*this, [&](Group& group) { TellLiveness(group, peer); });
+    if (done) liveness_walks_.erase(entry);
+    return done;
   });
+}
+
+void GroupManager::TellLiveness(Group& group, BrokerId peer) {
+  if (!HasReplicaOn(group, peer)) return;
+  const int rank = peers_.ElectionRank(group);
+  group.AwakeNode().SetElectionRank(rank);
+  if (!group.active()) return;
+  if (!peers_.IsLive(peer)) {
+    group.AwakeNode().OnPeerSilent(peer);
+  } else if (!group.status().leader.valid() && rank == 0 &&
+             group.status().membership.IsVoter(group.self())) {
+    group.Campaign();  // a group without a leader has a new voter to ask
+  }
+  MarkDirty(group);
+}
+
+// Another broker's walk may be ahead of the one here. A group that has not heard of its leader's
+// loss would refuse the pre-vote, and stay without a leader until a timer runs out.
+void GroupManager::TellLossesBeforePreVotes(const SuperFrame& frame) {
+  if (liveness_walks_.empty() || KRONIKA_PLANTED("pre-vote-overtakes-the-loss")) return;
+  for (const GroupMessage& each : frame.messages) {
+    Group* group = each.message.type == MessageType::kPreVote ? Find(each.group) : nullptr;
+    if (group == nullptr) continue;
+    const BrokerId leader = group->status().leader.broker;
+    if (liveness_walks_.contains(leader) && !peers_.IsLive(leader)) TellLiveness(*group, leader);
+  }
 }
 
 void GroupManager::OnFrame(BrokerId from, Lane lane, const Frame& frame) {
@@ -349,6 +370,7 @@ void GroupManager::OnFrame(BrokerId from, Lane lane, const Frame& frame) {
     if (hooks_.peer_disk) hooks_.peer_disk(from, room);
   }
   if (hooks_.peer_durable && decoded->journal) hooks_.peer_durable(from, *decoded->journal);
+  TellLossesBeforePreVotes(*decoded);
   messages_.OnFrame(*link, *decoded);
   quiescence_.OnFrame(*link, *decoded);
   for (const auto& state : decoded->leaders) leader_states_.Learn(state);

@@ -126,6 +126,8 @@ class GroupManager final : public GroupHost, public TurnScheduler {
   void OnFrame(BrokerId from, Lane lane, const Frame& frame);
   void OnPeer(PeerState state);
   void OnLivenessChanged(PeerLink& link);
+  void TellLiveness(Group& group, BrokerId peer);
+  void TellLossesBeforePreVotes(const SuperFrame& frame);
   void ResetProgress(BrokerId peer);
 
   Loop& loop_;
@@ -141,6 +143,8 @@ class GroupManager final : public GroupHost, public TurnScheduler {
   GroupsById groups_;
   Quiescence quiescence_{options_, rng_, groups_, peers_, *this};
   std::set<GroupId> inactive_;
+  std::multiset<BrokerId>
+      liveness_walks_;  // peers of whose coming or going some groups are yet to hear
   Silence metadata_silence_ = Silence::kNone;
   Silence partition_silence_ = Silence::kNone;
   bool frozen_ = false;

@@ -71,8 +71,12 @@ TEST_F(StepsTest, MoreGroupsThanAStepHasHearOfALostLeaderAtOnce) {
   scheduler_.RunFor(seconds(1));
   brokers_[0]->loop.Kill();
   brokers_[0]->transport.reset();
+  // The third broker finds the loss and the second one's pre-votes together.
+  brokers_[2]->loop.Pause();
+  scheduler_.RunFor(milliseconds(100));
+  brokers_[2]->loop.Resume();
   const Group& next = *brokers_[1]->manager.Find(last);
-  EXPECT_TRUE(RunUntil([&] { return next.status().serving; }, milliseconds(700)));
+  EXPECT_TRUE(RunUntil([&] { return next.status().serving; }, milliseconds(200)));
 }
 
 // A question that must not be asked twice waits for it (kronika-sim operator).
