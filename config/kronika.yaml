@@ -240,6 +240,9 @@ data_dir: /var/lib/kronika
 #   # removes it at once. The controller's value at the deletion counts. Not in Kafka. Can be
 #   # changed while the cluster runs.
 #   delete.topic.grace.ms: 3600000
+#   # While several principals produce, one whose requests queue for longer than this gets fewer of
+#   # them in flight. 0: never.
+#   fair.produce.delay.ms: 3
 #   # Most bytes of one fetch response, at least one batch.
 #   fetch.max.bytes: 57671680
 #   # Most bytes that each other broker sends in a second to replicas that are being added on this

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "config/options.h"
+#include "metadata/configs/group_configs.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/configs/refused_configs.h"
 
@@ -53,6 +54,16 @@ is the broker config that is named, and counts at once.
 
 | config | default | effect | what it does | set for all topics by |
 |---|---|---|---|---|
+)";
+
+constexpr std::string_view kGroups = R"(
+## Groups
+
+`kronika group config GROUP KEY=VALUE` and `kafka-configs.sh --group GROUP` set
+[a group's configs](groups.md#configs-of-a-group).
+
+| config | default | effect | what it does |
+|---|---|---|---|
 )";
 
 constexpr std::string_view kBrokers = R"(
@@ -110,6 +121,10 @@ std::string ConfigPage() {
     out += fmt::format("| `{}` | {} | {} | {} | `{}` |\n", config.name, Default(config),
                        Word(config), What(config), config.synonym);
   }
+  out += kGroups;
+  for (const auto& config : metadata::GroupConfigs())
+    out += fmt::format("| `{}` | {} | {} | {} |\n", config.name, Default(config), Word(config),
+                       What(config));
   out += kBrokers;
   for (const auto& config : metadata::BrokerConfigs()) {
     out += fmt::format("| `{}` | {} | {} | {} |\n", config.name, Default(config),

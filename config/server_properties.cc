@@ -57,7 +57,7 @@ constexpr std::pair<std::string_view, std::string_view> kReasons[] = {
      "only ssl.client.auth is set by listener; users are made with `kronika user`"},
     {"metadata.log.", "the metadata lies in the data directory, in a log of its own"},
     {"process.roles", kOneKind},
-    {"quota.", "there are no quotas yet"},
+    {"quota.", "a quota always allows a burst of 10 s"},
     {"replica.fetch.", "leaders send to their replicas unasked"},
     {"security.inter.broker.protocol", kPeers},
     {"share.coordinator.", kOtherGroups},

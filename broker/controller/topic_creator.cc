@@ -39,7 +39,7 @@ metadata::TopicRequest TopicCreator::SpecOf(std::string_view name, std::size_t r
 
 void TopicCreator::Want(std::string_view name, std::size_t registered,
                         const metadata::Caller& caller) {
-  if (pending_.size() >= kPendingMax || pending_.contains(name)) return;
+  if (!WouldStart(name)) return;
   pending_.emplace(name);
   auto done = [this, name = std::string(name)](const Result<op::TopicResults>& results) {
     pending_.erase(name);

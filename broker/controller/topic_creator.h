@@ -36,6 +36,9 @@ class TopicCreator {
   // `registered` is the number of brokers that replicas can be placed on. An internal topic is
   // made with the cluster's rights, any other with the caller's.
   void Want(std::string_view name, std::size_t registered, const metadata::Caller& caller);
+  bool WouldStart(std::string_view name) const {
+    return pending_.size() < kPendingMax && !pending_.contains(name);
+  }
   std::size_t pending() const { return pending_.size(); }
 
  private:

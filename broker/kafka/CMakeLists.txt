@@ -1,7 +1,8 @@
 # The Kafka protocol. The dispatcher and the handlers are one library, as a handler is small.
 kronika_library(kronika_request
-  SOURCES request/lookup.cc request/refused_batches.cc request/repeats.cc
-  DEPS kronika_broker_model kronika_broker_net kronika_broker_partition)
+  SOURCES request/lookup.cc request/refused_batches.cc request/repeats.cc quota/client_quotas.cc quota/mutation_quota.cc
+    quota/throttle.cc
+  DEPS kronika_broker_model kronika_broker_net kronika_broker_partition kronika_broker_rpc)
 add_subdirectory(rights)
 kronika_library(kronika_broker_api
   SOURCES dispatcher.cc api/00_produce.cc api/01_fetch.cc api/02_list_offsets.cc api/03_metadata.cc api/08_offset_commit.cc
@@ -12,7 +13,8 @@ kronika_library(kronika_broker_api
     api/27_write_txn_markers.cc api/28_txn_offset_commit.cc api/29_acls.cc api/32_describe_configs.cc api/33_alter_configs.cc
     api/34_alter_replica_log_dirs.cc api/35_describe_log_dirs.cc api/36_sasl_authenticate.cc api/37_create_partitions.cc
     api/42_delete_groups.cc api/43_elect_leaders.cc api/44_incremental_alter_configs.cc api/45_alter_partition_reassignments.cc
-    api/46_list_partition_reassignments.cc api/47_offset_delete.cc api/48_describe_client_quotas.cc api/50_users.cc
+    api/46_list_partition_reassignments.cc api/47_offset_delete.cc api/48_describe_client_quotas.cc
+    api/49_alter_client_quotas.cc api/50_users.cc
     api/55_describe_quorum.cc api/57_update_features.cc api/60_describe_cluster.cc api/61_describe_producers.cc
     api/65_describe_transactions.cc api/66_list_transactions.cc api/68_consumer_group_heartbeat.cc api/69_consumer_group_describe.cc
     api/74_list_config_resources.cc api/75_describe_topic_partitions.cc api/features.cc api/fetch_call.cc api/fetch_session.cc

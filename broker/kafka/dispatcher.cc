@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/kafka/api/handlers.h"
+#include "broker/kafka/quota/mutation_quota.h"
 #include "metadata/acl/caller.h"
 #include "proto/kafka/advertised.h"
 #include "proto/kafka/frame.h"
@@ -34,6 +35,14 @@ Serve FindServe(std::int16_t key) {
   return at < kServe.size() ? kServe[at] : nullptr;
 }
 
+// The quota that a request waits for beside that of its time, or else that one.
+metadata::QuotaType QuotaOf(kafka::ApiKey api, std::int16_t version) {
+  using enum metadata::QuotaType;
+  if (api == kafka::ApiKey::kProduce) return kProduce;
+  if (api == kafka::ApiKey::kFetch) return kFetch;
+  return IsPermissiveMutation(api, version) ? kMutation : kRequest;
+}
+
 // Cut short, since anybody chooses it, also before a login.
 std::string SoftwareOf(const ConnectionState& state) {
   if (state.software_name.empty()) return "unknown software";
@@ -54,6 +63,46 @@ void Dispatcher::Handle(const net::Peer& peer, Slice frame, net::Completion done
 
 void Dispatcher::HandleAs(std::shared_ptr<const metadata::Caller> caller, const net::Peer& peer,
                           Slice frame, net::Completion done) {
+  auto request = ReadHeader(std::move(caller), peer, std::move(frame), std::move(done));
+  if (!request) return;
+  // The console's requests come through no connection.
+  if (!peer.set_paused) return Run(peer, *request);
+  ConnectionState& state = *request->context.connection;
+  if (!std::exchange(state.principal_told, true))
+    peer.set_principal(request->context.caller->principal);
+  if (state.throttle == nullptr) {
+    if (quotas_.image()->quotas.empty()) return Run(peer, *request);
+    state.throttle = std::make_shared<Throttle>(quotas_, peer.set_paused, services_.precise_now);
+  }
+  RunWithinQuotas(peer, *request);
+}
+
+void Dispatcher::HandleBeforeLogin(const net::Peer& peer, Slice frame, net::Completion done) {
+  auto request = ReadHeader(std::make_shared<const metadata::Caller>(), peer, std::move(frame),
+                            std::move(done));
+  if (request) Run(peer, *request);
+}
+
+void Dispatcher::RunWithinQuotas(const net::Peer& peer, Accepted& request) {
+  RequestContext& context = request.context;
+  const std::shared_ptr<Throttle>& throttle = context.connection->throttle;
+  context.throttle = throttle;
+  request.path.throttle = throttle;
+  throttle->Identify(context.caller->principal, context.client_id);
+  if (!throttle->MustWait(QuotaOf(request.api, context.version))) return Run(peer, request);
+  throttle->Hold([this, &peer, held = std::move(request)]() mutable { Run(peer, held); });
+}
+
+void Dispatcher::Run(const net::Peer& peer, Accepted& request) {
+  const TimedWork work(request.context.throttle);
+  const Serve serve = FindServe(std::to_underlying(request.api));
+  const auto served = serve(services_, request.context, std::move(request.body), request.path);
+  if (!served) CloseMalformed(peer, served.error().Describe(), request.path);
+}
+
+std::optional<Dispatcher::Accepted> Dispatcher::ReadHeader(
+    std::shared_ptr<const metadata::Caller> caller, const net::Peer& peer, Slice frame,
+    net::Completion done) {
   // The front of the header is the same in all versions; the rest may only be read in one that is
   // known.
   kafka::Reader front(frame);
@@ -63,18 +112,24 @@ void Dispatcher::HandleAs(std::shared_ptr<const metadata::Caller> caller, const 
                  .version = version,
                  .correlation_id = front.Int<std::int32_t>(),
                  .errors = errors_};
-  if (!front.ok()) return CloseMalformed(peer, "a request without a whole header", path);
+  if (!front.ok()) {
+    CloseMalformed(peer, "a request without a whole header", path);
+    return std::nullopt;
+  }
   const kafka::ApiInfo* api = kafka::FindApi(key);
-  const Serve serve = FindServe(key);
-  if (api == nullptr || serve == nullptr || !api->serve.Contains(version)) {
-    return Refuse(peer, key, std::move(path));
+  if (api == nullptr || FindServe(key) == nullptr || !api->serve.Contains(version)) {
+    Refuse(peer, key, std::move(path));
+    return std::nullopt;
   }
   services_.loop->NameTurn(api->name);
   const std::size_t frame_bytes = frame.size();
   auto request = kafka::SplitRequest(std::move(frame));
-  if (!request) return CloseMalformed(peer, request.error().Describe(), path);
+  if (!request) {
+    CloseMalformed(peer, request.error().Describe(), path);
+    return std::nullopt;
+  }
   ++stats_.requests[static_cast<std::size_t>(key)];
-  const RequestContext context{
+  RequestContext context{
       .client_host = peer.host,
       .listener = peer.listener,
       .client_id = std::string(request->header.client_id.value_or(std::string_view{})),
@@ -86,8 +141,7 @@ void Dispatcher::HandleAs(std::shared_ptr<const metadata::Caller> caller, const 
       .refused_batches = &refused_batches_,
       .caller = std::move(caller),
       .encrypted = UsesTls(peer.protocol)};
-  const auto served = serve(services_, context, std::move(request->body), path);
-  if (!served) CloseMalformed(peer, served.error().Describe(), path);
+  return Accepted{api->key, std::move(context), std::move(request->body), std::move(path)};
 }
 
 void Dispatcher::OnHurry(const net::Peer& peer) {

@@ -10,6 +10,7 @@
 //    error 35 and its own row (KIP-511).
 // 2. Each (client software, key, version) that was refused is logged once, at most
 //    kRefusalsLoggedMax of them; all are counted. Malformed requests get a line a minute.
+// 3. Quotas apply to a client's connection from its login on (quota/throttle.h).
 // Source: Kafka protocol guide; KIP-482, KIP-511.
 #pragma once
 
@@ -48,8 +49,13 @@ class Dispatcher final : public net::RequestSink {
   // `caller` is never null; whoever passes it has checked it.
   void HandleAs(std::shared_ptr<const metadata::Caller> caller, const net::Peer& peer, Slice frame,
                 net::Completion done);
+  // As User:ANONYMOUS, but without using up its quotas and shares.
+  void HandleBeforeLogin(const net::Peer& peer, Slice frame, net::Completion done);
   void OnClosed(const net::Peer& peer) override { connections_.erase(peer.id); }
   void OnHurry(const net::Peer& peer) override;
+  Duration ThrottleNewConnection(std::string_view host) override {
+    return quotas_.ThrottleNewConnection(host);
+  }
 
   // For SASL's requests, which are answered in front of the dispatcher.
   void CountRequest(kafka::ApiKey api) { ++stats_.requests.at(static_cast<std::size_t>(api)); }
@@ -58,14 +64,28 @@ class Dispatcher final : public net::RequestSink {
   const DispatcherStats& stats() const { return stats_; }
   const FetchSessionTotals& fetch_sessions() const { return *services_.fetch_sessions; }
   const ErrorCounts& errors() const { return *errors_; }
+  const ClientQuotas& quotas() const { return quotas_; }
   TopicTraffic& traffic() { return traffic_; }
   const Services& services() const { return services_; }
 
  private:
+  struct Accepted {
+    kafka::ApiKey api;
+    RequestContext context;
+    Slice body;
+    ReplyPath path;
+  };
+
+  // Returns nothing if it has answered the request, or closed the connection.
+  std::optional<Accepted> ReadHeader(std::shared_ptr<const metadata::Caller> caller,
+                                     const net::Peer& peer, Slice frame, net::Completion done);
+  void RunWithinQuotas(const net::Peer& peer, Accepted& request);
+  void Run(const net::Peer& peer, Accepted& request);
   void Refuse(const net::Peer& peer, std::int16_t key, ReplyPath path);
   void CloseMalformed(const net::Peer& peer, const std::string& why, ReplyPath& path);
 
   const Services services_;
+  ClientQuotas quotas_{*services_.loop, *services_.metadata};
   std::map<std::uint64_t, ConnectionState> connections_;
   std::set<std::tuple<std::string, std::int16_t, std::int16_t>> refusals_logged_;
   Rarely malformed_told_;

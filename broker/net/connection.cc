@@ -78,7 +78,25 @@ void Connection::Start() {
   peer_.close = [weak = weak_from_this()](std::string reason) {
     if (const auto self = weak.lock()) self->Close(std::move(reason));
   };
+  peer_.set_paused = [weak = weak_from_this()](bool paused) {
+    if (const auto self = weak.lock()) self->SetPaused(paused);
+  };
+  peer_.set_principal = [weak = weak_from_this()](const std::string& name) {
+    if (const auto self = weak.lock()) self->SetPrincipal(name);
+  };
   Pump();
+}
+
+void Connection::SetPaused(bool paused) {
+  paused_ = paused;
+  account_->SetPaused(paused);
+  if (!paused) Pump();
+}
+
+void Connection::SetPrincipal(const std::string& name) {
+  if (scheduler_ == nullptr || principal_ != nullptr || closed_) return;
+  principal_ = scheduler_->Join(name);
+  account_->SetPrincipal(principal_);
 }
 
 void Connection::OnReceived(std::size_t count) {
@@ -122,6 +140,8 @@ void Connection::End() {
   closed_ = true;
   if (next_request_) unanswered_bytes_ -= std::exchange(next_request_, std::nullopt)->size();
   account_->Leave(unanswered_bytes_);
+  for (Slot& slot : slots_) LeaveWindow(slot);
+  if (principal_ != nullptr) scheduler_->Leave(*principal_);
   sink_->OnClosed(peer_);
 }
 
@@ -150,14 +170,27 @@ bool Connection::HasRoomFor(std::size_t frame_bytes) const {
 bool Connection::MayStart(std::int16_t api_key) const {
   if (slots_.empty() || KRONIKA_PLANTED("read-overtakes-write")) return true;
   if (api_key == kOffsetCommitKey && slots_.size() >= kCommitsInFlightMax) return false;
+  if (api_key == kProduceKey && principal_ != nullptr && !scheduler_->MayPipeline(*principal_))
+    return false;
   return IsPipelined(api_key) && slots_.back().api_key == api_key;
 }
 
 void Connection::StartRequests() {
   while (!closed_ && !refused_ && (next_request_ || TakeRequest())) {
-    if (!MayStart(ApiKeyOf(*next_request_))) return;
+    if (paused_ || waits_for_round_ || !MayStart(ApiKeyOf(*next_request_))) return;
+    if (principal_ != nullptr && !FairScheduler::MayStart(*principal_)) return WaitForRound();
     StartRequest(*std::exchange(next_request_, std::nullopt));
   }
+}
+
+void Connection::WaitForRound() {
+  waits_for_round_ = true;
+  scheduler_->Wait(*principal_, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    self->waits_for_round_ = false;
+    self->Pump();
+  });
 }
 
 // Moves the reader's next frame to `next_request_`. False: there is none, or no room for it.
@@ -212,6 +245,20 @@ void Connection::StartRequest(Slice frame) {
   };
   sink_->Handle(peer_, std::move(frame), std::move(done));
   slot.moments.handled = Now();
+  if (principal_ != nullptr) ChargePrincipal(slot);
+}
+
+// A Produce that was answered at once, or that waits for a quota, says nothing about queues.
+void Connection::ChargePrincipal(Slot& slot) {
+  scheduler_->Charge(principal_, slot.moments.handled - slot.moments.started);
+  if (slot.api_key != kProduceKey || slot.outcome || paused_ || closed_) return;
+  slot.in_window = true;
+  principal_->produce_window.Add(slot.request_bytes);
+  scheduler_->OnProduceStarted(principal_, slot.moments.started);
+}
+
+void Connection::LeaveWindow(Slot& slot) {
+  if (std::exchange(slot.in_window, false)) principal_->produce_window.Remove(slot.request_bytes);
 }
 
 void Connection::Complete(std::uint64_t number, Outcome outcome) {
@@ -233,6 +280,9 @@ void Connection::Complete(std::uint64_t number, Outcome outcome) {
   if (outcome.logged_in && std::exchange(before_login_, false) && on_login_) on_login_();
   slot.outcome = std::move(outcome);
   slot.moments.answered = Now();
+  if (slot.in_window)
+    scheduler_->OnProduceAnswered(*principal_, slot.moments.started, slot.moments.answered);
+  LeaveWindow(slot);
   Pump();
 }
 
@@ -269,8 +319,14 @@ bool Connection::SendDue() {
     ++sending_;
     if (slot.outcome->last) break;
   }
-  if (sending_ > 0) stream_->Send(pieces_);
+  if (sending_ > 0) SendPieces();
   return made_room;
+}
+
+void Connection::SendPieces() {
+  const Instant began = slots_.front().moments.due;
+  stream_->Send(pieces_);
+  if (principal_ != nullptr && scheduler_->counts()) scheduler_->Charge(principal_, Now() - began);
 }
 
 void Connection::SettleMemory() {
@@ -281,7 +337,7 @@ void Connection::SettleMemory() {
 }
 
 void Connection::ReceiveMore() {
-  if (closed_ || refused_ || receiving_ || !starved_ || !HasRoomFor(1)) return;
+  if (closed_ || refused_ || paused_ || receiving_ || !starved_ || !HasRoomFor(1)) return;
   receiving_ = true;
   const bool many = !before_login_ && reader_.GainsFromBlockOf(limits_.read_bytes_max);
   arrived_ = many ? std::min(stream_->Arrived(), limits_.read_bytes_max) : 0;

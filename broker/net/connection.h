@@ -18,6 +18,8 @@
 // 6. With SASL, a frame before login has at most `login_bytes_max` bytes, and none overlap.
 // 7. Nothing is read behind a request that waits for its turn. So the end of the stream is not seen
 //    before the requests in front of it have started.
+// 8. A request also waits while the sink has paused the connection, and for its principal's share
+//    of the loop (fair_scheduler.h). A full window of the principal leaves it one Produce at a time.
 //
 // Source: Kafka protocol guide ("Network").
 #pragma once
@@ -35,6 +37,7 @@
 #include "base/buffer.h"
 #include "base/net/byte_stream.h"
 #include "base/net/frame_reader.h"
+#include "broker/net/fair_scheduler.h"
 #include "broker/net/request_memory.h"
 #include "broker/net/request_sink.h"
 #include "broker/net/request_times.h"
@@ -64,6 +67,8 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
 
   // Before Start(); `times` lives as long as the sink. Without it no clock is read.
   void MeasureInto(RequestTimes* times) { times_ = times; }
+  // Before Start(); `scheduler` lives as long as the sink. It needs MeasureInto().
+  void ScheduleBy(FairScheduler* scheduler) { scheduler_ = scheduler; }
   // Before Start(); called once, when an outcome says `logged_in`.
   void OnLogin(std::function<void()> call) { on_login_ = std::move(call); }
   void Start();
@@ -80,6 +85,7 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   // The stream held something that is no frame, or too large a one.
   bool saw_malformed_frame() const { return saw_malformed_frame_; }
   bool closed() const { return closed_; }
+  bool paused() const { return paused_; }
   std::size_t requests_in_flight() const { return slots_.size(); }
   std::size_t bytes_in_flight() const { return bytes_in_flight_; }
 
@@ -91,6 +97,7 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
     std::optional<Outcome> outcome = {};
     std::array<std::byte, 4> size_field = {};
     std::int16_t api_key = 0;
+    bool in_window = false;  // its principal's
     RequestMoments moments = {};
   };
 
@@ -98,15 +105,21 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   class Ticket;
 
   Instant Now() const { return times_ != nullptr ? times_->Now() : Instant{}; }
+  void SetPaused(bool paused);
+  void SetPrincipal(const std::string& name);
   void Pump();
   void StartRequests();
   bool HasRoomFor(std::size_t frame_bytes) const;
   bool MayStart(std::int16_t api_key) const;
+  void WaitForRound();
   bool TakeRequest();
   Result<std::optional<Slice>> NextFrame();
   void StartRequest(Slice frame);
+  void ChargePrincipal(Slot& slot);
+  void LeaveWindow(Slot& slot);
   void Complete(std::uint64_t number, Outcome outcome);
   bool SendDue();
+  void SendPieces();
   void FinishOldest(Instant now);
   void SettleMemory();
   void ReceiveMore();
@@ -118,7 +131,9 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   ByteStream* const stream_;
   RequestSink* const sink_;
   RequestTimes* times_ = nullptr;
-  Instant last_read_;  // nothing is read while a whole frame waits
+  FairScheduler* scheduler_ = nullptr;
+  FairScheduler::Principal principal_;  // null: not known yet, or there is no scheduler
+  Instant last_read_;                   // nothing is read while a whole frame waits
   FrameReader reader_;
   const std::shared_ptr<RequestAccount> account_;
   std::deque<Slot> slots_;  // requests under way, oldest first; the first `sending_` are being sent
@@ -135,6 +150,8 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   bool starved_ = true;     // the reader needs more bytes before it can give a frame
   bool refused_ = false;    // a malformed frame was seen; nothing after it is read
   bool saw_malformed_frame_ = false;
+  bool paused_ = false;
+  bool waits_for_round_ = false;
   bool closed_ = false;
   bool pumping_ = false;
 };

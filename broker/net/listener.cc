@@ -27,6 +27,7 @@ using asio::ip::tcp;
 using boost::system::error_code;
 
 constexpr Duration kAcceptPause = std::chrono::milliseconds(100);
+constexpr std::size_t kDelayedClosesMax = 64;
 constexpr auto kWhat = "the port";
 
 // Why a client did not get in. Each is told at its own pace, so that one cannot hide another.
@@ -61,6 +62,7 @@ class Session final : public ByteStream, public std::enable_shared_from_this<Ses
   void Abandon();
 
   const Peer& peer() const { return peer_; }
+  bool paused() const { return connection_ != nullptr && connection_->paused(); }
   Instant last_move;
   std::list<std::shared_ptr<Session>>::iterator place;
 
@@ -111,6 +113,7 @@ class TcpListener final : public Listener {
   void Accept();
   void OnAccepted(error_code error, tcp::socket socket);
   void Admit(tcp::socket socket);
+  void CloseAfter(Duration delay, tcp::socket socket);
   // Why one more connection from `host` is refused; empty: it is not.
   // May close a newcomer to make room.
   std::string RefusalOf(const std::string& host);
@@ -132,6 +135,7 @@ class TcpListener final : public Listener {
   std::map<Trouble, Rarely> troubles_told_;
   Instant second_ends_;
   std::size_t accepted_this_second_ = 0;
+  std::size_t delayed_closes_ = 0;
   TimerId idle_timer_;
   TimerId accept_timer_;
   Lifetime lifetime_;
@@ -186,6 +190,7 @@ void Session::Serve(Descriptor socket, TlsSession tls) {
   if (shared.workers != nullptr) limits.read_bytes_max = RequestMemory::kRoomBytesMax;
   connection_ = std::make_shared<Connection>(limits, peer_, this, listener_->sink(), shared.memory);
   connection_->MeasureInto(shared.times);
+  connection_->ScheduleBy(shared.scheduler);
   connection_->OnLogin([this] { EndLogin(); });
   connection_->Start();
 }
@@ -276,6 +281,10 @@ void TcpListener::Admit(tcp::socket socket) {
   const tcp::endpoint remote = socket.remote_endpoint(error);
   if (error) return;  // gone before it was looked at
   const std::string host = HostOf(remote.address());
+  if (const Duration delay = sink_->ThrottleNewConnection(host); delay > Duration::zero()) {
+    NoteRefused(host, "its address connects faster than its quota connection_creation_rate allows");
+    return CloseAfter(delay, std::move(socket));
+  }
   if (const std::string why = RefusalOf(host); !why.empty()) return NoteRefused(host, why);
   (void)socket.set_option(tcp::no_delay(true), error);
   (void)socket.set_option(asio::socket_base::keep_alive(true), error);
@@ -295,6 +304,20 @@ void TcpListener::Admit(tcp::socket socket) {
   session->place = sessions_.insert(sessions_.end(), session);
   session->Start(std::move(connected));
   if (sessions_.size() == 1) ArmIdleTimer();
+}
+
+void TcpListener::CloseAfter(Duration delay, tcp::socket socket) {
+  ClientDescriptors& descriptors = *place_.descriptors;
+  if (delayed_closes_ >= kDelayedClosesMax || descriptors.open >= descriptors.connections_max)
+    return;
+  error_code error;
+  Descriptor refused(socket.release(error));
+  ++delayed_closes_;
+  ++descriptors.open;
+  place_.loop->RunAfter(delay, lifetime_.Guard([this, closed_with_the_timer = std::move(refused)] {
+    --delayed_closes_;
+    --place_.descriptors->open;
+  }));
 }
 
 std::string TcpListener::RefusalOf(const std::string& host) {
@@ -401,6 +424,10 @@ void TcpListener::CloseIdle() {
   const Instant oldest = place_.loop->Now() + -options_.idle_max;
   while (!sessions_.empty() && sessions_.front()->last_move <= oldest) {
     const auto session = sessions_.front();
+    if (session->paused()) {
+      Moved(*session, 0, 0);
+      continue;
+    }
     NoteClosed(*session, "idle for too long");
     session->Abandon();
   }

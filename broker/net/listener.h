@@ -4,12 +4,14 @@
 // 1. Above `connections_max`, or `connections_per_host_max` from one address, a new connection is
 //    closed at once and counted; those that have logged in are not touched. So it is above what the
 //    process's descriptors leave for clients: files and other brokers keep theirs.
-// 2. A connection on which nothing moved for `idle_max` is closed.
+// 2. A connection on which nothing moved for `idle_max` is closed, unless it is paused.
 // 3. When there is no descriptor all the same, accepting pauses for 100 ms and goes on by itself.
 // 4. After Stop() no sink is called any more.
 // 5. With TLS, the sink hears of a connection only after its handshake. Until handshake and login
 //    are over, the bounds of newcomers.h hold.
 // 6. At most `accept_rate_max` connections are accepted a second; the others wait in the kernel.
+// 7. A connection that the sink throttles is closed after a delay, which slows its client down.
+//    With 64 of them waiting, or no descriptor to spare, it is closed at once.
 #pragma once
 
 #include <cstdint>
@@ -77,10 +79,11 @@ struct ListenerPlace {
   Log* log = nullptr;
   std::shared_ptr<RequestMemory> memory;  // of all listeners
   std::shared_ptr<ClientDescriptors> descriptors = std::make_shared<ClientDescriptors>();
-  RequestTimes* times = nullptr;     // of all listeners; none: nothing is measured
-  Newcomers* newcomers = nullptr;    // of all listeners; needed with TLS or SASL
-  CryptoPool* crypto = nullptr;      // needed with TLS
-  const TlsReloader* tls = nullptr;  // needed with TLS
+  RequestTimes* times = nullptr;       // of all listeners; none: nothing is measured
+  FairScheduler* scheduler = nullptr;  // of all listeners; none: principals are not told apart
+  Newcomers* newcomers = nullptr;      // of all listeners; needed with TLS or SASL
+  CryptoPool* crypto = nullptr;        // needed with TLS
+  const TlsReloader* tls = nullptr;    // needed with TLS
   // A handshake failed on a listener that asks for certificates, or the rules named nobody.
   std::function<void(const Peer& peer, const std::string& why)> login_failed = {};
 };

@@ -16,10 +16,14 @@ namespace {
 // look that is late, since the process stood still, comes before what was sent meanwhile is read.
 constexpr int kLooks = 10;
 constexpr std::size_t kSilentShare = 16;
+constexpr std::size_t kReserveShares = 16;
 }  // namespace
 
 RequestMemoryStats RequestMemory::stats() const {
-  return {.charged = charged_, .waiting = waiting_.size(), .waits = waits_, .closed = closed_};
+  return {.charged = charged_ + reserve_used_,
+          .waiting = waiting_.size(),
+          .waits = waits_,
+          .closed = closed_};
 }
 
 bool RequestMemory::Fits(const RequestAccount& account, std::size_t room) const {
@@ -66,6 +70,8 @@ void RequestMemory::Arm() {
 // waiting as well.
 void RequestMemory::Look() {
   armed_ = false;
+  // Other connections may have given a part of the reserve back.
+  for (RequestAccount* account : Accounts(waiting_)) account->GiveFromReserve(account->wanted_);
   if (Pressed()) {
     Hurry(others_);
     Hurry(waiting_);
@@ -106,7 +112,7 @@ void RequestMemory::Close(RequestAccount& account) {
       "memory (queued.max.request.bytes: {})",
       account.arrived_,
       account.silent_looks_ * options_.silence_max / kLooks / std::chrono::seconds(1),
-      account.holding_.begun, options_.bytes_max);
+      account.holding_.begun, options_.bytes_max + options_.reserve_bytes);
   log_->Warn("connection {} from {} is closed: {}", peer.id, peer.address, why);
   account.holder_->OnSilent(why);
 }
@@ -123,7 +129,7 @@ RequestAccount::~RequestAccount() {
 
 std::size_t RequestAccount::ChargeWith(std::size_t room) const {
   const std::size_t bytes = held() + room;
-  return bytes - std::min(bytes, holding_.allowance);
+  return bytes - std::min(bytes, holding_.allowance + from_reserve_);
 }
 
 void RequestAccount::Ask(std::size_t room) {
@@ -136,6 +142,7 @@ void RequestAccount::Ask(std::size_t room) {
     return Give(wanted);
   }
   if (free > 0) return Give(free);
+  if (GiveFromReserve(wanted)) return;
   wanted_ = wanted;
   memory_->Wait(*this);
 }
@@ -149,6 +156,24 @@ void RequestAccount::Give(std::size_t room) {
   holder_->OnRoom(room);
 }
 
+// Gives as much of `room` as the principal may have. False: that is nothing.
+bool RequestAccount::GiveFromReserve(std::size_t room) {
+  if (principal_ == nullptr) return false;
+  const std::size_t reserve = memory_->options_.reserve_bytes;
+  room = std::min({room, reserve - memory_->reserve_used_,
+                   reserve / kReserveShares - principal_->reserve_bytes});
+  if (room == 0) return false;
+  SetFromReserve(from_reserve_ + room);
+  Give(room);
+  return true;
+}
+
+void RequestAccount::SetFromReserve(std::size_t bytes) {
+  memory_->reserve_used_ = memory_->reserve_used_ - from_reserve_ + bytes;
+  principal_->reserve_bytes = principal_->reserve_bytes - from_reserve_ + bytes;
+  from_reserve_ = bytes;
+}
+
 void RequestAccount::Received(std::size_t count) {
   KRONIKA_CHECK(count <= room_);
   room_ = 0;
@@ -157,11 +182,14 @@ void RequestAccount::Received(std::size_t count) {
 
 void RequestAccount::Settle(const Holding& now) {
   holding_ = now;
+  if (from_reserve_ > 0)
+    SetFromReserve(std::min(from_reserve_, held() - std::min(held(), holding_.allowance)));
   memory_->Recharge(*this);
   // What it held was answered meanwhile.
   if (wanted_ > 0 && held() < holding_.allowance) {
     Give(std::min(wanted_, holding_.allowance - held()));
   }
+  if (wanted_ > 0) GiveFromReserve(wanted_);
 }
 
 void RequestAccount::RequestIsWhole() {
@@ -181,7 +209,7 @@ void RequestAccount::Leave(std::size_t unanswered) {
 
 // Whether others may be waiting for what it holds of a request that is not whole.
 bool RequestAccount::Blocks() const {
-  return holder_ != nullptr && holding_.begun > holding_.allowance;
+  return holder_ != nullptr && !paused_ && holding_.begun > holding_.allowance;
 }
 
 // Who waits for room is not looked at, and is not forgiven either: a byte now and then makes it

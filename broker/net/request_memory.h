@@ -17,9 +17,12 @@
 // 4. While others wait, a connection that holds part of a request beyond its allowance and in
 //    `silence_max` brings less than a sixteenth of that part is closed, the longest silent first;
 //    also one that is not read from because its client leaves the answers where they are. What a
-//    connection waits for room does not count, and a standstill of the process counts as one look.
+//    connection waits for room or is paused does not count, and a standstill of the process counts as one look.
 // 5. While others wait, who holds whole requests beyond its allowance is told again and again: a
 //    request that waits for something is to be answered with what there is.
+// 6. Beside that budget there is a reserve, of which each principal may hold a sixteenth. A
+//    connection that would have to wait takes its room from there. So one principal's requests
+//    cannot keep out the smaller requests of the others.
 // Source: the idea of a pool for all sockets, KIP-72.
 #pragma once
 
@@ -31,6 +34,7 @@
 
 #include "base/log.h"
 #include "base/loop.h"
+#include "broker/net/fair_scheduler.h"
 #include "broker/net/request_sink.h"
 
 namespace kronika::broker::net {
@@ -40,10 +44,16 @@ class RequestAccount;
 struct RequestMemoryOptions {
   std::size_t bytes_max = 256 * 1024 * 1024;
   Duration silence_max = std::chrono::seconds(10);
+  std::size_t reserve_bytes = 0;
+
+  // Divides queued.max.request.bytes into the budget and the reserve.
+  static RequestMemoryOptions Dividing(std::size_t bytes) {
+    return {.bytes_max = bytes - bytes / 4, .reserve_bytes = bytes / 4};
+  }
 };
 
 struct RequestMemoryStats {
-  std::size_t charged = 0;   // bytes, now
+  std::size_t charged = 0;   // bytes, now; with those of the reserve
   std::size_t waiting = 0;   // connections, now
   std::uint64_t waits = 0;   // times that a connection had to wait, since the start
   std::uint64_t closed = 0;  // connections closed by invariant 4
@@ -81,6 +91,7 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
   Accounts waiting_;                     // who asked first in front
   RequestAccount* exceeding_ = nullptr;  // the one of invariant 2
   std::size_t charged_ = 0;
+  std::size_t reserve_used_ = 0;
   std::uint64_t waits_ = 0;
   std::uint64_t waits_seen_ = 0;  // by the last Look()
   std::uint64_t closed_ = 0;
@@ -117,6 +128,10 @@ class RequestAccount {
   RequestAccount(const RequestAccount&) = delete;
   RequestAccount& operator=(const RequestAccount&) = delete;
 
+  // Without a principal it gets nothing of the reserve.
+  void SetPrincipal(FairScheduler::Principal principal) { principal_ = std::move(principal); }
+  void SetPaused(bool paused) { paused_ = paused; }
+
   // For a read into at most `room` bytes (at least one); OnRoom says how many. Once until Received.
   void Ask(std::size_t room);
   // The read brought `count` bytes; Settle follows.
@@ -132,6 +147,8 @@ class RequestAccount {
   std::size_t held() const { return holding_.unanswered + holding_.begun + room_; }
   std::size_t ChargeWith(std::size_t room) const;
   void Give(std::size_t room);
+  bool GiveFromReserve(std::size_t room);
+  void SetFromReserve(std::size_t bytes);
   bool Blocks() const;
   void Look();
   void Forgive();
@@ -140,7 +157,10 @@ class RequestAccount {
   RequestHolder* holder_;
   RequestMemory::Accounts::iterator place_;
   Holding holding_;
-  std::size_t room_ = 0;  // of the read under way
+  FairScheduler::Principal principal_;
+  bool paused_ = false;
+  std::size_t from_reserve_ = 0;  // held, and not charged to the budget
+  std::size_t room_ = 0;          // of the read under way
   std::size_t charged_ = 0;
   std::size_t wanted_ = 0;  // while it waits; else 0
   int silent_looks_ = 0;

@@ -13,6 +13,7 @@
 
 #include "base/buffer.h"
 #include "base/crypto/security_protocol.h"
+#include "base/loop.h"
 
 namespace kronika::broker::net {
 
@@ -28,6 +29,12 @@ struct Peer {
   // Ends the connection now and drops what is under way; OnClosed is called from inside. A copy
   // may be kept: after the connection's end it does nothing.
   std::function<void(std::string reason)> close = {};
+  // While a connection is paused no request starts and reading stops; replies still leave. When
+  // the pause ends, requests start from inside. A copy may be kept, too.
+  std::function<void(bool paused)> set_paused = {};
+  // Names the principal whose share of the loop and of memory the connection uses. Only the first
+  // call counts.
+  std::function<void(const std::string& principal)> set_principal = {};
 };
 
 // What becomes of one request.
@@ -70,6 +77,8 @@ class RequestSink {
   // Others wait for the memory that requests of this connection hold: one that waits for something
   // is to be answered with what there is, soon, but not from inside.
   virtual void OnHurry(const Peer& peer) = 0;
+  // Counts a new connection from `host`. A time above 0 refuses it: it is closed after that time.
+  virtual Duration ThrottleNewConnection(std::string_view /*host*/) { return {}; }
 };
 
 }  // namespace kronika::broker::net

@@ -5,6 +5,7 @@
 #include "base/precise_clock.h"
 #include "broker/admin/metrics/login_metrics.h"
 #include "broker/admin/metrics/process_metrics.h"
+#include "broker/admin/metrics/quota_metrics.h"
 #include "broker/admin/metrics/request_metrics.h"
 #include "broker/admin/metrics/tls_metrics.h"
 #include "broker/admin/metrics/topic_metrics.h"
@@ -40,6 +41,9 @@ constexpr MetricFamily kMemoryClosed{
     "kronika_request_memory_closed_total", MetricType::kCounter,
     "Client connections closed because they began a request and sent no more, while others waited "
     "for memory."};
+constexpr MetricFamily kDeferred{
+    "kronika_requests_deferred_total", MetricType::kCounter,
+    "Requests that waited because their principal had used its share of the loop."};
 constexpr MetricFamily kRequests{"kronika_requests_total", MetricType::kCounter,
                                  "Requests that a handler took, by API."};
 constexpr MetricFamily kFetchSessions{"kronika_fetch_sessions", MetricType::kGauge,
@@ -73,6 +77,7 @@ Server::Server(Place place, ServerOptions options)
       options_(std::move(options)),
       started_ms_(place.loop->WallNowMs()),
       times_(&PreciseNow),
+      scheduler_(*place.loop, options_.produce_delay_max),
       newcomers_(place.loop, options_.newcomers) {
   if (place.tls != nullptr) ReportOn(*place.tls);
 }
@@ -110,6 +115,7 @@ Result<std::unique_ptr<Server>> Server::Open(Place place, ServerOptions options)
                                                        .memory = server->memory_,
                                                        .descriptors = descriptors,
                                                        .times = &server->times_,
+                                                       .scheduler = &server->scheduler_,
                                                        .newcomers = &server->newcomers_,
                                                        .crypto = place.crypto,
                                                        .tls = place.tls,
@@ -189,6 +195,7 @@ void Server::Collect(admin::MetricsText& out) const {
   out.Single(kMemoryWaiting, static_cast<double>(memory.waiting));
   out.Single(kMemoryWaits, static_cast<double>(memory.waits));
   out.Single(kMemoryClosed, static_cast<double>(memory.closed));
+  out.Single(kDeferred, static_cast<double>(scheduler_.waits()));
   const DispatcherStats stats = dispatcher_ != nullptr ? dispatcher_->stats() : DispatcherStats{};
   out.Family(kRequests);
   for (const auto& api : kafka::ApiTable()) {
@@ -207,6 +214,7 @@ void Server::Collect(admin::MetricsText& out) const {
   CollectTurns(out, place_.loop->turns());
   if (dispatcher_ == nullptr) return;
   CollectLogins(out, logins_->realm());
+  CollectQuotas(out, dispatcher_->quotas());
   CollectRequestTimes(out, times_);
   CollectRequestErrors(out, dispatcher_->errors());
   CollectTopicTraffic(out, dispatcher_->traffic(), *dispatcher_->services().metadata->Image());

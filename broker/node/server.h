@@ -26,6 +26,7 @@ class Logins;
 struct ServerOptions {
   std::vector<net::ListenerOptions> listeners;
   net::RequestMemoryOptions memory;        // of all listeners
+  Duration produce_delay_max{};            // see net/fair_scheduler.h
   std::size_t connections_max = SIZE_MAX;  // of all listeners: what descriptors are left for
   admin::HttpServerOptions admin;
   net::NewcomerLimits newcomers = {};
@@ -84,6 +85,7 @@ class Server {
   const ServerOptions options_;
   const std::int64_t started_ms_;  // since 1970
   net::RequestTimes times_;
+  net::FairScheduler scheduler_;
   net::Newcomers newcomers_;
   std::vector<const TlsReloader*> certificates_;
   std::vector<std::function<void(admin::MetricsText&)>> collectors_;

@@ -32,6 +32,8 @@ KafkaError ToKafka(metadata::RefusalCode code) {
       return KafkaError::kUnsupportedVersion;
     case metadata::RefusalCode::kTopicDenied:
       return KafkaError::kTopicAuthorizationFailed;
+    case metadata::RefusalCode::kGroupDenied:
+      return KafkaError::kGroupAuthorizationFailed;
     case metadata::RefusalCode::kClusterDenied:
       return KafkaError::kClusterAuthorizationFailed;
     case metadata::RefusalCode::kUnknownUser:

@@ -134,7 +134,7 @@ void Fields(PayloadReader& in, std::optional<std::string>& text) {
 
 void Fields(auto& io, MaybeConst<metadata::Refusal> auto& refusal) {
   io(refusal.code, refusal.text);
-  io.Require(refusal.code <= metadata::RefusalCode::kUnacceptableCredential,
+  io.Require(refusal.code <= metadata::RefusalCode::kGroupDenied,
              "a malformed call: an unknown refusal");
 }
 
@@ -197,7 +197,7 @@ void Fields(auto& io, MaybeConst<metadata::ConfigChange> auto& change) {
 
 void Fields(auto& io, MaybeConst<metadata::AlterRequest> auto& resource) {
   io(resource.scope, resource.subject, resource.replaces_all, resource.changes);
-  io.Require(resource.scope <= metadata::ConfigScope::kBroker, kUnknownConfigChange);
+  io.Require(resource.scope <= metadata::ConfigScope::kGroup, kUnknownConfigChange);
 }
 
 void Fields(auto& io, MaybeConst<op::AlterConfigs::Request> auto& request) {

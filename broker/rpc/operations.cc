@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/planted.h"
 #include "metadata/balance/commands.h"
+#include "metadata/controller/alter_quotas.h"
 #include "metadata/identity/additions.h"
 #include "metadata/identity/identity.h"
 #include "metadata/image/format_version.h"
@@ -148,6 +149,17 @@ Result<metadata::Records> SetBalanceMode::Decide(const View& view, const Request
 
 Result<metadata::Records> ReleasePins::Decide(const View& view, const Request& request) {
   return metadata::ReleasePins(view.image, request.topic(), request.partition());
+}
+
+Result<metadata::Records> AlterQuotas::Decide(const View& view, const Request& request) {
+  std::vector<metadata::QuotaSet> changes;
+  for (const std::string& bytes : request.changes()) {
+    KRONIKA_ASSIGN(auto change, metadata::DecodeQuota(AsBytes(bytes)));
+    changes.push_back(std::move(change));
+  }
+  auto records = metadata::AlterQuotas(view, changes);
+  if (records && request.validate_only()) records->clear();
+  return records;
 }
 
 }  // namespace kronika::broker::op

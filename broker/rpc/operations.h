@@ -24,6 +24,7 @@
 #include "metadata/store/codec.h"
 
 namespace kronika::broker::wire {
+class AlterQuotas;
 class BalanceText;
 class ReleasePins;
 class SetBalanceMode;
@@ -219,6 +220,17 @@ struct DescribeBalance {
   using Response = wire::BalanceText;
 };
 
+// Only a change that passes metadata::CheckQuota can be decoded.
+struct AlterQuotas {
+  static constexpr OperationSpec kSpec{.kind = CallKind{104},
+                                       .rights = OnCluster(metadata::Operation::kAlterConfigs),
+                                       .repeatable = true,
+                                       .request_bytes_max = ChangeAccess::kSpec.request_bytes_max};
+  using Request = wire::AlterQuotas;
+  using Response = Nothing;
+  static Result<metadata::Records> Decide(const View& view, const Request& request);
+};
+
 // What a broker says of itself, as the one record that it would become.
 template <CallKind Kind>
 struct Statement {
@@ -229,11 +241,12 @@ struct Statement {
 };
 
 // The controller serves those that are listed here.
-using All = std::tuple<CreateTopics, CreatePartitions, DeleteTopics, MovePartitions, AlterConfigs,
-                       ChangeAccess, RaiseVersion, DescribeQuorum, AddBroker, ReplaceLostBroker,
-                       ChangeState, AllocateProducerIds, ReplaceReplica, ConfirmedIndex,
-                       SetBalanceMode, ReleasePins, DescribeBalance, Statement<CallKind::kRegister>,
-                       Statement<CallKind::kReplaceBroker>, Statement<CallKind::kReportMembership>>;
+using All =
+    std::tuple<CreateTopics, CreatePartitions, DeleteTopics, MovePartitions, AlterConfigs,
+               ChangeAccess, RaiseVersion, DescribeQuorum, AddBroker, ReplaceLostBroker,
+               ChangeState, AllocateProducerIds, ReplaceReplica, ConfirmedIndex, SetBalanceMode,
+               ReleasePins, DescribeBalance, AlterQuotas, Statement<CallKind::kRegister>,
+               Statement<CallKind::kReplaceBroker>, Statement<CallKind::kReportMembership>>;
 
 // `kind` is that of one of All.
 const OperationSpec& SpecOf(CallKind kind);

@@ -39,9 +39,11 @@ broker::ServerOptions ServerOptionsOf(const config::Options& options,
                                       const metadata::BrokerSettings& settings,
                                       std::size_t connections_max) {
   broker::ServerOptions out{
-      .memory = {.bytes_max = static_cast<std::size_t>(settings.request_memory_bytes_max)},
+      .memory = broker::net::RequestMemoryOptions::Dividing(
+          static_cast<std::size_t>(settings.request_memory_bytes_max)),
       .connections_max = connections_max,
       .admin = {.host = options.admin_listener.host, .port = options.admin_listener.port}};
+  out.produce_delay_max = std::chrono::milliseconds(settings.fair_produce_delay_ms);
   out.sasl_mechanisms = options.sasl_mechanisms;
   out.super_users = options.super_users;
   out.newcomers = {.time_max = std::chrono::seconds(options.login_timeout_seconds),

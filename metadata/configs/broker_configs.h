@@ -16,6 +16,10 @@ namespace kronika::metadata {
 // Of a topic that is created without a number, if there are so many brokers.
 inline constexpr std::int32_t kDefaultReplicas = 3;
 
+// The replica.selector.class with which consumers read from leaders only.
+inline constexpr std::string_view kLeaderSelector =
+    "org.apache.kafka.common.replica.LeaderSelector";
+
 // Sorted by name.
 std::span<const ConfigDefinition> BrokerConfigs();
 
@@ -74,6 +78,7 @@ struct BrokerSettings {
   std::vector<std::string> consumer_assignors = {"uniform", "range"};  // never empty
   bool consumer_upgrade = true;    // a classic group with members may become a consumer group
   bool consumer_downgrade = true;  // and the reverse
+  std::int32_t fair_produce_delay_ms = 3;
   bool operator==(const BrokerSettings&) const = default;
 };
 

@@ -60,6 +60,7 @@ enum class ConfigSource : std::uint8_t {
   kDynamicDefaultBroker = 3,
   kStaticBroker = 4,
   kDefault = 5,
+  kDynamicGroup = 8,
 };
 
 struct ConfigSynonym {

@@ -15,6 +15,7 @@
 #include "metadata/configs/refused_configs.h"
 #include "metadata/controller/access_changes.h"
 #include "metadata/controller/batch_limits.h"
+#include "metadata/controller/group_config_planner.h"
 #include "metadata/controller/moves.h"
 #include "metadata/controller/refuse.h"
 #include "metadata/controller/topic_rules.h"
@@ -114,12 +115,8 @@ std::optional<Refusal> PlanTopic(const ControllerView& view, const Topic& topic,
   for (const auto& config : topic.configs) own[config.name] = config.value;
   TopicValues wanted = request.replaces_all ? TopicValues() : own;
   std::vector<std::pair<std::string, std::optional<std::string>>> given;
-  std::set<std::string_view> named;
+  if (auto wrong = CheckNamedOnce(request)) return wrong;
   for (const auto& change : request.changes) {
-    if (!named.insert(change.name).second) {
-      return Refuse(RefusalCode::kInvalidRequest,
-                    fmt::format("{} is in the request more than once", change.name));
-    }
     std::optional<std::string> value;
     const ConfigDefinition* known = FindTopicConfig(change.name);
     if (!known) return RefuseUnknown(TopicConfigs(), change.name);
@@ -179,11 +176,9 @@ class BrokerPlanner {
 
   std::optional<Refusal> Plan(Records& records) {
     if (auto wrong = CheckBroker(view_.image, request_.subject)) return wrong;
+    if (auto wrong = CheckNamedOnce(request_)) return wrong;
     for (const auto& change : request_.changes) {
-      if (!named_.insert(change.name).second) {
-        return Refuse(RefusalCode::kInvalidRequest,
-                      fmt::format("{} is in the request more than once", change.name));
-      }
+      named_.insert(change.name);
       if (auto wrong = Take(change)) return wrong;
     }
     if (request_.replaces_all) {
@@ -251,9 +246,25 @@ class BrokerPlanner {
 
 }  // namespace
 
+std::optional<Refusal> CheckNamedOnce(const AlterRequest& request) {
+  std::set<std::string_view> named;
+  for (const auto& change : request.changes) {
+    if (!named.insert(change.name).second) {
+      return Refuse(RefusalCode::kInvalidRequest,
+                    fmt::format("{} is in the request more than once", change.name));
+    }
+  }
+  return std::nullopt;
+}
+
 AlterPlan AlterConfigs(const ControllerView& view, std::span<const AlterRequest> requests) {
   AlterPlan plan;
+  GroupConfigPlanner groups(view);
   for (const auto& request : requests) {
+    if (request.scope == ConfigScope::kGroup) {
+      plan.refusals.push_back(groups.Plan(request, plan.records));
+      continue;
+    }
     const bool of_broker = request.scope == ConfigScope::kBroker;
     const Resource resource =
         of_broker ? kClusterResource : Resource{ResourceType::kTopic, request.subject};

@@ -1,4 +1,4 @@
-// Configs that are changed while the cluster runs: all of a topic, and of brokers what counts
+// Configs that are changed while the cluster runs: all of a topic or group, and of brokers what counts
 // without a restart (live_configs.h). The rest of a broker's is in its node file.
 //
 // Pure functions; any thread. Source: Kafka's AlterConfigs and IncrementalAlterConfigs (KIP-339).
@@ -23,7 +23,7 @@ struct ConfigChange {
   std::optional<std::string> value;
 };
 
-// A change of the configs of one topic, one broker, or (with an empty subject) all brokers.
+// A change of the configs of one topic, group or broker, or (with an empty subject) all brokers.
 struct AlterRequest {
   ConfigScope scope = ConfigScope::kTopic;
   std::string subject;
@@ -35,6 +35,9 @@ struct AlterPlan {
   Records records;
   std::vector<std::optional<Refusal>> refusals;  // one a request, in order; it is whole or nothing
 };
+
+// Refuses a request that names a config twice.
+std::optional<Refusal> CheckNamedOnce(const AlterRequest& request);
 
 AlterPlan AlterConfigs(const ControllerView& view, std::span<const AlterRequest> requests);
 

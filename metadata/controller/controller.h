@@ -43,6 +43,7 @@ enum class RefusalCode : std::uint8_t {
   kUnknownUser,
   kUnknownMechanism,
   kUnacceptableCredential,
+  kGroupDenied,  // from metadata version 10 on
 };
 
 struct Refusal {

@@ -12,16 +12,13 @@
 #include <fmt/format.h>
 
 #include "base/planted.h"
+#include "metadata/image/apply_tenants.h"
 #include "metadata/image/directory_claim.h"
 #include "metadata/image/format_version.h"
 #include "metadata/image/image.h"
 
 namespace kronika::metadata {
 namespace {
-
-std::unexpected<Error> Void(std::string text) {
-  return Fail(ErrorCode::kInvalidArgument, std::move(text), "metadata record");
-}
 
 class Applier {
  public:
@@ -44,13 +41,9 @@ class Applier {
   Status operator()(const ProducerIdsAllocated& record);
   Status operator()(const BrokerAdded& record);
   Status operator()(const BrokerStateSet& record);
-  Status operator()(const AskedBy&) const { return CheckVersionOfRights(); }
-  Status operator()(const VerifierSet& record);
-  Status operator()(const VerifierRemoved& record);
-  Status operator()(const AclAdded& record);
-  Status operator()(const AclRemoved& record);
   Status operator()(const BalanceModeSet& record);
   Status operator()(const PinSet& record);
+  Status operator()(const auto& record) { return ApplyTenantRecord(*next_, record); }
 
   // The finished image; the object is used up.
   ImagePtr Finish() {
@@ -70,7 +63,6 @@ class Applier {
   }
 
   bool balances() const { return next_->format_version >= kVersionOfBalance; }
-  Status CheckVersionOfRights() const;
   Status CheckPlaced(const std::vector<PartitionPlaced>& partitions) const;
   void AddPartitions(Topic& topic, const std::vector<PartitionPlaced>& partitions);
   bool DirectoryTaken(BrokerId broker, Uuid directory) const;
@@ -300,6 +292,7 @@ Status Applier::operator()(const TopicUndeleted& record) {
 
 Status Applier::operator()(const ConfigSet& record) {
   if (record.scope == ConfigScope::kTopic) return SetTopicConfig(record);
+  if (record.scope == ConfigScope::kGroup) return ApplyGroupConfig(*next_, record);
   const auto key = std::pair(record.subject, record.name);
   if (record.value) {
     next_->broker_configs.Set(key, *record.value);
@@ -313,10 +306,7 @@ Status Applier::SetTopicConfig(const ConfigSet& record) {
   const Uuid* id = next_->topic_names.Find(record.subject);
   Topic* topic = id ? OpenTopic(*id) : nullptr;
   if (!topic) return Void("config of an unknown topic");
-  std::erase_if(topic->configs,
-                [&](const ConfigValue& config) { return config.name == record.name; });
-  if (record.value) topic->configs.push_back({.name = record.name, .value = *record.value});
-  std::ranges::sort(topic->configs, {}, &ConfigValue::name);
+  SetConfig(topic->configs, record.name, record.value);
   return {};
 }
 
@@ -429,35 +419,6 @@ Status Applier::operator()(const ProducerIdsAllocated& record) {
   if (record.first != next_->next_producer_id || record.count <= 0)
     return Void("producer ids are not the next ones");
   next_->next_producer_id += record.count;
-  return {};
-}
-
-Status Applier::CheckVersionOfRights() const {
-  if (next_->format_version < kVersionOfRights) return Void("a record of a later metadata version");
-  return {};
-}
-
-Status Applier::operator()(const VerifierSet& record) {
-  KRONIKA_TRY(CheckVersionOfRights());
-  next_->users.Set({record.user, record.verifier.mechanism},
-                   std::make_shared<const ScramVerifier>(record.verifier));
-  return {};
-}
-
-Status Applier::operator()(const VerifierRemoved& record) {
-  if (!next_->users.Erase(std::pair(record.user, record.mechanism)))
-    return Void("removes an unknown password");
-  return {};
-}
-
-Status Applier::operator()(const AclAdded& record) {
-  KRONIKA_TRY(CheckVersionOfRights());
-  if (!next_->acls.Add(record.acl)) return Void("adds an ACL that is there");
-  return {};
-}
-
-Status Applier::operator()(const AclRemoved& record) {
-  if (!next_->acls.Remove(record.acl)) return Void("removes an unknown ACL");
   return {};
 }
 

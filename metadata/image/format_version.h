@@ -59,6 +59,11 @@ inline constexpr std::uint32_t kVersionOfReferences = 8;
 // The cluster has a balance mode, wishes have reasons, and partitions pins and learners.
 inline constexpr std::uint32_t kVersionOfBalance = 9;
 
+// Groups have configs.
+inline constexpr std::uint32_t kVersionOfGroupConfigs = 10;
+// Users, client ids and addresses have quotas.
+inline constexpr std::uint32_t kVersionOfQuotas = 10;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 

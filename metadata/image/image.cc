@@ -220,7 +220,8 @@ bool Image::SameContent(const Image& other) const {
          hidden_names == other.hidden_names && folders == other.folders &&
          name_floors == other.name_floors && groups == other.groups &&
          broker_configs == other.broker_configs && users == other.users && acls == other.acls &&
-         rights == other.rights && balance_mode == other.balance_mode;
+         rights == other.rights && balance_mode == other.balance_mode &&
+         group_configs == other.group_configs && quotas == other.quotas;
 }
 
 ImagePtr WithApplied(const Image& image, Index index) {

@@ -164,6 +164,8 @@ class Image {
   PersistentMap<GroupId, GroupPlace> groups;
   // Broker configs: (broker id in decimal, or empty for all brokers; name) → value.
   PersistentMap<std::pair<std::string, std::string>, std::string> broker_configs;
+  PersistentMap<std::string, std::shared_ptr<const ConfigValues>> group_configs;  // none is empty
+  PersistentMap<QuotaKey, double> quotas;
   PersistentMap<std::pair<std::string, ScramMechanism>, std::shared_ptr<const ScramVerifier>> users;
   AclStore acls;
   RightsMode rights = RightsMode::kOff;  // ConfiguredRights(), at hand for every request

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
-
 #include <utility>
 
 namespace kronika::metadata {
@@ -72,9 +72,14 @@ struct Describer {
                        record.name.empty() ? "" : " as ", record.name);
   }
   std::string operator()(const ConfigSet& record) const {
-    const char* scope = record.scope == ConfigScope::kTopic ? "topic" : "broker";
+    constexpr std::array kScopes = {"topic", "broker", "group"};
+    const char* scope = kScopes.at(std::to_underlying(record.scope));
     return fmt::format("config of {} '{}': {} {}", scope, record.subject, record.name,
                        record.value ? "= " + *record.value : "removed");
+  }
+  std::string operator()(const QuotaSet& record) const {
+    return fmt::format("quota of {}: {} {}", Describe(record.key.entity), NameOf(record.key.type),
+                       record.value ? fmt::format("= {}", *record.value) : "removed");
   }
   std::string operator()(const MembershipWished& record) const {
     return fmt::format("group {} wished: voters {}, learners {}", record.group.value,
@@ -142,6 +147,13 @@ std::string_view NameOf(BrokerState state) {
       return "gone";
   }
   std::unreachable();
+}
+
+void SetConfig(ConfigValues& configs, const std::string& name,
+               const std::optional<std::string>& value) {
+  std::erase_if(configs, [&](const ConfigValue& config) { return config.name == name; });
+  if (value) configs.push_back({.name = name, .value = *value});
+  std::ranges::sort(configs, {}, &ConfigValue::name);
 }
 
 std::string Describe(const Record& record) {

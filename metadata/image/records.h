@@ -22,6 +22,7 @@
 #include "base/ids.h"
 #include "base/net/host_port.h"
 #include "metadata/acl/acl.h"
+#include "metadata/image/quota.h"
 #include "raft/core/types.h"
 #include "raft/wire/life.h"
 
@@ -35,7 +36,7 @@ inline constexpr Incarnation kPlacedHere{std::numeric_limits<std::uint64_t>::max
 // The highest metadata version that this program knows: it covers all that is written to a
 // metadata log, and how that is applied. A record of a version above the image's own may not be
 // written (format_version.h); decision 0013 says what each version brought.
-inline constexpr std::uint32_t kFormatVersion = 9;
+inline constexpr std::uint32_t kFormatVersion = 10;
 
 // One Kafka listener as clients are told to reach it.
 struct Listener {
@@ -117,6 +118,11 @@ struct ConfigValue {
   std::string value;
   bool operator==(const ConfigValue&) const = default;
 };
+using ConfigValues = std::vector<ConfigValue>;  // sorted by name
+
+// Without a value it removes the config.
+void SetConfig(ConfigValues& configs, const std::string& name,
+               const std::optional<std::string>& value);
 
 struct PartitionPlaced {
   GroupId group;
@@ -173,6 +179,7 @@ struct TopicUndeleted {
 enum class ConfigScope : std::uint8_t {
   kTopic,   // subject: topic name
   kBroker,  // subject: broker id in decimal; empty = the default of all brokers
+  kGroup,   // subject: group id
 };
 
 struct ConfigSet {
@@ -275,7 +282,7 @@ using Record = std::variant<ClusterFounded, FormatVersionSet, BrokerRegistered, 
                             TopicCreated, TopicDeleted, ConfigSet, MembershipWished, MembershipDone,
                             ProducerIdsAllocated, BrokerAdded, BrokerStateSet, PartitionsAdded,
                             AskedBy, VerifierSet, VerifierRemoved, AclAdded, AclRemoved,
-                            TopicHidden, TopicUndeleted, BalanceModeSet, PinSet>;
+                            TopicHidden, TopicUndeleted, BalanceModeSet, PinSet, QuotaSet>;
 using Records = std::vector<Record>;
 
 // "serving", "drained", "leaving", "gone".

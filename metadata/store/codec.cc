@@ -140,7 +140,7 @@ bool Take(const wire::ConfigSet& in, ConfigSet& record) {
   record.subject = in.subject();
   record.name = in.name();
   if (in.has_value()) record.value = in.value();
-  return in.scope() <= std::to_underlying(ConfigScope::kBroker);
+  return in.scope() <= std::to_underlying(ConfigScope::kGroup);
 }
 
 void Put(wire::MembershipWished& out, const MembershipWished& record) {
@@ -251,6 +251,7 @@ struct RecordEncoder {
     out.set_balance_mode_set(std::to_underlying(record.mode));
   }
   void operator()(const PinSet& record) { Put(*out.mutable_pin_set(), record); }
+  void operator()(const QuotaSet& record) { Put(*out.mutable_quota_set(), record); }
 };
 
 template <class Fact, class Wire>
@@ -305,6 +306,8 @@ Status TakeRecord(const wire::Record& in, Records& out) {
       return TakeAs<BalanceModeSet>(in.balance_mode_set(), out);
     case wire::Record::kPinSet:
       return TakeAs<PinSet>(in.pin_set(), out);
+    case wire::Record::kQuotaSet:
+      return TakeAs<QuotaSet>(in.quota_set(), out);
     case wire::Record::KIND_NOT_SET:
       break;
   }

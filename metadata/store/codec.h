@@ -55,4 +55,10 @@ Result<VerifierSet> DecodeVerifier(Bytes bytes);
 std::string EncodeAcl(const Acl& acl);
 Result<Acl> DecodeAcl(Bytes bytes);
 
+std::string EncodeQuota(const QuotaSet& quota);
+Result<QuotaSet> DecodeQuota(Bytes bytes);
+
+std::string EncodeGroupConfigs(const ConfigValues& configs);
+Result<ConfigValues> DecodeGroupConfigs(Bytes bytes);
+
 }  // namespace kronika::metadata

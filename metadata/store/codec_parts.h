@@ -41,6 +41,10 @@ bool Take(const wire::VerifierRemoved& in, VerifierRemoved& record);
 void Put(wire::Acl& out, const Acl& acl);
 bool Take(const wire::Acl& in, Acl& acl);
 
+// In tenant_codec.cc.
+void Put(wire::QuotaSet& out, const QuotaSet& record);
+bool Take(const wire::QuotaSet& in, QuotaSet& record);
+
 template <class Message>
 bool Parse(Message& message, Bytes bytes) {
   return bytes.size() <= std::numeric_limits<int>::max() &&

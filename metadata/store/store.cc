@@ -24,6 +24,8 @@ constexpr std::string_view kConfig = "config/";
 constexpr std::string_view kUser = "user/";
 constexpr std::string_view kAcl = "user-acl/";
 constexpr std::string_view kUsedName = "used-name/";
+constexpr std::string_view kTenantGroup = "tenant-group/";
+constexpr std::string_view kTenantQuota = "tenant-quota/";
 
 std::unexpected<Error> CorruptStore(std::string text) {
   return Fail(ErrorCode::kCorruption, std::move(text), "metadata store");
@@ -76,6 +78,30 @@ void AddAccessChanges(const Image& before, const Image& after, KvBatch& batch) {
   });
 }
 
+std::string KeyOfQuota(const QuotaKey& quota) {
+  LeWriter out;
+  out.Int(std::to_underlying(quota.type));
+  for (const EntityType& type : kEntityTypes) {
+    const auto& name = quota.entity.*type.member;
+    out.Int(static_cast<std::uint8_t>(name.has_value())).Blob(name.value_or(""));
+  }
+  return Key(kTenantQuota, out.Take());
+}
+
+void AddTenantChanges(const Image& before, const Image& after, KvBatch& batch) {
+  decltype(after.group_configs)::Diff(
+      before.group_configs, after.group_configs,
+      [&](const std::string& group, const auto*, const auto* configs) {
+        const std::string key = Key(kTenantGroup, group);
+        configs ? batch.Put(key, EncodeGroupConfigs(**configs)) : batch.Delete(key);
+      });
+  decltype(after.quotas)::Diff(
+      before.quotas, after.quotas, [&](const QuotaKey& quota, const double*, const double* value) {
+        const std::string key = KeyOfQuota(quota);
+        value ? batch.Put(key, EncodeQuota({quota, *value})) : batch.Delete(key);
+      });
+}
+
 void AddNameFloorChanges(const Image& before, const Image& after, KvBatch& batch) {
   decltype(after.name_floors)::Diff(before.name_floors, after.name_floors,
                                     [&](std::uint32_t slot, const Term*, const Term* floor) {
@@ -103,6 +129,8 @@ class Loader {
     if (key.starts_with(kConfig)) return TakeConfig(key.substr(kConfig.size()), value);
     if (key.starts_with(kUser)) return TakeUser(bytes);
     if (key.starts_with(kAcl)) return TakeAcl(bytes);
+    if (key.starts_with(kTenantGroup)) return TakeGroup(key.substr(kTenantGroup.size()), bytes);
+    if (key.starts_with(kTenantQuota)) return TakeQuota(bytes);
     if (key.starts_with(kUsedName)) return TakeNameFloor(key.substr(kUsedName.size()), bytes);
     return CorruptStore(fmt::format("an unknown key of {} bytes", key.size()));
   }
@@ -196,6 +224,20 @@ class Loader {
     return {};
   }
 
+  Status TakeGroup(std::string_view group, Bytes bytes) {
+    KRONIKA_ASSIGN(auto configs, DecodeGroupConfigs(bytes));
+    image_->group_configs.Set(std::string(group),
+                              std::make_shared<const ConfigValues>(std::move(configs)));
+    return {};
+  }
+
+  Status TakeQuota(Bytes bytes) {
+    KRONIKA_ASSIGN(const auto quota, DecodeQuota(bytes));
+    if (!quota.value) return CorruptStore("a quota without a value");
+    image_->quotas.Set(quota.key, *quota.value);
+    return {};
+  }
+
   Status TakeNameFloor(std::string_view key, Bytes bytes) {
     if (key.size() != sizeof(std::uint32_t) || bytes.size() != sizeof(std::uint64_t))
       return CorruptStore("the epoch floor of a name");
@@ -238,6 +280,7 @@ ChangeSteps::ChangeSteps(const Image& before, const Image& after, KvBatch& batch
     value ? batch.Put(ConfigKey(config), *value) : batch.Delete(ConfigKey(config));
   }
   AddAccessChanges(before, after, batch);
+  AddTenantChanges(before, after, batch);
   AddNameFloorChanges(before, after, batch);
   batch.ops.reserve(batch.ops.size() + delta_.topics.size() + delta_.groups.size());
 }

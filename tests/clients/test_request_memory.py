@@ -88,8 +88,8 @@ class BegunRequests(RequestMemoryTest):
         self.addCleanup(lambda: [one.close() for one in begun])
         begun += [Begun(self.cluster.port(0)) for _ in range(CONNECTIONS)]
         # One goes on beyond the bound, to the end of what it sends; the others wait.
-        wait_for(lambda: self.metric("waiting") >= CONNECTIONS - 3 and self.metric("bytes") > BOUND + BEGUN * 3 // 4, 20,
-                 "the budget is used up")
+        wait_for(lambda: self.metric("waiting") >= CONNECTIONS - 3 and self.metric("bytes") > (BOUND + BEGUN) * 3 // 4, 20,
+                 "all but the reserve is used up")
         self.write_and_read(self.topic("meanwhile"), [f"record {i}" for i in range(20)])
         self.assertLessEqual(self.metric("bytes"), BOUND + BEGUN + ONE_READ)
         grown = resident(pid) - before
@@ -113,7 +113,7 @@ class HeldRequests(RequestMemoryTest):
         self.write_and_read(topic, ["x"])
         with wire.Connection(self.cluster.port(0)) as holder:
             holder.send(wire.FETCH, 12, long_fetch(topic, 1, MIB * 3 // 2), tags=b"\0")
-            wait_for(lambda: self.metric("bytes") > MIB, 10, "the budget is used up")
+            wait_for(lambda: self.metric("bytes") > MIB, 10, "all but the reserve is used up")
             self.write_and_read(self.topic("meanwhile"), ["y" * 500_000])
             holder.receive()
         self.assertEqual(0, self.metric("closed_total"))

@@ -79,6 +79,7 @@ def reads(s):
         "resources": (request("ListConfigResources", resource_types=[TOPIC]), only("resource_name")),
         "ACLs": (request("DescribeAcls", **acl_filter(s)), only("acls")),
         "credentials": (request("DescribeUserScramCredentials", users=[{"name": s.name}]), only("credential_infos")),
+        "quotas": (request("DescribeClientQuotas", components=[{"entity_type": "user", "match": s.name}]), only("values")),
         "offset": (request("OffsetFetch", 7, group_id=s.name, topics=numbered(s), require_stable=True),
                    only("error_code", "committed_offset")),
         "groups": (request("ListGroups"), only("group_id", "group_type")),
@@ -146,6 +147,8 @@ def rights(s):
     yield [request("AlterUserScramCredentials", upsertions=[user | {"iterations": ITERATIONS, "salt": bytes(16),
                                                                     "salted_password": bytes(32)}])]
     yield [request("AlterUserScramCredentials", deletions=[user])]
+    yield [request("AlterClientQuotas", entries=[{"entity": [{"entity_type": "user", "entity_name": s.name}],
+                                                  "ops": [{"key": "producer_byte_rate", "value": 1000}]}])]
 
 
 def offsets(s):
@@ -208,6 +211,5 @@ NEITHER = {
     "ElectLeaders": "it changes only leaders",
     "DescribeCluster": "it follows the brokers that come and go, not a request",
     "DescribeQuorum": "the metadata log also grows by itself",
-    "DescribeClientQuotas": "no API sets quotas",
     "AlterReplicaLogDirs": "a broker has one directory, so nothing moves",
 }

@@ -43,10 +43,25 @@ std::size_t RequestBytes(const GroupRequest& request) {
 
 }  // namespace
 
-ConsumerGroup::ConsumerGroup(ConsumerDraft draft, const GroupOptions& options,
+ConsumerGroup::ConsumerGroup(std::string name, ConsumerDraft draft, const GroupOptions& options,
                              const metadata::ImagePtr& image, GroupTime now)
-    : draft_(std::move(draft)), options_(options), image_(image), now_(now) {
+    : name_(std::move(name)),
+      draft_(std::move(draft)),
+      options_(options),
+      image_(image),
+      now_(now) {
   StartSessions();
+}
+
+metadata::SessionTimes ConsumerGroup::Times() const {
+  auto times =
+      metadata::ConsumerTimesOf(metadata::OwnGroupConfigs(*image_, name_),
+                                {.session_timeout_ms = options_.consumer_session_timeout_ms,
+                                 .heartbeat_interval_ms = options_.consumer_heartbeat_interval_ms});
+  // The group's configs were checked against another node file, or an earlier one.
+  if (times.heartbeat_interval_ms >= times.session_timeout_ms)
+    times.heartbeat_interval_ms = std::max(times.session_timeout_ms / 3, 1);
+  return times;
 }
 
 // Makes the sessions agree with the records. Time limits that run already go on.
@@ -67,8 +82,8 @@ void ConsumerGroup::StartSessions() {
 ConsumerGroup::Session& ConsumerGroup::Renew(const std::string& member) {
   const auto& classic = stored().Find(member)->classic;
   Session& session = sessions_[member];
-  session.deadline_ms = now_.steady_ms + (classic ? classic->session_timeout_ms
-                                                  : options_.consumer_session_timeout_ms);
+  session.deadline_ms =
+      now_.steady_ms + (classic ? classic->session_timeout_ms : Times().session_timeout_ms);
   earliest_deadline_ms_ = std::min(earliest_deadline_ms_, session.deadline_ms);
   return session;
 }

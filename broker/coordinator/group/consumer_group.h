@@ -20,6 +20,7 @@
 #include "broker/coordinator/group/consumer_draft.h"
 #include "broker/coordinator/group/consumer_jobs.h"
 #include "broker/coordinator/group/group_queue.h"
+#include "metadata/configs/group_configs.h"
 
 namespace kronika::broker {
 
@@ -33,8 +34,8 @@ class ConsumerGroup {
  public:
   // `options` and `image`, which is always the newest, outlive it. The members' time limits begin
   // at `now`.
-  ConsumerGroup(ConsumerDraft draft, const GroupOptions& options, const metadata::ImagePtr& image,
-                GroupTime now);
+  ConsumerGroup(std::string name, ConsumerDraft draft, const GroupOptions& options,
+                const metadata::ImagePtr& image, GroupTime now);
 
   // Takes in the result of a job. True if that gave new targets.
   bool Begin(GroupTime now);
@@ -46,7 +47,7 @@ class ConsumerGroup {
 
   // After End: whether the group should go on as a classic one.
   bool ShouldDowngrade() const;
-  std::vector<GroupRecord> TakeRecords(std::string_view name) { return draft_.TakeRecords(name); }
+  std::vector<GroupRecord> TakeRecords() { return draft_.TakeRecords(name_); }
   // The job that is to run under this id, if one is needed and none runs.
   std::optional<GroupJob> StartJob(std::uint64_t id);
   // The step's records were refused. What the group does by itself is tried again a moment later.
@@ -82,6 +83,7 @@ class ConsumerGroup {
 
   // consumer_group.cc
   bool Pausing() const { return now_.steady_ms < pause_until_ms_; }
+  metadata::SessionTimes Times() const;
   void StartSessions();
   Session& Renew(const std::string& member);
   void StartRebalanceTimer(const std::string& member);
@@ -119,6 +121,7 @@ class ConsumerGroup {
   KafkaError CheckClassic(const MemberRef& from) const;
   bool CanTakeMore(const std::string& member) const;
 
+  std::string name_;
   ConsumerDraft draft_;
   const GroupOptions& options_;
   const metadata::ImagePtr& image_;

@@ -289,7 +289,7 @@ bool ConsumerGroup::Reconcile(const std::string& member, const std::optional<Ass
 // Hurried members have fallen into step with each other. One shortened interval spreads them out
 // again, so that some member is always about to ask when partitions become free.
 std::int32_t ConsumerGroup::NextIntervalMs(Session& session) {
-  const std::int64_t full = options_.consumer_heartbeat_interval_ms;
+  const std::int64_t full = Times().heartbeat_interval_ms;
   const bool was_hurried = std::exchange(session.hurried, !draft_.Settled());
   std::int64_t out = full;
   if (session.hurried) {

@@ -34,7 +34,8 @@ Group::Group(const std::string& name, GroupContext& context, GroupEffects& effec
 
 void Group::TakeOver(GroupTime now) {
   if (const auto* stored = stored_consumers(); stored && !stored->members.empty())
-    protocol_.emplace<ConsumerGroup>(ConsumerDraft(*stored), context_.options, context_.image, now);
+    protocol_.emplace<ConsumerGroup>(queue_.name(), ConsumerDraft(*stored), context_.options,
+                                     context_.image, now);
   queue_.Arm(classic() ? classic()->EarliestDeadline() : now.steady_ms);
 }
 
@@ -173,7 +174,7 @@ void Group::FirstHeartbeat(const ClassicGroup& group, Ticket ticket,
   }
   auto draft = stored ? ConsumerDraft(*stored) : Upgrade(group, context_.options, *context_.image);
   if (!draft) return queue_.Answer({ticket, CannotUpgrade(call.group, draft.error())});
-  ConsumerGroup next(std::move(*draft), context_.options, context_.image, now);
+  ConsumerGroup next(queue_.name(), std::move(*draft), context_.options, context_.image, now);
   ConsumerHeartbeatAnswer answer = next.Heartbeat(call);
   if (answer.error != KafkaError::kNone) return queue_.Answer({ticket, std::move(answer)});
   InFlight step{.kind = stored ? InFlight::Kind::kConsumerStep : InFlight::Kind::kUpgrade};
@@ -209,7 +210,7 @@ void Group::EndStep(ConsumerGroup& group, InFlight step) {
     step.next = Downgrade(group.stored(), *context_.image);
     return ProposeDowngrade(std::move(step));
   }
-  std::vector<GroupRecord> records = group.TakeRecords(queue_.name());
+  std::vector<GroupRecord> records = group.TakeRecords();
   if (step.kind == InFlight::Kind::kUpgrade && context_.applied.FindGroup(queue_.name()))
     records.insert(records.begin(), {EncodeKey(GroupKey{queue_.name()}), std::nullopt});
   // The job runs while the records are written.

@@ -304,6 +304,10 @@ bool IsAcks(std::int16_t acks) {
 
 void Answer(const Services& services, const RequestContext& context,
             Allowed<ProduceRequest> request, Reply<ProduceResponse> reply) {
+  if (const auto throttle = context.throttle.lock()) {
+    throttle->Charge(metadata::QuotaType::kProduce, static_cast<double>(context.request_bytes));
+    if (request->acks == 0) throttle->ExemptWork();  // as in Kafka
+  }
   if (!IsAcks(request->acks)) {
     return reply(MakeErrorResponse(*request, KafkaError::kInvalidRequiredAcks,
                                    kafka::Text(KafkaError::kInvalidRequiredAcks)));

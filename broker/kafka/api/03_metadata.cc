@@ -134,10 +134,17 @@ class MetadataAnswer {
     if (!IsValidTopicName(*asked.name)) {
       return AddError(*asked.name, {}, KafkaError::kInvalidTopicException);
     }
-    if (request_.allow_auto_topic_creation && services_.settings.auto_create_topics) {
-      services_.creator->Want(*asked.name, image_->ExpectedBrokers().size(), *context_.caller);
-    }
+    if (request_.allow_auto_topic_creation && services_.settings.auto_create_topics)
+      AutoCreate(*asked.name);
     AddError(*asked.name, {}, KafkaError::kUnknownTopicOrPartition);
+  }
+
+  // Over its quota the client gets no topic yet, and asks again as it does anyway.
+  void AutoCreate(std::string_view name) const {
+    if (!services_.creator->WouldStart(name)) return;
+    MutationQuota quota = MutationQuotaOf(services_, context_, request_);
+    if (!quota.Take(services_.settings.partitions)) return quota.Settle({});
+    services_.creator->Want(name, image_->ExpectedBrokers().size(), *context_.caller);
   }
 
   void AddError(std::optional<std::string_view> name, const Uuid& id, KafkaError error) {

@@ -83,6 +83,12 @@ void AddConfigs(const Services& services, const metadata::TopicRequest& spec, Ma
   }
 }
 
+std::int64_t PartitionsCreatedBy(const Services& services, const AskedTopic& asked) {
+  if (services.metadata->Image()->FindTopic(asked.name)) return 0;
+  if (!asked.assignments.empty()) return std::ssize(asked.assignments);
+  return asked.num_partitions == -1 ? services.settings.partitions : asked.num_partitions;
+}
+
 // One request under way: which of its topics went to the controller.
 struct CreateCall {
   const Services& services;
@@ -90,9 +96,11 @@ struct CreateCall {
   CreateTopicsResponse response;
   std::vector<metadata::TopicRequest> specs;  // sent to the controller
   std::vector<std::size_t> positions;         // where their results belong
+  MutationQuota quota;
 };
 
 void Finish(CreateCall call, const Result<op::TopicResults>& results) {
+  call.quota.Settle(results);
   for (std::size_t i = 0; i < call.positions.size(); ++i) {
     Made& out = call.response.topics[call.positions[i]];
     const ChangeOutcome outcome = OutcomeAt(results, i);
@@ -129,6 +137,8 @@ void Add(CreateCall& call, const AskedTopic& asked, bool is_duplicate) {
     return Refuse(
         out, {KafkaError::kInvalidReplicaAssignment, "partitions should be numbered 0, 1, 2, ..."});
   }
+  if (!call.quota.Take(PartitionsCreatedBy(call.services, asked)))
+    return Refuse(out, {KafkaError::kThrottlingQuotaExceeded, kMutationQuotaExceeded});
   call.positions.push_back(position);
   call.specs.push_back(SpecOf(asked));
   call.specs.back().assignment = std::move(*assignment);
@@ -140,11 +150,12 @@ void Answer(const Services& services, const RequestContext& context,
                   .reply = std::move(reply),
                   .response = {},
                   .specs = {},
-                  .positions = {}};
+                  .positions = {},
+                  .quota = MutationQuotaOf(services, context, *request)};
   std::map<std::string_view, int> times;
   for (const auto& asked : request->topics) ++times[asked.name];
   for (const auto& asked : request->topics) Add(call, asked, times[asked.name] > 1);
-  if (call.specs.empty()) return call.reply(call.response);
+  if (call.specs.empty()) return Finish(std::move(call), {});
   op::CreateTopics::Request forwarded{.topics = call.specs,
                                       .validate_only = request->validate_only};
   services.admin->Call<op::CreateTopics>(

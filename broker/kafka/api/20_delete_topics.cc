@@ -28,6 +28,7 @@ struct DeleteCall {
   DeleteTopicsResponse response;
   op::DeleteTopics::Request topics;    // sent to the controller
   std::vector<std::size_t> positions;  // where their results belong
+  MutationQuota quota;
   const MetadataView* lists_hidden_of = nullptr;
 };
 
@@ -43,6 +44,7 @@ void ListHidden(const metadata::Image& image, DeleteTopicsResponse& response) {
 }
 
 void Finish(DeleteCall call, const Result<op::TopicResults>& results) {
+  call.quota.Settle(results);
   for (std::size_t i = 0; i < call.positions.size(); ++i) {
     Deleted& out = call.response.responses[call.positions[i]];
     const ChangeOutcome outcome = OutcomeAt(results, i);
@@ -85,6 +87,14 @@ Status CheckIntent(const metadata::Image& image, metadata::DeleteIntent intent) 
   return metadata::NeedsFormatVersion(image, metadata::kVersionOfUndeleteAs);
 }
 
+// A hidden topic was charged when it was deleted.
+std::int64_t PartitionsDeletedBy(const metadata::Image& image,
+                                 const metadata::DeleteRequest& asked) {
+  if (asked.intent > metadata::DeleteIntent::kForGood) return 0;
+  const auto topic = asked.name.empty() ? image.FindTopic(asked.id) : image.FindTopic(asked.name);
+  return topic ? std::ssize(topic->partitions) : 0;
+}
+
 void Add(DeleteCall& call, const metadata::Image& image, const metadata::DeleteRequest& topic,
          bool is_duplicate) {
   const std::size_t position = call.response.responses.size();
@@ -104,6 +114,9 @@ void Add(DeleteCall& call, const metadata::Image& image, const metadata::DeleteR
   } else if (const Status known = CheckIntent(image, topic.intent); !known) {
     out.error_code = KafkaError::kUnsupportedVersion;
     out.error_message = known.error().text;
+  } else if (!call.quota.Take(PartitionsDeletedBy(image, topic))) {
+    out.error_code = KafkaError::kThrottlingQuotaExceeded;
+    out.error_message = kMutationQuotaExceeded;
   } else {
     call.positions.push_back(position);
     call.topics.push_back(topic);
@@ -112,7 +125,11 @@ void Add(DeleteCall& call, const metadata::Image& image, const metadata::DeleteR
 
 void Answer(const Services& services, const RequestContext& context,
             Allowed<DeleteTopicsRequest> request, Reply<DeleteTopicsResponse> reply) {
-  DeleteCall call{.reply = std::move(reply), .response = {}, .topics = {}, .positions = {}};
+  DeleteCall call{.reply = std::move(reply),
+                  .response = {},
+                  .topics = {},
+                  .positions = {},
+                  .quota = MutationQuotaOf(services, context, *request)};
   const auto topics = ReadTopics(*request, context.version);
   std::map<std::pair<std::string, Uuid>, int> times;
   for (const auto& topic : topics) ++times[{topic.name, topic.id}];

@@ -1,4 +1,4 @@
-// DescribeConfigs (key 32), versions 1-4: the configs of topics and of this broker, and its logger.
+// DescribeConfigs (key 32), versions 1-4: the configs of topics, groups, this broker and its logger.
 //
 //   v3   types and documentation
 //
@@ -14,6 +14,7 @@
 #include "broker/kafka/api/node_configs.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/request/lookup.h"
+#include "metadata/configs/group_configs.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/configs/topic_configs.h"
 
@@ -51,6 +52,16 @@ void AddSynonyms(Config& config, const std::vector<metadata::ConfigSynonym>& syn
   }
 }
 
+void AddDescribed(const std::vector<metadata::DescribedConfig>& configs,
+                  const DescribeConfigsRequest& request, const Asked& asked, Described& out) {
+  for (const auto& known : configs) {
+    if (!IsAskedFor(asked, known.definition->name)) continue;
+    Config& config = out.configs.emplace_back(MakeConfig(request, *known.definition, known.value));
+    config.config_source = static_cast<std::int8_t>(known.source);
+    if (request.include_synonyms) AddSynonyms(config, known.synonyms);
+  }
+}
+
 void DescribeTopic(const Services& services, const DescribeConfigsRequest& request,
                    const Asked& asked, Described& out) {
   const auto topic = services.metadata->Image()->FindTopic(asked.resource_name);
@@ -60,13 +71,8 @@ void DescribeTopic(const Services& services, const DescribeConfigsRequest& reque
     return;
   }
   const auto dynamic = metadata::DynamicTopicDefaults(*services.metadata->Image(), services.broker);
-  for (const auto& known :
-       metadata::DescribeTopicConfigs(*topic, services.topic_defaults, dynamic)) {
-    if (!IsAskedFor(asked, known.definition->name)) continue;
-    Config& config = out.configs.emplace_back(MakeConfig(request, *known.definition, known.value));
-    config.config_source = static_cast<std::int8_t>(known.source);
-    if (request.include_synonyms) AddSynonyms(config, known.synonyms);
-  }
+  AddDescribed(metadata::DescribeTopicConfigs(*topic, services.topic_defaults, dynamic), request,
+               asked, out);
 }
 
 // Its value and source as one of the places that give it; the one in force stands first.
@@ -144,6 +150,14 @@ void Refuse(Described& out, std::string text) {
   out.error_message = std::move(text);
 }
 
+void DescribeGroup(const Services& services, const DescribeConfigsRequest& request,
+                   const Asked& asked, Described& out) {
+  if (asked.resource_name.empty()) return Refuse(out, "Group name must not be empty");
+  const auto image = services.metadata->Image();
+  const auto own = metadata::OwnGroupConfigs(*image, asked.resource_name);
+  AddDescribed(metadata::DescribeGroupConfigs(own, services.broker_configs), request, asked, out);
+}
+
 void Answer(const Services& services, const RequestContext&,
             Allowed<DescribeConfigsRequest> request, Reply<DescribeConfigsResponse> reply) {
   DescribeConfigsResponse response;
@@ -158,13 +172,15 @@ void Answer(const Services& services, const RequestContext&,
     const bool is_this_broker = asked.resource_name == std::to_string(services.broker.value);
     if (asked.resource_type == kTopicResource) {
       DescribeTopic(services, *request, asked, out);
+    } else if (asked.resource_type == kGroupResource) {
+      DescribeGroup(services, *request, asked, out);
     } else if (asked.resource_type == kLoggerResource && is_this_broker) {
       DescribeLogger(services, *request, asked, out);
     } else if (asked.resource_type == kLoggerResource) {
       Refuse(out, "a broker tells only its own log level, and this is broker " +
                       std::to_string(services.broker.value));
     } else if (asked.resource_type != kBrokerResource) {
-      Refuse(out, "only topics, brokers and their loggers have configs here");
+      Refuse(out, "only topics, groups, brokers and their loggers have configs here");
     } else if (is_this_broker) {
       DescribeThisBroker(services, *request, asked, out);
       DescribeNode(services, *request, asked, out);

@@ -1,4 +1,4 @@
-// AlterConfigs (key 33), versions 0-2: replaces all configs of a topic or broker that can be
+// AlterConfigs (key 33), versions 0-2: replaces all configs of a topic, group or broker that can be
 // changed while the cluster runs; what is not named goes back to its default. Older tools and
 // infrastructure code use it; a topic that is older than retention still keeps its records.
 //

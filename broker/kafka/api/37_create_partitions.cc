@@ -24,11 +24,18 @@ metadata::TopicRequest SpecOf(const CreatePartitionsRequest::Topic& asked) {
   return spec;
 }
 
+std::int64_t PartitionsAddedBy(const Services& services,
+                               const CreatePartitionsRequest::Topic& asked) {
+  const auto topic = services.metadata->Image()->FindTopic(asked.name);
+  return topic ? asked.count - std::ssize(topic->partitions) : 0;
+}
+
 void Answer(const Services& services, const RequestContext& context,
             Allowed<CreatePartitionsRequest> request, Reply<CreatePartitionsResponse> reply) {
   op::CreatePartitions::Request call{.validate_only = request->validate_only};
   std::map<std::string_view, int> times;
   for (const auto& asked : request->topics) ++times[asked.name];
+  MutationQuota quota = MutationQuotaOf(services, context, *request);
   CreatePartitionsResponse response;
   std::vector<std::size_t> positions;  // of the call's topics in the response
   for (const auto& asked : request->topics) {
@@ -38,16 +45,23 @@ void Answer(const Services& services, const RequestContext& context,
     if (times[asked.name] > 1) {
       out.error_code = KafkaError::kInvalidRequest;
       out.error_message = "the topic is in the request more than once";
+    } else if (!quota.Take(PartitionsAddedBy(services, asked))) {
+      out.error_code = KafkaError::kThrottlingQuotaExceeded;
+      out.error_message = kMutationQuotaExceeded;
     } else {
       positions.push_back(response.results.size() - 1);
       call.topics.push_back(SpecOf(asked));
     }
   }
-  if (call.topics.empty()) return reply(response);
+  if (call.topics.empty()) {
+    quota.Settle({});
+    return reply(response);
+  }
   services.admin->Call<op::CreatePartitions>(
       *context.caller, std::move(call), DeadlineOf(services, *request),
-      [response = std::move(response), positions = std::move(positions),
+      [response = std::move(response), positions = std::move(positions), quota = std::move(quota),
        reply = std::move(reply)](const Result<op::TopicResults>& results) mutable {
+        quota.Settle(results);
         for (std::size_t i = 0; i < positions.size(); ++i) {
           const ChangeOutcome outcome = OutcomeAt(results, i);
           auto& out = response.results[positions[i]];

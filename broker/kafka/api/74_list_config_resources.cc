@@ -1,10 +1,10 @@
 // ListConfigResources (key 74), versions 0-1: the topics, brokers and loggers whose configs can be
-// described.
+// described, and the groups that have configs of their own.
 //
 //   v0   asks for subscriptions to clients' metrics, of which there are none
 //   v1   may name types; none are all
 //
-// Clients' metrics and groups are types that Kafka knows, too: there are none here.
+// Clients' metrics are a type that Kafka knows, too: there are none here.
 // Source: Kafka protocol guide; KIP-1142.
 #include "proto/kafka/list_config_resources.h"
 
@@ -20,7 +20,8 @@ namespace {
 using kafka::ListConfigResourcesRequest;
 using kafka::ListConfigResourcesResponse;
 
-constexpr std::int8_t kKnownTypes[] = {kTopicResource, kBrokerResource, kLoggerResource, 16, 32};
+constexpr std::int8_t kKnownTypes[] = {kTopicResource, kBrokerResource, kLoggerResource, 16,
+                                       kGroupResource};
 
 void Answer(const Services& services, const RequestContext& context,
             Allowed<ListConfigResourcesRequest> request, Reply<ListConfigResourcesResponse> reply) {
@@ -48,6 +49,10 @@ void Answer(const Services& services, const RequestContext& context,
   if (wants(kTopicResource)) {
     image->topic_names.ForEach(
         [&](const std::string& name, const Uuid&) { add(kTopicResource, name); });
+  }
+  if (wants(kGroupResource)) {
+    image->group_configs.ForEach(
+        [&](const std::string& id, const auto&) { add(kGroupResource, id); });
   }
   reply(response);
 }

@@ -10,8 +10,23 @@
 
 #include "broker/kafka/api/logger_config.h"
 #include "broker/kafka/api/serve.h"
+#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
+
+// A controller with an earlier program would refuse a call about a group as malformed.
+inline Result<metadata::ConfigScope> ScopeOf(const metadata::Image& image,
+                                             std::int8_t resource_type) {
+  if (resource_type == kTopicResource) return metadata::ConfigScope::kTopic;
+  if (resource_type == kBrokerResource) return metadata::ConfigScope::kBroker;
+  if (resource_type != kGroupResource) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "only topics, groups and brokers have configs here, and IncrementalAlterConfigs "
+                "sets a broker's logger");
+  }
+  KRONIKA_TRY(metadata::NeedsFormatVersion(image, metadata::kVersionOfGroupConfigs));
+  return metadata::ConfigScope::kGroup;
+}
 
 // `read` makes the change of a resource, or says in one sentence why it cannot be understood.
 template <class Request, class Response, class Read>
@@ -37,13 +52,9 @@ void AnswerAltered(const Services& services, const RequestContext& context, cons
     // As in Kafka, AlterConfigs knows no loggers.
     const bool of_logger = resource.resource_type == kLoggerResource &&
                            Request::kApiKey == kafka::ApiKey::kIncrementalAlterConfigs;
-    const bool has_configs = resource.resource_type == kTopicResource ||
-                             resource.resource_type == kBrokerResource || of_logger;
+    const auto scope = ScopeOf(*services.metadata->Image(), resource.resource_type);
     Result<metadata::AlterRequest> change =
-        has_configs ? read(resource)
-                    : Fail(ErrorCode::kInvalidArgument,
-                           "only topics and brokers have configs here, and IncrementalAlterConfigs "
-                           "sets a broker's logger");
+        scope || of_logger ? read(resource) : std::unexpected(scope.error());
     if (!change) {
       out.error_code = KafkaError::kInvalidRequest;
       out.error_message = change.error().text;
@@ -56,8 +67,7 @@ void AnswerAltered(const Services& services, const RequestContext& context, cons
       if (outcome.error != KafkaError::kNone) out.error_message = std::move(outcome.text);
       continue;
     }
-    change->scope = resource.resource_type == kTopicResource ? metadata::ConfigScope::kTopic
-                                                             : metadata::ConfigScope::kBroker;
+    change->scope = *scope;
     positions.push_back(response.responses.size() - 1);
     call.changes.push_back(std::move(*change));
   }

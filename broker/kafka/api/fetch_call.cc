@@ -24,6 +24,11 @@ std::size_t NotNegative(std::int32_t value) {
   return static_cast<std::size_t>(std::max(value, 0));
 }
 
+std::size_t BytesWithinQuota(const RequestContext& context) {
+  const auto throttle = context.throttle.lock();
+  return throttle ? throttle->FetchBytesMax() : SIZE_MAX;
+}
+
 // A client that calls itself a replica needs a broker's right (CVE-2018-1288).
 const rights::Right& RightOf(const kafka::FetchRequest& request) {
   const bool as_replica = request.replica_id >= 0 || request.replica_state.replica_id >= 0;
@@ -73,7 +78,8 @@ FetchCall::FetchCall(const Services& services, const RequestContext& context,
                                               : Isolation::kReadUncommitted),
       rack_(request.rack_id),
       bytes_max_(
-          std::min(NotNegative(request.max_bytes), NotNegative(services.settings.fetch_bytes_max))),
+          std::min({NotNegative(request.max_bytes), NotNegative(services.settings.fetch_bytes_max),
+                    BytesWithinQuota(context)})),
       bytes_min_(std::min(NotNegative(request.min_bytes), bytes_max_)),
       deadline_(services.loop->Now() + std::chrono::milliseconds(std::max(request.max_wait_ms, 0))),
       right_(RightOf(request)) {}
@@ -193,6 +199,7 @@ void FetchCall::OnRead(Target& target, ReadResult result) {
       told.push_back({.producer_id = aborted.producer_id, .first_offset = aborted.first_offset});
   }
   if (in_read_on_) return;
+  const TimedWork work(context_.throttle);
   ++reading_;
   ReadOn();
 }
@@ -267,6 +274,7 @@ void FetchCall::ReadAgainSoon() {
   is_parked_ = false;
   if (std::exchange(read_is_posted_, true)) return;
   services_.loop->Post([self = shared_from_this()] {
+    const TimedWork work(self->context_.throttle);
     self->read_is_posted_ = false;
     if (!self->finished_) self->ReadAll();
   });
@@ -309,6 +317,8 @@ void FetchCall::Finish() {
     counts.fetched_bytes += bytes;
     counts.fetched_records += RecordsIn(*target.out->records);
   }
+  if (const auto throttle = context_.throttle.lock(); throttle && bytes_read_ > 0)
+    throttle->Charge(metadata::QuotaType::kFetch, static_cast<double>(bytes_read_));
   done_(response_);
 }
 

@@ -9,7 +9,7 @@
 // 1. It joins the partitions' wait lists before it reads, so that nothing that is appended
 //    meanwhile is missed.
 // 2. Being woken costs a count; the second read is posted once, however many appends a turn brings.
-// 3. At most `max_bytes` are answered (and fetch.max.bytes), except that the first batch found is
+// 3. At most `max_bytes` are answered (and fetch.max.bytes, and the client's budget), except that the first batch found is
 //    given whole. A round that has records, and has taken seconds, takes no more.
 // 4. It ends with its connection, and answers what there is when memory for requests is short.
 // 5. A follower that has not heard yet of the offset asked for is given the time to hear of it.

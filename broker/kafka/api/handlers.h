@@ -73,6 +73,7 @@ KRONIKA_HANDLES(AlterPartitionReassignments);
 KRONIKA_HANDLES(ListPartitionReassignments);
 KRONIKA_HANDLES(OffsetDelete);
 KRONIKA_HANDLES(DescribeClientQuotas);
+KRONIKA_HANDLES(AlterClientQuotas);
 KRONIKA_HANDLES(DescribeUserScramCredentials);
 KRONIKA_HANDLES(AlterUserScramCredentials);
 KRONIKA_HANDLES(UpdateFeatures);

@@ -8,6 +8,7 @@
 #include "base/result.h"
 #include "broker/kafka/api/features.h"
 #include "broker/kafka/api/handlers.h"
+#include "broker/kafka/quota/mutation_quota.h"
 #include "broker/kafka/rights/gate.h"
 #include "broker/model/kafka_error.h"
 
@@ -16,10 +17,20 @@ namespace kronika::broker {
 // What has configs, in Kafka's numbers.
 inline constexpr std::int8_t kTopicResource = 2;
 inline constexpr std::int8_t kBrokerResource = 4;
+inline constexpr std::int8_t kGroupResource = 32;
 
 template <class Request>
 Instant DeadlineOf(const Services& services, const Request& request) {
   return services.loop->Now() + std::chrono::milliseconds(std::max(request.timeout_ms, 0));
+}
+
+template <class Request>
+MutationQuota MutationQuotaOf(const Services& services, const RequestContext& context,
+                              const Request& request) {
+  bool changes = true;
+  if constexpr (requires { request.validate_only; }) changes = !request.validate_only;
+  return {*services.loop, changes ? context.throttle : std::weak_ptr<Throttle>(),
+          IsPermissiveMutation(Request::kApiKey, context.version)};
 }
 
 template <class Request>

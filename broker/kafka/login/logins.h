@@ -34,6 +34,9 @@ class Logins final : public net::RequestSink {
   void Handle(const net::Peer& peer, Slice frame, net::Completion done) override;
   void OnClosed(const net::Peer& peer) override;
   void OnHurry(const net::Peer& peer) override { dispatcher_.OnHurry(peer); }
+  Duration ThrottleNewConnection(std::string_view host) override {
+    return dispatcher_.ThrottleNewConnection(host);
+  }
 
   const Realm& realm() const { return realm_; }
 

@@ -41,8 +41,7 @@ void SaslSession::Handle(Slice frame, net::Completion done) {
   switch (state_) {
     case State::kNew:
       if (Is(frame, ApiKey::kApiVersions) || KRONIKA_PLANTED("requests-before-login")) {
-        return dispatcher_.HandleAs(std::make_shared<const metadata::Caller>(), peer_,
-                                    std::move(frame), std::move(done));
+        return dispatcher_.HandleBeforeLogin(peer_, std::move(frame), std::move(done));
       }
       path_.done = std::move(done);
       return Handshake(std::move(frame));

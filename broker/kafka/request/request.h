@@ -15,6 +15,7 @@
 
 #include "base/bytes.h"
 #include "base/loop.h"
+#include "broker/kafka/quota/throttle.h"
 #include "broker/model/error_counts.h"
 #include "broker/net/request_sink.h"
 #include "broker/partition/wait_list.h"
@@ -40,6 +41,8 @@ struct ConnectionState {
   WaitList waiting;
   std::shared_ptr<FetchSession> fetch_session;     // null: none was opened
   std::shared_ptr<const metadata::Caller> caller;  // null: not known yet
+  bool principal_told = false;                     // to the connection
+  std::shared_ptr<Throttle> throttle;              // null: the cluster has had no quota yet
 };
 
 struct RequestContext {
@@ -54,6 +57,7 @@ struct RequestContext {
   RefusedBatches* refused_batches = nullptr;  // the same
   std::shared_ptr<const metadata::Caller> caller = nullptr;  // never null for a handler
   bool encrypted = false;                                    // the connection has TLS
+  std::weak_ptr<Throttle> throttle = {};
 };
 
 // Where the answer to one request goes, with what its encoding needs.
@@ -62,6 +66,7 @@ struct ReplyPath {
   std::int16_t version = 0;
   std::int32_t correlation_id = 0;
   std::shared_ptr<ErrorCounts> errors = nullptr;  // shared: a reply may outlive the dispatcher
+  std::weak_ptr<Throttle> throttle = {};
 };
 
 // The response header: the correlation id, and an empty tag section in version 1.
@@ -101,7 +106,8 @@ class Reply {
   }
 
   void operator()(const Response& response) {
-    if (amended_) return Send(amended_(response), path_.version);
+    const std::int32_t throttle_ms = ThrottleTimeMs();
+    if (amended_ || throttle_ms > 0) return Send(Completed(response, throttle_ms), path_.version);
     Send(response, path_.version);
   }
   // In a version other than the request's; for ApiVersions alone.
@@ -110,7 +116,7 @@ class Reply {
   }
   // For a large response that owns all its texts: another thread encodes and frees it.
   void SendInBackground(Loop& loop, Response response) && {
-    if (amended_) response = amended_(std::move(response));
+    response = Completed(std::move(response), ThrottleTimeMs());
     const auto encoded = std::make_shared<Encoded>();
     Thunk work = [encoded, response = std::move(response), version = path_.version,
                   id = path_.correlation_id]() mutable {
@@ -142,6 +148,15 @@ class Reply {
     Errors errors = {};
   };
 
+  std::int32_t ThrottleTimeMs() const {
+    const auto throttle = path_.throttle.lock();
+    return throttle ? throttle->ThrottleTimeMs() : 0;
+  }
+  Response Completed(Response response, [[maybe_unused]] std::int32_t throttle_ms) {
+    if constexpr (requires { response.throttle_time_ms; }) response.throttle_time_ms = throttle_ms;
+    if (amended_) return amended_(std::move(response));
+    return response;
+  }
   // Any thread.
   static Encoded Encode(const Response& response, std::int16_t version, std::int32_t id) {
     if (response.EncodedSize(version) > kAnswerBytesMax) return {.too_large = true};

@@ -15,6 +15,7 @@
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/precise_clock.h"
 #include "broker/model/leadership_view.h"
 #include "broker/model/metadata_view.h"
 #include "broker/partition/partition.h"
@@ -84,6 +85,7 @@ struct Services {
   // See leadership/new_groups.h.
   std::function<bool(GroupId)> is_new_group = [](GroupId) { return false; };
   std::function<void(LogLevel)> set_log_level = [](LogLevel) {};  // of `log`
+  std::function<Instant()> precise_now = &PreciseNow;  // read only under a request_percentage
 };
 
 }  // namespace kronika::broker

@@ -171,6 +171,9 @@ TRANSACTIONS = [
 ]
 
 
+SESSION = [{"name": "consumer.session.timeout.ms", "value": "50000"}]
+
+
 def config_cases(api, version):
     def setting(stage, name):
         return [{"name": name, "value": str(10**9 + stage.number())}]
@@ -178,14 +181,14 @@ def config_cases(api, version):
         Case(api, (version,), lambda s: resources(names(s), configs=setting(s, "retention.ms")), state=Stage.retention),
         Case(api, (version,), lambda s: resources(["1"], BROKER, configs=setting(s, "log.retention.ms")), "of a broker",
              state=Stage.broker_retention),
-        Case(api, (version,), lambda s: resources([OTHER, s.mine], GROUP), "of groups", denials_only=True),
+        Case(api, (version,), lambda s: resources([OTHER, s.mine], GROUP, configs=SESSION), "of groups"),
     ]
 
 
 CONFIGS = [
     Case("DescribeConfigs", (4,), lambda s: resources(names(s), configuration_keys=["retention.ms"])),
     Case("DescribeConfigs", (4,), lambda _: resources(["1"], BROKER, configuration_keys=["num.partitions"]), "of a broker"),
-    Case("DescribeConfigs", (4,), lambda s: resources([OTHER, s.mine], GROUP), "of groups", denials_only=True),
+    Case("DescribeConfigs", (4,), lambda s: resources([OTHER, s.mine], GROUP, configuration_keys=[SESSION[0]["name"]]), "of groups"),
     Case("ListConfigResources", (1,), lambda _: {"resource_types": [BROKER]}),
     *config_cases("AlterConfigs", 2),
     *config_cases("IncrementalAlterConfigs", 1),
@@ -211,6 +214,7 @@ CLUSTER = [
     Case("DescribeUserScramCredentials", (0,), lambda s: {"users": [{"name": s.mine}]}, prepare=Stage.make_user),
     Case("AlterUserScramCredentials", (0,), lambda s: {"upsertions": [Stage.credential(s.mine)]}, prepare=nothing, state=Stage.user),
     Case("DescribeClientQuotas", (1,), lambda _: {"components": [{"entity_type": "user", "match": "bob"}]}),
+    Case("AlterClientQuotas", (1,), lambda s: {"entries": [Stage.quota(s.mine)]}, prepare=nothing, state=Stage.quotas),
 ]
 
 CASES = RECORDS + TOPICS + GROUPS + TRANSACTIONS + CONFIGS + CLUSTER

@@ -173,5 +173,12 @@ class Stage:
     def acls(self, topic):
         return self.ask("DescribeAcls", **self.acl_filter(topic))
 
+    @staticmethod
+    def quota(name):
+        return {"entity": [{"entity_type": "user", "entity_name": name}], "ops": [{"key": "producer_byte_rate", "value": 1000}]}
+
+    def quotas(self, name):
+        return self.ask("DescribeClientQuotas", components=[{"entity_type": "user", "match": name}])
+
     def user(self, name):
         return self.ask("DescribeUserScramCredentials", users=[{"name": name}])

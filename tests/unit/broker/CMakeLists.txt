@@ -13,7 +13,7 @@ kronika_test(unit_broker_api LAYER unit
   DEPS kronika_broker_api kronika_record_batch kronika_fakes)
 kronika_test(unit_broker_offsets LAYER unit
   SOURCES ${planted} kafka/api/fake_cluster.cc kafka/api/transactional_offsets_test.cc kafka/api/consumer_protocol_test.cc
-    kafka/api/restore_test.cc
+    kafka/api/restore_test.cc kafka/quota_test.cc
   DEPS kronika_broker_api kronika_record_batch kronika_fakes)
 if(KRONIKA_TEST_BUILD)
   kronika_protobuf(kronika_example_wire tests/unit/broker/controller/example_operation.proto)
@@ -44,7 +44,8 @@ kronika_test(unit_broker_metrics LAYER unit
   SOURCES admin/metrics/metrics_test.cc kafka/api/fake_cluster.cc
   DEPS kronika_broker_metrics kronika_broker_api kronika_record_batch kronika_fakes)
 kronika_test(unit_broker_net LAYER unit
-  SOURCES net/before_login_test.cc net/frame_test.cc net/connection_test.cc net/request_memory_test.cc net/listener_test.cc ${planted}
+  SOURCES net/before_login_test.cc net/frame_test.cc net/connection_test.cc net/request_memory_test.cc net/listener_test.cc
+    net/principals_test.cc ${planted}
   DEPS kronika_broker_net kronika_asio_loop kronika_fakes)
 kronika_test(unit_broker_partition LAYER unit
   SOURCES partition/wait_list_test.cc

@@ -41,6 +41,7 @@ Records OneOfEachKind() {
                        .reason = MoveReason::kRacks},
       BalanceModeSet{BalanceMode::kOff},
       PinSet{.topic = TestUuid(5), .pinned = true},
+      QuotaSet{{{.user = "a", .client_id = ""}, QuotaType::kRequest}, 0.5},
       MembershipDone{.group = {9}, .metadata_index = 77},
       AskedBy{"User:a", "::1"},
       VerifierSet{"a",

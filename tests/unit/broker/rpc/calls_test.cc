@@ -120,7 +120,7 @@ TEST(ReleasedBytes, UnknownCodesAndFalseCountsAreRefused) {
   EXPECT_EQ(ErrorOf<op::Refusals>("01000000 01 ff 00000000"),
             "a malformed call: an unknown refusal");
   EXPECT_EQ(ErrorOf<op::Refusals>("ffffffff"), "a malformed call: refusals");
-  EXPECT_EQ(ErrorOf<op::AlterConfigs::Request>("00 01000000 02 00000000 00 00000000"),
+  EXPECT_EQ(ErrorOf<op::AlterConfigs::Request>("00 01000000 03 00000000 00 00000000"),
             "a malformed call: an unknown change of configs");
   EXPECT_EQ(ErrorOf<std::vector<TransferAnswer>>("01000000 04"), "a malformed call: transfers");
 }

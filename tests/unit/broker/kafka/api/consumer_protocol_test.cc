@@ -160,5 +160,21 @@ TEST_F(ConsumerProtocol, AnEmptyGroupExpiresWithItsLastOffset) {
   EXPECT_EQ(Describe("g").error_message, "Group g not found.");
 }
 
+TEST_F(ConsumerProtocol, AGroupsOwnTimesCountFromTheNextHeartbeatOn) {
+  cluster_.SetMetadataVersion(metadata::kVersionOfGroupConfigs);
+  const auto interval_with = [&](const std::string& name, const std::string& value) {
+    cluster_.ApplyRecord(metadata::ConfigSet{metadata::ConfigScope::kGroup, "g", name, value});
+    cluster_.groups->OnImage({});
+    return cluster_.Call(Heartbeat{.group_id = "g", .member_id = "m", .member_epoch = epoch_}, 1)
+        .heartbeat_interval_ms;
+  };
+  EXPECT_EQ(interval_with("consumer.session.timeout.ms", "3000"), 1000) << "not the broker's 5000";
+  EXPECT_EQ(interval_with("consumer.heartbeat.interval.ms", "700"), 700);
+  cluster_.scheduler.RunFor(std::chrono::seconds(2));
+  EXPECT_EQ(Describe("g").members.size(), 1U);
+  cluster_.scheduler.RunFor(std::chrono::seconds(2));
+  EXPECT_TRUE(Describe("g").members.empty());
+}
+
 }  // namespace
 }  // namespace kronika::broker

@@ -1,0 +1,101 @@
+// Throttle: holds one connection to its quotas.
+//
+//   request ─▶ charge its budgets ─▶ answer with throttle_time_ms ─▶ pause ─▶ next request
+//
+// The broker's loop. The connection's state owns it; requests keep a weak_ptr. Invariants:
+// 1. A charge that overdraws a budget pauses the connection until the budget has made up for it.
+//    Later charges of other connections do not prolong that, so they all take turns.
+// 2. A connection's first request for a budget waits while that is overdrawn: connecting again
+//    escapes no pause. The client cannot be told of this wait, so it ends before its timeout.
+// 3. A quota that is raised or deleted shortens a pause within a second.
+// Source: KIP-219.
+#pragma once
+
+#include <array>
+#include <functional>
+#include <memory>
+
+#include "broker/kafka/quota/client_quotas.h"
+
+namespace kronika::broker {
+
+class Throttle : public std::enable_shared_from_this<Throttle> {
+ public:
+  // A shorter pause is left for a later request, so that requests still share their syncs.
+  static constexpr Duration kPauseMin = std::chrono::milliseconds(10);
+  static constexpr Duration kPauseMax = std::chrono::minutes(10);
+  static constexpr Duration kRequestPauseMax = std::chrono::seconds(1);  // as in Kafka
+  static constexpr Duration kFirstWaitMax = std::chrono::seconds(20);
+
+  // `precise_now` also advances within a turn of the loop.
+  Throttle(ClientQuotas& quotas, std::function<void(bool)> set_paused,
+           std::function<Instant()> precise_now)
+      : quotas_(quotas), set_paused_(std::move(set_paused)), precise_now_(std::move(precise_now)) {}
+
+  // Call it before each request.
+  void Identify(std::string_view principal, std::string_view client_id);
+  // Whether a request that is charged to `type`, and for its time, has to wait by invariant 2.
+  bool MustWait(metadata::QuotaType type);
+  // Runs `request` at the end of the pause.
+  void Hold(Thunk request) { held_ = std::move(request); }
+
+  // Returns null if no quota of that type applies.
+  const std::shared_ptr<QuotaBudget>& budget(metadata::QuotaType type) { return Of(type).budget; }
+  void Charge(metadata::QuotaType type, double amount);
+  // The bytes that a fetch may read now.
+  std::size_t FetchBytesMax();
+
+  // The time between these two is charged to request_percentage.
+  void BeginWork();
+  void EndWork();
+  // The work that has begun costs nothing.
+  void ExemptWork() { working_since_.reset(); }
+
+  // For an answer that leaves now. It includes the work so far.
+  std::int32_t ThrottleTimeMs();
+
+ private:
+  struct Applied {
+    std::shared_ptr<QuotaBudget> budget;
+    Instant paused_until;
+    bool used = false;  // by a request of this connection
+  };
+
+  Applied& Of(metadata::QuotaType type) { return applied_.at(std::to_underlying(type)); }
+  Instant Now() const { return quotas_.loop().Now(); }
+  Duration PauseLeft() const;
+  void FindBudgets();
+  void ChargeWork();
+  void Pause(Applied& quota, Duration most);
+  void Arm();
+  void OnTimer();
+
+  ClientQuotas& quotas_;
+  const std::function<void(bool)> set_paused_;
+  const std::function<Instant()> precise_now_;
+  std::string user_;
+  std::string client_id_;
+  Index found_at_;  // the image that the budgets are from
+  std::array<Applied, std::to_underlying(metadata::QuotaType::kConnection)> applied_;  // by type
+  std::optional<Instant> working_since_;
+  Thunk held_;
+  bool paused_ = false;  // and a timer runs
+};
+
+// Charges its own lifetime as work.
+class TimedWork {
+ public:
+  explicit TimedWork(const std::weak_ptr<Throttle>& throttle) : throttle_(throttle.lock()) {
+    if (throttle_) throttle_->BeginWork();
+  }
+  ~TimedWork() {
+    if (throttle_) throttle_->EndWork();
+  }
+  TimedWork(const TimedWork&) = delete;
+  TimedWork& operator=(const TimedWork&) = delete;
+
+ private:
+  const std::shared_ptr<Throttle> throttle_;
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,63 @@
+// See fair_scheduler.h.
+#include "broker/net/fair_scheduler.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kronika::broker::net {
+
+FairScheduler::Principal FairScheduler::Join(const std::string& name) {
+  Principal& principal = principals_[name];
+  if (principal == nullptr)
+    principal = std::make_shared<PrincipalUsage>(PrincipalUsage{.name = name});
+  ++principal->connections;
+  return principal;
+}
+
+void FairScheduler::Leave(PrincipalUsage& principal) {
+  if (--principal.connections == 0) principals_.erase(principal.name);
+}
+
+void FairScheduler::Wait(PrincipalUsage& principal, Thunk resume) {
+  ++waits_;
+  principal.waiting.push_back(std::move(resume));
+}
+
+void FairScheduler::Charge(const Principal& principal, Duration time) {
+  if (!counts()) return;
+  principal->loop_time = std::min(principal->loop_time + time, kOverdraftMax);
+  PostRound(principal);
+}
+
+void FairScheduler::OnProduceStarted(const Principal& principal, Instant now) {
+  if (last_producer_ != principal) {
+    if (last_producer_ != nullptr && last_producer_->name != principal->name)
+      several_produce_until_ = last_produced_ + ProduceWindow::kPeriod;
+    last_producer_ = principal;
+  }
+  last_produced_ = now;
+  several_produce_ = produce_delay_max_ > Duration::zero() && now < several_produce_until_;
+}
+
+void FairScheduler::OnProduceAnswered(PrincipalUsage& principal, Instant started,
+                                      Instant now) const {
+  if (several_produce_) principal.produce_window.Measure(started, now, produce_delay_max_);
+}
+
+void FairScheduler::PostRound(const Principal& principal) {
+  if (MayStart(*principal) || std::exchange(principal->round_posted, true)) return;
+  scope_.Post([this, principal] { BeginRound(principal); });
+}
+
+void FairScheduler::BeginRound(const Principal& principal) {
+  principal->loop_time -= kQuantum;
+  while (MayStart(*principal) && !principal->waiting.empty()) {
+    Thunk resume = std::move(principal->waiting.front());
+    principal->waiting.pop_front();
+    resume();
+  }
+  principal->round_posted = false;
+  PostRound(principal);
+}
+
+}  // namespace kronika::broker::net

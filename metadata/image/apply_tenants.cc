@@ -1,0 +1,68 @@
+// See apply_tenants.h.
+#include "metadata/image/apply_tenants.h"
+
+#include "metadata/image/format_version.h"
+
+namespace kronika::metadata {
+namespace {
+
+Status VoidBefore(const Image& image, std::uint32_t version) {
+  if (image.format_version < version) return Void("a record of a later metadata version");
+  return {};
+}
+
+}  // namespace
+
+Status ApplyTenantRecord(const Image& next, const AskedBy& /*record*/) {
+  return VoidBefore(next, kVersionOfRights);
+}
+
+Status ApplyTenantRecord(Image& next, const VerifierSet& record) {
+  KRONIKA_TRY(VoidBefore(next, kVersionOfRights));
+  next.users.Set({record.user, record.verifier.mechanism},
+                 std::make_shared<const ScramVerifier>(record.verifier));
+  return {};
+}
+
+Status ApplyTenantRecord(Image& next, const VerifierRemoved& record) {
+  if (!next.users.Erase(std::pair(record.user, record.mechanism)))
+    return Void("removes an unknown password");
+  return {};
+}
+
+Status ApplyTenantRecord(Image& next, const AclAdded& record) {
+  KRONIKA_TRY(VoidBefore(next, kVersionOfRights));
+  if (!next.acls.Add(record.acl)) return Void("adds an ACL that is there");
+  return {};
+}
+
+Status ApplyTenantRecord(Image& next, const AclRemoved& record) {
+  if (!next.acls.Remove(record.acl)) return Void("removes an unknown ACL");
+  return {};
+}
+
+Status ApplyTenantRecord(Image& next, const QuotaSet& record) {
+  KRONIKA_TRY(VoidBefore(next, kVersionOfQuotas));
+  if (record.value) {
+    next.quotas.Set(record.key, *record.value);
+  } else {
+    next.quotas.Erase(record.key);
+  }
+  return {};
+}
+
+Status ApplyGroupConfig(Image& next, const ConfigSet& record) {
+  KRONIKA_TRY(VoidBefore(next, kVersionOfGroupConfigs));
+  const auto* before = next.group_configs.Find(record.subject);
+  ConfigValues configs = before != nullptr ? **before : ConfigValues();
+  SetConfig(configs, record.name, record.value);
+  if (configs.empty()) {
+    next.group_configs.Erase(record.subject);
+  } else {
+    next.group_configs.Set(record.subject,
+                           std::make_shared<const ConfigValues>(std::move(configs)));
+  }
+  return {};
+}
+
+}  // namespace kronika::metadata

@@ -1,0 +1,22 @@
+// Applying the records about a cluster's tenants: users, ACLs, quotas and the configs of groups.
+// Private to Apply() of image.h, whose rules hold here.
+#pragma once
+
+#include "metadata/image/image.h"
+
+namespace kronika::metadata {
+
+// The error that makes a batch void.
+inline std::unexpected<Error> Void(std::string text) {
+  return Fail(ErrorCode::kInvalidArgument, std::move(text), "metadata record");
+}
+
+Status ApplyTenantRecord(const Image& next, const AskedBy& record);
+Status ApplyTenantRecord(Image& next, const VerifierSet& record);
+Status ApplyTenantRecord(Image& next, const VerifierRemoved& record);
+Status ApplyTenantRecord(Image& next, const AclAdded& record);
+Status ApplyTenantRecord(Image& next, const AclRemoved& record);
+Status ApplyTenantRecord(Image& next, const QuotaSet& record);
+Status ApplyGroupConfig(Image& next, const ConfigSet& record);
+
+}  // namespace kronika::metadata
