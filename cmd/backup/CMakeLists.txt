@@ -5,5 +5,5 @@ kronika_library(kronika_backup_files
     formats/kafka_directory.cc formats/kafka_metadata.cc formats/kafka_offsets.cc import.cc
   DEPS kronika_client kronika_metadata kronika_partition_log fmt::fmt)
 kronika_library(kronika_backup
-  SOURCES leaders.cc survey.cc copy.cc backup.cc export.cc load.cc settings.cc restore.cc
+  SOURCES leaders.cc survey.cc tenants.cc copy.cc backup.cc export.cc load.cc settings.cc restore.cc
   DEPS kronika_backup_files kronika_lockout)

@@ -67,6 +67,7 @@ Result<Contents> Choose(Contents all, const RestoreChoices& choices, Watcher& wa
         out.groups[group][{name->second, where.partition}] = committed;
     }
   }
+  if (!choices.groups) out.settings.group_configs.clear();
   if (choices.access) return out;
   out.settings.users.clear();
   out.settings.acls.clear();
@@ -75,17 +76,17 @@ Result<Contents> Choose(Contents all, const RestoreChoices& choices, Watcher& wa
   return out;
 }
 
-Status CheckVersion(Cluster& cluster) {
+Status CheckVersion(Cluster& cluster, std::uint32_t needed) {
   KRONIKA_ASSIGN(const auto versions, client::DescribeVersions(cluster));
-  const auto is_enough = [](const auto& each) {
-    return std::cmp_greater_equal(each.runs, metadata::kVersionOfRestore);
+  const auto is_enough = [&](const auto& each) {
+    return std::cmp_greater_equal(each.runs, needed);
   };
   if (std::ranges::any_of(versions, is_enough)) return {};
   return Fail(
       ErrorCode::kUnsupported,
       fmt::format("a restore needs Kronika with metadata version {}: upgrade every broker's "
                   "program, then run `kronika cluster upgrade`",
-                  metadata::kVersionOfRestore));
+                  needed));
 }
 
 Result<ConfigMap> ConfigsInForce(Cluster& cluster, const std::string& topic) {
@@ -253,7 +254,7 @@ Status EndRestore(Cluster& cluster, std::vector<TopicRestore>& topics) {
 
 // Step 1. Takes the settings out of `contents` where they are not restored.
 Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Watcher& watcher) {
-  KRONIKA_TRY(CheckVersion(cluster));
+  KRONIKA_TRY(CheckVersion(cluster, metadata::kVersionOfRestore));
   KRONIKA_ASSIGN(const auto info, cluster.Describe(std::nullopt));
   std::set<std::string> others;
   for (const auto& topic : info.topics) {
@@ -278,7 +279,11 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Wat
   }
   // In a cluster that is in use, they would bring back rights that were taken away since.
   if (!others.empty() && std::exchange(contents.settings, {}) != Settings{})
-    watcher.Warn("the cluster has other topics, so brokers' configs, users and ACLs are left out");
+    watcher.Warn(
+        "the cluster has other topics, so quotas, groups' and brokers' configs, users and ACLs are "
+        "left out");
+  if (contents.settings.HasQuotasOrGroupConfigs())
+    KRONIKA_TRY(CheckVersion(cluster, metadata::kVersionOfQuotas));
   if (!contents.settings.users.empty() && !cluster.options().security.tls) {
     return Fail(ErrorCode::kDenied,
                 "the backup has users, whose verifiers are sent only over TLS: connect with "

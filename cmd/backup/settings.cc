@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "cmd/backup/survey.h"
+#include "cmd/backup/tenants.h"
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/admin/lockout.h"
 
@@ -62,6 +63,7 @@ Status RestoreSettings(Cluster& cluster, const Settings& settings, Watcher& watc
       watcher.Warn(fmt::format("there is no broker {}; its configs are left out", broker));
     }
   }
+  KRONIKA_TRY(RestoreTenants(cluster, settings, watcher));
   KRONIKA_TRY(RestoreUsers(cluster, settings.users, watcher));
   if (const auto warning = client::LockoutWarning(cluster, {.added = settings.acls}))
     watcher.Warn("the backup's ACLs: " + *warning);

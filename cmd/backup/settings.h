@@ -1,4 +1,4 @@
-// Gives a cluster the brokers' configs, users, ACLs and rights mode of a backup.
+// Gives a cluster the configs, quotas, users, ACLs and rights mode of a backup.
 //
 // Blocking, through a Cluster that the caller owns. Only what the cluster lacks is set: its own
 // first administrator keeps the password. So each step may be repeated.

@@ -6,6 +6,7 @@
 
 #include "cmd/backup/formats/files.h"
 #include "cmd/backup/leaders.h"
+#include "cmd/backup/tenants.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/configs.h"
 #include "metadata/configs/topic_configs.h"
@@ -95,8 +96,9 @@ Result<Survey> ReadMetadata(Cluster& cluster, const SurveyScope& scope, Watcher&
     out.contents.topics.push_back(std::move(*topic));
     out.infos.push_back(std::move(each));
   }
-  if (scope.settings)
-    KRONIKA_TRY(ReadSettings(cluster, info, scope.access, out.contents.settings, watcher));
+  if (!scope.settings) return out;
+  KRONIKA_TRY(ReadTenants(cluster, scope.groups, out.contents.settings, watcher));
+  KRONIKA_TRY(ReadSettings(cluster, info, scope.access, out.contents.settings, watcher));
   return out;
 }
 

@@ -17,7 +17,7 @@ namespace kronika::backup {
 
 struct SurveyScope {
   std::vector<std::string> topics = {};  // none: all but the internal ones
-  bool settings = true;                  // the brokers' configs
+  bool settings = true;                  // quotas, and the configs of brokers and groups
   bool access = true;                    // with them users, ACLs and the rights mode
   bool groups = true;
 };

@@ -5,7 +5,7 @@ kronika_library(kronika_kafka_tools
     get_offsets.cc log_dirs.cc delete_records.cc leader_election.cc broker_api_versions.cc metadata_quorum.cc configs.cc
     reassign_partitions.cc reassign_plan.cc reassign_throttles.cc consumer_groups.cc consumer_groups_describe.cc
     consumer_groups_reset.cc offsets_csv.cc acls.cc configs_users.cc console/console.cc console/console_producer.cc
-    console/line_format.cc console/console_consumer.cc console/console_reader.cc console/message_format.cc
+    console/line_format.cc console/console_consumer.cc console/console_reader.cc console/message_format.cc configs_quotas.cc
   DEPS kronika_cli kronika_metadata kronika_broker_types fmt::fmt)
 
 # gRPC needs RE2, too. Its compile flags are left out: they would not match the precompiled headers.

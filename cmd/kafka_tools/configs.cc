@@ -1,14 +1,16 @@
-// kafka-configs.sh: describes and alters the configs of topics, brokers and users.
+// kafka-configs.sh: describes and alters the configs of topics, groups, brokers and clients.
 #include "cmd/client/admin/configs.h"
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <ranges>
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
-#include "cmd/kafka_tools/configs_users.h"
+#include "cmd/client/consumer_groups.h"
+#include "cmd/kafka_tools/configs_quotas.h"
 #include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/tool.h"
@@ -19,41 +21,43 @@ namespace {
 
 using client::ConfigOwner;
 
-constexpr std::string_view kNoQuotas = "there are no quotas";
 constexpr std::string_view kNoClientMetrics = "brokers do not collect the metrics of clients";
-constexpr std::string_view kNoGroupConfigs = "groups of the classic protocol have no configs";
-constexpr auto kRefusedTypes = std::to_array<std::pair<std::string_view, std::string_view>>(
-    {{"clients", kNoQuotas},
-     {"ips", kNoQuotas},
-     {"client-metrics", kNoClientMetrics},
-     {"groups", kNoGroupConfigs}});
+// Options that stand for a type and a name, in the order in which Kafka's tool takes them.
+constexpr auto kEntityOptions = std::to_array<std::pair<std::string_view, std::string_view>>(
+    {{"--topic", "topics"},
+     {"--client", "clients"},
+     {"--user", "users"},
+     {"--broker", "brokers"},
+     {"--broker-logger", "broker-loggers"},
+     {"--ip", "ips"},
+     {"--group", "groups"},
+     {"--client-defaults", "clients"},
+     {"--user-defaults", "users"},
+     {"--broker-defaults", "brokers"},
+     {"--ip-defaults", "ips"}});
 
-struct Entity {
-  bool is_topic = false;
-  bool is_user = false;
-  bool is_logger = false;
-  std::optional<std::string> name;  // none: every one; empty: the default of all brokers
+struct Entity : NamedEntities {
+  const std::string& type() const { return types.front(); }
+  std::string noun() const { return type().substr(0, type().size() - 1); }
+  bool is_client() const { return type() == "users" || type() == "clients" || type() == "ips"; }
 
-  std::string_view noun() const {
-    if (is_logger) return "broker-logger";
-    return is_topic ? "topic" : "broker";
-  }
   ConfigOwner Owner(const std::string& named) const {
-    if (is_topic) return ConfigOwner::Topic(named);
+    if (type() == "topics") return ConfigOwner::Topic(named);
+    if (type() == "groups") return ConfigOwner::Group(named);
     const auto id = ParseWhole<std::int32_t>(named);
     if (!id) return {};
-    return {.kind = ConfigOwner::Kind::kBroker, .broker = *id, .loggers = is_logger};
+    return {
+        .kind = ConfigOwner::Kind::kBroker, .broker = *id, .loggers = type() == "broker-loggers"};
   }
 };
 
 Status CheckTypes(const std::vector<std::string>& types) {
   for (const std::string& type : types) {
-    for (const auto& [refused, why] : kRefusedTypes) {
-      if (type == refused)
-        return BadInput(fmt::format("--entity-type {} is not supported: {}", type, why));
-    }
-    if (type == "topics" || type == "brokers" || type == "users" || type == "broker-loggers")
-      continue;
+    if (type == "client-metrics")
+      return BadInput(fmt::format("--entity-type {} is not supported: {}", type, kNoClientMetrics));
+    if (std::ranges::count(types, type) > 1)
+      return BadInput("Duplicate entity type(s) specified: " + type);
+    if (Contains(std::views::values(kEntityOptions), type)) continue;
     return BadInput(
         fmt::format("Invalid entity type {}, the entity type must be one of topics, clients, "
                     "users, brokers, ips, client-metrics, groups, broker-loggers with a "
@@ -61,54 +65,64 @@ Status CheckTypes(const std::vector<std::string>& types) {
                     type));
   }
   if (types.empty()) return BadInput("At least one entity type must be specified");
-  if (types.size() == 1) return {};
-  if (types[0] == types[1]) return BadInput("Duplicate entity type(s) specified: " + types[0]);
+  if (types.size() == 1 ||
+      (types.size() == 2 && Contains(types, "users") && Contains(types, "clients")))
+    return {};
   return BadInput("Only 'users' and 'clients' entity types may be specified together");
 }
 
-Result<Entity> ReadEntity(const Arguments& arguments) {
-  std::vector<std::string> types = arguments.List("--entity-type");
-  std::vector<std::string> names = arguments.List("--entity-name");
-  if (arguments.Has("--entity-default")) names.emplace_back();
-  for (const std::string_view flag : {"--topic", "--broker", "--broker-defaults"}) {
-    if (!arguments.Has(flag)) continue;
-    types.emplace_back(flag == "--topic" ? "topics" : "brokers");
-    names.push_back(arguments.Text(flag));
-  }
-  for (const std::string_view flag : {"--user", "--broker-logger"}) {
-    if (!arguments.Has(flag)) continue;
-    types.emplace_back(flag == "--user" ? "users" : "broker-loggers");
-    names.push_back(arguments.Text(flag));
-  }
-  KRONIKA_TRY(CheckTypes(types));
-  if (names.size() > 1)
+Status CheckNames(const Entity& entity, const Arguments& arguments) {
+  if (entity.names.size() > entity.types.size())
     return BadInput("Exactly one entity name must be specified for every entity type");
-  Entity out{.is_topic = types.front() == "topics",
-             .is_user = types.front() == "users",
-             .is_logger = types.front() == "broker-loggers"};
-  if (!names.empty()) out.name = names.front();
-  const bool named = out.name && !out.name->empty();
-  if (out.is_logger && !named)
+  const bool named = !entity.names.empty() && !entity.names.front().empty();
+  if (entity.type() == "broker-loggers" && !named)
     return BadInput("An entity name must be specified with broker-loggers: the id of a broker");
-  if (out.is_user && out.name && !named)
-    return BadInput(fmt::format("The default of users is not supported: {}", kNoQuotas));
-  if (!out.is_topic && !out.is_user && named && !ParseWhole<std::int32_t>(*out.name))
+  if (entity.type().starts_with("broker") && named &&
+      !ParseWhole<std::int32_t>(entity.names.front()))
     return BadInput("The entity name for brokers must be a valid integer broker id, but it is: " +
-                    *out.name);
+                    entity.names.front());
+  const bool has_default = entity.is_client() || entity.type() == "brokers";
   if (arguments.Has("--describe")) {
-    if (out.is_topic && out.name && !named)
-      return BadInput("--entity-default must not be specified with --describe of topics");
-    return out;
+    if (has_default || named || entity.names.empty()) return {};
+    return BadInput("--entity-default must not be specified with --describe of " + entity.type());
   }
-  if (out.name && !named && !arguments.Has("--entity-default") &&
-      !arguments.Has("--broker-defaults"))
-    return BadInput("The entity name is empty. --entity-default alters the default of all brokers");
-  if (out.is_topic && !named)
-    return BadInput("An entity name must be specified with --alter of topics");
-  if (!out.name)
+  const auto defaults =
+      std::ranges::count_if(arguments.List(kOptionOrder),
+                            [](const std::string& option) { return option.contains("-default"); });
+  if (std::ranges::count(entity.names, "") > defaults)
+    return BadInput("The entity name is empty. --entity-default alters the default of all " +
+                    entity.type());
+  if (!has_default && !named)
+    return BadInput("An entity name must be specified with --alter of " + entity.type());
+  if (entity.names.empty())
     return BadInput(
         "An entity-name or default entity must be specified with --alter of users, clients, "
         "brokers or ips");
+  if (entity.names.size() < entity.types.size())
+    return BadInput("An entity name must be specified for every entity type");
+  return {};
+}
+
+Result<Entity> ReadEntity(const Arguments& arguments) {
+  Entity out;
+  out.types = arguments.List("--entity-type");
+  auto next_name = arguments.List("--entity-name").begin();
+  for (const std::string& option : arguments.List(kOptionOrder)) {
+    if (option == "--entity-name") out.names.push_back(*next_name++);
+    if (option == "--entity-default") out.names.emplace_back();
+  }
+  const std::size_t long_forms = out.types.size();
+  for (const auto& [option, type] : kEntityOptions) {
+    if (!arguments.Has(option)) continue;
+    out.types.emplace_back(type);
+    out.names.push_back(arguments.Text(option));
+  }
+  KRONIKA_TRY(CheckTypes(out.types));
+  if (long_forms > 0 && long_forms < out.types.size())
+    return BadInput(
+        "--entity-{type,name,default} should not be used in conjunction with specific entity "
+        "flags");
+  KRONIKA_TRY(CheckNames(out, arguments));
   return out;
 }
 
@@ -156,7 +170,7 @@ Result<std::vector<client::ConfigEdit>> ReadEdits(const Arguments& arguments,
   if (pairs) added = ParsePairs(text);
   if (file) added = config::ReadProperties(arguments.Text("--add-config-file"));
   if (!added) return std::unexpected(added.error());
-  if (entity.is_user && brackets > 2 * std::ssize(*added))
+  if (entity.is_client() && brackets > 2 * std::ssize(*added))
     return BadInput("A password with brackets needs --add-config-file");
   std::vector<client::ConfigEdit> out;
   for (const std::string& list : arguments.List("--delete-config")) {
@@ -168,7 +182,7 @@ Result<std::vector<client::ConfigEdit>> ReadEdits(const Arguments& arguments,
            std::string_view("$._-").contains(letter);
   };
   for (const auto& [name, value] : *added) {
-    if (!entity.is_user && !std::ranges::all_of(name, allowed))
+    if (!entity.is_client() && !std::ranges::all_of(name, allowed))
       return BadInput("Invalid character found for config key: " + name);
     out.push_back({.name = name, .value = value});
   }
@@ -177,12 +191,17 @@ Result<std::vector<client::ConfigEdit>> ReadEdits(const Arguments& arguments,
 
 Status Alter(client::Cluster& cluster, const Entity& entity, const Arguments& arguments) {
   KRONIKA_ASSIGN(const auto edits, ReadEdits(arguments, entity));
-  if (entity.is_user) return AlterUserConfigs(cluster, *entity.name, edits);
-  KRONIKA_TRY(cluster.DescribeBrokers());
-  KRONIKA_TRY(client::AlterConfigs(cluster, entity.Owner(*entity.name), edits, false));
-  PrintLine(entity.name->empty()
-                ? "Completed updating default config for brokers in the cluster."
-                : fmt::format("Completed updating config for {} {}.", entity.noun(), *entity.name));
+  const std::string& name = entity.names.front();
+  if (entity.is_client()) {
+    KRONIKA_TRY(AlterClientConfigs(cluster, entity, edits));
+  } else {
+    KRONIKA_TRY(cluster.DescribeBrokers());
+    KRONIKA_TRY(client::AlterConfigs(cluster, entity.Owner(name), edits, /*dry_run=*/false));
+  }
+  PrintLine(
+      name.empty()
+          ? fmt::format("Completed updating default config for {} in the cluster.", entity.type())
+          : fmt::format("Completed updating config for {} {}.", entity.noun(), name));
   return {};
 }
 
@@ -190,11 +209,12 @@ Status DescribeOne(client::Cluster& cluster, const Entity& entity, const std::st
                    bool all) {
   PrintLine(name.empty() ? "Default configs for brokers in the cluster are:"
                          : fmt::format("{} configs for {} {} are:", all ? "All" : "Dynamic",
-                                       entity.noun(), name));
+                                       entity.noun(), Printable(name)));
   KRONIKA_ASSIGN(const auto configs, client::DescribeConfigs(cluster, entity.Owner(name)));
   std::string_view own = name.empty() ? "DYNAMIC_DEFAULT_BROKER_CONFIG" : "DYNAMIC_BROKER_CONFIG";
-  if (entity.is_topic) own = "DYNAMIC_TOPIC_CONFIG";
-  if (entity.is_logger) own = "DYNAMIC_BROKER_LOGGER_CONFIG";
+  if (entity.type() == "groups") own = client::kGroupConfigSource;
+  if (entity.type() == "topics") own = "DYNAMIC_TOPIC_CONFIG";
+  if (entity.type() == "broker-loggers") own = "DYNAMIC_BROKER_LOGGER_CONFIG";
   for (const client::ConfigInfo& config : configs) {
     if (!all && config.source != own) continue;
     std::vector<std::string> synonyms;
@@ -208,26 +228,48 @@ Status DescribeOne(client::Cluster& cluster, const Entity& entity, const std::st
   return {};
 }
 
-Status Describe(client::Cluster& cluster, const Entity& entity, bool all) {
-  if (entity.is_user) return DescribeUserConfigs(cluster, entity.name);
-  KRONIKA_ASSIGN(const auto info,
-                 entity.is_topic ? cluster.Describe(std::nullopt) : cluster.DescribeBrokers());
-  std::vector<std::string> names;
-  if (entity.is_topic) {
-    for (const auto& topic : info.topics) names.push_back(topic.name);
-    names = InJavaOrder(names);
-  } else {
-    for (const auto& broker : info.brokers) names.push_back(std::to_string(broker.id));
-    names.emplace_back();
+// The groups that exist or have configs. Who may not list the latter is taken at their word.
+Result<std::vector<std::string>> KnownGroups(client::Cluster& cluster, const Entity& entity) {
+  KRONIKA_ASSIGN(const auto existing, client::ListGroups(cluster, {}));
+  auto configured = client::ListGroupsWithConfigs(cluster);
+  if (!configured && !client::IsDenied(configured) &&
+      configured.error().code != ErrorCode::kUnsupported)
+    return configured;
+  std::vector<std::string> names = configured.value_or(entity.names);
+  for (const auto& listed : existing) {
+    if (!listed.group.empty()) names.push_back(listed.group);
   }
-  if (entity.name && !all && std::ranges::count(names, *entity.name) == 0) {
-    if (entity.is_topic) KRONIKA_TRY(cluster.Describe(std::vector{*entity.name}));  // or hidden?
+  std::ranges::sort(names);
+  names.erase(std::ranges::unique(names).begin(), names.end());
+  return names;
+}
+
+Result<std::vector<std::string>> KnownNames(client::Cluster& cluster, const Entity& entity) {
+  if (entity.type() == "groups") return KnownGroups(cluster, entity);
+  const bool of_topics = entity.type() == "topics";
+  KRONIKA_ASSIGN(const auto info,
+                 of_topics ? cluster.Describe(std::nullopt) : cluster.DescribeBrokers());
+  std::vector<std::string> names;
+  if (of_topics) {
+    for (const auto& topic : info.topics) names.push_back(topic.name);
+    return InJavaOrder(names);
+  }
+  for (const auto& broker : info.brokers) names.push_back(std::to_string(broker.id));
+  names.emplace_back();
+  return names;
+}
+
+Status Describe(client::Cluster& cluster, const Entity& entity, bool all) {
+  if (entity.is_client()) return DescribeClientConfigs(cluster, entity);
+  KRONIKA_ASSIGN(const auto known, KnownNames(cluster, entity));
+  if (!entity.names.empty() && !all && !Contains(known, entity.names.front())) {
+    if (entity.type() == "topics") KRONIKA_TRY(cluster.Describe(entity.names));  // or hidden?
     PrintLine(fmt::format("The {} '{}' doesn't exist and doesn't have dynamic config.",
-                          entity.noun(), *entity.name));
+                          entity.noun(), entity.names.front()));
     return {};
   }
-  if (entity.name) names = {*entity.name};
-  for (const std::string& name : names) KRONIKA_TRY(DescribeOne(cluster, entity, name, all));
+  for (const std::string& name : entity.names.empty() ? known : entity.names)
+    KRONIKA_TRY(DescribeOne(cluster, entity, name, all));
   return {};
 }
 
@@ -262,20 +304,22 @@ Tool ConfigsTool() {
   return {
       .name = "kafka-configs",
       .about =
-          "This tool helps to manipulate and describe entity config for a topic, broker or user.",
+          "This tool helps to manipulate and describe entity config for a topic, client, user, "
+          "broker, ip or group.",
       .options = WithServerOptions({
           {.name = "--describe", .help = "List the configs that were set"},
           {.name = "--all", .help = "With --describe: the defaults, too"},
           {.name = "--alter", .help = "Set or delete configs"},
           {.name = "--entity-type",
            .value = "type",
-           .help = "topics, brokers, broker-loggers or users",
+           .help = "topics, clients, users, brokers, broker-loggers, ips or groups",
            .repeated = true},
           {.name = "--entity-name",
            .value = "name",
-           .help = "A topic, a user or a broker's id",
+           .help = "A topic, client id, user, broker's id, address or group",
            .repeated = true},
-          {.name = "--entity-default", .help = "What is set for all brokers"},
+          {.name = "--entity-default",
+           .help = "What is set for all clients, users, brokers or ips"},
           {.name = "--topic", .value = "name", .help = "Short for type and name of a topic"},
           {.name = "--user", .value = "name", .help = "Short for type and name of a user"},
           {.name = "--broker", .value = "id", .help = "Short for type and name of a broker"},
@@ -283,6 +327,12 @@ Tool ConfigsTool() {
            .value = "id",
            .help = "Short for type and name of a broker's log level"},
           {.name = "--broker-defaults", .help = "Short for --entity-type brokers --entity-default"},
+          {.name = "--group", .value = "id", .help = "Short for type and name of a group"},
+          {.name = "--client", .value = "id", .help = "Short for type and name of a client"},
+          {.name = "--ip", .value = "address", .help = "Short for type and name of an address"},
+          {.name = "--client-defaults", .help = "Short for --entity-type clients --entity-default"},
+          {.name = "--user-defaults", .help = "Short for --entity-type users --entity-default"},
+          {.name = "--ip-defaults", .help = "Short for --entity-type ips --entity-default"},
           {.name = "--add-config", .value = "k1=v1,k2=[v2,v3]", .help = "Configs to set"},
           {.name = "--add-config-file", .value = "file", .help = "The same from a properties file"},
           {.name = "--delete-config",
@@ -293,13 +343,7 @@ Tool ConfigsTool() {
       .run = &RunConfigs,
       .refused = {
           kBootstrapController,
-          {.name = "--client", .help = kNoQuotas},
-          {.name = "--client-defaults", .help = kNoQuotas},
-          {.name = "--user-defaults", .help = kNoQuotas},
-          {.name = "--ip", .help = kNoQuotas},
-          {.name = "--ip-defaults", .help = kNoQuotas},
           {.name = "--client-metrics", .help = kNoClientMetrics},
-          {.name = "--group", .help = kNoGroupConfigs},
       }};
 }
 

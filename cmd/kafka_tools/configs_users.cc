@@ -24,7 +24,8 @@ Result<client::CredentialChange> ReadChange(const client::ConfigEdit& edit) {
   const auto mechanism = ParseScramMechanism(edit.name);
   if (!mechanism)
     return BadInput(
-        "Users have only the configs SCRAM-SHA-256 and SCRAM-SHA-512: there are no quotas");
+        "Users have only the configs SCRAM-SHA-256 and SCRAM-SHA-512, and the quotas "
+        "producer_byte_rate, consumer_byte_rate, request_percentage and controller_mutation_rate");
   if (!edit.value) return client::CredentialChange{.mechanism = *mechanism};
   std::string_view text = *edit.value;
   if (text.ends_with(']') && TakePrefix(text, "[")) text.remove_suffix(1);  // from a file
@@ -61,15 +62,11 @@ Status AlterUserConfigs(client::Cluster& cluster, const std::string& user,
     changes.push_back(std::move(change));
   }
   if (changes.empty()) return BadInput("No config is named");
-  KRONIKA_TRY(client::ChangeUser(cluster, user, std::move(changes)));
-  PrintLine(fmt::format("Completed updating config for user {}.", user));
-  return {};
+  return client::ChangeUser(cluster, user, std::move(changes));
 }
 
-Status DescribeUserConfigs(client::Cluster& cluster, const std::optional<std::string>& user) {
-  KRONIKA_ASSIGN(
-      const auto users,
-      client::DescribeUsers(cluster, user ? std::vector{*user} : std::vector<std::string>{}));
+Status DescribeUserConfigs(client::Cluster& cluster, const std::vector<std::string>& names) {
+  KRONIKA_ASSIGN(const auto users, client::DescribeUsers(cluster, names));
   for (const auto& [name, credentials] : users) {
     std::vector<std::string> parts;
     for (const auto& [mechanism, iterations] : credentials)

@@ -10,6 +10,6 @@ namespace kronika::cmd {
 Status AlterUserConfigs(client::Cluster& cluster, const std::string& user,
                         const std::vector<client::ConfigEdit>& edits);
 // Without a name, of all users.
-Status DescribeUserConfigs(client::Cluster& cluster, const std::optional<std::string>& user);
+Status DescribeUserConfigs(client::Cluster& cluster, const std::vector<std::string>& names);
 
 }  // namespace kronika::cmd

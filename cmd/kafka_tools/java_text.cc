@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <charconv>
 #include <cstdio>
 #include <utility>
 
@@ -42,6 +43,20 @@ std::string_view JavaTrim(std::string_view text) {
   while (!text.empty() && blank(text.front())) text.remove_prefix(1);
   while (!text.empty() && blank(text.back())) text.remove_suffix(1);
   return text;
+}
+
+std::string JavaDouble(double value) {
+  const bool plain = value >= 1e-3 && value < 1e7;
+  std::array<char, 32> buffer{};
+  const std::string text(buffer.begin(), std::to_chars(buffer.begin(), buffer.end(), value,
+                                                       plain ? std::chars_format::fixed
+                                                             : std::chars_format::scientific)
+                                             .ptr);
+  const std::size_t exponent = text.find('e');
+  std::string out = text.substr(0, exponent) + (text.contains('.') ? "" : ".0");
+  if (exponent != std::string::npos)
+    out += fmt::format("E{}", std::stoi(text.substr(exponent + 1)));
+  return out;
 }
 
 std::string JavaLowerCase(std::string_view text) {

@@ -14,6 +14,8 @@ namespace kronika::cmd {
 
 std::string_view JavaTrim(std::string_view text);
 std::string JavaLowerCase(std::string_view text);
+// Of a number above 0: "1024.0", "1.048576E7".
+std::string JavaDouble(double value);
 
 struct PaddedColumn {
   std::string_view title;

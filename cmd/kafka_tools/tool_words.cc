@@ -42,6 +42,7 @@ std::expected<Arguments, std::string> ReadToolWords(const std::vector<Option>& o
     const Option* option = Find(options, name);
     if (option == nullptr)
       return std::unexpected(fmt::format("{} is not a recognized option", name));
+    out.Add(kOptionOrder, std::string(option->name));
     if (option->value.empty()) {
       out.AddFlag(option->name);
       continue;

@@ -13,9 +13,11 @@
 
 namespace kronika::cmd {
 
-// Lists that ReadToolWords() adds to the options: all words, and those that belong to no option.
+// Lists that ReadToolWords() adds to the options: all words, those that belong to no option, and the
+// whole names of the options in their order.
 inline constexpr std::string_view kAllWords = "WORDS";
 inline constexpr std::string_view kPlainWords = "PLAIN";
+inline constexpr std::string_view kOptionOrder = "ORDER";
 
 // The name of a value that may be left out stands in brackets: "[states]".
 inline bool HasOptionalValue(const Option& option) {

@@ -8,15 +8,15 @@ namespace kronika::cmd {
 CommandList AllCommands() {
   CommandList all;
   for (auto* list :
-       {&DevCommands,         &StartCommands,      &FormatCommands, &CertCommands,
-        &ConfigCommands,      &LiveConfigCommands, &TopicCommands,  &TopicChangeCommands,
-        &TopicTrimCommands,   &GroupCommands,      &TxnCommands,    &ClusterCommands,
-        &FoundingCommands,    &BalanceCommands,    &CheckCommands,  &RecoverCommands,
-        &HoldCommands,        &PartitionCommands,  &BrokerCommands, &BrokerMemberCommands,
-        &BrokerStateCommands, &BackupCommands,     &UserCommands,   &AclCommands,
-        &RightsCommands,      &VerifyCommands,     &BenchCommands,  &DumpCommands,
-        &ProfileCommands,     &CompletionCommands, &LinkCommands,   &CanStopCommands,
-        &KubernetesCommands,  &VersionCommands}) {
+       {&DevCommands,          &StartCommands,       &FormatCommands,      &CertCommands,
+        &ConfigCommands,       &LiveConfigCommands,  &TopicCommands,       &TopicChangeCommands,
+        &TopicTrimCommands,    &GroupCommands,       &GroupConfigCommands, &TxnCommands,
+        &ClusterCommands,      &FoundingCommands,    &BalanceCommands,     &CheckCommands,
+        &RecoverCommands,      &HoldCommands,        &PartitionCommands,   &BrokerCommands,
+        &BrokerMemberCommands, &BrokerStateCommands, &BackupCommands,      &UserCommands,
+        &AclCommands,          &RightsCommands,      &QuotaCommands,       &VerifyCommands,
+        &BenchCommands,        &DumpCommands,        &ProfileCommands,     &CompletionCommands,
+        &LinkCommands,         &CanStopCommands,     &KubernetesCommands,  &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;
@@ -27,7 +27,8 @@ std::string HelpOfNoun(std::string_view noun) {
       {"cert", "Make and renew certificates of brokers and clients"},
       {"config", "Show and change configs of a running cluster; check node files"},
       {"topic", "Make, show, change and delete topics; write and read records"},
-      {"group", "Show consumer groups and their lag; move their offsets; delete them"},
+      {"group",
+       "Show consumer groups and their lag; move their offsets; configure and delete them"},
       {"txn", "Show transactions; abort one that holds up consumers"},
       {"cluster", "Show the brokers; say whether all is well; upgrade; move leaders; recover"},
       {"partition", "Move partitions to other brokers"},
@@ -35,6 +36,7 @@ std::string HelpOfNoun(std::string_view noun) {
       {"user", "Make, list and delete users; change their passwords"},
       {"acl", "Say who may do what on topics, groups and the cluster"},
       {"rights", "Switch the ACLs off, to reporting or to enforcing"},
+      {"quota", "Limit what users, client ids and addresses may use of each broker"},
       {"verify", "Write to a cluster, then prove from every replica that nothing was lost"},
       {"bench", "Measure how fast a cluster takes and gives records"},
       {"profile", "Keep the addresses of clusters under names"},

@@ -42,7 +42,7 @@ void AddOptions(Parsed& parsed) {
     added->required(option.required);
     if (!option.repeated) added->expected(1);
     // What follows its value is for the next argument.
-    if (!positional) added->allow_extra_args(false);
+    if (!positional || !option.repeated) added->allow_extra_args(false);
     if (!option.default_value.empty()) added->default_str(std::string(option.default_value));
   }
 }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "cmd/client/admin/access.h"
+#include "cmd/client/admin/quotas.h"
 #include "cmd/client/consumer_groups.h"
 #include "metadata/configs/config_definition.h"
 
@@ -63,7 +64,11 @@ struct Settings {
   std::map<std::int32_t, ConfigMap> configs = {};  // set while it ran; by broker, or kAllBrokers
   std::vector<client::StoredUser> users = {};
   client::Acls acls = {};
+  std::map<std::string, ConfigMap> group_configs = {};
+  client::Quotas quotas = {};
   bool operator==(const Settings&) const = default;
+
+  bool HasQuotasOrGroupConfigs() const { return !quotas.empty() || !group_configs.empty(); }
 };
 
 using GroupOffsets = std::map<std::string, client::CommittedOffsets>;

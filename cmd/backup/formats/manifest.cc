@@ -3,12 +3,14 @@
 
 #include <fmt/format.h>
 
+#include <cmath>
 #include <cstdio>
 #include <utility>
 
 #include "base/crc32c.h"
 #include "base/planted.h"
 #include "base/text/base64.h"
+#include "base/text/parse_number.h"
 #include "cmd/backup/formats/files.h"
 #include "cmd/backup/formats/words.h"
 #include "wal/log/segment/names.h"
@@ -16,7 +18,9 @@
 namespace kronika::backup {
 namespace {
 
-constexpr int kVersion = 1;
+// Format 2 adds quotas and the configs of groups. A backup without them stays format 1, which
+// earlier programs read.
+constexpr int kVersion = 2;
 constexpr std::string_view kMagic = "kronika-backup";
 constexpr std::size_t kBytesMax = std::size_t{1} << 30;
 constexpr int kHex = 16;
@@ -79,6 +83,15 @@ void AddSettings(std::string& out, const Settings& settings) {
                        Escaped(acl.host), std::to_underlying(acl.operation),
                        std::to_underlying(acl.permission));
   }
+  for (const auto& [group, configs] : settings.group_configs)
+    AddConfigs(out, "group " + Escaped(group), configs);
+  for (const auto& [key, value] : settings.quotas) {
+    out += fmt::format("quota {} {}", NameOf(key.type), value);
+    for (const auto& [type, member] : metadata::kEntityTypes) {
+      if (const auto& name = key.entity.*member) out += fmt::format(" {} {}", type, Escaped(*name));
+    }
+    out += '\n';
+  }
 }
 
 void AddTopic(std::string& out, const StoredTopic& topic) {
@@ -106,6 +119,8 @@ class Parser {
     }
     if (kind == "user") return TakeUser(words);
     if (kind == "acl") return TakeAcl(words);
+    if (kind == "group") return TakeConfig(words, out_.settings.group_configs[TakeText(words)]);
+    if (kind == "quota") return TakeQuota(words);
     if (kind == "topic") return TakeTopic(words);
     if (kind == "offset") return TakeOffset(words);
     if (out_.topics.empty()) return words.Refuse();
@@ -158,6 +173,19 @@ class Parser {
     out_.settings.acls.insert(std::move(acl));
   }
 
+  void TakeQuota(Words& words) {
+    const auto type = metadata::ParseQuotaType(words.Word());
+    const double value = ParseWhole<double>(words.Word()).value_or(0);
+    metadata::QuotaEntity entity;
+    do {
+      const auto* part = metadata::FindEntityType(words.Word());
+      if (part == nullptr) return words.Refuse();
+      entity.*part->member = TakeText(words);
+    } while (!words.at_end());
+    if (!type || std::isnan(value) || value <= 0) return words.Refuse();
+    out_.settings.quotas[{std::move(entity), *type}] = value;
+  }
+
   void TakeTopic(Words& words) {
     std::string name(words.Word());
     const bool in_order = out_.topics.empty() || out_.topics.back().name < name;
@@ -194,7 +222,8 @@ std::string PathOfManifest(const std::string& folder) {
 }  // namespace
 
 std::string EncodeManifest(const Contents& contents) {
-  std::string out = fmt::format("{} {}\ncluster {} {}\n", kMagic, kVersion,
+  std::string out = fmt::format("{} {}\ncluster {} {}\n", kMagic,
+                                contents.settings.HasQuotasOrGroupConfigs() ? kVersion : 1,
                                 Escaped(contents.cluster_id), contents.taken_ms);
   AddSettings(out, contents.settings);
   for (const StoredTopic& topic : contents.topics) AddTopic(out, topic);
@@ -216,11 +245,12 @@ Result<Contents> DecodeManifest(std::string_view text, const std::string& folder
   Words lines(body, '\n');
   Words first(lines.Word());
   if (first.Word() != kMagic) return damaged("it is not the manifest of a backup");
-  if (const int version = first.Number<int>(); version != kVersion) {
-    return Fail(ErrorCode::kUnsupported,
-                fmt::format("the backup has format {}, and this program reads {}: use a newer one",
-                            version, kVersion),
-                PathOfManifest(folder));
+  if (const int version = first.Number<int>(); version < 1 || version > kVersion) {
+    return Fail(
+        ErrorCode::kUnsupported,
+        fmt::format("the backup has format {}, and this program reads up to {}: use a newer one",
+                    version, kVersion),
+        PathOfManifest(folder));
   }
   if (text.substr(body.size()) != LastLine(body) && !KRONIKA_PLANTED("manifest-sum-unchecked"))
     return damaged("its checksum does not match: it is damaged, cut off or edited");

@@ -9,6 +9,7 @@
 #include <cstdlib>
 
 #include "base/check.h"
+#include "base/text/parse_number.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/terminal/yaml_text.h"
 
@@ -17,8 +18,10 @@ namespace {
 
 void AddCell(kafka::JsonText& json, CellKind kind, const std::string& cell) {
   if (kind == CellKind::kText) return json.Value(cell);
+  if (kind == CellKind::kDecimal && !ParseWhole<std::int64_t>(cell))
+    return json.Value(ParseWhole<double>(cell).value_or(0));
   if (kind == CellKind::kYesOrNo) return json.Value(cell == "yes");
-  if (kind == CellKind::kNumber || kind == CellKind::kBytes) {
+  if (kind != CellKind::kNumbers) {
     if (cell.empty()) return json.Null();
     return json.Value(std::strtoll(cell.c_str(), nullptr, 10));
   }

@@ -7,6 +7,7 @@
 
 #include "proto/kafka/describe_configs.h"
 #include "proto/kafka/incremental_alter_configs.h"
+#include "proto/kafka/list_config_resources.h"
 
 namespace kronika::client {
 namespace {
@@ -17,17 +18,20 @@ using kafka::KafkaError;
 constexpr std::int8_t kTopicResource = 2;
 constexpr std::int8_t kBrokerResource = 4;
 constexpr std::int8_t kLoggerResource = 8;
+constexpr std::int8_t kGroupResource = 32;
 constexpr std::int8_t kSet = 0;
 constexpr std::int8_t kDelete = 1;
 
 std::string SourceName(std::int8_t source) {
-  constexpr std::array<std::string_view, 7> kNames = {"UNKNOWN",
+  constexpr std::array<std::string_view, 9> kNames = {"UNKNOWN",
                                                       "DYNAMIC_TOPIC_CONFIG",
                                                       "DYNAMIC_BROKER_CONFIG",
                                                       "DYNAMIC_DEFAULT_BROKER_CONFIG",
                                                       "STATIC_BROKER_CONFIG",
                                                       "DEFAULT_CONFIG",
-                                                      "DYNAMIC_BROKER_LOGGER_CONFIG"};
+                                                      "DYNAMIC_BROKER_LOGGER_CONFIG",
+                                                      "DYNAMIC_CLIENT_METRICS_CONFIG",
+                                                      kGroupConfigSource};
   const auto index = static_cast<std::size_t>(source);
   return std::string(source >= 0 && index < kNames.size() ? kNames[index] : kNames[0]);
 }
@@ -37,13 +41,13 @@ template <class Resource>
 void SetOwner(Resource& resource, const ConfigOwner& owner, const std::string& name) {
   const bool topic = owner.kind == ConfigOwner::Kind::kTopic;
   resource.resource_type = topic ? kTopicResource : kBrokerResource;
+  if (owner.kind == ConfigOwner::Kind::kGroup) resource.resource_type = kGroupResource;
   if (owner.loggers) resource.resource_type = kLoggerResource;
   resource.resource_name = name;
 }
 
 std::string ResourceName(const ConfigOwner& owner) {
-  if (owner.kind == ConfigOwner::Kind::kTopic) return owner.topic;
-  return owner.kind == ConfigOwner::Kind::kBroker ? std::to_string(owner.broker) : "";
+  return owner.kind == ConfigOwner::Kind::kBroker ? std::to_string(owner.broker) : owner.name;
 }
 
 // A broker's configs are told by itself alone.
@@ -57,7 +61,8 @@ Result<typename Request::Response> Ask(Cluster& cluster, const ConfigOwner& owne
 }  // namespace
 
 std::string ConfigOwner::Name() const {
-  if (kind == Kind::kTopic) return "topic " + topic;
+  if (kind == Kind::kTopic) return "topic " + name;
+  if (kind == Kind::kGroup) return "group " + name;
   return kind == Kind::kBroker ? "broker " + std::to_string(broker) : "all brokers";
 }
 
@@ -87,6 +92,20 @@ Result<std::vector<ConfigInfo>> DescribeConfigs(Cluster& cluster, const ConfigOw
     }
   }
   std::ranges::sort(out, {}, &ConfigInfo::name);
+  return out;
+}
+
+Result<std::vector<std::string>> ListGroupsWithConfigs(Cluster& cluster) {
+  kafka::ListConfigResourcesRequest request;
+  request.resource_types = {kGroupResource};
+  KRONIKA_ASSIGN(const auto answer,
+                 cluster.CallAny(request, cluster.options().request_timeout, {1, 1}));
+  if (answer.error_code != KafkaError::kNone)
+    return std::unexpected(FromKafka(answer.error_code, "the list of groups with configs"));
+  std::vector<std::string> out;
+  out.reserve(answer.config_resources.size());
+  for (const auto& resource : answer.config_resources) out.push_back(resource.resource_name);
+  std::ranges::sort(out);
   return out;
 }
 

@@ -1,4 +1,4 @@
-// Configs of topics and brokers, as a cluster describes them and lets them be changed.
+// Configs of topics, groups and brokers, as a cluster describes them and lets them be changed.
 //
 // Blocking, through a Cluster that the caller owns.
 #pragma once
@@ -13,20 +13,23 @@
 
 namespace kronika::client {
 
-// Whose configs: a topic's, one broker's, or what was set for all brokers.
+// Whose configs: a topic's, a group's, one broker's, or what was set for all brokers.
 struct ConfigOwner {
-  enum class Kind : std::uint8_t { kTopic, kBroker, kAllBrokers };
+  enum class Kind : std::uint8_t { kTopic, kGroup, kBroker, kAllBrokers };
   Kind kind = Kind::kAllBrokers;
-  std::string topic = {};
+  std::string name = {};  // of a topic or group
   std::int32_t broker = -1;
   bool loggers = false;  // of kBroker: its log levels in the place of its configs
 
   static ConfigOwner Topic(std::string name) {
-    return {.kind = Kind::kTopic, .topic = std::move(name)};
+    return {.kind = Kind::kTopic, .name = std::move(name)};
   }
+  static ConfigOwner Group(std::string id) { return {.kind = Kind::kGroup, .name = std::move(id)}; }
   static ConfigOwner Broker(std::int32_t id) { return {.kind = Kind::kBroker, .broker = id}; }
   std::string Name() const;  // "topic orders", "broker 2", "all brokers"
 };
+
+inline constexpr std::string_view kGroupConfigSource = "DYNAMIC_GROUP_CONFIG";
 
 // A place that has a value for a config; the first one counts.
 struct ConfigSynonym {
@@ -47,6 +50,8 @@ struct ConfigInfo {
 };
 // By name.
 Result<std::vector<ConfigInfo>> DescribeConfigs(Cluster& cluster, const ConfigOwner& owner);
+// Their ids, sorted. kUnsupported: the brokers are too old to list them.
+Result<std::vector<std::string>> ListGroupsWithConfigs(Cluster& cluster);
 
 struct ConfigEdit {
   std::string name;

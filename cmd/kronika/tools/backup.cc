@@ -134,7 +134,8 @@ constexpr Option kConfigs{.name = "--config",
                           .repeated = true};
 constexpr Option kReplicas{
     .name = "--replication-factor", .short_name = "-r", .value = "N", .help = "Of each partition"};
-constexpr Option kNoGroups{.name = "--no-groups", .help = "Leave out the groups' offsets"};
+constexpr Option kNoGroups{.name = "--no-groups",
+                           .help = "Leave out the groups' offsets and configs"};
 constexpr Option kNoAccess{.name = "--no-access",
                            .help = "Leave out users, ACLs and the rights mode"};
 

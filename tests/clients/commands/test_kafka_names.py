@@ -30,6 +30,8 @@ REFUSALS = ((r"(errors\.\w+Exception: ).*", r"\1<the broker's words>"), (r"^([\w
 RETENTION = ((r", DEFAULT_CONFIG:log\.retention\.ms=\d+", ""),)
 # The reassignment tool prints its stack traces on the standard output, and names the brokers' folders.
 MOVES = ((r"^(\s+at |\s+\.\.\. \d+ more|Caused by: |(org|java)\.\S+Exception).*", ""), (r'"/[^"]*"', '"<folder>"'), REFUSALS[1])
+# Kafka lists quotas in the order of its brokers' hash maps, and has no first administrator.
+QUOTAS = ((r"(?<= are )\w+_.*", lambda found: ", ".join(sorted(found[0].split(", ")))), (r"^SCRAM .* 'admin' .*", ""))
 # Kafka's proposal is random.
 PROPOSAL = ((r'"replicas":\[[23],[23]\](,"log_dirs":\["any")', r'"replicas":[<2 and 3>]\1'),)
 # Kafka's controllers have listeners of their own, and no directory ids in a static quorum. Its leader tells a time of its last fetch.
@@ -188,6 +190,36 @@ class AdminScenes:
         configs("--alter --entity-type brokers --add-config a=1")
         configs("--topic tuned")
         scene.compare("names_configs")
+
+    def test_quotas_and_groups(self):
+        scene = Scene(self, errors=2)
+        rates = "producer_byte_rate=1024,consumer_byte_rate=10485760,request_percentage=12.5,controller_mutation_rate=0.0005"
+        pair = "--entity-type users --entity-default --entity-type clients --entity-name app"
+        for words in (f"--alter --user alice --add-config {rates}",
+                      "--alter --user bob --add-config producer_byte_rate=5,request_percentage=1",
+                      "--alter --user-defaults --add-config consumer_byte_rate=1e9",
+                      f"--alter {pair} --add-config producer_byte_rate=7",
+                      "--alter --user alice --client app --add-config producer_byte_rate=8",
+                      "--alter --ip 127.0.0.9 --add-config connection_creation_rate=10",
+                      "--alter --ip-defaults --add-config connection_creation_rate=100000",
+                      "--describe --entity-type users", "--describe --user-defaults", f"--describe {pair}",
+                      "--describe --entity-type users --entity-type clients", "--describe --entity-type clients",
+                      "--describe --entity-type ips",
+                      "--alter --user alice --delete-config request_percentage",
+                      "--alter --client app --delete-config request_percentage",
+                      "--alter --client app --add-config producer_byte_rate=fast",
+                      "--alter --client app --add-config producer_byte_rate=0",
+                      "--describe --user alice", "--describe --user alice --ip 127.0.0.9",
+                      "--describe --group billing",
+                      "--alter --group billing --add-config consumer.session.timeout.ms=50000,consumer.heartbeat.interval.ms=6000",
+                      "--alter --group billing --add-config no.such.config=1",
+                      "--describe --entity-type groups --entity-name billing",
+                      "--alter --group billing --delete-config consumer.session.timeout.ms",
+                      "--alter --entity-type groups --entity-default --add-config consumer.session.timeout.ms=50000",
+                      "--describe --entity-type groups"):
+            scene.tool("configs", *words.split(), more=REFUSALS + QUOTAS, in_any_order=True)
+        scene.tool("configs", "--describe", "--group", "billing", "--all", only="consumer.session")
+        scene.compare("names_tenants")
 
     def test_reassign(self):
         scene = Scene(self)

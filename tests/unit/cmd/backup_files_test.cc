@@ -29,6 +29,18 @@ TEST_F(BackupFiles, TheSampleOfFormat1IsReadAndWrittenAlike) {
   EXPECT_EQ(topic.partitions.at(1).start, 40);
 }
 
+TEST_F(BackupFiles, TheSampleOfFormat2IsReadAndWrittenAlike) {
+  const std::string folder = "tests/released/backup-2";
+  const Contents sample = ReadManifest(folder).value();
+  EXPECT_EQ(EncodeManifest(sample), ReadText(folder + "/manifest", 1 << 20).value());
+  EXPECT_EQ(sample.settings.group_configs.at("billing 100%").at("consumer.session.timeout.ms"),
+            "50000");
+  EXPECT_EQ(sample.settings.quotas,
+            (client::Quotas{
+                {{{.user = "CN=my app", .client_id = ""}, metadata::QuotaType::kRequest}, 12.5},
+                {{{.ip = "::1"}, metadata::QuotaType::kConnection}, 20}}));
+}
+
 TEST_F(BackupFiles, NoByteOfAManifestChangesUnnoticed) {
   const std::string text = ReadText(kSample + "/manifest", 1 << 20).value();
   for (std::size_t at = 0; at < text.size(); ++at) {
@@ -37,7 +49,7 @@ TEST_F(BackupFiles, NoByteOfAManifestChangesUnnoticed) {
     ASSERT_FALSE(DecodeManifest(flipped, "f")) << at;
     ASSERT_FALSE(DecodeManifest(text.substr(0, at), "f")) << at;
   }
-  EXPECT_EQ(DecodeManifest(Summed("kronika-backup 2\n"), "f").error().code,
+  EXPECT_EQ(DecodeManifest(Summed("kronika-backup 3\n"), "f").error().code,
             ErrorCode::kUnsupported);
 }
 
@@ -48,7 +60,9 @@ TEST_F(BackupFiles, AManifestWithARightSumIsStillNotTrusted) {
        {"topic ../t 1", "topic .. 1", "topic t 1\ntopic t 1", "topic t 1\npartition 1 0 0",
         "topic t 1\npartition 0 5 4", "topic t 1\nsegment 0 0 0", "topic t 1\nconfig a %4",
         "topic t 1\npartition 0 0 0\nsegment -1 0 0", "topic t 1 more", "config a b",
-        "acl 99 3 a User:b * 2 3", "user a MD5 1 AA== AA== AA==", "news"}) {
+        "acl 99 3 a User:b * 2 3", "user a MD5 1 AA== AA== AA==", "news", "group g a",
+        "quota request_percentage 1", "quota request_percentage nan user a", "quota speed 1 user a",
+        "quota request_percentage 1 planet a"}) {
     EXPECT_FALSE(DecodeManifest(Summed(front + lines + "\n"), "f")) << lines;
   }
 }

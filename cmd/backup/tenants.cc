@@ -1,0 +1,101 @@
+// See tenants.h.
+#include "cmd/backup/tenants.h"
+
+#include <fmt/format.h>
+
+#include "cmd/client/admin/configs.h"
+#include "metadata/configs/group_configs.h"
+#include "metadata/controller/alter_quotas.h"
+
+namespace kronika::backup {
+namespace {
+
+using client::Cluster;
+using client::ConfigOwner;
+
+constexpr std::size_t kQuotasPerRequest = 500;
+
+template <class List>
+Result<List> EmptyIfUnsupported(Result<List> list) {
+  if (!list && list.error().code == ErrorCode::kUnsupported) return List();
+  return list;
+}
+
+Result<ConfigMap> ConfigsOfGroup(Cluster& cluster, const std::string& group) {
+  KRONIKA_ASSIGN(const auto configs, client::DescribeConfigs(cluster, ConfigOwner::Group(group)));
+  ConfigMap out;
+  for (const client::ConfigInfo& config : configs) {
+    if (config.source == client::kGroupConfigSource) out[config.name] = config.value;
+  }
+  return out;
+}
+
+// In one request, since the configs of a group are checked against each other.
+Status RestoreGroupConfigs(Cluster& cluster, const std::string& group, const ConfigMap& configs,
+                           Watcher& watcher) {
+  KRONIKA_ASSIGN(const auto present, ConfigsOfGroup(cluster, group));
+  std::vector<client::ConfigEdit> edits;
+  for (const auto& [name, value] : configs) {
+    if (metadata::FindConfig(metadata::GroupConfigs(), name) == nullptr) {
+      watcher.Warn(
+          fmt::format("group {}: {} is left out, as Kronika has no such config", group, name));
+    } else if (!present.contains(name)) {
+      edits.push_back({name, value});
+    }
+  }
+  Status set = client::AlterConfigs(cluster, ConfigOwner::Group(group), edits, /*dry_run=*/false);
+  if (set || set.error().code != ErrorCode::kInvalidArgument) return set;
+  watcher.Warn(set.error().Describe() + "; its configs are left out");
+  return {};
+}
+
+Status RestoreQuotas(Cluster& cluster, const client::Quotas& quotas, Watcher& watcher) {
+  if (quotas.empty()) return {};
+  KRONIKA_ASSIGN(const auto present, client::DescribeQuotas(cluster, {}));
+  std::vector<metadata::QuotaSet> missing;
+  for (const auto& [key, value] : quotas) {
+    if (const Status taken = metadata::CheckQuota({key, value}); !taken) {
+      watcher.Warn(
+          fmt::format("a quota of {} is left out: {}", Describe(key.entity), taken.error().text));
+    } else if (!present.contains(key)) {
+      missing.push_back({key, value});
+    }
+  }
+  for (std::span left(missing); !left.empty();) {
+    const std::size_t count = std::min(left.size(), kQuotasPerRequest);
+    KRONIKA_TRY(client::AlterQuotas(cluster, left.first(count), /*dry_run=*/false));
+    left = left.subspan(count);
+  }
+  return {};
+}
+
+}  // namespace
+
+Status ReadTenants(Cluster& cluster, bool with_groups, Settings& out, Watcher& watcher) {
+  KRONIKA_ASSIGN(out.quotas, EmptyIfUnsupported(client::DescribeQuotas(cluster, {})));
+  if (!with_groups) return {};
+  KRONIKA_ASSIGN(const auto groups, EmptyIfUnsupported(client::ListGroupsWithConfigs(cluster)));
+  for (const std::string& group : groups) {
+    KRONIKA_TRY(watcher.Passed(0, 0));
+    auto configs = ConfigsOfGroup(cluster, group);
+    if (client::IsDenied(configs)) {
+      watcher.Warn("the configs of group " + group +
+                   " are left out: they need DESCRIBE_CONFIGS on it");
+    } else if (!configs) {
+      return std::unexpected(std::move(configs).error());
+    } else if (!configs->empty()) {
+      out.group_configs[group] = std::move(*configs);
+    }
+  }
+  return {};
+}
+
+Status RestoreTenants(Cluster& cluster, const Settings& settings, Watcher& watcher) {
+  for (const auto& [group, configs] : settings.group_configs) {
+    KRONIKA_TRY(watcher.Passed(0, 0));
+    KRONIKA_TRY(RestoreGroupConfigs(cluster, group, configs, watcher));
+  }
+  return RestoreQuotas(cluster, settings.quotas, watcher);
+}
+
+}  // namespace kronika::backup

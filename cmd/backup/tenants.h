@@ -1,0 +1,18 @@
+// The quotas and the configs of groups on their way into a backup, and out of it.
+//
+// Blocking, through a Cluster that the caller owns.
+#pragma once
+
+#include "cmd/backup/formats/contents.h"
+#include "cmd/backup/formats/watcher.h"
+
+namespace kronika::backup {
+
+// A cluster that is too old to list them has none. A group whose configs the caller may not read
+// is left out with a warning.
+Status ReadTenants(client::Cluster& cluster, bool with_groups, Settings& out, Watcher& watcher);
+
+// Sets what the cluster lacks. What it will never take is left out with a warning.
+Status RestoreTenants(client::Cluster& cluster, const Settings& settings, Watcher& watcher);
+
+}  // namespace kronika::backup

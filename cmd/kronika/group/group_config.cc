@@ -1,0 +1,60 @@
+// `kronika group config`: shows and changes the configs of consumer groups.
+//
+// Main thread.
+#include "cmd/cli/client_arguments.h"
+#include "cmd/kronika/topic/config_edits.h"
+
+namespace kronika::cmd {
+namespace {
+
+using client::Cluster;
+using client::ConfigOwner;
+
+// All configs of the group that is named; else those that were set, of every group.
+Result<Table> GroupConfigTable(const Arguments& arguments, Cluster& cluster) {
+  const bool named = arguments.Has("GROUP");
+  KRONIKA_ASSIGN(const auto groups,
+                 named ? arguments.List("GROUP") : client::ListGroupsWithConfigs(cluster));
+  Table table({{"GROUP", "group"}, {"KEY", "key"}, {"VALUE", "value"}, {"SOURCE", "source"}});
+  for (const std::string& group : groups) {
+    KRONIKA_ASSIGN(const auto configs, client::DescribeConfigs(cluster, ConfigOwner::Group(group)));
+    for (const client::ConfigInfo& config : configs) {
+      if (named || config.source == client::kGroupConfigSource)
+        table.Add({group, config.name, config.value, config.source});
+    }
+  }
+  return table;
+}
+
+int RunGroupConfig(const Arguments& arguments, Cluster& cluster, Format format) {
+  if (arguments.Has("SETTING") || arguments.Has("--reset")) {
+    if (!arguments.Has("GROUP")) return UsageError({ErrorCode::kInvalidArgument, "name the group"});
+    const auto edits = ReadConfigEdits(arguments, "SETTING");
+    if (!edits) return UsageError(edits.error());
+    const auto owner = ConfigOwner::Group(arguments.Text("GROUP"));
+    if (const auto ended = ApplyConfigEdits(cluster, arguments, owner, *edits)) return *ended;
+  }
+  const auto table = GroupConfigTable(arguments, cluster);
+  if (!table) return OperationError(table.error());
+  Print(format, *table);
+  return kExitOk;
+}
+
+}  // namespace
+
+CommandList GroupConfigCommands() {
+  return {{.noun = "group",
+           .verb = "config",
+           .help = "Show or change a group's configs; the group need not exist yet",
+           .options = WithClientOptions(
+               {{.name = "GROUP", .help = "The group's id; else what is set for any group"},
+                {.name = "SETTING", .help = "KEY=VALUE, one or more", .repeated = true},
+                {.name = "--reset",
+                 .value = "KEY",
+                 .help = "Back to its default; may be given again",
+                 .repeated = true},
+                kDryRunOption}),
+           .run = &WithCluster<RunGroupConfig>}};
+}
+
+}  // namespace kronika::cmd
