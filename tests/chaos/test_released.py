@@ -10,7 +10,7 @@ KIP-848. metadata-5.tar.xz has the same, in a topic that is deleted and kept for
 topic beside two successors: one that was undeleted under another name, and one that has the name. metadata-7.tar.xz has the first
 with the identities of two terms and the scrubber's record. generation-2.tar.xz has the first after a recovery, and is held as a copy.
 metadata-8.tar.xz has the first, and large batches that the journal of the killed broker only refers to.
-metadata-9.tar.xz has the first, pinned, in the balance mode `repair`.
+metadata-9.tar.xz has the first, pinned, in the balance mode `repair`. metadata-10.tar.xz has the first, quotas and a group's config.
 The test makes each only where the file is missing and REWRITE=1 is set.
 """
 
@@ -357,6 +357,27 @@ class MetadataVersion9(MetadataVersion4):
     def assert_all_there(self):
         super().assert_all_there()
         self.assertLessEqual({"mode repair", "pinned_topic orders"}, set(self.get(0, "/v1/balance").splitlines()))
+
+
+class MetadataVersion10(MetadataVersion4):
+    SAMPLE = SAMPLES / "metadata-10.tar.xz"
+
+    @staticmethod
+    def fill(cluster):
+        """The first two changes are in the store, and the others only in the journal."""
+        MetadataVersion4.fill(cluster)
+        cluster.command("quota", "set", "--user", "alice", "--default-client-id", "request_percentage=12.5")
+        cluster.command("group", "config", "readers", "consumer.session.timeout.ms=50000")
+        cluster.stop()
+        cluster.start()
+        cluster.command("quota", "set", "--ip", "::1", "connection_creation_rate=20")
+        cluster.command("group", "config", "later", "consumer.heartbeat.interval.ms=6000")
+        cluster.kill(0)
+
+    def assert_all_there(self):
+        super().assert_all_there()
+        self.assertRegex(self.kronika("quota", "list"), r"::1 +connection_creation_rate +20\nalice +<default> .*request_percentage +12.5")
+        self.assertRegex(self.kronika("group", "config"), r"later +consumer.heartbeat.* 6000 .*\nreaders +consumer.session.* 50000")
 
 
 class Generation2(MetadataVersion4):

@@ -17,6 +17,7 @@ import clients
 import coordinated
 import descriptions
 import page
+import quota_keys
 import replica_dirs
 import results
 import rights
@@ -45,7 +46,7 @@ def java_hash(text):
 @clients.needs("kcat")
 @clients.needs_kafka_python()
 class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, coordinated.Transactions, coordinated.ConsumerGroups,
-               replica_dirs.ReplicaDirs, ClusterTest):
+               replica_dirs.ReplicaDirs, quota_keys.Quotas, ClusterTest):
     SETTINGS = {"broker_defaults": "{group.initial.rebalance.delay.ms: 100, transaction.state.log.num.partitions: 3}"}  # noqa: RUF012
 
     @classmethod
@@ -107,13 +108,6 @@ class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, coordinated.Trans
 
     def test_sasl_authenticate(self):
         self.assertEqual(ILLEGAL_SASL_STATE, self.connect().authenticate(b"n,,n=alice,r=nonce")[0])
-
-    def test_describe_client_quotas(self):
-        """There are none, but Kafka's tool asks for them before it describes users."""
-        told = APIS["DescribeClientQuotas"].ask(self.connect(), components=[{"entity_type": "planet"}])
-        self.assertEqual(ERRORS["UNSUPPORTED_VERSION"], told["error_code"])
-        users = clients.java("configs", "--bootstrap-server", self.cluster.bootstrap, "--describe", "--entity-type", "users")
-        self.assertIn("SCRAM credential configs for user-principal 'admin'", users)
 
     def test_produce(self):
         topic = self.create("produce")
