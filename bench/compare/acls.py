@@ -68,6 +68,17 @@ def added_percent(first: Brokers, second: Brokers, load: rows.Load) -> float:
     return (statistics.geometric_mean([cost_ratio(first, second, load), cost_ratio(second, first, load)]) - 1) * 100
 
 
+def added_cpu(first: Brokers, second: Brokers, load: rows.Load, rounds: int) -> str:
+    print(load.title, flush=True)
+    for brokers in (first, second):
+        brokers.create(load.name, load.partitions)
+        for _ in range(3):  # until the journal's files are used again
+            measure.run_load(brokers, load)
+    added = [added_percent(first, second, load) for _ in range(rounds)]
+    error = statistics.stdev(added) / len(added) ** 0.5
+    return f"{statistics.mean(added):+.1f} % of CPU (standard error {error:.1f}, median {statistics.median(added):+.1f})"
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(prog="acls.sh", description=__doc__)
     parser.add_argument("--acls", type=int, default=10_000)
@@ -79,15 +90,7 @@ def main() -> None:
     load = dataclasses.replace(next(load for load in rows.LOADS if load.name == "small"), name=TOPIC, seconds=words.seconds)
     with (tempfile.TemporaryDirectory(prefix="kronika-bench-") as folder,
           Brokers(Path(folder, "first"), words.acls) as first, Brokers(Path(folder, "second"), words.acls) as second):
-        print(load.title, flush=True)
-        for brokers in (first, second):
-            brokers.create(TOPIC, load.partitions)
-            for _ in range(3):  # until the journal's files are used again
-                measure.run_load(brokers, load)
-        added = [added_percent(first, second, load) for _ in range(words.rounds)]
-    error = statistics.stdev(added) / len(added) ** 0.5
-    print(f"{words.acls:,} ACLs add {statistics.mean(added):+.1f} % of CPU (standard error {error:.1f}, median "
-          f"{statistics.median(added):+.1f}); the bar is {BAR_PERCENT} %")
+        print(f"{words.acls:,} ACLs add {added_cpu(first, second, load, words.rounds)}; the bar is {BAR_PERCENT} %")
 
 
 if __name__ == "__main__":
