@@ -26,7 +26,7 @@ from cluster import ClusterTest
 from ordered import RequestOrder  # noqa: F401 (it runs here, on a cluster of its own)
 from process import wait_for
 from relay import Relay
-from schemas import APIS, ERRORS
+from schemas import APIS
 from speaker import Speaker
 
 ILLEGAL_SASL_STATE, ILLEGAL_SEQUENCE = 34, 45
