@@ -38,11 +38,13 @@ metadata::TopicRequest TopicCreator::SpecOf(std::string_view name, std::size_t r
 }
 
 void TopicCreator::Want(std::string_view name, std::size_t registered,
-                        const metadata::Caller& caller) {
+                        const metadata::Caller& caller, Ended ended) {
   if (!WouldStart(name)) return;
   pending_.emplace(name);
-  auto done = [this, name = std::string(name)](const Result<op::TopicResults>& results) {
+  auto done = [this, name = std::string(name),
+               ended = std::move(ended)](const Result<op::TopicResults>& results) {
     pending_.erase(name);
+    if (ended) ended(results);
     const ChangeOutcome outcome = OutcomeAt(results, 0);
     if (outcome.error == KafkaError::kNone || outcome.error == KafkaError::kTopicAlreadyExists)
       return;

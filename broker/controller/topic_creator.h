@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -28,14 +29,17 @@ bool IsValidTopicName(std::string_view name);
 class TopicCreator {
  public:
   static constexpr std::size_t kPendingMax = 1000;
+  using Ended = std::function<void(const Result<op::TopicResults>&)>;
 
   TopicCreator(Loop& loop, Log& log, AdminForwarder& admin, metadata::BrokerSettings settings)
       : loop_(loop), log_(log), admin_(admin), settings_(settings) {}
 
   // Starts the creation of `name` unless it is under way; an internal topic gets its own settings.
   // `registered` is the number of brokers that replicas can be placed on. An internal topic is
-  // made with the cluster's rights, any other with the caller's.
-  void Want(std::string_view name, std::size_t registered, const metadata::Caller& caller);
+  // made with the cluster's rights, any other with the caller's. `ended` is called only if this
+  // call starts the creation.
+  void Want(std::string_view name, std::size_t registered, const metadata::Caller& caller,
+            Ended ended = nullptr);
   bool WouldStart(std::string_view name) const {
     return pending_.size() < kPendingMax && !pending_.contains(name);
   }

@@ -89,8 +89,13 @@ void Dispatcher::RunWithinQuotas(const net::Peer& peer, Accepted& request) {
   context.throttle = throttle;
   request.path.throttle = throttle;
   throttle->Identify(context.caller->principal, context.client_id);
-  if (!throttle->MustWait(QuotaOf(request.api, context.version))) return Run(peer, request);
-  throttle->Hold([this, &peer, held = std::move(request)]() mutable { Run(peer, held); });
+  const metadata::QuotaType type = QuotaOf(request.api, context.version);
+  if (!throttle->MustWait(type)) return Run(peer, request);
+  throttle->Hold([this, &peer, type, held = std::move(request)]() mutable {
+    if (!held.context.connection->throttle->MustClose(type)) return Run(peer, held);
+    held.path.done(net::Outcome::Close("its client is more than ten minutes ahead of its " +
+                                       std::string(NameOf(type))));
+  });
 }
 
 void Dispatcher::Run(const net::Peer& peer, Accepted& request) {
@@ -146,7 +151,9 @@ std::optional<Dispatcher::Accepted> Dispatcher::ReadHeader(
 
 void Dispatcher::OnHurry(const net::Peer& peer) {
   const auto found = connections_.find(peer.id);
-  if (found != connections_.end()) found->second.waiting.NotifyAppended(0);
+  if (found == connections_.end()) return;
+  if (found->second.throttle != nullptr) found->second.throttle->Hurry();
+  found->second.waiting.NotifyAppended(0);
 }
 
 void Dispatcher::CloseMalformed(const net::Peer& peer, const std::string& why, ReplyPath& path) {

@@ -19,7 +19,7 @@
 // 7. Nothing is read behind a request that waits for its turn. So the end of the stream is not seen
 //    before the requests in front of it have started.
 // 8. A request also waits while the sink has paused the connection, and for its principal's share
-//    of the loop (fair_scheduler.h). A full window of the principal leaves it one Produce at a time.
+//    of the loop (fair_scheduler.h). With the principal's window full, Produce does not overlap.
 //
 // Source: Kafka protocol guide ("Network").
 #pragma once

@@ -1,11 +1,11 @@
 // ProduceWindow: how much one principal may have in unanswered Produce requests, so that it builds
-// no queue in front of other principals' records. Journal and replication serve in order of arrival.
+// no queue in front of other principals' records. Journal and replication keep arrival order.
 //
 // Pure. A round ends when a request is answered that began in it.
 // 1. The window shrinks when even the fastest request of a round was delayed, and otherwise grows
 //    while it is used up. So a slow network, or one slow partition, does not shrink it.
-// 2. Delay is measured against the fastest request of a period. Each period begins with the smallest
-//    window, so that no standing queue is taken for the normal time.
+// 2. Delay is measured against the fastest request of a period. Each period begins with the
+//    smallest window, so that no standing queue is taken for the normal time.
 // Source: Nichols and Jacobson, "Controlling Queue Delay"; BBR's probing for the round-trip time.
 #pragma once
 

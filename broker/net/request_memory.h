@@ -17,7 +17,8 @@
 // 4. While others wait, a connection that holds part of a request beyond its allowance and in
 //    `silence_max` brings less than a sixteenth of that part is closed, the longest silent first;
 //    also one that is not read from because its client leaves the answers where they are. What a
-//    connection waits for room or is paused does not count, and a standstill of the process counts as one look.
+//    connection waits for room or is paused does not count, and a standstill of the process counts
+//    as one look.
 // 5. While others wait, who holds whole requests beyond its allowance is told again and again: a
 //    request that waits for something is to be answered with what there is.
 // 6. Beside that budget there is a reserve, of which each principal may hold a sixteenth. A

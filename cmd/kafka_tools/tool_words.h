@@ -13,8 +13,8 @@
 
 namespace kronika::cmd {
 
-// Lists that ReadToolWords() adds to the options: all words, those that belong to no option, and the
-// whole names of the options in their order.
+// Lists that ReadToolWords() adds to the options: all words, those that belong to no option, and
+// the whole names of the options in their order.
 inline constexpr std::string_view kAllWords = "WORDS";
 inline constexpr std::string_view kPlainWords = "PLAIN";
 inline constexpr std::string_view kOptionOrder = "ORDER";

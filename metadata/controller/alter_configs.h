@@ -1,5 +1,5 @@
-// Configs that are changed while the cluster runs: all of a topic or group, and of brokers what counts
-// without a restart (live_configs.h). The rest of a broker's is in its node file.
+// Configs that are changed while the cluster runs: all of a topic or group, and of brokers what
+// counts without a restart (live_configs.h). The rest of a broker's is in its node file.
 //
 // Pure functions; any thread. Source: Kafka's AlterConfigs and IncrementalAlterConfigs (KIP-339).
 #pragma once

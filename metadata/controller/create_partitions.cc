@@ -17,8 +17,6 @@
 namespace kronika::metadata {
 namespace {
 
-constexpr std::int32_t kAddedPerRequestMax = 10'000;
-
 std::size_t FactorOf(const Topic& topic) {
   const GroupMembers& members = topic.partitions.front()->members;
   return members.wish ? members.wish->voters.size() : members.voters.size();
@@ -74,9 +72,10 @@ class PartitionPlanner {
                                 "increase.",
                                 now, request.partitions));
     }
-    if (request.partitions - now > kAddedPerRequestMax) {
-      return Refuse(RefusalCode::kPolicyViolation,
-                    fmt::format("One request may add {} partitions at most.", kAddedPerRequestMax));
+    if (request.partitions - now > kPartitionsPerRequestMax) {
+      return Refuse(
+          RefusalCode::kPolicyViolation,
+          fmt::format("One request may add {} partitions at most.", kPartitionsPerRequestMax));
     }
     return request.assignment.empty() ? CheckBrokers(topic)
                                       : CheckAssignment(topic, request, request.partitions - now);

@@ -24,9 +24,6 @@
 namespace kronika::metadata {
 namespace {
 
-// Of one request: bounds the entry, and the time that its application takes.
-constexpr std::int64_t kPartitionsPerRequestMax = 10'000;
-
 class TopicPlanner {
  public:
   explicit TopicPlanner(const ControllerView& view)

@@ -18,6 +18,9 @@
 
 namespace kronika::metadata {
 
+// How many one request may create. It bounds the entry, and the time that its application takes.
+inline constexpr std::int32_t kPartitionsPerRequestMax = 10'000;
+
 struct PlacementBroker {
   BrokerId id = kNoBroker;
   std::string rack;  // empty = a rack of its own

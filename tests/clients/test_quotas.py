@@ -171,6 +171,8 @@ class Commands(ClusterTest):
                 (f"quota set {PRODUCE}=1", 2, "whose quota"),
                 (f"quota set --user a --default-user {PRODUCE}=1", 2, "or --default-user"),
                 (f"quota set --user User:a {PRODUCE}=1", 2, "without"),
+                (f"quota set --user <default> {PRODUCE}=1", 2, "use --default-user"),
+                (f"quota set --client-id * {PRODUCE}=1", 2, "use --default-client-id"),
                 (f"quota set --user a {PRODUCE}=0", 2, "quota delete"),
                 ("quota set --user a request_percentage=1MB", 2, "no number"),
                 ("quota set --user a bytes=1", 2, PRODUCE),

@@ -70,6 +70,7 @@ class MetadataAnswer {
 
   // The pause until the next step. Nothing: it has answered.
   std::optional<Duration> Step() {
+    const TimedWork work(context_.throttle);
     AddBrokers();
     for (const std::size_t end = items_ + kPerStep; items_ < end; ++items_) {
       if (topic_ && response_.topics.back().partitions.size() < topic_->partitions.size()) {
@@ -144,7 +145,8 @@ class MetadataAnswer {
     if (!services_.creator->WouldStart(name)) return;
     MutationQuota quota = MutationQuotaOf(services_, context_, request_);
     if (!quota.Take(services_.settings.partitions)) return quota.Settle({});
-    services_.creator->Want(name, image_->ExpectedBrokers().size(), *context_.caller);
+    services_.creator->Want(name, image_->ExpectedBrokers().size(), *context_.caller,
+                            [quota](const auto& results) mutable { quota.Settle(results); });
   }
 
   void AddError(std::optional<std::string_view> name, const Uuid& id, KafkaError error) {

@@ -137,7 +137,7 @@ void Add(CreateCall& call, const AskedTopic& asked, bool is_duplicate) {
     return Refuse(
         out, {KafkaError::kInvalidReplicaAssignment, "partitions should be numbered 0, 1, 2, ..."});
   }
-  if (!call.quota.Take(PartitionsCreatedBy(call.services, asked)))
+  if (!call.quota.TakeNew(PartitionsCreatedBy(call.services, asked)))
     return Refuse(out, {KafkaError::kThrottlingQuotaExceeded, kMutationQuotaExceeded});
   call.positions.push_back(position);
   call.specs.push_back(SpecOf(asked));

@@ -1,4 +1,4 @@
-// DescribeConfigs (key 32), versions 1-4: the configs of topics, groups, this broker and its logger.
+// DescribeConfigs (key 32), versions 1-4: configs of topics, groups, this broker and its logger.
 //
 //   v3   types and documentation
 //

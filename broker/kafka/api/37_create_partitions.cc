@@ -45,7 +45,7 @@ void Answer(const Services& services, const RequestContext& context,
     if (times[asked.name] > 1) {
       out.error_code = KafkaError::kInvalidRequest;
       out.error_message = "the topic is in the request more than once";
-    } else if (!quota.Take(PartitionsAddedBy(services, asked))) {
+    } else if (!quota.TakeNew(PartitionsAddedBy(services, asked))) {
       out.error_code = KafkaError::kThrottlingQuotaExceeded;
       out.error_message = kMutationQuotaExceeded;
     } else {

@@ -77,10 +77,8 @@ FetchCall::FetchCall(const Services& services, const RequestContext& context,
       isolation_(request.isolation_level == 1 ? Isolation::kReadCommitted
                                               : Isolation::kReadUncommitted),
       rack_(request.rack_id),
-      bytes_max_(
-          std::min({NotNegative(request.max_bytes), NotNegative(services.settings.fetch_bytes_max),
-                    BytesWithinQuota(context)})),
-      bytes_min_(std::min(NotNegative(request.min_bytes), bytes_max_)),
+      bytes_max_(NotNegative(std::min(request.max_bytes, services.settings.fetch_bytes_max))),
+      bytes_min_(NotNegative(request.min_bytes)),
       deadline_(services.loop->Now() + std::chrono::milliseconds(std::max(request.max_wait_ms, 0))),
       right_(RightOf(request)) {}
 
@@ -121,6 +119,8 @@ void FetchCall::AddTargets(const kafka::FetchRequest& request) {
 }
 
 void FetchCall::ReadAll() {
+  bytes_max_ = std::min(bytes_max_, BytesWithinQuota(context_));
+  bytes_min_ = std::min(bytes_min_, bytes_max_);
   reading_ = 0;
   round_began_ = services_.loop->Now();
   bytes_read_ = 0;

@@ -9,8 +9,9 @@
 // 1. It joins the partitions' wait lists before it reads, so that nothing that is appended
 //    meanwhile is missed.
 // 2. Being woken costs a count; the second read is posted once, however many appends a turn brings.
-// 3. At most `max_bytes` are answered (and fetch.max.bytes, and the client's budget), except that the first batch found is
-//    given whole. A round that has records, and has taken seconds, takes no more.
+// 3. At most `max_bytes` are answered (and fetch.max.bytes, and the client's budget), except that
+//    the first batch found is given whole. A round that has records, and has taken seconds, takes
+//    no more.
 // 4. It ends with its connection, and answers what there is when memory for requests is short.
 // 5. A follower that has not heard yet of the offset asked for is given the time to hear of it.
 // 6. A topic is read only with the right to it, and answered only if that right still holds.
@@ -109,8 +110,8 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   kafka::FetchResponse response_;
   const Isolation isolation_;
   const std::string rack_;  // of the client; empty: it does not say
-  const std::size_t bytes_max_;
-  const std::size_t bytes_min_;
+  std::size_t bytes_max_;   // both shrink with the client's budget
+  std::size_t bytes_min_;
   const Instant deadline_;
   const rights::Right& right_;
   Index checked_at_;  // the image by which the targets were allowed

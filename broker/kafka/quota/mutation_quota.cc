@@ -1,6 +1,8 @@
 // See mutation_quota.h.
 #include "broker/kafka/quota/mutation_quota.h"
 
+#include "metadata/controller/placement.h"
+
 namespace kronika::broker {
 
 bool IsPermissiveMutation(kafka::ApiKey api, std::int16_t version) {
@@ -23,6 +25,10 @@ bool MutationQuota::Take(std::int64_t partitions) {
   taken_.push_back(std::max(static_cast<double>(partitions), 0.0));
   budget_->bucket.Take(taken_.back(), loop_.Now());
   return true;
+}
+
+bool MutationQuota::TakeNew(std::int64_t partitions) {
+  return Take(partitions > metadata::kPartitionsPerRequestMax ? 0 : partitions);
 }
 
 // An unknown outcome stays charged, or a timeout of 0 would make everything free. But the count

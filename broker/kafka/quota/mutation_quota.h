@@ -29,6 +29,8 @@ class MutationQuota {
   // Call it for each topic that is to go to the controller. False: it must not, as the budget is
   // overdrawn. A topic that changes no partition always passes.
   bool Take(std::int64_t partitions);
+  // The same for new partitions. A count that the controller is sure to refuse costs nothing.
+  bool TakeNew(std::int64_t partitions);
   // Call it before the answer. `results` are those of the topics that passed.
   void Settle(const Result<op::TopicResults>& results);
 

@@ -34,6 +34,11 @@ void Throttle::FindBudgets() {
   for (std::uint8_t type = 0; Applied & quota : applied_) {
     auto found = quotas_.Find(client, QuotaType{type++});
     if (found != quota.budget) quota = {.budget = std::move(found)};
+  }
+}
+
+void Throttle::ShortenPauses() {
+  for (Applied& quota : applied_) {
     if (quota.budget == nullptr) continue;
     quota.paused_until =
         std::min(quota.paused_until, Now() + quota.budget->bucket.Delay(Now(), kPauseMax));
@@ -46,6 +51,17 @@ bool Throttle::MustWait(QuotaType type) {
     if (quota.budget != nullptr && !std::exchange(quota.used, true)) Pause(quota, kFirstWaitMax);
   }
   return paused_;
+}
+
+void Throttle::Hurry() {
+  if (!held_) return;
+  quotas_.loop().Post([weak = weak_from_this()] {
+    if (const auto self = weak.lock(); self && self->held_) std::exchange(self->held_, nullptr)();
+  });
+}
+
+bool Throttle::MustClose(QuotaType type) {
+  return budget(type) != nullptr && budget(type)->bucket.Delay(Now(), kPauseMax) == kPauseMax;
 }
 
 void Throttle::Charge(QuotaType type, double amount) {
@@ -63,7 +79,7 @@ std::size_t Throttle::FetchBytesMax() {
 }
 
 void Throttle::BeginWork() {
-  if (budget(QuotaType::kRequest) != nullptr) working_since_ = precise_now_();
+  if (budget(QuotaType::kRequest) != nullptr && !working_since_) working_since_ = precise_now_();
 }
 
 void Throttle::EndWork() {
@@ -114,6 +130,7 @@ void Throttle::Arm() {
 
 void Throttle::OnTimer() {
   if (found_at_ != quotas_.image()->applied) FindBudgets();
+  ShortenPauses();
   if (held_ && PauseLeft() == Duration::zero()) std::exchange(held_, nullptr)();
   if (PauseLeft() > Duration::zero()) return Arm();
   paused_ = false;

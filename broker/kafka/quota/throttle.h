@@ -5,9 +5,11 @@
 // The broker's loop. The connection's state owns it; requests keep a weak_ptr. Invariants:
 // 1. A charge that overdraws a budget pauses the connection until the budget has made up for it.
 //    Later charges of other connections do not prolong that, so they all take turns.
-// 2. A connection's first request for a budget waits while that is overdrawn: connecting again
-//    escapes no pause. The client cannot be told of this wait, so it ends before its timeout.
-// 3. A quota that is raised or deleted shortens a pause within a second.
+// 2. A connection's first request for a budget waits while that is overdrawn. The client cannot be
+//    told of this wait, so it ends before its timeout, and also when memory for requests is short.
+// 3. If the overdraft then outlasts the longest pause, the connection is closed instead. That
+//    bounds what a client gains by connecting again.
+// 4. A refund, or a quota that is raised or deleted, shortens a pause within a second.
 // Source: KIP-219.
 #pragma once
 
@@ -38,6 +40,10 @@ class Throttle : public std::enable_shared_from_this<Throttle> {
   bool MustWait(metadata::QuotaType type);
   // Runs `request` at the end of the pause.
   void Hold(Thunk request) { held_ = std::move(request); }
+  // Runs the held request, if there is one, in a later turn. The pause stays.
+  void Hurry();
+  // Whether a held request that is charged to `type` is refused by invariant 3.
+  bool MustClose(metadata::QuotaType type);
 
   // Returns null if no quota of that type applies.
   const std::shared_ptr<QuotaBudget>& budget(metadata::QuotaType type) { return Of(type).budget; }
@@ -65,6 +71,7 @@ class Throttle : public std::enable_shared_from_this<Throttle> {
   Instant Now() const { return quotas_.loop().Now(); }
   Duration PauseLeft() const;
   void FindBudgets();
+  void ShortenPauses();
   void ChargeWork();
   void Pause(Applied& quota, Duration most);
   void Arm();

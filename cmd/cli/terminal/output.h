@@ -20,8 +20,8 @@ inline bool ForPeople(Format format) {
   return format == Format::kTable || format == Format::kWide;
 }
 
-// kDecimal: "0.5"; kNumbers: "1,2,3", in JSON an array; kYesOrNo: "yes" or "no", in JSON true or false;
-// kBytes: a number, which Format::kTable rounds to a unit.
+// kDecimal: "0.5"; kNumbers: "1,2,3", in JSON an array; kYesOrNo: "yes" or "no", in JSON true or
+// false; kBytes: a number, which Format::kTable rounds to a unit.
 enum class CellKind { kText, kNumber, kDecimal, kNumbers, kYesOrNo, kBytes };
 // kWide: every format has the column but Format::kTable.
 enum class ShownIn { kAll, kWide };

@@ -68,6 +68,12 @@ Result<client::Quotas> ReadQuotaSettings(const Arguments& arguments) {
   // ACLs are written so, and such a quota would silently match nobody.
   if (arguments.Text("--user").starts_with("User:"))
     return Fail(ErrorCode::kInvalidArgument, "--user takes the name without \"User:\"");
+  for (const std::string kind : {"user", "client-id"}) {
+    if (const std::string name = arguments.Text("--" + kind); name == "*" || name == "<default>") {
+      return Fail(ErrorCode::kInvalidArgument,
+                  fmt::format("'{}' would be taken as a name: use --default-{}", name, kind));
+    }
+  }
   client::Quotas out;
   for (const std::string& setting : arguments.List("SETTING")) {
     KRONIKA_ASSIGN(const auto pair, SplitPair(setting, '='));

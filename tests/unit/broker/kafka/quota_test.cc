@@ -139,6 +139,20 @@ TEST_F(Quotas, ANewConnectionWaitsForTheOverdraftButNotForItsTimeout) {
   EXPECT_EQ(cluster_.At(topic_, 0).batches.size(), 3U) << "a held request ends with its connection";
 }
 
+TEST_F(Quotas, ShortMemoryEndsTheWaitAndTenMinutesOfOverdraftTheConnection) {
+  Set(kProduce, 1000);
+  cluster_.Call(Producing(400'000), 9);
+  for (const auto kind : {net::Outcome::Kind::kReply, net::Outcome::Kind::kClose}) {
+    Reconnect();
+    const std::size_t sent = cluster_.Send(Producing(400'000), 9);
+    cluster_.dispatcher->OnHurry(cluster_.peer);
+    EXPECT_LT(SecondsUntil([&] { return cluster_.outcomes[sent].has_value(); }), 1);
+    EXPECT_EQ(cluster_.outcomes[sent].value_or(net::Outcome()).kind, kind);
+    EXPECT_TRUE(paused_);
+  }
+  EXPECT_EQ(cluster_.At(topic_, 0).batches.size(), 2U);
+}
+
 TEST_F(Quotas, RaisingOrDeletingAQuotaEndsThePause) {
   for (const std::optional<double> next : {std::optional(1e9), std::optional<double>()}) {
     Set(kProduce, 1);
@@ -158,6 +172,18 @@ TEST_F(Quotas, AFetchIsMadeSmallerButNeverEmpty) {
   EXPECT_EQ(batches, 1U);
   EXPECT_NEAR(throttle_ms, 2000, 20);
   EXPECT_NEAR(PausedSeconds(), 2, 0.1);
+}
+
+TEST_F(Quotas, WaitingFetchesShareOneBurst) {
+  Set(kFetch, 1000);
+  const kafka::FetchRequest request{
+      .max_wait_ms = 5000,
+      .min_bytes = 1,
+      .topics = {{.topic = "t", .partitions = {{.partition_max_bytes = 1 << 20}}}}};
+  for (int i = 0; i < 4; ++i) cluster_.Send(request, 12);
+  for (int i = 0; i < 20; ++i) cluster_.At(topic_, 0).Commit(Slice::CopyOf(std::string(1000, 'x')));
+  cluster_.scheduler.RunFor(50ms);
+  EXPECT_NEAR(PausedSeconds(), 3, 0.2) << "the burst, and a batch for each of the other three";
 }
 
 TEST_F(Quotas, TimeIsChargedButPausesForASecondAtMost) {
@@ -210,6 +236,21 @@ TEST_F(Quotas, OnlyRealMutationsCountAndOldVersionsArePausedInstead) {
   const auto answer = cluster_.Call(two, 5);
   EXPECT_EQ(answer.topics.at(1).error_code, KafkaError::kNone);
   EXPECT_NEAR(answer.throttle_time_ms, 3000, 100);
+}
+
+TEST_F(Quotas, AnImpossibleCountAndARefusedAutomaticTopicCostNothing) {
+  Set(kMutation, 1);
+  cluster_.create_refusal = metadata::Refusal{};
+  auto two = Creating("mistyped", 10'000'000);
+  two.topics.push_back(Creating("b", 1).topics.front());
+  EXPECT_NE(cluster_.Call(two, 7).topics.at(1).error_code, kExceeded);
+  const kafka::MetadataRequest automatic{
+      .topics = std::vector<kafka::MetadataRequest::Topic>{{.name = "automatic"}},
+      .allow_auto_topic_creation = true};
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_EQ(cluster_.Call(automatic, 12).throttle_time_ms, 0);
+    cluster_.scheduler.RunFor(50ms);
+  }
 }
 
 TEST_F(Quotas, RefusedConnectionsCostNothing) {
