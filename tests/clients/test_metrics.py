@@ -62,7 +62,10 @@ class Metrics(MonitoredTest):
             self.assertEqual("", promtool("check", "metrics", stdin=page))
 
     def test_the_docs_list_the_names_labels_and_types_that_are_served(self):
-        self.busy_topic()
+        topic = self.busy_topic()
+        self.cluster.command("quota", "set", "--client-id", "paused", "producer_byte_rate=5")
+        with wire.Connection(self.cluster.port(self.leader_of(topic)), 30, "paused") as paused:
+            wait_for(lambda: paused.produce(topic, BATCH) and 'client_id="paused"' in "".join(self.pages()), 30, "a pause is counted")
         served = set()
         for line in "".join(self.pages()).splitlines():
             if line.startswith("# TYPE"):

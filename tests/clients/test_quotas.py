@@ -22,7 +22,7 @@ from secured import SecuredTest
 
 RATE, BURST_SECONDS = 500_000, 10
 SECONDS = 30 if LONG_FORM else 8  # of a measurement
-BYTES = RATE * (BURST_SECONDS + SECONDS + 20)
+BYTES = RATE * (BURST_SECONDS + SECONDS + 35)
 PRODUCE, FETCH = "producer_byte_rate", "consumer_byte_rate"
 TRAFFIC = {PRODUCE: "kronika_topic_produced_bytes_total", FETCH: "kronika_topic_fetched_bytes_total"}
 THROTTLED = "kronika_quota_throttle_seconds_total"
@@ -60,19 +60,24 @@ class Rates(ClusterTest):
         return out
 
     def reached(self, client, quota):
-        """Bytes a second, from one step of the topic's counter to a later one."""
-        wait_for(lambda: sample(self.cluster, THROTTLED, client_id=client, quota=quota), 120, f"{client} has used its burst", 0.2)
+        """Bytes a second, from the end of one pause to the end of a later one."""
+        def count():
+            return sample(self.cluster, TRAFFIC[quota], topic=f"{client}-{quota}")
 
-        def next_step():
-            def count():
-                return sample(self.cluster, TRAFFIC[quota], topic=f"{client}-{quota}")
-            before = count()
-            wait_for(lambda: count() > before, 30, f"{client} goes on")
-            return time.monotonic(), before
-        next_step()  # a part of the burst may not have been counted yet
-        began, first = next_step()
+        def end_of_a_pause():
+            """(time, count). The counter also stands between two partitions of one request, but is further ahead then."""
+            seen, until = [], time.monotonic() + 1
+
+            def goes_on():
+                seen.append((time.monotonic(), count()))
+                return len(seen) > 1 and seen[-1][0] > until and seen[-1][1] > seen[-2][1]
+            wait_for(goes_on, 30, f"{client} goes on")
+            return min(seen, key=lambda each: each[1] - RATE * each[0])
+        wait_for(lambda: sample(self.cluster, THROTTLED, client_id=client, quota=quota) and count() > RATE * BURST_SECONDS, 120,
+                 f"{client} has used its burst", 0.2)
+        began, first = end_of_a_pause()
         time.sleep(SECONDS)
-        ended, last = next_step()
+        ended, last = end_of_a_pause()
         return (last - first) / (ended - began)
 
     def ignore_pauses(self, client, quota, measured):
