@@ -46,8 +46,8 @@ class TwoHistories(ChaosTest):
         self.assert_replicas_equal(topic)
         self.cluster.pause(COPIED)
         older = shutil.copytree(self.cluster.data(COPIED), self.folder / "older")
+        self.cluster.kill(BEHIND)  # before it can hear of anything that the copy lacks
         self.cluster.resume(COPIED)
-        self.cluster.kill(BEHIND)
         self.write(topic, "first")
         self.cluster.restart(KNEW_BETTER)  # the stop writes down what it knows of broker 3
         self.wait_until_ready(KNEW_BETTER)
