@@ -39,7 +39,7 @@ constexpr Unit kUnits[] = {{"log.retention.hours", "retention.ms", 3'600'000},
 constexpr std::string_view kUnused = "no listener uses it, or Kronika has no such setting";
 constexpr std::string_view kOneKind = "every broker can vote on the metadata";
 constexpr std::string_view kPeers = "brokers speak with each other at peer_listener";
-constexpr std::string_view kOtherGroups = "there are no share groups and no streams groups";
+constexpr std::string_view kOtherGroups = "there are no streams groups";
 constexpr std::string_view kCoordinator = "the coordinator has no such setting";
 constexpr std::string_view kSockets = "the system sizes the buffers of sockets";
 // A name, or the beginning of many.
@@ -50,7 +50,7 @@ constexpr std::pair<std::string_view, std::string_view> kReasons[] = {
     {"controller.", kOneKind},
     {"group.consumer.", kCoordinator},
     {"group.coordinator.", kCoordinator},
-    {"group.share.", kOtherGroups},
+    {"group.share.", "share groups have no such setting"},
     {"group.streams.", kOtherGroups},
     {"inter.broker.listener.name", kPeers},
     {"listener.name.",
@@ -60,7 +60,7 @@ constexpr std::pair<std::string_view, std::string_view> kReasons[] = {
     {"quota.", "a quota always allows a burst of 10 s"},
     {"replica.fetch.", "leaders send to their replicas unasked"},
     {"security.inter.broker.protocol", kPeers},
-    {"share.coordinator.", kOtherGroups},
+    {"share.coordinator.", "the state of share groups lies in their partitions' own logs"},
     {"socket.receive.buffer.bytes", kSockets},
     {"socket.send.buffer.bytes", kSockets},
     {"super.users", "no listener has TLS or a login"},

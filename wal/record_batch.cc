@@ -86,6 +86,9 @@ std::string_view Name(BatchVerdict verdict) {
       return "record offsets are not consecutive";
     case BatchVerdict::kKeyMissing:
       return "a record of a compacted topic has no key";
+    case BatchVerdict::kDeliveryHeader:
+      return "kronika-deliver-at and kronika-expires-at take decimal milliseconds since 1970, "
+             "and a record has to be due within the topic's retention.ms";
     case BatchVerdict::kTimestamp:
       return "a record's timestamp is out of range";
   }

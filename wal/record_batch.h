@@ -104,6 +104,7 @@ enum class BatchVerdict : std::uint8_t {
   kOffsetDeltas,       // not 0, 1, 2, ...: the batch is taken once they are assigned anew
   kKeyMissing,         // INVALID_RECORD with record indexes: a compacted topic's record without key
   kTimestamp,          // INVALID_TIMESTAMP with record indexes: outside of what the topic allows
+  kDeliveryHeader,     // INVALID_RECORD with record indexes: see delivery_times.h
 };
 std::string_view Name(BatchVerdict verdict);
 

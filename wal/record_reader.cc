@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "base/check.h"
+#include "wal/delivery_times.h"
 
 namespace kronika::wal {
 namespace {
@@ -192,6 +193,11 @@ RecordsCheck CheckRecords(Bytes batch, const BatchHeader& header, const RecordRu
     const bool in_time = it.timestamp >= rules.timestamp_min && it.timestamp <= rules.timestamp_max;
     if (!in_time && it.timestamp != kNoTimestamp) {
       blame(BatchVerdict::kTimestamp, i);
+    }
+    if (rules.deliver_at_max_ms && it.header_count > 0) {
+      const auto times = ParseDeliveryTimes(ParseHeaders(it));
+      if (!times || times->deliver_at_ms > *rules.deliver_at_max_ms)
+        blame(BatchVerdict::kDeliveryHeader, i);
     }
     if (i == 0 || it.timestamp > out.max_timestamp) {
       out.max_timestamp = it.timestamp;

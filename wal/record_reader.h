@@ -72,6 +72,9 @@ struct RecordRules {
   bool key_required = false;               // cleanup.policy contains compact
   std::int64_t timestamp_min = INT64_MIN;  // inclusive; Kafka's bounds around now
   std::int64_t timestamp_max = INT64_MAX;
+  // The latest delivery time that a record may ask for (delivery_times.h). None: such headers mean
+  // nothing in this topic.
+  std::optional<std::int64_t> deliver_at_max_ms = std::nullopt;
 };
 
 struct RecordsCheck {

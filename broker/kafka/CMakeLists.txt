@@ -18,6 +18,9 @@ kronika_library(kronika_broker_api
     api/55_describe_quorum.cc api/57_update_features.cc api/60_describe_cluster.cc api/61_describe_producers.cc
     api/65_describe_transactions.cc api/66_list_transactions.cc api/68_consumer_group_heartbeat.cc api/69_consumer_group_describe.cc
     api/74_list_config_resources.cc api/75_describe_topic_partitions.cc api/features.cc api/fetch_call.cc api/fetch_session.cc
+    api/76_share_group_heartbeat.cc api/77_share_group_describe.cc api/90_describe_share_group_offsets.cc
+    api/91_alter_share_group_offsets.cc api/92_delete_share_group_offsets.cc
+    api/78_share_fetch.cc api/79_share_acknowledge.cc api/share_call.cc api/share_fetch_call.cc
     api/logger_config.cc api/node_configs.cc api/offsets_to_commit.cc
-  DEPS kronika_rights kronika_controller kronika_group kronika_transaction ${RE2_LINK_LIBRARIES})
+  DEPS kronika_rights kronika_controller kronika_group kronika_transaction kronika_share_parts ${RE2_LINK_LIBRARIES})
 add_subdirectory(login)

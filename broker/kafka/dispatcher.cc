@@ -8,7 +8,6 @@
 #include "metadata/acl/caller.h"
 #include "proto/kafka/advertised.h"
 #include "proto/kafka/frame.h"
-#include "proto/kafka/share_group_heartbeat.h"
 #include "proto/kafka/wire.h"
 
 namespace kronika::broker {
@@ -39,7 +38,7 @@ Serve FindServe(std::int16_t key) {
 metadata::QuotaType QuotaOf(kafka::ApiKey api, std::int16_t version) {
   using enum metadata::QuotaType;
   if (api == kafka::ApiKey::kProduce) return kProduce;
-  if (api == kafka::ApiKey::kFetch) return kFetch;
+  if (api == kafka::ApiKey::kFetch || api == kafka::ApiKey::kShareFetch) return kFetch;
   return IsPermissiveMutation(api, version) ? kMutation : kRequest;
 }
 
@@ -178,14 +177,6 @@ void Dispatcher::Refuse(const net::Peer& peer, std::int16_t key, ReplyPath path)
   }
   if (key == static_cast<std::int16_t>(kafka::ApiKey::kApiVersions)) {
     return AnswerUnknownApiVersions(std::move(path));
-  }
-  const kafka::ApiInfo& share = kafka::GetApi(kafka::ApiKey::kShareGroupHeartbeat);
-  if (key == std::to_underlying(share.key) && share.serve.Contains(version)) {
-    // A closed connection would make librdkafka ask again for ever.
-    Reply<kafka::ShareGroupHeartbeatResponse> reply(std::move(path));
-    return reply(MakeErrorResponse(kafka::ShareGroupHeartbeatRequest(),
-                                   KafkaError::kUnsupportedVersion,
-                                   "Kronika has no share groups: use a consumer group"));
   }
   path.done(net::Outcome::Close("API key " + std::to_string(key) + " version " +
                                 std::to_string(version) + " is not served"));

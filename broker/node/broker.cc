@@ -5,6 +5,7 @@
 #include "base/planted.h"
 #include "base/steps.h"
 #include "broker/balance/balancer.h"
+#include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
 #include "broker/kafka/rights/recent_rights.h"
 #include "broker/leadership/leader_wait.h"
@@ -387,6 +388,8 @@ Services Broker::MakeServices() {
       .groups = group_coordinator_.get(),
       .transactions = &transaction_parts_->transactions,
       .confirmer = &transaction_parts_->confirmer,
+      .share_calls = &share_parts_->calls,
+      .share_sessions = &share_parts_->sessions,
       .data_directory = data_directory,
       .catch_ups = [this] { return groups_->snapshots().CatchUps(); },
       .settings = settings_,

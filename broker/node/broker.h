@@ -65,6 +65,7 @@ struct ScrubParts;
 class StoredState;
 class Survivor;
 class Transactions;
+struct ShareParts;
 struct TransactionParts;
 
 struct BrokerSeams {
@@ -151,6 +152,7 @@ class Broker final : private metadata::Observer {
   Replicas& replicas() { return *replicas_; }
   GroupCoordinator& group_coordinator() { return *group_coordinator_; }
   const Transactions& transactions() const;
+  const ShareParts& share_parts() const { return *share_parts_; }
   std::vector<Coordinated> CoordinatedHere() const;
   const Watermarks& watermarks() const { return *watermarks_; }
   Loop& loop() { return seams_.loop; }
@@ -237,6 +239,7 @@ class Broker final : private metadata::Observer {
   DiskReserve disk_;
   std::unique_ptr<GroupCoordinator> group_coordinator_;
   std::unique_ptr<TransactionParts> transaction_parts_;
+  std::unique_ptr<ShareParts> share_parts_;
   std::unique_ptr<Replicas> replicas_;
   std::unique_ptr<ReplicaRepairs> repairs_;
   std::unique_ptr<Watermarks> watermarks_;

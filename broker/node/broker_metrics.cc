@@ -5,8 +5,10 @@
 #include "broker/admin/long_answer.h"
 #include "broker/admin/metrics/cluster_metrics.h"
 #include "broker/admin/metrics/scrub_metrics.h"
+#include "broker/admin/metrics/share_metrics.h"
 #include "broker/admin/metrics/topic_metrics.h"
 #include "broker/balance/balancer.h"
+#include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transactions.h"
 #include "broker/leadership/replica_walk.h"
 #include "broker/node/broker_source.h"
@@ -316,10 +318,15 @@ class GrowingMetrics final : public admin::LongAnswer {
   bool GatherRoles(const metadata::Image& image) {
     const auto visit = [this](raft::Group& group, const metadata::PartitionRef&) {
       ++roles_[RoleOf(group.status())];
+      Replica* led = group.status().serving ? broker_.replicas().FindGroup(group.id()) : nullptr;
+      if (led == nullptr) return;
+      const PartitionStatus status = led->Status();
+      share_lags_.Add(led->log().shares(), {status.log_start_offset, status.high_watermark});
     };
     if (!replica_walk_.Step(broker_.groups(), image, visit)) return false;
     out_.Family(kGroups);
     for (const auto& [role, count] : roles_) out_.Sample({{"role", role}}, count);
+    share_lags_.Collect(out_);
     return true;
   }
 
@@ -332,6 +339,7 @@ class GrowingMetrics final : public admin::LongAnswer {
   ReplicaWalk replica_walk_;
   bool roles_done_ = false;
   std::map<std::string_view, int> roles_;
+  ShareLags share_lags_;
   ConsumerGroupWalk group_walk_;
   ConsumerGroups groups_;
 };
@@ -364,6 +372,8 @@ admin::HttpAnswer BrokerSource::Metrics() const {
   if (const Balancer* balancer = broker_->balancer()) CollectBalancer(out, balancer->counters());
   CollectCoordinators(out, broker_->group_coordinator().counters());
   CollectTransactions(out, broker_->transactions());
+  const ShareParts& shares = broker_->share_parts();
+  CollectShareCounts(out, shares.for_partitions.counts, shares.sessions.size());
   const auto peers = broker_->groups().peers().All();
   CollectPeers(out, peers);
   CollectCatchUps(out, peers, status.catching_up);

@@ -4,6 +4,7 @@
 
 #include "broker/balance/balancer.h"
 #include "broker/controller/change_trace.h"
+#include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
 #include "broker/membership/freshness.h"
 #include "broker/membership/peer_batch_limits.h"
@@ -159,7 +160,8 @@ void Broker::MakeClusterParts() {
       .tail_cache_bytes = config_.tail_cache_bytes,
       .segment_descriptors = config_.segment_descriptors,
       .repair = std::move(repair),
-      .take_payloads = std::bind_front(&wal::Journal::TakePayloads, journal_.get())});
+      .take_payloads = std::bind_front(&wal::Journal::TakePayloads, journal_.get()),
+      .shares = &share_parts_->for_partitions});
   watermarks_ = std::make_unique<Watermarks>(
       Watermarks::Environment{running_, groups_->calls(), config_.self.broker, *leadership_,
                               *replicas_, [this](const PartitionId& from, std::size_t limit) {
@@ -187,6 +189,9 @@ void Broker::MakeCoordinators() {
                                     .settings = settings_,
                                     .self = config_.self.broker,
                                     .process_nonce = config_.self.process_nonce});
+  share_parts_ = std::make_unique<ShareParts>(ShareParts::Environment{
+      running_, seams_.log, transaction_parts_->calls, *leadership_, *admin_, *group_coordinator_,
+      image, partition, settings_, config_.topic_defaults, config_.self.broker});
 }
 
 metadata::BrokerAbilities Broker::Abilities() const {

@@ -11,5 +11,5 @@ kronika_library(kronika_isr
 # One partition over its Raft group and its partition log.
 kronika_library(kronika_replica
   SOURCES batch_checker.cc batch_validation.cc confirmations.cc control_entry.cc disk_reserve.cc leader.cc leader_append.cc log_reader.cc
-    pending_appends.cc replica.cc replica_log.cc ahead_writer.cc snapshot_installer.cc staged_installs.cc
-  DEPS kronika_broker_partition kronika_isr kronika_producer_state kronika_partition_log kronika_journal_log_store kronika_raft kronika_metadata)
+    pending_appends.cc replica.cc replica_log.cc replica_shares.cc ahead_writer.cc snapshot_installer.cc staged_installs.cc
+  DEPS kronika_broker_partition kronika_isr kronika_producer_state kronika_share kronika_partition_log kronika_journal_log_store kronika_raft kronika_metadata)

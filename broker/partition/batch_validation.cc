@@ -30,6 +30,7 @@ KafkaError ToKafka(wal::BatchVerdict verdict) {
     case wal::BatchVerdict::kSequence:
     case wal::BatchVerdict::kRecords:
     case wal::BatchVerdict::kKeyMissing:
+    case wal::BatchVerdict::kDeliveryHeader:
       return KafkaError::kInvalidRecord;
     case wal::BatchVerdict::kTooLarge:
     case wal::BatchVerdict::kExpansion:
@@ -53,6 +54,11 @@ std::unexpected<AppendResult> InvalidBatch(KafkaError error, std::string_view te
 
 wal::RecordRules RecordRulesOf(const metadata::TopicSettings& settings, std::int64_t now_ms) {
   wal::RecordRules out{.key_required = settings.compacts};
+  if (settings.delivery_headers) {
+    const bool expires = settings.deletes && settings.retention_ms >= 0 &&
+                         settings.retention_ms < INT64_MAX - now_ms;
+    out.deliver_at_max_ms = expires ? now_ms + settings.retention_ms : INT64_MAX;
+  }
   if (settings.log_append_time) return out;
   if (settings.timestamp_before_max_ms < now_ms)
     out.timestamp_min = now_ms - settings.timestamp_before_max_ms;

@@ -29,6 +29,8 @@
 
 namespace kronika::broker {
 
+class ShareLeader;
+
 // Acknowledge never (0), when the leader's own journal has it (1), or when it is committed and
 // durable on max(majority, min.insync.replicas) voters (-1).
 enum class Acks : std::int8_t { kNone = 0, kLeader = 1, kAll = -1 };
@@ -176,6 +178,8 @@ class Partition {
   // watermark or last stable offset moves, and when its leadership, epoch, log start or existence
   // changes.
   virtual WaitList& waiters() = 0;
+  // Hands out records to share groups; good for this turn. Null unless this replica leads.
+  virtual ShareLeader* shares() { return nullptr; }
 };
 
 // The replicas of this broker. A Partition pointer is good for the current turn of the loop only.

@@ -16,6 +16,7 @@
 namespace kronika::broker {
 
 class BatchChecker;
+struct ShareEnvironment;
 
 // What the partitions of one broker count together.
 struct PartitionCounters {
@@ -54,7 +55,8 @@ struct PartitionEnvironment {
   // A read has met damage in that group's segments. None: it is fenced for it.
   std::function<void(GroupId)> repair = nullptr;
   TakePayloads take_payloads = nullptr;
-  BatchChecker* checker = nullptr;  // none: each batch is checked at once
+  BatchChecker* checker = nullptr;     // none: each batch is checked at once
+  ShareEnvironment* shares = nullptr;  // none: no share group is served
 };
 
 }  // namespace kronika::broker

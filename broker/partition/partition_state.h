@@ -20,7 +20,7 @@
 #include "base/buffer.h"
 #include "base/ids.h"
 #include "base/result.h"
-#include "broker/partition/taken_changes.h"
+#include "broker/model/taken_changes.h"
 #include "wal/record_batch.h"
 
 namespace kronika::broker {

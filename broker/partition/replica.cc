@@ -10,6 +10,7 @@
 #include "base/steps.h"
 #include "broker/model/store_keys.h"
 #include "broker/partition/control_entry.h"
+#include "broker/partition/replica_shares.h"
 #include "wal/marker.h"
 
 namespace kronika::broker {
@@ -36,6 +37,10 @@ bool HasVote(const raft::Group* group) {
 
 }  // namespace
 
+Replica::Replica(PartitionEnvironment environment, wal::Manifest manifest,
+                 metadata::TopicSettings settings)
+    : log_(std::move(environment), std::move(manifest), settings) {}
+
 Replica::~Replica() {
   Close();
   log_.End();
@@ -43,6 +48,7 @@ Replica::~Replica() {
 
 void Replica::Close() {
   open_.End();
+  shares_.reset();
   if (kept_state_) kept_state_->OnLeadership(std::nullopt);
   if (leader_) {
     leader_->FailUnanswered("the partition was removed from this broker");
@@ -158,9 +164,15 @@ std::vector<BrokerId> Replica::LevelReplicas() const {
 }
 
 std::optional<wal::Expiry> Replica::PlanRetention() const {
-  const wal::RetentionRules rules{log_.settings().retention_ms, log_.settings().retention_bytes};
+  wal::RetentionRules rules{log_.settings().retention_ms, log_.settings().retention_bytes};
   if (!leads() || !log_.settings().deletes || rules.keep_all()) return std::nullopt;
-  const wal::Expiry expiry = log_.local()->PlanExpiry(rules, log_.environment().loop.WallNowMs());
+  const std::int64_t now_ms = log_.environment().loop.WallNowMs();
+  wal::Expiry expiry = log_.local()->PlanExpiry(rules, now_ms);
+  // Age takes no record of which a dead letter is due (safety rule Q11).
+  if (expiry.by_age > 0 && log_.shares().FirstDeadLetter().value_or(INT64_MAX) < expiry.before) {
+    rules = {-1, log_.settings().retention_bytes};
+    expiry = log_.local()->PlanExpiry(rules, now_ms);
+  }
   if (expiry.before <= log_.local()->log_start_offset()) return std::nullopt;
   return expiry;
 }
@@ -172,6 +184,9 @@ void Replica::Apply(const raft::Entry& entry) {
   log_.local()->BeginEpoch(static_cast<std::int32_t>(entry.term.value));
   if (entry.type == raft::EntryType::kData) ApplyBatch(entry);
   if (entry.type == raft::EntryType::kControl) ApplyControl(entry);
+  if (entry.type != raft::EntryType::kShare) return;
+  if (const auto applied = ApplyShareEntry(log_, entry); !applied)
+    FenceDamaged(entry, applied.error());
 }
 
 void Replica::ApplyBatch(const raft::Entry& entry) {
@@ -229,6 +244,7 @@ void Replica::ApplyLogStart(const raft::Entry& entry, std::int64_t start) {
   if (start > log_.local()->end_offset())
     return FenceDamaged(entry, {ErrorCode::kCorruption, "it moves the log's start beyond its end"});
   if (KRONIKA_PLANTED("log-start-ignored")) return;
+  TrimShares(log_, start, leader_ != nullptr);
   log_.local()->SetLogStart(start);
   waiters_.NotifyChanged();
   if (leads_confirmed()) PublishLeadership();
@@ -244,6 +260,7 @@ void Replica::FenceDamaged(const raft::Entry& damaged, const Error& why) {
 
 void Replica::FenceUnreadable(const Error& why) {
   log_.set_state(ReplicaState::kDamaged);
+  shares_.reset();
   if (leader_) leader_->FailUnanswered("this replica is damaged");
   TellState();
   Error damage = why;
@@ -277,11 +294,22 @@ void Replica::Restore(const RestoreRequest& request, AppendDone done) {
   leader_->Restore(request, std::move(done));
 }
 
+ShareLeader* Replica::shares() {
+  if (!leads() || open_.ended() || log_.environment().shares == nullptr) return nullptr;
+  if (!shares_) shares_ = std::make_unique<ReplicaShares>(log_, reader_, waiters_, leader_->term());
+  return &shares_->leader();
+}
+
+bool Replica::PrepareTransfer() {
+  return !shares_ || shares_->leader().PrepareTransfer();
+}
+
 void Replica::OnStatus(const raft::NodeStatus& status) {
   const bool serves = status.serving && log_.is_open();
   std::unique_ptr<Leader> former;
   if (leader_ && (status.role != raft::Role::kLeader || status.term != leader_->term())) {
     former = std::move(leader_);
+    shares_.reset();
     former->FailUnanswered("this broker no longer leads");
   }
   if (serves && !leader_) leader_ = std::make_unique<Leader>(log_, status.term);
@@ -289,6 +317,8 @@ void Replica::OnStatus(const raft::NodeStatus& status) {
     leader_->SetConfirmed(serves);
     leader_->RefreshInSync();
   }
+  // Dead letters are written also while nobody fetches.
+  if (serves && !shares_ && log_.shares().FirstDeadLetter()) shares();
   if (log_.local()) log_.local()->ExpectReads(serves);
   PublishLeadership();
   TellState();
@@ -304,6 +334,7 @@ void Replica::OnAdvance(const raft::NodeStatus& status) {
   if (status.serving && !leads_confirmed()) OnStatus(status);
   if (kept_state_) TellState();
   if (leader_) leader_->Advance(status);
+  if (shares_) shares_->leader().OnApplied();
 }
 
 // A leader that was in doubt goes on in its term with what it appended before: whoever begins anew
@@ -353,6 +384,7 @@ void Replica::Checkpoint(raft::CheckpointPoint point, Done<KvBatch> done) {
   }
   wal::CheckpointState state{point.applied, point.applied_term, point.append_time_ms,
                              std::move(point.replica), log_.producers().Encode()};
+  if (!KRONIKA_PLANTED("share-state-not-kept")) state.shares = log_.shares().Encode();
   log_.local()->Checkpoint(std::move(state), [staged = snapshots_.staged(), group = log_.group_id(),
                                               done = WithStateChanges(std::move(done))](
                                                  Result<wal::Manifest> manifest) mutable {

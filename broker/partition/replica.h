@@ -25,11 +25,12 @@
 
 namespace kronika::broker {
 
+class ReplicaShares;
+
 class Replica final : public Partition, public raft::StateMachine {
  public:
   Replica(PartitionEnvironment environment, wal::Manifest manifest,
-          metadata::TopicSettings settings)
-      : log_(std::move(environment), std::move(manifest), settings) {}
+          metadata::TopicSettings settings);
   ~Replica() override;
 
   // The group that owns this object; called once, right after the group was made.
@@ -67,6 +68,7 @@ class Replica final : public Partition, public raft::StateMachine {
   void DeleteRecords(std::int64_t before, AppendDone done) override;
   void Restore(const RestoreRequest& request, AppendDone done) override;
   WaitList& waiters() override { return waiters_; }
+  ShareLeader* shares() override;
 
   // raft::StateMachine
   void Apply(const raft::Entry& entry) override;
@@ -82,6 +84,7 @@ class Replica final : public Partition, public raft::StateMachine {
     return snapshots_.OpenSink(start);
   }
   bool HoldsPayloads() const override { return log_.HasWrittenAhead(); }
+  bool PrepareTransfer() override;
   void AdoptInstall(raft::LogStart start, std::string record, Done<void> done) override;
 
   ReplicaLog& log() { return log_; }
@@ -124,6 +127,7 @@ class Replica final : public Partition, public raft::StateMachine {
   WaitList waiters_;
   std::unique_ptr<Leader> leader_;  // of the term in which this replica serves, or is in doubt
   LogReader reader_{log_, leader_};
+  std::unique_ptr<ReplicaShares> shares_;  // of the leader's term, once a share group needs it
   std::unique_ptr<PartitionState> kept_state_;
   std::string kept_state_prefix_;
   Lifetime open_;  // until Close()

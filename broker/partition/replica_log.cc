@@ -31,11 +31,13 @@ Status ReplicaLog::Load() {
   // Without them, records of open transactions would be read as committed.
   if (!producers) return std::unexpected(std::move(producers).error());
   producers_ = std::move(*producers);
+  KRONIKA_ASSIGN(shares_, ShareState::Decode(AsBytes(manifest_.shares)));
   local_ = std::make_unique<wal::PartitionLog>(
       wal::LogEnvironment{environment_.loop, environment_.files, environment_.open_files,
                           environment_.tail_cache},
       options(), manifest_);
   manifest_.aborted = {};  // the log has them now
+  manifest_.shares = {};
   return {};
 }
 

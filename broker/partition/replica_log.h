@@ -1,5 +1,5 @@
-// ReplicaLog: the committed records of one replica: its local log, the producer state and the
-// offsets that follow from them, and the upkeep of its segments.
+// ReplicaLog: the committed records of one replica: its local log, the state of producers
+// and share groups, the offsets that follow from them, and the upkeep of its segments.
 //
 //   kWaitsForFolder ─────────────────────────────▶ kOpen ─▶ kDamaged
 //   kWaitsToSwap ─▶ kSwapping ─▶ kReadingState ──────▲
@@ -20,6 +20,7 @@
 #include "base/lifetime.h"
 #include "broker/partition/partition_environment.h"
 #include "broker/partition/producer_state.h"
+#include "broker/share/share_state.h"
 #include "metadata/configs/topic_configs.h"
 #include "raft/group/group.h"
 
@@ -49,7 +50,7 @@ class ReplicaLog {
   void SetDirectory(std::string directory) { manifest_.directory = std::move(directory); }
   void SetSettings(const metadata::TopicSettings& settings);
   void SetProducerExpiration(std::int64_t ms) { environment_.producer_expiration_ms = ms; }
-  // Makes the local log and the producer state of the manifest. Fails if the latter is unreadable.
+  // Makes the local log and the states of the manifest. Fails if one of these is unreadable.
   Status Load();
   // A snapshot takes the place of the local log, and then that of the manifest.
   std::unique_ptr<wal::PartitionLog> ReleaseLocal() { return std::move(local_); }
@@ -75,6 +76,8 @@ class ReplicaLog {
   }
   ProducerState& producers() { return producers_; }
   const ProducerState& producers() const { return producers_; }
+  ShareState& shares() { return shares_; }
+  const ShareState& shares() const { return shares_; }
   std::int64_t high_watermark() const {
     return local_ ? local_->end_offset() : manifest_.end_offset;
   }
@@ -121,6 +124,7 @@ class ReplicaLog {
   bool noting_replaced_ = false;
   std::unique_ptr<wal::PartitionLog> local_;  // from kReadingState on
   ProducerState producers_;                   // with the overlay of the leader, while there is one
+  ShareState shares_;
   Lifetime lifetime_;
 };
 

@@ -305,7 +305,8 @@ PartitionEnvironment Replicas::MakeEnvironment() {
           [this] { return image_->format_version >= metadata::kVersionOfPartialInstalls; },
           environment_.repair,
           environment_.take_payloads,
-          &checker_};
+          &checker_,
+          environment_.shares};
 }
 
 void Replicas::TakeConfigs(const metadata::Image& image) {

@@ -57,6 +57,7 @@ struct ReplicasEnvironment {
   std::size_t segment_descriptors = SIZE_MAX;  // above it nothing that is written waits for a sync
   std::function<void(GroupId)> repair = nullptr;  // as PartitionEnvironment's
   TakePayloads take_payloads = nullptr;
+  ShareEnvironment* shares = nullptr;
 };
 
 // What the store held of the partitions' states (partition_state.h), by StateKeyPrefix.

@@ -69,7 +69,12 @@ enum class CallKind : std::uint32_t {
   kFetchRange = 44,    // RangeQuestion → FetchedRange
   kCheck = 45,         // CheckQuestion → CheckReport
   kConfirmVoter = 46,  // group → nothing, or an error; see scrub/fence_check.h
-  kLoadReport = 60,    // nothing → LoadReport of controller.proto; any broker answers
+  // From metadata version 11 on; the payloads are in coordinator/share/.
+  kOpenShare = 50,         // from a partition's leader to the share group's coordinator
+  kChangeShares = 51,      // resets and deletions, from the coordinator to the partitions' leader
+  kDescribeShares = 52,    // the same way
+  kWriteDeadLetters = 53,  // from a partition's leader to that of the dead-letter topic
+  kLoadReport = 60,        // nothing → LoadReport of controller.proto; any broker answers
 };
 
 // What a leader's broker says of handing a partition over.

@@ -66,7 +66,7 @@ std::string ElementType(const Message& message, const Field& field) {
 std::string FieldType(const Message& message, const Field& field) {
   std::string type = ElementType(message, field);
   if (field.array) type = Cat("std::vector<", type, ">");
-  if (field.nullable) type = Cat("std::optional<", type, ">");
+  if (field.nullable || field.base == Base::kRecords) type = Cat("std::optional<", type, ">");
   return type;
 }
 
@@ -79,8 +79,9 @@ std::string DefaultExpression(const Field& field) {
 }
 
 std::string Initializer(const Message& message, const Field& field) {
+  if (field.base == Base::kRecords) return " = std::nullopt";
   if (field.nullable) {
-    if (field.default_value == "null" || field.base == Base::kRecords) return " = std::nullopt";
+    if (field.default_value == "null") return " = std::nullopt";
     Field plain = field;
     plain.nullable.reset();
     return Cat(" = ", FieldType(message, plain), "{}");

@@ -13,7 +13,8 @@ std::string DumpElement(const Field& field, const std::string& value) {
 void EmitField(Code& out, const Field& field) {
   std::string value = "value." + field.name;
   out.Line(Cat("out.Key(", Quoted(field.name), ");"));
-  if (field.nullable) {
+  const bool optional = field.nullable || field.base == Base::kRecords;
+  if (optional) {
     out.Line(Cat("if (!", value, ") {")).Line("out.Null();").Line("} else {");
     value = "*" + value;
   }
@@ -25,7 +26,7 @@ void EmitField(Code& out, const Field& field) {
   } else {
     out.Line(DumpElement(field, value));
   }
-  if (field.nullable) out.Line("}");
+  if (optional) out.Line("}");
 }
 
 }  // namespace

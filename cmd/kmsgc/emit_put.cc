@@ -62,8 +62,9 @@ void EmitWrite(Code& out, const Schema& schema, const Message& message, const Fi
 // Whether the field has the value that it has when nobody sets it.
 std::string IsDefaultExpression(const Field& field) {
   const std::string value = "value." + field.name;
+  if (field.base == Base::kRecords) return Cat("!", value);
   if (field.nullable) {
-    if (field.default_value == "null" || field.base == Base::kRecords) return Cat("!", value);
+    if (field.default_value == "null") return Cat("!", value);
     if (field.base == Base::kStruct && !field.array) return "false";
     return Cat("(", value, " && ", value, "->empty())");
   }

@@ -22,8 +22,7 @@ std::string FieldFault(const Schema& schema, const Field& field) {
   if (!IsSnakeCase(field.name)) return "the name is not in snake_case";
   if (field.nullable && !CanBeNull(field)) return "the type cannot be null";
   if (field.nullable && field.nullable->Empty()) return "it is null in no version that has it";
-  if (field.base == Base::kRecords && (field.array || !field.nullable))
-    return "records are 'records?'";
+  if (field.base == Base::kRecords && field.array) return "arrays of records are not supported";
   if (field.array && field.base == Base::kBytes) return "arrays of bytes are not supported";
   if (field.default_value == "null" && !field.nullable) return "null is not among its values";
   if (field.default_value && field.base == Base::kStruct && *field.default_value != "null") {

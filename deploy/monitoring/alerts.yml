@@ -168,6 +168,24 @@ groups:
           summary: "The lag of consumer group {{ $labels.group }} keeps growing"
           runbook: docs/alerts.md#kronikaconsumergroupfallsbehind
 
+      - alert: KronikaDeadLettersStuck
+        expr: |
+          kronika_share_unfinished_records{state="dead_letter_due"} > 0
+          and ignoring (state) rate(kronika_share_dead_letter_failures_total[2m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.instance }} cannot write dead letters"
+          runbook: docs/alerts.md#kronikadeadlettersstuck
+
+      - alert: KronikaShareGroupStopped
+        expr: kronika_share_partitions_stopped > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A share group gets no new records from broker {{ $labels.instance }}"
+          runbook: docs/alerts.md#kronikasharegroupstopped
+
       # Timeouts are looked for every 10 s.
       - alert: KronikaTransactionStuck
         expr: kronika_transaction_overdue_seconds > 15

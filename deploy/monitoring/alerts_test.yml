@@ -385,6 +385,32 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'kronika_share_unfinished_records{job="kronika", instance="a", state="dead_letter_due"}', values: '3x30'}
+      - {series: 'kronika_share_dead_letter_failures_total{job="kronika", instance="a"}', values: '0+30x30'}
+      - {series: 'kronika_share_unfinished_records{job="kronika", instance="b", state="dead_letter_due"}', values: '3x30'}
+      - {series: 'kronika_share_dead_letter_failures_total{job="kronika", instance="b"}', values: '7x30'}
+      - {series: 'kronika_share_partitions_stopped{job="kronika", instance="a"}', values: '1x30'}
+      - {series: 'kronika_share_partitions_stopped{job="kronika", instance="b"}', values: '1x5 0x25'}
+    alert_rule_test:
+      - {alertname: KronikaDeadLettersStuck, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaDeadLettersStuck
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a, state: dead_letter_due}
+            exp_annotations:
+              summary: Broker a cannot write dead letters
+              runbook: docs/alerts.md#kronikadeadlettersstuck
+      - {alertname: KronikaShareGroupStopped, eval_time: 14m, exp_alerts: []}
+      - alertname: KronikaShareGroupStopped
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a}
+            exp_annotations:
+              summary: A share group gets no new records from broker a
+              runbook: docs/alerts.md#kronikasharegroupstopped
+
+  - interval: 1m
+    input_series:
       - {series: 'kronika_transaction_overdue_seconds{job="kronika", instance="a"}', values: '0+60x30'}
       - {series: 'kronika_transaction_overdue_seconds{job="kronika", instance="b"}', values: '10x30'}
     alert_rule_test:

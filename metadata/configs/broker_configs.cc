@@ -21,68 +21,87 @@ std::vector<std::string> AssignorsOf(std::string_view list) {
   return names.empty() ? BrokerSettings().consumer_assignors : names;
 }
 
+void SetShareDefaults(const ConfigMap& configs, BrokerSettings& out) {
+  const auto small = [&](std::string_view name) {
+    return static_cast<std::int32_t>(ConfigAsInt(ValueInForce(name, configs)));
+  };
+  out.share_session_timeout_ms = small("group.share.session.timeout.ms");
+  out.share_heartbeat_interval_ms = small("group.share.heartbeat.interval.ms");
+  out.share_members_max = small("group.share.max.size");
+  out.share_sessions_max = small("group.share.max.share.sessions");
+  out.share_lock_duration_ms = small("group.share.record.lock.duration.ms");
+  out.share_delivery_count_limit = small("group.share.delivery.count.limit");
+  out.share_record_locks_max = small("group.share.partition.max.record.locks");
+  out.dead_letter_topic_prefix = ValueInForce("errors.deadletterqueue.topic.name.prefix", configs);
+  out.creates_dead_letter_topics =
+      ConfigAsBool(ValueInForce("errors.deadletterqueue.auto.create.topics.enable", configs));
+}
+
 }  // namespace
 
 BrokerSettings ResolveBrokerSettings(const ConfigMap& configs) {
   auto number = [&](std::string_view name) { return ConfigAsInt(ValueInForce(name, configs)); };
   auto small = [&](std::string_view name) { return static_cast<std::int32_t>(number(name)); };
   const std::string_view migration = ValueInForce("group.consumer.migration.policy", configs);
-  return {.auto_create_topics = ConfigAsBool(ValueInForce("auto.create.topics.enable", configs)),
-          .leader_rebalance = ConfigAsBool(ValueInForce("auto.leader.rebalance.enable", configs)),
-          .leader_check_interval_s = small("leader.imbalance.check.interval.seconds"),
-          .partitions = small("num.partitions"),
-          .replication_factor = small("default.replication.factor"),
-          .offsets_partitions = small("offsets.topic.num.partitions"),
-          .offsets_replication_factor = small("offsets.topic.replication.factor"),
-          .offsets_metadata_bytes_max = small("offset.metadata.max.bytes"),
-          .offsets_commit_timeout_ms = small("offsets.commit.timeout.ms"),
-          .offsets_retention_minutes = number("offsets.retention.minutes"),
-          .offsets_check_interval_ms = number("offsets.retention.check.interval.ms"),
-          .group_initial_rebalance_delay_ms = small("group.initial.rebalance.delay.ms"),
-          .group_session_timeout_min_ms = small("group.min.session.timeout.ms"),
-          .group_session_timeout_max_ms = small("group.max.session.timeout.ms"),
-          .group_members_max = small("group.max.size"),
-          .replica_lag_max_ms = number("replica.lag.time.max.ms"),
-          .reads_in_rack = ValueInForce("replica.selector.class", configs) != kLeaderSelector,
-          .producer_id_expiration_ms = number("producer.id.expiration.ms"),
-          .request_bytes_max = small("socket.request.max.bytes"),
-          .request_memory_bytes_max = number("queued.max.request.bytes"),
-          .fetch_bytes_max = small("fetch.max.bytes"),
-          .connection_idle_ms_max = number("connections.max.idle.ms"),
-          .cleaner_backoff_ms = number("log.cleaner.backoff.ms"),
-          .cleaner_map_bytes = number("log.cleaner.dedupe.buffer.size"),
-          .cleaner_bytes_per_second = number("log.cleaner.io.max.bytes.per.second"),
-          .scrub_interval_ms = number("scrub.interval.ms"),
-          .scrub_bytes_per_second = number("scrub.io.max.bytes.per.second"),
-          .retention_check_interval_ms = number("log.retention.check.interval.ms"),
-          .delete_topic_grace_ms = number("delete.topic.grace.ms"),
-          .move_bytes_sent_per_second = number("leader.replication.throttled.rate"),
-          .move_bytes_received_per_second = number("follower.replication.throttled.rate"),
-          .catch_up_bytes_per_second = number("replica.catch.up.bytes.per.second"),
-          .balance_disk_percent = number("balance.disk.percent"),
-          .balance_repair_after_ms = number("balance.repair.after.ms"),
-          .balance_settle_ms = number("balance.settle.ms"),
-          .connections_max = small("max.connections"),
-          .connections_per_address_max = small("max.connections.per.ip"),
-          .connection_rate_max = small("max.connection.creation.rate"),
-          .login_bytes_max = small("sasl.server.max.receive.size"),
-          .reauth_ms_max = number("connections.max.reauth.ms"),
-          .failed_login_delay_ms = small("connection.failed.authentication.delay.ms"),
-          .transaction_partitions = small("transaction.state.log.num.partitions"),
-          .transaction_replication_factor = small("transaction.state.log.replication.factor"),
-          .transaction_timeout_max_ms = small("transaction.max.timeout.ms"),
-          .transaction_abort_interval_ms =
-              small("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
-          .transactional_id_expiration_ms = small("transactional.id.expiration.ms"),
-          .transactional_id_check_interval_ms =
-              small("transaction.remove.expired.transaction.cleanup.interval.ms"),
-          .consumer_session_timeout_ms = small("group.consumer.session.timeout.ms"),
-          .consumer_heartbeat_interval_ms = small("group.consumer.heartbeat.interval.ms"),
-          .consumer_members_max = small("group.consumer.max.size"),
-          .consumer_assignors = AssignorsOf(ValueInForce("group.consumer.assignors", configs)),
-          .consumer_upgrade = migration == "bidirectional" || migration == "upgrade",
-          .consumer_downgrade = migration == "bidirectional" || migration == "downgrade",
-          .fair_produce_delay_ms = small("fair.produce.delay.ms")};
+  BrokerSettings out{
+      .auto_create_topics = ConfigAsBool(ValueInForce("auto.create.topics.enable", configs)),
+      .leader_rebalance = ConfigAsBool(ValueInForce("auto.leader.rebalance.enable", configs)),
+      .leader_check_interval_s = small("leader.imbalance.check.interval.seconds"),
+      .partitions = small("num.partitions"),
+      .replication_factor = small("default.replication.factor"),
+      .offsets_partitions = small("offsets.topic.num.partitions"),
+      .offsets_replication_factor = small("offsets.topic.replication.factor"),
+      .offsets_metadata_bytes_max = small("offset.metadata.max.bytes"),
+      .offsets_commit_timeout_ms = small("offsets.commit.timeout.ms"),
+      .offsets_retention_minutes = number("offsets.retention.minutes"),
+      .offsets_check_interval_ms = number("offsets.retention.check.interval.ms"),
+      .group_initial_rebalance_delay_ms = small("group.initial.rebalance.delay.ms"),
+      .group_session_timeout_min_ms = small("group.min.session.timeout.ms"),
+      .group_session_timeout_max_ms = small("group.max.session.timeout.ms"),
+      .group_members_max = small("group.max.size"),
+      .replica_lag_max_ms = number("replica.lag.time.max.ms"),
+      .reads_in_rack = ValueInForce("replica.selector.class", configs) != kLeaderSelector,
+      .producer_id_expiration_ms = number("producer.id.expiration.ms"),
+      .request_bytes_max = small("socket.request.max.bytes"),
+      .request_memory_bytes_max = number("queued.max.request.bytes"),
+      .fetch_bytes_max = small("fetch.max.bytes"),
+      .connection_idle_ms_max = number("connections.max.idle.ms"),
+      .cleaner_backoff_ms = number("log.cleaner.backoff.ms"),
+      .cleaner_map_bytes = number("log.cleaner.dedupe.buffer.size"),
+      .cleaner_bytes_per_second = number("log.cleaner.io.max.bytes.per.second"),
+      .scrub_interval_ms = number("scrub.interval.ms"),
+      .scrub_bytes_per_second = number("scrub.io.max.bytes.per.second"),
+      .retention_check_interval_ms = number("log.retention.check.interval.ms"),
+      .delete_topic_grace_ms = number("delete.topic.grace.ms"),
+      .move_bytes_sent_per_second = number("leader.replication.throttled.rate"),
+      .move_bytes_received_per_second = number("follower.replication.throttled.rate"),
+      .catch_up_bytes_per_second = number("replica.catch.up.bytes.per.second"),
+      .balance_disk_percent = number("balance.disk.percent"),
+      .balance_repair_after_ms = number("balance.repair.after.ms"),
+      .balance_settle_ms = number("balance.settle.ms"),
+      .connections_max = small("max.connections"),
+      .connections_per_address_max = small("max.connections.per.ip"),
+      .connection_rate_max = small("max.connection.creation.rate"),
+      .login_bytes_max = small("sasl.server.max.receive.size"),
+      .reauth_ms_max = number("connections.max.reauth.ms"),
+      .failed_login_delay_ms = small("connection.failed.authentication.delay.ms"),
+      .transaction_partitions = small("transaction.state.log.num.partitions"),
+      .transaction_replication_factor = small("transaction.state.log.replication.factor"),
+      .transaction_timeout_max_ms = small("transaction.max.timeout.ms"),
+      .transaction_abort_interval_ms =
+          small("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
+      .transactional_id_expiration_ms = small("transactional.id.expiration.ms"),
+      .transactional_id_check_interval_ms =
+          small("transaction.remove.expired.transaction.cleanup.interval.ms"),
+      .consumer_session_timeout_ms = small("group.consumer.session.timeout.ms"),
+      .consumer_heartbeat_interval_ms = small("group.consumer.heartbeat.interval.ms"),
+      .consumer_members_max = small("group.consumer.max.size"),
+      .consumer_assignors = AssignorsOf(ValueInForce("group.consumer.assignors", configs)),
+      .consumer_upgrade = migration == "bidirectional" || migration == "upgrade",
+      .consumer_downgrade = migration == "bidirectional" || migration == "downgrade",
+      .fair_produce_delay_ms = small("fair.produce.delay.ms")};
+  SetShareDefaults(configs, out);
+  return out;
 }
 
 std::vector<DescribedBrokerConfig> DescribeBrokerConfigs(const ConfigMap& configs) {

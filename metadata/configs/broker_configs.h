@@ -79,6 +79,15 @@ struct BrokerSettings {
   bool consumer_upgrade = true;    // a classic group with members may become a consumer group
   bool consumer_downgrade = true;  // and the reverse
   std::int32_t fair_produce_delay_ms = 3;
+  std::int32_t share_session_timeout_ms = 45'000;
+  std::int32_t share_heartbeat_interval_ms = 5'000;
+  std::int32_t share_members_max = 200;
+  std::int32_t share_sessions_max = 2'000;
+  std::int32_t share_lock_duration_ms = 30'000;
+  std::int32_t share_delivery_count_limit = 5;
+  std::int32_t share_record_locks_max = 2'000;
+  std::string dead_letter_topic_prefix = "dlq.";
+  bool creates_dead_letter_topics = false;
   bool operator==(const BrokerSettings&) const = default;
 };
 

@@ -16,12 +16,26 @@ constexpr std::string_view kNoLimit = "-1";
 constexpr std::array<std::string_view, 5> kCodecs = {"uncompressed", "gzip", "snappy", "lz4",
                                                      "zstd"};
 
-// Not in the table, since it has no default that a node file or a broker could set.
-constexpr ConfigDefinition kRestore = {
-    .name = kRestoreConfig,
-    .documentation =
-        "Set by `kronika restore` and `kronika import` until the topic is whole. Meanwhile it "
-        "takes no producer, and is neither compacted nor expired."};
+// Not in the table, since they have no default that a node file or a broker could set.
+constexpr ConfigDefinition kOfTopicsAlone[] = {
+    {.name = kTakesDeadLettersConfig,
+     .type = ConfigType::kBoolean,
+     .default_value = "false",
+     .documentation = "Whether share groups may write their dead letters to this topic."},
+    {.name = kDeliveryHeadersConfig,
+     .type = ConfigType::kBoolean,
+     .default_value = "false",
+     .documentation = "Whether share groups mind the headers kronika-deliver-at and "
+                      "kronika-expires-at of its records."},
+    {.name = kRestoreConfig,
+     .documentation =
+         "Set by `kronika restore` and `kronika import` until the topic is whole. Meanwhile it "
+         "takes no producer, and is neither compacted nor expired."}};
+
+bool IsSwitchedOn(const Topic& topic, std::string_view name) {
+  const std::string* own = topic.Config(name);
+  return own != nullptr && ConfigAsBool(*own);
+}
 
 // Whether the topic goes by no default there: nothing of it is deleted unasked.
 bool KeepsAll(const Topic& topic, std::string_view name) {
@@ -42,7 +56,8 @@ std::string_view ValueInForce(std::string_view name, const Topic& topic,
 }  // namespace
 
 const ConfigDefinition* FindTopicConfig(std::string_view name) {
-  return name == kRestoreConfig ? &kRestore : FindConfig(TopicConfigs(), name);
+  const ConfigDefinition* row = FindConfig(TopicConfigs(), name);
+  return row != nullptr ? row : FindConfig(kOfTopicsAlone, name);
 }
 
 TopicSettings ResolveSettings(const Topic& topic, const ConfigMap& defaults) {
@@ -79,7 +94,9 @@ TopicSettings ResolveSettings(const Topic& topic, const ConfigMap& defaults) {
       .compaction_lag_min_ms = number("min.compaction.lag.ms"),
       .compaction_lag_max_ms = number("max.compaction.lag.ms"),
       .delete_retention_ms = number("delete.retention.ms"),
-      .restoring = restoring};
+      .restoring = restoring,
+      .delivery_headers = IsSwitchedOn(topic, kDeliveryHeadersConfig),
+      .takes_dead_letters = IsSwitchedOn(topic, kTakesDeadLettersConfig)};
 }
 
 std::vector<DescribedConfig> DescribeTopicConfigs(const Topic& topic, const ConfigMap& node_file,
@@ -108,8 +125,10 @@ std::vector<DescribedConfig> DescribeTopicConfigs(const Topic& topic, const Conf
     described.source = described.synonyms.front().source;
     out.push_back(std::move(described));
   }
-  if (const std::string* mark = topic.Config(kRestoreConfig))
-    out.push_back({.definition = &kRestore, .value = *mark, .source = ConfigSource::kDynamicTopic});
+  for (const auto& definition : kOfTopicsAlone) {
+    const std::string* own = topic.Config(definition.name);
+    if (own != nullptr) out.push_back({&definition, *own, ConfigSource::kDynamicTopic, {}});
+  }
   return out;
 }
 

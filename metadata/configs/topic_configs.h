@@ -22,6 +22,9 @@ std::span<const ConfigDefinition> TopicConfigs();
 // A topic has this config from its creation until its last batch is restored; the value names what
 // is restored (decision 0035).
 inline constexpr std::string_view kRestoreConfig = "kronika.restore";
+// Rows of the table that need kVersionOfShareGroups.
+inline constexpr std::string_view kDeliveryHeadersConfig = "kronika.delivery.headers";
+inline constexpr std::string_view kTakesDeadLettersConfig = "errors.deadletterqueue.group.enable";
 // A row of the table, or kRestoreConfig. Null: neither.
 const ConfigDefinition* FindTopicConfig(std::string_view name);
 
@@ -45,7 +48,9 @@ struct TopicSettings {
   std::int64_t compaction_lag_min_ms = 0;
   std::int64_t compaction_lag_max_ms = 0;
   std::int64_t delete_retention_ms = 0;
-  bool restoring = false;  // it takes no producer then, and neither compacts nor deletes
+  bool restoring = false;         // it takes no producer then, and neither compacts nor deletes
+  bool delivery_headers = false;  // records may say when share groups get them
+  bool takes_dead_letters = false;
   bool operator==(const TopicSettings&) const = default;
 };
 

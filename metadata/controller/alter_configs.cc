@@ -132,6 +132,9 @@ std::optional<Refusal> PlanTopic(const ControllerView& view, const Topic& topic,
   for (auto& config : checked.configs) wanted[config.name] = std::move(config.value);
   if (auto wrong = CheckInternal(topic, wanted)) return wrong;
   if (auto wrong = KeepRestoreMark(topic, request, wanted)) return wrong;
+  std::vector<ConfigValue> all;
+  for (const auto& [name, value] : wanted) all.push_back({name, value});
+  if (auto wrong = CheckShareConfigsOfTopic(view.image, all)) return wrong;
   const auto set = [&](const std::string& name, std::optional<std::string> value) {
     records.emplace_back(ConfigSet{.scope = ConfigScope::kTopic,
                                    .subject = topic.name,

@@ -45,6 +45,8 @@ class TopicPlanner {
     auto configs = CheckTopicConfigs(request.configs);
     if (configs.refusal) return Refused(result, std::move(*configs.refusal));
     if (auto refusal = CheckRestore(configs.configs)) return Refused(result, std::move(*refusal));
+    if (auto refusal = CheckShareConfigsOfTopic(image_, configs.configs))
+      return Refused(result, std::move(*refusal));
     auto refusal = request.assignment.empty() ? CheckCounts(request, result)
                                               : CheckAssignment(request, result);
     if (refusal) return Refused(result, std::move(*refusal));

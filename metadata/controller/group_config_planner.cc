@@ -7,8 +7,9 @@
 
 #include "base/contains.h"
 #include "base/text/utf8.h"
-#include "metadata/configs/group_configs.h"
+#include "metadata/configs/share_settings.h"
 #include "metadata/controller/refuse.h"
+#include "metadata/controller/topic_rules.h"
 #include "metadata/image/format_version.h"
 #include "metadata/image/rights.h"
 #include "metadata/store/codec.h"
@@ -17,16 +18,17 @@ namespace kronika::metadata {
 namespace {
 
 // As in Kafka, deleting an unknown config is no error.
-Status ApplyGroupChange(const ConfigChange& change, ConfigValues& wanted) {
+Status ApplyGroupChange(const Image& image, const ConfigChange& change, ConfigValues& wanted) {
   SetConfig(wanted, change.name, std::nullopt);
   if (change.operation == ConfigOperation::kDelete) return {};
   const ConfigDefinition* known = FindConfig(GroupConfigs(), change.name);
   if (known == nullptr) {
-    const std::string kind = change.name.substr(0, change.name.find('.'));
-    if (kind != "share" && kind != "streams")
+    if (!change.name.starts_with("streams."))
       return CheckConfigs(GroupConfigs(), {{change.name, ""}});
-    return Refused(fmt::format("{} cannot be set: Kronika has no {} groups", change.name, kind));
+    return Refused(change.name + " cannot be set: Kronika has no streams groups");
   }
+  if (!change.name.starts_with("consumer."))
+    KRONIKA_TRY(NeedsFormatVersion(image, kVersionOfShareGroups));
   if (change.operation != ConfigOperation::kSet)
     return Refused(change.name + " is no list: it can be set or deleted");
   if (!change.value) return Refused("Null value not supported for configs: " + change.name);
@@ -34,6 +36,31 @@ Status ApplyGroupChange(const ConfigChange& change, ConfigValues& wanted) {
   KRONIKA_TRY(CheckConfig(*known, value));
   SetConfig(wanted, change.name, value);
   return {};
+}
+
+// Brokers write the letters, so the right to that is asked of whoever sends them there.
+std::optional<Refusal> CheckDeadLetterTopic(const ControllerView& view,
+                                            std::span<const ConfigValue> own,
+                                            const ConfigValues& wanted) {
+  const ShareSettings before = ResolveShareSettings(own, view.settings);
+  const ShareSettings after = ResolveShareSettings(wanted, view.settings);
+  const std::string& topic = after.dead_letter_topic;
+  if (topic.empty() || (topic == before.dead_letter_topic &&
+                        after.dead_letters_copy_record == before.dead_letters_copy_record))
+    return std::nullopt;
+  const auto refuse = [](std::string_view why) {
+    return Refuse(RefusalCode::kInvalidConfig, fmt::format("{}: {}", kDeadLetterTopicConfig, why));
+  };
+  if (topic.starts_with("__")) return refuse("DLQ topic name must not start with '__'");
+  if (!topic.starts_with(view.settings.dead_letter_topic_prefix)) {
+    return refuse(fmt::format("it has to begin with '{}', the brokers' {}.prefix",
+                              view.settings.dead_letter_topic_prefix, kDeadLetterTopicConfig));
+  }
+  if (const auto wrong = CheckTopicName(Image(), topic)) return refuse(wrong->text);
+  if (IsAllowed(view.image, view.caller, Operation::kWrite, {ResourceType::kTopic, topic}))
+    return std::nullopt;
+  return Refuse(RefusalCode::kTopicDenied,
+                fmt::format("{} needs the right to write to that topic", kDeadLetterTopicConfig));
 }
 
 Records RecordsOfGroup(const std::string& group, std::span<const ConfigValue> own,
@@ -82,10 +109,13 @@ std::optional<Refusal> GroupConfigPlanner::Plan(const AlterRequest& request, Rec
   ConfigValues wanted;
   if (!request.replaces_all) wanted.assign(own.begin(), own.end());
   for (const ConfigChange& change : request.changes) {
-    if (const Status applied = ApplyGroupChange(change, wanted); !applied)
+    if (const Status applied = ApplyGroupChange(view_.image, change, wanted); !applied)
       return Refuse(RefusalCode::kInvalidConfig, applied.error().text);
   }
   if (auto wrong = CheckTimes(wanted)) return wrong;
+  if (const Status sound = CheckShareConfigs(wanted, view_.settings); !sound)
+    return Refuse(RefusalCode::kInvalidConfig, sound.error().text);
+  if (auto wrong = CheckDeadLetterTopic(view_, own, wanted)) return wrong;
   const Records planned = RecordsOfGroup(request.subject, own, wanted);
   bytes_ += EncodeRecords(planned).size();
   if (bytes_ > view_.entry_bytes_max / 2)  // the rest is for topics and brokers

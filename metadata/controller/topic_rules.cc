@@ -6,6 +6,7 @@
 
 #include "metadata/configs/topic_configs.h"
 #include "metadata/controller/refuse.h"
+#include "metadata/image/format_version.h"
 
 namespace kronika::metadata {
 namespace {
@@ -64,22 +65,40 @@ CheckedConfigs CheckTopicConfigs(
   ConfigMap given;
   for (const auto& [name, value] : configs) {
     if (!value) return refuse(fmt::format("Null value not supported for topic configs: {}", name));
-    const ConfigDefinition* known = FindConfig(TopicConfigs(), name);
+    const ConfigDefinition* known = FindTopicConfig(name);
     if (!given.emplace(name, known ? NormalConfigValue(*known, *value) : *value).second)
       return refuse(fmt::format("Configuration {} is given twice", name));
   }
-  auto mark = given.extract(std::string(kRestoreConfig));
-  if (auto checked = CheckConfigs(TopicConfigs(), given); !checked)
-    return refuse(checked.error().text);
-  if (mark) {
-    if (auto checked = CheckConfig(*FindTopicConfig(kRestoreConfig), mark.mapped()); !checked)
-      return refuse(checked.error().text);
+  for (const auto& [name, value] : given) {
+    const ConfigDefinition* known = FindTopicConfig(name);
+    const Status checked = known != nullptr ? CheckConfig(*known, value)
+                                            : CheckConfigs(TopicConfigs(), {{name, value}});
+    if (!checked) return refuse(checked.error().text);
   }
-  given.insert(std::move(mark));
   CheckedConfigs out;
   for (auto& [name, value] : given)
     out.configs.push_back({.name = name, .value = std::move(value)});
   return out;
+}
+
+std::optional<Refusal> CheckShareConfigsOfTopic(const Image& image,
+                                                std::span<const ConfigValue> configs) {
+  const auto own = [configs](std::string_view name) -> std::string_view {
+    const auto found = std::ranges::find(configs, name, &ConfigValue::name);
+    return found == configs.end() ? std::string_view() : found->value;
+  };
+  if (own(kDeliveryHeadersConfig).empty() && own(kTakesDeadLettersConfig).empty())
+    return std::nullopt;
+  if (const Status known = NeedsFormatVersion(image, kVersionOfShareGroups); !known)
+    return Refuse(RefusalCode::kInvalidConfig, known.error().text);
+  for (const std::string_view name : {kDeliveryHeadersConfig, kTakesDeadLettersConfig}) {
+    if (own(name) != "true" || !own("cleanup.policy").contains("compact")) continue;
+    return Refuse(RefusalCode::kInvalidConfig,
+                  fmt::format("{} needs cleanup.policy=delete: compaction would drop records that "
+                              "still wait",
+                              name));
+  }
+  return std::nullopt;
 }
 
 }  // namespace kronika::metadata

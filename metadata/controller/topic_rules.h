@@ -7,6 +7,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -28,5 +29,10 @@ struct CheckedConfigs {
 };
 CheckedConfigs CheckTopicConfigs(
     const std::vector<std::pair<std::string, std::optional<std::string>>>& configs);
+
+// Of all configs that a topic is to have: whether the cluster and the topic can have those that
+// share groups mind.
+std::optional<Refusal> CheckShareConfigsOfTopic(const Image& image,
+                                                std::span<const ConfigValue> configs);
 
 }  // namespace kronika::metadata

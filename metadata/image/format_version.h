@@ -64,6 +64,10 @@ inline constexpr std::uint32_t kVersionOfGroupConfigs = 10;
 // Users, client ids and addresses have quotas.
 inline constexpr std::uint32_t kVersionOfQuotas = 10;
 
+// Partitions have share entries, and their manifests the state of share groups. __consumer_offsets
+// holds these groups' records, and groups and topics may have their configs.
+inline constexpr std::uint32_t kVersionOfShareGroups = 11;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 

@@ -32,7 +32,9 @@ enum class EntryType : std::uint8_t {
   kConfig = 1,   // payload: an encoded Membership (membership.h)
   kData = 2,     // payload: exactly one Kafka record batch, or one metadata record group
   kControl = 3,  // payload: a state machine's own record that is not client data
+  kShare = 4,    // payload: what share groups did with records; it needs room like kData
 };
+inline constexpr EntryType kLastEntryType = EntryType::kShare;
 
 struct Entry {
   Index index;

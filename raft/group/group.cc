@@ -227,6 +227,8 @@ Status Group::TransferLeadership(BrokerId to) {
   const auto& voters = status_.membership.voters;
   const auto voter = std::ranges::find(voters, to, &ReplicaId::broker);
   if (voter == voters.end()) return Fail(ErrorCode::kInvalidArgument, "only a voter can lead");
+  if (!state_machine_->PrepareTransfer())
+    return Fail(ErrorCode::kBusy, "the leader waits for its clients");
   KRONIKA_TRY(AwakeNode().TransferLeadership(*voter));
   host_.MarkDirty(*this);
   return {};

@@ -19,7 +19,7 @@ wal::JournalEntry ToJournal(Entry entry) {
 namespace {
 
 Result<Entry> FromJournal(wal::JournalEntry entry) {
-  if (entry.type > static_cast<std::uint8_t>(EntryType::kControl)) {
+  if (entry.type > static_cast<std::uint8_t>(kLastEntryType)) {
     return Fail(ErrorCode::kCorruption, "an entry of an unknown type", "journal");
   }
   return Entry{.index = entry.index,

@@ -69,8 +69,8 @@ class StateMachine {
   virtual void Checkpoint(CheckpointPoint point, Done<KvBatch> done) = 0;
   // There was no such batch, or it did not reach the store: the next one has to make up for it.
   virtual void CheckpointFailed() {}
-  virtual void Apply(
-      const Entry& entry) = 0;  // kData and kControl carry meaning; the others only move the index
+  // The protocol's own entries only move the index.
+  virtual void Apply(const Entry& entry) = 0;
   // Role, term, leader, serving, epoch or membership changed.
   virtual void OnStatus(const NodeStatus& status) = 0;
   // Commit, match or durable may have moved; once a processing turn, after Apply. Only entries up
@@ -80,6 +80,8 @@ class StateMachine {
   virtual std::unique_ptr<InstallSink> OpenInstallSink(LogStart start) = 0;
   // Whether the log store may rely on its files for entries that are not applied.
   virtual bool HoldsPayloads() const { return false; }
+  // Leadership is about to be transferred. False: not yet. It says true within a second.
+  virtual bool PrepareTransfer() { return true; }
   virtual void AdoptInstall(LogStart start, std::string manifest, Done<void> done) = 0;
 };
 

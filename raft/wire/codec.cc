@@ -244,7 +244,7 @@ Status GetMessage(const wire::GroupMessage& from, BrokerId sender, BrokerId rece
   message.entries.reserve(static_cast<std::size_t>(from.entries_size()));
   Index index = message.log_index;
   for (const auto& header : from.entries()) {
-    if (header.type() > static_cast<std::uint32_t>(EntryType::kControl)) return Bad("entry type");
+    if (header.type() > static_cast<std::uint32_t>(kLastEntryType)) return Bad("entry type");
     auto bytes = payload.Take(header.size());
     if (!bytes) return Bad("entry payload");
     message.entries.push_back({.index = ++index,

@@ -11,6 +11,7 @@ topic beside two successors: one that was undeleted under another name, and one 
 with the identities of two terms and the scrubber's record. generation-2.tar.xz has the first after a recovery, and is held as a copy.
 metadata-8.tar.xz has the first, and large batches that the journal of the killed broker only refers to.
 metadata-9.tar.xz has the first, pinned, in the balance mode `repair`. metadata-10.tar.xz has the first, quotas and a group's config.
+metadata-11.tar.xz has the first, and a share group with accepted records and a dead letter that is due.
 The test makes each only where the file is missing and REWRITE=1 is set.
 """
 
@@ -31,6 +32,7 @@ import clients
 import ports
 import results
 import stepped
+import wire
 from cluster import BINARY, ROOT, SMALL_JOURNAL, TEST_BUILD, Kronika
 from process import Process, run, wait_for
 
@@ -378,6 +380,33 @@ class MetadataVersion10(MetadataVersion4):
         super().assert_all_there()
         self.assertRegex(self.kronika("quota", "list"), r"::1 +connection_creation_rate +20\nalice +<default> .*request_percentage +12.5")
         self.assertRegex(self.kronika("group", "config"), r"later +consumer.heartbeat.* 6000 .*\nreaders +consumer.session.* 50000")
+
+
+class MetadataVersion11(MetadataVersion4):
+    SAMPLE = SAMPLES / "metadata-11.tar.xz"
+    WORK = ("topic", "consume", "jobs", "--share", "workers")
+
+    @classmethod
+    def fill(cls, cluster):
+        """What became of the first two records is in the manifest, and of the third only in the journal."""
+        MetadataVersion4.fill(cluster)
+        cluster.command("topic", "create", "jobs", "-p", "1", "-c", "retention.ms=-1")
+        cluster.command("group", "config", "workers", "share.auto.offset.reset=earliest", "errors.deadletterqueue.topic.name=dlq.jobs",
+                        "errors.deadletterqueue.copy.record.enable=true")
+        with wire.Connection(cluster.port(0)) as connection:
+            wait_for(lambda: connection.produce("jobs", wire.batch([b"a", b"b", b"c", b"d", b"e"]))[0] == 0, 30, "the records are taken")
+        cluster.command(*cls.WORK, "-n", "1")
+        cluster.command(*cls.WORK, "-n", "1", "--acknowledge", "reject")
+        cluster.stop()
+        cluster.start()
+        cluster.command(*cls.WORK, "-n", "1")
+        cluster.kill(0)
+
+    def assert_all_there(self):
+        super().assert_all_there()
+        self.assertEqual(["d", "e"], self.kronika(*self.WORK, "-n", "2").split())
+        self.kronika("topic", "create", "dlq.jobs", "-p", "1", "-c", "errors.deadletterqueue.group.enable=true")
+        wait_for(lambda: stepped.values(self.port, "dlq.jobs") == ["b"], 30, "the dead letter is written")
 
 
 class Generation2(MetadataVersion4):

@@ -63,6 +63,7 @@ class Metrics(MonitoredTest):
 
     def test_the_docs_list_the_names_labels_and_types_that_are_served(self):
         topic = self.busy_topic()
+        self.cluster.command("group", "reset-offsets", "workers", "--share", "--topic", topic, "--to-earliest")
         self.cluster.command("quota", "set", "--client-id", "paused", "producer_byte_rate=5")
         with wire.Connection(self.cluster.port(self.leader_of(topic)), 30, "paused") as paused:
             wait_for(lambda: paused.produce(topic, BATCH) and 'client_id="paused"' in "".join(self.pages()), 30, "a pause is counted")

@@ -22,6 +22,7 @@ from pathlib import Path
 OPEN = 32767
 RENAMED = {"generation_id": "generation_id_or_member_epoch"}  # in TxnOffsetCommit, after Kafka 4.3
 FIRST_OWN_TAG = 10000  # from here on tags are Kronika's: Kafka's readers pass over them
+FIRST_OWN_RECORD = 10000  # the same for record types
 
 
 def versions_of(text, outer=(0, OPEN)):
@@ -190,6 +191,8 @@ def compare(where, ours, theirs, version, problems):
 
 
 def check_message(name, facts, fields, definitions, problems):
+    if int(facts.get("record", -1)) >= FIRST_OWN_RECORD:
+        return 0
     message = definitions.get(name)
     if message is None:
         problems.append(f"{name}: Kafka has no such message")

@@ -192,6 +192,7 @@ void LogCore::Checkpoint(CheckpointState state, LastSegment last, Done<Manifest>
   run.manifest.epochs = epochs.starts();
   run.manifest.replica = std::move(state.replica);
   run.manifest.producers = std::move(state.producers);
+  run.manifest.shares = std::move(state.shares);
   run.done = std::move(done);
   flusher.Add(std::move(run));
   pending.FlushTo(end_offset);

@@ -58,6 +58,7 @@ struct CheckpointState {
   std::int64_t append_time_ms = 0;
   std::string replica;
   std::string producers;
+  std::string shares = {};
 };
 
 struct LogCore;

@@ -147,10 +147,10 @@ void ConsumerDraft::TouchAll() {
   }
 }
 
-std::vector<GroupRecord> ConsumerDraft::TakeRecords(std::string_view name) {
+std::vector<GroupRecord> ConsumerDraft::TakeRecords(std::string_view name, RecordMaker make) {
   std::vector<GroupRecord> out, values;
   for (const ConsumerKey& key : std::exchange(changed_, {})) {
-    GroupRecord record = RecordOf(name, stored_, key);
+    GroupRecord record = make(name, stored_, key);
     auto& part = record.value ? values : out;
     part.push_back(std::move(record));
   }

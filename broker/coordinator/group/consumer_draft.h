@@ -1,7 +1,7 @@
 // ConsumerDraft: the leader's working copy of a consumer group's records, with the indexes that
 // spare a heartbeat any walk over the members.
 //
-// Pure; owned by a ConsumerGroup.
+// Pure; owned by a ConsumerGroup, or by the ShareMembers of a share group.
 // 1. The group that it began with, plus the records taken from it, equals stored().
 // 2. A value that changes several times in one step becomes one record.
 #pragma once
@@ -47,7 +47,7 @@ class ConsumerDraft {
 
   bool changed() const { return !changed_.empty(); }
   bool epoch_raised() const { return epoch_raised_; }  // since the records were last taken
-  std::vector<GroupRecord> TakeRecords(std::string_view name);
+  std::vector<GroupRecord> TakeRecords(std::string_view name, RecordMaker make = &RecordOf);
 
  private:
   // `by` is 1 to add to the indexes, -1 to take out.

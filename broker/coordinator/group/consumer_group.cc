@@ -15,21 +15,6 @@ constexpr std::int64_t kAssigningMs = 20;
 // Changes that are kept while a job runs; beyond them all topics are tried.
 constexpr std::size_t kUnmatchedMax = 1'000;
 
-// Of a set or a map. Either side may be huge while the other has one name.
-template <class Names>
-bool HasAnyOf(const Names& mine, const TopicChanges& changes) {
-  if (changes.names.size() <= mine.size())
-    return std::ranges::any_of(changes.names,
-                               [&](const auto& name) { return mine.contains(name); });
-  return std::ranges::any_of(mine, [&](const auto& item) {
-    if constexpr (requires { item.first; }) {
-      return changes.names.contains(item.first);
-    } else {
-      return changes.names.contains(item);
-    }
-  });
-}
-
 std::size_t RequestBytes(const GroupRequest& request) {
   if (const auto* call = std::get_if<ConsumerHeartbeatCall>(&request.call))
     return RecordBytes(*call);

@@ -125,7 +125,9 @@ void AssignJob::Run() {
     std::ranges::for_each(matches[member.details->pattern].topics, subscribe);
     input.members.push_back(std::move(to));
   }
-  auto targets = assignor == kRangeAssignor ? AssignRange(input) : AssignUniform(input);
+  auto targets = assignor == kRangeAssignor   ? AssignRange(input)
+                 : assignor == kShareAssignor ? AssignShared(input)
+                                              : AssignUniform(input);
   for (std::size_t i = 0; i < members.size(); ++i) members[i].target = std::move(targets[i]);
 }
 

@@ -27,6 +27,10 @@ Coordinator::Coordinator(const GroupMap& applied, const GroupOptions& options, G
   };
   take_over(applied.groups());
   take_over(applied.consumers().groups());
+  for (const auto& [name, stored] : applied.shares().groups()) {
+    const bool changing = stored.Changing() && !KRONIKA_PLANTED("share-reset-not-resumed");
+    if (changing || !stored.membership.members.empty()) Get(name, now.steady_ms).TakeOver(now);
+  }
 }
 
 Group& Coordinator::Get(std::string_view name, std::int64_t now_ms) {
@@ -58,6 +62,9 @@ void Coordinator::Submit(Ticket ticket, GroupCall call, GroupTime now) {
           {ticket, JoinAnswer{KafkaError::kInvalidSessionTimeout, join->member}});
   } else if (const auto* heartbeat = std::get_if<ConsumerHeartbeatCall>(&call)) {
     if (auto refusal = CheckHeartbeat(*heartbeat, options))
+      return answers.push_back({ticket, *std::move(refusal)});
+  } else if (const auto* shared = std::get_if<ShareHeartbeatCall>(&call)) {
+    if (auto refusal = CheckHeartbeat(*shared, options))
       return answers.push_back({ticket, *std::move(refusal)});
   }
   Group& group = Get(GroupOf(call));
@@ -104,6 +111,10 @@ void Coordinator::OnImage(metadata::ImagePtr image, const TopicChangesPtr& chang
 void Coordinator::TellSomeGroups(GroupTime now) {
   auto next = groups_.lower_bound(tell_from_);
   for (std::size_t left = kToldAtOnceMax; left > 0 && next != groups_.end(); --left, ++next) {
+    if (ShareGroup* share = next->second.share()) {
+      for (const News& news : telling_) share->OnTopicsChanged(*news.changes);
+      next->second.queue().Arm(std::max(share->NextStepMs(), now.steady_ms));
+    }
     ConsumerGroup* group = next->second.consumer();
     if (!group) continue;
     for (const News& news : telling_) {
@@ -146,6 +157,14 @@ std::optional<DescribedGroup> Coordinator::Facts(std::string_view name) const {
                           .protocol = AssignorOf(*group, context_.options.consumer_assignors),
                           .member_count = group->members.size(),
                           .consumer_state = StateOf(*group)};
+  }
+  if (const StoredShareGroup* group = context_.applied.shares().Find(name)) {
+    return DescribedGroup{.generation = group->membership.epoch(),
+                          .protocol_type = std::string(kShareType),
+                          .protocol = std::string(kShareAssignor),
+                          .member_count = group->membership.members.size(),
+                          .consumer_state = group->state(),
+                          .share = true};
   }
   const ClassicGroup* group = FindClassic(name);
   if (!group || group->Absent()) {

@@ -27,8 +27,12 @@ struct DescribedGroup {
   // Of a group of the consumer protocol, in place of `state`. Its generation is then its epoch, its
   // protocol its assignor, and its members are in the map.
   std::optional<std::string_view> consumer_state = {};
+  bool share = false;  // a share group is told of in the same way
 
   std::string_view state_name() const { return consumer_state.value_or(Name(state)); }
+  std::string_view type() const {
+    return share ? kShareType : consumer_state ? "consumer" : "classic";
+  }
 };
 
 class Coordinator final : private OffsetManager::Groups {
@@ -50,7 +54,7 @@ class Coordinator final : private OffsetManager::Groups {
   // A proposal is applied here (the map has it), or was refused and never will be.
   void OnApplied(std::uint64_t proposal, GroupTime now);
   void OnRefused(std::uint64_t proposal, KafkaError error, GroupTime now);
-  // The work of a GroupJob has run.
+  // The work of a GroupJob has run, or every partition has answered a ShareOrder.
   void OnJobDone(std::uint64_t job, GroupTime now);
   void Tick(GroupTime now);
   // When Tick has something to do next, on the steady clock.

@@ -30,7 +30,10 @@ Group::Group(const std::string& name, GroupContext& context, GroupEffects& effec
       offsets_(offsets),
       queue_(name, effects),
       protocol_(std::in_place_type<ClassicGroup>, context, queue_,
-                StoredOrNew(context.applied, name), now_ms) {}
+                StoredOrNew(context.applied, name), now_ms) {
+  if (context.applied.shares().Find(name))
+    protocol_.emplace<ShareGroup>(context, queue_, GroupTime{.steady_ms = now_ms});
+}
 
 void Group::TakeOver(GroupTime now) {
   if (const auto* stored = stored_consumers(); stored && !stored->members.empty())
@@ -41,12 +44,12 @@ void Group::TakeOver(GroupTime now) {
 
 bool Group::Idle() {
   const ClassicGroup* group = classic();
-  return group && group->Empty() && !group->has_pending() && !queue_.busy() &&
-         queue_.waiting().empty();
+  const bool unused = share() ? share()->Idle() : group && group->Empty() && !group->has_pending();
+  return unused && !queue_.busy() && queue_.waiting().empty();
 }
 
 void Group::Submit(GroupRequest request, GroupTime now) {
-  if ((queue_.busy() && !KRONIKA_PLANTED("group-proposals-overlap")) || consumer()) {
+  if ((queue_.busy() && !KRONIKA_PLANTED("group-proposals-overlap")) || consumer() || share()) {
     queue_.Push(std::move(request));
   } else {
     Handle(std::move(request), now);
@@ -75,6 +78,9 @@ void Group::Handle(GroupRequest request, GroupTime now) {
           [&](DeleteOffsetsCall& call) { offsets_.DeleteOffsets(queue_, group, ticket, call); },
           [&](DeleteGroupCall&) { offsets_.DeleteGroup(queue_, group, ticket); },
           [&](ForgetOffsetsCall& call) { offsets_.Forget(queue_, call, now); },
+          [&](ShareHeartbeatCall&) { FirstShareCall(std::move(request), now); },
+          [&](ResetSharesCall&) { FirstShareCall(std::move(request), now); },
+          [&](DeleteSharesCall&) { FirstShareCall(std::move(request), now); },
       },
       request.call);
 }
@@ -82,7 +88,7 @@ void Group::Handle(GroupRequest request, GroupTime now) {
 // Takes waiting requests in order, until a proposal is in flight again.
 void Group::Drain(GroupTime now) {
   while (!queue_.busy()) {
-    if (Step(now)) continue;
+    if (share() ? share()->Step(now) : Step(now)) continue;
     if (queue_.waiting().empty()) break;
     if (Commits commits = queue_.TakeCommits(context_.options); !commits.empty()) {
       offsets_.Commit(queue_, classic(), std::move(commits), now);
@@ -96,6 +102,10 @@ void Group::Drain(GroupTime now) {
 
 void Group::OnApplied(std::uint64_t proposal, GroupTime now) {
   InFlight done = queue_.TakeInFlight(proposal);
+  if (share()) {
+    share()->OnApplied(done);
+    return AfterShareStep(now);
+  }
   if (done.kind == InFlight::Kind::kUpgrade) {
     if (ClassicGroup* old = classic()) {
       old->FailSyncs(KafkaError::kRebalanceInProgress);
@@ -123,6 +133,10 @@ void Group::OnApplied(std::uint64_t proposal, GroupTime now) {
 // Nothing of it was written, and nothing ever will be.
 void Group::OnRefused(std::uint64_t proposal, KafkaError error, GroupTime now) {
   InFlight refused = queue_.TakeInFlight(proposal);
+  if (share()) {
+    share()->OnRefused(refused, error, now);
+    return AfterShareStep(now);
+  }
   if (refused.kind == InFlight::Kind::kConsumerStep || refused.kind == InFlight::Kind::kUpgrade ||
       refused.kind == InFlight::Kind::kDowngrade) {
     StepRefused(refused, error, now);
@@ -137,8 +151,8 @@ void Group::OnRefused(std::uint64_t proposal, KafkaError error, GroupTime now) {
 }
 
 void Group::OnJobDone(std::uint64_t job, GroupTime now) {
-  if (!consumer()) return;
-  consumer()->OnJobDone(job);
+  if (consumer()) consumer()->OnJobDone(job);
+  if (share()) share()->OnJobDone(job);
   Drain(now);
 }
 
@@ -182,6 +196,26 @@ void Group::FirstHeartbeat(const ClassicGroup& group, Ticket ticket,
   if (stored) return EndStep(protocol_.emplace<ConsumerGroup>(std::move(next)), std::move(step));
   upgrade_ = std::make_unique<ConsumerGroup>(std::move(next));
   EndStep(*upgrade_, std::move(step));
+}
+
+void Group::FirstShareCall(GroupRequest request, GroupTime now) {
+  const bool absent = classic() && classic()->Absent();
+  if (absent && MakesShareGroup(request.call)) {
+    protocol_.emplace<ShareGroup>(context_, queue_, now);
+    return queue_.waiting().push_front(std::move(request));
+  }
+  if (!std::holds_alternative<ShareHeartbeatCall>(request.call))
+    return queue_.Refuse(request, KafkaError::kGroupIdNotFound);
+  queue_.Answer({request.ticket,
+                 NotFound(absent ? fmt::format("Share group {} not found.", queue_.name())
+                                 : fmt::format("Group {} is not a share group.", queue_.name()))});
+}
+
+// A group that was deleted, or whose first records were refused, leaves its name free.
+void Group::AfterShareStep(GroupTime now) {
+  if (!context_.applied.shares().Find(queue_.name()))
+    protocol_.emplace<ClassicGroup>(context_, queue_, StoredGroup{}, now.steady_ms);
+  Drain(now);
 }
 
 bool Group::Step(GroupTime now) {

@@ -4,7 +4,8 @@
 // Pure; owned by a Coordinator, on the partition's loop. A further protocol is a further
 // alternative of `protocol_`, with its calls in Handle or its steps in Drain.
 // 1. A group has the records of one protocol at a time: a change of protocol is one proposal, and
-//    the old protocol stays until that is applied. A group without members is a ClassicGroup.
+//    the old protocol stays until that is applied. A group without members is a ClassicGroup,
+//    unless it is a share group: that neither comes from another protocol nor turns into one.
 // 2. Under the consumer protocol, the members' requests that wait become one step.
 // 3. A refused proposal leaves the group as it was. A member that asked for it gets an error; a
 //    step that a timer asked for is tried again.
@@ -14,12 +15,13 @@
 
 #include "broker/coordinator/group/consumer_group.h"
 #include "broker/coordinator/group/offset_manager.h"
+#include "broker/coordinator/group/share_group.h"
 
 namespace kronika::broker {
 
 class Group {
  public:
-  // A classic group as the map has it. The members' time limits begin at `now_ms`.
+  // A classic or share group as the map has it. The members' time limits begin at `now_ms`.
   Group(const std::string& name, GroupContext& context, GroupEffects& effects,
         OffsetManager& offsets, std::int64_t now_ms);
   Group(const Group&) = delete;
@@ -42,6 +44,7 @@ class Group {
   ConsumerGroup* consumer() {
     return upgrade_ ? upgrade_.get() : std::get_if<ConsumerGroup>(&protocol_);
   }
+  ShareGroup* share() { return std::get_if<ShareGroup>(&protocol_); }
 
  private:
   void Handle(GroupRequest request, GroupTime now);
@@ -49,6 +52,10 @@ class Group {
   void Join(ClassicGroup& group, Ticket ticket, JoinCall call, GroupTime now);
   void FirstHeartbeat(const ClassicGroup& group, Ticket ticket, const ConsumerHeartbeatCall& call,
                       GroupTime now);
+  // A call for share groups, while this is none.
+  void FirstShareCall(GroupRequest request, GroupTime now);
+  // The outcome of a share group's step is known.
+  void AfterShareStep(GroupTime now);
   // False if the group has nothing to do under the consumer protocol.
   bool Step(GroupTime now);
   void EndStep(ConsumerGroup& group, InFlight step);
@@ -61,7 +68,7 @@ class Group {
   GroupContext& context_;
   OffsetManager& offsets_;
   GroupQueue queue_;
-  std::variant<ClassicGroup, ConsumerGroup> protocol_;
+  std::variant<ClassicGroup, ConsumerGroup, ShareGroup> protocol_;
   std::unique_ptr<ConsumerGroup> upgrade_;  // the next protocol, while its records are in flight
 };
 

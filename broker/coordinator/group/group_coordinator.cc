@@ -35,6 +35,7 @@ GroupOptions ToGroupOptions(const metadata::BrokerSettings& settings) {
   out.consumer_assignors = settings.consumer_assignors;
   out.consumer_upgrade = settings.consumer_upgrade;
   out.consumer_downgrade = settings.consumer_downgrade;
+  out.share_defaults = settings;
   return out;
 }
 
@@ -45,8 +46,8 @@ GroupCoordinator::GroupCoordinator(Environment environment)
 
 std::unique_ptr<PartitionState> GroupCoordinator::MakeState(const metadata::PartitionRef& place) {
   return CoordinatorPartitions::MakeState(
-      place,
-      OffsetsContext{environment_.log, ToGroupOptions(environment_.settings), environment_.image});
+      place, OffsetsContext{environment_.log, ToGroupOptions(environment_.settings),
+                            environment_.image, send_order_});
 }
 
 void GroupCoordinator::OnImage(const metadata::Delta& delta) {

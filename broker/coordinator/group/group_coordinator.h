@@ -38,6 +38,9 @@ class GroupCoordinator : private CoordinatorPartitions<OffsetsPartition> {
   // Subscriptions follow the image, and offsets of topics that were deleted go.
   void OnImage(const metadata::Delta& delta);
 
+  // Before any partition is led here.
+  void SetShareSender(SendShareOrder send) { send_order_ = std::move(send); }
+
   // As OffsetsPartition's, for the group's partition.
   void Call(std::string_view group, GroupCall call, GroupDone done);
   // For commits and whatever else is only a record: with offsets.commit.timeout.ms.
@@ -48,6 +51,7 @@ class GroupCoordinator : private CoordinatorPartitions<OffsetsPartition> {
 
   using CoordinatorPartitions::Confirmed;
   using CoordinatorPartitions::Led;
+  using CoordinatorPartitions::PlaceOf;
   using CoordinatorPartitions::WhenLoaded;
 
   // As counted in partitions that have a replica here.
@@ -60,6 +64,7 @@ class GroupCoordinator : private CoordinatorPartitions<OffsetsPartition> {
  private:
   Environment environment_;
   std::shared_ptr<const metadata::Image> last_image_;  // of OnImage
+  SendShareOrder send_order_;
   Scope scope_{environment_.loop};
 };
 

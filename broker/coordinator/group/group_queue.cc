@@ -98,6 +98,11 @@ void GroupQueue::StartJob(GroupJob job) {
   effects_.output.jobs.push_back(std::move(job));
 }
 
+void GroupQueue::StartOrder(const std::shared_ptr<ShareOrder>& order) {
+  effects_.jobs.emplace(++effects_.last_job, name_);
+  effects_.output.orders.emplace_back(order);
+}
+
 void GroupQueue::Arm(std::int64_t deadline_ms) {
   if (deadline_ms >= timer_ms_) return;
   Disarm();

@@ -82,6 +82,7 @@ struct InFlight {
     kConsumerStep,
     kUpgrade,    // to the consumer protocol
     kDowngrade,  // to the classic protocol
+    kShareStep,
   };
   Kind kind = Kind::kOffsets;
   std::uint64_t proposal = 0;
@@ -122,6 +123,10 @@ class GroupQueue {
   InFlight TakeInFlight(std::uint64_t proposal);
   std::uint64_t next_job() const { return effects_.last_job + 1; }
   void StartJob(GroupJob job);
+  // It counts as a job.
+  void StartOrder(const std::shared_ptr<ShareOrder>& order);
+  // Its end will not be told.
+  void ForgetJob(std::uint64_t id) { effects_.jobs.erase(id); }
 
   // The timer only ever moves to an earlier time.
   void Arm(std::int64_t deadline_ms);

@@ -195,7 +195,12 @@ void OffsetManager::StepSweep(GroupTime now) {
     sweep.from = NameAfter(*name);
     looked_at += kGroupAsOffsets + applied_.CountOffsets(*name);
     const Removal found = Find(*name, sweep.topics, now);
-    if (found.keys.empty() && !found.group_too) continue;
+    const StoredShareGroup* share = applied_.shares().Find(*name);
+    const bool shared = share && std::ranges::any_of(share->topics, [&](const auto& item) {
+                          return sweep.topics.contains(item.first);
+                        });
+    if (share) looked_at += share->topics.size();
+    if (found.keys.empty() && !found.group_too && !shared) continue;
     looked_at += kProposalAsOffsets;
     groups_.Submit(0, ForgetOffsetsCall{*name, sweep.topics}, now);
   }

@@ -85,7 +85,9 @@ void OffsetsPartition::Apply(const Slice& batch, const wal::BatchHeader& header)
   while (true) {
     auto record = reader.Next();
     if (!record || *record == nullptr) return;
-    if ((*record)->key) mutable_map().Apply(*(*record)->key, (*record)->value);
+    if (!(*record)->key) continue;
+    mutable_map().Apply(*(*record)->key, (*record)->value,
+                        {header.leader_epoch, (*record)->offset});
   }
 }
 
@@ -135,13 +137,18 @@ KafkaError OffsetsPartition::OnRefusal(const GroupProposal& proposal, KafkaError
 }
 
 bool OffsetsPartition::StartWork(GroupOutput& output) {
-  for (GroupJob& job : output.jobs) {
-    environment().loop.Background(std::move(job.work), [this, asker = life(), id = job.id] {
+  const auto done = [this](std::uint64_t id) {
+    return [this, asker = life(), id] {
       if (asker.expired()) return;
       Tell([id](Coordinator& machine, GroupTime now) { machine.OnJobDone(id, now); });
-    });
+    };
+  };
+  for (GroupJob& job : output.jobs)
+    environment().loop.Background(std::move(job.work), done(job.id));
+  for (const auto& order : output.orders) {
+    if (const auto wanted = order.lock()) context_.send_order(order, done(wanted->job));
   }
-  return !output.jobs.empty();
+  return !output.jobs.empty() || !output.orders.empty();
 }
 
 }  // namespace kronika::broker

@@ -14,10 +14,15 @@
 
 namespace kronika::broker {
 
+// Sends the order until it expires, or every partition has answered; only then `done` runs, and
+// never inside the call.
+using SendShareOrder = std::function<void(std::weak_ptr<ShareOrder> order, Thunk done)>;
+
 struct OffsetsContext {
   Log& log;
   GroupOptions options = {};
   std::function<std::shared_ptr<const metadata::Image>()> image = [] { return nullptr; };
+  SendShareOrder send_order = nullptr;  // needed once there is a share group
 };
 
 using GroupDone = std::move_only_function<void(GroupAnswer)>;

@@ -4,6 +4,7 @@
 // Pure; any thread. Made once for each image, and shared by all groups and their jobs.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <set>
@@ -29,6 +30,21 @@ struct TopicChanges {
   std::optional<Principals> principals = {};
 };
 using TopicChangesPtr = std::shared_ptr<const TopicChanges>;
+
+// Of a set or a map. Either side may be huge while the other has one name.
+template <class Names>
+bool HasAnyOf(const Names& mine, const TopicChanges& changes) {
+  if (changes.names.size() <= mine.size())
+    return std::ranges::any_of(changes.names,
+                               [&](const auto& name) { return mine.contains(name); });
+  return std::ranges::any_of(mine, [&](const auto& item) {
+    if constexpr (requires { item.first; }) {
+      return changes.names.contains(item.first);
+    } else {
+      return changes.names.contains(item);
+    }
+  });
+}
 
 TopicChangesPtr TopicChangesOf(const metadata::Delta& delta,
                                std::optional<Principals> principals = {});

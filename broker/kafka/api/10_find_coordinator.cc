@@ -63,7 +63,11 @@ FoundCoordinator FindOne(const Services& services, const RequestContext& context
 FoundCoordinator FindFor(const Services& services, const RequestContext& context, std::int8_t type,
                          std::string_view key) {
   if (type == kGroup) return FindOne(services, context, kOffsetsTopic, key);
-  if (type == kShare) return Failed(KafkaError::kInvalidRequest, "Kronika has no share groups");
+  if (type == kShare) {
+    return Failed(KafkaError::kInvalidRequest,
+                  "Kronika has no share coordinator: each partition's leader keeps the state of "
+                  "share groups");
+  }
   if (type != kTransaction) return Failed(KafkaError::kInvalidRequest, "unknown type of key");
   if (const auto missing = MissingFeature(services, Feature::kTransactions))
     return Failed(ErrorOfFindCoordinator(*missing, context.connection->software_name),

@@ -1,7 +1,7 @@
 // ListGroups (key 16), versions 0-5: the groups that this broker coordinates.
 //
 //   v4   only those in some states, by name in any case
-//   v5   only those of some types: "classic" or "consumer"
+//   v5   only those of some types: "classic", "consumer" or "share"
 //
 // Clients ask every broker, and some give up at the first error. So a partition whose leader begins
 // is waited for, and only one that is not ready in time is COORDINATOR_LOAD_IN_PROGRESS; each
@@ -40,7 +40,7 @@ bool Passes(const std::vector<std::string_view>& filter, std::string_view value)
 void AddGroups(const ListGroupsRequest& request, const Coordinator& coordinator,
                ListGroupsResponse& response) {
   for (const auto& [name, group] : coordinator.List()) {
-    const std::string_view type = group.consumer_state ? "consumer" : "classic";
+    const std::string_view type = group.type();
     if (!Passes(request.types_filter, type)) continue;
     if (!Passes(request.states_filter, group.state_name())) continue;
     auto& out = response.groups.emplace_back();

@@ -60,30 +60,17 @@ ConsumerHeartbeatCall ToCall(const Services& services, const RequestContext& con
   return out;
 }
 
-MemberHeartbeatResponse ToResponse(ConsumerHeartbeatAnswer answer) {
-  MemberHeartbeatResponse out;
-  out.error_code = answer.error;
-  if (!answer.text.empty()) out.error_message = std::move(answer.text);
-  if (answer.error != KafkaError::kNone) return out;
-  out.member_id = std::move(answer.member);
-  out.member_epoch = answer.epoch;
-  out.heartbeat_interval_ms = answer.interval_ms;
-  if (!answer.assignment) return out;
-  auto& topics = out.assignment.emplace().topic_partitions;
-  for (const auto& [topic, numbers] : *answer.assignment)
-    topics.push_back({.topic_id = topic, .partitions = {numbers.begin(), numbers.end()}});
-  return out;
-}
-
 void Answer(const Services& services, const RequestContext& context,
             Allowed<MemberHeartbeat> request, Reply<MemberHeartbeatResponse> reply) {
   if (!NamesAreText(*request)) {
-    return reply(ToResponse({.error = KafkaError::kInvalidRequest,
-                             .text = "Ids, names and expressions must be valid UTF-8."}));
+    return reply(ToHeartbeatResponse<MemberHeartbeatResponse>(
+        {.error = KafkaError::kInvalidRequest,
+         .text = "Ids, names and expressions must be valid UTF-8."}));
   }
   services.groups->CallInTime(request->group_id, ToCall(services, context, *request),
                               [reply = std::move(reply)](GroupAnswer&& answer) mutable {
-                                reply(ToResponse(Unpack<ConsumerHeartbeatAnswer>(answer)));
+                                reply(ToHeartbeatResponse<MemberHeartbeatResponse>(
+                                    Unpack<ConsumerHeartbeatAnswer>(answer)));
                               });
 }
 

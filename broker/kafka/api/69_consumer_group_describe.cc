@@ -23,17 +23,6 @@ using DescribeConsumersResponse = kafka::ConsumerGroupDescribeResponse;
 constexpr std::int8_t kClassicMember = 0;
 constexpr std::int8_t kConsumerMember = 1;
 
-// Deleted topics are left out.
-DescribeConsumersResponse::Assignment WithNames(const metadata::Image& image,
-                                                const Assignment& assignment) {
-  DescribeConsumersResponse::Assignment out;
-  for (const auto& [id, numbers] : assignment) {
-    if (const auto topic = image.FindTopic(id))
-      out.topic_partitions.push_back({id, topic->name, {numbers.begin(), numbers.end()}});
-  }
-  return out;
-}
-
 void Fill(const Services& services, const StoredConsumerGroup& group,
           DescribeConsumersResponse::Group& to) {
   const auto image = services.metadata->Image();
@@ -55,8 +44,8 @@ void Fill(const Services& services, const StoredConsumerGroup& group,
          .client_host = details->client_host,
          .subscribed_topic_names = {details->topics.begin(), details->topics.end()},
          .subscribed_topic_regex = details->pattern,
-         .assignment = WithNames(*image, WithoutEpochs(owned)),
-         .target_assignment = WithNames(*image, group.TargetOf(id)),
+         .assignment = WithNames<DescribeConsumersResponse>(*image, WithoutEpochs(owned)),
+         .target_assignment = WithNames<DescribeConsumersResponse>(*image, group.TargetOf(id)),
          .member_type = details->classic ? kClassicMember : kConsumerMember});
   }
 }

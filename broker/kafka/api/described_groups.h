@@ -1,4 +1,4 @@
-// What DescribeGroups and ConsumerGroupDescribe share: each named group is read at its coordinator,
+// What the APIs that describe groups have in common: each named group is read at its coordinator,
 // after a quorum confirmed that coordinator (safety rule C1). The broker's loop.
 #pragma once
 
@@ -13,6 +13,18 @@ namespace kronika::broker {
 
 // READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS, as bits of Kafka's operation numbers.
 inline constexpr std::int32_t kGroupOperations = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
+
+// Deleted topics are left out.
+template <class Response>
+typename Response::Assignment WithNames(const metadata::Image& image,
+                                        const Assignment& assignment) {
+  typename Response::Assignment out;
+  for (const auto& [id, numbers] : assignment) {
+    if (const auto topic = image.FindTopic(id))
+      out.topic_partitions.push_back({id, topic->name, {numbers.begin(), numbers.end()}});
+  }
+  return out;
+}
 
 // `fill(map, coordinator, part)` writes the response's part for the group `part.group_id`.
 template <class Response, class Fill>

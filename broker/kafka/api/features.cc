@@ -20,7 +20,11 @@ constexpr FeatureLevel kLevels[] = {{.name = kafka::kTransactionVersionFeature,
                                     {.name = kafka::kGroupVersionFeature,
                                      .level = 1,
                                      .metadata_version = metadata::kVersionOfConsumerGroups,
-                                     .words = "groups with group.protocol=consumer"}};
+                                     .words = "groups with group.protocol=consumer"},
+                                    {.name = kafka::kShareVersionFeature,
+                                     .level = 2,
+                                     .metadata_version = metadata::kVersionOfShareGroups,
+                                     .words = "share groups"}};
 
 // A broker that reaches its controller has its image confirmed every second
 // (membership/freshness.h).
@@ -40,7 +44,8 @@ std::span<const FeatureLevel> FeatureLevels() {
 
 bool HasFeature(const metadata::Image& image, Feature feature) {
   return image.format_version >= kLevels[std::to_underlying(feature)].metadata_version ||
-         KRONIKA_PLANTED("transactions-before-upgrade");
+         KRONIKA_PLANTED("transactions-before-upgrade") ||
+         (feature == Feature::kShareGroups && KRONIKA_PLANTED("share-before-upgrade"));
 }
 
 std::optional<FeatureRefusal> MissingFeature(const Services& services, Feature feature) {

@@ -17,7 +17,7 @@
 
 namespace kronika::broker {
 
-enum class Feature : std::uint8_t { kTransactions, kConsumerGroups };
+enum class Feature : std::uint8_t { kTransactions, kConsumerGroups, kShareGroups };
 
 // A feature as Kafka's clients know it (KIP-584): level 0, and `level` from `metadata_version` on.
 struct FeatureLevel {
@@ -33,6 +33,9 @@ constexpr std::optional<Feature> FeatureOf(kafka::ApiKey api) {
   using enum kafka::ApiKey;
   if (api == kConsumerGroupHeartbeat || api == kConsumerGroupDescribe)
     return Feature::kConsumerGroups;
+  if ((api >= kShareGroupHeartbeat && api <= kShareAcknowledge) ||
+      (api >= kDescribeShareGroupOffsets && api <= kDeleteShareGroupOffsets))
+    return Feature::kShareGroups;
   if ((api >= kAddPartitionsToTxn && api <= kTxnOffsetCommit) || api == kDescribeTransactions ||
       api == kListTransactions)
     return Feature::kTransactions;

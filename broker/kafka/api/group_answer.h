@@ -22,6 +22,23 @@ T Unpack(GroupAnswer& answer) {
   return T{.error = UnpackError(answer)};
 }
 
+// Of ConsumerGroupHeartbeat and ShareGroupHeartbeat.
+template <class Response>
+Response ToHeartbeatResponse(ConsumerHeartbeatAnswer answer) {
+  Response out;
+  out.error_code = answer.error;
+  if (!answer.text.empty()) out.error_message = std::move(answer.text);
+  if (answer.error != KafkaError::kNone) return out;
+  out.member_id = std::move(answer.member);
+  out.member_epoch = answer.epoch;
+  out.heartbeat_interval_ms = answer.interval_ms;
+  if (!answer.assignment) return out;
+  auto& topics = out.assignment.emplace().topic_partitions;
+  for (const auto& [topic, numbers] : *answer.assignment)
+    topics.push_back({.topic_id = topic, .partitions = {numbers.begin(), numbers.end()}});
+  return out;
+}
+
 inline std::optional<std::string> Own(const std::optional<std::string_view>& text) {
   if (!text) return std::nullopt;
   return std::string(*text);

@@ -86,6 +86,13 @@ KRONIKA_HANDLES(ConsumerGroupHeartbeat);
 KRONIKA_HANDLES(ConsumerGroupDescribe);
 KRONIKA_HANDLES(ListConfigResources);
 KRONIKA_HANDLES(DescribeTopicPartitions);
+KRONIKA_HANDLES(ShareGroupHeartbeat);
+KRONIKA_HANDLES(ShareGroupDescribe);
+KRONIKA_HANDLES(ShareFetch);
+KRONIKA_HANDLES(ShareAcknowledge);
+KRONIKA_HANDLES(DescribeShareGroupOffsets);
+KRONIKA_HANDLES(AlterShareGroupOffsets);
+KRONIKA_HANDLES(DeleteShareGroupOffsets);
 
 #undef KRONIKA_HANDLES
 

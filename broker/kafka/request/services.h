@@ -38,6 +38,8 @@ class AuditLog;
 class RecentRights;
 class TopicCreator;
 class GroupCoordinator;
+class ShareCalls;
+class ShareSessions;
 class TransactionConfirmer;
 class Transactions;
 
@@ -63,6 +65,8 @@ struct Services {
   GroupCoordinator* groups = nullptr;
   Transactions* transactions = nullptr;
   TransactionConfirmer* confirmer = nullptr;
+  ShareCalls* share_calls = nullptr;
+  ShareSessions* share_sessions = nullptr;
   std::shared_ptr<FetchSessionTotals> fetch_sessions = std::make_shared<FetchSessionTotals>();
   // The next steps of Metadata answers that take more than one; only the first goes on.
   std::shared_ptr<AnswerSteps> large_answers = std::make_shared<AnswerSteps>();

@@ -9,6 +9,6 @@ add_custom_command(OUTPUT ${generated}/admit.h ${generated}/needs.h ${generated}
 add_custom_target(kronika_needs DEPENDS ${generated}/needs.cc)
 kronika_library(kronika_rights
   SOURCES access.cc admin_rules.cc consumer_group_rules.cc group_rules.cc metadata_rules.cc recent_rights.cc record_rules.cc traces.cc
-    transaction_rules.cc ${generated}/needs.cc
+    share_group_rules.cc transaction_rules.cc ${generated}/needs.cc
   DEPS kronika_request)
 add_dependencies(kronika_rights kronika_needs)

@@ -5,8 +5,8 @@
 //
 // The broker's loop. Invariants:
 // 1. Only the gate makes an Allowed<Request>, and the handler gets it in the same turn.
-// 2. A handler sees nothing that was denied. Fetch is the exception, since it reads what a session
-//    remembers, and long after: api/fetch_call.h asks for each topic.
+// 2. A handler sees nothing that was denied. Fetch and the requests of a share session are the
+//    exceptions, since they read what a session remembers, and long after: they ask for each topic.
 // 3. An API whose schema does not name its rights has no Admit, and does not compile.
 #pragma once
 

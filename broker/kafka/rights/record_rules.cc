@@ -8,6 +8,8 @@
 #include "broker/kafka/rights/needs.h"
 #include "proto/kafka/init_producer_id.h"
 #include "proto/kafka/produce.h"
+#include "proto/kafka/share_acknowledge.h"
+#include "proto/kafka/share_fetch.h"
 #include "wal/record_batch.h"
 
 namespace kronika::broker::rights {
@@ -66,6 +68,15 @@ void ApplyRule(Check<kafka::InitProducerIdRequest>& check) {
     return check.Demand(InitProducerIdNeeds::kTransaction, *id);
   if (!check.access().AllowsAny(InitProducerIdNeeds::kAnyTopic))
     check.Refuse(KafkaError::kClusterAuthorizationFailed);
+}
+
+// The topics of these two are those of a session, and are checked in api/share_call.cc.
+void ApplyRule(Check<kafka::ShareFetchRequest>& check) {
+  check.Demand(ShareFetchNeeds::kGroup, check.request().group_id.value_or(""));
+}
+
+void ApplyRule(Check<kafka::ShareAcknowledgeRequest>& check) {
+  check.Demand(ShareAcknowledgeNeeds::kGroup, check.request().group_id.value_or(""));
 }
 
 }  // namespace kronika::broker::rights

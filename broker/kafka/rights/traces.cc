@@ -8,8 +8,10 @@
 #include <string>
 
 #include "broker/kafka/rights/needs.h"
+#include "proto/kafka/alter_share_group_offsets.h"
 #include "proto/kafka/delete_groups.h"
 #include "proto/kafka/delete_records.h"
+#include "proto/kafka/delete_share_group_offsets.h"
 #include "proto/kafka/elect_leaders.h"
 #include "proto/kafka/offset_delete.h"
 #include "proto/kafka/write_txn_markers.h"
@@ -76,6 +78,33 @@ void TraceChanges(Check<kafka::OffsetDeleteRequest>& check) {
                       topic.partitions, [](const auto& partition) {
                         return std::to_string(partition.partition_index);
                       });
+    }
+  });
+}
+
+void TraceChanges(Check<kafka::AlterShareGroupOffsetsRequest>& check) {
+  check.Amend([access = check.access(), name = std::string(check.request().group_id)](
+                  const kafka::AlterShareGroupOffsetsResponse& response) {
+    const metadata::Resource group{ResourceType::kGroup, name};
+    if (response.error_code != KafkaError::kNone && MayTakeEffect(response.error_code))
+      access.TraceChange(group, "reset offsets", response.error_code);
+    const auto describe = [](const auto& each) { return std::to_string(each.partition_index); };
+    for (const auto& topic : response.responses) {
+      TracePartitions(access, group, fmt::format("reset offsets of {} partition", topic.topic_name),
+                      topic.partitions, describe);
+    }
+  });
+}
+
+void TraceChanges(Check<kafka::DeleteShareGroupOffsetsRequest>& check) {
+  check.Amend([access = check.access(), name = std::string(check.request().group_id)](
+                  const kafka::DeleteShareGroupOffsetsResponse& response) {
+    const metadata::Resource group{ResourceType::kGroup, name};
+    if (response.error_code != KafkaError::kNone && MayTakeEffect(response.error_code))
+      access.TraceChange(group, "delete offsets", response.error_code);
+    for (const auto& topic : response.responses) {
+      if (!MayTakeEffect(topic.error_code)) continue;
+      access.TraceChange(group, "delete offsets of " + topic.topic_name, topic.error_code);
     }
   });
 }

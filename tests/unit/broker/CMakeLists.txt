@@ -58,7 +58,7 @@ kronika_test(unit_broker_replicas LAYER unit
   DEPS kronika_replicas kronika_group kronika_fake_log_store kronika_raft_fakes kronika_fakes)
 kronika_test(unit_replica_transactions LAYER unit
   SOURCES partition/replica_transactions_test.cc partition/replica_restore_test.cc partition/replica_log_test.cc
-    replicas/folders_and_fences_test.cc ${planted}
+    partition/replica_shares_test.cc replicas/folders_and_fences_test.cc ${planted}
   DEPS kronika_replicas kronika_fake_log_store kronika_raft_fakes kronika_fakes)
 kronika_test(unit_broker_checkpointer LAYER unit
   SOURCES replicas/checkpointer_test.cc node/stored_state_test.cc ${planted}
@@ -69,6 +69,9 @@ kronika_test(unit_broker_peers LAYER unit
 kronika_test(unit_broker_scrub LAYER unit
   SOURCES scrub/fence_check_test.cc scrub/messages_test.cc scrub/replica_comparison_test.cc ${planted}
   DEPS kronika_scrub kronika_fakes)
+kronika_test(unit_broker_share LAYER unit
+  SOURCES share/share_leader_test.cc share/share_state_test.cc ${planted}
+  DEPS kronika_share kronika_fakes)
 kronika_test(unit_broker_transaction LAYER unit
   SOURCES ${planted} coordinator/transaction/transitions_test.cc coordinator/transaction/coordinator_test.cc
   DEPS kronika_transaction_state)

@@ -73,7 +73,7 @@ TEST(Parser, NamesMistakesWithTheirLine) {
       {"  a i8?\n", "sample.kmsg:6: a: the type cannot be null"},
       {"  a string = null\n", "sample.kmsg:6: a: null is not among its values"},
       {"  a i16 part_error\n", "sample.kmsg:6: a: only an error field can take the error"},
-      {"  a records\n", "sample.kmsg:6: a: records are 'records?'"},
+      {"  a []records\n", "sample.kmsg:6: a: arrays of records are not supported"},
       {"other\n", "sample.kmsg:6: unknown section other"},
   };
   for (const FaultCase& test : cases) EXPECT_EQ(Fault(test.fields), test.expected) << test.fields;

@@ -3,7 +3,7 @@
 
 #include <cmath>
 
-#include "metadata/configs/group_configs.h"
+#include "metadata/configs/share_settings.h"
 #include "metadata/controller/alter_configs.h"
 #include "metadata/controller/alter_quotas.h"
 #include "metadata/image/format_version.h"
@@ -74,6 +74,19 @@ TEST_F(Tenants, AWrongChangeOfAGroupChangesNothing) {
   world_.Must({ConfigSet{ConfigScope::kBroker, "", std::string(kRightsConfig), "enforce"}});
   EXPECT_EQ(Configure("g", {Set(kHeartbeat, "500")}), RefusalCode::kGroupDenied);
   EXPECT_TRUE(world_.image->group_configs.empty());
+}
+
+TEST_F(Tenants, AShareGroupsConfigsHaveToMakeSense) {
+  constexpr auto kStart = "share.auto.offset.reset";
+  for (const ConfigChange& wrong :
+       {Set(kStart, "none"), Set(kStart, "by_duration:PT"), Set(kStart, "by_duration:P1H"),
+        Set(kStart, "by_duration:PT-1S"), Set("kronika.share.filter", "region"),
+        Set("kronika.share.ttl.ms", "0"), Set("share.session.timeout.ms", "5000"),
+        Set("errors.deadletterqueue.topic.name", "jobs"),
+        Set("errors.deadletterqueue.topic.name", "dlq. jobs")})
+    EXPECT_EQ(Configure("g", {wrong}), RefusalCode::kInvalidConfig) << wrong.name;
+  EXPECT_FALSE(Configure("g", {Set(kStart, "by_duration:P1DT2M0.5S")}));
+  EXPECT_EQ(ResolveShareSettings(Own("g"), {}).start.age_ms, 86'520'500);
 }
 
 TEST_F(Tenants, AWrongQuotaChangesNothing) {

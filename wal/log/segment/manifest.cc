@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::uint32_t kMagic = 0x324d504b;             // "KPM2"
 constexpr std::uint32_t kMagicWithAborted = 0x334d504b;  // "KPM3"
+constexpr std::uint32_t kMagicWithShares = 0x344d504b;   // "KPM4"
 // Smallest encodings, so that a declared count is believed only as far as bytes are there.
 constexpr std::size_t kEpochBytes = 12;
 constexpr std::size_t kSegmentBytes = 73;
@@ -105,9 +106,12 @@ std::string EncodeManifest(const Manifest& manifest) {
   for (const auto& segment : manifest.segments) PutSegment(body, segment);
   body.Blob(manifest.replica).Blob(manifest.producers);
   const bool with_aborted = !manifest.aborted.empty() && !KRONIKA_PLANTED("aborted-index-not-kept");
-  if (with_aborted) manifest.aborted.Encode(body);
+  std::uint32_t magic = with_aborted ? kMagicWithAborted : kMagic;
+  if (!manifest.shares.empty()) magic = kMagicWithShares;
+  if (magic != kMagic) manifest.aborted.Encode(body);
+  if (magic == kMagicWithShares) body.Blob(manifest.shares);
   LeWriter out;
-  out.Int(with_aborted ? kMagicWithAborted : kMagic);
+  out.Int(magic);
   out.Int(crc32c::Value(AsBytes(body.out()))).Raw(AsBytes(body.out()));
   return out.Take();
 }
@@ -117,7 +121,7 @@ Result<Manifest> DecodeManifest(Bytes bytes) {
   const auto magic = in.Int<std::uint32_t>();
   const auto crc = in.Int<std::uint32_t>();
   if (!in.ok()) return Corrupt("cut off");
-  if (magic != kMagic && magic != kMagicWithAborted)
+  if (magic != kMagic && magic != kMagicWithAborted && magic != kMagicWithShares)
     return Fail(ErrorCode::kUnsupported, "unknown version", "manifest");
   if (crc32c::Value(bytes.subspan(8)) != crc) return Corrupt("checksum does not match");
   Manifest out;
@@ -136,9 +140,10 @@ Result<Manifest> DecodeManifest(Bytes bytes) {
   KRONIKA_TRY(GetLists(in, out));
   out.replica = AsText(in.Blob());
   out.producers = AsText(in.Blob());
-  if (magic == kMagicWithAborted) {
+  if (magic != kMagic) {
     KRONIKA_ASSIGN(out.aborted, AbortedIndex::Decode(in, out.end_offset));
   }
+  if (magic == kMagicWithShares) out.shares = AsText(in.Blob());
   if (!in.ok() || in.left() != 0) return Corrupt("fields do not fit");
   KRONIKA_TRY(CheckOffsets(out));
   return out;

@@ -7,7 +7,8 @@
 //   u32 'KPM2'   u32 CRC-32C of all that follows
 //   identity, log, lists and blobs, in the order of the struct
 //
-// A log with aborted transactions has 'KPM3', and their index at the end.
+// A log with aborted transactions has 'KPM3', and their index at the end. One that share groups
+// read has 'KPM4': that index, which may be empty, and behind it a blob with their state.
 // 1. Everything in it is of the same applied index: state, offsets, lengths.
 // 2. A segment's bytes beyond `bytes` do not exist for us; its side files likewise.
 #pragma once
@@ -68,6 +69,7 @@ struct Manifest {
   std::string replica;                    // hard state and membership, encoded by raft/
   std::string producers;                  // encoded by broker/partition
   AbortedIndex aborted = {};
+  std::string shares = {};  // encoded by broker/share
   bool operator==(const Manifest&) const = default;
 };
 

@@ -230,6 +230,7 @@ void InstallWriter::Run::KeepProgress(Done<void> done) {
   progress.manifest.log_start_offset = staged_from_;
   progress.manifest.epochs.clear();
   progress.manifest.producers.clear();
+  progress.manifest.shares.clear();
   folder_->KeepProgress(std::move(progress), std::move(done));
 }
 

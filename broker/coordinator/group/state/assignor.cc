@@ -150,7 +150,58 @@ class UniformAssignor {
   std::vector<Pool> pools_;
 };
 
+// A member to which the uniform assignor gave nothing. All its partitions went to members that have
+// no other, so they are fewer than the members.
+struct SpareMember {
+  std::size_t index = 0;
+  std::vector<NumberAndTopic> possible = {};
+  std::vector<NumberAndTopic> previous = {};  // of those
+};
+
+// Those that have nothing to lose come first.
+std::vector<SpareMember> SpareMembers(const AssignorInput& input,
+                                      const std::vector<Assignment>& assigned) {
+  std::vector<SpareMember> out;
+  for (std::size_t index = 0; index < assigned.size(); ++index) {
+    if (!assigned[index].empty()) continue;
+    const AssignorMember& member = input.members[index];
+    SpareMember spare{index};
+    for (const Uuid& topic : member.topics) {
+      const auto count = input.partition_counts.find(topic);
+      if (count == input.partition_counts.end()) continue;
+      const auto had = member.previous.find(topic);
+      for (std::int32_t number = 0; number < count->second; ++number) {
+        spare.possible.emplace_back(number, topic);
+        if (had != member.previous.end() && had->second.contains(number))
+          spare.previous.emplace_back(number, topic);
+      }
+    }
+    if (!spare.possible.empty()) out.push_back(std::move(spare));
+  }
+  std::ranges::stable_partition(out, [](const auto& spare) { return spare.previous.empty(); });
+  return out;
+}
+
 }  // namespace
+
+// Each round gives every partition at most one more member.
+std::vector<Assignment> AssignShared(const AssignorInput& input) {
+  std::vector<Assignment> out = AssignUniform(input);
+  for (auto spares = SpareMembers(input, out); !spares.empty();) {
+    std::set<NumberAndTopic> joined;
+    for (const auto choices : {&SpareMember::previous, &SpareMember::possible}) {
+      for (const SpareMember& spare : spares) {
+        for (const auto& partition : spare.*choices) {
+          if (!joined.insert(partition).second) continue;
+          out[spare.index][partition.second].insert(partition.first);
+          break;
+        }
+      }
+      std::erase_if(spares, [&](const SpareMember& spare) { return !out[spare.index].empty(); });
+    }
+  }
+  return out;
+}
 
 std::vector<Assignment> AssignUniform(const AssignorInput& input) {
   return UniformAssignor(input).Run();

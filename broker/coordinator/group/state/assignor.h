@@ -1,14 +1,16 @@
 // The assignors of consumer groups: which member should read which partition.
 //
 // Pure, so they may run on any thread. Equal input gives equal output.
-// 1. Every partition of a topic with a subscriber goes to exactly one of its subscribers.
+// 1. Every partition of a topic with a subscriber goes to one of its subscribers.
 // 2. `uniform`: no member holds a partition that a member with two fewer could take. If all members
 //    have the same subscription, it moves as few partitions as possible. Of members with equally
 //    many, the first in the input gets the next partition.
 // 3. `range`: each topic is cut into consecutive ranges. Topics with equal partition counts and
 //    subscribers are cut alike. Static members keep their ranges when their member ids change.
+// 4. `simple`, of share groups, is `uniform`. Only here, members that are left without a partition
+//    join one that has the fewest members, and if they can, the one that they had.
 //
-// Source: KIP-848.
+// Source: KIP-848, KIP-932.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +26,7 @@
 namespace kronika::broker {
 
 inline constexpr std::string_view kRangeAssignor = "range";
+inline constexpr std::string_view kShareAssignor = "simple";
 
 // Partitions by topic id. No topic stands in it without a partition.
 using Assignment = std::map<Uuid, std::set<std::int32_t>>;
@@ -40,8 +43,9 @@ struct AssignorInput {
   std::vector<AssignorMember> members;
 };
 
-// Both give one assignment for each member, in the order of `input.members`.
+// Each gives one assignment for each member, in the order of `input.members`.
 std::vector<Assignment> AssignUniform(const AssignorInput& input);
 std::vector<Assignment> AssignRange(const AssignorInput& input);
+std::vector<Assignment> AssignShared(const AssignorInput& input);
 
 }  // namespace kronika::broker

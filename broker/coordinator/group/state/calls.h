@@ -16,6 +16,7 @@
 #include "base/ids.h"
 #include "broker/coordinator/group/state/consumer_calls.h"
 #include "broker/coordinator/group/state/records.h"
+#include "broker/coordinator/group/state/share_requests.h"
 #include "broker/coordinator/ticket.h"
 #include "broker/model/kafka_error.h"
 #include "broker/model/transactional.h"
@@ -125,9 +126,10 @@ struct ForgetOffsetsCall {
 
 // A MemberRef alone is a heartbeat of the classic protocol.
 using GroupCall = std::variant<JoinCall, SyncCall, MemberRef, LeaveCall, ConsumerHeartbeatCall,
-                               CommitCall, DeleteOffsetsCall, DeleteGroupCall, ForgetOffsetsCall>;
+                               CommitCall, DeleteOffsetsCall, DeleteGroupCall, ForgetOffsetsCall,
+                               ShareHeartbeatCall, ResetSharesCall, DeleteSharesCall>;
 
-// Of Leave and DeleteOffsets: one for each that was named, and one for all of them.
+// Of calls that name many things: one for each that was named, and one for all of them.
 struct ManyAnswer {
   KafkaError error = KafkaError::kNone;
   std::vector<KafkaError> each = {};
@@ -160,6 +162,7 @@ struct GroupOutput {
   std::vector<GroupProposal> proposals;
   std::vector<GroupAnswer> answers;
   std::vector<GroupJob> jobs;
+  std::vector<std::weak_ptr<ShareOrder>> orders;
 };
 
 }  // namespace kronika::broker

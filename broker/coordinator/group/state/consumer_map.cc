@@ -235,14 +235,14 @@ Applier ApplierOf(Bytes key) {
   }
 }
 
+}  // namespace
+
 std::string ToText(const Assignment& assignment) {
   std::vector<std::string> topics;
   for (const auto& [topic, numbers] : assignment)
     topics.push_back(fmt::format("{}:{}", topic.ToString(), fmt::join(numbers, ",")));
   return fmt::format("[{}]", fmt::join(topics, " "));
 }
-
-}  // namespace
 
 GroupRecord RecordOf(std::string_view name, const StoredConsumerGroup& group,
                      const ConsumerKey& key) {
@@ -263,9 +263,10 @@ GroupRecord RecordOf(std::string_view name, const StoredConsumerGroup& group,
   std::unreachable();
 }
 
-std::vector<GroupRecord> Tombstones(std::string_view name, const StoredConsumerGroup& group) {
+std::vector<GroupRecord> Tombstones(std::string_view name, const StoredConsumerGroup& group,
+                                    RecordMaker make) {
   std::vector<GroupRecord> out;
-  const auto add = [&](const ConsumerKey& key) { out.push_back(RecordOf(name, {}, key)); };
+  const auto add = [&](const ConsumerKey& key) { out.push_back(make(name, {}, key)); };
   for (const auto& [id, progress] : group.progress) add({Kind::kProgress, id});
   for (const auto& [id, target] : group.targets) add({Kind::kTarget, id});
   if (group.target_head) add({Kind::kTargetHead});

@@ -22,8 +22,13 @@ struct ConsumerKey {
 // The record that says what `group` has under `key`: a tombstone if it has nothing.
 GroupRecord RecordOf(std::string_view name, const StoredConsumerGroup& group,
                      const ConsumerKey& key);
+// Share groups have the same values under other record types.
+using RecordMaker = decltype(&RecordOf);
 // Records that remove all of the group but its offsets.
-std::vector<GroupRecord> Tombstones(std::string_view name, const StoredConsumerGroup& group);
+std::vector<GroupRecord> Tombstones(std::string_view name, const StoredConsumerGroup& group,
+                                    RecordMaker make = &RecordOf);
+// For scripts and people.
+std::string ToText(const Assignment& assignment);
 
 class ConsumerMap {
  public:

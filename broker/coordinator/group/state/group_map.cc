@@ -15,8 +15,8 @@ constexpr std::int64_t kBeforeAll = -1;
 
 }  // namespace
 
-void GroupMap::Apply(Bytes key, std::optional<Bytes> value) {
-  if (!ApplyRecord(key, value, kAfterAll)) ++skipped_;
+void GroupMap::Apply(Bytes key, std::optional<Bytes> value, ShareEpoch place) {
+  if (!ApplyRecord(key, value, kAfterAll, place)) ++skipped_;
 }
 
 Status GroupMap::Load(std::string_view key, std::string_view value) {
@@ -54,8 +54,13 @@ void GroupMap::ApplyMarker(std::int64_t producer, bool commit) {
   }
 }
 
-bool GroupMap::ApplyRecord(Bytes key, const std::optional<Bytes>& value,
-                           std::int64_t record_offset) {
+bool GroupMap::ApplyRecord(Bytes key, const std::optional<Bytes>& value, std::int64_t record_offset,
+                           ShareEpoch place) {
+  if (ShareMap::Takes(key)) {
+    auto kept = shares_.Apply(key, value, place);
+    if (kept) changes_[std::move(kept->key)] = std::move(kept->value);
+    return kept.has_value();
+  }
   if (ConsumerMap::Takes(key)) {
     if (!consumers_.Apply(key, value)) return false;
     changes_[std::string(AsText(key))] =
@@ -149,7 +154,7 @@ const StoredOffset* GroupMap::FindOffset(const OffsetKey& key) const {
 
 bool GroupMap::Knows(std::string_view group) const {
   return groups_.contains(group) || offsets_.contains(group) || consumers_.Find(group) ||
-         pending_.groups().contains(group);
+         shares_.Find(group) || pending_.groups().contains(group);
 }
 
 std::optional<std::string> GroupMap::FirstGroupFrom(std::string_view from) const {
@@ -161,6 +166,7 @@ std::optional<std::string> GroupMap::FirstGroupFrom(std::string_view from) const
   look_in(groups_);
   look_in(offsets_);
   look_in(consumers_.groups());
+  look_in(shares_.groups());
   look_in(pending_.groups());
   return out;
 }
@@ -180,6 +186,7 @@ template <class Visit>
 void GroupMap::ForEachKey(Visit visit) const {
   for (const auto& [name, group] : groups_) visit(EncodeKey(GroupKey{name}));
   for (auto& key : consumers_.Keys()) visit(std::move(key));
+  for (auto& key : shares_.Keys()) visit(std::move(key));
   for (auto& key : pending_.StoreKeys()) visit(std::move(key));
   for (const auto& [name, topics] : offsets_) {
     for (const auto& [topic, partitions] : topics) {
@@ -197,6 +204,7 @@ void GroupMap::Clear() {
   offsets_.clear();
   committed_.clear();
   consumers_ = {};
+  shares_ = {};
   pending_ = {};
 }
 
@@ -222,7 +230,7 @@ std::string GroupMap::Describe() const {
             fmt::format("offset {} {}-{}: {}\n", name, topic, partition, broker::Describe(offset));
     }
   }
-  return out + pending_.Describe() + consumers_.Describe();
+  return out + pending_.Describe() + consumers_.Describe() + shares_.Describe();
 }
 
 }  // namespace kronika::broker

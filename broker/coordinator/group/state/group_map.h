@@ -22,8 +22,9 @@
 #include "broker/coordinator/group/state/consumer_map.h"
 #include "broker/coordinator/group/state/pending_offsets.h"
 #include "broker/coordinator/group/state/records.h"
+#include "broker/coordinator/group/state/share_map.h"
 #include "broker/model/partition_id.h"
-#include "broker/partition/taken_changes.h"
+#include "broker/model/taken_changes.h"
 
 namespace kronika::broker {
 
@@ -40,8 +41,8 @@ class GroupMap {
   using AllOffsets = std::map<std::string, Offsets, std::less<>>;  // by group
   using CommittedCounts = std::map<PartitionId, std::int32_t>;
 
-  // One record outside of a transaction.
-  void Apply(Bytes key, std::optional<Bytes> value);
+  // One record outside of a transaction. Only share groups' topics keep their `place` in the log.
+  void Apply(Bytes key, std::optional<Bytes> value, ShareEpoch place = {});
   // One record of the producer's transaction. kCorruption: it is no offset.
   Status ApplyPending(std::int64_t producer, std::int64_t record_offset, Bytes key, Bytes value);
   // The marker that ends the producer's transaction; it may have no offsets here.
@@ -60,6 +61,7 @@ class GroupMap {
   // topics had ids are of no partition.
   const CommittedCounts& committed() const { return committed_; }
   const ConsumerMap& consumers() const { return consumers_; }
+  const ShareMap& shares() const { return shares_; }
   const PendingOffsets& pending() const { return pending_; }
   // Whether anything is known of it.
   bool Knows(std::string_view group) const;
@@ -82,7 +84,8 @@ class GroupMap {
 
  private:
   // These return false for what does not decode.
-  bool ApplyRecord(Bytes key, const std::optional<Bytes>& value, std::int64_t record_offset);
+  bool ApplyRecord(Bytes key, const std::optional<Bytes>& value, std::int64_t record_offset,
+                   ShareEpoch place = {});
   bool ApplyGroup(const GroupKey& key, const std::optional<Bytes>& value);
   bool ApplyOffset(const OffsetKey& key, Bytes value, std::int64_t record_offset);
   // The offset counts from now on, and overtakes pending ones before `record_offset`.
@@ -94,6 +97,7 @@ class GroupMap {
 
   Groups groups_;
   ConsumerMap consumers_;
+  ShareMap shares_;
   AllOffsets offsets_;
   CommittedCounts committed_;  // of offsets_
   PendingOffsets pending_;

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "metadata/configs/broker_configs.h"
+
 namespace kronika::broker {
 
 struct GroupOptions {
@@ -34,6 +36,9 @@ struct GroupOptions {
   std::vector<std::string> consumer_assignors = {"uniform", "range"};  // never empty
   bool consumer_upgrade = true;  // of a classic group that has members
   bool consumer_downgrade = true;
+
+  // Share groups read group.share.* here, and resolve their own configs against it.
+  metadata::BrokerSettings share_defaults = {};
 };
 
 }  // namespace kronika::broker

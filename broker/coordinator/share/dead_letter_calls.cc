@@ -1,0 +1,115 @@
+// See dead_letter_calls.h.
+#include "broker/coordinator/share/dead_letter_calls.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/rpc/operations.h"
+#include "broker/rpc/payload_parts.h"
+#include "metadata/configs/live_configs.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr Duration kDeadLetterCallTimeout = std::chrono::seconds(5);
+constexpr std::int32_t kDeadLetterCallBytesMax = 8 << 20;
+
+Status OutcomeOfDeadLetters(const Result<Slice>& answer) {
+  if (!answer) return Fail(ErrorCode::kUnavailable, answer.error().text);
+  LeReader in(answer->bytes());
+  const KafkaError error{in.Int<std::int16_t>()};
+  const std::string text = payload_parts::GetText(in);
+  if (!in.ok()) return payload_parts::Malformed("the answer to dead letters");
+  if (error == KafkaError::kNone) return {};
+  const bool too_large =
+      error == KafkaError::kMessageTooLarge || error == KafkaError::kRecordListTooLarge;
+  return Fail(too_large ? ErrorCode::kInvalidArgument : ErrorCode::kUnavailable,
+              fmt::format("{} {}", Name(error), text));
+}
+
+}  // namespace
+
+DeadLetterCalls::DeadLetterCalls(Environment environment) : environment_(std::move(environment)) {
+  environment_.calls.SetHandler(CallKind::kWriteDeadLetters,
+                                [this](BrokerId, const raft::Call& call, Done<Slice> answer) {
+                                  Append(call.payload, std::move(answer));
+                                });
+}
+
+Result<DeadLetterRoute> DeadLetterCalls::Route(GroupId source, const std::string& topic) {
+  const metadata::ImagePtr image = environment_.image();
+  const metadata::PartitionRef from = image->FindGroup(source);
+  if (!from) return Fail(ErrorCode::kUnavailable, "their own topic is deleted");
+  const metadata::TopicPtr target = image->FindTopic(topic);
+  if (!target) {
+    if (environment_.settings.creates_dead_letter_topics) Create(topic);
+    return Fail(ErrorCode::kUnavailable, fmt::format("it does not exist: create it with {}=true",
+                                                     metadata::kTakesDeadLettersConfig));
+  }
+  const metadata::TopicSettings settings = metadata::ResolveSettings(
+      *target,
+      metadata::TopicDefaultsInForce(*image, environment_.self, environment_.topic_defaults));
+  if (!settings.takes_dead_letters) {
+    return Fail(ErrorCode::kUnavailable,
+                fmt::format("set {}=true on it", metadata::kTakesDeadLettersConfig));
+  }
+  if (settings.compacts) {
+    return Fail(ErrorCode::kUnavailable,
+                "compaction would drop letters: set its cleanup.policy to delete");
+  }
+  const std::int32_t number = from.partition->number;
+  return DeadLetterRoute{
+      .source_topic = from.topic->name,
+      .source_partition = number,
+      .target = {target->id, number % static_cast<std::int32_t>(target->partitions.size())},
+      .batch_bytes_max =
+          static_cast<std::size_t>(std::min(settings.message_bytes_max, kDeadLetterCallBytesMax))};
+}
+
+void DeadLetterCalls::Create(const std::string& topic) {
+  if (!creating_.insert(topic).second) return;
+  const metadata::TopicRequest request{
+      .name = topic, .configs = {{std::string(metadata::kTakesDeadLettersConfig), "true"}}};
+  environment_.admin.Call<op::CreateTopics>(
+      metadata::TheCluster(), {.topics = {request}}, scope_.Now() + kDeadLetterCallTimeout,
+      scope_.Guard([this, topic](const Result<op::TopicResults>&) { creating_.erase(topic); }));
+}
+
+void DeadLetterCalls::Write(PartitionId target, const Slice& batch, Done<void> done) {
+  const BrokerId leader = environment_.leadership.Find(target.topic, target.number).leader;
+  if (leader == kNoBroker) {
+    return scope_.Post([done = std::move(done)]() mutable {
+      done(Fail(ErrorCode::kUnavailable, "its partition has no leader"));
+    });
+  }
+  LeWriter out;
+  payload_parts::Put(out, target.topic);
+  out.Int(target.number).Blob(batch.bytes());
+  environment_.calls.Start(leader, CallKind::kWriteDeadLetters, Slice::CopyOf(out.Take()),
+                           kDeadLetterCallTimeout,
+                           [done = std::move(done)](const Result<Slice>& answer) mutable {
+                             done(OutcomeOfDeadLetters(answer));
+                           });
+}
+
+void DeadLetterCalls::Append(const Slice& payload, Done<Slice> answer) const {
+  LeReader in(payload.bytes());
+  const Uuid topic = payload_parts::GetUuid(in);
+  const auto number = in.Int<std::int32_t>();
+  const Bytes batch = in.Blob();
+  if (!in.ok() || in.left() != 0) return answer(payload_parts::Malformed("dead letters"));
+  auto done = [answer = std::move(answer)](const AppendResult& result) mutable {
+    answer(
+        Slice::CopyOf(LeWriter().Int(std::to_underlying(result.error)).Blob(result.text).Take()));
+  };
+  // A deleted topic's replicas stay for a while.
+  Partition* partition =
+      environment_.image()->FindTopic(topic) ? environment_.partition(topic, number) : nullptr;
+  if (partition == nullptr) return done({.error = KafkaError::kNotLeaderOrFollower});
+  // The leader stamps it in place.
+  partition->Append({.batch = Slice::CopyOf(batch)}, std::move(done));
+}
+
+}  // namespace kronika::broker

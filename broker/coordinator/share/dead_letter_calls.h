@@ -1,0 +1,48 @@
+// DeadLetterCalls: both ends of the call that takes a batch of dead letters to their topic.
+//
+//   kWriteDeadLetters   topic id, partition, batch → Kafka's error code, text
+//
+// The broker's loop. Nothing is retried here: share/dead_letter_sender.h does that.
+#pragma once
+
+#include <functional>
+#include <set>
+#include <string>
+
+#include "base/scope.h"
+#include "broker/coordinator/transaction/any_broker_calls.h"
+#include "broker/model/leadership_view.h"
+#include "broker/partition/partition.h"
+#include "broker/rpc/admin_forwarder.h"
+#include "broker/share/share_environment.h"
+
+namespace kronika::broker {
+
+class DeadLetterCalls final : public DeadLetterTopics {
+ public:
+  struct Environment {
+    Loop& loop;
+    AnyBrokerCalls& calls;
+    const LeadershipView& leadership;
+    AdminForwarder& admin;
+    std::function<metadata::ImagePtr()> image;
+    std::function<Partition*(const Uuid& topic, std::int32_t partition)> partition;
+    const metadata::BrokerSettings& settings;
+    const metadata::ConfigMap& topic_defaults;  // of the node file
+    BrokerId self;
+  };
+  explicit DeadLetterCalls(Environment environment);
+
+  Result<DeadLetterRoute> Route(GroupId source, const std::string& topic) override;
+  void Write(PartitionId target, const Slice& batch, Done<void> done) override;
+
+ private:
+  void Create(const std::string& topic);
+  void Append(const Slice& payload, Done<Slice> answer) const;
+
+  Environment environment_;
+  std::set<std::string> creating_;
+  Scope scope_{environment_.loop};
+};
+
+}  // namespace kronika::broker

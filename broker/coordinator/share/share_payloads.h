@@ -1,0 +1,30 @@
+// What a share group's coordinator and the partitions' leaders ask each other, as bytes.
+//
+//   kOpenShare        ShareQuestion → a ShareOpening for each target
+//   kChangeShares     ShareQuestion → a ShareProgress for each target, with only its error
+//   kDescribeShares   ShareQuestion → a ShareProgress for each target
+//
+// Pure; any thread. The layout follows rpc/calls.h. Decoding trusts nothing (kCorruption).
+#pragma once
+
+#include "broker/coordinator/group/state/share_requests.h"
+#include "broker/share/share_offsets.h"
+
+namespace kronika::broker {
+
+struct ShareQuestion {
+  static constexpr std::size_t kTargetsMax = 512;  // bounds the turn of whoever answers
+  std::string group;
+  std::vector<ShareTarget> targets = {};
+};
+
+Slice EncodeShareQuestion(const ShareQuestion& question);
+Result<ShareQuestion> DecodeShareQuestion(Bytes bytes);
+
+// The decoders always give `count` items: errors if the call failed or its answer cannot be read.
+Slice EncodeOpenings(const std::vector<ShareOpening>& openings);
+std::vector<ShareOpening> DecodeOpenings(const Result<Slice>& answer, std::size_t count);
+Slice EncodeShareProgress(const std::vector<ShareProgress>& progress);
+std::vector<ShareProgress> DecodeShareProgress(const Result<Slice>& answer, std::size_t count);
+
+}  // namespace kronika::broker

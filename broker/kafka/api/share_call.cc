@@ -1,0 +1,162 @@
+// See share_call.h.
+#include "broker/kafka/api/share_call.h"
+
+#include <utility>
+
+#include "broker/kafka/rights/needs.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr std::size_t kShareMemberBytesMax = 255;
+constexpr Duration kAcknowledgeTimeMax = std::chrono::seconds(10);
+
+std::unexpected<ShareError> NoSession(KafkaError code, std::string_view text) {
+  return std::unexpected(ShareError{code, text});
+}
+
+ShareError ErrorOfAcks(KafkaError code) {
+  if (code != KafkaError::kInvalidRecordState) return {code};
+  return {code,
+          "the member does not hold all of these records: a lock expired or the leader changed. Or "
+          "it renews, and the group's share.renew.acknowledge.enable is false"};
+}
+
+// Waits for the outcomes of one request's acknowledgements. Its timer keeps it alive.
+class AcknowledgeCall final : public std::enable_shared_from_this<AcknowledgeCall>, private Waiter {
+ public:
+  AcknowledgeCall(Loop& loop, ShareAcks acks, std::move_only_function<void(ShareAcks)> done)
+      : loop_(loop), acks_(std::move(acks)), done_(std::move(done)) {}
+
+  ShareAcks& acks() { return acks_; }
+
+  ShareDone Await(ShareError& outcome) {
+    ++missing_;
+    outcome = {KafkaError::kRequestTimedOut, "a majority of replicas has not taken them in time"};
+    return [self = shared_from_this(), &outcome](KafkaError error) {
+      if (!self->done_) return;
+      outcome = ErrorOfAcks(error);
+      // Not inside the partition's own work, which may be its end.
+      if (--self->missing_ == 0 && self->waiting()) self->loop_.Post([self] { self->Finish(); });
+    };
+  }
+
+  void Wait(WaitList& connection) {
+    if (missing_ == 0) return Finish();
+    connection.Join(*this);
+    timer_ = loop_.RunAfter(kAcknowledgeTimeMax, [self = shared_from_this()] { self->Finish(); });
+  }
+
+ private:
+  void OnAppended(std::uint64_t /*bytes*/) override {}
+  void OnChanged() override {
+    const auto keep_alive = shared_from_this();
+    End();
+  }
+  std::move_only_function<void(ShareAcks)> End() {
+    Leave();
+    loop_.Cancel(timer_);
+    return std::exchange(done_, nullptr);
+  }
+  void Finish() {
+    const auto keep_alive = shared_from_this();
+    if (done_) End()(std::move(acks_));
+  }
+
+  Loop& loop_;
+  ShareAcks acks_;
+  std::move_only_function<void(ShareAcks)> done_;
+  std::size_t missing_ = 0;
+  TimerId timer_;
+};
+
+}  // namespace
+
+std::expected<std::shared_ptr<ShareSession>, ShareError> EnterSession(
+    const Services& services, const RequestContext& context, const ShareSessionName& name) {
+  const ShareSessionKey key{context.caller->principal, std::string(name.group.value_or("")),
+                            std::string(name.member.value_or(""))};
+  if (key.group.empty() || key.group.size() > ShareOffsets::kGroupIdBytesMax)
+    return NoSession(KafkaError::kInvalidRequest, "a share group's id has 1 to 1,024 bytes");
+  if (key.member.empty() || key.member.size() > kShareMemberBytesMax)
+    return NoSession(KafkaError::kInvalidRequest, "a member's id has 1 to 255 bytes");
+  std::shared_ptr<ShareSession> session;
+  if (name.epoch == kOpenShareSession) {
+    session = services.share_sessions->Open(key, context.connection->waiting);
+    if (!session) {
+      return NoSession(KafkaError::kShareSessionLimitReached,
+                       "this broker has as many share sessions as group.share.max.share.sessions");
+    }
+  } else {
+    session = services.share_sessions->Find(key);
+    if (!session) return NoSession(KafkaError::kShareSessionNotFound, "open a session first");
+    if (name.epoch != kCloseShareSession && name.epoch != session->next_epoch)
+      return NoSession(KafkaError::kInvalidShareSessionEpoch, "it is not the session's next epoch");
+    session->next_epoch = session->next_epoch == INT32_MAX ? 1 : session->next_epoch + 1;
+  }
+  if (session->end_fetch) std::exchange(session->end_fetch, nullptr)();
+  return session;
+}
+
+std::int32_t LockDurationMs(const Services& services, std::string_view group) {
+  const metadata::ImagePtr image = services.metadata->Image();
+  return metadata::ResolveShareSettings(metadata::OwnGroupConfigs(*image, group), services.settings)
+      .lock_duration_ms;
+}
+
+std::expected<ShareLeader*, KafkaError> FindShareLeader(const Services& services,
+                                                        const rights::Access& access,
+                                                        PartitionId partition) {
+  const metadata::TopicPtr topic = access.image().FindTopic(partition.topic);
+  if (!topic) return std::unexpected(KafkaError::kUnknownTopicId);
+  if (!access.Allows(rights::ShareFetchNeeds::kTopic, topic->name))
+    return std::unexpected(KafkaError::kTopicAuthorizationFailed);
+  const FoundReplica replica = FindReplica(services, *topic, partition.number);
+  if (replica.partition == nullptr) return std::unexpected(replica.error);
+  if (ShareLeader* leader = replica.partition->shares()) return leader;
+  return std::unexpected(KafkaError::kNotLeaderOrFollower);
+}
+
+void AddAcks(PartitionAcks& to, std::int64_t first_offset, std::int64_t last_offset,
+             std::span<const std::int8_t> types, bool may_renew) {
+  const auto refuse = [&to](std::string_view why) {
+    to = {.error = {KafkaError::kInvalidRequest, why}};
+  };
+  if (to.error) return;
+  const std::int64_t floor = to.acks.empty() ? 0 : to.acks.back().range.end;
+  if (first_offset < floor || last_offset < first_offset || last_offset == INT64_MAX)
+    return refuse("acknowledged offsets have to ascend, and must not overlap");
+  const OffsetRange all{first_offset, last_offset + 1};
+  if (types.size() != 1 && std::ssize(types) != all.size())
+    return refuse("a batch of acknowledgements has one type, or one for each offset");
+  std::int64_t offset = first_offset;
+  for (const std::int8_t number : types) {
+    const AckType type{number};
+    if (type < AckType::kGap || type > (may_renew ? AckType::kRenew : AckType::kReject))
+      return refuse("an unknown type of acknowledgement, or a renewal without is_renew_ack");
+    if (to.acks.empty() || to.acks.back().type != type || to.acks.back().range.end != offset)
+      to.acks.push_back({{offset, offset}, type});
+    to.acks.back().range.end = types.size() == 1 ? all.end : ++offset;
+  }
+}
+
+void Acknowledge(const Services& services, const RequestContext& context,
+                 const ShareSession& session, ShareAcks acks,
+                 std::move_only_function<void(ShareAcks)> done) {
+  const rights::Access access(services, context, kafka::ApiKey::kShareAcknowledge);
+  const auto call =
+      std::make_shared<AcknowledgeCall>(*services.loop, std::move(acks), std::move(done));
+  for (auto& [id, partition] : call->acks()) {
+    if (partition.error || partition.acks.empty()) continue;
+    const auto leader = FindShareLeader(services, access, id);
+    SharePartition* share = leader ? (*leader)->Find(session.key.group) : nullptr;
+    if (share != nullptr) {
+      share->Acknowledge(session.holder, partition.acks, call->Await(partition.error));
+    } else {
+      partition.error = ErrorOfAcks(leader ? KafkaError::kInvalidRecordState : leader.error());
+    }
+  }
+  call->Wait(context.connection->waiting);
+}
+
+}  // namespace kronika::broker

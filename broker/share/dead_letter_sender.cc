@@ -1,0 +1,101 @@
+// See dead_letter_sender.h.
+#include "broker/share/dead_letter_sender.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "base/planted.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr std::size_t kDeadLetterRangesMax = 2'000;
+constexpr std::size_t kOriginalsBytes = 1 << 20;
+constexpr Duration kDeadLetterPauseMin = std::chrono::milliseconds(50);
+constexpr Duration kDeadLetterPauseMax = std::chrono::seconds(2);
+
+}  // namespace
+
+void DeadLetterSender::Send() {
+  const RangeMap<Unfinished>& due = environment_.records.dead_letters();
+  if (due.empty() || std::exchange(under_way_, true)) return;
+  // A deposed leader would else write letters of records that its successor delivers.
+  auto on_committed =
+      [this, records = due.Within({0, INT64_MAX}, kDeadLetterRangesMax)](KafkaError error) mutable {
+        if (error == KafkaError::kNone) Read(std::move(records));
+      };
+  environment_.writer.AwaitCommit(scope_.Guard(std::move(on_committed)));
+}
+
+void DeadLetterSender::Read(std::vector<RangeMap<Unfinished>::Part> records) {
+  const metadata::ShareSettings& settings = environment_.settings();
+  ShareHost& host = environment_.host;
+  if (settings.dead_letter_topic.empty()) {
+    const OffsetRange all{0, INT64_MAX};
+    return End({&all, 1});
+  }
+  auto route = environment_.broker.dead_letters.Route(host.group_id(), settings.dead_letter_topic);
+  if (!route) return TryAgain(route.error().text);
+  route->batch_bytes_max = std::min(route->batch_bytes_max, batch_bytes_max_);
+  const std::int64_t first = records.front().range.first;
+  DeadLetterOrder order{.route = std::move(*route),
+                        .group = environment_.group,
+                        .wall_ms = host.AgreedWallMs(),
+                        .records = std::move(records)};
+  if (!settings.dead_letters_copy_record) return Build(std::move(order));
+  auto on_read = [this, first, order = std::move(order)](const ShareRead& read) mutable {
+    order.originals = MakeWindow(first, read.batches);
+    if (!order.originals->Covers(first)) return TryAgain("its record could not be read");
+    Build(std::move(order));
+  };
+  host.Read(first, kOriginalsBytes, false, scope_.Guard(std::move(on_read)));
+}
+
+void DeadLetterSender::Build(DeadLetterOrder order) {
+  const auto batch = std::make_shared<DeadLetterBatch>();
+  Thunk write = [this, batch, route = order.route] { Write(route, std::move(*batch)); };
+  scope_.Background([batch, order = std::move(order)] { *batch = BuildDeadLetters(order); },
+                    std::move(write));
+}
+
+void DeadLetterSender::Write(const DeadLetterRoute& route, DeadLetterBatch batch) {
+  const Slice bytes = std::exchange(batch.bytes, {});
+  auto on_written = [this, size = bytes.size(), batch = std::move(batch)](const Status& written) {
+    if (!written && !KRONIKA_PLANTED("share-dead-letter-not-awaited")) {
+      // Only a letter that is too large by itself loses its record.
+      if (written.error().code == ErrorCode::kInvalidArgument)
+        batch_bytes_max_ = batch.count > 1 ? size * 3 / 4 : size - 1;
+      return TryAgain(written.error().text);
+    }
+    environment_.broker.counts.dead_letters += batch.count;
+    environment_.broker.counts.dead_letters_without_record += batch.without_record;
+    End(batch.records);
+  };
+  environment_.broker.dead_letters.Write(route.target, bytes, scope_.Guard(std::move(on_written)));
+}
+
+void DeadLetterSender::End(std::span<const OffsetRange> records) {
+  for (const OffsetRange range : records) environment_.records.EndDeadLetters(range);
+  if (environment_.records.dead_letters().empty()) batch_bytes_max_ = SIZE_MAX;
+  pause_ = {};
+  under_way_ = false;
+  environment_.on_records_ended();
+}
+
+void DeadLetterSender::TryAgain(std::string_view why) {
+  ++environment_.broker.counts.dead_letter_failures;
+  pause_ = std::clamp(2 * pause_, kDeadLetterPauseMin, kDeadLetterPauseMax);
+  if (pause_ == kDeadLetterPauseMax && failure_line_.Next(scope_.Now())) {
+    environment_.broker.log.Warn("share group {}: {} dead letters wait for topic {}: {}",
+                                 environment_.group,
+                                 environment_.records.dead_letters().offset_count(),
+                                 environment_.settings().dead_letter_topic, why);
+  }
+  scope_.RunAfter(pause_, [this] {
+    under_way_ = false;
+    Send();
+  });
+}
+
+}  // namespace kronika::broker

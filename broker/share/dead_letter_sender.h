@@ -1,0 +1,53 @@
+// DeadLetterSender: writes the dead letters that are due of one share group in one partition.
+//
+//   due ─▶ that is committed ─▶ read ─▶ build, beside the loop ─▶ write ─▶ done
+//
+// The broker's loop. One batch is under way at a time. A record is done only after its letter is
+// committed, so a failure may repeat letters but loses none (safety rule Q11). It is tried again
+// for as long as it takes.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "base/rarely.h"
+#include "base/scope.h"
+#include "broker/share/dead_letter_batch.h"
+#include "broker/share/in_flight_records.h"
+#include "broker/share/share_writer.h"
+
+namespace kronika::broker {
+
+class DeadLetterSender {
+ public:
+  struct Environment {
+    ShareEnvironment& broker;
+    ShareHost& host;
+    ShareWriter& writer;
+    const std::string& group;
+    InFlightRecords& records;
+    std::function<const metadata::ShareSettings&()> settings;
+    std::function<void()> on_records_ended;
+  };
+  explicit DeadLetterSender(Environment environment) : environment_(std::move(environment)) {}
+
+  // Begins, if letters are due and none is under way.
+  void Send();
+
+ private:
+  void Read(std::vector<RangeMap<Unfinished>::Part> records);
+  void Build(DeadLetterOrder order);
+  void Write(const DeadLetterRoute& route, DeadLetterBatch batch);
+  void End(std::span<const OffsetRange> records);
+  void TryAgain(std::string_view why);
+
+  Environment environment_;
+  bool under_way_ = false;
+  Duration pause_{};
+  // The target's leader may take less than this broker knows: by its journal, or its node file.
+  std::size_t batch_bytes_max_ = SIZE_MAX;
+  Rarely failure_line_;
+  Scope scope_{environment_.broker.loop};
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,56 @@
+// ShareOffsets: what a share group's coordinator asks of a partition's leader, and what it answers
+// when a leader asks.
+//
+// The broker's loop. Completions run once, and may run inside the call.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "broker/model/kafka_error.h"
+#include "broker/share/share_state.h"
+
+namespace kronika::broker {
+
+// The coordinator's answer to a leader that has no state of a group.
+struct ShareOpening {
+  // Any error is worth asking again: the group may not have subscribed yet.
+  KafkaError error = KafkaError::kNone;
+  ShareEpoch epoch = {};
+  // The partition is younger than the subscription. Else share.auto.offset.reset says where the
+  // group begins.
+  bool from_beginning = false;
+};
+using ShareOpeningDone = std::move_only_function<void(ShareOpening)>;
+
+struct ShareProgress {
+  KafkaError error = KafkaError::kNone;  // kNotLeaderOrFollower
+  std::int64_t start_offset = -1;        // -1: the group has no state in this partition
+  std::int64_t lag = -1;
+  std::int32_t leader_epoch = -1;
+};
+
+// kNotLeaderOrFollower: the outcome is unknown. Repeating the call does no harm.
+using ShareDone = std::move_only_function<void(KafkaError)>;
+
+class ShareOffsets {
+ public:
+  // Share groups of one partition, and the bytes of their ids.
+  static constexpr std::size_t kGroupsMax = 1'000;
+  static constexpr std::size_t kGroupIdBytesMax = 1'024;
+
+  virtual ~ShareOffsets() = default;
+  // The group begins anew at `start` (not negative), and its locks end. `done` runs when that, or
+  // something newer, is committed; the caller keeps the time limit. kPolicyViolation is final: the
+  // partition has kGroupsMax other groups.
+  virtual void Reset(const std::string& group, ShareEpoch epoch, std::int64_t start,
+                     ShareDone done) = 0;
+  // As Reset; the partition forgets the group.
+  virtual void Delete(const std::string& group, ShareEpoch epoch, ShareDone done) = 0;
+  // Once a quorum has confirmed the leader.
+  virtual void Describe(const std::string& group,
+                        std::move_only_function<void(ShareProgress)> done) = 0;
+};
+
+}  // namespace kronika::broker

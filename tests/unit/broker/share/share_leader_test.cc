@@ -1,0 +1,231 @@
+// What a partition's leader does for a share group: locks, acknowledgements, times, dead letters.
+#include "tests/unit/broker/share/share_world.h"
+
+namespace kronika::broker {
+namespace {
+
+using enum AckType;
+using enum KafkaError;
+
+TEST_F(ShareLeaderTest, AGroupsStartIsCommittedBeforeItsFirstRecord) {
+  Produce(3);
+  BeginToOpen();
+  Produce(2);
+  Wait(100);
+  ASSERT_EQ(leader_->Find(group_), nullptr);
+  Commit();
+  FailOver();
+  EXPECT_EQ(Fetch(kAnn), "3-4*1");
+}
+
+TEST_F(ShareLeaderTest, AnAcceptanceSucceedsOnceItIsCommitted) {
+  Open();
+  Produce(4);
+  EXPECT_EQ(Fetch(kAnn), "0-3*1");
+  host_.has_room = false;
+  const Outcome accepted = Ack(kAnn, {1, 3});
+  Commit();
+  EXPECT_EQ(*accepted, std::nullopt);
+  host_.has_room = true;
+  Wait(10);
+  Commit();
+  EXPECT_EQ(*accepted, kNone);
+  const Outcome lost = Ack(kAnn, {3, 4});
+  Wait(10);
+  FailOver();
+  EXPECT_EQ(*lost, kNotLeaderOrFollower);
+  EXPECT_EQ(Fetch(kBob), "0-0*1 3-3*1");
+}
+
+TEST_F(ShareLeaderTest, OnlyALaterCommitConfirmsTheLeader) {
+  Open();
+  Produce(2);
+  Fetch(kAnn);
+  Ack(kAnn, {0, 1});
+  Wait(1);
+  const ShareLeader::Mark arrival = leader_->Now();
+  Commit();
+  EXPECT_FALSE(leader_->CommittedSince(arrival));
+  Ack(kAnn, {1, 2});
+  Commit();
+  EXPECT_TRUE(leader_->CommittedSince(arrival));
+}
+
+TEST_F(ShareLeaderTest, ARecordHasOneHolder) {
+  Open();
+  Produce(6);
+  EXPECT_EQ(Fetch(kAnn, 2), "0-1*1");
+  EXPECT_EQ(Fetch(kBob, 2), "2-3*1");
+  EXPECT_EQ(Fetch(kAnn, 2), "4-5*1");
+  EXPECT_EQ(*Ack(kAnn, {0, 3}), kInvalidRecordState);
+  leader_->Find(group_)->ReleaseAll(kAnn);
+  EXPECT_EQ(Fetch(kAnn), "0-1*2 4-5*2");
+}
+
+TEST_F(ShareLeaderTest, ALockEndsUnlessItIsRenewedOrItsRecordAccepted) {
+  Open();
+  Produce(3);
+  Fetch(kAnn);
+  Wait(20'000);
+  Ack(kAnn, {0, 1});
+  EXPECT_EQ(*Ack(kAnn, {1, 2}, kRenew), kNone);
+  Wait(10'000);
+  EXPECT_EQ(Fetch(kBob), "2-2*2");
+  Wait(20'000);
+  EXPECT_EQ(Fetch(kBob), "1-1*2");
+}
+
+TEST_F(ShareLeaderTest, LateDeliveriesShrinkAndTheLastOneEndsTheRecord) {
+  Open();
+  Produce(8);
+  for (const char* expected : {"0-7*1", "0-7*2", "0-7*3", "0-3*4", "0-0*5", "1-1*5"}) {
+    EXPECT_EQ(Fetch(kAnn, 8), expected);
+    leader_->Find(group_)->ReleaseAll(kAnn);
+  }
+  Commit();
+  EXPECT_EQ(Lag(), 6);
+}
+
+TEST_F(ShareLeaderTest, AStuckRecordHoldsUpNoOther) {
+  Open({{"share.partition.max.record.locks", "3"}});
+  Produce(1);
+  Fetch(kAnn);
+  for (std::int64_t next = 1; next < 20; next += 2) {
+    Produce(3);
+    EXPECT_EQ(Fetch(kBob), std::to_string(next) + "-" + std::to_string(next + 1) + "*1");
+    Ack(kBob, {next, next + 2});
+  }
+}
+
+TEST_F(ShareLeaderTest, BackOffDoublesAlsoOverAFailover) {
+  Open(
+      {{"kronika.share.retry.backoff.ms", "1000"}, {"kronika.share.retry.backoff.max.ms", "3000"}});
+  Produce(1);
+  Fetch(kAnn);
+  for (const int wait_ms : {1'000, 2'000, 3'000}) {
+    Ack(kAnn, {0, 1}, kRelease);
+    Commit();
+    FailOver();
+    Wait(wait_ms - 1);
+    EXPECT_EQ(Fetch(kAnn), "");
+    Wait(1);
+    EXPECT_NE(Fetch(kAnn), "");
+  }
+}
+
+TEST_F(ShareLeaderTest, AtTheBoundOnlyTheCursorStops) {
+  Open({{"kronika.share.unfinished.max", "4"}});
+  Produce(10);
+  EXPECT_EQ(Fetch(kAnn), "0-3*1");
+  Ack(kAnn, {0, 2}, kRelease);
+  EXPECT_EQ(Fetch(kAnn), "0-1*2");
+  EXPECT_EQ(broker_.counts.stopped_cursors, 1);
+  Ack(kAnn, {1, 3});
+  EXPECT_EQ(Fetch(kAnn), "4-5*1");
+}
+
+TEST_F(ShareLeaderTest, MarkersAndAbortedRecordsEndWithoutAClient) {
+  Open({{"share.isolation.level", "read_committed"}});
+  const wal::RecordBuilder::Options producer{
+      .producer_id = 7, .producer_epoch = 0, .base_sequence = 0, .transactional = true};
+  for (const bool commit : {false, true}) {
+    Produce(2, {.value = "v"}, producer);
+    host_.Append(
+        wal::BuildTransactionMarker({.producer_id = 7, .producer_epoch = 0}, 0, commit, 0));
+  }
+  host_.aborted = {{7, 0}};
+  EXPECT_EQ(Fetch(kAnn), "3-4*1");
+  Commit();
+  EXPECT_EQ(Lag(), 2);
+}
+
+TEST_F(ShareLeaderTest, HeadersDelayExpireAndFilter) {
+  host_.offsets.delivery_headers = true;
+  Open({{"kronika.share.filter", "for=us"}});
+  Wait(5'000);
+  const std::int64_t due_ms = loop_.WallNowMs() + 60'000;
+  const std::string due = std::to_string(due_ms);
+  Produce(1, {.headers = {{"for", "us"}, {wal::kDeliverAtHeader, due}}},
+          {.codec = wal::Codec::kZstd});
+  Produce(1, {.headers = {{"for", "us"}, {wal::kExpiresAtHeader, "1"}}});
+  Produce(1, {.headers = {{"for", "them"}}});
+  Produce(1, {.headers = {{"for", "us"}}});
+  EXPECT_EQ(Fetch(kAnn), "3-3*1");
+  Ack(kAnn, {3, 4});
+  Commit();
+  EXPECT_EQ(Lag(), 1);
+  Wait(static_cast<int>(due_ms - loop_.WallNowMs()) - 1);
+  EXPECT_EQ(Fetch(kAnn), "");
+  Wait(1);
+  EXPECT_EQ(Fetch(kAnn), "0-0*1");
+}
+
+TEST_F(ShareLeaderTest, ADelayHoldsTheCursorAndALifetimeEndsRecords) {
+  Open({{"kronika.share.delay.ms", "1000"}, {"kronika.share.ttl.ms", "2000"}});
+  Produce(2, {.timestamp = loop_.WallNowMs()});
+  Wait(999);
+  EXPECT_EQ(Fetch(kAnn), "");
+  Wait(1);
+  EXPECT_EQ(Fetch(kAnn, 1), "0-0*1");
+  Wait(1'000);
+  EXPECT_EQ(Fetch(kAnn), "");
+  EXPECT_EQ(broker_.counts.expired, 1);
+}
+
+TEST_F(ShareLeaderTest, ARecordIsDoneOnlyAfterItsDeadLetter) {
+  Open({{"errors.deadletterqueue.copy.record.enable", "true"},
+        {"errors.deadletterqueue.topic.name", "dlq.jobs"}});
+  const std::string too_large(5'000, 'x');
+  Produce(2);
+  Produce(1, {.value = too_large});
+  Fetch(kAnn);
+  dead_letters_.is_up = false;
+  Ack(kAnn, {1, 3}, kReject);
+  const auto work_on = [this] {
+    for (int i = 0; i < 10; ++i) {
+      Commit();
+      Wait(500);
+    }
+  };
+  work_on();
+  EXPECT_EQ(Lag(), 3);
+  dead_letters_.is_up = true;
+  FailOver();
+  work_on();
+  EXPECT_EQ(dead_letters_.letters, (std::vector<std::string>{"1:v", "2:-"}));
+  EXPECT_EQ(Lag(), 1);
+}
+
+TEST_F(ShareLeaderTest, AResetEndsLocksOnceAndItsRepetitionNothing) {
+  Open();
+  Produce(3);
+  Fetch(kAnn);
+  const Outcome reset = NoOutcome();
+  leader_->Reset(group_, {1, 2}, 1, Into(reset));
+  EXPECT_EQ(leader_->Find(group_), nullptr);
+  Commit();
+  EXPECT_EQ(*reset, kNone);
+  EXPECT_EQ(Fetch(kBob), "1-2*1");
+  leader_->Reset(group_, {1, 2}, 1, Into(reset));
+  Commit();
+  EXPECT_EQ(Fetch(kAnn), "");
+}
+
+TEST_F(ShareLeaderTest, ATransferWaitsBrieflyForAcknowledgements) {
+  Open();
+  Produce(2);
+  Fetch(kAnn, 1);
+  EXPECT_FALSE(leader_->PrepareTransfer());
+  EXPECT_EQ(Fetch(kBob), "");
+  Wait(900);
+  EXPECT_TRUE(leader_->PrepareTransfer());
+  Wait(600);
+  EXPECT_EQ(Fetch(kBob), "1-1*1");
+  Ack(kAnn, {0, 1});
+  Ack(kBob, {1, 2});
+  Commit();
+  EXPECT_TRUE(leader_->PrepareTransfer());
+}
+
+}  // namespace
+}  // namespace kronika::broker
