@@ -46,7 +46,7 @@ def java_hash(text):
 @clients.needs("kcat")
 @clients.needs_kafka_python()
 class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, coordinated.Transactions, coordinated.ConsumerGroups,
-               replica_dirs.ReplicaDirs, quota_keys.Quotas, ClusterTest):
+               coordinated.ShareGroups, replica_dirs.ReplicaDirs, quota_keys.Quotas, ClusterTest):
     SETTINGS = {"broker_defaults": "{group.initial.rebalance.delay.ms: 100, transaction.state.log.num.partitions: 3}"}  # noqa: RUF012
 
     @classmethod

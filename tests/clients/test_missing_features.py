@@ -1,7 +1,8 @@
 """A client that asks for something which the cluster lacks ends with a message, and does not wait for ever.
 
 The broker starts from tests/released/one-broker-version-3.tar.xz: a data directory of metadata version 3, with the topic "orders".
-Transactions and the groups of KIP-848 are missing until Kafka's tool raises the version; share and streams groups always are.
+Transactions and the groups of KIP-848 are missing until Kafka's tool raises the version to 4, which has no share groups yet.
+Streams groups are always missing.
 Seen to fail: with the planted bug transactions-before-upgrade (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...).
 """
 
@@ -110,11 +111,13 @@ class Raised(Version3):
     def test_kafkas_tool_raises_all_features_and_lowers_none(self):
         if LONG_FORM:
             self.assertIn("can be upgraded", self.java("features", "upgrade", "--feature", "group.version=1", "--dry-run"))
-            self.assertEqual({"kronika.metadata.version": "3", "transaction.version": "0", "group.version": "0"}, self.levels())
+            self.assertEqual({"kronika.metadata.version": "3", "transaction.version": "0", "group.version": "0", "share.version": "0"},
+                             self.levels())
         self.assertIn("was upgraded to 2", self.java("features", "upgrade", "--feature", "transaction.version=2"))
         if LONG_FORM:
             self.assertIn("never lowered", self.java("features", "disable", "--feature", "group.version"))
-        self.assertEqual({"kronika.metadata.version": "4", "transaction.version": "2", "group.version": "1"}, self.levels())
+        self.assertEqual({"kronika.metadata.version": "4", "transaction.version": "2", "group.version": "1", "share.version": "0"},
+                         self.levels())
         self.assertEqual(0, self.transact().returncode)
         self.assertEqual(["one", "two", "three"], self.python(CONSUMER).stdout.split())
 

@@ -1,4 +1,4 @@
-"""The cases of test_every_key.py for transactions and the groups of KIP-848. kcat, which reads committed records, is the witness."""
+"""The cases of test_every_key.py for transactions, consumer groups and share groups. kcat reads only committed records."""
 
 import time
 
@@ -137,3 +137,78 @@ class ConsumerGroups:
         name = self.create("described-consumers")
         told, = APIS["ConsumerGroupDescribe"].ask(self.join_consumer_group(name), group_ids=[name])["groups"]
         self.assertEqual([("first", [name])], [(each["member_id"], each["subscribed_topic_names"]) for each in told["members"]])
+
+
+class SharedTopic:
+    """A topic with three records, and a share group of its name that begins at the second."""
+
+    def __init__(self, test):
+        self.name = test.create("shared")
+        self.leader = test.leader_of(self.name)
+        test.assertEqual((0, 0), self.leader.produce(self.name, wire.batch([b"a", b"b", b"c"], int(time.time() * 1000))))
+        self.id = APIS["Metadata"].ask(self.leader, topics=[{"name": self.name}])["topics"][0]["topic_id"]
+        for broker in range(test.BROKERS):
+            wait_for(lambda b=broker: test.connect(b).leader(self.name)[0] == 0, 10, "every broker knows the topic")
+        self.coordinator, _ = first_answer(test, GROUP_KEY, self.name, "AlterShareGroupOffsets", group_id=self.name,
+                                           topics=[{"topic_name": self.name, "partitions": [{"start_offset": 1}]}])
+
+    def progress(self):
+        """The start offset and the lag."""
+        asked = {"group_id": self.name, "topics": [{"topic_name": self.name, "partitions": [0]}]}
+        told = APIS["DescribeShareGroupOffsets"].ask(self.coordinator, groups=[asked])["groups"][0]["topics"][0]["partitions"][0]
+        return told["start_offset"], told["lag"]
+
+    def heartbeat(self, epoch):
+        APIS["ShareGroupHeartbeat"].ask(self.coordinator, group_id=self.name, member_id="first", member_epoch=epoch,
+                                        subscribed_topic_names=[self.name])
+
+    def in_session(self, api, epoch, partition, **request):
+        return APIS[api].ask(self.leader, group_id=self.name, member_id="first", share_session_epoch=epoch,
+                             topics=[{"topic_id": self.id, "partitions": [partition]}], **request)
+
+    def acquire(self):
+        told = self.in_session("ShareFetch", 0, {}, max_wait_ms=10_000, max_records=10, batch_size=10)
+        return [(each["first_offset"], each["last_offset"]) for each in told["responses"][0]["partitions"][0]["acquired_records"]]
+
+
+class ShareGroups:
+    def test_share_group_heartbeat(self):
+        """A group can be deleted once its member has left, and its partitions forget it."""
+        shared = SharedTopic(self)
+
+        def delete():
+            return APIS["DeleteGroups"].ask(shared.coordinator, groups_names=[shared.name])["results"][0]["error_code"]
+        shared.heartbeat(0)
+        self.assertEqual(ERRORS["NON_EMPTY_GROUP"], delete())
+        shared.heartbeat(-1)
+        self.assertEqual((0, (-1, -1)), (delete(), shared.progress()))
+
+    def test_share_group_describe(self):
+        shared = SharedTopic(self)
+        shared.heartbeat(0)
+        told, = APIS["ShareGroupDescribe"].ask(shared.coordinator, group_ids=[shared.name])["groups"]
+        self.assertEqual([("first", [shared.name])], [(each["member_id"], each["subscribed_topic_names"]) for each in told["members"]])
+
+    def test_share_fetch(self):
+        self.assertEqual([(1, 2)], SharedTopic(self).acquire())
+
+    def test_share_acknowledge(self):
+        shared = SharedTopic(self)
+        shared.acquire()
+        accepted = {"first_offset": 1, "last_offset": 1, "acknowledge_types": [1]}
+        shared.in_session("ShareAcknowledge", 1, {"acknowledgement_batches": [accepted]})
+        self.assertEqual((2, 1), shared.progress())
+
+    def test_describe_share_group_offsets(self):
+        shared = SharedTopic(self)
+        shared.leader.produce(shared.name, wire.batch([b"d"], int(time.time() * 1000)))
+        self.assertEqual((1, 3), shared.progress())
+
+    def test_alter_share_group_offsets(self):
+        """The lag is known at once (KAFKA-20034)."""
+        self.assertEqual((1, 2), SharedTopic(self).progress())
+
+    def test_delete_share_group_offsets(self):
+        shared = SharedTopic(self)
+        APIS["DeleteShareGroupOffsets"].ask(shared.coordinator, group_id=shared.name, topics=[{"topic_name": shared.name}])
+        self.assertEqual((-1, -1), shared.progress())

@@ -44,6 +44,7 @@ class Scene:
         end = request("ListOffsets", replica_id=-1, topics=[{"name": self.topic, "partitions": [{"timestamp": -1}]}])
         self.node, told = served(brokers, end)
         self.leader_epoch, = only("leader_epoch")(told)
+        self.topic_id, = only("topic_id")(pipelined(brokers[self.node], request("Metadata", topics=[{"name": self.topic}])))
         self.connection, self.reads, self.told = brokers[self.node], reads(self), None
 
     def seen(self, names, behind=()):

@@ -12,7 +12,7 @@ from schemas import APIS
 from secured import ALLOW, ITERATIONS, OPERATIONS, RESOURCES
 
 TOPIC, READ = RESOURCES.index("topic"), OPERATIONS.index("read")
-SCRAM_SHA_256, TRANSACTIONAL, READ_COMMITTED = 1, 0x10, 1
+SCRAM_SHA_256, TRANSACTIONAL, READ_COMMITTED, ACCEPT = 1, 0x10, 1, 1
 LATEST, EARLIEST, LEAVE = -1, -2, -1
 TIMEOUT_MS, SESSION_MS = 20_000, 600_000
 
@@ -86,6 +86,8 @@ def reads(s):
         "classic group": (request("DescribeGroups", groups=[s.name]), only("group_state", "members")),
         "membership": (request("Heartbeat", group_id=s.name, member_id="other", group_instance_id="static"), only("error_code")),
         "consumer group": (request("ConsumerGroupDescribe", group_ids=[s.name]), only("error_code", "subscribed_topic_names")),
+        "share group": (request("ShareGroupDescribe", group_ids=[s.name]), only("error_code", "subscribed_topic_names")),
+        "share offsets": (request("DescribeShareGroupOffsets", groups=[{"group_id": s.name, "topics": None}]), only("start_offset")),
         "transaction": (request("DescribeTransactions", transactional_ids=[s.name]), until_it_ends),
         "transactions": (request("ListTransactions", state_filters=["Empty", "Ongoing"]), only("transaction_states")),
     }
@@ -175,6 +177,23 @@ def consumer_group(s):
     yield [request("ConsumerGroupHeartbeat", **member, member_epoch=LEAVE)]
 
 
+def share_group(s):
+    member = {"group_id": s.name, "member_id": "first"}
+
+    def in_session(api, epoch, *accepted, **fields):
+        batches = [{"first_offset": offset, "last_offset": offset, "acknowledge_types": [ACCEPT]} for offset in accepted]
+        return request(api, **member, share_session_epoch=epoch, **fields,
+                       topics=[{"topic_id": s.topic_id, "partitions": [{"acknowledgement_batches": batches}]}])
+    yield [produce(s), produce(s)]
+    yield [request("AlterShareGroupOffsets", group_id=s.name, topics=[{"topic_name": s.topic, "partitions": [{"start_offset": 0}]}])]
+    yield [request("ShareGroupHeartbeat", **member, subscribed_topic_names=[s.topic])]
+    yield [in_session("ShareFetch", 0, max_records=2, batch_size=2, max_wait_ms=TIMEOUT_MS),
+           in_session("ShareFetch", 1, 0, max_records=2, batch_size=2)]
+    yield [in_session("ShareAcknowledge", -1, 1)]
+    yield [request("ShareGroupHeartbeat", **member, member_epoch=LEAVE)]
+    yield [request("DeleteShareGroupOffsets", group_id=s.name, topics=[{"topic_name": s.topic}])]
+
+
 def open_transaction(s):
     yield [request("InitProducerId", transactional_id=s.name, transaction_timeout_ms=SESSION_MS)]
     producer = producer_of(s)
@@ -199,7 +218,7 @@ WRITES = [
     (records, [COORDINATOR, CONTROLLER]),
     (records_with_acks_1, [COORDINATOR]),  # with more replicas, the answer comes before the record can be read
     *((story, [broker]) for story in (topics, deletion, rights) for broker in (CONTROLLER, COORDINATOR)),
-    *((story, [COORDINATOR]) for story in (offsets, classic_group, consumer_group, open_transaction, ended_transaction)),
+    *((story, [COORDINATOR]) for story in (offsets, classic_group, consumer_group, share_group, open_transaction, ended_transaction)),
 ]
 
 NEITHER = {

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 import wire
+from schemas import APIS
 from stage import BROKER, GROUP, OTHER, TOPIC, TRANSACTIONAL, Stage
 
 NO_SUCH_ID = b"\7" * 16
@@ -22,7 +23,8 @@ class Case:
     prepare: Callable | None = None  # (stage, name): makes what the request uses up, under a new name
     state: Callable | None = None  # (stage, name): what the request may change, as the super user sees it
     late: bool = False  # the change may follow the answer
-    denials_only: bool = False  # Kronika lacks the feature, so only the codes of missing rights are compared
+    denials_only: bool = False  # only the codes of missing rights are compared: the rest is not Kafka's, or depends on timing
+    first: Callable | None = None  # (stage, connection): what the caller does just before
 
 
 def names(stage):
@@ -145,6 +147,41 @@ GROUPS = [
 ]
 
 
+def sharing(stage, epoch, **partition):
+    return {"group_id": stage.mine, "member_id": stage.member, "share_session_epoch": epoch,
+            "topics": ids(stage, "mine", partitions=[partition])[:2]}
+
+
+def new_member(stage, _connection):
+    stage.member = f"member-{stage.number()}"
+
+
+def open_session(stage, connection):
+    new_member(stage, connection)
+    APIS["ShareFetch"].ask(connection, group_id=stage.mine, member_id=stage.member)
+
+
+SHARED = (OTHER, "mine", "mine-absent")
+SHARE_GROUPS = [
+    Case("ShareGroupHeartbeat", (1,), lambda s: Stage.sharing(s.mine, "mine", "mine-absent"), prepare=nothing, state=Stage.sharers),
+    Case("ShareGroupHeartbeat", (1,), lambda s: Stage.sharing(s.mine, "mine", "other-absent"), "denied in part", nothing, Stage.sharers),
+    Case("ShareGroupDescribe", (1,), lambda s: {"group_ids": names(s), "include_authorized_operations": True}, prepare=Stage.share),
+    Case("ShareFetch", (1, 2), lambda s: sharing(s, 0) | {"max_records": 1, "batch_size": 1}, prepare=Stage.begin_sharing,
+         denials_only=True, first=new_member),
+    Case("ShareAcknowledge", (1, 2), lambda s: sharing(s, 1, acknowledgement_batches=[{"acknowledge_types": [1]}]),
+         prepare=Stage.reset_shares, denials_only=True, first=open_session),
+    Case("DescribeShareGroupOffsets", (0, 1),
+         lambda s: {"groups": [{"group_id": name, "topics": [{"topic_name": topic, "partitions": [0]} for topic in SHARED]}
+                               for name in (OTHER, s.mine)]}, prepare=Stage.reset_shares),
+    Case("DescribeShareGroupOffsets", (1,), lambda s: {"groups": topics(s, "group_id", topics=None)}, "all", Stage.reset_shares),
+    # Kafka tells the ids of topics that it denies.
+    Case("AlterShareGroupOffsets", (0,), lambda s: Stage.resetting(s.mine, SHARED, 1), prepare=Stage.reset_shares,
+         state=Stage.share_start, denials_only=True),
+    Case("DeleteShareGroupOffsets", (0,), lambda s: {"group_id": s.mine, "topics": [{"topic_name": name} for name in SHARED]},
+         prepare=Stage.reset_shares, state=Stage.share_start),
+]
+
+
 def adding(stage, *wanted):
     return stage.producer | {"topics": [{"name": name, "partitions": [0]} for name in wanted]}
 
@@ -217,4 +254,4 @@ CLUSTER = [
     Case("AlterClientQuotas", (1,), lambda s: {"entries": [Stage.quota(s.mine)]}, prepare=nothing, state=Stage.quotas),
 ]
 
-CASES = RECORDS + TOPICS + GROUPS + TRANSACTIONS + CONFIGS + CLUSTER
+CASES = RECORDS + TOPICS + GROUPS + SHARE_GROUPS + TRANSACTIONS + CONFIGS + CLUSTER

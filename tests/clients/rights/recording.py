@@ -14,7 +14,8 @@ HEAD = """\
 ERROR_NAMES = {code: name for name, code in ERRORS.items()}
 NAMES = ("name", "topic", "topic_name", "group_id", "key", "resource_name", "user", "transactional_id")
 TOLD_IF_ANY = ("records", "configs", "acls", "credential_infos", "host", "group_state", "log_dir", "active_producers", "transaction_state")
-TOLD_IF_NOT_NEGATIVE = ("base_offset", "high_watermark", "offset", "low_watermark", "committed_offset", "producer_id", "num_partitions")
+TOLD_IF_NOT_NEGATIVE = ("base_offset", "high_watermark", "offset", "low_watermark", "committed_offset", "producer_id", "num_partitions",
+                        "start_offset")
 
 
 def facts(part, stage):

@@ -85,6 +85,43 @@ class Stage:
     def consumers(self, group):
         return len(self.ask("ConsumerGroupDescribe", group_ids=[group])["groups"][0]["members"])
 
+    @staticmethod
+    def sharing(group, *topics):
+        return {"group_id": group, "member_id": "member", "subscribed_topic_names": list(topics)}
+
+    def sharers(self, group):
+        """The topics that each member of a share group has."""
+        told, = self.ask("ShareGroupDescribe", group_ids=[group])["groups"]
+        return [[topic["topic_name"] for topic in member["assignment"]["topic_partitions"]] for member in told["members"]]
+
+    def share(self, group):
+        """A member of a share group gets the topic "mine"."""
+        wait_for(lambda: self.ask("ShareGroupHeartbeat", **self.sharing(group, "mine")) and self.sharers(group) == [["mine"]],
+                 60, "the member has its topic")
+
+    @staticmethod
+    def resetting(group, topics, start):
+        return {"group_id": group, "topics": [{"topic_name": name, "partitions": [{"start_offset": start}]} for name in topics]}
+
+    def reset_shares(self, group):
+        """A share group begins at the start of both topics."""
+        told = self.ask("AlterShareGroupOffsets", **self.resetting(group, ("mine", OTHER), 0))
+        assert told["error_code"] == 0, told
+
+    def begin_sharing(self, group):
+        """Until Kafka has loaded a partition's state, it leaves the partition out of its answers."""
+        self.reset_shares(group)
+        request = {"group_id": group, "member_id": "root", "max_wait_ms": 500, "max_records": 1, "batch_size": 1,
+                   "topics": [{"topic_id": self.id_of("mine"), "partitions": [{}]}]}
+        wait_for(lambda: any(each["acquired_records"] for topic in self.ask("ShareFetch", **request)["responses"]
+                             for each in topic["partitions"]), 60, "the group gets a record")
+
+    def share_start(self, name):
+        """As offset_in."""
+        asked = [{"topic_name": OTHER if name == OTHER else "mine", "partitions": [0]}]
+        told, = self.ask("DescribeShareGroupOffsets", groups=[{"group_id": self.mine, "topics": asked}])["groups"]
+        return told["topics"][0]["partitions"][0]["start_offset"]
+
     def make_producer(self, name):
         told = self.ask("InitProducerId", transactional_id=name, transaction_timeout_ms=900_000)
         self.producer = {"transactional_id": name, "producer_id": told["producer_id"], "producer_epoch": told["producer_epoch"]}

@@ -70,6 +70,8 @@ class KafkaWithRights(Kafka):
             "ssl.keystore.type": "PEM", "ssl.keystore.location": self.authority.issue("CN=broker", THIS_MACHINE).both,
             "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
             "super.users": "User:ANONYMOUS;User:CN=root",
+            "share.coordinator.state.topic.num.partitions": 1, "share.coordinator.state.topic.replication.factor": 1,
+            "share.coordinator.state.topic.min.isr": 1, "share.coordinator.append.linger.ms": 0,
             "controller.quorum.append.linger.ms": 0}).items()]
 
     def port(self, broker, protocol=None):
@@ -106,6 +108,8 @@ class Matrix(ClusterTest):
     def answer(self, case, version, caller):
         if caller not in self.connections:
             self.connections[caller] = self.connect("alice", address_of(caller))
+        if case.first:
+            case.first(self.stage, self.connections[caller])
         connection, api, request = self.connections[caller], APIS[case.api], case.request(self.stage)
         if request.get("acks") != 0:
             return recording.summary(api.ask(connection, version, **request), self.stage, case.denials_only) or "empty"

@@ -35,7 +35,8 @@ kronika_test(unit_broker_generation LAYER unit
 kronika_test(unit_broker_group LAYER unit
   SOURCES coordinator/group/group_rig.cc coordinator/group/consumer_group_test.cc coordinator/group/consumer_migration_test.cc
     coordinator/group/consumer_random_test.cc coordinator/group/proposal_batch_test.cc coordinator/group/topic_changes_test.cc
-    coordinator/group/offset_sweeps_test.cc coordinator/group/group_parts_test.cc ${planted}
+    coordinator/group/offset_sweeps_test.cc coordinator/group/group_parts_test.cc coordinator/group/share_group_test.cc
+    ${planted}
   DEPS kronika_group_state)
 kronika_test(unit_broker_login LAYER unit
   SOURCES ${planted} model/audit_log_test.cc kafka/login/logins_test.cc kafka/login/mechanisms_test.cc

@@ -23,47 +23,46 @@
 
 namespace kronika::broker {
 namespace {
-namespace share_codec {
 
-using HeadKey = kafka::ShareGroupMetadataKey;
-using HeadValue = kafka::ShareGroupMetadataValue;
-using DetailsKey = kafka::ShareGroupMemberMetadataKey;
-using DetailsValue = kafka::ShareGroupMemberMetadataValue;
-using TargetHeadKey = kafka::ShareGroupTargetAssignmentMetadataKey;
-using TargetHeadValue = kafka::ShareGroupTargetAssignmentMetadataValue;
-using TargetKey = kafka::ShareGroupTargetAssignmentMemberKey;
-using TargetValue = kafka::ShareGroupTargetAssignmentMemberValue;
-using ProgressKey = kafka::ShareGroupCurrentMemberAssignmentKey;
-using ProgressValue = kafka::ShareGroupCurrentMemberAssignmentValue;
-using TopicKey = kafka::ShareGroupTopicKey;
-using TopicValue = kafka::ShareGroupTopicValue;
+using ShareHeadKey = kafka::ShareGroupMetadataKey;
+using ShareHeadValue = kafka::ShareGroupMetadataValue;
+using ShareDetailsKey = kafka::ShareGroupMemberMetadataKey;
+using ShareDetailsValue = kafka::ShareGroupMemberMetadataValue;
+using ShareTargetHeadKey = kafka::ShareGroupTargetAssignmentMetadataKey;
+using ShareTargetHeadValue = kafka::ShareGroupTargetAssignmentMetadataValue;
+using ShareTargetKey = kafka::ShareGroupTargetAssignmentMemberKey;
+using ShareTargetValue = kafka::ShareGroupTargetAssignmentMemberValue;
+using ShareProgressKey = kafka::ShareGroupCurrentMemberAssignmentKey;
+using ShareProgressValue = kafka::ShareGroupCurrentMemberAssignmentValue;
+using ShareTopicKey = kafka::ShareGroupTopicKey;
+using ShareTopicValue = kafka::ShareGroupTopicValue;
 
-constexpr std::int16_t kValueVersion = 0;
+constexpr std::int16_t kShareValueVersion = 0;
 
-HeadValue ToValue(const StoredConsumerGroup::Head& head) {
+ShareHeadValue ToValue(const StoredConsumerGroup::Head& head) {
   return {.epoch = head.epoch, .metadata_hash = head.topics_hash};
 }
 
-StoredConsumerGroup::Head FromValue(const HeadValue& in) {
+StoredConsumerGroup::Head FromValue(const ShareHeadValue& in) {
   return {in.epoch, in.metadata_hash};
 }
 
-TargetHeadValue ToValue(const StoredConsumerGroup::TargetHead& head) {
+ShareTargetHeadValue ToValue(const StoredConsumerGroup::TargetHead& head) {
   return {.assignment_epoch = head.epoch, .assignment_timestamp = head.timestamp_ms};
 }
 
-StoredConsumerGroup::TargetHead FromValue(const TargetHeadValue& in) {
+StoredConsumerGroup::TargetHead FromValue(const ShareTargetHeadValue& in) {
   return {in.assignment_epoch, in.assignment_timestamp};
 }
 
-DetailsValue ToValue(const std::shared_ptr<const MemberDetails>& member) {
+ShareDetailsValue ToValue(const std::shared_ptr<const MemberDetails>& member) {
   return {.rack_id = member->rack,
           .client_id = member->client_id,
           .client_host = member->client_host,
           .subscribed_topic_names = {member->topics.begin(), member->topics.end()}};
 }
 
-std::shared_ptr<const MemberDetails> FromValue(const DetailsValue& in) {
+std::shared_ptr<const MemberDetails> FromValue(const ShareDetailsValue& in) {
   auto out = std::make_shared<MemberDetails>();
   out->rack = in.rack_id;
   out->client_id = in.client_id;
@@ -72,14 +71,14 @@ std::shared_ptr<const MemberDetails> FromValue(const DetailsValue& in) {
   return out;
 }
 
-TargetValue ToValue(const Assignment& target) {
-  TargetValue out;
+ShareTargetValue ToValue(const Assignment& target) {
+  ShareTargetValue out;
   for (const auto& [topic, numbers] : target)
     out.topic_partitions.push_back({topic, {numbers.begin(), numbers.end()}});
   return out;
 }
 
-Assignment FromValue(const TargetValue& in) {
+Assignment FromValue(const ShareTargetValue& in) {
   Assignment out;
   for (const auto& topic : in.topic_partitions) {
     for (const std::int32_t number : topic.partitions) out[topic.topic_id].insert(number);
@@ -87,15 +86,15 @@ Assignment FromValue(const TargetValue& in) {
   return out;
 }
 
-ProgressValue ToValue(const MemberProgress& progress) {
-  ProgressValue out{.member_epoch = progress.epoch,
-                    .previous_member_epoch = progress.previous_epoch};
+ShareProgressValue ToValue(const MemberProgress& progress) {
+  ShareProgressValue out{.member_epoch = progress.epoch,
+                         .previous_member_epoch = progress.previous_epoch};
   for (const auto& [topic, numbers] : WithoutEpochs(progress.assigned))
     out.assigned_partitions.push_back({topic, {numbers.begin(), numbers.end()}});
   return out;
 }
 
-MemberProgress FromValue(const ProgressValue& in) {
+MemberProgress FromValue(const ShareProgressValue& in) {
   MemberProgress out{.epoch = in.member_epoch, .previous_epoch = in.previous_member_epoch};
   for (const auto& topic : in.assigned_partitions) {
     for (const std::int32_t number : topic.partitions) out.assigned[{topic.topic_id, number}] = 0;
@@ -103,20 +102,20 @@ MemberProgress FromValue(const ProgressValue& in) {
   return out;
 }
 
-TopicValue ToValue(const SharedTopic& topic) {
-  TopicValue out{.topic_name = topic.name,
-                 .created_at = static_cast<std::int64_t>(topic.created_at.value),
-                 .generation = static_cast<std::int64_t>(topic.generation.value),
-                 .first_partition_count = topic.first_partition_count,
-                 .partition_count = topic.partition_count,
-                 .deletion = std::to_underlying(topic.deletion),
-                 .leader_epoch = topic.epoch.leader_epoch,
-                 .offset = topic.epoch.offset};
+ShareTopicValue ToValue(const SharedTopic& topic) {
+  ShareTopicValue out{.topic_name = topic.name,
+                      .created_at = static_cast<std::int64_t>(topic.created_at.value),
+                      .generation = static_cast<std::int64_t>(topic.generation.value),
+                      .first_partition_count = topic.first_partition_count,
+                      .partition_count = topic.partition_count,
+                      .deletion = std::to_underlying(topic.deletion),
+                      .leader_epoch = topic.epoch.leader_epoch,
+                      .offset = topic.epoch.offset};
   for (const auto& [number, start] : topic.resets) out.resets.push_back({number, start});
   return out;
 }
 
-SharedTopic FromValue(const TopicValue& in) {
+SharedTopic FromValue(const ShareTopicValue& in) {
   SharedTopic out{.name = std::string(in.topic_name),
                   .created_at = Index{static_cast<std::uint64_t>(in.created_at)},
                   .generation = Generation{static_cast<decltype(Generation::value)>(in.generation)},
@@ -131,7 +130,7 @@ SharedTopic FromValue(const TopicValue& in) {
 template <class Key, class Value>
 GroupRecord ToRecord(const Key& key, const Value* value) {
   GroupRecord out{std::string(kafka::EncodeKey(key).text()), std::nullopt};
-  if (value) out.value = kafka::EncodeVersioned(ToValue(*value), kValueVersion).text();
+  if (value) out.value = kafka::EncodeVersioned(ToValue(*value), kShareValueVersion).text();
   return out;
 }
 
@@ -153,15 +152,15 @@ void PutOrErase(Map& field, typename Map::key_type key, std::optional<Value> val
 template <class Key, class Value>
 void PutInto(StoredShareGroup& group, [[maybe_unused]] const Key& key, std::optional<Value> value) {
   StoredConsumerGroup& membership = group.membership;
-  if constexpr (std::is_same_v<Key, HeadKey>) {
+  if constexpr (std::is_same_v<Key, ShareHeadKey>) {
     membership.head = value;
-  } else if constexpr (std::is_same_v<Key, TargetHeadKey>) {
+  } else if constexpr (std::is_same_v<Key, ShareTargetHeadKey>) {
     membership.target_head = value;
-  } else if constexpr (std::is_same_v<Key, DetailsKey>) {
+  } else if constexpr (std::is_same_v<Key, ShareDetailsKey>) {
     PutOrErase(membership.members, std::string(key.member_id), std::move(value));
-  } else if constexpr (std::is_same_v<Key, TargetKey>) {
+  } else if constexpr (std::is_same_v<Key, ShareTargetKey>) {
     PutOrErase(membership.targets, std::string(key.member_id), std::move(value));
-  } else if constexpr (std::is_same_v<Key, ProgressKey>) {
+  } else if constexpr (std::is_same_v<Key, ShareProgressKey>) {
     PutOrErase(membership.progress, std::string(key.member_id), std::move(value));
   } else {
     PutOrErase(group.topics, key.topic_id, std::move(value));
@@ -185,7 +184,7 @@ bool ApplyAs(ByText<StoredShareGroup>& groups, GroupRecord& record,
     if (!decoded) return false;
     value = FromValue(*decoded);
   }
-  if constexpr (std::is_same_v<Key, TopicKey>) {
+  if constexpr (std::is_same_v<Key, ShareTopicKey>) {
     if (value && value->epoch == ShareEpoch{}) {
       value->epoch = place;
       record.value = ToRecord(*key, &*value).value;
@@ -197,49 +196,29 @@ bool ApplyAs(ByText<StoredShareGroup>& groups, GroupRecord& record,
   return true;
 }
 
-using Applier = bool (*)(ByText<StoredShareGroup>&, GroupRecord&, ShareEpoch);
+using ShareApplier = bool (*)(ByText<StoredShareGroup>&, GroupRecord&, ShareEpoch);
 
 // Null: the key is of another record type.
-Applier ApplierFor(Bytes key) {
+ShareApplier ApplierFor(Bytes key) {
   if (key.size() < 2) return nullptr;
   switch (LoadBe<std::int16_t>(key.data())) {
-    case HeadKey::kRecordType:
-      return ApplyAs<HeadKey, HeadValue>;
-    case DetailsKey::kRecordType:
-      return ApplyAs<DetailsKey, DetailsValue>;
-    case TargetHeadKey::kRecordType:
-      return ApplyAs<TargetHeadKey, TargetHeadValue>;
-    case TargetKey::kRecordType:
-      return ApplyAs<TargetKey, TargetValue>;
-    case ProgressKey::kRecordType:
-      return ApplyAs<ProgressKey, ProgressValue>;
-    case TopicKey::kRecordType:
-      return ApplyAs<TopicKey, TopicValue>;
+    case ShareHeadKey::kRecordType:
+      return ApplyAs<ShareHeadKey, ShareHeadValue>;
+    case ShareDetailsKey::kRecordType:
+      return ApplyAs<ShareDetailsKey, ShareDetailsValue>;
+    case ShareTargetHeadKey::kRecordType:
+      return ApplyAs<ShareTargetHeadKey, ShareTargetHeadValue>;
+    case ShareTargetKey::kRecordType:
+      return ApplyAs<ShareTargetKey, ShareTargetValue>;
+    case ShareProgressKey::kRecordType:
+      return ApplyAs<ShareProgressKey, ShareProgressValue>;
+    case ShareTopicKey::kRecordType:
+      return ApplyAs<ShareTopicKey, ShareTopicValue>;
     default:
       return nullptr;
   }
 }
 
-GroupRecord MembershipRecord(std::string_view name, const StoredConsumerGroup& group,
-                             const ConsumerKey& key) {
-  switch (key.kind) {
-    case ConsumerKey::Kind::kHead:
-      return ToRecord(HeadKey{name}, group.head ? &*group.head : nullptr);
-    case ConsumerKey::Kind::kDetails:
-      return ToRecord(DetailsKey{name, key.name}, ValueAt(group.members, key.name));
-    case ConsumerKey::Kind::kTargetHead:
-      return ToRecord(TargetHeadKey{name}, group.target_head ? &*group.target_head : nullptr);
-    case ConsumerKey::Kind::kTarget:
-      return ToRecord(TargetKey{name, key.name}, ValueAt(group.targets, key.name));
-    case ConsumerKey::Kind::kProgress:
-      return ToRecord(ProgressKey{name, key.name}, ValueAt(group.progress, key.name));
-    case ConsumerKey::Kind::kPattern:
-      break;  // no member has one
-  }
-  std::unreachable();
-}
-
-}  // namespace share_codec
 }  // namespace
 
 bool StoredShareGroup::Changing() const {
@@ -248,16 +227,29 @@ bool StoredShareGroup::Changing() const {
 
 GroupRecord ShareRecordOf(std::string_view name, const StoredConsumerGroup& group,
                           const ConsumerKey& key) {
-  return share_codec::MembershipRecord(name, group, key);
+  switch (key.kind) {
+    case ConsumerKey::Kind::kHead:
+      return ToRecord(ShareHeadKey{name}, group.head ? &*group.head : nullptr);
+    case ConsumerKey::Kind::kDetails:
+      return ToRecord(ShareDetailsKey{name, key.name}, ValueAt(group.members, key.name));
+    case ConsumerKey::Kind::kTargetHead:
+      return ToRecord(ShareTargetHeadKey{name}, group.target_head ? &*group.target_head : nullptr);
+    case ConsumerKey::Kind::kTarget:
+      return ToRecord(ShareTargetKey{name, key.name}, ValueAt(group.targets, key.name));
+    case ConsumerKey::Kind::kProgress:
+      return ToRecord(ShareProgressKey{name, key.name}, ValueAt(group.progress, key.name));
+    case ConsumerKey::Kind::kPattern:
+      break;  // no member has one
+  }
+  std::unreachable();
 }
 
 GroupRecord SharedTopicRecord(std::string_view group, const Uuid& id, const SharedTopic* topic) {
-  const share_codec::TopicKey key{group, id};
-  if (!topic || KRONIKA_PLANTED("share-reset-keeps-epoch"))
-    return share_codec::ToRecord(key, topic);
+  const ShareTopicKey key{group, id};
+  if (!topic || KRONIKA_PLANTED("share-reset-keeps-epoch")) return ToRecord(key, topic);
   SharedTopic unplaced = *topic;
   unplaced.epoch = {};
-  return share_codec::ToRecord(key, &unplaced);
+  return ToRecord(key, &unplaced);
 }
 
 std::vector<GroupRecord> Tombstones(std::string_view name, const StoredShareGroup& group) {
@@ -269,20 +261,20 @@ std::vector<GroupRecord> Tombstones(std::string_view name, const StoredShareGrou
 }
 
 bool ShareMap::Takes(Bytes key) {
-  return share_codec::ApplierFor(key) != nullptr;
+  return ApplierFor(key) != nullptr;
 }
 
 std::optional<GroupRecord> ShareMap::Apply(Bytes key, std::optional<Bytes> value,
                                            ShareEpoch place) {
   GroupRecord record{std::string(AsText(key)), std::nullopt};
   if (value) record.value = AsText(*value);
-  const auto apply = share_codec::ApplierFor(key);
+  const auto apply = ApplierFor(key);
   if (!apply || !apply(groups_, record, place)) return std::nullopt;
   return record;
 }
 
 const StoredShareGroup* ShareMap::Find(std::string_view group) const {
-  return share_codec::ValueAt(groups_, group);
+  return ValueAt(groups_, group);
 }
 
 ShareOpening ShareMap::OpeningOf(std::string_view name, const PartitionId& partition) const {

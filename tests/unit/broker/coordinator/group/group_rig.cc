@@ -137,6 +137,7 @@ void GroupRig::Collect() {
   GroupOutput output = coordinator->Take();
   for (auto& proposal : output.proposals) proposals.push_back(std::move(proposal));
   for (auto& job : output.jobs) jobs.push_back(std::move(job));
+  orders.insert(orders.end(), output.orders.begin(), output.orders.end());
   for (const auto& answer : output.answers)
     EXPECT_TRUE(answers.emplace(answer.ticket, answer).second) << "answered twice";
   EXPECT_LE(proposals.size(), proposals_max);
@@ -145,8 +146,10 @@ void GroupRig::Collect() {
 void GroupRig::Apply() {
   const GroupProposal proposal = std::move(proposals.at(0));
   proposals.pop_front();
-  for (const auto& [key, value] : proposal.records)
-    map.Apply(AsBytes(key), value ? std::optional(AsBytes(*value)) : std::nullopt);
+  for (const auto& [key, value] : proposal.records) {
+    map.Apply(AsBytes(key), value ? std::optional(AsBytes(*value)) : std::nullopt, next_place);
+    ++next_place.offset;
+  }
   for (const auto& [key, value] : map.TakeChanges()) {
     store.erase(key);
     if (value) store[key] = *value;
@@ -171,6 +174,15 @@ void GroupRig::RunJob() {
   Collect();
 }
 
+void GroupRig::Confirm(std::set<PartitionId> refused) {
+  const auto order = orders.at(orders.size() - 1).lock();
+  ASSERT_TRUE(order);
+  orders.pop_back();
+  order->refused = std::move(refused);
+  coordinator->OnJobDone(order->job, now);
+  Collect();
+}
+
 void GroupRig::Finish() {
   while (!proposals.empty() || !jobs.empty()) proposals.empty() ? RunJob() : Apply();
 }
@@ -190,6 +202,8 @@ void GroupRig::FailOver() {
   EXPECT_EQ(map.Keys().size(), store.size());
   proposals.clear();
   jobs.clear();
+  orders.clear();
+  ++next_place.leader_epoch;
   published_ = image;
   coordinator =
       std::make_unique<Coordinator>(map, options, now, std::make_shared<metadata::Image>(image));

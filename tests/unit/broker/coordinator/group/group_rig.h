@@ -67,6 +67,8 @@ class GroupRig {
   void Apply();
   void Refuse(KafkaError error = KafkaError::kCoordinatorNotAvailable);
   void RunJob();
+  // The newest order: every partition has taken it, or refused it.
+  void Confirm(std::set<PartitionId> refused = {});
   // Applies and runs until nothing is left.
   void Finish();
   void Pass(std::int64_t ms);
@@ -82,6 +84,8 @@ class GroupRig {
   std::deque<GroupProposal> proposals;
   std::size_t proposals_max = 1;  // at a time
   std::deque<GroupJob> jobs;
+  std::deque<std::weak_ptr<ShareOrder>> orders;
+  ShareEpoch next_place{0, 0};  // in the log; each failover raises its leader epoch
   std::map<Ticket, GroupAnswer> answers;
   std::size_t batches = 0;  // applied
 

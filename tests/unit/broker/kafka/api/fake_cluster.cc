@@ -2,6 +2,7 @@
 #include "tests/unit/broker/kafka/api/fake_cluster.h"
 
 #include "base/check.h"
+#include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
 
 namespace kronika::broker {
@@ -56,6 +57,11 @@ FakeCluster::FakeCluster() : creator(loop, NullLog(), *this, metadata::BrokerSet
       loop, NullLog(), rng, here.image, here.partition, here.stood_still, services.settings});
   transaction_parts = std::make_unique<TransactionParts>(TransactionParts::Environment{
       here, running, NullLog(), peers, *this, *this, services.settings, services.broker});
+  share_parts = std::make_unique<ShareParts>(ShareParts::Environment{
+      loop, NullLog(), transaction_parts->calls, *this, *this, *groups, here.image, here.partition,
+      services.settings, services.topic_defaults, services.broker});
+  services.share_calls = &share_parts->calls;
+  services.share_sessions = &share_parts->sessions;
   services.transactions = &transaction_parts->transactions;
   services.confirmer = &transaction_parts->confirmer;
   services.audit = &audit;

@@ -30,6 +30,7 @@
 
 namespace kronika::broker {
 
+struct ShareParts;
 struct TransactionParts;
 
 // Batches are opaque bytes here; each counts as one offset.
@@ -260,6 +261,7 @@ class FakeCluster final : public MetadataView,
                     }};
   std::unique_ptr<TransactionParts> transaction_parts;
   Services services;
+  std::unique_ptr<ShareParts> share_parts;
   std::unique_ptr<Dispatcher> dispatcher;
   net::Peer peer{.id = 1, .address = "127.0.0.1:5", .host = "127.0.0.1", .listener = "PLAINTEXT"};
   std::vector<std::optional<net::Outcome>> outcomes;

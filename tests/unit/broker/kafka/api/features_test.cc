@@ -1,4 +1,4 @@
-// Transactions and consumer groups before and after the metadata version that brings them.
+// Transactions, consumer groups and share groups before and after their metadata versions.
 #include "broker/kafka/api/features.h"
 
 #include <gtest/gtest.h>
@@ -6,11 +6,13 @@
 #include <map>
 #include <set>
 
+#include "proto/kafka/alter_share_group_offsets.h"
 #include "proto/kafka/api_versions.h"
 #include "proto/kafka/consumer_group_heartbeat.h"
 #include "proto/kafka/find_coordinator.h"
 #include "proto/kafka/init_producer_id.h"
 #include "proto/kafka/produce.h"
+#include "proto/kafka/share_group_heartbeat.h"
 #include "proto/kafka/txn_offset_commit.h"
 #include "proto/kafka/update_features.h"
 #include "proto/kafka/write_txn_markers.h"
@@ -71,6 +73,26 @@ TEST_F(FeaturesTest, KeysAndLevelsComeTogetherWithAHigherEpoch) {
       (Levels{{"kronika.metadata.version", 4}, {"transaction.version", 2}, {"group.version", 1}}));
   EXPECT_GT(after.finalized_features_epoch, before.finalized_features_epoch);
   EXPECT_EQ(before.api_keys.at(0).max_version, 13) << "a connection may outlive the raise";
+}
+
+TEST_F(FeaturesTest, ShareGroupsComeWithVersion11) {
+  const Uuid offsets = cluster.AddOffsetsTopic(1);
+  cluster.SetMetadataVersion(10);
+  const auto before = Versions();
+  ExpectRefused(kafka::ShareGroupHeartbeatRequest{
+      .group_id = "g",
+      .member_id = "m",
+      .subscribed_topic_names = std::vector<std::string_view>{"t"}});
+  ExpectRefused(kafka::AlterShareGroupOffsetsRequest{.group_id = "g"});
+  EXPECT_TRUE(cluster.At(offsets, 0).appended.empty());
+  cluster.SetMetadataVersion(11);
+  const auto after = Versions();
+  std::set<int> added;
+  for (const auto& row : after.api_keys) added.insert(row.api_key);
+  for (const auto& row : before.api_keys) added.erase(row.api_key);
+  EXPECT_EQ(added, (std::set{76, 77, 78, 79, 90, 91, 92}));
+  EXPECT_FALSE(LevelsOf(before).contains("share.version"));
+  EXPECT_EQ(LevelsOf(after)["share.version"], 2);
 }
 
 TEST_F(FeaturesTest, NoCoordinatorIsNamedBeforeTheRaise) {
