@@ -134,6 +134,7 @@ void ShareFetchCall::LookAt(Target& target, Round& round) {
   if (!leader) {
     // Other errors are told with the rest: a client that gets them at once asks again at once.
     target.error = {leader.error()};
+    target.Leave();  // only the first that waits is woken
     round.must_answer = round.must_answer || leader.error() == KafkaError::kNotLeaderOrFollower;
     return;
   }
