@@ -27,14 +27,16 @@ from witness import ABSENT_BROKER, LIVE, Witness, until
 
 ROWS = {name: name.replace("_", " ").replace("acls", "ACLs").replace("api", "API").replace("new ", "KIP-848 ") for name in CHECKS}
 GRID = page.Grid("Admin calls", [caller.driver for caller in CALLERS], ROWS.values(), turned=True)
-OTHER_CALLS = {"connect", "assign", "unassign", "poll", "set_user", "describe_user", "delete_user"}
+OTHER_CALLS = {"connect", "assign", "unassign", "poll", "set_user", "describe_user", "delete_user",
+               "share_join", "share_poll", "share_acknowledge", "share_renew", "share_leave"}
 # For these kafkajs runs a consumer that rests for five seconds: the short form makes them from one broker.
 SLOW = {(KAFKAJS, "set_group_offsets"), (KAFKAJS, "reset_group_offsets")}
 
 
 class Admins(ClusterTest):
     SETTINGS: ClassVar = {"broker_defaults": "{group.initial.rebalance.delay.ms: 0, offsets.topic.num.partitions: 6, "
-                                             "transaction.state.log.num.partitions: 6, group.consumer.session.timeout.ms: 1800000}"}
+                                             "transaction.state.log.num.partitions: 6, group.consumer.session.timeout.ms: 1800000, "
+                                             "group.share.session.timeout.ms: 1800000}"}
 
     @classmethod
     def setUpClass(cls):

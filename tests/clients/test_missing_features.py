@@ -1,8 +1,7 @@
 """A client that asks for something which the cluster lacks ends with a message, and does not wait for ever.
 
 The broker starts from tests/released/one-broker-version-3.tar.xz: a data directory of metadata version 3, with the topic "orders".
-Transactions and the groups of KIP-848 are missing until Kafka's tool raises the version to 4, which has no share groups yet.
-Streams groups are always missing.
+Transactions, the groups of KIP-848 and share groups are missing until Kafka's tool raises the version; streams groups always are.
 Seen to fail: with the planted bug transactions-before-upgrade (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...).
 """
 
@@ -21,6 +20,7 @@ from process import ROOT, run
 
 SAMPLE = ROOT / "tests" / "released" / "one-broker-version-3.tar.xz"
 WAY_OUT = "transactions need metadata version 4, the cluster runs 3: .* `kronika cluster upgrade`"
+NO_SHARE_GROUPS = "ShareGroupHeartbeat fatal error: .* not supported"
 CONSUMER = """
     import sys, confluent_kafka
     consumer = confluent_kafka.Consumer({"bootstrap.servers": sys.argv[1], "group.id": "readers", "group.protocol": "consumer",
@@ -31,6 +31,15 @@ CONSUMER = """
         if record.error():
             sys.exit(record.error().str())
         print(record.value().decode())
+    consumer.close()
+"""
+SHARE_CONSUMER = """
+    import sys, confluent_kafka
+    consumer = confluent_kafka.ShareConsumer({"bootstrap.servers": sys.argv[1], "group.id": "sharers"})
+    consumer.subscribe(["orders"])
+    while not (records := consumer.poll(1)):
+        pass
+    print(records[0].value().decode())
     consumer.close()
 """
 STREAMS = """
@@ -103,6 +112,15 @@ class Refused(Version3):
         self.assertIn("Set group.protocol=classic",
                       self.java("console-consumer", "--topic", "orders", "--command-property", "group.protocol=consumer"))
 
+    def test_share_group_of_librdkafka(self):
+        self.assertRegex(self.python(SHARE_CONSUMER).stderr, NO_SHARE_GROUPS)
+
+    @long_form
+    def test_share_group_of_java(self):
+        """The client logs the error at once, but does not wake a poll that waits."""
+        self.assertIn("does not support the share group protocol",
+                      self.java("org.apache.kafka.tools.consumer.ConsoleShareConsumer", "--topic", "orders", "--timeout-ms", "15000"))
+
 
 class Raised(Version3):
     def levels(self):
@@ -120,21 +138,10 @@ class Raised(Version3):
                          self.levels())
         self.assertEqual(0, self.transact().returncode)
         self.assertEqual(["one", "two", "three"], self.python(CONSUMER).stdout.split())
-
-    def test_share_group_of_librdkafka(self):
-        self.assertRegex(self.python("""
-            import sys, confluent_kafka
-            consumer = confluent_kafka.ShareConsumer({"bootstrap.servers": sys.argv[1], "group.id": "sharers"})
-            consumer.subscribe(["orders"])
-            while True:
-                consumer.poll(1)
-        """).stderr, "ShareGroupHeartbeat fatal error: .* not supported")
-
-    @long_form
-    def test_share_group_of_java(self):
-        """The client logs the error at once, but does not wake a poll that waits."""
-        self.assertIn("does not support the share group protocol",
-                      self.java("org.apache.kafka.tools.consumer.ConsoleShareConsumer", "--topic", "orders", "--timeout-ms", "15000"))
+        self.assertRegex(self.python(SHARE_CONSUMER).stderr, NO_SHARE_GROUPS)
+        self.assertIn("was upgraded to 2", self.java("features", "upgrade", "--feature", "share.version=2"))
+        self.cluster.command("group", "config", "sharers", "share.auto.offset.reset=earliest")
+        self.assertEqual(["one"], self.python(SHARE_CONSUMER).stdout.split())
 
     @long_form
     def test_streams_group(self):

@@ -15,6 +15,7 @@ from witness import ABSENT_BROKER, BROKER, LIVE, MAY_READ, TOPIC, new_name, unti
 
 FEATURE, INSTANCE = "kronika.metadata.version", "instance"
 RETENTION, DAY, WEEK = "retention.ms", "86400000", "604800000"
+RATE = "producer_byte_rate"
 CHECKS = {}
 
 
@@ -53,6 +54,8 @@ class Checks:
         self.member = witness.join(self.stable, self.topic, INSTANCE)
         self.new_group = new_name()
         by_hand.Member(self.cluster, self.new_group, "member", self.trimmed).wait_assigned(1).heartbeat()
+        self.sharing = witness.share_group_at(self.trimmed, 1)
+        witness.join_share_group(self.sharing, self.trimmed)
         self.open, self.open_topic = self.open_transaction(1)
         self.ended = self.open_transaction(2)[0].end(commit=True)
         self.level = self.cluster.status(0)["metadata_version"]
@@ -325,6 +328,54 @@ class Checks:
         call(group=group, topic=self.topic)
         same(-1, self.witness.committed(group, self.topic))
         refused("GROUP_SUBSCRIBED_TO_TOPIC", call, group=self.stable, topic=self.topic)
+
+    @check
+    def list_share_groups(self, call, _):
+        same({self.sharing}, {self.sharing, self.stable, self.new_group} & set(call()))
+
+    @check
+    def describe_share_group(self, call, _):
+        same(["Stable", [["member", "wire", [0]]]], call(group=self.sharing))
+
+    @check
+    def list_share_group_offsets(self, call, _):
+        same([1, 3], call(group=self.sharing, topic=self.trimmed))
+
+    @check
+    def set_share_group_offsets(self, call, _):
+        group = self.witness.share_group_at(self.trimmed, 3)
+        call(group=group, topic=self.trimmed, offset=2)
+        same(2, self.witness.share_start(group, self.trimmed))
+        refused("NON_EMPTY_GROUP", call, group=self.sharing, topic=self.trimmed, offset=2)
+
+    @check
+    def delete_share_group_offsets(self, call, _):
+        group = self.witness.share_group_at(self.trimmed, 3)
+        call(group=group, topic=self.trimmed)
+        same(-1, self.witness.share_start(group, self.trimmed))
+        refused("NON_EMPTY_GROUP", call, group=self.sharing, topic=self.trimmed)
+
+    @check
+    def delete_share_group(self, call, _):
+        group = self.witness.share_group_at(self.trimmed, 3)
+        call(group=group)
+        refused("NON_EMPTY_GROUP", call, group=self.sharing)
+        same([False, True], [self.witness.has_share_group(each) for each in (group, self.sharing)])
+
+    @check
+    def set_quota(self, call, _):
+        user = new_name()
+        refused("INVALID_REQUEST", call, name=user, key="bytes", count=7)
+        call(name=user, key=RATE, count=7)
+        until({RATE: 7}, self.witness.quotas, user)
+
+    @check
+    def describe_quota(self, call, broker):
+        user = new_name()
+        self.witness.ask(broker, "AlterClientQuotas",
+                         entries=[{"entity": [{"entity_type": "user", "entity_name": user}], "ops": [{"key": RATE, "value": 7}]}])
+        until({RATE: 7}, self.witness.quotas, user)
+        same({RATE: 7}, call(name=user))
 
     @check
     def create_acls(self, call, _):

@@ -139,6 +139,36 @@ class Witness:
         told = self.ask(self.coordinator(group), "OffsetFetch", 7, group_id=group, topics=[{"name": topic, "partition_indexes": [0]}])
         return told["topics"][0]["partitions"][0]["committed_offset"]
 
+    def share_group_at(self, topic, offset):
+        """A new share group without members that begins at `offset`."""
+        group = new_name()
+        self.ask(self.coordinator(group), "AlterShareGroupOffsets", group_id=group,
+                 topics=[{"topic_name": topic, "partitions": [{"start_offset": offset}]}])
+        assert self.share_start(group, topic) == offset
+        return group
+
+    def share_start(self, group, topic):
+        wanted = {"group_id": group, "topics": [{"topic_name": topic, "partitions": [0]}]}
+        told = self.ask(self.coordinator(group), "DescribeShareGroupOffsets", groups=[wanted])
+        return told["groups"][0]["topics"][0]["partitions"][0]["start_offset"]
+
+    def join_share_group(self, group, topic):
+        """The member has the id "member". It sends no more heartbeats, so the brokers need a long session timeout."""
+        told = {"member_epoch": 0}
+
+        def is_assigned():
+            told.update(self.ask(self.coordinator(group), "ShareGroupHeartbeat", group_id=group, member_id="member",
+                                 member_epoch=told["member_epoch"], subscribed_topic_names=[topic]))
+            return told["assignment"] and told["assignment"]["topic_partitions"]
+        wait_for(is_assigned, SECONDS, f"the member of {group} has its partition")
+
+    def has_share_group(self, group):
+        return self.ask(self.coordinator(group), "ShareGroupDescribe", group_ids=[group])["groups"][0]["error_code"] == 0
+
+    def quotas(self, broker, user):
+        told = self.ask(broker, "DescribeClientQuotas", components=[{"entity_type": "user", "match": user}])
+        return {each["key"]: each["value"] for entry in told["entries"] for each in entry["values"]}
+
     def state(self, group):
         return self.ask(self.coordinator(group), "DescribeGroups", 5, groups=[group])["groups"][0]["group_state"]
 

@@ -28,8 +28,8 @@ type asked struct {
 	Kind                                         int8
 	Level                                        int16
 	Offset, Time, Producer                       int64
-	Validate                                     bool
-	Replicas                                     []int32
+	Validate, Strict                             bool
+	Replicas, Types                              []int32
 }
 
 func (a asked) first() kadm.TopicsSet { return kadm.TopicsSet{a.Topic: {0: {}}} }
@@ -153,6 +153,16 @@ var calls = map[string]func(asked) any{
 	},
 	"delete_user": func(a asked) any {
 		return done(must(adm.AlterUserSCRAMs(ctx, []kadm.DeleteSCRAM{{User: a.Name, Mechanism: kadm.ScramSha512}}, nil)).Error())
+	},
+
+	"set_quota": func(a asked) any {
+		entry := kadm.AlterClientQuotaEntry{Entity: kadm.ClientQuotaEntity{{Type: "user", Name: &a.Name}},
+			Ops: []kadm.AlterClientQuotaOp{{Key: a.Key, Value: float64(a.Count)}}}
+		return done(must(adm.AlterClientQuotas(ctx, []kadm.AlterClientQuotaEntry{entry}))[0].Err)
+	},
+	"describe_quota": func(a asked) any {
+		told := must(adm.DescribeClientQuotas(ctx, true, []kadm.DescribeClientQuotaComponent{{Type: "user", MatchName: &a.Name}}))[0]
+		return map[string]float64{told.Values[0].Key: told.Values[0].Value}
 	},
 
 	"list_open_transactions": func(asked) any { return must(adm.ListTransactions(ctx, nil, []string{"Ongoing"})).TransactionalIDs() },

@@ -12,6 +12,7 @@ import org.apache.kafka.common.*;
 import org.apache.kafka.common.acl.*;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.quota.*;
 import org.apache.kafka.common.resource.*;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
@@ -24,8 +25,9 @@ public class Calls {
     public byte kind;
     public short level, epoch;
     public long offset, time, producer;
-    public boolean validate;
+    public boolean validate, strict;
     public List<Integer> replicas;
+    public List<Byte> types;
 
     TopicPartition first() { return new TopicPartition(topic, 0); }
     ConfigResource resource() { return new ConfigResource(ConfigResource.Type.forId(kind), name); }
@@ -170,7 +172,6 @@ public class Calls {
         admin.removeMembersFromConsumerGroup(a.group, new RemoveMembersFromConsumerGroupOptions()).all().get());
     calls.put("delete_group", a -> admin.deleteConsumerGroups(List.of(a.group)).all().get());
     calls.put("delete_group:streams", a -> admin.deleteStreamsGroups(List.of(a.group)).all().get());
-    calls.put("delete_group:share", a -> admin.deleteShareGroups(List.of(a.group)).all().get());
     calls.put("list_group_offsets", a -> only(admin.listConsumerGroupOffsets(a.group).all()).get(a.first()).offset());
     calls.put("list_group_offsets:streams", a ->
         only(admin.listStreamsGroupOffsets(Map.of(a.group, new ListStreamsGroupOffsetsSpec())).all()).get(a.first()).offset());
@@ -178,6 +179,29 @@ public class Calls {
     calls.put("set_group_offsets:streams", a -> admin.alterStreamsGroupOffsets(a.group, a.offsets()).all().get());
     calls.put("delete_group_offsets", a -> admin.deleteConsumerGroupOffsets(a.group, Set.of(a.first())).all().get());
     calls.put("delete_group_offsets:streams", a -> admin.deleteStreamsGroupOffsets(a.group, Set.of(a.first())).all().get());
+  }
+
+  static void shareGroups() {
+    calls.put("list_share_groups", a -> each(admin.listGroups(ListGroupsOptions.forShareGroups()).all().get(), g -> g.groupId()));
+    calls.put("describe_share_group", a -> {
+      var told = only(admin.describeShareGroups(List.of(a.group)).all());
+      return List.of(told.groupState().toString(), each(told.members(),
+          m -> List.of(m.consumerId(), m.clientId(), each(m.assignment().topicPartitions(), TopicPartition::partition))));
+    });
+    calls.put("list_share_group_offsets", a -> {
+      var told = only(admin.listShareGroupOffsets(Map.of(a.group, new ListShareGroupOffsetsSpec())).all()).get(a.first());
+      return List.of(told.startOffset(), told.lag().orElseThrow());
+    });
+    calls.put("set_share_group_offsets", a -> admin.alterShareGroupOffsets(a.group, Map.of(a.first(), a.offset)).all().get());
+    calls.put("delete_share_group_offsets", a -> admin.deleteShareGroupOffsets(a.group, Set.of(a.topic)).all().get());
+    calls.put("delete_share_group", a -> admin.deleteShareGroups(List.of(a.group)).all().get());
+  }
+
+  static void quotas() {
+    calls.put("set_quota", a -> admin.alterClientQuotas(List.of(new ClientQuotaAlteration(new ClientQuotaEntity(Map.of("user", a.name)),
+        List.of(new ClientQuotaAlteration.Op(a.key, (double) a.count))))).all().get());
+    calls.put("describe_quota", a -> only(admin.describeClientQuotas(
+        ClientQuotaFilter.containsOnly(List.of(ClientQuotaFilterComponent.ofEntity("user", a.name)))).entities()));
   }
 
   static void reading() {
@@ -205,8 +229,11 @@ public class Calls {
     configs();
     partitions();
     groups();
+    shareGroups();
+    quotas();
     transactions();
     reading();
+    Sharing.addTo(calls);
     calls.put("connect", a -> {
       if (admin != null) admin.close();
       bootstrap = a.bootstrap;

@@ -1,7 +1,7 @@
-"""The calls of librdkafka's admin API, through confluent-kafka; see ../README.md."""
+"""The calls of librdkafka's admin API and share consumer, through confluent-kafka; see ../README.md."""
 
-from confluent_kafka import (ConsumerGroupState, ConsumerGroupTopicPartitions, ConsumerGroupType, ElectionType, KafkaException,
-                             TopicCollection, TopicPartition)
+from confluent_kafka import (AcknowledgeType, ConsumerGroupState, ConsumerGroupTopicPartitions, ConsumerGroupType, ElectionType,
+                             KafkaException, ShareConsumer, TopicCollection, TopicPartition)
 from confluent_kafka.admin import (AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AdminClient, AlterConfigOpType,
                                    ConfigEntry, ConfigResource, NewPartitions, NewTopic, OffsetSpec, ResourcePatternType, ResourceType,
                                    ScramCredentialInfo, ScramMechanism, UserScramCredentialDeletion, UserScramCredentialUpsertion)
@@ -101,10 +101,37 @@ def groups(admin):
             "set_group_offsets": lambda a: offset(admin.alter_consumer_group_offsets, a.group, [TopicPartition(a.topic, 0, a.offset)])}
 
 
+class Sharing:
+    """librdkafka neither renews nor has the strict record limit."""
+
+    def __init__(self, bootstrap):
+        self.config = {"bootstrap.servers": bootstrap, "share.acknowledgement.mode": "explicit", "fetch.wait.max.ms": 100}
+
+    def join(self, a):
+        self.consumer = ShareConsumer(self.config | {"group.id": a.group, "max.poll.records": a.count})
+        self.consumer.subscribe([a.topic])
+
+    def poll(self, _):
+        self.held = list(self.consumer.poll(0.1))
+        for message in self.held:
+            check(message.error())
+        return [(message.value().decode(), message.delivery_count()) for message in self.held]
+
+    def acknowledge(self, a):
+        for message, kind in zip(self.held, a.types, strict=True):
+            self.consumer.acknowledge(message, AcknowledgeType(kind))
+        for error in self.consumer.commit_sync().values():
+            check(error)
+
+    def calls(self):
+        return {"share_join": self.join, "share_poll": self.poll, "share_acknowledge": self.acknowledge,
+                "share_leave": lambda _: self.consumer.close()}
+
+
 def connect(bootstrap, authority):
     tls = {"security.protocol": "SSL", "ssl.ca.location": authority} if authority else {}
     admin = AdminClient({"bootstrap.servers": bootstrap} | tls)
-    return cluster(admin) | security(admin) | topics(admin) | configs(admin) | groups(admin)
+    return cluster(admin) | security(admin) | topics(admin) | configs(admin) | groups(admin) | Sharing(bootstrap).calls()
 
 
 serve(connect, lambda error: error.args[0].code() if isinstance(error, KafkaException) else -1)
