@@ -1,0 +1,196 @@
+"""Dead letters: what they hold, and that a record stays unfinished until its letter is written. Rights, of targets and sessions."""
+
+import json
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parent))
+from queues import (ACCEPT, ENABLE, GROUP, LETTERS, LIMIT, LOCK, OK, REJECT, RELEASE, SECONDS, TOPIC, Queue, QueueTest, Record, Topic,
+                    about, now_ms, only_kronika)
+
+import clients
+import results
+from schemas import APIS, ERRORS
+from secured import SecuredTest
+
+COPY = "errors.deadletterqueue.copy.record.enable"
+
+
+@only_kronika
+class DeadLetters(QueueTest):
+    def test_a_rejected_and_an_exhausted_record_get_six_headers_and_no_content(self):
+        queue, target = self.with_target({LIMIT: 2})
+        queue.write([Record(b"secret", (("own", b"1"),), b"key")] * 3)
+        member = queue.member()
+        member.take(3)
+        self.assertEqual(OK, member.acknowledge((0, 2, ACCEPT, REJECT, RELEASE)))
+        member.finish(RELEASE, member.take(1))
+        queue.reaches(3, 0)
+        letters = [*target.read().values()]
+        source = {"topic": queue.name, "partition": "0", "group": queue.name}
+        self.assertEqual([source | {"offset": "1", "delivery.count": "1"}, source | {"offset": "2", "delivery.count": "2"}],
+                         [{key: text for key, text in about(letter).items() if key != "message"} for letter in letters])
+        self.assertRegex(about(letters[0])["message"], "reject")
+        self.assertRegex(about(letters[1])["message"], "deliver")
+        self.assertEqual([(None, None, 6)] * 2, [(letter.key, letter.value, len(letter.headers)) for letter in letters])
+
+    def test_the_last_delivery_ends_with_its_lock_or_its_connection(self):
+        queue, target = self.with_target({LIMIT: 2, LOCK: 500})
+        queue.write(2)
+        first = queue.member()
+        first.take(2)
+        first.close()
+        stalls, dies = queue.member(), queue.member()
+        stalls.take(1), dies.take(1)
+        dies.connection.socket.close()
+        queue.reaches(2, 0)
+        self.assertEqual([0, 1], sorted(offsets_in(target)))
+
+    def test_a_copy_has_key_value_and_headers_and_goes_to_the_partition_modulo_the_count(self):
+        queue, target = self.with_target({COPY: "true"}, partitions=(3, 2))
+        records = [Record(b"value", (("own", b"1"), ("null", None)), b"key"), Record(None, key=b"deleted"), Record(b"")]
+        for partition in range(3):
+            queue.write([Record(b"neighbour"), *records], partition, gzip=partition == 1)
+            member = queue.member(partition)
+            member.take(4)
+            self.assertEqual(OK, member.acknowledge((0, 0, ACCEPT), (1, 3, REJECT)))
+            queue.reaches(4, 0, partition)
+        for partition, sources in ((0, "000222"), (1, "111")):
+            letters = target.read(partition).values()
+            self.assertEqual(sources, "".join(about(letter)["partition"] for letter in letters))
+            self.assertEqual(records * (len(sources) // 3),
+                             [letter._replace(headers=tuple(each for each in letter.headers if not each[0].startswith("__dlq.")))
+                              for letter in letters])
+
+    def test_kafka_20723_a_record_that_decompresses_beyond_the_target_goes_without_content(self):
+        queue, target = self.with_target({COPY: "true"})
+        queue.write([Record(b"small"), Record(bytes(8 << 20), (("own", b"1"),), b"key"), Record(b"last")], gzip=True)
+        reject(queue, 3)
+        queue.reaches(3, 0)
+        self.assertEqual([(b"small", 6), (None, 6), (b"last", 6)], [(each.value, len(each.headers)) for each in target.read().values()])
+
+    def test_kafka_20771_letters_are_cut_into_batches_that_the_target_takes(self):
+        queue, target = self.with_target({COPY: "true"}, {"max.message.bytes": 2000})
+        values = [b"x" * 600] * 20 + [b"y" * 1990]
+        queue.write([Record(value) for value in values])
+        reject(queue, len(values))
+        queue.reaches(len(values), 0)
+        self.assertEqual([*values[:-1], None], [letter.value for letter in target.read().values()])
+
+    def test_a_target_that_is_missing_or_not_enabled_loses_nothing(self):
+        queue, target = self.with_target()
+        target.ask("DeleteTopics", topics=[{"name": target.name}], timeout_ms=30_000)
+        queue.write(2)
+        reject(queue, 2)
+        self.assertEqual({}, queue.rest())
+        self.assertEqual((0, 2), queue.progress())
+        target.create()
+        queue.change_leader()
+        self.assertEqual({}, queue.rest())
+        self.assertEqual((0, 2), queue.progress())
+        self.assertEqual({}, target.read())
+        target.set_configs(TOPIC, ENABLE)
+        queue.reaches(4, 0)
+        self.assertEqual([0, 1], offsets_in(target))
+
+    def test_an_expired_record_is_a_letter_and_a_filtered_one_is_not(self):
+        queue, target = self.with_target({"kronika.share.ttl.ms": 600_000, "kronika.share.filter": "kind=a"})
+        wanted = Record(headers=(("kind", b"a"),))
+        queue.write([wanted], time_ms=now_ms() - 3_600_000)
+        queue.write([Record(), wanted])
+        member = queue.member()
+        self.assertEqual({2: 1}, member.take())
+        member.finish(ACCEPT, [2])
+        queue.reaches(3, 0)
+        self.assertEqual([0], offsets_in(target))
+        self.assertRegex(about(target.read()[0])["message"], "expire")
+
+    def test_a_name_without_the_prefix_is_refused(self):
+        queue = self.queue()
+        for name in (queue.name, "__consumer_offsets", "dlq.not a name"):
+            self.assertEqual("INVALID_CONFIG", queue.refusal(GROUP, {LETTERS: name}), name)
+
+
+@only_kronika
+class AutomaticTargets(QueueTest):
+    BROKERS = 1
+    DEFAULTS = QueueTest.DEFAULTS | {"errors.deadletterqueue.auto.create.topics.enable": "true",
+                                     "errors.deadletterqueue.topic.name.prefix": "failed-"}
+
+    def test_a_target_with_the_brokers_prefix_is_made(self):
+        target = Topic(self.cluster, "failed-jobs")
+        queue = self.queue({LETTERS: target.name})
+        queue.write(1)
+        reject(queue, 1)
+        queue.reaches(1, 0)
+        self.assertEqual([0], offsets_in(target))
+
+
+def reject(queue, count):
+    member = queue.member()
+    member.finish(REJECT, member.take(count))
+
+
+def offsets_in(target):
+    return [int(about(letter)["offset"]) for letter in target.read().values()]
+
+
+@clients.needs_kafka_python()
+class Rights(SecuredTest):
+    USERS, RIGHTS = ("alice", "bob"), "enforce"
+
+    def test_who_names_a_target_needs_the_right_to_write_it(self):
+        def errors():
+            resource = {"resource_type": GROUP, "resource_name": "jobs", "configs": [{"name": LETTERS, "value": "dlq.jobs"}]}
+            return {APIS[api].ask(alice, resources=[resource])["responses"][0]["error_code"]
+                    for api in ("IncrementalAlterConfigs", "AlterConfigs")}
+        alice = self.enterContext(self.cluster.connect(user="alice"))
+        self.cluster.allow("User:alice", "alter_configs", "group", "jobs")
+        self.assertEqual({ERRORS["TOPIC_AUTHORIZATION_FAILED"]}, errors())
+        self.assertEqual([], json.loads(self.cluster.command("group", "config", "--format", "json").stdout))
+        self.cluster.allow("User:alice", "write", "topic", "dlq.jobs")
+        self.assertEqual({0}, errors())
+
+    def test_a_session_belongs_to_its_user_and_a_waiting_fetch_loses_its_right(self):
+        for user in ("ANONYMOUS", *self.USERS):
+            for resource in ("topic", "group"):
+                self.cluster.allow(f"User:{user}", "all", resource, "shared")
+        queue = Queue(self, "shared").create()
+        queue.join()
+        alice, bob = (queue.member(connection=self.enterContext(self.cluster.connect(user=user)), name="same") for user in self.USERS)
+        alice.poll()
+        queue.write(1)
+        self.assertEqual({0: 1}, alice.take())
+        self.assertEqual("SHARE_SESSION_NOT_FOUND", bob.acknowledge((0, 0, ACCEPT), share_session_epoch=alice.epoch))
+        bob.poll()
+        self.assertEqual("INVALID_RECORD_STATE", bob.acknowledge((0, 0, ACCEPT)))
+        waiting = alice.begin_fetch((0, 0, ACCEPT), max_wait_ms=SECONDS * 500)
+        queue.reaches(1, 0)
+        self.cluster.allow("User:alice", "read", "topic", "shared", deny=True)
+        queue.write(1)
+        self.assertEqual(("TOPIC_AUTHORIZATION_FAILED", OK, {}), waiting()[:3])
+        self.assertEqual({1: 1}, bob.take())
+
+    def test_a_fetch_that_loses_one_of_its_topics_holds_up_no_other_fetch(self):
+        for user in ("ANONYMOUS", "alice"):
+            for resource in ("topic", "group"):
+                self.cluster.allow(f"User:{user}", "all", resource, "two", prefixed=True)
+        queue, quiet = Queue(self, "two").create(), Queue(self, "two-quiet").create()
+        queue.join()
+        queue.ask_coordinator("ShareGroupHeartbeat", group_id=queue.name, member_id="other", subscribed_topic_names=[quiet.name])
+        alice = queue.member(connection=self.enterContext(self.cluster.connect(user="alice")))
+        alice.poll(100)
+        queue.write(1)
+        alice.take()
+        topics = [{"topic_id": queue.id, "partitions": [{"acknowledgement_batches": [{"acknowledge_types": [ACCEPT]}]}]},
+                  {"topic_id": quiet.id, "partitions": [{}]}]
+        alice.begin_fetch(topics=topics, max_wait_ms=10 * SECONDS * 1000)
+        queue.reaches(1, 0)
+        waiting = queue.member().begin_fetch(max_wait_ms=10 * SECONDS * 1000)
+        self.cluster.allow("User:alice", "read", "topic", "two", deny=True)
+        queue.write(1)
+        self.assertEqual({1: 1}, waiting().counts)
+
+
+if __name__ == "__main__":
+    results.main()
