@@ -7,6 +7,7 @@
 #include <span>
 
 #include "cmd/client/assignors.h"
+#include "cmd/client/share_groups.h"
 #include "proto/kafka/consumer_group_describe.h"
 #include "proto/kafka/consumer_protocol_assignment.h"
 #include "proto/kafka/delete_groups.h"
@@ -234,7 +235,9 @@ Result<GroupInfo> DescribeGroup(Coordinator& coordinator, Moment deadline) {
       (found.error_code == KafkaError::kNone && found.group_state == "Dead")) {
     info.state = "Dead";
     KRONIKA_TRY(DescribeAsConsumerType(coordinator, deadline, info));
-    return info;
+    if (info.epoch) return info;
+    KRONIKA_ASSIGN(const auto share, DescribeShareGroup(coordinator, deadline));
+    return share.value_or(info);
   }
   KRONIKA_TRY(CheckPart(found, coordinator.Describe()));
   info.state = found.group_state;

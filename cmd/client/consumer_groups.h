@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cmd/client/coordinator.h"
@@ -21,12 +22,23 @@ struct TopicPartition {
   std::string Describe() const { return topic + "-" + std::to_string(partition); }
 };
 
+// A consumer group, of whichever type, commits offsets; a share group acknowledges records.
+enum class GroupKind : std::uint8_t { kConsumer, kShare };
+inline std::string_view NameOf(GroupKind kind) {
+  return kind == GroupKind::kShare ? "share" : "consumer";
+}
+// "share group a", for errors.
+inline std::string NameOfGroup(GroupKind kind, const std::string& group) {
+  return std::string(NameOf(kind)) + " group " + group;
+}
+
 struct ListedGroup {
   std::string group;
   std::string protocol_type;
   std::string state;  // empty: the broker is older than this field
   std::string type;   // likewise
   std::int32_t coordinator = -1;
+  GroupKind kind() const { return type == "share" ? GroupKind::kShare : GroupKind::kConsumer; }
 };
 struct GroupFilter {
   std::vector<std::string> states;  // empty: all
@@ -41,8 +53,8 @@ struct GroupMemberInfo {
   std::string client_id;
   std::string host;
   std::vector<TopicPartition> assigned;  // sorted
+  std::optional<std::int32_t> epoch;     // none in a classic group
   // Only in a group of the type "consumer":
-  std::optional<std::int32_t> epoch;
   std::vector<TopicPartition> target;  // what it will have when the group is stable; sorted
   std::optional<bool> upgraded;        // false: it still speaks the classic protocol
 };
@@ -53,11 +65,13 @@ struct GroupInfo {
   std::string protocol;
   std::int32_t coordinator = -1;
   std::vector<GroupMemberInfo> members;  // by member id
-  // Only of the type "consumer", whose `protocol` is the broker's assignor:
+  // Only of the types "consumer" and "share", whose `protocol` is the broker's assignor:
   std::optional<std::int32_t> epoch;
   std::optional<std::int32_t> target_epoch;
-  std::string type() const { return epoch ? "consumer" : "classic"; }
+  GroupKind kind = GroupKind::kConsumer;
+  std::string type() const { return epoch ? std::string(NameOf(kind)) : "classic"; }
 };
+// Of any type.
 Result<GroupInfo> DescribeGroup(Coordinator& coordinator, Moment deadline);
 
 struct CommittedOffset {

@@ -1,9 +1,14 @@
-"""Consumer groups for tests: members that run beside the test, each in a way that real applications use."""
+"""Groups for tests: members that run beside the test, each in a way that real applications use."""
 
 import threading
 import time
 
+import wire
 from process import wait_for
+from schemas import APIS, ERRORS
+
+LEAVE, ACCEPT = -1, 1
+NOT_YET = {ERRORS[name] for name in ("COORDINATOR_NOT_AVAILABLE", "COORDINATOR_LOAD_IN_PROGRESS", "NOT_COORDINATOR")}
 
 
 def fill(bootstrap, topic, partitions, values):
@@ -179,3 +184,57 @@ class CommitWatch:
         if self._error:
             raise self._error
         return self.back
+
+
+class ShareWorker:
+    """A member of a share group that does only what a test says. It has joined as the client `name`, and has its partitions."""
+
+    def __init__(self, cluster, group, topic, partitions, name="worker"):
+        self.cluster, self.group, self.topic, self.name = cluster, group, topic, name
+        self.epoch, self.assigned = 0, []
+        wait_for(lambda: self.heartbeat() and sum(len(each["partitions"]) for each in self.assigned) == partitions, 60,
+                 f"{name} has its partitions")
+
+    def connect(self, node=1):
+        return wire.Connection(self.cluster.port(node - 1), client=self.name)
+
+    def heartbeat(self):
+        """Whether a coordinator took it."""
+        with self.connect() as connection:
+            error, node = connection.find_coordinator(self.group)
+        if error in NOT_YET:
+            return False
+        with self.connect(node) as connection:
+            told = APIS["ShareGroupHeartbeat"].ask(connection, group_id=self.group, member_id=self.name, member_epoch=self.epoch,
+                                                   rack_id=None, subscribed_topic_names=[self.topic])
+        if told["error_code"] in NOT_YET:
+            return False
+        assert told["error_code"] == 0, told
+        self.epoch = told["member_epoch"]
+        if told["assignment"]:
+            self.assigned = told["assignment"]["topic_partitions"]
+        return True
+
+    def leave(self):
+        self.epoch = LEAVE
+        wait_for(self.heartbeat, 30, f"{self.name} has left")
+
+    def accept(self, partition, *offsets):
+        """Fetches the partition's records, accepts those at `offsets`, and releases the others."""
+        def ask(api, epoch, more, **request):
+            topics = [{"topic_id": self.assigned[0]["topic_id"], "partitions": [{"partition_index": partition, **more}]}]
+            told = APIS[api].ask(leader, 1, group_id=self.group, member_id=self.name, share_session_epoch=epoch, topics=topics, **request)
+            assert told["error_code"] == 0, told
+            return [each for topic in told["responses"] for each in topic["partitions"]]
+
+        def fetched():
+            told = ask("ShareFetch", 0, {}, max_wait_ms=500, min_bytes=1, max_bytes=1 << 20, max_records=500, batch_size=500)
+            return any(each["acquired_records"] for each in told)
+
+        with self.connect() as connection:
+            node = connection.leader(self.topic, partition)[1]
+        with self.connect(node) as leader:
+            wait_for(fetched, 30, "records are delivered")
+            batches = [{"first_offset": each, "last_offset": each, "acknowledge_types": [ACCEPT]} for each in offsets]
+            told = ask("ShareAcknowledge", LEAVE, {"acknowledgement_batches": batches})
+            assert [each["error_code"] for each in told] == [0], told
