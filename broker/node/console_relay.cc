@@ -24,9 +24,11 @@ constexpr std::array kRelayed = {
     ApiKey::kFetch, ApiKey::kFindCoordinator, ApiKey::kListGroups, ApiKey::kDescribeGroups,
     ApiKey::kOffsetFetch, ApiKey::kConsumerGroupDescribe, ApiKey::kListTransactions,
     ApiKey::kDescribeTransactions, ApiKey::kDescribeAcls, ApiKey::kDescribeUserScramCredentials,
+    ApiKey::kShareGroupDescribe, ApiKey::kDescribeShareGroupOffsets,
     // These change the cluster. DeleteTopics also lists the deleted ones.
     ApiKey::kCreateTopics, ApiKey::kCreatePartitions, ApiKey::kIncrementalAlterConfigs,
-    ApiKey::kDeleteTopics, ApiKey::kProduce, ApiKey::kOffsetCommit};
+    ApiKey::kDeleteTopics, ApiKey::kProduce, ApiKey::kOffsetCommit,
+    ApiKey::kAlterShareGroupOffsets};
 
 bool IsRelayed(const Slice& frame) {
   return frame.size() >= sizeof(std::int16_t) &&

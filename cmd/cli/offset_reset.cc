@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "cmd/client/admin/admin.h"
+#include "cmd/client/share_groups.h"
 
 namespace kronika::cmd {
 namespace {
@@ -70,7 +71,8 @@ Result<std::vector<OffsetMove>> PlanMoves(Cluster& cluster, const Logs& logs,
     const std::int64_t start = logs.starts.at(each.topic).at(each.partition);
     const std::int64_t end = logs.ends.at(each.topic).at(each.partition);
     OffsetMove move{.where = each};
-    if (const auto found = committed.find(each); found != committed.end()) {
+    if (const auto found = committed.find(each);
+        found != committed.end() && found->second.offset >= 0) {
       move.from = found->second.offset;
     }
     if (target.to == To::kTime && !at_time.contains(each.topic)) {
@@ -126,19 +128,18 @@ Result<std::vector<TopicChoice>> Choices(std::vector<TopicChoice> named,
 
 }  // namespace
 
-Status RequireNoMembers(Coordinator& coordinator, client::Moment deadline) {
-  KRONIKA_ASSIGN(auto info, client::DescribeGroup(coordinator, deadline));
+Status RequireNoMembers(const client::GroupInfo& info) {
   if (info.state == "Empty" || info.state == "Dead") return {};
   return Fail(ErrorCode::kInvalidArgument,
               "the group is " + info.state + ": its " + std::to_string(info.members.size()) +
                   " members have to stop first",
-              "consumer group " + coordinator.group());
+              client::NameOfGroup(info.kind, info.group));
 }
 
-Result<std::vector<OffsetMove>> PlanReset(Coordinator& coordinator,
+Result<std::vector<OffsetMove>> PlanReset(Coordinator& coordinator, client::GroupKind kind,
                                           std::vector<TopicChoice> choices,
                                           const SeekTarget& target, client::Moment deadline) {
-  KRONIKA_ASSIGN(const auto committed, client::FetchCommitted(coordinator, {}, deadline));
+  KRONIKA_ASSIGN(const auto committed, client::FetchGroupOffsets(coordinator, kind, deadline));
   KRONIKA_ASSIGN(const auto chosen, Choices(std::move(choices), committed));
   KRONIKA_ASSIGN(const auto logs, LogsOf(coordinator.cluster(), chosen, deadline));
   return PlanMoves(coordinator.cluster(), logs, target, committed, deadline);

@@ -1,4 +1,4 @@
-// Plans the reset of a consumer group's offsets, for `kronika group` and the console.
+// Plans the reset of a group's offsets, for `kronika group` and the console.
 //
 // Blocking, through a Coordinator that the caller owns.
 // 1. A group with members is left alone: they would go on where they are and commit over it.
@@ -26,9 +26,9 @@ struct OffsetMove {
 };
 
 // kInvalidArgument: it has members.
-Status RequireNoMembers(client::Coordinator& coordinator, client::Moment deadline);
-// Sorted by partition. Without `choices`: of all with a committed offset, or kNotFound.
-Result<std::vector<OffsetMove>> PlanReset(client::Coordinator& coordinator,
+Status RequireNoMembers(const client::GroupInfo& info);
+// Sorted by partition. Without `choices`: of all that the group has offsets of, or kNotFound.
+Result<std::vector<OffsetMove>> PlanReset(client::Coordinator& coordinator, client::GroupKind kind,
                                           std::vector<TopicChoice> choices,
                                           const SeekTarget& target, client::Moment deadline);
 

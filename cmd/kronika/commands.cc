@@ -28,7 +28,8 @@ std::string HelpOfNoun(std::string_view noun) {
       {"config", "Show and change configs of a running cluster; check node files"},
       {"topic", "Make, show, change and delete topics; write and read records"},
       {"group",
-       "Show consumer groups and their lag; move their offsets; configure and delete them"},
+       "Show consumer and share groups and their lag; move their offsets; configure and delete "
+       "them"},
       {"txn", "Show transactions; abort one that holds up consumers"},
       {"cluster", "Show the brokers; say whether all is well; upgrade; move leaders; recover"},
       {"partition", "Move partitions to other brokers"},

@@ -1,6 +1,8 @@
-// The views of consumer groups, their lag and their members; see views.h.
+// The views of consumer groups and share groups, their lag and their members; see views.h.
 #include "cmd/client/admin/admin.h"
+#include "cmd/client/share_groups.h"
 #include "cmd/web/views.h"
+#include "proto/kafka/describe_share_group_offsets.h"
 #include "proto/kafka/list_groups.h"
 
 namespace kronika::web {
@@ -8,10 +10,36 @@ namespace {
 
 struct Group {
   client::GroupInfo info;
-  ByPartition committed;
-  // Assigned or committed; with the place in info.members of the member that reads it.
-  std::map<TopicPartition, std::optional<std::size_t>> partitions;
+  ByPartition committed;   // of a share group its start offsets
+  ByPartition unfinished;  // of a share group
+  // Assigned or with an offset; with the places in info.members of the members that read it.
+  std::map<TopicPartition, std::vector<std::size_t>> partitions;
+
+  bool is_share() const { return info.kind == client::GroupKind::kShare; }
 };
+
+Status ReadCommitted(Inquiry& inquiry, client::Coordinator& coordinator, Group& out) {
+  KRONIKA_ASSIGN(const auto committed,
+                 client::FetchCommitted(coordinator, {}, inquiry.CallDeadline()));
+  for (const auto& [where, each] : committed) {
+    out.committed[where] = each.offset;
+    out.partitions.try_emplace(where);
+  }
+  return {};
+}
+
+Status ReadPositions(Inquiry& inquiry, client::Coordinator& coordinator, Group& out) {
+  KRONIKA_ASSIGN(const auto positions,
+                 client::DescribeShareOffsets(coordinator, inquiry.CallDeadline()));
+  for (const auto& [where, each] : positions) {
+    if (each.error != kafka::KafkaError::kNone)
+      inquiry.Note(Sentence(client::FromKafka(each.error, where.Describe())));
+    if (each.start_offset >= 0) out.committed[where] = each.start_offset;
+    if (each.lag >= 0) out.unfinished[where] = each.lag;
+    out.partitions.try_emplace(where);
+  }
+  return {};
+}
 
 Result<Group> ReadGroup(Inquiry& inquiry, const std::string& id) {
   client::Coordinator coordinator(inquiry.cluster(), id);
@@ -22,15 +50,12 @@ Result<Group> ReadGroup(Inquiry& inquiry, const std::string& id) {
   };
   auto info = client::DescribeGroup(coordinator, inquiry.CallDeadline());
   if (!info) return silent(info.error());
-  const auto committed = client::FetchCommitted(coordinator, {}, inquiry.CallDeadline());
-  if (!committed) return silent(committed.error());
   Group out{.info = std::move(*info)};
-  for (const auto& [where, each] : *committed) {
-    out.committed[where] = each.offset;
-    out.partitions[where] = std::nullopt;
-  }
+  const Status read = out.is_share() ? ReadPositions(inquiry, coordinator, out)
+                                     : ReadCommitted(inquiry, coordinator, out);
+  if (!read) return silent(read.error());
   for (std::size_t i = 0; i < out.info.members.size(); ++i) {
-    for (const auto& where : out.info.members[i].assigned) out.partitions[where] = i;
+    for (const auto& where : out.info.members[i].assigned) out.partitions[where].push_back(i);
   }
   return out;
 }
@@ -101,6 +126,7 @@ ByPartition EndsOf(Inquiry& inquiry, std::span<const Group> groups) {
 
 std::optional<std::int64_t> LagOf(const Group& group, const TopicPartition& where,
                                   const ByPartition& ends) {
+  if (group.is_share()) return ValueAt(group.unfinished, where);
   const auto committed = ValueAt(group.committed, where);
   const auto end = ValueAt(ends, where);
   if (!committed || !end) return std::nullopt;
@@ -128,6 +154,33 @@ void AddSummary(const Group& group, const ByPartition& ends, Json& out) {
   out.Set("lag_is_partial", known < group.partitions.size());
 }
 
+// Those that `broker` coordinates and that have begun the topic. Its first partition speaks for
+// all: members begin every partition, and asking for each would multiply the work.
+std::set<std::string> ShareGroupsOfTopic(Inquiry& inquiry, std::int32_t broker, const Form& form) {
+  const auto listed = inquiry.Ask(broker, kafka::ListGroupsRequest{.types_filter = {"share"}});
+  if (!listed) return {};
+  const Filter filter(form.filter);
+  kafka::DescribeShareGroupOffsetsRequest request;
+  for (const auto& each : listed->groups) {
+    if (!filter.Matches(each.group_id)) continue;
+    request.groups.emplace_back().group_id = each.group_id;
+    request.groups.back().topics.emplace().push_back({.topic_name = form.topic, .partitions = {0}});
+  }
+  const auto answer = request.groups.empty() ? std::nullopt : inquiry.Ask(broker, request);
+  if (!answer) return {};
+  std::set<std::string> out;
+  for (const auto& group : answer->groups) {
+    if (group.topics.empty() || group.topics.front().partitions.empty()) continue;
+    const auto& first = group.topics.front().partitions.front();
+    if (first.error_code != kafka::KafkaError::kNone) {
+      inquiry.Note("Share groups are left out while the topic's first partition does not answer.");
+    } else if (first.start_offset >= 0) {
+      out.emplace(group.group_id);
+    }
+  }
+  return out;
+}
+
 Result<std::vector<std::string>> GroupIdsOfTopic(Inquiry& inquiry, const Form& form) {
   KRONIKA_TRY(inquiry.DescribeTopic(form.topic));
   KRONIKA_ASSIGN(const auto answers, inquiry.Query({QueryKind::kGroupsOfTopic, {form.topic}}));
@@ -137,6 +190,7 @@ Result<std::vector<std::string>> GroupIdsOfTopic(Inquiry& inquiry, const Form& f
     for (const auto& row : rows) {
       if (filter.Matches(row.name)) ids.insert(row.name);
     }
+    ids.merge(ShareGroupsOfTopic(inquiry, id, form));
   }
   return std::vector(ids.begin(), ids.end());
 }
@@ -180,8 +234,12 @@ Status ShowGroup(const Question& question, Inquiry& inquiry, Json& out) {
     out.Set("committed", ValueAt(group.committed, where));
     out.Set("end", ValueAt(ends, where));
     out.Set("lag", LagOf(group, where, ends));
-    if (const auto member = group.partitions.at(where))
-      out.Set("member", group.info.members[*member].member_id);
+    const auto& readers = group.partitions.at(where);
+    if (group.is_share()) {
+      out.Set("member_count", readers.size());
+    } else if (!readers.empty()) {
+      out.Set("member", group.info.members[readers.back()].member_id);
+    }
   });
   return {};
 }
@@ -197,6 +255,7 @@ Status ShowMembers(const Question& question, Inquiry& inquiry, Json& out) {
     out.Set("assigned", FirstNames(each.assigned));
     if (!each.epoch) return;
     out.Set("epoch", each.epoch);
+    if (group.is_share()) return;
     out.Set("classic", !each.upgraded.value_or(true));
     out.Set("target_count", each.target.size());
     out.Set("target", FirstNames(each.target));

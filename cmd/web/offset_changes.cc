@@ -1,10 +1,11 @@
-// The reset of a consumer group's offsets; see changes.h. It commits the very offsets that the
+// The reset of a group's offsets; see changes.h. It commits the very offsets that the
 // preview showed, so "to the end" skips no record that came while the visitor read it.
 #include <fmt/format.h>
 
 #include <ranges>
 
 #include "cmd/cli/offset_reset.h"
+#include "cmd/client/share_groups.h"
 #include "cmd/web/changes.h"
 
 namespace kronika::web {
@@ -22,10 +23,17 @@ Result<cmd::SeekTarget> TargetOf(const Form& form) {
               "oldest or newest is expected, or offset or time with 'at'", "parameter 'from'");
 }
 
-Status DescribeTopicsToReset(const Form& form, client::Coordinator& coordinator, Inquiry& inquiry) {
+Result<client::GroupKind> KindOfIdleGroup(client::Coordinator& coordinator, Inquiry& inquiry) {
+  KRONIKA_ASSIGN(const auto info, client::DescribeGroup(coordinator, inquiry.CallDeadline()));
+  KRONIKA_TRY(cmd::RequireNoMembers(info));
+  return info.kind;
+}
+
+Status DescribeTopicsToReset(const Form& form, client::Coordinator& coordinator,
+                             client::GroupKind kind, Inquiry& inquiry) {
   if (!form.topic.empty()) return inquiry.DescribeTopic(form.topic);
   KRONIKA_ASSIGN(const auto committed,
-                 client::FetchCommitted(coordinator, {}, inquiry.CallDeadline()));
+                 client::FetchGroupOffsets(coordinator, kind, inquiry.CallDeadline()));
   if (committed.empty())
     return Fail(ErrorCode::kNotFound, "the group has no committed offsets; name a topic");
   std::set<std::string> topics;
@@ -79,11 +87,11 @@ Status PreviewReset(const Question& question, Inquiry& inquiry, Json& out) {
   if (!form.topic.empty()) choices.push_back({.topic = form.topic});
   if (form.partition) choices.front().partitions = {static_cast<std::int32_t>(*form.partition)};
   client::Coordinator coordinator(inquiry.cluster(), form.group);
-  KRONIKA_TRY(cmd::RequireNoMembers(coordinator, inquiry.CallDeadline()));
+  KRONIKA_ASSIGN(const auto kind, KindOfIdleGroup(coordinator, inquiry));
   // The ids come first, so that an old topic's offsets never go with a new topic's id.
-  KRONIKA_TRY(DescribeTopicsToReset(form, coordinator, inquiry));
+  KRONIKA_TRY(DescribeTopicsToReset(form, coordinator, kind, inquiry));
   KRONIKA_ASSIGN(const auto moves,
-                 cmd::PlanReset(coordinator, choices, target, inquiry.CallDeadline()));
+                 cmd::PlanReset(coordinator, kind, choices, target, inquiry.CallDeadline()));
   if (moves.size() > kResetPartitionsMax) {
     return Fail(ErrorCode::kInvalidArgument,
                 fmt::format("these are more than {} partitions; choose a topic, or use `kronika "
@@ -106,10 +114,10 @@ Status ResetOffsets(const Question& question, Inquiry& inquiry, Json& out) {
   KRONIKA_ASSIGN(const auto previewed, PreviewedOf(form));
   const auto& offsets = previewed.offsets;
   client::Coordinator coordinator(inquiry.cluster(), form.group);
-  KRONIKA_TRY(cmd::RequireNoMembers(coordinator, inquiry.CallDeadline()));
+  KRONIKA_ASSIGN(const auto kind, KindOfIdleGroup(coordinator, inquiry));
   KRONIKA_TRY(RequireSameTopics(previewed, inquiry));
   KRONIKA_ASSIGN(const auto refused,
-                 client::CommitOffsets(coordinator, {}, offsets, inquiry.CallDeadline()));
+                 client::SetGroupOffsets(coordinator, kind, offsets, inquiry.CallDeadline()));
   for (const auto& [where, code] : refused) {
     const Error why = client::FromKafka(code, where.Describe());
     if (refused.size() == offsets.size()) return std::unexpected(why);

@@ -10,6 +10,7 @@ import clients
 import results
 from browser import CHANGES, ENTER, ESCAPE, MARKUP, BrowserTest
 from cluster import LONG_FORM
+from members import ShareWorker
 from process import Process
 
 HOUR_AGO = int(time.time()) - 3600
@@ -151,6 +152,23 @@ class Views(BrowserTest):
             self.open("members", group=MARKUP)
             self.expect_rows([(MARKUP, f"{topic}-0, {topic}-1, {topic}-2")], "Members", "Client", "Partitions")
             self.expect_no_markup()
+
+    def test_a_share_group(self):
+        topic = self.create("jobs", 2)
+        self.produce(topic, [{"value": b"job", "partition": number % 2} for number in range(10)])
+        self.cluster.command("group", "reset-offsets", "workers", "--share", "--topic", topic, "--to-earliest")
+        self.addCleanup(self.cluster.command, "group", "delete", "workers")
+        worker = ShareWorker(self.cluster, "workers", topic, 2)
+        self.addCleanup(worker.leave)
+        worker.accept(0, 0, 2)
+        for view, params in (("groups", {"filter": "workers"}), ("consumers", {"topic": topic})):
+            self.open(view, **params)
+            self.expect_rows([("workers", "share", "1", "8")], "Groups", "Group", "Type", "Members", "Lag")
+        self.open("group", group="workers")
+        self.expect_rows([("1", "5", "3", "1"), ("0", "5", "5", "1")], "Lag", "Start offset", "End offset", "Lag", "Members")
+        self.assertNotIn("charts", self.text("main"))
+        self.open("members", group="workers")
+        self.expect_rows([("worker", f"{topic}-0, {topic}-1")], "Members", "Client", "Partitions")
 
     def test_keyboard_alone(self):
         topic = self.create("keys123", 3)

@@ -186,6 +186,7 @@ class Commands(ClusterTest):
                 ("quota set --ip localhost connection_creation_rate=1", 1, "not an IP address"),
                 ("quota delete --user nobody", 1, "no such quota"),
                 ("group config g consumer.sesion.timeout.ms=9000", 1, "did you mean consumer.session"),
+                ("group config g --reset consumer.sesion.timeout.ms", 1, "did you mean consumer.session"),
                 ("group config g consumer.session.timeout.ms=4000", 1, "(5000)"),
                 ("group config --reset consumer.session.timeout.ms", 2, "name the group")):
             with self.subTest(words):

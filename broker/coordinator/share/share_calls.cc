@@ -14,7 +14,8 @@ namespace {
 // A leader then tells what it has, so that one slow partition does not hold up the others.
 constexpr Duration kShareLeaderLimit = std::chrono::seconds(2);
 constexpr Duration kShareCallLimit = std::chrono::seconds(3);
-constexpr Duration kShareDescribeLimit = std::chrono::seconds(5);
+// Longer than a leader may take; shorter than the console waits for the partitions that answer.
+constexpr Duration kShareDescribeLimit = std::chrono::milliseconds(2500);
 constexpr Duration kSharePauseStep = std::chrono::milliseconds(10);
 // The pause grows up to this many steps. By then 12 s have passed, and the log is told.
 constexpr int kShareFailuresMax = 50;

@@ -1,4 +1,5 @@
-// `kronika group`: lists, describes and deletes consumer groups. Their offsets: group_offsets.cc.
+// `kronika group`: lists, describes and deletes consumer groups and share groups. Their offsets:
+// group_offsets.cc.
 //
 // Main thread.
 #include "cmd/cli/client_arguments.h"
@@ -46,7 +47,7 @@ int GroupDescribe(const Arguments& arguments, Cluster& cluster, Format format) {
 // What speaks against deleting the group, without deleting it.
 Status WouldDelete(Coordinator& coordinator, client::Moment deadline) {
   KRONIKA_ASSIGN(auto info, client::DescribeGroup(coordinator, deadline));
-  const std::string where = "consumer group " + coordinator.group();
+  const std::string where = client::NameOfGroup(info.kind, info.group);
   if (info.state == "Dead") {
     return std::unexpected(client::FromKafka(kafka::KafkaError::kGroupIdNotFound, where));
   }
@@ -93,19 +94,19 @@ constexpr Option kGroup{.name = "GROUP", .help = "The group's id", .required = t
 CommandList GroupCommands() {
   return {{.noun = "group",
            .verb = "list",
-           .help = "List consumer groups",
-           .options =
-               WithClientOptions({{.name = "GROUP", .help = "Only these groups", .repeated = true},
-                                  kRegexOption,
-                                  {.name = "--state",
-                                   .value = "STATE",
-                                   .help = "Only groups in this state; may be given again",
-                                   .repeated = true},
-                                  {.name = "--type",
-                                   .value = "TYPE",
-                                   .help = "Only groups of this type; may be given again",
-                                   .repeated = true},
-                                  kWatchOption}),
+           .help = "List consumer groups and share groups",
+           .options = WithClientOptions(
+               {{.name = "GROUP", .help = "Only these groups", .repeated = true},
+                kRegexOption,
+                {.name = "--state",
+                 .value = "STATE",
+                 .help = "Only groups in this state; may be given again",
+                 .repeated = true},
+                {.name = "--type",
+                 .value = "TYPE",
+                 .help = "Only classic, consumer or share groups; may be given again",
+                 .repeated = true},
+                kWatchOption}),
            .run = &Watched<GroupList>},
           {.noun = "group",
            .verb = "describe",
@@ -114,7 +115,7 @@ CommandList GroupCommands() {
            .run = &Watched<GroupDescribe>},
           {.noun = "group",
            .verb = "reset-offsets",
-           .help = "Move the committed offsets of a group without members",
+           .help = "Move the committed or start offsets of a group without members",
            .options = WithClientOptions(ResetOptions(kGroup)),
            .run = &WithCluster<RunGroupReset>},
           {.noun = "group",
@@ -127,7 +128,7 @@ CommandList GroupCommands() {
            .run = &WithCluster<GroupDelete>},
           {.noun = "group",
            .verb = "delete-offsets",
-           .help = "Delete a group's committed offsets of topics that it does not read",
+           .help = "Delete a group's offsets of topics that it does not read",
            .options = WithClientOptions(DeleteOffsetsOptions(kGroup)),
            .run = &WithCluster<RunGroupDeleteOffsets>}};
 }

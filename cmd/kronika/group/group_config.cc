@@ -1,8 +1,9 @@
-// `kronika group config`: shows and changes the configs of consumer groups.
+// `kronika group config`: shows and changes the configs of consumer groups and share groups.
 //
 // Main thread.
 #include "cmd/cli/client_arguments.h"
 #include "cmd/kronika/topic/config_edits.h"
+#include "metadata/configs/config_definition.h"
 
 namespace kronika::cmd {
 namespace {
@@ -26,12 +27,29 @@ Result<Table> GroupConfigTable(const Arguments& arguments, Cluster& cluster) {
   return table;
 }
 
+// Brokers take the deletion of a group config that they do not know, as Kafka's do.
+Status CheckResetKeys(const Arguments& arguments, Cluster& cluster, const ConfigOwner& owner) {
+  if (!arguments.Has("--reset")) return {};
+  KRONIKA_ASSIGN(const auto configs, client::DescribeConfigs(cluster, owner));
+  std::vector<metadata::ConfigDefinition> known;
+  known.reserve(configs.size());
+  for (const client::ConfigInfo& config : configs) known.push_back({.name = config.name});
+  for (const std::string& key : arguments.List("--reset")) {
+    if (metadata::FindConfig(known, key) != nullptr) continue;
+    return Fail(ErrorCode::kInvalidArgument,
+                metadata::CheckConfigs(known, {{key, ""}}).error().text, owner.Name());
+  }
+  return {};
+}
+
 int RunGroupConfig(const Arguments& arguments, Cluster& cluster, Format format) {
   if (arguments.Has("SETTING") || arguments.Has("--reset")) {
     if (!arguments.Has("GROUP")) return UsageError({ErrorCode::kInvalidArgument, "name the group"});
     const auto edits = ReadConfigEdits(arguments, "SETTING");
     if (!edits) return UsageError(edits.error());
     const auto owner = ConfigOwner::Group(arguments.Text("GROUP"));
+    if (const Status known = CheckResetKeys(arguments, cluster, owner); !known)
+      return OperationError(known.error());
     if (const auto ended = ApplyConfigEdits(cluster, arguments, owner, *edits)) return *ended;
   }
   const auto table = GroupConfigTable(arguments, cluster);

@@ -1,15 +1,16 @@
-// Moving and deleting a consumer group's offsets; see group_offsets.h.
+// Moving and deleting a group's offsets; see group_offsets.h.
 #include "cmd/kronika/group/group_offsets.h"
 
 #include <algorithm>
 #include <array>
 #include <cstdio>
+#include <set>
 
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/offset_reset.h"
 #include "cmd/cli/terminal/time_text.h"
 #include "cmd/client/admin/admin.h"
-#include "cmd/client/consumer_groups.h"
+#include "cmd/client/share_groups.h"
 
 namespace kronika::cmd {
 namespace {
@@ -17,6 +18,7 @@ namespace {
 using client::Cluster;
 using client::CommittedOffsets;
 using client::Coordinator;
+using client::GroupKind;
 using client::TopicPartition;
 using To = SeekTarget::To;
 
@@ -61,12 +63,17 @@ Result<SeekTarget> ReadSeekTarget(const Arguments& arguments) {
   return *target;
 }
 
+Column OffsetColumn(GroupKind kind) {
+  if (kind == GroupKind::kShare) return {"START-OFFSET", "start_offset", CellKind::kNumber};
+  return {"COMMITTED", "committed_offset", CellKind::kNumber};
+}
+
 // Prints what is done to each partition, and of what was refused the reason.
-int PrintResults(Format format, const std::vector<OffsetMove>& moves,
+int PrintResults(Format format, GroupKind kind, const std::vector<OffsetMove>& moves,
                  const client::PartitionErrors& errors) {
   Table table({{"TOPIC", "topic"},
                {"PARTITION", "partition", CellKind::kNumber},
-               {"COMMITTED", "committed_offset", CellKind::kNumber},
+               OffsetColumn(kind),
                {"NEW", "new_offset", CellKind::kNumber},
                {"ERROR", "error"}});
   for (const auto& each : moves) {
@@ -79,12 +86,12 @@ int PrintResults(Format format, const std::vector<OffsetMove>& moves,
   return errors.empty() ? kExitOk : kExitError;
 }
 
-Result<client::PartitionErrors> Execute(Coordinator& coordinator,
+Result<client::PartitionErrors> Execute(Coordinator& coordinator, GroupKind kind,
                                         const std::vector<OffsetMove>& moves,
                                         client::Moment deadline) {
   CommittedOffsets offsets;
   for (const auto& each : moves) offsets[each.where] = {.offset = each.to};
-  return client::CommitOffsets(coordinator, {}, offsets, deadline);
+  return client::SetGroupOffsets(coordinator, kind, offsets, deadline);
 }
 
 struct Reset {
@@ -101,6 +108,67 @@ Result<Reset> ReadReset(const Arguments& arguments) {
   return Reset{.target = target, .choices = std::move(choices)};
 }
 
+// A group that does not exist becomes what --share says.
+Result<GroupKind> KindToReset(const Arguments& arguments, const client::GroupInfo& info) {
+  if (!arguments.Has("--share")) return info.kind;
+  if (info.state == "Dead" || info.kind == GroupKind::kShare) return GroupKind::kShare;
+  return Fail(ErrorCode::kInvalidArgument,
+              "it is no share group: leave out --share, or choose another id",
+              client::NameOfGroup(info.kind, info.group));
+}
+
+// Those of the group's offsets that `choices` name. kNotFound: there are none.
+Result<CommittedOffsets> ChosenOffsets(Coordinator& coordinator, GroupKind kind,
+                                       const std::vector<TopicChoice>& choices,
+                                       client::Moment deadline) {
+  KRONIKA_ASSIGN(auto offsets, client::FetchGroupOffsets(coordinator, kind, deadline));
+  // The answer leaves out the topics that the user may not see.
+  for (const auto& choice : choices) {
+    if (const auto topic = coordinator.cluster().DescribeTopic(choice.topic);
+        client::IsDenied(topic))
+      return std::unexpected(topic.error());
+  }
+  std::erase_if(offsets, [&](const auto& each) {
+    return std::ranges::none_of(choices, [&](const TopicChoice& choice) {
+      return choice.topic == each.first.topic && choice.Includes(each.first.partition);
+    });
+  });
+  if (!offsets.empty()) return offsets;
+  return Fail(ErrorCode::kNotFound,
+              kind == GroupKind::kShare ? "it has no start offset there"
+                                        : "it has no committed offset there",
+              client::NameOfGroup(kind, coordinator.group()));
+}
+
+Status CheckShareDeletion(const client::GroupInfo& info, const std::vector<TopicChoice>& choices) {
+  for (const auto& [topic, partitions] : choices) {
+    if (partitions.empty()) continue;
+    return Fail(ErrorCode::kInvalidArgument,
+                "its offsets are deleted for whole topics: give --topic " + topic,
+                client::NameOfGroup(info.kind, info.group));
+  }
+  return RequireNoMembers(info);
+}
+
+Result<client::PartitionErrors> DeleteChosen(Coordinator& coordinator, GroupKind kind,
+                                             const CommittedOffsets& doomed,
+                                             client::Moment deadline) {
+  std::vector<TopicPartition> partitions;
+  std::set<std::string> topics;
+  for (const auto& [where, offset] : doomed) {
+    partitions.push_back(where);
+    topics.insert(where.topic);
+  }
+  if (kind != GroupKind::kShare) return client::DeleteOffsets(coordinator, partitions, deadline);
+  KRONIKA_ASSIGN(const auto refused, client::DeleteShareOffsets(coordinator, topics, deadline));
+  client::PartitionErrors out;
+  for (const TopicPartition& where : partitions) {
+    if (const auto found = refused.find(where.topic); found != refused.end())
+      out[where] = client::KafkaErrorOf(found->second);
+  }
+  return out;
+}
+
 }  // namespace
 
 int RunGroupReset(const Arguments& arguments, Cluster& cluster, Format format) {
@@ -109,21 +177,23 @@ int RunGroupReset(const Arguments& arguments, Cluster& cluster, Format format) {
   Coordinator coordinator(cluster, arguments.Text("GROUP"));
   const auto deadline = cluster.RequestDeadline();
   const bool dry_run = arguments.Has("--dry-run");
-  if (auto free = RequireNoMembers(coordinator, deadline); !free) {
-    if (!dry_run || free.error().code != ErrorCode::kInvalidArgument) {
-      return OperationError(free.error());
-    }
+  const auto info = client::DescribeGroup(coordinator, deadline);
+  if (!info) return OperationError(info.error());
+  const auto kind = KindToReset(arguments, *info);
+  if (!kind) return OperationError(kind.error());
+  if (auto free = RequireNoMembers(*info); !free) {
+    if (!dry_run) return OperationError(free.error());
     PrintMessage(free.error().Describe());
   }
-  auto moves = PlanReset(coordinator, std::move(reset->choices), reset->target, deadline);
+  auto moves = PlanReset(coordinator, *kind, std::move(reset->choices), reset->target, deadline);
   if (!moves) return OperationError(moves.error());
   if (dry_run) {
     std::fputs("kronika: a dry run: these offsets would be set\n", stderr);
-    return PrintResults(format, *moves, {});
+    return PrintResults(format, *kind, *moves, {});
   }
-  auto errors = Execute(coordinator, *moves, deadline);
+  auto errors = Execute(coordinator, *kind, *moves, deadline);
   if (!errors) return OperationError(errors.error());
-  return PrintResults(format, *moves, *errors);
+  return PrintResults(format, *kind, *moves, *errors);
 }
 
 int RunGroupDeleteOffsets(const Arguments& arguments, Cluster& cluster, Format format) {
@@ -131,42 +201,31 @@ int RunGroupDeleteOffsets(const Arguments& arguments, Cluster& cluster, Format f
   if (!choices) return UsageError(choices.error());
   Coordinator coordinator(cluster, arguments.Text("GROUP"));
   const auto deadline = cluster.RequestDeadline();
-  auto committed = client::FetchCommitted(coordinator, {}, deadline);
-  if (!committed) return OperationError(committed.error());
-  // The answer leaves out the topics that the user may not see.
-  for (const auto& choice : *choices) {
-    if (const auto topic = cluster.DescribeTopic(choice.topic); client::IsDenied(topic))
-      return OperationError(topic.error());
+  const auto share = client::DescribeShareGroup(coordinator, deadline);
+  if (!share) return OperationError(share.error());
+  const GroupKind kind = share->has_value() ? GroupKind::kShare : GroupKind::kConsumer;
+  if (share->has_value()) {
+    if (const Status can = CheckShareDeletion(**share, *choices); !can)
+      return OperationError(can.error());
   }
-  std::vector<TopicPartition> doomed;
-  for (const auto& [where, offset] : *committed) {
-    for (const auto& choice : *choices) {
-      if (choice.topic == where.topic && choice.Includes(where.partition)) {
-        doomed.push_back(where);
-        break;
-      }
-    }
-  }
-  if (doomed.empty()) {
-    return OperationError({ErrorCode::kNotFound, "it has no committed offset there",
-                           "consumer group " + coordinator.group()});
-  }
+  const auto doomed = ChosenOffsets(coordinator, kind, *choices, deadline);
+  if (!doomed) return OperationError(doomed.error());
   client::PartitionErrors errors;
   if (arguments.Has("--dry-run")) {
     std::fputs("kronika: a dry run: these offsets would be deleted\n", stderr);
   } else {
-    auto deleted = client::DeleteOffsets(coordinator, doomed, deadline);
+    auto deleted = DeleteChosen(coordinator, kind, *doomed, deadline);
     if (!deleted) return OperationError(deleted.error());
     errors = std::move(*deleted);
   }
   Table table({{"TOPIC", "topic"},
                {"PARTITION", "partition", CellKind::kNumber},
-               {"COMMITTED", "committed_offset", CellKind::kNumber},
+               OffsetColumn(kind),
                {"ERROR", "error"}});
-  for (const auto& each : doomed) {
+  for (const auto& [each, old] : *doomed) {
     const auto error = errors.find(each);
     table.Add({each.topic, std::to_string(each.partition),
-               std::to_string(committed->at(each).offset),
+               old.offset < 0 ? "" : std::to_string(old.offset),
                error == errors.end() ? "" : std::string(kafka::Name(error->second))});
   }
   Print(format, table);
@@ -179,7 +238,7 @@ std::vector<Option> ResetOptions(const Option& group) {
            .value = "TOPIC[:P,...]",
            .help = "A topic, or only these partitions of it; may be given again",
            .repeated = true},
-          {.name = "--all-topics", .help = "Every partition with a committed offset"},
+          {.name = "--all-topics", .help = "Every partition that the group has an offset of"},
           {.name = "--to-earliest", .help = "To the start of the log"},
           {.name = "--to-latest", .help = "To the end of the log"},
           {.name = "--to-current", .help = "To the committed offset; to the end without one"},
@@ -191,6 +250,7 @@ std::vector<Option> ResetOptions(const Option& group) {
           {.name = "--by-duration",
            .value = "TIME",
            .help = "To the first record of the last 90s, 2h, 7d, P1DT2H"},
+          {.name = "--share", .help = "Make the group as a share group if it does not exist"},
           kDryRunOption};
 }
 

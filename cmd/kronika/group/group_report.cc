@@ -1,4 +1,4 @@
-// A consumer group's report: gathered and printed; see group_report.h.
+// A group's report: gathered and printed; see group_report.h.
 #include "cmd/kronika/group/group_report.h"
 
 #include <algorithm>
@@ -8,11 +8,13 @@
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/client/admin/admin.h"
+#include "cmd/client/share_groups.h"
 
 namespace kronika::cmd {
 namespace {
 
 using client::GroupInfo;
+using client::GroupKind;
 using client::GroupMemberInfo;
 using client::TopicPartition;
 
@@ -43,7 +45,23 @@ void AddEnds(client::Cluster& cluster, std::vector<PartitionReport>& partitions)
   }
 }
 
+Table SharePartitionTable(const GroupReport& report) {
+  Table table({{"TOPIC", "topic"},
+               {"PARTITION", "partition", CellKind::kNumber},
+               {"START-OFFSET", "start_offset", CellKind::kNumber},
+               {"LOG-START", "log_start_offset", CellKind::kNumber},
+               {"END", "end_offset", CellKind::kNumber},
+               {"LAG", "lag", CellKind::kNumber},
+               {"MEMBERS", "member_count", CellKind::kNumber}});
+  for (const auto& each : report.partitions) {
+    table.Add({each.where.topic, std::to_string(each.where.partition), Text(each.committed),
+               Text(each.start), Text(each.end), Text(each.lag), std::to_string(each.readers)});
+  }
+  return table;
+}
+
 Table PartitionTable(const GroupReport& report) {
+  if (report.info.kind == GroupKind::kShare) return SharePartitionTable(report);
   Table table({{"TOPIC", "topic"},
                {"PARTITION", "partition", CellKind::kNumber},
                {"COMMITTED", "committed_offset", CellKind::kNumber},
@@ -57,8 +75,8 @@ Table PartitionTable(const GroupReport& report) {
     const GroupMemberInfo nobody;
     const auto& member = each.member == nullptr ? nobody : *each.member;
     table.Add({each.where.topic, std::to_string(each.where.partition), Text(each.committed),
-               Text(each.start), Text(each.end), Text(each.Lag()), member.member_id,
-               member.client_id, member.host});
+               Text(each.start), Text(each.end), Text(each.lag), member.member_id, member.client_id,
+               member.host});
   }
   return table;
 }
@@ -70,16 +88,17 @@ std::string Joined(const std::vector<TopicPartition>& partitions) {
 }
 
 Table MemberTable(const GroupInfo& info) {
-  const ShownIn shown = info.epoch ? ShownIn::kAll : ShownIn::kWide;
+  const auto shown = [](bool in_table) { return in_table ? ShownIn::kAll : ShownIn::kWide; };
+  const bool has_targets = info.type() == "consumer";
   Table table({{"MEMBER", "member"},
-               {"INSTANCE", "instance"},
+               {"INSTANCE", "instance", CellKind::kText, shown(info.kind != GroupKind::kShare)},
                {"CLIENT", "client"},
                {"HOST", "host"},
                {"PARTITIONS", "partitions", CellKind::kNumber},
                {"ASSIGNED", "assigned"},
-               {"TARGET", "target", CellKind::kText, shown},
-               {"EPOCH", "epoch", CellKind::kNumber, shown},
-               {"TYPE", "type", CellKind::kText, shown}});
+               {"TARGET", "target", CellKind::kText, shown(has_targets)},
+               {"EPOCH", "epoch", CellKind::kNumber, shown(info.epoch.has_value())},
+               {"TYPE", "type", CellKind::kText, shown(has_targets)}});
   for (const auto& each : info.members) {
     table.Add({each.member_id, each.instance_id.value_or(""), each.client_id, each.host,
                std::to_string(each.assigned.size()), Joined(each.assigned), Joined(each.target),
@@ -94,16 +113,16 @@ void PrintText(const GroupReport& report) {
       Printable(info.protocol_type + (info.protocol.empty() ? "" : "/" + info.protocol));
   const auto uncommitted = std::ranges::count_if(
       report.partitions, [](const PartitionReport& each) { return !each.committed; });
-  PrintLine("consumer group " + Printable(info.group) + " is " + info.state +
+  const std::string lacking = info.kind == GroupKind::kShare ? ", no start offset is known for "
+                                                             : ", nothing is committed for ";
+  PrintLine(Printable(client::NameOfGroup(info.kind, info.group)) + " is " + info.state +
             (protocol.empty() ? "" : ", protocol " + protocol) + ", coordinated by broker " +
             std::to_string(info.coordinator) + ": " + std::to_string(info.members.size()) +
             " members, lag " + std::to_string(report.Lag()) +
-            (uncommitted == 0
-                 ? ""
-                 : ", nothing is committed for " + std::to_string(uncommitted) + " partitions"));
+            (uncommitted == 0 ? "" : lacking + std::to_string(uncommitted) + " partitions"));
   if (info.epoch) {
-    PrintLine("type consumer, group epoch " + Text(info.epoch) + ", target assignment of epoch " +
-              Text(info.target_epoch));
+    PrintLine("type " + info.type() + ", group epoch " + Text(info.epoch) +
+              ", target assignment of epoch " + Text(info.target_epoch));
   }
   if (!report.partitions.empty()) {
     PrintLine("");
@@ -138,42 +157,57 @@ void PrintForPrograms(Format format, const GroupReport& report) {
   PrintDocument(format, json.Take());
 }
 
-}  // namespace
+using PartitionReports = std::map<TopicPartition, PartitionReport>;
 
-std::optional<std::int64_t> PartitionReport::Lag() const {
-  if (!committed || !end) return std::nullopt;
-  return std::max<std::int64_t>(0, *end - *committed);
+Result<PartitionReports> ReadOffsets(client::Coordinator& coordinator, GroupKind kind,
+                                     client::Moment deadline) {
+  PartitionReports out;
+  if (kind != GroupKind::kShare) {
+    KRONIKA_ASSIGN(const auto committed, client::FetchCommitted(coordinator, {}, deadline));
+    for (const auto& [where, each] : committed) out[where].committed = each.offset;
+    return out;
+  }
+  KRONIKA_ASSIGN(const auto positions, client::DescribeShareOffsets(coordinator, deadline));
+  for (const auto& [where, each] : positions) {
+    PartitionReport& partition = out[where];
+    if (each.start_offset >= 0) partition.committed = each.start_offset;
+    if (each.lag >= 0) partition.lag = each.lag;
+  }
+  return out;
 }
+
+}  // namespace
 
 std::int64_t GroupReport::Lag() const {
   std::int64_t total = 0;
-  for (const auto& each : partitions) total += each.Lag().value_or(0);
+  for (const auto& each : partitions) total += each.lag.value_or(0);
   return total;
 }
 
 Result<GroupReport> ReportGroup(client::Coordinator& coordinator, client::Moment deadline) {
   KRONIKA_ASSIGN(auto info, client::DescribeGroup(coordinator, deadline));
-  KRONIKA_ASSIGN(auto committed, client::FetchCommitted(coordinator, {}, deadline));
+  KRONIKA_ASSIGN(auto all, ReadOffsets(coordinator, info.kind, deadline));
   // A group of another kind than the one that is described here may still have offsets.
-  if (info.state == "Dead" && committed.empty()) {
+  if (info.state == "Dead" && all.empty()) {
     return Fail(ErrorCode::kNotFound, "there is no such group; `kronika group list` names them",
                 "consumer group " + coordinator.group());
   }
   GroupReport report{.info = std::move(info)};
-  std::map<TopicPartition, const GroupMemberInfo*> all;
-  for (const auto& [where, offset] : committed) all[where] = nullptr;
   for (const auto& member : report.info.members) {
-    for (const auto& each : member.assigned) all[each] = &member;
-  }
-  for (const auto& [where, member] : all) {
-    auto& partition = report.partitions.emplace_back();
-    partition.where = where;
-    partition.member = member;
-    if (const auto found = committed.find(where); found != committed.end()) {
-      partition.committed = found->second.offset;
+    for (const auto& each : member.assigned) {
+      all[each].member = &member;
+      ++all[each].readers;
     }
   }
+  for (auto& [where, partition] : all) {
+    partition.where = where;
+    report.partitions.push_back(std::move(partition));
+  }
   AddEnds(coordinator.cluster(), report.partitions);
+  for (auto& each : report.partitions) {
+    if (report.info.kind != GroupKind::kShare && each.committed && each.end)
+      each.lag = std::max<std::int64_t>(0, *each.end - *each.committed);
+  }
   return report;
 }
 

@@ -1,5 +1,5 @@
-// What `kronika group describe` shows of a consumer group: its members, and each partition's
-// committed offset beside the ends of its log.
+// What `kronika group describe` shows of a group: its members, and each partition's committed or
+// start offset beside the ends of its log.
 //
 // Main thread.
 #pragma once
@@ -14,12 +14,13 @@ namespace kronika::cmd {
 
 struct PartitionReport {
   client::TopicPartition where;
-  std::optional<std::int64_t> committed;  // absent: nothing is committed
+  std::optional<std::int64_t> committed;  // of a share group its start offset; absent: it has none
   std::optional<std::int64_t> start;      // absent: nobody could tell at present
   std::optional<std::int64_t> end;
   const client::GroupMemberInfo* member = nullptr;  // into GroupReport::info
-  // Records behind the committed offset; absent when one of both is.
-  std::optional<std::int64_t> Lag() const;
+  std::size_t readers = 0;                          // the members that it is assigned to
+  // Records behind the committed offset, or those that a share group has not finished.
+  std::optional<std::int64_t> lag;
 };
 
 struct GroupReport {

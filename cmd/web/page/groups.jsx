@@ -1,4 +1,4 @@
-// The views of all consumer groups, and of one group's lag and members.
+// The views of all consumer and share groups, and of one group's lag and members.
 import { link } from "./address.js";
 import { useView } from "./api.js";
 import { Opener } from "./change.jsx";
@@ -13,6 +13,7 @@ const lag = (group) => (group.lag && group.lag_is_partial ? "≥ " : "") + count
 
 const GROUP_COLUMNS = [
   ["Group", ({ group }) => <a href={link("group", { group })}>{group || <i>empty id</i>}</a>, "name"],
+  ["Type", (group) => group.type ?? UNKNOWN, "short"],
   ["State", ({ state = "unknown" }) => <Badge kind={STATE_KINDS[state] ?? "warn"}>{state}</Badge>],
   ["Members", (group) => count(group.member_count), "number"],
   ["Partitions", (group) => count(group.partition_count), "number"],
@@ -49,6 +50,16 @@ const LAG_COLUMNS = [
   ["Member", (row) => row.member ?? UNKNOWN, "code name"],
 ];
 
+// A share group's lag counts its unfinished records, which begin at the start offset.
+const SHARE_COLUMNS = [
+  ["Topic", TopicLink, "name"],
+  ["Partition", (row) => row.partition, "number"],
+  ["Start offset", Committed, "number"],
+  ["End offset", (row) => row.end ?? UNKNOWN, "number"],
+  ["Lag", (row) => count(row.lag), "number"],
+  ["Members", (row) => count(row.member_count), "number"],
+];
+
 export function Group({ group, problems, page }) {
   return (
     <Answer of={useView("group", { group, problems, page })}>
@@ -64,16 +75,16 @@ export function Group({ group, problems, page }) {
               ["Coordinator", `Broker ${data.coordinator}`],
             ]}
           />
-          <LagCharts group={group} />
+          {data.type !== "share" && <LagCharts group={group} />}
           <div class="bar">
             <Check name="problems" value={problems}>
               Only with lag
             </Check>
-            <Opener dialog={<ResetOffsets group={group} />}>Reset offsets</Opener>
+            <Opener dialog={<ResetOffsets group={group} share={data.type === "share"} />}>Reset offsets</Opener>
           </div>
           <Table
             label="Lag"
-            columns={LAG_COLUMNS}
+            columns={data.type === "share" ? SHARE_COLUMNS : LAG_COLUMNS}
             rows={data.partitions}
             paging={data.paging}
             empty="No partition was found."

@@ -8,14 +8,14 @@ import { Table } from "./parts.jsx";
 const ROWS_MAX = 500;
 const TARGETS = { oldest: "the oldest record", newest: "the end", time: "a time", offset: "an offset" };
 
-const COLUMNS = [
+const columnsOf = (share) => [
   ["Topic", (row) => row.topic, "name"],
   ["Partition", (row) => row.partition, "number"],
-  ["Committed", (row) => row.from ?? UNKNOWN, "number"],
+  [share ? "Start offset" : "Committed", (row) => row.from ?? UNKNOWN, "number"],
   ["New", (row) => row.to, "number"],
 ];
 
-function Preview({ offsets }) {
+function Preview({ offsets, share }) {
   const shifts = offsets.map(({ from, to }) => BigInt(to) - BigInt(from ?? to));
   const sum = (sign) => shifts.reduce((all, each) => (each * sign > 0 ? all + each * sign : all), 0n);
   // The button that asked for the preview now commits it, so it must not keep the focus.
@@ -23,10 +23,12 @@ function Preview({ offsets }) {
   useLayoutEffect(() => section.current.focus(), []);
   return (
     <section ref={section} tabIndex={-1} aria-label="What will change">
-      <Table label="Preview" columns={COLUMNS} rows={offsets.slice(0, ROWS_MAX)} />
+      <Table label="Preview" columns={columnsOf(share)} rows={offsets.slice(0, ROWS_MAX)} />
       <Warning>
         The group will skip {plural(sum(1n), "record")} and read {count(sum(-1n))} again.
-        {offsets.some((row) => row.from == null) && " Partitions without a committed offset are not counted."}
+        {share && " What it has finished beyond a new start offset comes again, too."}
+        {offsets.some((row) => row.from == null) &&
+          ` Partitions without a ${share ? "start" : "committed"} offset are not counted.`}
         {offsets.length > ROWS_MAX && ` The first ${ROWS_MAX} of ${count(offsets.length)} partitions are shown.`}
       </Warning>
     </section>
@@ -39,7 +41,7 @@ const pairsOf = (offsets) =>
     `${rows[0].id}:` + rows.map((row) => `${row.partition}.${row.to}`).join("_"),
   ]);
 
-export function ResetOffsets({ group }) {
+export function ResetOffsets({ group, share }) {
   const [from, setFrom] = useState("oldest");
   const [edits, setEdits] = useState(0);
   const [preview, setPreview] = useState({});
@@ -63,7 +65,7 @@ export function ResetOffsets({ group }) {
       };
   return (
     <Change title={`Reset the offsets of ${group}`} onInput={() => setEdits((old) => old + 1)} {...step}>
-      <Input label="Topic" name="topic" placeholder="all with committed offsets" />
+      <Input label="Topic" name="topic" placeholder={`all with ${share ? "start" : "committed"} offsets`} />
       <WholeNumber label="Partition" name="partition" placeholder="all" />
       <Input label="To" name="from" as="select" onChange={(event) => setFrom(event.target.value)}>
         {Object.entries(TARGETS).map(([value, title]) => (
@@ -72,7 +74,7 @@ export function ResetOffsets({ group }) {
       </Input>
       {from === "time" && <Input label="Time (UTC)" name="at" type="datetime-local" step={1} required />}
       {from === "offset" && <WholeNumber label="Offset" name="at" required />}
-      {offsets && <Preview offsets={offsets} />}
+      {offsets && <Preview offsets={offsets} share={share} />}
     </Change>
   );
 }

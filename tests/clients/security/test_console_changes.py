@@ -101,6 +101,17 @@ class Visitors(VisitorTest):
         for start, at, offset in (("offset", 99, "11"), ("time", 1, "0"), ("time", 2**62, "11")):
             self.assertEqual(offset, self.view("preview-reset", group=MARKUP, at=at, **{"from": start})["offsets"][0]["to"])
 
+    def test_a_reset_of_a_share_group(self):
+        topic = self.create("shared")
+        self.cluster.command("topic", "produce", topic, stdin="record\n" * 10)
+        self.cluster.command("group", "reset-offsets", topic, "--share", "--topic", topic, "--to-offset", "4")
+        self.open("group", group=topic)
+        self.fill("Reset offsets", ENTER)
+        self.expect_rows([("4", "0")], "Preview", "Start offset", "New")
+        self.tab_to("Reset")
+        self.submit("reset in 1 of 1 partition")
+        self.expect_rows([("0", "10")], "Lag", "Start offset", "Lag")
+
     def test_a_visitor_who_lacks_the_right(self):
         topic, gone = self.create("seen"), self.create("seen")
         self.cluster.command("topic", "delete", gone)
