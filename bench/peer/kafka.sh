@@ -108,6 +108,7 @@ class_of() {
     producer-perf-test) echo org.apache.kafka.tools.ProducerPerformance ;;
     consumer-perf-test) echo org.apache.kafka.tools.ConsumerPerformance ;;
     consumer-groups) echo org.apache.kafka.tools.consumer.group.ConsumerGroupCommand ;;
+    share-groups) echo org.apache.kafka.tools.consumer.group.ShareGroupCommand ;;
     log-dirs) echo org.apache.kafka.tools.LogDirsCommand ;;
     delete-records) echo org.apache.kafka.tools.DeleteRecordsCommand ;;
     leader-election) echo org.apache.kafka.tools.LeaderElectionCommand ;;

@@ -30,6 +30,7 @@ const std::vector<Tool>& Tools() {
                                            LogDirsTool(),
                                            MetadataQuorumTool(),
                                            ReassignPartitionsTool(),
+                                           ShareGroupsTool(),
                                            TopicsTool()};
   return kTools;
 }

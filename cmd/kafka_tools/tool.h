@@ -57,6 +57,7 @@ Tool ConsoleConsumerTool();
 Tool ReassignPartitionsTool();
 Tool BrokerApiVersionsTool();
 Tool MetadataQuorumTool();
+Tool ShareGroupsTool();
 
 // Of the program's own name, with any folder before it and with or without ".sh"; null: none.
 const Tool* FindTool(std::string_view program);

@@ -7,7 +7,7 @@
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/client/admin/admin.h"
-#include "cmd/kafka_tools/consumer_groups.h"
+#include "cmd/kafka_tools/groups/group_tools.h"
 #include "cmd/kafka_tools/java_text.h"
 
 namespace kronika::cmd {
@@ -16,10 +16,6 @@ namespace {
 using client::GroupInfo;
 using LogEnds =
     std::map<std::string, std::map<std::int32_t, std::int64_t>>;  // by topic and partition
-
-std::string NumberOrDash(std::int64_t number) {
-  return number < 0 ? "-" : std::to_string(number);
-}
 
 std::string EpochOrDash(std::optional<std::int32_t> epoch) {
   return epoch ? std::to_string(*epoch) : "-";
@@ -79,16 +75,6 @@ Status PrintOffsets(client::Cluster& cluster, const GroupInfo& group, bool verbo
   return {};
 }
 
-// "a:0,1;b:2"
-std::string AssignmentText(const std::vector<client::TopicPartition>& assigned) {
-  std::map<std::string, std::vector<std::int32_t>> topics;
-  for (const auto& each : assigned) topics[each.topic + ":"].push_back(each.partition);
-  std::string out;
-  for (const auto& [topic, partitions] : topics)
-    out += (out.empty() ? "" : ";") + topic + JoinNumbers(partitions);
-  return out.empty() ? "-" : out;
-}
-
 void PrintMembers(const GroupInfo& group, bool verbose) {
   PaddedRows rows;
   bool any_static = false;
@@ -120,9 +106,6 @@ void PrintMembers(const GroupInfo& group, bool verbose) {
 }
 
 void PrintState(const client::Cluster& cluster, const GroupInfo& group, bool verbose) {
-  const auto broker = cluster.brokers().find(group.coordinator);
-  const std::string address =
-      broker == cluster.brokers().end() ? "-" : broker->second.address.Describe();
   PrintLine("");
   PrintPadded(
       {{"GROUP", 15, true},
@@ -132,25 +115,15 @@ void PrintState(const client::Cluster& cluster, const GroupInfo& group, bool ver
        {.title = "GROUP-EPOCH", .width = 15, .shown = verbose},
        {.title = "TARGET-ASSIGNMENT-EPOCH", .width = 25, .shown = verbose},
        {"#MEMBERS"}},
-      {{group.group, fmt::format("{}  ({})", address, group.coordinator),
-        group.protocol.empty() ? "-" : group.protocol, group.state, EpochOrDash(group.epoch),
-        EpochOrDash(group.target_epoch), std::to_string(group.members.size())}});
+      {{group.group, CoordinatorText(cluster, group), group.protocol.empty() ? "-" : group.protocol,
+        group.state, EpochOrDash(group.epoch), EpochOrDash(group.target_epoch),
+        std::to_string(group.members.size())}});
 }
 
 }  // namespace
 
-Status DescribeChosenGroups(client::Cluster& cluster, const Arguments& arguments) {
-  KRONIKA_ASSIGN(const auto names, ChosenGroups(cluster, arguments));
-  std::vector<GroupInfo> groups;
-  for (const std::string& name : names) {
-    client::Coordinator coordinator(cluster, name);
-    KRONIKA_ASSIGN(auto group, client::DescribeGroup(coordinator, cluster.RequestDeadline()));
-    if (group.state == "Dead")
-      return std::unexpected(client::FromKafka(kafka::KafkaError::kGroupIdNotFound,
-                                               "consumer group " + name,
-                                               fmt::format("Group {} not found.", name)));
-    groups.push_back(std::move(group));
-  }
+Status DescribeConsumerGroups(client::Cluster& cluster, const Arguments& arguments) {
+  KRONIKA_ASSIGN(const auto groups, DescribeChosenGroups(cluster, arguments, GroupKind::kConsumer));
   const bool verbose = arguments.Has("--verbose");
   for (const GroupInfo& group : groups) {
     if (group.state == "Empty") {

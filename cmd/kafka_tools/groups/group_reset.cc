@@ -1,4 +1,4 @@
-// kafka-consumer-groups.sh --reset-offsets.
+// --reset-offsets of kafka-consumer-groups.sh and kafka-share-groups.sh.
 //
 // The new offsets of all groups are worked out before the first is committed.
 #include <fmt/format.h>
@@ -10,10 +10,11 @@
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/terminal/time_text.h"
 #include "cmd/client/admin/admin.h"
-#include "cmd/kafka_tools/consumer_groups.h"
+#include "cmd/client/share_groups.h"
+#include "cmd/kafka_tools/groups/group_tools.h"
+#include "cmd/kafka_tools/groups/offsets_csv.h"
 #include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/java_text.h"
-#include "cmd/kafka_tools/offsets_csv.h"
 
 namespace kronika::cmd {
 namespace {
@@ -93,14 +94,22 @@ Status CheckExistence(client::Cluster& cluster, const CommittedOffsets& offsets)
 
 class Planner {
  public:
-  Planner(client::Cluster& cluster, const Arguments& arguments, Scenario scenario)
-      : cluster_(cluster), arguments_(arguments), scenario_(std::move(scenario)) {}
+  Planner(client::Cluster& cluster, const Arguments& arguments, GroupKind kind, Scenario scenario)
+      : cluster_(cluster), arguments_(arguments), kind_(kind), scenario_(std::move(scenario)) {}
 
   // The new offsets of `group`; none, and a printed reason, for one that cannot be reset.
   Result<CommittedOffsets> Plan(const std::string& group) {
     client::Coordinator coordinator(cluster_, group);
     KRONIKA_ASSIGN(const auto info, client::DescribeGroup(coordinator, cluster_.RequestDeadline()));
+    if (info.state != "Dead" && info.kind != kind_) {
+      return std::unexpected(
+          client::FromKafka(KafkaError::kGroupIdNotFound, NameOfGroup(kind_, group),
+                            fmt::format("Group {} is not a {} group.", group, NameOf(kind_))));
+    }
     if (info.state != "Empty" && info.state != "Dead") {
+      if (kind_ == GroupKind::kShare)
+        return std::unexpected(
+            client::FromKafka(KafkaError::kNonEmptyGroup, NameOfGroup(kind_, group)));
       PrintLine(
           fmt::format("\nError: Assignments can only be reset if the group '{}' is inactive, but "
                       "the current state is {}.",
@@ -127,7 +136,7 @@ class Planner {
                               Printable(coordinator.group())));
       return listed;
     }
-    auto committed = client::FetchCommitted(coordinator, {}, cluster_.RequestDeadline());
+    auto committed = client::FetchGroupOffsets(coordinator, kind_, cluster_.RequestDeadline());
     if (!committed || arguments_.Has("--all-topics")) return committed;
     KRONIKA_ASSIGN(const auto chosen, ChosenPartitions(cluster_, arguments_));
     CommittedOffsets out;
@@ -180,21 +189,22 @@ class Planner {
 
   client::Cluster& cluster_;
   const Arguments& arguments_;
+  GroupKind kind_;
   Scenario scenario_;
   std::map<std::pair<std::string, std::int64_t>, client::KnownOffsets>
       listed_;  // by topic and timestamp
 };
 
-Status Commit(client::Cluster& cluster, const OffsetsByGroup& plans) {
+Status Commit(client::Cluster& cluster, GroupKind kind, const OffsetsByGroup& plans) {
   for (const auto& [group, offsets] : plans) {
     if (offsets.empty()) continue;
     client::Coordinator coordinator(cluster, group);
     KRONIKA_ASSIGN(const auto refused,
-                   client::CommitOffsets(coordinator, {}, offsets, cluster.RequestDeadline()));
+                   client::SetGroupOffsets(coordinator, kind, offsets, cluster.RequestDeadline()));
     if (refused.empty()) continue;
     const auto& [where, error] = *refused.begin();
     return std::unexpected(
-        client::FromKafka(error, fmt::format("consumer group {}, {}", group, where.Describe())));
+        client::FromKafka(error, NameOfGroup(kind, group) + ", " + where.Describe()));
   }
   return {};
 }
@@ -215,27 +225,18 @@ void PrintNewOffsets(const Arguments& arguments, const PaddedRows& rows) {
 
 }  // namespace
 
-UseCheck CheckResetUse(const Arguments& arguments) {
+UseCheck CheckOneScenario(const Arguments& arguments) {
   if (arguments.Has("--dry-run") && arguments.Has("--execute"))
     return Misuse("Option [reset-offsets] only accepts one of [execute] and [dry-run]");
-  if (!arguments.Has("--dry-run") && !arguments.Has("--execute")) {
-    PrintErrorLine(
-        "WARN: No action will be performed as the --execute option is missing. In version 5.0, "
-        "this command will require either --dry-run or --execute to be specified. You should add "
-        "the --dry-run option explicitly if you are scripting this command and want to keep the "
-        "current default behavior without prompting.");
-  }
   for (auto each = kScenarios.begin(); each != kScenarios.end(); ++each)
     KRONIKA_TRY(Exclude(arguments, *each, std::vector(each + 1, kScenarios.end())));
-  if (arguments.Has("--all-topics") || arguments.Has("--topic") || arguments.Has("--from-file"))
-    return {};
-  return Misuse("One of the reset scopes should be defined: --all-topics, --topic.");
+  return {};
 }
 
-Status ResetChosenGroups(client::Cluster& cluster, const Arguments& arguments) {
+Status ResetChosenGroups(client::Cluster& cluster, const Arguments& arguments, GroupKind kind) {
   KRONIKA_ASSIGN(const auto scenario, ReadScenario(arguments));
-  KRONIKA_ASSIGN(const auto groups, ChosenGroups(cluster, arguments));
-  Planner planner(cluster, arguments, scenario);
+  KRONIKA_ASSIGN(const auto groups, ChosenGroups(cluster, arguments, kind));
+  Planner planner(cluster, arguments, kind, scenario);
   OffsetsByGroup plans;
   PaddedRows rows;
   for (const std::string& group : InJavaOrder(groups)) {
@@ -245,7 +246,7 @@ Status ResetChosenGroups(client::Cluster& cluster, const Arguments& arguments) {
                       std::to_string(plan[where].offset)});
     plans[group] = std::move(plan);
   }
-  if (arguments.Has("--execute")) KRONIKA_TRY(Commit(cluster, plans));
+  if (arguments.Has("--execute")) KRONIKA_TRY(Commit(cluster, kind, plans));
   PrintNewOffsets(arguments, rows);
   return {};
 }

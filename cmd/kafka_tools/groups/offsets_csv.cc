@@ -1,5 +1,5 @@
 // See offsets_csv.h.
-#include "cmd/kafka_tools/offsets_csv.h"
+#include "cmd/kafka_tools/groups/offsets_csv.h"
 #include <algorithm>
 #include <sstream>
 #include "base/disk/read_file.h"
