@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/name_list.h"
 #include "cmd/backup/formats/kafka_metadata.h"
 #include "cmd/backup/formats/kafka_offsets.h"
 #include "metadata/configs/topic_configs.h"
@@ -89,7 +90,7 @@ Result<StoredLog> FindLog(Directories directories, const client::TopicPartition&
 
 Status ReadGroups(Directories directories, const KafkaTopic& offsets, Contents& out,
                   Watcher& watcher) {
-  GroupOffsets all;
+  KafkaGroups all;
   std::size_t missing = 0;
   for (const auto& [number, replicas] : offsets.replicas) {
     KRONIKA_ASSIGN(const auto found,
@@ -101,12 +102,16 @@ Status ReadGroups(Directories directories, const KafkaTopic& offsets, Contents& 
     watcher.Warn(fmt::format("no directory has {} partitions of {}; their groups get no offsets",
                              missing, kOffsetsTopic));
   }
-  for (const auto& [group, committed] : all) {
+  if (!all.share_groups.empty()) {
+    watcher.Warn(fmt::format(
+        "share groups are not imported, and would begin at the ends of the logs: {}. `kronika "
+        "backup` of a running Kafka takes them along; or set each with `kronika group "
+        "reset-offsets GROUP --share`",
+        FirstNames(std::vector(all.share_groups.begin(), all.share_groups.end()))));
+  }
+  for (const auto& [group, committed] : all.committed) {
     for (const auto& [where, offset] : committed) {
-      const auto topic = std::ranges::lower_bound(out.topics, where.topic, {}, &StoredTopic::name);
-      if (topic != out.topics.end() && topic->name == where.topic &&
-          where.partition < std::ssize(topic->partitions))
-        out.groups[group][where] = offset;
+      if (out.Has(where)) out.groups[group][where] = offset;
     }
   }
   return {};

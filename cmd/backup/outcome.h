@@ -30,9 +30,11 @@ inline Outcomes OutcomesOf(const Contents& contents) {
   for (const StoredTopic& topic : contents.topics) {
     TopicOutcome& each = out.emplace_back(topic.name);
     for (const StoredLog& log : topic.partitions) each.Add(log);
-    for (const auto& [group, offsets] : contents.groups) {
-      const auto first = offsets.lower_bound({topic.name, 0});
-      each.groups += first != offsets.end() && first->first.topic == topic.name ? 1 : 0;
+    for (const client::GroupKind kind : kGroupKinds) {
+      for (const auto& [group, offsets] : contents.GroupsOf(kind)) {
+        const auto first = offsets.lower_bound({topic.name, 0});
+        each.groups += first != offsets.end() && first->first.topic == topic.name ? 1 : 0;
+      }
     }
   }
   return out;

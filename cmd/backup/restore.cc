@@ -15,6 +15,8 @@
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/admin/features.h"
 #include "cmd/client/admin/topic_changes.h"
+#include "cmd/client/share_groups.h"
+#include "metadata/configs/share_settings.h"
 #include "metadata/configs/topic_configs.h"
 #include "metadata/image/format_version.h"
 
@@ -31,7 +33,7 @@ constexpr std::size_t kTopicsEndedAtOnce = 500;
 void DropForeignConfigs(StoredTopic& topic, Watcher& watcher) {
   std::erase_if(topic.configs, [&](const auto& config) {
     const auto& [name, value] = config;
-    const auto* known = metadata::FindConfig(metadata::TopicConfigs(), name);
+    const auto* known = metadata::FindTopicConfig(name);
     if (known != nullptr && (known->effect == metadata::ConfigEffect::kHonoured ||
                              metadata::CheckConfig(*known, NormalConfigValue(*known, value))))
       return false;
@@ -39,6 +41,26 @@ void DropForeignConfigs(StoredTopic& topic, Watcher& watcher) {
                              name, value));
     return true;
   });
+}
+
+// Of the topics in `names`, under their new names.
+GroupOffsets Renamed(const GroupOffsets& groups, const std::map<std::string, std::string>& names) {
+  GroupOffsets out;
+  for (const auto& [group, offsets] : groups) {
+    for (const auto& [where, offset] : offsets) {
+      if (const auto name = names.find(where.topic); name != names.end())
+        out[group][{name->second, where.partition}] = offset;
+    }
+  }
+  return out;
+}
+
+void RenameDeadLetterTopics(Settings& settings, const std::map<std::string, std::string>& names) {
+  for (auto& [group, configs] : settings.group_configs) {
+    const auto target = configs.find(metadata::kDeadLetterTopicConfig);
+    if (target != configs.end() && names.contains(target->second))
+      target->second = names.at(target->second);
+  }
 }
 
 // The contents with the chosen topics alone, under their new names.
@@ -60,14 +82,13 @@ Result<Contents> Choose(Contents all, const RestoreChoices& choices, Watcher& wa
     topic.replication_factor = choices.replication_factor.value_or(topic.replication_factor);
     for (const auto& [config, value] : choices.configs) topic.configs[config] = value;
   }
-  for (const auto& [group, offsets] : all.groups) {
-    for (const auto& [where, committed] : offsets) {
-      const auto name = names.find(where.topic);
-      if (choices.groups && name != names.end())
-        out.groups[group][{name->second, where.partition}] = committed;
-    }
+  if (choices.groups) {
+    for (const client::GroupKind kind : kGroupKinds)
+      out.GroupsOf(kind) = Renamed(all.GroupsOf(kind), names);
+    RenameDeadLetterTopics(out.settings, names);
+  } else {
+    out.settings.group_configs.clear();
   }
-  if (!choices.groups) out.settings.group_configs.clear();
   if (choices.access) return out;
   out.settings.users.clear();
   out.settings.acls.clear();
@@ -76,7 +97,7 @@ Result<Contents> Choose(Contents all, const RestoreChoices& choices, Watcher& wa
   return out;
 }
 
-Status CheckVersion(Cluster& cluster, std::uint32_t needed) {
+Status CheckVersion(Cluster& cluster, std::uint32_t needed, std::string_view other_way = "") {
   KRONIKA_ASSIGN(const auto versions, client::DescribeVersions(cluster));
   const auto is_enough = [&](const auto& each) {
     return std::cmp_greater_equal(each.runs, needed);
@@ -85,8 +106,8 @@ Status CheckVersion(Cluster& cluster, std::uint32_t needed) {
   return Fail(
       ErrorCode::kUnsupported,
       fmt::format("a restore needs Kronika with metadata version {}: upgrade every broker's "
-                  "program, then run `kronika cluster upgrade`",
-                  needed));
+                  "program, then run `kronika cluster upgrade`{}",
+                  needed, other_way));
 }
 
 Result<ConfigMap> ConfigsInForce(Cluster& cluster, const std::string& topic) {
@@ -222,18 +243,29 @@ class TopicRestore {
   std::string present_mark_;  // empty: the cluster has no such topic
 };
 
-Status CommitGroups(Cluster& cluster, const GroupOffsets& groups, Watcher& watcher) {
+// Empty: the error's own words have to do.
+std::string_view WayOutOf(kafka::KafkaError error) {
+  if (error == kafka::KafkaError::kUnknownMemberId || error == kafka::KafkaError::kNonEmptyGroup)
+    return "it has members: stop them, or leave the groups out with --no-groups";
+  if (error == kafka::KafkaError::kGroupIdNotFound)
+    return "a group of another type has this id: delete it, or leave the groups out with "
+           "--no-groups";
+  return "";
+}
+
+Status RestoreGroups(Cluster& cluster, client::GroupKind kind, const GroupOffsets& groups,
+                     Watcher& watcher) {
   for (const auto& [group, offsets] : groups) {
     KRONIKA_TRY(watcher.Passed(0, 0));
     client::Coordinator coordinator(cluster, group);
-    KRONIKA_ASSIGN(const auto refused, client::CommitOffsets(coordinator, {}, offsets,
-                                                             client::Now() + PatienceOf(cluster)));
-    if (refused.empty()) continue;
-    const kafka::KafkaError error = refused.begin()->second;
-    const bool has_members = error == kafka::KafkaError::kUnknownMemberId;
-    return std::unexpected(client::FromKafka(
-        error, coordinator.Describe(),
-        has_members ? "it has members: stop them, or leave the groups out with --no-groups" : ""));
+    const auto refused =
+        client::SetGroupOffsets(coordinator, kind, offsets, client::Now() + PatienceOf(cluster));
+    if (refused && refused->empty()) continue;
+    const kafka::KafkaError error =
+        refused ? refused->begin()->second : client::KafkaErrorOf(refused.error());
+    if (!refused && WayOutOf(error).empty()) return std::unexpected(refused.error());
+    return std::unexpected(
+        client::FromKafka(error, client::NameOfGroup(kind, group), WayOutOf(error)));
   }
   return {};
 }
@@ -282,6 +314,11 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Wat
     watcher.Warn(
         "the cluster has other topics, so quotas, groups' and brokers' configs, users and ACLs are "
         "left out");
+  if (contents.NeedsShareGroups()) {
+    KRONIKA_TRY(
+        CheckVersion(cluster, metadata::kVersionOfShareGroups,
+                     "; or leave out the groups, share groups among them, with --no-groups"));
+  }
   if (contents.settings.HasQuotasOrGroupConfigs())
     KRONIKA_TRY(CheckVersion(cluster, metadata::kVersionOfQuotas));
   if (!contents.settings.users.empty() && !cluster.options().security.tls) {
@@ -295,11 +332,25 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Wat
   return out;
 }
 
+void WarnOfMissingDeadLetterTopics(const Contents& contents, Watcher& watcher) {
+  for (const auto& [group, configs] : contents.settings.group_configs) {
+    const auto target = configs.find(metadata::kDeadLetterTopicConfig);
+    if (target == configs.end() || target->second.empty() ||
+        std::ranges::count(contents.topics, target->second, &StoredTopic::name) > 0)
+      continue;
+    watcher.Warn(
+        fmt::format("group {}: its dead-letter topic is not among those restored: `kronika topic "
+                    "create {} -c {}=true`",
+                    group, target->second, metadata::kTakesDeadLettersConfig));
+  }
+}
+
 Status Carry(Cluster& cluster, const Contents& contents, std::vector<TopicRestore>& topics,
              Watcher& watcher) {
   for (TopicRestore& topic : topics) KRONIKA_TRY(topic.Create());
   for (TopicRestore& topic : topics) KRONIKA_TRY(topic.Load());
-  KRONIKA_TRY(CommitGroups(cluster, contents.groups, watcher));
+  for (const client::GroupKind kind : kGroupKinds)
+    KRONIKA_TRY(RestoreGroups(cluster, kind, contents.GroupsOf(kind), watcher));
   KRONIKA_TRY(RestoreSettings(cluster, contents.settings, watcher));
   return EndRestore(cluster, topics);
 }
@@ -322,6 +373,7 @@ Result<Outcomes> Restore(Cluster& cluster, Contents contents, const RestoreChoic
   KRONIKA_ASSIGN(auto topics, Plan(cluster, chosen, watcher));
   const ConfigMap defaults = DefaultsOf(cluster);
   for (const TopicRestore& topic : topics) topic.WarnOfLosses(defaults);
+  WarnOfMissingDeadLetterTopics(chosen, watcher);
   if (choices.dry_run) return OutcomesOf(chosen);
   if (Status done = Carry(cluster, chosen, topics, watcher); !done) {
     if (done.error().text.ends_with('.')) done.error().text.pop_back();

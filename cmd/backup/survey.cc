@@ -9,6 +9,7 @@
 #include "cmd/backup/tenants.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/configs.h"
+#include "cmd/client/share_groups.h"
 #include "metadata/configs/topic_configs.h"
 
 namespace kronika::backup {
@@ -142,16 +143,12 @@ Status ReadGroups(Cluster& cluster, Contents& contents, Watcher& watcher) {
   for (const auto& listed : groups) {
     KRONIKA_TRY(watcher.Passed(0, 0));
     client::Coordinator coordinator(cluster, listed.group);
-    KRONIKA_ASSIGN(auto offsets,
-                   client::FetchCommitted(coordinator, {}, client::Now() + PatienceOf(cluster)));
+    KRONIKA_ASSIGN(auto offsets, client::FetchGroupOffsets(coordinator, listed.kind(),
+                                                           client::Now() + PatienceOf(cluster)));
     for (auto& [where, committed] : offsets) {
-      const auto topic =
-          std::ranges::lower_bound(contents.topics, where.topic, {}, &StoredTopic::name);
-      if (topic == contents.topics.end() || topic->name != where.topic ||
-          where.partition >= std::ssize(topic->partitions))
-        continue;
-      contents.groups[listed.group][where] = {.offset = committed.offset,
-                                              .metadata = std::move(committed.metadata)};
+      if (committed.offset < 0 || !contents.Has(where)) continue;
+      contents.GroupsOf(listed.kind())[listed.group][where] = {
+          .offset = committed.offset, .metadata = std::move(committed.metadata)};
     }
   }
   return {};
@@ -210,8 +207,12 @@ void Survey::LeaveOut(std::size_t at, Watcher& watcher) {
   watcher.Warn("topic " + name + " was deleted meanwhile; it is left out");
   infos.erase(infos.begin() + static_cast<std::ptrdiff_t>(at));
   contents.topics.erase(contents.topics.begin() + static_cast<std::ptrdiff_t>(at));
-  for (auto& [group, offsets] : contents.groups)
-    std::erase_if(offsets, [&](const auto& each) { return each.first.topic == name; });
+  for (const client::GroupKind kind : kGroupKinds) {
+    GroupOffsets& groups = contents.GroupsOf(kind);
+    for (auto& [group, offsets] : groups)
+      std::erase_if(offsets, [&](const auto& each) { return each.first.topic == name; });
+    std::erase_if(groups, [](const auto& each) { return each.second.empty(); });
+  }
 }
 
 std::int64_t Survey::CountOffsets() const {

@@ -2,7 +2,7 @@
 //
 // Blocking, through a Cluster that the caller owns. It reads in this order:
 // 1. The metadata, again and again until two readings agree, so that it is of one moment.
-// 2. The groups' offsets.
+// 2. The committed offsets of consumer groups, and the start offsets of share groups.
 // 3. Where the logs start and end. So the ends hold every record that a group had read, or had
 //    written before it committed.
 #pragma once

@@ -5,6 +5,7 @@
 
 #include "cmd/client/admin/configs.h"
 #include "metadata/configs/group_configs.h"
+#include "metadata/configs/share_settings.h"
 #include "metadata/controller/alter_quotas.h"
 
 namespace kronika::backup {
@@ -30,23 +31,34 @@ Result<ConfigMap> ConfigsOfGroup(Cluster& cluster, const std::string& group) {
   return out;
 }
 
-// In one request, since the configs of a group are checked against each other.
+// What the cluster will never take is left out, with a warning that ends in `consequence`.
+Status SetOrWarn(Cluster& cluster, const std::string& group,
+                 const std::vector<client::ConfigEdit>& edits, std::string_view consequence,
+                 Watcher& watcher) {
+  if (edits.empty()) return {};
+  Status set = client::AlterConfigs(cluster, ConfigOwner::Group(group), edits, /*dry_run=*/false);
+  if (set || set.error().code != ErrorCode::kInvalidArgument) return set;
+  watcher.Warn(fmt::format("{}; {}", set.error().Describe(), consequence));
+  return {};
+}
+
+// In one request, since the configs of a group are checked against each other. The dead-letter
+// topic goes alone: these brokers may want another prefix, which must not cost the other configs.
 Status RestoreGroupConfigs(Cluster& cluster, const std::string& group, const ConfigMap& configs,
                            Watcher& watcher) {
   KRONIKA_ASSIGN(const auto present, ConfigsOfGroup(cluster, group));
-  std::vector<client::ConfigEdit> edits;
+  std::vector<client::ConfigEdit> edits, dead_letters;
   for (const auto& [name, value] : configs) {
     if (metadata::FindConfig(metadata::GroupConfigs(), name) == nullptr) {
       watcher.Warn(
           fmt::format("group {}: {} is left out, as Kronika has no such config", group, name));
     } else if (!present.contains(name)) {
-      edits.push_back({name, value});
+      (name == metadata::kDeadLetterTopicConfig ? dead_letters : edits).push_back({name, value});
     }
   }
-  Status set = client::AlterConfigs(cluster, ConfigOwner::Group(group), edits, /*dry_run=*/false);
-  if (set || set.error().code != ErrorCode::kInvalidArgument) return set;
-  watcher.Warn(set.error().Describe() + "; its configs are left out");
-  return {};
+  KRONIKA_TRY(SetOrWarn(cluster, group, edits, "its configs are left out", watcher));
+  return SetOrWarn(cluster, group, dead_letters,
+                   "until one is set, its rejected records are dropped", watcher);
 }
 
 Status RestoreQuotas(Cluster& cluster, const client::Quotas& quotas, Watcher& watcher) {

@@ -73,12 +73,27 @@ struct Settings {
 
 using GroupOffsets = std::map<std::string, client::CommittedOffsets>;
 
+inline constexpr client::GroupKind kGroupKinds[] = {client::GroupKind::kConsumer,
+                                                    client::GroupKind::kShare};
+
 struct Contents {
   std::string cluster_id = {};
   std::int64_t taken_ms = 0;  // since 1970
   Settings settings = {};
   std::vector<StoredTopic> topics = {};  // by name
   GroupOffsets groups = {};              // without leader epochs, which mean nothing elsewhere
+  GroupOffsets share_groups = {};        // their start offsets
+
+  GroupOffsets& GroupsOf(client::GroupKind kind) {
+    return kind == client::GroupKind::kShare ? share_groups : groups;
+  }
+  const GroupOffsets& GroupsOf(client::GroupKind kind) const {
+    return kind == client::GroupKind::kShare ? share_groups : groups;
+  }
+  // Whether one of the topics has this partition.
+  bool Has(const client::TopicPartition& where) const;
+  // Whether it has share groups, or configs that came with them.
+  bool NeedsShareGroups() const;
 };
 
 }  // namespace kronika::backup

@@ -7,6 +7,7 @@
 #include "cmd/backup/formats/segment_reader.h"
 #include "proto/kafka/offset_commit_key.h"
 #include "proto/kafka/offset_commit_value.h"
+#include "proto/kafka/share_group_metadata_key.h"
 #include "proto/kafka/versioned.h"
 #include "wal/marker.h"
 
@@ -35,6 +36,18 @@ Status TakeRecord(const wal::RecordView& record, Commits& commits) {
   return {};
 }
 
+Status TakeShareGroup(const wal::RecordView& record, std::set<std::string>& groups) {
+  const Slice bytes = Slice::CopyOf(record.key.value_or(Bytes{}));
+  if (kafka::LeadingNumber(bytes) != kafka::ShareGroupMetadataKey::kRecordType) return {};
+  KRONIKA_ASSIGN(const auto key, kafka::DecodeKey<kafka::ShareGroupMetadataKey>(bytes));
+  if (record.value) {
+    groups.emplace(key.group_id);
+  } else {
+    groups.erase(std::string(key.group_id));
+  }
+  return {};
+}
+
 class OffsetsReplay {
  public:
   Status Take(const Batch& batch) {
@@ -46,13 +59,16 @@ class OffsetsReplay {
     KRONIKA_TRY(
         client::ReadRecords(batch.bytes, 0, [&](const auto&, const wal::RecordView& record) {
           if (taken) taken = TakeRecord(record, into);
+          if (taken) taken = TakeShareGroup(record, share_groups_);
         }));
     return taken;
   }
 
-  void AddTo(GroupOffsets& groups) const {
+  void AddTo(KafkaGroups& groups) const {
+    groups.share_groups.insert(share_groups_.begin(), share_groups_.end());
     for (const auto& [key, commit] : commits_) {
-      if (commit.value && commit.value->offset >= 0) groups[key.first][key.second] = *commit.value;
+      if (commit.value && commit.value->offset >= 0)
+        groups.committed[key.first][key.second] = *commit.value;
     }
   }
 
@@ -68,12 +84,13 @@ class OffsetsReplay {
   }
 
   Commits commits_;
+  std::set<std::string> share_groups_;
   std::map<std::int64_t, Commits> pending_;  // by producer id
 };
 
 }  // namespace
 
-Status ReadKafkaOffsets(const StoredLog& log, GroupOffsets& groups, Watcher& watcher) {
+Status ReadKafkaOffsets(const StoredLog& log, KafkaGroups& groups, Watcher& watcher) {
   OffsetsReplay replay;
   for (LogReader reader(log);;) {
     KRONIKA_ASSIGN(const auto batch, reader.Next());

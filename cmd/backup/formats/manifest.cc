@@ -18,9 +18,9 @@
 namespace kronika::backup {
 namespace {
 
-// Format 2 adds quotas and the configs of groups. A backup without them stays format 1, which
-// earlier programs read.
-constexpr int kVersion = 2;
+// Format 2 adds quotas and the configs of groups, format 3 share groups and their configs. A
+// backup has the lowest format that holds it, so that earlier programs read it.
+constexpr int kVersion = 3;
 constexpr std::string_view kMagic = "kronika-backup";
 constexpr std::size_t kBytesMax = std::size_t{1} << 30;
 constexpr int kHex = 16;
@@ -123,6 +123,7 @@ class Parser {
     if (kind == "quota") return TakeQuota(words);
     if (kind == "topic") return TakeTopic(words);
     if (kind == "offset") return TakeOffset(words);
+    if (kind == "share") return TakeStartOffset(words);
     if (out_.topics.empty()) return words.Refuse();
     StoredTopic& topic = out_.topics.back();
     if (kind == "config") return TakeConfig(words, topic.configs);
@@ -211,9 +212,22 @@ class Parser {
     committed.metadata = TakeText(words);
   }
 
+  void TakeStartOffset(Words& words) {
+    const std::string group = TakeText(words);
+    const client::TopicPartition where{std::string(words.Word()), words.Number<std::int32_t>()};
+    const auto offset = words.Number<std::int64_t>();
+    if (offset < 0) return words.Refuse();
+    out_.share_groups[group][where].offset = offset;
+  }
+
   const std::string& folder_;
   Contents out_;
 };
+
+int FormatOf(const Contents& contents) {
+  if (contents.NeedsShareGroups()) return 3;
+  return contents.settings.HasQuotasOrGroupConfigs() ? 2 : 1;
+}
 
 std::string PathOfManifest(const std::string& folder) {
   return folder + "/manifest";
@@ -222,8 +236,7 @@ std::string PathOfManifest(const std::string& folder) {
 }  // namespace
 
 std::string EncodeManifest(const Contents& contents) {
-  std::string out = fmt::format("{} {}\ncluster {} {}\n", kMagic,
-                                contents.settings.HasQuotasOrGroupConfigs() ? kVersion : 1,
+  std::string out = fmt::format("{} {}\ncluster {} {}\n", kMagic, FormatOf(contents),
                                 Escaped(contents.cluster_id), contents.taken_ms);
   AddSettings(out, contents.settings);
   for (const StoredTopic& topic : contents.topics) AddTopic(out, topic);
@@ -231,6 +244,12 @@ std::string EncodeManifest(const Contents& contents) {
     for (const auto& [where, committed] : offsets) {
       out += fmt::format("offset {} {} {} {} {}\n", Escaped(group), where.topic, where.partition,
                          committed.offset, Escaped(committed.metadata));
+    }
+  }
+  for (const auto& [group, offsets] : contents.share_groups) {
+    for (const auto& [where, start] : offsets) {
+      out += fmt::format("share {} {} {} {}\n", Escaped(group), where.topic, where.partition,
+                         start.offset);
     }
   }
   return out + LastLine(out);

@@ -193,6 +193,14 @@ std::string OutcomeOf(const RecoveryPlan& plan) {
         "\nA consumer group whose offset lies beyond a log's new end would skip records. Before "
         "producers start: `kronika group reset-offsets GROUP --all-topics --to-current`.";
   }
+  if (std::ranges::any_of(plan.groups, [](const GroupFate& fate) {
+        return fate.kind == Kind::kEmpty && !IsInternal(fate);
+      })) {
+    out +=
+        "\nWith a lost partition, share groups have lost their positions in it, and may skip its "
+        "first new records. Before producers start: `kronika group reset-offsets GROUP --share "
+        "--topic TOPIC:PARTITION --to-earliest`.";
+  }
   auto open = PartitionsWhere(plan, [](const auto& fate) { return fate.open_transactions > 0; });
   if (!open.empty()) {
     out += "\nTransactions were open in " + FirstNames(std::move(open)) +

@@ -50,7 +50,7 @@ class Recovery:
 
     def follow(self, heading, broker, survivors=(), typed=None):
         """The page's shell block; the test starts the broker where the page calls systemctl."""
-        told = ""
+        told, printed = "", ""
         for line in manual.under("recover.md", heading)[0].splitlines():
             if line.startswith("systemctl"):
                 self.cluster.restart(broker)
@@ -62,7 +62,8 @@ class Recovery:
             environment = {"KRONIKA_ADMIN": self.admin(*survivors[:1])}
             script = f"PATH={BINARY.resolve().parent}:$PATH; cd {self.folder}; {line}"
             told = run(["bash", "-ec", script], 120, environment=environment, stdin=typed).stdout
-        return told
+            printed += told
+        return printed
 
 
 @clients.needs("kcat", "curl")
@@ -98,7 +99,9 @@ class Recover(Recovery, ChaosTest):
         for typed in ("", "yes\n", "give up 1\n"):
             self.assertIn("nothing was changed", self.recover((2,), typed=typed, check=False).stderr)
         self.assertNotIn("held", self.why_not_ready(2))
-        print(self.follow("Most disks are lost", 2, (2,), "give up 1,2\n"), flush=True)
+        told = self.follow("Most disks are lost", 2, (2,), "give up 1,2\n")
+        print(told, flush=True)
+        self.assertIn("share groups have lost their positions", told)
         wait_for(lambda: "broker 1 is missing" in self.cluster.command("cluster", "health", check=False).stdout, 30, "health names it", 0.2)
         self.old_members_return(old)
         for broker in (0, 1):

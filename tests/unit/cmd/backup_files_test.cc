@@ -2,6 +2,7 @@
 #include "base/crc32c.h"
 #include "cmd/backup/formats/manifest.h"
 #include "cmd/backup/restore.h"
+#include "metadata/configs/group_configs.h"
 #include "tests/unit/cmd/backup_world.h"
 
 namespace kronika::backup {
@@ -41,6 +42,29 @@ TEST_F(BackupFiles, TheSampleOfFormat2IsReadAndWrittenAlike) {
                 {{{.ip = "::1"}, metadata::QuotaType::kConnection}, 20}}));
 }
 
+TEST_F(BackupFiles, TheSampleOfFormat3IsReadAndWrittenAlike) {
+  const std::string folder = "tests/released/backup-3";
+  const Contents sample = ReadManifest(folder).value();
+  EXPECT_EQ(EncodeManifest(sample), ReadText(folder + "/manifest", 1 << 20).value());
+  EXPECT_EQ(sample.share_groups.at("workers 100%").at({"jobs", 0}).offset, 7);
+  EXPECT_TRUE(sample.groups.empty());
+}
+
+TEST_F(BackupFiles, OnlyWhatCameWithShareGroupsNeedsFormat3) {
+  const auto format = [](const Contents& contents) { return EncodeManifest(contents).at(15); };
+  Contents plain{.topics = {{.name = "t", .configs = {{"segment.ms", "1"}}}}};
+  EXPECT_EQ(format(plain), '1');
+  plain.share_groups["g"][{"t", 0}].offset = 1;
+  EXPECT_EQ(format(plain), '3');
+  for (const auto& config : metadata::GroupConfigs()) {
+    Contents contents;
+    contents.settings.group_configs["g"].emplace(config.name, "1");
+    EXPECT_EQ(format(contents), config.name.starts_with("consumer.") ? '2' : '3') << config.name;
+  }
+  for (const char* name : {"errors.deadletterqueue.group.enable", "kronika.delivery.headers"})
+    EXPECT_EQ(format({.topics = {{.name = "t", .configs = {{name, "true"}}}}}), '3') << name;
+}
+
 TEST_F(BackupFiles, NoByteOfAManifestChangesUnnoticed) {
   const std::string text = ReadText(kSample + "/manifest", 1 << 20).value();
   for (std::size_t at = 0; at < text.size(); ++at) {
@@ -49,20 +73,33 @@ TEST_F(BackupFiles, NoByteOfAManifestChangesUnnoticed) {
     ASSERT_FALSE(DecodeManifest(flipped, "f")) << at;
     ASSERT_FALSE(DecodeManifest(text.substr(0, at), "f")) << at;
   }
-  EXPECT_EQ(DecodeManifest(Summed("kronika-backup 3\n"), "f").error().code,
+  EXPECT_EQ(DecodeManifest(Summed("kronika-backup 4\n"), "f").error().code,
             ErrorCode::kUnsupported);
 }
 
 TEST_F(BackupFiles, AManifestWithARightSumIsStillNotTrusted) {
   const std::string front = "kronika-backup 1\n";
   ASSERT_TRUE(DecodeManifest(Summed(front + "topic t 1\npartition 0 0 0\n"), "f"));
-  for (const std::string lines :
-       {"topic ../t 1", "topic .. 1", "topic t 1\ntopic t 1", "topic t 1\npartition 1 0 0",
-        "topic t 1\npartition 0 5 4", "topic t 1\nsegment 0 0 0", "topic t 1\nconfig a %4",
-        "topic t 1\npartition 0 0 0\nsegment -1 0 0", "topic t 1 more", "config a b",
-        "acl 99 3 a User:b * 2 3", "user a MD5 1 AA== AA== AA==", "news", "group g a",
-        "quota request_percentage 1", "quota request_percentage nan user a", "quota speed 1 user a",
-        "quota request_percentage 1 planet a"}) {
+  for (const std::string lines : {"topic ../t 1",
+                                  "topic .. 1",
+                                  "topic t 1\ntopic t 1",
+                                  "topic t 1\npartition 1 0 0",
+                                  "topic t 1\npartition 0 5 4",
+                                  "topic t 1\nsegment 0 0 0",
+                                  "topic t 1\nconfig a %4",
+                                  "topic t 1\npartition 0 0 0\nsegment -1 0 0",
+                                  "topic t 1 more",
+                                  "config a b",
+                                  "acl 99 3 a User:b * 2 3",
+                                  "user a MD5 1 AA== AA== AA==",
+                                  "news",
+                                  "group g a",
+                                  "quota request_percentage 1",
+                                  "quota request_percentage nan user a",
+                                  "quota speed 1 user a",
+                                  "quota request_percentage 1 planet a",
+                                  "share g t 0 -1",
+                                  "share g t 0"}) {
     EXPECT_FALSE(DecodeManifest(Summed(front + lines + "\n"), "f")) << lines;
   }
 }

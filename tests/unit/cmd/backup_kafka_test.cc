@@ -8,6 +8,7 @@
 #include "cmd/backup/import.h"
 #include "proto/kafka/offset_commit_key.h"
 #include "proto/kafka/offset_commit_value.h"
+#include "proto/kafka/share_group_metadata_key.h"
 #include "proto/kafka/versioned.h"
 #include "tests/unit/cmd/backup_world.h"
 
@@ -149,12 +150,25 @@ TEST_F(KafkaFiles, OnlyCommittedOffsetsCount) {
              Offset(3, "committed", 3, 7), Offset(4, "overtaken", 4, 7), Offset(5, "overtaken", 5),
              Marker(6, 7, true), Offset(7, "open", 6, 8), Offset(8, "removed", 7),
              Offset(9, "removed", -1)});
-  GroupOffsets groups;
+  KafkaGroups groups;
   ASSERT_TRUE(ReadKafkaOffsets(log, groups, *this));
   std::string told;
-  for (const auto& [group, offsets] : groups)
+  for (const auto& [group, offsets] : groups.committed)
     told += fmt::format("{}={} ", group, offsets.at({"t", 0}).offset);
   EXPECT_EQ(told, "aborted=1 committed=3 overtaken=5 ");
+}
+
+TEST_F(KafkaFiles, ShareGroupsAreNamedUnlessTheyWereDeleted) {
+  wal::RecordBuilder builder({.base_offset = 0});
+  const Slice kept = kafka::EncodeKey(kafka::ShareGroupMetadataKey{.group_id = "kept"});
+  const Slice gone = kafka::EncodeKey(kafka::ShareGroupMetadataKey{.group_id = "gone"});
+  builder.Add({.key = gone.text(), .value = "epoch"});
+  builder.Add({.key = kept.text(), .value = "epoch"});
+  builder.Add({.key = gone.text(), .value = std::nullopt});
+  KafkaGroups groups;
+  ASSERT_TRUE(ReadKafkaOffsets(
+      Write("offsets", 0, {Parsed(builder.Build()), Offset(3, "readers", 1)}), groups, *this));
+  EXPECT_EQ(groups.share_groups, std::set<std::string>{"kept"});
 }
 
 }  // namespace

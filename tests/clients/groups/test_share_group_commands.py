@@ -1,0 +1,127 @@
+"""`kronika group`, `kronika backup` and `kronika restore` with share groups."""
+
+import json
+import shutil
+import sys
+import tarfile
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import backups
+import results
+import wire
+from cluster import PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest, Kronika
+from members import ShareWorker
+from process import ROOT
+from schemas import APIS
+
+DEAD_LETTERS = "errors.deadletterqueue.topic.name"
+
+
+@unittest.skipIf(PEER_IS_KAFKA, "the commands are Kronika's")
+class ShareGroupCommands(ClusterTest):
+    SETTINGS = SMALL_JOURNAL | {"broker_defaults": "{offsets.topic.num.partitions: 3}"}
+
+    def rows(self, words, cluster=None):
+        return json.loads((cluster or self.cluster).command(*words.split(), "--format", "json").stdout)
+
+    def refused(self, words, cluster=None):
+        done = (cluster or self.cluster).command(*words.split(), check=False)
+        self.assertEqual(1, done.returncode, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def positions(self, group, cluster=None):
+        return [(each["start_offset"], each["lag"]) for each in self.rows(f"group describe {group}", cluster)["partitions"]]
+
+    def queue(self, word, *options):
+        """The name of a topic with five records in each of two partitions, and of a share group at their start."""
+        name = self.topic(word)
+        self.cluster.command("topic", "create", name, "-p", "2", *options)
+        for partition in "01":
+            self.cluster.command("topic", "produce", name, "--partition", partition, stdin="job\n" * 5)
+        self.rows(f"group reset-offsets {name} --share --topic {name} --to-earliest")
+        return name
+
+    def target(self, sample=None):
+        """Another cluster, of one broker."""
+        folder = self.folder / self.topic("target")
+        folder.mkdir()
+        target = Kronika(1, self.SETTINGS, folder)
+        self.addCleanup(target.stop)
+        if sample:
+            target.found()
+            shutil.rmtree(target.data(0))
+            with tarfile.open(sample) as files:
+                files.extractall(target.data(0).parent)
+        target.start()
+        return target
+
+    def test_from_the_first_reset_to_the_deletion(self):
+        name = self.queue("life")
+        self.assertEqual([(name, "Empty", "share")],
+                         [(each["group"], each["state"], each["type"]) for each in self.rows(f"group list {name} --type share")])
+        self.assertEqual([], self.rows(f"group list {name} --type classic --type consumer"))
+        worker = ShareWorker(self.cluster, name, name, 2)
+        worker.accept(0, 0, 2)
+        told = self.rows(f"group describe {name}")
+        self.assertEqual(("share", "Stable", 8), (told["type"], told["state"], told["lag"]))
+        self.assertEqual([(1, 5, 3, 1), (0, 5, 5, 1)],
+                         [(each["start_offset"], each["end_offset"], each["lag"], each["member_count"]) for each in told["partitions"]])
+        self.assertEqual([("worker", f"{name}-0,{name}-1")], [(each["client"], each["assigned"]) for each in told["members"]])
+        self.assertRegex(self.cluster.command("group", "describe", name).stdout, rf"(?s)^share group {name} is Stable.*START-OFFSET")
+        for words in (f"reset-offsets {name} --all-topics --to-latest", f"delete-offsets {name} --topic {name}"):
+            self.assertIn("members have to stop first", self.refused(f"group {words}"))
+        for words in (f"delete {name} --dry-run", f"delete {name}"):
+            self.assertIn("NON_EMPTY_GROUP", self.refused(f"group {words}"))
+        worker.leave()
+
+        self.rows(f"group reset-offsets {name} --all-topics --to-latest --dry-run")
+        self.assertEqual([(1, 3), (0, 5)], self.positions(name))
+        moved = self.rows(f"group reset-offsets {name} --all-topics --shift-by 1")
+        self.assertEqual([(1, 2), (0, 1)], [(each["start_offset"], each["new_offset"]) for each in moved])
+        self.assertEqual([(2, 3), (1, 4)], self.positions(name), "the accepted record comes again")
+        self.assertIn("whole topics", self.refused(f"group delete-offsets {name} --topic {name}:0"))
+        self.rows(f"group delete-offsets {name} --topic {name} --dry-run")
+        self.assertEqual([2, 1], [each["start_offset"] for each in self.rows(f"group delete-offsets {name} --topic {name}")])
+        self.assertEqual([], self.positions(name))
+        self.rows(f"group delete {name}")
+        self.assertIn("no such group", self.refused(f"group describe {name}"))
+
+        self.rows(f"group reset-offsets {name} --topic {name} --to-earliest")
+        self.assertEqual("classic", self.rows(f"group describe {name}")["type"])
+        self.assertIn("no share group", self.refused(f"group reset-offsets {name} --share --topic {name} --to-earliest"))
+
+    def test_a_backup_brings_start_offsets_and_dead_letters_back(self):
+        name, folder = self.queue("saved", "--replication-factor", "1"), self.folder / "backup"
+        self.rows("topic create dlq.saved --replication-factor 1 -c errors.deadletterqueue.group.enable=true")
+        self.rows(f"group config {name} {DEAD_LETTERS}=dlq.saved share.delivery.count.limit=3")
+        worker = ShareWorker(self.cluster, name, name, 2)
+        worker.accept(0, 0, 2)
+        self.assertEqual({name: 1, "dlq.saved": 0},
+                         {each["topic"]: each["groups"] for each in self.rows(f"backup {folder} --topic {name} --topic dlq.saved")})
+
+        target = self.target()
+        self.assertIn("topic create dlq.saved", target.command("restore", folder, "--topic", name, "--dry-run").stderr)
+        self.rows(f"restore {folder} --topic {name}=jobs --topic dlq.saved=dlq.jobs", target)
+        self.assertEqual([(1, 4), (0, 5)], self.positions(name, target))
+        self.assertEqual({DEAD_LETTERS: "dlq.jobs", "share.delivery.count.limit": "3"},
+                         {each["key"]: each["value"] for each in self.rows("group config", target)})
+        self.assertEqual({"errors.deadletterqueue.group.enable": "true"}, backups.own_configs(target, "dlq.jobs"))
+        restored = ShareWorker(target, name, "jobs", 2)
+        restored.accept(0, 1, 2, 3, 4)
+        self.assertEqual([(5, 0), (0, 5)], self.positions(name, target))
+        self.assertIn("it has members: stop them", self.refused(f"restore {folder} --topic {name}=again", target))
+
+        old = self.target(ROOT / "tests" / "released" / "one-broker-version-3.tar.xz")
+        with wire.Connection(old.port(0)) as connection:
+            update = {"feature": "kronika.metadata.version", "max_version_level": 10, "upgrade_type": 1}
+            self.assertEqual(0, APIS["UpdateFeatures"].ask(connection, timeout_ms=30_000, feature_updates=[update])["error_code"])
+        self.assertRegex(self.refused(f"restore {folder} --topic {name}", old), "version 11.*`kronika cluster upgrade`.*--no-groups")
+        self.assertRegex(self.refused(f"restore {folder} --no-groups", old), "version 11.*`kronika cluster upgrade`")
+        self.assertEqual(["orders"], [each["name"] for each in self.rows("topic list", old)])
+        self.rows(f"restore {folder} --topic {name} --no-groups", old)
+
+
+if __name__ == "__main__":
+    results.main()
