@@ -16,5 +16,5 @@ kronika_test(backup_test LAYER unit
   SOURCES backup_files_test.cc backup_copy_test.cc backup_kafka_test.cc ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc
   DEPS kronika_backup)
 kronika_test(client_test LAYER unit
-  SOURCES offsets_in_parts_test.cc idle_connections_test.cc hanging_test.cc
+  SOURCES offsets_in_parts_test.cc idle_connections_test.cc hanging_test.cc share_consumer_test.cc
   DEPS kronika_client)
