@@ -102,6 +102,7 @@ class_of() {
     acls) echo org.apache.kafka.tools.AclCommand ;;
     console-producer) echo org.apache.kafka.tools.ConsoleProducer ;;
     console-consumer) echo org.apache.kafka.tools.consumer.ConsoleConsumer ;;
+    console-share-consumer) echo org.apache.kafka.tools.consumer.ConsoleShareConsumer ;;
     get-offsets) echo org.apache.kafka.tools.GetOffsetShell ;;
     broker-api-versions) echo org.apache.kafka.tools.BrokerApiVersionsCommand ;;
     dump-log) echo org.apache.kafka.tools.DumpLogSegments ;;

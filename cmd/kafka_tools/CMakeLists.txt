@@ -7,6 +7,7 @@ kronika_library(kronika_kafka_tools
     groups/group_tools.cc groups/share_groups.cc groups/share_groups_describe.cc groups/group_reset.cc groups/offsets_csv.cc
     acls.cc configs_users.cc console/console.cc console/console_producer.cc
     console/line_format.cc console/console_consumer.cc console/console_reader.cc console/message_format.cc configs_quotas.cc
+    console/console_share_consumer.cc console/console_output.cc
   DEPS kronika_cli kronika_metadata kronika_broker_types fmt::fmt)
 
 # gRPC needs RE2, too. Its compile flags are left out: they would not match the precompiled headers.

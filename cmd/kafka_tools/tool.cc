@@ -23,6 +23,7 @@ const std::vector<Tool>& Tools() {
                                            ConfigsTool(),
                                            ConsoleConsumerTool(),
                                            ConsoleProducerTool(),
+                                           ConsoleShareConsumerTool(),
                                            ConsumerGroupsTool(),
                                            DeleteRecordsTool(),
                                            GetOffsetsTool(),

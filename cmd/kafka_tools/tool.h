@@ -54,6 +54,7 @@ Tool ConfigsTool();
 Tool ConsumerGroupsTool();
 Tool ConsoleProducerTool();
 Tool ConsoleConsumerTool();
+Tool ConsoleShareConsumerTool();
 Tool ReassignPartitionsTool();
 Tool BrokerApiVersionsTool();
 Tool MetadataQuorumTool();

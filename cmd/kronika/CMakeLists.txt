@@ -10,7 +10,8 @@ add_custom_target(kronika_build_info BYPRODUCTS ${build_info}
 
 kronika_library(kronika_commands
   SOURCES topic/config_edits.cc topic/format_string.cc topic/partition.cc topic/record_printer.cc topic/topic.cc topic/topic_change.cc
-    topic/topic_consume.cc topic/topic_consume_group.cc topic/topic_describe.cc topic/topic_records.cc topic/topic_trim.cc
+    topic/topic_consume.cc topic/topic_consume_group.cc topic/topic_consume_share.cc topic/topic_describe.cc topic/topic_records.cc
+    topic/topic_trim.cc
     group/group.cc group/group_offsets.cc group/group_report.cc group/txn.cc cluster/admin_port.cc cluster/broker.cc
     cluster/broker_leave.cc cluster/broker_members.cc cluster/broker_target.cc cluster/cluster.cc cluster/cluster_balance.cc
     cluster/cluster_check.cc

@@ -24,6 +24,7 @@ WORDS = {
     "configs": "--describe --topic timed --all",
     "console-consumer": "--topic timed --partition 0 --from-beginning --max-messages 1",
     "console-producer": "--topic timed",
+    "console-share-consumer": "--topic timed --max-messages 0",
     "consumer-groups": "--describe --group timed",
     "delete-records": "--offset-json-file PLAN",
     "get-offsets": "--topic timed",

@@ -1,5 +1,5 @@
-// What kafka-console-producer.sh and kafka-console-consumer.sh share: properties from files and
-// options, options with an older name, and topics that are made by asking for them.
+// What the console producer and consumers share: properties from files and options,
+// options with an older name, and topics that are made by asking for them.
 //
 // Main thread.
 #pragma once

@@ -1,10 +1,8 @@
 // kafka-console-consumer.sh: its options and properties; console_reader.h does the work.
 #include <fmt/format.h>
-#include <algorithm>
 #include "cmd/cli/terminal/output.h"
 #include "cmd/kafka_tools/console/console.h"
 #include "cmd/kafka_tools/console/console_reader.h"
-#include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/java_text.h"
 
 namespace kronika::cmd {
@@ -48,30 +46,9 @@ Status ReadSource(const Arguments& arguments, ConsoleReading& out) {
   return {};
 }
 
-Status ReadWhenToEnd(const Arguments& arguments, ConsoleReading& out) {
-  KRONIKA_ASSIGN(const auto records, OptionalNumber(arguments, "--max-messages", -1));
-  if (records != -1) out.records_max = records;
-  KRONIKA_ASSIGN(const auto ms, OptionalNumber(arguments, "--timeout-ms", -1));
-  if (ms >= 0) out.silence_max = client::Milliseconds(std::min<std::int64_t>(ms, INT32_MAX));
-  return {};
-}
-
 Status TakeGroup(const Arguments& arguments, ToolProperties& properties, ConsoleReading& out) {
-  out.group = properties.Take("group.id");
-  if (arguments.Has("--group")) {
-    const std::string& given = arguments.Text("--group");
-    if (out.group && *out.group != given) {
-      const auto both = InJavaOrder({given, *out.group});
-      return BadInput(
-          fmt::format("The group ids provided in different places (directly using '--group', via "
-                      "'--consumer-property', or via '--consumer.config') do not match. Detected "
-                      "group ids: '{}', '{}'",
-                      both[0], both[1]));
-    }
-    out.group = given;
-  }
+  KRONIKA_ASSIGN(out.group, TakeGroupId(arguments, properties, "--consumer.config"));
   if (!out.group) return {};
-  if (out.group->empty()) return BadInput("The group id must not be empty.");
   if (out.partition) return BadInput("Options group and partition cannot be specified together.");
   properties.TakeChoice("group.protocol", {"classic"});
   out.member.assignors = {client::Assignor::kRange, client::Assignor::kSticky};
@@ -103,11 +80,9 @@ Result<ConsoleReading> ReadConsumerSetup(const Arguments& arguments) {
   KRONIKA_ASSIGN(auto properties,
                  ToolProperties::Read(arguments, "--command-config", "--command-property"));
   KRONIKA_ASSIGN(const auto options, properties.TakeClientOptions(arguments));
-  KRONIKA_ASSIGN(const auto format, MessageFormat::Make(arguments));
-  ConsoleReading out{
-      .client = options, .format = format, .skip_errors = arguments.Has("--skip-message-on-error")};
+  KRONIKA_ASSIGN(const auto output, ConsoleOutput::ReadSetup(arguments));
+  ConsoleReading out{.client = options, .output = output};
   KRONIKA_TRY(ReadSource(arguments, out));
-  KRONIKA_TRY(ReadWhenToEnd(arguments, out));
   KRONIKA_TRY(TakeGroup(arguments, properties, out));
   KRONIKA_TRY(TakeReset(arguments, properties, out));
   properties.Override(arguments, "--isolation-level", "isolation.level");
@@ -148,45 +123,15 @@ Tool ConsoleConsumerTool() {
        .help = "In --partition: a number, earliest or latest"},
       {.name = "--group", .value = "name", .help = "Read as a member of this group, and commit"},
       {.name = "--from-beginning", .help = "Without a committed offset begin at the start"},
-      {.name = "--max-messages", .value = "n", .help = "End after so many records"},
-      {.name = "--timeout-ms", .value = "ms", .help = "End when no record came for this long"},
       {.name = "--isolation-level", .value = "level", .help = "read_uncommitted or read_committed"},
-      {.name = "--command-property",
-       .value = "key=value",
-       .help = "A property of the consumer",
-       .repeated = true},
-      {.name = "--command-config", .value = "file", .help = "A file of such properties"},
-      {.name = "--formatter-property",
-       .value = "key=value",
-       .help =
-           "print.timestamp, print.partition, print.offset, print.headers, print.key, print.value, "
-           "key.separator, line.separator, headers.separator, null.literal, headers.deserializer",
-       .repeated = true},
-      {.name = "--formatter-config", .value = "file", .help = "A file of such properties"},
-      {.name = "--formatter",
-       .value = "class",
-       .help = "Kafka's DefaultMessageFormatter or NoOpMessageFormatter"},
-      {.name = "--key-deserializer",
-       .value = "class",
-       .help = "Kafka's for String, ByteArray, UUID, Short, Integer or Long"},
-      {.name = "--value-deserializer", .value = "class", .help = "The same for values"},
       {.name = "--skip-message-on-error",
        .help = "Go on behind a record that a deserializer refuses"},
-      {.name = "--enable-systest-events", .help = "Print shutdown_complete at the end"},
-      {.name = "--property",
-       .value = "key=value",
-       .help = "The old name of --formatter-property",
-       .repeated = true},
-      {.name = "--consumer-property",
-       .value = "key=value",
-       .help = "The old name of --command-property",
-       .repeated = true},
       {.name = "--consumer.config", .value = "file", .help = "The old name of --command-config"},
   };
   return {
       .name = "kafka-console-consumer",
       .about = "This tool helps to read data from Kafka topics and outputs it to standard output.",
-      .options = std::move(options),
+      .options = WithConsoleConsumerOptions(std::move(options)),
       .run = &RunConsumer};
 }
 

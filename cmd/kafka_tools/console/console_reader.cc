@@ -2,10 +2,8 @@
 #include "cmd/kafka_tools/console/console_reader.h"
 #include <fmt/format.h>
 #include <algorithm>
-#include <cstdio>
 #include <map>
 #include "cmd/cli/interrupt.h"
-#include "cmd/cli/terminal/output.h"
 #include "cmd/client/fetcher.h"
 #include "cmd/kafka_tools/console/console.h"
 
@@ -31,29 +29,20 @@ class Reader {
  public:
   explicit Reader(const ConsoleReading& reading)
       : reading_(reading),
+        output_(reading.output),
         cluster_(reading.client),
         coordinator_(cluster_, reading.group.value_or("")),
         member_(coordinator_, reading.member,
-                [this] { return interrupt_.Raised() || SilentTooLong(); }) {}
+                [this] { return interrupt_.Raised() || output_.SilentTooLong(); }) {}
 
   int Run() {
     const Status read = ReadAll();
     const Status committed = Commit();
     IgnoreError(member_.Leave(), "the group drops a silent member by itself");
-    const Status status = read ? committed : read;
-    if (!status) PrintErrorLine(TextOf(status.error()));
-    if (output_gone_) PrintErrorLine("Unable to write to standard out, closing consumer.");
-    PrintErrorLine(fmt::format("Processed a total of {} messages", count_));
-    if (!status) return kExitError;
-    return interrupt_.Raised() ? kExitInterrupted : kExitOk;
+    return output_.End(read ? committed : read, interrupt_);
   }
 
  private:
-  bool Finished() const { return count_ >= reading_.records_max || output_gone_ || !printable_; }
-  bool SilentTooLong() const {
-    return reading_.silence_max && client::Now() - last_record_ > *reading_.silence_max;
-  }
-
   Status ReadAll() {
     KRONIKA_TRY(FindTopics());
     at_start_ = topics_;
@@ -62,25 +51,17 @@ class Reader {
         KRONIKA_TRY(AskToCreateTopic(cluster_, reading_.topic));
       PrintToolWarning("there is no such topic or partition yet; waiting for it");
     }
-    while (!Finished() && !interrupt_.Raised()) {
-      const std::int64_t before = count_;
+    while (!output_.Finished() && !interrupt_.Raised()) {
+      const std::int64_t before = output_.count();
       if (const Status status = Step(); !status && status.error().code != ErrorCode::kShutdown) {
         if (!MayHeal(status.error())) return status;
         cluster_.TellWaiting(status.error());
       }
-      if (count_ != before) {
-        last_record_ = client::Now();
-      } else if (SilentTooLong()) {
-        PrintErrorLine(
-            "ERROR kronika: Error processing message, terminating consumer process: \n"
-            "org.apache.kafka.common.errors.TimeoutException");
-        break;
-      } else {
-        const auto silence = std::chrono::duration_cast<Milliseconds>(client::Now() - last_record_);
-        client::Pause(std::clamp(silence / 2, kPauseMin, kPauseMax));
-      }
+      if (output_.count() != before) continue;
+      if (output_.TellTimeout()) break;
+      client::Pause(std::clamp(output_.Silence() / 2, kPauseMin, kPauseMax));
     }
-    return printable_;
+    return output_.printable();
   }
 
   Status Step() {
@@ -92,7 +73,7 @@ class Reader {
     if (!assigned_) KRONIKA_TRY(Assign());
     Status status;
     for (auto& [topic, positions] : positions_) {
-      if (Finished() || client::IsDenied(status)) break;
+      if (output_.Finished() || client::IsDenied(status)) break;
       if (Status read = Read(topic, positions); !read) status = std::move(read);
     }
     return status;
@@ -210,37 +191,22 @@ class Reader {
     std::map<std::int32_t, client::CommittedOffset> printed;
     const Status read = reader.Round(
         [&](std::int32_t partition, const wal::BatchHeader& batch, const wal::RecordView& record) {
-          if (Finished()) return;
-          printable_ = Print(partition, batch, record);
-          if (printable_)
+          if (output_.Finished()) return;
+          output_.Print(partition, batch, record, std::nullopt);
+          if (output_.printable())
             printed[partition] = {.offset = record.offset + 1, .leader_epoch = batch.leader_epoch};
         });
-    output_gone_ = std::fflush(stdout) != 0 || std::ferror(stdout) != 0;
-    if (output_gone_) return {};
+    if (!output_.Flush()) return {};
     for (const auto& [partition, offset] : printed) uncommitted_[{topic, partition}] = offset;
     for (const auto& [partition, position] : reader.positions()) {
       // The commit passes markers and aborted records, which would count as lag for ever.
-      if (!Finished() && position > positions[partition])
+      if (!output_.Finished() && position > positions[partition])
         uncommitted_[{topic, partition}].offset = position;
       positions[partition] = position;
     }
     if (!read && read.error().code == ErrorCode::kNotFound)
       return ResetPositionsOutsideLog(topic, positions);
     return read;
-  }
-
-  Status Print(std::int32_t partition, const wal::BatchHeader& batch,
-               const wal::RecordView& record) {
-    ++count_;
-    const auto text = reading_.format.Render(partition, batch, record);
-    if (text) {
-      PrintData(*text);
-      return {};
-    }
-    if (!reading_.skip_errors) return std::unexpected(text.error());
-    PrintErrorLine("ERROR kronika: Error processing message, skipping this message: \n" +
-                   text.error().text);
-    return {};
   }
 
   Status Commit() {
@@ -258,6 +224,7 @@ class Reader {
 
   const ConsoleReading& reading_;
   Interrupt interrupt_;
+  ConsoleOutput output_;
   client::Cluster cluster_;
   client::Coordinator coordinator_;  // this and the member stay unused without a group
   client::GroupMember member_;
@@ -268,10 +235,6 @@ class Reader {
       positions_;  // offsets, or ends of the log that are still to be looked up
   std::map<std::string, client::TopicReader> readers_;
   client::CommittedOffsets uncommitted_;
-  std::int64_t count_ = 0;
-  Status printable_;
-  bool output_gone_ = false;
-  client::Moment last_record_ = client::Now();
   client::Moment find_at_{};
   client::Moment commit_at_{};
 };

@@ -10,7 +10,7 @@
 #include <string>
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/group_member.h"
-#include "cmd/kafka_tools/console/message_format.h"
+#include "cmd/kafka_tools/console/console_output.h"
 #include "cmd/kafka_tools/text_pattern.h"
 
 namespace kronika::cmd {
@@ -31,10 +31,7 @@ struct ConsoleReading {
   client::Milliseconds commit_interval{};
   client::Milliseconds metadata_age{};
   bool committed_only = false;
-  std::int64_t records_max = INT64_MAX;
-  std::optional<client::Milliseconds> silence_max;
-  MessageFormat format;
-  bool skip_errors = false;  // of `format`
+  ConsoleOutput::Setup output;
 };
 
 // Prints errors and the number of records, too; gives the exit code.

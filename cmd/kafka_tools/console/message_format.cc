@@ -72,10 +72,11 @@ Result<MessageFormat> MessageFormat::Make(const Arguments& arguments) {
 }
 
 Result<std::string> MessageFormat::Render(std::int32_t partition, const wal::BatchHeader& batch,
-                                          const wal::RecordView& record) const {
+                                          const wal::RecordView& record,
+                                          std::optional<std::int16_t> delivery_count) const {
   std::string out;
   for (const Field field : fields_) {
-    KRONIKA_ASSIGN(const auto text, RenderField(field, partition, batch, record));
+    KRONIKA_ASSIGN(const auto text, RenderField(field, partition, batch, record, delivery_count));
     out += text;
     out += field == fields_.back() ? line_end_ : between_fields_;
   }
@@ -84,7 +85,8 @@ Result<std::string> MessageFormat::Render(std::int32_t partition, const wal::Bat
 
 Result<std::string> MessageFormat::RenderField(Field field, std::int32_t partition,
                                                const wal::BatchHeader& batch,
-                                               const wal::RecordView& record) const {
+                                               const wal::RecordView& record,
+                                               std::optional<std::int16_t> delivery_count) const {
   switch (field) {
     case Field::kTimestamp:
       return fmt::format("{}:{}",
@@ -96,9 +98,9 @@ Result<std::string> MessageFormat::RenderField(Field field, std::int32_t partiti
       return fmt::format("Partition:{}", partition);
     case Field::kOffset:
       return fmt::format("Offset:{}", record.offset);
-    // Kafka's console consumer has no value for these two, either.
     case Field::kDelivery:
-      return "Delivery:NOT_PRESENT";
+      return "Delivery:" + (delivery_count ? std::to_string(*delivery_count) : "NOT_PRESENT");
+    // Kafka's console consumers have no value for it, either.
     case Field::kEpoch:
       return "Epoch:NOT_PRESENT";
     case Field::kHeaders:

@@ -1,4 +1,4 @@
-// MessageFormat: how kafka-console-consumer.sh prints a record.
+// MessageFormat: how the console consumers print a record.
 //
 // Pure. The properties are those of Kafka's DefaultMessageFormatter.
 #pragma once
@@ -15,9 +15,11 @@ class MessageFormat {
   // Of --formatter, its properties, and the deserializers.
   static Result<MessageFormat> Make(const Arguments& arguments);
 
-  // With its line end. kInvalidArgument: the record does not fit a deserializer.
+  // With its line end; only share groups count deliveries. kInvalidArgument: the record does not
+  // fit a deserializer.
   Result<std::string> Render(std::int32_t partition, const wal::BatchHeader& batch,
-                             const wal::RecordView& record) const;
+                             const wal::RecordView& record,
+                             std::optional<std::int16_t> delivery_count) const;
 
   struct Deserializer {
     std::string_view name = "StringDeserializer";
@@ -37,8 +39,8 @@ class MessageFormat {
   };
 
   Result<std::string> RenderField(Field field, std::int32_t partition,
-                                  const wal::BatchHeader& batch,
-                                  const wal::RecordView& record) const;
+                                  const wal::BatchHeader& batch, const wal::RecordView& record,
+                                  std::optional<std::int16_t> delivery_count) const;
   Result<std::string> RenderHeaders(const wal::RecordView& record) const;
   Result<std::string> Deserialize(const Deserializer& deserializer,
                                   std::optional<Bytes> bytes) const;

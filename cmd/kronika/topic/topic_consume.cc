@@ -145,6 +145,8 @@ Status Read(client::TopicReader& reader, const ConsumeSetup& setup, const Offset
 }  // namespace
 
 int RunTopicConsume(const Arguments& arguments) {
+  if (arguments.Has("--share") || arguments.Has("--acknowledge"))
+    return RunTopicConsumeShared(arguments);
   if (arguments.Has("--group")) return RunTopicConsumeAsMember(arguments);
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
@@ -214,7 +216,15 @@ std::vector<Option> ConsumeOptions(const Option& topic) {
           {.name = "--session-timeout-ms",
            .value = "MS",
            .help = "A member that is silent for longer is out of the group",
-           .default_value = "45000"}};
+           .default_value = "45000"},
+          {.name = "--share",
+           .value = "GROUP",
+           .help = "Read as a member of this share group and accept what was printed; the group's "
+                   "configs say where it begins"},
+          {.name = "--acknowledge",
+           .value = "accept|release|reject",
+           .help = "With --share: what becomes of a printed record; a release counts as a "
+                   "delivery"}};
 }
 
 }  // namespace kronika::cmd

@@ -15,5 +15,7 @@ int RunTopicProduce(const Arguments& arguments);
 int RunTopicConsume(const Arguments& arguments);
 // With --group.
 int RunTopicConsumeAsMember(const Arguments& arguments);
+// With --share.
+int RunTopicConsumeShared(const Arguments& arguments);
 
 }  // namespace kronika::cmd

@@ -184,12 +184,14 @@ class Configs(CommandTest):
         for topic in ("seen", "hidden"):
             own += [line.format(topic) for line in (
                 "topic produce {}", "topic consume {} -f", "topic consume {} --group own", "topic describe {}", "topic delete {}",
+                "topic consume {} -f --share g",
                 "topic alter {} -c retention.ms=1", "topic add-partitions {} -p 99", "topic trim {}:0 --before 1",
                 "partition move {} --to 1",
                 "group reset-offsets own --topic {} --to-latest", "group delete-offsets own --topic {}", "bench consume --topic {}",
                 "bench produce --topic {} --seconds 600", f"verify run --topic {{}} --seconds 600 --history {history}2")]
             offsets = self.file(f'{{"version":1,"partitions":[{{"topic":"{topic}","partition":0,"offset":0}}]}}')
             links += [f"delete-records --offset-json-file {offsets}", *(f"{line} --topic {topic}" for line in (
+                "console-share-consumer",
                 "console-producer", "console-consumer", "configs --describe", "consumer-groups --delete-offsets --group own",
                 "consumer-groups --reset-offsets --to-latest --execute --group own"))]
         for line in [f"{line} {PATIENT}" for line in own] + [f"kafka-{line}" for line in links]:

@@ -1,0 +1,182 @@
+// `kronika topic consume --share`: a member of a share group that prints what it gets.
+//
+// Main thread.
+// 1. A record is acknowledged only after the standard output has taken it.
+// 2. With -n no more records are acquired than are printed, as each delivery counts.
+// 3. Without -f it ends when no leader has a record for it. Records are released only then, or they
+//    would come again until their deliveries are used up.
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "cmd/cli/client_arguments.h"
+#include "cmd/cli/health_view.h"
+#include "cmd/cli/interrupt.h"
+#include "cmd/cli/terminal/wait_notice.h"
+#include "cmd/client/share/share_consumer.h"
+#include "cmd/kronika/topic/record_printer.h"
+#include "cmd/kronika/topic/topic_records.h"
+
+namespace kronika::cmd {
+namespace {
+
+using client::AcknowledgeType;
+
+struct ShareSetup {
+  std::string topic;
+  std::string group;
+  AcknowledgeType type = AcknowledgeType::kAccept;
+  std::optional<std::int64_t> records_max = {};
+  bool follow = false;
+  RecordPrinter printer;
+};
+
+Status RefuseBesideShare(const Arguments& arguments) {
+  constexpr std::string_view kStart = "`kronika group reset-offsets` moves a share group";
+  constexpr std::string_view kAssignment = "a share group's coordinator assigns the partitions";
+  for (const auto& [name, why] : std::initializer_list<std::pair<const char*, std::string_view>>{
+           {"--group", "give either this or --share"},
+           {"--partition", kAssignment},
+           {"--assignor", kAssignment},
+           {"--instance-id", "a share group has no static members"},
+           {"--since", kStart},
+           {"--read-committed", "with --share the group's config share.isolation.level decides"}}) {
+    if (arguments.Has(name)) return Fail(ErrorCode::kInvalidArgument, std::string(why), name);
+  }
+  if (arguments.Text("--offset") != "start")
+    return Fail(ErrorCode::kInvalidArgument, std::string(kStart), "--offset");
+  return {};
+}
+
+Result<ShareSetup> ReadShareSetup(const Arguments& arguments, Format format) {
+  if (!arguments.Has("--share"))
+    return Fail(ErrorCode::kInvalidArgument, "it needs --share", "--acknowledge");
+  KRONIKA_TRY(RefuseBesideShare(arguments));
+  KRONIKA_ASSIGN(auto printer, RecordPrinter::Read(arguments, format));
+  ShareSetup out{.topic = arguments.Text("TOPIC"),
+                 .group = arguments.Text("--share"),
+                 .follow = arguments.Has("--follow"),
+                 .printer = std::move(printer)};
+  if (out.group.empty()) return Fail(ErrorCode::kInvalidArgument, "is empty", "--share");
+  if (arguments.Has("--num")) {
+    KRONIKA_ASSIGN(out.records_max, ReadNumber(arguments, "--num", {.first = 1}));
+  }
+  const std::string& type = arguments.Text("--acknowledge");
+  if (type == "release") {
+    out.type = AcknowledgeType::kRelease;
+  } else if (type == "reject") {
+    out.type = AcknowledgeType::kReject;
+  } else if (arguments.Has("--acknowledge") && type != "accept") {
+    return Fail(ErrorCode::kInvalidArgument, "'" + type + "' is none of accept, release and reject",
+                "--acknowledge");
+  }
+  return out;
+}
+
+class ShareReader {
+ public:
+  ShareReader(client::Cluster& cluster, const ShareSetup& setup, Interrupt& interrupt)
+      : cluster_(cluster),
+        setup_(setup),
+        interrupt_(interrupt),
+        consumer_(cluster, setup.group, setup.topic, [this](const auto& told) { Note(told); }) {}
+
+  Status Run() {
+    const Status read = ReadAll();
+    AcknowledgePrinted();
+    consumer_.Close();
+    if (read && count_ == 0 && !setup_.follow && !interrupt_.Raised()) {
+      PrintMessage(
+          fmt::format("share group {} has no record to give. A new group begins at the "
+                      "topic's end unless its config share.auto.offset.reset is earliest",
+                      setup_.group));
+    }
+    return read ? acknowledged_ : read;
+  }
+
+ private:
+  std::int64_t Wanted() const { return setup_.records_max.value_or(INT64_MAX) - count_; }
+
+  Status ReadAll() {
+    const client::Milliseconds patience = PatienceOf(cluster_.options());
+    Error why{ErrorCode::kTimedOut, "it has assigned no partition", "share group " + setup_.group};
+    for (auto deadline = client::Now() + patience; Wanted() > 0 && !interrupt_.Raised();) {
+      const std::int64_t before = count_;
+      const Status polled = Poll();
+      if (RecordPrinter::OutputIsGone()) break;
+      if (count_ != before) deadline = client::Now() + patience;
+      if (!polled) {
+        if (!client::ShareConsumer::MayHeal(polled.error())) return polled;
+        why = polled.error();
+        cluster_.PauseAfter(why);
+      }
+      if (setup_.follow) continue;
+      if (consumer_.drained()) break;
+      if (client::Now() >= deadline) return std::unexpected(why);
+    }
+    return {};
+  }
+
+  Status Poll() {
+    client::ShareLimits limits{.exact = setup_.records_max.has_value()};
+    if (Wanted() < limits.records_max) limits.records_max = static_cast<std::int32_t>(Wanted());
+    const std::size_t flushed = printed_.size();
+    Status polled = consumer_.Poll(limits, [this](const client::ShareRecord& each) {
+      if (Wanted() == 0) return;
+      ++count_;
+      setup_.printer.Print(each.partition, each.record);
+      printed_.emplace_back(each.partition, each.record.offset);
+    });
+    if (RecordPrinter::OutputIsGone()) printed_.resize(flushed);
+    if (setup_.follow || setup_.type != AcknowledgeType::kRelease) AcknowledgePrinted();
+    return polled;
+  }
+
+  void AcknowledgePrinted() {
+    for (const auto& [partition, offset] : printed_)
+      consumer_.Acknowledge(partition, offset, setup_.type);
+    printed_.clear();
+    consumer_.Commit();
+  }
+
+  void Note(const client::Acknowledged& told) {
+    // A record that is not held any more is as good as released.
+    if (told.outcome || setup_.type == AcknowledgeType::kRelease) return;
+    Error why = told.outcome.error();
+    why.text = fmt::format("{} printed records from offset {} on may come again: {}",
+                           told.offsets.size(), told.offsets.front(), why.text);
+    if (setup_.follow || !acknowledged_) return PrintMessage(why.Describe());
+    acknowledged_ = std::unexpected(std::move(why));
+  }
+
+  client::Cluster& cluster_;
+  const ShareSetup& setup_;
+  Interrupt& interrupt_;
+  client::ShareConsumer consumer_;
+  std::vector<std::pair<std::int32_t, std::int64_t>> printed_;  // and not acknowledged
+  std::int64_t count_ = 0;
+  Status acknowledged_;
+};
+
+}  // namespace
+
+int RunTopicConsumeShared(const Arguments& arguments) {
+  auto setup = ReadClientSetup(arguments);
+  if (!setup) return UsageError(setup.error());
+  const auto share = ReadShareSetup(arguments, setup->format);
+  if (!share) return UsageError(share.error());
+  setup->options.waits = WaitNotice();
+  const auto failed = [&](const Error& error) {
+    return TopicError(setup->options, share->topic, error);
+  };
+  client::Cluster cluster(setup->options);
+  if (auto topic = cluster.DescribeTopic(share->topic); !topic) return failed(topic.error());
+  Interrupt interrupt;
+  const StopDeadline deadline(interrupt, "share group " + share->group +
+                                             " could not be left in time; the records that were "
+                                             "printed last may come again");
+  if (auto read = ShareReader(cluster, *share, interrupt).Run(); !read) return failed(read.error());
+  return kExitOk;
+}
+
+}  // namespace kronika::cmd
