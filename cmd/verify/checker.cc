@@ -40,6 +40,8 @@ std::string_view Name(FindingKind kind) {
       return "offsets";
     case FindingKind::kHanging:
       return "hanging";
+    case FindingKind::kEarly:
+      return "early";
   }
   std::unreachable();
 }

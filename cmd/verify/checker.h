@@ -37,7 +37,9 @@ enum class FindingKind {
   kUncommitted,  // visible before its commit was asked for
   kTorn,         // missing although another record of its transaction is visible
   kOffsets,      // the group's offset disagrees with the committed records
-  kHanging,      // the transaction does not end
+  kHanging,      // the transaction does not end, or the share group does not get on
+  // Of queues:
+  kEarly,  // delivered before its time
 };
 std::string_view Name(FindingKind kind);
 

@@ -15,12 +15,6 @@ namespace {
 constexpr std::int32_t kScanBytes = 1 << 20;
 constexpr client::Milliseconds kMarkerPause{5};
 
-Seen SeenOf(const wal::RecordView& record) {
-  const auto id = ParseValue(AsText(record.value.value_or(Bytes{})));
-  if (id) return {record.offset, static_cast<std::int64_t>(id->run), id->sequence};
-  return {record.offset, id.error().code == ErrorCode::kCorruption ? kDamagedValue : kForeignValue};
-}
-
 class FinalScan {
  public:
   FinalScan(client::Cluster& cluster, const ScanOptions& options, TransactionHistory& history)
@@ -162,6 +156,12 @@ class FinalScan {
 };
 
 }  // namespace
+
+Seen SeenOf(const wal::RecordView& record) {
+  const auto id = ParseValue(AsText(record.value.value_or(Bytes{})));
+  if (id) return {record.offset, static_cast<std::int64_t>(id->run), id->sequence};
+  return {record.offset, id.error().code == ErrorCode::kCorruption ? kDamagedValue : kForeignValue};
+}
 
 Result<client::Fetched> ReadCommitted(client::Cluster& cluster, const client::TopicInfo& topic,
                                       std::int32_t bytes_max, Reading& reading) {

@@ -12,6 +12,9 @@
 
 namespace kronika::verify {
 
+// By its value.
+Seen SeenOf(const wal::RecordView& record);
+
 // One Fetch at the place, broker and `from` of `reading`, which gets its `to` and its records.
 Result<client::Fetched> ReadCommitted(client::Cluster& cluster, const client::TopicInfo& topic,
                                       std::int32_t bytes_max, Reading& reading);

@@ -64,12 +64,16 @@ Result<TransactionHistory> ReadTransactionHistoryFile(const std::string& path) {
   return ReadFile(path, &ParseTransactionHistory);
 }
 
-bool IsTransactionHistoryFile(const std::string& path) {
+Result<QueueHistory> ReadQueueHistoryFile(const std::string& path) {
+  return ReadFile(path, &ParseQueueHistory);
+}
+
+bool HistoryFileBeginsWith(const std::string& path, std::string_view magic) {
   // A pipe can be read only once.
   if (std::error_code ignored; !std::filesystem::is_regular_file(path, ignored)) return false;
-  std::string head(kTransactionHistoryMagic.size(), ' ');
+  std::string head(magic.size(), ' ');
   std::ifstream(path, std::ios::binary).read(head.data(), std::ssize(head));
-  return head == kTransactionHistoryMagic;
+  return head == magic;
 }
 
 }  // namespace kronika::verify

@@ -11,6 +11,7 @@
 
 #include "base/result.h"
 #include "cmd/verify/history.h"
+#include "cmd/verify/queue_history.h"
 #include "cmd/verify/transaction_history.h"
 
 namespace kronika::verify {
@@ -38,6 +39,7 @@ class HistoryFile {
 // kNotFound, kIo, kCorruption.
 Result<History> ReadHistoryFile(const std::string& path);
 Result<TransactionHistory> ReadTransactionHistoryFile(const std::string& path);
-bool IsTransactionHistoryFile(const std::string& path);
+Result<QueueHistory> ReadQueueHistoryFile(const std::string& path);
+bool HistoryFileBeginsWith(const std::string& path, std::string_view magic);
 
 }  // namespace kronika::verify

@@ -4,58 +4,19 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
-#include "base/text/split.h"
+#include "cmd/verify/history_lines.h"
 
 namespace kronika::verify {
 namespace {
 
 constexpr std::string_view kRoleNames[] = {"input", "output", "compacted", "expiring"};
-constexpr std::string_view kOutcomeWords[] = {"begin", "aborted", "commit", "committed"};
-
-// The break comes first, so that a line never continues one that was cut off.
-std::string Line(std::string_view text) {
-  return fmt::format("\n{};", text);
-}
-
-std::string Text(Place place) {
-  return fmt::format("{} {}", std::to_underlying(place.role), place.partition);
-}
-
-// The numbers of a line. One that is missing or wrong reads as 0 and spoils the line.
-class Numbers {
- public:
-  explicit Numbers(std::string_view text) : left_(text) {}
-  bool more() const { return !left_.empty(); }
-  bool all_read() const { return good_ && left_.empty(); }
-
-  template <class Number = std::int64_t>
-  Number Next() {
-    const auto word = TakePart(left_, ' ');
-    Number out = 0;
-    const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), out);
-    good_ = good_ && error == std::errc() && end == word.data() + word.size();
-    return out;
-  }
-  Place NextPlace() {
-    const auto role = Next<std::size_t>();
-    good_ = good_ && role < std::size(kRoles);
-    return {kRoles[role % std::size(kRoles)], Next<std::int32_t>()};
-  }
-
- private:
-  std::string_view left_;
-  bool good_ = true;
-};
 
 bool TakeOutcome(Outcome outcome, Numbers numbers, std::size_t line, TransactionHistory& history) {
   const auto [found, is_new] = history.transactions.try_emplace(numbers.Next());
   Transaction& transaction = found->second;
-  const Outcome due = outcome == Outcome::kCommitted ? Outcome::kCommitAsked : Outcome::kUnfinished;
-  if (is_new != (outcome == Outcome::kUnfinished) || transaction.outcome != due) return false;
-  transaction.outcome = outcome;
+  if (!ReachOutcome(outcome, transaction, is_new)) return false;
   if (outcome != Outcome::kCommitAsked) return numbers.all_read();
   transaction.commit_line = line;
   transaction.consumed = {numbers.Next<std::int32_t>(), numbers.Next(), numbers.Next()};
@@ -102,7 +63,7 @@ bool IsWhole(const TransactionRun& run) {
 
 }  // namespace
 
-std::string TransactionRun::TopicOf(Role role) const {
+std::string TopicOf(std::string_view name, Role role) {
   return fmt::format("{}-{}", name, kRoleNames[std::to_underlying(role)]);
 }
 
@@ -146,12 +107,8 @@ Result<TransactionHistory> ParseTransactionHistory(std::string_view text) {
   if (TakePart(text, '\n') != kTransactionHistoryMagic)
     return Fail(ErrorCode::kCorruption, "this is not a history of `kronika verify transactions`");
   TransactionHistory history;
-  for (std::size_t number = 2; !text.empty(); ++number) {
-    const auto line = TakePart(text, '\n');
-    if (line.ends_with(';') && !TakeLine(line.substr(0, line.size() - 1), number, history))
-      return Fail(ErrorCode::kCorruption,
-                  fmt::format("line {} cannot be read: {}", number, line.substr(0, 200)));
-  }
+  const auto take = [&](auto line, std::size_t number) { return TakeLine(line, number, history); };
+  KRONIKA_TRY(TakeLines(text, take));
   if (!IsWhole(history.run))
     return Fail(ErrorCode::kCorruption, "the history lacks its name or starting offsets");
   return history;

@@ -22,6 +22,8 @@ namespace kronika::verify {
 enum class Role { kInput, kOutput, kCompacted, kExpiring };
 inline constexpr Role kRoles[] = {Role::kInput, Role::kOutput, Role::kCompacted, Role::kExpiring};
 
+std::string TopicOf(std::string_view name, Role role);
+
 struct Place {
   Role role = Role::kInput;
   std::int32_t partition = 0;
@@ -33,7 +35,7 @@ struct TransactionRun {
   std::string name;  // with which its topics, its group and its transactional ids begin
   std::map<Place, std::int64_t> starts;  // what lies before is not looked at
 
-  std::string TopicOf(Role role) const;
+  std::string TopicOf(Role role) const { return verify::TopicOf(name, role); }
   std::string Group() const;
   std::int32_t partitions() const {
     return static_cast<std::int32_t>(starts.size() / std::size(kRoles));

@@ -13,6 +13,7 @@
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/crew.h"
+#include "cmd/kronika/tools/verify_queue.h"
 #include "cmd/kronika/tools/verify_transactions.h"
 #include "cmd/verify/replica_scan.h"
 #include "cmd/verify/writer.h"
@@ -269,9 +270,11 @@ int Check(const Arguments& arguments, const ClientSetup& setup, const std::strin
   if (options->leaders_only) {
     std::fputs("kronika: only leaders are read; what followers hold is not looked at\n", stderr);
   }
-  const auto verdict = verify::IsTransactionHistoryFile(path)
-                           ? CheckTransactionHistory(cluster, path, *options)
-                           : CheckRecords(cluster, path, *options);
+  auto check = &CheckRecords;
+  if (verify::HistoryFileBeginsWith(path, verify::kTransactionHistoryMagic))
+    check = &CheckTransactionHistory;
+  if (verify::HistoryFileBeginsWith(path, verify::kQueueHistoryMagic)) check = &CheckQueueHistory;
+  const auto verdict = check(cluster, path, *options);
   if (!verdict) return OperationError(verdict.error());
   PrintVerdict(*verdict, setup.format);
   return verdict->findings.empty() ? kExitOk : kExitError;
@@ -304,11 +307,12 @@ int RunBoth(const Arguments& arguments) {
   return Check(arguments, *setup, arguments.Text("--history"));
 }
 
-int RunTransactionsAndCheck(const Arguments& arguments) {
+template <int (*kRun)(const Arguments&, const ClientSetup&)>
+int RunAndCheck(const Arguments& arguments) {
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
   if (auto options = ReadScanOptions(arguments); !options) return UsageError(options.error());
-  if (const int code = RunTransactions(arguments, *setup); code != kExitOk) return code;
+  if (const int code = kRun(arguments, *setup); code != kExitOk) return code;
   return Check(arguments, *setup, arguments.Text("--history"));
 }
 
@@ -350,12 +354,14 @@ std::vector<Option> WriteOptionList() {
        .default_value = "kronika-verify.history"}};
 }
 
+constexpr Option kSettleOption{
+    .name = "--settle-seconds",
+    .value = "N",
+    .help = "How long a replica may take to come up to the end, or a queue to move",
+    .default_value = "30"};
+
 std::vector<Option> CheckOptionList() {
-  return {{.name = "--settle-seconds",
-           .value = "N",
-           .help = "How long a replica may take to come up to the end",
-           .default_value = "30"},
-          {.name = "--leaders-only", .help = "Do not read from followers"}};
+  return {kSettleOption, {.name = "--leaders-only", .help = "Do not read from followers"}};
 }
 
 std::vector<Option> Both(std::vector<Option> first, const std::vector<Option>& second) {
@@ -367,28 +373,34 @@ std::vector<Option> Both(std::vector<Option> first, const std::vector<Option>& s
 
 CommandList VerifyCommands() {
   const Option history{.name = "HISTORY",
-                       .help = "The file that `verify write` or `verify transactions` made",
+                       .help = "The file that `verify write`, `transactions` or `queue` made",
                        .required = true};
-  return {{.noun = "verify",
-           .verb = "run",
-           .help = "Write, then check",
-           .options = WithClientOptions(Both(WriteOptionList(), CheckOptionList())),
-           .run = &RunBoth},
-          {.noun = "verify",
-           .verb = "write",
-           .help = "Write records and a history of what was acknowledged",
-           .options = WithClientOptions(WriteOptionList()),
-           .run = &RunWrite},
-          {.noun = "verify",
-           .verb = "transactions",
-           .help = "Read, transform and write in transactions, then check that it was exactly once",
-           .options = WithClientOptions(Both(TransactionOptionList(), CheckOptionList())),
-           .run = &RunTransactionsAndCheck},
-          {.noun = "verify",
-           .verb = "check",
-           .help = "Read all replicas and hold them against a history; exit code 1 if wrong",
-           .options = WithClientOptions(Both({history}, CheckOptionList())),
-           .run = &RunCheck}};
+  return {
+      {.noun = "verify",
+       .verb = "run",
+       .help = "Write, then check",
+       .options = WithClientOptions(Both(WriteOptionList(), CheckOptionList())),
+       .run = &RunBoth},
+      {.noun = "verify",
+       .verb = "write",
+       .help = "Write records and a history of what was acknowledged",
+       .options = WithClientOptions(WriteOptionList()),
+       .run = &RunWrite},
+      {.noun = "verify",
+       .verb = "transactions",
+       .help = "Read, transform and write in transactions, then check that it was exactly once",
+       .options = WithClientOptions(Both(TransactionOptionList(), CheckOptionList())),
+       .run = &RunAndCheck<&RunTransactions>},
+      {.noun = "verify",
+       .verb = "queue",
+       .help = "Work off records in a share group, then check that each was finished, and in time",
+       .options = WithClientOptions(Both(QueueOptionList(), {kSettleOption})),
+       .run = &RunAndCheck<&RunQueue>},
+      {.noun = "verify",
+       .verb = "check",
+       .help = "Read all replicas and hold them against a history; exit code 1 if wrong",
+       .options = WithClientOptions(Both({history}, CheckOptionList())),
+       .run = &RunCheck}};
 }
 
 }  // namespace kronika::cmd

@@ -127,6 +127,17 @@ class Commands(QueueTest):
         done = run([*self.commands(topic)[1], "--command-property", "auto.offset.reset=earliest"], check=False)
         self.assertEqual((1, "auto.offset.reset cannot be set when using a share group.\n"), (done.returncode, done.stderr))
 
+    def test_verify_finds_records_that_no_worker_accepted(self):
+        history = self.folder / "history"
+        words = ("verify", "queue", "--seconds", "1", "--workers", "2", "--partitions", "1", "--history", history)
+        self.assertRegex(self.kronika(*words).stdout, r"verify: queue verify-queue: .* 0 waiting.*: right\n")
+        self.assertIn("give another --name", self.kronika(*words, check=False).stderr)
+        history.write_text("\n".join(line for line in history.read_text().splitlines()
+                                     if not line.startswith(("got", "ask", "confirmed", "refused"))))
+        done = self.kronika("verify", "check", history, check=False)
+        self.assertEqual(1, done.returncode)
+        self.assertRegex(done.stdout, r"\d+ lost: WRONG")
+
 
 class ConsoleScenes:
     BROKERS = 1

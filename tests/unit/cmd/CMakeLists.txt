@@ -1,5 +1,5 @@
 kronika_test(verify_test LAYER unit
-  SOURCES verify_checker_test.cc verify_history_test.cc verify_transactions_test.cc
+  SOURCES verify_checker_test.cc verify_history_test.cc verify_transactions_test.cc verify_queue_test.cc
   DEPS kronika_verify_core)
 kronika_test(command_line_test LAYER unit
   SOURCES output_test.cc histogram_test.cc health_test.cc assignors_test.cc time_text_test.cc
