@@ -141,7 +141,7 @@ def one_round(name, options, folder):
                 f"{figures['other_load_cores']:.2f} cores")
         # Last, because their many partitions would count in the figures above.
         for coordinated, figures in coordinators.run_rows(system, coordinated_rows(options), scale):
-            said = ", ".join(f"{figures[metric]:.0f} {UNITS[metric]}" for metric in coordinated.metrics)
+            said = ", ".join(f"{report.number(figures[metric])} {UNITS[metric]}" for metric in coordinated.metrics)
             say(f"{name}: {coordinated.name}: {said}, brokers {figures['cpu_s']:.1f} CPU s, client "
                 f"{figures['client_cpu_s']:.1f}; other load {figures['other_load_cores']:.2f} cores")
             if coordinated in COORDINATED:
@@ -192,7 +192,7 @@ def main(words):
     if "java" in (options.only or ROWS) and (missing := systems.PeerKafka.missing()):
         sys.exit(f"compare: the row 'java' runs Kafka's producer; choose others with --only: {missing}")
     if coordinated_rows(options) and (failure := coordinators.build()):
-        sys.exit(f"compare: the rows 'transactions' and 'leave' need Go 1.26; choose others with --only: {failure}")
+        sys.exit(f"compare: the rows 'transactions', 'leave' and 'queues' need Go 1.26; choose others with --only: {failure}")
     rounds = []
     for number in range(options.rounds or (1 if options.quick else 3)):
         rounds.append({})

@@ -109,6 +109,8 @@ class Coordinated:
     bars: tuple[Bar, ...]
     seconds: float = 0
     leaves: int = 0  # of each group
+    queue: str = ""  # of the load 'queues': what bench_coordinators does
+    records: int = 0  # of a queue
 
 
 def transactions(records: int, producers: int) -> Coordinated:
@@ -123,15 +125,35 @@ def leave(members: int, partitions: int, groups: int, leaves: int) -> Coordinate
                        (Bar("leave_ms", 1, False),), leaves=leaves)
 
 
+def queue(what: str, title: str, partitions: int, consumers: int, bar: Bar) -> Coordinated:
+    return Coordinated(f"queue-{what}", title, "queues", partitions, ("--consumers", consumers), (bar.metric,), (bar,), seconds=20,
+                       queue=what, records=1_000_000)
+
+
+def drain(consumers: int) -> Coordinated:
+    return replace(queue("drain", f"share group of {consumers} drains 6 partitions", 6, consumers, Bar("records_per_s", 3, True)),
+                   name=f"queue-drain-{consumers}")
+
+
 COORDINATED = (
     *(transactions(records, producers) for producers in (1, 16) for records in (1, 10, 100)),
     leave(10, partitions=30, groups=40, leaves=1),
     leave(1000, partitions=1000, groups=1, leaves=8),
+    *map(drain, (1, 16, 128)),
+    replace(queue("acknowledge", "an acknowledgement that is waited for", 1, 1, Bar("p50_ms", 0.5, False)), records=50_000,
+            metrics=("p50_ms", "p99_ms")),
+    replace(queue("stuck", "one record in 10,000 is never acknowledged", 6, 16, Bar("stuck_by_plain", 0.9, True, own=True)),
+            metrics=("records_per_s", "stuck_by_plain")),
+    replace(queue("delayed", "lateness of 100,000 delayed records", 6, 4, Bar("max_ms", 100, False, own=True)), records=100_000,
+            metrics=("p50_ms", "p99_ms", "max_ms")),
+    # The last row of a round: its broker stays away.
+    replace(queue("failover", "a share group's pause after its leader's kill", 1, 1, Bar("pause_s", 2, False, own=True)), records=20_000),
 )
 # With how often each system runs them: Kafka's code is compiled while it runs.
 COORDINATOR_WARM_UPS = (
     (replace(transactions(10, 16), name="warm-up-txn", seconds=30), {"kafka": 6, "kronika": 1}),
     (replace(leave(10, partitions=30, groups=100, leaves=1), name="warm-up-leave"), {"kafka": 1, "kronika": 1}),
+    (replace(drain(16), name="warm-up-queue"), {"kafka": 3, "kronika": 1}),
 )
 # group.consumer.heartbeat.interval.ms: Kafka's default, and that of both systems with --tuned.
 HEARTBEAT_MS = {False: 5000, True: 500}
@@ -145,9 +167,10 @@ STATES = (
     ("idle", "% of core", "idle CPU of the three at 150 partitions"),
 )
 IDLE_PARTITIONS = 150
-ROWS = tuple(row.name for row in LOADS + SCENARIOS + GROUPS + COORDINATED) + ("workers", "transactions", "leave", "idle")
+ROWS = tuple(row.name for row in LOADS + SCENARIOS + GROUPS + COORDINATED) + ("workers", "transactions", "leave", "queues", "idle")
 UNITS = {"mb_per_s": "MB/s", "cpu_s_per_gb": "CPU s/GB", "p50_ms": "p50 ms", "p99_ms": "p99 ms", "stable_s": "s to stable",
          "commits_per_s": "commits/s", "cpu_s": "CPU s", "transactions_per_s": "commits/s", "leave_ms": "mean ms",
          "leave_error_ms": "std. error", "heartbeats_per_s": "beats/s", "disk_bytes_per_byte": "disk B/B",
          "bound_s_per_gb": "bound s/GB", "p999_ms": "p99.9 ms", "p999_by_p50": "p99.9/p50", "p99_by_alone": "p99/alone",
-         "read_mb_per_s": "read MB/s", "disk_read_mb": "disk MB in", "records_per_s": "records/s"}
+         "read_mb_per_s": "read MB/s", "disk_read_mb": "disk MB in", "records_per_s": "records/s",
+         "stuck_by_plain": "stuck/plain", "max_ms": "max ms", "pause_s": "s"}

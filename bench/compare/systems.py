@@ -67,6 +67,11 @@ class System:
         wait_for(lambda: not any(folder.match(name) for _, names, _ in os.walk(self.cluster.dir) for name in names), 120,
                  f"the folders of {topic} are gone", 0.2)
 
+    def kill_leader(self, topic: str) -> None:
+        """Of the topic's first partition."""
+        described = json.loads(run([cluster.BINARY, "topic", "describe", topic, "--format", "json", "-b", self.bootstrap]).stdout)
+        self.cluster.kill(described["partitions"][0]["leader"] - 1)
+
     def counters(self):
         """What a row's budget is made of; differences of two of these count."""
         return {"at": time.monotonic(), "cpu": processes.cpu_seconds(self.pids), "disk": processes.bytes_written(self.pids),
