@@ -36,10 +36,17 @@ Status TakeRecord(const wal::RecordView& record, Commits& commits) {
   return {};
 }
 
+// Kafka's ShareGroupStatePartitionMetadata, whose key is the group's id, too. A group that was made
+// by a reset of its offsets has no other record.
+constexpr std::int16_t kSharePartitionsRecord = 15;
+
 Status TakeShareGroup(const wal::RecordView& record, std::set<std::string>& groups) {
   const Slice bytes = Slice::CopyOf(record.key.value_or(Bytes{}));
-  if (kafka::LeadingNumber(bytes) != kafka::ShareGroupMetadataKey::kRecordType) return {};
-  KRONIKA_ASSIGN(const auto key, kafka::DecodeKey<kafka::ShareGroupMetadataKey>(bytes));
+  const std::int16_t type = kafka::LeadingNumber(bytes).value_or(-1);
+  if (type != kafka::ShareGroupMetadataKey::kRecordType && type != kSharePartitionsRecord)
+    return {};
+  KRONIKA_ASSIGN(const auto key,
+                 kafka::ShareGroupMetadataKey::Decode(bytes.Sub(2, bytes.size() - 2), 0));
   if (record.value) {
     groups.emplace(key.group_id);
   } else {

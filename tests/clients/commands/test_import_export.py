@@ -64,7 +64,7 @@ class ImportAndExport(ClusterTest):
         from kafka.admin import KafkaAdminClient, NewTopic
         kafka = Kafka(1, {}, self.folder)
         kafka.PROPERTIES += ("log.cleaner.backoff.ms=100", "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=1",
-                             "log.cleaner.dedupe.buffer.size=4000000")
+                             "log.cleaner.dedupe.buffer.size=4000000", "share.coordinator.state.topic.num.partitions=1")
         self.addCleanup(kafka.stop)
         kafka.start()
         with closing(KafkaAdminClient(bootstrap_servers=bootstrap_of(kafka))) as admin:
@@ -103,15 +103,19 @@ class ImportAndExport(ClusterTest):
         wanted = self.view(kafka)
         self.assertEqual(4, len(wanted["transactions"][0]))
         self.assertIn("stop it first", self.cluster.command("import", kafka.data(0), check=False).stderr)
+        run([BINARY, "group", "reset-offsets", "workers", "--share", "--topic", "compacted", "--to-offset", "3", "--timeout-ms", "60000",
+             "-b", bootstrap_of(kafka)])
         run([BINARY, "backup", self.folder / "backup", "--topic", "compacted", "-b", bootstrap_of(kafka)])
         self.cluster.command("restore", self.folder / "backup")
         self.assertEqual(wanted["compacted"][0], backups.records(self.cluster, "compacted"))
+        self.assertRegex(self.cluster.command("group", "describe", "workers").stdout, r"(?s)^share group .*\ncompacted +0 +3 ")
         kafka.stop()
 
         told = self.cluster.command("import", kafka.data(0), "--topic=codecs", "-c", "retention.ms=1", "--dry-run")
         self.assertIn("will expire", told.stderr)
         told = self.cluster.command("import", kafka.data(0), *(f"--topic={topic}={topic}{BACK}" for topic in TOPICS))
-        self.assertNotIn("warning", told.stderr)
+        self.assertEqual(1, told.stderr.count("warning"), told.stderr)
+        self.assertRegex(told.stderr, "share groups are not imported.*: workers")
         self.assertEqual(wanted, self.view(self.cluster, BACK))
         for topic, (_, configs) in TOPICS.items():
             self.assertEqual(configs, backups.own_configs(self.cluster, topic + BACK))
