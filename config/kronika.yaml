@@ -240,6 +240,10 @@ data_dir: /var/lib/kronika
 #   # removes it at once. The controller's value at the deletion counts. Not in Kafka. Can be
 #   # changed while the cluster runs.
 #   delete.topic.grace.ms: 3600000
+#   # Whether a share group's dead-letter topic is created with its first letter.
+#   errors.deadletterqueue.auto.create.topics.enable: false
+#   # The names of dead-letter topics have to begin with this.
+#   errors.deadletterqueue.topic.name.prefix: dlq.
 #   # While several principals produce, one whose requests queue for longer than this gets fewer of
 #   # them in flight. 0: never.
 #   fair.produce.delay.ms: 3
@@ -268,6 +272,20 @@ data_dir: /var/lib/kronika
 #   group.max.size: 2147483647
 #   # Shortest session timeout that a member of a group may ask for.
 #   group.min.session.timeout.ms: 6000
+#   # A record is given up when so many deliveries have ended without its acceptance.
+#   group.share.delivery.count.limit: 5
+#   # Time between the heartbeats of a share group's member.
+#   group.share.heartbeat.interval.ms: 5000
+#   # Share consumers that this broker serves at a time.
+#   group.share.max.share.sessions: 2000
+#   # Most members of one share group.
+#   group.share.max.size: 200
+#   # Records of one partition that a share group's members hold at a time.
+#   group.share.partition.max.record.locks: 2000
+#   # A record that its member has not acknowledged or renewed for so long is released.
+#   group.share.record.lock.duration.ms: 30000
+#   # A share group's member is removed after this time without a heartbeat.
+#   group.share.session.timeout.ms: 45000
 #   # A leader returns to its preferred replica when that one was up and in sync for this long
 #   # without a break.
 #   leader.imbalance.check.interval.seconds: 300

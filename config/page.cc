@@ -60,8 +60,9 @@ constexpr std::string_view kGroups = R"(
 ## Groups
 
 `kronika group config GROUP KEY=VALUE` and `kafka-configs.sh --group GROUP` set
-[a group's configs](groups.md#configs-of-a-group). [Queues](queues.md) explains those of share groups, and the two that their
-topics can have: `errors.deadletterqueue.group.enable` and `kronika.delivery.headers`.
+[a group's configs](groups.md#configs-of-a-group). [Queues](queues.md) explains those of share
+groups, and the two that their topics can have: `errors.deadletterqueue.group.enable` and
+`kronika.delivery.headers`.
 
 | config | default | effect | what it does |
 |---|---|---|---|

@@ -17,4 +17,13 @@ std::optional<DeliveryTimes> ParseDeliveryTimes(std::span<const RecordHeader> he
   return out;
 }
 
+bool HasSoundDeliveryTimes(const RecordView& record, const RecordRules::Delivery& rules) {
+  const auto times = ParseDeliveryTimes(ParseHeaders(record));
+  if (!times) return false;
+  if (rules.retention_ms < 0 || times->deliver_at_ms <= rules.now_ms) return true;
+  const bool is_older =
+      rules.ages_by_own_time && record.timestamp >= 0 && record.timestamp < rules.now_ms;
+  return times->deliver_at_ms - (is_older ? record.timestamp : rules.now_ms) <= rules.retention_ms;
+}
+
 }  // namespace kronika::wal

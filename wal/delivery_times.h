@@ -25,4 +25,7 @@ struct DeliveryTimes {
 // None: one of the two is malformed. Of a repeated header the last one counts.
 std::optional<DeliveryTimes> ParseDeliveryTimes(std::span<const RecordHeader> headers);
 
+// Whether a producer may send the record.
+bool HasSoundDeliveryTimes(const RecordView& record, const RecordRules::Delivery& rules);
+
 }  // namespace kronika::wal

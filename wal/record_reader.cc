@@ -194,11 +194,8 @@ RecordsCheck CheckRecords(Bytes batch, const BatchHeader& header, const RecordRu
     if (!in_time && it.timestamp != kNoTimestamp) {
       blame(BatchVerdict::kTimestamp, i);
     }
-    if (rules.deliver_at_max_ms && it.header_count > 0) {
-      const auto times = ParseDeliveryTimes(ParseHeaders(it));
-      if (!times || times->deliver_at_ms > *rules.deliver_at_max_ms)
-        blame(BatchVerdict::kDeliveryHeader, i);
-    }
+    if (rules.delivery && it.header_count > 0 && !HasSoundDeliveryTimes(it, *rules.delivery))
+      blame(BatchVerdict::kDeliveryHeader, i);
     if (i == 0 || it.timestamp > out.max_timestamp) {
       out.max_timestamp = it.timestamp;
       out.offset_of_max_timestamp = header.base_offset + i;

@@ -72,9 +72,13 @@ struct RecordRules {
   bool key_required = false;               // cleanup.policy contains compact
   std::int64_t timestamp_min = INT64_MIN;  // inclusive; Kafka's bounds around now
   std::int64_t timestamp_max = INT64_MAX;
-  // The latest delivery time that a record may ask for (delivery_times.h). None: such headers mean
-  // nothing in this topic.
-  std::optional<std::int64_t> deliver_at_max_ms = std::nullopt;
+  // A record has to be due (delivery_times.h) before retention may take it.
+  struct Delivery {
+    std::int64_t now_ms = 0;
+    std::int64_t retention_ms = -1;  // -1: for ever
+    bool ages_by_own_time = false;   // where that is before now
+  };
+  std::optional<Delivery> delivery = std::nullopt;  // none: such headers mean nothing here
 };
 
 struct RecordsCheck {

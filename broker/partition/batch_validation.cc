@@ -55,9 +55,9 @@ std::unexpected<AppendResult> InvalidBatch(KafkaError error, std::string_view te
 wal::RecordRules RecordRulesOf(const metadata::TopicSettings& settings, std::int64_t now_ms) {
   wal::RecordRules out{.key_required = settings.compacts};
   if (settings.delivery_headers) {
-    const bool expires = settings.deletes && settings.retention_ms >= 0 &&
-                         settings.retention_ms < INT64_MAX - now_ms;
-    out.deliver_at_max_ms = expires ? now_ms + settings.retention_ms : INT64_MAX;
+    out.delivery = {.now_ms = now_ms,
+                    .retention_ms = settings.deletes ? settings.retention_ms : -1,
+                    .ages_by_own_time = !settings.log_append_time};
   }
   if (settings.log_append_time) return out;
   if (settings.timestamp_before_max_ms < now_ms)

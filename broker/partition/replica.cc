@@ -35,6 +35,36 @@ bool HasVote(const raft::Group* group) {
          KRONIKA_PLANTED("learners-are-read");
 }
 
+// Takes the changes of `state` now; the result adds them to its batch, and then calls `done`.
+Done<KvBatch> WithStateChanges(PartitionState& state, const std::string& prefix,
+                               const PartitionEnvironment& environment, const Lifetime::Watch& open,
+                               Done<KvBatch> done) {
+  Loop& loop = environment.loop;
+  TakenChanges changes = state.TakeChanges();
+  if (KRONIKA_PLANTED("map-and-index-in-two-batches") && changes.size() > 0) {
+    KvBatch late;
+    while (!changes.AddSome(prefix, late)) continue;
+    loop.RunAfter(std::chrono::milliseconds(200), [&kv = environment.kv, late]() mutable {
+      kv.Apply(std::move(late), Durability::kBuffered, [](kronika::Status) {});
+    });
+    return done;
+  }
+  return [&loop, open, prefix, changes = std::move(changes),
+          done = std::move(done)](Result<KvBatch> batch) mutable {
+    if (!batch) return done(std::move(batch));
+    batch->ops.reserve(batch->ops.size() + changes.size());
+    RunInSteps(loop, "a checkpoint's changes of a coordinator",
+               [open, prefix, changes = std::move(changes), batch = std::move(batch),
+                done = std::move(done)]() mutable {
+                 // The store may have forgotten a replica that was removed meanwhile.
+                 if (open.ended()) batch = PartitionClosed();
+                 if (batch && !changes.AddSome(prefix, *batch)) return false;
+                 done(std::move(batch));
+                 return true;
+               });
+  };
+}
+
 }  // namespace
 
 Replica::Replica(PartitionEnvironment environment, wal::Manifest manifest,
@@ -161,20 +191,6 @@ std::vector<BrokerId> Replica::LevelReplicas() const {
   if (!leads()) return {};
   return LevelWithin(std::min(kMoment, log_.environment().replica_lag_max), log_.environment(),
                      *group());
-}
-
-std::optional<wal::Expiry> Replica::PlanRetention() const {
-  wal::RetentionRules rules{log_.settings().retention_ms, log_.settings().retention_bytes};
-  if (!leads() || !log_.settings().deletes || rules.keep_all()) return std::nullopt;
-  const std::int64_t now_ms = log_.environment().loop.WallNowMs();
-  wal::Expiry expiry = log_.local()->PlanExpiry(rules, now_ms);
-  // Age takes no record of which a dead letter is due (safety rule Q11).
-  if (expiry.by_age > 0 && log_.shares().FirstDeadLetter().value_or(INT64_MAX) < expiry.before) {
-    rules = {-1, log_.settings().retention_bytes};
-    expiry = log_.local()->PlanExpiry(rules, now_ms);
-  }
-  if (expiry.before <= log_.local()->log_start_offset()) return std::nullopt;
-  return expiry;
 }
 
 void Replica::Apply(const raft::Entry& entry) {
@@ -385,43 +401,19 @@ void Replica::Checkpoint(raft::CheckpointPoint point, Done<KvBatch> done) {
   wal::CheckpointState state{point.applied, point.applied_term, point.append_time_ms,
                              std::move(point.replica), log_.producers().Encode()};
   if (!KRONIKA_PLANTED("share-state-not-kept")) state.shares = log_.shares().Encode();
-  log_.local()->Checkpoint(std::move(state), [staged = snapshots_.staged(), group = log_.group_id(),
-                                              done = WithStateChanges(std::move(done))](
-                                                 Result<wal::Manifest> manifest) mutable {
-    if (!manifest) return done(std::unexpected(manifest.error()));
-    KvBatch batch;
-    batch.Put(PartitionKey(group), wal::EncodeManifest(*manifest));
-    staged->ForgetTo(manifest->applied, batch);
-    done(std::move(batch));
-  });
-}
-
-Done<KvBatch> Replica::WithStateChanges(Done<KvBatch> done) {
-  if (!kept_state_) return done;
-  Loop& loop = log_.environment().loop;
-  TakenChanges changes = kept_state_->TakeChanges();
-  if (KRONIKA_PLANTED("map-and-index-in-two-batches") && changes.size() > 0) {
-    KvBatch late;
-    while (!changes.AddSome(kept_state_prefix_, late)) continue;
-    loop.RunAfter(std::chrono::milliseconds(200), [&kv = log_.environment().kv, late]() mutable {
-      kv.Apply(std::move(late), Durability::kBuffered, [](kronika::Status) {});
-    });
-    return done;
+  if (kept_state_) {
+    done = WithStateChanges(*kept_state_, kept_state_prefix_, log_.environment(), open_.watch(),
+                            std::move(done));
   }
-  return [&loop, open = open_.watch(), prefix = kept_state_prefix_, changes = std::move(changes),
-          done = std::move(done)](Result<KvBatch> batch) mutable {
-    if (!batch) return done(std::move(batch));
-    batch->ops.reserve(batch->ops.size() + changes.size());
-    RunInSteps(loop, "a checkpoint's changes of a coordinator",
-               [open, prefix, changes = std::move(changes), batch = std::move(batch),
-                done = std::move(done)]() mutable {
-                 // The store may have forgotten a replica that was removed meanwhile.
-                 if (open.ended()) batch = PartitionClosed();
-                 if (batch && !changes.AddSome(prefix, *batch)) return false;
-                 done(std::move(batch));
-                 return true;
-               });
-  };
+  log_.local()->Checkpoint(std::move(state),
+                           [staged = snapshots_.staged(), group = log_.group_id(),
+                            done = std::move(done)](Result<wal::Manifest> manifest) mutable {
+                             if (!manifest) return done(std::unexpected(manifest.error()));
+                             KvBatch batch;
+                             batch.Put(PartitionKey(group), wal::EncodeManifest(*manifest));
+                             staged->ForgetTo(manifest->applied, batch);
+                             done(std::move(batch));
+                           });
 }
 
 void Replica::CheckpointFailed() {

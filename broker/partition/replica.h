@@ -45,8 +45,8 @@ class Replica final : public Partition, public raft::StateMachine {
   bool waits_for_folder() const { return log_.state() <= ReplicaState::kWaitsToSwap; }
   // Ages what depends on time alone: the ISR, and the log.
   void OnTimer();
-  // What retention lets go now; none where this replica does not lead, or the topic keeps all.
-  std::optional<wal::Expiry> PlanRetention() const;
+  // What retention lets go now; none where this replica does not lead.
+  auto PlanRetention() const { return leads() ? log_.PlanRetention() : std::nullopt; }
   // The partition leaves this broker: everybody who waits for it is told so.
   void Close();
 
@@ -100,8 +100,6 @@ class Replica final : public Partition, public raft::StateMachine {
   void OpenInstalled(std::optional<std::int64_t> own_end, Done<void> done);
   void ReadStateAgain(std::int64_t offset, Done<void> done);
   void BeginToApply();
-  // Takes the kept state's changes now; the result adds them to its batch, and then calls `done`.
-  Done<KvBatch> WithStateChanges(Done<KvBatch> done);
   void TellState();
   bool StateIsBehind() const;
 

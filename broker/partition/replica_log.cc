@@ -88,6 +88,18 @@ void ReplicaLog::FreeWhatIsDeleted() {
   local_->SetLogStart(std::min(told->log_start, local_->end_offset()));
 }
 
+std::optional<wal::Expiry> ReplicaLog::PlanRetention() const {
+  const wal::RetentionRules rules{settings_.retention_ms, settings_.retention_bytes};
+  if (!settings_.deletes || rules.keep_all()) return std::nullopt;
+  const std::int64_t now_ms = environment_.loop.WallNowMs();
+  wal::Expiry expiry = local_->PlanExpiry(rules, now_ms);
+  // Age takes no record of which a dead letter is due (safety rule Q11).
+  if (expiry.by_age > 0 && shares_.FirstDeadLetter().value_or(INT64_MAX) < expiry.before)
+    expiry = local_->PlanExpiry({-1, settings_.retention_bytes}, now_ms);
+  if (expiry.before <= local_->log_start_offset()) return std::nullopt;
+  return expiry;
+}
+
 std::optional<wal::CleaningPlan> ReplicaLog::PlanCompaction() const {
   if (!settings_.compacts || !open_log() || local_->compacting()) return std::nullopt;
   const std::int64_t stable =

@@ -91,6 +91,8 @@ class ReplicaLog {
 
   // Ages chunks that wait to be written, and frees files that were deleted or replaced.
   void OnTimer(bool leads);
+  // What retention lets go now, of an open log; none where the topic keeps all.
+  std::optional<wal::Expiry> PlanRetention() const;
   // What compaction may and should do now; none where the topic's policy does not have it, or while
   // a pass is under way.
   std::optional<wal::CleaningPlan> PlanCompaction() const;

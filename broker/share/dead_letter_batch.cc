@@ -10,7 +10,6 @@ namespace kronika::broker {
 namespace {
 
 constexpr std::string_view kDeadLetterPrefix = "__dlq.errors.";
-constexpr std::int64_t kDeadLettersPerBatchMax = 2'000;
 
 std::string_view MessageOf(DeadLetterCause cause) {
   switch (cause) {
@@ -84,7 +83,7 @@ class LetterBuilder {
 
   // False: it is left for the next batch.
   bool Add(std::int64_t offset, const Unfinished& due) {
-    if (out_.count >= kDeadLettersPerBatchMax) return false;
+    if (out_.count >= order_.count_max) return false;
     if (order_.originals && !order_.originals->Covers(offset)) return false;
     const std::array numbers = {std::to_string(order_.route.source_partition),
                                 std::to_string(offset), std::to_string(due.deliveries)};

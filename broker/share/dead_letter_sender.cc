@@ -10,7 +10,7 @@
 namespace kronika::broker {
 namespace {
 
-constexpr std::size_t kDeadLetterRangesMax = 2'000;
+constexpr int kDeadLetterBatchesMax = 32;  // of a broker
 constexpr std::size_t kOriginalsBytes = 1 << 20;
 constexpr Duration kDeadLetterPauseMin = std::chrono::milliseconds(50);
 constexpr Duration kDeadLetterPauseMax = std::chrono::seconds(2);
@@ -22,7 +22,7 @@ void DeadLetterSender::Send() {
   if (due.empty() || std::exchange(under_way_, true)) return;
   // A deposed leader would else write letters of records that its successor delivers.
   auto on_committed =
-      [this, records = due.Within({0, INT64_MAX}, kDeadLetterRangesMax)](KafkaError error) mutable {
+      [this, records = due.Within({0, INT64_MAX}, kPerBatchMax)](KafkaError error) mutable {
         if (error == KafkaError::kNone) Read(std::move(records));
       };
   environment_.writer.AwaitCommit(scope_.Guard(std::move(on_committed)));
@@ -37,11 +37,15 @@ void DeadLetterSender::Read(std::vector<RangeMap<Unfinished>::Part> records) {
   }
   auto route = environment_.broker.dead_letters.Route(host.group_id(), settings.dead_letter_topic);
   if (!route) return TryAgain(route.error().text);
+  if (environment_.broker.dead_letter_batches >= kDeadLetterBatchesMax)
+    return SendAfter(kDeadLetterPauseMin);
+  SetCounted(true);
   route->batch_bytes_max = std::min(route->batch_bytes_max, batch_bytes_max_);
   const std::int64_t first = records.front().range.first;
   DeadLetterOrder order{.route = std::move(*route),
                         .group = environment_.group,
                         .wall_ms = host.AgreedWallMs(),
+                        .count_max = count_max_,
                         .records = std::move(records)};
   if (!settings.dead_letters_copy_record) return Build(std::move(order));
   auto on_read = [this, first, order = std::move(order)](const ShareRead& read) mutable {
@@ -64,8 +68,9 @@ void DeadLetterSender::Write(const DeadLetterRoute& route, DeadLetterBatch batch
   auto on_written = [this, size = bytes.size(), batch = std::move(batch)](const Status& written) {
     if (!written && !KRONIKA_PLANTED("share-dead-letter-not-awaited")) {
       // Only a letter that is too large by itself loses its record.
-      if (written.error().code == ErrorCode::kInvalidArgument)
-        batch_bytes_max_ = batch.count > 1 ? size * 3 / 4 : size - 1;
+      const bool too_large = written.error().code == ErrorCode::kInvalidArgument;
+      if (too_large && batch.count > 1) count_max_ = batch.count / 2;
+      if (too_large && batch.count == 1) batch_bytes_max_ = size - 1;
       return TryAgain(written.error().text);
     }
     environment_.broker.counts.dead_letters += batch.count;
@@ -77,7 +82,9 @@ void DeadLetterSender::Write(const DeadLetterRoute& route, DeadLetterBatch batch
 
 void DeadLetterSender::End(std::span<const OffsetRange> records) {
   for (const OffsetRange range : records) environment_.records.EndDeadLetters(range);
-  if (environment_.records.dead_letters().empty()) batch_bytes_max_ = SIZE_MAX;
+  count_max_ = std::min(2 * count_max_, kPerBatchMax);
+  batch_bytes_max_ = SIZE_MAX;
+  SetCounted(false);
   pause_ = {};
   under_way_ = false;
   environment_.on_records_ended();
@@ -92,10 +99,20 @@ void DeadLetterSender::TryAgain(std::string_view why) {
                                  environment_.records.dead_letters().offset_count(),
                                  environment_.settings().dead_letter_topic, why);
   }
-  scope_.RunAfter(pause_, [this] {
+  SendAfter(pause_);
+}
+
+void DeadLetterSender::SendAfter(Duration pause) {
+  SetCounted(false);
+  scope_.RunAfter(pause, [this] {
     under_way_ = false;
     Send();
   });
+}
+
+void DeadLetterSender::SetCounted(bool is_counted) {
+  if (std::exchange(is_counted_, is_counted) != is_counted)
+    environment_.broker.dead_letter_batches += is_counted ? 1 : -1;
 }
 
 }  // namespace kronika::broker

@@ -30,22 +30,31 @@ class DeadLetterSender {
     std::function<void()> on_records_ended;
   };
   explicit DeadLetterSender(Environment environment) : environment_(std::move(environment)) {}
+  ~DeadLetterSender() { SetCounted(false); }
+  DeadLetterSender(const DeadLetterSender&) = delete;
+  DeadLetterSender& operator=(const DeadLetterSender&) = delete;
 
   // Begins, if letters are due and none is under way.
   void Send();
 
  private:
+  static constexpr std::int64_t kPerBatchMax = 2'000;
+
   void Read(std::vector<RangeMap<Unfinished>::Part> records);
   void Build(DeadLetterOrder order);
   void Write(const DeadLetterRoute& route, DeadLetterBatch batch);
   void End(std::span<const OffsetRange> records);
   void TryAgain(std::string_view why);
+  void SendAfter(Duration pause);
+  void SetCounted(bool is_counted);
 
   Environment environment_;
   bool under_way_ = false;
   Duration pause_{};
   // The target's leader may take less than this broker knows: by its journal, or its node file.
+  std::int64_t count_max_ = kPerBatchMax;
   std::size_t batch_bytes_max_ = SIZE_MAX;
+  bool is_counted_ = false;  // among the broker's dead_letter_batches
   Rarely failure_line_;
   Scope scope_{environment_.broker.loop};
 };

@@ -92,8 +92,10 @@ std::optional<Instant> InFlightRecords::NextDeadline(Time time) const {
 bool InFlightRecords::Acquire(const ReadWindow& window, Request request, ShareBudget& budget,
                               AcquiredRecords& out) {
   auto run = window.runs.begin();
-  while (window.Covers(next_offset())) {
-    Free records = available_.empty() ? Free{{cursor_, INT64_MAX}, 0} : available_.begin()->second;
+  while (true) {
+    const std::vector<Free> available = available_.Within(window.range, 1);
+    if (available.empty() && !window.Covers(cursor_)) return true;
+    Free records = available.empty() ? Free{{cursor_, INT64_MAX}, 0} : available.front();
     run = std::ranges::upper_bound(run, window.runs.end(), records.range.first, std::less(),
                                    [](const ReadWindow::Run& it) { return it.range.end; });
     const std::int64_t gap_end = run == window.runs.end() ? window.range.end : run->range.first;
@@ -106,7 +108,6 @@ bool InFlightRecords::Acquire(const ReadWindow& window, Request request, ShareBu
     records.range.end = std::min(records.range.end, run->range.end);
     if (!Decide(records, window, *run, request, {budget, out})) return false;
   }
-  return true;
 }
 
 bool InFlightRecords::Decide(Free records, const ReadWindow& window, const ReadWindow::Run& run,

@@ -89,7 +89,7 @@ class InFlightRecords {
   // When OnTime has something to do, or Backlog grows by itself; it may be too early.
   std::optional<Instant> NextDeadline(Time time) const;
 
-  // Locks records of a window that covers next_offset(). True: it came to the window's end.
+  // Locks records of the window, which lies behind all that `out` has. True: it came to its end.
   bool Acquire(const ReadWindow& window, Request request, ShareBudget& budget,
                AcquiredRecords& out);
   // All or none. `acks` are ascending and disjoint; offsets below `start` are passed over. False:

@@ -47,6 +47,7 @@ struct ShareEnvironment {
   DeadLetterTopics& dead_letters;
   ShareCounts counts = {};
   std::size_t window_bytes = 0;  // that all partitions hold, or are reading (read_window.h)
+  int dead_letter_batches = 0;   // that are being read, built or written
 };
 
 // The committed records of the partition.

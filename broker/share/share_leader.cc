@@ -10,8 +10,10 @@ namespace kronika::broker {
 namespace {
 
 constexpr Duration kAcknowledgementsWait = std::chrono::milliseconds(900);
-// Whoever wants a transfer asks again within this time, or has given up.
+// Most who want a transfer ask again within this time.
 constexpr Duration kTransferAskedAgain = std::chrono::milliseconds(1500);
+// So that slower ones get their transfer, and transfers that fail do not stop the group.
+constexpr Duration kBetweenTransferWaits = std::chrono::minutes(1);
 
 bool HasDeadLetters(const ShareGroupState& state) {
   return std::ranges::any_of(state.unfinished, [](const auto& it) {
@@ -185,7 +187,7 @@ void ShareLeader::OnChanged() {
 
 bool ShareLeader::PrepareTransfer() {
   const Instant now = scope_.Now();
-  if (now >= context_.paused_until) {
+  if (transfer_at_ == Instant() || now >= transfer_at_ + kBetweenTransferWaits) {
     transfer_at_ = now + kAcknowledgementsWait;
     context_.paused_until = now + kTransferAskedAgain;
     scope_.RunAt(context_.paused_until, [this] { WakeFetches(); });

@@ -36,7 +36,7 @@ class ShareLeader final : public ShareOffsets {
   // Null: the group has to be opened first.
   SharePartition* Find(const std::string& group);
   // `ask` is called inside the call, or not at all. After kNone, Find is worth trying again.
-  // kPolicyViolation: there are kGroupsMax groups. kOffsetNotAvailable: the topic is being restored.
+  // kPolicyViolation: there are kGroupsMax groups. kOffsetNotAvailable: a restore is under way.
   void Open(const std::string& group, const AskCoordinator& ask, ShareDone done);
 
   Mark Now() const { return {host_.term(), host_.last_sent()}; }

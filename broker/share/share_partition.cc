@@ -78,15 +78,19 @@ std::int64_t SharePartition::Backlog() {
 SharePartition::Acquisition SharePartition::Acquire(Holder holder, ShareBudget& budget) {
   Acquisition out;
   for (int reads = 0; !budget.full() && Backlog() > 0; ++reads) {
-    if (window_ && (!window_->Covers(records_.next_offset()) || window_rules_ != Rules()))
-      DropWindow();
+    // A window is used once even if lower offsets have become due meanwhile. Else a steady trickle
+    // of those would keep the cursor from moving.
+    const bool fits = window_ && (window_is_new_ || window_->Covers(records_.next_offset()));
+    if (window_ && (!fits || window_rules_ != Rules())) DropWindow();
     if (!window_ && !reading_ && read_error_ == KafkaError::kNone) StartRead(budget);
     if (!window_) break;
     const bool at_end = records_.Acquire(*window_, {holder, time(), room()}, budget, out.records);
+    window_is_new_ = false;
     Tell(Counted());
     if (at_end || !window_until_ || context_.broker.window_bytes > kAllWindowsBytesMax / 2)
       DropWindow();
-    if (!at_end) break;
+    const auto& given = out.records.ranges;
+    if (!at_end || (!given.empty() && records_.next_offset() < given.back().offsets.end)) break;
     if (reads == kReadsPerAcquireMax) {
       out.more_soon = true;
       WakeNext();
@@ -149,6 +153,7 @@ void SharePartition::OnRead(std::int64_t offset, const ShareRead& read) {
 void SharePartition::OnWindow(ReadWindow window) {
   SetWindowBytes(window.bytes());
   window_ = std::move(window);
+  window_is_new_ = true;
   if (!in_start_read_) window_until_ = scope_.Now() + kWindowKeptFor;
   EndRead();
 }

@@ -130,6 +130,7 @@ class SharePartition {
   WindowRules window_rules_;
   std::size_t window_bytes_ = 0;         // as counted for the broker
   std::optional<Instant> window_until_;  // none: it was quick to get, and is not kept
+  bool window_is_new_ = false;
   bool reading_ = false;
   bool in_start_read_ = false;
   KafkaError read_error_ = KafkaError::kNone;

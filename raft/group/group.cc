@@ -200,6 +200,8 @@ Result<Index> Group::Propose(EntryType type, Slice payload, std::uint32_t crc) {
 
 Result<Index> Group::ProposeMembership(Membership target) {
   if (!active_ || adopting_) return Fail(ErrorCode::kNotLeader, "the replica is not ready");
+  if (!target.IsVoter(self_) && !state_machine_->PrepareTransfer())
+    return Fail(ErrorCode::kBusy, "the leader waits for its clients");
   auto index = AwakeNode().ProposeMembership(std::move(target), AppendTime());
   if (index) host_.MarkDirty(*this);
   return index;

@@ -26,6 +26,7 @@ WORDS = {
     "console-producer": "--topic timed",
     "console-share-consumer": "--topic timed --max-messages 0",
     "consumer-groups": "--describe --group timed",
+    "share-groups": "--list",
     "delete-records": "--offset-json-file PLAN",
     "get-offsets": "--topic timed",
     "leader-election": "--election-type preferred --topic timed --partition 0",

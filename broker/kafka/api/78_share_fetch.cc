@@ -25,11 +25,14 @@ ShareError CheckShareFetch(const ShareFetchRequest& request, const ShareAcks& ac
   return {};
 }
 
-// False: not all were taken.
-bool UpdatePartitions(ShareSessions& sessions, ShareSession& session,
+// False: there is no room. Partitions that do not exist take none: they get their error once.
+bool UpdatePartitions(const Services& services, ShareSession& session,
                       const ShareFetchRequest& request, const ShareAcks& named) {
-  const bool taken =
-      std::ranges::all_of(named, [&](const auto& it) { return sessions.Add(session, it.first); });
+  ShareSessions& sessions = *services.share_sessions;
+  const metadata::ImagePtr image = services.metadata->Image();
+  const bool taken = std::ranges::all_of(named, [&](const auto& it) {
+    return ErrorIfUnknown(*image, it.first) != KafkaError::kNone || sessions.Add(session, it.first);
+  });
   for (const auto& topic : request.forgotten_topics_data) {
     for (const std::int32_t number : topic.partitions)
       sessions.Forget(session, {topic.topic_id, number});
@@ -49,7 +52,7 @@ void AnswerShareFetch(const Services& services, const RequestContext& context,
       EnterSession(services, context, {request->group_id, request->member_id, epoch});
   if (!session) return refuse(session.error());
   ShareSessions& sessions = *services.share_sessions;
-  if (epoch != kCloseShareSession && !UpdatePartitions(sessions, **session, *request, acks)) {
+  if (epoch != kCloseShareSession && !UpdatePartitions(services, **session, *request, acks)) {
     sessions.Close((*session)->key);
     return refuse({KafkaError::kShareSessionLimitReached,
                    "the share sessions of this broker have a million partitions"});

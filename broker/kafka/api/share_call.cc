@@ -104,6 +104,13 @@ std::int32_t LockDurationMs(const Services& services, std::string_view group) {
       .lock_duration_ms;
 }
 
+KafkaError ErrorIfUnknown(const metadata::Image& image, PartitionId partition) {
+  const metadata::TopicPtr topic = image.FindTopic(partition.topic);
+  if (!topic) return KafkaError::kUnknownTopicId;
+  return HasPartition(*topic, partition.number) ? KafkaError::kNone
+                                                : KafkaError::kUnknownTopicOrPartition;
+}
+
 std::expected<ShareLeader*, KafkaError> FindShareLeader(const Services& services,
                                                         const rights::Access& access,
                                                         PartitionId partition) {

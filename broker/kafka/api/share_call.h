@@ -45,6 +45,9 @@ std::expected<std::shared_ptr<ShareSession>, ShareError> EnterSession(const Serv
 
 std::int32_t LockDurationMs(const Services& services, std::string_view group);
 
+// kNone: the partition exists.
+KafkaError ErrorIfUnknown(const metadata::Image& image, PartitionId partition);
+
 // If the caller may read the partition, and it is led here.
 std::expected<ShareLeader*, KafkaError> FindShareLeader(const Services& services,
                                                         const rights::Access& access,

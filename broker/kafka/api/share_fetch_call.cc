@@ -15,7 +15,7 @@ namespace {
 constexpr Duration kWaitInTurn = std::chrono::milliseconds(100);
 // Beyond max_wait_ms, for records that are on their way: else a short wait would never get any.
 constexpr Duration kShareOvertimeMax = std::chrono::seconds(1);
-constexpr Duration kOpenAgainAfter = std::chrono::milliseconds(100);
+constexpr Duration kFindAgainAfter = std::chrono::milliseconds(100);
 
 // Java's consumer throws at most other codes.
 ShareError ErrorOfOpening(KafkaError error) {
@@ -122,7 +122,7 @@ void ShareFetchCall::Look() {
   Instant next = end;
   if (round.expected > 0 && now < arrival_ + kWaitInTurn) next = arrival_ + kWaitInTurn;
   for (const Target& target : targets_) {
-    if (target.open_again_at > now) next = std::min(next, target.open_again_at);
+    if (target.find_again_at > now) next = std::min(next, target.find_again_at);
   }
   if (now < deadline_) next = std::min(next, deadline_);
   services_.loop->Cancel(timer_);
@@ -132,10 +132,14 @@ void ShareFetchCall::Look() {
 void ShareFetchCall::LookAt(Target& target, Round& round) {
   const auto leader = FindShareLeader(services_, round.access, target.id);
   if (!leader) {
-    // Other errors are told with the rest: a client that gets them at once asks again at once.
-    target.error = {leader.error()};
     target.Leave();  // only the first that waits is woken
-    round.must_answer = round.must_answer || leader.error() == KafkaError::kNotLeaderOrFollower;
+    target.error = {leader.error()};
+    if (leader.error() != KafkaError::kNotLeaderOrFollower) return;
+    // A client that gets an error at once asks again at once, so it should know where else to go.
+    const BrokerId other = services_.leadership->Find(target.id.topic, target.id.number).leader;
+    round.must_answer = round.must_answer || (other != kNoBroker && other != services_.broker);
+    round.has_usable = true;
+    target.find_again_at = services_.loop->Now() + kFindAgainAfter;
     return;
   }
   round.has_usable = true;
@@ -168,7 +172,7 @@ SharePartition* ShareFetchCall::Find(Target& target, ShareLeader& leader) {
     target.error = {};
     return share;
   }
-  if (target.opening || services_.loop->Now() < target.open_again_at) return nullptr;
+  if (target.opening || services_.loop->Now() < target.find_again_at) return nullptr;
   target.opening = true;
   const auto ask = [&](ShareOpeningDone done) {
     services_.share_calls->Open(group_, target.id, std::move(done));
@@ -179,7 +183,7 @@ SharePartition* ShareFetchCall::Find(Target& target, ShareLeader& leader) {
     target.opening = false;
     target.error = ErrorOfOpening(error);
     if (error != KafkaError::kNone)
-      target.open_again_at = self->services_.loop->Now() + kOpenAgainAfter;
+      target.find_again_at = self->services_.loop->Now() + kFindAgainAfter;
     self->LookSoon();
   });
   return nullptr;
@@ -247,6 +251,8 @@ void ShareFetchCall::Answer(std::size_t bytes) {
     if (target != nullptr) {
       out.error_code = target->error.code;
       out.error_message = TextOf(target->error);
+    } else {
+      out.error_code = ErrorIfUnknown(*services_.metadata->Image(), id);
     }
     if (target != nullptr && !target->records.ranges.empty())
       PutAcquired(std::move(target->records), out, context_.traffic->Of(id.topic));

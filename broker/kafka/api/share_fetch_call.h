@@ -1,7 +1,7 @@
 // ShareFetchCall: one ShareFetch, from its acknowledgements to its answer.
 //
 //   acknowledge ─▶ committed ─▶ look at each partition ─▶ records, an error, no time left ─▶ answer
-//                                 ▲                └─▶ wait: for an opening, a quorum, a read, records
+//                                 ▲                └─▶ wait for an opening, quorum, read or record
 //                                 └───────────────────────┘
 //
 // The broker's loop. Its timer, or the acknowledgements that it waits for, keep it alive.
@@ -46,7 +46,7 @@ class ShareFetchCall final : public std::enable_shared_from_this<ShareFetchCall>
     bool confirming = false;
     bool confirmed = false;
     bool opening = false;
-    Instant open_again_at;
+    Instant find_again_at;
     ShareError error;
     AcquiredRecords records;
   };

@@ -1,4 +1,5 @@
-// The committed offsets and the share groups in one partition of an Apache Kafka's `__consumer_offsets`.
+// The committed offsets and the share groups in one partition of an Apache Kafka's
+// `__consumer_offsets`.
 //
 // One thread at a time; blocks. Those of a transaction count from its commit marker on.
 #pragma once

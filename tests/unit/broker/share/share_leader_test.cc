@@ -160,6 +160,22 @@ TEST_F(ShareLeaderTest, HeadersDelayExpireAndFilter) {
   EXPECT_EQ(Fetch(kAnn), "0-0*1");
 }
 
+TEST_F(ShareLeaderTest, RedeliveriesDoNotKeepTheCursorFromASlowRead) {
+  host_.offsets.delivery_headers = true;
+  Open({{"share.delivery.count.limit", "100"}});
+  Produce(1);
+  Fetch(kAnn);
+  Ack(kAnn, {0, 1}, kRelease);
+  const std::string large(20'000, 'x');
+  Produce(1, {.value = large});
+  Produce(1, {.value = "v"}, {.codec = wal::Codec::kZstd});
+  EXPECT_EQ(Fetch(kAnn), "0-0*2 1-1*1");
+  Wait(100);
+  Ack(kAnn, {0, 1}, kRelease);
+  EXPECT_EQ(Fetch(kAnn), "2-2*1");
+  EXPECT_EQ(Fetch(kAnn), "0-0*3");
+}
+
 TEST_F(ShareLeaderTest, ADelayHoldsTheCursorAndALifetimeEndsRecords) {
   Open({{"kronika.share.delay.ms", "1000"}, {"kronika.share.ttl.ms", "2000"}});
   Produce(2, {.timestamp = loop_.WallNowMs()});
@@ -221,8 +237,11 @@ TEST_F(ShareLeaderTest, ATransferWaitsBrieflyForAcknowledgements) {
   EXPECT_TRUE(leader_->PrepareTransfer());
   Wait(600);
   EXPECT_EQ(Fetch(kBob), "1-1*1");
-  Ack(kAnn, {0, 1});
-  Ack(kBob, {1, 2});
+  EXPECT_TRUE(leader_->PrepareTransfer());
+  FailOver();
+  Fetch(kAnn);
+  EXPECT_FALSE(leader_->PrepareTransfer());
+  Ack(kAnn, {0, 2});
   Commit();
   EXPECT_TRUE(leader_->PrepareTransfer());
 }

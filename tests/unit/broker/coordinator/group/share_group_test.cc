@@ -1,5 +1,5 @@
-// Share groups at their coordinator. GroupRig::FailOver also checks that the pairs of the store give
-// the same map as the log did, epochs included.
+// Share groups at their coordinator. GroupRig::FailOver also checks that the pairs of the store
+// give the same map as the log did, epochs included.
 #include <fmt/core.h>
 #include <gtest/gtest.h>
 
