@@ -27,6 +27,8 @@ class AcknowledgeCall final : public std::enable_shared_from_this<AcknowledgeCal
  public:
   AcknowledgeCall(Loop& loop, ShareAcks acks, std::move_only_function<void(ShareAcks)> done)
       : loop_(loop), acks_(std::move(acks)), done_(std::move(done)) {}
+  // A reply that is dropped closes its connection, which must not tell this call any more.
+  ~AcknowledgeCall() override { Leave(); }
 
   ShareAcks& acks() { return acks_; }
 

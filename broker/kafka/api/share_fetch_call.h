@@ -32,6 +32,8 @@ class ShareFetchCall final : public std::enable_shared_from_this<ShareFetchCall>
                  const kafka::ShareFetchRequest& request,
                  const std::shared_ptr<ShareSession>& session,
                  Reply<kafka::ShareFetchResponse> reply);
+  // A reply that is dropped closes its connection, which must not tell this call any more.
+  ~ShareFetchCall() override { Leave(); }
 
   void Start(ShareAcks acks);
 
