@@ -127,6 +127,9 @@ void PeerTable::UpdateClock() {
   for (const auto& [id, link] : links_) {
     if (HeardWithin(id, kClockHeard)) offsets_ms.push_back(link->clock_offset_ms);
   }
+  // A broker that is cut off would agree with its own clock, and keep to it while it hears only one
+  // other, with whom it can lead.
+  if (offsets_ms.empty() && !links_.empty()) return;
   clock_.Look(std::move(offsets_ms));
 }
 
