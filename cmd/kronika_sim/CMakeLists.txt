@@ -11,14 +11,15 @@ kronika_sources(kronika-sim
   clients/consumer.cc clients/consumer_classic.cc clients/transaction_load.cc clients/transaction_producer.cc clients/transaction_readers.cc
   clients/transaction_writer.cc cluster/cluster_balance.cc cluster/cluster_check.cc cluster/cluster_copies.cc cluster/cluster_damage.cc
   cluster/cluster_disks.cc cluster/cluster_faults.cc cluster/cluster_growth.cc cluster/cluster_leaving.cc cluster/cluster_replace.cc
-  cluster/cluster_schedules.cc cluster/cluster_stops.cc cluster/cluster_world.cc cluster/fault_schedule.cc cluster/sim_cluster.cc
-  cluster/transaction_check.cc cluster/transaction_schedules.cc core/core_faults.cc core/core_group.cc core/core_world.cc
-  operator/operator_advice.cc operator/operator_cluster.cc operator/operator_commands.cc operator/operator_directories.cc
-  operator/operator_end.cc operator/operator_load.cc operator/operator_model.cc operator/operator_namesake.cc operator/operator_world.cc
-  oracles/cluster_group_oracle.cc oracles/cluster_oracle.cc oracles/cluster_promises.cc oracles/cluster_records.cc
-  oracles/recovery_oracle.cc oracles/transaction_oracle.cc recovery/recovery_check.cc recovery/recovery_cluster.cc
-  recovery/recovery_disasters.cc recovery/recovery_histories.cc recovery/recovery_steps.cc recovery/recovery_world.cc seeds/run_seeds.cc
-  seeds/seed_arguments.cc)
+  cluster/cluster_schedules.cc cluster/cluster_stops.cc cluster/cluster_world.cc cluster/fault_schedule.cc cluster/queue_check.cc
+  cluster/queue_schedules.cc cluster/sim_cluster.cc cluster/transaction_check.cc cluster/transaction_schedules.cc core/core_faults.cc
+  core/core_group.cc core/core_world.cc operator/operator_advice.cc operator/operator_cluster.cc operator/operator_commands.cc
+  operator/operator_directories.cc operator/operator_end.cc operator/operator_load.cc operator/operator_model.cc
+  operator/operator_namesake.cc operator/operator_world.cc oracles/cluster_group_oracle.cc oracles/cluster_oracle.cc
+  oracles/cluster_promises.cc oracles/cluster_records.cc oracles/recovery_oracle.cc oracles/transaction_oracle.cc queues/queue_load.cc
+  queues/queue_operator.cc queues/queue_oracle.cc queues/share_consumer.cc queues/share_session.cc recovery/recovery_check.cc
+  recovery/recovery_cluster.cc recovery/recovery_disasters.cc recovery/recovery_histories.cc recovery/recovery_steps.cc
+  recovery/recovery_world.cc seeds/run_seeds.cc seeds/seed_arguments.cc)
 target_link_libraries(kronika-sim PRIVATE kronika_sim_core kronika_broker_core kronika_raft_fakes kronika_fakes kronika_kafka_layouts)
 kronika_precompile(kronika-sim library)
 # A fifth of a seed's time is malloc's.

@@ -18,6 +18,7 @@ constexpr Subcommand kSubcommands[] = {
     {"cluster", "three brokers with journals, stores, transport, clients and faults", RunCluster},
     {"transactions", "the same cluster with transactions and the consumer groups of KIP-848",
      RunTransactions},
+    {"queues", "the same cluster with transactions and share groups", RunQueues},
     {"balance", "the same cluster, which grows, repairs and balances itself", RunBalance},
     {"operator", "brokers in the hands of somebody who mistypes and repeats", RunOperator},
     {"recovery", "majorities are lost and recovered while old members return", RunRecovery},

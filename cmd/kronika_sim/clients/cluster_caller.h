@@ -39,10 +39,19 @@ struct Outcome {
 // The error of an answer that is about one partition, topic or group.
 template <class Response>
 kafka::KafkaError ErrorOf(const Response& answer) {
-  if constexpr (requires { answer.results_by_topic; }) {
+  if constexpr (requires { answer.error_code; }) {
+    if (answer.error_code != kafka::KafkaError::kNone) return answer.error_code;
+  }
+  if constexpr (requires { answer.brokers; }) {
+    return kafka::KafkaError::kNone;  // Metadata is asked about many topics
+  } else if constexpr (requires { answer.results[0].group_id; }) {
+    return answer.results.at(0).error_code;
+  } else if constexpr (requires { answer.results_by_topic; }) {
     return answer.results_by_topic.at(0).results_by_partition.at(0).partition_error_code;
   } else if constexpr (requires { answer.responses[0].partition_responses; }) {
     return answer.responses.at(0).partition_responses.at(0).error_code;
+  } else if constexpr (requires { answer.acquisition_lock_timeout_ms; }) {
+    return answer.error_code;
   } else if constexpr (requires { answer.responses[0].partitions; }) {
     return answer.responses.at(0).partitions.at(0).error_code;
   } else if constexpr (requires { answer.responses; }) {

@@ -37,8 +37,10 @@ struct ClientWorld {
   bool grows = false;         // there is a topic that gets more partitions
   bool undeletes = false;     // deleted topics are hidden first, and some are brought back
   bool transactions = false;  // there are transactions, and consumer groups of KIP-848
-  bool before_upgrade =
-      false;  // the metadata version is too low for them, and no raise is asked for
+  bool queues = false;        // share groups take the place of those
+  // The metadata version is too low for transactions, or share groups, and no raise is asked for.
+  bool before_upgrade = false;
+  bool before_share_groups = false;
   Log* log = nullptr;
 
   // Runs `next` after a pause in that range, by the seed.

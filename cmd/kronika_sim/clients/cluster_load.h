@@ -46,6 +46,7 @@ class ClusterLoad {
   explicit ClusterLoad(ClientWorld world);
   ~ClusterLoad();
 
+  ClientWorld& world() { return world_; }
   void CreateTopics();
   bool created() const;
   void Start();

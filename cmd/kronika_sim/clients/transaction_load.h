@@ -29,6 +29,7 @@ class TransactionLoad {
   std::string Describe() const;
   // One for each partition that transactions write to.
   const std::deque<CommittedReader>& readers() const { return readers_; }
+  const std::deque<TransactionalLog>& logs() const { return logs_; }
   TransactionOracle& oracle() { return oracle_; }
 
   // For schedules: a producer with an id of its own.

@@ -5,9 +5,25 @@
 #include <algorithm>
 
 #include "cmd/kronika_sim/brokers/replica_levels.h"
+#include "cmd/kronika_sim/cluster/queue_check.h"
 #include "cmd/kronika_sim/oracles/cluster_records.h"
 
 namespace kronika::sim {
+
+FinalCheck::FinalCheck(SimCluster& cluster)
+    : cluster_(cluster),
+      queues_(cluster.queues() ? std::make_unique<QueueCheck>(cluster) : nullptr) {}
+
+FinalCheck::~FinalCheck() = default;
+
+Duration FinalCheck::Patience() {
+  return std::chrono::seconds(60) +
+         std::chrono::milliseconds(queues_ ? 2 * queues_->ClockErrorMs() : 0);
+}
+
+std::string FinalCheck::QueuesUnrest() {
+  return queues_ ? queues_->Unrest() : "";
+}
 
 std::optional<std::vector<OracleRecord>> FinalCheck::ReadReplica(SimBroker& broker,
                                                                  const LogId& log) {
@@ -54,7 +70,7 @@ bool FinalCheck::Converged() {
     if (!broker->broker().replicas().fenced().empty()) return false;
     if (!Whole(*broker->broker().Image())) return false;
   }
-  if (!cluster_.TransactionsUnrest().empty()) return false;
+  if (!cluster_.TransactionsUnrest().empty() || !QueuesUnrest().empty()) return false;
   if (cluster_.load().keyed() && !LogConverged(cluster_.load().keyed()->log())) return false;
   return std::ranges::all_of(cluster_.load().Logs(),
                              [this](const LogId& log) { return LogConverged(log); });
@@ -137,6 +153,7 @@ void FinalCheck::CheckEverything() {
           fmt::format("compacted topic on broker {}: {}", broker->id().value, wrong));
   }
   if (cluster_.load().transactions()) CheckTransactions();
+  if (queues_ && !cluster_.Failed()) queues_->CheckEverything();
   if (!cluster_.Failed())
     CheckFolders();  // last: it may have to wait, and what is converged moves on
 }

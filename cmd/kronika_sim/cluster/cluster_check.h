@@ -1,6 +1,7 @@
 // Whether a simulated cluster has come to rest, and whether every replica holds what was promised.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,13 +10,19 @@
 
 namespace kronika::sim {
 
+class QueueCheck;
 struct TransactionalLog;
 
 class FinalCheck {
  public:
-  explicit FinalCheck(SimCluster& cluster) : cluster_(cluster) {}
+  explicit FinalCheck(SimCluster& cluster);
+  ~FinalCheck();
 
   bool Converged();
+  // What keeps share groups from that; empty: nothing.
+  std::string QueuesUnrest();
+  // What converging may take: a clock that is a little wrong moves the times of records.
+  Duration Patience();
   // Once it has converged.
   void CheckEverything();
 
@@ -30,6 +37,7 @@ class FinalCheck {
   void CheckTransactions();
 
   SimCluster& cluster_;
+  std::unique_ptr<QueueCheck> queues_;  // null without share groups
 };
 
 }  // namespace kronika::sim

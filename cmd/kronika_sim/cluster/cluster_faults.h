@@ -66,4 +66,7 @@ bool RestoreCopy(SimCluster& cluster, SimBroker& victim);
 // transaction_schedules.cc
 std::vector<Fault> TransactionFaults();
 
+// queue_schedules.cc
+std::vector<Fault> QueueFaults();
+
 }  // namespace kronika::sim

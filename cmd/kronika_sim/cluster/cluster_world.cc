@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "cmd/kronika_sim/queues/queue_load.h"
+
 namespace kronika::sim {
 
 using std::chrono::milliseconds;
@@ -12,6 +14,7 @@ using std::chrono::seconds;
 SeedReport ClusterWorld::Run() {
   if (StartAndCreateTopics()) {
     cluster_.load().Start();
+    if (cluster_.queues()) cluster_.queues()->Start();
     Load();
     Heal();
     CheckRunning();
@@ -94,14 +97,17 @@ void ClusterWorld::Heal() {
   expansion_.Finish();
   decommission_.Finish();
   cluster_.load().Finish();
+  if (cluster_.queues()) cluster_.queues()->Finish();
   balancing_.Finish();
   const auto at_rest = [this] { return cluster_.Failed() || check_.Converged(); };
   // Twice: what an acks=1 producer gave up waiting for may still arrive after the first time.
-  if (cluster_.RunUntilTrue(at_rest, seconds(60))) {
+  if (cluster_.RunUntilTrue(at_rest, check_.Patience())) {
     cluster_.RunFor(seconds(3));
-    if (cluster_.RunUntilTrue(at_rest, seconds(60))) return;
+    if (cluster_.RunUntilTrue(at_rest, check_.Patience())) return;
   }
-  cluster_.Violation("no convergence within 60 s of the last fault" + cluster_.DescribeBrokers());
+  cluster_.Violation("no convergence within 60 s of the last fault" + cluster_.DescribeBrokers() +
+                     check_.QueuesUnrest() +
+                     (cluster_.queues() ? cluster_.queues()->Describe() : ""));
 }
 
 int RunCluster(const std::vector<std::string>& arguments) {
@@ -119,6 +125,12 @@ int RunBalance(const std::vector<std::string>& arguments) {
 int RunTransactions(const std::vector<std::string>& arguments) {
   return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
     return ClusterWorld({.seed = seed, .workload = Workload::kTransactions}, log).Run();
+  });
+}
+
+int RunQueues(const std::vector<std::string>& arguments) {
+  return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
+    return ClusterWorld({.seed = seed, .workload = Workload::kQueues}, log).Run();
   });
 }
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "cmd/kronika_sim/clients/transaction_load.h"
+#include "cmd/kronika_sim/queues/queue_load.h"
 
 namespace kronika::sim {
 namespace {
@@ -60,18 +60,19 @@ std::vector<Fault> ClusterFaults(Drainer& drainer, Corruption& corruption) {
 FaultSchedule::FaultSchedule(SimCluster& cluster, Drainer& drainer, Corruption& corruption)
     : cluster_(cluster),
       faults_(ClusterFaults(drainer, corruption)),
-      transaction_faults_(TransactionFaults()) {
+      aimed_faults_(cluster.queues() ? QueueFaults() : TransactionFaults()) {
   const auto [seed, workload, balances] = cluster.scenario();
-  if (workload != Workload::kTransactions) return;
+  // A fault that aims at share groups would wait in peace for the upgrade.
+  if (workload == Workload::kPlain || cluster.scenario().upgrades_to_queues()) return;
   // The classes take turns, shifted each time round so that each meets every kind of cluster.
-  const std::size_t classes = transaction_faults_.size();
-  first_fault_ = &transaction_faults_[(seed + seed / classes) % classes];
+  const std::size_t classes = aimed_faults_.size();
+  first_fault_ = &aimed_faults_[(seed + seed / classes) % classes];
 }
 
 void FaultSchedule::InjectNext() {
   SimBroker& victim = cluster_.AnyBroker();
   const bool aimed = cluster_.load().transactions() && cluster_.rng().Chance(0.1);
-  const auto& faults = aimed ? transaction_faults_ : faults_;
+  const auto& faults = aimed ? aimed_faults_ : faults_;
   const Fault& chosen = first_fault_ ? *std::exchange(first_fault_, nullptr)
                                      : faults[cluster_.rng().Below(faults.size())];
   if (chosen.inject(cluster_, victim)) cluster_.Count(chosen.name);
@@ -80,8 +81,10 @@ void FaultSchedule::InjectNext() {
 std::set<std::string> FaultSchedule::RequiredCounts() const {
   std::set<std::string> out;
   if (cluster_.load().transactions()) {
-    for (const auto& name : TransactionLoad::RequiredCounts()) out.insert(name);
-    for (const Fault& fault : transaction_faults_) out.insert(fault.name);
+    const auto names =
+        cluster_.queues() ? QueueLoad::RequiredCounts() : TransactionLoad::RequiredCounts();
+    out.insert(names.begin(), names.end());
+    for (const Fault& fault : aimed_faults_) out.insert(fault.name);
     return out;
   }
   out = {"power loss with unsynced batches",

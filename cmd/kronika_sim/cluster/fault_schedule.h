@@ -22,8 +22,8 @@ class FaultSchedule {
  private:
   SimCluster& cluster_;
   const std::vector<Fault> faults_;
-  const std::vector<Fault> transaction_faults_;
-  const Fault* first_fault_ = nullptr;  // if it is not drawn, and has not happened yet
+  const std::vector<Fault> aimed_faults_;  // at transactions, or at share groups
+  const Fault* first_fault_ = nullptr;     // if it is not drawn, and has not happened yet
 };
 
 }  // namespace kronika::sim

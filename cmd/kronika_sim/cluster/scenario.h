@@ -8,8 +8,9 @@
 
 namespace kronika::sim {
 
-// Transactions come with the consumer groups of KIP-848, and with less of the plain load.
-enum class Workload { kPlain, kTransactions };
+// Transactions come with the consumer groups of KIP-848, and with less of the plain load. Queues
+// are transactions with share groups in the place of those.
+enum class Workload { kPlain, kTransactions, kQueues };
 
 struct Scenario {
   static constexpr std::size_t kBrokersThatStay = 3;
@@ -22,6 +23,8 @@ struct Scenario {
   bool keyed() const { return workload == Workload::kPlain && seed % 5 < 2; }
   // One of five has topics with retention, and clocks that jump.
   bool expires() const { return seed % 5 == 3; }
+  // One of seven with queues begins at the metadata version before theirs.
+  bool upgrades_to_queues() const { return workload == Workload::kQueues && seed % 7 == 1; }
   // Brokers that join.
   std::size_t newcomers() const { return seed % 4 < (balances ? 3 : 1) ? 2 : 0; }
   // A fourth one leaves.

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "cmd/kronika_sim/clients/transaction_load.h"
+#include "cmd/kronika_sim/queues/queue_load.h"
 #include "metadata/image/format_version.h"
 
 namespace kronika::sim {
@@ -53,7 +53,7 @@ SimCluster::SimCluster(const Scenario& scenario, SeedArguments::Log log)
         {{"balance.repair.after.ms", "1500"}, {"balance.settle.ms", "500"}});
   const bool undeletes = seed % 13 >= 11 && workload == Workload::kPlain;
   if (undeletes) plan_.broker_defaults["delete.topic.grace.ms"] = "800";
-  if (workload == Workload::kTransactions) PlanTransactions(seed);
+  if (workload != Workload::kPlain) PlanTransactions(seed);
   if (seed % 7 < 2) plan_.broker_defaults["scrub.interval.ms"] = "2500";
   // Workers take every batch and group commit, or only the larger ones.
   if (seed % 11 == 0) plan_.job_bytes_min = 1;
@@ -78,12 +78,17 @@ SimCluster::SimCluster(const Scenario& scenario, SeedArguments::Log log)
                   .expires = scenario_.expires() && workload == Workload::kPlain,
                   .grows = seed % 5 == 2 && workload == Workload::kPlain,
                   .undeletes = undeletes,
-                  .transactions = workload == Workload::kTransactions,
+                  .transactions = workload != Workload::kPlain,
+                  .queues = workload == Workload::kQueues,
                   .before_upgrade = plan_.founding_version < metadata::kVersionOfTransactions,
+                  .before_share_groups = scenario_.upgrades_to_queues(),
                   .log = &log_});
+  if (workload == Workload::kQueues)
+    queues_ = std::make_unique<QueueLoad>(load_->world(), *load_->transactions());
 }
 
 SimCluster::~SimCluster() {
+  queues_.reset();
   load_.reset();
   clients_->Kill();
   joiner_.reset();
@@ -118,7 +123,9 @@ void SimCluster::PlanTransactions(std::uint64_t seed) {
        {"log.cleaner.backoff.ms", "150"},
        {"transaction.abort.timed.out.transaction.cleanup.interval.ms", "200"},
        {"transaction.state.log.num.partitions", std::to_string(kCoordinatorPartitions)}});
-  if (seed % 5 == 1) plan_.founding_version = metadata::kVersionOfTransactions - 1;
+  if (scenario_.workload == Workload::kTransactions && seed % 5 == 1)
+    plan_.founding_version = metadata::kVersionOfTransactions - 1;
+  if (scenario_.upgrades_to_queues()) plan_.founding_version = metadata::kVersionOfShareGroups - 1;
   // The coordinators' own topics are compacted as well.
   if (seed % 3 != 0) {
     plan_.topic_defaults = {{"delete.retention.ms", "1000"},

@@ -21,6 +21,8 @@
 
 namespace kronika::sim {
 
+class QueueLoad;
+
 class SimCluster : public SimEnvironment {
  public:
   SimCluster(const Scenario& scenario, SeedArguments::Log log);
@@ -29,6 +31,8 @@ class SimCluster : public SimEnvironment {
   const Scenario& scenario() const { return scenario_; }
   SimWires& wires() { return *wires_; }
   ClusterLoad& load() { return *load_; }
+  // Null but in the seeds of `kronika-sim queues`.
+  QueueLoad* queues() { return queues_.get(); }
   Oracle& oracle() { return oracle_; }
   void RunFor(Duration duration) { scheduler_.RunFor(duration); }
   bool RunUntilTrue(const std::function<bool()>& condition, Duration limit) {
@@ -85,6 +89,7 @@ class SimCluster : public SimEnvironment {
   Oracle oracle_;
   std::unique_ptr<SimWires> wires_;
   std::unique_ptr<ClusterLoad> load_;
+  std::unique_ptr<QueueLoad> queues_;
   std::set<BrokerId> restart_at_heal_;
 };
 

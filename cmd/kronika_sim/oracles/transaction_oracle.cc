@@ -42,6 +42,8 @@ bool FollowsUnmarked(std::map<std::int64_t, std::int16_t>& open, const wal::Batc
   return known->second != header.producer_epoch;
 }
 
+}  // namespace
+
 bool MayBeCompacted(const TransactionalLog& log, std::int64_t offset,
                     const TransactionalWrite& write) {
   if (log.kind != TransactionalLog::kCompacted) return false;
@@ -52,8 +54,6 @@ bool MayBeCompacted(const TransactionalLog& log, std::int64_t offset,
   return !write.value ||
          std::any_of(log.acknowledged.upper_bound(offset), log.acknowledged.end(), replaces);
 }
-
-}  // namespace
 
 std::int64_t OffsetHistory::Floor(bool require_stable) const {
   const auto last = std::find_if(commits.rbegin(), commits.rend(), [&](const Commit& commit) {

@@ -50,6 +50,10 @@ struct TransactionalLog {
   std::map<std::int64_t, TransactionalWrite> acknowledged = {};
 };
 
+// Whether compaction may have taken the record at `offset`.
+bool MayBeCompacted(const TransactionalLog& log, std::int64_t offset,
+                    const TransactionalWrite& write);
+
 // The offsets that were sent for one partition of a group: 0, 1, 2 and so on.
 struct OffsetHistory {
   struct Commit {
@@ -88,13 +92,14 @@ class TransactionOracle {
   void Aborted(Transaction& transaction, const std::string& witness);
   // Returns the offset to go on from.
   std::int64_t Shown(const TransactionalLog& log, CommittedRead read);
+  // One record, which somebody who reads only what is committed was given.
+  void Visible(const TransactionalLog& log, const std::string& where, std::int64_t offset,
+               std::optional<std::string_view> value);
   // `floor` is that of the moment of asking.
   void Fetched(OffsetHistory& history, std::int64_t floor, std::int64_t offset);
 
  private:
   void Judge(const Transaction& transaction);
-  void Visible(const TransactionalLog& log, const std::string& where, std::int64_t offset,
-               std::optional<std::string_view> value);
   void PassedOver(const TransactionalLog& log, const std::string& where, std::int64_t from,
                   std::int64_t to);
 
