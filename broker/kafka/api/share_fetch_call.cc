@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "base/planted.h"
 #include "broker/coordinator/share/share_calls.h"
 #include "broker/kafka/rights/needs.h"
 #include "broker/model/topic_traffic.h"
@@ -117,8 +118,15 @@ void ShareFetchCall::Look() {
   const Instant now = services_.loop->Now();
   const bool soon = round.expected > 0 || round.is_opening;
   const Instant end = soon ? deadline_ + kShareOvertimeMax : deadline_;
-  if (round.budget.records > 0 || round.must_answer || !round.has_usable || now >= end)
-    return Answer(round.budget.bytes);
+  if (round.budget.records > 0) return Answer(round.budget.bytes);
+  if (round.must_answer || !round.has_usable || now >= end) {
+    // An empty answer would say that the group gets what is written from now on (safety rule Q10).
+    for (Target* target : round.unopened) {
+      if (target->error || KRONIKA_PLANTED("share-empty-answer-before-start")) continue;
+      target->error = {KafkaError::kOffsetNotAvailable, "the group's start is not committed yet"};
+    }
+    return Answer(0);
+  }
   Instant next = end;
   if (round.expected > 0 && now < arrival_ + kWaitInTurn) next = arrival_ + kWaitInTurn;
   for (const Target& target : targets_) {
@@ -145,7 +153,7 @@ void ShareFetchCall::LookAt(Target& target, Round& round) {
   round.has_usable = true;
   SharePartition* share = Find(target, **leader);
   round.is_opening = round.is_opening || target.opening;
-  if (share == nullptr) return;
+  if (share == nullptr) return round.unopened.push_back(&target);
   share->Join(target);
   const bool is_confirmed = IsConfirmed(target, **leader);
   const std::int64_t backlog = round.budget.full() ? 0 : share->Backlog();

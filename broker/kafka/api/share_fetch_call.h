@@ -18,6 +18,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "broker/kafka/api/share_call.h"
 #include "proto/kafka/share_fetch.h"
@@ -57,6 +58,7 @@ class ShareFetchCall final : public std::enable_shared_from_this<ShareFetchCall>
     const rights::Access& access;
     ShareBudget budget;
     std::int64_t expected = 0;  // records of the targets that will have them soon
+    std::vector<Target*> unopened = {};
     bool has_usable = false;
     bool is_opening = false;
     bool must_answer = false;
