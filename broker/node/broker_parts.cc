@@ -41,6 +41,20 @@ void AskForBatchLimits(const BrokerSeams& seams, raft::GroupManager& groups,
   groups.hooks().peer_entry_bytes_max = [limits](BrokerId peer) { return limits->Of(peer); };
 }
 
+// The agreed clock goes on also while no majority bears it out, and at first it is the own one.
+bool IsAgreedClockConfirmed(const raft::GroupManager& groups, const Loop& loop) {
+  const std::int64_t own_ahead_ms = loop.WallNowMs() - groups.AgreedWallMs();
+  const auto vote = [](std::int64_t ahead_ms) {
+    return std::abs(ahead_ms) <= raft::AgreedClock::kAgreeMs ? 1 : -1;
+  };
+  int votes = vote(own_ahead_ms);
+  for (const auto& peer : groups.peers().All()) {
+    if (groups.peers().HeardWithin(peer.id, kSilence))
+      votes += vote(own_ahead_ms + peer.clock_ahead_ms);
+  }
+  return votes > 0;
+}
+
 }  // namespace
 
 void Broker::MakeGroups(const StoredState& stored) {
@@ -192,6 +206,9 @@ void Broker::MakeCoordinators() {
   share_parts_ = std::make_unique<ShareParts>(ShareParts::Environment{
       running_, seams_.log, transaction_parts_->calls, *leadership_, *admin_, *group_coordinator_,
       image, partition, settings_, config_.topic_defaults, config_.self.broker});
+  share_parts_->for_partitions.clock_is_confirmed = [this] {
+    return IsAgreedClockConfirmed(*groups_, seams_.loop);
+  };
 }
 
 metadata::BrokerAbilities Broker::Abilities() const {

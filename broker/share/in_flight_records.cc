@@ -129,7 +129,7 @@ bool InFlightRecords::Decide(Free records, const ReadWindow& window, const ReadW
     if (is_young || range.size() <= 0) return false;
   }
   const std::int64_t unfinished_before = unfinished();
-  if (HasExpired(run, batch.header, settings_, wall_ms)) {
+  if (request.may_expire && HasExpired(run, batch.header, settings_, wall_ms)) {
     counts_.expired += range.size();
     Take(range);
     GiveUp(records, DeadLetterCause::kExpired);

@@ -69,6 +69,7 @@ class InFlightRecords {
     Holder holder;
     Time time;
     std::int64_t room = 0;  // for more unfinished records, by the partition's bound
+    bool may_expire = false;
   };
 
   // `settings` may change between calls. It and `counts` outlive this object.

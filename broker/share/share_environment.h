@@ -45,6 +45,8 @@ struct ShareEnvironment {
   std::function<metadata::ImagePtr()> image;
   const metadata::BrokerSettings& defaults;
   DeadLetterTopics& dead_letters;
+  // Whether most clocks that are heard now bear out ShareHost::AgreedWallMs (safety rule C11).
+  std::function<bool()> clock_is_confirmed = [] { return true; };
   ShareCounts counts = {};
   std::size_t window_bytes = 0;  // that all partitions hold, or are reading (read_window.h)
   int dead_letter_batches = 0;   // that are being read, built or written

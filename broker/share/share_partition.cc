@@ -84,7 +84,10 @@ SharePartition::Acquisition SharePartition::Acquire(Holder holder, ShareBudget& 
     if (window_ && (!fits || window_rules_ != Rules())) DropWindow();
     if (!window_ && !reading_ && read_error_ == KafkaError::kNone) StartRead(budget);
     if (!window_) break;
-    const bool at_end = records_.Acquire(*window_, {holder, time(), room()}, budget, out.records);
+    const bool may_expire = (settings_.ttl_ms >= 0 || window_rules_.delivery_headers) &&
+                            context_.broker.clock_is_confirmed();
+    const bool at_end =
+        records_.Acquire(*window_, {holder, time(), room(), may_expire}, budget, out.records);
     window_is_new_ = false;
     Tell(Counted());
     if (at_end || !window_until_ || context_.broker.window_bytes > kAllWindowsBytesMax / 2)

@@ -188,6 +188,13 @@ TEST_F(ShareLeaderTest, ADelayHoldsTheCursorAndALifetimeEndsRecords) {
   EXPECT_EQ(broker_.counts.expired, 1);
 }
 
+TEST_F(ShareLeaderTest, NothingExpiresWhileTheClockIsInDoubt) {
+  broker_.clock_is_confirmed = [] { return false; };
+  Open({{"kronika.share.ttl.ms", "1000"}});
+  Produce(1, {.timestamp = loop_.WallNowMs() - 5'000});
+  EXPECT_EQ(Fetch(kAnn), "0-0*1");
+}
+
 TEST_F(ShareLeaderTest, ARecordIsDoneOnlyAfterItsDeadLetter) {
   Open({{"errors.deadletterqueue.copy.record.enable", "true"},
         {"errors.deadletterqueue.topic.name", "dlq.jobs"}});
