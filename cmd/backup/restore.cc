@@ -284,6 +284,14 @@ Status EndRestore(Cluster& cluster, std::vector<TopicRestore>& topics) {
   return {};
 }
 
+// Without them a restored share group would drop what it rejects. False: there was nothing else.
+bool KeepOnlyShareGroupConfigs(Contents& contents) {
+  Settings others = std::exchange(contents.settings, {});
+  for (const auto& [group, offsets] : contents.share_groups)
+    contents.settings.group_configs.insert(others.group_configs.extract(group));
+  return others != Settings{};
+}
+
 // Step 1. Takes the settings out of `contents` where they are not restored.
 Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Watcher& watcher) {
   KRONIKA_TRY(CheckVersion(cluster, metadata::kVersionOfRestore));
@@ -310,7 +318,7 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Wat
     for (const StoredLog& log : topic.partitions) offsets += log.end - log.start;
   }
   // In a cluster that is in use, they would bring back rights that were taken away since.
-  if (!others.empty() && std::exchange(contents.settings, {}) != Settings{})
+  if (!others.empty() && KeepOnlyShareGroupConfigs(contents))
     watcher.Warn(
         "the cluster has other topics, so quotas, groups' and brokers' configs, users and ACLs are "
         "left out");

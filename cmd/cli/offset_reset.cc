@@ -139,7 +139,10 @@ Status RequireNoMembers(const client::GroupInfo& info) {
 Result<std::vector<OffsetMove>> PlanReset(Coordinator& coordinator, client::GroupKind kind,
                                           std::vector<TopicChoice> choices,
                                           const SeekTarget& target, client::Moment deadline) {
-  KRONIKA_ASSIGN(const auto committed, client::FetchGroupOffsets(coordinator, kind, deadline));
+  KRONIKA_ASSIGN(auto committed, client::FetchGroupOffsets(coordinator, kind, deadline));
+  // A share group also lists the partitions that it has not begun. They would move to their ends.
+  if (target.to == SeekTarget::To::kCurrent || target.to == SeekTarget::To::kShift)
+    std::erase_if(committed, [](const auto& each) { return each.second.offset < 0; });
   KRONIKA_ASSIGN(const auto chosen, Choices(std::move(choices), committed));
   KRONIKA_ASSIGN(const auto logs, LogsOf(coordinator.cluster(), chosen, deadline));
   return PlanMoves(coordinator.cluster(), logs, target, committed, deadline);

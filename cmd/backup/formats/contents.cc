@@ -7,8 +7,8 @@ namespace kronika::backup {
 namespace {
 
 // Of the configs of groups, topics and brokers.
-constexpr std::string_view kShareConfigPrefixes[] = {
-    "errors.deadletterqueue.", "group.share.", "kronika.delivery.", "kronika.share.", "share."};
+constexpr std::string_view kShareConfigPrefixes[] = {"errors.deadletterqueue.", "kronika.delivery.",
+                                                     "kronika.share.", "share."};
 
 bool HasShareConfig(const ConfigMap& configs) {
   return std::ranges::any_of(kShareConfigPrefixes, [&](std::string_view prefix) {
@@ -28,7 +28,6 @@ bool Contents::Has(const client::TopicPartition& where) const {
 bool Contents::NeedsShareGroups() const {
   const auto of_owner = [](const auto& each) { return HasShareConfig(each.second); };
   return !share_groups.empty() || std::ranges::any_of(settings.group_configs, of_owner) ||
-         std::ranges::any_of(settings.configs, of_owner) ||
          std::ranges::any_of(topics, &HasShareConfig, &StoredTopic::configs);
 }
 

@@ -70,6 +70,12 @@ Result<ShareSetup> ReadShareSetup(const Arguments& arguments, Format format) {
     return Fail(ErrorCode::kInvalidArgument, "'" + type + "' is none of accept, release and reject",
                 "--acknowledge");
   }
+  if (out.type == AcknowledgeType::kRelease && out.follow && !out.records_max) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "with release, each record would come again until the group gives it up. To watch "
+                "the topic, leave out --share",
+                "--follow");
+  }
   return out;
 }
 
@@ -86,10 +92,11 @@ class ShareReader {
     AcknowledgePrinted();
     consumer_.Close();
     if (read && count_ == 0 && !setup_.follow && !interrupt_.Raised()) {
-      PrintMessage(
-          fmt::format("share group {} has no record to give. A new group begins at the "
-                      "topic's end unless its config share.auto.offset.reset is earliest",
-                      setup_.group));
+      PrintMessage(fmt::format(
+          "share group {0} has no record to give. A new group begins at the "
+          "topic's end unless its config share.auto.offset.reset is earliest. `kronika group "
+          "reset-offsets {0} --topic {1} --to-earliest` moves it back",
+          setup_.group, setup_.topic));
     }
     return read ? acknowledged_ : read;
   }

@@ -114,7 +114,7 @@ class Commands(QueueTest):
     def test_what_does_not_fit_is_refused(self):
         topic = self.queue("a")
         for words in ("--group g", "--partition 0", "--offset end", "--since 1m", "--read-committed", "--instance-id i",
-                      "--assignor range", "--acknowledge renew"):
+                      "--assignor range", "--acknowledge renew", "--follow --acknowledge release"):
             done = self.kronika("topic", "consume", topic, "--share", topic, *words.split(), check=False)
             self.assertEqual(2, done.returncode, words)
             self.assertIn(words.split()[0], done.stderr)

@@ -92,6 +92,20 @@ class ShareGroupCommands(ClusterTest):
         self.assertEqual("classic", self.rows(f"group describe {name}")["type"])
         self.assertIn("no share group", self.refused(f"group reset-offsets {name} --share --topic {name} --to-earliest"))
 
+    def test_a_partition_that_was_not_begun_is_not_skipped(self):
+        name, folder = self.queue("unread", "--replication-factor", "1"), self.folder / "unread"
+        self.rows(f"group delete-offsets {name} --topic {name}")
+        self.rows(f"group reset-offsets {name} --topic {name}:0 --to-latest")
+        self.assertEqual([0], [each["partition"] for each in self.rows(f"group reset-offsets {name} --all-topics --to-current")])
+        self.rows(f"group config {name} share.delivery.count.limit=7")
+        self.rows(f"backup {folder} --topic {name}")
+        self.rows(f"group config {name} --reset share.delivery.count.limit")
+        target = self.target()
+        self.rows("topic create other", target)
+        self.rows(f"restore {folder}", target)
+        self.assertEqual([(5, 0), (0, 5)], self.positions(name, target))
+        self.assertEqual([(name, "7")], [(each["group"], each["value"]) for each in self.rows("group config", target)])
+
     def test_a_backup_brings_start_offsets_and_dead_letters_back(self):
         name, folder = self.queue("saved", "--replication-factor", "1"), self.folder / "backup"
         self.rows("topic create dlq.saved --replication-factor 1 -c errors.deadletterqueue.group.enable=true")
