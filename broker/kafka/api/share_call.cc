@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/kafka/rights/needs.h"
+#include "proto/kafka/api_table.h"
 
 namespace kronika::broker {
 namespace {

@@ -178,7 +178,9 @@ std::vector<SpareMember> SpareMembers(const AssignorInput& input,
     }
     if (!spare.possible.empty()) out.push_back(std::move(spare));
   }
-  std::ranges::stable_partition(out, [](const auto& spare) { return spare.previous.empty(); });
+  std::ranges::sort(out, {}, [](const SpareMember& spare) {
+    return std::pair(!spare.previous.empty(), spare.index);
+  });
   return out;
 }
 
