@@ -190,6 +190,18 @@ class OneBroker(AlertTest):
             self.connect(0).socket.send(struct.pack(">i", 2 * MIB) + bytes(MIB))
         self.expect("KronikaRequestMemoryFull", meanwhile=begin_request)
 
+    def test_dead_letters_have_no_topic_and_fill_the_bound(self):
+        topic = self.create()
+        self.cluster.command("group", "config", topic, "share.auto.offset.reset=earliest", "kronika.share.unfinished.max=2",
+                             f"errors.deadletterqueue.topic.name=dlq.{topic}")
+        self.cluster.command("topic", "produce", topic, stdin="x\n" * 3)
+        self.cluster.command("topic", "consume", topic, "--share", topic, "-n", "2", "--acknowledge", "reject")
+        self.expect("KronikaDeadLettersStuck", 2)
+        self.expect("KronikaShareGroupStopped", 1)
+        self.cluster.command("topic", "create", f"dlq.{topic}", "-c", "errors.deadletterqueue.group.enable=true")
+        self.expect_none("KronikaDeadLettersStuck")
+        self.expect_none("KronikaShareGroupStopped")
+
     def test_a_member_does_not_read(self):
         topic = self.create()
         member = Speaker(self, "idle")
