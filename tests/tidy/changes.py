@@ -6,7 +6,7 @@ clang-tidy takes seconds a file. When the layer `lint` nears its budget, move SI
 import re
 import subprocess
 
-SINCE = "6ced2e6f"
+SINCE = "95a3494b"
 HUNK = re.compile(r"@@ \S+ \+(\d+)(?:,(\d+))? @@")
 
 
