@@ -34,6 +34,8 @@ def start(binary, seconds, planted, folder):
         environment["KRONIKA_PLANTED"] = planted
     arguments = ["-max_total_time=%d" % seconds, "-max_len=65536", "-rss_limit_mb=1024", "-timeout=5",
                  "-print_final_stats=1", "-artifact_prefix=%s/" % folder, corpus]
+    if SHORT_FORM and not planted:
+        arguments.append("-entropic=0")  # in the first seconds its bookkeeping takes more time than the target
     return subprocess.run([binary, *arguments], env=environment, capture_output=True, text=True, errors="replace")
 
 
