@@ -11,6 +11,8 @@
 #include "cmd/backup/formats/words.h"
 #include "cmd/backup/load.h"
 #include "cmd/backup/settings.h"
+#include "cmd/backup/survey.h"
+#include "cmd/backup/tenants.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/admin/features.h"
@@ -284,12 +286,25 @@ Status EndRestore(Cluster& cluster, std::vector<TopicRestore>& topics) {
   return {};
 }
 
-// Without them a restored share group would drop what it rejects. False: there was nothing else.
-bool KeepOnlyShareGroupConfigs(Contents& contents) {
+// In a cluster that is in use, settings would bring back rights and filters that were taken away
+// since. But a share group that the restore makes would drop what it rejects without its configs.
+Status KeepOnlyConfigsOfNewShareGroups(Cluster& cluster, Contents& contents, Watcher& watcher) {
   Settings others = std::exchange(contents.settings, {});
+  auto& kept = contents.settings.group_configs;
   for (const auto& [group, offsets] : contents.share_groups)
-    contents.settings.group_configs.insert(others.group_configs.extract(group));
-  return others != Settings{};
+    kept.insert(others.group_configs.extract(group));
+  if (others != Settings{}) {
+    watcher.Warn(
+        "the cluster has other topics, so quotas, the configs of brokers and consumer groups, "
+        "users and ACLs are left out");
+  }
+  if (kept.empty()) return {};
+  KRONIKA_ASSIGN(const auto present, ListAllGroups(cluster));
+  for (const client::ListedGroup& each : present) {
+    if (kept.erase(each.group) > 0)
+      watcher.Warn("group " + each.group + " exists, so it keeps the configs that it has");
+  }
+  return {};
 }
 
 // Step 1. Takes the settings out of `contents` where they are not restored.
@@ -317,11 +332,7 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Wat
     }
     for (const StoredLog& log : topic.partitions) offsets += log.end - log.start;
   }
-  // In a cluster that is in use, they would bring back rights that were taken away since.
-  if (!others.empty() && KeepOnlyShareGroupConfigs(contents))
-    watcher.Warn(
-        "the cluster has other topics, so quotas, groups' and brokers' configs, users and ACLs are "
-        "left out");
+  if (!others.empty()) KRONIKA_TRY(KeepOnlyConfigsOfNewShareGroups(cluster, contents, watcher));
   if (contents.NeedsShareGroups()) {
     KRONIKA_TRY(
         CheckVersion(cluster, metadata::kVersionOfShareGroups,
@@ -357,6 +368,8 @@ Status Carry(Cluster& cluster, const Contents& contents, std::vector<TopicRestor
              Watcher& watcher) {
   for (TopicRestore& topic : topics) KRONIKA_TRY(topic.Create());
   for (TopicRestore& topic : topics) KRONIKA_TRY(topic.Load());
+  // Before the groups: a restore that goes on leaves the configs of existing groups alone.
+  KRONIKA_TRY(RestoreGroupConfigs(cluster, contents.settings, watcher));
   for (const client::GroupKind kind : kGroupKinds)
     KRONIKA_TRY(RestoreGroups(cluster, kind, contents.GroupsOf(kind), watcher));
   KRONIKA_TRY(RestoreSettings(cluster, contents.settings, watcher));

@@ -63,7 +63,7 @@ Status RestoreSettings(Cluster& cluster, const Settings& settings, Watcher& watc
       watcher.Warn(fmt::format("there is no broker {}; its configs are left out", broker));
     }
   }
-  KRONIKA_TRY(RestoreTenants(cluster, settings, watcher));
+  KRONIKA_TRY(RestoreQuotas(cluster, settings.quotas, watcher));
   KRONIKA_TRY(RestoreUsers(cluster, settings.users, watcher));
   if (const auto warning = client::LockoutWarning(cluster, {.added = settings.acls}))
     watcher.Warn("the backup's ACLs: " + *warning);

@@ -9,7 +9,7 @@
 
 namespace kronika::backup {
 
-// All but the rights mode.
+// All but the configs of groups (tenants.h) and the rights mode.
 Status RestoreSettings(client::Cluster& cluster, const Settings& settings, Watcher& watcher);
 // Last, because it may take rights from whoever restores. It never lowers the mode.
 Status RestoreRightsMode(client::Cluster& cluster, const Settings& settings);

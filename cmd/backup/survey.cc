@@ -119,26 +119,6 @@ Result<Survey> ReadSteadyMetadata(Cluster& cluster, const SurveyScope& scope, Wa
   return last;
 }
 
-// Each broker lists the groups that it coordinates. Those of a partition that is between two
-// leaders would be missing without a word.
-Result<std::vector<client::ListedGroup>> ListAllGroups(Cluster& cluster) {
-  const std::string topic = "__consumer_offsets";
-  const client::Moment deadline = client::Now() + PatienceOf(cluster);
-  const auto first = cluster.DescribeTopic(topic);
-  if (client::IsDenied(first) || (!first && first.error().code == ErrorCode::kNotFound))
-    return client::ListGroups(cluster, {});
-  const auto leader = [](const auto& each) { return std::pair(each.leader, each.leader_epoch); };
-  do {
-    KRONIKA_ASSIGN(const auto before, cluster.AwaitLeaders(topic, deadline));
-    auto groups = client::ListGroups(cluster, {});
-    const auto after = cluster.DescribeTopic(topic);
-    if (!groups ||
-        (after && std::ranges::equal(before.partitions, after->partitions, {}, leader, leader)))
-      return groups;
-  } while (client::Now() < deadline);
-  return Fail(ErrorCode::kTimedOut, "its leaders change all the time", "topic " + topic);
-}
-
 // A share group reads a partition that was added to its topic from the beginning. A restored group
 // would not know that it was added.
 void AddUnreadPartitions(Contents& contents) {
@@ -154,11 +134,13 @@ void AddUnreadPartitions(Contents& contents) {
 
 Status ReadGroups(Cluster& cluster, Contents& contents, Watcher& watcher) {
   KRONIKA_ASSIGN(const auto groups, ListAllGroups(cluster));
+  const auto is_saved = [&](const client::TopicPartition& where) { return contents.Has(where); };
   for (const auto& listed : groups) {
     KRONIKA_TRY(watcher.Passed(0, 0));
     client::Coordinator coordinator(cluster, listed.group);
-    KRONIKA_ASSIGN(auto offsets, client::FetchGroupOffsets(coordinator, listed.kind(),
-                                                           client::Now() + PatienceOf(cluster)));
+    KRONIKA_ASSIGN(auto offsets,
+                   client::FetchGroupOffsets(coordinator, listed.kind(),
+                                             client::Now() + PatienceOf(cluster), is_saved));
     for (auto& [where, committed] : offsets) {
       if (committed.offset < 0 || !contents.Has(where)) continue;
       contents.GroupsOf(listed.kind())[listed.group][where] = {
@@ -184,6 +166,24 @@ Status ReadEnds(Cluster& cluster, StoredTopic& topic) {
 }
 
 }  // namespace
+
+Result<std::vector<client::ListedGroup>> ListAllGroups(Cluster& cluster) {
+  const std::string topic = "__consumer_offsets";
+  const client::Moment deadline = client::Now() + PatienceOf(cluster);
+  const auto first = cluster.DescribeTopic(topic);
+  if (client::IsDenied(first) || (!first && first.error().code == ErrorCode::kNotFound))
+    return client::ListGroups(cluster, {});
+  const auto leader = [](const auto& each) { return std::pair(each.leader, each.leader_epoch); };
+  do {
+    KRONIKA_ASSIGN(const auto before, cluster.AwaitLeaders(topic, deadline));
+    auto groups = client::ListGroups(cluster, {});
+    const auto after = cluster.DescribeTopic(topic);
+    if (!groups ||
+        (after && std::ranges::equal(before.partitions, after->partitions, {}, leader, leader)))
+      return groups;
+  } while (client::Now() < deadline);
+  return Fail(ErrorCode::kTimedOut, "its leaders change all the time", "topic " + topic);
+}
 
 Result<ConfigMap> DynamicConfigs(Cluster& cluster, std::int32_t broker) {
   const bool all = broker == kAllBrokers;

@@ -44,8 +44,8 @@ Status SetOrWarn(Cluster& cluster, const std::string& group,
 
 // In one request, since the configs of a group are checked against each other. The dead-letter
 // topic goes alone: these brokers may want another prefix, which must not cost the other configs.
-Status RestoreGroupConfigs(Cluster& cluster, const std::string& group, const ConfigMap& configs,
-                           Watcher& watcher) {
+Status RestoreConfigsOfGroup(Cluster& cluster, const std::string& group, const ConfigMap& configs,
+                             Watcher& watcher) {
   KRONIKA_ASSIGN(const auto present, ConfigsOfGroup(cluster, group));
   std::vector<client::ConfigEdit> edits, dead_letters;
   for (const auto& [name, value] : configs) {
@@ -59,26 +59,6 @@ Status RestoreGroupConfigs(Cluster& cluster, const std::string& group, const Con
   KRONIKA_TRY(SetOrWarn(cluster, group, edits, "its configs are left out", watcher));
   return SetOrWarn(cluster, group, dead_letters,
                    "until one is set, its rejected records are dropped", watcher);
-}
-
-Status RestoreQuotas(Cluster& cluster, const client::Quotas& quotas, Watcher& watcher) {
-  if (quotas.empty()) return {};
-  KRONIKA_ASSIGN(const auto present, client::DescribeQuotas(cluster, {}));
-  std::vector<metadata::QuotaSet> missing;
-  for (const auto& [key, value] : quotas) {
-    if (const Status taken = metadata::CheckQuota({key, value}); !taken) {
-      watcher.Warn(
-          fmt::format("a quota of {} is left out: {}", Describe(key.entity), taken.error().text));
-    } else if (!present.contains(key)) {
-      missing.push_back({key, value});
-    }
-  }
-  for (std::span left(missing); !left.empty();) {
-    const std::size_t count = std::min(left.size(), kQuotasPerRequest);
-    KRONIKA_TRY(client::AlterQuotas(cluster, left.first(count), /*dry_run=*/false));
-    left = left.subspan(count);
-  }
-  return {};
 }
 
 }  // namespace
@@ -102,12 +82,32 @@ Status ReadTenants(Cluster& cluster, bool with_groups, Settings& out, Watcher& w
   return {};
 }
 
-Status RestoreTenants(Cluster& cluster, const Settings& settings, Watcher& watcher) {
+Status RestoreGroupConfigs(Cluster& cluster, const Settings& settings, Watcher& watcher) {
   for (const auto& [group, configs] : settings.group_configs) {
     KRONIKA_TRY(watcher.Passed(0, 0));
-    KRONIKA_TRY(RestoreGroupConfigs(cluster, group, configs, watcher));
+    KRONIKA_TRY(RestoreConfigsOfGroup(cluster, group, configs, watcher));
   }
-  return RestoreQuotas(cluster, settings.quotas, watcher);
+  return {};
+}
+
+Status RestoreQuotas(Cluster& cluster, const client::Quotas& quotas, Watcher& watcher) {
+  if (quotas.empty()) return {};
+  KRONIKA_ASSIGN(const auto present, client::DescribeQuotas(cluster, {}));
+  std::vector<metadata::QuotaSet> missing;
+  for (const auto& [key, value] : quotas) {
+    if (const Status taken = metadata::CheckQuota({key, value}); !taken) {
+      watcher.Warn(
+          fmt::format("a quota of {} is left out: {}", Describe(key.entity), taken.error().text));
+    } else if (!present.contains(key)) {
+      missing.push_back({key, value});
+    }
+  }
+  for (std::span left(missing); !left.empty();) {
+    const std::size_t count = std::min(left.size(), kQuotasPerRequest);
+    KRONIKA_TRY(client::AlterQuotas(cluster, left.first(count), /*dry_run=*/false));
+    left = left.subspan(count);
+  }
+  return {};
 }
 
 }  // namespace kronika::backup

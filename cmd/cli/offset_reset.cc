@@ -128,6 +128,12 @@ Result<std::vector<TopicChoice>> Choices(std::vector<TopicChoice> named,
 
 }  // namespace
 
+bool IsChosen(const std::vector<TopicChoice>& choices, const TopicPartition& where) {
+  return std::ranges::any_of(choices, [&](const TopicChoice& choice) {
+    return choice.topic == where.topic && choice.Includes(where.partition);
+  });
+}
+
 Status RequireNoMembers(const client::GroupInfo& info) {
   if (info.state == "Empty" || info.state == "Dead") return {};
   return Fail(ErrorCode::kInvalidArgument,
@@ -139,7 +145,10 @@ Status RequireNoMembers(const client::GroupInfo& info) {
 Result<std::vector<OffsetMove>> PlanReset(Coordinator& coordinator, client::GroupKind kind,
                                           std::vector<TopicChoice> choices,
                                           const SeekTarget& target, client::Moment deadline) {
-  KRONIKA_ASSIGN(auto committed, client::FetchGroupOffsets(coordinator, kind, deadline));
+  const auto is_moved = [&](const TopicPartition& where) {
+    return choices.empty() || IsChosen(choices, where);
+  };
+  KRONIKA_ASSIGN(auto committed, client::FetchGroupOffsets(coordinator, kind, deadline, is_moved));
   // A share group also lists the partitions that it has not begun. They would move to their ends.
   if (target.to == SeekTarget::To::kCurrent || target.to == SeekTarget::To::kShift)
     std::erase_if(committed, [](const auto& each) { return each.second.offset < 0; });

@@ -25,6 +25,7 @@ struct OffsetMove {
   std::int64_t to = 0;
 };
 
+bool IsChosen(const std::vector<TopicChoice>& choices, const client::TopicPartition& where);
 // kInvalidArgument: it has members.
 Status RequireNoMembers(const client::GroupInfo& info);
 // Sorted by partition. Without `choices`: of all that the group has offsets of, or kNotFound.

@@ -51,15 +51,17 @@ GroupMemberInfo ShareMemberOf(const kafka::ShareGroupDescribeResponse::Member& f
   return out;
 }
 
-Result<CommittedOffsets> FetchStartOffsets(Coordinator& coordinator, Moment deadline) {
+Result<CommittedOffsets> FetchStartOffsets(Coordinator& coordinator, Moment deadline,
+                                           const IsNeeded& is_needed) {
   for (;;) {
     KRONIKA_ASSIGN(const auto positions, DescribeShareOffsets(coordinator, deadline));
     CommittedOffsets out;
     std::optional<Error> silent;
     for (const auto& [where, position] : positions) {
+      const bool is_deleted = position.error == KafkaError::kUnknownTopicOrPartition;
       if (position.error == KafkaError::kNone) {
         out[where] = {.offset = position.start_offset};
-      } else if (position.error != KafkaError::kUnknownTopicOrPartition) {  // deleted meanwhile
+      } else if (!is_deleted && (!is_needed || is_needed(where))) {
         silent = FromKafka(position.error, AsShareGroup(coordinator) + ", " + where.Describe());
       }
     }
@@ -155,8 +157,8 @@ Result<std::map<std::string, Error>> DeleteShareOffsets(Coordinator& coordinator
 }
 
 Result<CommittedOffsets> FetchGroupOffsets(Coordinator& coordinator, GroupKind kind,
-                                           Moment deadline) {
-  return kind == GroupKind::kShare ? FetchStartOffsets(coordinator, deadline)
+                                           Moment deadline, const IsNeeded& is_needed) {
+  return kind == GroupKind::kShare ? FetchStartOffsets(coordinator, deadline, is_needed)
                                    : FetchCommitted(coordinator, {}, deadline);
 }
 

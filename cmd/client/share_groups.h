@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -33,9 +34,10 @@ Result<std::map<std::string, Error>> DeleteShareOffsets(Coordinator& coordinator
                                                         Moment deadline);
 
 // A consumer group's committed offsets, or a share group's start offsets. These are -1 where the
-// group has not begun, and partitions between two leaders are awaited.
+// group has not begun. A partition without a leader is awaited, or left out if it is not needed.
+using IsNeeded = std::function<bool(const TopicPartition&)>;
 Result<CommittedOffsets> FetchGroupOffsets(Coordinator& coordinator, GroupKind kind,
-                                           Moment deadline);
+                                           Moment deadline, const IsNeeded& is_needed = nullptr);
 // Of a group without members; one that does not exist is made as `kind`. A share group forgets
 // what it had finished in these partitions. The partitions that were refused, and why.
 Result<PartitionErrors> SetGroupOffsets(Coordinator& coordinator, GroupKind kind,

@@ -93,5 +93,8 @@ def commit(cluster, group, topic, offsets):
 def committed(cluster, group):
     """{(topic, partition): (offset, text)}"""
     import kafka
+    with wire.Connection(cluster.port(0)) as connection:  # the first question makes __consumer_offsets, and this client asks only once
+        wait_for(lambda: APIS["FindCoordinator"].ask(connection, coordinator_keys=[group])["coordinators"][0]["error_code"] == 0, 30,
+                 "the group has a coordinator")
     with closing(kafka.KafkaAdminClient(bootstrap_servers=bootstrap_of(cluster))) as admin:
         return {tuple(where): tuple(value) for where, value in admin.list_consumer_group_offsets(group).items()}

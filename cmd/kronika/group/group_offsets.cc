@@ -121,18 +121,15 @@ Result<GroupKind> KindToReset(const Arguments& arguments, const client::GroupInf
 Result<CommittedOffsets> ChosenOffsets(Coordinator& coordinator, GroupKind kind,
                                        const std::vector<TopicChoice>& choices,
                                        client::Moment deadline) {
-  KRONIKA_ASSIGN(auto offsets, client::FetchGroupOffsets(coordinator, kind, deadline));
+  const auto is_chosen = [&](const auto& where) { return IsChosen(choices, where); };
+  KRONIKA_ASSIGN(auto offsets, client::FetchGroupOffsets(coordinator, kind, deadline, is_chosen));
   // The answer leaves out the topics that the user may not see.
   for (const auto& choice : choices) {
     if (const auto topic = coordinator.cluster().DescribeTopic(choice.topic);
         client::IsDenied(topic))
       return std::unexpected(topic.error());
   }
-  std::erase_if(offsets, [&](const auto& each) {
-    return std::ranges::none_of(choices, [&](const TopicChoice& choice) {
-      return choice.topic == each.first.topic && choice.Includes(each.first.partition);
-    });
-  });
+  std::erase_if(offsets, [&](const auto& each) { return !is_chosen(each.first); });
   if (!offsets.empty()) return offsets;
   return Fail(ErrorCode::kNotFound,
               kind == GroupKind::kShare ? "it has no start offset there"
