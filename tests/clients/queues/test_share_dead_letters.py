@@ -5,8 +5,8 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
-from queues import (ACCEPT, ENABLE, GROUP, LETTERS, LIMIT, LOCK, OK, REJECT, RELEASE, SECONDS, TOPIC, Queue, QueueTest, Record, Topic,
-                    about, now_ms, only_kronika)
+from queues import (ACCEPT, ENABLE, GROUP, LETTERS, LIMIT, LOCK, OK, REJECT, RELEASE, SECONDS, START, TOPIC, Queue, QueueTest, Record,
+                    Topic, about, now_ms, only_kronika)
 
 import clients
 import results
@@ -104,6 +104,15 @@ class DeadLetters(QueueTest):
         queue.reaches(3, 0)
         self.assertEqual([0], offsets_in(target))
         self.assertRegex(about(target.read()[0])["message"], "expire")
+
+    def test_a_record_of_the_target_itself_gets_no_further_letter(self):
+        queue = Queue(self, self.topic("dlq.loop")).create(ENABLE)
+        queue.set_configs(GROUP, {START: "earliest", LETTERS: queue.name})
+        queue.join()
+        queue.write(2)
+        reject(queue, 2)
+        queue.reaches(2, 0)
+        self.assertEqual([0, 1], list(queue.read()))
 
     def test_a_name_without_the_prefix_is_refused(self):
         queue = self.queue()
