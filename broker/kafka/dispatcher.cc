@@ -90,6 +90,12 @@ void Dispatcher::RunWithinQuotas(const net::Peer& peer, Accepted& request) {
   throttle->Identify(context.caller->principal, context.client_id);
   const metadata::QuotaType type = QuotaOf(request.api, context.version);
   if (!throttle->MustWait(type)) return Run(peer, request);
+  if (const auto times = quota_waits_told_.Next(services_.loop->Now())) {
+    services_.log->Info(
+        "a new connection of {} from {} waits for a quota that is used up, {} since this was last "
+        "said; `kronika quota list` shows the quotas",
+        context.caller->principal, peer.address, *times);
+  }
   throttle->Hold([this, &peer, type, held = std::move(request)]() mutable {
     if (!held.context.connection->throttle->MustClose(type)) return Run(peer, held);
     held.path.done(net::Outcome::Close("its client is more than ten minutes ahead of its " +

@@ -89,6 +89,7 @@ class Dispatcher final : public net::RequestSink {
   std::map<std::uint64_t, ConnectionState> connections_;
   std::set<std::tuple<std::string, std::int16_t, std::int16_t>> refusals_logged_;
   Rarely malformed_told_;
+  Rarely quota_waits_told_;
   DispatcherStats stats_;
   const std::shared_ptr<ErrorCounts> errors_ = std::make_shared<ErrorCounts>();
   TopicTraffic traffic_;

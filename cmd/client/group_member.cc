@@ -77,6 +77,11 @@ Result<GroupMember::Outcome> GroupMember::React(KafkaError error, std::string_vi
           ErrorCode::kFenced,
           "another member has taken over the instance id " + options_.instance_id.value_or(""),
           where);
+    case KafkaError::kInconsistentGroupProtocol:
+      return std::unexpected(FromKafka(
+          error, where,
+          "its members have no assignor in common with this one, or it is no consumer group; a "
+          "share group is read with --share"));
     default:
       return std::unexpected(FromKafka(error, where, detail));
   }

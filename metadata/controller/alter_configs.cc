@@ -119,7 +119,7 @@ std::optional<Refusal> PlanTopic(const ControllerView& view, const Topic& topic,
   for (const auto& change : request.changes) {
     std::optional<std::string> value;
     const ConfigDefinition* known = FindTopicConfig(change.name);
-    if (!known) return RefuseUnknown(TopicConfigs(), change.name);
+    if (!known) return Refuse(RefusalCode::kInvalidConfig, WhyNoTopicConfig(change.name));
     const auto now = own.find(change.name);
     const std::string_view current = now == own.end() ? known->default_value : now->second;
     if (auto wrong = Change(*known, change, current, value)) return wrong;

@@ -8,6 +8,7 @@
 #include "base/contains.h"
 #include "base/text/utf8.h"
 #include "metadata/configs/share_settings.h"
+#include "metadata/configs/topic_configs.h"
 #include "metadata/controller/refuse.h"
 #include "metadata/controller/topic_rules.h"
 #include "metadata/image/format_version.h"
@@ -23,6 +24,8 @@ Status ApplyGroupChange(const Image& image, const ConfigChange& change, ConfigVa
   if (change.operation == ConfigOperation::kDelete) return {};
   const ConfigDefinition* known = FindConfig(GroupConfigs(), change.name);
   if (known == nullptr) {
+    if (FindTopicConfig(change.name) != nullptr)
+      return Refused(change.name + " is a config of topics, not of groups");
     if (!change.name.starts_with("streams."))
       return CheckConfigs(GroupConfigs(), {{change.name, ""}});
     return Refused(change.name + " cannot be set: Kronika has no streams groups");

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "metadata/configs/group_configs.h"
 #include "metadata/configs/topic_configs.h"
 #include "metadata/controller/refuse.h"
 #include "metadata/image/format_version.h"
@@ -71,14 +72,20 @@ CheckedConfigs CheckTopicConfigs(
   }
   for (const auto& [name, value] : given) {
     const ConfigDefinition* known = FindTopicConfig(name);
-    const Status checked = known != nullptr ? CheckConfig(*known, value)
-                                            : CheckConfigs(TopicConfigs(), {{name, value}});
-    if (!checked) return refuse(checked.error().text);
+    if (known == nullptr) return refuse(WhyNoTopicConfig(name));
+    if (const Status checked = CheckConfig(*known, value); !checked)
+      return refuse(checked.error().text);
   }
   CheckedConfigs out;
   for (auto& [name, value] : given)
     out.configs.push_back({.name = name, .value = std::move(value)});
   return out;
+}
+
+std::string WhyNoTopicConfig(const std::string& name) {
+  if (FindConfig(GroupConfigs(), name) != nullptr)
+    return name + " is a config of groups, not of topics";
+  return CheckConfigs(TopicConfigs(), {{name, ""}}).error().text;
 }
 
 std::optional<Refusal> CheckShareConfigsOfTopic(const Image& image,

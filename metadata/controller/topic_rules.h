@@ -30,6 +30,9 @@ struct CheckedConfigs {
 CheckedConfigs CheckTopicConfigs(
     const std::vector<std::pair<std::string, std::optional<std::string>>>& configs);
 
+// For a name that FindTopicConfig does not know.
+std::string WhyNoTopicConfig(const std::string& name);
+
 // Of all configs that a topic is to have: whether the cluster and the topic can have those that
 // share groups mind.
 std::optional<Refusal> CheckShareConfigsOfTopic(const Image& image,

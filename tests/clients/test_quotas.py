@@ -113,6 +113,7 @@ class Rates(ClusterTest):
             with self.subTest(run):
                 print(*run, f"{rate.result() / RATE:.3f} of the quota")
                 self.assertAlmostEqual(RATE, rate.result(), delta=RATE / 10)
+        self.assertIn("waits for a quota that is used up", self.cluster.log(0))
 
 
 class UsersAndAddresses(SecuredTest):

@@ -1,9 +1,15 @@
 // `kronika group config`: shows and changes the configs of consumer groups and share groups.
 //
 // Main thread.
+#include <fmt/core.h>
+
+#include <algorithm>
+
 #include "cmd/cli/client_arguments.h"
 #include "cmd/kronika/topic/config_edits.h"
 #include "metadata/configs/config_definition.h"
+#include "metadata/configs/share_settings.h"
+#include "metadata/configs/topic_configs.h"
 
 namespace kronika::cmd {
 namespace {
@@ -42,6 +48,23 @@ Status CheckResetKeys(const Arguments& arguments, Cluster& cluster, const Config
   return {};
 }
 
+// Brokers check only the name, since the topic may be made later.
+void WarnOfUnfitDeadLetterTopic(Cluster& cluster, const std::vector<client::ConfigEdit>& edits) {
+  const auto edit =
+      std::ranges::find(edits, metadata::kDeadLetterTopicConfig, &client::ConfigEdit::name);
+  const std::string topic = edit == edits.end() ? "" : edit->value.value_or("");
+  if (topic.empty()) return;
+  const auto configs = client::DescribeConfigs(cluster, ConfigOwner::Topic(topic));
+  const auto enables = [](const client::ConfigInfo& config) {
+    return config.name == metadata::kTakesDeadLettersConfig && config.value == "true";
+  };
+  const bool is_missing = !configs && configs.error().code == ErrorCode::kNotFound;
+  if (!is_missing && (!configs || std::ranges::any_of(*configs, enables))) return;
+  PrintMessage(fmt::format(
+      "warning: dead letters wait until topic {0} takes them: `kronika topic {1} {0} -c {2}=true`",
+      topic, is_missing ? "create" : "alter", metadata::kTakesDeadLettersConfig));
+}
+
 int RunGroupConfig(const Arguments& arguments, Cluster& cluster, Format format) {
   if (arguments.Has("SETTING") || arguments.Has("--reset")) {
     if (!arguments.Has("GROUP")) return UsageError({ErrorCode::kInvalidArgument, "name the group"});
@@ -51,6 +74,7 @@ int RunGroupConfig(const Arguments& arguments, Cluster& cluster, Format format) 
     if (const Status known = CheckResetKeys(arguments, cluster, owner); !known)
       return OperationError(known.error());
     if (const auto ended = ApplyConfigEdits(cluster, arguments, owner, *edits)) return *ended;
+    WarnOfUnfitDeadLetterTopic(cluster, *edits);
   }
   const auto table = GroupConfigTable(arguments, cluster);
   if (!table) return OperationError(table.error());

@@ -93,10 +93,10 @@ class ShareReader {
     consumer_.Close();
     if (read && count_ == 0 && !setup_.follow && !interrupt_.Raised()) {
       PrintMessage(fmt::format(
-          "share group {0} has no record to give. A new group begins at the "
-          "topic's end unless its config share.auto.offset.reset is earliest. `kronika group "
-          "reset-offsets {0} --topic {1} --to-earliest` moves it back",
-          setup_.group, setup_.topic));
+          "share group {0} has no record to give now. Those that `kronika group describe {0}` "
+          "counts as lag are held by others, or wait for their time. A new group begins at the "
+          "topic's end, unless its config share.auto.offset.reset is earliest",
+          setup_.group));
     }
     return read ? acknowledged_ : read;
   }

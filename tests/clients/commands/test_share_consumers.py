@@ -7,6 +7,7 @@ tool prints (scenes.py).
 
 import json
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -137,6 +138,11 @@ class Commands(QueueTest):
         done = self.kronika("verify", "check", history, check=False)
         self.assertEqual(1, done.returncode)
         self.assertRegex(done.stdout, r"\d+ lost: WRONG")
+        group = re.search(r"verify-queue-\d+", self.kronika("group", "list").stdout)[0]
+        self.kronika("group", "config", group, "kronika.share.delay.ms=3600000")
+        self.kronika("topic", "produce", "verify-queue-input", stdin="late\n")
+        done = self.kronika("verify", "check", history, "--settle-seconds", "2", check=False)
+        self.assertIn("the group does not get on", done.stdout)
 
 
 class ConsoleScenes:

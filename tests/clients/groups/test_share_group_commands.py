@@ -105,6 +105,36 @@ class ShareGroupCommands(ClusterTest):
         self.rows(f"restore {folder}", target)
         self.assertEqual([(5, 0), (0, 5)], self.positions(name, target))
         self.assertEqual([(name, "7")], [(each["group"], each["value"]) for each in self.rows("group config", target)])
+        copy = self.cluster.command("restore", folder, "--topic", f"{name}={name}-copy")
+        self.assertIn(f"group {name} exists, so it keeps the configs that it has", copy.stderr)
+        self.assertNotIn(name, [each["group"] for each in self.rows("group config")])
+
+    def test_configs_in_the_wrong_place_and_an_unfit_dead_letter_topic_are_named(self):
+        name = self.queue("mistyped")
+        self.assertIn("a config of topics", self.refused(f"group config {name} kronika.delivery.headers=true"))
+        for verb in ("alter", "create"):
+            self.assertIn("a config of groups", self.refused(f"topic {verb} {name if verb == 'alter' else 'new'} -c kronika.share.delay.ms=5"))
+        self.assertIn("--share", self.refused(f"topic consume {name} --group {name}"))
+
+        def warning():
+            return self.cluster.command("group", "config", name, f"{DEAD_LETTERS}=dlq.{name}").stderr
+        self.assertIn(f"`kronika topic create dlq.{name} -c", warning())
+        self.rows(f"topic create dlq.{name}")
+        self.assertIn(f"`kronika topic alter dlq.{name} -c", warning())
+        self.rows(f"topic alter dlq.{name} -c errors.deadletterqueue.group.enable=true")
+        self.assertEqual("", warning())
+        self.rows(f"group config {name} --reset {DEAD_LETTERS}")
+
+    def test_a_topic_without_a_leader_holds_up_no_work_on_another(self):
+        name, offline = self.queue("beside"), self.topic("offline")
+        self.rows(f"topic create {offline} -p 1 --replication-factor 1")
+        self.rows(f"group reset-offsets {name} --topic {offline} --to-earliest")
+        broker = self.rows(f"topic describe {offline}")["partitions"][0]["leader"] - 1
+        self.cluster.kill(broker)
+        self.addCleanup(self.cluster.start)
+        moved = self.rows(f"group reset-offsets {name} --topic {name} --shift-by 1")
+        self.assertEqual([1, 1], [each["new_offset"] for each in moved])
+        self.assertEqual([1], [each["groups"] for each in self.rows(f"backup {self.folder / name} --topic {name}")])
 
     def test_a_backup_brings_start_offsets_and_dead_letters_back(self):
         name, folder = self.queue("saved", "--replication-factor", "1"), self.folder / "backup"
