@@ -51,6 +51,10 @@ class Metrics(MonitoredTest):
         offsets = [(topic, partition, 0, "") for partition in range(self.BROKERS)]
         wait_for(lambda: not any(member.commit(*offsets)), 30, "the coordinator takes commits")
         wait_for(lambda: any("kronika_consumer_group_lag{" in page for page in self.pages()), 30, "the lag is known")
+        self.cluster.command("group", "reset-offsets", "workers", "--share", "--topic", topic, "--to-earliest")
+        self.cluster.command("quota", "set", "--client-id", topic, "producer_byte_rate=5")
+        with wire.Connection(self.cluster.port(self.leader_of(topic)), 30, topic) as paused:
+            wait_for(lambda: paused.produce(topic, BATCH) and f'client_id="{topic}"' in "".join(self.pages()), 30, "a pause is counted")
         return topic
 
     def pages(self):
@@ -62,11 +66,7 @@ class Metrics(MonitoredTest):
             self.assertEqual("", promtool("check", "metrics", stdin=page))
 
     def test_the_docs_list_the_names_labels_and_types_that_are_served(self):
-        topic = self.busy_topic()
-        self.cluster.command("group", "reset-offsets", "workers", "--share", "--topic", topic, "--to-earliest")
-        self.cluster.command("quota", "set", "--client-id", "paused", "producer_byte_rate=5")
-        with wire.Connection(self.cluster.port(self.leader_of(topic)), 30, "paused") as paused:
-            wait_for(lambda: paused.produce(topic, BATCH) and 'client_id="paused"' in "".join(self.pages()), 30, "a pause is counted")
+        self.busy_topic()
         served = set()
         for line in "".join(self.pages()).splitlines():
             if line.startswith("# TYPE"):
