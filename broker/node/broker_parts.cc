@@ -11,6 +11,7 @@
 #include "broker/node/broker.h"
 #include "broker/node/stored_state.h"
 #include "broker/recovery/survivor.h"
+#include "broker/replicas/retention.h"
 #include "broker/scrub/scrub_parts.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/broker_states.h"
@@ -206,9 +207,12 @@ void Broker::MakeCoordinators() {
   share_parts_ = std::make_unique<ShareParts>(ShareParts::Environment{
       running_, seams_.log, transaction_parts_->calls, *leadership_, *admin_, *group_coordinator_,
       image, partition, settings_, config_.topic_defaults, config_.self.broker});
-  share_parts_->for_partitions.clock_is_confirmed = [this] {
-    return IsAgreedClockConfirmed(*groups_, seams_.loop);
+  auto& clock_is_confirmed = share_parts_->for_partitions.clock_is_confirmed;
+  clock_is_confirmed = [this, jumps = ClockDoubt()]() mutable {
+    return jumps.Look(seams_.loop.Now(), groups_->AgreedWallMs(), {}).empty() &&
+           IsAgreedClockConfirmed(*groups_, seams_.loop);
   };
+  clock_is_confirmed();  // a jump is seen between two calls
 }
 
 metadata::BrokerAbilities Broker::Abilities() const {

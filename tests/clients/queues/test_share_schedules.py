@@ -13,7 +13,7 @@ from queues import ACCEPT, GROUP, LETTERS, LIMIT, LOCK, RELEASE, SECONDS, TOPIC,
 import clients
 import results
 from cluster import repeats
-from process import wait_for
+from process import run, wait_for
 from schemas import ERRORS
 
 BACKOFF, BACKOFF_MAX = "kronika.share.retry.backoff.ms", "kronika.share.retry.backoff.max.ms"
@@ -180,6 +180,39 @@ class Schedules(QueueTest):
                         {UNFINISHED: 0}, {UNFINISHED: 1 << 30}, {LIMIT: 0}, {"share.auto.offset.reset": "by_duration:soon"}):
             with self.subTest(configs):
                 self.assertEqual("INVALID_CONFIG", queue.refusal(GROUP, configs))
+
+
+@only_kronika
+class ClockThatJumps(QueueTest):
+    BROKERS = 1
+    # The wall clock is a day ahead while a file exists. libfaketime hangs in a program with jemalloc.
+    LIBRARY = """
+        #include <sys/syscall.h>
+        #include <time.h>
+        #include <unistd.h>
+        int clock_gettime(clockid_t clock, struct timespec* out) {
+          int failed = syscall(SYS_clock_gettime, clock, out);
+          if (clock == CLOCK_REALTIME && syscall(SYS_faccessat, 0, FILE_NAME, F_OK) == 0) out->tv_sec += 86400;
+          return failed;
+        }
+    """
+
+    @classmethod
+    def new_cluster(cls):
+        cls.ahead, library = cls.folder / "ahead", cls.folder / "clock.so"
+        run(["gcc", "-shared", "-fPIC", f'-DFILE_NAME="{cls.ahead}"', "-xc", "-", "-o", library], stdin=cls.LIBRARY)
+        cls.ENVIRONMENT = {"LD_PRELOAD": str(library)}
+        return super().new_cluster()
+
+    def test_nothing_expires_after_a_jump(self):
+        queue, delayed = self.queue({TTL: HOUR}), self.queue({DELAY: HOUR})
+        queue.write(1, time_ms=now_ms() - 2 * HOUR), queue.write(1), delayed.write(1)
+        member = queue.member()
+        self.assertEqual({1: 1}, member.take())
+        queue.write(3)
+        self.ahead.touch()
+        self.assertEqual({0: 1}, delayed.member().take(), "the broker goes by the new time")
+        self.assertEqual(first_time(range(2, 5)), member.poll(1000))
 
 
 if __name__ == "__main__":
