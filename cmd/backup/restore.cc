@@ -11,7 +11,6 @@
 #include "cmd/backup/formats/words.h"
 #include "cmd/backup/load.h"
 #include "cmd/backup/settings.h"
-#include "cmd/backup/survey.h"
 #include "cmd/backup/tenants.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/configs.h"
@@ -286,24 +285,40 @@ Status EndRestore(Cluster& cluster, std::vector<TopicRestore>& topics) {
   return {};
 }
 
+Result<bool> HasBegun(Cluster& cluster, const std::string& share_group) {
+  // Asking for a coordinator would make this topic, also in a dry run.
+  const auto offsets = cluster.DescribeTopic("__consumer_offsets");
+  if (!offsets && offsets.error().code == ErrorCode::kNotFound) return false;
+  client::Coordinator coordinator(cluster, share_group);
+  const auto positions =
+      client::DescribeShareOffsets(coordinator, client::Now() + PatienceOf(cluster));
+  if (!positions && positions.error().code == ErrorCode::kUnsupported) return false;
+  if (!positions) return std::unexpected(positions.error());
+  return std::ranges::any_of(*positions, [](const auto& each) {
+    return each.second.start_offset >= 0 || each.second.error != kafka::KafkaError::kNone;
+  });
+}
+
 // In a cluster that is in use, settings would bring back rights and filters that were taken away
-// since. But a share group that the restore makes would drop what it rejects without its configs.
+// since. But a share group that begins anew would drop what it rejects without its configs.
 Status KeepOnlyConfigsOfNewShareGroups(Cluster& cluster, Contents& contents, Watcher& watcher) {
   Settings others = std::exchange(contents.settings, {});
-  auto& kept = contents.settings.group_configs;
-  for (const auto& [group, offsets] : contents.share_groups)
-    kept.insert(others.group_configs.extract(group));
-  if (others != Settings{}) {
-    watcher.Warn(
-        "the cluster has other topics, so quotas, the configs of brokers and consumer groups, "
-        "users and ACLs are left out");
+  for (const auto& [group, offsets] : contents.share_groups) {
+    auto configs = others.group_configs.extract(group);
+    if (configs.empty()) continue;
+    KRONIKA_ASSIGN(const bool has_begun, HasBegun(cluster, group));
+    if (!has_begun) {
+      contents.settings.group_configs.insert(std::move(configs));
+      continue;
+    }
+    std::string text = "share group " + group + " is in use and keeps its configs; the backup has";
+    for (const auto& [name, value] : configs.mapped()) text += fmt::format(" {}={}", name, value);
+    watcher.Warn(text);
   }
-  if (kept.empty()) return {};
-  KRONIKA_ASSIGN(const auto present, ListAllGroups(cluster));
-  for (const client::ListedGroup& each : present) {
-    if (kept.erase(each.group) > 0)
-      watcher.Warn("group " + each.group + " exists, so it keeps the configs that it has");
-  }
+  if (others == Settings{}) return {};
+  watcher.Warn(
+      "the cluster has other topics, so quotas, users, ACLs and the configs of brokers and groups "
+      "are left out, but for those of share groups whose offsets are restored");
   return {};
 }
 
@@ -368,7 +383,7 @@ Status Carry(Cluster& cluster, const Contents& contents, std::vector<TopicRestor
              Watcher& watcher) {
   for (TopicRestore& topic : topics) KRONIKA_TRY(topic.Create());
   for (TopicRestore& topic : topics) KRONIKA_TRY(topic.Load());
-  // Before the groups: a restore that goes on leaves the configs of existing groups alone.
+  // Before the groups: a restore that goes on leaves the configs of those that have begun alone.
   KRONIKA_TRY(RestoreGroupConfigs(cluster, contents.settings, watcher));
   for (const client::GroupKind kind : kGroupKinds)
     KRONIKA_TRY(RestoreGroups(cluster, kind, contents.GroupsOf(kind), watcher));

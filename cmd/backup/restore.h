@@ -4,7 +4,8 @@
 // 1. All files are read and checked, and the cluster is asked whether it would take the topics.
 // 2. The topics are created with a mark that names their batches, and keeps producers, retention
 //    and compaction away. A topic that has this mark already is from an interrupted run.
-// 3. The batches, the groups' offsets and, in a cluster without other topics, the settings follow.
+// 3. The batches follow, then the groups' configs, their offsets, and the other settings. A cluster
+//    with other topics gets no settings but the configs of share groups that have not begun there.
 // 4. The marks are taken away.
 #pragma once
 

@@ -119,6 +119,26 @@ Result<Survey> ReadSteadyMetadata(Cluster& cluster, const SurveyScope& scope, Wa
   return last;
 }
 
+// Each broker lists the groups that it coordinates. Those of a partition that is between two
+// leaders would be missing without a word.
+Result<std::vector<client::ListedGroup>> ListAllGroups(Cluster& cluster) {
+  const std::string topic = "__consumer_offsets";
+  const client::Moment deadline = client::Now() + PatienceOf(cluster);
+  const auto first = cluster.DescribeTopic(topic);
+  if (client::IsDenied(first) || (!first && first.error().code == ErrorCode::kNotFound))
+    return client::ListGroups(cluster, {});
+  const auto leader = [](const auto& each) { return std::pair(each.leader, each.leader_epoch); };
+  do {
+    KRONIKA_ASSIGN(const auto before, cluster.AwaitLeaders(topic, deadline));
+    auto groups = client::ListGroups(cluster, {});
+    const auto after = cluster.DescribeTopic(topic);
+    if (!groups ||
+        (after && std::ranges::equal(before.partitions, after->partitions, {}, leader, leader)))
+      return groups;
+  } while (client::Now() < deadline);
+  return Fail(ErrorCode::kTimedOut, "its leaders change all the time", "topic " + topic);
+}
+
 // A share group reads a partition that was added to its topic from the beginning. A restored group
 // would not know that it was added.
 void AddUnreadPartitions(Contents& contents) {
@@ -166,24 +186,6 @@ Status ReadEnds(Cluster& cluster, StoredTopic& topic) {
 }
 
 }  // namespace
-
-Result<std::vector<client::ListedGroup>> ListAllGroups(Cluster& cluster) {
-  const std::string topic = "__consumer_offsets";
-  const client::Moment deadline = client::Now() + PatienceOf(cluster);
-  const auto first = cluster.DescribeTopic(topic);
-  if (client::IsDenied(first) || (!first && first.error().code == ErrorCode::kNotFound))
-    return client::ListGroups(cluster, {});
-  const auto leader = [](const auto& each) { return std::pair(each.leader, each.leader_epoch); };
-  do {
-    KRONIKA_ASSIGN(const auto before, cluster.AwaitLeaders(topic, deadline));
-    auto groups = client::ListGroups(cluster, {});
-    const auto after = cluster.DescribeTopic(topic);
-    if (!groups ||
-        (after && std::ranges::equal(before.partitions, after->partitions, {}, leader, leader)))
-      return groups;
-  } while (client::Now() < deadline);
-  return Fail(ErrorCode::kTimedOut, "its leaders change all the time", "topic " + topic);
-}
 
 Result<ConfigMap> DynamicConfigs(Cluster& cluster, std::int32_t broker) {
   const bool all = broker == kAllBrokers;

@@ -12,7 +12,6 @@
 
 #include "cmd/backup/formats/contents.h"
 #include "cmd/backup/formats/watcher.h"
-#include "cmd/client/consumer_groups.h"
 
 namespace kronika::backup {
 
@@ -33,10 +32,6 @@ struct Survey {
 };
 
 Result<Survey> SurveyCluster(client::Cluster& cluster, const SurveyScope& scope, Watcher& watcher);
-
-// Each broker lists the groups that it coordinates. Those of a partition that is between two
-// leaders would be missing without a word.
-Result<std::vector<client::ListedGroup>> ListAllGroups(client::Cluster& cluster);
 
 // What was set for this broker, or for kAllBrokers, while the cluster ran.
 Result<ConfigMap> DynamicConfigs(client::Cluster& cluster, std::int32_t broker);

@@ -102,11 +102,13 @@ class ShareGroupCommands(ClusterTest):
         self.rows(f"group config {name} --reset share.delivery.count.limit")
         target = self.target()
         self.rows("topic create other", target)
+        self.rows(f"group reset-offsets {name} --share --topic other --to-earliest", target)
+        self.rows(f"group delete-offsets {name} --topic other", target)  # the group exists, but has not begun
         self.rows(f"restore {folder}", target)
         self.assertEqual([(5, 0), (0, 5)], self.positions(name, target))
         self.assertEqual([(name, "7")], [(each["group"], each["value"]) for each in self.rows("group config", target)])
         copy = self.cluster.command("restore", folder, "--topic", f"{name}={name}-copy")
-        self.assertIn(f"group {name} exists, so it keeps the configs that it has", copy.stderr)
+        self.assertIn("is in use and keeps its configs; the backup has share.delivery.count.limit=7", copy.stderr)
         self.assertNotIn(name, [each["group"] for each in self.rows("group config")])
 
     def test_configs_in_the_wrong_place_and_an_unfit_dead_letter_topic_are_named(self):
