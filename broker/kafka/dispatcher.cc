@@ -92,8 +92,8 @@ void Dispatcher::RunWithinQuotas(const net::Peer& peer, Accepted& request) {
   if (!throttle->MustWait(type)) return Run(peer, request);
   if (const auto times = quota_waits_told_.Next(services_.loop->Now())) {
     services_.log->Info(
-        "a new connection of {} from {} waits for a quota that is used up, {} since this was last "
-        "said; `kronika quota list` shows the quotas",
+        "a new connection of {} from {} waits for a quota that is used up, {} times since this was "
+        "last said; `kronika quota list` shows the quotas",
         context.caller->principal, peer.address, *times);
   }
   throttle->Hold([this, &peer, type, held = std::move(request)]() mutable {

@@ -31,12 +31,16 @@ void DeadLetterSender::Send() {
 void DeadLetterSender::Read(std::vector<RangeMap<Unfinished>::Part> records) {
   const metadata::ShareSettings& settings = environment_.settings();
   ShareHost& host = environment_.host;
-  const OffsetRange all{0, INT64_MAX};
-  if (settings.dead_letter_topic.empty()) return End({&all, 1});
+  // A group that reads its dead-letter topic would get the letters of letters, and so on for ever.
+  const metadata::ImagePtr image = environment_.broker.image();
+  const metadata::PartitionRef own = image->FindGroup(host.group_id());
+  if (settings.dead_letter_topic.empty() ||
+      (own && own.topic->name == settings.dead_letter_topic)) {
+    const OffsetRange all{0, INT64_MAX};
+    return End({&all, 1});
+  }
   auto route = environment_.broker.dead_letters.Route(host.group_id(), settings.dead_letter_topic);
   if (!route) return TryAgain(route.error().text);
-  // These records are in that topic already. The group would get their letters, and so on for ever.
-  if (route->source_topic == settings.dead_letter_topic) return End({&all, 1});
   if (environment_.broker.dead_letter_batches >= kDeadLetterBatchesMax)
     return SendAfter(kDeadLetterPauseMin);
   SetCounted(true);

@@ -61,8 +61,8 @@ void WarnOfUnfitDeadLetterTopic(Cluster& cluster, const std::vector<client::Conf
   const bool is_missing = !configs && configs.error().code == ErrorCode::kNotFound;
   if (!is_missing && (!configs || std::ranges::any_of(*configs, enables))) return;
   PrintMessage(fmt::format(
-      "warning: dead letters wait until topic {0} takes them: `kronika topic {1} {0} -c {2}=true`",
-      topic, is_missing ? "create" : "alter", metadata::kTakesDeadLettersConfig));
+      "warning: topic {0} takes no dead letters yet: `kronika topic {1} {0} -c {2}=true`", topic,
+      is_missing ? "create" : "alter", metadata::kTakesDeadLettersConfig));
 }
 
 int RunGroupConfig(const Arguments& arguments, Cluster& cluster, Format format) {
