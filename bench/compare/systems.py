@@ -28,13 +28,14 @@ class System:
 
     name = ""
     cluster_class: Any = None
+    brokers = BROKERS
 
     def __init__(self, folder: Path, tuned: bool = False, workers: int | None = None) -> None:
         self.tuned = tuned
         settings = cluster.USUAL_JOURNAL | ({"broker_defaults": json.dumps(TUNED)} if tuned else {})
         settings |= {"workers": workers} if workers else {}
-        self.cluster = self.cluster_class(BROKERS, settings, folder)
-        self.bootstrap = ",".join(f"127.0.0.1:{self.cluster.port(i)}" for i in range(BROKERS))
+        self.cluster = self.cluster_class(self.brokers, settings, folder)
+        self.bootstrap = ",".join(f"127.0.0.1:{self.cluster.port(i)}" for i in range(self.brokers))
 
     def __enter__(self):
         begin = time.monotonic()
@@ -44,7 +45,7 @@ class System:
             self.cluster.stop()
             raise
         self.start_seconds = time.monotonic() - begin
-        self.pids = [self.cluster.pid(i) for i in range(BROKERS)]
+        self.pids = [self.cluster.pid(i) for i in range(self.brokers)]
         return self
 
     def __exit__(self, *_):
@@ -57,8 +58,8 @@ class System:
         run([cluster.BINARY, *words, "-b", self.bootstrap])
 
     def create(self, topic: str, partitions: int, configs: tuple[str, ...] = ()) -> None:
-        self.command("topic", "create", topic, "-p", str(partitions), "-r", str(BROKERS),
-                     *(f"--config={config}" for config in ("min.insync.replicas=2", *configs)))
+        self.command("topic", "create", topic, "-p", str(partitions), "-r", str(self.brokers),
+                     *(f"--config={config}" for config in (f"min.insync.replicas={self.brokers // 2 + 1}", *configs)))
 
     def delete(self, topic: str) -> None:
         """Until its bytes have left the disk, which could not hold those of all rows."""
@@ -90,12 +91,12 @@ class Kronika(System):
     def wait_for_first_start(self) -> None:
         def files(broker: int) -> int:
             return len(list(self.cluster.data(broker).glob(f"journal/*-{JOURNAL_FILE_BYTES}.wal")))
-        wait_for(lambda: min(map(files, range(BROKERS))) >= JOURNAL_FILES, 300, "the journals are filled with zeros", 0.2)
+        wait_for(lambda: min(map(files, range(self.brokers))) >= JOURNAL_FILES, 300, "the journals are filled with zeros", 0.2)
 
     def own_counters(self):
         """Sums over the brokers of what only Kronika tells."""
         sums = {"commits": 0, "journal_bytes": 0, "frames": 0, "produce_requests": 0, "fetch_requests": 0}
-        for broker in range(BROKERS):
+        for broker in range(self.brokers):
             status = self.cluster.status(broker)
             sums["commits"] += status["journal"]["commits"]
             sums["journal_bytes"] += status["journal"]["bytes_written"]

@@ -7,6 +7,7 @@ cost:   the brokers' CPU for a small batch with many quotas, among them all four
 import argparse
 import contextlib
 import dataclasses
+import os
 import socket
 import statistics
 import struct
@@ -21,7 +22,6 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "support"
 import acls
 import measure
 import rows
-import systems
 from process import Process, wait_for
 from schemas import APIS
 
@@ -56,10 +56,25 @@ class Brokers(acls.Brokers):
         return dataclasses.replace(load, words=(*load.words, *login), seconds=seconds, mb=0)
 
     def total(self, metric: str) -> float:
-        return sum(float(self.cluster.metric(broker, metric)) for broker in range(systems.BROKERS))
+        return sum(float(self.cluster.metric(broker, metric)) for broker in range(self.brokers))
 
     def moved_bytes(self) -> float:
         return self.total("kronika_client_bytes_received_total") + self.total("kronika_client_bytes_sent_total")
+
+
+class BrokerOnOwnCore(Brokers):
+    """As on a host of its own, it never waits for a core that clients or other brokers use."""
+
+    brokers = 1
+
+    def __enter__(self) -> "BrokerOnOwnCore":
+        own, *others = sorted(os.sched_getaffinity(0))
+        if not others:
+            sys.exit("--own-core needs two cores")
+        os.sched_setaffinity(0, {own})
+        super().__enter__()
+        os.sched_setaffinity(0, others)
+        return self
 
 
 def measure_cost(folder: Path, words: argparse.Namespace) -> None:
@@ -83,7 +98,7 @@ def flood_of_requests(brokers: Brokers) -> Iterator[None]:
             time.sleep(0.05)
     with contextlib.ExitStack() as stack, ThreadPoolExecutor(1) as pool:
         sockets = [stack.enter_context(brokers.cluster.connect(broker, PROTOCOL, FLOODER)).socket
-                   for broker in range(systems.BROKERS) for _ in range(FLOOD_CONNECTIONS)]
+                   for broker in range(brokers.brokers) for _ in range(FLOOD_CONNECTIONS)]
         for each in sockets:
             each.setblocking(False)
         running = True
@@ -127,7 +142,7 @@ def beside(brokers: Brokers, quiet: rows.Load, flood: contextlib.AbstractContext
 
 
 def measure_floods(folder: Path, words: argparse.Namespace) -> None:
-    with Brokers(folder / "cluster", 0) as brokers:
+    with (BrokerOnOwnCore if words.own_core else Brokers)(folder / "cluster", 0) as brokers:
         for user in (QUIET, FLOODER):
             brokers.cluster.add_user(user)
         for load in (QUIET_LOAD, *(LOADS[name] for name in FLOODS if name in LOADS)):
@@ -148,6 +163,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="tenants.sh", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("what", choices=("floods", "cost"))
     parser.add_argument("--only", action="append", choices=FLOODS, help="only this flood; may be given again")
+    parser.add_argument("--own-core", action="store_true", help="floods meet one broker that has a core to itself")
     parser.add_argument("--quotas", type=int, default=10_000)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=8, help="of one run")
