@@ -114,8 +114,8 @@ class ShareGroupCommands(ClusterTest):
     def test_configs_in_the_wrong_place_and_an_unfit_dead_letter_topic_are_named(self):
         name = self.queue("mistyped")
         self.assertIn("a config of topics", self.refused(f"group config {name} kronika.delivery.headers=true"))
-        for verb in ("alter", "create"):
-            self.assertIn("a config of groups", self.refused(f"topic {verb} {name if verb == 'alter' else 'new'} -c kronika.share.delay.ms=5"))
+        for words in (f"alter {name}", "create new"):
+            self.assertIn("a config of groups", self.refused(f"topic {words} -c kronika.share.delay.ms=5"))
         self.assertIn("--share", self.refused(f"topic consume {name} --group {name}"))
 
         def warning():
