@@ -202,6 +202,8 @@ func runFailover(ctx context.Context, o options) figures {
 	const around = 100
 	q := newQueueOfSingles(ctx, o)
 	defer q.close()
+	ctx, cancel := context.WithTimeout(ctx, 90*time.Second)
+	defer cancel()
 	var killed atomic.Bool
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin)
