@@ -60,9 +60,10 @@ func connect(bootstrap string, more ...kgo.Opt) *kgo.Client {
 	return client
 }
 
+// Its buffer is small enough that the quota of test_quotas.py pauses it for less than the ten seconds after which a write fails.
 func produce(bootstrap, topic, codec, count string) {
 	client := connect(bootstrap, kgo.ProducerBatchCompression(codecs[codec]), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ProducerLinger(20*time.Millisecond))
+		kgo.ProducerLinger(20*time.Millisecond), kgo.MaxBufferedRecords(10_000))
 	defer client.Close()
 	number, err := strconv.Atoi(count)
 	check(err)
