@@ -70,10 +70,4 @@ def run_rows(system: Any, rows: Sequence[Coordinated], scale: float) -> Iterator
         wanted = [row for row in rows if row.load == warm_up.load and (row.queue, system.name) != ("delayed", "kafka")]
         warming = [replace(warm_up, name=f"{warm_up.name}-{part + 1}") for part in range(parts[system.name] if wanted else 0)]
         for row in warming + wanted:
-            try:
-                yield row, (run_queue if row.queue else run_row)(system, row, scale)
-            except RuntimeError as error:
-                # With Kafka the consumer may get no further record. That row has no bar for it, and the others are measured by then.
-                if (row.queue, system.name) != ("failover", "kafka"):
-                    raise
-                print(f"{error}; the row stays empty", flush=True)
+            yield row, (run_queue if row.queue else run_row)(system, row, scale)
