@@ -69,6 +69,8 @@ TopicSettings ResolveSettings(const Topic& topic, const ConfigMap& defaults) {
   const bool deletes = !topic.internal() && (!compacts || policy.contains("delete"));
   const bool restoring = !topic.internal() && topic.Config(kRestoreConfig) != nullptr;
   const bool cleans = !restoring || KRONIKA_PLANTED("cleaned-while-restored");
+  const bool delivery_headers = IsSwitchedOn(topic, kDeliveryHeadersConfig);
+  const bool takes_dead_letters = IsSwitchedOn(topic, kTakesDeadLettersConfig);
   const std::string_view compression = ValueInForce("compression.type", topic, defaults);
   const auto codec = std::ranges::find(kCodecs, compression);
   const auto level = FindConfig(TopicConfigs(), fmt::format("compression.{}.level", compression));
@@ -86,7 +88,8 @@ TopicSettings ResolveSettings(const Topic& topic, const ConfigMap& defaults) {
       .segment_bytes = number("segment.bytes"),
       .segment_ms = number("segment.ms"),
       .index_interval_bytes = static_cast<std::int32_t>(number("index.interval.bytes")),
-      .compacts = compacts && cleans,
+      // Compaction would drop records that wait. Only a default can ask for it on such a topic.
+      .compacts = compacts && cleans && !delivery_headers && !takes_dead_letters,
       .deletes = deletes && cleans,
       .retention_ms = number("retention.ms"),
       .retention_bytes = number("retention.bytes"),
@@ -95,8 +98,8 @@ TopicSettings ResolveSettings(const Topic& topic, const ConfigMap& defaults) {
       .compaction_lag_max_ms = number("max.compaction.lag.ms"),
       .delete_retention_ms = number("delete.retention.ms"),
       .restoring = restoring,
-      .delivery_headers = IsSwitchedOn(topic, kDeliveryHeadersConfig),
-      .takes_dead_letters = IsSwitchedOn(topic, kTakesDeadLettersConfig)};
+      .delivery_headers = delivery_headers,
+      .takes_dead_letters = takes_dead_letters};
 }
 
 std::vector<DescribedConfig> DescribeTopicConfigs(const Topic& topic, const ConfigMap& node_file,

@@ -55,10 +55,6 @@ Result<DeadLetterRoute> DeadLetterCalls::Route(GroupId source, const std::string
     return Fail(ErrorCode::kUnavailable,
                 fmt::format("set {}=true on it", metadata::kTakesDeadLettersConfig));
   }
-  if (settings.compacts) {
-    return Fail(ErrorCode::kUnavailable,
-                "compaction would drop letters: set its cleanup.policy to delete");
-  }
   const std::int32_t number = from.partition->number;
   return DeadLetterRoute{
       .source_topic = from.topic->name,

@@ -80,6 +80,17 @@ TEST(TopicConfigs, TheTopicsOwnValueWinsThenTheNodeFileThenTheTable) {
   EXPECT_EQ(settings.index_interval_bytes, 4096);
 }
 
+TEST(TopicConfigs, NoDefaultCompactsDelayedRecordsOrDeadLetters) {
+  const ConfigMap defaults = {{"cleanup.policy", "compact"}};
+  Topic topic;
+  EXPECT_TRUE(ResolveSettings(topic, defaults).compacts);
+  for (const std::string_view name : {kDeliveryHeadersConfig, kTakesDeadLettersConfig}) {
+    topic.configs = {{std::string(name), "true"}};
+    EXPECT_FALSE(ResolveSettings(topic, defaults).compacts) << name;
+    EXPECT_FALSE(ResolveSettings(topic, defaults).deletes) << name;
+  }
+}
+
 TEST(TopicConfigs, DescriptionNamesSourceAndSynonyms) {
   Topic topic;
   topic.configs = {{"max.message.bytes", "100"}, {"message.downconversion.enable", "false"}};
