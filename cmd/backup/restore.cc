@@ -44,6 +44,22 @@ void DropForeignConfigs(StoredTopic& topic, Watcher& watcher) {
   });
 }
 
+// Brokers compact no topic with delivery times or dead letters, whatever their default is, and
+// refuse that policy as its own.
+void DropInheritedCompaction(StoredTopic& topic, const RestoreChoices& choices) {
+  const auto policy = topic.inherited.find("cleanup.policy");
+  if (policy == topic.inherited.end() || !policy->second.contains("compact") ||
+      topic.configs.contains(policy->first))
+    return;
+  if (topic.InForce(metadata::kDeliveryHeadersConfig) != "true" &&
+      topic.InForce(metadata::kTakesDeadLettersConfig) != "true")
+    return;
+  if (std::exchange(policy->second, "delete").contains("delete")) return;
+  for (const char* limit : {"retention.ms", "retention.bytes"}) {
+    if (!choices.configs.contains(limit)) topic.configs[limit] = "-1";
+  }
+}
+
 // Of the topics in `names`, under their new names.
 GroupOffsets Renamed(const GroupOffsets& groups, const std::map<std::string, std::string>& names) {
   GroupOffsets out;
@@ -82,6 +98,7 @@ Result<Contents> Choose(Contents all, const RestoreChoices& choices, Watcher& wa
     DropForeignConfigs(topic, watcher);
     topic.replication_factor = choices.replication_factor.value_or(topic.replication_factor);
     for (const auto& [config, value] : choices.configs) topic.configs[config] = value;
+    DropInheritedCompaction(topic, choices);
   }
   if (choices.groups) {
     for (const client::GroupKind kind : kGroupKinds)
@@ -286,9 +303,6 @@ Status EndRestore(Cluster& cluster, std::vector<TopicRestore>& topics) {
 }
 
 Result<bool> HasBegun(Cluster& cluster, const std::string& share_group) {
-  // Asking for a coordinator would make this topic, also in a dry run.
-  const auto offsets = cluster.DescribeTopic("__consumer_offsets");
-  if (!offsets && offsets.error().code == ErrorCode::kNotFound) return false;
   client::Coordinator coordinator(cluster, share_group);
   const auto positions =
       client::DescribeShareOffsets(coordinator, client::Now() + PatienceOf(cluster));
@@ -299,14 +313,32 @@ Result<bool> HasBegun(Cluster& cluster, const std::string& share_group) {
   });
 }
 
+// A group that has no offsets yet may have a backlog in any topic.
+void WarnOfGroupsLeftOut(const Settings& left_out, Watcher& watcher) {
+  constexpr std::size_t kNamedMax = 10;
+  if (left_out.group_configs.empty()) return;
+  std::vector<std::string_view> named;
+  for (const auto& [group, configs] : left_out.group_configs) {
+    if (named.size() < kNamedMax) named.push_back(group);
+  }
+  watcher.Warn(fmt::format(
+      "the configs of {} groups are left out ({}{}); if one is to read the restored topics, set "
+      "them with `kronika group config` before its consumers start",
+      left_out.group_configs.size(), fmt::join(named, ", "),
+      left_out.group_configs.size() > kNamedMax ? ", ..." : ""));
+}
+
 // In a cluster that is in use, settings would bring back rights and filters that were taken away
 // since. But a share group that begins anew would drop what it rejects without its configs.
 Status KeepOnlyConfigsOfNewShareGroups(Cluster& cluster, Contents& contents, Watcher& watcher) {
   Settings others = std::exchange(contents.settings, {});
+  // Asking for a coordinator would make this topic, also in a dry run.
+  const auto offsets_topic = cluster.DescribeTopic("__consumer_offsets");
+  const bool has_groups = offsets_topic || offsets_topic.error().code != ErrorCode::kNotFound;
   for (const auto& [group, offsets] : contents.share_groups) {
     auto configs = others.group_configs.extract(group);
     if (configs.empty()) continue;
-    KRONIKA_ASSIGN(const bool has_begun, HasBegun(cluster, group));
+    KRONIKA_ASSIGN(const bool has_begun, has_groups ? HasBegun(cluster, group) : false);
     if (!has_begun) {
       contents.settings.group_configs.insert(std::move(configs));
       continue;
@@ -319,6 +351,7 @@ Status KeepOnlyConfigsOfNewShareGroups(Cluster& cluster, Contents& contents, Wat
   watcher.Warn(
       "the cluster has other topics, so quotas, users, ACLs and the configs of brokers and groups "
       "are left out, but for those of share groups whose offsets are restored");
+  WarnOfGroupsLeftOut(others, watcher);
   return {};
 }
 
@@ -349,9 +382,11 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Wat
   }
   if (!others.empty()) KRONIKA_TRY(KeepOnlyConfigsOfNewShareGroups(cluster, contents, watcher));
   if (contents.NeedsShareGroups()) {
-    KRONIKA_TRY(
-        CheckVersion(cluster, metadata::kVersionOfShareGroups,
-                     "; or leave out the groups, share groups among them, with --no-groups"));
+    const bool topics_need_them = Contents{.topics = contents.topics}.NeedsShareGroups();
+    KRONIKA_TRY(CheckVersion(
+        cluster, metadata::kVersionOfShareGroups,
+        topics_need_them ? ""
+                         : "; or leave out the groups, share groups among them, with --no-groups"));
   }
   if (contents.settings.HasQuotasOrGroupConfigs())
     KRONIKA_TRY(CheckVersion(cluster, metadata::kVersionOfQuotas));

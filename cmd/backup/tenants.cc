@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "cmd/client/admin/configs.h"
+#include "cmd/client/share_groups.h"
 #include "metadata/configs/group_configs.h"
 #include "metadata/configs/share_settings.h"
 #include "metadata/controller/alter_quotas.h"
@@ -42,6 +43,17 @@ Status SetOrWarn(Cluster& cluster, const std::string& group,
   return {};
 }
 
+bool EndsRecordsUnseen(std::string_view config) {
+  return config == "kronika.share.filter" || config == "kronika.share.ttl.ms";
+}
+
+Result<bool> HasShareGroup(Cluster& cluster, const std::string& group) {
+  client::Coordinator coordinator(cluster, group);
+  const auto found = client::DescribeShareGroup(coordinator, client::Now() + PatienceOf(cluster));
+  if (!found) return std::unexpected(found.error());
+  return found->has_value();
+}
+
 // In one request, since the configs of a group are checked against each other. The dead-letter
 // topic goes alone: these brokers may want another prefix, which must not cost the other configs.
 Status RestoreConfigsOfGroup(Cluster& cluster, const std::string& group, const ConfigMap& configs,
@@ -52,9 +64,21 @@ Status RestoreConfigsOfGroup(Cluster& cluster, const std::string& group, const C
     if (metadata::FindConfig(metadata::GroupConfigs(), name) == nullptr) {
       watcher.Warn(
           fmt::format("group {}: {} is left out, as Kronika has no such config", group, name));
-    } else if (!present.contains(name)) {
-      (name == metadata::kDeadLetterTopicConfig ? dead_letters : edits).push_back({name, value});
+      continue;
     }
+    if (present.contains(name)) continue;
+    if (EndsRecordsUnseen(name)) {
+      // The operator may have taken it away since.
+      KRONIKA_ASSIGN(const bool known, present.empty() ? HasShareGroup(cluster, group) : true);
+      if (known) {
+        watcher.Warn(
+            fmt::format("group {}: {}={} is left out, as the cluster has this group "
+                        "without it; `kronika group config` sets it",
+                        group, name, value));
+        continue;
+      }
+    }
+    (name == metadata::kDeadLetterTopicConfig ? dead_letters : edits).push_back({name, value});
   }
   KRONIKA_TRY(SetOrWarn(cluster, group, edits, "its configs are left out", watcher));
   return SetOrWarn(cluster, group, dead_letters,

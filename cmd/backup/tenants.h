@@ -12,7 +12,8 @@ namespace kronika::backup {
 // is left out with a warning.
 Status ReadTenants(client::Cluster& cluster, bool with_groups, Settings& out, Watcher& watcher);
 
-// These two set what the cluster lacks. What it will never take is left out with a warning.
+// These two set what the cluster lacks. What it will never take is left out with a warning, and
+// so are the filter and the lifetime of a group that it knows.
 Status RestoreGroupConfigs(client::Cluster& cluster, const Settings& settings, Watcher& watcher);
 Status RestoreQuotas(client::Cluster& cluster, const client::Quotas& quotas, Watcher& watcher);
 

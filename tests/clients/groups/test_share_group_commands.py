@@ -43,11 +43,11 @@ class ShareGroupCommands(ClusterTest):
         self.rows(f"group reset-offsets {name} --share --topic {name} --to-earliest")
         return name
 
-    def target(self, sample=None):
+    def target(self, sample=None, **settings):
         """Another cluster, of one broker."""
         folder = self.folder / self.topic("target")
         folder.mkdir()
-        target = Kronika(1, self.SETTINGS, folder)
+        target = Kronika(1, self.SETTINGS | settings, folder)
         self.addCleanup(target.stop)
         if sample:
             target.found()
@@ -111,6 +111,31 @@ class ShareGroupCommands(ClusterTest):
         self.assertIn("is in use and keeps its configs; the backup has share.delivery.count.limit=7", copy.stderr)
         self.assertNotIn(name, [each["group"] for each in self.rows("group config")])
 
+    def test_a_filter_that_was_taken_away_does_not_come_back(self):
+        source, folder = self.target(), self.folder / "filtered"
+        for words in ("topic create jobs", "group reset-offsets workers --share --topic jobs --to-earliest",
+                      "group config workers kronika.share.filter=region=eu kronika.share.ttl.ms=60000",
+                      "group config unborn share.auto.offset.reset=earliest", f"backup {folder}",
+                      "group config workers --reset kronika.share.filter --reset kronika.share.ttl.ms", "topic delete jobs --now"):
+            self.rows(words, source)
+        self.assertIn("kronika.share.filter=region=eu is left out", source.command("restore", folder).stderr)
+        self.assertEqual(["unborn"], [each["group"] for each in self.rows("group config", source)])
+
+        target = self.target()
+        self.rows("topic create other", target)
+        self.assertIn("the configs of 1 groups are left out (unborn)", target.command("restore", folder).stderr)
+        self.assertEqual(["kronika.share.filter", "kronika.share.ttl.ms"], [each["key"] for each in self.rows("group config", target)])
+
+    def test_a_default_of_compaction_spares_a_queue_and_its_restore(self):
+        source, folder = self.target(topic_defaults="{cleanup.policy: compact}"), self.folder / "compacting"
+        self.rows("topic create later -c kronika.delivery.headers=true", source)
+        source.command("topic", "produce", "later", stdin="a compacted topic would want a key\n")
+        self.rows(f"backup {folder}", source)
+        target = self.target()
+        self.rows(f"restore {folder}", target)
+        self.assertEqual({"kronika.delivery.headers": "true", "retention.ms": "-1", "retention.bytes": "-1"},
+                         backups.own_configs(target, "later"))
+
     def test_configs_in_the_wrong_place_and_an_unfit_dead_letter_topic_are_named(self):
         name = self.queue("mistyped")
         self.assertIn("a config of topics", self.refused(f"group config {name} kronika.delivery.headers=true"))
@@ -164,7 +189,7 @@ class ShareGroupCommands(ClusterTest):
             update = {"feature": "kronika.metadata.version", "max_version_level": 10, "upgrade_type": 1}
             self.assertEqual(0, APIS["UpdateFeatures"].ask(connection, timeout_ms=30_000, feature_updates=[update])["error_code"])
         self.assertRegex(self.refused(f"restore {folder} --topic {name}", old), "version 11.*`kronika cluster upgrade`.*--no-groups")
-        self.assertRegex(self.refused(f"restore {folder} --no-groups", old), "version 11.*`kronika cluster upgrade`")
+        self.assertRegex(self.refused(f"restore {folder} --no-groups", old), "version 11.*`kronika cluster upgrade`(?!.*--no-groups)")
         self.assertEqual(["orders"], [each["name"] for each in self.rows("topic list", old)])
         self.rows(f"restore {folder} --topic {name} --no-groups", old)
 
