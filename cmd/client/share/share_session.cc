@@ -65,7 +65,7 @@ Result<typename Request::Response> ShareSession::Call(Request request, const Pen
   return answer;
 }
 
-Status ShareSession::Show(const auto& fetched, const OnShareRecord& on_record) {
+Status ShareSession::Show(const auto& fetched, Milliseconds lock, const OnShareRecord& on_record) {
   const std::int32_t partition = fetched.partition_index;
   KRONIKA_TRY(CheckPart(fetched, Where(partition)));
   if (!fetched.records) return {};
@@ -85,7 +85,7 @@ Status ShareSession::Show(const auto& fetched, const OnShareRecord& on_record) {
     pass_to(record.offset);
     next = record.offset + 1;
     if (acquired != end && acquired->first_offset <= record.offset)
-      on_record({partition, acquired->delivery_count, batch, record});
+      on_record({partition, acquired->delivery_count, lock, batch, record});
   });
   if (!read)
     return Fail(read.error().code, read.error().text, Where(partition) + " " + read.error().where);
@@ -125,10 +125,11 @@ Status ShareSession::Fetch(const ShareLimits& limits, Milliseconds wait_max,
     });
   });
   if (!answer) return std::unexpected(answer.error());
+  const Milliseconds lock(answer->acquisition_lock_timeout_ms);
   Status status;
   for (const auto& topic : answer->responses) {
     for (const auto& fetched : topic.partitions) {
-      if (Status shown = Show(fetched, on_record); status) status = std::move(shown);
+      if (Status shown = Show(fetched, lock, on_record); status) status = std::move(shown);
     }
   }
   return status;

@@ -28,6 +28,7 @@ struct ShareLimits {
 struct ShareRecord {
   std::int32_t partition;
   std::int16_t delivery_count;
+  Milliseconds lock;  // how long it is held
   const wal::BatchHeader& batch;
   const wal::RecordView& record;
 };
@@ -76,7 +77,7 @@ class ShareSession {
 
   template <class Request>
   Result<typename Request::Response> Call(Request request, const Pending& sent, Milliseconds wait);
-  Status Show(const auto& fetched, const OnShareRecord& on_record);
+  Status Show(const auto& fetched, Milliseconds lock, const OnShareRecord& on_record);
   void SendAcknowledgements(std::int32_t epoch);
   void Tell(const Pending& sent, const std::function<Status(std::int32_t)>& outcome_of) const;
   std::string Where(std::int32_t partition) const;

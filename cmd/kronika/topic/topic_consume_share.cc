@@ -3,11 +3,14 @@
 // Main thread.
 // 1. A record is acknowledged only after the standard output has taken it.
 // 2. With -n no more records are acquired than are printed, as each delivery counts.
-// 3. Without -f it ends when no leader has a record for it. Records are released only then, or they
-//    would come again until their deliveries are used up.
+// 3. Without -f it ends when no leader has a record for it.
+// 4. Records are released only at the end, and nothing is fetched once they may have lost their
+//    locks: they would come again until their deliveries are used up.
+// 5. Fetches shrink to what the output takes well within a lock.
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <set>
 
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/health_view.h"
@@ -102,6 +105,9 @@ class ShareReader {
   }
 
  private:
+  using Places = std::set<std::pair<std::int32_t, std::int64_t>>;  // partition and offset
+  static constexpr std::int64_t kFetchRecordsMax = client::ShareLimits().records_max;
+
   std::int64_t Wanted() const { return setup_.records_max.value_or(INT64_MAX) - count_; }
 
   Status ReadAll() {
@@ -117,26 +123,53 @@ class ShareReader {
         why = polled.error();
         cluster_.PauseAfter(why);
       }
-      if (setup_.follow) continue;
+      if (setup_.follow && printed_.empty()) continue;
       if (consumer_.drained()) break;
+      if (Wanted() > 0 && client::Now() >= release_at_) {
+        PrintMessage("it ends here, as the printed records lose their locks; more may be waiting");
+        break;
+      }
       if (client::Now() >= deadline) return std::unexpected(why);
     }
     return {};
   }
 
   Status Poll() {
-    client::ShareLimits limits{.exact = setup_.records_max.has_value()};
-    if (Wanted() < limits.records_max) limits.records_max = static_cast<std::int32_t>(Wanted());
-    const std::size_t flushed = printed_.size();
-    Status polled = consumer_.Poll(limits, [this](const client::ShareRecord& each) {
+    const client::ShareLimits limits{
+        .records_max = static_cast<std::int32_t>(std::min(Wanted(), fetch_records_max_)),
+        .exact = setup_.records_max || fetch_records_max_ < kFetchRecordsMax};
+    Places places;
+    client::Moment first_at;
+    client::Milliseconds lock{};
+    Status polled = consumer_.Poll(limits, [&](const client::ShareRecord& each) {
       if (Wanted() == 0) return;
+      if (printed_.contains({each.partition, each.record.offset})) {
+        release_at_ = client::Now();  // its partition has a new leader
+        return;
+      }
+      if (places.empty()) first_at = client::Now();
+      lock = each.lock;
       ++count_;
       setup_.printer.Print(each.partition, each.record);
-      printed_.emplace_back(each.partition, each.record.offset);
+      places.emplace(each.partition, each.record.offset);
     });
-    if (RecordPrinter::OutputIsGone()) printed_.resize(flushed);
-    if (setup_.follow || setup_.type != AcknowledgeType::kRelease) AcknowledgePrinted();
+    if (RecordPrinter::OutputIsGone()) places.clear();
+    if (!places.empty()) FitFetches(std::ssize(places), client::Now() - first_at, lock);
+    if (setup_.type == AcknowledgeType::kRelease && !places.empty())
+      release_at_ = std::min(release_at_, first_at + (lock / 2));
+    printed_.merge(places);
+    if (setup_.type != AcknowledgeType::kRelease) AcknowledgePrinted();
     return polled;
+  }
+
+  void FitFetches(std::int64_t records, client::Moment::duration took, client::Milliseconds lock) {
+    const client::Moment::duration allowed = lock / 4;
+    if (took > allowed) {
+      fetch_records_max_ = std::max<std::int64_t>(1, records * allowed.count() / took.count());
+    } else if (took < allowed / 2) {
+      ++fetch_records_max_;  // slowly, as a pipe takes many records at once and then none
+    }
+    fetch_records_max_ = std::min(fetch_records_max_, kFetchRecordsMax);
   }
 
   void AcknowledgePrinted() {
@@ -160,7 +193,9 @@ class ShareReader {
   const ShareSetup& setup_;
   Interrupt& interrupt_;
   client::ShareConsumer consumer_;
-  std::vector<std::pair<std::int32_t, std::int64_t>> printed_;  // and not acknowledged
+  Places printed_;  // and not acknowledged
+  client::Moment release_at_ = client::Moment::max();
+  std::int64_t fetch_records_max_ = kFetchRecordsMax;
   std::int64_t count_ = 0;
   Status acknowledged_;
 };

@@ -10,6 +10,7 @@ import os
 import re
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
@@ -70,6 +71,28 @@ class Commands(QueueTest):
         self.assertEqual(["a", "b"], self.consume(queue, "--acknowledge", "release"))
         self.assertEqual(["a", "b"], self.consume(queue))
 
+    def test_waiting_for_more_records_than_there_are_costs_one_delivery(self):
+        queue = self.queue("a", 1, "share.delivery.count.limit=2")
+        self.assertEqual(["a"], self.consume(queue, "--acknowledge", "release", "-f", "-n", "5"))
+        self.assertEqual(["a"], self.consume(queue))
+
+    def stalled(self, queue, *words):
+        """A command whose output is read only when the locks of its first fetch have expired."""
+        command = [word for word in self.commands(queue)[0] if word != "-f"]
+        slow = self.enterContext(subprocess.Popen([*command, *words], stdout=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0))
+        self.addCleanup(slow.kill)
+        first = slow.stdout.read(1)  # it stands at the full pipe
+        self.assertEqual(1, len(self.consume(queue, "-f", "-n", "1", "--acknowledge", "release")))
+        output, errors = slow.communicate(timeout=SECONDS)
+        return (first + output).decode().splitlines(), errors.decode(), slow.returncode
+
+    def test_released_records_are_not_fetched_again_when_their_locks_expire(self):
+        queue = self.queue(["x" * 200_000], 1, "share.record.lock.duration.ms=200", "share.delivery.count.limit=3")
+        printed, _, code = self.stalled(queue, "--acknowledge", "release")
+        self.assertEqual((1, 0), (len(printed), code))
+        self.kronika("group", "config", queue, "share.record.lock.duration.ms=30000")
+        self.assertEqual(1, len(self.consume(queue)))
+
     def test_rejected_records_become_dead_letters(self):
         self.kronika("topic", "create", "dlq.rejected", "-p", "1", "-c", "errors.deadletterqueue.group.enable=true")
         queue = self.queue("ab", 1, "errors.deadletterqueue.topic.name=dlq.rejected", "errors.deadletterqueue.copy.record.enable=true")
@@ -91,13 +114,20 @@ class Commands(QueueTest):
 
     def test_an_acceptance_that_comes_too_late_is_told(self):
         queue = self.queue(["x" * 200_000], 1, "share.record.lock.duration.ms=200")
-        command = [word for word in self.commands(queue)[0] if word != "-f"]
-        slow = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
+        _, errors, code = self.stalled(queue)
+        self.assertIn("may come again: INVALID_RECORD_STATE", errors)
+        self.assertEqual(1, code)
+
+    def test_fetches_shrink_for_a_slow_reader(self):
+        queue = self.queue([f"{number:<20000}" for number in range(100)], 1, "share.record.lock.duration.ms=1500")
+        slow = self.enterContext(subprocess.Popen(self.commands(queue)[0], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
         self.addCleanup(slow.kill)
-        slow.stdout.read(1)  # it stands at the full pipe
-        self.assertEqual(1, len(self.consume(queue, "-f", "-n", "1", "--acknowledge", "release")))
-        self.assertIn("may come again: INVALID_RECORD_STATE", slow.communicate(timeout=SECONDS)[1])
-        self.assertEqual(1, slow.returncode)
+        printed = []
+        while printed.count(99) < 2:  # the first fetch takes all, and loses its locks
+            printed.append(int(slow.stdout.readline()))
+            time.sleep(0.02)  # the reader's work
+        self.assertLess(printed.count(0), 3)
+        wait_for(lambda: json.loads(self.kronika("group", "describe", queue, "--format", "json").stdout)["lag"] == 0, SECONDS, "no lag")
 
     def test_a_member_follows_its_leader_and_leaves_at_a_signal(self):
         for program, code in enumerate((0, 130)):
