@@ -45,11 +45,7 @@ class QueueChecker {
   QueueCounts Run() {
     for (const auto& [where, record] : history_.records) {
       for (const Delivery& each : record.deliveries) CheckDelivery(where.first, each, record);
-      for (const Seen& each : record.dead_letters) {
-        // The letter of a record that retention took has no value.
-        if (each.transaction != kForeignValue || where.first.role != Role::kExpiring)
-          Identify(where.first, each, SIZE_MAX, "a dead letter");
-      }
+      for (const DeadLetter& each : record.dead_letters) CheckDeadLetter(where.first, each, record);
     }
     for (const auto& [number, transaction] : history_.transactions) {
       if (transaction.outcome != Outcome::kCommitted && !shown_.contains(number)) continue;
@@ -112,6 +108,25 @@ class QueueChecker {
                  fmt::format("{} came although line {} confirmed the record's end", what,
                              asked.answer_line));
     }
+  }
+
+  void CheckDeadLetter(Place place, const DeadLetter& letter, const RecordHistory& record) {
+    // The letter of a record that retention took has no value.
+    const bool has_value =
+        letter.seen.transaction != kForeignValue || place.role != Role::kExpiring;
+    if (has_value && Identify(place, letter.seen, SIZE_MAX, "a dead letter") == nullptr) return;
+    const auto wrong = [&](std::string_view why) {
+      Add(FindingKind::kUnexpected, place, letter.seen.offset,
+          fmt::format("a dead letter is of a record that {}", why));
+    };
+    bool rejected = false;
+    for (const Acknowledgement& asked : record.acknowledgements) {
+      if (asked.type == AcknowledgeType::kAccept && asked.answer == Answer::kConfirmed)
+        return wrong("was accepted");
+      rejected |= asked.type == AcknowledgeType::kReject && asked.answer != Answer::kRefused;
+    }
+    if (!rejected && letter.deliveries < kDeliveryLimit)
+      wrong(fmt::format("nobody rejected, after {} deliveries", letter.deliveries));
   }
 
   void Account(const Queued& queued) {

@@ -24,6 +24,7 @@ inline constexpr Role kQueueRoles[] = {Role::kInput, Role::kExpiring};
 // The group's back-off.
 inline constexpr std::int64_t kBackoffMs = 100;
 inline constexpr std::int64_t kBackoffMaxMs = 400;
+inline constexpr std::int64_t kDeliveryLimit = 5;
 
 // Its topics are new when it begins.
 struct QueueRun {
@@ -69,10 +70,15 @@ struct Acknowledgement {
   std::size_t answer_line = SIZE_MAX;
 };
 
+struct DeadLetter {
+  Seen seen;
+  std::int64_t deliveries = 0;  // as its header tells them
+};
+
 struct RecordHistory {
   std::vector<Delivery> deliveries;
   std::vector<Acknowledgement> acknowledgements;
-  std::vector<Seen> dead_letters;  // not in the text: the check reads them from their topic
+  std::vector<DeadLetter> dead_letters;  // not in the text: the check reads them from their topic
 };
 
 // The group's start offset in a partition, and the log's start just afterwards.

@@ -38,6 +38,7 @@ std::int64_t NewNumber(Rng& rng) {
 std::vector<client::ConfigEdit> QueueGroupConfigs(const QueueRun& run) {
   return {{"share.auto.offset.reset", "earliest"},
           {"share.isolation.level", "read_committed"},
+          {"share.delivery.count.limit", std::to_string(kDeliveryLimit)},
           {"share.heartbeat.interval.ms", "500"},
           {"share.session.timeout.ms", "3000"},
           {"share.record.lock.duration.ms", std::to_string(kLockDuration.count())},

@@ -53,12 +53,13 @@ bool TakeDeadLetter(const wal::RecordView& letter, QueueHistory& history) {
   });
   const auto partition = ParseWhole<std::int32_t>(DeadLetterHeader(letter, "partition"));
   const auto offset = ParseWhole<std::int64_t>(DeadLetterHeader(letter, "offset"));
-  if (role == std::end(kQueueRoles) || !partition || !offset ||
+  const auto deliveries = ParseWhole<std::int64_t>(DeadLetterHeader(letter, "delivery.count"));
+  if (role == std::end(kQueueRoles) || !partition || !offset || !deliveries ||
       DeadLetterHeader(letter, "group") != history.run.Group())
     return false;
   Seen seen = SeenOf(letter);
   seen.offset = *offset;
-  history.records[{Place{*role, *partition}, *offset}].dead_letters.push_back(seen);
+  history.records[{Place{*role, *partition}, *offset}].dead_letters.push_back({seen, *deliveries});
   return true;
 }
 

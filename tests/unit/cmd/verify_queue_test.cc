@@ -39,10 +39,11 @@ class VerifyQueue : public testing::Test {
     text_ += PositionLine({{role_, 0}, group_start, log_start});
   }
   // "KIND@OFFSET;" of each finding.
-  std::string Check(const std::vector<Seen>& dead_letters = {}) {
+  std::string Check(const std::vector<Seen>& dead_letters = {},
+                    std::int64_t deliveries = kDeliveryLimit) {
     QueueHistory history = ParseQueueHistory(text_).value();
     for (const Seen& each : dead_letters)
-      history.records[{Place{role_, 0}, each.offset}].dead_letters.push_back(each);
+      history.records[{Place{role_, 0}, each.offset}].dead_letters.push_back({each, deliveries});
     Findings findings;
     counts_ = CheckQueue(history, findings);
     std::string out;
@@ -88,6 +89,18 @@ TEST_F(VerifyQueue, APassedRecordThatWasNotFinishedIsLost) {
   EXPECT_EQ(Check(), "");
   Pass(5, 5);
   EXPECT_EQ(Check(), "lost@0;lost@1;lost@2;lost@3;lost@4;");
+}
+
+TEST_F(VerifyQueue, ADeadLetterNeedsARejectionOrTheLastDelivery) {
+  for (const std::int64_t offset : {0, 1, 2, 3}) Commit(offset);
+  for (const std::int64_t offset : {1, 2, 3}) Deliver(1, offset);
+  Ask(1, 1, kReject);
+  Ask(1, 2, kReject);
+  text_ += Lines(1).Answer(0, {2}, false);
+  Confirm(1, 3, kAccept);
+  const std::vector<Seen> letters = {{0, 0, 0}, {1, 1, 0}, {2, 2, 0}, {3, 3, 0}};
+  EXPECT_EQ(Check(letters, kDeliveryLimit - 1), "unexpected@0;unexpected@2;unexpected@3;");
+  EXPECT_EQ(Check(letters, kDeliveryLimit), "unexpected@3;");
 }
 
 TEST_F(VerifyQueue, RetentionExplainsOnlyWhatItTookBeforeTheGroupPassedIt) {
