@@ -150,6 +150,8 @@ void QueueLoad::Write(const QueueOperator::Then& then) {
       {.codec = world_.rng.Chance(0.3) ? wal::Codec::kLz4 : wal::Codec::kNone});
   std::vector<TransactionalWrite> writes(1 + world_.rng.Below(4));
   const std::int64_t now_ms = world_.loop.WallNowMs();
+  // Only a clock that has jumped gets there, and the oracle excuses no such record.
+  const auto after_the_run = std::to_string(now_ms + 900'000);
   for (auto& write : writes) {
     write.value = fmt::format("q{}.{}", written_++, std::string(world_.rng.Below(200), 'v'));
     const auto soon = std::to_string(now_ms + static_cast<std::int64_t>(world_.rng.Below(1500)));
@@ -159,6 +161,8 @@ void QueueLoad::Write(const QueueOperator::Then& then) {
     } else if (world_.rng.Chance(0.05)) {
       write.key = kExpiringKey;
       record.headers.emplace_back("kronika-expires-at", soon);
+    } else if (written_ % 2 == 0) {
+      record.headers.emplace_back("kronika-expires-at", after_the_run);
     }
     record.key = write.key;
     builder.Add(record);

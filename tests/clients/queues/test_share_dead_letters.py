@@ -1,6 +1,8 @@
 """Dead letters: what they hold, and that a record stays unfinished until its letter is written. Rights, of targets and sessions."""
 
 import json
+import random
+import re
 import sys
 from pathlib import Path
 
@@ -8,6 +10,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent))
 from queues import (ACCEPT, ENABLE, GROUP, LETTERS, LIMIT, LOCK, OK, REJECT, RELEASE, SECONDS, START, TOPIC, Queue, QueueTest, Record,
                     Topic, about, now_ms, only_kronika)
 
+import bounds
 import clients
 import results
 from schemas import APIS, ERRORS
@@ -68,6 +71,23 @@ class DeadLetters(QueueTest):
         reject(queue, 3)
         queue.reaches(3, 0)
         self.assertEqual([(b"small", 6), (None, 6), (b"last", 6)], [(each.value, len(each.headers)) for each in target.read().values()])
+
+    def test_kafka_20723_a_batch_is_not_decompressed_as_a_whole(self):
+        queue, target = self.with_target({COPY: "true"})
+        large = Record(random.Random(1).randbytes(1 << 10) + bytes(1 << 20))  # brokers refuse a higher ratio
+        queue.write([large] * 160 + [Record(b"last")], gzip=True)
+        broker = Path(f"/proc/{self.cluster.pid(queue.leader())}")
+
+        def peak_mib():
+            return int(re.search(r"VmHWM:\s*(\d+)", (broker / "status").read_text())[1]) >> 10
+        member = queue.member()
+        member.take(161)
+        (broker / "clear_refs").write_text("5")  # the peak begins anew
+        before = peak_mib()
+        self.assertEqual(OK, member.acknowledge((0, 159, ACCEPT), (160, 160, REJECT)))
+        queue.reaches(161, 0)
+        self.assertEqual([b"last"], [each.value for each in target.read().values()])
+        bounds.within(64, peak_mib() - before, "MiB that the broker has grown by")
 
     def test_kafka_20771_letters_are_cut_into_batches_that_the_target_takes(self):
         queue, target = self.with_target({COPY: "true"}, {"max.message.bytes": 2000})

@@ -61,6 +61,7 @@ class Mistakes:
         self.assertEqual({0: 2}, queue.member().take())
         returned.finish(ACCEPT, [1])
 
+    @bounds.three_tries
     def test_kafka_19227_an_acknowledgement_that_makes_room_wakes_a_fetch(self):
         queue = self.queue({LOCKS: 100})
         queue.write(100), queue.write(1)
@@ -70,7 +71,9 @@ class Mistakes:
         waiting = waiter.begin_fetch(max_wait_ms=10 * SECONDS * 1000)
         self.assertEqual({}, queue.member().poll(100))  # by its end the other fetch waits
         holder.finish(ACCEPT, range(100))
+        accepted = time.monotonic()
         self.assertEqual({100: 1}, waiting().counts)
+        bounds.within(2, time.monotonic() - accepted, "seconds until the fetch is answered")  # a timer would wake it after 5
 
     @only_kronika
     def test_kafka_20742_an_added_partition_begins_at_its_first_record(self):
