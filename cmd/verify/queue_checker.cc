@@ -115,18 +115,15 @@ class QueueChecker {
     const bool has_value =
         letter.seen.transaction != kForeignValue || place.role != Role::kExpiring;
     if (has_value && Identify(place, letter.seen, SIZE_MAX, "a dead letter") == nullptr) return;
-    const auto wrong = [&](std::string_view why) {
-      Add(FindingKind::kUnexpected, place, letter.seen.offset,
-          fmt::format("a dead letter is of a record that {}", why));
+    const auto may_have_rejected = [](const Acknowledgement& asked) {
+      return asked.type == AcknowledgeType::kReject && asked.answer != Answer::kRefused;
     };
-    bool rejected = false;
-    for (const Acknowledgement& asked : record.acknowledgements) {
-      if (asked.type == AcknowledgeType::kAccept && asked.answer == Answer::kConfirmed)
-        return wrong("was accepted");
-      rejected |= asked.type == AcknowledgeType::kReject && asked.answer != Answer::kRefused;
-    }
-    if (!rejected && letter.deliveries < kDeliveryLimit)
-      wrong(fmt::format("nobody rejected, after {} deliveries", letter.deliveries));
+    if (letter.deliveries >= kDeliveryLimit ||
+        std::ranges::any_of(record.acknowledgements, may_have_rejected))
+      return;
+    Add(FindingKind::kUnexpected, place, letter.seen.offset,
+        fmt::format("it is a dead letter after {} deliveries, and nobody rejected it",
+                    letter.deliveries));
   }
 
   void Account(const Queued& queued) {

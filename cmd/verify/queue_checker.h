@@ -9,7 +9,8 @@
 // 4. A committed record that the group's start offset has passed is accepted or a dead letter,
 //    unless retention had taken it whenever the start offset was seen behind it. An acceptance
 //    without an answer counts until another worker gets the record.
-// 5. A dead letter is of a record that was rejected or has used its deliveries, and not accepted.
+// 5. A dead letter is of a record that was rejected or has used its deliveries. It may have an
+//    acceptance, too: brokers confirm any for a record that the start offset has passed.
 #pragma once
 
 #include <cstdint>

@@ -100,7 +100,7 @@ TEST_F(VerifyQueue, ADeadLetterNeedsARejectionOrTheLastDelivery) {
   Confirm(1, 3, kAccept);
   const std::vector<Seen> letters = {{0, 0, 0}, {1, 1, 0}, {2, 2, 0}, {3, 3, 0}};
   EXPECT_EQ(Check(letters, kDeliveryLimit - 1), "unexpected@0;unexpected@2;unexpected@3;");
-  EXPECT_EQ(Check(letters, kDeliveryLimit), "unexpected@3;");
+  EXPECT_EQ(Check(letters, kDeliveryLimit), "");
 }
 
 TEST_F(VerifyQueue, RetentionExplainsOnlyWhatItTookBeforeTheGroupPassedIt) {
