@@ -31,7 +31,8 @@ struct Target {
   std::string draft = {};
 };
 
-std::unexpected<Error> NotCreated(const StoredTopic& topic, std::string_view why) {
+std::unexpected<Error> NotCreated(StoredTopic topic, std::string_view why) {
+  topic.Reconfigure({});
   ConfigMap configs = topic.configs;
   configs.insert(topic.inherited.begin(), topic.inherited.end());
   std::string options;

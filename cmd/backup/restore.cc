@@ -44,22 +44,6 @@ void DropForeignConfigs(StoredTopic& topic, Watcher& watcher) {
   });
 }
 
-// Brokers compact no topic with delivery times or dead letters, whatever their default is, and
-// refuse that policy as its own.
-void DropInheritedCompaction(StoredTopic& topic, const RestoreChoices& choices) {
-  const auto policy = topic.inherited.find("cleanup.policy");
-  if (policy == topic.inherited.end() || !policy->second.contains("compact") ||
-      topic.configs.contains(policy->first))
-    return;
-  if (topic.InForce(metadata::kDeliveryHeadersConfig) != "true" &&
-      topic.InForce(metadata::kTakesDeadLettersConfig) != "true")
-    return;
-  if (std::exchange(policy->second, "delete").contains("delete")) return;
-  for (const char* limit : {"retention.ms", "retention.bytes"}) {
-    if (!choices.configs.contains(limit)) topic.configs[limit] = "-1";
-  }
-}
-
 // Of the topics in `names`, under their new names.
 GroupOffsets Renamed(const GroupOffsets& groups, const std::map<std::string, std::string>& names) {
   GroupOffsets out;
@@ -97,8 +81,7 @@ Result<Contents> Choose(Contents all, const RestoreChoices& choices, Watcher& wa
     topic.name = name;
     DropForeignConfigs(topic, watcher);
     topic.replication_factor = choices.replication_factor.value_or(topic.replication_factor);
-    for (const auto& [config, value] : choices.configs) topic.configs[config] = value;
-    DropInheritedCompaction(topic, choices);
+    topic.Reconfigure(choices.configs);
   }
   if (choices.groups) {
     for (const client::GroupKind kind : kGroupKinds)
@@ -408,8 +391,8 @@ void WarnOfMissingDeadLetterTopics(const Contents& contents, Watcher& watcher) {
         std::ranges::count(contents.topics, target->second, &StoredTopic::name) > 0)
       continue;
     watcher.Warn(
-        fmt::format("group {}: its dead-letter topic is not among those restored: `kronika topic "
-                    "create {} -c {}=true`",
+        fmt::format("group {}: its dead-letter topic is not among those restored; if the cluster "
+                    "lacks it: `kronika topic create {} -c {}=true`",
                     group, target->second, metadata::kTakesDeadLettersConfig));
   }
 }

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "cmd/backup/leaders.h"
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/share_groups.h"
 #include "metadata/configs/group_configs.h"
@@ -43,15 +44,22 @@ Status SetOrWarn(Cluster& cluster, const std::string& group,
   return {};
 }
 
-bool EndsRecordsUnseen(std::string_view config) {
-  return config == "kronika.share.filter" || config == "kronika.share.ttl.ms";
-}
-
 Result<bool> HasShareGroup(Cluster& cluster, const std::string& group) {
   client::Coordinator coordinator(cluster, group);
   const auto found = client::DescribeShareGroup(coordinator, client::Now() + PatienceOf(cluster));
   if (!found) return std::unexpected(found.error());
   return found->has_value();
+}
+
+void WarnOfEndedRecords(const std::string& group, const std::pair<std::string, std::string>& config,
+                        bool left_out, Watcher& watcher) {
+  const auto& [name, value] = config;
+  watcher.Warn(left_out ? fmt::format("group {}: {}={} is left out, as the cluster has the group "
+                                      "or configs for it; `kronika group config` sets it",
+                                      group, name, value)
+                        : fmt::format("group {0} gets {1}={2}, which ends records unseen, restored "
+                                      "ones too; `kronika group config {0} --reset {1}` keeps them",
+                                      group, name, value));
 }
 
 // In one request, since the configs of a group are checked against each other. The dead-letter
@@ -66,17 +74,17 @@ Status RestoreConfigsOfGroup(Cluster& cluster, const std::string& group, const C
           fmt::format("group {}: {} is left out, as Kronika has no such config", group, name));
       continue;
     }
-    if (present.contains(name)) continue;
-    if (EndsRecordsUnseen(name)) {
-      // The operator may have taken it away since.
-      KRONIKA_ASSIGN(const bool known, present.empty() ? HasShareGroup(cluster, group) : true);
-      if (known) {
-        watcher.Warn(
-            fmt::format("group {}: {}={} is left out, as the cluster has this group "
-                        "without it; `kronika group config` sets it",
-                        group, name, value));
-        continue;
+    if (const auto kept = present.find(name); kept != present.end()) {
+      if (kept->second != value) {
+        watcher.Warn(fmt::format("group {} keeps {}={}; the restore would have set {}", group, name,
+                                 kept->second, value));
       }
+      continue;
+    }
+    if (name == "kronika.share.filter" || name == "kronika.share.ttl.ms") {
+      KRONIKA_ASSIGN(const bool known, present.empty() ? HasShareGroup(cluster, group) : true);
+      WarnOfEndedRecords(group, {name, value}, known, watcher);
+      if (known) continue;  // the operator may have taken it away since
     }
     (name == metadata::kDeadLetterTopicConfig ? dead_letters : edits).push_back({name, value});
   }

@@ -2,6 +2,9 @@
 #include "cmd/backup/formats/contents.h"
 
 #include <algorithm>
+#include <utility>
+
+#include "metadata/configs/topic_configs.h"
 
 namespace kronika::backup {
 namespace {
@@ -18,6 +21,21 @@ bool HasShareConfig(const ConfigMap& configs) {
 }
 
 }  // namespace
+
+void StoredTopic::Reconfigure(const ConfigMap& changes) {
+  for (const auto& [config, value] : changes) configs[config] = value;
+  const auto policy = inherited.find("cleanup.policy");
+  if (policy == inherited.end() || !policy->second.contains("compact") ||
+      configs.contains(policy->first))
+    return;
+  if (InForce(metadata::kDeliveryHeadersConfig) != "true" &&
+      InForce(metadata::kTakesDeadLettersConfig) != "true")
+    return;
+  if (std::exchange(policy->second, "delete").contains("delete")) return;
+  for (const char* limit : {"retention.ms", "retention.bytes"}) {
+    if (!changes.contains(limit)) configs[limit] = "-1";
+  }
+}
 
 bool Contents::Has(const client::TopicPartition& where) const {
   const auto topic = std::ranges::lower_bound(topics, where.topic, {}, &StoredTopic::name);

@@ -51,6 +51,8 @@ struct StoredTopic {
     const auto other = inherited.find(config);
     return other == inherited.end() ? "" : other->second;
   }
+  // For another cluster: sets `changes`, and drops an inherited compaction that the topic is spared.
+  void Reconfigure(const ConfigMap& changes);
 };
 
 // What decides which records a topic keeps. Another cluster's defaults must not change that.

@@ -123,7 +123,9 @@ class ShareGroupCommands(ClusterTest):
 
         target = self.target()
         self.rows("topic create other", target)
-        self.assertIn("the configs of 1 groups are left out (unborn)", target.command("restore", folder).stderr)
+        told = target.command("restore", folder).stderr
+        self.assertIn("the configs of 1 groups are left out (unborn)", told)
+        self.assertIn("gets kronika.share.ttl.ms=60000, which ends records unseen", told)
         self.assertEqual(["kronika.share.filter", "kronika.share.ttl.ms"], [each["key"] for each in self.rows("group config", target)])
 
     def test_a_default_of_compaction_spares_a_queue_and_its_restore(self):
