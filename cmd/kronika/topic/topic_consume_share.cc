@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/health_view.h"
@@ -94,11 +95,19 @@ class ShareReader {
     const Status read = ReadAll();
     AcknowledgePrinted();
     consumer_.Close();
+    if (unprinted_ > 0) {
+      return Fail(ErrorCode::kIo,
+                  fmt::format("it did not take the last {} records. They are released, and each "
+                              "has used one delivery of the group's share.delivery.count.limit",
+                              unprinted_),
+                  "the standard output");
+    }
     if (read && count_ == 0 && !setup_.follow && !interrupt_.Raised()) {
       PrintMessage(fmt::format(
           "share group {0} has no record to give now. Those that `kronika group describe {0}` "
-          "counts as lag are held by others, or wait for their time. A new group begins at the "
-          "topic's end, unless its config share.auto.offset.reset is earliest",
+          "counts as lag are held by others, or wait for their time. Expired ones, and those that "
+          "have used their deliveries, are done. A new group begins at the topic's end, unless "
+          "its config share.auto.offset.reset is earliest",
           setup_.group));
     }
     return read ? acknowledged_ : read;
@@ -153,7 +162,7 @@ class ShareReader {
       setup_.printer.Print(each.partition, each.record);
       places.emplace(each.partition, each.record.offset);
     });
-    if (RecordPrinter::OutputIsGone()) places.clear();
+    if (RecordPrinter::OutputIsGone()) unprinted_ = std::exchange(places, {}).size();
     if (!places.empty()) FitFetches(std::ssize(places), client::Now() - first_at, lock);
     if (setup_.type == AcknowledgeType::kRelease && !places.empty())
       release_at_ = std::min(release_at_, first_at + (lock / 2));
@@ -185,6 +194,8 @@ class ShareReader {
     Error why = told.outcome.error();
     why.text = fmt::format("{} printed records from offset {} on may come again: {}",
                            told.offsets.size(), told.offsets.front(), why.text);
+    if (client::KafkaErrorOf(told.outcome.error()) == kafka::KafkaError::kInvalidRecordState)
+      why.text += ". A slow reader needs a longer share.record.lock.duration.ms";
     if (setup_.follow || !acknowledged_) return PrintMessage(why.Describe());
     acknowledged_ = std::unexpected(std::move(why));
   }
@@ -197,6 +208,7 @@ class ShareReader {
   client::Moment release_at_ = client::Moment::max();
   std::int64_t fetch_records_max_ = kFetchRecordsMax;
   std::int64_t count_ = 0;
+  std::size_t unprinted_ = 0;  // acquired when the output failed
   Status acknowledged_;
 };
 

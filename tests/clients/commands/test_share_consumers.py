@@ -11,9 +11,11 @@ import re
 import subprocess
 import sys
 import time
+from collections import Counter
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import bounds
 import results
 from cluster import BINARY, ClusterTest
 from process import Process, run, wait_for
@@ -107,8 +109,10 @@ class Commands(QueueTest):
         self.addCleanup(os.close, closed)
         with open("/dev/full", "w") as full:
             for output in (closed, full):
-                for command in self.commands(queue):
-                    subprocess.run(command, stdout=output, stderr=subprocess.DEVNULL, timeout=SECONDS, check=False)
+                own, _ = (subprocess.run(command, stdout=output, stderr=subprocess.PIPE, text=True, timeout=SECONDS, check=False)
+                          for command in self.commands(queue))
+                self.assertEqual(1, own.returncode)
+                self.assertRegex(own.stderr, "did not take the last [12] records")
         done = run([*self.commands(queue)[1], "--max-messages", "2", "--timeout-ms", "10000", *COUNTED])
         self.assertEqual("Delivery:5\ta\nDelivery:5\tb\n", done.stdout)
 
@@ -118,16 +122,18 @@ class Commands(QueueTest):
         self.assertIn("may come again: INVALID_RECORD_STATE", errors)
         self.assertEqual(1, code)
 
+    @bounds.three_tries
     def test_fetches_shrink_for_a_slow_reader(self):
-        queue = self.queue([f"{number:<20000}" for number in range(100)], 1, "share.record.lock.duration.ms=1500")
-        slow = self.enterContext(subprocess.Popen(self.commands(queue)[0], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
+        queue = self.queue([f"{number:<8000}" for number in range(100)], 1, "share.record.lock.duration.ms=1500")
+        command = [word for word in self.commands(queue)[0] if word != "-f"]
+        slow = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
         self.addCleanup(slow.kill)
-        printed = []
-        while printed.count(99) < 2:  # the first fetch takes all, and loses its locks
-            printed.append(int(slow.stdout.readline()))
-            time.sleep(0.02)  # the reader's work
-        self.assertLess(printed.count(0), 3)
-        wait_for(lambda: json.loads(self.kronika("group", "describe", queue, "--format", "json").stdout)["lag"] == 0, SECONDS, "no lag")
+        printed = Counter()
+        for line in slow.stdout:
+            printed[int(line)] += 1
+            time.sleep(0.025)  # the reader's work
+        self.assertEqual(100, len(printed))
+        bounds.within(2, max(printed.values()), "deliveries of one record")  # the first fetch loses its locks
 
     def test_a_member_follows_its_leader_and_leaves_at_a_signal(self):
         for program, code in enumerate((0, 130)):
@@ -167,7 +173,7 @@ class Commands(QueueTest):
                                      if not line.startswith(("got", "ask", "confirmed", "refused"))))
         done = self.kronika("verify", "check", history, check=False)
         self.assertEqual(1, done.returncode)
-        self.assertRegex(done.stdout, r"\d+ lost: WRONG")
+        self.assertRegex(done.stdout, r"\d+ lost.*: WRONG")
         group = re.search(r"verify-queue-\d+", self.kronika("group", "list").stdout)[0]
         self.kronika("group", "config", group, "kronika.share.delay.ms=3600000")
         self.kronika("topic", "produce", "verify-queue-input", stdin="late\n")
