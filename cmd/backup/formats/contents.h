@@ -51,7 +51,7 @@ struct StoredTopic {
     const auto other = inherited.find(config);
     return other == inherited.end() ? "" : other->second;
   }
-  // For another cluster: sets `changes`, and drops an inherited compaction that the topic is spared.
+  // For another cluster: sets `changes`, and drops an inherited compaction that it was spared.
   void Reconfigure(const ConfigMap& changes);
 };
 
