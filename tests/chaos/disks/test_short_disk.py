@@ -259,6 +259,8 @@ class ShortDisk(ChaosTest):
         self.cluster.kill(0)
         self.cluster.restart(0)
         self.limit(topic)
+        # A broker that is still starting has no such metric, which reads as 0.
+        wait_for(lambda: self.free(0) > RESERVE_BYTES, 30, "the broker has deleted its segments")
         self.wait_low(0, 0)
         self.assertTrue(self.fill(topic, 1))
         self.wait_in_sync(topic)
