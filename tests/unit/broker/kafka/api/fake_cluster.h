@@ -228,6 +228,8 @@ class FakeCluster final : public MetadataView,
   SimScheduler scheduler{rng};
   SimLoop loop{scheduler};
   Scope running{loop};
+  // Before the replicas, which answer what still waits when they are destroyed.
+  std::vector<std::optional<net::Outcome>> outcomes;
   metadata::ImagePtr image;
   std::map<Key, PartitionLeadership> led;
   std::map<Key, std::unique_ptr<FakePartition>> replicas;
@@ -264,7 +266,6 @@ class FakeCluster final : public MetadataView,
   std::unique_ptr<ShareParts> share_parts;
   std::unique_ptr<Dispatcher> dispatcher;
   net::Peer peer{.id = 1, .address = "127.0.0.1:5", .host = "127.0.0.1", .listener = "PLAINTEXT"};
-  std::vector<std::optional<net::Outcome>> outcomes;
   std::string client_id = "tests";
 
  private:
