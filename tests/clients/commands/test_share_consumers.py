@@ -173,7 +173,7 @@ class Commands(QueueTest):
                                      if not line.startswith(("got", "ask", "confirmed", "refused"))))
         done = self.kronika("verify", "check", history, check=False)
         self.assertEqual(1, done.returncode)
-        self.assertRegex(done.stdout, r"\d+ lost.*: WRONG")
+        self.assertRegex(done.stdout, r"\d+ lost(, \d+ unexpected)?: WRONG")
         group = re.search(r"verify-queue-\d+", self.kronika("group", "list").stdout)[0]
         self.kronika("group", "config", group, "kronika.share.delay.ms=3600000")
         self.kronika("topic", "produce", "verify-queue-input", stdin="late\n")
