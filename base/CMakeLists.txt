@@ -17,6 +17,7 @@ kronika_library(kronika_tls
 # Deterministic stand-ins for the loop, the disk and the store; for tests and the simulator, never in the daemon.
 kronika_library(kronika_fakes
   SOURCES fake/sim_loop.cc fake/fake_content.cc fake/fake_disk.cc fake/fake_disk_names.cc fake/fake_files.cc fake/fake_kv.cc
+    fake/fake_object_store.cc
   DEPS kronika_base)
 
 # The real loop and the real disk.

@@ -18,6 +18,7 @@
 #include "base/disk/kv.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/objects/object_store.h"
 #include "base/rng.h"
 #include "base/scope.h"
 #include "broker/admin/cluster_news.h"
@@ -76,7 +77,8 @@ struct BrokerSeams {
   raft::Transport& transport;
   Rng& rng;
   Log& log;
-  Workers* workers = nullptr;  // none: the loop checks and gathers records itself
+  Workers* workers = nullptr;      // none: the loop checks and gathers records itself
+  ObjectStore* objects = nullptr;  // none: the node file names no bucket
 };
 
 struct BrokerConfig {
@@ -98,6 +100,7 @@ struct BrokerConfig {
   std::string data_directory = {};  // absolute; as clients are told
   bool watches_freshness = true;    // false in simulations, where nobody logs in
   std::uint32_t founding_version = metadata::kFormatVersion;  // lower in simulated upgrades
+  std::size_t storage_cache_bytes = 256 << 20;
 };
 
 class Broker final : private metadata::Observer {
