@@ -28,6 +28,16 @@ inline constexpr std::string_view kTakesDeadLettersConfig = "errors.deadletterqu
 // A row of the table, or kRestoreConfig. Null: neither.
 const ConfigDefinition* FindTopicConfig(std::string_view name);
 
+// Of tiered storage.
+struct RemoteSettings {
+  bool uploads = false;  // enabled, copying is not disabled, and the topic is not being restored
+  bool deletes_uploaded = false;  // not enabled, and the topic itself has delete.on.disable
+  std::int64_t upload_interval_ms = 300'000;
+  std::int64_t local_retention_ms = -1;  // these two as retention's, with -2 resolved
+  std::int64_t local_retention_bytes = -1;
+  bool operator==(const RemoteSettings&) const = default;
+};
+
 // What a partition needs of its topic's configs, resolved.
 struct TopicSettings {
   std::int32_t min_insync_replicas = 1;
@@ -51,6 +61,7 @@ struct TopicSettings {
   bool restoring = false;         // it takes no producer then, and neither compacts nor deletes
   bool delivery_headers = false;  // records may say when share groups get them
   bool takes_dead_letters = false;
+  RemoteSettings remote = {};
   bool operator==(const TopicSettings&) const = default;
 };
 

@@ -33,8 +33,9 @@ enum class EntryType : std::uint8_t {
   kData = 2,     // payload: exactly one Kafka record batch, or one metadata record group
   kControl = 3,  // payload: a state machine's own record that is not client data
   kShare = 4,    // payload: what share groups did with records; it needs room like kData
+  kBackup = 5,   // payload: as of kControl, but it frees no disk; it needs room like kData
 };
-inline constexpr EntryType kLastEntryType = EntryType::kShare;
+inline constexpr EntryType kLastEntryType = EntryType::kBackup;
 
 struct Entry {
   Index index;
