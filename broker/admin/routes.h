@@ -30,6 +30,10 @@
 //   GET  /v1/balance                          the plan
 //   POST /v1/balance/mode/M
 //   POST /v1/balance/release[?partition=N]    the body names the topic
+// For `kronika storage`; docs/bucket-owner.md has their answers:
+//   GET  /v1/storage          what each broker may do to the bucket
+//   GET  /v1/storage/claim    what a claim would allow
+//   POST /v1/storage/claim
 // For `kronika cluster recover`, in this order. All are POST: a survey holds users' verifiers.
 //   /v1/recovery/survey     what the broker holds (broker/recovery/survey.h)
 //   /v1/recovery/hold/G     it takes part in nothing until generation G begins
@@ -109,6 +113,9 @@ struct BalanceRequest {
   std::int32_t partition = -1;  // of kRelease; -1: all
 };
 
+// One step of `kronika storage`.
+enum class StorageStep : std::uint8_t { kStatus, kDescribeClaim, kClaim };
+
 // What the broker tells; read at each request.
 class Source {
  public:
@@ -130,6 +137,7 @@ class Source {
   virtual HttpAnswer ReplaceBroker(const ReplacementRequest&, const metadata::Caller&) const = 0;
   virtual HttpAnswer Check(const CheckRequest&) const = 0;
   virtual HttpAnswer Balance(const BalanceRequest&, const metadata::Caller&) const = 0;
+  virtual HttpAnswer Storage(StorageStep, const metadata::Caller&) const = 0;
   virtual HttpAnswer Recover(const RecoveryRequest&, const metadata::Caller&) const = 0;
 };
 

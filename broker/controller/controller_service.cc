@@ -45,6 +45,8 @@ metadata::ControllerView ControllerService::View() const {
                                 .entry_bytes_max = environment_.entry_bytes_max};
   view.away = liveness_.SilentFor(kAwayAfter, environment_.loop.Now());
   view.replaced = replaced_;
+  view.topic_defaults = environment_.topic_defaults;
+  view.names_bucket = environment_.names_bucket;
   view.wall_ms =
       environment_.agreed_wall_ms ? environment_.agreed_wall_ms() : environment_.loop.WallNowMs();
   if (group_)

@@ -44,6 +44,8 @@ struct ControllerEnvironment {
   std::uint32_t founding_version = metadata::kFormatVersion;
   std::function<std::int64_t()> agreed_wall_ms = nullptr;  // none: the loop's clock
   std::function<bool(BrokerId)> short_of_disk = nullptr;   // none: nobody is
+  metadata::ConfigMap topic_defaults = {};
+  bool names_bucket = false;
 };
 
 class ControllerService {

@@ -5,6 +5,7 @@
 #include "base/planted.h"
 #include "base/steps.h"
 #include "broker/balance/balancer.h"
+#include "broker/bucket/bucket_parts.h"
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
 #include "broker/kafka/rights/recent_rights.h"

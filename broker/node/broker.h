@@ -59,6 +59,8 @@ namespace kronika::broker {
 
 class AuditLog;
 class Balancer;
+class BucketOwner;
+struct BucketParts;
 class RecentRights;
 class Freshness;
 class LeaderWait;
@@ -171,6 +173,9 @@ class Broker final : private metadata::Observer {
   // Null once it stops.
   ScrubParts* scrub() const { return scrub_.get(); }
   const Balancer* balancer() const { return balancer_.get(); }
+  BucketParts& bucket_parts() const { return *bucket_parts_; }
+  // Null without a store.
+  const BucketOwner* bucket_owner() const;
   const BrokerConfig& config() const { return config_; }
   BrokerId ControllerId() const;
 
@@ -185,6 +190,7 @@ class Broker final : private metadata::Observer {
   void MakeController();
   void MakeClusterParts();
   void MakeCoordinators();
+  void MakeBucketParts();
   void MakeControllerCalls();
   void MakeLeaderParts();
   void SetMoveRates(const metadata::Image& image);
@@ -243,6 +249,7 @@ class Broker final : private metadata::Observer {
   std::unique_ptr<GroupCoordinator> group_coordinator_;
   std::unique_ptr<TransactionParts> transaction_parts_;
   std::unique_ptr<ShareParts> share_parts_;
+  std::unique_ptr<BucketParts> bucket_parts_;
   std::unique_ptr<Replicas> replicas_;
   std::unique_ptr<ReplicaRepairs> repairs_;
   std::unique_ptr<Watermarks> watermarks_;

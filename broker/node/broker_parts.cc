@@ -101,7 +101,8 @@ void Broker::MakeController() {
       [this](BrokerId broker) {
         return raft::IsShort(broker == config_.self.broker ? disk_.room()
                                                            : groups_->peers().RoomOf(broker));
-      }});
+      },
+      config_.topic_defaults, seams_.objects != nullptr});
   machine_->SetStatusHandler([this](const raft::NodeStatus& status) {
     service_->OnStatus(status);
     if (admin_) admin_->OnNews();
@@ -213,6 +214,10 @@ void Broker::MakeCoordinators() {
            IsAgreedClockConfirmed(*groups_, seams_.loop);
   };
   clock_is_confirmed();  // a jump is seen between two calls
+}
+
+const BucketOwner* Broker::bucket_owner() const {
+  return nullptr;
 }
 
 metadata::BrokerAbilities Broker::Abilities() const {

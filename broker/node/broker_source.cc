@@ -305,6 +305,10 @@ admin::HttpAnswer BrokerSource::Balance(const admin::BalanceRequest& request,
   }};
 }
 
+admin::HttpAnswer BrokerSource::Storage(admin::StorageStep, const metadata::Caller&) const {
+  return {.status = 404};
+}
+
 admin::HttpAnswer BrokerSource::Recover(const admin::RecoveryRequest& request,
                                         const metadata::Caller& caller) const {
   if (!running() || stopping_)

@@ -51,6 +51,7 @@ class BrokerSource final : public admin::Source {
   admin::HttpAnswer Check(const admin::CheckRequest& request) const override;
   admin::HttpAnswer Balance(const admin::BalanceRequest& request,
                             const metadata::Caller& caller) const override;
+  admin::HttpAnswer Storage(admin::StorageStep step, const metadata::Caller& caller) const override;
   admin::HttpAnswer Recover(const admin::RecoveryRequest& request,
                             const metadata::Caller& caller) const override;
 

@@ -75,6 +75,7 @@ enum class CallKind : std::uint32_t {
   kDescribeShares = 52,    // the same way
   kWriteDeadLetters = 53,  // from a partition's leader to that of the dead-letter topic
   kLoadReport = 60,        // nothing → LoadReport of controller.proto; any broker answers
+  kStorageReport = 61,     // nothing → StorageReport of controller.proto; the same
 };
 
 // What a leader's broker says of handing a partition over.

@@ -27,6 +27,19 @@ static_assert(std::ranges::all_of(kSpecs, HasItsOwnKind), "two operations have t
 
 }  // namespace
 
+Result<metadata::Records> ClaimBucket::Decide(const View& view, const Request& request) {
+  KRONIKA_TRY(metadata::NeedsFormatVersion(view.image, metadata::kVersionOfTiering));
+  KRONIKA_ASSIGN(auto records, metadata::DecodeRecords(AsBytes(request.records())));
+  const auto* claim =
+      records.size() == 1 ? std::get_if<metadata::BucketClaimed>(&records.front()) : nullptr;
+  if (claim == nullptr) return Fail(ErrorCode::kCorruption, "one claim is expected");
+  const auto& marks = view.image.ownership.marks;
+  if (marks.empty() || claim->mark.claim > marks.back().claim) return records;
+  if (marks.front() == claim->mark) return metadata::Records{};
+  return Fail(ErrorCode::kInvalidArgument,
+              "another claim was made at the same moment: run the command again");
+}
+
 const OperationSpec& SpecOf(CallKind kind) {
   const auto* found = std::ranges::find(kSpecs, kind, &OperationSpec::kind);
   KRONIKA_CHECK(found != kSpecs.end(), "not an operation of the controller");

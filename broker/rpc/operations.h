@@ -26,6 +26,7 @@
 namespace kronika::broker::wire {
 class AlterQuotas;
 class BalanceText;
+class ClaimBucket;
 class ReleasePins;
 class SetBalanceMode;
 }  // namespace kronika::broker::wire
@@ -231,6 +232,15 @@ struct AlterQuotas {
   static Result<metadata::Records> Decide(const View& view, const Request& request);
 };
 
+// The forwarding broker has listed the marks before, and writes the claim's mark afterwards.
+struct ClaimBucket {
+  static constexpr OperationSpec kSpec{
+      .kind = CallKind{105}, .rights = OnCluster(metadata::Operation::kAlter), .repeatable = true};
+  using Request = wire::ClaimBucket;
+  using Response = Nothing;
+  static Result<metadata::Records> Decide(const View& view, const Request& request);
+};
+
 // What a broker says of itself, as the one record that it would become.
 template <CallKind Kind>
 struct Statement {
@@ -241,12 +251,12 @@ struct Statement {
 };
 
 // The controller serves those that are listed here.
-using All =
-    std::tuple<CreateTopics, CreatePartitions, DeleteTopics, MovePartitions, AlterConfigs,
-               ChangeAccess, RaiseVersion, DescribeQuorum, AddBroker, ReplaceLostBroker,
-               ChangeState, AllocateProducerIds, ReplaceReplica, ConfirmedIndex, SetBalanceMode,
-               ReleasePins, DescribeBalance, AlterQuotas, Statement<CallKind::kRegister>,
-               Statement<CallKind::kReplaceBroker>, Statement<CallKind::kReportMembership>>;
+using All = std::tuple<CreateTopics, CreatePartitions, DeleteTopics, MovePartitions, AlterConfigs,
+                       ChangeAccess, RaiseVersion, DescribeQuorum, AddBroker, ReplaceLostBroker,
+                       ChangeState, AllocateProducerIds, ReplaceReplica, ConfirmedIndex,
+                       SetBalanceMode, ReleasePins, DescribeBalance, AlterQuotas, ClaimBucket,
+                       Statement<CallKind::kRegister>, Statement<CallKind::kReplaceBroker>,
+                       Statement<CallKind::kReportMembership>>;
 
 // `kind` is that of one of All.
 const OperationSpec& SpecOf(CallKind kind);

@@ -99,7 +99,9 @@ BrokerSettings ResolveBrokerSettings(const ConfigMap& configs) {
       .consumer_assignors = AssignorsOf(ValueInForce("group.consumer.assignors", configs)),
       .consumer_upgrade = migration == "bidirectional" || migration == "upgrade",
       .consumer_downgrade = migration == "bidirectional" || migration == "downgrade",
-      .fair_produce_delay_ms = small("fair.produce.delay.ms")};
+      .fair_produce_delay_ms = small("fair.produce.delay.ms"),
+      .storage_grace_ms = number("kronika.storage.delete.grace.ms"),
+      .storage_interval_ms = number("kronika.storage.interval.ms")};
   SetShareDefaults(configs, out);
   return out;
 }

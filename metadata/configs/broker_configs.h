@@ -88,6 +88,8 @@ struct BrokerSettings {
   std::int32_t share_record_locks_max = 2'000;
   std::string dead_letter_topic_prefix = "dlq.";
   bool creates_dead_letter_topics = false;
+  std::int64_t storage_grace_ms = 3'600'000;
+  std::int64_t storage_interval_ms = 60'000;
   bool operator==(const BrokerSettings&) const = default;
 };
 

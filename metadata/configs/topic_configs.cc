@@ -12,6 +12,7 @@ namespace kronika::metadata {
 namespace {
 
 constexpr std::string_view kNoLimit = "-1";
+constexpr std::int64_t kAsRetention = -2;
 // Those that compression.type may name, at their numbers in Kafka's batches.
 constexpr std::array<std::string_view, 5> kCodecs = {"uncompressed", "gzip", "snappy", "lz4",
                                                      "zstd"};
@@ -30,7 +31,11 @@ constexpr ConfigDefinition kOfTopicsAlone[] = {
     {.name = kRestoreConfig,
      .documentation =
          "Set by `kronika restore` and `kronika import` until the topic is whole. Meanwhile it "
-         "takes no producer, and is neither compacted nor expired."}};
+         "takes no producer, and is neither compacted nor expired."},
+    {.name = kRestoreOriginsConfig,
+     .type = ConfigType::kList,
+     .documentation =
+         "Given by `kronika restore`: the folders of the bucket that the topic adopts."}};
 
 bool IsSwitchedOn(const Topic& topic, std::string_view name) {
   const std::string* own = topic.Config(name);
@@ -43,6 +48,24 @@ bool KeepsAll(const Topic& topic, std::string_view name) {
   return topic.keeps_all && limit && !topic.Config(name);
 }
 
+RemoteSettings ResolveRemote(const Topic& topic, const ConfigMap& defaults, bool restoring) {
+  if (topic.internal()) return {};
+  const auto value = [&](std::string_view name) { return ValueInForce(name, topic, defaults); };
+  const bool enabled = ConfigAsBool(value(kRemoteStorageConfig));
+  const auto local = [&](std::string_view name, std::string_view whole) {
+    const std::int64_t limit = ConfigAsInt(value(name));
+    return enabled && limit != kAsRetention ? limit : ConfigAsInt(value(whole));
+  };
+  return {.uploads = enabled && !restoring && !ConfigAsBool(value("remote.log.copy.disable")),
+          .deletes_uploaded =
+              !enabled && !restoring && IsSwitchedOn(topic, "remote.log.delete.on.disable"),
+          .upload_interval_ms = ConfigAsInt(value("kronika.remote.upload.interval.ms")),
+          .local_retention_ms = local("local.retention.ms", "retention.ms"),
+          .local_retention_bytes = local("local.retention.bytes", "retention.bytes")};
+}
+
+}  // namespace
+
 std::string_view ValueInForce(std::string_view name, const Topic& topic,
                               const ConfigMap& defaults) {
   if (const std::string* own = topic.Config(name)) return *own;
@@ -52,8 +75,6 @@ std::string_view ValueInForce(std::string_view name, const Topic& topic,
   KRONIKA_CHECK(definition != nullptr);
   return definition->default_value;
 }
-
-}  // namespace
 
 const ConfigDefinition* FindTopicConfig(std::string_view name) {
   const ConfigDefinition* row = FindConfig(TopicConfigs(), name);
@@ -99,7 +120,8 @@ TopicSettings ResolveSettings(const Topic& topic, const ConfigMap& defaults) {
       .delete_retention_ms = number("delete.retention.ms"),
       .restoring = restoring,
       .delivery_headers = delivery_headers,
-      .takes_dead_letters = takes_dead_letters};
+      .takes_dead_letters = takes_dead_letters,
+      .remote = ResolveRemote(topic, defaults, restoring)};
 }
 
 std::vector<DescribedConfig> DescribeTopicConfigs(const Topic& topic, const ConfigMap& node_file,

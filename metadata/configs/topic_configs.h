@@ -22,6 +22,9 @@ std::span<const ConfigDefinition> TopicConfigs();
 // A topic has this config from its creation until its last batch is restored; the value names what
 // is restored (decision 0035).
 inline constexpr std::string_view kRestoreConfig = "kronika.restore";
+// Beside it in CreateTopics: "<cluster id>/<topic id>,...". It becomes Topic::origins, not a config.
+inline constexpr std::string_view kRestoreOriginsConfig = "kronika.restore.origins";
+inline constexpr std::string_view kRemoteStorageConfig = "remote.storage.enable";
 // Rows of the table that need kVersionOfShareGroups.
 inline constexpr std::string_view kDeliveryHeadersConfig = "kronika.delivery.headers";
 inline constexpr std::string_view kTakesDeadLettersConfig = "errors.deadletterqueue.group.enable";
@@ -68,6 +71,8 @@ struct TopicSettings {
 // `defaults` are those in force on the broker (live_configs.h), checked. Order: the topic's own
 // value, the defaults, the table.
 TopicSettings ResolveSettings(const Topic& topic, const ConfigMap& defaults);
+// Of one row of the table, in the same order.
+std::string_view ValueInForce(std::string_view name, const Topic& topic, const ConfigMap& defaults);
 
 // Numbers as in Kafka's DescribeConfigs response.
 enum class ConfigSource : std::uint8_t {

@@ -18,6 +18,7 @@
 #include "metadata/controller/group_config_planner.h"
 #include "metadata/controller/moves.h"
 #include "metadata/controller/refuse.h"
+#include "metadata/controller/tiering_rules.h"
 #include "metadata/controller/topic_rules.h"
 #include "metadata/image/rights.h"
 
@@ -97,9 +98,11 @@ std::optional<Refusal> KeepRestoreMark(const Topic& topic, const AlterRequest& r
   const std::string* mark = topic.Config(kRestoreConfig);
   if (mark && request.replaces_all) values.emplace(kRestoreConfig, *mark);
   const auto wanted = values.find(kRestoreConfig);
-  if (wanted == values.end() || (mark && *mark == wanted->second)) return std::nullopt;
+  const bool kept = wanted == values.end() || (mark && *mark == wanted->second);
+  if (kept && !values.contains(kRestoreOriginsConfig)) return std::nullopt;
   return Refuse(RefusalCode::kInvalidConfig,
-                fmt::format("{} is set only when a restore creates its topic", kRestoreConfig));
+                fmt::format("{} is set only when a restore creates its topic",
+                            kept ? kRestoreOriginsConfig : kRestoreConfig));
 }
 
 std::vector<std::vector<BrokerId>> PlacesOfAll(const Topic& topic) {
@@ -135,6 +138,8 @@ std::optional<Refusal> PlanTopic(const ControllerView& view, const Topic& topic,
   std::vector<ConfigValue> all;
   for (const auto& [name, value] : wanted) all.push_back({name, value});
   if (auto wrong = CheckShareConfigsOfTopic(view.image, all)) return wrong;
+  const Topic after{.name = topic.name, .configs = std::move(all), .keeps_all = topic.keeps_all};
+  if (auto wrong = CheckTiering(view, &topic, after)) return wrong;
   const auto set = [&](const std::string& name, std::optional<std::string> value) {
     records.emplace_back(ConfigSet{.scope = ConfigScope::kTopic,
                                    .subject = topic.name,
@@ -191,6 +196,9 @@ class BrokerPlanner {
         if (key.first == request_.subject && !named_.contains(key.second))
           Set(key.second, std::nullopt);
       });
+    }
+    for (const Record& record : planned_) {
+      if (auto wrong = CheckTieringDefault(view_, std::get<ConfigSet>(record))) return wrong;
     }
     records.insert(records.end(), planned_.begin(), planned_.end());
     return std::nullopt;

@@ -70,6 +70,9 @@ struct ControllerView {
   std::vector<BrokerId> short_of_disk = {};
   std::int64_t wall_ms = 0;             // the brokers' agreed clock
   std::vector<BrokerId> replaced = {};  // see BalancePlan
+  // Of the controller's node file.
+  ConfigMap topic_defaults = {};
+  bool names_bucket = false;
 };
 
 // --- topics

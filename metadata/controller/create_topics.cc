@@ -16,6 +16,7 @@
 #include "metadata/controller/hidden_topics.h"
 #include "metadata/controller/moves.h"
 #include "metadata/controller/placement.h"
+#include "metadata/controller/tiering_rules.h"
 #include "metadata/controller/topic_rules.h"
 #include "metadata/image/format_version.h"
 #include "metadata/image/rights.h"
@@ -46,6 +47,9 @@ class TopicPlanner {
     if (configs.refusal) return Refused(result, std::move(*configs.refusal));
     if (auto refusal = CheckRestore(configs.configs)) return Refused(result, std::move(*refusal));
     if (auto refusal = CheckShareConfigsOfTopic(image_, configs.configs))
+      return Refused(result, std::move(*refusal));
+    if (auto refusal =
+            CheckTiering(view_, nullptr, {.name = request.name, .configs = configs.configs}))
       return Refused(result, std::move(*refusal));
     auto refusal = request.assignment.empty() ? CheckCounts(request, result)
                                               : CheckAssignment(request, result);
@@ -182,6 +186,7 @@ class TopicPlanner {
     if (auto refusal = CheckRestoredBytes(configs, placed))
       return Refused(result, std::move(*refusal));
     TopicCreated record{.name = request.name, .topic = request.id, .configs = std::move(configs)};
+    if (auto refusal = adoptions_.Take(record)) return Refused(result, std::move(*refusal));
     GroupId group = next_group_;
     record.partitions = PlacedOn(
         placed, group, !request.assignment.empty() && image_.format_version >= kVersionOfBalance);
@@ -210,6 +215,7 @@ class TopicPlanner {
 
   const ControllerView& view_;
   const Image& image_;
+  Adoptions adoptions_{view_};
   PlacementLoad load_;
   std::vector<PlacementBroker> brokers_;
   std::string left_out_;  // registered brokers that are not among them, for people

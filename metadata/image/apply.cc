@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 
 #include "base/planted.h"
+#include "metadata/image/apply_bucket.h"
 #include "metadata/image/apply_tenants.h"
 #include "metadata/image/directory_claim.h"
 #include "metadata/image/format_version.h"
@@ -43,7 +44,7 @@ class Applier {
   Status operator()(const BrokerStateSet& record);
   Status operator()(const BalanceModeSet& record);
   Status operator()(const PinSet& record);
-  Status operator()(const auto& record) { return ApplyTenantRecord(*next_, record); }
+  Status operator()(const auto& record) { return ApplyRecord(*next_, record); }
 
   // The finished image; the object is used up.
   ImagePtr Finish() {
@@ -229,6 +230,8 @@ Status Applier::operator()(const TopicCreated& record) {
   std::ranges::sort(topic->configs, {}, &ConfigValue::name);
   topic->default_replicas =
       record.default_replicas && next_->format_version >= kVersionOfLateFounders;
+  topic->origins = record.origins;
+  KRONIKA_TRY(AdoptOrigins(*next_, *topic));
   // No topic's name has an '@', and a folder's name has 255 bytes at most.
   if (folders_taken && !KRONIKA_PLANTED("successor-shares-folders"))
     topic->folder = fmt::format("{:.200}@{}", record.name, record.topic.ToString());
@@ -255,6 +258,7 @@ Status Applier::operator()(const TopicDeleted& record) {
   next_->RemoveName(*topic);
   next_->folders.Erase(topic->FolderPrefix());
   next_->RaiseEpochFloor(topic->name, record.epoch_floor);
+  ReleaseFolders(*next_, *topic);
   next_->topics.Erase(record.topic);
   open_topics_.erase(record.topic);
   return {};

@@ -13,35 +13,35 @@ Status VoidBefore(const Image& image, std::uint32_t version) {
 
 }  // namespace
 
-Status ApplyTenantRecord(const Image& next, const AskedBy& /*record*/) {
+Status ApplyRecord(const Image& next, const AskedBy& /*record*/) {
   return VoidBefore(next, kVersionOfRights);
 }
 
-Status ApplyTenantRecord(Image& next, const VerifierSet& record) {
+Status ApplyRecord(Image& next, const VerifierSet& record) {
   KRONIKA_TRY(VoidBefore(next, kVersionOfRights));
   next.users.Set({record.user, record.verifier.mechanism},
                  std::make_shared<const ScramVerifier>(record.verifier));
   return {};
 }
 
-Status ApplyTenantRecord(Image& next, const VerifierRemoved& record) {
+Status ApplyRecord(Image& next, const VerifierRemoved& record) {
   if (!next.users.Erase(std::pair(record.user, record.mechanism)))
     return Void("removes an unknown password");
   return {};
 }
 
-Status ApplyTenantRecord(Image& next, const AclAdded& record) {
+Status ApplyRecord(Image& next, const AclAdded& record) {
   KRONIKA_TRY(VoidBefore(next, kVersionOfRights));
   if (!next.acls.Add(record.acl)) return Void("adds an ACL that is there");
   return {};
 }
 
-Status ApplyTenantRecord(Image& next, const AclRemoved& record) {
+Status ApplyRecord(Image& next, const AclRemoved& record) {
   if (!next.acls.Remove(record.acl)) return Void("removes an unknown ACL");
   return {};
 }
 
-Status ApplyTenantRecord(Image& next, const QuotaSet& record) {
+Status ApplyRecord(Image& next, const QuotaSet& record) {
   KRONIKA_TRY(VoidBefore(next, kVersionOfQuotas));
   if (record.value) {
     next.quotas.Set(record.key, *record.value);

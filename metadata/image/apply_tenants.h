@@ -11,12 +11,12 @@ inline std::unexpected<Error> Void(std::string text) {
   return Fail(ErrorCode::kInvalidArgument, std::move(text), "metadata record");
 }
 
-Status ApplyTenantRecord(const Image& next, const AskedBy& record);
-Status ApplyTenantRecord(Image& next, const VerifierSet& record);
-Status ApplyTenantRecord(Image& next, const VerifierRemoved& record);
-Status ApplyTenantRecord(Image& next, const AclAdded& record);
-Status ApplyTenantRecord(Image& next, const AclRemoved& record);
-Status ApplyTenantRecord(Image& next, const QuotaSet& record);
+Status ApplyRecord(const Image& next, const AskedBy& record);
+Status ApplyRecord(Image& next, const VerifierSet& record);
+Status ApplyRecord(Image& next, const VerifierRemoved& record);
+Status ApplyRecord(Image& next, const AclAdded& record);
+Status ApplyRecord(Image& next, const AclRemoved& record);
+Status ApplyRecord(Image& next, const QuotaSet& record);
 Status ApplyGroupConfig(Image& next, const ConfigSet& record);
 
 }  // namespace kronika::metadata

@@ -68,6 +68,10 @@ inline constexpr std::uint32_t kVersionOfQuotas = 10;
 // holds these groups' records, and groups and topics may have their configs.
 inline constexpr std::uint32_t kVersionOfShareGroups = 11;
 
+// Partitions have entries that commit uploads, and their manifests a catalog. The metadata has the
+// bucket's owner marks, and the folders that topics adopted or released.
+inline constexpr std::uint32_t kVersionOfTiering = 12;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 

@@ -60,6 +60,7 @@ bool Topic::operator==(const Topic& other) const {
          configs == other.configs && keeps_all == other.keeps_all && hidden == other.hidden &&
          default_replicas == other.default_replicas && folder == other.folder &&
          epoch_floor == other.epoch_floor && floor_when_hidden == other.floor_when_hidden &&
+         origins == other.origins &&
          std::ranges::equal(partitions, other.partitions, [](const auto& left, const auto& right) {
            return SameValue(left, right);
          });
@@ -221,7 +222,8 @@ bool Image::SameContent(const Image& other) const {
          name_floors == other.name_floors && groups == other.groups &&
          broker_configs == other.broker_configs && users == other.users && acls == other.acls &&
          rights == other.rights && balance_mode == other.balance_mode &&
-         group_configs == other.group_configs && quotas == other.quotas;
+         group_configs == other.group_configs && quotas == other.quotas &&
+         ownership == other.ownership && released == other.released;
 }
 
 ImagePtr WithApplied(const Image& image, Index index) {

@@ -116,6 +116,8 @@ struct Topic {
   Term epoch_floor = {};
   // Of its name when it was last hidden. The epochs above, up to `epoch_floor`, are other topics'.
   Term floor_when_hidden = {};
+  // Folders of other clusters, whose objects a restore has adopted for it.
+  std::vector<TopicFolder> origins = {};
   bool operator==(const Topic& other) const;
 
   // What the folders of its partitions are named after. It never changes, whatever its name does.
@@ -153,6 +155,7 @@ class Image {
   GroupId next_group{1};
   GroupMembers metadata_group;
   BalanceMode balance_mode = BalanceMode::kOff;
+  Ownership ownership;
 
   PersistentMap<BrokerId, Broker> brokers;
   PersistentMap<Uuid, TopicPtr> topics;  // the hidden ones, too
@@ -167,6 +170,8 @@ class Image {
   PersistentMap<std::string, std::shared_ptr<const ConfigValues>> group_configs;  // none is empty
   PersistentMap<QuotaKey, double> quotas;
   PersistentMap<std::pair<std::string, ScramMechanism>, std::shared_ptr<const ScramVerifier>> users;
+  // Of topics that are deleted for good, with the index of the deletion, until they are empty.
+  PersistentMap<TopicFolder, Index> released;
   AclStore acls;
   RightsMode rights = RightsMode::kOff;  // ConfiguredRights(), at hand for every request
 

@@ -50,6 +50,7 @@ struct Describer {
     }
     for (const auto& config : record.configs)
       out += fmt::format(", {}={}", config.name, config.value);
+    for (const auto& origin : record.origins) out += ", adopts " + origin.ToString();
     return out;
   }
   std::string operator()(const PartitionsAdded& record) const {
@@ -107,6 +108,20 @@ struct Describer {
   }
   std::string operator()(const BrokerStateSet& record) const {
     return fmt::format("broker {} is {}", record.broker.value, NameOf(record.state));
+  }
+  std::string operator()(const BucketMarked& record) const {
+    return fmt::format("owner mark {} of claim {}", record.mark.sequence, record.mark.claim);
+  }
+  std::string operator()(const BucketClaimed& record) const {
+    std::string out = fmt::format("bucket claimed, claim {}", record.mark.claim);
+    for (const Uuid& cluster : record.origins) out += ", from cluster " + cluster.ToString();
+    return out;
+  }
+  std::string operator()(const FolderEmptied& record) const {
+    return fmt::format("folder {} of the bucket is empty", record.folder.ToString());
+  }
+  std::string operator()(const ClaimEnded& record) const {
+    return fmt::format("nothing adopted from cluster {} is left", record.cluster.ToString());
   }
   std::string operator()(const AskedBy& record) const {
     return fmt::format("asked by {} from {}", record.principal, record.address);

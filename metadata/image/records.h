@@ -22,6 +22,7 @@
 #include "base/ids.h"
 #include "base/net/host_port.h"
 #include "metadata/acl/acl.h"
+#include "metadata/image/bucket.h"
 #include "metadata/image/quota.h"
 #include "raft/core/types.h"
 #include "raft/wire/life.h"
@@ -36,7 +37,7 @@ inline constexpr Incarnation kPlacedHere{std::numeric_limits<std::uint64_t>::max
 // The highest metadata version that this program knows: it covers all that is written to a
 // metadata log, and how that is applied. A record of a version above the image's own may not be
 // written (format_version.h); decision 0013 says what each version brought.
-inline constexpr std::uint32_t kFormatVersion = 11;
+inline constexpr std::uint32_t kFormatVersion = 12;
 
 // One Kafka listener as clients are told to reach it.
 struct Listener {
@@ -137,6 +138,7 @@ struct TopicCreated {
   std::vector<PartitionPlaced> partitions;  // by partition number
   std::vector<ConfigValue> configs;         // sorted by name
   bool default_replicas = false;            // the request named no number of replicas
+  std::vector<TopicFolder> origins = {};    // see Topic
   bool operator==(const TopicCreated&) const = default;
 };
 
@@ -278,11 +280,12 @@ struct AclRemoved {
   bool operator==(const AclRemoved&) const = default;
 };
 
-using Record = std::variant<ClusterFounded, FormatVersionSet, BrokerRegistered, BrokerReplaced,
-                            TopicCreated, TopicDeleted, ConfigSet, MembershipWished, MembershipDone,
-                            ProducerIdsAllocated, BrokerAdded, BrokerStateSet, PartitionsAdded,
-                            AskedBy, VerifierSet, VerifierRemoved, AclAdded, AclRemoved,
-                            TopicHidden, TopicUndeleted, BalanceModeSet, PinSet, QuotaSet>;
+using Record =
+    std::variant<ClusterFounded, FormatVersionSet, BrokerRegistered, BrokerReplaced, TopicCreated,
+                 TopicDeleted, ConfigSet, MembershipWished, MembershipDone, ProducerIdsAllocated,
+                 BrokerAdded, BrokerStateSet, PartitionsAdded, AskedBy, VerifierSet,
+                 VerifierRemoved, AclAdded, AclRemoved, TopicHidden, TopicUndeleted, BalanceModeSet,
+                 PinSet, QuotaSet, BucketMarked, BucketClaimed, FolderEmptied, ClaimEnded>;
 using Records = std::vector<Record>;
 
 // "serving", "drained", "leaving", "gone".

@@ -76,13 +76,15 @@ void Put(wire::TopicCreated& out, const TopicCreated& record) {
   Put(*out.mutable_partitions(), record.partitions);
   Put(*out.mutable_configs(), record.configs);
   out.set_default_replicas(record.default_replicas);
+  Put(*out.mutable_origins(), record.origins);
 }
 
 bool Take(const wire::TopicCreated& in, TopicCreated& record) {
   record.name = in.name();
   record.default_replicas = in.default_replicas();
   Take(in.partitions(), record.partitions);
-  return Take(in.configs(), record.configs) && Take(in.topic(), record.topic);
+  return Take(in.configs(), record.configs) && Take(in.origins(), record.origins) &&
+         Take(in.topic(), record.topic);
 }
 
 void Put(wire::PartitionsAdded& out, const PartitionsAdded& record) {
@@ -221,6 +223,18 @@ bool Take(const wire::Acl& in, AclRemoved& record) {
   return Take(in, record.acl);
 }
 
+bool Take(const wire::OwnerMark& in, BucketMarked& record) {
+  return Take(in, record.mark);
+}
+
+bool Take(const wire::TopicFolder& in, FolderEmptied& record) {
+  return Take(in, record.folder);
+}
+
+bool Take(const std::string& in, ClaimEnded& record) {
+  return Take(in, record.cluster);
+}
+
 struct RecordEncoder {
   wire::Record& out;
   void operator()(const ClusterFounded& record) { Put(*out.mutable_cluster_founded(), record); }
@@ -252,6 +266,12 @@ struct RecordEncoder {
   }
   void operator()(const PinSet& record) { Put(*out.mutable_pin_set(), record); }
   void operator()(const QuotaSet& record) { Put(*out.mutable_quota_set(), record); }
+  void operator()(const BucketMarked& record) { Put(*out.mutable_bucket_marked(), record.mark); }
+  void operator()(const BucketClaimed& record) { Put(*out.mutable_bucket_claimed(), record); }
+  void operator()(const FolderEmptied& record) {
+    Put(*out.mutable_folder_emptied(), record.folder);
+  }
+  void operator()(const ClaimEnded& record) { Put(*out.mutable_claim_ended(), record.cluster); }
 };
 
 template <class Fact, class Wire>
@@ -308,6 +328,14 @@ Status TakeRecord(const wire::Record& in, Records& out) {
       return TakeAs<PinSet>(in.pin_set(), out);
     case wire::Record::kQuotaSet:
       return TakeAs<QuotaSet>(in.quota_set(), out);
+    case wire::Record::kBucketMarked:
+      return TakeAs<BucketMarked>(in.bucket_marked(), out);
+    case wire::Record::kBucketClaimed:
+      return TakeAs<BucketClaimed>(in.bucket_claimed(), out);
+    case wire::Record::kFolderEmptied:
+      return TakeAs<FolderEmptied>(in.folder_emptied(), out);
+    case wire::Record::kClaimEnded:
+      return TakeAs<ClaimEnded>(in.claim_ended(), out);
     case wire::Record::KIND_NOT_SET:
       break;
   }

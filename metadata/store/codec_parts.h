@@ -16,6 +16,7 @@ namespace kronika::metadata {
 
 using WireReplicas = google::protobuf::RepeatedPtrField<wire::Replica>;
 using WireConfigs = google::protobuf::RepeatedPtrField<wire::Config>;
+using WireFolders = google::protobuf::RepeatedPtrField<wire::TopicFolder>;
 
 std::unexpected<Error> Corrupt(std::string_view what);
 
@@ -44,6 +45,18 @@ bool Take(const wire::Acl& in, Acl& acl);
 // In tenant_codec.cc.
 void Put(wire::QuotaSet& out, const QuotaSet& record);
 bool Take(const wire::QuotaSet& in, QuotaSet& record);
+
+// In bucket_codec.cc.
+void Put(wire::TopicFolder& out, const TopicFolder& folder);
+bool Take(const wire::TopicFolder& in, TopicFolder& folder);
+void Put(WireFolders& out, const std::vector<TopicFolder>& folders);
+bool Take(const WireFolders& in, std::vector<TopicFolder>& folders);
+void Put(wire::OwnerMark& out, const OwnerMark& mark);
+bool Take(const wire::OwnerMark& in, OwnerMark& mark);
+void Put(wire::BucketClaimed& out, const BucketClaimed& record);
+bool Take(const wire::BucketClaimed& in, BucketClaimed& record);
+void Put(wire::Ownership& out, const Ownership& ownership);
+bool Take(const wire::Ownership& in, Ownership& ownership);
 
 template <class Message>
 bool Parse(Message& message, Bytes bytes) {

@@ -26,6 +26,7 @@ constexpr std::string_view kAcl = "user-acl/";
 constexpr std::string_view kUsedName = "used-name/";
 constexpr std::string_view kTenantGroup = "tenant-group/";
 constexpr std::string_view kTenantQuota = "tenant-quota/";
+constexpr std::string_view kReleased = "topic-released/";
 
 std::unexpected<Error> CorruptStore(std::string text) {
   return Fail(ErrorCode::kCorruption, std::move(text), "metadata store");
@@ -111,6 +112,14 @@ void AddNameFloorChanges(const Image& before, const Image& after, KvBatch& batch
                                     });
 }
 
+void AddReleasedChanges(const Image& before, const Image& after, KvBatch& batch) {
+  decltype(after.released)::Diff(before.released, after.released,
+                                 [&](const TopicFolder& folder, const Index*, const Index* at) {
+                                   const std::string key = Key(kReleased, folder.ToString());
+                                   at ? batch.Put(key, EncodeIndex(*at)) : batch.Delete(key);
+                                 });
+}
+
 // Gathers the parts of an image until they can be put together.
 class Loader {
  public:
@@ -132,6 +141,7 @@ class Loader {
     if (key.starts_with(kTenantGroup)) return TakeGroup(key.substr(kTenantGroup.size()), bytes);
     if (key.starts_with(kTenantQuota)) return TakeQuota(bytes);
     if (key.starts_with(kUsedName)) return TakeNameFloor(key.substr(kUsedName.size()), bytes);
+    if (key.starts_with(kReleased)) return TakeReleased(key.substr(kReleased.size()), bytes);
     return CorruptStore(fmt::format("an unknown key of {} bytes", key.size()));
   }
 
@@ -246,6 +256,13 @@ class Loader {
     return {};
   }
 
+  Status TakeReleased(std::string_view key, Bytes bytes) {
+    const auto folder = TopicFolder::Parse(key);
+    if (!folder || bytes.size() != sizeof(std::uint64_t)) return CorruptStore("a released folder");
+    image_->released.Set(*folder, DecodeIndex(bytes));
+    return {};
+  }
+
   static constexpr std::size_t kPartitionsMax = 1'000'000;
   std::shared_ptr<Image> image_ = std::make_shared<Image>();
   std::map<Uuid, std::shared_ptr<Topic>> topics_;
@@ -282,6 +299,7 @@ ChangeSteps::ChangeSteps(const Image& before, const Image& after, KvBatch& batch
   AddAccessChanges(before, after, batch);
   AddTenantChanges(before, after, batch);
   AddNameFloorChanges(before, after, batch);
+  AddReleasedChanges(before, after, batch);
   batch.ops.reserve(batch.ops.size() + delta_.topics.size() + delta_.groups.size());
 }
 

@@ -67,6 +67,7 @@ std::string EncodeState(const Image& image) {
   state.set_next_group(image.next_group.value);
   state.set_balance_mode(std::to_underlying(image.balance_mode));
   Put(*state.mutable_metadata_group(), image.metadata_group);
+  if (!image.ownership.marks.empty()) Put(*state.mutable_ownership(), image.ownership);
   return state.SerializeAsString();
 }
 
@@ -88,6 +89,7 @@ Status DecodeState(Bytes bytes, Image& image) {
   image.next_producer_id = state.next_producer_id();
   image.next_group = {state.next_group()};
   if (!Take(state.metadata_group(), image.metadata_group) ||
+      !Take(state.ownership(), image.ownership) ||
       !TakeUpTo(state.balance_mode(), BalanceMode::kFull, image.balance_mode))
     return Corrupt("the metadata state");
   return {};
@@ -139,6 +141,7 @@ std::string EncodeTopic(const Topic& topic) {
   stored.set_folder(topic.folder);
   stored.set_epoch_floor(topic.epoch_floor.value);
   stored.set_floor_when_hidden(topic.floor_when_hidden.value);
+  Put(*stored.mutable_origins(), topic.origins);
   if (topic.hidden) {
     stored.mutable_hidden()->set_from_ms(topic.hidden->from_ms);
     stored.mutable_hidden()->set_until_ms(topic.hidden->until_ms);
@@ -148,8 +151,9 @@ std::string EncodeTopic(const Topic& topic) {
 
 Result<DecodedTopic> DecodeTopic(Bytes bytes) {
   wire::StoredTopic stored;
-  if (!Parse(stored, bytes)) return Corrupt("a topic");
   DecodedTopic out;
+  if (!Parse(stored, bytes) || !Take(stored.origins(), out.topic.origins))
+    return Corrupt("a topic");
   out.topic.name = stored.name();
   out.topic.created_at = {stored.created_at()};
   Take(stored.configs(), out.topic.configs);
