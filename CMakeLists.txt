@@ -144,7 +144,7 @@ endif()
 
 # Each folder is a room with its own list. A folder may only depend on those above it.
 # A room may list folders of its own; they are added here so that two rooms never edit one list.
-foreach(room base proto wal wal/journal wal/log raft/core raft metadata config broker cmd deploy bench tests)
+foreach(room base proto wal wal/journal wal/log wal/remote raft/core raft metadata config broker cmd deploy bench tests)
   if(EXISTS ${CMAKE_SOURCE_DIR}/${room}/CMakeLists.txt)
     add_subdirectory(${room})
   endif()
@@ -153,7 +153,8 @@ endforeach()
 # What the daemon does beside serving records.
 kronika_optimize_less(kronika_metadata kronika_metadata_wire kronika_config kronika_tls kronika_grpc_streams kronika_rocks_kv kronika_spdlog_log
   kronika_broker kronika_broker_core kronika_broker_admin kronika_broker_metrics kronika_broker_model kronika_broker_rpc
-  kronika_leadership kronika_controller kronika_membership kronika_peer_guard kronika_recovery_plan kronika_survivor kronika_login kronika_sasl)
+  kronika_leadership kronika_controller kronika_membership kronika_peer_guard kronika_recovery_plan kronika_survivor kronika_login kronika_sasl
+  kronika_remote_log kronika_tiering)
 # The commands, the console and the build's own tools.
 kronika_optimize_less(kronika kronika_commands kronika_daemon kronika_cli kronika_kafka_tools kronika_web
   kronika_client kronika_backup kronika_backup_files kronika_verify kronika_verify_core kronika_kmsgc kmsgc kronika_kafka_layouts)

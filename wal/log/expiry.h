@@ -26,7 +26,8 @@ struct Expiry {
   std::int64_t before = 0;  // records below go
   std::uint64_t bytes = 0;
   std::size_t segments = 0;
-  std::size_t by_age = 0;  // of them; the others go by size
+  std::size_t by_age = 0;          // of them; the others go by size
+  std::uint64_t remote_bytes = 0;  // of the extents that go, in a tiered log
 };
 
 // `segments` in order; the last one ends where the log does. `last_append_time_ms`: of its newest

@@ -25,22 +25,6 @@ Result<Found> EachBatch(Bytes run, Visit visit) {
   return Found{};
 }
 
-// The largest timestamp of the records at or above `offset` in a run of whole checked batches.
-Result<std::int64_t> LargestFrom(Bytes run, std::int64_t offset) {
-  std::int64_t largest = kNoTimestamp;
-  auto visited = EachBatch(run, [&](Bytes batch, const BatchHeader& header) -> Result<Found> {
-    if (header.base_offset >= offset) {
-      largest = std::max(largest, header.max_timestamp);
-    } else if (header.next_offset() > offset) {
-      KRONIKA_ASSIGN(const auto found, FindMaxTimestamp(batch, header, offset));
-      largest = std::max(largest, found.timestamp);
-    }
-    return Found{};
-  });
-  if (!visited) return std::unexpected(std::move(visited).error());
-  return largest;
-}
-
 struct TimestampSearch : std::enable_shared_from_this<TimestampSearch> {
   std::shared_ptr<LogCore> core;
   std::int64_t at_least = 0;
@@ -48,15 +32,12 @@ struct TimestampSearch : std::enable_shared_from_this<TimestampSearch> {
   Done<Found> done;
 
   Result<Found> Search(Bytes run) const {
-    return EachBatch(run, [this](Bytes batch, const BatchHeader& header) -> Result<Found> {
-      if (header.max_timestamp < at_least || header.next_offset() <= core->log_start_offset)
-        return Found{};
-      return wal::FindTimestamp(batch, header, at_least, core->log_start_offset);
-    });
+    return FindTimestampInRun(run, at_least, core->log_start_offset);
   }
 
   void Next() {
     if (core->closed) return done(ShutDown());
+    from = std::max(from, core->log_start_offset);  // the segments below may be gone by now
     while (from < core->written_offset) {
       const auto segment = core->segments[core->SegmentOf(from)];
       const std::int64_t end = core->EndOfSegment(*segment);
@@ -118,7 +99,7 @@ struct TimestampSearch : std::enable_shared_from_this<TimestampSearch> {
       const std::size_t chunk = FindChunk(segment->chunks(), core->log_start_offset);
       auto read = [self, offset = core->log_start_offset](const Result<Slice>& bytes) {
         const auto claim =
-            bytes ? LargestFrom(bytes->bytes(), offset) : std::unexpected(bytes.error());
+            bytes ? LargestTimestampInRun(bytes->bytes(), offset) : std::unexpected(bytes.error());
         if (!claim) return self->done(std::unexpected(claim.error()));
         self->FindLargest(*claim);
       };
@@ -139,7 +120,7 @@ struct TimestampSearch : std::enable_shared_from_this<TimestampSearch> {
       }
     }
     for (const auto& batch : core->pending.batches()) {
-      const auto largest = LargestFrom(batch.bytes.bytes(), from);
+      const auto largest = LargestTimestampInRun(batch.bytes.bytes(), from);
       if (!largest) return done(std::unexpected(largest.error()));
       claim = std::max(claim, *largest);
     }
@@ -149,6 +130,28 @@ struct TimestampSearch : std::enable_shared_from_this<TimestampSearch> {
 };
 
 }  // namespace
+
+Result<Found> FindTimestampInRun(Bytes run, std::int64_t at_least, std::int64_t offset) {
+  return EachBatch(run, [&](Bytes batch, const BatchHeader& header) -> Result<Found> {
+    if (header.max_timestamp < at_least || header.next_offset() <= offset) return Found{};
+    return FindTimestamp(batch, header, at_least, offset);
+  });
+}
+
+Result<std::int64_t> LargestTimestampInRun(Bytes run, std::int64_t offset) {
+  std::int64_t largest = kNoTimestamp;
+  auto visited = EachBatch(run, [&](Bytes batch, const BatchHeader& header) -> Result<Found> {
+    if (header.base_offset >= offset) {
+      largest = std::max(largest, header.max_timestamp);
+    } else if (header.next_offset() > offset) {
+      KRONIKA_ASSIGN(const auto found, FindMaxTimestamp(batch, header, offset));
+      largest = std::max(largest, found.timestamp);
+    }
+    return Found{};
+  });
+  if (!visited) return std::unexpected(std::move(visited).error());
+  return largest;
+}
 
 void SearchTimestamp(std::shared_ptr<LogCore> core, std::int64_t at_least, Done<Found> done) {
   auto run = std::make_shared<TimestampSearch>();

@@ -6,6 +6,11 @@
 
 namespace kronika::wal {
 
+// Among the records at or above `offset` in a run of whole checked batches. Pure.
+Result<std::optional<OffsetAndTimestamp>> FindTimestampInRun(Bytes run, std::int64_t at_least,
+                                                             std::int64_t offset);
+Result<std::int64_t> LargestTimestampInRun(Bytes run, std::int64_t offset);
+
 // As PartitionLog::FindTimestamp and FindLargestTimestamp.
 void SearchTimestamp(std::shared_ptr<LogCore> core, std::int64_t at_least,
                      Done<std::optional<OffsetAndTimestamp>> done);

@@ -193,6 +193,7 @@ void LogCore::Checkpoint(CheckpointState state, LastSegment last, Done<Manifest>
   run.manifest.replica = std::move(state.replica);
   run.manifest.producers = std::move(state.producers);
   run.manifest.shares = std::move(state.shares);
+  run.manifest.catalog = std::move(state.catalog);
   run.done = std::move(done);
   flusher.Add(std::move(run));
   pending.FlushTo(end_offset);
@@ -260,6 +261,7 @@ void LogCore::Swap(Replaced run, std::int64_t tombstone_removed) {
   }
   if (!KRONIKA_PLANTED("horizon-not-raised"))
     identity.removal_horizon = std::max(identity.removal_horizon, tombstone_removed);
+  if (tombstone_removed != kNothingRemoved) ++removals;
   for (const auto& stream : OpenStreams())
     stream->removed = std::max(stream->removed, tombstone_removed);
   replaced.Add(std::move(run));

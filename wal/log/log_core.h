@@ -60,6 +60,7 @@ struct LogCore : LocalLog {
   bool StreamsOpen() const;
 
   std::uint32_t aborted_removals = 0;
+  std::uint32_t removals = 0;  // swaps that dropped tombstones or markers
   LeaderEpochs epochs;
   std::int64_t end_offset;
   Index last_index;

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "wal/log/find_timestamp.h"
+#include "wal/log/local_tier.h"
 #include "wal/log/log_core.h"
 
 namespace kronika::wal {
@@ -73,11 +74,8 @@ void PartitionLog::SetDurable(Index index) {
 }
 
 void PartitionLog::SetLogStart(std::int64_t offset) {
-  if (offset <= core_->log_start_offset) return;
-  KRONIKA_CHECK(offset <= core_->end_offset);
-  core_->log_start_offset = offset;
   core_->epochs.CutFront(offset);
-  core_->TrimFront();
+  SetLocalStart(*this, offset);
 }
 
 void PartitionLog::SetOptions(LogOptions options) {

@@ -59,6 +59,7 @@ struct CheckpointState {
   std::string replica;
   std::string producers;
   std::string shares = {};
+  std::string catalog = {};
 };
 
 struct LogCore;

@@ -66,7 +66,8 @@ enum class ChainKind : std::uint8_t {
   kBackup = 1,  // of a compacted log, which stays whole on the brokers: only a restore reads it
 };
 
-// An uploaded extent, as the entry that commits it tells of it.
+// An uploaded extent, as the entry that commits it tells of it. The first one after a restore may
+// have no offsets: it adds no span, and only brings the catalog into the new topic's folder.
 struct Extent {
   RemoteFolder folder;
   std::uint64_t sequence = 0;  // of the catalog that it follows

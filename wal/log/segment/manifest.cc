@@ -11,6 +11,7 @@ namespace {
 constexpr std::uint32_t kMagic = 0x324d504b;             // "KPM2"
 constexpr std::uint32_t kMagicWithAborted = 0x334d504b;  // "KPM3"
 constexpr std::uint32_t kMagicWithShares = 0x344d504b;   // "KPM4"
+constexpr std::uint32_t kMagicWithCatalog = 0x354d504b;  // "KPM5"
 // Smallest encodings, so that a declared count is believed only as far as bytes are there.
 constexpr std::size_t kEpochBytes = 12;
 constexpr std::size_t kSegmentBytes = 73;
@@ -108,8 +109,10 @@ std::string EncodeManifest(const Manifest& manifest) {
   const bool with_aborted = !manifest.aborted.empty() && !KRONIKA_PLANTED("aborted-index-not-kept");
   std::uint32_t magic = with_aborted ? kMagicWithAborted : kMagic;
   if (!manifest.shares.empty()) magic = kMagicWithShares;
+  if (!manifest.catalog.empty()) magic = kMagicWithCatalog;
   if (magic != kMagic) manifest.aborted.Encode(body);
-  if (magic == kMagicWithShares) body.Blob(manifest.shares);
+  if (magic >= kMagicWithShares) body.Blob(manifest.shares);
+  if (magic == kMagicWithCatalog) body.Blob(manifest.catalog);
   LeWriter out;
   out.Int(magic);
   out.Int(crc32c::Value(AsBytes(body.out()))).Raw(AsBytes(body.out()));
@@ -121,7 +124,8 @@ Result<Manifest> DecodeManifest(Bytes bytes) {
   const auto magic = in.Int<std::uint32_t>();
   const auto crc = in.Int<std::uint32_t>();
   if (!in.ok()) return Corrupt("cut off");
-  if (magic != kMagic && magic != kMagicWithAborted && magic != kMagicWithShares)
+  if (magic != kMagic && magic != kMagicWithAborted && magic != kMagicWithShares &&
+      magic != kMagicWithCatalog)
     return Fail(ErrorCode::kUnsupported, "unknown version", "manifest");
   if (crc32c::Value(bytes.subspan(8)) != crc) return Corrupt("checksum does not match");
   Manifest out;
@@ -143,7 +147,8 @@ Result<Manifest> DecodeManifest(Bytes bytes) {
   if (magic != kMagic) {
     KRONIKA_ASSIGN(out.aborted, AbortedIndex::Decode(in, out.end_offset));
   }
-  if (magic == kMagicWithShares) out.shares = AsText(in.Blob());
+  if (magic >= kMagicWithShares) out.shares = AsText(in.Blob());
+  if (magic == kMagicWithCatalog) out.catalog = AsText(in.Blob());
   if (!in.ok() || in.left() != 0) return Corrupt("fields do not fit");
   KRONIKA_TRY(CheckOffsets(out));
   return out;

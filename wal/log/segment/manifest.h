@@ -8,7 +8,8 @@
 //   identity, log, lists and blobs, in the order of the struct
 //
 // A log with aborted transactions has 'KPM3', and their index at the end. One that share groups
-// read has 'KPM4': that index, which may be empty, and behind it a blob with their state.
+// read has 'KPM4': that index, which may be empty, and behind it a blob with their state. A
+// tiered one has 'KPM5': both, and a blob with its catalog.
 // 1. Everything in it is of the same applied index: state, offsets, lengths.
 // 2. A segment's bytes beyond `bytes` do not exist for us; its side files likewise.
 #pragma once
@@ -57,8 +58,8 @@ struct Manifest {
   std::string directory;  // under the log root
   Index applied;
   Term applied_term;
-  std::int64_t append_time_ms = 0;  // of the applied entry (SAFETY C11)
-  std::int64_t log_start_offset = 0;
+  std::int64_t append_time_ms = 0;    // of the applied entry (SAFETY C11)
+  std::int64_t log_start_offset = 0;  // with a catalog: the local start
   std::int64_t end_offset = 0;
   std::int64_t removal_horizon = -1;  // highest offset of a dropped tombstone or marker
   // Compacted before, below: of each key nothing is left but its last record below here.
@@ -69,7 +70,8 @@ struct Manifest {
   std::string replica;                    // hard state and membership, encoded by raft/
   std::string producers;                  // encoded by broker/partition
   AbortedIndex aborted = {};
-  std::string shares = {};  // encoded by broker/share
+  std::string shares = {};   // encoded by broker/share
+  std::string catalog = {};  // encoded by wal/remote
   bool operator==(const Manifest&) const = default;
 };
 

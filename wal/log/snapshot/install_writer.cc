@@ -231,6 +231,7 @@ void InstallWriter::Run::KeepProgress(Done<void> done) {
   progress.manifest.epochs.clear();
   progress.manifest.producers.clear();
   progress.manifest.shares.clear();
+  progress.manifest.catalog.clear();
   folder_->KeepProgress(std::move(progress), std::move(done));
 }
 
