@@ -43,6 +43,8 @@ class DiskReserve {
   const std::optional<SpaceInfo>& space() const { return space_; }
   // What may be written until producers are refused; 0 while they are.
   std::uint64_t usable_bytes() const;
+  // That is less than a tenth of the disk: time to drop what the bucket has.
+  bool RunsShort() const { return space_ && usable_bytes() < space_->total_bytes / 10; }
 
  private:
   void Ask();

@@ -11,8 +11,8 @@
 #include "base/planted.h"
 #include "broker/partition/batch_validation.h"
 #include "broker/partition/confirmations.h"
-#include "broker/partition/control_entry.h"
 #include "broker/partition/isr.h"
+#include "broker/partition/state/control_entry.h"
 #include "wal/record_builder.h"
 
 namespace kronika::broker {
@@ -92,7 +92,7 @@ bool Leader::RefreshInSync() {
 }
 
 void Leader::DeleteRecords(std::int64_t before, AppendDone done) {
-  const std::int64_t start = log_.local()->log_start_offset();
+  const std::int64_t start = log_.start_offset();
   const std::int64_t end = log_.local()->end_offset();
   const std::int64_t wanted = before == Partition::kToTheEnd ? end : before;
   if (wanted < 0 || wanted > end) return done({.error = KafkaError::kOffsetOutOfRange});
@@ -110,8 +110,7 @@ void Leader::DeleteRecords(std::int64_t before, AppendDone done) {
        Acks::kAll,
        {},
        [this, owner = lifetime_.watch(), done = std::move(done)](AppendResult result) mutable {
-         if (!owner.ended() && log_.local())
-           result.log_start_offset = log_.local()->log_start_offset();
+         if (!owner.ended() && log_.local()) result.log_start_offset = log_.start_offset();
          done(std::move(result));
        }});
 }
@@ -245,8 +244,9 @@ std::optional<AppendResult> Leader::RefuseRestore(const RestoreRequest& request)
 
 Status Leader::ProposeRestored(const RestoreRequest& request, std::span<const Slice> batches) {
   if (appended_end_ < request.log_start) {
+    const auto kind = request.catalog.empty() ? ControlKind::kRestoreBegins : ControlKind::kAdopted;
     KRONIKA_TRY(ProposeRestored(raft::EntryType::kControl,
-                                Encode({ControlKind::kRestoreBegins, request.log_start})));
+                                Encode({kind, request.log_start, AsBytes(request.catalog)})));
     appended_end_ = request.log_start;
   }
   for (const Slice& batch : batches) {

@@ -250,8 +250,7 @@ bool Leader::TryAppend(Checked& checked) {
     checked.done(std::move(*refused));
     return true;
   }
-  AppendResult success{.base_offset = appended_end_,
-                       .log_start_offset = log_.local()->log_start_offset()};
+  AppendResult success{.base_offset = appended_end_, .log_start_offset = log_.start_offset()};
   if (settings_.log_append_time) {
     success.log_append_time_ms = group_.AgreedWallMs();
     wal::StampTimestamp(batch.mutable_bytes(), wal::TimestampType::kLogAppendTime,
@@ -309,7 +308,7 @@ void Leader::AnswerDuplicate(const ProducerDuplicate& duplicate, Acks acks, Appe
   ++environment_.counters.duplicates;
   AppendResult success{.base_offset = duplicate.base_offset,
                        .log_append_time_ms = settings_.log_append_time ? duplicate.timestamp : -1,
-                       .log_start_offset = log_.local()->log_start_offset()};
+                       .log_start_offset = log_.start_offset()};
   const raft::NodeStatus& status = group_.status();
   const bool applied = !duplicate.appended_at || *duplicate.appended_at <= status.applied;
   const bool answered = acks == Acks::kNone || (applied && acks == Acks::kLeader);

@@ -5,8 +5,32 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "broker/tiering/tiering.h"
 
 namespace kronika::broker {
+namespace {
+
+// More than any fetch waits for, so that each reads again.
+constexpr std::uint64_t kWakesEveryFetch = INT32_MAX;
+
+// It is no damage of the replica, whatever happened in the bucket.
+std::unexpected<Error> BucketFailed() {
+  return Fail(ErrorCode::kUnavailable, "the bucket cannot be read");
+}
+
+// The answer to a query that needs no quorum; -1 where there is no such offset.
+std::optional<std::int64_t> OffsetAtHand(const ReplicaLog& log, OffsetQuery::Kind kind) {
+  using enum OffsetQuery::Kind;
+  const bool has_extents = log.catalog() && !log.catalog()->spans.empty();
+  const std::int64_t uploaded = has_extents ? log.catalog()->end_offset() : log.start_offset();
+  if (kind == kEarliest) return log.start_offset();
+  if (kind == kEarliestLocal) return log.local_start_offset();
+  if (kind == kLatestTiered) return has_extents ? uploaded - 1 : -1;
+  if (kind == kEarliestPendingUpload) return log.is_tiered() ? uploaded : -1;
+  return std::nullopt;
+}
+
+}  // namespace
 
 std::int64_t LogReader::ReadableEnd(Isolation isolation) const {
   return isolation == Isolation::kReadCommitted ? log_.last_stable_offset() : log_.high_watermark();
@@ -16,7 +40,7 @@ ReadResult LogReader::EmptyRead(KafkaError error) const {
   return {.error = error,
           .high_watermark = log_.high_watermark(),
           .last_stable_offset = log_.last_stable_offset(),
-          .log_start_offset = log_.local() ? log_.local()->log_start_offset() : -1};
+          .log_start_offset = log_.local() ? log_.start_offset() : -1};
 }
 
 ReadResult LogReader::ResultOf(const ReadRequest& request, wal::BatchRange range) const {
@@ -34,7 +58,7 @@ void LogReader::Read(ReadRequest request, ReadDone done) {
   if (!log_.local()) return done(EmptyRead(KafkaError::kNotLeaderOrFollower));
   const std::int64_t end =
       leads() ? std::max(leader_->appended_end(), log_.high_watermark()) : log_.high_watermark();
-  if (request.offset < log_.local()->log_start_offset() || request.offset > end)
+  if (request.offset < log_.start_offset() || request.offset > end)
     return RefuseOffset(request.offset > end, EmptyRead(KafkaError::kOffsetOutOfRange),
                         std::move(done));
   const bool no_room = request.bytes_max == 0 && !request.first_batch_whole;
@@ -48,6 +72,8 @@ void LogReader::Read(ReadRequest request, ReadDone done) {
   // be given, or no client would reach the end.
   if (!KRONIKA_PLANTED("answer-of-empty-batches"))
     limits.skip_gaps_before = ReadableEnd(request.isolation);
+  if (request.offset < log_.local_start_offset())
+    return ReadBucket(request, limits, std::move(done));
   wal::BatchRange range{.next_offset = request.offset};
   log_.local()->ReadFromMemory(limits, range);
   if (range.bytes > 0) return done(ResultOf(request, std::move(range)));
@@ -56,7 +82,7 @@ void LogReader::Read(ReadRequest request, ReadDone done) {
 
 void LogReader::ReadSegments(const ReadRequest& request, const wal::ReadLimits& limits,
                              ReadDone done) {
-  auto on_read = [this, owner = log_.watch(), request, start = log_.local()->log_start_offset(),
+  auto on_read = [this, owner = log_.watch(), request, start = log_.start_offset(),
                   removals = log_.local()->aborted_removals(),
                   done = std::move(done)](Result<wal::BatchRange> read) mutable {
     // Without a log an install takes its place, and what is told of its end is older.
@@ -65,6 +91,8 @@ void LogReader::ReadSegments(const ReadRequest& request, const wal::ReadLimits& 
     if (!read) {
       log_.RepairOrFence(read.error());
       const bool deleted = read.error().code == ErrorCode::kInvalidArgument;
+      if (deleted && log_.reads_bucket() && !KRONIKA_PLANTED("dropped-is-out-of-range"))
+        return Read(request, std::move(done));
       return done(
           EmptyRead(deleted ? KafkaError::kOffsetOutOfRange : KafkaError::kKafkaStorageError));
     }
@@ -78,6 +106,49 @@ void LogReader::ReadSegments(const ReadRequest& request, const wal::ReadLimits& 
     done(std::move(out));
   };
   log_.local()->Read(request.offset, limits, std::move(on_read));
+}
+
+void LogReader::ReadBucket(const ReadRequest& request, const wal::ReadLimits& limits,
+                           ReadDone done) {
+  Tiering* tiering = log_.environment().tiering;
+  if (tiering == nullptr) return OnBucketRead(request, BucketFailed(), std::move(done));
+  const bool waits = request.waits_for_bucket || KRONIKA_PLANTED("fetch-waits-for-the-bucket");
+  if (!waits && std::ranges::count(downloading_, request.offset) > 0)
+    return done(EmptyRead(KafkaError::kNone));
+  const auto unanswered = std::make_shared<ReadDone>(std::move(done));
+  auto on_read = [this, owner = log_.watch(), request, unanswered](Result<wal::RemoteRange> read) {
+    ReadDone reader = std::exchange(*unanswered, nullptr);
+    if (reader && (owner.ended() || log_.local() == nullptr))
+      return reader({.error = KafkaError::kNotLeaderOrFollower});
+    if (reader) return OnBucketRead(request, std::move(read), std::move(reader));
+    if (owner.ended()) return;
+    std::erase(downloading_, request.offset);
+    waiters_.NotifyAppended(kWakesEveryFetch);
+  };
+  tiering->Open(log_.catalog()).Read(request.offset, limits, std::move(on_read));
+  if (waits || !*unanswered) return;
+  downloading_.push_back(request.offset);
+  std::exchange(*unanswered, nullptr)(EmptyRead(KafkaError::kNone));
+}
+
+void LogReader::OnBucketRead(ReadRequest request, Result<wal::RemoteRange> read, ReadDone done) {
+  if (request.offset < log_.start_offset()) return done(EmptyRead(KafkaError::kOffsetOutOfRange));
+  if (!read && KRONIKA_PLANTED("bad-object-fences")) log_.RepairOrFence(read.error());
+  ReadResult out = EmptyRead(read ? KafkaError::kNone : KafkaError::kKafkaStorageError);
+  out.from_bucket = true;
+  if (!read) return done(std::move(out));
+  if (read->range.bytes == 0) {
+    const bool passed_gap =
+        std::exchange(request.offset, read->range.next_offset) < read->range.next_offset;
+    return passed_gap ? Read(request, std::move(done)) : done(std::move(out));
+  }
+  log_.environment().tiering->Open(log_.catalog()).ReadAhead(*read, log_.local_start_offset());
+  out.records = std::move(read->range.batches);
+  if (request.isolation == Isolation::kReadCommitted) {
+    for (const auto& each : read->aborted)
+      out.aborted.push_back({each.producer_id, each.first_offset});
+  }
+  done(std::move(out));
 }
 
 // A consumer that is told that an offset is out of range goes back to the beginning or skips to
@@ -104,8 +175,8 @@ void LogReader::FindOffset(OffsetQuery query, OffsetDone done) {
                                             : KafkaError::kNotLeaderOrFollower;
     return done(answer);
   }
-  if (query.kind == OffsetQuery::Kind::kEarliest) {
-    answer.offset = log_.local()->log_start_offset();
+  if (const auto offset = OffsetAtHand(log_, query.kind)) {
+    answer.offset = *offset;
     answer.leader_epoch = EpochOf(answer.offset);
     return done(answer);
   }
@@ -147,6 +218,10 @@ void LogReader::FindConfirmedOffset(OffsetQuery query, OffsetAnswer answer, Offs
   };
   switch (query.kind) {
     case OffsetQuery::Kind::kEarliest:
+    case OffsetQuery::Kind::kEarliestLocal:
+    case OffsetQuery::Kind::kLatestTiered:
+    case OffsetQuery::Kind::kEarliestPendingUpload:
+      break;  // they are at hand
     case OffsetQuery::Kind::kLatest:
       answer.offset = ReadableEnd(query.isolation);
       answer.leader_epoch = static_cast<std::int32_t>(leader_->term().value);
@@ -158,11 +233,48 @@ void LogReader::FindConfirmedOffset(OffsetQuery query, OffsetAnswer answer, Offs
       return done(answer);
     }
     case OffsetQuery::Kind::kMaxTimestamp:
-      return log_.local()->FindLargestTimestamp(tell_found());
+      return FindLargestTimestamp(tell_found());
     case OffsetQuery::Kind::kTimestamp:
-      return log_.local()->FindTimestamp(query.timestamp_ms, tell_found());
+      return FindTimestamp(query.timestamp_ms, 0, tell_found());
   }
   std::unreachable();
+}
+
+// No record below `from` is an answer. The local start may move during each step.
+void LogReader::FindTimestamp(std::int64_t at_least, std::int64_t from, Done<FoundRecord> done) {
+  from = std::max(from, log_.start_offset());
+  const std::int64_t local_start = log_.local_start_offset();
+  const bool in_bucket = from < local_start;
+  auto go_on = [this, owner = log_.watch(), at_least, local_start, in_bucket,
+                done = std::move(done)](Result<FoundRecord> found) mutable {
+    if (owner.ended() || log_.local() == nullptr) return done(PartitionClosed());
+    if (!found) return in_bucket ? done(BucketFailed()) : done(std::move(found));
+    const bool is_answer = in_bucket
+                               ? found->has_value()
+                               : !log_.reads_bucket() || local_start == log_.local_start_offset();
+    if (is_answer) return done(std::move(found));
+    FindTimestamp(at_least, local_start, std::move(done));
+  };
+  if (!in_bucket) return log_.local()->FindTimestamp(at_least, std::move(go_on));
+  Tiering* tiering = log_.environment().tiering;
+  if (tiering == nullptr) return go_on(BucketFailed());
+  tiering->Open(log_.catalog()).FindTimestamp({at_least, from, local_start}, std::move(go_on));
+}
+
+// The bucket is asked last, so that it has whatever left the disk meanwhile.
+void LogReader::FindLargestTimestamp(Done<FoundRecord> done) {
+  log_.local()->FindLargestTimestamp([this, owner = log_.watch(), done = std::move(done)](
+                                         const Result<wal::OffsetAndTimestamp>& local) mutable {
+    if (!local || owner.ended() || log_.start_offset() >= log_.local_start_offset())
+      return done(local);
+    Tiering* tiering = log_.environment().tiering;
+    if (tiering == nullptr) return done(BucketFailed());
+    auto choose = [local = *local,
+                   done = std::move(done)](const Result<FoundRecord>& remote) mutable {
+      remote ? done(remote->value_or(local)) : done(BucketFailed());
+    };
+    tiering->Open(log_.catalog()).FindLargestTimestamp(local->timestamp, std::move(choose));
+  });
 }
 
 }  // namespace kronika::broker

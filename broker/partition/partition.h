@@ -17,6 +17,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,7 @@
 #include "base/ids.h"
 #include "broker/model/active_producer.h"
 #include "broker/model/kafka_error.h"
+#include "broker/model/tier_status.h"
 #include "broker/model/transactional.h"
 #include "broker/partition/wait_list.h"
 
@@ -77,6 +79,8 @@ struct RestoreRequest {
   Slice batches;
   std::int64_t log_start = 0;  // of the log when it is whole
   std::int64_t log_end = 0;
+  // Of extents that end at `log_start`, encoded: the log begins with them. Empty: none.
+  std::string catalog = {};
 };
 
 enum class Isolation : std::int8_t { kReadUncommitted = 0, kReadCommitted = 1 };
@@ -86,6 +90,8 @@ struct ReadRequest {
   std::size_t bytes_max = 0;
   bool first_batch_whole = false;  // give the first batch even if it is larger than bytes_max
   Isolation isolation = Isolation::kReadUncommitted;
+  // Else a read that needs a download gives nothing, and the waiters are woken when it has ended.
+  bool waits_for_bucket = true;
 };
 
 struct ReadResult {
@@ -96,12 +102,16 @@ struct ReadResult {
   std::int64_t log_start_offset = -1;
   Slices records = {};
   std::vector<AbortedFrom> aborted = {};  // with kReadCommitted: those that reach into `records`
+  bool from_bucket = false;               // the offset lies below the local start
 };
 using ReadDone = std::move_only_function<void(ReadResult)>;
 
 struct OffsetQuery {
   enum class Kind {
-    kEarliest,  // the log start
+    kEarliest,               // the log start
+    kEarliestLocal,          // the local start
+    kLatestTiered,           // the last offset in the bucket
+    kEarliestPendingUpload,  // the one behind it
     // The others are confirmed by a quorum (SAFETY C1).
     kLatest,        // the high watermark, or the last stable offset
     kMaxTimestamp,  // the record with the largest timestamp
@@ -141,6 +151,8 @@ class Partition {
   virtual PartitionStatus Status() const = 0;
   // Of its committed batches, in segments or not yet.
   virtual std::uint64_t LogBytes() const = 0;
+  // None: its topic is not tiered, and the bucket has nothing of it.
+  virtual std::optional<TierStatus> Tiers() const { return std::nullopt; }
   // By id, as its committed batches tell.
   virtual std::vector<ActiveProducer> Producers() const = 0;
   // Of a leader: the replicas that were level with it a moment ago, itself among them; a consumer

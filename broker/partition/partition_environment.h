@@ -17,6 +17,7 @@ namespace kronika::broker {
 
 class BatchChecker;
 struct ShareEnvironment;
+class Tiering;
 
 // What the partitions of one broker count together.
 struct PartitionCounters {
@@ -57,6 +58,7 @@ struct PartitionEnvironment {
   TakePayloads take_payloads = nullptr;
   BatchChecker* checker = nullptr;     // none: each batch is checked at once
   ShareEnvironment* shares = nullptr;  // none: no share group is served
+  Tiering* tiering = nullptr;          // none: this broker has no bucket
 };
 
 }  // namespace kronika::broker

@@ -9,8 +9,9 @@
 #include "base/planted.h"
 #include "base/steps.h"
 #include "broker/model/store_keys.h"
-#include "broker/partition/control_entry.h"
+#include "broker/partition/apply_control.h"
 #include "broker/partition/replica_shares.h"
+#include "broker/partition/replica_tiers.h"
 #include "wal/marker.h"
 
 namespace kronika::broker {
@@ -78,6 +79,7 @@ Replica::~Replica() {
 
 void Replica::Close() {
   open_.End();
+  tiers_.reset();
   shares_.reset();
   if (kept_state_) kept_state_->OnLeadership(std::nullopt);
   if (leader_) {
@@ -177,8 +179,7 @@ PartitionStatus Replica::Status() const {
                       .readable = log_.local() && log_.state() != ReplicaState::kDamaged &&
                                   !log_.local()->failure() && HasVote(group())};
   if (group()) out.leader_epoch = static_cast<std::int32_t>(group()->status().leader_epoch.value);
-  out.log_start_offset =
-      log_.local() ? log_.local()->log_start_offset() : log_.manifest().log_start_offset;
+  out.log_start_offset = log_.start_offset();
   out.high_watermark = log_.high_watermark();
   out.last_stable_offset = log_.last_stable_offset();
   out.begins_to_lead =
@@ -199,7 +200,13 @@ void Replica::Apply(const raft::Entry& entry) {
   // A leader epoch begins with the first entry of its term, whatever it holds (SAFETY C10).
   log_.local()->BeginEpoch(static_cast<std::int32_t>(entry.term.value));
   if (entry.type == raft::EntryType::kData) ApplyBatch(entry);
-  if (entry.type == raft::EntryType::kControl) ApplyControl(entry);
+  if (entry.type == raft::EntryType::kControl || entry.type == raft::EntryType::kBackup) {
+    const auto moved_start = ApplyControlEntry(log_, entry, leader_ != nullptr);
+    if (!moved_start) return FenceDamaged(entry, moved_start.error());
+    if (tiers_) tiers_->OnControlApplied();
+    if (*moved_start) waiters_.NotifyChanged();
+    if (*moved_start && leads_confirmed()) PublishLeadership();
+  }
   if (entry.type != raft::EntryType::kShare) return;
   if (const auto applied = ApplyShareEntry(log_, entry); !applied)
     FenceDamaged(entry, applied.error());
@@ -237,33 +244,6 @@ void Replica::TellApplied(const Slice& batch, const wal::BatchHeader& header) {
   if (log_.producers().first_unstable_offset())
     return waiters_.NotifyUnstableAppended(batch.size());
   waiters_.NotifyAppended(batch.size());
-}
-
-void Replica::ApplyControl(const raft::Entry& entry) {
-  const auto control = DecodeControl(entry.payload.bytes());
-  if (!control) return FenceDamaged(entry, control.error());
-  switch (control->kind) {
-    case ControlKind::kLogStart:
-      return ApplyLogStart(entry, control->offset);
-    case ControlKind::kRestoreBegins:
-      if (log_.local()->end_offset() != 0)
-        return FenceDamaged(entry, {ErrorCode::kCorruption, "it begins a log that has begun"});
-      log_.local()->SkipEmptyTo(control->offset);
-      return ApplyLogStart(entry, control->offset);
-    case ControlKind::kRestoreEnds:
-      if (!KRONIKA_PLANTED("restored-producers-remembered")) log_.producers().ForgetIdle();
-      return;
-  }
-}
-
-void Replica::ApplyLogStart(const raft::Entry& entry, std::int64_t start) {
-  if (start > log_.local()->end_offset())
-    return FenceDamaged(entry, {ErrorCode::kCorruption, "it moves the log's start beyond its end"});
-  if (KRONIKA_PLANTED("log-start-ignored")) return;
-  TrimShares(log_, start, leader_ != nullptr);
-  log_.local()->SetLogStart(start);
-  waiters_.NotifyChanged();
-  if (leads_confirmed()) PublishLeadership();
 }
 
 // The leader checked the batch and a majority committed it; these are other bytes. Going on would
@@ -307,7 +287,19 @@ void Replica::DeleteRecords(std::int64_t before, AppendDone done) {
 
 void Replica::Restore(const RestoreRequest& request, AppendDone done) {
   if (!leader_) return done(NotLeading(group(), Acks::kAll));
-  leader_->Restore(request, std::move(done));
+  if (request.catalog.empty()) return leader_->Restore(request, std::move(done));
+  if (!tiers_) tiers_ = std::make_unique<ReplicaTiers>(log_, leader_);
+  tiers_->Adopt(request, std::move(done));
+}
+
+std::optional<wal::Expiry> Replica::PlanRetention() {
+  if (!leads()) return std::nullopt;
+  if (tiers_) return tiers_->PlanRetention();
+  return log_.catalog() ? std::nullopt : log_.PlanRetention();
+}
+
+std::optional<TierStatus> Replica::Tiers() const {
+  return tiers_ && log_.is_tiered() ? std::optional(tiers_->Describe()) : std::nullopt;
 }
 
 ShareLeader* Replica::shares() {
@@ -366,6 +358,9 @@ void Replica::TellState() {
 }
 
 void Replica::OnTimer() {
+  if (!tiers_ && (log_.catalog() || log_.is_tiered()))
+    tiers_ = std::make_unique<ReplicaTiers>(log_, leader_);
+  if (tiers_) tiers_->OnTimer();
   log_.OnTimer(leads_confirmed());
   ahead_.OnTimer();
   if (leader_ && leader_->RefreshInSync()) PublishLeadership();
@@ -382,7 +377,7 @@ void Replica::PublishLeadership() {
                           0,
                           leader_ ? leader_->in_sync() : InSyncNow(log_.environment(), *group()),
                           status.leader_epoch,
-                          log_.local() ? log_.local()->log_start_offset() : 0};
+                          log_.local() ? log_.start_offset() : 0};
   if (leads_confirmed() || status.lost_quorum) {
     state.leader = status.self.broker;
     return log_.environment().leader_states.Publish(std::move(state), true);
@@ -401,6 +396,7 @@ void Replica::Checkpoint(raft::CheckpointPoint point, Done<KvBatch> done) {
   wal::CheckpointState state{point.applied, point.applied_term, point.append_time_ms,
                              std::move(point.replica), log_.producers().Encode()};
   if (!KRONIKA_PLANTED("share-state-not-kept")) state.shares = log_.shares().Encode();
+  state.catalog = log_.EncodeCatalog();
   if (kept_state_) {
     done = WithStateChanges(*kept_state_, kept_state_prefix_, log_.environment(), open_.watch(),
                             std::move(done));

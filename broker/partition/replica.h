@@ -26,6 +26,7 @@
 namespace kronika::broker {
 
 class ReplicaShares;
+class ReplicaTiers;
 
 class Replica final : public Partition, public raft::StateMachine {
  public:
@@ -46,13 +47,14 @@ class Replica final : public Partition, public raft::StateMachine {
   // Ages what depends on time alone: the ISR, and the log.
   void OnTimer();
   // What retention lets go now; none where this replica does not lead.
-  auto PlanRetention() const { return leads() ? log_.PlanRetention() : std::nullopt; }
+  std::optional<wal::Expiry> PlanRetention();
   // The partition leaves this broker: everybody who waits for it is told so.
   void Close();
 
   // Partition
   PartitionStatus Status() const override;
   std::uint64_t LogBytes() const override { return log_.bytes(); }
+  std::optional<TierStatus> Tiers() const override;
   std::vector<ActiveProducer> Producers() const override {
     return log_.producers().Active(log_.environment().producer_expiration_ms);
   }
@@ -106,8 +108,6 @@ class Replica final : public Partition, public raft::StateMachine {
   void ApplyBatch(const raft::Entry& entry);
   void ApplyMarker(const raft::Entry& entry, const wal::BatchHeader& header);
   void TellApplied(const Slice& batch, const wal::BatchHeader& header);
-  void ApplyControl(const raft::Entry& entry);
-  void ApplyLogStart(const raft::Entry& entry, std::int64_t start);
   void FenceDamaged(const raft::Entry& damaged, const Error& why);
   void FenceUnreadable(const Error& why);
   // False: `read` is an error, and the replica is fenced for it.
@@ -124,7 +124,8 @@ class Replica final : public Partition, public raft::StateMachine {
   std::vector<raft::Entry> committed_not_open_;  // wait for the log, in order
   WaitList waiters_;
   std::unique_ptr<Leader> leader_;  // of the term in which this replica serves, or is in doubt
-  LogReader reader_{log_, leader_};
+  LogReader reader_{log_, leader_, waiters_};
+  std::unique_ptr<ReplicaTiers> tiers_;    // once its topic is tiered
   std::unique_ptr<ReplicaShares> shares_;  // of the leader's term, once a share group needs it
   std::unique_ptr<PartitionState> kept_state_;
   std::string kept_state_prefix_;

@@ -9,14 +9,39 @@
 #include "wal/log/scrub/repair.h"
 
 namespace kronika::broker {
+namespace {
+
+constexpr std::int64_t kTieredSegmentBytesMin = 16 << 20;
+constexpr std::int64_t kTieredSegmentMsMin = 60'000;
+
+// Only whole segments leave the disk, so they are no larger than what is to stay there.
+wal::LogOptions FitToLocalRetention(wal::LogOptions options, const metadata::RemoteSettings& remote,
+                                    const DiskReserve* disk) {
+  const std::int64_t bytes =
+      disk != nullptr && disk->RunsShort() ? 0 : remote.local_retention_bytes;
+  if (bytes >= 0) {
+    options.segment_bytes = static_cast<std::uint32_t>(
+        std::min<std::int64_t>(options.segment_bytes, std::max(bytes, kTieredSegmentBytesMin)));
+  }
+  if (remote.local_retention_ms >= 0) {
+    options.segment_ms =
+        std::min(options.segment_ms, std::max(remote.local_retention_ms, kTieredSegmentMsMin));
+  }
+  return options;
+}
+
+}  // namespace
 
 wal::LogOptions ReplicaLog::options() const {
   const std::int64_t segment_ms =
       settings_.compacts ? std::min(settings_.segment_ms, settings_.compaction_lag_max_ms)
                          : settings_.segment_ms;
-  return {.segment_bytes = static_cast<std::uint32_t>(settings_.segment_bytes),
-          .segment_ms = segment_ms,
-          .index_interval_bytes = static_cast<std::uint32_t>(settings_.index_interval_bytes)};
+  const wal::LogOptions out{
+      .segment_bytes = static_cast<std::uint32_t>(settings_.segment_bytes),
+      .segment_ms = segment_ms,
+      .index_interval_bytes = static_cast<std::uint32_t>(settings_.index_interval_bytes)};
+  const bool drops = settings_.remote.uploads && !settings_.compacts;
+  return drops ? FitToLocalRetention(out, settings_.remote, environment_.disk) : out;
 }
 
 void ReplicaLog::SetSettings(const metadata::TopicSettings& settings) {
@@ -32,6 +57,12 @@ Status ReplicaLog::Load() {
   if (!producers) return std::unexpected(std::move(producers).error());
   producers_ = std::move(*producers);
   KRONIKA_ASSIGN(shares_, ShareState::Decode(AsBytes(manifest_.shares)));
+  catalog_.reset();
+  if (!manifest_.catalog.empty()) {
+    KRONIKA_ASSIGN(auto catalog, wal::Catalog::Decode(AsBytes(manifest_.catalog)));
+    SetCatalog(std::move(catalog));
+    std::string().swap(manifest_.catalog);
+  }
   local_ = std::make_unique<wal::PartitionLog>(
       wal::LogEnvironment{environment_.loop, environment_.files, environment_.open_files,
                           environment_.tail_cache},
@@ -39,6 +70,22 @@ Status ReplicaLog::Load() {
   manifest_.aborted = {};  // the log has them now
   manifest_.shares = {};
   return {};
+}
+
+wal::Catalog ReplicaLog::CopyCatalog() const {
+  return catalog_ ? *catalog_ : wal::Catalog{.start_offset = local_start_offset()};
+}
+
+void ReplicaLog::SetStart(std::int64_t offset) {
+  local_->SetLogStart(offset);
+  if (!catalog_ || offset <= catalog_->start_offset) return;
+  auto trimmed = std::make_shared<wal::Catalog>(*catalog_);
+  trimmed->Trim(offset);
+  catalog_ = std::move(trimmed);
+}
+
+void ReplicaLog::SetCatalog(wal::Catalog catalog) {
+  catalog_ = std::make_shared<wal::Catalog>(std::move(catalog));
 }
 
 // Retention may have deleted the beginning of an open transaction.
@@ -85,7 +132,7 @@ void ReplicaLog::FreeWhatIsDeleted() {
   if (!environment_.disk || !environment_.disk->nearly_full() || !local_) return;
   const raft::LeaderState* told = environment_.leader_states.Find(group_->id());
   if (!told || told->leader == group_->self().broker) return;
-  local_->SetLogStart(std::min(told->log_start, local_->end_offset()));
+  SetStart(std::min(told->log_start, local_->end_offset()));
 }
 
 std::optional<wal::Expiry> ReplicaLog::PlanRetention() const {
@@ -102,6 +149,8 @@ std::optional<wal::Expiry> ReplicaLog::PlanRetention() const {
 
 std::optional<wal::CleaningPlan> ReplicaLog::PlanCompaction() const {
   if (!settings_.compacts || !open_log() || local_->compacting()) return std::nullopt;
+  // A dropped tombstone would bring back the older records of its key, which the bucket keeps.
+  if (reads_bucket() || compaction_is_held_) return std::nullopt;
   const std::int64_t stable =
       KRONIKA_PLANTED("compaction-passes-stable-offset") ? high_watermark() : last_stable_offset();
   return local_->PlanCompaction({settings_.dirty_ratio_min, settings_.compaction_lag_min_ms,

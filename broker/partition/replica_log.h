@@ -1,4 +1,4 @@
-// ReplicaLog: the committed records of one replica: its local log, the state of producers
+// ReplicaLog: the committed records of one replica: its local log, its catalog, the state of producers
 // and share groups, the offsets that follow from them, and the upkeep of its segments.
 //
 //   kWaitsForFolder ─────────────────────────────▶ kOpen ─▶ kDamaged
@@ -19,10 +19,11 @@
 
 #include "base/lifetime.h"
 #include "broker/partition/partition_environment.h"
-#include "broker/partition/producer_state.h"
+#include "broker/partition/state/producer_state.h"
 #include "broker/share/share_state.h"
 #include "metadata/configs/topic_configs.h"
 #include "raft/group/group.h"
+#include "wal/remote/catalog.h"
 
 namespace kronika::broker {
 
@@ -78,6 +79,20 @@ class ReplicaLog {
   const ProducerState& producers() const { return producers_; }
   ShareState& shares() { return shares_; }
   const ShareState& shares() const { return shares_; }
+  // Null until an extent is committed or adopted.
+  const wal::CatalogPtr& catalog() const { return catalog_; }
+  wal::Catalog CopyCatalog() const;
+  std::string EncodeCatalog() const { return catalog_ ? catalog_->Encode() : ""; }
+  bool reads_bucket() const { return catalog_ && catalog_->serves_reads(); }
+  bool is_tiered() const {
+    return settings_.remote.uploads || (catalog_ && !catalog_->spans.empty());
+  }
+  std::int64_t start_offset() const {
+    return reads_bucket() ? catalog_->start_offset : local_start_offset();
+  }
+  std::int64_t local_start_offset() const {
+    return local_ ? local_->log_start_offset() : manifest_.log_start_offset;
+  }
   std::int64_t high_watermark() const {
     return local_ ? local_->end_offset() : manifest_.end_offset;
   }
@@ -89,6 +104,10 @@ class ReplicaLog {
   // Nothing that was applied waits to be written.
   bool AllInSegments() const { return local_ && local_->pending_bytes() == 0; }
 
+  // A committed move of the log's start, in both tiers.
+  void SetStart(std::int64_t offset);
+  void SetCatalog(wal::Catalog catalog);
+
   // Ages chunks that wait to be written, and frees files that were deleted or replaced.
   void OnTimer(bool leads);
   // What retention lets go now, of an open log; none where the topic keeps all.
@@ -96,6 +115,7 @@ class ReplicaLog {
   // What compaction may and should do now; none where the topic's policy does not have it, or while
   // a pass is under way.
   std::optional<wal::CleaningPlan> PlanCompaction() const;
+  void HoldCompaction(bool held) { compaction_is_held_ = held; }
   struct CompactionBudget {
     SipSeed seed;
     std::size_t map_bytes_max = 0;
@@ -124,9 +144,11 @@ class ReplicaLog {
   raft::Group* group_ = nullptr;
   ReplicaState state_ = ReplicaState::kWaitsForFolder;
   bool noting_replaced_ = false;
+  bool compaction_is_held_ = false;
   std::unique_ptr<wal::PartitionLog> local_;  // from kReadingState on
   ProducerState producers_;                   // with the overlay of the leader, while there is one
   ShareState shares_;
+  wal::CatalogPtr catalog_;
   Lifetime lifetime_;
 };
 

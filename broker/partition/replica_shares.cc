@@ -23,7 +23,7 @@ Status ApplyShareEntry(ReplicaLog& log, const raft::Entry& entry) {
 
 void TrimShares(ReplicaLog& log, std::int64_t start, bool leads) {
   ShareEnvironment* broker = log.environment().shares;
-  const OffsetRange before{log.local()->log_start_offset(), log.high_watermark()};
+  const OffsetRange before{log.start_offset(), log.high_watermark()};
   if (leads && broker != nullptr && start > before.first) {
     for (const auto& [group, state] : log.shares().groups())
       broker->counts.deleted_unfinished += state.Lag(before) - state.Lag({start, before.end});
@@ -46,7 +46,7 @@ bool ReplicaShares::MayDeliver() const {
 }
 
 ShareLog ReplicaShares::log() const {
-  return {.start = log_.local() != nullptr ? log_.local()->log_start_offset() : 0,
+  return {.start = log_.local() != nullptr ? log_.start_offset() : 0,
           .last_stable_offset = log_.last_stable_offset(),
           .high_watermark = log_.high_watermark(),
           .delivery_headers = log_.settings().delivery_headers,

@@ -114,6 +114,7 @@ void SnapshotInstaller::OpenSource(raft::LogStart start,
   wal::CheckpointState state{
       .applied = start.index, .applied_term = start.term, .producers = log_.producers().Encode()};
   if (!KRONIKA_PLANTED("share-state-not-installed")) state.shares = log_.shares().Encode();
+  if (!KRONIKA_PLANTED("catalog-not-installed")) state.catalog = log_.EncodeCatalog();
   auto open = [this, owner = log_.watch(), start,
                done = std::move(done)](Result<wal::Manifest> manifest) mutable {
     if (owner.ended()) return done(PartitionClosed());

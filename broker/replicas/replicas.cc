@@ -306,7 +306,8 @@ PartitionEnvironment Replicas::MakeEnvironment() {
           environment_.repair,
           environment_.take_payloads,
           &checker_,
-          environment_.shares};
+          environment_.shares,
+          environment_.tiering};
 }
 
 void Replicas::TakeConfigs(const metadata::Image& image) {

@@ -58,6 +58,7 @@ struct ReplicasEnvironment {
   std::function<void(GroupId)> repair = nullptr;  // as PartitionEnvironment's
   TakePayloads take_payloads = nullptr;
   ShareEnvironment* shares = nullptr;
+  Tiering* tiering = nullptr;
 };
 
 // What the store held of the partitions' states (partition_state.h), by StateKeyPrefix.

@@ -130,9 +130,10 @@ void Replicas::LookForFolders(const std::set<std::string>& there) {
       continue;
     }
     // What the reading finds fences the replica.
-    partition->Read(
-        {.offset = partition->Status().log_start_offset, .bytes_max = 1, .first_batch_whole = true},
-        [](const ReadResult&) {});
+    partition->Read({.offset = partition->log().local_start_offset(),
+                     .bytes_max = 1,
+                     .first_batch_whole = true},
+                    [](const ReadResult&) {});
   }
 }
 

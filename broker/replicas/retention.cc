@@ -94,10 +94,12 @@ void Retention::Expire(Replica& partition) {
   if (++check_->partitions <= kToldMax) {
     environment_.log.Info(
         "{}: retention deletes the records below offset {}: {} segments of {} bytes, {} of them "
-        "for their age",
-        partition.directory(), expiry->before, expiry->segments, expiry->bytes, expiry->by_age);
+        "for their age{}",
+        partition.directory(), expiry->before, expiry->segments, expiry->bytes, expiry->by_age,
+        expiry->remote_bytes > 0 ? fmt::format("; {} bytes in the bucket", expiry->remote_bytes)
+                                 : "");
   } else {
-    check_->untold_bytes += expiry->bytes;
+    check_->untold_bytes += std::max(expiry->bytes, expiry->remote_bytes);
   }
   counters_.segments += expiry->segments;
   counters_.bytes += expiry->bytes;

@@ -156,7 +156,9 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
       if (auto refused = RefuseRestore(*topic, data.restore->mark))
         return done(std::move(*refused));
       return replica.partition->Restore(
-          {std::move(batch), data.restore->log_start, data.restore->log_end}, std::move(done));
+          {std::move(batch), data.restore->log_start, data.restore->log_end,
+           std::string(data.restore->catalog.text())},
+          std::move(done));
     }
     AppendRequest append{.batch = std::move(batch),
                          .acks = acks_,

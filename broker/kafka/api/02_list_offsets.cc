@@ -3,9 +3,9 @@
 //   timestamp   -1        the end; with read_committed the last stable offset
 //               -2        the start
 //               -3 (v7)   the record with the largest timestamp
-//               -4 (v8)   the local start, which is the start
-//               -5 (v9)   the last tiered offset, of which there is none
-//               -6 (v11)  the first offset that waits for its upload, of which there is none
+//               -4 (v8)   the local start
+//               -5 (v9)   the last tiered offset
+//               -6 (v11)  the first offset that waits for its upload
 //               ≥ 0       the first record that is not older
 //               Anything else, or too early a version, is UNSUPPORTED_VERSION for that partition.
 //   v4          the client's leader epoch is checked, and the offset's is told
@@ -40,12 +40,10 @@ std::optional<OffsetQuery::Kind> KindOf(std::int64_t timestamp, std::int16_t ver
   if (timestamp == -1) return OffsetQuery::Kind::kLatest;
   if (timestamp == -2) return OffsetQuery::Kind::kEarliest;
   if (timestamp == -3 && version >= 7) return OffsetQuery::Kind::kMaxTimestamp;
-  if (timestamp == -4 && version >= 8) return OffsetQuery::Kind::kEarliest;
+  if (timestamp == -4 && version >= 8) return OffsetQuery::Kind::kEarliestLocal;
+  if (timestamp == -5 && version >= 9) return OffsetQuery::Kind::kLatestTiered;
+  if (timestamp == -6 && version >= 11) return OffsetQuery::Kind::kEarliestPendingUpload;
   return std::nullopt;
-}
-
-bool IsOfTieredStorage(std::int64_t timestamp, std::int16_t version) {
-  return (timestamp == -5 && version >= 9) || (timestamp == -6 && version >= 11);
 }
 
 void Fill(Found& out, const OffsetAnswer& answer, std::int16_t version) {
@@ -67,12 +65,10 @@ void Ask(const Services& services, const metadata::Topic& topic, const AskedOffs
          const Terms& terms, OffsetDone done) {
   const auto refuse = [&](KafkaError error) { done({.error = error}); };
   const auto kind = KindOf(asked.timestamp, terms.version);
-  const bool is_tiered = IsOfTieredStorage(asked.timestamp, terms.version);
-  if (!kind && !is_tiered) return refuse(KafkaError::kUnsupportedVersion);
+  if (!kind) return refuse(KafkaError::kUnsupportedVersion);
   const FoundReplica replica =
       FindLeader(services, topic, asked.partition_index, asked.current_leader_epoch);
   if (replica.error != KafkaError::kNone) return refuse(replica.error);
-  if (is_tiered) return refuse(KafkaError::kNone);  // there is none
   replica.partition->FindOffset(
       {.kind = *kind, .timestamp_ms = asked.timestamp, .isolation = terms.isolation},
       std::move(done));

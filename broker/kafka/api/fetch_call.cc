@@ -173,7 +173,8 @@ void FetchCall::ReadOne(Target& target) {
   replica.partition->Read({.offset = target.offset,
                            .bytes_max = std::min(target.bytes_max, left),
                            .first_batch_whole = bytes_read_ == 0,
-                           .isolation = isolation_},
+                           .isolation = isolation_,
+                           .waits_for_bucket = false},
                           [self = shared_from_this(), &target](ReadResult result) {
                             self->OnRead(target, std::move(result));
                           });
@@ -181,6 +182,7 @@ void FetchCall::ReadOne(Target& target) {
 
 void FetchCall::OnRead(Target& target, ReadResult result) {
   if (finished_) return;
+  const bool must_answer = must_answer_;
   if (result.error != KafkaError::kNone) {
     Refuse(target, result.error);
   } else {
@@ -189,6 +191,8 @@ void FetchCall::OnRead(Target& target, ReadResult result) {
     target.out->records = std::move(result.records);
     read_done_ = true;
   }
+  // No append adds to records from the bucket. Its errors wait, because clients ask again at once.
+  if (result.from_bucket) must_answer_ = must_answer || !target.out->records->empty();
   target.out->high_watermark = result.high_watermark;
   target.out->last_stable_offset = result.last_stable_offset;
   target.out->log_start_offset = result.log_start_offset;

@@ -16,7 +16,7 @@
 #include <map>
 #include <sstream>
 
-#include "broker/partition/producer_state.h"
+#include "broker/partition/state/producer_state.h"
 #include "tests/support/cpp/script_cases.h"
 
 namespace kronika::broker {

@@ -33,7 +33,8 @@ TEST_F(ReplicaLogTest, UnreadableProducersMakeNoLog) {
 
 TEST_F(ReplicaLogTest, AFollowersReaderCallsNoOffsetBeyondTheEndOutOfRange) {
   const std::unique_ptr<Leader> none;
-  LogReader reader(log_, none);
+  WaitList waiters;
+  LogReader reader(log_, none, waiters);
   const auto error_at = [&](std::int64_t offset) {
     std::optional<KafkaError> out;
     reader.Read({.offset = offset}, [&](const ReadResult& read) { out = read.error; });

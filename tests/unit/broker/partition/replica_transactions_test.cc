@@ -5,7 +5,7 @@
 #include <deque>
 
 #include "broker/partition/confirmations.h"
-#include "broker/partition/control_entry.h"
+#include "broker/partition/state/control_entry.h"
 #include "tests/unit/broker/partition/replica_world.h"
 
 namespace kronika::broker {

@@ -58,13 +58,13 @@ TEST_F(ListOffsetsTest, SpecialTimestampsNeedTheirVersion) {
   EXPECT_EQ(partition.queries.back().kind, Kind::kMaxTimestamp);
   EXPECT_EQ(One(-4, 7).error_code, KafkaError::kUnsupportedVersion);
   EXPECT_EQ(One(-4, 8).error_code, KafkaError::kNone);
-  EXPECT_EQ(partition.queries.back().kind, Kind::kEarliest);
+  EXPECT_EQ(partition.queries.back().kind, Kind::kEarliestLocal);
   EXPECT_EQ(One(-5, 8).error_code, KafkaError::kUnsupportedVersion);
   EXPECT_EQ(One(-5, 9).error_code, KafkaError::kNone);
-  EXPECT_EQ(One(-5, 9).offset, -1) << "nothing is tiered";
+  EXPECT_EQ(partition.queries.back().kind, Kind::kLatestTiered);
   EXPECT_EQ(One(-6, 10).error_code, KafkaError::kUnsupportedVersion);
   EXPECT_EQ(One(-6, 11).error_code, KafkaError::kNone);
-  EXPECT_EQ(One(-6, 11).offset, -1) << "nothing waits for an upload";
+  EXPECT_EQ(partition.queries.back().kind, Kind::kEarliestPendingUpload);
   EXPECT_EQ(One(-99, 10).error_code, KafkaError::kUnsupportedVersion);
 }
 

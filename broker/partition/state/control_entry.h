@@ -1,6 +1,6 @@
 // The control entries of a partition's group.
 //
-//   u8 kind   i64 offset, little-endian
+//   u8 kind   i64 offset, little-endian   a body, where the kind has one
 //
 // Pure. Applying one changes memory on every replica alike, and never waits; files go later, on
 // each replica by itself. Each kind is written only from its metadata version on.
@@ -10,6 +10,7 @@
 
 #include "base/buffer.h"
 #include "base/result.h"
+#include "wal/remote/catalog.h"
 
 namespace kronika::broker {
 
@@ -17,15 +18,22 @@ enum class ControlKind : std::uint8_t {
   kLogStart = 1,       // records below the offset are deleted; metadata::kVersionOfLogStarts
   kRestoreBegins = 2,  // the empty log starts and ends at the offset; metadata::kVersionOfRestore
   kRestoreEnds = 3,    // it is whole at the offset, and forgets its producers; the same version
+  // These three: metadata::kVersionOfTiering.
+  kExtent = 4,           // the body is a wal::Extent that ends at the offset, and is in the bucket
+  kAdopted = 5,          // the empty log takes over the wal::Catalog in the body, which ends there
+  kTieringDisabled = 6,  // as kLogStart, and wal::Catalog::Disable()
 };
 
 struct ControlEntry {
   ControlKind kind = ControlKind::kLogStart;
   std::int64_t offset = 0;
+  Bytes body = {};
 };
 
 Slice Encode(const ControlEntry& entry);
 // kCorruption: it is none that this program knows.
 Result<ControlEntry> DecodeControl(Bytes payload);
+// The body of a kAdopted with this offset. kCorruption.
+Result<wal::Catalog> DecodeAdopted(Bytes body, std::int64_t offset);
 
 }  // namespace kronika::broker

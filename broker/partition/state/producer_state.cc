@@ -1,5 +1,5 @@
 // See producer_state.h.
-#include "broker/partition/producer_state.h"
+#include "broker/partition/state/producer_state.h"
 
 #include <fmt/core.h>
 

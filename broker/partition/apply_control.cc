@@ -1,0 +1,81 @@
+// See apply_control.h.
+#include "broker/partition/apply_control.h"
+
+#include <utility>
+
+#include "base/planted.h"
+#include "broker/partition/replica_shares.h"
+#include "broker/partition/state/control_entry.h"
+#include "wal/log/local_tier.h"
+
+namespace kronika::broker {
+namespace {
+
+Result<bool> MoveLogStart(ReplicaLog& log, std::int64_t start, bool leads) {
+  if (start > log.local()->end_offset())
+    return Fail(ErrorCode::kCorruption, "it moves the log's start beyond its end");
+  if (KRONIKA_PLANTED("log-start-ignored")) return false;
+  TrimShares(log, start, leads);
+  log.SetStart(start);
+  return true;
+}
+
+Status SkipEmptyLog(ReplicaLog& log, std::int64_t offset) {
+  if (log.local()->end_offset() != 0)
+    return Fail(ErrorCode::kCorruption, "it begins a log that has begun");
+  log.local()->SkipEmptyTo(offset);
+  return {};
+}
+
+Status AddExtent(ReplicaLog& log, Bytes body, std::int64_t now_ms) {
+  LeReader in(body);
+  KRONIKA_ASSIGN(const auto extent, wal::Extent::Decode(in));
+  if (extent.span.end_offset > log.local()->end_offset())
+    return Fail(ErrorCode::kCorruption, "its extent ends beyond the log");
+  wal::Catalog catalog = log.CopyCatalog();
+  if (catalog.Add(extent, now_ms)) log.SetCatalog(std::move(catalog));
+  return {};
+}
+
+Status AdoptCatalog(ReplicaLog& log, const ControlEntry& control, Term term) {
+  KRONIKA_ASSIGN(wal::Catalog catalog, DecodeAdopted(control.body, control.offset));
+  KRONIKA_TRY(SkipEmptyLog(log, control.offset));
+  wal::SetLocalStart(*log.local(), control.offset);
+  catalog.Adopt(static_cast<std::int32_t>(term.value));
+  log.SetCatalog(std::move(catalog));
+  return {};
+}
+
+void DisableCatalog(ReplicaLog& log) {
+  wal::Catalog catalog = log.CopyCatalog();
+  catalog.Disable();
+  log.SetCatalog(std::move(catalog));
+}
+
+}  // namespace
+
+Result<bool> ApplyControlEntry(ReplicaLog& log, const raft::Entry& entry, bool leads) {
+  KRONIKA_ASSIGN(const ControlEntry control, DecodeControl(entry.payload.bytes()));
+  switch (control.kind) {
+    case ControlKind::kLogStart:
+      return MoveLogStart(log, control.offset, leads);
+    case ControlKind::kRestoreBegins:
+      KRONIKA_TRY(SkipEmptyLog(log, control.offset));
+      return MoveLogStart(log, control.offset, leads);
+    case ControlKind::kRestoreEnds:
+      if (!KRONIKA_PLANTED("restored-producers-remembered")) log.producers().ForgetIdle();
+      return false;
+    case ControlKind::kExtent:
+      KRONIKA_TRY(AddExtent(log, control.body, entry.append_time_ms));
+      return false;
+    case ControlKind::kAdopted:
+      KRONIKA_TRY(AdoptCatalog(log, control, entry.term));
+      return MoveLogStart(log, log.start_offset(), leads);
+    case ControlKind::kTieringDisabled:
+      DisableCatalog(log);
+      return MoveLogStart(log, control.offset, leads);
+  }
+  std::unreachable();
+}
+
+}  // namespace kronika::broker

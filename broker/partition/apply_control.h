@@ -1,0 +1,13 @@
+// What a committed control entry (state/control_entry.h) does to a replica's log.
+//
+// On the worker's loop.
+#pragma once
+
+#include "broker/partition/replica_log.h"
+
+namespace kronika::broker {
+
+// Whether it set the log's start. An error: the entry is none that a leader of this log proposed.
+Result<bool> ApplyControlEntry(ReplicaLog& log, const raft::Entry& entry, bool leads);
+
+}  // namespace kronika::broker

@@ -1,0 +1,68 @@
+// ReplicaTiers: ties the parts of tiered storage (broker/tiering) to a replica, and drops from its
+// disk what the bucket has. A replica has one from the moment its topic is tiered.
+//
+// On the worker's loop.
+// 1. The log's start is replicated. The local start is each replica's own, and never lies above the
+//    end of the extents that it has applied (safety rule S1).
+// 2. Nothing but a read below the local start waits for the store (S6).
+#pragma once
+
+#include <optional>
+
+#include "broker/partition/leader.h"
+#include "broker/tiering/extent_remover.h"
+#include "broker/tiering/remote_retention.h"
+#include "broker/tiering/uploader.h"
+
+namespace kronika::broker {
+
+class ReplicaTiers final : private TierHost {
+ public:
+  // `leader` is null while the replica does not lead.
+  ReplicaTiers(ReplicaLog& log, const std::unique_ptr<Leader>& leader);
+
+  void OnTimer();
+  void OnControlApplied();
+  // As ReplicaLog's, over both tiers. It also carries out remote.log.delete.on.disable, so the
+  // metadata has to be current.
+  std::optional<wal::Expiry> PlanRetention();
+  TierStatus Describe() const;
+  // As Partition::Restore, for a request with a catalog.
+  void Adopt(const RestoreRequest& request, AppendDone done);
+
+ private:
+  struct Leading {
+    Leading(Term led, const PartitionEnvironment& environment, TierHost& host)
+        : term(led),
+          uploader(environment.loop, environment.tiering, host),
+          retention(environment.tiering, host) {}
+    Term term;
+    Uploader uploader;
+    RemoteRetention retention;
+  };
+  void FollowLeadership();
+  void DropUploaded(wal::PartitionLog& local);
+  void ProposeDisable();
+
+  wal::PartitionLog* LeaderLog() const override;
+  wal::CatalogPtr CurrentCatalog() const override;
+  const metadata::TopicSettings& settings() const override { return log_.settings(); }
+  GroupId group_id() const override { return log_.group_id(); }
+  const std::string& name() const override { return log_.directory(); }
+  std::int64_t last_stable_offset() const override { return log_.last_stable_offset(); }
+  std::uint32_t segment_bytes() const override { return log_.options().segment_bytes; }
+  std::int64_t now_ms() const override { return log_.group()->AgreedWallMs(); }
+  Index applied() const override { return log_.group()->status().applied; }
+  Result<Index> ProposeExtent(const wal::Extent& extent) override;
+  void OnReadFailed(const Error& error) override { log_.RepairOrFence(error); }
+
+  ReplicaLog& log_;
+  const std::unique_ptr<Leader>& leader_;
+  Tiering* const tiering_ = log_.environment().tiering;
+  std::optional<ExtentRemover> remover_;
+  std::unique_ptr<Leading> leading_;
+  Instant next_drop_;
+  Lifetime lifetime_;
+};
+
+}  // namespace kronika::broker

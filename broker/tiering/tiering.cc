@@ -1,0 +1,37 @@
+// See tiering.h.
+#include "broker/tiering/tiering.h"
+
+#include <utility>
+
+namespace kronika::broker {
+
+Tiering::Tiering(Environment environment)
+    : environment_(std::move(environment)),
+      caches_{MakeCache(environment_.cache_bytes / 8),
+              MakeCache(environment_.cache_bytes / 8 * 7)} {}
+
+wal::DownloadCache Tiering::MakeCache(std::size_t bytes) {
+  return {environment_.loop, environment_.store, bytes, [this](const Error& error) {
+            ++counters_.read_errors;
+            if (const auto count = read_failures_.Next(environment_.loop.Now())) {
+              environment_.log.Error("reads from the bucket fail ({} since the last such line): {}",
+                                     *count, error.Describe());
+            }
+          }};
+}
+
+void Tiering::OnUploadFailed(std::string_view partition, const Error& error) {
+  ++counters_.upload_errors;
+  if (const auto count = upload_failures_.Next(environment_.loop.Now())) {
+    environment_.log.Warn(
+        "uploads fail, and their records stay on the disks ({} since the last such line): {}: {}",
+        *count, partition, error.Describe());
+  }
+}
+
+void Tiering::OnDeleteFailed(const Error& error) {
+  if (delete_failures_.Next(environment_.loop.Now()))
+    environment_.log.Warn("expired objects stay in the bucket for now: {}", error.Describe());
+}
+
+}  // namespace kronika::broker

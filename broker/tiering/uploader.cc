@@ -1,0 +1,178 @@
+// See uploader.h.
+#include "broker/tiering/uploader.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "base/planted.h"
+#include "wal/log/local_tier.h"
+#include "wal/log/removal_horizon.h"
+#include "wal/log/scrub/digest.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr std::uint64_t kUploadReadBytes = 1 << 20;
+constexpr Duration kUploadPauseMin = std::chrono::milliseconds(250);
+constexpr Duration kUploadPauseMax = std::chrono::seconds(8);
+// What a restore pays for one more object, as if it were bytes.
+constexpr std::uint64_t kBytesOfAnExtent = 4 << 10;
+constexpr std::uint64_t kChainBytesMin = 64 << 10;
+
+bool IsOversized(const wal::Catalog& catalog, const wal::PartitionLog& log) {
+  std::uint64_t bytes = 0;
+  for (const wal::Span& span : catalog.spans)
+    bytes += span.bytes() + span.extents * kBytesOfAnExtent;
+  return catalog.is_whole() && bytes > kChainBytesMin + 2 * log.bytes();
+}
+
+// A restore looks into the topic's own folder. An extent without batches puts the catalog there.
+bool IsOnlyAdopted(const wal::Catalog& catalog) {
+  return !catalog.folders.empty() && catalog.folders.back().from < catalog.adopted_to;
+}
+
+}  // namespace
+
+void Uploader::Advance() {
+  if (host_.LeaderLog() == nullptr) return;
+  const std::optional<Plan> plan = PlanUpload();
+  if (!plan || (due_ && due_->end_offset < host_.CurrentCatalog()->end_offset())) due_.reset();
+  if (plan && !due_) due_ = {scope_.Now(), plan->end_offset};
+  if (unproposed_) return Propose();
+  if (!plan || host_.applied() < proposed_ || !MayUpload() || std::exchange(busy_, true)) return;
+  tiering_->uploads().Ask(plan->bytes, scope_.Guard([this](Slot slot) { Begin(std::move(slot)); }));
+}
+
+bool Uploader::HoldsCompaction() const {
+  return due_ && pause_ == Duration() && MayUpload() && !host_.CurrentCatalog()->is_whole();
+}
+
+bool Uploader::NeedsNewChain(const wal::Catalog& catalog, const wal::PartitionLog& log) const {
+  if (catalog.kind == wal::ChainKind::kTier || catalog.spans.empty()) return false;
+  const bool misses_nothing =
+      wal::MayContinueAt(wal::BoundsOf(log).removal_horizon, catalog.end_offset()) ||
+      checked_ == Checked{catalog.sequence, wal::CountRemovals(log)} ||
+      KRONIKA_PLANTED("chain-misses-deletions");
+  return !misses_nothing || IsOversized(catalog, log);
+}
+
+std::optional<Uploader::Plan> Uploader::PlanUpload() const {
+  const wal::PartitionLog* log = host_.LeaderLog();
+  const metadata::TopicSettings& settings = host_.settings();
+  if (log == nullptr || !settings.remote.uploads) return std::nullopt;
+  const wal::CatalogPtr catalog = host_.CurrentCatalog();
+  const bool is_backup = settings.compacts && !catalog->serves_reads();
+  Plan out{.kind = is_backup ? wal::ChainKind::kBackup : wal::ChainKind::kTier,
+           .end_offset = KRONIKA_PLANTED("open-transactions-uploaded")
+                             ? log->end_offset()
+                             : host_.last_stable_offset()};
+  const bool begins = out.kind != catalog->kind || NeedsNewChain(*catalog, *log);
+  out.chain = catalog->chain + (begins ? 1 : 0);
+  const std::int64_t from = begins ? catalog->start_offset : catalog->end_offset();
+  if (from >= out.end_offset && !IsOnlyAdopted(*catalog)) return std::nullopt;
+  const std::uint64_t waiting = wal::BytesFrom(*log, from) - wal::BytesFrom(*log, out.end_offset);
+  const std::uint64_t full = std::min<std::uint64_t>(kExtentBytesMax, host_.segment_bytes());
+  out.bytes = std::min(full, waiting + 2 * kUploadReadBytes);
+  out.is_time =
+      std::abs(host_.now_ms() - catalog->committed_ms) >= settings.remote.upload_interval_ms;
+  const bool is_due = out.is_time || from < overdue_to_ || waiting >= full || !catalog->is_whole();
+  return is_due ? std::optional(out) : std::nullopt;
+}
+
+void Uploader::Begin(Slot slot) {
+  const metadata::ImagePtr image = tiering_->environment().image();
+  const metadata::PartitionRef place = image->FindGroup(host_.group_id());
+  const std::optional<Plan> plan = PlanUpload();
+  if (!plan || !place || !MayUpload()) return End();
+  if (plan->is_time) overdue_to_ = plan->end_offset;
+  wal::Extent extent{.folder = {image->cluster, place.topic->id, place.partition->number},
+                     .chain = plan->chain,
+                     .kind = plan->kind};
+  extent.span.last.generation = image->generation;
+  if (!KRONIKA_PLANTED("key-written-twice"))
+    extent.span.last.nonce = tiering_->environment().rng.Next();
+  upload_ =
+      std::make_unique<Upload>(std::move(slot), *plan, wal::CountRemovals(*host_.LeaderLog()),
+                               wal::ExtentBuilder(*host_.CurrentCatalog(), std::move(extent)));
+  ReadOn();
+}
+
+void Uploader::ReadOn() {
+  wal::PartitionLog& log = *host_.LeaderLog();
+  const Plan& plan = upload_->plan;
+  const std::int64_t from = upload_->builder.extent().span.end_offset;
+  if (from >= plan.end_offset || upload_->builder.IsFull(plan.bytes)) return Put(log);
+  log.Read(from,
+           {.bytes_max = std::min(kUploadReadBytes, plan.bytes), .offset_max = plan.end_offset},
+           scope_.Guard([this, removals = log.aborted_removals()](Result<wal::BatchRange> range) {
+             OnRead(std::move(range), removals);
+           }));
+}
+
+void Uploader::OnRead(Result<wal::BatchRange> range, std::uint32_t aborted_removals) {
+  const wal::PartitionLog* log = host_.LeaderLog();
+  const std::int64_t from = upload_->builder.extent().span.end_offset;
+  if (log == nullptr || from < log->log_start_offset()) return End();
+  if (!range) {
+    host_.OnReadFailed(range.error());
+    upload_.reset();
+    return PauseAfter(range.error());
+  }
+  // Aborted transactions have left the index, whose batches may be among these.
+  if (log->aborted_removals() != aborted_removals) return ReadOn();
+  // A read goes over what compaction has emptied, until it has a batch or is at its limit.
+  const std::int64_t end = upload_->plan.end_offset;
+  range->next_offset = range->bytes == 0 ? end : std::min(range->next_offset, end);
+  upload_->builder.Add(*range, log->aborted());
+  ReadOn();
+}
+
+void Uploader::Put(const wal::PartitionLog& log) {
+  const wal::Extent& extent = upload_->builder.extent();
+  const wal::LogBounds bounds = wal::BoundsOf(log);
+  const std::uint32_t removals = wal::CountRemovals(log);
+  if (std::exchange(upload_->removals, removals) != removals &&
+      !wal::MayContinueAt(bounds.removal_horizon, extent.span.base_offset))
+    return End();
+  Slices object = upload_->builder.Finish(
+      {.last_append_time_ms = wal::LastAppendTime(log), .compacted_to = bounds.compacted_to});
+  // The store keeps the bytes, and with them the slot, even if this leader's term ends.
+  tiering_->environment().store.Put(
+      extent.Key(), std::move(object),
+      scope_.Guard([this, slot = upload_->slot](const Status& stored) { OnPut(stored); }));
+}
+
+// The slot stays taken during a pause, which bounds the attempts of the whole broker.
+void Uploader::OnPut(const Status& stored) {
+  if (!stored && !KRONIKA_PLANTED("unconfirmed-put-committed")) return PauseAfter(stored.error());
+  unproposed_ = std::make_unique<wal::Extent>(upload_->builder.extent());
+  checked_ = {unproposed_->sequence + 1, upload_->removals};
+  pause_ = {};
+  End();
+  Propose();
+}
+
+// What the journal has no room for is proposed again by Advance.
+void Uploader::Propose() {
+  const Result<Index> index = host_.ProposeExtent(*unproposed_);
+  if (!index) return;
+  proposed_ = *index;
+  unproposed_.reset();
+}
+
+void Uploader::PauseAfter(const Error& error) {
+  tiering_->OnUploadFailed(host_.name(), error);
+  pause_ = std::clamp(2 * pause_, kUploadPauseMin, kUploadPauseMax);
+  scope_.RunAfter(pause_, [this] {
+    End();
+    Advance();
+  });
+}
+
+void Uploader::End() {
+  upload_.reset();
+  busy_ = false;
+}
+
+}  // namespace kronika::broker
