@@ -208,6 +208,11 @@ HttpAnswer AnswerRelease(const HttpRequest& request, const Source& source) {
   return source.Balance(release, request.caller);
 }
 
+template <StorageStep Step>
+HttpAnswer AnswerStorage(const HttpRequest& request, const Source& source) {
+  return source.Storage(Step, request.caller);
+}
+
 HttpAnswer AnswerSurvey(const HttpRequest& request, const Source& source) {
   return source.Recover({.step = RecoveryRequest::Step::kSurvey}, request.caller);
 }
@@ -256,6 +261,9 @@ constexpr Route kRoutes[] = {
     {"GET", "/v1/balance", Need::kDescribe, &AnswerBalance},
     {"POST", "/v1/balance/mode/*", Need::kAlter, &AnswerBalanceMode},
     {"POST", "/v1/balance/release", Need::kAlter, &AnswerRelease},
+    {"GET", "/v1/storage", Need::kDescribe, &AnswerStorage<StorageStep::kStatus>},
+    {"POST", "/v1/storage/claim", Need::kAlter, &AnswerStorage<StorageStep::kClaim>},
+    {"POST", "/v1/storage/claim/own", Need::kAlter, &AnswerStorage<StorageStep::kClaimOwn>},
     {"POST", "/v1/recovery/survey", Need::kRecover, &AnswerSurvey},
     {"POST", "/v1/recovery/hold/*", Need::kRecover, &AnswerHold},
     {"POST", "/v1/recovery/plan/*", Need::kRecover, &AnswerPlan},

@@ -32,8 +32,7 @@
 //   POST /v1/balance/release[?partition=N]    the body names the topic
 // For `kronika storage`; docs/bucket-owner.md has their answers:
 //   GET  /v1/storage          what each broker may do to the bucket
-//   GET  /v1/storage/claim    what a claim would allow
-//   POST /v1/storage/claim
+//   POST /v1/storage/claim[/own]
 // For `kronika cluster recover`, in this order. All are POST: a survey holds users' verifiers.
 //   /v1/recovery/survey     what the broker holds (broker/recovery/survey.h)
 //   /v1/recovery/hold/G     it takes part in nothing until generation G begins
@@ -114,7 +113,7 @@ struct BalanceRequest {
 };
 
 // One step of `kronika storage`.
-enum class StorageStep : std::uint8_t { kStatus, kDescribeClaim, kClaim };
+enum class StorageStep : std::uint8_t { kStatus, kClaim, kClaimOwn };
 
 // What the broker tells; read at each request.
 class Source {

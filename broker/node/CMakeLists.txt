@@ -1,7 +1,8 @@
 # One broker but for sockets, gRPC, RocksDB files and the clock: the daemon's and the simulator's.
 kronika_library(kronika_broker_core
   SOURCES broker.cc broker_parts.cc stored_state.cc
-  DEPS kronika_survivor kronika_balance kronika_scrub kronika_broker_api kronika_broker_admin kronika_membership kronika_journal_log_store)
+  DEPS kronika_survivor kronika_balance kronika_bucket kronika_scrub kronika_broker_api kronika_broker_admin kronika_membership
+    kronika_journal_log_store)
 # Its ports.
 kronika_library(kronika_broker
   SOURCES broker_metrics.cc broker_source.cc chart_sampler.cc console_answers.cc console_query.cc console_relay.cc server.cc

@@ -201,6 +201,7 @@ void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& del
   membership_->OnImage(image, delta);
   if (!delta.brokers.empty()) OnBrokersChanged(*image);
   if (membership_->registered()) groups_->ReleasePartitions();
+  bucket_parts_->OnImage(*image);
   service_->OnImage();
   admin_->OnNews();
 }

@@ -6,8 +6,10 @@
 #include "broker/admin/metrics/cluster_metrics.h"
 #include "broker/admin/metrics/scrub_metrics.h"
 #include "broker/admin/metrics/share_metrics.h"
+#include "broker/admin/metrics/storage_metrics.h"
 #include "broker/admin/metrics/topic_metrics.h"
 #include "broker/balance/balancer.h"
+#include "broker/bucket/bucket_parts.h"
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transactions.h"
 #include "broker/leadership/replica_walk.h"
@@ -320,6 +322,7 @@ class GrowingMetrics final : public admin::LongAnswer {
       ++roles_[RoleOf(group.status())];
       Replica* led = group.status().serving ? broker_.replicas().FindGroup(group.id()) : nullptr;
       if (led == nullptr) return;
+      tiers_.Add(*led);
       const PartitionStatus status = led->Status();
       share_lags_.Add(led->log().shares(), {status.log_start_offset, status.high_watermark});
     };
@@ -327,6 +330,7 @@ class GrowingMetrics final : public admin::LongAnswer {
     out_.Family(kGroups);
     for (const auto& [role, count] : roles_) out_.Sample({{"role", role}}, count);
     share_lags_.Collect(out_);
+    CollectStorage(out_, broker_.bucket_parts(), tiers_);
     return true;
   }
 
@@ -340,6 +344,7 @@ class GrowingMetrics final : public admin::LongAnswer {
   bool roles_done_ = false;
   std::map<std::string_view, int> roles_;
   ShareLags share_lags_;
+  TierTotals tiers_;
   ConsumerGroupWalk group_walk_;
   ConsumerGroups groups_;
 };

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/balance/balancer.h"
+#include "broker/bucket/bucket_parts.h"
 #include "broker/controller/change_trace.h"
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
@@ -151,6 +152,7 @@ void Broker::MakeClusterParts() {
                           seams_.loop.Now() + std::chrono::milliseconds(200), [](Result<Slice>) {});
   };
   MakeCoordinators();
+  MakeBucketParts();
   auto make_state = [this](const metadata::PartitionRef& place) {
     if (auto state = group_coordinator_->MakeState(place)) return state;
     return transaction_parts_->transactions.MakeState(place);
@@ -177,7 +179,8 @@ void Broker::MakeClusterParts() {
       .segment_descriptors = config_.segment_descriptors,
       .repair = std::move(repair),
       .take_payloads = std::bind_front(&wal::Journal::TakePayloads, journal_.get()),
-      .shares = &share_parts_->for_partitions});
+      .shares = &share_parts_->for_partitions,
+      .tiering = bucket_parts_->tiering ? &*bucket_parts_->tiering : nullptr});
   watermarks_ = std::make_unique<Watermarks>(
       Watermarks::Environment{running_, groups_->calls(), config_.self.broker, *leadership_,
                               *replicas_, [this](const PartitionId& from, std::size_t limit) {
@@ -216,8 +219,40 @@ void Broker::MakeCoordinators() {
   clock_is_confirmed();  // a jump is seen between two calls
 }
 
+void Broker::MakeBucketParts() {
+  auto catch_up = [this](Done<void> done) {
+    const Instant deadline = seams_.loop.Now() + kSilence;
+    admin_->Call<op::ConfirmedIndex>(
+        metadata::TheCluster(), {}, deadline,
+        [this, deadline, done = std::move(done)](const Result<Nothing>& confirmed) mutable {
+          if (!confirmed) return done(std::unexpected(confirmed.error()));
+          // At its deadline the call succeeds although the index is not applied.
+          done(seams_.loop.Now() < deadline ? Status()
+                                            : Fail(ErrorCode::kTimedOut, "this broker is behind"));
+        });
+  };
+  auto commit = [this](const BucketEnvironment::Decide& decide, Done<Index> done) {
+    service_->Submit([decide](const auto& view) { return decide(view.image); }, std::move(done));
+  };
+  bucket_parts_ = std::make_unique<BucketParts>(
+      BucketEnvironment{.loop = member_,
+                        .log = seams_.log,
+                        .rng = seams_.rng,
+                        .store = seams_.objects,
+                        .interval = std::chrono::milliseconds(settings_.storage_interval_ms),
+                        .grace = std::chrono::milliseconds(settings_.storage_grace_ms),
+                        .image = [this] { return machine_->image(); },
+                        .catch_up = catch_up,
+                        .is_controller = [this] { return service_->leads(); },
+                        .commit = commit},
+      StorageReports::Environment{member_, groups_->calls(),
+                                  [this](GroupId from) { return replicas_->WalkFrom(from); },
+                                  config_.self.broker},
+      config_.storage_cache_bytes);
+}
+
 const BucketOwner* Broker::bucket_owner() const {
-  return nullptr;
+  return bucket_parts_ && bucket_parts_->owner ? &*bucket_parts_->owner : nullptr;
 }
 
 metadata::BrokerAbilities Broker::Abilities() const {

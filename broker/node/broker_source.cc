@@ -8,6 +8,7 @@
 #include "broker/admin/check_answers.h"
 #include "broker/admin/metrics/partition_walk.h"
 #include "broker/admin/state_report.h"
+#include "broker/bucket/bucket_parts.h"
 #include "broker/model/audit_log.h"
 #include "broker/node/status_lists.h"
 #include "broker/node/stop_check.h"
@@ -74,6 +75,24 @@ Status TakePart(std::string& plan, const admin::RecoveryRequest& request, bool h
     return Fail(ErrorCode::kInvalidArgument, "the plan's parts are out of order, or too many");
   plan += request.bytes;
   return {};
+}
+
+void RunClaim(Broker& broker, admin::StorageStep step, const metadata::Caller& caller,
+              const admin::Tell& tell) {
+  auto commit = [&broker, caller](const metadata::BucketClaimed& claim, Done<void> done) {
+    wire::ClaimBucket request;
+    request.set_records(metadata::EncodeRecords({claim}));
+    broker.admin().Call<op::ClaimBucket>(
+        caller, request, broker.loop().Now() + kPatience,
+        [done = std::move(done)](const Result<Nothing>& committed) mutable {
+          done(committed ? Status() : std::unexpected(committed.error()));
+        });
+  };
+  using Reach = BucketClaim::Reach;
+  const Reach reach = step == admin::StorageStep::kClaimOwn ? Reach::kOwn : Reach::kWithOrigins;
+  broker.bucket_parts().claim->Run(reach, commit, [tell](const Status& claimed) {
+    tell(claimed ? admin::HttpAnswer{.body = "ok\n"} : Refusal(claimed.error()));
+  });
 }
 
 }  // namespace
@@ -305,8 +324,18 @@ admin::HttpAnswer BrokerSource::Balance(const admin::BalanceRequest& request,
   }};
 }
 
-admin::HttpAnswer BrokerSource::Storage(admin::StorageStep, const metadata::Caller&) const {
-  return {.status = 404};
+admin::HttpAnswer BrokerSource::Storage(admin::StorageStep step,
+                                        const metadata::Caller& caller) const {
+  if (!running() || stopping_ || broker_->decommissioned())
+    return {.status = 503, .body = "this broker is starting, stopping or decommissioned\n"};
+  return {.later = [&broker = *broker_, step, caller](const admin::Tell& tell) {
+    broker.bucket_parts().reports.Collect(
+        [&broker, step, caller, tell](const StorageReports::Collected& all) {
+          if (step == admin::StorageStep::kStatus) return tell({.body = all.lines});
+          if (!all.obstacle.empty()) return tell({.status = 409, .body = all.obstacle + "\n"});
+          RunClaim(broker, step, caller, tell);
+        });
+  }};
 }
 
 admin::HttpAnswer BrokerSource::Recover(const admin::RecoveryRequest& request,

@@ -23,7 +23,7 @@ MAY_INCLUDE = {
 }
 # The order inside a folder, from the top down: a subfolder includes only those behind it. No folders include each other in a circle.
 ORDER = {
-    "broker": ("node", "admin", "recovery", "kafka", "balance", "scrub", "replicas", "membership", "coordinator", "controller",
+    "broker": ("node", "admin", "recovery", "kafka", "bucket", "balance", "scrub", "replicas", "membership", "coordinator", "controller",
                "leadership", "partition", "tiering", "share", "rpc", "net", "model"),
     "cmd": ("kronika_sim", "kmsgc", "kronika", "kafka_tools", "daemon", "web", "backup", "verify", "cli", "client"),
     "metadata": ("identity", "balance", "controller", "store", "configs", "image", "acl"),

@@ -29,6 +29,9 @@ kronika_test(unit_broker_cluster LAYER unit
     membership/peer_admission_test.cc rpc/calls_test.cc
   DEPS kronika_group kronika_membership kronika_replicas kronika_broker_admin kronika_broker_partition kronika_fake_log_store kronika_fakes
        kronika_raft_fakes kronika_example_wire)
+kronika_test(unit_broker_bucket LAYER unit
+  SOURCES bucket/owner_test.cc ${planted}
+  DEPS kronika_bucket_owner kronika_fakes)
 kronika_test(unit_broker_generation LAYER unit
   SOURCES recovery/plan_test.cc ${planted}
   DEPS kronika_recovery_plan)

@@ -1,0 +1,41 @@
+// `kronika storage claim`, on the broker that was asked. On the broker's loop.
+//
+// 1. It lists the marks of this cluster and of all origins, to get a claim number above them all.
+// 2. The controller commits the claim.
+// 3. It writes the claim's mark into each of those places. A claim that fails here has to be repeated.
+#pragma once
+
+#include <map>
+
+#include "base/lifetime.h"
+#include "broker/bucket/environment.h"
+
+namespace kronika::broker {
+
+// The other clusters, each with the number of its folders that topics have adopted or released.
+std::map<Uuid, std::size_t> OriginsOf(const metadata::Image& image);
+
+class BucketClaim {
+ public:
+  enum class Reach : std::uint8_t { kOwn, kWithOrigins };
+  using Commit = std::function<void(const metadata::BucketClaimed&, Done<void>)>;
+
+  explicit BucketClaim(const BucketEnvironment& environment) : environment_(environment) {}
+
+  // kBusy, inside the call: one is under way.
+  void Run(Reach reach, Commit commit, Done<void> done);
+
+ private:
+  void List(std::size_t place);
+  void Write(std::size_t place);
+  void End(Status outcome);
+
+  const BucketEnvironment& environment_;
+  Commit commit_;
+  Done<void> done_;
+  std::vector<Uuid> clusters_;  // this one first
+  metadata::OwnerMark mark_;
+  Lifetime lifetime_;
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,77 @@
+// See mark_writer.h.
+#include "broker/bucket/mark_writer.h"
+
+#include "base/contains.h"
+#include "base/planted.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr std::size_t kMarkRemovalsMax = 16;
+// Until then a mark that was written and is not listed counts as late, not as lost.
+constexpr Duration kListedWithin = std::chrono::minutes(1);
+
+}  // namespace
+
+void MarkWriter::OnListing(const Marks& listed, const MarkVerdict& verdict) {
+  if (!environment_.is_controller()) return problem_.clear();
+  if (busy_ || verdict.standing == Standing::kOtherPlace) return;
+  const metadata::ImagePtr image = environment_.image();
+  const metadata::OwnerMark newest = NewestMark(image->ownership);
+  const bool missing = !image->ownership.marks.empty() && !Contains(listed, newest);
+  if (verdict.standing == Standing::kBehind) {
+    // The holder of a later claim would take no notice.
+    const bool tells = verdict.foreign && verdict.foreign->claim == newest.claim &&
+                       !KRONIKA_PLANTED("copy-yields-unseen");
+    if (!HasYielded(image->ownership))
+      return Commit({newest.claim, 0, environment_.rng.Next()}, tells);
+    if (tells && missing) Write(newest);
+    return;
+  }
+  if (missing) return Write(newest);
+  RemoveOldMarks(listed, newest);
+  Commit({newest.claim, newest.sequence + 1, nonce_}, /*writes=*/true);
+}
+
+void MarkWriter::Commit(const metadata::OwnerMark& mark, bool writes) {
+  if (KRONIKA_PLANTED("mark-written-before-commit")) Write(mark);
+  busy_ = true;
+  auto decide = [mark, judged = NewestMark(environment_.image()->ownership)](
+                    const metadata::Image& image) -> Result<metadata::Records> {
+    if (NewestMark(image.ownership) != judged)
+      return Fail(ErrorCode::kBusy, "another mark came first");
+    return metadata::Records{metadata::BucketMarked{mark}};
+  };
+  environment_.commit(decide, lifetime_.Guard([this, mark, writes](const Result<Index>& committed) {
+    busy_ = false;
+    if (committed && writes) Write(mark);
+  }));
+}
+
+void MarkWriter::Write(const metadata::OwnerMark& mark) {
+  if (mark == written_ && environment_.loop.Now() < written_at_ + kListedWithin) return;
+  busy_ = true;
+  PutMark(*environment_.store, environment_.image()->cluster, mark,
+          lifetime_.Guard([this, mark](const Status& put) {
+            busy_ = false;
+            problem_ = put ? "" : put.error().Describe();
+            if (!put) return;
+            written_ = mark;
+            written_at_ = environment_.loop.Now();
+          }));
+}
+
+// The mark before the newest stays for listings that are late. What a failure leaves is listed again.
+void MarkWriter::RemoveOldMarks(const Marks& listed, const metadata::OwnerMark& newest) {
+  const metadata::ImagePtr image = environment_.image();
+  for (const metadata::OwnerMark& mark : listed) {
+    if (removing_ == kMarkRemovalsMax) return;
+    const bool old = IsOwnMark(image->ownership, mark) && mark.sequence + 1 < newest.sequence;
+    if (!old && mark.claim >= newest.claim) continue;
+    ++removing_;
+    environment_.store->Delete(MarkKey(image->cluster, mark),
+                               lifetime_.Guard([this](const Status&) { --removing_; }));
+  }
+}
+
+}  // namespace kronika::broker

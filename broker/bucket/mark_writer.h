@@ -1,0 +1,41 @@
+// MarkWriter: what the controller's broker does after each listing of the owner marks.
+//
+// On the broker's loop.
+// 1. A mark is committed before it is written, and only after the one before it was listed. So an
+//    outage adds nothing to the metadata, and no mark goes into another bucket.
+// 2. A cluster that is behind commits one last mark. Its sequence is 0, so it overtakes nobody.
+// 3. A mark that is not listed may be written again, with the same bytes.
+#pragma once
+
+#include "base/lifetime.h"
+#include "broker/bucket/environment.h"
+#include "broker/bucket/marks.h"
+
+namespace kronika::broker {
+
+class MarkWriter {
+ public:
+  explicit MarkWriter(const BucketEnvironment& environment)
+      : environment_(environment), nonce_(environment.rng.Next()) {}
+
+  // `verdict` is of `listed` and the present image.
+  void OnListing(const Marks& listed, const MarkVerdict& verdict);
+  // Why the last write failed; empty: it did not.
+  const std::string& problem() const { return problem_; }
+
+ private:
+  void Commit(const metadata::OwnerMark& mark, bool writes);
+  void Write(const metadata::OwnerMark& mark);
+  void RemoveOldMarks(const Marks& listed, const metadata::OwnerMark& newest);
+
+  const BucketEnvironment& environment_;
+  const std::uint64_t nonce_;
+  bool busy_ = false;
+  std::size_t removing_ = 0;
+  metadata::OwnerMark written_;
+  Instant written_at_;
+  std::string problem_;
+  Lifetime lifetime_;
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,195 @@
+// See owner_watch.h.
+#include "broker/bucket/owner_watch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/planted.h"
+#include "metadata/image/format_version.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr int kSeveralIntervals = 3;
+constexpr Duration kWatchTick = std::chrono::milliseconds(100);
+constexpr Duration kListingRetryMax = std::chrono::seconds(10);
+constexpr Duration kSlowListing = std::chrono::seconds(5);
+constexpr std::string_view kWaitsForGrace =
+    "it waits until it has seen new owner marks for kronika.storage.delete.grace.ms";
+
+}  // namespace
+
+OwnerWatch::OwnerWatch(const BucketEnvironment& environment)
+    : environment_(environment), writer_(environment), well_at_(environment.loop.Now()) {
+  scope_.Post([this] { Tick(); });
+}
+
+Duration OwnerWatch::recent() const {
+  return kSeveralIntervals * environment_.interval + std::min(grace(), kSlowListing);
+}
+
+std::string_view OwnerWatch::WhyNoUploads() const {
+  const metadata::ImagePtr image = environment_.image();
+  if (image->format_version < metadata::kVersionOfTiering)
+    return "the cluster's metadata version is too low: run `kronika cluster upgrade`";
+  if (standing_ == Standing::kBehind || HasYielded(image->ownership)) {
+    return "the bucket has owner marks that this cluster's metadata lacks: it is a copy or an "
+           "older state, or another cluster has claimed its objects; see `kronika storage claim`";
+  }
+  if (standing_ == Standing::kUnknown ||
+      (!IsRecent(listed_at_) && !KRONIKA_PLANTED("old-listing-counts")))
+    return "it has no recent listing of the owner marks";
+  if (standing_ == Standing::kUnmarked)
+    return "the controller has not written the first owner marks yet";
+  if (standing_ == Standing::kOtherPlace)
+    return "the cluster's owner marks are not in this place: compare the brokers' node files";
+  return {};
+}
+
+std::string_view OwnerWatch::WhyNoDeletes(const Uuid& cluster) const {
+  if (const std::string_view why = WhyNoUploads(); !why.empty()) return why;
+  if (standing_ == Standing::kAhead)
+    return "a copy of this cluster was started on the same bucket: stop it, then run `kronika "
+           "storage claim`";
+  if (NeedsClaim()) return "the cluster was recovered: run `kronika storage claim`";
+  const metadata::ImagePtr image = environment_.image();
+  if (!tenure_ || new_marks_ < kSeveralIntervals ||
+      !Allows(*tenure_, NewestMark(image->ownership).claim))
+    return kWaitsForGrace;
+  if (cluster == image->cluster || KRONIKA_PLANTED("rehearsal-deletes-its-source")) return {};
+  const auto claimed = image->ownership.claimed.find(cluster);
+  const auto held = origins_.find(cluster);
+  if (claimed == image->ownership.claimed.end() || held == origins_.end())
+    return "this cluster holds no claim on it: see `kronika storage claim`";
+  return Allows(held->second, claimed->second.claim) ? std::string_view() : kWaitsForGrace;
+}
+
+bool OwnerWatch::Allows(const Tenure& tenure, std::uint64_t claim) const {
+  const bool long_enough = tenure.confirmed - tenure.since >= std::max(grace(), recent()) ||
+                           KRONIKA_PLANTED("new-owner-deletes-at-once");
+  return tenure.claim == claim && long_enough && IsRecent(tenure.confirmed);
+}
+
+bool OwnerWatch::FindsMarks() const {
+  return standing_ >= Standing::kBehind && IsRecent(listed_at_);
+}
+
+bool OwnerWatch::NeedsClaim() const {
+  const metadata::ImagePtr image = environment_.image();
+  const metadata::Ownership& ownership = image->ownership;
+  const bool recovered = !ownership.marks.empty() && ownership.generation != image->generation &&
+                         !KRONIKA_PLANTED("recovered-cluster-deletes");
+  return recovered || HasYielded(ownership) || standing_ == Standing::kAhead ||
+         standing_ == Standing::kBehind;
+}
+
+void OwnerWatch::Tick() {
+  scope_.RunAfter(kWatchTick, [this] { Tick(); });
+  const metadata::ImagePtr image = environment_.image();
+  if (listing_ || image->format_version < metadata::kVersionOfTiering) return;
+  const metadata::OwnerMark newest = NewestMark(image->ownership);
+  const bool first_marks =
+      standing_ == Standing::kUnmarked &&
+      (newest != expected_ || environment_.is_controller() != asked_as_controller_);
+  if (first_marks || newest.claim != expected_.claim) pause_ = retry_ = {};
+  if (scope_.Now() >= asked_at_ + pause_) List();
+}
+
+void OwnerWatch::List() {
+  const metadata::ImagePtr image = environment_.image();
+  listing_ = true;
+  asked_at_ = scope_.Now();
+  expected_ = NewestMark(image->ownership);
+  asked_as_controller_ = environment_.is_controller();
+  ListMarks(*environment_.store, image->cluster,
+            scope_.Guard([this](Result<Marks> listed) { OnListed(std::move(listed)); }));
+}
+
+void OwnerWatch::OnListed(Result<Marks> listed) {
+  problem_ = listed ? "" : listed.error().Describe();
+  if (!listed) return EndListing();
+  const MarkVerdict first = JudgeMarks(environment_.image()->ownership, expected_, *listed);
+  if (!first.foreign || first.standing == standing_ || KRONIKA_PLANTED("lagging-image-disputes"))
+    return Take(*listed);
+  standing_ = Standing::kUnknown;
+  environment_.catch_up(scope_.Guard([this, marks = std::move(*listed)](const Status& current) {
+    if (current) return Take(marks);
+    problem_ = "no controller confirms the metadata: " + current.error().text;
+    EndListing();
+  }));
+}
+
+void OwnerWatch::Take(const Marks& listed) {
+  const MarkVerdict verdict = JudgeMarks(environment_.image()->ownership, expected_, listed);
+  // After an outage a copy needs as long as this cluster to make itself known.
+  if (!IsRecent(listed_at_)) new_marks_ = 0;
+  standing_ = verdict.standing;
+  listed_at_ = asked_at_;
+  if (NeedsClaim()) {
+    tenure_.reset();
+  } else if (standing_ == Standing::kOwner && verdict.own) {
+    ExtendTenure(*verdict.own);
+    ListOrigins();
+  }
+  writer_.OnListing(listed, verdict);
+  EndListing();
+}
+
+void OwnerWatch::ExtendTenure(const metadata::OwnerMark& own) {
+  if (!tenure_ || tenure_->claim != own.claim) {
+    tenure_ = {.claim = own.claim, .since = scope_.Now(), .confirmed = listed_at_};
+    new_marks_ = 0;
+    sequence_ = own.sequence;
+  }
+  if (own.sequence <= sequence_) return;
+  sequence_ = own.sequence;
+  tenure_->confirmed = listed_at_;
+  new_marks_ = std::min(new_marks_ + 1, kSeveralIntervals);
+}
+
+void OwnerWatch::EndListing() {
+  listing_ = false;
+  const bool settled =
+      problem_.empty() && (MayUpload() || HasYielded(environment_.image()->ownership));
+  retry_ = settled ? Duration() : std::clamp(2 * retry_, kWatchTick, kListingRetryMax);
+  pause_ = settled ? environment_.interval : std::min(retry_, environment_.interval);
+  LogChange();
+}
+
+void OwnerWatch::ListOrigins() {
+  if (listing_origins_ > 0) return;
+  const metadata::ImagePtr image = environment_.image();
+  std::erase_if(origins_,
+                [&](const auto& held) { return !image->ownership.claimed.contains(held.first); });
+  for (const auto& claimed : image->ownership.claimed) {
+    ++listing_origins_;
+    auto take = [this, claimed, asked_at = scope_.Now()](const Result<Marks>& listed) {
+      --listing_origins_;
+      if (!listed) return;
+      const auto& [cluster, mark] = claimed;
+      Tenure& tenure = origins_[cluster];
+      if (tenure.claim != mark.claim) tenure = {.claim = mark.claim, .since = scope_.Now()};
+      tenure.confirmed = asked_at;
+      if (!HoldsClaim(mark, *listed)) origins_.erase(cluster);
+    };
+    ListMarks(*environment_.store, claimed.first, scope_.Guard(take));
+  }
+}
+
+// What passes within seconds, as at every start, is not worth a line.
+void OwnerWatch::LogChange() {
+  const std::string& location = environment_.store->location();
+  const std::string_view why =
+      NeedsClaim() ? WhyNoDeletes(environment_.image()->cluster) : WhyNoUploads();
+  if (why.empty()) well_at_ = scope_.Now();
+  const bool lasts =
+      NeedsClaim() || (retry_ > kSlowListing && scope_.Now() - well_at_ > kSlowListing);
+  if (why == logged_ || (!why.empty() && !lasts)) return;
+  logged_ = why;
+  if (why.empty()) return environment_.log.Info("{}: the owner marks are in order again", location);
+  environment_.log.Warn("{}: this broker {} nothing: {}{}{}", location,
+                        MayUpload() ? "deletes" : "uploads and deletes", why,
+                        problem().empty() ? "" : "; ", problem());
+}
+
+}  // namespace kronika::broker

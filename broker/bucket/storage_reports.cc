@@ -1,0 +1,134 @@
+// See storage_reports.h.
+#include "broker/bucket/storage_reports.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "base/contains.h"
+#include "base/steps.h"
+#include "broker/bucket/bucket_parts.h"
+#include "broker/rpc/calls.h"
+#include "proto/controller.pb.h"
+#include "wal/remote/object_names.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr std::uint32_t kStorageReportKind = std::to_underlying(CallKind::kStorageReport);
+constexpr Duration kStorageReportTimeout = std::chrono::seconds(3);
+constexpr std::size_t kPrefixesListedMax = 100;
+constexpr std::string_view kNoStore = "its node file has no storage_url";
+
+std::string_view YesOrNo(bool value) {
+  return value ? "yes" : "no";
+}
+
+std::string LinesOfMetadata(const BucketParts& parts) {
+  const metadata::ImagePtr image = parts.environment.image();
+  std::string out =
+      fmt::format("cluster {} {}\n", image->cluster.ToString(), image->released.size());
+  for (const auto& [cluster, folders] : OriginsOf(*image)) {
+    const std::string_view why = parts.owner ? parts.owner->WhyNoDeletes(cluster) : kNoStore;
+    out +=
+        fmt::format("origin {} {} {} {} {}\n", cluster.ToString(), folders,
+                    YesOrNo(image->ownership.claimed.contains(cluster)), YesOrNo(why.empty()), why);
+  }
+  std::size_t listed = 0;
+  image->released.ForEach([&](const metadata::TopicFolder& folder, Index) {
+    if (++listed <= kPrefixesListedMax)
+      out += fmt::format("released {}\n", wal::TopicPrefix(folder.cluster, folder.topic));
+  });
+  return out;
+}
+
+}  // namespace
+
+void TierTotals::Add(const Replica& replica) {
+  const std::optional<TierStatus> tiers = replica.Tiers();
+  if (!tiers || !replica.Status().leads) return;
+  remote_bytes += tiers->remote_bytes;
+  pending_bytes += tiers->pending_bytes;
+  upload_lag_ms = std::max(upload_lag_ms, tiers->upload_lag_ms);
+}
+
+StorageReports::StorageReports(Environment environment, const BucketParts& parts)
+    : environment_(std::move(environment)), parts_(parts) {
+  environment_.calls.SetHandler(
+      kStorageReportKind, scope_.Guard([this](BrokerId, const raft::Call&, Done<Slice> answer) {
+        Make(std::move(answer));
+      }));
+}
+
+void StorageReports::Make(Done<Slice> done) {
+  auto step = [this, totals = TierTotals(), walk = LogWalk(), done = std::move(done)]() mutable {
+    const auto add = [&](GroupId, const Replica& replica) { totals.Add(replica); };
+    if (!walk.Step(environment_.replicas, add)) return false;
+    done(Encode(totals));
+    return true;
+  };
+  RunInSteps(scope_, "a report of tiered storage", std::move(step));
+}
+
+Slice StorageReports::Encode(const TierTotals& totals) const {
+  wire::StorageReport report;
+  if (!parts_.owner) {
+    report.set_lines(fmt::format("- no no - - - - {}", kNoStore));
+    return Slice::CopyOf(EncodePayload(report));
+  }
+  const OwnerWatch& owner = *parts_.owner;
+  const TierCounters& counters = parts_.tiering->counters();
+  std::string why(owner.WhyNoDeletes(parts_.environment.image()->cluster));
+  const bool deletes = why.empty();
+  if (!owner.problem().empty()) why += (deletes ? "" : "; ") + owner.problem();
+  std::ranges::replace(why, '\n', ' ');
+  report.set_location(parts_.environment.store->location());
+  report.set_finds_marks(owner.FindsMarks());
+  report.set_lines(fmt::format("{} {} {} {} {} {} {} {}", report.location(),
+                               YesOrNo(owner.MayUpload()), YesOrNo(deletes), totals.remote_bytes,
+                               totals.pending_bytes, totals.upload_lag_ms,
+                               counters.upload_errors + counters.read_errors, why));
+  return Slice::CopyOf(EncodePayload(report));
+}
+
+void StorageReports::Collect(std::function<void(Collected)> done) {
+  auto brokers = parts_.environment.image()->RegisteredBrokers();
+  if (!Contains(brokers, environment_.self)) brokers.push_back(environment_.self);
+  const auto answers = std::make_shared<std::map<BrokerId, Result<Slice>>>();
+  for (const BrokerId id : brokers) {
+    auto take = scope_.Guard([this, answers, id, all = brokers.size(), done](Result<Slice> answer) {
+      answers->emplace(id, std::move(answer));
+      if (answers->size() == all) done(Join(*answers));
+    });
+    if (id == environment_.self) {
+      Make(std::move(take));
+    } else {
+      environment_.calls.Start(id, kStorageReportKind, Slice(), kStorageReportTimeout,
+                               std::move(take));
+    }
+  }
+}
+
+StorageReports::Collected StorageReports::Join(
+    const std::map<BrokerId, Result<Slice>>& answers) const {
+  Collected out{.lines = LinesOfMetadata(parts_)};
+  if (!parts_.owner) out.obstacle = "this broker's node file has no storage_url";
+  for (const auto& [id, answer] : answers) {
+    const auto report = answer ? DecodePayload<wire::StorageReport>(answer->bytes())
+                               : std::unexpected(answer.error());
+    out.lines += fmt::format(
+        "broker {} {}\n", id.value,
+        report ? report->lines() : "- - - - - - - it does not answer: " + report.error().text);
+    if (report && report->finds_marks() && parts_.owner && !parts_.owner->FindsMarks()) {
+      out.obstacle = fmt::format(
+          "broker {} finds the owner marks in {}, and this one finds none in {}: compare their "
+          "node files",
+          id.value, report->location(), parts_.environment.store->location());
+    }
+  }
+  return out;
+}
+
+}  // namespace kronika::broker

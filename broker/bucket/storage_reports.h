@@ -1,0 +1,56 @@
+// StorageReports: what each broker tells `kronika storage status` of its store, and their
+// collection by the broker that was asked. docs/bucket-owner.md has the lines.
+//
+// On the broker's loop. A report walks the replicas in steps.
+#pragma once
+
+#include <map>
+
+#include "base/scope.h"
+#include "broker/model/tier_status.h"
+#include "broker/replicas/log_walk.h"
+#include "raft/calls.h"
+
+namespace kronika::broker {
+
+struct BucketParts;
+
+// Of the partitions that one broker leads.
+struct TierTotals {
+  std::uint64_t remote_bytes = 0;
+  std::uint64_t pending_bytes = 0;
+  std::int64_t upload_lag_ms = 0;  // the longest
+
+  void Add(const Replica& replica);
+};
+
+class StorageReports {
+ public:
+  struct Environment {
+    Loop& loop;
+    raft::Calls& calls;
+    FirstReplicaFrom replicas;
+    BrokerId self;
+  };
+  struct Collected {
+    std::string lines;
+    // Why a claim through this broker would go to the wrong place; empty: it would not.
+    std::string obstacle;
+  };
+
+  StorageReports(Environment environment, const BucketParts& parts);
+
+  // A broker that does not answer has a line that says so.
+  void Collect(std::function<void(Collected)> done);
+
+ private:
+  void Make(Done<Slice> done);
+  Slice Encode(const TierTotals& totals) const;
+  Collected Join(const std::map<BrokerId, Result<Slice>>& answers) const;
+
+  Environment environment_;
+  const BucketParts& parts_;
+  Scope scope_{environment_.loop};
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,12 @@
+// `kronika storage status` and `kronika storage claim`.
+//
+// Main thread. The lines of the admin port are in docs/bucket-owner.md.
+#pragma once
+
+#include "cmd/cli/command.h"
+
+namespace kronika::cmd {
+
+CommandList StorageOwnerCommands();
+
+}  // namespace kronika::cmd

@@ -1,0 +1,266 @@
+// Safety rule S5: clusters of one broker each, with real images, over one fake bucket.
+#include <gtest/gtest.h>
+
+#include "base/fake/fake_object_store.h"
+#include "base/fake/sim_loop.h"
+#include "broker/bucket/claim.h"
+#include "broker/bucket/folder_sweeper.h"
+#include "broker/bucket/owner_watch.h"
+#include "wal/remote/object_names.h"
+
+namespace kronika::broker {
+namespace {
+
+using namespace std::chrono_literals;
+using metadata::ImagePtr;
+
+constexpr Uuid kFirst{{1}};
+constexpr Uuid kSecond{{2}};
+constexpr Uuid kOrders{{3}};
+constexpr Uuid kPayments{{4}};
+constexpr Duration kGrace = 20s;
+constexpr Duration kLong = 3 * kGrace;
+
+ImagePtr With(const ImagePtr& image, const metadata::Records& records) {
+  return metadata::Apply(*image, image->applied + 1, records).value();
+}
+
+ImagePtr Founded(const Uuid& cluster) {
+  return With(metadata::FoundingImage(cluster, {{.broker = BrokerId{1}}}),
+              {metadata::FormatVersionSet{metadata::kFormatVersion}});
+}
+
+struct Node {
+  Node(FakeBucket& bucket, ImagePtr first)
+      : image(std::move(first)),
+        store(bucket, bucket.loop),
+        environment{bucket.loop,
+                    NullLog(),
+                    bucket.rng,
+                    &store,
+                    1s,
+                    kGrace,
+                    [this] { return image; },
+                    [this](Done<void> done) {
+                      if (follows) image = follows->image;
+                      done({});
+                    },
+                    [this] { return follows == nullptr; },
+                    [this](const BucketEnvironment::Decide& decide, Done<Index> done) {
+                      const auto records = decide(*image);
+                      if (!records || !commits) return done(Fail(ErrorCode::kUnavailable, "lost"));
+                      image = With(image, *records);
+                      done(image->applied);
+                    }} {}
+
+  void Claim(BucketClaim::Reach reach = BucketClaim::Reach::kWithOrigins) {
+    auto commit = [this](const metadata::BucketClaimed& record, Done<void> done) {
+      image = With(image, {record});
+      done({});
+    };
+    claim.Run(reach, commit, [](const Status& claimed) { EXPECT_TRUE(claimed); });
+  }
+  void Create(const Uuid& topic, std::vector<metadata::TopicFolder> origins = {}) {
+    const metadata::PartitionPlaced placed{image->next_group,
+                                           {{BrokerId{1}, metadata::kPlacedHere}}};
+    image = With(image, {metadata::TopicCreated{.name = topic.ToString(),
+                                                .topic = topic,
+                                                .partitions = {placed},
+                                                .origins = std::move(origins)}});
+  }
+  void Delete(const Uuid& topic) { image = With(image, {metadata::TopicDeleted{topic}}); }
+  std::string May() const {
+    if (owner.MayDelete(image->cluster)) return "delete";
+    return owner.MayUpload() ? "upload" : "nothing";
+  }
+
+  ImagePtr image;
+  const Node* follows = nullptr;  // its image moves only when it catches up
+  bool commits = true;
+  FakeObjectStore store;
+  BucketEnvironment environment;
+  OwnerWatch owner{environment};
+  FolderSweeper sweeper{environment, owner};
+  BucketClaim claim{environment};
+};
+
+struct BucketOwnerTest : testing::Test {
+  BucketOwnerTest() { scheduler.RunFor(kLong + 500ms); }
+
+  void Fill(const std::string& prefix, int objects) {
+    for (int i = 0; i < objects; ++i) bucket.objects[prefix + std::to_string(i)];
+  }
+  std::ptrdiff_t Count(const std::string& prefix) const {
+    return std::ranges::count_if(
+        bucket.objects, [&](const auto& object) { return object.first.starts_with(prefix); });
+  }
+  bool Ever(const Node& node, const std::string& may, Duration within = kLong) {
+    return scheduler.RunUntilTrue([&] { return node.May() == may; }, within);
+  }
+  ImagePtr OlderState() {
+    ImagePtr then = first->image;
+    scheduler.RunFor(5s);
+    return then;
+  }
+
+  SeededRng rng{1};
+  SimScheduler scheduler{rng};
+  SimLoop loop{scheduler};
+  FakeBucket bucket{loop, rng};
+  std::unique_ptr<Node> first = std::make_unique<Node>(bucket, Founded(kFirst));
+  const std::string orders = wal::TopicPrefix(kFirst, kOrders);
+};
+
+TEST_F(BucketOwnerTest, ANewClusterUploadsAtOnceAndDeletesAfterTheGrace) {
+  Node second(bucket, Founded(kSecond));
+  EXPECT_TRUE(Ever(second, "upload", 500ms));
+  EXPECT_FALSE(Ever(second, "delete", kGrace - 1s));
+  EXPECT_TRUE(Ever(second, "delete", 4s));
+  EXPECT_EQ(first->May(), "delete");
+  EXPECT_LE(Count(wal::ClusterPrefix(kFirst)), 4);
+}
+
+TEST_F(BucketOwnerTest, ACopyWritesOneMarkAndNobodyDeletesUntilAClaim) {
+  Node copy(bucket, OlderState());
+  EXPECT_FALSE(Ever(copy, "upload"));
+  EXPECT_EQ(copy.store.counts(ObjectCall::kPut).requests, 1U);
+  EXPECT_EQ(copy.store.counts(ObjectCall::kDelete).requests, 0U);
+  EXPECT_FALSE(Ever(*first, "delete"));
+  EXPECT_EQ(first->May(), "upload");
+  first->Claim();
+  EXPECT_FALSE(Ever(*first, "delete", kGrace));
+  EXPECT_TRUE(Ever(*first, "delete"));
+  Node restarted(bucket, copy.image);
+  EXPECT_FALSE(Ever(restarted, "upload"));
+  EXPECT_EQ(restarted.store.counts(ObjectCall::kPut).requests, 0U);
+  EXPECT_EQ(first->May(), "delete");
+}
+
+TEST_F(BucketOwnerTest, AClaimByTheCopyStopsTheOriginal) {
+  Node copy(bucket, OlderState());
+  scheduler.RunFor(5s);
+  copy.Claim();
+  EXPECT_TRUE(Ever(copy, "delete"));
+  EXPECT_EQ(first->May(), "nothing");
+}
+
+TEST_F(BucketOwnerTest, CopiesThatStartTogetherBothStop) {
+  const ImagePtr disks = std::exchange(first, nullptr)->image;
+  bucket.faults.listing_lag = 200ms;
+  Node one(bucket, disks);
+  Node other(bucket, disks);
+  scheduler.RunFor(kLong);
+  EXPECT_EQ(one.May(), "nothing");
+  EXPECT_EQ(other.May(), "nothing");
+}
+
+TEST_F(BucketOwnerTest, AControllerWithAnotherBucketWritesNothingThere) {
+  FakeBucket other{loop, rng};
+  Node wrong(other, first->image);
+  EXPECT_FALSE(Ever(wrong, "upload"));
+  EXPECT_FALSE(wrong.owner.MayDropLocal());
+  EXPECT_TRUE(other.objects.empty());
+}
+
+TEST_F(BucketOwnerTest, AnOldCopyOfTheBucketIsAnotherPlaceUntilItIsClaimed) {
+  FakeBucket old = bucket;
+  scheduler.RunFor(5s);
+  Node moved(old, first->image);
+  EXPECT_FALSE(Ever(moved, "upload"));
+  moved.Claim();
+  EXPECT_TRUE(Ever(moved, "delete"));
+}
+
+TEST_F(BucketOwnerTest, AnOutageAddsNothingToTheMetadataAndHealsByItself) {
+  bucket.faults.lost_request = 1;
+  const Index before = first->image->applied;
+  scheduler.RunFor(10min);
+  EXPECT_EQ(first->May(), "nothing");
+  EXPECT_TRUE(first->owner.MayDropLocal());
+  EXPECT_EQ(first->image->applied, before);
+  bucket.faults = {};
+  EXPECT_TRUE(Ever(*first, "upload", 4s));
+  EXPECT_TRUE(Ever(*first, "delete", 5s));
+}
+
+TEST_F(BucketOwnerTest, AFailedCommitLeavesNoMark) {
+  first->commits = false;
+  scheduler.RunFor(kLong);
+  EXPECT_EQ(first->May(), "upload") << "its newest mark is not fresh";
+  first->commits = true;
+  EXPECT_TRUE(Ever(*first, "delete"));
+}
+
+TEST_F(BucketOwnerTest, ALaggingImageOnlyDelays) {
+  Node follower(bucket, OlderState());
+  follower.follows = first.get();
+  EXPECT_TRUE(Ever(follower, "delete"));
+}
+
+TEST_F(BucketOwnerTest, RestartsAndAFaultyStoreCauseNoDispute) {
+  bucket.faults = {.delay_max = 3s, .listing_lag = 4s, .lost_request = 0.2, .lost_answer = 0.2};
+  for (int life = 0; life < 500; ++life) {
+    first = std::make_unique<Node>(bucket, first->image);
+    ASSERT_FALSE(scheduler.RunUntilTrue([&] { return first->owner.NeedsClaim(); },
+                                        1s * static_cast<int>(rng.Below(30))));
+  }
+  EXPECT_EQ(first->image->ownership.marks.size(), 64U);
+  bucket.faults = {.listing_lag = 15s};
+  EXPECT_TRUE(Ever(*first, "delete", 3 * kLong));
+}
+
+TEST_F(BucketOwnerTest, ARecoveredClusterDeletesOnlyAfterAClaim) {
+  auto next = std::make_shared<metadata::Image>(*first->image);
+  next->generation = Generation{2};
+  first->image = next;
+  EXPECT_FALSE(Ever(*first, "delete"));
+  EXPECT_EQ(first->May(), "upload");
+  first->Claim();
+  EXPECT_TRUE(Ever(*first, "delete"));
+}
+
+TEST_F(BucketOwnerTest, ADeletedTopicsFolderIsEmptiedAfterTheGraceAndForgotten) {
+  first->Create(kOrders);
+  Fill(orders, 2'500);
+  Fill(wal::TopicPrefix(kFirst, kPayments), 3);
+  first->Delete(kOrders);
+  scheduler.RunFor(kGrace);
+  EXPECT_EQ(Count(orders), 2'500);
+  bucket.faults.lost_request = 0.01;
+  EXPECT_TRUE(scheduler.RunUntilTrue([&] { return first->image->released.empty(); }, kLong));
+  EXPECT_EQ(Count(orders), 0);
+  EXPECT_EQ(Count(wal::TopicPrefix(kFirst, kPayments)), 3);
+}
+
+TEST_F(BucketOwnerTest, ARehearsedRestoreDeletesNothingOfItsSource) {
+  const std::string surveys = wal::ClusterPrefix(kFirst) + "surveys/";
+  Fill(orders, 5);
+  Fill(surveys, 2);
+  Node restored(bucket, Founded(kSecond));
+  restored.Create(kPayments, {{kFirst, kOrders}});
+  restored.Delete(kPayments);
+  restored.Claim(BucketClaim::Reach::kOwn);
+  scheduler.RunFor(kLong);
+  EXPECT_EQ(Count(orders) + Count(surveys), 7);
+  EXPECT_EQ(first->May(), "delete");
+  restored.Claim();
+  EXPECT_TRUE(Ever(*first, "nothing", 2s));
+  scheduler.RunFor(kLong);
+  EXPECT_EQ(Count(orders) + Count(surveys), 0);
+  EXPECT_TRUE(restored.image->ownership.claimed.empty());
+}
+
+TEST_F(BucketOwnerTest, TheSourceCanClaimItsObjectsBack) {
+  Node restored(bucket, Founded(kSecond));
+  restored.Create(kPayments, {{kFirst, kOrders}});
+  restored.Claim();
+  scheduler.RunFor(kLong);
+  EXPECT_TRUE(restored.owner.MayDelete(kFirst));
+  first->Claim();
+  EXPECT_TRUE(Ever(*first, "delete"));
+  EXPECT_FALSE(restored.owner.MayDelete(kFirst));
+  EXPECT_EQ(restored.May(), "delete");
+}
+
+}  // namespace
+}  // namespace kronika::broker
