@@ -39,7 +39,8 @@ std::optional<Refusal> CheckHasBucket(const ControllerView& view) {
     return RefuseTiering("Tiered storage: " + known.error().text);
   if (view.names_bucket || !view.image.ownership.marks.empty()) return std::nullopt;
   return RefuseTiering(
-      "remote.storage.enable needs a bucket: name one in every broker's node file, and restart the "
+      "remote.storage.enable needs a bucket: set storage_url in every broker's node file, and "
+      "restart the "
       "brokers (docs/tiered-storage.md)");
 }
 

@@ -47,7 +47,7 @@ TEST(ConfigTables, ValuesOutsideTypeOrRangeAreRefused) {
   EXPECT_TRUE(refused("min.insync.replicas", "0"));
   EXPECT_TRUE(refused("compression.type", "brotli"));
   EXPECT_TRUE(refused("unclean.leader.election.enable", "true"));
-  EXPECT_TRUE(refused("remote.storage.enable", "true"));
+  EXPECT_TRUE(refused("kronika.remote.upload.interval.ms", "99"));
   EXPECT_TRUE(refused("message.timestamp.difference.max.ms", "1000"));
   EXPECT_FALSE(refused("cleanup.policy", "compact,delete"));
   EXPECT_TRUE(refused("cleanup.policy", "compact,"));
