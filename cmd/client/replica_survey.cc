@@ -33,6 +33,7 @@ class Surveyor {
     for (const auto& topic : topics_) {
       for (const auto& each : topic.partitions) {
         for (const auto broker : each.replicas) {
+          requests[broker].include_tiers = true;
           auto& asked = requests[broker].topics;
           if (!asked) asked.emplace();
           if (asked->empty() || asked->back().topic != topic.name)
@@ -119,8 +120,12 @@ class Surveyor {
   void TakeSizes(std::int32_t broker, const kafka::DescribeLogDirsResponse::Directory& directory) {
     for (const auto& topic : directory.topics) {
       for (const auto& each : topic.partitions) {
-        if (!each.is_future_key)
-          out_[{topic.name, each.partition_index}].bytes[broker] = each.partition_size;
+        if (each.is_future_key) continue;
+        PartitionSurvey& survey = out_[{topic.name, each.partition_index}];
+        survey.bytes[broker] = each.partition_size;
+        if (each.remote_bytes < 0) continue;
+        survey.remote_bytes = each.remote_bytes;
+        survey.pending_bytes = each.pending_bytes;
       }
     }
   }

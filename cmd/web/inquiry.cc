@@ -130,31 +130,27 @@ ByPartition Inquiry::Offsets(const std::set<TopicPartition>& partitions, std::in
   return out;
 }
 
-ByPartition Inquiry::Sizes(std::span<const client::TopicInfo> topics) {
-  ByPartition out;
-  for (const auto& [id, sizes] : SizesByBroker(topics)) {
-    for (const auto& [where, size] : sizes) out[where] = std::max(out[where], size);
-  }
-  return out;
-}
-
-std::map<std::int32_t, ByPartition> Inquiry::SizesByBroker(
-    std::span<const client::TopicInfo> topics) {
+PartitionSizes Inquiry::Sizes(std::span<const client::TopicInfo> topics) {
   if (!visitor_.sees_cluster) return {};
   kafka::DescribeLogDirsRequest request;
+  request.include_tiers = true;
   auto& asked = request.topics.emplace();
   for (const auto& topic : topics) {
     asked.emplace_back().topic = topic.name;
     for (const auto& each : topic.partitions) asked.back().partitions.push_back(each.index);
   }
-  std::map<std::int32_t, ByPartition> out;
+  PartitionSizes out;
   for (const auto& broker : info_.brokers) {
     const auto answer = Ask(broker.id, request);
     if (!answer) continue;
     for (const auto& directory : answer->results) {
       for (const auto& topic : directory.topics) {
-        for (const auto& each : topic.partitions)
-          out[broker.id][{std::string(topic.name), each.partition_index}] = each.partition_size;
+        for (const auto& each : topic.partitions) {
+          const TopicPartition where{topic.name, each.partition_index};
+          out.by_broker[broker.id][where] = each.partition_size;
+          out.largest[where] = std::max(out.largest[where], each.partition_size);
+          if (each.remote_bytes >= 0) out.remote[where] = each.remote_bytes;
+        }
       }
     }
   }

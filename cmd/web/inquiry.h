@@ -24,6 +24,12 @@ using ByPartition = std::map<TopicPartition, std::int64_t>;
 using QueryKind = broker::ConsoleQuery::Kind;
 using RowsByBroker = std::map<std::int32_t, broker::ConsoleRows>;
 
+struct PartitionSizes {
+  std::map<std::int32_t, ByPartition> by_broker;
+  ByPartition largest;  // of each partition's replicas
+  ByPartition remote;   // in the bucket; only of tiered partitions
+};
+
 inline constexpr auto kOffsetsTopic = "__consumer_offsets";
 inline constexpr auto kTransactionTopic = "__transaction_state";
 
@@ -71,9 +77,7 @@ class Inquiry {
   cmd::Health Health();
   // As client::ListOffsets, but only of these partitions, and with one request to each leader.
   ByPartition Offsets(const std::set<TopicPartition>& partitions, std::int64_t timestamp);
-  // The bytes of each partition's largest replica.
-  ByPartition Sizes(std::span<const client::TopicInfo> topics);
-  std::map<std::int32_t, ByPartition> SizesByBroker(std::span<const client::TopicInfo> topics);
+  PartitionSizes Sizes(std::span<const client::TopicInfo> topics);
   // Asks each broker of info(), or only one. kDenied; other errors become notes.
   Result<RowsByBroker> Query(const broker::ConsoleQuery& query,
                              std::optional<std::int64_t> only = std::nullopt);

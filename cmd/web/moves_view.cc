@@ -20,7 +20,7 @@ Status ShowMoves(const Question& question, Inquiry& inquiry, Json& out) {
   std::vector<client::TopicInfo> shown;
   for (const auto& each : page)
     shown.push_back({.name = each.topic, .partitions = {{.index = each.partition}}});
-  auto sizes = inquiry.SizesByBroker(shown);
+  auto sizes = inquiry.Sizes(shown).by_broker;
   out.Objects("moves", page, [&](const TopicPartition& where) {
     const client::MoveUnderWay& move = moves.at({where.topic, where.partition});
     out.Set("topic", where.topic);

@@ -66,14 +66,15 @@ Status ShowTopics(const Question& question, Inquiry& inquiry, Json& out) {
   std::ranges::sort(topics, {},
                     [](const auto& each) { return std::tie(each.internal, each.name); });
   const auto page = out.Page(topics, form.page);
-  const ByPartition sizes = inquiry.Sizes(page);
+  const PartitionSizes sizes = inquiry.Sizes(page);
   KRONIKA_ASSIGN(auto summaries, SummariesOf(page, inquiry));
   out.Objects("topics", page, [&](const client::TopicInfo& topic) {
     out.Set("name", topic.name);
     out.Set("internal", topic.internal);
     out.Set("partitions", topic.partitions.size());
     if (!topic.partitions.empty()) out.Set("replicas", topic.partitions.front().replicas.size());
-    out.Set("bytes", SizeOf(topic, sizes));
+    out.Set("bytes", SizeOf(topic, sizes.largest));
+    if (const auto remote = SizeOf(topic, sizes.remote)) out.Set("remote_bytes", remote);
     const TopicSummary& summary = summaries[topic.name];
     if (summary.partitions == topic.partitions.size()) out.Set("records", summary.records);
     out.Set("policy", summary.policy);
@@ -111,7 +112,7 @@ Status ShowPartitions(const Question& question, Inquiry& inquiry, Json& out) {
   std::set<TopicPartition> shown;
   for (const auto& each : page) shown.insert({form.topic, each.index});
   const client::TopicInfo part{.name = form.topic, .partitions = {page.begin(), page.end()}};
-  const ByPartition sizes = inquiry.Sizes({&part, 1});
+  const PartitionSizes sizes = inquiry.Sizes({&part, 1});
   const ByPartition starts = inquiry.Offsets(shown, client::kStartOfLog);
   const ByPartition ends = inquiry.Offsets(shown, client::kEndOfLog);
   out.Objects("partitions", page, [&](const client::PartitionInfo& each) {
@@ -122,7 +123,8 @@ Status ShowPartitions(const Question& question, Inquiry& inquiry, Json& out) {
     out.Set("in_sync", each.in_sync);
     out.Set("start", ValueAt(starts, where));
     out.Set("end", ValueAt(ends, where));
-    out.Set("bytes", ValueAt(sizes, where));
+    out.Set("bytes", ValueAt(sizes.largest, where));
+    if (const auto remote = ValueAt(sizes.remote, where)) out.Set("remote_bytes", remote);
     out.Set("writable", problems[each.index].writable);
     out.Set("problem", problems[each.index].text);
   });

@@ -28,7 +28,8 @@ constexpr std::int64_t kLagUnknown = -1;
 
 // The replicas of `topic` that are here; of `wanted`, unless that is null.
 void AddReplicas(const Services& services, const metadata::Topic& topic,
-                 const std::set<std::int32_t>* wanted, DescribeLogDirsResponse::Directory& out) {
+                 const std::set<std::int32_t>* wanted, bool with_tiers,
+                 DescribeLogDirsResponse::Directory& out) {
   DescribeLogDirsResponse::Topic listed{.name = topic.name};
   for (const auto& partition : topic.partitions) {
     if (wanted != nullptr && !wanted->contains(partition->number)) continue;
@@ -39,6 +40,11 @@ void AddReplicas(const Services& services, const metadata::Topic& topic,
     described.partition_size = static_cast<std::int64_t>(replica.partition->LogBytes());
     // A log holds committed batches only: its end is never below its high watermark.
     described.offset_lag = replica.partition->Status().readable ? 0 : kLagUnknown;
+    if (!with_tiers || !replica.partition->Status().leads) continue;
+    if (const auto tiers = replica.partition->Tiers()) {
+      described.remote_bytes = static_cast<std::int64_t>(tiers->remote_bytes);
+      described.pending_bytes = static_cast<std::int64_t>(tiers->pending_bytes);
+    }
   }
   if (!listed.partitions.empty()) out.topics.push_back(std::move(listed));
 }
@@ -64,7 +70,7 @@ void Answer(const Services& services, const RequestContext&,
   const auto image = services.metadata->Image();
   if (!request->topics) {
     image->topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
-      if (!topic->hidden) AddReplicas(services, *topic, nullptr, directory);
+      if (!topic->hidden) AddReplicas(services, *topic, nullptr, request->include_tiers, directory);
     });
     return reply(response);
   }
@@ -73,7 +79,7 @@ void Answer(const Services& services, const RequestContext&,
     wanted[topic.topic].insert(topic.partitions.begin(), topic.partitions.end());
   for (const auto& [name, partitions] : wanted) {
     if (const auto topic = image->FindTopic(name))
-      AddReplicas(services, *topic, &partitions, directory);
+      AddReplicas(services, *topic, &partitions, request->include_tiers, directory);
   }
   reply(response);
 }

@@ -98,7 +98,7 @@ Slowest SlowestOf(const PartitionInfo& partition, const PartitionSurvey& survey)
   return out;
 }
 
-Table PartitionTable(bool with_topic) {
+Table PartitionTable(bool with_topic, ShownIn tiers) {
   std::vector<Column> columns{{"PARTITION", "partition", CellKind::kNumber},
                               {"LEADER", "leader", CellKind::kNumber},
                               {"EPOCH", "leader_epoch", CellKind::kNumber},
@@ -110,7 +110,9 @@ Table PartitionTable(bool with_topic) {
                               {"LSO", "last_stable_offset", CellKind::kNumber},
                               {"SIZE", "size_bytes", CellKind::kBytes},
                               {"LAG-OF-SLOWEST", "lag_of_slowest", CellKind::kNumber},
-                              {"SLOWEST", "slowest", CellKind::kNumber, ShownIn::kWide}};
+                              {"SLOWEST", "slowest", CellKind::kNumber, ShownIn::kWide},
+                              {"IN-BUCKET", "remote_bytes", CellKind::kBytes, tiers},
+                              {"PENDING", "pending_bytes", CellKind::kBytes, tiers}};
   if (with_topic) columns.insert(columns.begin(), Column{"TOPIC", "topic"});
   return Table(std::move(columns));
 }
@@ -133,7 +135,7 @@ class Description {
 
   void PrintForPeople(Format format) const {
     if (filtered_) {
-      Table table = PartitionTable(true);
+      Table table = PartitionTable(true, ShownIn::kWide);
       for (const auto& topic : topics_) AddPartitions(table, topic, true);
       if (!table.empty()) return Print(format, table);
       std::fputs("kronika: no partition matches\n", stderr);
@@ -207,14 +209,33 @@ class Description {
           Cell(each.index),           Cell(each.leader),         Cell(each.leader_epoch),
           JoinNumbers(each.replicas), JoinNumbers(each.in_sync), JoinNumbers(each.offline),
           Cell(survey.start),         Cell(survey.end),          Cell(survey.stable),
-          Cell(SizeOf(survey)),       Cell(slowest.lag),         Cell(slowest.broker)};
+          Cell(SizeOf(survey)),       Cell(slowest.lag),         Cell(slowest.broker),
+          Cell(survey.remote_bytes),  Cell(survey.pending_bytes)};
       if (with_topic) row.insert(row.begin(), topic.name);
       table.Add(std::move(row));
     }
   }
 
+  ShownIn TiersShownIn(const TopicInfo& topic) const {
+    const bool tiered = std::ranges::any_of(topic.partitions, [&](const PartitionInfo& each) {
+      return survey_.at({topic.name, each.index}).remote_bytes.has_value();
+    });
+    return tiered ? ShownIn::kAll : ShownIn::kWide;
+  }
+
+  // None unless every partition's leader told it.
+  std::optional<std::int64_t> RemoteBytesOf(const TopicInfo& topic) const {
+    std::int64_t sum = 0;
+    for (const auto& each : topic.partitions) {
+      const auto bytes = survey_.at({topic.name, each.index}).remote_bytes;
+      if (!bytes) return std::nullopt;
+      sum += *bytes;
+    }
+    return sum;
+  }
+
   Table Partitions(const TopicInfo& topic) const {
-    Table table = PartitionTable(false);
+    Table table = PartitionTable(false, TiersShownIn(topic));
     AddPartitions(table, topic, false);
     return table;
   }
@@ -248,10 +269,11 @@ class Description {
                  {"CLEANUP", "cleanup_policy"},
                  {"RETENTION-MS", "retention_ms", CellKind::kNumber},
                  {"RETENTION-BYTES", "retention_bytes", CellKind::kNumber},
-                 {"SIZE-OF-REPLICAS", "size_of_replicas_bytes", CellKind::kBytes, ShownIn::kWide}});
+                 {"SIZE-OF-REPLICAS", "size_of_replicas_bytes", CellKind::kBytes, ShownIn::kWide},
+                 {"IN-BUCKET", "remote_bytes", CellKind::kBytes, TiersShownIn(topic)}});
     table.Add({complete ? Cell(size) : "", Cell(std::ssize(topic.partitions)), Cell(replicas),
                config("min.insync.replicas"), config("cleanup.policy"), config("retention.ms"),
-               config("retention.bytes"), Cell(all_replicas)});
+               config("retention.bytes"), Cell(all_replicas), Cell(RemoteBytesOf(topic))});
     return table;
   }
 

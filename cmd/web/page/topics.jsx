@@ -11,6 +11,8 @@ function TopicHealth({ problems, unwritable }) {
   return <Problem writable problem={problems > 0 && `${plural(problems, "partition")} with problems`} />;
 }
 
+const sizes = (row) => size(row.bytes) + ("remote_bytes" in row ? `, ${size(row.remote_bytes)} in the bucket` : "");
+
 const TOPIC_COLUMNS = [
   [
     "Topic",
@@ -28,7 +30,7 @@ const TOPIC_COLUMNS = [
     (topic) => (topic.records > 0 && topic.policy?.includes("compact") ? "≤ " : "") + count(topic.records),
     "number",
   ],
-  ["Size", (topic) => size(topic.bytes), "number"],
+  ["Size", sizes, "number"],
   ["Policy", (topic) => topic.policy ?? UNKNOWN],
   ["Health", TopicHealth],
 ];
@@ -99,7 +101,7 @@ export function Partitions({ topic, problems, page }) {
     ["In sync", (row) => row.in_sync.join(", ") || UNKNOWN, "short"],
     ["Start offset", (row) => row.start ?? UNKNOWN, "number"],
     ["End offset", (row) => row.end ?? UNKNOWN, "number"],
-    ["Size", (row) => size(row.bytes), "number"],
+    ["Size", sizes, "number"],
     ["Health", Problem],
   ];
   return (

@@ -168,7 +168,8 @@ class CommandOptions(ClusterTest):
         self.assertEqual([2, 3, 2, 7200000, 3 * size],
                          [told[key] for key in ("partition_count", "replicas", "min_isr", "retention_ms", "size_of_replicas_bytes")])
         self.assertRegex(self.kronika("topic", "describe", "sized").stdout, rf"OF-SLOWEST\n.*\n.* {size / 1024:.1f}KiB +0\n$")
-        self.assertRegex(self.kronika("topic", "describe", "sized", "--format", "wide").stdout, rf" SLOWEST\n.*\n.* {size} +0 +-\n$")
+        self.assertRegex(self.kronika("topic", "describe", "sized", "--format", "wide").stdout,
+                         rf" SLOWEST +IN-BUCKET +PENDING\n.*\n.* {size} +0 +- +- +-\n$")
 
     @unittest.skipUnless(yaml, "python3-yaml is not installed")
     def test_yaml_says_what_json_says(self):
