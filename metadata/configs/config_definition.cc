@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/text/parse_number.h"
 #include "base/text/utf8.h"
+#include "metadata/configs/refused_configs.h"
 
 namespace kronika::metadata {
 namespace {
@@ -147,6 +148,9 @@ Status CheckConfigs(std::span<const ConfigDefinition> table, const ConfigMap& co
     // A topic's config under its broker's name.
     const auto same = std::ranges::find(table, name, &ConfigDefinition::synonym);
     const auto nearest = same != table.end() ? same->name : NearestName(names, name);
+    if (const RefusedConfig* refused = FindRefusedConfig(name); refused && nearest.empty())
+      return Fail(ErrorCode::kInvalidArgument,
+                  fmt::format("Unknown configuration {}: {}", name, refused->why));
     return Fail(ErrorCode::kInvalidArgument,
                 nearest.empty()
                     ? fmt::format("Unknown configuration {}", name)

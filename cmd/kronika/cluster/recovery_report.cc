@@ -201,6 +201,11 @@ std::string OutcomeOf(const RecoveryPlan& plan) {
         "first new records. Before producers start: `kronika group reset-offsets GROUP --share "
         "--topic TOPIC:PARTITION --to-earliest`.";
   }
+  if (!plan.image->ownership.marks.empty()) {
+    out +=
+        "\nNothing is deleted from the bucket, and uploads may wait, until `kronika storage "
+        "claim`.";
+  }
   auto open = PartitionsWhere(plan, [](const auto& fate) { return fate.open_transactions > 0; });
   if (!open.empty()) {
     out += "\nTransactions were open in " + FirstNames(std::move(open)) +
