@@ -234,3 +234,35 @@ groups:
         annotations:
           summary: "Logins keep failing at broker {{ $labels.instance }}"
           runbook: docs/alerts.md#kronikaloginsfailing
+
+      - alert: KronikaUploadsStalled
+        expr: kronika_storage_upload_lag_seconds > 30
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Uploads of broker {{ $labels.instance }} are not keeping up"
+          runbook: docs/alerts.md#kronikauploadsstalled
+
+      - alert: KronikaBucketReadsFailing
+        expr: increase(kronika_storage_read_errors_total[2m]) > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "Broker {{ $labels.instance }} cannot read records from the bucket"
+          runbook: docs/alerts.md#kronikabucketreadsfailing
+
+      - alert: KronikaBucketUnreached
+        expr: kronika_storage_unreached == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.instance }} does not reach the cluster's bucket"
+          runbook: docs/alerts.md#kronikabucketunreached
+
+      - alert: KronikaBucketDisputed
+        expr: kronika_storage_disputed == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.instance }} deletes nothing from the bucket until it is claimed"
+          runbook: docs/alerts.md#kronikabucketdisputed

@@ -422,3 +422,59 @@ tests:
             exp_annotations:
               summary: Broker a cannot end a transaction
               runbook: docs/alerts.md#kronikatransactionstuck
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_storage_upload_lag_seconds{job="kronika", instance="a"}', values: '60+60x30'}
+      - {series: 'kronika_storage_upload_lag_seconds{job="kronika", instance="b"}', values: '10x30'}
+    alert_rule_test:
+      - {alertname: KronikaUploadsStalled, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaUploadsStalled
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a}
+            exp_annotations:
+              summary: Uploads of broker a are not keeping up
+              runbook: docs/alerts.md#kronikauploadsstalled
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_storage_read_errors_total{job="kronika", instance="a"}', values: '0+5x30'}
+      - {series: 'kronika_storage_read_errors_total{job="kronika", instance="b"}', values: '0 1x29'}
+    alert_rule_test:
+      - {alertname: KronikaBucketReadsFailing, eval_time: 3m, exp_alerts: []}
+      - alertname: KronikaBucketReadsFailing
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika, instance: a}
+            exp_annotations:
+              summary: Broker a cannot read records from the bucket
+              runbook: docs/alerts.md#kronikabucketreadsfailing
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_storage_unreached{job="kronika", instance="a"}', values: '1x30'}
+      - {series: 'kronika_storage_unreached{job="kronika", instance="b"}', values: '1x2 0x28'}
+    alert_rule_test:
+      - {alertname: KronikaBucketUnreached, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaBucketUnreached
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a}
+            exp_annotations:
+              summary: Broker a does not reach the cluster's bucket
+              runbook: docs/alerts.md#kronikabucketunreached
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_storage_disputed{job="kronika", instance="a"}', values: '1x30'}
+      - {series: 'kronika_storage_disputed{job="kronika", instance="b"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: KronikaBucketDisputed, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaBucketDisputed
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a}
+            exp_annotations:
+              summary: Broker a deletes nothing from the bucket until it is claimed
+              runbook: docs/alerts.md#kronikabucketdisputed

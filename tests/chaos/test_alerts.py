@@ -13,6 +13,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import manual
+import object_stores
 import results
 import stepped
 import tokens
@@ -282,6 +283,42 @@ class WithLogin(AlertTest, SecuredTest):
         self.expect("KronikaCertificateExpiring")
         self.expect("KronikaAuthorityExpiring")
         self.expect_none("KronikaTlsFilesRefused")
+
+
+@long_form
+@object_stores.needed
+class Bucket(AlertTest):
+    BROKERS = 1
+
+    @classmethod
+    def setUpClass(cls):
+        cls.store = cls.enterClassContext(object_stores.Garage())
+        periods = "{kronika.storage.interval.ms: 200, log.retention.check.interval.ms: 200}"
+        cls.SETTINGS = SMALL_JOURNAL | cls.store.settings() | {"storage_timeout_seconds": 2, "broker_defaults": periods}
+        super().setUpClass()
+
+    def test_a_stopped_store(self):
+        configs = ("remote.storage.enable=true", "kronika.remote.upload.interval.ms=100", "local.retention.bytes=1", f"segment.bytes={MIB}")
+        topic = self.create(*(word for config in configs for word in ("-c", config)))
+        connection = self.connect(0)
+        for _ in range(8):
+            self.assertEqual(0, connection.produce(topic, wire.batch([bytes(MIB // 2)]))[0])
+        wait_for(lambda: not list(self.cluster.data(0).rglob(f"{topic}-0*/{0:020}*")), 60, "the first records are only in the bucket")
+        self.store.stop()
+        self.assertEqual(0, connection.produce(topic, wire.batch([b"waits"]))[0])
+        self.expect("KronikaBucketUnreached")
+        self.expect("KronikaBucketReadsFailing", meanwhile=lambda: connection.fetch(topic, 0))
+        self.expect("KronikaUploadsStalled")
+        self.store.start()
+        self.expect_none("KronikaBucketUnreached")
+        self.expect_none("KronikaUploadsStalled")
+
+    def test_a_mark_of_a_copy(self):
+        own = max(key for key in self.store.list() if "/marks/" in key)
+        self.store.put(own[:-16] + "0" * 16, b"")
+        self.expect("KronikaBucketDisputed")
+        run([BINARY, "storage", "claim", "--yes", "--admin", f"127.0.0.1:{self.cluster.admin_port(0)}"])
+        self.expect_none("KronikaBucketDisputed")
 
 
 if __name__ == "__main__":
