@@ -11,6 +11,19 @@ storage:
   size: 20Gi
   className: ""
 
+tieredStorage:
+  # s3://BUCKET/PREFIX. Empty: none.
+  url: ""
+  # Empty: Amazon's.
+  endpoint: ""
+  region: ""
+  # A Secret whose key `credentials` is an AWS credentials file. A change needs no restart.
+  secretName: ""
+  # Instead of it: the IAM role that the brokers assume with a token of their service account.
+  roleArn: ""
+  # A Secret with ca.crt, for a store with a private authority.
+  caSecretName: ""
+
 # More keys of the node file, such as log_format or topic_defaults.
 config: {}
 

@@ -1,5 +1,7 @@
 # The brokers. Nothing in their template depends on `replicas`, so scaling restarts none.
 {{- $name := include "kronika.name" . }}
+{{- $bucket := .Values.tieredStorage | default dict }}
+{{- $bucketFiles := and $bucket.url (or $bucket.secretName $bucket.roleArn $bucket.caSecretName) }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "kronika.metadata" (list . "") | nindent 2 }}
@@ -31,6 +33,7 @@ spec:
             sources:
               - serviceAccountToken: {path: token}
               - configMap: {name: kube-root-ca.crt}
+        {{- if $bucketFiles }}{{ include "kronika.bucketVolume" $bucket | nindent 8 }}{{ end }}
       {{- if .Values.affinity }}
       affinity: {{ toJson .Values.affinity }}
       {{- else }}
@@ -55,6 +58,9 @@ spec:
         - name: prepare
           {{- include "kronika.container" (list . "prepare") | nindent 10 }}
             - {name: data, mountPath: /var/lib/kronika}
+            {{- if $bucketFiles }}
+            - {name: bucket, mountPath: /etc/kronika/bucket, readOnly: true}
+            {{- end }}
             - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
           env: {{- include "kronika.environment" . | nindent 12 }}
             - {name: SERVICE_NAMES, value: {{ include "kronika.serviceNames" . | quote }}}
@@ -73,6 +79,9 @@ spec:
         - name: kronika
           {{- include "kronika.container" (list . "start") | nindent 10 }}
             - {name: data, mountPath: /var/lib/kronika}
+            {{- if $bucketFiles }}
+            - {name: bucket, mountPath: /etc/kronika/bucket, readOnly: true}
+            {{- end }}
           env: {{- include "kronika.environment" . | nindent 12 }}
             - {name: KRONIKA_BROKERS, value: "$(POD_NAME).$(DOMAIN):9093"}
             - {name: KRONIKA_ADMIN, value: "$(POD_NAME).$(DOMAIN):9644"}
