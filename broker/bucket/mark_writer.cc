@@ -29,6 +29,7 @@ void MarkWriter::OnListing(const Marks& listed, const MarkVerdict& verdict) {
     return;
   }
   if (missing) return Write(newest);
+  if (newest.sequence >= kSettledSequence && environment_.loop.Now() < defers_until_) return;
   RemoveOldMarks(listed, newest);
   Commit({newest.claim, newest.sequence + 1, nonce_}, /*writes=*/true);
 }

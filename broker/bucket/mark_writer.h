@@ -5,6 +5,7 @@
 //    outage adds nothing to the metadata, and no mark goes into another bucket.
 // 2. A cluster that is behind commits one last mark. Its sequence is 0, so it overtakes nobody.
 // 3. A mark that is not listed may be written again, with the same bytes.
+// 4. A process that has just started leaves the next mark to an original that may be running.
 #pragma once
 
 #include "base/lifetime.h"
@@ -30,6 +31,7 @@ class MarkWriter {
 
   const BucketEnvironment& environment_;
   const std::uint64_t nonce_;
+  const Instant defers_until_ = environment_.loop.Now() + 2 * environment_.interval;
   bool busy_ = false;
   std::size_t removing_ = 0;
   metadata::OwnerMark written_;

@@ -136,6 +136,13 @@ TEST_F(BucketOwnerTest, ACopyWritesOneMarkAndNobodyDeletesUntilAClaim) {
   EXPECT_EQ(first->May(), "delete");
 }
 
+TEST_F(BucketOwnerTest, ACopyOfTheNewestStateDoesNotOvertakeARunningOriginal) {
+  Node copy(bucket, first->image);
+  EXPECT_FALSE(Ever(copy, "delete"));
+  EXPECT_EQ(copy.May(), "nothing");
+  EXPECT_EQ(first->May(), "upload");
+}
+
 TEST_F(BucketOwnerTest, AClaimByTheCopyStopsTheOriginal) {
   Node copy(bucket, OlderState());
   scheduler.RunFor(5s);
