@@ -11,6 +11,6 @@ cache="$HOME/.cache/kronika-systems/$suite-slim"
 mkdir -p "${cache%/*}"
 work=$(mktemp -d "$cache.XXXXXX")
 trap 'rm -rf --one-file-system "$work"' EXIT
-"$(dirname "${BASH_SOURCE[0]}")/support/base_system.sh" "$suite" "$work/system" passwd
+"$(dirname "${BASH_SOURCE[0]}")/base_system.sh" "$suite" "$work/system" passwd
 rm -rf "$work"/system/{var/cache/apt,var/lib/apt/lists,usr/share/{doc,locale,man}}
 mv -T "$work/system" "$cache"

@@ -61,7 +61,7 @@ copy_settings() {
 
 make_chroot() {
   say "the base system of $suite"
-  "$root/tests/support/base_system.sh" "$suite" "$chroot" ca-certificates || { say "debootstrap failed"; exit 1; }
+  "$root/tests/base_system.sh" "$suite" "$chroot" ca-certificates || { say "debootstrap failed"; exit 1; }
   copy_settings
   git clone -q --no-hardlinks "$root" "$chroot/kronika"
   # The root of a mount, as on a machine: the test of power cuts makes mounts of its own from there.

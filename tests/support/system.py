@@ -26,7 +26,7 @@ def base_system(suite):
     if not (CACHE / suite).exists():
         unfinished = CACHE / f"{suite}.{os.getpid()}"
         unfinished.mkdir(parents=True)
-        run([ROOT / "tests" / "support" / "base_system.sh", suite, unfinished, PACKAGES[suite]], 1200)
+        run([ROOT / "tests" / "base_system.sh", suite, unfinished, PACKAGES[suite]], 1200)
         unfinished.rename(CACHE / suite)
     return CACHE / suite
 
