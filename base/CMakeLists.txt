@@ -37,3 +37,17 @@ endif()
 find_package(spdlog REQUIRED)
 kronika_library(kronika_spdlog_log SOURCES runtime/spdlog_log.cc DEPS kronika_asio_loop)
 target_link_libraries(kronika_spdlog_log PRIVATE spdlog::spdlog)
+
+# The real object store. Of libcurl only the headers are needed: it is loaded when a bucket is used.
+find_package(CURL 7.88 REQUIRED)
+find_package(pugixml REQUIRED)
+pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
+kronika_library(kronika_s3_formats
+  SOURCES objects/s3_options.cc objects/s3_documents.cc objects/s3_refusal.cc
+  DEPS kronika_base)
+target_link_libraries(kronika_s3_formats PRIVATE pugixml::pugixml PkgConfig::JANSSON)
+kronika_library(kronika_s3
+  SOURCES objects/curl_library.cc objects/http_client.cc objects/s3_credentials.cc objects/s3_client.cc objects/s3_store.cc
+  DEPS kronika_s3_formats kronika_asio_loop ${CMAKE_DL_LIBS})
+target_include_directories(kronika_s3 SYSTEM PRIVATE ${CURL_INCLUDE_DIRS})
+kronika_optimize_less(kronika_s3_formats kronika_s3)

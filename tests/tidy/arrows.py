@@ -59,6 +59,9 @@ HEAVY = {
                                                "broker/admin/http.cc")),
     "CLI11": (r"CLI/", ("cmd/kronika/main.cc", "cmd/kronika_sim/main.cc", "cmd/kmsgc/main.cc")),
     "nlohmann-json": (r"nlohmann/", ("broker/model/status.cc", "cmd/cli/terminal/output.cc", "cmd/kafka_tools/partition_list.cc")),
+    "libcurl": (r"curl/|base/objects/curl_library", ("base/objects/curl_library.h", "base/objects/curl_library.cc",
+                                                     "base/objects/http_client.cc")),
+    "pugixml": (r"pugi", ("base/objects/s3_documents.cc",)),
     "liburing": (r"liburing", ("base/disk/uring.h",)),
 }
 HEAVY_REASON = "its headers cost seconds in every file that includes them; include our wrapper instead"

@@ -1,0 +1,48 @@
+// S3Store: the real ObjectStore, an S3Client on threads of its own.
+//
+// Called on one loop, which outlives it.
+// 1. Gets, Puts and the other calls have separate threads. What finds none free waits in order; the
+//    callers bound how much that is.
+// 2. The wait counts against a call's deadline. All calls have the same timeout, so those ahead of
+//    it end in time.
+// 3. The destructor aborts all requests, and waits for no store.
+#pragma once
+
+#include "base/lifetime.h"
+#include "base/loop.h"
+#include "base/objects/s3_client.h"
+#include "base/runtime/worker_pool.h"
+
+namespace kronika {
+
+class S3Store final : public ObjectStore {
+ public:
+  static constexpr std::size_t kGetThreads = 16;
+  static constexpr std::size_t kPutThreads = 4;
+  static constexpr std::size_t kOtherThreads = 4;
+
+  // `options` are from CompleteS3Options().
+  S3Store(Loop& loop, S3Options options) : loop_(loop), client_(std::move(options)) {}
+  ~S3Store() override { client_.Abort(); }
+
+  void Put(std::string key, Slices body, Done<void> done) override;
+  void Get(std::string key, ByteRange range, Done<Slice> done) override;
+  void List(ListRequest request, Done<ObjectPage> done) override;
+  void Delete(std::string key, Done<void> done) override;
+
+  const std::string& location() const override { return client_.location(); }
+  ObjectCallCounts counts(ObjectCall call) const override { return client_.counts(call); }
+
+ private:
+  template <class T, class Work>
+  void Submit(WorkerPool& pool, Done<T> done, Work work);
+
+  Loop& loop_;
+  S3Client client_;
+  WorkerPool gets_{"s3-get", kGetThreads};
+  WorkerPool puts_{"s3-put", kPutThreads};
+  WorkerPool others_{"s3-other", kOtherThreads};
+  Lifetime lifetime_;
+};
+
+}  // namespace kronika

@@ -1,0 +1,118 @@
+// S3Client against a store that misbehaves.
+#include "base/objects/s3_client.h"
+
+#include "tests/unit/base/objects/scripted_server.h"
+
+namespace kronika {
+namespace {
+
+using namespace std::chrono_literals;
+
+TEST(S3Client, SignsBothChecksumsAndKeepsItsConnection) {
+  ScriptedServer server{{200}};
+  S3Client client(server.Options());
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(client.Put("k", {Slice::CopyOf("abc")}));
+  EXPECT_EQ(server.Connections(), 1U);
+  const std::string request = server.Requests().back();
+  for (const char* part : {"PUT /bucket/root/k ", "Content-MD5: kAFQmDzST7DWlj99KOF/cg==",
+                           "x-amz-content-sha256: ba7816bf8f01cfea", "Credential=the-id/",
+                           "/test-1/s3/", "SignedHeaders=content-md5;", ";x-amz-security-token"})
+    EXPECT_TRUE(request.contains(part)) << part << " in " << request;
+  EXPECT_FALSE(request.contains("the-secret"));
+}
+
+TEST(S3Client, SendsTheWholeBodyAgainIfAKeptConnectionWasClosed) {
+  ScriptedServer server{{200}, {.status = 0, .closes = true}, {200}};
+  S3Client client(server.Options());
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(client.Put("k", {Slice::CopyOf("abc")}));
+  EXPECT_TRUE(server.Requests().at(2).ends_with("\r\nabc"));
+}
+
+TEST(S3Client, BacksOffWhenThrottled) {
+  ScriptedServer server{Refusing(503, "SlowDown"), Refusing(400, "RequestTimeout"), {200}};
+  S3Client client(server.Options());
+  const auto begin = S3Client::Clock::now();
+  EXPECT_TRUE(client.Put("k", {}));
+  EXPECT_GE(S3Client::Clock::now() - begin, 350ms);
+  EXPECT_EQ(client.counts(ObjectCall::kPut).requests, 3U);
+  EXPECT_EQ(client.counts(ObjectCall::kPut).failures, 0U);
+}
+
+TEST(S3Client, TriesFiveTimes) {
+  ScriptedServer server{{502, std::string(1 << 20, 'x')}};
+  EXPECT_TRUE(FailsWith(S3Client(server.Options()).Delete("k"), ErrorCode::kUnavailable, "502"));
+  EXPECT_EQ(server.Requests().size(), 5U);
+}
+
+TEST(S3Client, AsksAgainAfterACutOrStalledAnswer) {
+  ScriptedServer server{{.body = "xx", .missing_bytes = 2, .closes = true},
+                        {.body = "yy", .missing_bytes = 2},
+                        {.body = "abcd"}};
+  EXPECT_EQ(S3Client(server.Options(3s)).Get("k", {0, 4}).value().text(), "abcd");
+}
+
+TEST(S3Client, ATricklingAnswerEndsAtTheDeadline) {
+  ScriptedServer server{{.body = std::string(1000, 'x'), .pause_per_byte = 5ms}};
+  EXPECT_TRUE(FailsWith(S3Client(server.Options(300ms)).Get("k", {0, 1000}), ErrorCode::kTimedOut,
+                        "storage_timeout_seconds"));
+}
+
+TEST(S3Client, RefusesOtherBytesThanItsRange) {
+  ScriptedServer server{{200, "abcd"}, {200, "ab"}, {206, "ab", "Content-Range: bytes 20-21/30"}};
+  S3Client client(server.Options());
+  for (const ByteRange range : {ByteRange{0, 2}, {2, 2}, {2, 2}})
+    EXPECT_TRUE(FailsWith(client.Get("k", range), ErrorCode::kCorruption, "Range header"));
+}
+
+TEST(S3Client, APutNeedsMoreThanStatus200) {
+  ScriptedServer server{Refusing(200, "InternalError"), {200, "welcome", "Server: web"}};
+  EXPECT_TRUE(FailsWith(S3Client(server.Options()).Put("k", {}), ErrorCode::kCorruption, "ETag"));
+}
+
+TEST(S3Client, FindsAStoreThatIgnoresChecksums) {
+  ScriptedServer server{Refusing(400, "BadDigest"), {200}};
+  S3Client client(server.Options());
+  EXPECT_TRUE(client.CheckThatDamageIsRefused("k"));
+  EXPECT_TRUE(FailsWith(client.CheckThatDamageIsRefused("k"), ErrorCode::kCorruption, "MD5"));
+}
+
+TEST(S3Client, NamesTheWayOutOfALastingRefusalAndNoSecret) {
+  const std::tuple<ScriptedAnswer, ErrorCode, std::string> cases[] = {
+      {Refusing(404, "NoSuchBucket"), ErrorCode::kInvalidArgument, "create the bucket"},
+      {{404, "<html>a proxy</html>"}, ErrorCode::kInvalidArgument, "storage_endpoint"},
+      {Refusing(403, "AccessDenied"), ErrorCode::kDenied, "s3:GetObject"},
+      {Refusing(403, "Other", "the-id\nthe-token"), ErrorCode::kDenied, "(*** ***)"},
+      {Refusing(403, "RequestTimeTooSkewed"), ErrorCode::kDenied, "clock"},
+      {{301, "", "x-amz-bucket-region: far-2"}, ErrorCode::kInvalidArgument, "region to far-2"},
+      {{307, "", "Location: /elsewhere"}, ErrorCode::kInvalidArgument, "storage_region"}};
+  for (const auto& [answer, code, part] : cases) {
+    ScriptedServer server{answer};
+    EXPECT_TRUE(FailsWith(S3Client(server.Options()).Get("k", {0, 1}), code, part));
+    EXPECT_EQ(server.Requests().size(), 1U);
+  }
+}
+
+TEST(S3Client, SendsNoKeyThatCouldLeaveThePrefix) {
+  ScriptedServer server{{200}};
+  S3Client client(server.Options());
+  for (const char* key : {"", "../k", "/k", "k/", "k?acl", "a+b"})
+    EXPECT_TRUE(FailsWith(client.Delete(key), ErrorCode::kInvalidArgument, "a key has")) << key;
+  EXPECT_EQ(server.Connections(), 0U);
+}
+
+TEST(S3Client, ListsBeyondEmptyPagesButNotForEver) {
+  const ScriptedAnswer empty{200, ListingOf({}, "a+/=")};
+  ScriptedServer server{empty, {200, ListingOf({"root/k"})}, empty};
+  S3Client client(server.Options());
+  EXPECT_EQ(client.List({}).value().objects.size(), 1U);
+  EXPECT_TRUE(server.Requests().back().contains("?continuation-token=a%2B%2F%3D&list-type=2&"));
+  EXPECT_TRUE(FailsWith(client.List({}), ErrorCode::kCorruption, "repeats"));
+}
+
+TEST(S3Client, ReadsNoListingOfAnySize) {
+  ScriptedServer server{{200, std::string(9 << 20, ' ') + ListingOf({})}};
+  EXPECT_TRUE(FailsWith(S3Client(server.Options()).List({}), ErrorCode::kCorruption, "listing"));
+}
+
+}  // namespace
+}  // namespace kronika

@@ -1,0 +1,123 @@
+// The sources of keys. STS and the instance's service are scripted servers.
+#include <fmt/chrono.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "base/objects/s3_client.h"
+#include "tests/unit/base/files_world.h"
+#include "tests/unit/base/objects/scripted_server.h"
+
+namespace kronika {
+namespace {
+
+std::string ExpiryIn(int seconds) {
+  return fmt::format("{:%FT%TZ}", fmt::gmtime(std::time(nullptr) + seconds));
+}
+
+ScriptedAnswer StsKeys(std::string_view id, int seconds = 3600) {
+  return {200, fmt::format("<{0}Response><{0}Result><Credentials><AccessKeyId>{1}</AccessKeyId>"
+                           "<SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken>"
+                           "<Expiration>{2}</Expiration></Credentials></{0}Result></{0}Response>",
+                           "AssumeRoleWithWebIdentity", id, ExpiryIn(seconds))};
+}
+
+class S3KeySource : public testing::Test {
+ protected:
+  S3KeySource() { options_.keys = {}; }
+
+  void UseWebIdentity(const ScriptedServer& sts) {
+    std::ofstream(file_) << "web.token\n";
+    options_.web_identity_file = file_;
+    options_.role_arn = "arn:role/a";
+    options_.sts_endpoint = sts.endpoint();
+  }
+  // The key id with which a request arrives.
+  std::string IdOf(S3Client& client) {
+    if (const Status sent = client.Delete("k"); !sent) return sent.error().Describe();
+    const std::string request = store_.Requests().back();
+    const auto begin = request.find('=', request.find("Credential")) + 1;
+    return request.substr(begin, request.find('/', begin) - begin);
+  }
+
+  TemporaryFolder folder_;
+  const std::string file_ = folder_.path() + "/file";
+  ScriptedServer store_{{200}};
+  S3Options options_ = store_.Options();
+};
+
+TEST_F(S3KeySource, WithoutOneNothingIsSent) {
+  EXPECT_TRUE(FailsWith(S3Client(options_).Delete("k"), ErrorCode::kDenied, "AWS_ACCESS_KEY_ID"));
+  EXPECT_EQ(store_.Connections(), 0U);
+}
+
+TEST_F(S3KeySource, AFileMayComeLateChangeAndGo) {
+  options_.credentials_file = file_;
+  S3Client client(options_);
+  EXPECT_TRUE(FailsWith(client.Delete("k"), ErrorCode::kDenied, file_));
+  for (const char* id : {"one", "two"}) {
+    std::ofstream(file_) << "\uFEFFAWS_ACCESS_KEY_ID=" << id << "\r\nAWS_SECRET_ACCESS_KEY=s\r\n";
+    EXPECT_EQ(IdOf(client), id);
+  }
+  std::filesystem::remove(file_);
+  EXPECT_EQ(IdOf(client), "two");
+}
+
+TEST_F(S3KeySource, ManyThreadsExchangeATokenOnce) {
+  ScriptedServer sts{StsKeys("one")};
+  UseWebIdentity(sts);
+  S3Client client(options_);
+  std::vector<std::jthread> threads(8);
+  for (auto& thread : threads) thread = std::jthread([&] { EXPECT_EQ(IdOf(client), "one"); });
+  threads.clear();
+  ASSERT_EQ(sts.Requests().size(), 1U);
+  EXPECT_TRUE(sts.Requests()[0].starts_with("POST / "));
+  EXPECT_TRUE(sts.Requests()[0].ends_with("&RoleArn=arn%3Arole%2Fa&WebIdentityToken=web.token"));
+}
+
+TEST_F(S3KeySource, KeysAreRenewedEarlyAndOutlastAFailedRenewal) {
+  ScriptedServer sts{StsKeys("one", 6), {403}};
+  UseWebIdentity(sts);
+  S3Client client(options_);
+  EXPECT_EQ(IdOf(client), "one");
+  std::this_thread::sleep_for(std::chrono::milliseconds(2550));
+  EXPECT_EQ(IdOf(client), "one");
+  EXPECT_EQ(IdOf(client), "one");
+  EXPECT_EQ(sts.Requests().size(), 2U);
+}
+
+TEST_F(S3KeySource, KeysThatTheStoreCallsExpiredAreRenewedWithTheNewToken) {
+  ScriptedServer sts{StsKeys("one"), Refusing(400, "IDPCommunicationError"), StsKeys("two")};
+  ScriptedServer store{{200}, Refusing(400, "ExpiredToken"), {200}};
+  UseWebIdentity(sts);
+  options_.endpoint = store.endpoint();
+  S3Client client(options_);
+  ASSERT_TRUE(client.Delete("k"));
+  std::ofstream(file_) << "new.token";
+  EXPECT_TRUE(client.Delete("k"));
+  EXPECT_TRUE(sts.Requests().back().ends_with("=new.token"));
+  EXPECT_TRUE(store.Requests().back().contains("Credential=two/"));
+}
+
+TEST_F(S3KeySource, ARefusedTokenIsNotRepeated) {
+  const std::string error = Refusing(400, "InvalidIdentityToken", "bad web.token").body;
+  ScriptedServer sts{{400, "<ErrorResponse>" + error + "</ErrorResponse>"}};
+  UseWebIdentity(sts);
+  EXPECT_TRUE(FailsWith(S3Client(options_).Delete("k"), ErrorCode::kDenied, "Token (bad ***)"));
+}
+
+TEST_F(S3KeySource, TheInstanceIsAskedWithASessionToken) {
+  const std::string keys = R"({"AccessKeyId": "one", "SecretAccessKey": "s", "Token": "t", )";
+  ScriptedServer service{
+      {200, "pass"}, {200, "role\n"}, {200, keys + R"("Expiration": ")" + ExpiryIn(3600) + "\"}"}};
+  options_.instance_metadata = service.endpoint();
+  S3Client client(options_);
+  EXPECT_EQ(IdOf(client), "one");
+  const auto asked = service.Requests();
+  EXPECT_TRUE(asked.at(0).starts_with("PUT /latest/api/token "));
+  EXPECT_TRUE(asked.at(2).starts_with("GET /latest/meta-data/iam/security-credentials/role "));
+  EXPECT_TRUE(asked.at(2).contains("X-aws-ec2-metadata-token: pass\r\n"));
+}
+
+}  // namespace
+}  // namespace kronika
