@@ -69,6 +69,9 @@ tar -C "$context/local" --strip-components=1 -xzf "$stage"/*.tar.gz
 install -m 755 -t "$context/local/bin" "$parts"/kronika-{entrypoint,found}
 install -D -m 644 -t "$context/local/share/kronika/image" "$parts"/{kronika,trial}.yaml
 install -D -m 755 -t "$context/local/share/kronika/pod" "$parts"/pod/*.sh
+# For buckets, since a slim base trusts nobody. Mozilla's alone: this machine's own list may have private authorities.
+awk 1 /usr/share/ca-certificates/mozilla/*.crt >"$context/local/share/kronika/image/ca-certificates.crt"
+install -m 644 /usr/share/doc/ca-certificates/copyright "$context/local/share/doc/kronika/licences/ca-certificates"
 install -m 644 "$parts/Dockerfile" "$context/"
 say "building $tag on $base with $builder"
 "$builder" build --build-arg "BASE=$base" --tag "$tag" "$context" >&2 ||

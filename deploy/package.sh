@@ -14,7 +14,7 @@ parts="$root/deploy/package" out="$root/build/packages" build=""
 
 # glibc belongs to the machine, with its loader.
 glibc='^(ld-linux.*|lib(c|m|dl|rt|pthread|resolv))\.so'
-# The .deb takes these from the distribution, too, and so gets their security updates. `control` names their packages.
+# The .deb takes libcurl and these from the distribution, too, and so gets their security updates. `control` names their packages.
 distribution='^lib(ssl|crypto|z|stdc\+\+|gcc_s)\.so'
 
 say() { echo "package: $*" >&2; }
@@ -59,7 +59,17 @@ version_of_source() {
   echo "$release$commit"
 }
 
-# install_into PREFIX LEFT_OUT: the program with each library whose name does not match, and that library's licence.
+# libraries [NAME]: those that the program links, and one that it loads later with its own, as ldd prints them.
+libraries() {
+  local loaded=()
+  if (($#)); then
+    loaded=("$(g++ -print-file-name="$1")")
+    echo "$1 => ${loaded[0]}"
+  fi
+  ldd "$build/kronika" "${loaded[@]}" | grep ' => '
+}
+
+# install_into PREFIX LEFT_OUT [LOADED]: the program with each library whose name does not match, and that library's licence.
 install_into() {
   local prefix=$1 left_out=$2 name path owners packages="" package
   # One question for all: dpkg compares each pattern with every file of the machine.
@@ -70,7 +80,7 @@ install_into() {
     install -D -m 644 "$path" "$prefix/lib/kronika/$name"
     packages+="$(awk -F / -v name="$name" '$NF == name {sub(/[:,].*/, ""); print; found = 1} END {exit !found}' <<<"$owners") " ||
       die "$path belongs to no package of the distribution, so its licence is unknown"
-  done < <(ldd "$build/kronika" | grep ' => ')
+  done < <(libraries "${@:3}")
   for package in $packages; do
     install -D -m 644 "/usr/share/doc/$package/copyright" "$prefix/share/doc/kronika/licences/$package"
   done
@@ -78,7 +88,7 @@ install_into() {
 
 make_tarball() {
   local name="kronika-$version"
-  install_into "$stage/$name" "$glibc"
+  install_into "$stage/$name" "$glibc" libcurl.so.4
   install -m 644 "$parts/kronika.service" "$stage/$name/share/kronika/"
   tar -C "$stage" --owner=0 --group=0 --sort=name -czf "$stage/$name-linux-$(uname -m).tar.gz" "$name"
 }

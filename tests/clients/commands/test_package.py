@@ -62,6 +62,9 @@ class Package(unittest.TestCase):
         run(["tar", "-C", self.folder, "-xzf", self.tarball])
         (unpacked,) = self.folder.iterdir()
         self.assertLessEqual(foreign_libraries(unpacked), GLIBC)
+        libraries = unpacked / "lib" / "kronika"
+        behind_curl = re.findall(r"((\S+)\.so\S*) => ", run(["ldd", libraries / "libcurl.so.4"]).stdout)
+        self.assertLessEqual({name for file, name in behind_curl if not (libraries / file).exists()}, GLIBC)
         link = self.folder / "kronika"
         link.symlink_to(unpacked.rename(self.folder / "another place") / "bin" / "kronika")
         port = ports.free_port()
