@@ -75,7 +75,7 @@ std::string HelpText() {
   for (const auto& definition : OptionTable()) {
     const auto shown =
         definition.default_value.empty() ? std::string_view("(empty)") : definition.default_value;
-    out += fmt::format("  {:<24}{}, default {}\n", definition.name, definition.range, shown);
+    out += fmt::format("  {:<27}{}, default {}\n", definition.name, definition.range, shown);
     out += Wrap(definition.documentation, "      ");
   }
   return out;

@@ -151,6 +151,48 @@ data_dir: /var/lib/kronika
 # 1000000)
 # login_rate_per_address: 1000
 
+# The bucket for tiered storage, the same on all brokers. Empty: none. (text; s3://BUCKET/PREFIX)
+# storage_url:
+
+# The store's S3 API. Empty: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or Amazon's in the region.
+# (text; http(s)://HOST:PORT)
+# storage_endpoint:
+
+# The bucket's region. Empty: AWS_REGION, AWS_DEFAULT_REGION, or us-east-1. (text; a region)
+# storage_region:
+
+# Whether the bucket's name goes into the path, and not before the host. auto: if an endpoint is
+# given, or the name has a dot. (choice; auto, true, false)
+# storage_path_style: auto
+
+# The authorities of the store's certificate. Empty: AWS_CA_BUNDLE, or the system's. (text; a PEM
+# file)
+# storage_ca_file:
+
+# The bucket's keys, as AWS's credentials file or an env file; it may change at any time. If no
+# source of keys is set, the AWS_* variables count. (text; a file)
+# storage_credentials_file:
+
+# A web identity token, which is exchanged for the keys of storage_role_arn. (text; a file)
+# storage_web_identity_file:
+
+# The role for the web identity token. Empty: AWS_ROLE_ARN. (text; an ARN)
+# storage_role_arn:
+
+# Where that token is exchanged. Empty: AWS_ENDPOINT_URL_STS, AWS_ENDPOINT_URL, or Amazon's. (text;
+# http(s)://HOST:PORT)
+# storage_sts_endpoint:
+
+# The service that has the keys of this instance's role; on EC2 http://169.254.169.254. Empty: none
+# is asked. (text; http(s)://HOST:PORT)
+# storage_instance_metadata:
+
+# The time for one upload or other request to the store, with its retries. (integer; 1 to 3600)
+# storage_timeout_seconds: 60
+
+# Memory for records that were read from the bucket. (size; 32MiB to 1024GiB)
+# storage_cache_bytes: 256MiB
+
 # Where log lines are added. SIGHUP opens it again, for who rotates it. Empty: standard error.
 # (text; a file)
 # log_file:

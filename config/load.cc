@@ -109,6 +109,22 @@ Status FromOverrides(Options& options, const Sources& sources) {
   return {};
 }
 
+Result<Options> FromAllSources(const Sources& sources) {
+  Options options;
+  for (const auto& definition : OptionTable()) {
+    if (definition.default_value != kRequired) {
+      KRONIKA_TRY(SetKey(options, definition.name, definition.default_value, "default"));
+    }
+  }
+  KRONIKA_TRY(FromFile(options, sources));
+  KRONIKA_TRY(FromEnvironment(options, sources));
+  KRONIKA_TRY(FromOverrides(options, sources));
+  if (options.storage.configured()) {
+    KRONIKA_ASSIGN(options.storage, CompleteS3Options(options.storage, sources.environment));
+  }
+  return options;
+}
+
 Status CheckAdvertised(Options& options) {
   if (options.listeners.empty()) return Refuse("listeners", "at least one is needed", "");
   if (options.advertised_listeners.empty()) options.advertised_listeners = options.listeners;
@@ -186,20 +202,15 @@ HostPort Options::PeerAddress() const {
 }
 
 Result<Options> Load(const Sources& sources) {
-  Options options;
-  auto load = [&]() -> Status {
-    for (const auto& definition : OptionTable()) {
-      if (definition.default_value != kRequired) {
-        KRONIKA_TRY(SetKey(options, definition.name, definition.default_value, "default"));
-      }
-    }
-    KRONIKA_TRY(FromFile(options, sources));
-    KRONIKA_TRY(FromEnvironment(options, sources));
-    KRONIKA_TRY(FromOverrides(options, sources));
-    return CheckTogether(options);
-  };
-  KRONIKA_TRY(load());
+  KRONIKA_ASSIGN(auto options, FromAllSources(sources));
+  KRONIKA_TRY(CheckTogether(options));
   return options;
+}
+
+Result<S3Options> LoadStorage(const Sources& sources) {
+  KRONIKA_ASSIGN(auto options, FromAllSources(sources));
+  if (options.storage.configured()) return std::move(options.storage);
+  return Refuse("storage_url", "is not set; name a bucket as s3://BUCKET/PREFIX", "");
 }
 
 }  // namespace kronika::config

@@ -9,6 +9,8 @@
 #include "config/options.h"
 #include "config/parts.h"
 #include "config/security.h"
+#include "config/setters.h"
+#include "config/storage_keys.h"
 #include "metadata/configs/broker_configs.h"
 #include "metadata/configs/topic_configs.h"
 
@@ -19,79 +21,10 @@ constexpr std::uint64_t kKiB = 1024;
 constexpr std::uint64_t kMiB = 1024 * kKiB;
 constexpr std::uint64_t kGiB = 1024 * kMiB;
 
-std::unexpected<Error> RefuseValue(std::string why) {
-  return Fail(ErrorCode::kInvalidArgument, std::move(why));
-}
-
-struct Range {
-  std::uint64_t min = 0;
-  std::uint64_t max = 0;
-};
-
-Result<std::uint64_t> ParseCount(std::string_view text, Range range) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  const bool whole = error == std::errc{} && end == text.data() + text.size();
-  if (whole && value >= range.min && value <= range.max) return value;
-  return RefuseValue(
-      fmt::format("'{}' is not a whole number from {} to {}", text, range.min, range.max));
-}
-
-template <class Field>
-Status SetCount(Field& field, std::string_view text, Range range) {
-  KRONIKA_ASSIGN(const auto value, ParseCount(text, range));
-  field = static_cast<Field>(value);
-  return {};
-}
-
 Status SetWorkers(Options& options, std::string_view text) {
   options.workers.reset();
   if (text == "auto" || SetCount(options.workers.emplace(), text, {1, 64})) return {};
   return RefuseValue(fmt::format("'{}' is not a whole number from 1 to 64, or auto", text));
-}
-
-Status SetSize(std::uint64_t& field, std::string_view text, Range range) {
-  KRONIKA_ASSIGN(const auto value, ParseSize(text));
-  if (value < range.min || value > range.max) {
-    return RefuseValue(fmt::format("{} is not between {} and {}", text, FormatSize(range.min),
-                                   FormatSize(range.max)));
-  }
-  field = value;
-  return {};
-}
-
-template <class Choice>
-struct Named {
-  std::string_view name;
-  Choice value;
-};
-
-template <class Choice, std::size_t kCount>
-Status SetChoice(Choice& field, std::string_view text, const Named<Choice> (&choices)[kCount]) {
-  std::string names;
-  std::string wanted(text);  // INFO and True, too
-  std::ranges::transform(wanted, wanted.begin(),
-                         [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; });
-  for (const auto& choice : choices) {
-    if (choice.name == wanted) {
-      field = choice.value;
-      return {};
-    }
-    names += fmt::format("{}{}", names.empty() ? "" : ", ", choice.name);
-  }
-  return RefuseValue(fmt::format("'{}' is none of {}", text, names));
-}
-
-// Only a shell knows what ~ is; a folder of that name is not meant.
-Status SetPath(std::string& field, std::string_view text) {
-  if (text.starts_with('~')) {
-    return RefuseValue(
-        fmt::format("'{}' begins with ~, which is not replaced here; write the whole path, or ./~ "
-                    "for that name",
-                    text));
-  }
-  field = text;
-  return {};
 }
 
 Result<HostPort> ParseAddress(std::string_view text) {
@@ -386,6 +319,53 @@ constexpr OptionDefinition kTable[] = {
      [](Options& o, std::string_view text) {
        return SetCount(o.login_rate_per_address, text, {1, 1'000'000});
      }},
+    {"storage_url", "text", "", "s3://BUCKET/PREFIX",
+     "The bucket for tiered storage, the same on all brokers. Empty: none.", &SetStorageUrl},
+    {"storage_endpoint", "text", "", "http(s)://HOST:PORT",
+     "The store's S3 API. Empty: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or Amazon's in the region.",
+     &SetStorageEndpoint<&S3Options::endpoint>},
+    {"storage_region", "text", "", "a region",
+     "The bucket's region. Empty: AWS_REGION, AWS_DEFAULT_REGION, or us-east-1.",
+     &SetStorageText<&S3Options::region>},
+    {"storage_path_style", "choice", "auto", "auto, true, false",
+     "Whether the bucket's name goes into the path, and not before the host. auto: if an endpoint "
+     "is given, or the name has a dot.",
+     [](Options& o, std::string_view text) {
+       return SetChoice(o.storage.path_style, text,
+                        {{"auto", std::nullopt}, {"true", true}, {"false", false}});
+     }},
+    {"storage_ca_file", "text", "", "a PEM file",
+     "The authorities of the store's certificate. Empty: AWS_CA_BUNDLE, or the system's.",
+     &SetStorageFile<&S3Options::ca_file>},
+    {"storage_credentials_file", "text", "", "a file",
+     "The bucket's keys, as AWS's credentials file or an env file; it may change at any time. If "
+     "no source of keys is set, the AWS_* variables count.",
+     &SetStorageFile<&S3Options::credentials_file>},
+    {"storage_web_identity_file", "text", "", "a file",
+     "A web identity token, which is exchanged for the keys of storage_role_arn.",
+     &SetStorageFile<&S3Options::web_identity_file>},
+    {"storage_role_arn", "text", "", "an ARN",
+     "The role for the web identity token. Empty: AWS_ROLE_ARN.",
+     &SetStorageText<&S3Options::role_arn>},
+    {"storage_sts_endpoint", "text", "", "http(s)://HOST:PORT",
+     "Where that token is exchanged. Empty: AWS_ENDPOINT_URL_STS, AWS_ENDPOINT_URL, or Amazon's.",
+     &SetStorageEndpoint<&S3Options::sts_endpoint>},
+    {"storage_instance_metadata", "text", "", "http(s)://HOST:PORT",
+     "The service that has the keys of this instance's role; on EC2 http://169.254.169.254. "
+     "Empty: none is asked.",
+     &SetStorageEndpoint<&S3Options::instance_metadata>},
+    {"storage_timeout_seconds", "integer", "60", "1 to 3600",
+     "The time for one upload or other request to the store, with its retries.",
+     [](Options& o, std::string_view text) -> Status {
+       KRONIKA_ASSIGN(const auto seconds, ParseCount(text, {1, 3600}));
+       o.storage.timeout = std::chrono::seconds(seconds);
+       return {};
+     }},
+    {"storage_cache_bytes", "size", "256MiB", "32MiB to 1024GiB",
+     "Memory for records that were read from the bucket.",
+     [](Options& o, std::string_view text) {
+       return SetSize(o.storage_cache_bytes, text, {32 * kMiB, 1024 * kGiB});
+     }},
     {"log_file", "text", "", "a file",
      "Where log lines are added. SIGHUP opens it again, for who rotates it. Empty: standard error.",
      [](Options& o, std::string_view text) { return SetPath(o.log_file, text); }},
@@ -416,7 +396,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 47);
+static_assert(std::size(kTable) == 59);
 
 struct ByteUnit {
   std::string_view name;

@@ -24,6 +24,7 @@
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/net/host_port.h"
+#include "base/objects/s3_options.h"
 #include "base/result.h"
 #include "metadata/configs/config_definition.h"
 #include "metadata/image/records.h"
@@ -89,6 +90,8 @@ struct Options {
   std::uint32_t login_timeout_seconds = 0;
   std::uint32_t logins_per_address = 0;
   std::uint32_t login_rate_per_address = 0;
+  S3Options storage;  // the storage_* keys; complete after Load() if it is configured
+  std::uint64_t storage_cache_bytes = 0;
   std::string log_file;  // empty: standard error
   LogLevel log_level = LogLevel::kInfo;
   LogFormat log_format = LogFormat::kText;
@@ -124,12 +127,14 @@ struct Sources {
   std::string yaml;
   std::string yaml_name = "configuration";  // for messages
   std::map<std::string, std::string>
-      environment;  // every variable; those that are not KRONIKA_<KEY> are ignored
+      environment;  // every variable; KRONIKA_<KEY> counts, and with a bucket AWS_*
   std::vector<std::string> overrides;  // "key=value", "topic_defaults.NAME=value"
 };
 
 // kInvalidArgument: one sentence that names the key, the value and what would be right.
 Result<Options> Load(const Sources& sources);
+// Only the bucket, for commands: storage_url is required, and no key of a broker is.
+Result<S3Options> LoadStorage(const Sources& sources);
 
 // The annotated example file, made from the table. config/kronika.yaml is a copy, held to it by a
 // test.

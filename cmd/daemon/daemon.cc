@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <set>
 
+#include "base/objects/s3_store.h"
 #include "base/runtime/thread_workers.h"
 #include "broker/kafka/login/key_file.h"
 #include "broker/recovery/survivor.h"
@@ -94,6 +95,13 @@ std::unique_ptr<Workers> MakeWorkers(const config::Options& options, Loop& loop,
   return std::make_unique<ThreadWorkers>(loop, count - 1);
 }
 
+std::unique_ptr<ObjectStore> MakeObjectStore(const S3Options& storage, Loop& loop, Log& log) {
+  if (!storage.configured()) return nullptr;
+  log.Info("bucket {} at {}, with keys from {}", storage.location.Describe(), storage.endpoint,
+           storage.DescribeKeySource());
+  return std::make_unique<S3Store>(loop, storage);
+}
+
 // Under Kafka's names.
 metadata::ConfigMap NodeConfigsOf(const config::Options& options) {
   const std::string id = std::to_string(options.node_id.value);
@@ -131,7 +139,8 @@ broker::BrokerConfig BrokerConfigOf(const config::Options& options,
           .disk_reserve_bytes = options.disk_reserve_bytes,
           .ballast_bytes = broker::Ballast::BytesFor(options.disk_reserve_bytes),
           .segment_descriptors = segment_descriptors,
-          .data_directory = DataDirectoryOf(options)};
+          .data_directory = DataDirectoryOf(options),
+          .storage_cache_bytes = options.storage_cache_bytes};
 }
 
 }  // namespace
@@ -197,6 +206,7 @@ Status Daemon::Open() {
   });
   KRONIKA_ASSIGN(const auto peer_address, OwnPeerAddress(options_, directory_->identity));
   KRONIKA_TRY(OpenPeers());
+  objects_ = MakeObjectStore(options_.storage, loop_, *log_);
   MakeBroker(peer_address);
   admin_ = std::make_unique<AdminService>(
       AdminService::Parts{*broker_, *server_, source_, crypto_, console_}, options_);
@@ -274,7 +284,8 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
                           .transport = *transport_,
                           .rng = rng_,
                           .log = *log_,
-                          .workers = workers_.get()},
+                          .workers = workers_.get(),
+                          .objects = objects_.get()},
       BrokerConfigOf(options_, directory_->identity, peer_address, process_nonce_,
                      descriptors_.segment_files),
       broker::Broker::Hooks{.on_fatal = [this](const Error&) { EndNow(kExitFatal); },

@@ -13,6 +13,7 @@
 
 #include "base/crypto/crypto_pool.h"
 #include "base/crypto/tls_reloader.h"
+#include "base/objects/object_store.h"
 #include "base/rng.h"
 #include "base/runtime/asio_loop.h"
 #include "base/runtime/spdlog_log.h"
@@ -75,6 +76,7 @@ class Daemon {
   web::Console& console_;
   std::unique_ptr<DataDirectory> directory_;
   std::unique_ptr<raft::PeerTransport> transport_;
+  std::unique_ptr<ObjectStore> objects_;  // null: the node file names no bucket
   std::unique_ptr<broker::Broker> broker_;
   std::unique_ptr<broker::Server> server_;
   std::unique_ptr<AdminService> admin_;

@@ -49,21 +49,21 @@ std::vector<Option> NodeFileOptions() {
            .repeated = true}};
 }
 
+Result<config::Sources> ReadNodeSources(const Arguments& arguments, std::string_view option) {
+  config::Sources out{.environment = ReadEnvironment(), .overrides = arguments.List("--set")};
+  if (!arguments.Has(option)) return out;
+  out.yaml_name = arguments.Text(option);
+  KRONIKA_ASSIGN(out.yaml, ReadTextFile(out.yaml_name));
+  return out;
+}
+
 Result<config::Options> LoadNodeFile(const Arguments& arguments, std::string_view option) {
-  if (!arguments.Has(option)) {
-    auto options =
-        config::Load({.environment = ReadEnvironment(), .overrides = arguments.List("--set")});
-    if (!options)
-      options.error().text += "; without --config FILE, keys come from KRONIKA_<KEY> and --set";
-    return options;
-  }
-  const std::string& path = arguments.Text(option);
-  KRONIKA_ASSIGN(const auto text, ReadTextFile(path));
-  if (config::IsPropertiesFile(path)) TellIgnored(path, text);
-  return config::Load({.yaml = text,
-                       .yaml_name = path,
-                       .environment = ReadEnvironment(),
-                       .overrides = arguments.List("--set")});
+  KRONIKA_ASSIGN(const auto sources, ReadNodeSources(arguments, option));
+  if (config::IsPropertiesFile(sources.yaml_name)) TellIgnored(sources.yaml_name, sources.yaml);
+  auto options = config::Load(sources);
+  if (!options && !arguments.Has(option))
+    options.error().text += "; without --config FILE, keys come from KRONIKA_<KEY> and --set";
+  return options;
 }
 
 std::string DescribeListeners(const std::vector<metadata::Listener>& listeners) {

@@ -14,6 +14,8 @@ std::vector<Option> NodeFileOptions();
 // `path` is the option that names the file; if it is not given, the environment and --set say all.
 Result<config::Options> LoadNodeFile(const Arguments& arguments,
                                      std::string_view path = "--config");
+// What LoadNodeFile() would load.
+Result<config::Sources> ReadNodeSources(const Arguments& arguments, std::string_view option);
 // "PLAINTEXT://HOST:PORT,..."
 std::string DescribeListeners(const std::vector<metadata::Listener>& listeners);
 // Prints the error as one line to the standard error stream.

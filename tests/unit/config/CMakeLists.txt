@@ -1,3 +1,3 @@
 kronika_test(config_test LAYER unit
-  SOURCES options_test.cc example_test.cc properties_test.cc security_test.cc server_properties_test.cc
+  SOURCES options_test.cc example_test.cc properties_test.cc security_test.cc server_properties_test.cc storage_test.cc
   DEPS kronika_config)

@@ -1,0 +1,84 @@
+// The text forms that many keys of the node file share: counts, sizes, choices and paths.
+//
+// Pure. Errors are kInvalidArgument with a sentence.
+#pragma once
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+
+#include "config/options.h"
+
+namespace kronika::config {
+
+inline std::unexpected<Error> RefuseValue(std::string why) {
+  return Fail(ErrorCode::kInvalidArgument, std::move(why));
+}
+
+struct Range {
+  std::uint64_t min = 0;
+  std::uint64_t max = 0;
+};
+
+inline Result<std::uint64_t> ParseCount(std::string_view text, Range range) {
+  std::uint64_t value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  const bool whole = error == std::errc{} && end == text.data() + text.size();
+  if (whole && value >= range.min && value <= range.max) return value;
+  return RefuseValue(
+      fmt::format("'{}' is not a whole number from {} to {}", text, range.min, range.max));
+}
+
+template <class Field>
+Status SetCount(Field& field, std::string_view text, Range range) {
+  KRONIKA_ASSIGN(const auto value, ParseCount(text, range));
+  field = static_cast<Field>(value);
+  return {};
+}
+
+inline Status SetSize(std::uint64_t& field, std::string_view text, Range range) {
+  KRONIKA_ASSIGN(const auto value, ParseSize(text));
+  if (value < range.min || value > range.max) {
+    return RefuseValue(fmt::format("{} is not between {} and {}", text, FormatSize(range.min),
+                                   FormatSize(range.max)));
+  }
+  field = value;
+  return {};
+}
+
+template <class Choice>
+struct Named {
+  std::string_view name;
+  Choice value;
+};
+
+template <class Choice, std::size_t kCount>
+Status SetChoice(Choice& field, std::string_view text, const Named<Choice> (&choices)[kCount]) {
+  std::string names;
+  std::string wanted(text);  // INFO and True, too
+  std::ranges::transform(wanted, wanted.begin(),
+                         [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; });
+  for (const auto& choice : choices) {
+    if (choice.name == wanted) {
+      field = choice.value;
+      return {};
+    }
+    names += fmt::format("{}{}", names.empty() ? "" : ", ", choice.name);
+  }
+  return RefuseValue(fmt::format("'{}' is none of {}", text, names));
+}
+
+// Only a shell knows what ~ is; a folder of that name is not meant.
+inline Status SetPath(std::string& field, std::string_view text) {
+  if (text.starts_with('~')) {
+    return RefuseValue(
+        fmt::format("'{}' begins with ~, which is not replaced here; write the whole path, or ./~ "
+                    "for that name",
+                    text));
+  }
+  field = text;
+  return {};
+}
+
+}  // namespace kronika::config
