@@ -1,6 +1,7 @@
 // The list of subcommands; see command.h.
 #include "cmd/cli/command.h"
 #include "cmd/kronika/cluster/broker_can_stop.h"
+#include "cmd/kronika/storage/storage_check.h"
 #include "cmd/kronika/tools/kubernetes.h"
 
 namespace kronika::cmd {
@@ -13,10 +14,11 @@ CommandList AllCommands() {
         &TopicTrimCommands,    &GroupCommands,       &GroupConfigCommands, &TxnCommands,
         &ClusterCommands,      &FoundingCommands,    &BalanceCommands,     &CheckCommands,
         &RecoverCommands,      &HoldCommands,        &PartitionCommands,   &BrokerCommands,
-        &BrokerMemberCommands, &BrokerStateCommands, &BackupCommands,      &UserCommands,
-        &AclCommands,          &RightsCommands,      &QuotaCommands,       &VerifyCommands,
-        &BenchCommands,        &DumpCommands,        &ProfileCommands,     &CompletionCommands,
-        &LinkCommands,         &CanStopCommands,     &KubernetesCommands,  &VersionCommands}) {
+        &BrokerMemberCommands, &BrokerStateCommands, &BackupCommands,      &StorageCheckCommands,
+        &UserCommands,         &AclCommands,         &RightsCommands,      &QuotaCommands,
+        &VerifyCommands,       &BenchCommands,       &DumpCommands,        &ProfileCommands,
+        &CompletionCommands,   &LinkCommands,        &CanStopCommands,     &KubernetesCommands,
+        &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;
@@ -34,6 +36,7 @@ std::string HelpOfNoun(std::string_view noun) {
       {"cluster", "Show the brokers; say whether all is well; upgrade; move leaders; recover"},
       {"partition", "Move partitions to other brokers"},
       {"broker", "Add, replace, drain and decommission brokers"},
+      {"storage", "Check the bucket of tiered storage"},
       {"user", "Make, list and delete users; change their passwords"},
       {"acl", "Say who may do what on topics, groups and the cluster"},
       {"rights", "Switch the ACLs off, to reporting or to enforcing"},

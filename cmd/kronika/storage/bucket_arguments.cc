@@ -1,0 +1,47 @@
+// See bucket_arguments.h.
+#include "cmd/kronika/storage/bucket_arguments.h"
+
+#include <algorithm>
+
+#include "cmd/daemon/node_file.h"
+
+namespace kronika::cmd {
+namespace {
+
+constexpr Option kBucketFlags[] = {
+    {.name = "--storage-endpoint", .value = "URL", .help = "The store's S3 API; else Amazon's"},
+    {.name = "--storage-region", .value = "REGION", .help = "The bucket's region"},
+    {.name = "--storage-path-style",
+     .value = "auto|true|false",
+     .help = "Whether the bucket's name goes into the path"},
+    {.name = "--storage-ca-file", .value = "FILE", .help = "The store's private authority"},
+    {.name = "--storage-credentials-file",
+     .value = "FILE",
+     .help = "The bucket's keys; else the AWS_* variables"},
+    {.name = "--storage-timeout-seconds",
+     .value = "SECONDS",
+     .help = "The time for one request with its retries"}};
+
+}  // namespace
+
+std::vector<Option> WithBucketOptions(std::vector<Option> own) {
+  own.push_back({.name = "--config", .value = "FILE", .help = "A node file with storage_* keys"});
+  own.insert(own.end(), std::begin(kBucketFlags), std::end(kBucketFlags));
+  return own;
+}
+
+Result<S3Options> BucketOf(const Arguments& arguments, std::string_view url) {
+  KRONIKA_ASSIGN(auto sources, ReadNodeSources(arguments, "--config"));
+  if (!url.empty()) sources.overrides.push_back("storage_url=" + std::string(url));
+  for (const Option& flag : kBucketFlags) {
+    if (!arguments.Has(flag.name)) continue;
+    std::string key(flag.name.substr(2));
+    std::ranges::replace(key, '-', '_');
+    sources.overrides.push_back(key + '=' + arguments.Text(flag.name));
+  }
+  auto options = config::LoadStorage(sources);
+  if (!options && options.error().where == "--set") options.error().where = "the command line";
+  return options;
+}
+
+}  // namespace kronika::cmd

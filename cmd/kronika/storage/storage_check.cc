@@ -1,0 +1,129 @@
+// See storage_check.h.
+#include "cmd/kronika/storage/storage_check.h"
+
+#include <fmt/format.h>
+
+#include <thread>
+
+#include "base/objects/s3_client.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/daemon/node_file.h"
+#include "cmd/kronika/storage/bucket_arguments.h"
+
+namespace kronika::cmd {
+namespace {
+
+// More than the 1 MiB to which proxies often limit a request.
+constexpr std::size_t kCheckedBytes = std::size_t{2} << 20;
+// A store may show a change late.
+constexpr int kLooksMax = 10;
+constexpr std::chrono::milliseconds kLookInterval{300};
+
+class BucketCheck {
+ public:
+  explicit BucketCheck(const S3Options& options) : client_(options) {}
+
+  void Run() {
+    if (!Step("write", [this] { return client_.Put(key_, {body_}); })) return;
+    readable_ = Step("read", [this] { return Read(); });
+    Step("list", [this] {
+      return Await(&BucketCheck::IsListed, "the store does not list the new object");
+    });
+    Step("checksum", [this] { return client_.CheckThatDamageIsRefused(key_); });
+    Step("delete", [this] { return Delete(); });
+  }
+
+  const Table& steps() const { return steps_; }
+  const std::vector<std::string>& problems() const { return problems_; }
+
+ private:
+  bool Step(const char* name, const std::function<Status()>& step) {
+    const auto begin = S3Client::Clock::now();
+    const Status done = step();
+    const auto took = std::chrono::ceil<std::chrono::milliseconds>(S3Client::Clock::now() - begin);
+    steps_.Add(
+        {name, done ? "yes" : "no", std::to_string(took.count()), done ? "" : done.error().text});
+    if (!done) {
+      problems_.push_back(
+          fmt::format("{} {}/{}: {}", name, client_.location(), key_, done.error().text));
+    }
+    return done.has_value();
+  }
+
+  Status Read() {
+    for (const ByteRange range : {ByteRange{.position = 0, .bytes = kCheckedBytes},
+                                  ByteRange{.position = kCheckedBytes / 3, .bytes = 1000}}) {
+      KRONIKA_ASSIGN(const auto read, client_.Get(key_, range));
+      if (read.text() == body_.text().substr(range.position, range.bytes)) continue;
+      return Fail(ErrorCode::kCorruption,
+                  "the bytes differ from those written; check the store and its proxies");
+    }
+    return {};
+  }
+
+  Status Delete() {
+    KRONIKA_TRY(client_.Delete(key_));
+    if (!readable_) return {};
+    return Await(&BucketCheck::IsGone, "the deleted object can still be read");
+  }
+
+  Result<bool> IsListed() {
+    KRONIKA_ASSIGN(const auto page, client_.List({.prefix = key_}));
+    return page.objects == std::vector<ListedObject>{{.key = key_, .bytes = kCheckedBytes}};
+  }
+
+  Result<bool> IsGone() {
+    const auto read = client_.Get(key_, {.position = 0, .bytes = 1});
+    if (read || read.error().code == ErrorCode::kNotFound) return !read;
+    return std::unexpected(read.error());
+  }
+
+  Status Await(Result<bool> (BucketCheck::*look)(), std::string_view otherwise) {
+    for (int i = 0; i < kLooksMax; ++i) {
+      KRONIKA_ASSIGN(const bool seen, (this->*look)());
+      if (seen) return {};
+      std::this_thread::sleep_for(kLookInterval);
+    }
+    return Fail(ErrorCode::kCorruption,
+                fmt::format("{}; is there a cache in front of the store?", otherwise));
+  }
+
+  S3Client client_;
+  const std::string key_ = "check/" + RandomLettersAndDigits(16);
+  const Slice body_ = Slice::CopyOf(RandomBytes(kCheckedBytes));
+  bool readable_ = false;
+  Table steps_{{{"STEP", "step"},
+                {"OK", "ok", CellKind::kYesOrNo},
+                {"MS", "ms", CellKind::kNumber},
+                {"PROBLEM", "problem", CellKind::kText, ShownIn::kWide}}};
+  std::vector<std::string> problems_;
+};
+
+int CheckStorage(const Arguments& arguments) {
+  const auto format = ParseFormat(arguments.Text(kFormatOption.name));
+  const auto options = BucketOf(arguments, arguments.Text(kBucketUrlOption.name));
+  if (!format || !options) {
+    PrintError(format ? options.error() : format.error());
+    return kExitUsage;
+  }
+  PrintMessage(fmt::format("checking {} at {} in {}, with keys from {}",
+                           options->location.Describe(), options->endpoint, options->region,
+                           options->DescribeKeySource()));
+  BucketCheck check(*options);
+  check.Run();
+  Print(*format, check.steps());
+  for (const auto& problem : check.problems()) PrintMessage(problem);
+  return check.problems().empty() ? kExitOk : kExitError;
+}
+
+}  // namespace
+
+CommandList StorageCheckCommands() {
+  return {{.noun = "storage",
+           .verb = "check",
+           .help = "Write, read, list and delete one object in a bucket; say what is wrong",
+           .options = WithBucketOptions({kBucketUrlOption, kFormatOption}),
+           .run = &CheckStorage}};
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,12 @@
+// `kronika storage check`: tries on one object all that a broker asks of its bucket.
+//
+// Main thread. It touches only a new key below check/, and deletes that also after a failure.
+#pragma once
+
+#include "cmd/cli/command.h"
+
+namespace kronika::cmd {
+
+CommandList StorageCheckCommands();
+
+}  // namespace kronika::cmd
