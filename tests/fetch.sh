@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Gets what tests use and no distribution has: Apache Kafka and its tools, the jars with Kafka's message definitions, and
-# clients for Python, Node.js and Go. Through Maven, pip, npm and go as this machine configures them, once; afterwards it
-# only looks. Called by deploy/setup.sh --tests.
+# clients for Python, Node.js and Go, and two object stores. Through Maven, pip, npm, go and micromamba as this machine
+# configures them, once; afterwards it only looks. Called by deploy/setup.sh --tests.
 # What cannot be had is printed, and the tests that use it skip: the exit code is always 0.
 set -uo pipefail
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
@@ -44,6 +44,15 @@ python_packages() {  # folder, pins
 python_packages "$clients/python" "$matrix/python/requirements.txt" ||
   echo "fetch: no clients for Python; their rows of the matrix skip"
 python_packages "$clients/linters" "$root/tests/tidy/requirements.txt" || echo "fetch: no ruff and mypy; Python is not linted"
+
+object_stores() {  # pins
+  local folder="$HOME/.cache/kronika-stores"
+  [[ -e $folder/made-from && $(<"$folder/made-from") == "$*" ]] && return
+  command -v micromamba >/dev/null || return
+  rm -rf "$folder"
+  micromamba create -q -y -p "$folder" --override-channels -c conda-forge "$@" >/dev/null && echo "$*" >"$folder/made-from"
+}
+object_stores garage==2.2.0 seaweedfs==4.18 || echo "fetch: no Garage and SeaweedFS, which need micromamba; the tests of real buckets skip"
 
 # The newest version where Go is new enough for it, else the last one that Debian 12's builds.
 go_program() {  # folder

@@ -1,5 +1,5 @@
 // What object_store.h promises, for the fake and a real store alike. The real ones are started by
-// tests/clients/storage/test_bucket.py, which names them in the environment.
+// tests/clients/tiering/test_bucket.py, which names them in the environment.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
