@@ -57,6 +57,11 @@ bool IsAgreedClockConfirmed(const raft::GroupManager& groups, const Loop& loop) 
   return votes > 0;
 }
 
+void ReportWish(ControllerLink& controller, const Loop& loop, metadata::MembershipDone done) {
+  controller.Ask(CallKind::kReportMembership, Slice::CopyOf(metadata::EncodeRecords({done})),
+                 loop.Now() + std::chrono::milliseconds(200), [](const Result<Slice>&) {});
+}
+
 }  // namespace
 
 void Broker::MakeGroups(const StoredState& stored) {
@@ -145,12 +150,6 @@ void Broker::MakeClusterParts() {
                                      *leadership_, config_.self, Abilities(), hooks_.peer_address});
   AskForBatchLimits(seams_, *groups_, peer_memory_);
   MakeJoiner();
-  auto report = [this](GroupId group, std::uint64_t metadata_index) {
-    metadata::Records statement{metadata::MembershipDone{group, metadata_index}};
-    controller_link_->Ask(CallKind::kReportMembership,
-                          Slice::CopyOf(metadata::EncodeRecords(statement)),
-                          seams_.loop.Now() + std::chrono::milliseconds(200), [](Result<Slice>) {});
-  };
   MakeCoordinators();
   MakeBucketParts();
   auto make_state = [this](const metadata::PartitionRef& place) {
@@ -170,7 +169,10 @@ void Broker::MakeClusterParts() {
       .directory = config_.self.directory,
       .topic_defaults = config_.topic_defaults,
       .settings = settings_,
-      .report_membership = std::move(report),
+      .report_membership =
+          [this](GroupId group, std::uint64_t wish) {
+            ReportWish(*controller_link_, seams_.loop, {group, wish});
+          },
       .make_state = std::move(make_state),
       .disk = &disk_,
       .rng = &seams_.rng,

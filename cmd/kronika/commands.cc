@@ -2,6 +2,7 @@
 #include "cmd/cli/command.h"
 #include "cmd/kronika/cluster/broker_can_stop.h"
 #include "cmd/kronika/storage/storage_check.h"
+#include "cmd/kronika/storage/storage_owner.h"
 #include "cmd/kronika/tools/kubernetes.h"
 
 namespace kronika::cmd {
@@ -15,10 +16,10 @@ CommandList AllCommands() {
         &ClusterCommands,      &FoundingCommands,    &BalanceCommands,     &CheckCommands,
         &RecoverCommands,      &HoldCommands,        &PartitionCommands,   &BrokerCommands,
         &BrokerMemberCommands, &BrokerStateCommands, &BackupCommands,      &StorageCheckCommands,
-        &UserCommands,         &AclCommands,         &RightsCommands,      &QuotaCommands,
-        &VerifyCommands,       &BenchCommands,       &DumpCommands,        &ProfileCommands,
-        &CompletionCommands,   &LinkCommands,        &CanStopCommands,     &KubernetesCommands,
-        &VersionCommands}) {
+        &StorageOwnerCommands, &UserCommands,        &AclCommands,         &RightsCommands,
+        &QuotaCommands,        &VerifyCommands,      &BenchCommands,       &DumpCommands,
+        &ProfileCommands,      &CompletionCommands,  &LinkCommands,        &CanStopCommands,
+        &KubernetesCommands,   &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;
@@ -36,7 +37,7 @@ std::string HelpOfNoun(std::string_view noun) {
       {"cluster", "Show the brokers; say whether all is well; upgrade; move leaders; recover"},
       {"partition", "Move partitions to other brokers"},
       {"broker", "Add, replace, drain and decommission brokers"},
-      {"storage", "Check the bucket of tiered storage"},
+      {"storage", "Check the bucket of tiered storage; show and settle who owns it"},
       {"user", "Make, list and delete users; change their passwords"},
       {"acl", "Say who may do what on topics, groups and the cluster"},
       {"rights", "Switch the ACLs off, to reporting or to enforcing"},
