@@ -223,6 +223,15 @@ data_dir: /var/lib/kronika
 #   delete.retention.ms: 86400000
 #   # Bytes of records between two entries of a segment's offset index.
 #   index.interval.bytes: 4096
+#   # Longest time that records of a tiered topic wait for their upload. Each upload of a partition
+#   # is one request to the store.
+#   kronika.remote.upload.interval.ms: 300000
+#   # Bytes that each replica of a tiered partition keeps on its disk, -2 for as many as
+#   # retention.bytes. Only uploaded segments go.
+#   local.retention.bytes: -2
+#   # How long a tiered topic's records stay on the brokers' disks, -2 for as long as retention.ms.
+#   # Only uploaded segments go.
+#   local.retention.ms: -2
 #   # A segment that began this long ago is compacted whatever the dirty ratio, and a new one is
 #   # begun by then.
 #   max.compaction.lag.ms: 9223372036854775807
@@ -243,6 +252,14 @@ data_dir: /var/lib/kronika
 #   min.compaction.lag.ms: 0
 #   # Replicas that must have a record before acks=all is answered; a majority always must.
 #   min.insync.replicas: 1
+#   # Whether a tiered topic stops uploading. What the bucket has can still be read.
+#   remote.log.copy.disable: false
+#   # Must be set on the topic itself to switch remote.storage.enable off. Its objects are then
+#   # deleted, with the records that only they hold.
+#   remote.log.delete.on.disable: false
+#   # Whether records are uploaded to the cluster's bucket. A compacted topic also stays whole on
+#   # the brokers.
+#   remote.storage.enable: false
 #   # Bytes that a partition keeps, below 0 for all: the oldest segment goes when no less than that
 #   # stays. Topics from before metadata version 2 go by their own value only.
 #   retention.bytes: -1
@@ -328,6 +345,12 @@ data_dir: /var/lib/kronika
 #   group.share.record.lock.duration.ms: 30000
 #   # A share group's member is removed after this time without a heartbeat.
 #   group.share.session.timeout.ms: 45000
+#   # How long an object stays in the bucket after its release. A broker also deletes nothing for
+#   # this long after its start, or after a claim.
+#   kronika.storage.delete.grace.ms: 3600000
+#   # How often the controller writes an owner mark and a survey to the bucket, and each broker
+#   # lists the marks.
+#   kronika.storage.interval.ms: 60000
 #   # A leader returns to its preferred replica when that one was up and in sync for this long
 #   # without a break.
 #   leader.imbalance.check.interval.seconds: 300
