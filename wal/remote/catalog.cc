@@ -41,7 +41,8 @@ bool Follows(const Span& span, const Span& before) {
 }
 
 bool FitsInto(const Catalog& catalog, const Extent& extent) {
-  const bool begins_chain = extent.chain == catalog.chain + 1 && !catalog.serves_reads();
+  const bool begins_chain =
+      extent.chain == std::uint64_t{catalog.chain} + 1 && !catalog.serves_reads();
   if (extent.sequence != catalog.sequence || (extent.chain != catalog.chain && !begins_chain))
     return false;
   if (begins_chain || catalog.spans.empty()) return extent.span.base_offset <= catalog.start_offset;
@@ -51,13 +52,18 @@ bool FitsInto(const Catalog& catalog, const Extent& extent) {
 bool IsSound(const Span& span) {
   return span.base_offset >= 0 && span.base_offset <= span.end_offset &&
          span.end_offset < INT64_MAX / 2 && span.position <= span.end_position &&
-         span.extents > 0 && span.last.trailer_bytes <= kTrailerBytesMax;
+         span.extents > 0 &&
+         span.extents <= static_cast<std::uint64_t>(
+                             std::max<std::int64_t>(span.end_offset - span.base_offset, 1)) &&
+         span.last.trailer_bytes <= kTrailerBytesMax;
 }
 
 bool HasSoundSpans(const Catalog& catalog) {
   const std::vector<Span>& spans = catalog.spans;
   for (std::size_t i = 0; i < spans.size(); ++i) {
-    if (!IsSound(spans[i]) || spans[i].last.trailer_bytes == 0) return false;
+    if (!IsSound(spans[i]) || spans[i].last.trailer_bytes == 0 ||
+        spans[i].base_offset == spans[i].end_offset)
+      return false;
     if (i > 0 && !Follows(spans[i], spans[i - 1])) return false;
   }
   return spans.empty() ||
