@@ -64,6 +64,9 @@ kronika_test(unit_replica_transactions LAYER unit
   SOURCES partition/replica_transactions_test.cc partition/replica_restore_test.cc partition/replica_log_test.cc
     partition/replica_shares_test.cc replicas/folders_and_fences_test.cc ${planted}
   DEPS kronika_replicas kronika_fake_log_store kronika_raft_fakes kronika_fakes)
+kronika_test(unit_broker_tiering LAYER unit
+  SOURCES tiering/parts_test.cc tiering/reads_test.cc tiering/upkeep_test.cc ${planted}
+  DEPS kronika_replica kronika_fake_log_store kronika_fakes)
 kronika_test(unit_broker_checkpointer LAYER unit
   SOURCES replicas/checkpointer_test.cc node/stored_state_test.cc ${planted}
   DEPS kronika_broker_core kronika_raft_fakes kronika_fakes)

@@ -73,7 +73,8 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
             .batch_bytes_max =
                 [this](BrokerId broker) {
                   return journals_.try_emplace(broker, SIZE_MAX).first->second;
-                }};
+                },
+            .tiering = tiering_};
   }
   wal::Manifest Checkpoint() {
     wal::Manifest out;
@@ -167,6 +168,7 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
   raft::WriteAdmission admission_{store_, SIZE_MAX};
   std::map<BrokerId, std::optional<std::size_t>> journals_;  // the largest batch of each
   std::int8_t codec_ = -1;                                   // compression.type
+  Tiering* tiering_ = nullptr;
   Replica* partition_ = nullptr;
   std::shared_ptr<raft::Group> group_;
 };

@@ -1,0 +1,135 @@
+// Retention over both tiers, the deletion of objects, and the chains of a compacted log.
+#include "tests/unit/broker/tiering/tiered_replica.h"
+
+namespace kronika::broker::upkeep_test {
+
+TEST_F(TieredReplica, RetentionCountsEachOffsetOnce) {
+  settings_.remote.local_retention_bytes = -1;
+  WriteExtents(40);
+  const std::uint64_t each = catalog().spans.back().bytes();
+  may_upload_ = false;
+  WriteExtents(5);
+  settings_.retention_bytes = static_cast<std::int64_t>(25 * each);
+  CheckRetentionTwice();
+  EXPECT_EQ(log().start_offset(), 20);
+  EXPECT_EQ(partition_->Tiers().value_or(TierStatus{}).remote_bytes, 20 * each);
+}
+
+TEST_F(TieredReplica, AnOldSegmentTakesNoYoungerExtentWithIt) {
+  WriteExtents(5, {.timestamp = 1, .value = "old"});
+  WriteExtents(20);
+  Checkpoint();
+  may_upload_ = false;
+  Pass(1s);
+  WriteExtents(2, {.timestamp = 1, .value = "old"});
+  settings_.retention_ms = 60'000;
+  CheckRetentionTwice();
+  EXPECT_EQ(log().start_offset(), 5);
+}
+
+TEST_F(TieredReplica, RetentionGoesOnInAnOutage) {
+  WriteExtents(20);
+  bucket_.faults.lost_request = 1;
+  WriteExtents(5);
+  settings_.retention_ms = 1;
+  CheckRetentionTwice();
+  EXPECT_EQ(log().start_offset(), 25);
+  bucket_.faults = {};
+  Write();
+  Pass(11s);
+  EXPECT_EQ(log().local_start_offset(), 26);
+  EXPECT_EQ(Unreadable(), Offsets());
+}
+
+TEST_F(TieredReplica, ObjectsGoAfterTheGraceWithThoseThatWereNeverCommitted) {
+  bucket_.faults.lost_answer = 1;
+  WriteExtents(1);
+  bucket_.faults = {};
+  Pass(3s);
+  WriteExtents(129);
+  ASSERT_EQ(bucket_.objects.size(), 131u);
+  DeleteBefore(120);
+  Pass(grace() - 1s);
+  EXPECT_EQ(bucket_.objects.size(), 131u);
+  Pass(3s);
+  EXPECT_EQ(bucket_.objects.size(), 10u);
+  EXPECT_EQ(Unreadable(), Offsets());
+  const auto listings = objects_.counts(ObjectCall::kList).requests;
+  Pass(3 * grace());
+  EXPECT_EQ(objects_.counts(ObjectCall::kList).requests, listings);
+}
+
+TEST_F(TieredReplica, SwitchedOffTheLogStartsAtTheLocalStart) {
+  WriteExtents(3);
+  settings_.remote.uploads = false;
+  WriteExtents(2);
+  CheckRetentionTwice();
+  EXPECT_EQ(log().start_offset(), 0);
+  settings_.remote.deletes_uploaded = true;
+  CheckRetentionTwice();
+  EXPECT_EQ(log().start_offset(), 3);
+  Pass(2 * grace() + 1s);
+  EXPECT_EQ(bucket_.objects.size(), 0u);
+}
+
+TEST_F(TieredReplica, NothingIsCompactedWhileOnlyTheBucketHasOlderRecords) {
+  WriteExtents(3);
+  settings_.compacts = true;
+  Pass(100ms);
+  EXPECT_FALSE(log().PlanCompaction());
+}
+
+class CompactedAndUploaded : public TieredReplica {
+ protected:
+  void SetUp() override {
+    settings_.compacts = true;
+    settings_.deletes = false;
+    settings_.compaction_lag_max_ms = INT64_MAX;
+    TieredReplica::SetUp();
+  }
+  void WriteKeys(int count) {
+    for (int i = 0; i < count; ++i)
+      Write({.key = std::to_string(i), .value = std::string(1500, 'v')});
+    Pass(1s);
+  }
+  void Compact() {
+    WriteKeys(6);
+    Checkpoint();
+    log().Compact({.map_bytes_max = 1 << 20}, log().PlanCompaction().value_or(wal::CleaningPlan{}),
+                  [](const auto& outcome) { EXPECT_TRUE(outcome); });
+    Pass(2s);
+  }
+};
+
+TEST_F(CompactedAndUploaded, AChainThatMissedADeletionIsReplaced) {
+  Write({.key = "gone", .value = "v"});
+  WriteKeys(20);
+  const std::uint32_t chain = catalog().chain;
+  EXPECT_EQ(log().local_start_offset(), 0);
+  may_upload_ = false;
+  Write({.key = "gone"});
+  Compact();
+  Compact();
+  ASSERT_EQ(Checkpoint().removal_horizon, 21);
+
+  may_upload_ = true;
+  bucket_.on_change = [this](ObjectCall, const std::string&) { may_upload_ = false; };
+  Pass(1s);
+  ASSERT_EQ(catalog().chain, chain + 1);
+  EXPECT_EQ(catalog().oldest_chain, chain) << "the new one is not whole yet";
+  may_upload_ = true;
+  bucket_.on_change = nullptr;
+  Pass(2 * grace() + 2s);
+  EXPECT_EQ(catalog().chain, chain + 1);
+  EXPECT_EQ(catalog().end_offset(), log().high_watermark());
+  for (const auto& [key, object] : bucket_.objects)
+    EXPECT_FALSE(object.bytes.contains("gone")) << key;
+}
+
+TEST_F(CompactedAndUploaded, AChainStaysNearTheSizeOfItsLog) {
+  for (int round = 0; round < 30; ++round) Compact();
+  EXPECT_LT(catalog().end_position(), (64 << 10) + 2 * log().bytes());
+  EXPECT_TRUE(catalog().is_whole());
+}
+
+}  // namespace kronika::broker::upkeep_test
