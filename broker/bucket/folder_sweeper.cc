@@ -54,7 +54,7 @@ void FolderSweeper::PlanRound() {
   for (const auto& [cluster, mark] : image->ownership.claimed) {
     if (origins.contains(cluster) || !owner_.MayDelete(cluster)) continue;
     jobs_.push_back(
-        {cluster, {wal::ClusterPrefix(cluster) + "surveys/"}, metadata::ClaimEnded{cluster}});
+        {cluster, {wal::ClusterPrefix(cluster) + "topics/", "", 1}, metadata::ClaimEnded{cluster}});
   }
 }
 
@@ -66,6 +66,13 @@ void FolderSweeper::ListPage() {
   environment_.store->List(jobs_.front().listing, scope_.Guard([this](Result<ObjectPage> page) {
     if (!page) return EndJob();
     Job& job = jobs_.front();
+    // An origin's surveys stay while it has topics, which a restore may still want.
+    if (job.listing.prefix == wal::ClusterPrefix(job.cluster) + "topics/") {
+      job.listing = {wal::ClusterPrefix(job.cluster) + "surveys/"};
+      if (page->objects.empty()) return ListPage();
+      emptied_.push_back(job.when_empty);
+      return EndJob();
+    }
     if (page->objects.empty()) {
       if (job.listing.start_after.empty()) emptied_.push_back(job.when_empty);
       return EndJob();

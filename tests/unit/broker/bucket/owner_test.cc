@@ -257,6 +257,19 @@ TEST_F(BucketOwnerTest, ARehearsedRestoreDeletesNothingOfItsSource) {
   EXPECT_TRUE(restored.image->ownership.claimed.empty());
 }
 
+TEST_F(BucketOwnerTest, AnOriginWithOtherTopicsKeepsItsSurveys) {
+  const std::string surveys = wal::ClusterPrefix(kFirst) + "surveys/";
+  Fill(wal::TopicPrefix(kFirst, kPayments), 3);
+  Fill(surveys, 2);
+  Node restored(bucket, Founded(kSecond));
+  restored.Create(kPayments, {{kFirst, kOrders}});
+  restored.Delete(kPayments);
+  restored.Claim();
+  scheduler.RunFor(2 * kLong);
+  EXPECT_TRUE(restored.image->ownership.claimed.empty());
+  EXPECT_EQ(Count(wal::TopicPrefix(kFirst, kPayments)) + Count(surveys), 5);
+}
+
 TEST_F(BucketOwnerTest, TheSourceCanClaimItsObjectsBack) {
   Node restored(bucket, Founded(kSecond));
   restored.Create(kPayments, {{kFirst, kOrders}});
