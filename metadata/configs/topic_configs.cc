@@ -56,9 +56,11 @@ RemoteSettings ResolveRemote(const Topic& topic, const ConfigMap& defaults, bool
     const std::int64_t limit = ConfigAsInt(value(name));
     return enabled && limit != kAsRetention ? limit : ConfigAsInt(value(whole));
   };
+  // Not by a default: the brokers' node files may differ.
+  const bool switched_off = !enabled && topic.Config(kRemoteStorageConfig) != nullptr;
   return {.uploads = enabled && !restoring && !ConfigAsBool(value("remote.log.copy.disable")),
           .deletes_uploaded =
-              !enabled && !restoring && IsSwitchedOn(topic, "remote.log.delete.on.disable"),
+              switched_off && !restoring && IsSwitchedOn(topic, "remote.log.delete.on.disable"),
           .upload_interval_ms = ConfigAsInt(value("kronika.remote.upload.interval.ms")),
           .local_retention_ms = local("local.retention.ms", "retention.ms"),
           .local_retention_bytes = local("local.retention.bytes", "retention.bytes")};
