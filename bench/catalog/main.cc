@@ -19,7 +19,7 @@ int main(int count, char** words) {
   Slices object;
   for (std::int64_t offset = 0; offset < extents; ++offset) {
     const Slice batch = wal::RecordBuilder({.base_offset = offset}).Add({.value = "v"}).Build();
-    wal::ExtentBuilder builder(catalog, {});
+    wal::ExtentBuilder builder(catalog, {.folder = {Uuid{{1}}, Uuid{{2}}}});
     builder.Add({{batch}, offset + 1, batch.size()}, {});
     object = builder.Finish({});
     catalog.Add(builder.extent(), 0);

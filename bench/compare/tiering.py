@@ -105,11 +105,13 @@ def reads(store: object_stores.Store, words: argparse.Namespace) -> None:
                   f"{PARALLEL_GETS} at a time {several:.0f} ({consumer / several:.2f}); the bar is 0.7", flush=True)
 
 
-def adopt(broker: cluster.Kronika, partitions: int, end: int, catalog: bytes) -> None:
+def adopt(broker: cluster.Kronika, partitions: int, end: int, catalog: bytes, key: str) -> None:
     """Sends what a restore would: Produce version 9 with the tagged field of proto/kafka/produce.kmsg."""
     def tagged(tag: int, content: bytes) -> bytes:
         return bytes(b"\1" + wire.uvarint(tag) + wire.uvarint(len(content)) + content)
-    broker.command("topic", "create", "adopted", "-p", str(partitions), "-c", "kronika.restore=bench", "-c", "retention.ms=-1", "-c", TIERED)
+    source, _, topic, *_ = key.split("/")
+    configs = ("kronika.restore=bench", f"kronika.restore.origins={source}/{topic}", "retention.ms=-1", TIERED)
+    broker.command("topic", "create", "adopted", "-p", str(partitions), *(f"--config={config}" for config in configs))
     wait_for(lambda: broker.metric(0, "kronika_storage_may_upload"), 60, "the broker has marked its bucket")
     restore = b"\1" + wire.compact_string("bench") + struct.pack(">qq", end, end) + tagged(0, wire.uvarint(len(catalog) + 1) + catalog)
     each = [struct.pack(">ib", number, 1) + tagged(10000, restore) for number in range(partitions)]
@@ -143,7 +145,7 @@ def catalogs(store: object_stores.Store, words: argparse.Namespace) -> None:
             brokers.append(cluster.Kronika(1, cluster.SMALL_JOURNAL | store.settings() | {"log_level": "debug"}, home))
             stack.callback(brokers[-1].stop)
             brokers[-1].start()
-            adopt(brokers[-1], partitions, extents, (home / "catalog").read_bytes())
+            adopt(brokers[-1], partitions, extents, (home / "catalog").read_bytes(), key)
         rounds = [[checkpoint_and_start(broker, size[0]) for broker, size in zip(brokers, CATALOGS, strict=True)]
                   for _ in range(1 + words.rounds)][1:]
     for (partitions, extents), times in zip(CATALOGS, zip(*rounds, strict=True), strict=True):

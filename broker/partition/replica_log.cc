@@ -13,16 +13,18 @@ namespace {
 
 constexpr std::int64_t kTieredSegmentBytesMin = 16 << 20;
 constexpr std::int64_t kTieredSegmentMsMin = 60'000;
+constexpr std::uint64_t kTieredSegmentsPerDisk = 64;  // at least
 
 // Only whole segments leave the disk, so they are no larger than what is to stay there.
 wal::LogOptions FitToLocalRetention(wal::LogOptions options, const metadata::RemoteSettings& remote,
                                     const DiskReserve* disk) {
-  const std::int64_t bytes =
-      disk != nullptr && disk->RunsShort() ? 0 : remote.local_retention_bytes;
-  if (bytes >= 0) {
-    options.segment_bytes = static_cast<std::uint32_t>(
-        std::min<std::int64_t>(options.segment_bytes, std::max(bytes, kTieredSegmentBytesMin)));
+  std::int64_t bytes = remote.local_retention_bytes >= 0 ? remote.local_retention_bytes : INT64_MAX;
+  if (const auto space = disk != nullptr ? disk->space() : std::nullopt) {
+    const auto share = static_cast<std::int64_t>(space->total_bytes / kTieredSegmentsPerDisk);
+    bytes = disk->RunsShort() ? 0 : std::min(bytes, share);
   }
+  options.segment_bytes = static_cast<std::uint32_t>(
+      std::min<std::int64_t>(options.segment_bytes, std::max(bytes, kTieredSegmentBytesMin)));
   if (remote.local_retention_ms >= 0) {
     options.segment_ms =
         std::min(options.segment_ms, std::max(remote.local_retention_ms, kTieredSegmentMsMin));

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/contains.h"
 #include "base/planted.h"
 #include "broker/partition/state/control_entry.h"
 #include "wal/log/local_tier.h"
@@ -62,7 +63,9 @@ void ReplicaTiers::OnControlApplied() {
 void ReplicaTiers::DropUploaded(wal::PartitionLog& local) {
   const PartitionEnvironment& environment = log_.environment();
   const metadata::RemoteSettings& remote = settings().remote;
-  if (!log_.reads_bucket() || !remote.uploads || environment.loop.Now() < next_drop_) return;
+  if (!log_.reads_bucket() || !remote.uploads || settings().compacts ||
+      environment.loop.Now() < next_drop_)
+    return;
   const std::int64_t uploaded =
       KRONIKA_PLANTED("dropped-before-upload") ? local.end_offset() : log_.catalog()->end_offset();
   if (local.log_start_offset() >= uploaded || tiering_ == nullptr ||
@@ -89,6 +92,12 @@ std::optional<wal::Expiry> ReplicaTiers::PlanRetention() {
   if (LeaderLog() == nullptr) return std::nullopt;
   if (settings().remote.deletes_uploaded && log_.catalog() && !log_.catalog()->disabled)
     ProposeDisable();
+  if (settings().compacts && log_.reads_bucket() && !std::exchange(told_uncompacted_, true)) {
+    log_.environment().log.Warn(
+        "{} is not compacted while the bucket serves its records below offset {}: `kronika topic "
+        "trim` deletes them",
+        name(), log_.catalog()->end_offset());
+  }
   std::optional<wal::Expiry> local = log_.PlanRetention();
   if (!log_.reads_bucket() || !settings().deletes) return local;
   RemoteRetention& retention = leading_->retention;
@@ -145,6 +154,12 @@ void ReplicaTiers::Adopt(const RestoreRequest& request, AppendDone done) {
   if (tiering_ == nullptr) return done(NotAdopted("its node file has no storage_url"));
   const auto catalog = DecodeAdopted(AsBytes(request.catalog), request.log_start);
   if (!catalog) return done(NotAdopted(catalog.error().Describe()));
+  const metadata::PartitionRef place = tiering_->environment().image()->FindGroup(group_id());
+  for (const auto& [folder, from] : catalog->folders) {
+    if (!place ||
+        !Contains(place.topic->origins, metadata::TopicFolder{folder.cluster, folder.topic}))
+      return done(NotAdopted(folder.Prefix() + " is not among the topic's origins"));
+  }
   if (!tiering_->environment().owner.MayUpload()) {
     return done({.error = KafkaError::kNotEnoughReplicas,
                  .text = "the leader cannot use its bucket: see `kronika storage status`"});

@@ -62,6 +62,7 @@ class ReplicaTiers final : private TierHost {
   std::optional<ExtentRemover> remover_;
   std::unique_ptr<Leading> leading_;
   Instant next_drop_;
+  bool told_uncompacted_ = false;
   Lifetime lifetime_;
 };
 

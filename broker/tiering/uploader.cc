@@ -27,9 +27,15 @@ bool IsOversized(const wal::Catalog& catalog, const wal::PartitionLog& log) {
   return catalog.is_whole() && bytes > kChainBytesMin + 2 * log.bytes();
 }
 
-// A restore looks into the topic's own folder. An extent without batches puts the catalog there.
-bool IsOnlyAdopted(const wal::Catalog& catalog) {
-  return !catalog.folders.empty() && catalog.folders.back().from < catalog.adopted_to;
+std::uint64_t LastClaimOf(const metadata::Image& image) {
+  return image.ownership.marks.empty() ? 0 : image.ownership.marks.back().claim;
+}
+
+// A restore goes by the newest object in the topic's own folder. After an adoption there is none,
+// and after a recovery or a claim it may be of a history that was given up.
+bool IsOutranked(const wal::Catalog& catalog, const metadata::Image& image) {
+  return !catalog.folders.empty() &&
+         (catalog.generation != image.generation || catalog.claim != LastClaimOf(image));
 }
 
 }  // namespace
@@ -41,7 +47,9 @@ void Uploader::Advance() {
   if (plan && !due_) due_ = {scope_.Now(), plan->end_offset};
   if (unproposed_) return Propose();
   if (!plan || host_.applied() < proposed_ || !MayUpload() || std::exchange(busy_, true)) return;
-  tiering_->uploads().Ask(plan->bytes, scope_.Guard([this](Slot slot) { Begin(std::move(slot)); }));
+  tiering_->uploads().Ask(plan->bytes, scope_.Guard([this, bytes = plan->bytes](Slot slot) {
+    Begin(std::move(slot), bytes);
+  }));
 }
 
 bool Uploader::HoldsCompaction() const {
@@ -60,8 +68,14 @@ bool Uploader::NeedsNewChain(const wal::Catalog& catalog, const wal::PartitionLo
 std::optional<Uploader::Plan> Uploader::PlanUpload() const {
   const wal::PartitionLog* log = host_.LeaderLog();
   const metadata::TopicSettings& settings = host_.settings();
-  if (log == nullptr || !settings.remote.uploads) return std::nullopt;
+  if (log == nullptr || settings.restoring || settings.remote.deletes_uploaded) return std::nullopt;
   const wal::CatalogPtr catalog = host_.CurrentCatalog();
+  const bool matters = settings.remote.uploads || !catalog->spans.empty();
+  if (matters && MayUpload() && IsOutranked(*catalog, *tiering_->environment().image()) &&
+      !KRONIKA_PLANTED("abandoned-history-stays-newest"))
+    return Plan{
+        .kind = catalog->kind, .chain = catalog->chain, .end_offset = catalog->end_offset()};
+  if (!settings.remote.uploads) return std::nullopt;
   const bool is_backup = settings.compacts && !catalog->serves_reads();
   Plan out{.kind = is_backup ? wal::ChainKind::kBackup : wal::ChainKind::kTier,
            .end_offset = KRONIKA_PLANTED("open-transactions-uploaded")
@@ -70,7 +84,7 @@ std::optional<Uploader::Plan> Uploader::PlanUpload() const {
   const bool begins = out.kind != catalog->kind || NeedsNewChain(*catalog, *log);
   out.chain = catalog->chain + (begins ? 1 : 0);
   const std::int64_t from = begins ? catalog->start_offset : catalog->end_offset();
-  if (from >= out.end_offset && !IsOnlyAdopted(*catalog)) return std::nullopt;
+  if (from >= out.end_offset) return std::nullopt;
   const std::uint64_t waiting = wal::BytesFrom(*log, from) - wal::BytesFrom(*log, out.end_offset);
   const std::uint64_t full = std::min<std::uint64_t>(kExtentBytesMax, host_.segment_bytes());
   out.bytes = std::min(full, waiting + 2 * kUploadReadBytes);
@@ -80,16 +94,18 @@ std::optional<Uploader::Plan> Uploader::PlanUpload() const {
   return is_due ? std::optional(out) : std::nullopt;
 }
 
-void Uploader::Begin(Slot slot) {
+void Uploader::Begin(Slot slot, std::uint64_t granted_bytes) {
   const metadata::ImagePtr image = tiering_->environment().image();
   const metadata::PartitionRef place = image->FindGroup(host_.group_id());
-  const std::optional<Plan> plan = PlanUpload();
+  std::optional<Plan> plan = PlanUpload();
   if (!plan || !place || !MayUpload()) return End();
+  plan->bytes = std::min(plan->bytes, granted_bytes);
   if (plan->is_time) overdue_to_ = plan->end_offset;
   wal::Extent extent{.folder = {image->cluster, place.topic->id, place.partition->number},
                      .chain = plan->chain,
                      .kind = plan->kind};
   extent.span.last.generation = image->generation;
+  extent.span.last.claim = LastClaimOf(*image);
   if (!KRONIKA_PLANTED("key-written-twice"))
     extent.span.last.nonce = tiering_->environment().rng.Next();
   upload_ =
@@ -147,7 +163,8 @@ void Uploader::Put(const wal::PartitionLog& log) {
 void Uploader::OnPut(const Status& stored) {
   if (!stored && !KRONIKA_PLANTED("unconfirmed-put-committed")) return PauseAfter(stored.error());
   unproposed_ = std::make_unique<wal::Extent>(upload_->builder.extent());
-  checked_ = {unproposed_->sequence + 1, upload_->removals};
+  if (unproposed_->span.base_offset < unproposed_->span.end_offset)
+    checked_ = {unproposed_->sequence + 1, upload_->removals};
   pause_ = {};
   End();
   Propose();

@@ -60,7 +60,7 @@ class Uploader {
   bool MayUpload() const {
     return tiering_ != nullptr && tiering_->environment().owner.MayUpload();
   }
-  void Begin(Slot slot);
+  void Begin(Slot slot, std::uint64_t granted_bytes);
   void ReadOn();
   void OnRead(Result<wal::BatchRange> range, std::uint32_t aborted_removals);
   void Put(const wal::PartitionLog& log);

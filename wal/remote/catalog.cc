@@ -15,7 +15,8 @@ constexpr std::uint64_t kFanOut = 16;
 
 std::string KeyIn(const RemoteFolder& folder, std::uint32_t chain, const Span& span) {
   return folder.Prefix() +
-         ExtentName{chain, span.end_offset, span.last.generation, span.last.nonce}.ToString();
+         ExtentName{chain, span.end_offset, span.last.generation, span.last.nonce, span.last.claim}
+             .ToString();
 }
 
 // Before the 17th extent the last 16 become one span, before the 257th the last 256, and so on.
@@ -104,11 +105,13 @@ bool Catalog::Add(const Extent& extent, std::int64_t now_ms) {
   }
   if (folders.empty() || folders.back().folder != extent.folder)
     folders.push_back({extent.folder, extent.span.base_offset});
+  kind = extent.kind;
+  disabled = false;
+  claim = extent.span.last.claim;
+  generation = extent.span.last.generation;
   if (extent.span.base_offset == extent.span.end_offset) return true;
   MergeLastSpans(spans, sequence++);
   spans.push_back(extent.span);
-  kind = extent.kind;
-  disabled = false;
   compacted_to = std::max(compacted_to, extent.compacted_to);
   committed_ms = now_ms;
   unended = extent.unended;
@@ -135,7 +138,10 @@ void Catalog::Disable() {
 void Catalog::Adopt(std::int32_t epoch) {
   adopted_to = end_offset();
   adopted_epoch = epoch;
-  committed_ms = 0;
+  committed_ms = compacted_to = 0;
+  generation = {};
+  disabled =
+      true;  // else a topic that is restored with tiering off would delete all that it adopts
   std::int64_t marker_offset = adopted_to;
   for (const UnendedTransaction& each : unended)
     aborted.push_back({each.producer_id, each.first_offset, marker_offset++});

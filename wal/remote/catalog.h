@@ -30,6 +30,7 @@ inline constexpr std::uint32_t kTrailerBytesMax = 32 << 20;
 struct ExtentObject {
   std::uint64_t nonce = 0;
   Generation generation;
+  std::uint64_t claim = 0;
   std::uint32_t trailer_position = 0;
   std::uint32_t trailer_bytes = 0;
   std::uint32_t trailer_crc = 0;
@@ -66,15 +67,17 @@ enum class ChainKind : std::uint8_t {
   kBackup = 1,  // of a compacted log, which stays whole on the brokers: only a restore reads it
 };
 
-// An uploaded extent, as the entry that commits it tells of it. The first one after a restore may
-// have no offsets: it adds no span, and only brings the catalog into the new topic's folder.
+// An uploaded extent, as the entry that commits it tells of it. The first one after a restore, a
+// recovery or a claim may have no offsets. It adds no span, and shows the next restore which catalog
+// counts.
 struct Extent {
   RemoteFolder folder;
   std::uint64_t sequence = 0;  // of the catalog that it follows
   std::uint32_t chain = 0;     // the catalog's, or the next one, which it begins
   ChainKind kind = ChainKind::kTier;
   Span span = {};
-  // Compaction had dropped records of it in favour of later ones, which lie below this offset.
+  // Compaction had dropped records of it in favour of later ones below this offset, or the chain
+  // before its own reached so far.
   std::int64_t compacted_to = 0;
   std::vector<UnendedTransaction> unended = {};  // by producer id; none in a kBackup
   bool operator==(const Extent&) const = default;
@@ -95,10 +98,12 @@ struct Catalog {
   std::uint32_t chain = 0;
   std::uint32_t oldest_chain = 0;  // the objects of earlier ones are released
   ChainKind kind = ChainKind::kTier;
-  bool disabled = false;          // by Disable(), until the next extent
+  bool disabled = false;          // by Disable() or Adopt(), until the next extent
   std::int64_t start_offset = 0;  // of the log; extents that end here or below are released
   std::int64_t compacted_to = 0;  // the highest of the chain's extents
   std::int64_t committed_ms = 0;  // of the last extent
+  std::uint64_t claim = 0;        // these two as well
+  Generation generation;          // 0 after an adoption
   // Batches below this offset have another cluster's leader epochs, and are read with this one.
   std::int64_t adopted_to = 0;
   std::int32_t adopted_epoch = 0;
@@ -114,8 +119,8 @@ struct Catalog {
   std::uint64_t end_position() const { return spans.empty() ? 0 : spans.back().end_position; }
   // Whether replicas may lack records that only the bucket has.
   bool serves_reads() const { return kind == ChainKind::kTier && !spans.empty(); }
-  // Whether the chain has the last record of every key below its end.
-  bool is_whole() const { return kind == ChainKind::kTier || end_offset() >= compacted_to; }
+  // Whether the chain has the last record of every key below its end, and reaches as far as the one before it.
+  bool is_whole() const { return end_offset() >= compacted_to; }
   // Of the last extent of a span of this chain.
   std::string KeyOf(const Span& span) const;
 

@@ -81,8 +81,12 @@ void DownloadCache::StartQueued() {
       continue;
     }
     if (scope_.Now() - next.used < kQueuedMax) break;
-    scope_.Post([waiting = std::move(next.waiting)]() mutable {
-      for (auto& done : waiting) done(Fail(ErrorCode::kBusy, "too many downloads wait"));
+    const Error why{
+        ErrorCode::kBusy,
+        "too many downloads wait: the store is slow, or storage_cache_bytes is too small"};
+    on_failure_(why);
+    scope_.Post([why, waiting = std::move(next.waiting)]() mutable {
+      for (auto& done : waiting) done(std::unexpected(why));
     });
     Erase(next);
   }

@@ -75,10 +75,9 @@ Slices ExtentBuilder::Finish(const LogFacts& log) {
   const std::int64_t claimed = extent.span.max_timestamp;
   extent.span.youngest_ms = claimed == kNoTimestamp ? latest : std::min(claimed, latest);
   // A new chain takes the place of the old one only when it has come as far.
-  if (extent.kind == ChainKind::kBackup) {
-    extent.compacted_to =
-        std::max({log.compacted_to, trailer_.before.compacted_to, trailer_.before.end_offset()});
-  }
+  extent.compacted_to = std::max(trailer_.before.compacted_to, trailer_.before.end_offset());
+  if (extent.kind == ChainKind::kBackup)
+    extent.compacted_to = std::max(extent.compacted_to, log.compacted_to);
   for (const auto& [id, each] : unended_) extent.unended.push_back(each);
   for (const auto& [marker, each] : aborted_) trailer_.aborted.Add(each);
   body_.push_back(Slice::CopyOf(SealTrailer(trailer_)));

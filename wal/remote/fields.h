@@ -21,7 +21,7 @@ void VisitStoredFields(Value& v, const Visit& visit) {
   } else if constexpr (std::same_as<T, RemoteFolder>) {
     visit(v.cluster, v.topic, v.partition);
   } else if constexpr (std::same_as<T, ExtentObject>) {
-    visit(v.nonce, v.generation.value, v.trailer_position, v.trailer_bytes, v.trailer_crc);
+    visit(v.nonce, v.generation.value, v.claim, v.trailer_position, v.trailer_bytes, v.trailer_crc);
   } else if constexpr (std::same_as<T, Span>) {
     visit(v.base_offset, v.end_offset, v.position, v.end_position, v.max_timestamp, v.youngest_ms,
           v.extents, v.last);
@@ -38,7 +38,8 @@ void VisitStoredFields(Value& v, const Visit& visit) {
   } else {
     static_assert(std::same_as<T, Catalog>);
     visit(v.sequence, v.chain, v.oldest_chain, v.kind, v.disabled, v.start_offset, v.compacted_to,
-          v.committed_ms, v.adopted_to, v.adopted_epoch, v.folders, v.spans, v.unended, v.aborted);
+          v.committed_ms, v.claim, v.generation.value, v.adopted_to, v.adopted_epoch, v.folders,
+          v.spans, v.unended, v.aborted);
   }
 }
 

@@ -21,7 +21,8 @@ std::string RemoteFolder::Prefix() const {
 }
 
 std::string ExtentName::ToString() const {
-  return fmt::format("{:010}-{:020}-{}-{:016x}", chain, end_offset, generation.value, nonce);
+  return fmt::format("{:010}-{:020}-{}-{}-{:016x}", chain, end_offset, claim, generation.value,
+                     nonce);
 }
 
 std::optional<ExtentName> ExtentName::Parse(std::string_view key) {
@@ -35,6 +36,7 @@ std::optional<ExtentName> ExtentName::Parse(std::string_view key) {
   ExtentName out;
   take(out.chain, 10);
   take(out.end_offset, 10);
+  take(out.claim, 10);
   take(out.generation.value, 10);
   take(out.nonce, 16);
   return out.ToString() == name ? std::optional(out) : std::nullopt;

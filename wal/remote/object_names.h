@@ -1,6 +1,6 @@
 // The keys of a cluster's objects. Clusters may share a bucket and a prefix.
 //
-//   <cluster id>/topics/<topic id>/<partition>/<chain>-<end offset>-<generation>-<nonce>
+//   <cluster id>/topics/<topic id>/<partition>/<chain>-<end offset>-<claim>-<generation>-<nonce>
 //
 // Pure. Chain and end offset have a fixed width, so a listing begins with what is deleted first.
 #pragma once
@@ -32,6 +32,8 @@ struct ExtentName {
   std::int64_t end_offset = 0;
   Generation generation;
   std::uint64_t nonce = 0;  // drawn for each upload, so no key is written twice (safety rule S2)
+  std::uint64_t claim =
+      0;  // the cluster's last; with the generation it orders histories that forked
   bool operator==(const ExtentName&) const = default;
 
   std::string ToString() const;

@@ -70,7 +70,7 @@ Result<Trailer> DecodeTrailer(Bytes bytes, const ExtentObject& object) {
 Result<ExtentObject> DecodeFooter(Bytes footer, const ExtentName& name,
                                   std::uint64_t object_bytes) {
   LeReader in(footer);
-  ExtentObject out{.nonce = name.nonce, .generation = name.generation};
+  ExtentObject out{.nonce = name.nonce, .generation = name.generation, .claim = name.claim};
   out.trailer_bytes = in.Int<std::uint32_t>();
   out.trailer_crc = in.Int<std::uint32_t>();
   const auto magic = in.Int<std::uint32_t>();

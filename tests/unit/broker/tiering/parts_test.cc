@@ -20,7 +20,7 @@ TEST(Catalog, AMillionExtentsTakeAFewKilobytes) {
   for (int i = 0; i < 1 << 20; ++i) catalog.Add(NextOf(catalog), 0);
   EXPECT_EQ(catalog.end_offset(), 10 << 20);
   EXPECT_EQ(catalog.spans.size(), 4u * 15 + 16);
-  EXPECT_LT(catalog.Encode().size(), 6500u);
+  EXPECT_LT(catalog.Encode().size(), 7000u);
   EXPECT_EQ(Catalog::Decode(AsBytes(catalog.Encode())), catalog);
 }
 
@@ -60,11 +60,11 @@ TEST(Trailer, EveryFlippedByteOfAnObjectIsFound) {
 }
 
 TEST(ExtentName, OnlyItsOwnFormIsTaken) {
-  const ExtentName name{1, 20, Generation{3}, 0xab};
-  const std::string text = "0000000001-00000000000000000020-3-00000000000000ab";
+  const ExtentName name{1, 20, Generation{3}, 0xab, 4};
+  const std::string text = "0000000001-00000000000000000020-4-3-00000000000000ab";
   EXPECT_EQ(ExtentName::Parse("a/b/" + text), name);
   for (const std::string& other :
-       {text + ".bak", text.substr(1), std::string("1-20-3-ab"), text + "/"})
+       {text + ".bak", text.substr(1), std::string("1-20-4-3-ab"), text + "/"})
     EXPECT_FALSE(ExtentName::Parse(other)) << other;
 }
 
@@ -75,7 +75,7 @@ TEST(DownloadCache, MoreReadersThanRoomTakeTurns) {
   FakeBucket bucket{loop, rng};
   bucket.objects["k"] = {std::string(200'000, 'x')};
   FakeObjectStore store(bucket, loop);
-  DownloadCache cache(loop, store, 250'000, nullptr);
+  DownloadCache cache(loop, store, 250'000, [](const Error&) {});
   std::vector<int> served, refused;
   for (int i = 0; i < 20; ++i) {
     cache.Get({{"k", static_cast<std::uint64_t>(i)}, 100'000, [](Slice bytes) { return bytes; }},

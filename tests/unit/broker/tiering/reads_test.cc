@@ -148,10 +148,18 @@ TEST_F(TieredReplica, AnAdoptedLogAbortsWhatSpansItsEnd) {
   const Slice marker = wal::BuildTransactionMarker(
       {.base_offset = 21, .producer_id = 7, .producer_epoch = 0}, 1, false, 0);
   AppendResult answer;
+  wal::Catalog foreign = source;
+  foreign.folders.push_back({{owned_}, 21});
+  partition_->Restore({marker, 21, 22, foreign.Encode()}, [&](const auto& told) { answer = told; });
+  EXPECT_TRUE(answer.text.contains("origins"));
   partition_->Restore({marker, 21, 22, source.Encode()}, [&](const auto& told) { answer = told; });
   Pass(200ms);
   ASSERT_EQ(answer.base_offset, 22) << answer.text;
   settings_.restoring = false;
+  settings_.remote.deletes_uploaded = true;
+  CheckRetentionTwice();
+  EXPECT_EQ(log().start_offset(), 0) << "its source was switched off, not this topic";
+  settings_.remote.deletes_uploaded = false;
   settings_.remote.uploads = true;
   Pass(200ms);
   WriteExtents(20);

@@ -33,6 +33,7 @@ class TieredReplica : public ReplicaTest, public BucketOwner {
   void Found(const Uuid& cluster) {
     auto topic = std::make_shared<metadata::Topic>();
     topic->partitions = {std::make_shared<metadata::Partition>(kGroup)};
+    topic->origins = {{image_->cluster, topic->id}};
     image_->cluster = cluster;
     image_->topics.Set(topic->id, topic);
     image_->groups.Set(kGroup, {topic->id, 0});

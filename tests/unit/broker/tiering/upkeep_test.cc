@@ -79,6 +79,18 @@ TEST_F(TieredReplica, NothingIsCompactedWhileOnlyTheBucketHasOlderRecords) {
   EXPECT_FALSE(log().PlanCompaction());
 }
 
+TEST_F(TieredReplica, AfterAClaimAnIdlePartitionShowsWhichHistoryCounts) {
+  WriteExtents(2);
+  image_->ownership.marks = {{.claim = 1}};
+  Pass(2s);
+  ASSERT_EQ(bucket_.objects.size(), 3u);
+  const auto newest = wal::ExtentName::Parse(ObjectAt(2)->first).value_or(wal::ExtentName{});
+  EXPECT_EQ(newest.claim, 1u);
+  EXPECT_EQ(newest.end_offset, 2);
+  WriteExtents(2);
+  EXPECT_EQ(Unreadable(), Offsets());
+}
+
 class CompactedAndUploaded : public TieredReplica {
  protected:
   void SetUp() override {
@@ -124,6 +136,21 @@ TEST_F(CompactedAndUploaded, AChainThatMissedADeletionIsReplaced) {
   EXPECT_EQ(catalog().end_offset(), log().high_watermark());
   for (const auto& [key, object] : bucket_.objects)
     EXPECT_FALSE(object.bytes.contains("gone")) << key;
+}
+
+TEST_F(CompactedAndUploaded, ItsChainStaysUntilATieredOneHasComeAsFar) {
+  WriteKeys(20);
+  const std::uint32_t chain = catalog().chain;
+  settings_.compacts = false;
+  bucket_.on_change = [this](ObjectCall, const std::string&) { may_upload_ = false; };
+  Pass(1s);
+  ASSERT_TRUE(catalog().serves_reads());
+  EXPECT_EQ(catalog().oldest_chain, chain);
+  may_upload_ = true;
+  bucket_.on_change = nullptr;
+  Pass(3s);
+  EXPECT_EQ(catalog().oldest_chain, chain + 1);
+  EXPECT_EQ(Unreadable(), Offsets());
 }
 
 TEST_F(CompactedAndUploaded, AChainStaysNearTheSizeOfItsLog) {
