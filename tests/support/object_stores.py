@@ -119,7 +119,8 @@ class Store:
         self._process = Process(self._command, self.folder / "log", {"RUST_LOG": "warn"})
 
     def _probe(self):
-        self.put("probe", bytes(8192))
+        for _ in range(2):  # SeaweedFS holds up its second write until it is 15 s old
+            self.put("probe", bytes(8192))
         self.get("probe")
         self.delete("probe")
 
