@@ -23,7 +23,8 @@ constexpr std::size_t kKeyBytesMax = 1024;
 constexpr std::uint32_t kListedKeysMax = 1000;
 constexpr std::size_t kListingBytesMax = std::size_t{8} << 20;
 constexpr std::uint64_t kObjectBytesMax = std::uint64_t{5} << 30;  // of one PUT
-constexpr std::size_t kDigestStepBytes = std::size_t{256} << 10;   // stays in the cache for both
+constexpr std::size_t kDigestStepBytes = std::size_t{256}
+                                         << 10;  // between two looks at the deadline
 constexpr const char* kEmptyBodyHeader =
     "x-amz-content-sha256: e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
@@ -42,7 +43,7 @@ class BodyDigest {
     if (ok_ && EVP_DigestFinal_ex(context_.get(), sum.data(), &bytes) == 1)
       return std::string(sum.begin(), sum.begin() + bytes);
     return Fail(ErrorCode::kInvalidArgument,
-                "uploads need MD5 and SHA-256 from OpenSSL: " + openssl::TakeError());
+                "uploads need MD5 from OpenSSL: " + openssl::TakeError());
   }
 
  private:
@@ -197,29 +198,23 @@ class S3Client::Call {
                 "a key has at most 1,024 letters, digits and _.- between single slashes");
   }
 
-  // The signature covers the body by its SHA-256, but not every store checks that. All check MD5.
+  // The signature covers Content-MD5, which every store checks. Not all check a SHA-256 of the body,
+  // which would take most of an upload's processor time.
   Result<HttpRequest> UploadOf(const Slices& body) const {
     KRONIKA_ASSIGN(const auto url, ObjectUrl());
     BodyDigest md5(EVP_md5());
-    BodyDigest sha256(EVP_sha256());
     for (const Slice& slice : body) {
       for (std::size_t at = 0; at < slice.size(); at += kDigestStepBytes) {
         KRONIKA_TRY(shared_.http.MayGoOn(deadline_));
-        const std::string_view step = slice.text().substr(at, kDigestStepBytes);
-        md5.Add(step);
-        sha256.Add(step);
+        md5.Add(slice.text().substr(at, kDigestStepBytes));
       }
     }
     KRONIKA_ASSIGN(const auto md5_sum, md5.Finish());
-    KRONIKA_ASSIGN(const auto sha256_sum, sha256.Finish());
-    std::string hex;
-    for (const char byte : sha256_sum)
-      hex += fmt::format("{:02x}", static_cast<std::uint8_t>(byte));
     return HttpRequest{
         .method = "PUT",
         .url = url,
         .headers = {"Content-MD5: " + ToBase64(md5_sum), "Content-Type: application/octet-stream",
-                    "x-amz-content-sha256: " + hex},
+                    "x-amz-content-sha256: UNSIGNED-PAYLOAD"},
         .body = body};
   }
 
