@@ -3,7 +3,7 @@
 #
 #   tiering.sh uploads|reads|catalog [--store garage|seaweedfs] [--rounds N] [--seconds N]
 #
-# Nothing else should run meanwhile. Needs the stores of tests/fetch.sh, and 20 GiB of disk in TMPDIR.
+# Nothing else should run meanwhile. Needs the stores of tests/fetch.sh, 20 GiB of disk in TMPDIR, and 4 GiB in /dev/shm.
 # Builds release if it is not built. KRONIKA_BIN names another program.
 # Exit codes: 0 measured (whatever the figures), 1 failed, 2 usage.
 set -euo pipefail

@@ -24,6 +24,7 @@ from process import run, wait_for
 from rows import LARGE_BATCHES
 
 STORES = {"garage": object_stores.Garage, "seaweedfs": object_stores.SeaweedFs}
+MEMORY = "/dev/shm"  # the store must not share the brokers' disk
 TIERED = "remote.storage.enable=true"
 LOAD_MB_PER_SECOND, PARTITIONS = 20, 6
 READ_BYTES, PARALLEL_GETS, DELAYS_MS = 2**30, 6, (0, 50)
@@ -53,6 +54,7 @@ def total(brokers: systems.System, metric: str) -> float:
 
 def uploads(store: object_stores.Store, words: argparse.Namespace) -> None:
     """Rounds on a plain topic and on a tiered one take turns, in changing order."""
+    store.yield_processor()
     with three_brokers(store.settings()) as brokers:
         brokers.create("plain", PARTITIONS)
         brokers.create("tiered", PARTITIONS, (TIERED,))
@@ -163,7 +165,7 @@ def main() -> None:
     words = parser.parse_args()
     if min(words.rounds, words.seconds) <= 0:
         parser.error("all numbers are above 0")
-    with STORES[words.store]() as store:
+    with STORES[words.store](MEMORY) as store:
         measures[words.what](store, words)
 
 

@@ -36,8 +36,8 @@ needed = unittest.skipUnless((PROGRAMS.parent / "made-from").exists(), "not inst
 class Store:
     """Runs inside `with`, and leaves no files. Its objects and its port outlast stop() and start()."""
 
-    def __init__(self):
-        self._temporary = tempfile.TemporaryDirectory(prefix="kronika-test-")
+    def __init__(self, parent_folder=None):
+        self._temporary = tempfile.TemporaryDirectory(prefix="kronika-test-", dir=parent_folder)
         self.folder = Path(self._temporary.name)
         self.port = ports.free_port()
         self.endpoint = f"http://127.0.0.1:{self.port}"
@@ -95,6 +95,13 @@ class Store:
 
     def resume(self):
         self._process.signal(signal.SIGCONT)
+
+    def yield_processor(self):
+        """From now on it gets only the processor time that others leave."""
+        run(["chrt", "--all-tasks", "--idle", "--pid", "0", str(self._process.pid)])
+        group = Path(f"/proc/{self._process.pid}/autogroup")  # where Linux has these, each session gets a share of its own
+        if group.exists():
+            group.write_text("19")
 
     def put(self, key, body):
         self._request("PUT", key, body)
