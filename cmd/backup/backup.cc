@@ -58,6 +58,24 @@ Status CopyTopic(Leaders& leaders, StoredTopic& topic, const std::string& folder
 
 }  // namespace
 
+Status CopyTopics(client::Cluster& cluster, const SurveyScope& scope, Survey& survey,
+                  Watcher& watcher, const TopicCopier& copy) {
+  const client::Moment transactions_until = client::Now() + cluster.options().request_timeout;
+  watcher.Begin(Stage::kCopying, survey.CountOffsets());
+  for (std::size_t at = 0; at < survey.infos.size();) {
+    Leaders leaders(cluster, survey.infos[at], watcher);
+    StoredTopic& topic = survey.contents.topics[at];
+    Status copied = copy(leaders, topic, transactions_until);
+    if (copied) {
+      ++at;
+      continue;
+    }
+    if (!leaders.topic_deleted() || !scope.topics.empty()) return copied;
+    survey.LeaveOut(at, watcher);
+  }
+  return {};
+}
+
 Result<Outcomes> TakeBackup(client::Cluster& cluster, const BackupTask& task, Watcher& watcher) {
   KRONIKA_ASSIGN(const auto is_there, CheckEmpty(task.folder));
   KRONIKA_ASSIGN(auto survey, SurveyCluster(cluster, task.scope, watcher));
@@ -66,21 +84,11 @@ Result<Outcomes> TakeBackup(client::Cluster& cluster, const BackupTask& task, Wa
     KRONIKA_TRY(MakeFolder(task.folder, Readers::kOwner));
     KRONIKA_TRY(SyncFolder(task.folder + "/.."));
   }
-  const client::Moment transactions_until = client::Now() + cluster.options().request_timeout;
-  watcher.Begin(Stage::kCopying, survey.CountOffsets());
   MadeFolders made;
-  for (std::size_t at = 0; at < survey.infos.size();) {
-    Leaders leaders(cluster, survey.infos[at], watcher);
-    StoredTopic& topic = survey.contents.topics[at];
-    const Status copied = CopyTopic(leaders, topic, task.folder, transactions_until, made);
-    if (copied) {
-      ++at;
-      continue;
-    }
-    if (!leaders.topic_deleted() || !task.scope.topics.empty())
-      return std::unexpected(copied.error());
-    survey.LeaveOut(at, watcher);
-  }
+  const auto copy = [&](Leaders& leaders, StoredTopic& topic, client::Moment transactions_until) {
+    return CopyTopic(leaders, topic, task.folder, transactions_until, made);
+  };
+  KRONIKA_TRY(CopyTopics(cluster, task.scope, survey, watcher, copy));
   KRONIKA_TRY(WriteManifest(task.folder, survey.contents));
   made.Keep();
   return OutcomesOf(survey.contents);

@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "cmd/backup/leaders.h"
 #include "cmd/backup/outcome.h"
 #include "cmd/backup/survey.h"
 
@@ -18,5 +19,12 @@ struct BackupTask {
 };
 
 Result<Outcomes> TakeBackup(client::Cluster& cluster, const BackupTask& task, Watcher& watcher);
+
+// Fills in the topic's logs, or leaves nothing of them behind.
+using TopicCopier =
+    std::function<Status(Leaders&, StoredTopic&, client::Moment transactions_until)>;
+// A topic that is deleted meanwhile leaves the survey, unless `scope` names it.
+Status CopyTopics(client::Cluster& cluster, const SurveyScope& scope, Survey& survey,
+                  Watcher& watcher, const TopicCopier& copy);
 
 }  // namespace kronika::backup

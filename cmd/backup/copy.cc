@@ -20,7 +20,7 @@ constexpr std::int32_t kFetchBytes = 256 << 10;
 
 class Copy {
  public:
-  Copy(Leaders& leaders, const CopyTask& task, LogWriter& writer)
+  Copy(Leaders& leaders, const CopyTask& task, LogSink& writer)
       : leaders_(leaders),
         task_(task),
         writer_(writer),
@@ -76,12 +76,12 @@ class Copy {
 
   // Its error is none, or that the offset is out of range.
   Result<client::Fetched> Fetch() {
-    const client::FetchCall call{
-        .topic = task_.topic.name,
-        .topic_id = leaders_.topic().id,
-        .partitions = {{task_.partition, position_}},
-        .partition_bytes_max = kFetchBytes,
-        .wait_max = client::Milliseconds(position_ >= end_ && !IsDone() ? 200 : 0)};
+    const client::FetchCall call{.topic = task_.topic.name,
+                                 .topic_id = leaders_.topic().id,
+                                 .partitions = {{task_.partition, position_}},
+                                 .partition_bytes_max = kFetchBytes,
+                                 // For a marker, or for the broker's download from its bucket.
+                                 .wait_max = client::Milliseconds(IsDone() ? 0 : 200)};
     client::Fetched out;
     const auto ask = [&](client::Connection& leader, client::Moment deadline) -> Status {
       KRONIKA_TRY(client::SendFetch(leader, call, deadline));
@@ -140,7 +140,7 @@ class Copy {
 
   Leaders& leaders_;
   const CopyTask& task_;
-  LogWriter& writer_;
+  LogSink& writer_;
   const StoredLog& surveyed_;
   const std::string name_;
   const bool compacted_;
@@ -154,7 +154,7 @@ class Copy {
 
 }  // namespace
 
-Result<StoredLog> CopyPartition(Leaders& leaders, const CopyTask& task, LogWriter& writer) {
+Result<StoredLog> CopyPartition(Leaders& leaders, const CopyTask& task, LogSink& writer) {
   return Copy(leaders, task, writer).Run();
 }
 

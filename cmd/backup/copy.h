@@ -25,6 +25,6 @@ struct CopyTask {
 };
 
 // kNotFound: the topic was deleted.
-Result<StoredLog> CopyPartition(Leaders& leaders, const CopyTask& task, LogWriter& writer);
+Result<StoredLog> CopyPartition(Leaders& leaders, const CopyTask& task, LogSink& writer);
 
 }  // namespace kronika::backup

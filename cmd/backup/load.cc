@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 
 #include <deque>
+#include <utility>
 
+#include "cmd/backup/formats/remote_log.h"
 #include "proto/kafka/produce.h"
 
 namespace kronika::backup {
@@ -30,6 +32,10 @@ Result<std::int64_t> Send(Leaders& leaders, const LoadTask& task,
   data.index = task.partition;
   data.records = Flatten(records);
   data.restore = {.mark = task.mark, .log_start = task.log.start, .log_end = task.facts.end};
+  if (IsAdopted(task.log)) {
+    data.restore->log_start = task.log.end;
+    data.restore->catalog = task.log.remote->catalog;
+  }
   const std::string where = fmt::format("{}-{}", topic, task.partition);
   std::int64_t end = -1;
   const auto ask = [&](client::Connection& leader, client::Moment deadline) -> Status {
@@ -64,9 +70,21 @@ Status Slide(DenseReader& reader, std::int64_t end, std::deque<Batch>& window, W
   return {};
 }
 
+// The leader passes over the markers that it has.
+Status Adopt(Leaders& leaders, const LoadTask& task) {
+  for (std::int64_t end = task.log.start;;) {
+    KRONIKA_ASSIGN(const auto now, Send(leaders, task, task.log.remote->markers));
+    KRONIKA_TRY(leaders.watcher().Passed(0, now - end));
+    if (now == task.facts.end) return {};
+    if (std::exchange(end, now) == now)
+      return Fail(ErrorCode::kCorruption, "the partition holds another log", task.log.folder);
+  }
+}
+
 }  // namespace
 
 Status LoadPartition(Leaders& leaders, const LoadTask& task) {
+  if (IsAdopted(task.log)) return Adopt(leaders, task);
   DenseReader reader(task.log);
   std::deque<Batch> window;
   // The first request has no batches, and learns where the partition ends.

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/backup/formats/contents.h"
+#include "cmd/backup/formats/remote_log.h"
 
 namespace kronika::backup {
 
@@ -21,6 +21,7 @@ struct TopicOutcome {
     ++partitions;
     offsets += log.end - log.start;
     for (const StoredSegment& segment : log.segments) bytes = bytes.value_or(0) + segment.bytes;
+    if (IsAdopted(log)) bytes = bytes.value_or(0) + log.remote->facts->bytes;
   }
 };
 using Outcomes = std::vector<TopicOutcome>;

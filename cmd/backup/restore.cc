@@ -10,6 +10,7 @@
 #include "base/planted.h"
 #include "cmd/backup/formats/words.h"
 #include "cmd/backup/load.h"
+#include "cmd/backup/parallel.h"
 #include "cmd/backup/settings.h"
 #include "cmd/backup/tenants.h"
 #include "cmd/client/admin/admin.h"
@@ -29,74 +30,6 @@ using client::Cluster;
 constexpr std::string_view kMessageBytes = "max.message.bytes";
 // They end in one entry of the metadata log, all or none.
 constexpr std::size_t kTopicsEndedAtOnce = 500;
-
-// A topic of Apache Kafka may have configs that a cluster of ours would refuse.
-void DropForeignConfigs(StoredTopic& topic, Watcher& watcher) {
-  std::erase_if(topic.configs, [&](const auto& config) {
-    const auto& [name, value] = config;
-    const auto* known = metadata::FindTopicConfig(name);
-    if (known != nullptr && (known->effect == metadata::ConfigEffect::kHonoured ||
-                             metadata::CheckConfig(*known, NormalConfigValue(*known, value))))
-      return false;
-    watcher.Warn(fmt::format("topic {}: {}={} has no effect here, and is left out", topic.name,
-                             name, value));
-    return true;
-  });
-}
-
-// Of the topics in `names`, under their new names.
-GroupOffsets Renamed(const GroupOffsets& groups, const std::map<std::string, std::string>& names) {
-  GroupOffsets out;
-  for (const auto& [group, offsets] : groups) {
-    for (const auto& [where, offset] : offsets) {
-      if (const auto name = names.find(where.topic); name != names.end())
-        out[group][{name->second, where.partition}] = offset;
-    }
-  }
-  return out;
-}
-
-void RenameDeadLetterTopics(Settings& settings, const std::map<std::string, std::string>& names) {
-  for (auto& [group, configs] : settings.group_configs) {
-    const auto target = configs.find(metadata::kDeadLetterTopicConfig);
-    if (target != configs.end() && names.contains(target->second))
-      target->second = names.at(target->second);
-  }
-}
-
-// The contents with the chosen topics alone, under their new names.
-Result<Contents> Choose(Contents all, const RestoreChoices& choices, Watcher& watcher) {
-  std::map<std::string, std::string> names = choices.topics;
-  for (const StoredTopic& topic : all.topics) {
-    if (choices.topics.empty()) names[topic.name] = topic.name;
-  }
-  Contents out{.settings = std::move(all.settings)};
-  for (const auto& [stored, name] : names) {
-    const auto found = std::ranges::find(all.topics, stored, &StoredTopic::name);
-    if (found == all.topics.end())
-      return Fail(ErrorCode::kNotFound, "the files have no such topic", "topic " + stored);
-    if (std::ranges::count(out.topics, name, &StoredTopic::name) > 0)
-      return Fail(ErrorCode::kInvalidArgument, "two topics would get this name", "topic " + name);
-    StoredTopic& topic = out.topics.emplace_back(*found);
-    topic.name = name;
-    DropForeignConfigs(topic, watcher);
-    topic.replication_factor = choices.replication_factor.value_or(topic.replication_factor);
-    topic.Reconfigure(choices.configs);
-  }
-  if (choices.groups) {
-    for (const client::GroupKind kind : kGroupKinds)
-      out.GroupsOf(kind) = Renamed(all.GroupsOf(kind), names);
-    RenameDeadLetterTopics(out.settings, names);
-  } else {
-    out.settings.group_configs.clear();
-  }
-  if (choices.access) return out;
-  out.settings.users.clear();
-  out.settings.acls.clear();
-  out.settings.configs[kAllBrokers].erase(std::string(metadata::kRightsConfig));
-  std::erase_if(out.settings.configs, [](const auto& each) { return each.second.empty(); });
-  return out;
-}
 
 Status CheckVersion(Cluster& cluster, std::uint32_t needed, std::string_view other_way = "") {
   KRONIKA_ASSIGN(const auto versions, client::DescribeVersions(cluster));
@@ -133,14 +66,16 @@ ConfigMap DefaultsOf(Cluster& cluster) {
 // One topic on its way into the cluster.
 class TopicRestore {
  public:
-  TopicRestore(Cluster& cluster, const StoredTopic& topic, Watcher& watcher)
+  TopicRestore(Cluster& cluster, StoredTopic& topic, Watcher& watcher)
       : cluster_(cluster), topic_(topic), watcher_(watcher) {}
 
   // What can be refused without reading the logs.
-  Status AskCluster(bool exists) {
-    if (!exists) return client::CreateTopic(cluster_, Wanted(true));
+  Status AskCluster(bool exists, const ConfigMap& defaults) {
+    if (IsTiered()) OwnWhatDiffers(defaults);
+    if (!exists) return AskAboutCreation();
     KRONIKA_ASSIGN(auto configs, ConfigsInForce(cluster_, topic_.name));
     present_mark_ = configs[std::string(metadata::kRestoreConfig)];
+    if (IsTiered() && configs[std::string(metadata::kRemoteStorageConfig)] != "true") DropTiering();
     if (!present_mark_.empty()) return {};
     return Fail(ErrorCode::kAlreadyExists,
                 "it exists, and a restore overwrites nothing: delete it, or choose another name "
@@ -151,14 +86,15 @@ class TopicRestore {
   Status CheckLogs() {
     std::string sums;
     for (const StoredLog& log : topic_.partitions) {
-      KRONIKA_ASSIGN(const auto facts, CheckLog(log, watcher_));
+      const auto known = log.remote ? log.remote->facts : std::nullopt;
+      KRONIKA_ASSIGN(const auto facts, known ? *known : CheckLog(log, watcher_));
       facts_.push_back(facts);
       batch_bytes_max_ = std::max(batch_bytes_max_, facts.batch_bytes_max);
       sums += fmt::format("{} {} {};", log.start, facts.end, facts.crc);
       if (facts.end == log.end) continue;
       watcher_.Warn(log.folder + ": it ends inside transactions, which count as aborted");
     }
-    mark_ = fmt::format("{:08x}", crc32c::Value(AsBytes(sums)));
+    mark_ = topic_.mark.empty() ? fmt::format("{:08x}", crc32c::Value(AsBytes(sums))) : topic_.mark;
     if (present_mark_.empty()) return client::CreateTopic(cluster_, Wanted(true));
     if (present_mark_ == mark_) return {};
     return Fail(ErrorCode::kAlreadyExists,
@@ -170,14 +106,21 @@ class TopicRestore {
     return present_mark_.empty() ? client::CreateTopic(cluster_, Wanted(false)) : Status();
   }
 
+  std::vector<LoadTask> Tasks(bool copied) const {
+    std::vector<LoadTask> out;
+    for (std::size_t at = 0; at < facts_.size(); ++at) {
+      const StoredLog& log = topic_.partitions[at];
+      if (copied == (!log.remote || !log.segments.empty()))
+        out.push_back({static_cast<std::int32_t>(at), log, facts_[at], mark_});
+    }
+    return out;
+  }
+
   Status Load() {
     KRONIKA_ASSIGN(auto info,
                    cluster_.AwaitLeaders(topic_.name, client::Now() + PatienceOf(cluster_)));
     Leaders leaders(cluster_, std::move(info), watcher_);
-    for (std::size_t at = 0; at < facts_.size(); ++at) {
-      KRONIKA_TRY(LoadPartition(
-          leaders, {static_cast<std::int32_t>(at), topic_.partitions[at], facts_[at], mark_}));
-    }
+    for (const LoadTask& task : Tasks(/*copied=*/true)) KRONIKA_TRY(LoadPartition(leaders, task));
     return {};
   }
 
@@ -221,10 +164,47 @@ class TopicRestore {
   const std::string& name() const { return topic_.name; }
 
  private:
+  bool IsTiered() const { return topic_.InForce(metadata::kRemoteStorageConfig) == "true"; }
+
+  // Other topics get these at the end. A tiered one could not become compacted then, and its local
+  // retention is checked against them.
+  void OwnWhatDiffers(const ConfigMap& defaults) {
+    for (const std::string_view name : kKeepingConfigs) {
+      const std::string value = topic_.InForce(name);
+      const auto here = defaults.find(metadata::FindTopicConfig(name)->synonym);
+      if (!value.empty() && (here == defaults.end() || here->second != value))
+        topic_.configs.emplace(name, value);
+    }
+  }
+
+  void DropTiering() {
+    std::erase_if(topic_.configs, [](const auto& config) {
+      return config.first.contains("remote.") || config.first.starts_with("local.retention.");
+    });
+  }
+
+  // A cluster without a bucket gets a tiered topic as a plain one, if its records are at hand.
+  Status AskAboutCreation() {
+    Status asked = client::CreateTopic(cluster_, Wanted(true));
+    if (asked || asked.error().code != ErrorCode::kInvalidArgument || !IsTiered()) return asked;
+    DropTiering();
+    KRONIKA_TRY(client::CreateTopic(cluster_, Wanted(true)));
+    if (!topic_.origins.empty()) {
+      asked.error().text += "; with --copy the cluster needs no bucket";
+      return asked;
+    }
+    watcher_.Warn(fmt::format(
+        "topic {}: {}=true is left out, so the brokers' disks have to hold all of it: {}",
+        topic_.name, metadata::kRemoteStorageConfig, client::DetailOf(asked.error())));
+    return {};
+  }
+
   client::NewTopic Wanted(bool dry_run) const {
     ConfigMap configs = topic_.configs;
     if (!mark_.empty()) {
       configs[std::string(metadata::kRestoreConfig)] = mark_;
+      if (!topic_.origins.empty())
+        configs[std::string(metadata::kRestoreOriginsConfig)] = topic_.origins;
       // The limit may have been higher when the batches were written.
       configs[std::string(kMessageBytes)] = std::to_string(batch_bytes_max_);
     }
@@ -236,7 +216,7 @@ class TopicRestore {
   }
 
   Cluster& cluster_;
-  const StoredTopic& topic_;
+  StoredTopic& topic_;
   Watcher& watcher_;
   std::vector<LogFacts> facts_;  // by partition
   std::size_t batch_bytes_max_ = wal::kBatchHeaderBytes;
@@ -347,10 +327,12 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Wat
     if (!topic.internal) others.insert(topic.name);
   }
   KRONIKA_ASSIGN(const auto deleted, client::ListHiddenTopics(cluster));
+  const ConfigMap defaults = DefaultsOf(cluster);
   std::vector<TopicRestore> out;
   std::int64_t offsets = 0;
-  for (const StoredTopic& topic : contents.topics) {
-    KRONIKA_TRY(out.emplace_back(cluster, topic, watcher).AskCluster(others.erase(topic.name) > 0));
+  for (StoredTopic& topic : contents.topics) {
+    KRONIKA_TRY(out.emplace_back(cluster, topic, watcher)
+                    .AskCluster(others.erase(topic.name) > 0, defaults));
     const auto kept = std::ranges::find(deleted, topic.name, &client::HiddenTopic::name);
     if (kept != deleted.end()) {
       return Fail(
@@ -380,6 +362,7 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Wat
   }
   watcher.Begin(Stage::kChecking, offsets);
   for (TopicRestore& topic : out) KRONIKA_TRY(topic.CheckLogs());
+  for (const TopicRestore& topic : out) topic.WarnOfLosses(defaults);
   watcher.Begin(Stage::kCopying, offsets);
   return out;
 }
@@ -397,9 +380,34 @@ void WarnOfMissingDeadLetterTopics(const Contents& contents, Watcher& watcher) {
   }
 }
 
+// Each takes one request, in which the leader may have to ask the bucket.
+Status LoadWithoutCopying(const Cluster& cluster, const std::vector<TopicRestore>& topics,
+                          Watcher& watcher) {
+  std::vector<std::pair<const TopicRestore*, LoadTask>> tasks;
+  for (const TopicRestore& topic : topics) {
+    for (const LoadTask& task : topic.Tasks(/*copied=*/false)) tasks.emplace_back(&topic, task);
+  }
+  client::ClientOptions options = cluster.options();
+  options.waits = nullptr;
+  return InParallel(tasks.size(), watcher, [&](SharedWork& work) -> Status {
+    Cluster own(options);
+    std::optional<Leaders> leaders;
+    while (const auto at = work.Next()) {
+      const auto& [topic, task] = tasks[*at];
+      if (!leaders || leaders->topic().name != topic->name()) {
+        KRONIKA_ASSIGN(auto info, own.AwaitLeaders(topic->name(), client::Now() + PatienceOf(own)));
+        leaders.emplace(own, std::move(info), work);
+      }
+      KRONIKA_TRY(LoadPartition(*leaders, task));
+    }
+    return {};
+  });
+}
+
 Status Carry(Cluster& cluster, const Contents& contents, std::vector<TopicRestore>& topics,
              Watcher& watcher) {
   for (TopicRestore& topic : topics) KRONIKA_TRY(topic.Create());
+  KRONIKA_TRY(LoadWithoutCopying(cluster, topics, watcher));
   for (TopicRestore& topic : topics) KRONIKA_TRY(topic.Load());
   // Before the groups: a restore that goes on leaves the configs of those that have begun alone.
   KRONIKA_TRY(RestoreGroupConfigs(cluster, contents.settings, watcher));
@@ -425,8 +433,6 @@ Result<Outcomes> Restore(Cluster& cluster, Contents contents, const RestoreChoic
                          Watcher& watcher) {
   KRONIKA_ASSIGN(auto chosen, Choose(std::move(contents), choices, watcher));
   KRONIKA_ASSIGN(auto topics, Plan(cluster, chosen, watcher));
-  const ConfigMap defaults = DefaultsOf(cluster);
-  for (const TopicRestore& topic : topics) topic.WarnOfLosses(defaults);
   WarnOfMissingDeadLetterTopics(chosen, watcher);
   if (choices.dry_run) return OutcomesOf(chosen);
   if (Status done = Carry(cluster, chosen, topics, watcher); !done) {
@@ -434,7 +440,11 @@ Result<Outcomes> Restore(Cluster& cluster, Contents contents, const RestoreChoic
     done.error().text += "; the same command goes on where this one ended";
     return std::unexpected(std::move(done).error());
   }
-  KRONIKA_TRY(RestoreRightsMode(cluster, chosen.settings));
+  if (const Status set = RestoreRightsMode(cluster, chosen.settings); !set) {
+    if (!choices.users_come_later || set.error().code != ErrorCode::kInvalidArgument)
+      return std::unexpected(set.error());
+    watcher.Warn(set.error().text);
+  }
   return OutcomesOf(chosen);
 }
 

@@ -9,23 +9,10 @@
 // 4. The marks are taken away.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <string>
-
-#include "cmd/backup/formats/watcher.h"
+#include "cmd/backup/choose.h"
 #include "cmd/backup/outcome.h"
 
 namespace kronika::backup {
-
-struct RestoreChoices {
-  std::map<std::string, std::string> topics = {};  // stored name → new name; none: all
-  ConfigMap configs = {};                          // for each topic, over its own
-  std::optional<std::int16_t> replication_factor = std::nullopt;
-  bool groups = true;
-  bool access = true;  // users, ACLs and the rights mode
-  bool dry_run = false;
-};
 
 // What the restored topic has as its own, where its new cluster would give it `in_force`.
 ConfigMap OwnConfigs(const StoredTopic& topic, const ConfigMap& in_force);

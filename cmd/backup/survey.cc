@@ -2,7 +2,6 @@
 #include "cmd/backup/survey.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "cmd/backup/formats/files.h"
@@ -139,19 +138,6 @@ Result<std::vector<client::ListedGroup>> ListAllGroups(Cluster& cluster) {
   return Fail(ErrorCode::kTimedOut, "its leaders change all the time", "topic " + topic);
 }
 
-// A share group reads a partition that was added to its topic from the beginning. A restored group
-// would not know that it was added.
-void AddUnreadPartitions(Contents& contents) {
-  for (auto& [group, offsets] : contents.share_groups) {
-    std::set<std::string> topics;
-    for (const auto& [where, start] : offsets) topics.insert(where.topic);
-    for (const std::string& topic : topics) {
-      for (std::int32_t number = 0; contents.Has({topic, number}); ++number)
-        offsets.insert({{topic, number}, {.offset = 0}});
-    }
-  }
-}
-
 Status ReadGroups(Cluster& cluster, Contents& contents, Watcher& watcher) {
   KRONIKA_ASSIGN(const auto groups, ListAllGroups(cluster));
   const auto is_saved = [&](const client::TopicPartition& where) { return contents.Has(where); };
@@ -167,7 +153,7 @@ Status ReadGroups(Cluster& cluster, Contents& contents, Watcher& watcher) {
           .offset = committed.offset, .metadata = std::move(committed.metadata)};
     }
   }
-  AddUnreadPartitions(contents);
+  contents.AddUnreadPartitions();
   return {};
 }
 

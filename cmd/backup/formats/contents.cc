@@ -2,6 +2,7 @@
 #include "cmd/backup/formats/contents.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "metadata/configs/topic_configs.h"
@@ -41,6 +42,17 @@ bool Contents::Has(const client::TopicPartition& where) const {
   const auto topic = std::ranges::lower_bound(topics, where.topic, {}, &StoredTopic::name);
   return topic != topics.end() && topic->name == where.topic &&
          where.partition < std::ssize(topic->partitions);
+}
+
+void Contents::AddUnreadPartitions() {
+  for (auto& [group, offsets] : share_groups) {
+    std::set<std::string> read;
+    for (const auto& [where, start] : offsets) read.insert(where.topic);
+    for (const std::string& topic : read) {
+      for (std::int32_t number = 0; Has({topic, number}); ++number)
+        offsets.insert({{topic, number}, {.offset = 0}});
+    }
+  }
 }
 
 bool Contents::NeedsShareGroups() const {

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -21,6 +22,8 @@ namespace kronika::backup {
 
 using metadata::ConfigMap;
 
+struct RemoteLog;  // remote_log.h
+
 struct StoredSegment {
   std::int64_t base_offset = 0;
   std::uint64_t bytes = 0;
@@ -32,7 +35,8 @@ struct StoredLog {
   std::string folder = {};
   std::int64_t start = 0;
   std::int64_t end = 0;
-  std::vector<StoredSegment> segments = {};  // by rising offset
+  std::vector<StoredSegment> segments = {};      // by rising offset
+  std::shared_ptr<const RemoteLog> remote = {};  // null: the segments are files
   bool operator==(const StoredLog&) const = default;
 };
 
@@ -43,6 +47,9 @@ struct StoredTopic {
   // Its cluster's defaults for kKeepingConfigs, where it has no value of its own.
   ConfigMap inherited = {};
   std::vector<StoredLog> partitions = {};  // by number
+  // Of a topic that brokers uploaded: its kronika.restore and kronika.restore.origins.
+  std::string mark = {};
+  std::string origins = {};
   bool operator==(const StoredTopic&) const = default;
 
   // Its own value, else the inherited one; empty if neither is known.
@@ -94,6 +101,9 @@ struct Contents {
   }
   // Whether one of the topics has this partition.
   bool Has(const client::TopicPartition& where) const;
+  // A share group reads a partition that was added to its topic from the beginning. A restored
+  // group would not know that it was added, and so gets the start offset 0 there.
+  void AddUnreadPartitions();
   // Whether it has share groups, or configs that came with them.
   bool NeedsShareGroups() const;
 };

@@ -19,6 +19,7 @@ Status DenseReader::ReadAhead() {
     KRONIKA_ASSIGN(auto read, reader_.Next());
     if (!read) {
       read_all_ = true;
+      first_aborted_ = sieve_.FirstOpen();
       std::ranges::move(sieve_.AbortOpen(log_.end), std::back_inserter(ahead_));
       break;
     }
@@ -57,6 +58,7 @@ Result<LogFacts> CheckLog(const StoredLog& log, Watcher& watcher) {
   LogFacts out{.end = log.start};
   for (DenseReader reader(log);;) {
     KRONIKA_ASSIGN(const auto batch, reader.Next());
+    out.first_aborted = reader.first_aborted();
     if (!batch) return out;
     const wal::BatchHeader& header = batch->header;
     KRONIKA_TRY(watcher.Passed(header.total_bytes, header.next_offset() - out.end));

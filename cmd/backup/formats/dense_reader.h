@@ -21,6 +21,8 @@ class DenseReader {
       : log_(log), reader_(log), sieve_(log.start), next_offset_(log.start) {}
   // None at the end. A gap comes as a batch without records, like those that compaction leaves.
   Result<std::optional<Batch>> Next();
+  // At the end; as in LogFacts.
+  std::int64_t first_aborted() const { return first_aborted_; }
 
  private:
   Status ReadAhead();
@@ -31,6 +33,7 @@ class DenseReader {
   std::deque<Batch> ahead_;
   bool read_all_ = false;
   std::int64_t next_offset_;
+  std::int64_t first_aborted_ = INT64_MAX;
 };
 
 // What a DenseReader gives of a log.
@@ -41,6 +44,7 @@ struct LogFacts {
   std::uint32_t crc = 0;  // tells logs apart
   std::int64_t oldest_ms = INT64_MAX;
   bool has_gaps = false;
+  std::int64_t first_aborted = INT64_MAX;  // the first offset of a transaction that it left open
 };
 // Reads all of it.
 Result<LogFacts> CheckLog(const StoredLog& log, Watcher& watcher);

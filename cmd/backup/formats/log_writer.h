@@ -11,17 +11,26 @@
 
 namespace kronika::backup {
 
-class LogWriter {
+// Where a copy goes.
+class LogSink {
+ public:
+  virtual ~LogSink() = default;
+  // Before the first batch; called again, it removes what was written.
+  virtual Status Begin(std::int64_t start) = 0;
+  // Offsets rise.
+  virtual Status Append(const Batch& batch) = 0;
+  // The segments and their names are durable.
+  virtual Result<StoredLog> Finish(std::int64_t end) = 0;
+};
+
+class LogWriter final : public LogSink {
  public:
   // `folder` is there, and empty.
   LogWriter(std::string folder, Readers readers) : log_{std::move(folder)}, readers_(readers) {}
 
-  // Before the first batch; called again, it removes what was written.
-  Status Begin(std::int64_t start);
-  // Offsets rise.
-  Status Append(const Batch& batch);
-  // The files and their names are durable.
-  Result<StoredLog> Finish(std::int64_t end);
+  Status Begin(std::int64_t start) override;
+  Status Append(const Batch& batch) override;
+  Result<StoredLog> Finish(std::int64_t end) override;
 
  private:
   std::string path() const { return PathOfSegment(log_.folder, log_.segments.back().base_offset); }

@@ -22,36 +22,7 @@ namespace {
 // backup has the lowest format that holds it, so that earlier programs read it.
 constexpr int kVersion = 3;
 constexpr std::string_view kMagic = "kronika-backup";
-constexpr std::size_t kBytesMax = std::size_t{1} << 30;
 constexpr int kHex = 16;
-
-// Any text as one word.
-std::string Escaped(std::string_view text) {
-  std::string out;
-  for (const char letter : text) {
-    const auto byte = static_cast<unsigned char>(letter);
-    out += byte <= ' ' || byte >= 0x7f || byte == '%' ? fmt::format("%{:02X}", byte)
-                                                      : std::string(1, letter);
-  }
-  return text.empty() ? "%" : out;
-}
-
-std::string TakeText(Words& words) {
-  std::string_view word = words.Word();
-  std::string out;
-  if (word == "%") return out;
-  while (!word.empty() && words.ok()) {
-    const bool escape = word.front() == '%';
-    Words digits(word.substr(1, 2));
-    out += escape ? static_cast<char>(digits.Number<unsigned char>(kHex)) : word.front();
-    if (!digits.ok() || (escape && word.size() < 3)) {
-      words.Refuse();
-    } else {
-      word.remove_prefix(escape ? 3 : 1);
-    }
-  }
-  return out;
-}
 
 std::string TakeBase64(Words& words) {
   auto bytes = FromBase64(words.Word());
@@ -235,6 +206,33 @@ std::string PathOfManifest(const std::string& folder) {
 
 }  // namespace
 
+std::string Escaped(std::string_view text) {
+  std::string out;
+  for (const char letter : text) {
+    const auto byte = static_cast<unsigned char>(letter);
+    out += byte <= ' ' || byte >= 0x7f || byte == '%' ? fmt::format("%{:02X}", byte)
+                                                      : std::string(1, letter);
+  }
+  return text.empty() ? "%" : out;
+}
+
+std::string TakeText(Words& words) {
+  std::string_view word = words.Word();
+  std::string out;
+  if (word == "%") return out;
+  while (!word.empty() && words.ok()) {
+    const bool escape = word.front() == '%';
+    Words digits(word.substr(1, 2));
+    out += escape ? static_cast<char>(digits.Number<unsigned char>(kHex)) : word.front();
+    if (!digits.ok() || (escape && word.size() < 3)) {
+      words.Refuse();
+    } else {
+      word.remove_prefix(escape ? 3 : 1);
+    }
+  }
+  return out;
+}
+
 std::string EncodeManifest(const Contents& contents) {
   std::string out = fmt::format("{} {}\ncluster {} {}\n", kMagic, FormatOf(contents),
                                 Escaped(contents.cluster_id), contents.taken_ms);
@@ -298,7 +296,7 @@ Status WriteManifest(const std::string& folder, const Contents& contents) {
 
 Result<Contents> ReadManifest(const std::string& folder) {
   KRONIKA_TRY(ListNames(folder));
-  const auto text = ReadText(PathOfManifest(folder), kBytesMax);
+  const auto text = ReadText(PathOfManifest(folder), kManifestBytesMax);
   if (text) return DecodeManifest(*text, folder);
   if (text.error().code != ErrorCode::kNotFound) return std::unexpected(text.error());
   return Fail(ErrorCode::kNotFound,

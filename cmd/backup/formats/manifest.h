@@ -8,8 +8,15 @@
 #include <string_view>
 
 #include "cmd/backup/formats/contents.h"
+#include "cmd/backup/formats/words.h"
 
 namespace kronika::backup {
+
+inline constexpr std::size_t kManifestBytesMax = std::size_t{1} << 30;
+
+// Any text as one word, and back.
+std::string Escaped(std::string_view text);
+std::string TakeText(Words& words);
 
 std::string EncodeManifest(const Contents& contents);
 // The logs lie in `folder`. kCorruption; kUnsupported: a later program wrote it.

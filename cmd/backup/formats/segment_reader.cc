@@ -7,12 +7,14 @@
 
 #include "base/crc32c.h"
 #include "base/planted.h"
+#include "cmd/backup/formats/remote_log.h"
 #include "wal/log/segment/names.h"
 
 namespace kronika::backup {
 namespace {
 
 constexpr std::size_t kReadBytes = 1 << 20;
+constexpr std::size_t kDownloadBytes = 16 << 20;
 constexpr std::size_t kBatchBytesMax = client::kResponseBytesMax;
 // Every message format has its number here, behind offset, length and four more bytes.
 constexpr std::size_t kMagicAt = 16;
@@ -41,6 +43,11 @@ Status SegmentReader::Fill(std::size_t bytes) {
   if (unread_.size() >= bytes) return {};
   const std::uint64_t left = file_.bytes - position_;
   if (bytes > left || bytes > kBatchBytesMax) return Damaged("a batch is cut off");
+  if (download_) {
+    const auto size = std::min<std::uint64_t>(left, std::max(bytes, kDownloadBytes));
+    KRONIKA_ASSIGN(unread_, download_(position_, size));
+    return {};
+  }
   unread_ = Slice::Allocate(std::min<std::uint64_t>(left, std::max(bytes, kReadBytes)));
   for (std::size_t at = 0; at < unread_.size();) {
     const MutableBytes to = unread_.mutable_bytes().subspan(at);
@@ -82,6 +89,7 @@ Result<std::optional<Batch>> SegmentReader::Next() {
 Result<std::optional<Batch>> LogReader::Next() {
   for (; segment_ < log_.segments.size(); ++segment_, reader_.reset()) {
     const StoredSegment& segment = log_.segments[segment_];
+    if (!reader_ && log_.remote) reader_.emplace(log_.remote->open(segment_));
     if (!reader_) {
       KRONIKA_ASSIGN(
           auto opened,

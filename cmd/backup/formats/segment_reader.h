@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -24,6 +25,11 @@ class SegmentReader {
   // With `bytes`, only that many of the file are read, and it has to have them.
   static Result<SegmentReader> Open(std::string path,
                                     std::optional<std::uint64_t> bytes = std::nullopt);
+  // Of a segment that is no file. `download` gives exactly the bytes that it is asked for.
+  using Download = std::function<Result<Slice>(std::uint64_t position, std::uint64_t bytes)>;
+  SegmentReader(std::string name, std::uint64_t bytes, Download download)
+      : path_(std::move(name)), file_{.bytes = bytes}, download_(std::move(download)) {}
+
   // None at the end.
   Result<std::optional<Batch>> Next();
 
@@ -40,6 +46,7 @@ class SegmentReader {
 
   std::string path_;
   OpenFile file_;
+  Download download_;
   std::uint64_t position_ = 0;
   std::uint32_t crc_ = 0;
   Slice unread_;

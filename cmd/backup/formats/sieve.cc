@@ -69,9 +69,10 @@ Result<std::optional<Batch>> Sieve::Pass(Batch batch) {
   return batch;
 }
 
-bool Sieve::HasOpenBelow(std::int64_t offset) const {
-  return std::ranges::any_of(open_,
-                             [&](const auto& each) { return each.second.first_offset < offset; });
+std::int64_t Sieve::FirstOpen() const {
+  std::int64_t out = INT64_MAX;
+  for (const auto& [producer, open] : open_) out = std::min(out, open.first_offset);
+  return out;
 }
 
 std::vector<Batch> Sieve::AbortOpen(std::int64_t end) {

@@ -20,7 +20,9 @@ class Sieve {
 
   // The log's batches, checked and in order. None: it is left out. kCorruption.
   Result<std::optional<Batch>> Pass(Batch batch);
-  bool HasOpenBelow(std::int64_t offset) const;
+  // Where the oldest open transaction begins; INT64_MAX: none is open.
+  std::int64_t FirstOpen() const;
+  bool HasOpenBelow(std::int64_t offset) const { return FirstOpen() < offset; }
   // A marker that aborts each open transaction, at the offsets from `end` on.
   std::vector<Batch> AbortOpen(std::int64_t end);
 

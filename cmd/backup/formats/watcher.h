@@ -11,6 +11,7 @@
 namespace kronika::backup {
 
 enum class Stage : std::uint8_t {
+  kListing,   // a bucket is searched; partitions are counted in place of offsets
   kChecking,  // files are read; no cluster is asked for anything
   kCopying,   // batches go from or to a cluster
 };

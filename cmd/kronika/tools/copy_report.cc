@@ -50,7 +50,8 @@ Status CopyReport::Look() {
   const bool copies = stage_ == backup::Stage::kCopying;
   std::vector<Fact> facts = {
       {copies ? "mb_copied" : "mb_checked", Decimal(static_cast<double>(bytes_) / 1e6)},
-      {"offsets_left", std::to_string(offsets_left_)}};
+      {stage_ == backup::Stage::kListing ? "partitions_left" : "offsets_left",
+       std::to_string(offsets_left_)}};
   pace_.AddTimeLeft(facts);
   progress_.Show(facts);
   line_is_open_ = true;

@@ -13,8 +13,9 @@ kronika_test(daemon_test LAYER unit
     ${CMAKE_SOURCE_DIR}/cmd/daemon/descriptors.cc ${CMAKE_SOURCE_DIR}/cmd/daemon/cores.cc
   DEPS kronika_config kronika_raft)
 kronika_test(backup_test LAYER unit
-  SOURCES backup_files_test.cc backup_copy_test.cc backup_kafka_test.cc ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc
-  DEPS kronika_backup)
+  SOURCES backup_files_test.cc backup_copy_test.cc backup_kafka_test.cc backup_bucket_test.cc
+    ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc
+  DEPS kronika_backup_bucket)
 kronika_test(client_test LAYER unit
   SOURCES offsets_in_parts_test.cc idle_connections_test.cc hanging_test.cc share_consumer_test.cc
   DEPS kronika_client)

@@ -1,0 +1,273 @@
+// See restore_plan.h.
+#include "cmd/backup/bucket/restore_plan.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include "base/text/name_list.h"
+#include "cmd/backup/bucket/group_offsets.h"
+#include "cmd/backup/bucket/survey_names.h"
+#include "cmd/backup/bucket/uploaded_log.h"
+#include "cmd/backup/leaders.h"
+#include "cmd/backup/parallel.h"
+#include "cmd/client/admin/admin.h"
+#include "metadata/configs/topic_configs.h"
+
+namespace kronika::backup {
+namespace {
+
+// One topic of the newest survey.
+struct TopicSearch {
+  const StoredTopic& topic;
+  const SurveyedTopic& surveyed;
+  RestoreMark mark;
+  std::vector<UploadQuery> queries = {};  // these two by partition
+  std::vector<UploadedLog> logs = {};
+  std::set<std::size_t> begun = {};  // partitions whose start an interrupted restore has set
+};
+
+class Planner {
+ public:
+  Planner(client::Cluster& cluster, const Bucket& bucket, const RestoreChoices& choices,
+          const UploadChoices& uploads, Watcher& watcher)
+      : cluster_(cluster),
+        bucket_(bucket),
+        choices_(choices),
+        uploads_(uploads),
+        watcher_(watcher) {}
+
+  Result<RestorePlan> Run() {
+    KRONIKA_ASSIGN(target_, cluster_.Describe(std::nullopt));
+    KRONIKA_TRY(ChooseCluster());
+    KRONIKA_ASSIGN(auto newest, TakeSurvey());
+    if (!newest) return Fail(ErrorCode::kCorruption, "no survey can be read", bucket_.location());
+    newest_ = std::move(*newest);
+    plan_.contents = {newest_.contents.cluster_id, newest_.contents.taken_ms,
+                      newest_.contents.settings};
+    if (choices_.access) plan_.users.assign(newest_.users.begin(), newest_.users.end());
+    for (const StoredTopic& topic : newest_.contents.topics) {
+      if (choices_.topics.empty() || choices_.topics.contains(topic.name))
+        KRONIKA_TRY(AddSearch(topic));
+    }
+    KRONIKA_TRY(PassOverLocalTopics());
+    KRONIKA_TRY(FindLogs());
+    for (TopicSearch& search : searches_) AddTopic(search);
+    if (choices_.groups) KRONIKA_TRY(AddGroups());
+    return std::move(plan_);
+  }
+
+ private:
+  Status ChooseCluster() {
+    KRONIKA_ASSIGN(auto all, ListAllSurveys(bucket_));
+    std::string found;
+    for (const auto& [id, surveys] : all) {
+      found += fmt::format("{} {} ({})", found.empty() ? "" : ",", id.ToString(),
+                           id.ToString() == target_.cluster_id
+                               ? "the one to restore into"
+                               : "last surveyed " + AgeOf(surveys.back().name.taken_ms) + " ago");
+    }
+    if (all.empty()) {
+      return Fail(ErrorCode::kNotFound,
+                  "it has neither a finished backup nor a cluster's surveys: name the prefix of "
+                  "`kronika backup`, or the brokers' storage_url",
+                  bucket_.location());
+    }
+    std::erase_if(all, [&](const auto& each) {
+      return uploads_.cluster ? each.first != uploads_.cluster
+                              : each.first.ToString() == target_.cluster_id;
+    });
+    if (all.size() != 1)
+      return Fail(ErrorCode::kInvalidArgument,
+                  "choose one of its clusters with --from-cluster=ID:" + found, bucket_.location());
+    std::tie(source_, surveys_) = std::move(*all.begin());
+    return {};
+  }
+
+  // The newest that is not taken yet and can be read.
+  Result<std::optional<StoredSurvey>> TakeSurvey() {
+    for (; !surveys_.empty(); surveys_.pop_back()) {
+      KRONIKA_TRY(watcher_.Passed(0, 0));
+      auto survey = ReadSurvey(bucket_, surveys_.back());
+      if (survey) {
+        // A recovery from a lost majority gives the offsets of earlier generations to other records.
+        const auto generation = surveys_.back().name.generation;
+        surveys_.pop_back();
+        std::erase_if(surveys_,
+                      [&](const auto& each) { return each.name.generation != generation; });
+        return std::move(*survey);
+      }
+      if (!IsOfOneObject(survey.error())) return std::unexpected(survey.error());
+      watcher_.Warn("a survey is passed over: " + survey.error().Describe());
+    }
+    return std::nullopt;
+  }
+
+  Status AddSearch(const StoredTopic& topic) {
+    const SurveyedTopic& surveyed = newest_.topics.at(topic.name);
+    StoredTopic wanted{.configs = topic.configs, .inherited = topic.inherited};
+    wanted.Reconfigure(choices_.configs);
+    const bool copies = uploads_.copies || source_.ToString() == target_.cluster_id ||
+                        wanted.InForce("cleanup.policy").contains("compact");
+    searches_.push_back({topic, surveyed, {surveyed.id, copies}});
+    for (std::int32_t number = 0; const StoredLog& log : topic.partitions) {
+      searches_.back().queries.push_back({.name = fmt::format("{}-{}", topic.name, number),
+                                          .folder = {source_, surveyed.id, number},
+                                          .start = log.start,
+                                          .copies = copies});
+      ++number;
+    }
+    const std::string& name = choices_.topics.empty() ? topic.name : choices_.topics.at(topic.name);
+    if (!std::ranges::binary_search(target_.topics, name, {}, &client::TopicInfo::name)) return {};
+    return PinToBegun(searches_.back(), name);
+  }
+
+  // A topic with another mark, or none, is refused later.
+  Status PinToBegun(TopicSearch& search, const std::string& name) {
+    KRONIKA_ASSIGN(auto marks,
+                   client::DescribeOneConfig(cluster_, {name}, metadata::kRestoreConfig));
+    const auto mark = RestoreMark::Parse(marks[name]);
+    if (!mark || mark->topic != search.mark.topic || mark->pins.size() > search.queries.size())
+      return {};
+    const client::Moment deadline = client::Now() + PatienceOf(cluster_);
+    KRONIKA_ASSIGN(auto ends, client::ListOffsets(cluster_, name, client::kEndOfLog, deadline));
+    KRONIKA_ASSIGN(auto starts, client::ListOffsets(cluster_, name, client::kStartOfLog, deadline));
+    search.queries.resize(mark->pins.size());
+    for (std::size_t at = 0; at < mark->pins.size(); ++at) {
+      UploadQuery& query = search.queries[at];
+      query.last = mark->pins[at];
+      if (ends[query.folder.partition] == 0) continue;
+      query.start = starts[query.folder.partition];
+      search.begun.insert(at);
+    }
+    return {};
+  }
+
+  // A topic that does not upload may have done so before. One listing tells for all its partitions.
+  Status PassOverLocalTopics() {
+    std::int64_t partitions = 0;
+    for (const TopicSearch& search : searches_) partitions += std::ssize(search.queries);
+    watcher_.Begin(Stage::kListing, partitions);
+    return InParallel(searches_.size(), watcher_, [&](SharedWork& work) -> Status {
+      while (const auto at = work.Next()) {
+        TopicSearch& search = searches_[*at];
+        if (search.surveyed.uploads) continue;
+        KRONIKA_ASSIGN(const bool any,
+                       bucket_.HasAny(wal::TopicPrefix(source_, search.surveyed.id)));
+        if (any) continue;
+        for (UploadQuery& query : search.queries) query.last = query.last.value_or(kNoExtent);
+      }
+      return {};
+    });
+  }
+
+  Status FindLogs() {
+    std::vector<std::pair<TopicSearch*, std::size_t>> partitions;
+    for (TopicSearch& search : searches_) {
+      search.logs.resize(search.queries.size());
+      for (std::size_t at = 0; at < search.logs.size(); ++at) partitions.emplace_back(&search, at);
+    }
+    return InParallel(partitions.size(), watcher_, [&](SharedWork& work) -> Status {
+      while (const auto next = work.Next()) {
+        const auto [search, at] = partitions[*next];
+        KRONIKA_ASSIGN(search->logs[at], FindUploadedLog(bucket_, search->queries[at], work));
+        KRONIKA_TRY(work.Passed(0, 1));
+      }
+      return {};
+    });
+  }
+
+  void AddTopic(TopicSearch& search) {
+    StoredTopic& topic = plan_.contents.topics.emplace_back(search.topic);
+    const auto earlier = topic.configs.extract(std::string(metadata::kRestoreOriginsConfig));
+    topic.partitions.clear();
+    std::set<std::string> origins;
+    for (std::size_t at = 0; at < search.logs.size(); ++at) {
+      const StoredLog& surveyed = search.topic.partitions[at];
+      const UploadedLog& found = search.logs[at];
+      // No offset of a topic that stayed on the disks is given to another record.
+      const bool skips = !search.surveyed.uploads && found.log.end == found.log.start &&
+                         !search.begun.contains(at);
+      const StoredLog& log = topic.partitions.emplace_back(
+          skips ? UploadedLog::EmptyAt(std::max(surveyed.end, found.log.end)).log : found.log);
+      const auto within = [&](std::int64_t offset) {
+        return std::clamp(offset, surveyed.start, surveyed.end);
+      };
+      plan_.partitions.push_back(
+          {.where = {topic.name, static_cast<std::int32_t>(at)},
+           .start = log.start,
+           .end = log.end,
+           .youngest_ms = found.youngest_ms,
+           .lost = surveyed.end - surveyed.start - (within(log.end) - within(log.start)),
+           .adopted = IsAdopted(log)});
+      ranges_[topic.name].push_back(
+          {log.start, log.end, std::min(log.end, log.remote->facts->first_aborted)});
+      search.mark.pins.push_back(found.last);
+      for (const auto& folder : found.adopted)
+        origins.insert(folder.cluster.ToString() + "/" + folder.topic.ToString());
+      if (earlier.empty() || found.last != kNoExtent || surveyed.end == surveyed.start) continue;
+      watcher_.Warn(
+          fmt::format("topic {} was restored from {}, and some partitions have uploaded nothing "
+                      "since; --from-cluster with that cluster may bring more",
+                      topic.name, earlier.mapped()));
+    }
+    topic.mark = search.mark.ToString();
+    topic.origins = fmt::format("{}", fmt::join(origins, ","));
+    if (search.surveyed.stale.empty()) return;
+    watcher_.Warn(
+        fmt::format("topic {}: {} partitions had no leader at the newest survey, and may have lost "
+                    "more than is shown",
+                    topic.name, search.surveyed.stale.size()));
+  }
+
+  Status AddGroups() {
+    if (newest_.has_stale_groups)
+      watcher_.Warn(
+          "a coordinator was away at the newest survey: its groups have older offsets, and new "
+          "ones none");
+    if (newest_.contents.groups.empty() && newest_.contents.share_groups.empty()) return {};
+    std::optional<StoredSurvey> reached = newest_;
+    while (reached && !uploads_.newest_offsets) {
+      auto behind = PartitionsBehind(*reached, newest_, ranges_);
+      if (behind.empty()) break;
+      plan_.behind = std::move(behind);
+      KRONIKA_ASSIGN(reached, TakeSurvey());
+    }
+    if (reached) plan_.offsets_ms = reached->contents.taken_ms;
+    const StoredSurvey chosen = std::move(reached).value_or(StoredSurvey{});
+    for (const client::GroupKind kind : kGroupKinds)
+      plan_.contents.GroupsOf(kind) = ChooseOffsets(kind, chosen, newest_, ranges_);
+    return {};
+  }
+
+  client::Cluster& cluster_;
+  const Bucket& bucket_;
+  const RestoreChoices& choices_;
+  const UploadChoices& uploads_;
+  Watcher& watcher_;
+  client::ClusterInfo target_;
+  Uuid source_;
+  ListedSurveys surveys_;  // not taken yet
+  StoredSurvey newest_;
+  std::vector<TopicSearch> searches_;
+  RestoredRanges ranges_;
+  RestorePlan plan_;
+};
+
+}  // namespace
+
+Result<RestorePlan> PlanRestore(client::Cluster& cluster, const Bucket& bucket,
+                                const RestoreChoices& choices, const UploadChoices& uploads,
+                                Watcher& watcher) {
+  return Planner(cluster, bucket, choices, uploads, watcher).Run();
+}
+
+std::string AgeOf(std::int64_t wall_ms) {
+  const std::int64_t now_ms = client::WallMilliseconds();
+  const std::int64_t seconds = (now_ms - std::clamp<std::int64_t>(wall_ms, 0, now_ms)) / 1000;
+  for (const auto& [size, unit] : {std::pair(86'400L, 'd'), {3600L, 'h'}, {60L, 'm'}}) {
+    if (seconds >= 2 * size) return fmt::format("{}{}", seconds / size, unit);
+  }
+  return fmt::format("{}s", seconds);
+}
+
+}  // namespace kronika::backup

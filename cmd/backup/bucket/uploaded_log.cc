@@ -1,0 +1,291 @@
+// See uploaded_log.h.
+#include "cmd/backup/bucket/uploaded_log.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ranges>
+
+#include "base/text/name_list.h"
+#include "wal/record_builder.h"
+#include "wal/remote/trailer.h"
+
+namespace kronika::backup {
+namespace {
+
+using wal::Catalog;
+using wal::Trailer;
+
+struct ListedExtent {
+  wal::RemoteFolder folder;
+  wal::ExtentName name;
+  std::uint64_t bytes = 0;
+
+  std::string Key() const { return folder.Prefix() + name.ToString(); }
+  std::int64_t end() const { return name.end_offset; }
+  auto recency() const {
+    return std::tuple(name.generation, name.chain, name.end_offset, name.nonce);
+  }
+};
+using ListedExtents = std::vector<ListedExtent>;
+
+// A chunk is read as a segment.
+struct ChunkPlace {
+  std::shared_ptr<const Trailer> trailer;
+  std::size_t chunk = 0;
+
+  SegmentReader Open(const Bucket& bucket) const {
+    const wal::Chunk entry = trailer->chunks[chunk];
+    const std::string key = trailer->extent.Key();
+    const auto download = [*this, &bucket, entry, key](std::uint64_t position,
+                                                       std::uint64_t bytes) -> Result<Slice> {
+      KRONIKA_ASSIGN(const auto whole, bucket.Get(key, {entry.position, entry.length}));
+      if (const Status sound = wal::CheckRemoteChunk(*trailer, chunk, whole.bytes()); !sound)
+        return Fail(ErrorCode::kCorruption, sound.error().text, bucket.UrlOf(key));
+      return whole.Sub(position, bytes);
+    };
+    return {bucket.UrlOf(key), entry.length, download};
+  }
+};
+
+// `listed` are those that end inside the span, by their ends. Orphans may hide a loss.
+bool HasAll(const wal::Span& span, std::uint64_t extents, std::span<const ListedExtent> listed) {
+  std::uint64_t ends = 0;
+  bool has_last = false;
+  for (std::int64_t before = -1; const ListedExtent& each : listed) {
+    ends += std::exchange(before, each.end()) != each.end() ? 1 : 0;
+    if (each.name.nonce == span.last.nonce)
+      has_last =
+          each.bytes == wal::kFooterBytes + span.last.trailer_position + span.last.trailer_bytes;
+  }
+  return has_last && ends >= extents;
+}
+
+class LogSearch final : private Watcher {
+ public:
+  LogSearch(const Bucket& bucket, const UploadQuery& query, Watcher& watcher)
+      : bucket_(bucket), query_(query), watcher_(watcher) {}
+
+  Result<UploadedLog> Run() {
+    KRONIKA_ASSIGN(listed_, List(query_.folder));
+    std::ranges::sort(listed_, std::greater(), &ListedExtent::recency);
+    std::optional<Error> damage;
+    for (const ListedExtent& last : listed_) {
+      if (query_.last && query_.last != PinOf(last.name)) continue;
+      const auto broken = broken_from_.find({last.name.generation, last.name.chain});
+      if (broken != broken_from_.end() && last.end() >= broken->second) continue;
+      auto found = EndingWith(last);
+      if (!found && !IsOfOneObject(found.error())) return std::unexpected(found.error());
+      if (!found && !damage) damage = found.error();
+      if (!found || !*found) continue;
+      if (damage)
+        Warn(fmt::format("it ends earlier, at offset {}, because of {}", last.end(),
+                         damage->Describe()));
+      (*found)->last = PinOf(last.name);
+      return std::move(**found);
+    }
+    if (damage)
+      return Fail(damage->code, damage->Describe() + "; --topic restores other topics alone",
+                  query_.name);
+    if (query_.last) {
+      return Fail(ErrorCode::kNotFound,
+                  "the objects with which its restore began are gone: restore into a new cluster",
+                  query_.name);
+    }
+    if (!listed_.empty()) Warn("its first upload was not finished, so it comes back empty");
+    return UploadedLog::EmptyAt(query_.start);
+  }
+
+ private:
+  void Begin(Stage, std::int64_t) override {}
+  Status Passed(std::uint64_t bytes, std::int64_t offsets) override {
+    checked_to_ += offsets;
+    return watcher_.Passed(bytes, 0);
+  }
+  void Warn(const std::string& text) override { watcher_.Warn(query_.name + ": " + text); }
+
+  Result<ListedExtents> List(const wal::RemoteFolder& folder) {
+    ListedExtents out;
+    const auto add = [&](const ListedObject& object) {
+      if (const auto name = wal::ExtentName::Parse(object.key))
+        out.push_back({folder, *name, object.bytes});
+      return Passed(0, 0);
+    };
+    // A listing that cannot be read is no reason to take an earlier extent.
+    if (const Status listed = bucket_.ForEach(folder.Prefix(), add); !listed)
+      return Fail(ErrorCode::kUnavailable, listed.error().text, listed.error().where);
+    return out;
+  }
+
+  Result<Trailer> ReadTrailer(const std::string& key, const wal::ExtentObject& object) {
+    KRONIKA_TRY(Passed(object.trailer_bytes, 0));
+    KRONIKA_ASSIGN(const auto bytes,
+                   bucket_.Get(key, {object.trailer_position, object.trailer_bytes}));
+    auto out = wal::DecodeTrailer(bytes.bytes(), object);
+    if (out && out->extent.Key() != key) out = Fail(ErrorCode::kCorruption, "it is another object");
+    if (!out) out.error().where = bucket_.UrlOf(key);
+    return out;
+  }
+
+  Result<Trailer> ReadTrailer(const ListedExtent& extent) {
+    const std::string key = extent.Key();
+    if (extent.bytes < wal::kFooterBytes)
+      return Fail(ErrorCode::kCorruption, "it is cut off", bucket_.UrlOf(key));
+    KRONIKA_ASSIGN(const auto footer,
+                   bucket_.Get(key, {extent.bytes - wal::kFooterBytes, wal::kFooterBytes}));
+    const auto object = wal::DecodeFooter(footer.bytes(), extent.name, extent.bytes);
+    if (!object) return Fail(object.error().code, object.error().text, bucket_.UrlOf(key));
+    return ReadTrailer(key, *object);
+  }
+
+  // None: its chain may lack keys up to there.
+  Result<std::optional<UploadedLog>> EndingWith(const ListedExtent& last) {
+    KRONIKA_ASSIGN(const auto trailer, ReadTrailer(last));
+    Catalog catalog = trailer.before;
+    if (!catalog.Add(trailer.extent, catalog.committed_ms))
+      return Fail(ErrorCode::kCorruption, "it does not fit its catalog", bucket_.UrlOf(last.Key()));
+    if (!catalog.is_whole()) return std::nullopt;
+    catalog.Trim(query_.start);
+    KRONIKA_ASSIGN(const auto oldest_ms,
+                   catalog.serves_reads() ? FitToListing(catalog) : INT64_MAX);
+    if (catalog.spans.empty()) return UploadedLog::EmptyAt(catalog.start_offset);
+    UploadedLog out{.log = {query_.name, catalog.start_offset, catalog.end_offset()},
+                    .youngest_ms = catalog.spans.back().youngest_ms};
+    if (catalog.serves_reads() && !query_.copies) {
+      out.log.remote = std::make_shared<RemoteLog>(ToAdopt(catalog, oldest_ms));
+      for (const auto& each : catalog.folders) out.adopted.push_back(each.folder);
+    } else if (const Status read = ReadChain(catalog, out.log); !read) {
+      broken_from_[{last.name.generation, last.name.chain}] = checked_to_ + 1;
+      return std::unexpected(read.error());
+    }
+    return out;
+  }
+
+  // What is listed of the chain above its start, in all its folders; by their ends.
+  Result<ListedExtents> ListChain(const Catalog& catalog) {
+    ListedExtents out;
+    std::int64_t to = catalog.end_offset();
+    for (const auto& [folder, from] : std::views::reverse(catalog.folders)) {
+      KRONIKA_ASSIGN(const auto listed, folder == query_.folder ? listed_ : List(folder));
+      for (const ListedExtent& each : listed) {
+        if (each.name.chain == catalog.chain && each.end() > std::max(from, catalog.start_offset) &&
+            each.end() <= to)
+          out.push_back(each);
+      }
+      to = from;
+    }
+    std::ranges::stable_sort(out, {}, &ListedExtent::end);
+    return out;
+  }
+
+  // Passes what is deleted at the front, and warns of what is missing elsewhere. Gives the time
+  // from which retention counts for the first extent.
+  Result<std::int64_t> FitToListing(Catalog& catalog) {
+    KRONIKA_ASSIGN(const auto listed, ListChain(catalog));
+    const auto first = listed.empty() ? Trailer{.extent = {.span = {catalog.end_offset()}}}
+                                      : ReadTrailer(listed.front());
+    if (!first && !IsOfOneObject(first.error())) return std::unexpected(first.error());
+    if (!first) {
+      Warn("its oldest records cannot be read: " + first.error().Describe());
+    } else if (const auto base = first->extent.span.base_offset; base > catalog.start_offset) {
+      Warn(
+          fmt::format("the objects with the offsets {} to {} are deleted, so it starts behind them",
+                      catalog.start_offset, base - 1));
+      catalog.Trim(base);
+    }
+    // The first span still counts extents that are released.
+    auto unseen = first ? static_cast<std::int64_t>(catalog.sequence - first->extent.sequence) : 0;
+    std::vector<std::string> holes;
+    for (const wal::Span& span : std::views::reverse(catalog.spans)) {
+      const auto behind = [&](std::int64_t offset) {
+        return std::ranges::upper_bound(listed, offset, {}, &ListedExtent::end);
+      };
+      const auto left = static_cast<std::uint64_t>(std::max<std::int64_t>(unseen, 1));
+      const auto extents =
+          span.base_offset < catalog.start_offset ? std::min(left, span.extents) : span.extents;
+      unseen -= static_cast<std::int64_t>(span.extents);
+      if (HasAll(span, extents, {behind(span.base_offset), behind(span.end_offset)})) continue;
+      holes.push_back(fmt::format("{} to {}", std::max(span.base_offset, catalog.start_offset),
+                                  span.end_offset - 1));
+    }
+    if (!holes.empty()) {
+      Warn(
+          fmt::format("objects are missing or cut off among the offsets {}. Consumers will wait "
+                      "there, until the objects are back or `kronika topic trim` has passed them",
+                      FirstNames(holes)));
+    }
+    return first ? first->extent.span.youngest_ms : INT64_MAX;
+  }
+
+  static RemoteLog ToAdopt(const Catalog& catalog, std::int64_t oldest_ms) {
+    RemoteLog out{.catalog = Slice::CopyOf(catalog.Encode())};
+    LogFacts facts{.end = catalog.end_offset(),
+                   .bytes = catalog.end_position() - catalog.spans.front().position,
+                   .oldest_ms = oldest_ms};
+    for (const wal::UnendedTransaction& each : catalog.unended) {
+      const Slice marker =
+          wal::BuildTransactionMarker({.base_offset = facts.end++,
+                                       .producer_id = each.producer_id,
+                                       .producer_epoch = each.producer_epoch},
+                                      catalog.spans.back().youngest_ms, /*commit=*/false, 0);
+      out.markers.push_back({*wal::ParseBatchHeader(marker.bytes()), marker});
+      facts.batch_bytes_max = marker.size();
+      facts.first_aborted = std::min(facts.first_aborted, each.first_offset);
+    }
+    out.facts = facts;
+    return out;
+  }
+
+  // Gives `log` its segments and facts. After an error no log that goes beyond `checked_to_` is
+  // worth a try.
+  Status ReadChain(Catalog catalog, StoredLog& log) {
+    std::vector<ChunkPlace> places;
+    for (std::int64_t end = log.end; end > log.start;) {
+      checked_to_ = end - 1;
+      if (catalog.spans.empty() || catalog.end_offset() != end)
+        return Fail(ErrorCode::kCorruption, fmt::format("no extent ends at offset {}", end));
+      const wal::Span span = catalog.spans.back();
+      KRONIKA_ASSIGN(auto read, ReadTrailer(catalog.KeyOf(span), span.last));
+      catalog = std::exchange(read.before, {});
+      end = std::min(read.extent.span.base_offset, end - 1);
+      const auto trailer = std::make_shared<const Trailer>(std::move(read));
+      for (std::size_t chunk = trailer->chunks.size(); chunk-- > 0;) {
+        if (trailer->EndOfChunk(chunk) > log.start) places.push_back({trailer, chunk});
+      }
+    }
+    std::ranges::reverse(places);
+    for (const auto& [trailer, chunk] : places)
+      log.segments.push_back({.bytes = trailer->chunks[chunk].length});
+    const auto remote = std::make_shared<RemoteLog>();
+    remote->open = [&bucket = bucket_, places = std::move(places)](std::size_t at) {
+      return places[at].Open(bucket);
+    };
+    log.remote = remote;
+    checked_to_ = log.start;
+    KRONIKA_ASSIGN(remote->facts, CheckLog(log, *this));
+    return {};
+  }
+
+  const Bucket& bucket_;
+  const UploadQuery& query_;
+  Watcher& watcher_;
+  ListedExtents listed_;  // of the query's folder; the newest first
+  std::int64_t checked_to_ = 0;
+  // By generation and chain: a log that ends here or later has a damaged extent.
+  std::map<std::pair<Generation, std::uint32_t>, std::int64_t> broken_from_;
+};
+
+}  // namespace
+
+UploadedLog UploadedLog::EmptyAt(std::int64_t offset) {
+  const RemoteLog remote{.facts = LogFacts{.end = offset}};
+  return {.log = {.start = offset, .end = offset, .remote = std::make_shared<RemoteLog>(remote)}};
+}
+
+Result<UploadedLog> FindUploadedLog(const Bucket& bucket, const UploadQuery& query,
+                                    Watcher& watcher) {
+  if (query.last == kNoExtent) return UploadedLog::EmptyAt(query.start);
+  return LogSearch(bucket, query, watcher).Run();
+}
+
+}  // namespace kronika::backup

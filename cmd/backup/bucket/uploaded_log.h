@@ -1,0 +1,37 @@
+// UploadedLog: what a bucket has of one partition, found by a listing and the newest trailer.
+//
+// Any thread; blocks.
+// 1. Of a log that is adopted two trailers are read, and no batch. One that is copied is read and
+//    checked whole.
+// 2. If the newest extent cannot be used, the log ends with an earlier one, and the user is warned.
+//    Damage never makes a log empty: that is an error.
+#pragma once
+
+#include "cmd/backup/bucket/bucket.h"
+#include "cmd/backup/bucket/restore_mark.h"
+#include "cmd/backup/formats/remote_log.h"
+
+namespace kronika::backup {
+
+struct UploadQuery {
+  std::string name;  // "orders-0", for people
+  wal::RemoteFolder folder;
+  std::int64_t start = 0;                        // the log starts here, or later
+  bool copies = false;                           // also what could be adopted
+  std::optional<ExtentPin> last = std::nullopt;  // none: the newest extent
+};
+
+struct UploadedLog {
+  StoredLog log = {};  // remote, with facts
+  ExtentPin last = kNoExtent;
+  std::int64_t youngest_ms = -1;  // of its last extents; -1: it is empty
+  std::vector<wal::RemoteFolder> adopted = {};
+
+  static UploadedLog EmptyAt(std::int64_t offset);
+};
+
+// `bucket` outlives the log. `watcher` hears of bytes, and not of offsets.
+Result<UploadedLog> FindUploadedLog(const Bucket& bucket, const UploadQuery& query,
+                                    Watcher& watcher);
+
+}  // namespace kronika::backup
