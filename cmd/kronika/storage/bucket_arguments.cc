@@ -24,14 +24,15 @@ constexpr Option kBucketFlags[] = {
 
 }  // namespace
 
-std::vector<Option> WithBucketOptions(std::vector<Option> own) {
-  own.push_back({.name = "--config", .value = "FILE", .help = "A node file with storage_* keys"});
+std::vector<Option> WithBucketOptions(std::vector<Option> own, std::string_view node_file) {
+  own.push_back({.name = node_file, .value = "FILE", .help = "A node file with storage_* keys"});
   own.insert(own.end(), std::begin(kBucketFlags), std::end(kBucketFlags));
   return own;
 }
 
-Result<S3Options> BucketOf(const Arguments& arguments, std::string_view url) {
-  KRONIKA_ASSIGN(auto sources, ReadNodeSources(arguments, "--config"));
+Result<S3Options> BucketOf(const Arguments& arguments, std::string_view url,
+                           std::string_view node_file) {
+  KRONIKA_ASSIGN(auto sources, ReadNodeSources(arguments, node_file));
   if (!url.empty()) sources.overrides.push_back("storage_url=" + std::string(url));
   for (const Option& flag : kBucketFlags) {
     if (!arguments.Has(flag.name)) continue;

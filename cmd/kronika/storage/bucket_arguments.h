@@ -11,9 +11,11 @@ namespace kronika::cmd {
 inline constexpr Option kBucketUrlOption{
     .name = "URL", .help = "s3://BUCKET/PREFIX; else storage_url of the node file"};
 
-// `own`, then --config and the --storage-* flags.
-std::vector<Option> WithBucketOptions(std::vector<Option> own);
+// `own`, then the option that names a node file, and the --storage-* flags.
+std::vector<Option> WithBucketOptions(std::vector<Option> own,
+                                      std::string_view node_file = "--config");
 // Complete options for an S3Client. `url` may be empty. The errors are those of LoadNodeFile().
-Result<S3Options> BucketOf(const Arguments& arguments, std::string_view url);
+Result<S3Options> BucketOf(const Arguments& arguments, std::string_view url,
+                           std::string_view node_file = "--config");
 
 }  // namespace kronika::cmd

@@ -12,7 +12,8 @@
 #include "cmd/backup/import.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/wait_notice.h"
-#include "cmd/kronika/tools/copy_report.h"
+#include "cmd/kronika/storage/bucket_arguments.h"
+#include "cmd/kronika/tools/bucket_restore.h"
 
 namespace kronika::cmd {
 namespace {
@@ -24,7 +25,7 @@ constexpr std::int64_t kMegabyte = 1'000'000;
 
 // `done` is the word for a topic that went well.
 int Run(const Arguments& arguments, std::string_view done,
-        const std::function<Result<backup::Outcomes>(Cluster&, Watcher&)>& work) {
+        const std::function<Result<backup::Outcomes>(Cluster&, CopyReport&)>& work) {
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
   const auto rate = ReadNumber(arguments, "--rate", {.last = kMegabyte});
@@ -82,8 +83,9 @@ int Backup(const Arguments& arguments) {
                                           .access = !arguments.Has("--no-access"),
                                           .groups = !arguments.Has("--no-groups")},
                                 .dry_run = arguments.Has("--dry-run")};
-  return Run(arguments, "copied", [&](Cluster& cluster, Watcher& watcher) {
-    return backup::TakeBackup(cluster, task, watcher);
+  return Run(arguments, "copied", [&](Cluster& cluster, CopyReport& report) {
+    if (NamesBucket(arguments)) return BackUpToBucket(arguments, task, cluster, report);
+    return backup::TakeBackup(cluster, task, report);
   });
 }
 
@@ -91,9 +93,11 @@ int Restore(const Arguments& arguments) {
   const auto choices = ReadRestoreChoices(arguments);
   if (!choices) return UsageError(choices.error());
   return Run(arguments, "restored",
-             [&](Cluster& cluster, Watcher& watcher) -> Result<backup::Outcomes> {
+             [&](Cluster& cluster, CopyReport& report) -> Result<backup::Outcomes> {
+               if (NamesBucket(arguments))
+                 return RestoreFromBucket(arguments, *choices, cluster, report);
                KRONIKA_ASSIGN(auto contents, backup::ReadManifest(arguments.Text("FOLDER")));
-               return backup::Restore(cluster, std::move(contents), *choices, watcher);
+               return backup::Restore(cluster, std::move(contents), *choices, report);
              });
 }
 
@@ -146,50 +150,60 @@ constexpr Option Rate(std::string_view default_value) {
           .default_value = default_value};
 }
 
+std::vector<Option> WithClientAndBucketOptions(std::vector<Option> own) {
+  return WithClientOptions(WithBucketOptions(std::move(own), kNodeFileFlag));
+}
+
 }  // namespace
 
 CommandList BackupCommands() {
-  return {
-      {.noun = "backup",
-       .help = "Copy topics, groups' offsets and metadata of a running cluster into a folder",
-       .options = WithClientOptions({{.name = "FOLDER", .help = "New or empty", .required = true},
-                                     {.name = "--topic",
-                                      .value = "TOPIC",
-                                      .help = "Only this one; may be given again",
-                                      .repeated = true},
-                                     kNoGroups,
-                                     kNoAccess,
-                                     Rate("50"),
-                                     kDryRunOption}),
-       .run = &Backup},
-      {.noun = "restore",
-       .help = "Bring a backup into a running cluster, with the same offsets",
-       .options = WithClientOptions(
-           {{.name = "FOLDER", .help = "What `kronika backup` wrote", .required = true},
-            kStoredTopics,
-            kConfigs,
-            kReplicas,
-            kNoGroups,
-            kNoAccess,
-            Rate("0"),
-            kDryRunOption}),
-       .run = &Restore},
-      {.noun = "import",
-       .help = "Make topics of a stopped Apache Kafka's log directories, with the same offsets",
-       .options = WithClientOptions(
-           {kDirectories, kStoredTopics, kConfigs, kReplicas, kNoGroups, Rate("0"), kDryRunOption}),
-       .run = &Import},
-      {.noun = "export",
-       .help = "Write topics into a stopped Apache Kafka's log directories",
-       .options = WithClientOptions({kDirectories,
-                                     {.name = "--topic",
-                                      .value = "TOPIC",
-                                      .help = "Created in Kafka, and empty; may be given again",
-                                      .required = true,
-                                      .repeated = true},
-                                     Rate("50"),
-                                     kDryRunOption}),
-       .run = &Export}};
+  return {{.noun = "backup",
+           .help = "Copy topics, groups' offsets and metadata of a running cluster into a folder",
+           .options = WithClientAndBucketOptions(
+               {{.name = "FOLDER", .help = "New or empty; or s3://BUCKET/PREFIX", .required = true},
+                {.name = "--topic",
+                 .value = "TOPIC",
+                 .help = "Only this one; may be given again",
+                 .repeated = true},
+                kNoGroups,
+                kNoAccess,
+                Rate("50"),
+                kDryRunOption}),
+           .run = &Backup},
+          {.noun = "restore",
+           .help = "Bring a backup or a bucket into a running cluster, with the same offsets",
+           .options = WithClientAndBucketOptions(
+               {{.name = "FOLDER",
+                 .help = "What `kronika backup` wrote, or a cluster's s3://BUCKET/PREFIX",
+                 .required = true},
+                kStoredTopics,
+                kConfigs,
+                kReplicas,
+                kNoGroups,
+                kNoAccess,
+                {.name = "--from-cluster", .value = "ID", .help = "Of the clusters in the bucket"},
+                {.name = "--copy", .help = "Copy a cluster's uploads, and adopt no object"},
+                {.name = "--newest-offsets",
+                 .help = "Give groups their newest offsets, even if uploads lag behind them"},
+                Rate("0"),
+                kDryRunOption}),
+           .run = &Restore},
+          {.noun = "import",
+           .help = "Make topics of a stopped Apache Kafka's log directories, with the same offsets",
+           .options = WithClientOptions({kDirectories, kStoredTopics, kConfigs, kReplicas,
+                                         kNoGroups, Rate("0"), kDryRunOption}),
+           .run = &Import},
+          {.noun = "export",
+           .help = "Write topics into a stopped Apache Kafka's log directories",
+           .options = WithClientOptions({kDirectories,
+                                         {.name = "--topic",
+                                          .value = "TOPIC",
+                                          .help = "Created in Kafka, and empty; may be given again",
+                                          .required = true,
+                                          .repeated = true},
+                                         Rate("50"),
+                                         kDryRunOption}),
+           .run = &Export}};
 }
 
 }  // namespace kronika::cmd

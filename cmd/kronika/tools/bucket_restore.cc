@@ -1,0 +1,129 @@
+// See bucket_restore.h.
+#include "cmd/kronika/tools/bucket_restore.h"
+
+#include "base/objects/s3_client.h"
+#include "base/text/name_list.h"
+#include "cmd/backup/bucket/bucket_backup.h"
+#include "cmd/backup/bucket/restore_plan.h"
+#include "cmd/backup/restore.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/kronika/storage/bucket_arguments.h"
+
+namespace kronika::cmd {
+namespace {
+
+using backup::AgeOf;
+using backup::RestorePlan;
+
+class S3Bucket final : public backup::Bucket {
+ public:
+  explicit S3Bucket(S3Options options) : client_(std::move(options)) {}
+
+  Status Put(const std::string& key, Slices body) override { return client_.Put(key, body); }
+  Status Delete(const std::string& key) override { return client_.Delete(key); }
+  Result<Slice> Get(const std::string& key, ByteRange range) const override {
+    return client_.Get(key, range);
+  }
+  Result<ObjectPage> List(const ListRequest& request) const override {
+    return client_.List(request);
+  }
+  std::string location() const override { return client_.location(); }
+
+ private:
+  mutable S3Client client_;
+};
+
+Result<backup::UploadChoices> ReadUploadChoices(const Arguments& arguments) {
+  backup::UploadChoices out{.copies = arguments.Has("--copy"),
+                            .newest_offsets = arguments.Has("--newest-offsets")};
+  if (!arguments.Has("--from-cluster")) return out;
+  const auto id = Uuid::Parse(arguments.Text("--from-cluster"));
+  if (!id) return Fail(ErrorCode::kInvalidArgument, id.error().text, "--from-cluster");
+  out.cluster = *id;
+  return out;
+}
+
+void TellPartitions(const RestorePlan& plan) {
+  Table table({{"TOPIC", "topic"},
+               {"PARTITION", "partition", CellKind::kNumber},
+               {"START", "start", CellKind::kNumber},
+               {"END", "end", CellKind::kNumber},
+               {"AGE-OF-END", "age"},
+               {"LOST", "lost", CellKind::kNumber},
+               {"RECORDS", "records"}});
+  std::int64_t lost = 0;
+  for (const backup::PartitionPlan& each : plan.partitions) {
+    const bool empty = each.start == each.end;
+    table.Add({each.where.topic, std::to_string(each.where.partition), std::to_string(each.start),
+               std::to_string(each.end), empty ? "-" : AgeOf(each.youngest_ms),
+               std::to_string(each.lost),
+               empty          ? "none"
+               : each.adopted ? "adopted"
+                              : "copied"});
+    lost += each.lost;
+  }
+  std::fputs(table.ToText().c_str(), stderr);
+  PrintMessage(
+      fmt::format("cluster {} was last surveyed {} ago; {} of the offsets that it had then are not "
+                  "in the bucket",
+                  plan.contents.cluster_id, AgeOf(plan.contents.taken_ms), lost));
+}
+
+void TellGroups(const RestorePlan& plan) {
+  if (plan.contents.groups.empty() && plan.contents.share_groups.empty()) return;
+  if (plan.behind.empty()) return PrintMessage("the groups get their offsets of that survey");
+  PrintMessage(
+      fmt::format("the groups {}, since later results may be missing in {}; with --newest-offsets "
+                  "they repeat less, and may skip input whose results are lost",
+                  plan.offsets_ms ? "get their offsets of " + AgeOf(*plan.offsets_ms) + " ago"
+                                  : "begin at the starts of the logs",
+                  FirstNames(plan.behind)));
+}
+
+}  // namespace
+
+bool NamesBucket(const Arguments& arguments) {
+  return arguments.Text("FOLDER").starts_with("s3://");
+}
+
+Result<backup::Outcomes> BackUpToBucket(const Arguments& arguments, const backup::BackupTask& task,
+                                        client::Cluster& cluster, CopyReport& report) {
+  KRONIKA_ASSIGN(auto options, BucketOf(arguments, task.folder, kNodeFileFlag));
+  S3Bucket bucket(std::move(options));
+  return backup::TakeBackup(cluster, bucket, task, report);
+}
+
+Result<backup::Outcomes> RestoreFromBucket(const Arguments& arguments,
+                                           backup::RestoreChoices choices, client::Cluster& cluster,
+                                           CopyReport& report) {
+  KRONIKA_ASSIGN(const auto uploads, ReadUploadChoices(arguments));
+  KRONIKA_ASSIGN(auto options, BucketOf(arguments, arguments.Text("FOLDER"), kNodeFileFlag));
+  const S3Bucket bucket(std::move(options));
+  if (!uploads.cluster) {
+    KRONIKA_ASSIGN(auto contents, backup::FindBackup(bucket));
+    if (contents) return backup::Restore(cluster, std::move(*contents), choices, report);
+  }
+  KRONIKA_ASSIGN(auto plan, backup::PlanRestore(cluster, bucket, choices, uploads, report));
+  report.Finish();
+  TellPartitions(plan);
+  TellGroups(plan);
+  if (!plan.users.empty()) {
+    PrintMessage(fmt::format(
+        "the bucket has no passwords; create these users with `kronika user create`: {}",
+        fmt::join(plan.users, ", ")));
+  }
+  choices.users_come_later = true;
+  const std::string source = plan.contents.cluster_id;
+  auto outcomes = backup::Restore(cluster, std::move(plan.contents), choices, report);
+  if (!outcomes || choices.dry_run ||
+      std::ranges::none_of(plan.partitions, &backup::PartitionPlan::adopted))
+    return outcomes;
+  report.Finish();
+  PrintMessage(fmt::format(
+      "the adopted objects still belong to cluster {}, and this one deletes none of them. If that "
+      "cluster is gone for good, run `kronika storage claim`; after a rehearsal, do not",
+      source));
+  return outcomes;
+}
+
+}  // namespace kronika::cmd

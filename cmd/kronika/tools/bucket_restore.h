@@ -1,0 +1,23 @@
+// `kronika backup` and `kronika restore` with s3://BUCKET/PREFIX in place of a folder.
+//
+// Main thread. The plan and what is left to do go to the standard error stream.
+#pragma once
+
+#include "cmd/backup/backup.h"
+#include "cmd/backup/choose.h"
+#include "cmd/cli/command.h"
+#include "cmd/kronika/tools/copy_report.h"
+
+namespace kronika::cmd {
+
+// --config is a topic's in a restore.
+inline constexpr std::string_view kNodeFileFlag = "--node-file";
+
+bool NamesBucket(const Arguments& arguments);
+Result<backup::Outcomes> BackUpToBucket(const Arguments& arguments, const backup::BackupTask& task,
+                                        client::Cluster& cluster, CopyReport& report);
+Result<backup::Outcomes> RestoreFromBucket(const Arguments& arguments,
+                                           backup::RestoreChoices choices, client::Cluster& cluster,
+                                           CopyReport& report);
+
+}  // namespace kronika::cmd
