@@ -46,6 +46,8 @@ void ConsoleAnswers::Answer(const ConsoleQuery& query, const Caller& caller,
       return done(OfGroup(name, caller));
     case kGroupsOfTopic:
       return InSteps(GroupsOfTopic(name, caller), std::move(done));
+    case kReplicaBounds:
+      return InSteps(ReplicaBounds(query.names, caller), std::move(done));
     case kTopicSummaries:
       return InSteps(TopicSummaries(query.names, caller), std::move(done));
   }
@@ -156,6 +158,30 @@ ConsoleAnswers::Gather ConsoleAnswers::TopicSummaries(const std::vector<std::str
         out.back().values[kPartitionsLed] += 1;
         out.back().values[kOffsetsInLogs] +=
             static_cast<double>(status.high_watermark - status.log_start_offset);
+      }
+    }
+    return true;
+  };
+}
+
+ConsoleAnswers::Gather ConsoleAnswers::ReplicaBounds(const std::vector<std::string>& ids,
+                                                     const Caller& caller) const {
+  return [this, left = ids, caller, next = std::size_t{0}](ConsoleRows& out) mutable {
+    for (std::size_t lookups = 0; !left.empty(); left.pop_back(), next = 0) {
+      const auto topic = broker_.Image()->FindTopic(Uuid::Parse(left.back()).value_or(Uuid{}));
+      if (!topic || !MayDescribe(caller, {ResourceType::kTopic, topic->name})) continue;
+      for (; next < topic->partitions.size(); ++next) {
+        if (++lookups > kLookupsPerStep) return false;
+        const std::int32_t number = topic->partitions[next]->number;
+        const Partition* here = broker_.replicas().Find(topic->id, number);
+        const PartitionStatus status = here != nullptr ? here->Status() : PartitionStatus{};
+        if (!status.readable) continue;
+        out.push_back(
+            {.name = left.back(),
+             .from = number,
+             .values = {status.leads ? 1.0 : 0.0, static_cast<double>(status.leader_epoch),
+                        static_cast<double>(status.log_start_offset),
+                        static_cast<double>(status.high_watermark)}});
       }
     }
     return true;

@@ -32,6 +32,7 @@ class ConsoleAnswers {
   Gather GroupsOfTopic(const std::string& topic, const metadata::Caller& caller) const;
   Gather TopicSummaries(const std::vector<std::string>& topics,
                         const metadata::Caller& caller) const;
+  Gather ReplicaBounds(const std::vector<std::string>& ids, const metadata::Caller& caller) const;
   void InSteps(Gather gather, Done<ConsoleRows> done);
 
   Broker& broker_;

@@ -25,6 +25,8 @@ struct ConsoleQuery {
     // These give rows with names.
     kGroupsOfTopic = 5,   // of one topic: the groups coordinated there that have offsets of it
     kTopicSummaries = 6,  // of each topic: see TopicSummaryValue
+    // For surveys. Of topics by id: a row for each replica here, see ReplicaBoundsValue.
+    kReplicaBounds = 7,
   };
   Kind kind = Kind::kTraffic;
   std::vector<std::string> names = {};
@@ -36,6 +38,15 @@ enum TopicSummaryValue : std::uint8_t {
   kOffsetsInLogs,       // of those partitions
   kMayDescribeConfigs,  // 1 or 0; it spares the audit log a denial at each refresh
   kTopicSummaryValues,
+};
+
+// Likewise; the row has the topic's id as its name, and the partition as `from`.
+enum ReplicaBoundsValue : std::uint8_t {
+  kReplicaLeads,  // 1 or 0
+  kReplicaEpoch,
+  kReplicaLogStart,
+  kReplicaHighWatermark,
+  kReplicaBoundsValues,
 };
 
 struct ConsoleRow {

@@ -35,6 +35,12 @@ constexpr broker::admin::MetricFamily kLinesDropped{
 constexpr broker::admin::MetricFamily kReadsPaused{
     "kronika_disk_read_pause_seconds_total", broker::admin::MetricType::kCounter,
     "Time for which consumers' reads from the disk gave way to the journal."};
+constexpr broker::admin::MetricFamily kSurveyAge{
+    "kronika_storage_survey_age_seconds", broker::admin::MetricType::kGauge,
+    "On the controller: time since the bucket's survey was last complete and up to date."};
+constexpr broker::admin::MetricFamily kSurveyOverdue{
+    "kronika_storage_survey_overdue", broker::admin::MetricType::kGauge,
+    "1 while the survey's age is more than three of the pauses between surveys."};
 
 broker::ServerOptions ServerOptionsOf(const config::Options& options,
                                       const metadata::BrokerSettings& settings,
@@ -158,6 +164,7 @@ Daemon::Daemon(const config::Options& options, const DescriptorShares& descripto
       console_(console) {}
 
 Daemon::~Daemon() {
+  surveyor_.reset();
   admin_.reset();
   // The broker goes before what it stands on, the server's handlers before the broker.
   server_.reset();
@@ -203,6 +210,9 @@ Status Daemon::Open() {
     out.Single(kLinesDropped, static_cast<double>(log_->dropped()));
     const Duration paused = directory_->pacer ? directory_->pacer->paused() : Duration::zero();
     out.Single(kReadsPaused, std::chrono::duration<double>(paused).count());
+    const Duration age = surveyor_ ? surveyor_->Age() : Duration::zero();
+    out.Single(kSurveyAge, std::chrono::duration<double>(age).count());
+    out.Single(kSurveyOverdue, surveyor_ && surveyor_->IsOverdue() ? 1 : 0);
   });
   KRONIKA_ASSIGN(const auto peer_address, OwnPeerAddress(options_, directory_->identity));
   KRONIKA_TRY(OpenPeers());
@@ -303,6 +313,10 @@ void Daemon::OnStarted(Status started) {
   if (!started) return GiveUp(started.error());
   log_->Info("recovered");
   admin_->relay().ListenToPeers();
+  if (objects_) {
+    surveyor_ = std::make_unique<surveyor::Surveyor>(
+        surveyor::Surveyor::Parts{*broker_, admin_->relay(), *objects_, *log_});
+  }
   ServeWhenReady();
 }
 
@@ -358,6 +372,7 @@ void Daemon::BeginStop() {
   stopping_ = true;
   log_->Info("stopping");
   source_.SetStopping();
+  if (surveyor_) surveyor_->Stop();
   if (!broker_ || !broker_->started()) return EndService();
   // Clients are served meanwhile: they learn the new leader of a partition that has moved.
   broker_->HandOverLeaderships(kHandOverMax, [this] { EndService(); });

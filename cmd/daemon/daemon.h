@@ -24,6 +24,7 @@
 #include "cmd/daemon/data_directory.h"
 #include "cmd/daemon/descriptors.h"
 #include "cmd/daemon/signals.h"
+#include "cmd/surveyor/surveyor.h"
 #include "raft/peers/peer_transport.h"
 
 namespace kronika::web {
@@ -80,6 +81,7 @@ class Daemon {
   std::unique_ptr<broker::Broker> broker_;
   std::unique_ptr<broker::Server> server_;
   std::unique_ptr<AdminService> admin_;
+  std::unique_ptr<surveyor::Surveyor> surveyor_;  // null without a bucket
   bool stopping_ = false;
   int exit_code_ = 0;
 };

@@ -266,3 +266,11 @@ groups:
         annotations:
           summary: "Broker {{ $labels.instance }} deletes nothing from the bucket until it is claimed"
           runbook: docs/alerts.md#kronikabucketdisputed
+
+      - alert: KronikaSurveyOld
+        expr: kronika_storage_survey_overdue == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.instance }} uploads no complete survey for a restore"
+          runbook: docs/alerts.md#kronikasurveyold

@@ -478,3 +478,17 @@ tests:
             exp_annotations:
               summary: Broker a deletes nothing from the bucket until it is claimed
               runbook: docs/alerts.md#kronikabucketdisputed
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_storage_survey_overdue{job="kronika", instance="a"}', values: '1x30'}
+      - {series: 'kronika_storage_survey_overdue{job="kronika", instance="b"}', values: '1x5 0x25'}
+    alert_rule_test:
+      - {alertname: KronikaSurveyOld, eval_time: 14m, exp_alerts: []}
+      - alertname: KronikaSurveyOld
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a}
+            exp_annotations:
+              summary: Broker a uploads no complete survey for a restore
+              runbook: docs/alerts.md#kronikasurveyold

@@ -309,9 +309,11 @@ class Bucket(AlertTest):
         self.expect("KronikaBucketUnreached")
         self.expect("KronikaBucketReadsFailing", meanwhile=lambda: connection.fetch(topic, 0))
         self.expect("KronikaUploadsStalled")
+        self.expect("KronikaSurveyOld")
         self.store.start()
         self.expect_none("KronikaBucketUnreached")
         self.expect_none("KronikaUploadsStalled")
+        self.expect_none("KronikaSurveyOld")
 
     def test_a_mark_of_a_copy(self):
         own = max(key for key in self.store.list() if "/marks/" in key)

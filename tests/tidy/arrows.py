@@ -25,7 +25,7 @@ MAY_INCLUDE = {
 ORDER = {
     "broker": ("node", "admin", "recovery", "kafka", "bucket", "balance", "scrub", "replicas", "membership", "coordinator", "controller",
                "leadership", "partition", "tiering", "share", "rpc", "net", "model"),
-    "cmd": ("kronika_sim", "kmsgc", "kronika", "kafka_tools", "daemon", "web", "backup", "verify", "cli", "client"),
+    "cmd": ("kronika_sim", "kmsgc", "kronika", "kafka_tools", "daemon", "web", "surveyor", "backup", "verify", "cli", "client"),
     "metadata": ("identity", "balance", "controller", "store", "configs", "image", "acl"),
 }
 ROOMS = ("base", "proto", "wal", "raft", "metadata", "broker", "config", "cmd", "bench", "tests")

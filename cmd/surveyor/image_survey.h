@@ -1,0 +1,14 @@
+// The part of a survey that the metadata holds: all but offsets. Pure; any thread.
+#pragma once
+
+#include "cmd/backup/bucket/stored_survey.h"
+#include "metadata/image/image.h"
+
+namespace kronika::surveyor {
+
+// With the defaults for topics that are in force on `broker`. Topics that are internal, deleted or
+// being restored are left out.
+backup::StoredSurvey SurveyOf(const metadata::Image& image, BrokerId broker,
+                              const metadata::ConfigMap& node_defaults);
+
+}  // namespace kronika::surveyor

@@ -1,0 +1,292 @@
+"""`kronika restore s3://...` after all disks are lost, and `kronika backup` into a bucket."""
+
+import json
+import re
+import shutil
+import signal
+import sys
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import backups
+import clients
+import object_stores
+from backups import EARLIEST, LATEST, bootstrap_of, offset_of
+from cluster import BINARY, PEER_IS_KAFKA, SMALL_JOURNAL, Kronika, repeats
+from process import Process, wait_for
+from secured import Secured
+
+DEFAULTS = ("{offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 1, kronika.storage.interval.ms: 200, "
+            "kronika.storage.delete.grace.ms: 1000, log.retention.check.interval.ms: 200, log.cleaner.backoff.ms: 200}")
+TIERED = ("remote.storage.enable=true", "kronika.remote.upload.interval.ms=100")
+COMPACTED = (*TIERED, "cleanup.policy=compact", "segment.ms=200", "min.cleanable.dirty.ratio=0.01")
+SURVEY_AGE = "kronika_storage_survey_age_seconds"
+long_form = repeats("one restore after all disks are wiped")
+
+# The open transaction ends the uploads at offset 5, between "torn" and its commit marker.
+TRANSACTIONS = """
+    import os, sys
+    from confluent_kafka import Producer
+    first, second = (Producer({"bootstrap.servers": sys.argv[1], "transactional.id": name, "transaction.timeout.ms": 600000})
+                     for name in "ab")
+    def write(producer, value):
+        producer.begin_transaction()
+        producer.produce("payments", value)
+        producer.flush()
+        return producer
+    for each in (first, second):
+        each.list_topics("payments")
+        each.init_transactions(60)
+    write(first, "committed").commit_transaction()
+    write(first, "aborted").abort_transaction()
+    write(first, "torn")
+    write(second, "open")
+    first.commit_transaction()
+    os._exit(0)
+"""
+
+
+def create(cluster, topic, configs=TIERED, partitions=1):
+    cluster.command("topic", "create", topic, "-p", str(partitions), *(f"--config={each}" for each in configs))
+
+
+def fill(cluster, topic, count, keys=50, size=20):
+    lines = "".join(f"{number % keys}:{number:0{size}d}\n" for number in range(count))
+    clients.kcat(bootstrap_of(cluster), "-P", "-t", topic, "-K:", "-H", "from=test", stdin=lines)
+
+
+def values(cluster, topic, isolation="read_committed"):
+    return [line.split()[4] for line in backups.records(cluster, topic, isolation)]
+
+
+def fold(cluster, topic):
+    return {line.split()[3]: line for line in backups.records(cluster, topic)}
+
+
+@unittest.skipIf(PEER_IS_KAFKA or Kronika.missing(), "a restore needs Kronika")
+@object_stores.needed
+@clients.needs("kcat")
+@clients.needs_kafka_python()
+class FromGarage(unittest.TestCase):
+    STORE = object_stores.Garage
+
+    @classmethod
+    def setUpClass(cls):
+        cls.store = cls.enterClassContext(cls.STORE())
+
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
+        self.prefix = self.folder.name
+
+    def start(self, brokers=1, bucket=True, kind=Kronika, **more):
+        settings = SMALL_JOURNAL | {"broker_defaults": DEFAULTS} | (self.store.settings(self.prefix) if bucket else {})
+        cluster = kind(brokers, settings, tempfile.mkdtemp(dir=self.folder), **more)
+        self.addCleanup(cluster.stop)
+        cluster.start()
+        return cluster
+
+    @staticmethod
+    def wipe(cluster):
+        for broker in range(cluster.brokers):
+            cluster.kill(broker)
+            shutil.rmtree(cluster.data(broker))
+
+    def restore(self, cluster, *words, check=True):
+        return cluster.command("restore", *self.store.arguments(self.prefix), *words, check=check)
+
+    def await_plan(self, cluster, *patterns, words=()):
+        """Until a dry run says all of that; what it said."""
+        deadline = time.monotonic() + 60
+        while True:
+            told = self.restore(cluster, "--dry-run", *words, check=False)
+            text = re.sub(" +", " ", told.stderr + told.stdout)
+            if told.returncode == 0 and all(re.search(pattern, text) for pattern in patterns):
+                return text
+            self.assertLess(time.monotonic(), deadline, f"{patterns}\n{text}")
+            time.sleep(0.2)
+
+    def await_uploads(self, old, new, words=()):
+        """Until a survey has everything so far, and the uploads reach it."""
+        since = time.monotonic()
+        for _ in range(2):  # the first round may have begun earlier
+            wait_for(lambda since=since: max(old.metric(broker, SURVEY_AGE) for broker in range(old.brokers)) + 0.1
+                     < time.monotonic() - since, 60, "a survey ends")
+            since = time.monotonic()
+        return self.await_plan(new, "; 0 of the offsets", words=words)
+
+    def extents(self, cluster_id):
+        return self.store.list(f"{self.prefix}/{cluster_id}/topics/")
+
+    def test_all_disks_are_wiped(self):
+        old, new = self.start(3), self.start()
+        one, history = ("-r", "1"), self.folder / "history"
+        create(old, "proof", partitions=2)
+        create(old, "prices", COMPACTED)
+        create(old, "payments")
+        create(old, "local", ())
+        fill(old, "prices", 500)
+        old.command("verify", "run", "--topic=proof", "--seconds=1", "--rate=2000", f"--history={history}")
+        fill(old, "prices", 100, keys=20)
+        old.command("acl", "add", "--user=app", "--topic=proof", "--operation=read")
+        old.command("group", "reset-offsets", "workers", "--share", "--topic=proof", "--to-offset=3")
+        backups.commit(old, "billing", "proof", {0: 10, 1: 20})
+        self.await_uploads(old, new, one)
+        clients.python(TRANSACTIONS, bootstrap_of(old))
+        backups.commit(old, "billing", "proof", {0: 30})  # its result is the torn transaction
+        fill(old, "local", 7)
+        backups.commit(old, "billing", "local", {0: 2})
+        self.await_plan(new, r"payments 0 0 5 \d+s 2 adopted", "local 0 7 7 - 7 none", "local 1 0 .*1 dry", words=one)
+
+        def state(cluster):
+            return (backups.records(cluster, "proof"), fold(cluster, "prices"), cluster.command("acl", "list").stdout,
+                    [backups.own_configs(cluster, topic) for topic in ("proof", "prices", "local")],
+                    re.findall("proof .*", cluster.command("group", "describe", "workers").stdout))
+        before = state(old)
+        self.wipe(old)
+        told = self.restore(new, *one).stderr
+        self.assertIn("missing in payments-0", told)
+        self.assertIn("kronika storage claim", told)
+        new.command("verify", "check", history)
+        self.assertEqual(state(new), before)
+        self.assertEqual(backups.committed(new, "billing"),
+                         {("proof", 0): (10, "note of 0"), ("proof", 1): (20, "note of 1"), ("local", 0): (7, "")})
+        fill(new, "payments", 1, size=1)
+        self.assertEqual(values(new, "payments"), ["committed", "0"])
+        self.assertEqual(values(new, "payments", "read_uncommitted"), ["committed", "aborted", "torn", "0"])
+
+    @long_form
+    def test_a_restored_cluster_is_restored_again(self):
+        first, second = self.start(), self.start(3)
+        for topic, configs in (("idle", TIERED), ("payments", TIERED), ("prices", COMPACTED)):
+            create(first, topic, configs)
+        fill(first, "idle", 100)
+        fill(first, "prices", 100)
+        first.command("topic", "trim", "idle", "--before=10")
+        clients.python(TRANSACTIONS, bootstrap_of(first))
+        self.await_plan(second, "idle 0 10 100", "payments 0 0 5", "prices 0 0 100")
+        idle, prices = backups.records(first, "idle"), fold(first, "prices")
+        self.wipe(first)
+        self.restore(second, "-r", "3")
+        fill(second, "payments", 1, size=1)
+        third = self.start()
+        words = (f"--from-cluster={second.status(0)['broker']['cluster']}", "-r", "1")
+        self.await_plan(third, "idle 0 10 100", "payments 0 0 7", "prices 0 0 100", words=words)
+        self.wipe(second)
+        self.assertIn("choose one of its clusters", self.restore(third, check=False).stderr)
+        plain = self.start(bucket=False)
+        self.assertIn("--copy", self.restore(plain, *words, check=False).stderr)
+        self.assertNotIn("warning", self.restore(third, *words).stderr)
+        self.restore(plain, *words, "--copy")
+        for cluster in (third, plain):
+            self.assertEqual((backups.records(cluster, "idle"), fold(cluster, "prices")), (idle, prices))
+            self.assertEqual(values(cluster, "payments"), ["committed", "0"])
+
+    @long_form
+    def test_a_rehearsal_goes_on_after_an_interruption_and_deletes_nothing(self):
+        old, new = self.start(), self.start()
+        topics = {"orders": TIERED, "events": TIERED, "prices": (*TIERED, "cleanup.policy=compact")}
+        for topic, configs in topics.items():
+            create(old, topic, configs)
+            fill(old, topic, 8000, keys=8000, size=1000)
+        self.await_uploads(old, new)
+        before = [backups.records(old, topic) for topic in topics]
+        command = [BINARY, "restore", *self.store.arguments(self.prefix), "--rate=1", "-b", bootstrap_of(new)]
+        with Process(command, self.folder / "restore.log") as restoring:
+            wait_for(lambda: "prices" in new.command("topic", "list").stdout and offset_of(new, "prices", 0, LATEST), 60, "it copies")
+            restoring.signal(signal.SIGINT)
+            self.assertEqual(restoring.wait(30), 1)
+        for topic in topics:
+            fill(old, topic, 10)
+        self.await_plan(new, "orders 0 0 8010", "prices 0 0 8010", words=("--copy", "--topic=orders=a", "--topic=prices=b"))
+        self.restore(new)
+        self.assertTrue([backups.records(new, topic) for topic in topics] == before)
+        source = old.status(0)["broker"]["cluster"]
+        objects = self.extents(source)
+        new.command("topic", "delete", "events", "--now")
+        new.command("topic", "trim", "orders", "--before=8000")
+        time.sleep(5)  # five times the grace
+        self.assertLessEqual(objects.keys(), self.extents(source).keys())
+
+    @long_form
+    def test_the_time_does_not_grow_with_the_bytes(self):
+        old, new = self.start(), self.start()
+        seconds = {}
+        for megabytes in (30, 300):
+            topic = f"of-{megabytes}"
+            create(old, topic, partitions=4)
+            for _ in range(10):
+                fill(old, topic, 1000, size=megabytes * 100)
+            self.await_uploads(old, new, (f"--topic={topic}",))
+            began = time.monotonic()
+            told = self.restore(new, f"--topic={topic}", "--format=json")
+            seconds[megabytes] = time.monotonic() - began
+            self.assertGreater(json.loads(told.stdout)[0]["bytes"], megabytes * 1e6)
+        print(f"seconds by megabytes: {seconds}; {len(self.extents(old.status(0)['broker']['cluster']))} objects")
+        self.assertLess(seconds[300], 2 * seconds[30] + 1)
+        self.assertLess(sum(each.stat().st_size for each in new.data(0).rglob("of-*/*.log")), 1e6)
+
+    @long_form
+    def test_surveys_need_no_password_and_a_restore_locks_nobody_out(self):
+        old, new = self.start(3, kind=Secured, protocols=("SASL_SSL", "SSL")), self.start()
+        old.add_user("alice")
+        old.set_rights("enforce")
+        create(old, "orders", partitions=3)
+        old.command("topic", "produce", "orders", stdin="one\n")
+        old.command("group", "reset-offsets", "billing", "--topic=orders", "--to-latest")
+        self.await_plan(new, "adopted", "offsets of that survey", "user create`: .*alice", words=("-r", "1"))
+        self.assertIn("kronika rights enforce", self.restore(new, "-r", "1").stderr)
+        self.assertEqual(values(new, "orders"), ["one"])
+
+    @long_form
+    def test_surveys_go_on_without_a_leader_and_delay_no_stop(self):
+        old, new = self.start(3), self.start()
+        one = ("-r", "1")
+        old.command("topic", "create", "single", "-p", "3", *one)
+        self.await_uploads(old, new, one)
+        self.assertEqual(list(old.dir.rglob("__consumer_offsets*")), [])
+        backups.commit(old, "billing", "single", {0: 0})
+        self.await_uploads(old, new, one)
+        controller = max(range(3), key=lambda broker: old.metric(broker, SURVEY_AGE))
+        old.kill(controller)
+        self.await_plan(new, "single: 1 partitions had no leader", "single 3 0 .*1 dry", words=one)
+        wait_for(lambda: "no leader told the offsets of single-" in "".join(map(old.log, range(3))), 60, "the log tells of it")
+        self.store.pause()
+        self.addCleanup(self.store.resume)
+        time.sleep(1)
+        began = time.monotonic()
+        new.stop()
+        self.assertLess(time.monotonic() - began, 5)
+        self.assertEqual(new.exit_code(0), 0)
+
+    @long_form
+    def test_a_backup_in_a_bucket_has_both_tiers(self):
+        first, second, plain = self.start(), self.start(), self.start(bucket=False)
+        create(first, "orders")
+        create(first, "empty", ())
+        fill(first, "orders", 5000, size=10_000)
+        self.await_uploads(first, second)
+        self.restore(second)  # which has none of the records on its disk
+        bucket = self.store.arguments(f"{self.prefix}-backup")
+        with Process([BINARY, "backup", *bucket, "--rate=10", "-b", bootstrap_of(second)], self.folder / "backup.log") as copying:
+            wait_for(lambda: self.store.list(f"{self.prefix}-backup/"), 60, "the first segment is written")
+            copying.signal(signal.SIGINT)
+            self.assertEqual(copying.wait(30), 1)
+        self.assertIn("neither a finished backup", plain.command("restore", *bucket, check=False).stderr)
+        second.command("backup", *bucket)
+        self.assertIn("overwrites nothing", second.command("backup", *bucket, check=False).stderr)
+        told = plain.command("restore", bucket[0], "--node-file", first.config(0))
+        self.assertIn("remote.storage.enable=true is left out", told.stderr)
+        self.assertEqual(offset_of(plain, "orders", 0, EARLIEST), 0)
+        self.assertEqual(backups.digest(plain, "orders", 0, 5000), backups.digest(first, "orders", 0, 5000))
+
+
+@repeats("Garage")
+class FromSeaweedFs(FromGarage):
+    STORE = object_stores.SeaweedFs
+
+
+if __name__ == "__main__":
+    unittest.main()
