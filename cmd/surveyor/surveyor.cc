@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "base/text/name_list.h"
+#include "broker/bucket/marks.h"
 #include "broker/node/broker.h"
 #include "broker/node/console_relay.h"
 #include "broker/tiering/bucket_owner.h"
@@ -102,8 +103,9 @@ class Surveyor::Rounds {
     KRONIKA_ASSIGN(const auto listed, ListSurveys(bucket_, config_.cluster));
     KRONIKA_TRY(CatchUp(listed));
     KRONIKA_ASSIGN(const auto image, Image());
-    const std::uint64_t generation = image->generation.value;
-    if (generation != last_name_.generation) last_ = {};
+    const backup::SurveyName::History history{broker::NewestMark(image->ownership).claim,
+                                              image->generation.value};
+    if (history != last_name_.history) last_ = {};
     const client::Moment began = client::Now();
     const std::int64_t now_ms = client::WallMilliseconds();
     KRONIKA_ASSIGN(auto survey, Gather(*image));
@@ -115,7 +117,7 @@ class Surveyor::Rounds {
     if (!is_there) {
       const std::uint64_t highest =
           std::max(last_name_.number, listed.empty() ? 0 : listed.back().name.number);
-      const backup::SurveyName name{generation, highest + 1, now_ms, SystemEntropy()};
+      const backup::SurveyName name{history, highest + 1, now_ms, SystemEntropy()};
       survey.contents.taken_ms = now_ms;
       KRONIKA_TRY(bucket_.Put(name.Key(config_.cluster), {Slice::CopyOf(EncodeSurvey(survey))}));
       last_ = std::move(survey);

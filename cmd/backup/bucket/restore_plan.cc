@@ -89,11 +89,9 @@ class Planner {
       KRONIKA_TRY(watcher_.Passed(0, 0));
       auto survey = ReadSurvey(bucket_, surveys_.back());
       if (survey) {
-        // A recovery from a lost majority gives the offsets of earlier generations to other records.
-        const auto generation = surveys_.back().name.generation;
+        const auto history = surveys_.back().name.history;
         surveys_.pop_back();
-        std::erase_if(surveys_,
-                      [&](const auto& each) { return each.name.generation != generation; });
+        std::erase_if(surveys_, [&](const auto& each) { return each.name.history != history; });
         return std::move(*survey);
       }
       if (!IsOfOneObject(survey.error())) return std::unexpected(survey.error());

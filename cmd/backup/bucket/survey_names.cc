@@ -21,16 +21,18 @@ std::string SurveysPrefix(const Uuid& cluster) {
 }  // namespace
 
 std::string SurveyName::Key(const Uuid& cluster) const {
-  return fmt::format("{}{:010}-{:012}-{:013}-{:016x}", SurveysPrefix(cluster), generation, number,
-                     taken_ms, nonce);
+  return fmt::format("{}{:010}-{:010}-{:012}-{:013}-{:016x}", SurveysPrefix(cluster), history.claim,
+                     history.generation, number, taken_ms, nonce);
 }
 
 Result<ListedSurveys> ListSurveys(const Bucket& bucket, const Uuid& cluster) {
   ListedSurveys out;
   const auto add = [&](const ListedObject& object) {
     Words words(std::string_view(object.key).substr(object.key.rfind('/') + 1), '-');
-    const SurveyName name{words.Number<std::uint64_t>(), words.Number<std::uint64_t>(),
-                          words.Number<std::int64_t>(), words.Number<std::uint64_t>(16)};
+    const SurveyName name{{words.Number<std::uint64_t>(), words.Number<std::uint64_t>()},
+                          words.Number<std::uint64_t>(),
+                          words.Number<std::int64_t>(),
+                          words.Number<std::uint64_t>(16)};
     if (name.Key(cluster) == object.key) out.push_back({name, object});
     return Status();
   };
@@ -73,7 +75,7 @@ ListedSurveys SurplusSurveys(std::span<const ListedSurvey> all) {
     const SurveyName& name = all[at].name;
     const std::uint64_t age =
         all.back().name.number - std::min(name.number, all.back().name.number);
-    if (age < kRecentSurveys || name.generation != before.generation) continue;
+    if (age < kRecentSurveys || name.history != before.history) continue;
     const std::uint64_t width = std::bit_floor(age / kSurveysPerDoubling);
     if (name.number / width == before.number / width) out.push_back(all[at]);
   }

@@ -1,6 +1,6 @@
 // Where the surveys lie in a bucket, and which of them are kept.
 //
-//   <cluster id>/surveys/<generation>-<number>-<ms since 1970>-<nonce>
+//   <cluster id>/surveys/<claim>-<generation>-<number>-<ms since 1970>-<nonce>
 //
 // Any thread; what has a Bucket blocks. Numbers order the surveys, so a wrong clock does no harm.
 #pragma once
@@ -13,7 +13,13 @@
 namespace kronika::backup {
 
 struct SurveyName {
-  std::uint64_t generation = 0;
+  // After a claim or a recovery, the offsets of earlier surveys may be those of other records.
+  struct History {
+    std::uint64_t claim = 0;
+    std::uint64_t generation = 0;
+    auto operator<=>(const History&) const = default;
+  };
+  History history;
   std::uint64_t number = 0;  // one more than the highest that its writer knew
   std::int64_t taken_ms = 0;
   std::uint64_t nonce = 0;  // so that no key is written twice (safety rule S2)

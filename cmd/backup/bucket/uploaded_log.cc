@@ -23,9 +23,8 @@ struct ListedExtent {
 
   std::string Key() const { return folder.Prefix() + name.ToString(); }
   std::int64_t end() const { return name.end_offset; }
-  auto recency() const {
-    return std::tuple(name.generation, name.chain, name.end_offset, name.nonce);
-  }
+  auto chain() const { return std::tuple(name.claim, name.generation, name.chain); }
+  auto recency() const { return std::tuple(chain(), name.end_offset, name.nonce); }
 };
 using ListedExtents = std::vector<ListedExtent>;
 
@@ -72,7 +71,7 @@ class LogSearch final : private Watcher {
     std::optional<Error> damage;
     for (const ListedExtent& last : listed_) {
       if (query_.last && query_.last != PinOf(last.name)) continue;
-      const auto broken = broken_from_.find({last.name.generation, last.name.chain});
+      const auto broken = broken_from_.find(last.chain());
       if (broken != broken_from_.end() && last.end() >= broken->second) continue;
       auto found = EndingWith(last);
       if (!found && !IsOfOneObject(found.error())) return std::unexpected(found.error());
@@ -155,7 +154,7 @@ class LogSearch final : private Watcher {
       out.log.remote = std::make_shared<RemoteLog>(ToAdopt(catalog, oldest_ms));
       for (const auto& each : catalog.folders) out.adopted.push_back(each.folder);
     } else if (const Status read = ReadChain(catalog, out.log); !read) {
-      broken_from_[{last.name.generation, last.name.chain}] = checked_to_ + 1;
+      broken_from_[last.chain()] = checked_to_ + 1;
       return std::unexpected(read.error());
     }
     return out;
@@ -271,8 +270,8 @@ class LogSearch final : private Watcher {
   Watcher& watcher_;
   ListedExtents listed_;  // of the query's folder; the newest first
   std::int64_t checked_to_ = 0;
-  // By generation and chain: a log that ends here or later has a damaged extent.
-  std::map<std::pair<Generation, std::uint32_t>, std::int64_t> broken_from_;
+  // By claim, generation and chain: a log that ends here or later has a damaged extent.
+  std::map<std::tuple<std::uint64_t, Generation, std::uint32_t>, std::int64_t> broken_from_;
 };
 
 }  // namespace

@@ -47,6 +47,7 @@ class BackupBucket : public BackupTest, public Bucket {
       bytes += batch.text();
     }
     span.end_position = span.position + bytes.size();
+    span.last.claim = next_.span.last.claim;
     span.last.nonce = keys_.size();
     bytes += SealTrailer(trailer);
     objects_[keys_.emplace_back(trailer.extent.Key())] = bytes;
@@ -112,7 +113,8 @@ TEST_F(BackupBucket, ThinningLeavesASurveyForEveryLag) {
 
 TEST_F(BackupBucket, ClustersAreFoundWithoutListingTheirExtents) {
   UploadMany(1000);
-  for (const Uuid& cluster : {Uuid{{1}}, Uuid{{9}}}) objects_[SurveyName{1, 2, 3, 4}.Key(cluster)];
+  for (const Uuid& cluster : {Uuid{{1}}, Uuid{{9}}})
+    objects_[SurveyName{{0, 1}, 2, 3, 4}.Key(cluster)];
   objects_["notes"];
   EXPECT_EQ(ListAllSurveys(*this).value().size(), 2U);
   EXPECT_EQ(requests_, 4);
@@ -176,6 +178,16 @@ TEST_F(BackupBucket, MissingAndDamagedObjectsAreNamed) {
   EXPECT_EQ(std::pair(log.start, log.end), std::pair(2L, 39L));
   for (const char* text : {"0 to 1 are deleted", "16 to 31, 2 to 15", "earlier, at offset 39"})
     EXPECT_TRUE(warnings_.contains(text)) << warnings_;
+}
+
+TEST_F(BackupBucket, AClaimOutranksALongerHistory) {
+  UploadMany(2);
+  const wal::Catalog older_state = catalog_;
+  UploadMany(5);
+  catalog_ = older_state;
+  next_.span.last.claim = 1;
+  Upload({Plain(2, "b")});
+  EXPECT_EQ(Describe(Find({.copies = true}).value().log), "a@0 a@1 b@2");
 }
 
 TEST_F(BackupBucket, ARestoredLogIsRestoredAgain) {
