@@ -19,7 +19,8 @@ kronika_sources(kronika-sim
   oracles/cluster_promises.cc oracles/cluster_records.cc oracles/recovery_oracle.cc oracles/transaction_oracle.cc queues/queue_load.cc
   queues/queue_operator.cc queues/queue_oracle.cc queues/share_consumer.cc queues/share_session.cc recovery/recovery_check.cc
   recovery/recovery_cluster.cc recovery/recovery_disasters.cc recovery/recovery_histories.cc recovery/recovery_steps.cc
-  recovery/recovery_world.cc seeds/run_seeds.cc seeds/seed_arguments.cc)
+  recovery/recovery_world.cc seeds/run_seeds.cc seeds/seed_arguments.cc
+  brokers/sim_bucket.cc clients/cluster_seeker.cc cluster/tier_check.cc cluster/tier_faults.cc cluster/tier_outage.cc oracles/bucket_oracle.cc)
 target_link_libraries(kronika-sim PRIVATE kronika_sim_core kronika_broker_core kronika_raft_fakes kronika_fakes kronika_kafka_layouts)
 kronika_precompile(kronika-sim library)
 # A fifth of a seed's time is malloc's.

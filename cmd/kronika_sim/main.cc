@@ -19,6 +19,7 @@ constexpr Subcommand kSubcommands[] = {
     {"transactions", "the same cluster with transactions and the consumer groups of KIP-848",
      RunTransactions},
     {"queues", "the same cluster with transactions and share groups", RunQueues},
+    {"tiering", "the same cluster with tiered topics, and a bucket that fails", RunTiering},
     {"balance", "the same cluster, which grows, repairs and balances itself", RunBalance},
     {"operator", "brokers in the hands of somebody who mistypes and repeats", RunOperator},
     {"recovery", "majorities are lost and recovered while old members return", RunRecovery},

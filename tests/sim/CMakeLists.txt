@@ -18,6 +18,8 @@ if(KRONIKA_TEST_BUILD)
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} transactions 1 2)
   add_test(NAME sim_queues_seeds COMMAND kronika-sim queues --seeds 8..9)
   add_test(NAME sim_queues_planted COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_queues.sh ${CMAKE_BINARY_DIR} 90)
+  add_test(NAME sim_tiering_seeds COMMAND kronika-sim tiering --seeds 1..5)
+  add_test(NAME sim_tiering_planted COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_tiering.sh ${CMAKE_BINARY_DIR} 90)
   add_test(NAME sim_balance_seeds COMMAND kronika-sim balance --seeds 1..3)
   add_test(NAME sim_balance_planted COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_balance.sh ${CMAKE_BINARY_DIR} 20)
   add_test(NAME sim_operator_seeds COMMAND kronika-sim operator --seeds 1..100)
@@ -46,14 +48,17 @@ if(KRONIKA_TEST_BUILD)
   add_test(NAME sim_transactions_seeds_long COMMAND kronika-sim transactions --seeds 1..1000)
   add_test(NAME sim_queues_seeds_long COMMAND kronika-sim queues --seeds 1..1000)
   add_test(NAME sim_queues_repeatable COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} queues 1 4)
+  add_test(NAME sim_tiering_seeds_long COMMAND kronika-sim tiering --seeds 1..1000)
+  add_test(NAME sim_tiering_repeatable COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} tiering 1 4)
   add_test(NAME sim_operator_seeds_long COMMAND kronika-sim operator --seeds 1..1000)
   set_tests_properties(sim_recovery_seeds_long sim_core_seeds_long sim_cluster_seeds_long sim_transactions_seeds_long
-    sim_queues_seeds_long sim_queues_repeatable sim_operator_seeds_long sim_balance_seeds_long PROPERTIES
+    sim_queues_seeds_long sim_queues_repeatable sim_tiering_seeds_long sim_tiering_repeatable sim_operator_seeds_long
+    sim_balance_seeds_long PROPERTIES
     LABELS "sim;long" WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(sim_core_seeds sim_core_planted sim_core_repeatable sim_cluster_seeds
     sim_recovery_seeds sim_recovery_repeatable sim_operator_seeds sim_cluster_planted sim_cluster_repeatable
     sim_transactions_seeds sim_transactions_planted sim_transactions_repeatable sim_balance_seeds sim_balance_planted
-    sim_queues_seeds sim_queues_planted PROPERTIES
+    sim_queues_seeds sim_queues_planted sim_tiering_seeds sim_tiering_planted PROPERTIES
     LABELS sim WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 endif()
 
@@ -63,8 +68,9 @@ if(KRONIKA_TEST_BUILD AND KRONIKA_SANITIZE)
   add_test(NAME sim_sanitized_core COMMAND kronika-sim core --seeds 1..300)
   add_test(NAME sim_sanitized_transactions COMMAND kronika-sim transactions --seeds 1..40)
   add_test(NAME sim_sanitized_queues COMMAND kronika-sim queues --seeds 1..40)
+  add_test(NAME sim_sanitized_tiering COMMAND kronika-sim tiering --seeds 1..40)
   add_test(NAME sim_sanitized_recovery COMMAND kronika-sim recovery --seeds 1..200)
   set_tests_properties(sim_sanitized_recovery sim_sanitized_cluster sim_sanitized_core sim_sanitized_transactions
-    sim_sanitized_queues PROPERTIES LABELS sim_sanitized
+    sim_sanitized_queues sim_sanitized_tiering PROPERTIES LABELS sim_sanitized
     ENVIRONMENT "UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1")
 endif()

@@ -76,6 +76,7 @@ void SimBroker::Start() {
   journal_files_ = std::make_unique<FakeFiles>(disk_, *loop_);
   segment_files_ = std::make_unique<FakeFiles>(disk_, *loop_);
   kv_ = std::make_unique<FakeKv>(store_, *loop_);
+  if (plan_.bucket) objects_ = plan_.bucket->Connect(*loop_);
   metadata::OpenIdentity(
       *journal_files_, {.node_id = id_, .process_nonce = metadata::DrawNonce(*rng_)},
       [this](Result<metadata::Identity> opened) { opened ? Run(*opened) : End(opened.error()); });
@@ -108,6 +109,7 @@ broker::BrokerConfig SimBroker::ConfigOf(const metadata::Identity& identity) {
               sizeof config.journal.directory_id);
   for (const auto& contact : identity.contacts) config.first_contacts.push_back(contact.broker);
   config.founding_version = plan_.founding_version;
+  config.storage_cache_bytes = plan_.storage_cache_bytes;
   config.watches_freshness = false;
   config.groups.raft.tail_bytes_max = 64 << 10;
   return config;
@@ -131,7 +133,7 @@ void SimBroker::Run(const metadata::Identity& identity) {
       id_, network_.Attach(id_, *loop_, std::move(greeting)), promises);
   broker_ = std::make_unique<broker::Broker>(
       broker::BrokerSeams{*loop_, *journal_files_, *segment_files_, *kv_, *transport_, *rng_,
-                          *plan_.log, workers_.get()},
+                          *plan_.log, workers_.get(), objects_.get()},
       std::move(config),
       broker::Broker::Hooks{.on_fatal = [this](const Error& error) { End(error); },
                             .peer_address =
@@ -209,6 +211,7 @@ void SimBroker::EndLife() {
   transport_.reset();
   broker_.reset();
   port_.reset();
+  objects_.reset();
   kv_.reset();
   segment_files_.reset();
   journal_files_.reset();

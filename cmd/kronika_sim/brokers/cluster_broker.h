@@ -18,6 +18,7 @@
 #include "base/fake/sim_loop.h"
 #include "broker/node/broker.h"
 #include "cmd/kronika_sim/brokers/cluster_wire.h"
+#include "cmd/kronika_sim/brokers/sim_bucket.h"
 #include "metadata/identity/identity.h"
 #include "raft/fake/fake_transport.h"
 
@@ -35,6 +36,8 @@ struct ClusterPlan {
   metadata::ConfigMap topic_defaults;
   std::uint32_t founding_version = metadata::kFormatVersion;
   std::size_t job_bytes_min = 0;  // of the brokers' workers; 0: they have none
+  SimBucket* bucket = nullptr;    // null: the brokers have none
+  std::size_t storage_cache_bytes = 0;
   Log* log = nullptr;
   std::function<void(const std::string&)> violate;
 
@@ -138,6 +141,7 @@ class SimBroker {
   std::unique_ptr<FakeFiles> journal_files_;
   std::unique_ptr<FakeFiles> segment_files_;
   std::unique_ptr<FakeKv> kv_;
+  std::unique_ptr<ObjectStore> objects_;
   std::unique_ptr<raft::Transport> transport_;
   std::unique_ptr<broker::Broker> broker_;
   std::unique_ptr<SimPort> port_;

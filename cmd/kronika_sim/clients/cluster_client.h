@@ -38,6 +38,7 @@ struct ClientWorld {
   bool undeletes = false;     // deleted topics are hidden first, and some are brought back
   bool transactions = false;  // there are transactions, and consumer groups of KIP-848
   bool queues = false;        // share groups take the place of those
+  bool tiers = false;  // old records are in a bucket; a fetch that awaits them may give nothing
   // The metadata version is too low for transactions, or share groups, and no raise is asked for.
   bool before_upgrade = false;
   bool before_share_groups = false;

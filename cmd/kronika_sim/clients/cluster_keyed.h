@@ -39,6 +39,8 @@ class SimKeyed {
   void Stop() { client_.Stop(); }
   bool settled() const { return finishing_ && !topic_id_.IsZero() && batch_.empty() && !creating_; }
   LogId log() const { return {topic_id_, 0}; }
+  // All that was acknowledged, by offset.
+  const std::vector<KeyedWrite>& written() const { return written_; }
   // What is wrong with all that one replica holds; empty: nothing.
   std::string CheckReplica(const std::vector<KeyedWrite>& records, Instant now) const;
   std::string Describe() const;

@@ -24,7 +24,7 @@ ClusterLoad::ClusterLoad(ClientWorld world)
   // Beside transactions the plain load is there to fill journals, so that replicas need installs.
   const auto partitions =
       static_cast<std::int32_t>(world_.transactions ? 1 : 1 + world_.rng.Below(3));
-  topics_.push_back({.plan = {.name = "t", .partitions = partitions}});
+  topics_.push_back({.plan = {.name = "t", .partitions = world_.tiers ? 2 : partitions}});
   if (world_.rng.Chance(0.3)) topics_[0].plan.min_insync = world_.rng.Chance(0.5) ? "1" : "3";
   if (!world_.transactions)
     topics_.push_back({.plan = {.name = "s", .replicas = 1, .min_insync = "1"}});
@@ -92,12 +92,13 @@ void ClusterLoad::AddProducers(const SimTopic& topic, std::int32_t partition) {
         .partition = partition,
         .idempotent = idempotent,
         .promised = idempotent || topic.plan.replicas == 1,
-        .value_bytes_max = world_.rng.Chance(world_.transactions ? 0.6 : 0.3) ? large : 500u};
+        .value_bytes_max =
+            world_.rng.Chance(world_.transactions || world_.tiers ? 0.6 : 0.3) ? large : 500u};
     producers_.push_back(
         std::make_unique<SimProducer>(world_, std::move(plan), producers_.size() + 1));
   };
   add(true);
-  if (world_.transactions) return;
+  if (world_.transactions || world_.tiers) return;
   if (topic.plan.replicas > 1) add(true);
   add(false);
   if (partition != 0 || topic.plan.replicas == 1 || !world_.rng.Chance(kCrowdChance)) return;
@@ -119,6 +120,7 @@ void ClusterLoad::AddReaders(const SimTopic& topic, std::int32_t partition) {
                   .partition = partition,
                   .trimmed = topic.plan.loses_records()};
   readers_.push_back(std::make_unique<SimReader>(world_, plan, readers_.size() + 1));
+  if (world_.tiers) return seekers_.push_back(std::make_unique<SimSeeker>(world_, plan));
   probers_.push_back(std::make_unique<SimProber>(world_, plan, probers_.size() + 1));
   if (topic.plan.replicas < world_.brokers || world_.transactions) return;
   plan.replica = world_.AnyBroker();
@@ -131,7 +133,7 @@ void ClusterLoad::Use(const SimTopic& topic, std::int32_t partition) {
   AddReaders(topic, partition);
   for (std::size_t i = producers; i < producers_.size(); ++i) producers_[i]->Start();
   for (std::size_t i = readers; i < readers_.size(); ++i) readers_[i]->Start();
-  probers_.back()->Start();
+  world_.tiers ? seekers_.back()->Start() : probers_.back()->Start();
 }
 
 void ClusterLoad::Grow(SimTopic& topic) {
@@ -163,13 +165,16 @@ void ClusterLoad::Start() {
   if (!transactions_) recycler_.Start();
   mover_.Start();
   if (transactions_) return transactions_->Start();
-  groups_ = std::make_unique<SimGroups>(world_, topics_[0].plan.name, topics_[0].plan.partitions);
-  groups_->Start();
+  if (!world_.tiers) {
+    groups_ = std::make_unique<SimGroups>(world_, topics_[0].plan.name, topics_[0].plan.partitions);
+    groups_->Start();
+  }
   if (keyed_) keyed_->Start();
 }
 
 void ClusterLoad::Finish() {
   for (auto& producer : producers_) producer->Finish();
+  for (auto& seeker : seekers_) seeker->Stop();
   recycler_.Finish();
   mover_.Rest();
   if (trimmer_) trimmer_->Stop();
@@ -190,6 +195,7 @@ void ClusterLoad::Stop() {
   for (auto& producer : producers_) producer->GiveUp();
   for (auto& reader : readers_) reader->Stop();
   for (auto& prober : probers_) prober->Stop();
+  for (auto& seeker : seekers_) seeker->Stop();
 }
 
 bool ClusterLoad::settled() const {

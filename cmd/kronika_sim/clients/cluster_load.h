@@ -18,6 +18,7 @@
 #include "cmd/kronika_sim/clients/cluster_producer.h"
 #include "cmd/kronika_sim/clients/cluster_reader.h"
 #include "cmd/kronika_sim/clients/cluster_recycler.h"
+#include "cmd/kronika_sim/clients/cluster_seeker.h"
 #include "cmd/kronika_sim/clients/cluster_trimmer.h"
 
 namespace kronika::sim {
@@ -92,6 +93,7 @@ class ClusterLoad {
   std::vector<std::unique_ptr<SimProducer>> producers_;
   std::vector<std::unique_ptr<SimReader>> readers_;
   std::vector<std::unique_ptr<SimProber>> probers_;
+  std::vector<std::unique_ptr<SimSeeker>> seekers_;  // in their place, where topics are tiered
   SimRecycler recycler_;
   SimMover mover_;
   std::unique_ptr<SimGroups> groups_;  // once there are topics

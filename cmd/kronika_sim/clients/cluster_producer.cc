@@ -32,7 +32,7 @@ SimProducer::SimProducer(ClientWorld& world, ProducerPlan plan, std::uint64_t nu
       plan_(std::move(plan)),
       number_(number),
       version_(world.Version(3, 11)),
-      window_(plan_.crowd ? kCrowdWindow : 1 + world.rng.Below(kWindow)) {}
+      window_(plan_.crowd ? kCrowdWindow : 1 + world.rng.Below(world.tiers ? 2 : kWindow)) {}
 
 void SimProducer::Start() {
   if (plan_.idempotent) return AskIdentity();

@@ -124,7 +124,7 @@ std::string SimReader::Take(const kafka::FetchResponsePartition& partition) {
   std::vector<OracleRecord> records;
   if (partition.records && !ParseRecords(*partition.records, next_, records))
     return fmt::format("malformed batches from {} on", next_);
-  if (records.empty() && partition.high_watermark > next_)
+  if (records.empty() && partition.high_watermark > next_ && !world.tiers)
     return fmt::format("an empty answer at {} below {}", next_, partition.high_watermark);
   for (const auto& record : records) {
     if (record.offset != next_)

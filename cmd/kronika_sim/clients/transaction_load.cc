@@ -66,7 +66,7 @@ void TransactionLoad::Start() {
     Create(log);
   }
   StartWriters();
-  if (!world_.queues) StartConsumers();
+  if (!world_.queues && !world_.tiers) StartConsumers();
   if (world_.before_upgrade) world_.After(1000, 6000, [this] { RaiseVersion(); });
 }
 

@@ -19,7 +19,8 @@ CommittedReader::CommittedReader(ClientWorld& world, TransactionOracle& oracle,
 
 void CommittedReader::Fetch() {
   if (broker_ == kNoBroker || world_.rng.Chance(0.1)) broker_ = world_.AnyBroker();
-  if (!finishing_ && world_.rng.Chance(0.1))
+  // The bucket gives one extent a fetch: a reader that kept seeking would never reach the end.
+  if (!finishing_ && (at_end_ || !world_.tiers) && world_.rng.Chance(0.1))
     next_ = std::max<std::int64_t>(0, next_ - static_cast<std::int64_t>(world_.rng.Below(150)));
   kafka::FetchRequest request;
   request.isolation_level = 1;
@@ -39,6 +40,8 @@ void CommittedReader::Fetch() {
           broker_ = kNoBroker;
           if (log_.kind == TransactionalLog::kRecreated) next_ = 0;
         }
+        if (outcome.error == KafkaError::kOffsetOutOfRange && world_.tiers)
+          CheckOutOfRange(answer.responses[0].partitions[0].log_start_offset);
         if (outcome.error == KafkaError::kOffsetOutOfRange &&
             log_.kind == TransactionalLog::kExpiring)
           next_ = std::max(next_, answer.responses[0].partitions[0].log_start_offset);
@@ -58,6 +61,14 @@ void CommittedReader::Take(const kafka::FetchResponsePartition& answer) {
   }
   if (!read.aborted.empty()) world_.Count("reads over aborted transactions");
   next_ = oracle_.Shown(log_, std::move(read));
+  at_end_ = next_ >= answer.last_stable_offset;
+}
+
+void CommittedReader::CheckOutOfRange(std::int64_t log_start) {
+  if (log_.kind == TransactionalLog::kRecreated) return;
+  if (log_.kind == TransactionalLog::kExpiring && next_ < log_start) return;
+  world_.Violation(
+      fmt::format("{}-{}: {} is out of range, inside the log", log_.topic, log_.partition, next_));
 }
 
 OffsetReader::OffsetReader(ClientWorld& world, TransactionOracle& oracle, OffsetHistory& history)

@@ -26,6 +26,7 @@ class CommittedReader {
  private:
   void Fetch();
   void Take(const kafka::FetchResponsePartition& answer);
+  void CheckOutOfRange(std::int64_t log_start);
 
   ClientWorld& world_;
   TransactionOracle& oracle_;
@@ -33,6 +34,7 @@ class CommittedReader {
   SimCaller caller_;
   BrokerId broker_ = kNoBroker;
   std::int64_t next_ = 0;
+  bool at_end_ = false;
   bool finishing_ = false;
 };
 

@@ -11,10 +11,18 @@ namespace kronika::sim {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
+ClusterWorld::ClusterWorld(const Scenario& scenario, SeedArguments::Log log)
+    : cluster_(scenario, log) {
+  if (!scenario.tiers) return;
+  tier_check_.emplace(cluster_);
+  tier_faults_.emplace(cluster_, *tier_check_);
+}
+
 SeedReport ClusterWorld::Run() {
   if (StartAndCreateTopics()) {
     cluster_.load().Start();
     if (cluster_.queues()) cluster_.queues()->Start();
+    if (tier_faults_) tier_faults_->Start();
     Load();
     Heal();
     CheckRunning();
@@ -22,9 +30,10 @@ SeedReport ClusterWorld::Run() {
     if (const std::string found = cluster_.Failed() ? "" : RunCheck(cluster_); !found.empty())
       cluster_.Violation("the last check finds:" + found);
     CheckRunning();
+    if (tier_check_) tier_check_->CheckCounts();
   }
   SeedReport report = cluster_.TakeReport();
-  report.required = faults_.RequiredCounts();
+  report.required = tier_faults_ ? TierFaults::RequiredCounts() : faults_.RequiredCounts();
   return report;
 }
 
@@ -41,11 +50,17 @@ bool ClusterWorld::StartAndCreateTopics() {
   return false;
 }
 
+std::uint64_t ClusterWorld::DrawRounds() {
+  if (cluster_.scenario().tiers) return 3 + cluster_.rng().Below(3);
+  return 4 + cluster_.rng().Below(cluster_.load().transactions() ? 4 : 8);
+}
+
 void ClusterWorld::Load() {
-  std::uint64_t rounds = 4 + cluster_.rng().Below(cluster_.load().transactions() ? 4 : 8);
+  const std::uint64_t rounds = DrawRounds();
   for (std::uint64_t round = 0; round < rounds && !cluster_.Failed(); ++round) {
     cluster_.RunFor(milliseconds(200 + cluster_.rng().Below(1500)));
     CheckRunning();
+    if (tier_faults_) tier_faults_->InjectNext();
     faults_.InjectNext();
     if (cluster_.scenario().expires() && cluster_.rng().Chance(0.5))
       JumpClock(cluster_, cluster_.AnyBroker());
@@ -93,6 +108,7 @@ void ClusterWorld::Heal() {
   cluster_.HealFaults();
   cluster_.RunFor(seconds(1));
   cluster_.HealFaults();  // whoever ended of a late fault
+  if (tier_faults_) tier_faults_->Finish();
   drainer_.Undrain();
   expansion_.Finish();
   decommission_.Finish();
@@ -103,6 +119,7 @@ void ClusterWorld::Heal() {
   // Twice: what an acks=1 producer gave up waiting for may still arrive after the first time.
   if (cluster_.RunUntilTrue(at_rest, check_.Patience())) {
     cluster_.RunFor(seconds(3));
+    if (tier_check_) tier_check_->AwaitRest();
     if (cluster_.RunUntilTrue(at_rest, check_.Patience())) return;
   }
   cluster_.Violation("no convergence within 60 s of the last fault" + cluster_.DescribeBrokers() +
@@ -125,6 +142,13 @@ int RunBalance(const std::vector<std::string>& arguments) {
 int RunTransactions(const std::vector<std::string>& arguments) {
   return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
     return ClusterWorld({.seed = seed, .workload = Workload::kTransactions}, log).Run();
+  });
+}
+
+int RunTiering(const std::vector<std::string>& arguments) {
+  return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
+    const Workload workload = seed % 3 == 2 ? Workload::kTransactions : Workload::kPlain;
+    return ClusterWorld({.seed = seed, .workload = workload, .tiers = true}, log).Run();
   });
 }
 

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "cmd/kronika_sim/cluster/cluster_balance.h"
 #include "cmd/kronika_sim/cluster/cluster_check.h"
@@ -17,16 +18,18 @@
 #include "cmd/kronika_sim/cluster/cluster_replace.h"
 #include "cmd/kronika_sim/cluster/fault_schedule.h"
 #include "cmd/kronika_sim/cluster/sim_cluster.h"
+#include "cmd/kronika_sim/cluster/tier_faults.h"
 
 namespace kronika::sim {
 
 class ClusterWorld {
  public:
-  ClusterWorld(const Scenario& scenario, SeedArguments::Log log) : cluster_(scenario, log) {}
+  ClusterWorld(const Scenario& scenario, SeedArguments::Log log);
   SeedReport Run();
 
  private:
   bool StartAndCreateTopics();
+  std::uint64_t DrawRounds();
   void Load();
   void Heal();
   void CheckRunning();
@@ -41,6 +44,8 @@ class ClusterWorld {
   Corruption corruption_{cluster_, decommission_};
   FaultSchedule faults_{cluster_, drainer_, corruption_};
   FinalCheck check_{cluster_};
+  std::optional<TierCheck> tier_check_;  // both only with a bucket
+  std::optional<TierFaults> tier_faults_;
 };
 
 }  // namespace kronika::sim

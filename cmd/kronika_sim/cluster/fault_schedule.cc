@@ -55,15 +55,26 @@ std::vector<Fault> ClusterFaults(Drainer& drainer, Corruption& corruption) {
       {"flipped bit", [&](SimCluster&, SimBroker& victim) { return corruption.FlipBit(victim); }}};
 }
 
+// Those that meet a replica's local start come four times as often.
+std::vector<Fault> WeighForTiering(const std::vector<Fault>& faults) {
+  const std::set<std::string> frequent = {"long absence", "crash in an install",
+                                          "disk short of room", "flipped bit"};
+  std::vector<Fault> out;
+  for (const Fault& fault : faults)
+    out.insert(out.end(), frequent.contains(fault.name) ? 4 : 1, fault);
+  return out;
+}
+
 }  // namespace
 
 FaultSchedule::FaultSchedule(SimCluster& cluster, Drainer& drainer, Corruption& corruption)
     : cluster_(cluster),
-      faults_(ClusterFaults(drainer, corruption)),
+      faults_(cluster.scenario().tiers ? WeighForTiering(ClusterFaults(drainer, corruption))
+                                       : ClusterFaults(drainer, corruption)),
       aimed_faults_(cluster.queues() ? QueueFaults() : TransactionFaults()) {
-  const auto [seed, workload, balances] = cluster.scenario();
+  const auto [seed, workload, balances, tiers] = cluster.scenario();
   // A fault that aims at share groups would wait in peace for the upgrade.
-  if (workload == Workload::kPlain || cluster.scenario().upgrades_to_queues()) return;
+  if (workload == Workload::kPlain || tiers || cluster.scenario().upgrades_to_queues()) return;
   // The classes take turns, shifted each time round so that each meets every kind of cluster.
   const std::size_t classes = aimed_faults_.size();
   first_fault_ = &aimed_faults_[(seed + seed / classes) % classes];

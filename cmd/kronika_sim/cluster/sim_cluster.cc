@@ -46,7 +46,7 @@ std::string Unrest(SimBroker& broker, std::string_view topic, std::int32_t parti
 
 SimCluster::SimCluster(const Scenario& scenario, SeedArguments::Log log)
     : SimEnvironment(scenario.seed, log, /*with_clients=*/true), scenario_(scenario) {
-  const auto [seed, workload, balances] = scenario;
+  const auto [seed, workload, balances, tiers] = scenario;
   MakePlan();
   if (balances)
     plan_.broker_defaults.insert(
@@ -54,6 +54,7 @@ SimCluster::SimCluster(const Scenario& scenario, SeedArguments::Log log)
   const bool undeletes = seed % 13 >= 11 && workload == Workload::kPlain;
   if (undeletes) plan_.broker_defaults["delete.topic.grace.ms"] = "800";
   if (workload != Workload::kPlain) PlanTransactions(seed);
+  if (tiers) PlanTiering();
   if (seed % 7 < 2) plan_.broker_defaults["scrub.interval.ms"] = "2500";
   // Workers take every batch and group commit, or only the larger ones.
   if (seed % 11 == 0) plan_.job_bytes_min = 1;
@@ -65,24 +66,25 @@ SimCluster::SimCluster(const Scenario& scenario, SeedArguments::Log log)
   }
   wires_ = std::make_unique<SimWires>(*clients_, clients_rng_,
                                       [this](BrokerId id) { return PortOf(id); });
-  load_ = std::make_unique<ClusterLoad>(
-      ClientWorld{.loop = *clients_,
-                  .rng = clients_rng_,
-                  .wires = *wires_,
-                  .oracle = oracle_,
-                  .report = report_,
-                  .batch_bytes_max = plan_.journal.EntryBytesMax(),
-                  .brokers = static_cast<std::int32_t>(scenario_.founders()),
-                  .keyed = scenario_.keyed(),
-                  .trims = seed % 5 == 4,
-                  .expires = scenario_.expires() && workload == Workload::kPlain,
-                  .grows = seed % 5 == 2 && workload == Workload::kPlain,
-                  .undeletes = undeletes,
-                  .transactions = workload != Workload::kPlain,
-                  .queues = workload == Workload::kQueues,
-                  .before_upgrade = plan_.founding_version < metadata::kVersionOfTransactions,
-                  .before_share_groups = scenario_.upgrades_to_queues(),
-                  .log = &log_});
+  load_ = std::make_unique<ClusterLoad>(ClientWorld{
+      .loop = *clients_,
+      .rng = clients_rng_,
+      .wires = *wires_,
+      .oracle = oracle_,
+      .report = report_,
+      .batch_bytes_max = plan_.journal.EntryBytesMax(),
+      .brokers = static_cast<std::int32_t>(scenario_.founders()),
+      .keyed = scenario_.keyed(),
+      .trims = seed % 5 == 4 || (tiers && seed % 5 == 1),
+      .expires = (scenario_.expires() || (tiers && seed % 5 == 2)) && workload == Workload::kPlain,
+      .grows = seed % 5 == 2 && workload == Workload::kPlain && !tiers,
+      .undeletes = undeletes,
+      .transactions = workload != Workload::kPlain,
+      .queues = workload == Workload::kQueues,
+      .tiers = tiers,
+      .before_upgrade = plan_.founding_version < metadata::kVersionOfTransactions,
+      .before_share_groups = scenario_.upgrades_to_queues(),
+      .log = &log_});
   if (workload == Workload::kQueues)
     queues_ = std::make_unique<QueueLoad>(load_->world(), *load_->transactions());
 }
@@ -132,6 +134,22 @@ void SimCluster::PlanTransactions(std::uint64_t seed) {
                             {"min.cleanable.dirty.ratio", "0.1"},
                             {"segment.ms", "1500"}};
   }
+}
+
+void SimCluster::PlanTiering() {
+  bucket_ = std::make_unique<SimBucket>(scheduler_, rng_.Next());
+  plan_.bucket = bucket_.get();
+  plan_.storage_cache_bytes = rng_.Chance(0.3) ? 1 << 20 : 4 << 20;
+  plan_.founding_version =
+      scenario_.upgrades_to_tiering() ? metadata::kVersionOfTiering - 1 : metadata::kFormatVersion;
+  plan_.broker_defaults.insert(
+      {{"kronika.storage.delete.grace.ms", std::to_string(kDeleteGrace.count())},
+       {"kronika.storage.interval.ms", std::to_string(kMarkInterval.count())}});
+  plan_.topic_defaults.insert({{"kronika.remote.upload.interval.ms", "100"},
+                               {"local.retention.bytes", rng_.Chance(0.3) ? "5000" : "-2"},
+                               {"local.retention.ms", rng_.Chance(0.5) ? "1" : "1000"},
+                               {"remote.storage.enable", "true"},
+                               {"segment.ms", "1000"}});
 }
 
 void SimCluster::StartJoiner() {

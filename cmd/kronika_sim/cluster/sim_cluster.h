@@ -33,6 +33,8 @@ class SimCluster : public SimEnvironment {
   ClusterLoad& load() { return *load_; }
   // Null but in the seeds of `kronika-sim queues`.
   QueueLoad* queues() { return queues_.get(); }
+  // Only in the seeds of `kronika-sim tiering`.
+  SimBucket& bucket() { return *bucket_; }
   Oracle& oracle() { return oracle_; }
   void RunFor(Duration duration) { scheduler_.RunFor(duration); }
   bool RunUntilTrue(const std::function<bool()>& condition, Duration limit) {
@@ -77,12 +79,14 @@ class SimCluster : public SimEnvironment {
  private:
   void MakePlan();
   void PlanTransactions(std::uint64_t seed);
+  void PlanTiering();
   SimPort* PortOf(BrokerId id);
 
   static constexpr std::int32_t kCoordinatorPartitions = 2;  // of groups, and of transactions
 
   const Scenario scenario_;
   ClusterPlan plan_;
+  std::unique_ptr<SimBucket> bucket_;
   SimBrokers brokers_;
   std::unique_ptr<SimBroker> joiner_;
   std::unique_ptr<SimLoop> clients_;

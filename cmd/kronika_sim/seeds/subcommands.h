@@ -23,6 +23,7 @@ int RunCore(const std::vector<std::string>& arguments);
 int RunCluster(const std::vector<std::string>& arguments);
 int RunTransactions(const std::vector<std::string>& arguments);
 int RunQueues(const std::vector<std::string>& arguments);
+int RunTiering(const std::vector<std::string>& arguments);
 int RunBalance(const std::vector<std::string>& arguments);
 int RunRecovery(const std::vector<std::string>& arguments);
 int RunOperator(const std::vector<std::string>& arguments);

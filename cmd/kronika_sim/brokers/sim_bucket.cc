@@ -1,0 +1,47 @@
+// See sim_bucket.h.
+#include "cmd/kronika_sim/brokers/sim_bucket.h"
+
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/crc32c.h"
+
+namespace kronika::sim {
+namespace {
+
+class WatchedStore final : public ObjectStore {
+ public:
+  WatchedStore(SimBucket& bucket, Loop& loop) : bucket_(bucket), store_(bucket.fake, loop) {}
+
+  void Put(std::string key, Slices body, Done<void> done) override {
+    bucket_.on_request(ObjectCall::kPut, key);
+    store_.Put(std::move(key), std::move(body), std::move(done));
+  }
+  void Get(std::string key, ByteRange range, Done<Slice> done) override {
+    bucket_.on_request(ObjectCall::kGet, key);
+    if (bucket_.missing_class == crc32c::Value(AsBytes(key)) % SimBucket::kKeyClasses)
+      key += ".missing";
+    store_.Get(std::move(key), range, std::move(done));
+  }
+  void List(ListRequest request, Done<ObjectPage> done) override {
+    store_.List(std::move(request), std::move(done));
+  }
+  void Delete(std::string key, Done<void> done) override {
+    bucket_.on_request(ObjectCall::kDelete, key);
+    store_.Delete(std::move(key), std::move(done));
+  }
+  const std::string& location() const override { return store_.location(); }
+  ObjectCallCounts counts(ObjectCall call) const override { return store_.counts(call); }
+
+ private:
+  SimBucket& bucket_;
+  FakeObjectStore store_;
+};
+
+}  // namespace
+
+std::unique_ptr<ObjectStore> SimBucket::Connect(Loop& broker_loop) {
+  return std::make_unique<WatchedStore>(*this, broker_loop);
+}
+
+}  // namespace kronika::sim
