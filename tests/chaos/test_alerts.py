@@ -298,7 +298,8 @@ class Bucket(AlertTest):
         super().setUpClass()
 
     def test_a_stopped_store(self):
-        configs = ("remote.storage.enable=true", "kronika.remote.upload.interval.ms=100", "local.retention.bytes=1", f"segment.bytes={MIB}")
+        configs = ("remote.storage.enable=true", "kronika.remote.upload.interval.ms=100", "local.retention.bytes=1", f"segment.bytes={MIB}",
+                   "retention.ms=-1")
         topic = self.create(*(word for config in configs for word in ("-c", config)))
         connection = self.connect(0)
         for _ in range(8):

@@ -115,8 +115,9 @@ class Owner(unittest.TestCase):
         self.store.start()
         await_rights(cluster, "delete")
         wait_for(lambda: describe(cluster)["partitions"][0]["pending_bytes"] == 0, 60, "the record is uploaded")
-        (shown,) = json.loads(cluster.get(0, "/console/api/partitions?topic=orders"))["partitions"]
-        self.assertEqual(describe(cluster)["remote_bytes"], shown["remote_bytes"])
+        view = f"http://127.0.0.1:{cluster.admin_port(0)}/console/api/partitions"
+        (shown,) = json.loads(run(["curl", "-sS", "-H", "X-Kronika-Console: 1", "-d", "topic=orders", view]).stdout)["partitions"]
+        self.assertEqual(describe(cluster)["remote_bytes"], int(shown["remote_bytes"]))
 
 
 if __name__ == "__main__":
