@@ -25,7 +25,7 @@ std::optional<metadata::OwnerMark> ParseMark(const Uuid& cluster, std::string_vi
   const auto take = [&rest](int base) {
     std::uint64_t number = 0;
     const std::size_t length = std::min(rest.find('-'), rest.size());
-    std::from_chars(rest.data(), rest.data() + length, number, base);
+    std::from_chars(rest.begin(), rest.begin() + length, number, base);
     rest.remove_prefix(std::min(length + 1, rest.size()));
     return number;
   };
