@@ -62,7 +62,10 @@ Status AdoptOrigins(Image& next, const Topic& created) {
 // A node file's default may have made any topic a tiered one, so its configs do not count.
 void ReleaseFolders(Image& next, const Topic& deleted) {
   if (!next.ownership.marks.empty()) next.released.Set({next.cluster, deleted.id}, next.applied);
-  for (const TopicFolder& origin : deleted.origins) next.released.Set(origin, next.applied);
+  // Else a claim that comes years after a rehearsal would empty the folders of a living cluster.
+  for (const TopicFolder& origin : deleted.origins) {
+    if (next.ownership.claimed.contains(origin.cluster)) next.released.Set(origin, next.applied);
+  }
 }
 
 }  // namespace kronika::metadata

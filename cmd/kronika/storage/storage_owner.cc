@@ -128,7 +128,8 @@ std::string WhatAClaimAllows(const ShownStorage& shown, bool own_only) {
   if (own_only) return out;
   for (const std::string& origin : shown.origin_ids) {
     out += fmt::format(
-        " It will also delete what it adopted from cluster {}, as retention or deletion asks. If "
+        " It will also delete from the topics that it adopted from cluster {}, later uploads "
+        "included, as retention or deletion asks. If "
         "that cluster still runs, it stops uploading and loses those records; --own-only leaves it "
         "alone.",
         origin);

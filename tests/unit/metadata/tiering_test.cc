@@ -142,6 +142,7 @@ TEST_F(TieringRulesTest, AdoptingNeedsAlterOnTheCluster) {
 TEST_F(TieringRulesTest, AReleasedFolderCanBeAdoptedAgainUntilItsClusterIsClaimed) {
   EXPECT_EQ(Adopt("t", origin.ToString()), "");
   Delete("t");
+  EXPECT_TRUE(world.image->released.empty());
   EXPECT_EQ(Adopt("t", origin.ToString()), "");
   EXPECT_TRUE(world.image->released.empty());
   world.Must({BucketClaimed{{1, 2, 3}, {origin.cluster}}});

@@ -245,13 +245,18 @@ TEST_F(BucketOwnerTest, ARehearsedRestoreDeletesNothingOfItsSource) {
   Fill(surveys, 2);
   Node restored(bucket, Founded(kSecond));
   restored.Create(kPayments, {{kFirst, kOrders}});
-  restored.Delete(kPayments);
   restored.Claim(BucketClaim::Reach::kOwn);
+  scheduler.RunFor(kLong);
+  EXPECT_FALSE(restored.owner.MayDelete(kFirst));
+  restored.Delete(kPayments);
+  restored.Claim();
   scheduler.RunFor(kLong);
   EXPECT_EQ(Count(orders) + Count(surveys), 7);
   EXPECT_EQ(first->May(), "delete");
+  restored.Create(kOrders, {{kFirst, kOrders}});
   restored.Claim();
   EXPECT_TRUE(Ever(*first, "nothing", 2s));
+  restored.Delete(kOrders);
   scheduler.RunFor(kLong);
   EXPECT_EQ(Count(orders) + Count(surveys), 0);
   EXPECT_TRUE(restored.image->ownership.claimed.empty());
@@ -263,9 +268,10 @@ TEST_F(BucketOwnerTest, AnOriginWithOtherTopicsKeepsItsSurveys) {
   Fill(surveys, 2);
   Node restored(bucket, Founded(kSecond));
   restored.Create(kPayments, {{kFirst, kOrders}});
-  restored.Delete(kPayments);
   restored.Claim();
-  scheduler.RunFor(2 * kLong);
+  scheduler.RunFor(kLong);
+  restored.Delete(kPayments);
+  scheduler.RunFor(kLong);
   EXPECT_TRUE(restored.image->ownership.claimed.empty());
   EXPECT_EQ(Count(wal::TopicPrefix(kFirst, kPayments)) + Count(surveys), 5);
 }
