@@ -76,12 +76,15 @@ class Copy {
 
   // Its error is none, or that the offset is out of range.
   Result<client::Fetched> Fetch() {
+    // For the broker's download from its bucket, or else for a marker.
+    const client::Milliseconds wait = position_ < end_
+                                          ? leaders_.cluster().options().request_timeout / 4
+                                          : client::Milliseconds(IsDone() ? 0 : 200);
     const client::FetchCall call{.topic = task_.topic.name,
                                  .topic_id = leaders_.topic().id,
                                  .partitions = {{task_.partition, position_}},
                                  .partition_bytes_max = kFetchBytes,
-                                 // For a marker, or for the broker's download from its bucket.
-                                 .wait_max = client::Milliseconds(IsDone() ? 0 : 200)};
+                                 .wait_max = wait};
     client::Fetched out;
     const auto ask = [&](client::Connection& leader, client::Moment deadline) -> Status {
       KRONIKA_TRY(client::SendFetch(leader, call, deadline));

@@ -187,6 +187,9 @@ class TopicRestore {
   Status AskAboutCreation() {
     Status asked = client::CreateTopic(cluster_, Wanted(true));
     if (asked || asked.error().code != ErrorCode::kInvalidArgument || !IsTiered()) return asked;
+    client::NewTopic only_tiered = Wanted(true);
+    only_tiered.configs = {{std::string(metadata::kRemoteStorageConfig), "true"}};
+    if (client::CreateTopic(cluster_, only_tiered)) return asked;  // another config is wrong
     DropTiering();
     KRONIKA_TRY(client::CreateTopic(cluster_, Wanted(true)));
     if (!topic_.origins.empty()) {

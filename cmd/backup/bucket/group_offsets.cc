@@ -24,7 +24,7 @@ std::vector<std::string> PartitionsBehind(const StoredSurvey& survey, const Stor
   for (const auto& [name, restored] : ranges) {
     const SurveyedTopic& now = newest.topics.at(name);
     const StoredTopic* then = survey.Find(name, now.id);
-    if (then == nullptr || !now.uploads || !survey.topics.at(name).uploads) continue;
+    if (then == nullptr || !now.uploads) continue;
     for (std::size_t at = 0; at < then->partitions.size(); ++at) {
       const client::TopicPartition where{name, static_cast<std::int32_t>(at)};
       const std::int64_t whole_to = at < restored.size() ? restored[at].whole_to : 0;

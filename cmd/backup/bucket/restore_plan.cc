@@ -80,7 +80,11 @@ class Planner {
       return Fail(ErrorCode::kInvalidArgument,
                   "choose one of its clusters with --from-cluster=ID:" + found, bucket_.location());
     std::tie(source_, surveys_) = std::move(*all.begin());
-    return {};
+    std::erase_if(surveys_, [&](const auto& each) {
+      return each.name.history.generation > uploads_.generation_max;
+    });
+    if (!surveys_.empty()) return {};
+    return Fail(ErrorCode::kNotFound, "the cluster has no survey that is so old", "--generation");
   }
 
   // The newest that is not taken yet and can be read.
@@ -89,9 +93,9 @@ class Planner {
       KRONIKA_TRY(watcher_.Passed(0, 0));
       auto survey = ReadSurvey(bucket_, surveys_.back());
       if (survey) {
-        const auto history = surveys_.back().name.history;
+        history_ = surveys_.back().name.history;
         surveys_.pop_back();
-        std::erase_if(surveys_, [&](const auto& each) { return each.name.history != history; });
+        std::erase_if(surveys_, [&](const auto& each) { return each.name.history != history_; });
         return std::move(*survey);
       }
       if (!IsOfOneObject(survey.error())) return std::unexpected(survey.error());
@@ -111,7 +115,8 @@ class Planner {
       searches_.back().queries.push_back({.name = fmt::format("{}-{}", topic.name, number),
                                           .folder = {source_, surveyed.id, number},
                                           .start = log.start,
-                                          .copies = copies});
+                                          .copies = copies,
+                                          .generation_max = uploads_.generation_max});
       ++number;
     }
     const std::string& name = choices_.topics.empty() ? topic.name : choices_.topics.at(topic.name);
@@ -197,8 +202,17 @@ class Planner {
            .youngest_ms = found.youngest_ms,
            .lost = surveyed.end - surveyed.start - (within(log.end) - within(log.start)),
            .adopted = IsAdopted(log)});
+      const bool forked =
+          search.surveyed.uploads && log.start < log.end && found.history != history_;
+      if (forked) {
+        watcher_.Warn(
+            fmt::format("{}: a claim or a recovery lies between its last upload and the newest "
+                        "survey, so it may have other records than the groups had read",
+                        search.queries[at].name));
+      }
       ranges_[topic.name].push_back(
-          {log.start, log.end, std::min(log.end, log.remote->facts->first_aborted)});
+          {log.start, log.end,
+           forked ? log.start : std::min(log.end, log.remote->facts->first_aborted)});
       search.mark.pins.push_back(found.last);
       for (const auto& folder : found.adopted)
         origins.insert(folder.cluster.ToString() + "/" + folder.topic.ToString());
@@ -246,6 +260,7 @@ class Planner {
   Uuid source_;
   ListedSurveys surveys_;  // not taken yet
   StoredSurvey newest_;
+  SurveyName::History history_;  // of the surveys that are taken
   std::vector<TopicSearch> searches_;
   RestoredRanges ranges_;
   RestorePlan plan_;

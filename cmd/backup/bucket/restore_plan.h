@@ -15,6 +15,7 @@ struct UploadChoices {
   std::optional<Uuid> cluster = std::nullopt;  // none: the only one beside the new cluster
   bool copies = false;                         // no object is adopted
   bool newest_offsets = false;                 // even if the uploads do not reach their survey
+  std::uint64_t generation_max = UINT64_MAX;   // what came after a later recovery is left out
 };
 
 struct PartitionPlan {

@@ -71,6 +71,7 @@ class LogSearch final : private Watcher {
     std::optional<Error> damage;
     for (const ListedExtent& last : listed_) {
       if (query_.last && query_.last != PinOf(last.name)) continue;
+      if (last.name.generation.value > query_.generation_max) continue;
       const auto broken = broken_from_.find(last.chain());
       if (broken != broken_from_.end() && last.end() >= broken->second) continue;
       auto found = EndingWith(last);
@@ -80,6 +81,7 @@ class LogSearch final : private Watcher {
       if (damage)
         Warn(fmt::format("it ends earlier, at offset {}, because of {}", last.end(),
                          damage->Describe()));
+      (*found)->history = {last.name.claim, last.name.generation.value};
       (*found)->last = PinOf(last.name);
       return std::move(**found);
     }
@@ -177,12 +179,23 @@ class LogSearch final : private Watcher {
     return out;
   }
 
+  // Of the extent that begins first. One without batches, or one that was never committed, may end
+  // where that one does.
+  Result<Trailer> ReadFirstTrailer(const ListedExtents& listed) {
+    KRONIKA_ASSIGN(Trailer first, ReadTrailer(listed.front()));
+    for (std::size_t at = 1; at < listed.size() && listed[at].end() == listed[0].end(); ++at) {
+      KRONIKA_ASSIGN(Trailer other, ReadTrailer(listed[at]));
+      if (other.extent.span.base_offset < first.extent.span.base_offset) first = std::move(other);
+    }
+    return first;
+  }
+
   // Passes what is deleted at the front, and warns of what is missing elsewhere. Gives the time
   // from which retention counts for the first extent.
   Result<std::int64_t> FitToListing(Catalog& catalog) {
     KRONIKA_ASSIGN(const auto listed, ListChain(catalog));
     const auto first = listed.empty() ? Trailer{.extent = {.span = {catalog.end_offset()}}}
-                                      : ReadTrailer(listed.front());
+                                      : ReadFirstTrailer(listed);
     if (!first && !IsOfOneObject(first.error())) return std::unexpected(first.error());
     if (!first) {
       Warn("its oldest records cannot be read: " + first.error().Describe());

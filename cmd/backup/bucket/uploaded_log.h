@@ -9,6 +9,7 @@
 
 #include "cmd/backup/bucket/bucket.h"
 #include "cmd/backup/bucket/restore_mark.h"
+#include "cmd/backup/bucket/survey_names.h"
 #include "cmd/backup/formats/remote_log.h"
 
 namespace kronika::backup {
@@ -19,6 +20,7 @@ struct UploadQuery {
   std::int64_t start = 0;                        // the log starts here, or later
   bool copies = false;                           // also what could be adopted
   std::optional<ExtentPin> last = std::nullopt;  // none: the newest extent
+  std::uint64_t generation_max = UINT64_MAX;
 };
 
 struct UploadedLog {
@@ -26,6 +28,7 @@ struct UploadedLog {
   ExtentPin last = kNoExtent;
   std::int64_t youngest_ms = -1;  // of its last extents; -1: it is empty
   std::vector<wal::RemoteFolder> adopted = {};
+  SurveyName::History history = {};  // of its last extent
 
   static UploadedLog EmptyAt(std::int64_t offset);
 };

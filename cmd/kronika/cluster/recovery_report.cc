@@ -132,6 +132,13 @@ std::vector<std::string> NotesOn(const RecoveryPlan& plan) {
   }
   note("These partitions have no sound replica left, and begin empty at offset 0",
        FirstNames(PartitionsThatAre(plan, Kind::kEmpty)));
+  if (!plan.image->ownership.marks.empty()) {
+    out.push_back(
+        fmt::format("The bucket may have records of tiered topics that are lost here. Before its "
+                    "retention deletes them, `kronika restore s3://... --from-cluster={} "
+                    "--generation={} --topic OLD=NEW` copies them.",
+                    plan.image->cluster.ToString(), plan.image->generation.value - 1));
+  }
   note("Damaged or longer replicas of these partitions are deleted (--format wide says where)",
        FirstNames(PartitionsWhere(plan, [](const auto& fate) { return !fate.dropped.empty(); })));
   note("The newest metadata does not have these topics, and their data is deleted",
@@ -204,7 +211,7 @@ std::string OutcomeOf(const RecoveryPlan& plan) {
   if (!plan.image->ownership.marks.empty()) {
     out +=
         "\nNothing is deleted from the bucket, and uploads may wait, until `kronika storage "
-        "claim`.";
+        "claim --own-only`.";
   }
   auto open = PartitionsWhere(plan, [](const auto& fate) { return fate.open_transactions > 0; });
   if (!open.empty()) {

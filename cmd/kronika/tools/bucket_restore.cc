@@ -6,6 +6,7 @@
 #include "cmd/backup/bucket/bucket_backup.h"
 #include "cmd/backup/bucket/restore_plan.h"
 #include "cmd/backup/restore.h"
+#include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/kronika/storage/bucket_arguments.h"
 
@@ -36,6 +37,9 @@ class S3Bucket final : public backup::Bucket {
 Result<backup::UploadChoices> ReadUploadChoices(const Arguments& arguments) {
   backup::UploadChoices out{.copies = arguments.Has("--copy"),
                             .newest_offsets = arguments.Has("--newest-offsets")};
+  if (arguments.Has("--generation")) {
+    KRONIKA_ASSIGN(out.generation_max, ReadNumber(arguments, "--generation", {1, UINT32_MAX}));
+  }
   if (!arguments.Has("--from-cluster")) return out;
   const auto id = Uuid::Parse(arguments.Text("--from-cluster"));
   if (!id) return Fail(ErrorCode::kInvalidArgument, id.error().text, "--from-cluster");
@@ -120,7 +124,7 @@ Result<backup::Outcomes> RestoreFromBucket(const Arguments& arguments,
     return outcomes;
   report.Finish();
   PrintMessage(fmt::format(
-      "the adopted objects still belong to cluster {}, and this one deletes none of them. If that "
+      "this cluster deletes adopted objects only once it has claimed cluster {}. If that "
       "cluster is gone for good, run `kronika storage claim`; after a rehearsal, do not",
       source));
   return outcomes;

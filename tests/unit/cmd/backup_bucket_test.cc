@@ -47,7 +47,7 @@ class BackupBucket : public BackupTest, public Bucket {
       bytes += batch.text();
     }
     span.end_position = span.position + bytes.size();
-    span.last.claim = next_.span.last.claim;
+    span.last = next_.span.last;
     span.last.nonce = keys_.size();
     bytes += SealTrailer(trailer);
     objects_[keys_.emplace_back(trailer.extent.Key())] = bytes;
@@ -129,6 +129,7 @@ TEST_F(BackupBucket, ASurveyCountsOnlyIfTheUploadsReachItsEnds) {
   EXPECT_EQ(behind(SurveyAt(11, 11)), 1U) << "a transaction below its end is aborted";
   StoredSurvey old = SurveyAt(10, 10);
   EXPECT_EQ(behind(old), 0U);
+  old.topics["out"].uploads = false;  // its backlog is uploaded since
   old.topics["out"].stale = {0};
   EXPECT_EQ(behind(old), 1U);
   old.topics["out"].id = Uuid{{3}};
@@ -188,6 +189,22 @@ TEST_F(BackupBucket, AClaimOutranksALongerHistory) {
   next_.span.last.claim = 1;
   Upload({Plain(2, "b")});
   EXPECT_EQ(Describe(Find({.copies = true}).value().log), "a@0 a@1 b@2");
+}
+
+TEST_F(BackupBucket, AnExtentWithoutBatchesHidesNone) {
+  UploadMany(1);
+  next_.span.last.claim = 1;
+  Upload({});
+  EXPECT_EQ(Describe(Find({.copies = true}).value().log), "a@0");
+}
+
+TEST_F(BackupBucket, WhatARecoveryLostCanBeChosen) {
+  UploadMany(2);
+  catalog_ = {};
+  ++next_.span.last.generation.value;
+  Upload({Plain(0, "b")});
+  EXPECT_EQ(Describe(Find({.copies = true}).value().log), "b@0");
+  EXPECT_EQ(Describe(Find({.copies = true, .generation_max = 0}).value().log), "a@0 a@1");
 }
 
 TEST_F(BackupBucket, ARestoredLogIsRestoredAgain) {
