@@ -41,8 +41,7 @@ std::string_view OwnerWatch::WhyNoUploads() const {
     return "it has no recent listing of the owner marks";
   if (standing_ == Standing::kUnmarked)
     return "the controller has not written the first owner marks yet";
-  if (standing_ == Standing::kOtherPlace)
-    return "the cluster's owner marks are not in this place: compare the brokers' node files";
+  if (standing_ == Standing::kOtherPlace) return kMarksAreElsewhere;
   return {};
 }
 

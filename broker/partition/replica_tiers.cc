@@ -166,7 +166,9 @@ void ReplicaTiers::Adopt(const RestoreRequest& request, AppendDone done) {
   }
   auto restore = [this, owner = lifetime_.watch(), request, done = std::move(done)](
                      const Result<wal::RemoteLog::TrailerPtr>& newest) mutable {
-    if (!newest) return done(NotAdopted(newest.error().Describe()));
+    if (!newest)
+      return done(NotAdopted(newest.error().Describe() +
+                             "; the brokers' storage_url must be the restore's"));
     if (owner.ended() || !leader_) return done(NotLeading(nullptr, Acks::kAll));
     leader_->Restore(request, std::move(done));
   };

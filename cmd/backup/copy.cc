@@ -95,8 +95,12 @@ class Copy {
       if (out.error != KafkaError::kNone)
         return std::unexpected(client::FromKafka(out.error, name_));
       if (!out.records.empty() || position_ >= end_) return {};
-      return Fail(ErrorCode::kUnavailable, fmt::format("nothing is at offset {}", position_),
-                  name_);
+      return Fail(
+          ErrorCode::kUnavailable,
+          fmt::format(
+              "nothing came from offset {}; if the topic is tiered, see `kronika storage status`",
+              position_),
+          name_);
     };
     KRONIKA_TRY(leaders_.Call(task_.partition, ask));
     return out;

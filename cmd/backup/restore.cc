@@ -63,6 +63,15 @@ ConfigMap DefaultsOf(Cluster& cluster) {
   return out;
 }
 
+// The topic that has the name may own the very objects that are to be restored.
+std::unexpected<Error> KeptFromUploads(const std::string& topic, std::string_view why) {
+  return Fail(ErrorCode::kAlreadyExists,
+              fmt::format("{}, and a restore overwrites nothing: choose another name with --copy "
+                          "--topic OLD=NEW. Deleting the topic may delete these objects, too",
+                          why),
+              "topic " + topic);
+}
+
 // One topic on its way into the cluster.
 class TopicRestore {
  public:
@@ -77,6 +86,7 @@ class TopicRestore {
     present_mark_ = configs[std::string(metadata::kRestoreConfig)];
     if (IsTiered() && configs[std::string(metadata::kRemoteStorageConfig)] != "true") DropTiering();
     if (!present_mark_.empty()) return {};
+    if (!topic_.mark.empty()) return KeptFromUploads(topic_.name, "it exists");
     return Fail(ErrorCode::kAlreadyExists,
                 "it exists, and a restore overwrites nothing: delete it, or choose another name "
                 "with --topic OLD=NEW",
@@ -337,6 +347,8 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Wat
     KRONIKA_TRY(out.emplace_back(cluster, topic, watcher)
                     .AskCluster(others.erase(topic.name) > 0, defaults));
     const auto kept = std::ranges::find(deleted, topic.name, &client::HiddenTopic::name);
+    if (kept != deleted.end() && !topic.mark.empty())
+      return KeptFromUploads(topic.name, "`kronika topic undelete` can still bring it back");
     if (kept != deleted.end()) {
       return Fail(
           ErrorCode::kAlreadyExists,

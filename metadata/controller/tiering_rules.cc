@@ -148,7 +148,9 @@ std::optional<Refusal> Adoptions::Reserve(const TopicFolder& origin) {
   if (origin.cluster == image.cluster)
     return refuse("they are this cluster's own; restore into a new cluster");
   if (image.released.Find(origin) && image.ownership.claimed.contains(origin.cluster))
-    return refuse("their topic was deleted, and they are being removed");
+    return refuse(
+        "their topic was deleted, and they are being removed; until "
+        "kronika.storage.delete.grace.ms has passed, --copy saves their records");
   if (taken_.empty()) {
     image.topics.ForEach([&](const Uuid&, const TopicPtr& topic) {
       taken_.insert(topic->origins.begin(), topic->origins.end());

@@ -1,5 +1,6 @@
 // See storage_owner.h.
 #include "cmd/kronika/storage/storage_owner.h"
+#include "broker/bucket/marks.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -144,6 +145,13 @@ int ClaimStorage(const Arguments& arguments) {
   if (!text) return OperationError(text.error());
   const ShownStorage shown = ParseStorage(*text);
   PrintStorageForPeople(shown, Format::kTable);
+  if (text->contains(broker::kMarksAreElsewhere) && !arguments.Has("--without-marks")) {
+    return OperationError(
+        {ErrorCode::kInvalidArgument,
+         "a broker does not find the cluster's owner marks: compare its storage_url with the place "
+         "of the objects. A claim elsewhere would split the logs between the two. If the place is "
+         "right, give --without-marks"});
+  }
   const bool own_only = arguments.Has("--own-only");
   const bool confirmed = arguments.Has("--yes");
   const bool can_ask = isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
@@ -169,6 +177,8 @@ CommandList StorageOwnerCommands() {
            .help = "Make this cluster the owner of its objects, after a restore, recovery or copy",
            .options = WithAdminOptions(
                {{.name = "--own-only", .help = "Leave out the clusters that it was restored from"},
+                {.name = "--without-marks",
+                 .help = "Also if a broker does not find the cluster's marks"},
                 {.name = "--yes", .help = "Do not ask"}}),
            .run = &ClaimStorage}};
 }

@@ -97,11 +97,21 @@ class Owner(unittest.TestCase):
             wait_for(lambda text=why: text in cluster.log(odd) and cluster.ready(odd), 60, "its log says what is wrong")
             await_rights(cluster, *("nothing" if broker == odd else "delete" for broker in range(3)))
             self.assertEqual(1, cluster.metric(odd, "kronika_storage_unreached"))
-            self.assertIn(why, storage(cluster, "claim", "--yes", broker=odd, check=False).stderr)
+            self.assertIn(why, storage(cluster, "claim", "--yes", "--without-marks", broker=odd, check=False).stderr)
         self.assertEqual({}, self.store.list("other"))
         storage(cluster, "claim", "--yes", broker=3 - odd)
         cluster.command("topic", "delete", "--now", "orders")
         wait_for(lambda: not self.extents(), 60, "the deleted topic's folder is empty")
+
+    @repeats("BucketOwnerTest")
+    def test_a_mistyped_prefix_is_not_claimed(self):
+        cluster = self.start_with_a_tiered_topic(1)
+        cluster.stop()
+        cluster.configure(0, **self.store.settings("tset"))
+        cluster.start()
+        wait_for(lambda: "not in this place" in storage(cluster, "status").stdout, 60, "the broker has listed its prefix")
+        self.assertIn("--without-marks", storage(cluster, "claim", "--yes", check=False).stderr)
+        self.assertEqual({}, self.store.list("tset"))
 
     @repeats("BucketOwnerTest")
     def test_an_outage_shows_and_heals_by_itself(self):
