@@ -175,7 +175,7 @@ class LogSearch final : private Watcher {
       }
       to = from;
     }
-    std::ranges::stable_sort(out, {}, &ListedExtent::end);
+    std::ranges::sort(out, {}, &ListedExtent::end);
     return out;
   }
 

@@ -229,6 +229,30 @@ class FromGarage(unittest.TestCase):
         self.assertLess(sum(each.stat().st_size for each in new.data(0).rglob("of-*/*.log")), 1e6)
 
     @long_form
+    def test_many_partitions_that_defaults_made_tiered(self):
+        old, new = self.start(), self.start()
+        old.command("config", "set", "remote.storage.enable=true", "log.cleanup.policy=compact")
+        create(old, "prices", TIERED[1:])
+        create(old, "wide", (*TIERED[1:], "cleanup.policy=delete"), partitions=300)
+        fill(old, "prices", 100)
+        fill(old, "wide", 5000, keys=5000)
+        self.await_uploads(old, new)
+        self.restore(new)
+        self.assertEqual((fold(new, "prices"), fold(new, "wide")), (fold(old, "prices"), fold(old, "wide")))
+        self.assertLessEqual({("cleanup.policy", "compact"), ("remote.storage.enable", "true")}, backups.own_configs(new, "prices").items())
+        self.assertIn("choose one", self.restore(self.start(), check=False).stderr)  # each has more keys than a page
+
+    @long_form
+    def test_old_surveys_are_thinned_out(self):
+        cluster = self.start()
+        folder = f"{self.prefix}/{cluster.status(0)['broker']['cluster']}/surveys/"
+        first = min(wait_for(lambda: self.store.list(folder), 60, "a survey is there"))
+        for number in range(2, 200):
+            self.store.put(first.replace("-000000000001-", f"-{number:012}-"), self.store.get(first))
+        wait_for(lambda: len(self.store.list(folder)) < 80, 60, "the old ones are deleted")
+        self.assertIn(first, self.store.list(folder))
+
+    @long_form
     def test_surveys_need_no_password_and_a_restore_locks_nobody_out(self):
         old, new = self.start(3, kind=Secured, protocols=("SASL_SSL", "SSL")), self.start()
         old.add_user("alice")
