@@ -65,7 +65,10 @@ bool Corruption::FlipBit(SimBroker& victim) {
       victim.Start();
     }
     AwaitRepair(victim);
-    if (victim.repairs() > copies && !file.was_compacted && !file.path.ends_with(".sums"))
+    // The peers of a tiered log may have dropped the chunk that would repair its last segment.
+    const bool may_need_copy = file.was_compacted || file.path.ends_with(".sums") ||
+                               (cluster_.scenario().tiers && file.path.ends_with(".log"));
+    if (victim.repairs() > copies && !may_need_copy)
       cluster_.Violation(fmt::format("a bit in {} cost a new copy of the partition", file.path));
     cluster_.Count(victim.repairs() > copies ? "replicas copied anew for a bit"
                                              : "bits without a new copy");
