@@ -5,7 +5,7 @@ kronika_library(kronika_backup_files
     formats/kafka_directory.cc formats/kafka_metadata.cc formats/kafka_offsets.cc formats/contents.cc import.cc
   DEPS kronika_client kronika_metadata kronika_partition_log fmt::fmt)
 kronika_library(kronika_backup
-  SOURCES leaders.cc survey.cc tenants.cc copy.cc backup.cc export.cc load.cc settings.cc choose.cc parallel.cc restore.cc
+  SOURCES leaders.cc survey.cc tenants.cc copy.cc backup.cc export.cc load.cc settings.cc choose.cc parallel.cc restore.cc restore_groups.cc
   DEPS kronika_backup_files kronika_lockout)
 kronika_library(kronika_backup_bucket
   SOURCES bucket/bucket.cc bucket/bucket_backup.cc bucket/stored_survey.cc bucket/survey_names.cc bucket/group_offsets.cc
