@@ -151,6 +151,7 @@ void Uploader::Put(const wal::PartitionLog& log) {
   if (std::exchange(upload_->removals, removals) != removals &&
       !wal::MayContinueAt(bounds.removal_horizon, extent.span.base_offset))
     return End();
+  if (!MayUpload()) return End();
   Slices object = upload_->builder.Finish(
       {.last_append_time_ms = wal::LastAppendTime(log), .compacted_to = bounds.compacted_to});
   // The store keeps the bytes, and with them the slot, even if this leader's term ends.

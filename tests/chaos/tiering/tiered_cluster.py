@@ -53,7 +53,7 @@ class TieredTest(ChaosTest):
     def await_uploads(self, topic, seconds=60):
         for partition in range(self.PARTITIONS):
             end = self.offset(topic, partition, END)
-            wait_for(lambda p=partition, e=end: self.offset(topic, p, PENDING_UPLOAD) >= e, seconds, f"{topic}-{partition} is uploaded", 0.2)
+            wait_for(lambda p=partition, e=end: self.offset(topic, p, PENDING_UPLOAD) >= e, seconds, f"{topic}-{partition} is uploaded")
 
     def extents(self):
         return {key: size for key, size in self.store.list().items() if "/topics/" in key}
