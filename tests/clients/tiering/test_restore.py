@@ -14,9 +14,10 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import backups
 import clients
 import object_stores
+import results
 from backups import EARLIEST, LATEST, bootstrap_of, offset_of
 from cluster import BINARY, PEER_IS_KAFKA, SMALL_JOURNAL, Kronika, repeats
-from process import Process, wait_for
+from process import Process, run, wait_for
 from secured import Secured
 
 DEFAULTS = ("{offsets.topic.num.partitions: 3, transaction.state.log.num.partitions: 1, kronika.storage.interval.ms: 200, "
@@ -185,6 +186,30 @@ class FromGarage(unittest.TestCase):
             self.assertEqual(values(cluster, "payments"), ["committed", "0"])
 
     @long_form
+    def test_after_a_claim_retention_and_deletion_empty_the_folders(self):
+        def claim(cluster):
+            run([BINARY, "storage", "claim", "--yes", "--admin", f"127.0.0.1:{cluster.admin_port(0)}"])
+        old, new = self.start(), self.start()
+        source = old.status(0)["broker"]["cluster"]
+        for topic in ("expires", "deleted"):
+            create(old, topic)
+            fill(old, topic, 10)
+        self.await_uploads(old, new)
+        uploaded = len(self.extents(source))
+        claim(old)
+        wait_for(lambda: len(self.extents(source)) == uploaded + 2, 60, "each partition has uploaded its catalog")
+        self.await_uploads(old, new)
+        before = backups.records(old, "expires")
+        self.wipe(old)
+        self.assertNotIn("warning", self.restore(new).stderr)
+        self.assertEqual(backups.records(new, "expires"), before)
+        claim(new)
+        self.assertIn("may delete these objects", self.restore(new, check=False).stderr)
+        new.command("topic", "alter", "expires", "--config=retention.ms=1")
+        new.command("topic", "delete", "deleted", "--now")
+        wait_for(lambda: not any("/topics/" in key for key in self.store.list(f"{self.prefix}/")), 60, "no extent is left", 0.3)
+
+    @long_form
     def test_a_rehearsal_goes_on_after_an_interruption_and_deletes_nothing(self):
         old, new = self.start(), self.start()
         topics = {"orders": TIERED, "events": TIERED, "prices": (*TIERED, "cleanup.policy=compact")}
@@ -313,4 +338,4 @@ class FromSeaweedFs(FromGarage):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    results.main()

@@ -84,9 +84,9 @@ TEST_F(TieringRulesTest, SwitchingOffNeedsTheTopicsOwnConsent) {
   EXPECT_EQ(Create("t", {on}), "");
   EXPECT_TRUE(Alter("t", {off}).contains("delete.on.disable"));
   EXPECT_EQ(Alter("t", {off, {"remote.log.delete.on.disable", "true"}}), "");
+  EXPECT_FALSE(Remote("t").deletes_uploaded) << "another node file may tier it";
+  EXPECT_EQ(Alter("t", {{"remote.storage.enable", "false"}}), "");
   EXPECT_TRUE(Remote("t").deletes_uploaded);
-  EXPECT_EQ(Create("unsaid", {{"remote.log.delete.on.disable", "true"}}), "");
-  EXPECT_FALSE(Remote("unsaid").deletes_uploaded) << "another node file may tier it";
   EXPECT_EQ(Alter("", {on}), "");
   EXPECT_EQ(Create("by-default", {}), "");
   EXPECT_TRUE(Alter("", {off}).contains("by-default"));
