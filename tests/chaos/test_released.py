@@ -12,6 +12,7 @@ with the identities of two terms and the scrubber's record. generation-2.tar.xz 
 metadata-8.tar.xz has the first, and large batches that the journal of the killed broker only refers to.
 metadata-9.tar.xz has the first, pinned, in the balance mode `repair`. metadata-10.tar.xz has the first, quotas and a group's config.
 metadata-11.tar.xz has the first, and a share group with accepted records and a dead letter that is due.
+metadata-12.tar.xz has the first, a tiered topic with its objects, owner marks of a claim, and a released folder.
 The test makes each only where the file is missing and REWRITE=1 is set.
 """
 
@@ -29,6 +30,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
+import object_stores
 import ports
 import results
 import stepped
@@ -50,6 +52,8 @@ def produce(port, topic, values):
 class SampleTest(unittest.TestCase):
     """A subclass names its SAMPLE, the number of its BROKERS, and their DEFAULTS."""
 
+    MORE_KEYS = ()  # lines of the node files
+
     def setUp(self):
         folder = tempfile.TemporaryDirectory(prefix="kronika-test-")
         self.addCleanup(folder.cleanup)
@@ -70,7 +74,7 @@ class SampleTest(unittest.TestCase):
                 f"node_id: {i + 1}", f"data_dir: {file.parent}/data", f"listeners: PLAINTEXT://127.0.0.1:{self.port + i}",
                 f"peer_listener: 127.0.0.1:{self.port + 100 + i}", f"admin_listener: 127.0.0.1:{self.port + 552 + i}",
                 f"cluster_peers: {peers}", "journal_files: 4", "journal_file_bytes: 16MiB",
-                f"broker_defaults: {self.DEFAULTS}", "")))
+                f"broker_defaults: {self.DEFAULTS}", *self.MORE_KEYS, "")))
             self.brokers.append(Process([*program, "start", "--config", file], file.parent / "log"))
         wait_for(lambda: all(self.get(i, "/readyz").startswith(until) for i in range(self.BROKERS)), 30, f"the brokers say {until}")
 
@@ -143,6 +147,7 @@ class Released(SampleTest):
 
 class MetadataVersion4(SampleTest):
     SAMPLE = SAMPLES / "metadata-4.tar.xz"
+    PACKED = ("cluster/node0/data",)
     BROKERS = 1
     DEFAULTS = "{offsets.topic.num.partitions: 1, transaction.state.log.num.partitions: 1, offsets.retention.minutes: 100000000}"
 
@@ -157,7 +162,7 @@ class MetadataVersion4(SampleTest):
                 cls.fill(cluster)
             finally:
                 cluster.stop()
-            run(["tar", "-cJf", cls.SAMPLE, "-C", folder, "--exclude=LOG*", "cluster/node0/data"])
+            run(["tar", "-cJf", cls.SAMPLE, "-C", folder, "--exclude=LOG*", *cls.PACKED])
 
     @staticmethod
     def fill(cluster):
@@ -407,6 +412,60 @@ class MetadataVersion11(MetadataVersion4):
         self.assertEqual(["d", "e"], self.kronika(*self.WORK, "-n", "2").split())
         self.kronika("topic", "create", "dlq.jobs", "-p", "1", "-c", "errors.deadletterqueue.group.enable=true")
         wait_for(lambda: stepped.values(self.port, "dlq.jobs") == ["b"], 30, "the dead letter is written")
+
+
+@object_stores.needed
+class MetadataVersion12(MetadataVersion4):
+    SAMPLE = SAMPLES / "metadata-12.tar.xz"
+    PACKED = (*MetadataVersion4.PACKED, "cluster/objects")
+    DEFAULTS = MetadataVersion4.DEFAULTS.replace("}", ", log.retention.check.interval.ms: 200}")
+    VALUES = (*(f"{number}{LARGE}" for number in range(5)), "last")
+
+    @staticmethod
+    def upload(port, values):
+        def uploaded():
+            told = run([BINARY, "topic", "describe", "tiered", "--format", "json", "-b", f"127.0.0.1:{port}"]).stdout
+            return json.loads(told)["partitions"][0]["pending_bytes"] == 0
+        for value in values:
+            produce(port, "tiered", [value])
+            wait_for(uploaded, 30, "the record is uploaded")
+
+    @classmethod
+    def fill(cls, cluster):
+        """The first records are only in the bucket. The last upload is only in the journal, and the others are in the manifest."""
+        MetadataVersion4.fill(cluster)
+        with object_stores.Garage() as store:
+            cluster.stop()
+            cluster.configure(0, **store.settings())
+            cluster.start()
+            cluster.command("topic", "create", "tiered", "-c", "remote.storage.enable=true", "-c", "kronika.remote.upload.interval.ms=100",
+                            "-c", "retention.ms=-1", "-c", "local.retention.bytes=1", "-c", f"segment.bytes={2**20}")
+            cls.upload(cluster.port(0), cls.VALUES[:-1])
+            wait_for(lambda: not list(cluster.data(0).rglob(f"tiered-0*/{0:020}*")), 60, "the first segment is gone")
+            cluster.command("topic", "create", "gone")
+            cluster.command("topic", "delete", "--now", "gone")
+            cluster.stop()
+            cluster.start()
+            run([BINARY, "storage", "claim", "--yes", "--admin", f"127.0.0.1:{cluster.admin_port(0)}"])
+            cls.upload(cluster.port(0), cls.VALUES[-1:])
+            cluster.kill(0)
+            for key in store.list():
+                file = cluster.dir / "objects" / key
+                file.parent.mkdir(parents=True, exist_ok=True)
+                file.write_bytes(store.get(key))
+
+    def setUp(self):
+        store = self.enterContext(object_stores.Garage())
+        super().setUp()
+        self.MORE_KEYS = [f"{key}: {value}" for key, value in store.settings().items()]
+        for file in filter(Path.is_file, (self.founded / "objects").rglob("*")):
+            store.put(str(file.relative_to(self.founded / "objects")), file.read_bytes())
+
+    def assert_all_there(self):
+        super().assert_all_there()
+        self.upload(self.port, ["new"])
+        self.assertEqual([*self.VALUES, "new"], self.kronika("topic", "consume", "tiered").split())
+        self.assertIn("\nreleased ", self.get(0, "/v1/storage"))
 
 
 class Generation2(MetadataVersion4):
