@@ -2,7 +2,7 @@
 //
 // 1. It lists the marks of this cluster and of all origins, to get a claim number above them all.
 // 2. The controller commits the claim.
-// 3. It writes the claim's mark into each of those places. A claim that fails here has to be repeated.
+// 3. It writes the claim's mark into each of those places. If that fails, it has to be repeated.
 #pragma once
 
 #include <map>

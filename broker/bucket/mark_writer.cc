@@ -62,7 +62,7 @@ void MarkWriter::Write(const metadata::OwnerMark& mark) {
           }));
 }
 
-// The mark before the newest stays for listings that are late. What a failure leaves is listed again.
+// The mark before the newest stays for late listings. What a failure leaves is listed again.
 void MarkWriter::RemoveOldMarks(const Marks& listed, const metadata::OwnerMark& newest) {
   const metadata::ImagePtr image = environment_.image();
   for (const metadata::OwnerMark& mark : listed) {

@@ -22,7 +22,7 @@ std::span<const ConfigDefinition> TopicConfigs();
 // A topic has this config from its creation until its last batch is restored; the value names what
 // is restored (decision 0035).
 inline constexpr std::string_view kRestoreConfig = "kronika.restore";
-// Beside it in CreateTopics: "<cluster id>/<topic id>,...". It becomes Topic::origins, not a config.
+// Beside it in CreateTopics: "<cluster id>/<topic id>,...". It is kept as Topic::origins.
 inline constexpr std::string_view kRestoreOriginsConfig = "kronika.restore.origins";
 inline constexpr std::string_view kRemoteStorageConfig = "remote.storage.enable";
 // Rows of the table that need kVersionOfShareGroups.
