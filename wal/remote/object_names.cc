@@ -30,7 +30,7 @@ std::optional<ExtentName> ExtentName::Parse(std::string_view key) {
   std::string_view rest = name;
   const auto take = [&rest](auto& number, int base) {
     const std::size_t length = std::min(rest.find('-'), rest.size());
-    std::from_chars(rest.data(), rest.data() + length, number, base);
+    std::from_chars(rest.begin(), rest.begin() + length, number, base);
     rest.remove_prefix(std::min(length + 1, rest.size()));
   };
   ExtentName out;
