@@ -198,8 +198,8 @@ class S3Client::Call {
                 "a key has at most 1,024 letters, digits and _.- between single slashes");
   }
 
-  // The signature covers Content-MD5, which every store checks. Not all check a SHA-256 of the body,
-  // which would take most of an upload's processor time.
+  // The signature covers Content-MD5, which every store checks. Not all check a SHA-256 of the
+  // body, which would take most of an upload's processor time.
   Result<HttpRequest> UploadOf(const Slices& body) const {
     KRONIKA_ASSIGN(const auto url, ObjectUrl());
     BodyDigest md5(EVP_md5());

@@ -1,5 +1,6 @@
 // Makes the catalog of a partition with many extents of one record each, for bench/tiering.sh to
-// have a broker adopt. Of the objects it keeps only the newest, which is all that an adoption reads.
+// have a broker adopt. Of the objects it keeps only the newest, which is all that an adoption
+// reads.
 //
 //   bench_catalog EXTENTS FOLDER      writes FOLDER/catalog and FOLDER/object, and prints the key
 //

@@ -1,5 +1,5 @@
-// ReplicaLog: the committed records of one replica: its local log, its catalog, the state of producers
-// and share groups, the offsets that follow from them, and the upkeep of its segments.
+// ReplicaLog: the committed records of one replica: its local log, its catalog, the state of
+// producers and share groups, the offsets that follow from them, and the upkeep of its segments.
 //
 //   kWaitsForFolder ─────────────────────────────▶ kOpen ─▶ kDamaged
 //   kWaitsToSwap ─▶ kSwapping ─▶ kReadingState ──────▲

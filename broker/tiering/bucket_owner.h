@@ -10,7 +10,8 @@ namespace kronika::broker {
 class BucketOwner {
  public:
   virtual ~BucketOwner() = default;
-  // The store has this cluster's marks, and none of a copy of the cluster that is as far or further.
+  // The store has this cluster's marks, and none of a copy of the cluster that is as far or
+  // further.
   virtual bool MayUpload() const = 0;
   // The store is not known to be another one than the cluster uploads to.
   virtual bool MayDropLocal() const = 0;

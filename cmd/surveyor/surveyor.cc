@@ -23,7 +23,8 @@ using backup::StoredSurvey;
 constexpr Duration kLookInterval = std::chrono::seconds(1);
 constexpr client::Milliseconds kAnswerTime{5000};
 constexpr int kPausePerGathering = 4;
-// An unchanged survey is uploaded this often, so that a restore can tell how long its cluster lived.
+// An unchanged survey is uploaded this often, so that a restore can tell how long its cluster
+// lived.
 constexpr std::int64_t kUnchangedMsMax = 600'000;
 
 bool IsController(const broker::Broker& broker) {

@@ -68,8 +68,8 @@ enum class ChainKind : std::uint8_t {
 };
 
 // An uploaded extent, as the entry that commits it tells of it. The first one after a restore, a
-// recovery or a claim may have no offsets. It adds no span, and shows the next restore which catalog
-// counts.
+// recovery or a claim may have no offsets. It adds no span, and shows the next restore which
+// catalog counts.
 struct Extent {
   RemoteFolder folder;
   std::uint64_t sequence = 0;  // of the catalog that it follows
@@ -119,7 +119,8 @@ struct Catalog {
   std::uint64_t end_position() const { return spans.empty() ? 0 : spans.back().end_position; }
   // Whether replicas may lack records that only the bucket has.
   bool serves_reads() const { return kind == ChainKind::kTier && !spans.empty(); }
-  // Whether the chain has the last record of every key below its end, and reaches as far as the one before it.
+  // Whether the chain has the last record of every key below its end, and reaches as far as the one
+  // before it.
   bool is_whole() const { return end_offset() >= compacted_to; }
   // Of the last extent of a span of this chain.
   std::string KeyOf(const Span& span) const;

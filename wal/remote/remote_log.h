@@ -44,8 +44,8 @@ class RemoteLog {
       : caches_(&caches), catalog_(std::move(catalog)) {}
 
   // Offsets are at or above the catalog's start.
-  // Batches of one chunk, from the one that holds `offset` on. If compaction left none, the range is
-  // empty and at the catalog's end.
+  // Batches of one chunk, from the one that holds `offset` on. If compaction left none, the range
+  // is empty and at the catalog's end.
   void Read(std::int64_t offset, const ReadLimits& limits, Done<RemoteRange> done) const;
   // A reader got `read`: downloads what it will ask for next, below `local_start`.
   void ReadAhead(const RemoteRange& read, std::int64_t local_start) const;

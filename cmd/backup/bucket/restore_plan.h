@@ -1,6 +1,6 @@
 // RestorePlan: the Contents that a cluster's uploads come to, and what they lack.
 //
-//   newest survey ─▶ topics ─▶ each partition's log ─▶ the survey that they reach ─▶ groups' offsets
+//   newest survey ─▶ topics ─▶ each partition's log ─▶ the survey that they reach ─▶ offsets
 //
 // Blocking. It changes neither the bucket nor the cluster, which it asks only how far an
 // interrupted restore came. restore.h does the rest.

@@ -3,7 +3,8 @@
 //
 // One thread.
 // 1. No replica's local start lies above the end of its catalog (safety rule S1).
-// 2. A foreign owner mark stops all deletion until a claim; without one nobody asks for a claim (S5).
+// 2. A foreign owner mark stops all deletion until a claim; without one nobody asks for a claim
+//    (S5).
 // 3. The newest whole chain of the compacted topic folds to what was written below its end.
 #pragma once
 

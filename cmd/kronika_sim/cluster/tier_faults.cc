@@ -142,7 +142,8 @@ void TierFaults::InjectNext() {
   cluster_.Count(fault.name);
 }
 
-// That of a copy which has yielded, of one which is further, or of one which has claimed the bucket.
+// That of a copy which has yielded, of one which is further, or of one which has claimed the
+// bucket.
 void TierFaults::PutForeignMark() {
   const std::vector<SimBroker*> brokers = cluster_.Responsive();
   if (brokers.empty() || !brokers.front()->ready()) return;

@@ -1,8 +1,8 @@
 // TierFaults: what happens to the bucket of `kronika-sim tiering`, and its operator, who raises the
 // metadata version and claims the bucket.
 //
-// One thread. A fault of the store lasts through the cluster's next one: SimCluster::HealFaults does
-// not end it. So whatever that fault awaits has to come without the store (safety rule S6).
+// One thread. A fault of the store lasts through the cluster's next one: SimCluster::HealFaults
+// does not end it. So whatever that fault awaits has to come without the store (safety rule S6).
 #pragma once
 
 #include <set>
@@ -43,8 +43,9 @@ class TierFaults {
   Instant claim_due_;
 };
 
-// tier_outage.cc. The store of a sound cluster is away for seconds. No produce waits for it, nor does
-// a fetch that has local records; uploads go on afterwards, also from full disks. False: the cluster was not sound.
+// tier_outage.cc. The store of a sound cluster is away for seconds. No produce waits for it, nor
+// does a fetch that has local records; uploads go on afterwards, also from full disks. False: the
+// cluster was not sound.
 bool StopStoreWhileSound(SimCluster& cluster);
 
 }  // namespace kronika::sim
