@@ -29,6 +29,7 @@ TIERED = "remote.storage.enable=true"
 LOAD_MB_PER_SECOND, PARTITIONS = 20, 6
 READ_BYTES, PARALLEL_GETS, DELAYS_MS = 2**30, 6, (0, 50)
 CATALOGS = ((1, 1), (1, 1_000_000), (1000, 1), (1000, 1000))  # partitions, and the extents of each
+CATALOG_SETTINGS = cluster.SMALL_JOURNAL | {"journal_files": "16", "log_level": "debug"}
 
 
 @contextmanager
@@ -133,7 +134,9 @@ def checkpoint_and_start(broker: cluster.Kronika, partitions: int) -> tuple[floa
             wait_for(lambda at=number: connection.produce("adopted", batch, at)[0] == 0, 60, "a partition takes a record")
     wait_for(lambda: broker.metric(0, "kronika_storage_upload_lag_seconds") == 0, 120, "the uploads rest", 0.5)
     turns.stop_first(broker)
-    return float(turns.CHECKPOINT.findall(broker.log(0))[-1]), turns.start_first(broker) * 1000
+    checkpoints, start = turns.CHECKPOINT.findall(broker.log(0)), turns.start_first(broker) * 1000
+    # Else the journal had asked for another checkpoint, which took a part of the work.
+    return (float(checkpoints[0]), start) if len(checkpoints) == 1 else checkpoint_and_start(broker, partitions)
 
 
 def catalogs(store: object_stores.Store, words: argparse.Namespace) -> None:
@@ -144,7 +147,7 @@ def catalogs(store: object_stores.Store, words: argparse.Namespace) -> None:
             home = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kronika-bench-")))
             key = run([BENCH / "catalog" / "bench_catalog", str(extents), home], 600).stdout.strip()
             store.put(f"{object_stores.PREFIX}/{key}", (home / "object").read_bytes())
-            brokers.append(cluster.Kronika(1, cluster.SMALL_JOURNAL | store.settings() | {"log_level": "debug"}, home))
+            brokers.append(cluster.Kronika(1, CATALOG_SETTINGS | store.settings(), home))
             stack.callback(brokers[-1].stop)
             brokers[-1].start()
             adopt(brokers[-1], partitions, extents, (home / "catalog").read_bytes(), key)
