@@ -111,7 +111,7 @@ class OnGarage(TieredTest):
         self.await_uploads(topic)
         for broker in range(self.BROKERS):
             wait_for(lambda b=broker: self.local_bytes(topic, b) <= 2 * MIB * self.PARTITIONS, 60, "a disk has only the local part")
-        self.assertGreater(self.total("kronika_storage_remote_bytes"), 10 * MIB * self.PARTITIONS)
+        wait_for(lambda: self.mib_in_bucket() > 10, 30, "the leaders tell of ten times the local retention")
         for client in (self.by_kcat, self.by_kafka_python, self.by_java) if LONG_FORM else (self.by_kcat,):
             for found in self.disturbed(topic, client):
                 self.assert_same(self.written, found)
@@ -123,16 +123,35 @@ class OnGarage(TieredTest):
                             "-f", "%p %o %T -\n")
         records = records_of(text)
         for _, _, timestamp, _ in records[75::len(records) // 5]:
-            first = next(at for at, record in enumerate(records) if record[2] >= timestamp)
+            first = next(offset for _, offset, made, _ in records if made >= timestamp)
             told = int(clients.kcat(self.cluster.bootstrap, "-Q", "-t", f"{topic}:0:{timestamp}").split()[-1])
-            self.assertEqual(first, next(at for at, record in enumerate(records) if record[1] >= told))  # it may be a marker's
+            if told != first:  # a marker may be written after the records behind it were made
+                self.assertLess(told, first)
+                self.assertNotIn(told, {record[1] for record in records})
+                self.assertGreaterEqual(self.timestamp_of_batch(topic, told), timestamp)
+
+    def timestamp_of_batch(self, topic, offset):
+        with wire.Connection(self.cluster.port(self.partitions(topic)[0][1] - 1)) as connection:
+            stored = wait_for(lambda: connection.fetch_from_replica(topic, 0, offset)[2], 30, f"offset {offset} is read")
+        return int.from_bytes(stored[35:43], "big")
+
+    def mib_in_bucket(self):
+        """Of a partition, on average. One whose leader changes counts as empty."""
+        return self.total("kronika_storage_remote_bytes") / MIB / self.PARTITIONS
 
     def expire(self, topic):
         self.cluster.command("topic", "alter", topic, "--config", f"retention.bytes={5 * MIB}")
-        wait_for(lambda: self.total("kronika_storage_remote_bytes") < 7 * MIB * self.PARTITIONS, 60, "retention has trimmed the log")
-        self.assertGreater(self.total("kronika_storage_remote_bytes"), 5 * MIB * self.PARTITIONS)
-        starts = [self.offset(topic, partition, START) for partition in range(self.PARTITIONS)]
-        self.assert_same([record for record in self.written if record[1] >= starts[record[0]]], records_of(self.by_kcat(topic)))
+        wait_for(lambda: 5 < self.mib_in_bucket() < 7, 60, "retention has trimmed the logs to their limit")
+
+        def starts():
+            return [self.offset(topic, partition, START) for partition in range(self.PARTITIONS)]
+
+        def read_at_rest():
+            """Retention takes whole spans at one check, and single extents at the next."""
+            before, records = starts(), records_of(self.by_kcat(topic))
+            return before == starts() and (before, records)
+        first, found = wait_for(read_at_rest, 60, "the starts of the logs rest")
+        self.assert_same([record for record in self.written if record[1] >= first[record[0]]], found)
         self.cluster.command("topic", "alter", topic, "--config", "retention.ms=1")
         wait_for(lambda: not self.extents(), 60, "the expired objects are gone", 0.3)
 
