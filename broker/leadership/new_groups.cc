@@ -5,8 +5,8 @@
 namespace kronika::broker {
 
 void NewGroups::OnCreated(GroupId next, Instant now) {
-  while (!creations_.empty() && creations_.front().old_at <= now) creations_.pop_front();
-  if (next > next_) creations_.push_back({.first = next_, .old_at = now + kAgeMax});
+  while (!creations_.empty() && creations_.front().at + kAgeMax <= now) creations_.pop_front();
+  if (next > next_) creations_.push_back({.first = next_, .at = now});
   next_ = next;
 }
 
@@ -15,8 +15,8 @@ void NewGroups::OnLoaded(GroupId next) {
   next_ = next;
 }
 
-bool NewGroups::Contains(GroupId group, Instant now) const {
-  const auto oldest = std::ranges::upper_bound(creations_, now, {}, &Creation::old_at);
+bool NewGroups::WasCreatedAfter(GroupId group, Instant moment) const {
+  const auto oldest = std::ranges::upper_bound(creations_, moment, {}, &Creation::at);
   return oldest != creations_.end() && group >= oldest->first;
 }
 

@@ -13,19 +13,19 @@ namespace kronika::broker {
 
 class NewGroups {
  public:
-  // Metadata waits so long, and `cluster health` waits a second for its answer.
-  static constexpr Duration kAgeMax = std::chrono::milliseconds(500);
+  static constexpr Duration kAgeMax = std::chrono::seconds(10);
 
   // The groups below `next` exist now.
   void OnCreated(GroupId next, Instant now);
   // The same for groups that a starting broker reads of: they are old.
   void OnLoaded(GroupId next);
-  bool Contains(GroupId group, Instant now) const;
+  // `moment` is at most kAgeMax ago.
+  bool WasCreatedAfter(GroupId group, Instant moment) const;
 
  private:
   struct Creation {
     GroupId first;
-    Instant old_at;
+    Instant at;
   };
 
   std::deque<Creation> creations_;

@@ -408,8 +408,8 @@ Services Broker::MakeServices() {
           },
       .is_held = [this](BrokerId peer) { return survivor_->IsHeld(peer); },
       .is_new_group =
-          [this](GroupId group) {
-            return leadership_->new_groups().Contains(group, seams_.loop.Now());
+          [this](GroupId group, Duration age) {
+            return leadership_->new_groups().WasCreatedAfter(group, seams_.loop.Now() + -age);
           }};
 }
 

@@ -1,13 +1,14 @@
 """kafkajs: its producer and its admin client against three brokers."""
 
 import sys
+import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients  # noqa: E402
 import results  # noqa: E402
 import wire  # noqa: E402
-from cluster import ClusterTest  # noqa: E402
+from cluster import PEER_IS_KAFKA, TEST_BUILD, ClusterTest  # noqa: E402
 
 
 @clients.needs("node", "npm")
@@ -37,6 +38,17 @@ class KafkaJs(ClusterTest):
         expected = ["k|v|1700000000000|h=1", "NULL|value|1700000000000|", "key|NULL|1700000000000|"] * 2
         self.assertEqual([f"{offset}|{rest}" for offset, rest in enumerate(expected)], clients.lines(text))
         self.assertEqual(["none", "gzip"], wire.stored_codecs(self.cluster, topic))
+
+
+@clients.needs("node", "npm")
+@unittest.skipIf(PEER_IS_KAFKA or not TEST_BUILD.exists(), "only build/dev/kronika can delay its syncs")
+class KafkaJsWithSlowDisks(ClusterTest):
+    ENVIRONMENT = {"KRONIKA_BIN": str(TEST_BUILD), "KRONIKA_FAULTS": "sync_delay_ms=200,path=journal,while_exists=../slow"}
+
+    def test_topics_are_listed_during_a_first_election_that_takes_a_second(self):
+        for broker in range(self.BROKERS):
+            (self.cluster.data(broker).parent / "slow").touch()
+        self.assertEqual([True] * 10, clients.kafkajs("list", self.cluster.bootstrap, self.topic("js")))
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@
 // asks again.
 //
 // An answer waits for the first leader of a new partition. In Kafka that has one from its creation,
-// and kafkajs fails to list topics while any partition has none.
+// and kafkajs fails to list topics while any partition has none. So its version waits longer.
 //
 // A large answer is gathered in steps, from the image of its first one, and encoded in the
 // background. Each leader is that of its step.
@@ -38,12 +38,17 @@ using AnsweredPartition = MetadataResponse::Partition;
 constexpr std::int16_t kNullMeansAll = 1;
 constexpr std::int16_t kListenerNotFoundFirst = 6;
 constexpr std::int16_t kAskedByIdFirst = 12;
+constexpr std::int16_t kVersionOfKafkaJs = 6;
 
 // Topics and partitions together.
 constexpr std::size_t kPerStep = 2'000;
 // A smaller answer is encoded in a few milliseconds, and does not wait behind background work.
 constexpr std::size_t kEncodedOnLoopMax = 20'000;
 constexpr Duration kLeaderPoll = std::chrono::milliseconds(10);
+// From the creation on. `cluster health` waits a second for its answer.
+constexpr Duration kLeaderWait = std::chrono::milliseconds(500);
+// An election takes several syncs in a row, and a busy disk may take a second for one.
+constexpr Duration kLongLeaderWait = std::chrono::seconds(10);
 
 class MetadataAnswer {
  public:
@@ -97,8 +102,10 @@ class MetadataAnswer {
   }
 
   bool ExpectsFirstLeader(GroupId group, const AnsweredPartition& partition) const {
+    // An answer that has grown large holds up those of other clients.
+    const bool waits_long = context_.version == kVersionOfKafkaJs && !is_large();
     return partition.error_code == KafkaError::kLeaderNotAvailable &&
-           services_.is_new_group(group) &&
+           services_.is_new_group(group, waits_long ? kLongLeaderWait : kLeaderWait) &&
            2 * partition.offline_replicas.size() < partition.replica_nodes.size() &&
            services_.metadata->Image()->FindGroup(group);
   }

@@ -86,8 +86,8 @@ struct Services {
   std::function<std::size_t()> replicas_damaged = [] { return 0; };
   // Whether that broker has said that it holds itself, as it has another history than the cluster.
   std::function<bool(BrokerId)> is_held = [](BrokerId) { return false; };
-  // See leadership/new_groups.h.
-  std::function<bool(GroupId)> is_new_group = [](GroupId) { return false; };
+  // Whether it is younger than that, which is at most NewGroups::kAgeMax.
+  std::function<bool(GroupId, Duration)> is_new_group = [](GroupId, Duration) { return false; };
   std::function<void(LogLevel)> set_log_level = [](LogLevel) {};  // of `log`
   std::function<Instant()> precise_now = &PreciseNow;  // read only under a request_percentage
 };

@@ -7,18 +7,18 @@ namespace kronika::broker {
 namespace {
 
 TEST(NewGroups, EachCreationAgesByItself) {
-  const Instant first{};
+  const Instant first{NewGroups::kAgeMax / 2};
   const Instant second = first + NewGroups::kAgeMax / 2;
   NewGroups groups;
   groups.OnLoaded({5});
   groups.OnCreated({7}, first);
   groups.OnCreated({8}, second);
-  EXPECT_FALSE(groups.Contains({4}, second));
-  EXPECT_TRUE(groups.Contains({5}, second));
-  EXPECT_FALSE(groups.Contains({6}, first + NewGroups::kAgeMax));
-  EXPECT_TRUE(groups.Contains({7}, first + NewGroups::kAgeMax));
+  EXPECT_FALSE(groups.WasCreatedAfter({4}, Instant{}));
+  EXPECT_TRUE(groups.WasCreatedAfter({5}, Instant{}));
+  EXPECT_FALSE(groups.WasCreatedAfter({6}, first));
   groups.OnCreated({8}, first + NewGroups::kAgeMax);
-  EXPECT_FALSE(groups.Contains({7}, second + NewGroups::kAgeMax));
+  EXPECT_TRUE(groups.WasCreatedAfter({7}, first));
+  EXPECT_FALSE(groups.WasCreatedAfter({7}, second));
 }
 
 }  // namespace

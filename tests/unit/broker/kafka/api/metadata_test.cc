@@ -51,7 +51,7 @@ TEST(Metadata, WaitsForALeaderOnlyWhileItsPartitionIsNew) {
   for (const std::int32_t partitions : {2, 3'000}) {
     FakeCluster cluster;
     bool is_new = true;
-    cluster.services.is_new_group = [&](GroupId) { return is_new; };
+    cluster.services.is_new_group = [&](GroupId, Duration) { return is_new; };
     cluster.dispatcher = std::make_unique<Dispatcher>(cluster.services);
     const FakeCluster::Key last{cluster.AddTopic("t", partitions), partitions - 1};
     const auto error_after = [&](const auto& change) {
@@ -73,6 +73,26 @@ TEST(Metadata, WaitsForALeaderOnlyWhileItsPartitionIsNew) {
     cluster.down.clear();
     EXPECT_EQ(error_after([&] { is_new = false; }), KafkaError::kLeaderNotAvailable);
   }
+}
+
+TEST(Metadata, OnlyASmallAnswerForKafkaJsOutwaitsASlowElection) {
+  const auto waits = [](std::int16_t version, std::int32_t partitions) {
+    FakeCluster cluster;
+    cluster.services.is_new_group = [](GroupId, Duration age) {
+      return age > std::chrono::seconds(3);
+    };
+    cluster.dispatcher = std::make_unique<Dispatcher>(cluster.services);
+    cluster.led.erase({cluster.AddTopic("t", partitions), partitions - 1});
+    const std::size_t position = cluster.Send(ForAll(), version);
+    cluster.scheduler.RunFor(std::chrono::milliseconds(100));
+    const bool waited = !cluster.outcomes[position].has_value();
+    cluster.down = {BrokerId{2}, BrokerId{3}};
+    cluster.scheduler.RunFor(std::chrono::milliseconds(100));
+    return waited;
+  };
+  EXPECT_TRUE(waits(6, 2));
+  EXPECT_FALSE(waits(7, 2));
+  EXPECT_FALSE(waits(6, 3'000));
 }
 
 TEST(Metadata, ALargeAnswerComesInStepsAndListsEveryLeader) {
