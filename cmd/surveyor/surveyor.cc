@@ -9,7 +9,6 @@
 #include "broker/node/broker.h"
 #include "broker/node/console_relay.h"
 #include "broker/tiering/bucket_owner.h"
-#include "cmd/backup/bucket/survey_names.h"
 #include "cmd/surveyor/gathering.h"
 #include "cmd/surveyor/image_survey.h"
 #include "cmd/surveyor/loop_gate.h"
@@ -22,6 +21,9 @@ using backup::StoredSurvey;
 
 constexpr Duration kLookInterval = std::chrono::seconds(1);
 constexpr client::Milliseconds kAnswerTime{5000};
+// After a round that failed. It doubles with each further one.
+constexpr Duration kSurveyRetry = std::chrono::seconds(5);
+constexpr std::uint64_t kSurveyRetriesMax = 4;
 constexpr int kPausePerGathering = 4;
 // An unchanged survey is uploaded this often, so that a restore can tell how long its cluster
 // lived.
@@ -35,6 +37,10 @@ bool IsController(const broker::Broker& broker) {
 bool MaySurvey(broker::Broker& broker) {
   return IsController(broker) && broker.MetadataIsFresh() && broker.bucket_owner() != nullptr &&
          broker.bucket_owner()->MayUpload();
+}
+
+backup::SurveyName::History HistoryOf(const metadata::Image& image) {
+  return {broker::NewestMark(image.ownership).claim, image.generation.value};
 }
 
 // The broker's store, for the surveyor's thread. kFenced: its owner forbids the change.
@@ -104,8 +110,7 @@ class Surveyor::Rounds {
     KRONIKA_ASSIGN(const auto listed, ListSurveys(bucket_, config_.cluster));
     KRONIKA_TRY(CatchUp(listed));
     KRONIKA_ASSIGN(const auto image, Image());
-    const backup::SurveyName::History history{broker::NewestMark(image->ownership).claim,
-                                              image->generation.value};
+    const backup::SurveyName::History history = HistoryOf(*image);
     if (history != last_name_.history) last_ = {};
     const client::Moment began = client::Now();
     const std::int64_t now_ms = client::WallMilliseconds();
@@ -213,10 +218,17 @@ void Surveyor::Look() {
   pause_ = std::max(interval, pause_min_);
   const Instant now = scope_.Now();
   good_at_ = IsController(broker) ? std::optional(good_at_.value_or(now)) : std::nullopt;
-  if (!MaySurvey(broker) || (ended_at_ && now - *ended_at_ < pause_)) {
+  Duration pause = pause_;
+  if (failures_ > 0 && failures_ <= kSurveyRetriesMax)
+    pause = std::clamp(kSurveyRetry * (1 << (failures_ - 1)), pause_min_, pause_);
+  // A restore takes no group's offsets from before a claim or a recovery.
+  const bool is_due =
+      !ended_at_ || now - *ended_at_ >= pause || history_ != HistoryOf(*broker.Image());
+  if (!MaySurvey(broker) || !is_due) {
     scope_.RunAfter(std::min(interval, kLookInterval), [this] { Look(); });
     return;
   }
+  history_ = HistoryOf(*broker.Image());
   thread_.Submit([this, &loop = broker.loop(),
                   ended = scope_.Guard(std::bind_front(&Surveyor::OnRound, this))] {
     const Status done = rounds_->Run();

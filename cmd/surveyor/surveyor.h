@@ -17,6 +17,7 @@
 #include "base/objects/object_store.h"
 #include "base/runtime/worker_pool.h"
 #include "base/scope.h"
+#include "cmd/backup/bucket/survey_names.h"
 
 namespace kronika::broker {
 class Broker;
@@ -54,8 +55,9 @@ class Surveyor {
 
   const Parts parts_;
   const std::unique_ptr<Rounds> rounds_;
-  std::optional<Instant> good_at_;   // none: this broker is not the controller
-  std::optional<Instant> ended_at_;  // of the last round
+  std::optional<Instant> good_at_;       // none: this broker is not the controller
+  std::optional<Instant> ended_at_;      // of the last round
+  backup::SurveyName::History history_;  // when the last round began
   Duration pause_min_{};
   Duration pause_{};
   std::uint64_t failures_ = 0;  // in a row
