@@ -208,9 +208,16 @@ HttpAnswer AnswerRelease(const HttpRequest& request, const Source& source) {
   return source.Balance(release, request.caller);
 }
 
-template <StorageStep Step>
 HttpAnswer AnswerStorage(const HttpRequest& request, const Source& source) {
-  return source.Storage(Step, request.caller);
+  return source.Storage({}, request.caller);
+}
+
+template <StorageRequest::Step Step>
+HttpAnswer AnswerClaim(const HttpRequest& request, const Source& source) {
+  const std::string_view query = request.target.substr(request.path().size());
+  if (!query.empty() && query != "?without-marks")
+    return Refused("only ?without-marks is known here");
+  return source.Storage({.step = Step, .without_marks = !query.empty()}, request.caller);
 }
 
 HttpAnswer AnswerSurvey(const HttpRequest& request, const Source& source) {
@@ -261,9 +268,9 @@ constexpr Route kRoutes[] = {
     {"GET", "/v1/balance", Need::kDescribe, &AnswerBalance},
     {"POST", "/v1/balance/mode/*", Need::kAlter, &AnswerBalanceMode},
     {"POST", "/v1/balance/release", Need::kAlter, &AnswerRelease},
-    {"GET", "/v1/storage", Need::kDescribe, &AnswerStorage<StorageStep::kStatus>},
-    {"POST", "/v1/storage/claim", Need::kAlter, &AnswerStorage<StorageStep::kClaim>},
-    {"POST", "/v1/storage/claim/own", Need::kAlter, &AnswerStorage<StorageStep::kClaimOwn>},
+    {"GET", "/v1/storage", Need::kDescribe, &AnswerStorage},
+    {"POST", "/v1/storage/claim", Need::kAlter, &AnswerClaim<StorageRequest::Step::kClaim>},
+    {"POST", "/v1/storage/claim/own", Need::kAlter, &AnswerClaim<StorageRequest::Step::kClaimOwn>},
     {"POST", "/v1/recovery/survey", Need::kRecover, &AnswerSurvey},
     {"POST", "/v1/recovery/hold/*", Need::kRecover, &AnswerHold},
     {"POST", "/v1/recovery/plan/*", Need::kRecover, &AnswerPlan},

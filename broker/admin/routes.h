@@ -32,7 +32,7 @@
 //   POST /v1/balance/release[?partition=N]    the body names the topic
 // For `kronika storage`; docs/bucket-owner.md has their answers:
 //   GET  /v1/storage          what each broker may do to the bucket
-//   POST /v1/storage/claim[/own]
+//   POST /v1/storage/claim[/own][?without-marks]
 // For `kronika cluster recover`, in this order. All are POST: a survey holds users' verifiers.
 //   /v1/recovery/survey     what the broker holds (broker/recovery/survey.h)
 //   /v1/recovery/hold/G     it takes part in nothing until generation G begins
@@ -113,7 +113,11 @@ struct BalanceRequest {
 };
 
 // One step of `kronika storage`.
-enum class StorageStep : std::uint8_t { kStatus, kClaim, kClaimOwn };
+struct StorageRequest {
+  enum class Step : std::uint8_t { kStatus, kClaim, kClaimOwn };
+  Step step = Step::kStatus;
+  bool without_marks = false;
+};
 
 // What the broker tells; read at each request.
 class Source {
@@ -136,7 +140,7 @@ class Source {
   virtual HttpAnswer ReplaceBroker(const ReplacementRequest&, const metadata::Caller&) const = 0;
   virtual HttpAnswer Check(const CheckRequest&) const = 0;
   virtual HttpAnswer Balance(const BalanceRequest&, const metadata::Caller&) const = 0;
-  virtual HttpAnswer Storage(StorageStep, const metadata::Caller&) const = 0;
+  virtual HttpAnswer Storage(const StorageRequest&, const metadata::Caller&) const = 0;
   virtual HttpAnswer Recover(const RecoveryRequest&, const metadata::Caller&) const = 0;
 };
 

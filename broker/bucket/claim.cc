@@ -4,9 +4,21 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/bucket/marks.h"
-
 namespace kronika::broker {
+namespace {
+
+bool LacksOwnMarks(const metadata::Ownership& ownership, const metadata::OwnerMark& expected,
+                   const Marks& listed) {
+  // The newest mark of the metadata is in no bucket then, so any settled one has to do.
+  const bool claim_may_have_failed = expected.claim > 0 && expected.sequence == kSettledSequence;
+  if (claim_may_have_failed || HasYielded(ownership)) {
+    return std::ranges::none_of(
+        listed, [](const metadata::OwnerMark& mark) { return mark.sequence >= kSettledSequence; });
+  }
+  return JudgeMarks(ownership, expected, listed).standing == Standing::kOtherPlace;
+}
+
+}  // namespace
 
 std::map<Uuid, std::size_t> OriginsOf(const metadata::Image& image) {
   std::map<Uuid, std::size_t> out;
@@ -19,16 +31,18 @@ std::map<Uuid, std::size_t> OriginsOf(const metadata::Image& image) {
   return out;
 }
 
-void BucketClaim::Run(Reach reach, Commit commit, Done<void> done) {
+void BucketClaim::Run(Options options, Commit commit, Done<void> done) {
   if (done_) return done(Fail(ErrorCode::kBusy, "another claim is under way"));
+  options_ = options;
   commit_ = std::move(commit);
   done_ = std::move(done);
   const metadata::ImagePtr image = environment_.image();
   clusters_ = {image->cluster};
-  if (reach == Reach::kWithOrigins) {
+  if (!options.own_only) {
     for (const auto& [cluster, folders] : OriginsOf(*image)) clusters_.push_back(cluster);
   }
-  mark_ = {NewestMark(image->ownership).claim + 1, kSettledSequence, environment_.rng.Next()};
+  expected_ = NewestMark(image->ownership);
+  mark_ = {expected_.claim + 1, kSettledSequence, environment_.rng.Next()};
   List(0);
 }
 
@@ -38,14 +52,24 @@ void BucketClaim::List(std::size_t place) {
                    lifetime_.Guard(
                        [this](const Status& committed) { committed ? Write(0) : End(committed); }));
   }
-  ListMarks(*environment_.store, clusters_[place],
-            lifetime_.Guard([this, place](const Result<Marks>& listed) {
-              if (!listed)
-                return End(Fail(ErrorCode::kUnavailable,
-                                "nothing was claimed: " + listed.error().Describe()));
-              if (!listed->empty()) mark_.claim = std::max(mark_.claim, listed->back().claim + 1);
-              List(place + 1);
-            }));
+  ListMarks(
+      *environment_.store, clusters_[place],
+      lifetime_.Guard([this, place](const Result<Marks>& listed) { OnListed(place, listed); }));
+}
+
+void BucketClaim::OnListed(std::size_t place, const Result<Marks>& listed) {
+  if (!listed)
+    return End(Fail(ErrorCode::kUnavailable, "nothing was claimed: " + listed.error().Describe()));
+  if (place == 0 && !options_.without_marks &&
+      LacksOwnMarks(environment_.image()->ownership, expected_, *listed)) {
+    return End(Fail(ErrorCode::kInvalidArgument,
+                    environment_.store->location() +
+                        " lacks the cluster's newest owner marks: compare storage_url with the "
+                        "place of the objects. A claim elsewhere would split the logs between the "
+                        "two. If the place is right, give --without-marks"));
+  }
+  if (!listed->empty()) mark_.claim = std::max(mark_.claim, listed->back().claim + 1);
+  List(place + 1);
 }
 
 void BucketClaim::Write(std::size_t place) {

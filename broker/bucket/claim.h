@@ -1,6 +1,7 @@
 // `kronika storage claim`, on the broker that was asked. On the broker's loop.
 //
 // 1. It lists the marks of this cluster and of all origins, to get a claim number above them all.
+//    It refuses a place that lacks this cluster's marks.
 // 2. The controller commits the claim.
 // 3. It writes the claim's mark into each of those places. If that fails, it has to be repeated.
 #pragma once
@@ -9,6 +10,7 @@
 
 #include "base/lifetime.h"
 #include "broker/bucket/environment.h"
+#include "broker/bucket/marks.h"
 
 namespace kronika::broker {
 
@@ -17,23 +19,29 @@ std::map<Uuid, std::size_t> OriginsOf(const metadata::Image& image);
 
 class BucketClaim {
  public:
-  enum class Reach : std::uint8_t { kOwn, kWithOrigins };
+  struct Options {
+    bool own_only = false;  // leaves the origins out
+    bool without_marks = false;
+  };
   using Commit = std::function<void(const metadata::BucketClaimed&, Done<void>)>;
 
   explicit BucketClaim(const BucketEnvironment& environment) : environment_(environment) {}
 
   // kBusy, inside the call: one is under way.
-  void Run(Reach reach, Commit commit, Done<void> done);
+  void Run(Options options, Commit commit, Done<void> done);
 
  private:
   void List(std::size_t place);
+  void OnListed(std::size_t place, const Result<Marks>& listed);
   void Write(std::size_t place);
   void End(Status outcome);
 
   const BucketEnvironment& environment_;
+  Options options_;
   Commit commit_;
   Done<void> done_;
-  std::vector<Uuid> clusters_;  // this one first
+  std::vector<Uuid> clusters_;    // this one first
+  metadata::OwnerMark expected_;  // the newest before the listing
   metadata::OwnerMark mark_;
   Lifetime lifetime_;
 };

@@ -14,10 +14,6 @@
 
 namespace kronika::broker {
 
-// What a broker says at Standing::kOtherPlace. `kronika storage claim` looks for it.
-inline constexpr std::string_view kMarksAreElsewhere =
-    "the cluster's owner marks are not in this place: compare the brokers' node files";
-
 using Marks = std::vector<metadata::OwnerMark>;  // ascending
 
 // Only a cluster's very first mark is lower. Any controller may write that one into an empty

@@ -16,6 +16,8 @@ constexpr Duration kListingRetryMax = std::chrono::seconds(10);
 constexpr Duration kSlowListing = std::chrono::seconds(5);
 constexpr std::string_view kWaitsForGrace =
     "it waits until it has seen new owner marks for kronika.storage.delete.grace.ms";
+constexpr std::string_view kHoldsNoClaim =
+    "this cluster holds no claim on it: see `kronika storage claim`";
 
 }  // namespace
 
@@ -41,7 +43,8 @@ std::string_view OwnerWatch::WhyNoUploads() const {
     return "it has no recent listing of the owner marks";
   if (standing_ == Standing::kUnmarked)
     return "the controller has not written the first owner marks yet";
-  if (standing_ == Standing::kOtherPlace) return kMarksAreElsewhere;
+  if (standing_ == Standing::kOtherPlace)
+    return "the cluster's owner marks are not in this place: compare the brokers' node files";
   return {};
 }
 
@@ -52,14 +55,15 @@ std::string_view OwnerWatch::WhyNoDeletes(const Uuid& cluster) const {
            "storage claim`";
   if (NeedsClaim()) return "the cluster was recovered: run `kronika storage claim`";
   const metadata::ImagePtr image = environment_.image();
+  const bool is_own = cluster == image->cluster || KRONIKA_PLANTED("rehearsal-deletes-its-source");
+  const auto claimed = image->ownership.claimed.find(cluster);
+  if (!is_own && claimed == image->ownership.claimed.end()) return kHoldsNoClaim;
   if (!tenure_ || new_marks_ < kSeveralIntervals ||
       !Allows(*tenure_, NewestMark(image->ownership).claim))
     return kWaitsForGrace;
-  if (cluster == image->cluster || KRONIKA_PLANTED("rehearsal-deletes-its-source")) return {};
-  const auto claimed = image->ownership.claimed.find(cluster);
+  if (is_own) return {};
   const auto held = origins_.find(cluster);
-  if (claimed == image->ownership.claimed.end() || held == origins_.end())
-    return "this cluster holds no claim on it: see `kronika storage claim`";
+  if (held == origins_.end()) return kHoldsNoClaim;
   return Allows(held->second, claimed->second.claim) ? std::string_view() : kWaitsForGrace;
 }
 

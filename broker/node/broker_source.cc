@@ -77,7 +77,7 @@ Status TakePart(std::string& plan, const admin::RecoveryRequest& request, bool h
   return {};
 }
 
-void RunClaim(Broker& broker, admin::StorageStep step, const metadata::Caller& caller,
+void RunClaim(Broker& broker, const admin::StorageRequest& asked, const metadata::Caller& caller,
               const admin::Tell& tell) {
   auto commit = [&broker, caller](const metadata::BucketClaimed& claim, Done<void> done) {
     wire::ClaimBucket request;
@@ -88,9 +88,10 @@ void RunClaim(Broker& broker, admin::StorageStep step, const metadata::Caller& c
           done(committed ? Status() : std::unexpected(committed.error()));
         });
   };
-  using Reach = BucketClaim::Reach;
-  const Reach reach = step == admin::StorageStep::kClaimOwn ? Reach::kOwn : Reach::kWithOrigins;
-  broker.bucket_parts().claim->Run(reach, commit, [tell](const Status& claimed) {
+  const BucketClaim::Options options{
+      .own_only = asked.step == admin::StorageRequest::Step::kClaimOwn,
+      .without_marks = asked.without_marks};
+  broker.bucket_parts().claim->Run(options, commit, [tell](const Status& claimed) {
     tell(claimed ? admin::HttpAnswer{.body = "ok\n"} : Refusal(claimed.error()));
   });
 }
@@ -324,16 +325,17 @@ admin::HttpAnswer BrokerSource::Balance(const admin::BalanceRequest& request,
   }};
 }
 
-admin::HttpAnswer BrokerSource::Storage(admin::StorageStep step,
+admin::HttpAnswer BrokerSource::Storage(const admin::StorageRequest& request,
                                         const metadata::Caller& caller) const {
   if (!running() || stopping_ || broker_->decommissioned())
     return {.status = 503, .body = "this broker is starting, stopping or decommissioned\n"};
-  return {.later = [&broker = *broker_, step, caller](const admin::Tell& tell) {
+  return {.later = [&broker = *broker_, request, caller](const admin::Tell& tell) {
     broker.bucket_parts().reports.Collect(
-        [&broker, step, caller, tell](const StorageReports::Collected& all) {
-          if (step == admin::StorageStep::kStatus) return tell({.body = all.lines});
+        [&broker, request, caller, tell](const StorageReports::Collected& all) {
+          if (request.step == admin::StorageRequest::Step::kStatus)
+            return tell({.body = all.lines});
           if (!all.obstacle.empty()) return tell({.status = 409, .body = all.obstacle + "\n"});
-          RunClaim(broker, step, caller, tell);
+          RunClaim(broker, request, caller, tell);
         });
   }};
 }

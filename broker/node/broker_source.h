@@ -51,7 +51,8 @@ class BrokerSource final : public admin::Source {
   admin::HttpAnswer Check(const admin::CheckRequest& request) const override;
   admin::HttpAnswer Balance(const admin::BalanceRequest& request,
                             const metadata::Caller& caller) const override;
-  admin::HttpAnswer Storage(admin::StorageStep step, const metadata::Caller& caller) const override;
+  admin::HttpAnswer Storage(const admin::StorageRequest& request,
+                            const metadata::Caller& caller) const override;
   admin::HttpAnswer Recover(const admin::RecoveryRequest& request,
                             const metadata::Caller& caller) const override;
 

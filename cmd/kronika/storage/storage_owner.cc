@@ -1,6 +1,5 @@
 // See storage_owner.h.
 #include "cmd/kronika/storage/storage_owner.h"
-#include "broker/bucket/marks.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -145,20 +144,14 @@ int ClaimStorage(const Arguments& arguments) {
   if (!text) return OperationError(text.error());
   const ShownStorage shown = ParseStorage(*text);
   PrintStorageForPeople(shown, Format::kTable);
-  if (text->contains(broker::kMarksAreElsewhere) && !arguments.Has("--without-marks")) {
-    return OperationError(
-        {ErrorCode::kInvalidArgument,
-         "a broker does not find the cluster's owner marks: compare its storage_url with the place "
-         "of the objects. A claim elsewhere would split the logs between the two. If the place is "
-         "right, give --without-marks"});
-  }
   const bool own_only = arguments.Has("--own-only");
   const bool confirmed = arguments.Has("--yes");
   const bool can_ask = isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
   if (!WarnAndAsk(WhatAClaimAllows(shown, own_only), confirmed) || !(confirmed || can_ask))
     return OperationError({ErrorCode::kInvalidArgument, "nothing was claimed; --yes confirms it"});
-  const auto claimed =
-      AskAboutStorage(*admin, own_only ? "POST /v1/storage/claim/own" : "POST /v1/storage/claim");
+  const auto claimed = AskAboutStorage(
+      *admin, fmt::format("POST /v1/storage/claim{}{}", own_only ? "/own" : "",
+                          arguments.Has("--without-marks") ? "?without-marks" : ""));
   if (!claimed) return OperationError(claimed.error());
   PrintLine("claimed; deleting begins after kronika.storage.delete.grace.ms");
   return kExitOk;

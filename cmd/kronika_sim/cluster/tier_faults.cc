@@ -57,7 +57,7 @@ bool ClaimThrough(SimCluster& cluster, SimBroker& asked) {
         });
   };
   const auto claimed = std::make_shared<std::optional<bool>>();
-  broker.bucket_parts().claim->Run(broker::BucketClaim::Reach::kOwn, commit,
+  broker.bucket_parts().claim->Run({.own_only = true}, commit,
                                    [claimed](const Status& end) { *claimed = end.has_value(); });
   cluster.RunUntilTrue([&] { return claimed->has_value(); }, seconds(8));
   return claimed->value_or(false);

@@ -109,9 +109,22 @@ class Owner(unittest.TestCase):
         cluster.stop()
         cluster.configure(0, **self.store.settings("tset"))
         cluster.start()
-        wait_for(lambda: "not in this place" in storage(cluster, "status").stdout, 60, "the broker has listed its prefix")
         self.assertIn("--without-marks", storage(cluster, "claim", "--yes", check=False).stderr)
         self.assertEqual({}, self.store.list("tset"))
+        wait_for(lambda: "not in this place" in storage(cluster, "status").stdout, 60, "the status says why")
+        storage(cluster, "claim", "--yes", "--without-marks")
+        await_rights(cluster, "delete")
+
+    def test_a_survey_follows_a_claim_at_once(self):
+        cluster = self.new_cluster(1)
+        cluster.configure(0, broker_defaults="{kronika.storage.interval.ms: 600000}")
+        cluster.start()
+
+        def surveys():
+            return sum("/surveys/" in key for key in self.store.list())
+        wait_for(lambda: surveys() == 1, 60, "the first survey is uploaded")
+        storage(cluster, "claim", "--yes")
+        wait_for(lambda: surveys() == 2, 60, "another one follows")
 
     @repeats("BucketOwnerTest")
     def test_an_outage_shows_and_heals_by_itself(self):

@@ -39,7 +39,7 @@ struct FakeSource : Source {
   HttpAnswer Balance(const BalanceRequest& request, const metadata::Caller&) const override {
     return {.body = request.name + " " + std::to_string(request.partition)};
   }
-  HttpAnswer Storage(StorageStep, const metadata::Caller&) const override { return {}; }
+  HttpAnswer Storage(const StorageRequest&, const metadata::Caller&) const override { return {}; }
   HttpAnswer Recover(const RecoveryRequest&, const metadata::Caller&) const override {
     return {.status = 503};
   }

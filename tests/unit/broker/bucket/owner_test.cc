@@ -53,12 +53,13 @@ struct Node {
                       done(image->applied);
                     }} {}
 
-  void Claim(BucketClaim::Reach reach = BucketClaim::Reach::kWithOrigins) {
+  void Claim(BucketClaim::Options options = {}, bool granted = true) {
     auto commit = [this](const metadata::BucketClaimed& record, Done<void> done) {
       image = With(image, {record});
       done({});
     };
-    claim.Run(reach, commit, [](const Status& claimed) { EXPECT_TRUE(claimed); });
+    claim.Run(options, commit,
+              [granted](const Status& claimed) { EXPECT_EQ(claimed.has_value(), granted); });
   }
   void Create(const Uuid& topic, std::vector<metadata::TopicFolder> origins = {}) {
     const metadata::PartitionPlaced placed{image->next_group,
@@ -174,8 +175,23 @@ TEST_F(BucketOwnerTest, AnOldCopyOfTheBucketIsAnotherPlaceUntilItIsClaimed) {
   scheduler.RunFor(5s);
   Node moved(old, first->image);
   EXPECT_FALSE(Ever(moved, "upload"));
-  moved.Claim();
+  moved.Claim({}, /*granted=*/false);
+  EXPECT_FALSE(Ever(moved, "upload"));
+  moved.Claim({.without_marks = true});
   EXPECT_TRUE(Ever(moved, "delete"));
+}
+
+TEST_F(BucketOwnerTest, AClaimWhoseMarkWasNotWrittenIsRepeatedOnlyInTheSamePlace) {
+  const metadata::OwnerMark unwritten{1, kSettledSequence, 7};
+  first->image = With(first->image, {metadata::BucketClaimed{unwritten, {}}});
+  FakeBucket other = bucket;
+  other.objects.clear();
+  Node mistyped(other, first->image);
+  mistyped.Claim({}, /*granted=*/false);
+  EXPECT_FALSE(Ever(mistyped, "upload"));
+  EXPECT_EQ(first->May(), "nothing");
+  first->Claim();
+  EXPECT_TRUE(Ever(*first, "delete"));
 }
 
 TEST_F(BucketOwnerTest, AnOutageAddsNothingToTheMetadataAndHealsByItself) {
@@ -245,7 +261,7 @@ TEST_F(BucketOwnerTest, ARehearsedRestoreDeletesNothingOfItsSource) {
   Fill(surveys, 2);
   Node restored(bucket, Founded(kSecond));
   restored.Create(kPayments, {{kFirst, kOrders}});
-  restored.Claim(BucketClaim::Reach::kOwn);
+  restored.Claim({.own_only = true});
   scheduler.RunFor(kLong);
   EXPECT_FALSE(restored.owner.MayDelete(kFirst));
   restored.Delete(kPayments);
