@@ -90,6 +90,14 @@ Result<Extent> Extent::Decode(LeReader& in) {
   return Fail(ErrorCode::kCorruption, "its fields do not fit", "extent");
 }
 
+// A restore aborts what is unended, and the records that it replaced are gone.
+bool Catalog::is_whole() const {
+  const auto may_have_replaced = [this](const UnendedTransaction& each) {
+    return kind == ChainKind::kBackup && each.first_offset < compacted_to;
+  };
+  return end_offset() >= compacted_to && std::ranges::none_of(unended, may_have_replaced);
+}
+
 std::string Catalog::KeyOf(const Span& span) const {
   KRONIKA_CHECK(!folders.empty());
   std::size_t at = folders.size() - 1;
@@ -132,6 +140,7 @@ void Catalog::Disable() {
   if (kind == ChainKind::kTier) return;
   oldest_chain = ++chain;
   spans.clear();
+  unended.clear();
   compacted_to = 0;
 }
 

@@ -79,7 +79,7 @@ struct Extent {
   // Compaction had dropped records of it in favour of later ones below this offset, or the chain
   // before its own reached so far.
   std::int64_t compacted_to = 0;
-  std::vector<UnendedTransaction> unended = {};  // by producer id; none in a kBackup
+  std::vector<UnendedTransaction> unended = {};  // by producer id
   bool operator==(const Extent&) const = default;
 
   std::string Key() const;
@@ -119,9 +119,9 @@ struct Catalog {
   std::uint64_t end_position() const { return spans.empty() ? 0 : spans.back().end_position; }
   // Whether replicas may lack records that only the bucket has.
   bool serves_reads() const { return kind == ChainKind::kTier && !spans.empty(); }
-  // Whether the chain has the last record of every key below its end, and reaches as far as the one
-  // before it.
-  bool is_whole() const { return end_offset() >= compacted_to; }
+  // Whether the chain has the last record of every key below its end, with the marker that commits
+  // it if compaction has relied on that, and reaches as far as the chain before it.
+  bool is_whole() const;
   // Of the last extent of a span of this chain.
   std::string KeyOf(const Span& span) const;
 

@@ -21,6 +21,7 @@ ExtentBuilder::ExtentBuilder(const Catalog& before, Extent extent)
   trailer_.extent.sequence = before.sequence;
   span.base_offset = span.end_offset = continues ? before.end_offset() : before.start_offset;
   span.position = span.end_position = continues ? before.end_position() : 0;
+  if (!continues) return;
   for (const UnendedTransaction& each : before.unended) unended_[each.producer_id] = each;
 }
 
@@ -50,7 +51,7 @@ void ExtentBuilder::AddRun(const Slice& run) {
     const BatchHeader header = *ParseBatchHeader(rest);
     chunk.data_crc = ExtendCrcOverBatch(chunk.data_crc, rest.first(header.total_bytes));
     chunk.max_timestamp = std::max(chunk.max_timestamp, header.max_timestamp);
-    if (header.transactional() && extent().kind == ChainKind::kTier) NoteTransaction(header);
+    if (header.transactional()) NoteTransaction(header);
     rest = rest.subspan(header.total_bytes);
   }
   chunk.length += static_cast<std::uint32_t>(run.size());
@@ -75,8 +76,10 @@ Slices ExtentBuilder::Finish(const LogFacts& log) {
   const std::int64_t claimed = extent.span.max_timestamp;
   extent.span.youngest_ms = claimed == kNoTimestamp ? latest : std::min(claimed, latest);
   // A new chain takes the place of the old one only when it has come as far.
-  extent.compacted_to = std::max(trailer_.before.compacted_to, trailer_.before.end_offset());
-  if (extent.kind == ChainKind::kBackup)
+  const Catalog& before = trailer_.before;
+  extent.compacted_to =
+      std::max(before.compacted_to, extent.chain == before.chain ? 0 : before.end_offset());
+  if (extent.kind == ChainKind::kBackup && log.compacted_to > extent.span.base_offset)
     extent.compacted_to = std::max(extent.compacted_to, log.compacted_to);
   for (const auto& [id, each] : unended_) extent.unended.push_back(each);
   for (const auto& [marker, each] : aborted_) trailer_.aborted.Add(each);
