@@ -23,6 +23,7 @@ class Slots {
 
   // `job` never runs inside the call.
   void Ask(std::uint64_t bytes, std::move_only_function<void(Slot)> job);
+  bool has_waiting() const { return !waiting_.empty(); }
 
  private:
   struct Waiting {

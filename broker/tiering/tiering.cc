@@ -1,9 +1,15 @@
 // See tiering.h.
 #include "broker/tiering/tiering.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kronika::broker {
+namespace {
+
+constexpr std::int64_t kPacedBytesPerSecond = 32 << 20;
+
+}  // namespace
 
 Tiering::Tiering(Environment environment)
     : environment_(std::move(environment)),
@@ -18,6 +24,13 @@ wal::DownloadCache Tiering::MakeCache(std::size_t bytes) {
                                      *count, error.Describe());
             }
           }};
+}
+
+Duration Tiering::PaceUpload(std::uint64_t bytes) {
+  const Instant now = environment_.loop.Now();
+  const Instant turn = std::max(paced_until_, now);
+  paced_until_ = turn + Duration(std::chrono::seconds(bytes)) / kPacedBytesPerSecond;
+  return turn - now;
 }
 
 void Tiering::OnUploadFailed(std::string_view partition, const Error& error) {

@@ -39,6 +39,9 @@ class Tiering {
   wal::RemoteLog Open(wal::CatalogPtr catalog) { return {caches_, std::move(catalog)}; }
   // An extent is in memory while it is uploaded.
   Slots& uploads() { return uploads_; }
+  // How long an upload that is in no hurry holds back so many bytes that it has read. All such
+  // uploads of the broker share one rate.
+  Duration PaceUpload(std::uint64_t bytes);
   // For the searches of retention, and for deleting.
   Slots& upkeep() { return upkeep_; }
 
@@ -51,6 +54,7 @@ class Tiering {
 
   const Environment environment_;
   TierCounters counters_;
+  Instant paced_until_;
   Rarely upload_failures_, read_failures_, delete_failures_;
   wal::RemoteCaches caches_;
   Slots uploads_{environment_.loop, {.jobs = 16, .bytes = 4 * kExtentBytesMax}};

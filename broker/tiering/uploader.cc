@@ -88,6 +88,7 @@ std::optional<Uploader::Plan> Uploader::PlanUpload() const {
   const std::uint64_t waiting = wal::BytesFrom(*log, from) - wal::BytesFrom(*log, out.end_offset);
   const std::uint64_t full = std::min<std::uint64_t>(kExtentBytesMax, host_.segment_bytes());
   out.bytes = std::min(full, waiting + 2 * kUploadReadBytes);
+  out.is_behind = waiting >= 2 * full;
   out.is_time =
       std::abs(host_.now_ms() - catalog->committed_ms) >= settings.remote.upload_interval_ms;
   const bool is_due = out.is_time || from < overdue_to_ || waiting >= full || !catalog->is_whole();
@@ -99,7 +100,7 @@ void Uploader::Begin(Slot slot, std::uint64_t granted_bytes) {
   const metadata::PartitionRef place = image->FindGroup(host_.group_id());
   std::optional<Plan> plan = PlanUpload();
   if (!plan || !place || !MayUpload()) return End();
-  plan->bytes = std::min(plan->bytes, granted_bytes);
+  plan->bytes = std::min({plan->bytes, granted_bytes, extent_bytes_max_});
   if (plan->is_time) overdue_to_ = plan->end_offset;
   wal::Extent extent{.folder = {image->cluster, place.topic->id, place.partition->number},
                      .chain = plan->chain,
@@ -119,11 +120,25 @@ void Uploader::ReadOn() {
   const Plan& plan = upload_->plan;
   const std::int64_t from = upload_->builder.extent().span.end_offset;
   if (from >= plan.end_offset || upload_->builder.IsFull(plan.bytes)) return Put(log);
+  auto pace = [this, hurries = IsInAHurry(log),
+               removals = log.aborted_removals()](Result<wal::BatchRange> range) {
+    const Duration pause = range && !hurries ? tiering_->PaceUpload(range->bytes) : Duration();
+    if (pause == Duration()) return OnRead(std::move(range), removals);
+    scope_.RunAfter(pause, [this, removals, range = std::move(range)]() mutable {
+      OnRead(std::move(range), removals);
+    });
+  };
+  // As a consumer's, its reads from the disk give way to the journal.
   log.Read(from,
-           {.bytes_max = std::min(kUploadReadBytes, plan.bytes), .offset_max = plan.end_offset},
-           scope_.Guard([this, removals = log.aborted_removals()](Result<wal::BatchRange> range) {
-             OnRead(std::move(range), removals);
-           }));
+           {.bytes_max = std::min(kUploadReadBytes, plan.bytes),
+            .offset_max = plan.end_offset,
+            .for_consumer = true},
+           scope_.Guard(pace));
+}
+
+bool Uploader::IsInAHurry(const wal::PartitionLog& log) const {
+  if (upload_->plan.is_behind || tiering_->uploads().has_waiting()) return true;
+  return wal::BytesFrom(log, upload_->builder.extent().span.base_offset) >= 2 * upload_->plan.bytes;
 }
 
 void Uploader::OnRead(Result<wal::BatchRange> range, std::uint32_t aborted_removals) {
@@ -162,6 +177,11 @@ void Uploader::Put(const wal::PartitionLog& log) {
 
 // The slot stays taken during a pause, which bounds the attempts of the whole broker.
 void Uploader::OnPut(const Status& stored) {
+  if (stored) {
+    extent_bytes_max_ = std::min(extent_bytes_max_ + extent_bytes_max_ / 8, kExtentBytesMax);
+  } else if (stored.error().code == ErrorCode::kTimedOut) {
+    extent_bytes_max_ = std::max(upload_->plan.bytes / 2, kUploadReadBytes);
+  }
   if (!stored && !KRONIKA_PLANTED("unconfirmed-put-committed")) return PauseAfter(stored.error());
   unproposed_ = std::make_unique<wal::Extent>(upload_->builder.extent());
   if (unproposed_->span.base_offset < unproposed_->span.end_offset)

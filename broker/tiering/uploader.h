@@ -8,6 +8,7 @@
 //    leaves at most an object that nothing names, which goes when the log's start passes it.
 // 3. The chain of a compacted log goes on only where it misses no deletion (removal_horizon.h).
 //    Else a new chain begins, as it does when the old one has twice the log's size.
+// 4. The reading is paced, unless a further extent waits: of this partition, or for a slot.
 #pragma once
 
 #include <optional>
@@ -37,6 +38,7 @@ class Uploader {
     std::int64_t end_offset = 0;  // at most
     std::uint64_t bytes = 0;      // roughly
     bool is_time = false;         // the topic's interval has passed
+    bool is_behind = false;       // a second extent is full already
   };
   struct Upload {
     Slot slot;
@@ -62,6 +64,7 @@ class Uploader {
   }
   void Begin(Slot slot, std::uint64_t granted_bytes);
   void ReadOn();
+  bool IsInAHurry(const wal::PartitionLog& log) const;
   void OnRead(Result<wal::BatchRange> range, std::uint32_t aborted_removals);
   void Put(const wal::PartitionLog& log);
   void OnPut(const Status& stored);
@@ -75,10 +78,12 @@ class Uploader {
   std::unique_ptr<Upload> upload_;
   std::unique_ptr<wal::Extent> unproposed_;
   Index proposed_;
-  std::int64_t overdue_to_ =
-      0;  // all below has waited for an interval, however many extents it takes
+  // All below has waited for an interval, however many extents it takes.
+  std::int64_t overdue_to_ = 0;
   std::optional<Checked> checked_;
   std::optional<Due> due_;
+  // It shrinks when a PUT runs out of time, so that uploads go on over a slow link.
+  std::uint64_t extent_bytes_max_ = kExtentBytesMax;
   Duration pause_{};  // after the last attempt; none if it went well
   Scope scope_;
 };

@@ -58,13 +58,13 @@ class TieredReplica : public ReplicaTest, public BucketOwner {
       Pass(200ms);
     }
   }
-  void WriteInTransaction(std::int64_t producer) {
+  void WriteInTransaction(std::int64_t producer, const wal::NewRecord& record = {.value = "v"}) {
     wal::RecordBuilder builder(
         {.producer_id = producer, .producer_epoch = 0, .base_sequence = 0, .transactional = true});
     partition_->ConfirmTransaction(
         {producer, 0}, [](ProducerAndEpoch, ConfirmationDone done) { done(KafkaError::kNone); },
         [](const AppendResult&) {});
-    Await(Append(builder.Add({.value = "v"}).Build()));
+    Await(Append(builder.Add(record).Build()));
   }
   void EndTransaction(std::int64_t producer, bool commit) {
     partition_->AppendMarker({.producer_id = producer, .producer_epoch = 0, .commit = commit},

@@ -27,6 +27,36 @@ TEST_F(TieredReplica, AnOldSegmentTakesNoYoungerExtentWithIt) {
   EXPECT_EQ(log().start_offset(), 5);
 }
 
+TEST_F(TieredReplica, AnUploadIsPacedUnlessAFurtherExtentWaits) {
+  const Duration others = 2s;
+  while (shared_.PaceUpload(1 << 20) < others) continue;
+  WriteExtents(1);
+  EXPECT_EQ(catalog().end_offset(), 0);
+  Pass(others);
+  EXPECT_EQ(catalog().end_offset(), 1);
+
+  may_upload_ = false;
+  WriteExtents(4, {.value = std::string(settings_.segment_bytes - 100, 'v')});
+  while (shared_.PaceUpload(1 << 20) < others) continue;
+  may_upload_ = true;
+  Pass(200ms);
+  EXPECT_GT(catalog().end_offset(), 1);
+}
+
+TEST_F(TieredReplica, ExtentsShrinkWhenPutsRunOutOfTime) {
+  settings_.segment_bytes = 8 << 20;
+  may_upload_ = false;
+  Pass(100ms);
+  for (int i = 0; i < 100; ++i) Write({.value = std::string(30'000, 'v')});
+  bucket_.faults.lost_request = 1;
+  may_upload_ = true;
+  Pass(10s);
+  bucket_.faults = {};
+  Pass(10s);
+  EXPECT_EQ(catalog().end_offset(), 100);
+  EXPECT_GT(catalog().sequence, 1u);
+}
+
 TEST_F(TieredReplica, RetentionGoesOnInAnOutage) {
   WriteExtents(20);
   bucket_.faults.lost_request = 1;
@@ -136,6 +166,24 @@ TEST_F(CompactedAndUploaded, AChainThatMissedADeletionIsReplaced) {
   EXPECT_EQ(catalog().end_offset(), log().high_watermark());
   for (const auto& [key, object] : bucket_.objects)
     EXPECT_FALSE(object.bytes.contains("gone")) << key;
+}
+
+TEST_F(CompactedAndUploaded, AChainNeedsTheCommitOfARecordThatReplacedAnother) {
+  may_upload_ = false;
+  Write({.key = "k", .value = "replaced"});
+  WriteInTransaction(1, {.key = "k", .value = "new"});
+  WriteKeys(6);
+  WriteInTransaction(2, {.key = "open", .value = "v"});
+  EndTransaction(1, /*commit=*/true);
+  Compact();
+  may_upload_ = true;
+  Pass(2s);
+  ASSERT_FALSE(ObjectAt(0)->second.bytes.contains("replaced"));
+  ASSERT_GE(catalog().end_offset(), catalog().compacted_to);
+  EXPECT_FALSE(catalog().is_whole());
+  EndTransaction(2, /*commit=*/true);
+  Pass(2s);
+  EXPECT_TRUE(catalog().is_whole());
 }
 
 TEST_F(CompactedAndUploaded, ItsChainStaysUntilATieredOneHasComeAsFar) {
