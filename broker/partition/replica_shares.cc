@@ -74,7 +74,9 @@ void ReplicaShares::Read(std::int64_t offset, std::size_t bytes_max, bool read_c
       .offset = offset,
       .bytes_max = bytes_max,
       .first_batch_whole = true,
-      .isolation = read_committed ? Isolation::kReadCommitted : Isolation::kReadUncommitted};
+      .isolation = read_committed ? Isolation::kReadCommitted : Isolation::kReadUncommitted,
+      // A read that waits would hold a part of what all share groups of the broker may read.
+      .waits_for_bucket = false};
   reader_.Read(request, [done = std::move(done)](ReadResult read) mutable {
     done({read.error, std::move(read.records), std::move(read.aborted)});
   });

@@ -54,8 +54,11 @@ void DeadLetterSender::Read(std::vector<RangeMap<Unfinished>::Part> records) {
   if (!settings.dead_letters_copy_record) return Build(std::move(order));
   auto on_read = [this, first, order = std::move(order)](const ShareRead& read) mutable {
     order.originals = MakeWindow(first, read.batches);
-    if (!order.originals->Covers(first)) return TryAgain("its record could not be read");
-    Build(std::move(order));
+    if (order.originals->Covers(first)) return Build(std::move(order));
+    const bool may_be_downloading = read.error == KafkaError::kNone && pause_ < kDeadLetterPauseMax;
+    if (!may_be_downloading) return TryAgain("its record could not be read");
+    pause_ += kDeadLetterPauseMin;
+    SendAfter(pause_);
   };
   host.Read(first, kOriginalsBytes, false, scope_.Guard(std::move(on_read)));
 }

@@ -190,6 +190,17 @@ class OnGarage(TieredTest):
                             "--max-messages", str(len(values)))
         self.assertTrue(sorted(filter(str.isdigit, text.splitlines())) == values)
 
+    @repeats("TieredReplica.EveryOffsetIsReadFromTheBucketAlsoAfterARestart")
+    def test_dead_letters_copy_their_records_from_the_bucket(self):
+        topic, values = self.fill_first_partition()
+        self.cluster.command("topic", "create", "dlq.old", "-c", "errors.deadletterqueue.group.enable=true")
+        self.cluster.command("group", "config", "picky", "share.auto.offset.reset=earliest", "errors.deadletterqueue.topic.name=dlq.old",
+                             "errors.deadletterqueue.copy.record.enable=true")
+        clients.java("console-share-consumer", "--bootstrap-server", self.cluster.bootstrap, "--topic", topic, "--group", "picky",
+                     "--reject", "--max-messages", str(len(values)))
+        wait_for(lambda: set(clients.kcat(self.cluster.bootstrap, "-C", "-t", "dlq.old", "-e", "-q").split()) == set(values), 60,
+                 "each record has its letter")
+
 
 @repeats("the same on Garage")
 class OnSeaweedFs(OnGarage):
