@@ -157,7 +157,9 @@ std::optional<Refusal> Adoptions::Reserve(const TopicFolder& origin) {
     });
   }
   if (taken_.insert(origin).second) return std::nullopt;
-  return refuse("another topic has them, perhaps a deleted one that can still be brought back");
+  return refuse(
+      "another topic has them, perhaps a deleted one that can still be brought back; --copy copies "
+      "their records");
 }
 
 }  // namespace kronika::metadata

@@ -72,6 +72,7 @@ class Planner {
                   "`kronika backup`, or the brokers' storage_url",
                   bucket_.location());
     }
+    const auto others = all;
     std::erase_if(all, [&](const auto& each) {
       return uploads_.cluster ? each.first != uploads_.cluster
                               : each.first.ToString() == target_.cluster_id;
@@ -80,11 +81,30 @@ class Planner {
       return Fail(ErrorCode::kInvalidArgument,
                   "choose one of its clusters with --from-cluster=ID:" + found, bucket_.location());
     std::tie(source_, surveys_) = std::move(*all.begin());
+    for (const auto& [id, surveys] : others) KRONIKA_TRY(WarnIfSuccessor(id, surveys.back()));
     std::erase_if(surveys_, [&](const auto& each) {
       return each.name.history.generation > uploads_.generation_max;
     });
     if (!surveys_.empty()) return {};
     return Fail(ErrorCode::kNotFound, "the cluster has no survey that is so old", "--generation");
+  }
+
+  Status WarnIfSuccessor(const Uuid& other, const ListedSurvey& newest) {
+    if (other == source_ || other.ToString() == target_.cluster_id) return {};
+    KRONIKA_TRY(watcher_.Passed(0, 0));
+    // What is wrong with another cluster's survey does not hinder this restore.
+    const StoredSurvey survey = ReadSurvey(bucket_, newest).value_or(StoredSurvey{});
+    const auto has_adopted = [&](const StoredTopic& topic) {
+      const auto origins = topic.configs.find(std::string(metadata::kRestoreOriginsConfig));
+      return origins != topic.configs.end() && origins->second.contains(source_.ToString());
+    };
+    if (std::ranges::none_of(survey.contents.topics, has_adopted)) return {};
+    watcher_.Warn(
+        fmt::format("cluster {0}, last surveyed {1} ago, was restored from the same objects. "
+                    "Unless that was a rehearsal, give --from-cluster={0}: this restore lacks its "
+                    "newer records, and after a claim deletes objects that it needs",
+                    other.ToString(), AgeOf(newest.name.taken_ms)));
+    return {};
   }
 
   // The newest that is not taken yet and can be read.

@@ -93,7 +93,13 @@ class LogSearch final : private Watcher {
                   "the objects with which its restore began are gone: restore into a new cluster",
                   query_.name);
     }
-    if (!listed_.empty()) Warn("its first upload was not finished, so it comes back empty");
+    const bool all_later = std::ranges::all_of(listed_, [&](const auto& each) {
+      return each.name.generation.value > query_.generation_max;
+    });
+    if (!listed_.empty()) {
+      Warn(all_later ? "all its objects are newer than --generation, so it comes back empty"
+                     : "its first upload was not finished, so it comes back empty");
+    }
     return UploadedLog::EmptyAt(query_.start);
   }
 

@@ -133,11 +133,11 @@ std::vector<std::string> NotesOn(const RecoveryPlan& plan) {
   note("These partitions have no sound replica left, and begin empty at offset 0",
        FirstNames(PartitionsThatAre(plan, Kind::kEmpty)));
   if (!plan.image->ownership.marks.empty()) {
-    out.push_back(
-        fmt::format("The bucket may have records of tiered topics that are lost here. Before its "
-                    "retention deletes them, `kronika restore s3://... --from-cluster={} "
-                    "--generation={} --topic OLD=NEW` copies them.",
-                    plan.image->cluster.ToString(), plan.image->generation.value - 1));
+    out.push_back(fmt::format(
+        "The bucket may have records of tiered topics that are lost here. Before its "
+        "retention deletes them, `kronika restore s3://... --from-cluster={} "
+        "--generation={} --node-file FILE --topic OLD=NEW --config retention.ms=-1` copies them.",
+        plan.image->cluster.ToString(), plan.image->generation.value - 1));
   }
   note("Damaged or longer replicas of these partitions are deleted (--format wide says where)",
        FirstNames(PartitionsWhere(plan, [](const auto& fate) { return !fate.dropped.empty(); })));

@@ -169,6 +169,7 @@ class FromGarage(unittest.TestCase):
         clients.python(TRANSACTIONS, bootstrap_of(first))
         self.await_plan(second, "idle 0 10 100", "payments 0 0 5", "prices 0 0 100")
         idle, prices = backups.records(first, "idle"), fold(first, "prices")
+        from_first = f"--from-cluster={first.status(0)['broker']['cluster']}"
         self.wipe(first)
         self.restore(second, "-r", "3")
         fill(second, "payments", 1, size=1)
@@ -177,6 +178,7 @@ class FromGarage(unittest.TestCase):
         self.await_plan(third, "idle 0 10 100", "payments 0 0 7", "prices 0 0 100", words=words)
         self.wipe(second)
         self.assertIn("choose one of its clusters", self.restore(third, check=False).stderr)
+        self.assertIn(f"give {words[0]}", self.restore(third, from_first, "--dry-run").stderr)
         plain = self.start(bucket=False)
         self.assertIn("--copy", self.restore(plain, *words, check=False).stderr)
         self.assertNotIn("warning", self.restore(third, *words).stderr)
@@ -236,21 +238,26 @@ class FromGarage(unittest.TestCase):
         self.assertLessEqual(objects.keys(), self.extents(source).keys())
 
     @long_form
+    @clients.needs("strace")
     def test_the_time_does_not_grow_with_the_bytes(self):
         old, new = self.start(), self.start()
-        seconds = {}
-        for megabytes in (30, 300):
-            topic = f"of-{megabytes}"
-            create(old, topic, partitions=4)
+        source, calls, seconds = old.status(0)["broker"]["cluster"], self.folder / "calls", []
+        for megabytes, partitions in ((30, 4), (300, 4), (30, 40)):
+            topic, before = f"of-{megabytes}-{partitions}", len(self.extents(source))
+            create(old, topic, partitions=partitions)
             for _ in range(10):
-                fill(old, topic, 1000, size=megabytes * 100)
+                fill(old, topic, 1000, keys=1000, size=megabytes * 100)
             self.await_uploads(old, new, (f"--topic={topic}",))
             began = time.monotonic()
-            told = self.restore(new, f"--topic={topic}", "--format=json")
-            seconds[megabytes] = time.monotonic() - began
+            told = run(["strace", "-f", "--seccomp-bpf", "-e", "trace=recvfrom", "-o", calls, BINARY, "restore", "-b", bootstrap_of(new),
+                        *self.store.arguments(self.prefix), f"--topic={topic}", "--format=json"])
+            seconds.append(time.monotonic() - began)
+            received = sum(map(int, re.findall(r"= (\d+)$", calls.read_text(), re.MULTILINE)))
+            print(f"{megabytes} MB in {len(self.extents(source)) - before} objects: {seconds[-1]:.2f} s, {received} bytes received")
             self.assertGreater(json.loads(told.stdout)[0]["bytes"], megabytes * 1e6)
-        print(f"seconds by megabytes: {seconds}; {len(self.extents(old.status(0)['broker']['cluster']))} objects")
-        self.assertLess(seconds[300], 2 * seconds[30] + 1)
+            self.assertIn("HTTP/1.1 206", calls.read_text())
+            self.assertLess(received, 1e6)
+        self.assertLess(seconds[1], 2 * seconds[0] + 1)
         self.assertLess(sum(each.stat().st_size for each in new.data(0).rglob("of-*/*.log")), 1e6)
 
     @long_form
