@@ -21,6 +21,8 @@ tieredStorage:
   secretName: ""
   # Instead of it: the IAM role that the brokers assume with a token of their service account.
   roleArn: ""
+  # Where they assume it. Empty: at Amazon.
+  stsEndpoint: ""
   # A Secret with ca.crt, for a store with a private authority.
   caSecretName: ""
 

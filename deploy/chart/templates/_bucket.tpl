@@ -16,6 +16,9 @@ storage_credentials_file: /etc/kronika/bucket/credentials
 storage_role_arn: {{ quote . }}
 storage_web_identity_file: /etc/kronika/bucket/token
 {{- end }}
+{{- with .stsEndpoint }}
+storage_sts_endpoint: {{ quote . }}
+{{- end }}
 {{- if .caSecretName }}
 storage_ca_file: /etc/kronika/bucket/ca.crt
 {{- end }}
