@@ -7,7 +7,7 @@ namespace kronika::wal {
 namespace {
 
 constexpr std::size_t kDownloadsMax = 32;
-constexpr std::size_t kDownloadsWithPrefetchMax = 8;
+constexpr std::size_t kDownloadsWithPrefetchMax = 12;
 // A prefetch takes the place of a part only if that one's reader is gone.
 constexpr Duration kAbandonedAfter = std::chrono::seconds(30);
 constexpr Duration kQueueCheck = std::chrono::milliseconds(100);
