@@ -131,6 +131,7 @@ class Transfer {
     Set(CURLOPT_UPLOAD, 1L);
     Set(CURLOPT_INFILESIZE_LARGE, bytes);
     Set(CURLOPT_UPLOAD_BUFFERSIZE, kTransferBufferBytes);
+    Set(CURLOPT_MAX_SEND_SPEED_LARGE, curl_off_t{request_.body_bytes_per_second});
     Set(CURLOPT_READFUNCTION, &OnBodyWanted);
     Set(CURLOPT_READDATA, this);
     Set(CURLOPT_SEEKFUNCTION, &OnRewind);

@@ -25,9 +25,10 @@ using HttpDeadline = HttpClock::time_point;
 
 struct HttpRequest {
   std::string method = "GET";
-  std::string url;                        // its query is sorted and encoded
-  std::vector<std::string> headers = {};  // "Name: value"
-  std::span<const Slice> body = {};       // of PUT and POST
+  std::string url;                         // its query is sorted and encoded
+  std::vector<std::string> headers = {};   // "Name: value"
+  std::span<const Slice> body = {};        // of PUT and POST
+  std::int64_t body_bytes_per_second = 0;  // 0: no limit
   const S3Keys* sign_with = nullptr;
   MutableBytes into = {};  // if there is one, it takes the body of a successful answer
   std::size_t text_bytes_max = std::size_t{64} << 10;  // of any other body

@@ -17,9 +17,11 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/buffer.h"
@@ -64,6 +66,10 @@ class ObjectStore {
  public:
   virtual ~ObjectStore() = default;
   virtual void Put(std::string key, Slices body, Done<void> done) = 0;
+  // A Put that may spread its use of processor and network over that time.
+  virtual void PutPaced(std::string key, Slices body, std::chrono::nanoseconds, Done<void> done) {
+    Put(std::move(key), std::move(body), std::move(done));
+  }
   // Exactly the bytes of `range`.
   virtual void Get(std::string key, ByteRange range, Done<Slice> done) = 0;
   virtual void List(ListRequest request, Done<ObjectPage> done) = 0;

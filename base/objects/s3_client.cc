@@ -23,8 +23,9 @@ constexpr std::size_t kKeyBytesMax = 1024;
 constexpr std::uint32_t kListedKeysMax = 1000;
 constexpr std::size_t kListingBytesMax = std::size_t{8} << 20;
 constexpr std::uint64_t kObjectBytesMax = std::uint64_t{5} << 30;  // of one PUT
-constexpr std::size_t kDigestStepBytes = std::size_t{256}
-                                         << 10;  // between two looks at the deadline
+// Between two looks at the clock.
+constexpr std::size_t kDigestStepBytes = std::size_t{128} << 10;
+constexpr std::chrono::milliseconds kDigestPauseMin{2};
 constexpr const char* kEmptyBodyHeader =
     "x-amz-content-sha256: e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
@@ -118,8 +119,11 @@ class S3Client::Call {
         key_(key),
         deadline_(since + options_.timeout) {}
 
-  Status Put(const Slices& body) {
-    KRONIKA_ASSIGN(const auto request, UploadOf(body));
+  Status Put(const Slices& body, Clock::time_point paced_until) {
+    KRONIKA_ASSIGN(auto request, UploadOf(body, (paced_until - Clock::now()) / 2));
+    if (const auto left_ms = (paced_until - Clock::now()) / std::chrono::milliseconds(1);
+        left_ms > 0)
+      request.body_bytes_per_second = static_cast<std::int64_t>(TotalSize(body)) * 1000 / left_ms;
     KRONIKA_ASSIGN(const auto answer, Send(request));
     // Many a web server says 200 to anything, and the caller would then drop its own copy.
     if (answer.etag.empty()) {
@@ -200,13 +204,19 @@ class S3Client::Call {
 
   // The signature covers Content-MD5, which every store checks. Not all check a SHA-256 of the
   // body, which would take most of an upload's processor time.
-  Result<HttpRequest> UploadOf(const Slices& body) const {
+  Result<HttpRequest> UploadOf(const Slices& body, Clock::duration spread = {}) const {
     KRONIKA_ASSIGN(const auto url, ObjectUrl());
     BodyDigest md5(EVP_md5());
+    const auto total = static_cast<double>(TotalSize(body));
+    Clock::time_point due = Clock::now();
     for (const Slice& slice : body) {
       for (std::size_t at = 0; at < slice.size(); at += kDigestStepBytes) {
         KRONIKA_TRY(shared_.http.MayGoOn(deadline_));
-        md5.Add(slice.text().substr(at, kDigestStepBytes));
+        const std::string_view step = slice.text().substr(at, kDigestStepBytes);
+        md5.Add(step);
+        due += std::chrono::floor<Clock::duration>(spread *
+                                                   (static_cast<double>(step.size()) / total));
+        if (due > Clock::now() + kDigestPauseMin) shared_.http.SleepUntil(due);
       }
     }
     KRONIKA_ASSIGN(const auto md5_sum, md5.Finish());
@@ -264,9 +274,11 @@ S3Client::S3Client(S3Options options)
 
 S3Client::~S3Client() = default;
 
-Status S3Client::Put(std::string_view key, const Slices& body, Clock::time_point since) {
+Status S3Client::Put(std::string_view key, const Slices& body, Clock::time_point since,
+                     Clock::duration spread) {
   Call call(*shared_, ObjectCall::kPut, key, since);
-  return call.Finish(call.Put(body));
+  const Clock::duration spread_max = shared_->options.timeout / 6;
+  return call.Finish(call.Put(body, since + std::min(spread, spread_max)));
 }
 
 Result<Slice> S3Client::Get(std::string_view key, ByteRange range, Clock::time_point since) {

@@ -24,7 +24,9 @@ class S3Client {
   explicit S3Client(S3Options options);
   ~S3Client();
 
-  Status Put(std::string_view key, const Slices& body, Clock::time_point since = Clock::now());
+  // Its work is paced to end `spread` after `since`, but within a sixth of the timeout.
+  Status Put(std::string_view key, const Slices& body, Clock::time_point since = Clock::now(),
+             Clock::duration spread = {});
   Result<Slice> Get(std::string_view key, ByteRange range, Clock::time_point since = Clock::now());
   Result<ObjectPage> List(const ListRequest& request, Clock::time_point since = Clock::now());
   Status Delete(std::string_view key, Clock::time_point since = Clock::now());

@@ -33,11 +33,16 @@ void S3Store::Submit(WorkerPool& pool, Done<T> done, Work work) {
 }
 
 void S3Store::Put(std::string key, Slices body, Done<void> done) {
-  Submit<void>(puts_, std::move(done),
-               [&client = client_, key = std::move(key), body = std::move(body)](auto since) {
-                 LowerThreadPriority();
-                 return client.Put(key, body, since);
-               });
+  PutPaced(std::move(key), std::move(body), {}, std::move(done));
+}
+
+void S3Store::PutPaced(std::string key, Slices body, Duration spread, Done<void> done) {
+  Submit<void>(
+      puts_, std::move(done),
+      [&client = client_, key = std::move(key), body = std::move(body), spread](auto since) {
+        LowerThreadPriority();
+        return client.Put(key, body, since, spread);
+      });
 }
 
 void S3Store::Get(std::string key, ByteRange range, Done<Slice> done) {

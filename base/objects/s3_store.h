@@ -26,6 +26,7 @@ class S3Store final : public ObjectStore {
   ~S3Store() override { client_.Abort(); }
 
   void Put(std::string key, Slices body, Done<void> done) override;
+  void PutPaced(std::string key, Slices body, Duration spread, Done<void> done) override;
   void Get(std::string key, ByteRange range, Done<Slice> done) override;
   void List(ListRequest request, Done<ObjectPage> done) override;
   void Delete(std::string key, Done<void> done) override;

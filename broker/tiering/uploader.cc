@@ -14,6 +14,7 @@ namespace kronika::broker {
 namespace {
 
 constexpr std::uint64_t kUploadReadBytes = 1 << 20;
+constexpr std::int64_t kPacedPutBytesPerMs = 8 << 10;
 constexpr Duration kUploadPauseMin = std::chrono::milliseconds(250);
 constexpr Duration kUploadPauseMax = std::chrono::seconds(8);
 // What a restore pays for one more object, as if it were bytes.
@@ -159,6 +160,15 @@ void Uploader::OnRead(Result<wal::BatchRange> range, std::uint32_t aborted_remov
   ReadOn();
 }
 
+// The next extent will take about as long to fill as this one did.
+Duration Uploader::SpreadOfPut(const wal::PartitionLog& log) const {
+  const std::uint64_t bytes = upload_->builder.extent().span.bytes();
+  if (bytes < kUploadReadBytes || IsInAHurry(log)) return {};
+  const std::int64_t filling_ms = host_.now_ms() - host_.CurrentCatalog()->committed_ms;
+  const std::int64_t longest_ms = static_cast<std::int64_t>(bytes) / kPacedPutBytesPerMs;
+  return std::chrono::milliseconds(std::clamp<std::int64_t>(filling_ms, 0, longest_ms));
+}
+
 void Uploader::Put(const wal::PartitionLog& log) {
   const wal::Extent& extent = upload_->builder.extent();
   const wal::LogBounds bounds = wal::BoundsOf(log);
@@ -170,8 +180,8 @@ void Uploader::Put(const wal::PartitionLog& log) {
   Slices object = upload_->builder.Finish(
       {.last_append_time_ms = wal::LastAppendTime(log), .compacted_to = bounds.compacted_to});
   // The store keeps the bytes, and with them the slot, even if this leader's term ends.
-  tiering_->environment().store.Put(
-      extent.Key(), std::move(object),
+  tiering_->environment().store.PutPaced(
+      extent.Key(), std::move(object), SpreadOfPut(log),
       scope_.Guard([this, slot = upload_->slot](const Status& stored) { OnPut(stored); }));
 }
 

@@ -8,7 +8,7 @@
 //    leaves at most an object that nothing names, which goes when the log's start passes it.
 // 3. The chain of a compacted log goes on only where it misses no deletion (removal_horizon.h).
 //    Else a new chain begins, as it does when the old one has twice the log's size.
-// 4. The reading is paced, unless a further extent waits: of this partition, or for a slot.
+// 4. Reading and PUT are paced, unless a further extent waits: of this partition, or for a slot.
 #pragma once
 
 #include <optional>
@@ -66,6 +66,7 @@ class Uploader {
   void ReadOn();
   bool IsInAHurry(const wal::PartitionLog& log) const;
   void OnRead(Result<wal::BatchRange> range, std::uint32_t aborted_removals);
+  Duration SpreadOfPut(const wal::PartitionLog& log) const;
   void Put(const wal::PartitionLog& log);
   void OnPut(const Status& stored);
   void Propose();

@@ -70,6 +70,16 @@ TEST(S3Client, APutNeedsMoreThanStatus200) {
   EXPECT_TRUE(FailsWith(S3Client(server.Options()).Put("k", {}), ErrorCode::kCorruption, "ETag"));
 }
 
+TEST(S3Client, APacedPutTakesItsTimeButMeetsItsDeadline) {
+  ScriptedServer server{{200}};
+  S3Options options = server.Options();
+  options.timeout = std::chrono::seconds(6);
+  const Slices body(4, Slice::CopyOf(std::string(500'000, 'v')));
+  const auto began = S3Client::Clock::now();
+  EXPECT_TRUE(S3Client(options).Put("k", body, began, std::chrono::hours(1)));
+  EXPECT_GT(S3Client::Clock::now() - began, std::chrono::milliseconds(700));
+}
+
 TEST(S3Client, FindsAStoreThatIgnoresChecksums) {
   ScriptedServer server{Refusing(400, "BadDigest"), {200}};
   S3Client client(server.Options());
