@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # What tiered storage costs, with a real store on this machine.
 #
-#   tiering.sh uploads|reads|catalog [--store garage|seaweedfs] [--rounds N] [--seconds N]
+#   tiering.sh uploads|reads|catalog [--store garage|seaweedfs] [--rounds N] [--seconds N] [--discard]
 #
 # Nothing else should run meanwhile. Needs the stores of tests/fetch.sh, 20 GiB of disk in TMPDIR, and 4 GiB in /dev/shm.
 # Builds release if it is not built. KRONIKA_BIN names another program.

@@ -15,10 +15,12 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "support"))
 import cluster
 import object_stores
+import processes
 import systems
 import turns
 import wire
 from delay import DelayedPort
+from discard import DiscardingPort
 from measure import BENCH, BENCH_LOAD
 from process import run, wait_for
 from rows import LARGE_BATCHES
@@ -27,6 +29,8 @@ STORES = {"garage": object_stores.Garage, "seaweedfs": object_stores.SeaweedFs}
 MEMORY = "/dev/shm"  # the store must not share the brokers' disk
 TIERED = "remote.storage.enable=true"
 LOAD_MB_PER_SECOND, PARTITIONS = 20, 6
+# An extent fills in 20 s. So the uploads of a round of 40 s begin and end within it.
+WARM_UP_SECONDS = 18
 READ_BYTES, PARALLEL_GETS, DELAYS_MS = 2**30, 6, (0, 50)
 CATALOGS = ((1, 1), (1, 1_000_000), (1000, 1), (1000, 1000))  # partitions, and the extents of each
 CATALOG_SETTINGS = cluster.SMALL_JOURNAL | {"journal_files": "16", "log_level": "debug"}
@@ -53,23 +57,30 @@ def total(brokers: systems.System, metric: str) -> float:
     return float(sum(brokers.cluster.metric(broker, metric) for broker in range(systems.BROKERS)))
 
 
+def produce_steadily(brokers: systems.System, topic: str, seconds: int) -> dict[str, float]:
+    return load(brokers, "produce", "--topic", topic, "--partitions", PARTITIONS, *LARGE_BATCHES, "--seconds", seconds,
+                "--mb-per-s", LOAD_MB_PER_SECOND)
+
+
 def uploads(store: object_stores.Store, words: argparse.Namespace) -> None:
     """Rounds on a plain topic and on a tiered one take turns, in changing order."""
     store.yield_processor()
-    with three_brokers(store.settings()) as brokers:
+    port = DiscardingPort(store.port).server_port if words.discard else store.port
+    with three_brokers(store.settings() | {"storage_endpoint": f"http://127.0.0.1:{port}"}) as brokers:
         brokers.create("plain", PARTITIONS)
         brokers.create("tiered", PARTITIONS, (TIERED,))
         p99: dict[str, list[float]] = {"plain": [], "tiered": []}
+        produce_steadily(brokers, "tiered", WARM_UP_SECONDS)
         for number in range(2 * words.rounds):
-            topic = "tiered" if number % 4 in (1, 2) else "plain"
-            before = total(brokers, "kronika_storage_bytes_total")
-            figures = load(brokers, "produce", "--topic", topic, "--partitions", PARTITIONS, *LARGE_BATCHES, "--seconds", words.seconds,
-                           "--mb-per-s", LOAD_MB_PER_SECOND)
-            rate = (total(brokers, "kronika_storage_bytes_total") - before) / words.seconds / 1e6
-            p99[topic].append(figures["p99_ms"])
-            print(f"{topic:7} p50 {figures['p50_ms']:5.1f} ms, p99 {figures['p99_ms']:6.1f} ms, {rate:4.1f} MB/s uploaded", flush=True)
             wait_for(lambda: total(brokers, "kronika_storage_upload_lag_seconds") == 0, 120, "the uploads rest", 0.5)
             os.sync()
+            topic = "tiered" if number % 4 in (1, 2) else "plain"
+            before, stolen = total(brokers, "kronika_storage_bytes_total"), processes.stolen_seconds()
+            figures = produce_steadily(brokers, topic, words.seconds)
+            rate = (total(brokers, "kronika_storage_bytes_total") - before) / words.seconds / 1e6
+            p99[topic].append(figures["p99_ms"])
+            print(f"{topic:7} p50 {figures['p50_ms']:5.1f} ms, p99 {figures['p99_ms']:6.1f} ms, {rate:4.1f} MB/s uploaded, "
+                  f"{(processes.stolen_seconds() - stolen) / words.seconds:.2f} cores stolen", flush=True)
     plain, tiered = map(statistics.median, p99.values())
     print(f"medians: {plain:.1f} ms without, {tiered:.1f} ms with uploads: {tiered / plain:.2f} times; the bar is 1.2")
 
@@ -164,7 +175,8 @@ def main() -> None:
     parser.add_argument("what", choices=measures)
     parser.add_argument("--store", choices=STORES, default="garage")
     parser.add_argument("--rounds", type=int, default=3, help="of each kind")
-    parser.add_argument("--seconds", type=int, default=45, help="of one round of uploads")
+    parser.add_argument("--seconds", type=int, default=40, help="of one round of uploads")
+    parser.add_argument("--discard", action="store_true", help="uploads: extents are received and thrown away, and spare the store")
     words = parser.parse_args()
     if min(words.rounds, words.seconds) <= 0:
         parser.error("all numbers are above 0")
