@@ -89,7 +89,7 @@ std::optional<Uploader::Plan> Uploader::PlanUpload() const {
   const std::uint64_t waiting = wal::BytesFrom(*log, from) - wal::BytesFrom(*log, out.end_offset);
   const std::uint64_t full = std::min<std::uint64_t>(kExtentBytesMax, host_.segment_bytes());
   out.bytes = std::min(full, waiting + 2 * kUploadReadBytes);
-  out.is_behind = waiting >= 2 * full;
+  out.is_behind = waiting >= 2 * full || begins || !catalog->is_whole();
   out.is_time =
       std::abs(host_.now_ms() - catalog->committed_ms) >= settings.remote.upload_interval_ms;
   const bool is_due = out.is_time || from < overdue_to_ || waiting >= full || !catalog->is_whole();

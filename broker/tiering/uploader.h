@@ -38,7 +38,7 @@ class Uploader {
     std::int64_t end_offset = 0;  // at most
     std::uint64_t bytes = 0;      // roughly
     bool is_time = false;         // the topic's interval has passed
-    bool is_behind = false;       // a second extent is full already
+    bool is_behind = false;       // a second extent is full already, or the chain is not whole
   };
   struct Upload {
     Slot slot;

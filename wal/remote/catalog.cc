@@ -93,7 +93,7 @@ Result<Extent> Extent::Decode(LeReader& in) {
 // A restore aborts what is unended, and the records that it replaced are gone.
 bool Catalog::is_whole() const {
   const auto may_have_replaced = [this](const UnendedTransaction& each) {
-    return kind == ChainKind::kBackup && each.first_offset < compacted_to;
+    return each.first_offset < compacted_to;
   };
   return end_offset() >= compacted_to && std::ranges::none_of(unended, may_have_replaced);
 }

@@ -79,7 +79,8 @@ Slices ExtentBuilder::Finish(const LogFacts& log) {
   const Catalog& before = trailer_.before;
   extent.compacted_to =
       std::max(before.compacted_to, extent.chain == before.chain ? 0 : before.end_offset());
-  if (extent.kind == ChainKind::kBackup && log.compacted_to > extent.span.base_offset)
+  const bool was_compacted = extent.kind == ChainKind::kBackup || before.kind == ChainKind::kBackup;
+  if (was_compacted && log.compacted_to > extent.span.base_offset)
     extent.compacted_to = std::max(extent.compacted_to, log.compacted_to);
   for (const auto& [id, each] : unended_) extent.unended.push_back(each);
   for (const auto& [marker, each] : aborted_) trailer_.aborted.Add(each);
