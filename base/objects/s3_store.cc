@@ -37,6 +37,14 @@ void S3Store::Put(std::string key, Slices body, Done<void> done) {
 }
 
 void S3Store::PutPaced(std::string key, Slices body, Duration spread, Done<void> done) {
+  if (paced_puts_ + 1 == kPutThreads) spread = {};
+  if (spread > Duration()) {
+    ++paced_puts_;
+    done = [this, done = std::move(done)](Status stored) mutable {
+      --paced_puts_;
+      done(std::move(stored));
+    };
+  }
   Submit<void>(
       puts_, std::move(done),
       [&client = client_, key = std::move(key), body = std::move(body), spread](auto since) {

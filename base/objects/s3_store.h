@@ -2,7 +2,7 @@
 //
 // Called on one loop, which outlives it.
 // 1. Gets, Puts and the other calls have separate threads. What finds none free waits in order; the
-//    callers bound how much that is.
+//    callers bound how much that is. Paced Puts leave a thread to the others.
 // 2. The wait counts against a call's deadline. All calls have the same timeout, so those ahead of
 //    it end in time.
 // 3. The destructor aborts all requests, and waits for no store.
@@ -43,6 +43,7 @@ class S3Store final : public ObjectStore {
   WorkerPool gets_{"s3-get", kGetThreads};
   WorkerPool puts_{"s3-put", kPutThreads};
   WorkerPool others_{"s3-other", kOtherThreads};
+  std::size_t paced_puts_ = 0;
   Lifetime lifetime_;
 };
 
