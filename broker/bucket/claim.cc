@@ -12,8 +12,10 @@ bool LacksOwnMarks(const metadata::Ownership& ownership, const metadata::OwnerMa
   // The newest mark of the metadata is in no bucket then, so any settled one has to do.
   const bool claim_may_have_failed = expected.claim > 0 && expected.sequence == kSettledSequence;
   if (claim_may_have_failed || HasYielded(ownership)) {
-    return std::ranges::none_of(
-        listed, [](const metadata::OwnerMark& mark) { return mark.sequence >= kSettledSequence; });
+    return std::ranges::none_of(listed, [&](const metadata::OwnerMark& mark) {
+      return mark.sequence >= kSettledSequence &&
+             (claim_may_have_failed || mark.claim >= expected.claim);
+    });
   }
   return JudgeMarks(ownership, expected, listed).standing == Standing::kOtherPlace;
 }
