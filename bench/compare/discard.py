@@ -26,7 +26,8 @@ class Relay(http.server.BaseHTTPRequestHandler):
         with closing(http.client.HTTPConnection("127.0.0.1", self.server.target)) as store:
             store.request(self.command, self.path, body, dict(self.headers))
             given = store.getresponse()
-            self.answer(given.status, {name: given.headers[name] for name in ("ETag", "Content-Range") if name in given.headers}, given.read())
+            headers = {name: given.headers[name] for name in ("ETag", "Content-Range") if name in given.headers}
+            self.answer(given.status, headers, given.read())
 
     do_GET = do_PUT = do_DELETE = relay
 

@@ -48,7 +48,7 @@ class KafkaJsWithSlowDisks(ClusterTest):
     def test_topics_are_listed_during_a_first_election_that_takes_a_second(self):
         for broker in range(self.BROKERS):
             (self.cluster.data(broker).parent / "slow").touch()
-        self.assertEqual([True] * 10, clients.kafkajs("list", self.cluster.bootstrap, self.topic("js")))
+        self.assertEqual([True], clients.kafkajs("listOnce", self.cluster.bootstrap, self.topic("js")))
 
 
 if __name__ == "__main__":

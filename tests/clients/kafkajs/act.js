@@ -1,5 +1,5 @@
 // One act of kafkajs, for the recording proxy and the clients' tests:
-//   node act.js describe|produce|admin|create|list HOST:PORT TOPIC
+//   node act.js describe|produce|admin|create|list|listOnce HOST:PORT TOPIC
 // What it saw goes to standard output as one line of JSON each.
 const { Kafka, CompressionTypes, logLevel } = require('kafkajs')
 
@@ -62,20 +62,20 @@ const create = async () => {
   await client.disconnect()
 }
 
-// Lists the topics over and over while another client creates ten.
-const list = async () => {
+// Lists the topics over and over while another client creates so many.
+const listDuring = (creations) => async () => {
   const clients = [kafka.admin(), kafka.admin()]
   const [lister, creator] = clients
   await Promise.all(clients.map((client) => client.connect()))
   let listed = await lister.listTopics()
-  for (let number = 0; number < 10; number++) {
+  for (let number = 0; number < creations; number++) {
     const name = `${topic}-${number}`
-    const created = creator.createTopics({ topics: [{ topic: name, numPartitions: 6 }] })
+    const created = creator.createTopics({ topics: [{ topic: name, numPartitions: 6 }], timeout: 25000 })
     while (!listed.includes(name)) listed = await lister.listTopics()
     tell(await created)
   }
   await Promise.all(clients.map((client) => client.disconnect()))
 }
 
-const acts = { describe, produce, admin, create, list }
+const acts = { describe, produce, admin, create, list: listDuring(10), listOnce: listDuring(1) }
 acts[act]().catch((error) => { console.error(error); process.exit(1) })

@@ -45,7 +45,7 @@ class Owner(unittest.TestCase):
         self.store = self.enterContext(object_stores.Garage())
 
     def new_cluster(self, brokers):
-        settings = SMALL_JOURNAL | self.store.settings() | {"storage_timeout_seconds": 2, "broker_defaults": PERIODS}
+        settings = SMALL_JOURNAL | self.store.settings() | {"broker_defaults": PERIODS}
         cluster = Kronika(brokers, settings, self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
         cluster.found()
         self.addCleanup(cluster.stop)
