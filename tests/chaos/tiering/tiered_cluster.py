@@ -28,7 +28,7 @@ class TieredTest(ChaosTest):
         cls.store = cls.enterClassContext(cls.STORE())
         defaults = {"kronika.storage.interval.ms": 500, "kronika.storage.delete.grace.ms": 2000, "log.retention.check.interval.ms": 300,
                     "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}
-        cls.SETTINGS = SMALL_JOURNAL | cls.store.settings() | {"broker_defaults": json.dumps(defaults)} | cls.SETTINGS
+        cls.SETTINGS = SMALL_JOURNAL | {"broker_defaults": json.dumps(defaults)} | cls.SETTINGS | cls.store.settings()
         super().setUpClass()
 
     def create_tiered(self, *configs, local_bytes=MIB):
