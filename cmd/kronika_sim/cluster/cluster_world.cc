@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cmd/kronika_sim/queues/queue_load.h"
+#include "wal/remote/download_cache.h"
 
 namespace kronika::sim {
 
@@ -118,7 +119,10 @@ void ClusterWorld::Heal() {
   const auto at_rest = [this] { return cluster_.Failed() || check_.Converged(); };
   // Twice: what an acks=1 producer gave up waiting for may still arrive after the first time.
   if (cluster_.RunUntilTrue(at_rest, check_.Patience())) {
-    cluster_.RunFor(seconds(3));
+    // A download that the store's last fault took fails at its deadline, and that failure is kept.
+    const Duration until_reads_succeed =
+        BucketFaults{}.deadline + wal::DownloadCache::kFailureStays;
+    cluster_.RunFor(tier_check_ ? until_reads_succeed : seconds(3));
     if (tier_check_) tier_check_->AwaitRest();
     if (cluster_.RunUntilTrue(at_rest, check_.Patience())) return;
   }
