@@ -86,6 +86,9 @@ Status FromEnvironment(Options& options, const Sources& sources) {
     if (nearest.ends_with("_tls") &&
         name.find_first_not_of("tls", name.size() - 3) != std::string::npos)
       continue;
+    // Nor is KRONIKA_STORAGE_DIR, or the KRONIKA_STORAGE_PORT that Kubernetes sets for a service.
+    if (nearest == "storage_url" && name.starts_with("storage_") && !name.starts_with("storage_ur"))
+      continue;
     KRONIKA_TRY(SetKey(options, name, value, variable));
   }
   return {};

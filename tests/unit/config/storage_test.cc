@@ -14,6 +14,17 @@ TEST(StorageKeys, WithoutABucketAmazonsVariablesDoNotCount) {
   EXPECT_FALSE(LoadStorage({}));
 }
 
+TEST(StorageKeys, OtherProgramsVariablesAreNoMistypedUrl) {
+  const auto with = [](const std::string& variable) {
+    return Load({.yaml = "{node_id: 1, data_dir: d}", .environment = {{variable, "s3://abc"}}});
+  };
+  EXPECT_TRUE(with("KRONIKA_STORAGE_DIR"));
+  EXPECT_TRUE(with("KRONIKA_STORAGE_PORT"));
+  EXPECT_FALSE(with("KRONIKA_STORAGE_URI"));
+  EXPECT_FALSE(with("KRONIKA_STORGE_URL"));
+  EXPECT_TRUE(with("KRONIKA_STORAGE_URL").value().storage.configured());
+}
+
 TEST(StorageKeys, WinOverAmazonsVariables) {
   const auto storage = LoadStorage(
       {.yaml = "storage_url: s3://abc/d\nstorage_region: here\nstorage_path_style: false",
