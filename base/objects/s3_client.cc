@@ -52,10 +52,11 @@ class BodyDigest {
   bool ok_;
 };
 
-// It doubles with each attempt. Half of it is chance, so that brokers do not return in step.
+// It doubles with each of the first attempts. Half of it is chance, so that brokers do not return
+// in step.
 std::chrono::milliseconds PauseAfter(int attempt, S3Retry retry) {
-  const auto whole =
-      (retry == S3Retry::kSlowly ? kFirstThrottledPause : kFirstPause) * (1 << (attempt - 1));
+  const auto whole = (retry == S3Retry::kSlowly ? kFirstThrottledPause : kFirstPause) *
+                     (1 << (std::min(attempt, kAttemptsMax) - 1));
   return whole * static_cast<int>(50 + SystemEntropy() % 51) / 100;
 }
 
@@ -106,6 +107,7 @@ struct S3Client::Shared {
   HttpClient http;
   S3Credentials credentials{options, http};
   std::array<Counters, kObjectCallNames.size()> counters{};
+  std::atomic<bool> has_answered = false;
 };
 
 // One call with its attempts.
@@ -230,13 +232,17 @@ class S3Client::Call {
 
   Result<HttpAnswer> Send(const HttpRequest& request) {
     bool keys_renewed = false;
+    const bool waits = options_.waits_out_outages && shared_.has_answered;
     for (int attempt = 1;; ++attempt) {
       KRONIKA_TRY(shared_.http.MayGoOn(deadline_));
       auto answer = Attempt(request);
-      if (answer) return std::move(*answer);
+      if (answer) {
+        shared_.has_answered = true;
+        return std::move(*answer);
+      }
       const S3Retry retry = answer.error().retry;
       const auto next = Clock::now() + PauseAfter(attempt, retry);
-      if (retry == S3Retry::kNever || attempt == kAttemptsMax || next >= deadline_ ||
+      if (retry == S3Retry::kNever || (attempt == kAttemptsMax && !waits) || next >= deadline_ ||
           (retry == S3Retry::kWithNewKeys && std::exchange(keys_renewed, true)))
         return std::unexpected(std::move(answer.error().error));
       shared_.http.SleepUntil(next);

@@ -2,7 +2,8 @@
 //
 // Any thread, several at once; never a loop. An error's `where` is the object's URL.
 // 1. Making one reads no keys and sends nothing.
-// 2. A call ends within the options' timeout, counted from `since`. It tries five times at most.
+// 2. A call ends within the options' timeout, counted from `since`. It tries five times at most,
+//    unless the options have `waits_out_outages`.
 // 3. An attempt in which no byte moves for a quarter of that timeout is given up.
 #pragma once
 

@@ -39,6 +39,8 @@ struct S3Options {
   std::optional<bool> path_style;                               // else the bucket is in the host
   std::string ca_file;                                          // empty: the system's authorities
   std::chrono::milliseconds timeout = std::chrono::minutes(1);  // of a call with its retries
+  // Once the store has answered, a call tries until its timeout. For callers that do not retry.
+  bool waits_out_outages = false;
 
   // At most one of these four is set.
   std::string credentials_file;

@@ -107,6 +107,8 @@ class TopicRestore {
     mark_ = topic_.mark.empty() ? fmt::format("{:08x}", crc32c::Value(AsBytes(sums))) : topic_.mark;
     if (present_mark_.empty()) return client::CreateTopic(cluster_, Wanted(true));
     if (present_mark_ == mark_) return {};
+    if (present_mark_.contains(".adopt."))
+      return KeptFromUploads(topic_.name, "a restore that adopts objects began it");
     return Fail(ErrorCode::kAlreadyExists,
                 "a restore from other files began it: finish that one, or delete the topic",
                 "topic " + topic_.name);

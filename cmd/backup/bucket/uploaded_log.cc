@@ -185,12 +185,15 @@ class LogSearch final : private Watcher {
     return out;
   }
 
-  // Of the extent that begins first. One without batches, or one that was never committed, may end
-  // where that one does.
-  Result<Trailer> ReadFirstTrailer(const ListedExtents& listed) {
+  // Of the extent that has `start`, or else begins first. One without batches, or one that was
+  // never committed, may end where that one does; one of an abandoned history may end before it.
+  Result<Trailer> ReadFirstTrailer(const ListedExtents& listed, std::int64_t start) {
     KRONIKA_ASSIGN(Trailer first, ReadTrailer(listed.front()));
-    for (std::size_t at = 1; at < listed.size() && listed[at].end() == listed[0].end(); ++at) {
-      KRONIKA_ASSIGN(Trailer other, ReadTrailer(listed[at]));
+    std::map first_ends = {std::pair(listed.front().chain(), listed.front().end())};
+    for (const ListedExtent& each : std::span(listed).subspan(1)) {
+      if (first.extent.span.base_offset <= start) break;
+      if (first_ends.try_emplace(each.chain(), each.end()).first->second != each.end()) continue;
+      KRONIKA_ASSIGN(Trailer other, ReadTrailer(each));
       if (other.extent.span.base_offset < first.extent.span.base_offset) first = std::move(other);
     }
     return first;
@@ -201,7 +204,7 @@ class LogSearch final : private Watcher {
   Result<std::int64_t> FitToListing(Catalog& catalog) {
     KRONIKA_ASSIGN(const auto listed, ListChain(catalog));
     const auto first = listed.empty() ? Trailer{.extent = {.span = {catalog.end_offset()}}}
-                                      : ReadFirstTrailer(listed);
+                                      : ReadFirstTrailer(listed, catalog.start_offset);
     if (!first && !IsOfOneObject(first.error())) return std::unexpected(first.error());
     if (!first) {
       Warn("its oldest records cannot be read: " + first.error().Describe());

@@ -5,6 +5,7 @@
 #include "base/text/name_list.h"
 #include "cmd/backup/bucket/bucket_backup.h"
 #include "cmd/backup/bucket/restore_plan.h"
+#include "cmd/backup/bucket/survey_names.h"
 #include "cmd/backup/restore.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/output.h"
@@ -18,7 +19,7 @@ using backup::RestorePlan;
 
 class S3Bucket final : public backup::Bucket {
  public:
-  explicit S3Bucket(S3Options options) : client_(std::move(options)) {}
+  explicit S3Bucket(S3Options options) : client_(Patient(std::move(options))) {}
 
   Status Put(const std::string& key, Slices body) override { return client_.Put(key, body); }
   Status Delete(const std::string& key) override { return client_.Delete(key); }
@@ -31,6 +32,12 @@ class S3Bucket final : public backup::Bucket {
   std::string location() const override { return client_.location(); }
 
  private:
+  // A backup of hours cannot be resumed, so it has to outlast a restart of the store.
+  static S3Options Patient(S3Options options) {
+    options.waits_out_outages = true;
+    return options;
+  }
+
   mutable S3Client client_;
 };
 
@@ -45,6 +52,18 @@ Result<backup::UploadChoices> ReadUploadChoices(const Arguments& arguments) {
   if (!id) return Fail(ErrorCode::kInvalidArgument, id.error().text, "--from-cluster");
   out.cluster = *id;
   return out;
+}
+
+// A backup's prefix may have become a cluster's storage_url later.
+Status WarnOfUploads(const backup::Bucket& bucket, CopyReport& report) {
+  KRONIKA_ASSIGN(const auto clusters, backup::ListAllSurveys(bucket));
+  for (const auto& [id, surveys] : clusters) {
+    report.Warn(
+        fmt::format("this restores the backup in {0}. The uploads of cluster {1}, last surveyed "
+                    "{2} ago, are there too: --from-cluster={1} restores those",
+                    bucket.location(), id.ToString(), AgeOf(surveys.back().name.taken_ms)));
+  }
+  return {};
 }
 
 void TellPartitions(const RestorePlan& plan) {
@@ -105,7 +124,10 @@ Result<backup::Outcomes> RestoreFromBucket(const Arguments& arguments,
   const S3Bucket bucket(std::move(options));
   if (!uploads.cluster) {
     KRONIKA_ASSIGN(auto contents, backup::FindBackup(bucket));
-    if (contents) return backup::Restore(cluster, std::move(*contents), choices, report);
+    if (contents) {
+      KRONIKA_TRY(WarnOfUploads(bucket, report));
+      return backup::Restore(cluster, std::move(*contents), choices, report);
+    }
   }
   KRONIKA_ASSIGN(auto plan, backup::PlanRestore(cluster, bucket, choices, uploads, report));
   report.Finish();

@@ -228,6 +228,7 @@ class FromGarage(unittest.TestCase):
         for topic in topics:
             fill(old, topic, 10)
         self.await_plan(new, "orders 0 0 8010", "prices 0 0 8010", words=("--copy", "--topic=orders=a", "--topic=prices=b"))
+        self.assertIn("may delete these objects", self.restore(new, "--copy", "--topic=orders", check=False).stderr)
         self.restore(new)
         self.assertTrue([backups.records(new, topic) for topic in topics] == before)
         source = old.status(0)["broker"]["cluster"]
@@ -337,6 +338,24 @@ class FromGarage(unittest.TestCase):
         self.assertIn("remote.storage.enable=true is left out", told.stderr)
         self.assertEqual(offset_of(plain, "orders", 0, EARLIEST), 0)
         self.assertEqual(backups.digest(plain, "orders", 0, 5000), backups.digest(first, "orders", 0, 5000))
+        survey = max(self.store.list(f"{self.prefix}/{first.status(0)['broker']['cluster']}/surveys/"))
+        self.store.put(survey.replace(self.prefix, f"{self.prefix}-backup"), self.store.get(survey))
+        self.assertIn("--from-cluster=", plain.command("restore", *bucket, "--topic=orders=again", "--dry-run").stderr)
+
+    @long_form
+    def test_a_backup_outlasts_a_restart_of_the_store(self):
+        first, second = self.start(bucket=False), self.start(bucket=False)
+        create(first, "orders", (), partitions=8)
+        fill(first, "orders", 4000, keys=4000, size=2000)
+        bucket = self.store.arguments(self.prefix)
+        with Process([BINARY, "backup", *bucket, "--rate=2", "-b", bootstrap_of(first)], self.folder / "backup.log") as copying:
+            wait_for(lambda: self.store.list(f"{self.prefix}/"), 60, "the first segment is written")
+            self.store.stop()
+            time.sleep(4)  # the outage, which five attempts do not outlast
+            self.store.start()
+            self.assertEqual(copying.wait(120), 0, copying.output())
+        second.command("restore", *bucket)
+        self.assertTrue(fold(second, "orders") == fold(first, "orders"))
 
 
 @repeats("Garage")

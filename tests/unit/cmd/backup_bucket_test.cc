@@ -207,6 +207,16 @@ TEST_F(BackupBucket, WhatARecoveryLostCanBeChosen) {
   EXPECT_EQ(Describe(Find({.copies = true, .generation_max = 0}).value().log), "a@0 a@1");
 }
 
+TEST_F(BackupBucket, WhatARecoveryLeftBehindDoesNotMoveTheStart) {
+  UploadMany(2);
+  objects_.erase(keys_[0]);
+  catalog_ = {};
+  ++next_.span.last.generation.value;
+  Upload({Plain(0, "b"), Plain(1, "b"), Plain(2, "b")});
+  EXPECT_EQ(Describe(Find({.copies = true}).value().log), "b@0 b@1 b@2");
+  EXPECT_EQ(warnings_, "");
+}
+
 TEST_F(BackupBucket, ARestoredLogIsRestoredAgain) {
   UploadMany(2);
   catalog_.Adopt(1);

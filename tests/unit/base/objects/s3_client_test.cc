@@ -45,6 +45,18 @@ TEST(S3Client, TriesFiveTimes) {
   EXPECT_EQ(server.Requests().size(), 5U);
 }
 
+TEST(S3Client, WaitsOutAnOutageOnlyOfAStoreThatHasAnswered) {
+  const ScriptedAnswer away{502};
+  ScriptedServer server{away, away, away, away, away, {200}, away, away, away, away, away, {200}};
+  S3Options options = server.Options();
+  options.waits_out_outages = true;
+  S3Client client(options);
+  EXPECT_TRUE(FailsWith(client.Delete("k"), ErrorCode::kUnavailable, "502"));
+  EXPECT_TRUE(client.Delete("k"));
+  EXPECT_TRUE(client.Delete("k"));
+  EXPECT_EQ(server.Requests().size(), 12U);
+}
+
 TEST(S3Client, AsksAgainAfterACutOrStalledAnswer) {
   ScriptedServer server{{.body = "xx", .missing_bytes = 2, .closes = true},
                         {.body = "yy", .missing_bytes = 2},
