@@ -38,7 +38,8 @@ void LeaderStates::Publish(LeaderState state, bool leading) {
   if (known != states_.end() && known->second.term == state.term) {
     const LeaderState& before = known->second;
     bool same = before.leader == state.leader && before.isr == state.isr &&
-                before.leader_epoch == state.leader_epoch && before.log_start == state.log_start;
+                before.leader_epoch == state.leader_epoch && before.log_start == state.log_start &&
+                before.last_extent == state.last_extent;
     state.version = before.version + (same ? 0 : 1);
   }
   bool goes_on = false;

@@ -363,7 +363,8 @@ void Replica::OnTimer() {
   if (tiers_) tiers_->OnTimer();
   log_.OnTimer(leads_confirmed());
   ahead_.OnTimer();
-  if (leader_ && leader_->RefreshInSync()) PublishLeadership();
+  const bool extent_changed = tiers_ && tiers_->RefreshToldExtent();
+  if (leader_ && (leader_->RefreshInSync() || extent_changed)) PublishLeadership();
 }
 
 // Pushed by a leader once it serves; a replica that only knows of a newer term without a leader
@@ -377,7 +378,8 @@ void Replica::PublishLeadership() {
                           0,
                           leader_ ? leader_->in_sync() : InSyncNow(log_.environment(), *group()),
                           status.leader_epoch,
-                          log_.local() ? log_.start_offset() : 0};
+                          log_.local() ? log_.start_offset() : 0,
+                          tiers_ ? tiers_->told_extent() : ""};
   if (leads_confirmed() || status.lost_quorum) {
     state.leader = status.self.broker;
     return log_.environment().leader_states.Publish(std::move(state), true);

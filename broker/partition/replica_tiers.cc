@@ -52,7 +52,45 @@ void ReplicaTiers::OnTimer() {
   if (leading_) leading_->uploader.Advance();
   log_.HoldCompaction(leading_ && leading_->uploader.HoldsCompaction());
   if (remover_) remover_->Advance();
+  if (!leader_) LookUpCatalog(*local);
   DropUploaded(*local);
+}
+
+bool ReplicaTiers::RefreshToldExtent() {
+  const auto is_full = [this](const raft::ReplicaId& voter) {
+    return log_.environment().disk_is_full(voter.broker);
+  };
+  const bool tells = LeaderLog() != nullptr && log_.reads_bucket() &&
+                     std::ranges::any_of(log_.group()->status().membership.voters, is_full);
+  wal::CatalogPtr catalog = tells ? log_.catalog() : nullptr;
+  if (catalog == told_catalog_) return false;
+  told_extent_ = tells ? EncodeLastExtent(*catalog) : "";
+  told_catalog_ = std::move(catalog);
+  return true;
+}
+
+void ReplicaTiers::LookUpCatalog(const wal::PartitionLog& local) {
+  const PartitionEnvironment& environment = log_.environment();
+  if (tiering_ == nullptr || environment.disk == nullptr || !environment.disk->nearly_full() ||
+      KRONIKA_PLANTED("full-follower-waits-for-extents"))
+    return;
+  const raft::LeaderState* told = environment.leader_states.Find(group_id());
+  if (told == nullptr || told->last_extent.empty()) return;
+  if (!lookup_) {
+    lookup_ = std::make_unique<CatalogLookup>(
+        *tiering_, [this](const wal::Catalog& found) { TakeCatalog(found); });
+  }
+  lookup_->Advance(told->last_extent, local.end_offset());
+}
+
+// Entries or an install may have come meanwhile. A broker that is held keeps its logs as they are.
+void ReplicaTiers::TakeCatalog(const wal::Catalog& found) {
+  if (leader_ || log_.open_log() == nullptr || log_.group()->silent() ||
+      found.end_offset() > log_.high_watermark() || found.sequence <= CurrentCatalog()->sequence)
+    return;
+  const std::int64_t start = std::max(found.start_offset, log_.start_offset());
+  log_.SetCatalog(found);
+  log_.SetStart(start);
 }
 
 void ReplicaTiers::OnControlApplied() {

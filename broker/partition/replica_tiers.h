@@ -3,13 +3,14 @@
 //
 // On the worker's loop.
 // 1. The log's start is replicated. The local start is each replica's own, and never lies above the
-//    end of the extents that it has applied (safety rule S1).
+//    end of its catalog (safety rule S1).
 // 2. Nothing but a read below the local start waits for the store (S6).
 #pragma once
 
 #include <optional>
 
 #include "broker/partition/leader.h"
+#include "broker/tiering/catalog_lookup.h"
 #include "broker/tiering/extent_remover.h"
 #include "broker/tiering/remote_retention.h"
 #include "broker/tiering/uploader.h"
@@ -27,6 +28,10 @@ class ReplicaTiers final : private TierHost {
   // metadata has to be current.
   std::optional<wal::Expiry> PlanRetention();
   TierStatus Describe() const;
+  // What a leader tells followers whose disks are nearly full; empty while there are none.
+  const std::string& told_extent() const { return told_extent_; }
+  // True: it has changed.
+  bool RefreshToldExtent();
   // As Partition::Restore, for a request with a catalog.
   void Adopt(const RestoreRequest& request, AppendDone done);
 
@@ -41,6 +46,8 @@ class ReplicaTiers final : private TierHost {
     RemoteRetention retention;
   };
   void FollowLeadership();
+  void LookUpCatalog(const wal::PartitionLog& local);
+  void TakeCatalog(const wal::Catalog& found);
   void DropUploaded(wal::PartitionLog& local);
   void ProposeDisable();
 
@@ -61,6 +68,9 @@ class ReplicaTiers final : private TierHost {
   Tiering* const tiering_ = log_.environment().tiering;
   std::optional<ExtentRemover> remover_;
   std::unique_ptr<Leading> leading_;
+  std::unique_ptr<CatalogLookup> lookup_;  // from the first time that the disk is nearly full
+  wal::CatalogPtr told_catalog_;
+  std::string told_extent_;
   Instant next_drop_;
   bool told_uncompacted_ = false;
   Lifetime lifetime_;

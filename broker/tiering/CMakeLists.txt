@@ -1,4 +1,4 @@
 # Tiered storage in one partition, and what the partitions of a broker share for it.
 kronika_library(kronika_tiering
-  SOURCES extent_remover.cc remote_retention.cc slots.cc tiering.cc uploader.cc
+  SOURCES catalog_lookup.cc extent_remover.cc remote_retention.cc slots.cc tiering.cc uploader.cc
   DEPS kronika_remote_log kronika_metadata)

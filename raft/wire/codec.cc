@@ -107,6 +107,7 @@ void PutLeader(const LeaderState& from, wire::LeaderState* to) {
   to->set_version(from.version);
   to->set_leader_epoch(from.leader_epoch.value);
   to->set_log_start(from.log_start);
+  if (!from.last_extent.empty()) to->set_last_extent(from.last_extent);
   for (BrokerId broker : from.isr) to->add_isr(broker.value);
 }
 
@@ -423,7 +424,8 @@ Result<SuperFrame> Decode(const Frame& frame, BrokerId from, BrokerId to) {
                       leader.version(),
                       {},
                       Term{leader.leader_epoch()},
-                      leader.log_start()};
+                      leader.log_start(),
+                      leader.last_extent()};
     for (auto broker : leader.isr()) state.isr.push_back(BrokerId{broker});
     out.leaders.push_back(std::move(state));
   }

@@ -82,6 +82,8 @@ struct LeaderState {
   std::vector<BrokerId> isr;
   Term leader_epoch;
   std::int64_t log_start = 0;  // committed; what lies below may go everywhere
+  // Only while a follower's disk is nearly full: see broker/tiering/catalog_lookup.h.
+  std::string last_extent = {};
 };
 
 struct InstallChunk {

@@ -4,6 +4,7 @@ much smaller than their topic. KRONIKA_TEST_FORM=long gives those sizes; without
 
 import json
 import os
+import shutil
 import subprocess
 import sys
 import time
@@ -108,6 +109,24 @@ class SmallDisks(TieredTest):
         wait_for(lambda: load.read().failed or sum(self.extents().values()) > 1.5 * self.DISK_BYTES, 600, "the topic outgrows a disk", 2)
         load.finish()
         self.assert_load_is_well(load)
+        self.delete_for_good(topic)
+
+    def test_a_follower_that_fills_during_an_outage_frees_itself(self):
+        topic, ballast = self.create_tiered("local.retention.bytes=-2", local_bytes=16 * MIB), self.cluster.data(2) / "ballast"
+        self.wait_in_sync(topic)
+        self.addCleanup(ballast.unlink)
+        ballast.write_bytes(bytes(shutil.disk_usage(ballast.parent).free - 232 * MIB))
+        self.store.stop()
+        load = self.load(topic, bytes_per_second=(4 if SANITIZED else 10) * MIB)
+        wait_for(lambda: self.local_bytes(topic, 0) > self.local_bytes(topic, 2) + 80 * MIB, 300, "it has missed more than a journal", 0.5)
+        load.finish()
+        self.assertFalse(self.in_sync(topic))
+        self.store.start()
+        self.wait_in_sync(topic, 180)
+        self.assert_load_is_well(load)
+        self.assertLess(self.local_bytes(topic, 2), self.local_bytes(topic, 0))
+        self.assert_replicas_equal(topic)
+        self.delete_for_good(topic)
 
 
 if __name__ == "__main__":

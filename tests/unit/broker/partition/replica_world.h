@@ -70,6 +70,7 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
             .fence = [this](GroupId, const Error& why) { fences_.push_back(why); },
             .segments_failed = nullptr,
             .disk = &reserve_,
+            .disk_is_full = [this](BrokerId) { return disks_are_full_; },
             .batch_bytes_max =
                 [this](BrokerId broker) {
                   return journals_.try_emplace(broker, SIZE_MAX).first->second;
@@ -168,6 +169,7 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
   raft::WriteAdmission admission_{store_, SIZE_MAX};
   std::map<BrokerId, std::optional<std::size_t>> journals_;  // the largest batch of each
   std::int8_t codec_ = -1;                                   // compression.type
+  bool disks_are_full_ = false;                              // by what the leader hears
   Tiering* tiering_ = nullptr;
   Replica* partition_ = nullptr;
   std::shared_ptr<raft::Group> group_;
