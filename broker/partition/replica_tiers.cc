@@ -72,10 +72,11 @@ bool ReplicaTiers::RefreshToldExtent() {
 void ReplicaTiers::LookUpCatalog(const wal::PartitionLog& local) {
   const PartitionEnvironment& environment = log_.environment();
   if (tiering_ == nullptr || environment.disk == nullptr || !environment.disk->nearly_full() ||
-      KRONIKA_PLANTED("full-follower-waits-for-extents"))
+      log_.group()->silent() || KRONIKA_PLANTED("full-follower-waits-for-extents"))
     return;
   const raft::LeaderState* told = environment.leader_states.Find(group_id());
   if (told == nullptr || told->last_extent.empty()) return;
+  if (log_.reads_bucket() && log_.catalog()->end_offset() >= local.end_offset()) return;
   if (!lookup_) {
     lookup_ = std::make_unique<CatalogLookup>(
         *tiering_, [this](const wal::Catalog& found) { TakeCatalog(found); });
@@ -205,8 +206,9 @@ void ReplicaTiers::Adopt(const RestoreRequest& request, AppendDone done) {
   auto restore = [this, owner = lifetime_.watch(), request, done = std::move(done)](
                      const Result<wal::RemoteLog::TrailerPtr>& newest) mutable {
     if (!newest)
-      return done(NotAdopted(newest.error().Describe() +
-                             "; the brokers' storage_url must be the restore's"));
+      return done(NotAdopted(
+          newest.error().Describe() +
+          "; the brokers' storage_url must be the restore's, from the cluster's founding on"));
     if (owner.ended() || !leader_) return done(NotLeading(nullptr, Acks::kAll));
     leader_->Restore(request, std::move(done));
   };

@@ -40,25 +40,37 @@ class Source final : public raft::InstallSource {
   const std::function<void(const Error&)> damaged_;
 };
 
+// A partial install keeps the own local start, which only the own catalog may cover: that can be
+// ahead of the leader's snapshot (broker/tiering/catalog_lookup.h).
+bool HasNewerCatalog(const ReplicaLog& log, const wal::Manifest& installed) {
+  if (!log.catalog() || KRONIKA_PLANTED("install-brings-an-older-catalog")) return false;
+  const auto catalog = wal::Catalog::Decode(AsBytes(installed.catalog));
+  return log.catalog()->sequence > (catalog ? catalog->sequence : 0);
+}
+
 class Sink final : public raft::InstallSink {
  public:
-  Sink(Index index, std::unique_ptr<wal::InstallWriter> writer,
+  Sink(const ReplicaLog& log, Index index, std::unique_ptr<wal::InstallWriter> writer,
        std::shared_ptr<StagedInstalls> staged)
-      : index_(index), writer_(std::move(writer)), staged_(std::move(staged)) {}
+      : log_(log), index_(index), writer_(std::move(writer)), staged_(std::move(staged)) {}
   void Write(raft::InstallSource::Chunk chunk, Done<void> done) override {
     writer_->Write({std::move(chunk.header), std::move(chunk.payload)}, std::move(done));
   }
   std::string Offer() const override { return writer_->offer(); }
   void Finish(Done<std::string> done) override {
-    writer_->Finish([index = index_, staged = staged_, continues = writer_->continues(),
+    writer_->Finish([&log = log_, owner = log_.watch(), index = index_, staged = staged_,
+                     continues = writer_->continues(),
                      done = std::move(done)](Result<wal::Manifest> manifest) mutable {
       if (!manifest) return done(std::unexpected(manifest.error()));
+      if (continues && !owner.ended() && HasNewerCatalog(log, *manifest))
+        return done(Fail(ErrorCode::kUnavailable, "the replica has a newer catalog meanwhile"));
       staged->SetContinues(continues);
       staged->Stage(index, *manifest, std::move(done));
     });
   }
 
  private:
+  const ReplicaLog& log_;
   const Index index_;
   const std::unique_ptr<wal::InstallWriter> writer_;
   const std::shared_ptr<StagedInstalls> staged_;
@@ -144,7 +156,7 @@ std::unique_ptr<raft::InstallSink> SnapshotInstaller::OpenSink(const raft::LogSt
       wal::LogEnvironment{environment.loop, environment.files, environment.open_files,
                           environment.tail_cache},
       log_.options(), log_.group_id(), log_.directory(), std::move(base));
-  return std::make_unique<Sink>(start.index, std::move(writer), staged_);
+  return std::make_unique<Sink>(log_, start.index, std::move(writer), staged_);
 }
 
 void SnapshotInstaller::Adopt(Index index, std::string_view record,

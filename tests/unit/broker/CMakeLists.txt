@@ -65,7 +65,7 @@ kronika_test(unit_replica_transactions LAYER unit
     partition/replica_shares_test.cc replicas/folders_and_fences_test.cc ${planted}
   DEPS kronika_replicas kronika_fake_log_store kronika_raft_fakes kronika_fakes)
 kronika_test(unit_broker_tiering LAYER unit
-  SOURCES tiering/parts_test.cc tiering/reads_test.cc tiering/upkeep_test.cc ${planted}
+  SOURCES tiering/full_follower_test.cc tiering/parts_test.cc tiering/reads_test.cc tiering/upkeep_test.cc ${planted}
   DEPS kronika_replica kronika_fake_log_store kronika_fakes)
 kronika_test(unit_broker_checkpointer LAYER unit
   SOURCES replicas/checkpointer_test.cc node/stored_state_test.cc ${planted}

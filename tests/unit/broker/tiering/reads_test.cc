@@ -134,38 +134,6 @@ TEST_F(TieredReplica, AShortDiskDropsWhatIsUploadedBeforeItRefuses) {
   EXPECT_GT(log().local_start_offset(), 100);
 }
 
-TEST_F(TieredReplica, AFullFollowerThatGetsNoEntriesDropsWhatIsUploaded) {
-  settings_.remote.local_retention_bytes = -1;
-  const std::string value(3000, 'v');
-  WriteExtents(20, {.value = value});
-  const auto follower = Open(Checkpoint());
-  follower->Bind(*group_);
-  may_upload_ = false;
-  WriteExtents(20, {.value = value});
-  const auto stuck = Open(Checkpoint());
-  stuck->Bind(*group_);
-  may_upload_ = true;
-  WriteExtents(40, {.value = value});
-  ASSERT_EQ(catalog().end_offset(), 80);
-  EXPECT_EQ(leader_states_.Find(kGroup)->last_extent, "");
-  disks_are_full_ = true;
-  Pass(100ms);
-
-  disk_.SetCapacity(kReserveBytes / 2);
-  reserve_.Start();
-  for (const auto& [replica, end] : {std::pair(follower.get(), 20), std::pair(stuck.get(), 40)}) {
-    replica->log().SetSettings(settings_);
-    bucket_.faults.lost_request = 1;
-    for (int i = 0; i < 100; ++i, Run()) replica->OnTimer();
-    bucket_.faults = {};
-    for (int i = 0; i < 1000; ++i, Run()) replica->OnTimer();
-    EXPECT_EQ(replica->log().catalog()->end_offset(), end);
-    EXPECT_EQ(replica->log().local_start_offset(), end);
-    EXPECT_EQ(replica->log().start_offset(), 0);
-    EXPECT_EQ(Unreadable(replica).front(), end);
-  }
-}
-
 TEST_F(TieredReplica, AnAdoptedLogAbortsWhatSpansItsEnd) {
   WriteExtents(20);
   WriteInTransaction(7);
