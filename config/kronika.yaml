@@ -254,8 +254,8 @@ data_dir: /var/lib/kronika
 #   min.insync.replicas: 1
 #   # Whether a tiered topic stops uploading. What the bucket has can still be read.
 #   remote.log.copy.disable: false
-#   # Must be set on the topic itself to switch remote.storage.enable off. Its objects are then
-#   # deleted, with the records that only they hold.
+#   # Must be set on the topic itself to switch remote.storage.enable off. The records that only the
+#   # bucket has are then deleted.
 #   remote.log.delete.on.disable: false
 #   # Whether records are uploaded to the cluster's bucket. A compacted topic also stays whole on
 #   # the brokers.

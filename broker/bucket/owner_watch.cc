@@ -15,7 +15,7 @@ constexpr Duration kWatchTick = std::chrono::milliseconds(100);
 constexpr Duration kListingRetryMax = std::chrono::seconds(10);
 constexpr Duration kSlowListing = std::chrono::seconds(5);
 constexpr std::string_view kWaitsForGrace =
-    "it waits until it has seen new owner marks for kronika.storage.delete.grace.ms";
+    "deleting begins by itself, after kronika.storage.delete.grace.ms of new owner marks";
 constexpr std::string_view kHoldsNoClaim =
     "this cluster holds no claim on it: see `kronika storage claim`";
 
@@ -44,7 +44,8 @@ std::string_view OwnerWatch::WhyNoUploads() const {
   if (standing_ == Standing::kUnmarked)
     return "the controller has not written the first owner marks yet";
   if (standing_ == Standing::kOtherPlace)
-    return "the cluster's owner marks are not in this place: compare the brokers' node files";
+    return "the cluster's owner marks are not in this place. If that lasts, storage_url has "
+           "changed or differs between brokers, or the bucket has lost objects";
   return {};
 }
 

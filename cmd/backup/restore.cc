@@ -110,7 +110,10 @@ class TopicRestore {
     if (present_mark_.contains(".adopt."))
       return KeptFromUploads(topic_.name, "a restore that adopts objects began it");
     return Fail(ErrorCode::kAlreadyExists,
-                "a restore from other files began it: finish that one, or delete the topic",
+                fmt::format("a restore {} began it: finish that one, or delete the topic",
+                            present_mark_.contains(".copy.") && mark_.contains(".adopt.")
+                                ? "with --copy"
+                                : "from other files"),
                 "topic " + topic_.name);
   }
 

@@ -222,8 +222,8 @@ constexpr ConfigDefinition kTopicConfigs[] = {
      .type = ConfigType::kBoolean,
      .default_value = "false",
      .synonym = "remote.log.delete.on.disable",
-     .documentation = "Must be set on the topic itself to switch remote.storage.enable off. Its "
-                      "objects are then deleted, with the records that only they hold."},
+     .documentation = "Must be set on the topic itself to switch remote.storage.enable off. The "
+                      "records that only the bucket has are then deleted."},
     {.name = "remote.storage.enable",
      .type = ConfigType::kBoolean,
      .default_value = "false",

@@ -42,6 +42,8 @@ class Planner {
     KRONIKA_ASSIGN(auto newest, TakeSurvey());
     if (!newest) return Fail(ErrorCode::kCorruption, "no survey can be read", bucket_.location());
     newest_ = std::move(*newest);
+    if (newest_.contents.topics.empty())
+      watcher_.Warn("cluster " + source_.ToString() + " had no topics at its last survey");
     plan_.contents = {newest_.contents.cluster_id, newest_.contents.taken_ms,
                       newest_.contents.settings};
     if (choices_.access) plan_.users.assign(newest_.users.begin(), newest_.users.end());
@@ -59,13 +61,6 @@ class Planner {
  private:
   Status ChooseCluster() {
     KRONIKA_ASSIGN(auto all, ListAllSurveys(bucket_));
-    std::string found;
-    for (const auto& [id, surveys] : all) {
-      found += fmt::format("{} {} ({})", found.empty() ? "" : ",", id.ToString(),
-                           id.ToString() == target_.cluster_id
-                               ? "the one to restore into"
-                               : "last surveyed " + AgeOf(surveys.back().name.taken_ms) + " ago");
-    }
     if (all.empty()) {
       return Fail(ErrorCode::kNotFound,
                   "it has neither a finished backup nor a cluster's surveys: name the prefix of "
@@ -77,9 +72,17 @@ class Planner {
       return uploads_.cluster ? each.first != uploads_.cluster
                               : each.first.ToString() == target_.cluster_id;
     });
+    if (all.empty() && !uploads_.cluster) {
+      return Fail(ErrorCode::kInvalidArgument,
+                  "its only cluster is the one to restore into: name the new cluster with -b, or "
+                  "give --from-cluster=" +
+                      target_.cluster_id + " to get this one's own uploads back",
+                  bucket_.location());
+    }
     if (all.size() != 1)
       return Fail(ErrorCode::kInvalidArgument,
-                  "choose one of its clusters with --from-cluster=ID:" + found, bucket_.location());
+                  "choose one of its clusters with --from-cluster=ID: " + DescribeClusters(others),
+                  bucket_.location());
     std::tie(source_, surveys_) = std::move(*all.begin());
     for (const auto& [id, surveys] : others) KRONIKA_TRY(WarnIfSuccessor(id, surveys.back()));
     std::erase_if(surveys_, [&](const auto& each) {
@@ -87,6 +90,19 @@ class Planner {
     });
     if (!surveys_.empty()) return {};
     return Fail(ErrorCode::kNotFound, "the cluster has no survey that is so old", "--generation");
+  }
+
+  std::string DescribeClusters(const std::map<Uuid, ListedSurveys>& clusters) const {
+    std::vector<std::string> out;
+    for (const auto& [id, surveys] : clusters) {
+      const auto survey = ReadSurvey(bucket_, surveys.back());
+      out.push_back(
+          fmt::format("{} ({}{}last surveyed {} ago)", id.ToString(),
+                      id.ToString() == target_.cluster_id ? "the one to restore into, " : "",
+                      survey ? fmt::format("{} topics, ", survey->contents.topics.size()) : "",
+                      AgeOf(surveys.back().name.taken_ms)));
+    }
+    return fmt::to_string(fmt::join(out, ", "));
   }
 
   Status WarnIfSuccessor(const Uuid& other, const ListedSurvey& newest) {
@@ -221,7 +237,8 @@ class Planner {
            .end = log.end,
            .youngest_ms = found.youngest_ms,
            .lost = surveyed.end - surveyed.start - (within(log.end) - within(log.start)),
-           .adopted = IsAdopted(log)});
+           .adopted = IsAdopted(log),
+           .lacks_objects = found.lacks_objects});
       const bool forked =
           search.surveyed.uploads && log.start < log.end && found.history != history_;
       if (forked) {

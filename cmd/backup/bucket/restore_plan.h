@@ -25,6 +25,7 @@ struct PartitionPlan {
   std::int64_t youngest_ms = -1;  // -1: it comes back empty
   std::int64_t lost = 0;          // offsets that it had at the newest survey
   bool adopted = false;
+  bool lacks_objects = false;  // in its middle; `lost` does not count their offsets
 };
 
 struct RestorePlan {

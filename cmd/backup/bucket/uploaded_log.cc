@@ -160,6 +160,7 @@ class LogSearch final : private Watcher {
                     .youngest_ms = catalog.spans.back().youngest_ms};
     if (catalog.serves_reads() && !query_.copies) {
       out.log.remote = std::make_shared<RemoteLog>(ToAdopt(catalog, oldest_ms));
+      out.lacks_objects = lacks_objects_;
       for (const auto& each : catalog.folders) out.adopted.push_back(each.folder);
     } else if (const Status read = ReadChain(catalog, out.log); !read) {
       broken_from_[last.chain()] = checked_to_ + 1;
@@ -229,7 +230,8 @@ class LogSearch final : private Watcher {
       holes.push_back(fmt::format("{} to {}", std::max(span.base_offset, catalog.start_offset),
                                   span.end_offset - 1));
     }
-    if (!holes.empty()) {
+    lacks_objects_ = !holes.empty();
+    if (lacks_objects_) {
       Warn(
           fmt::format("objects are missing or cut off among the offsets {}. Consumers will wait "
                       "there, until the objects are back or `kronika topic trim` has passed them",
@@ -292,6 +294,7 @@ class LogSearch final : private Watcher {
   Watcher& watcher_;
   ListedExtents listed_;  // of the query's folder; the newest first
   std::int64_t checked_to_ = 0;
+  bool lacks_objects_ = false;  // of the catalog that was last fitted to the listing
   // By claim, generation and chain: a log that ends here or later has a damaged extent.
   std::map<std::tuple<std::uint64_t, Generation, std::uint32_t>, std::int64_t> broken_from_;
 };

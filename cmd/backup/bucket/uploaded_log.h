@@ -29,6 +29,7 @@ struct UploadedLog {
   std::int64_t youngest_ms = -1;  // of its last extents; -1: it is empty
   std::vector<wal::RemoteFolder> adopted = {};
   SurveyName::History history = {};  // of its last extent
+  bool lacks_objects = false;        // in its middle
 
   static UploadedLog EmptyAt(std::int64_t offset);
 };

@@ -120,11 +120,18 @@ int ShowStorageStatus(const Arguments& arguments) {
   });
 }
 
-std::string WhatAClaimAllows(const ShownStorage& shown, bool own_only) {
+std::string WhatAClaimAllows(const ShownStorage& shown, bool own_only, bool without_marks) {
   std::string out = fmt::format(
-      "this cluster will delete the objects below {}/ that it does not need, even if a copy of it "
-      "needs them. Every copy stops uploading and deleting.",
+      "this cluster will delete the objects below {0}/ that it does not need, even if a copy of it "
+      "needs them. Every copy stops uploading and deleting. If its disks are an older state, no "
+      "restore reaches the newer records afterwards: first get them back with `kronika restore URL "
+      "--from-cluster={0} --copy --topic OLD=NEW`.",
       shown.cluster);
+  if (without_marks) {
+    out +=
+        " With --without-marks the asked broker's storage_url becomes the bucket, and no object "
+        "moves there: if it is mistyped, the logs are split between two places.";
+  }
   if (own_only) return out;
   for (const std::string& origin : shown.origin_ids) {
     out += fmt::format(
@@ -145,13 +152,15 @@ int ClaimStorage(const Arguments& arguments) {
   const ShownStorage shown = ParseStorage(*text);
   PrintStorageForPeople(shown, Format::kTable);
   const bool own_only = arguments.Has("--own-only");
+  const bool without_marks = arguments.Has("--without-marks");
   const bool confirmed = arguments.Has("--yes");
   const bool can_ask = isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
-  if (!WarnAndAsk(WhatAClaimAllows(shown, own_only), confirmed) || !(confirmed || can_ask))
+  if (!WarnAndAsk(WhatAClaimAllows(shown, own_only, without_marks), confirmed) ||
+      !(confirmed || can_ask))
     return OperationError({ErrorCode::kInvalidArgument, "nothing was claimed; --yes confirms it"});
-  const auto claimed = AskAboutStorage(
-      *admin, fmt::format("POST /v1/storage/claim{}{}", own_only ? "/own" : "",
-                          arguments.Has("--without-marks") ? "?without-marks" : ""));
+  const auto claimed =
+      AskAboutStorage(*admin, fmt::format("POST /v1/storage/claim{}{}", own_only ? "/own" : "",
+                                          without_marks ? "?without-marks" : ""));
   if (!claimed) return OperationError(claimed.error());
   PrintLine("claimed; deleting begins after kronika.storage.delete.grace.ms");
   return kExitOk;

@@ -85,11 +85,16 @@ void TellPartitions(const RestorePlan& plan) {
                               : "copied"});
     lost += each.lost;
   }
+  const auto with_holes =
+      std::ranges::count_if(plan.partitions, &backup::PartitionPlan::lacks_objects);
   std::fputs(table.ToText().c_str(), stderr);
-  PrintMessage(
-      fmt::format("cluster {} was last surveyed {} ago; {} of the offsets that it had then are not "
-                  "in the bucket",
-                  plan.contents.cluster_id, AgeOf(plan.contents.taken_ms), lost));
+  PrintMessage(fmt::format(
+      "cluster {} was last surveyed {} ago; {} of the offsets that it had then are not "
+      "in the bucket{}",
+      plan.contents.cluster_id, AgeOf(plan.contents.taken_ms), lost,
+      with_holes == 0 ? ""
+                      : fmt::format(", besides the objects that are missing inside {} partitions",
+                                    with_holes)));
 }
 
 void TellGroups(const RestorePlan& plan) {
@@ -134,22 +139,21 @@ Result<backup::Outcomes> RestoreFromBucket(const Arguments& arguments,
   TellPartitions(plan);
   TellGroups(plan);
   if (!plan.users.empty()) {
+    PrintMessage(
+        fmt::format("the bucket has no passwords; create those of these users that this cluster "
+                    "lacks with `kronika user create`: {}",
+                    fmt::join(plan.users, ", ")));
+  }
+  if (std::ranges::any_of(plan.partitions, &backup::PartitionPlan::adopted)) {
     PrintMessage(fmt::format(
-        "the bucket has no passwords; create these users with `kronika user create`: {}",
-        fmt::join(plan.users, ", ")));
+        "adopted objects are not copied. Once this cluster has claimed cluster {}, also for an "
+        "earlier restore, its retention and the deletion of a topic remove them. If that "
+        "cluster is gone for good, run `kronika storage claim` after the restore; after a "
+        "rehearsal, do not",
+        plan.contents.cluster_id));
   }
   choices.users_come_later = true;
-  const std::string source = plan.contents.cluster_id;
-  auto outcomes = backup::Restore(cluster, std::move(plan.contents), choices, report);
-  if (!outcomes || choices.dry_run ||
-      std::ranges::none_of(plan.partitions, &backup::PartitionPlan::adopted))
-    return outcomes;
-  report.Finish();
-  PrintMessage(fmt::format(
-      "this cluster deletes adopted objects only once it has claimed cluster {}. If that "
-      "cluster is gone for good, run `kronika storage claim`; after a rehearsal, do not",
-      source));
-  return outcomes;
+  return backup::Restore(cluster, std::move(plan.contents), choices, report);
 }
 
 }  // namespace kronika::cmd

@@ -223,13 +223,13 @@ class Description {
     return tiered ? ShownIn::kAll : ShownIn::kWide;
   }
 
-  // None unless every partition's leader told it.
+  // None unless every leader has answered. While tiering ends, only some of them have objects.
   std::optional<std::int64_t> RemoteBytesOf(const TopicInfo& topic) const {
-    std::int64_t sum = 0;
+    std::optional<std::int64_t> sum;
     for (const auto& each : topic.partitions) {
-      const auto bytes = survey_.at({topic.name, each.index}).remote_bytes;
-      if (!bytes) return std::nullopt;
-      sum += *bytes;
+      const auto& survey = survey_.at({topic.name, each.index});
+      if (!survey.bytes.contains(each.leader)) return std::nullopt;
+      if (survey.remote_bytes) sum = sum.value_or(0) + *survey.remote_bytes;
     }
     return sum;
   }

@@ -284,6 +284,7 @@ class FromGarage(unittest.TestCase):
             self.store.put(first.replace("-000000000001-", f"-{number:012}-"), self.store.get(first))
         wait_for(lambda: len(self.store.list(folder)) < 80, 60, "the old ones are deleted")
         self.assertIn(first, self.store.list(folder))
+        self.assertIn("name the new cluster with -b", self.restore(cluster, check=False).stderr)
 
     @long_form
     def test_surveys_need_no_password_and_a_restore_locks_nobody_out(self):

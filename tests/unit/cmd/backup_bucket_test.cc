@@ -175,8 +175,9 @@ TEST_F(BackupBucket, MissingAndDamagedObjectsAreNamed) {
   UploadMany(40);
   for (const std::size_t at : {0U, 1U, 9U, 20U}) objects_.erase(keys_[at]);
   objects_[keys_.back()].pop_back();
-  const StoredLog log = Find().value().log;
-  EXPECT_EQ(std::pair(log.start, log.end), std::pair(2L, 39L));
+  const UploadedLog found = Find().value();
+  EXPECT_EQ(std::pair(found.log.start, found.log.end), std::pair(2L, 39L));
+  EXPECT_TRUE(found.lacks_objects);
   for (const char* text : {"0 to 1 are deleted", "16 to 31, 2 to 15", "earlier, at offset 39"})
     EXPECT_TRUE(warnings_.contains(text)) << warnings_;
 }
