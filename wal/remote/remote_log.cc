@@ -10,7 +10,7 @@
 namespace kronika::wal {
 namespace {
 
-constexpr std::size_t kChunksAhead = 12;
+constexpr std::size_t kChunksAhead = 24;
 constexpr std::int64_t kAnyTime = INT64_MIN;
 
 // A completion that passes an error on to `done`, and else calls `next(value, done)`.
