@@ -90,14 +90,15 @@ class Owner(unittest.TestCase):
         cluster = self.start_with_a_tiered_topic(3)
         await_rights(cluster, "delete", "delete", "delete")
         odd = 1 if cluster.status(0)["controller"] == 3 else 2
-        for keys, why in ((self.store.settings("other"), "compare"), (dict.fromkeys(self.store.settings()), "no storage_url")):
+        for keys, logged, refused in ((self.store.settings("other"), "differs between brokers", "compare"),
+                                      (dict.fromkeys(self.store.settings()), "no storage_url", "no storage_url")):
             cluster.kill(odd)
             cluster.configure(odd, **keys)
             cluster.restart(odd)
-            wait_for(lambda text=why: text in cluster.log(odd) and cluster.ready(odd), 60, "its log says what is wrong")
+            wait_for(lambda text=logged: text in cluster.log(odd) and cluster.ready(odd), 60, "its log says what is wrong")
             await_rights(cluster, *("nothing" if broker == odd else "delete" for broker in range(3)))
             self.assertEqual(1, cluster.metric(odd, "kronika_storage_unreached"))
-            self.assertIn(why, storage(cluster, "claim", "--yes", "--without-marks", broker=odd, check=False).stderr)
+            self.assertIn(refused, storage(cluster, "claim", "--yes", "--without-marks", broker=odd, check=False).stderr)
         self.assertEqual({}, self.store.list("other"))
         storage(cluster, "claim", "--yes", broker=3 - odd)
         cluster.command("topic", "delete", "--now", "orders")
