@@ -19,14 +19,17 @@ bool FolderTable::Acquire(const std::string& folder, GroupId group) {
   return !retiring_.contains(folder) && owners_.try_emplace(folder, group).first->second == group;
 }
 
+// A group's next replica may come and go while its folder retires. Retiring that again would take
+// it from whoever has it by then.
 bool FolderTable::Owns(GroupId group, const std::string& folder) const {
+  if (retiring_.contains(folder) && !KRONIKA_PLANTED("folder-retired-twice")) return false;
   const auto owner = owners_.find(folder);
   return owner != owners_.end() && owner->second == group;
 }
 
 std::string FolderTable::FolderOf(GroupId group) const {
-  const auto owned =
-      std::ranges::find_if(owners_, [&](const auto& at) { return at.second == group; });
+  const auto owned = std::ranges::find_if(
+      owners_, [&](const auto& at) { return at.second == group && Owns(group, at.first); });
   return owned == owners_.end() ? "" : owned->first;
 }
 

@@ -28,6 +28,15 @@ TEST_F(FolderTableTest, ASuccessorGetsTheFolderOnceItsOwnerHasLeftIt) {
   EXPECT_EQ(folders.FolderOf(kGroup), "");
 }
 
+TEST_F(FolderTableTest, AFolderThatRetiresIsNotRetiredAgainByItsGroupsNextReplica) {
+  FolderTable folders(loop_, files_, open_files_, [](const std::string&) {});
+  EXPECT_TRUE(folders.Acquire("t-0", kGroup));
+  EXPECT_TRUE(folders.Owns(kGroup, "t-0"));
+  folders.MarkRetiring("t-0");
+  EXPECT_FALSE(folders.Owns(kGroup, "t-0"));
+  EXPECT_EQ(folders.FolderOf(kGroup), "");
+}
+
 TEST_F(FencesTest, MemoryAndStoreChangeEachByItself) {
   Fences fences(kv_, NullLog(), kSelf.broker, Uuid{});
   const auto stored = [&] {
