@@ -88,7 +88,7 @@ class OnGarage(TieredTest):
         return clients.kcat(self.cluster.bootstrap, "-C", "-t", topic, "-e", "-E", "-X", "check.crcs=true", "-f", "%p %o %T %s\n")
 
     def by_kafka_python(self, topic):
-        return clients.python(KAFKA_PYTHON, self.cluster.bootstrap, topic, len(self.written))
+        return clients.python(KAFKA_PYTHON, self.cluster.bootstrap, topic, len(self.written), seconds=600)  # it sums in Python
 
     def by_java(self, topic):
         shown = [word for each in ("partition", "offset", "timestamp") for word in ("--formatter-property", f"print.{each}=true")]
