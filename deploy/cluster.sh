@@ -110,22 +110,28 @@ wait_end() {
     ((tenths-- > 0)) || return 1
     sleep 0.1
   done
-  # Whoever removes the folder next must not meet the last line that is written there.
-  tenths=20
-  while [[ -e $dir/node$1/pid && ! -e $dir/node$1/exit_code ]] && ((tenths-- > 0)); do sleep 0.05; done
+  wait_exit_code "$1"  # whoever removes the folder next must not meet the last line that is written there
 }
 
-# Runs a broker, notes its process id, and later its exit code.
+# Broker $1 has ended: waits until its supervisor has noted the exit code, or is gone, as after a reboot.
+wait_exit_code() {
+  local folder=$dir/node$1
+  [[ ! -e $folder/pid || -e $folder/exit_code ]] || flock --shared --wait 15 8 2>/dev/null 8<"$folder/started" || true
+}
+
+# Runs a broker, notes its process id, and later its exit code. Until then it holds a lock on the file `started`.
 supervise() {
   local folder=$1
   shift
-  "$@" >>"$folder/kronika.log" 2>&1 </dev/null &
+  exec 8>"$folder/started"
+  flock 8
+  "$@" >>"$folder/kronika.log" 2>&1 </dev/null 8>&- &
   look_at $!
-  echo "$start_time" >"$folder/started"
+  echo "$start_time" >&8
   echo $! >"$folder/pid.new" && mv "$folder/pid.new" "$folder/pid"
   local code=0
   wait $! || code=$?
-  echo "$code" >"$folder/exit_code"
+  echo "$code" >"$folder/exit_code.new" && mv "$folder/exit_code.new" "$folder/exit_code"
 }
 
 # A broker that was decommissioned says so by a field in its log: start passes over it, and nobody waits for it.
@@ -143,6 +149,7 @@ launch() {
   [[ -s $folder/kronika.yaml ]] || die "$folder/kronika.yaml is gone: copy that of another node, change its id, ports and paths, and
   bring the broker back as docs/operate.md says under 'A lost disk'"
   ! pid_of "$i" >/dev/null || { found_alive[i]=yes; return; }
+  wait_exit_code "$i"
   rm -f "$folder/pid" "$folder/started" "$folder/exit_code"
   [[ ! -s $folder/kronika.log ]] || mv "$folder/kronika.log" "$folder/kronika.log.1"
   : >"$folder/kronika.log"
@@ -229,6 +236,7 @@ reason_of() { { grep '^kronika: ' "$(node "$1")/kronika.log" || cat "$(node "$1"
 
 last_words() {
   local code=""
+  wait_exit_code "$1"
   [[ -s $(node "$1")/exit_code ]] && code=" with exit code $(<"$(node "$1")/exit_code")"
   echo "cluster: broker $1 ended$code: $(reason_of "$1")" >&2
   ! has_port_taken "$1" ||
@@ -373,6 +381,7 @@ status_of() {
     pid=$(pid_of "$i") && what+=", and can be ended" || pid=-
   elif ! pid=$(pid_of "$i"); then
     what="down"
+    wait_exit_code "$i"
     [[ -s $(node "$i")/exit_code ]] && what=$(ending_of "$i" "$(<"$(node "$i")/exit_code")")
     pid=-
   elif is_paused "$pid"; then what="paused"

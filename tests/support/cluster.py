@@ -121,7 +121,7 @@ class Kronika:
     def exit_code(self, broker):
         """None while it runs."""
         noted = self.dir / f"node{broker}" / "exit_code"
-        return int(noted.read_text()) if noted.exists() and noted.read_text().strip() else None
+        return int(noted.read_text()) if noted.exists() else None
 
     def config(self, broker):
         return self.dir / f"node{broker}" / "kronika.yaml"

@@ -6,6 +6,7 @@ test_a_founding_that_was_cut_short_is_not_taken_for_other_ports. With a `must_ru
 test_one_that_was_killed_a_moment_ago_is_started_when_it_has_ended. With numbers that are not read as decimal, test_numbers_with_leading_zeros.
 """
 
+import contextlib
 import os
 import signal
 import socket
@@ -29,6 +30,14 @@ def clients_of(port):
     """How many sockets of this machine are connected to the TCP port on IPv4."""
     rows = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()[1:]]
     return sum(row[2].endswith(f":{port:04X}") and row[3] == "01" for row in rows)
+
+
+def is_waited_for(file):
+    """Whether a process waits for a lock on the file."""
+    with contextlib.suppress(FileNotFoundError):
+        inode = f":{file.stat().st_ino} "
+        return any("->" in line and inode in line for line in Path("/proc/locks").read_text().splitlines())
+    return False
 
 
 class ClusterTest(unittest.TestCase):
@@ -139,6 +148,31 @@ class ClusterTest(unittest.TestCase):
         self.assertEqual(0, starting.returncode, said)
         self.assertIn("broker 1 was running and has ended: starting it", said)
         self.assertNotEqual(ending, self.pid(1))
+
+    def test_an_exit_code_appears_whole_on_a_slow_disk(self):
+        slow_echo = '() { [[ $1 != 137 ]] || sleep 0.3; builtin echo "$@"; }'
+        run([SCRIPT, "start", "--dir", self.dir, "-n", "1", "--base-port", str(self.port)],
+            environment={"KRONIKA_BIN": str(FAKE), "BASH_FUNC_echo%%": slow_echo})
+        os.kill(self.pid(0), signal.SIGKILL)
+        noted = self.dir / "node0" / "exit_code"
+        wait_for(noted.exists, 20, "the exit code is noted", 0.01)
+        self.assertEqual("137\n", noted.read_text())
+
+    def test_a_late_exit_code_is_not_taken_for_that_of_the_next_process(self):
+        self.start()
+        folder, first = self.dir / "node1", self.pid(1)
+        supervisor = int(Path(f"/proc/{first}/stat").read_text().rpartition(")")[2].split()[1])
+        os.kill(supervisor, signal.SIGSTOP)
+        os.kill(first, signal.SIGKILL)
+        with subprocess.Popen([SCRIPT, "restart", "1", "--dir", self.dir], env={**os.environ, "KRONIKA_BIN": str(FAKE)}) as restart:
+            try:
+                wait_for(lambda: restart.poll() is not None or is_waited_for(folder / "started"), 30, "the script waits or ends")
+                self.assertEqual(first, self.pid(1))
+            finally:
+                os.kill(supervisor, signal.SIGCONT)
+        self.assertEqual(0, restart.returncode)
+        self.assertNotEqual(first, self.pid(1))
+        self.assertFalse((folder / "exit_code").exists())
 
     def test_start_waits_until_all_are_listed(self):
         (self.dir / "node1").mkdir(parents=True)
