@@ -95,7 +95,8 @@ class Routes(ConsoleTest):
             self.assertTrue(self.cluster.ready(0))
             os.kill(self.cluster.pid(0), signal.SIGTERM)
             wait_for(lambda: "stopped" in self.cluster.log(0), SECONDS, "the broker has stopped")
-            wait_for(lambda: self.cluster.exit_code(0) == 0, 1.5, "the process ends without waiting for the views")
+            wait_for(lambda: not Path(f"/proc/{self.cluster.pid(0)}").exists(), 1.5, "the process ends without waiting for the views")
+            wait_for(lambda: self.cluster.exit_code(0) == 0, SECONDS, "its exit code is noted")
 
 
 @clients.needs("cmake")

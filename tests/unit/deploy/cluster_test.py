@@ -160,17 +160,21 @@ class ClusterTest(unittest.TestCase):
 
     def test_a_late_exit_code_is_not_taken_for_that_of_the_next_process(self):
         self.start()
+        self.check_waits_for_the_supervisor("start")
+        self.check_waits_for_the_supervisor("restart", "1")
+
+    def check_waits_for_the_supervisor(self, *words):
         folder, first = self.dir / "node1", self.pid(1)
         supervisor = int(Path(f"/proc/{first}/stat").read_text().rpartition(")")[2].split()[1])
         os.kill(supervisor, signal.SIGSTOP)
         os.kill(first, signal.SIGKILL)
-        with subprocess.Popen([SCRIPT, "restart", "1", "--dir", self.dir], env={**os.environ, "KRONIKA_BIN": str(FAKE)}) as restart:
+        with subprocess.Popen([SCRIPT, *words, "--dir", self.dir], env={**os.environ, "KRONIKA_BIN": str(FAKE)}) as script:
             try:
-                wait_for(lambda: restart.poll() is not None or is_waited_for(folder / "started"), 30, "the script waits or ends")
+                wait_for(lambda: script.poll() is not None or is_waited_for(folder / "started"), 30, "the script waits or ends")
                 self.assertEqual(first, self.pid(1))
             finally:
                 os.kill(supervisor, signal.SIGCONT)
-        self.assertEqual(0, restart.returncode)
+        self.assertEqual(0, script.returncode)
         self.assertNotEqual(first, self.pid(1))
         self.assertFalse((folder / "exit_code").exists())
 
