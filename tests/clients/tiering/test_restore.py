@@ -251,7 +251,8 @@ class FromGarage(unittest.TestCase):
             self.await_uploads(old, new, (f"--topic={topic}",))
             began = time.monotonic()
             told = run(["strace", "-f", "--seccomp-bpf", "-e", "trace=recvfrom", "-o", calls, BINARY, "restore", "-b", bootstrap_of(new),
-                        *self.store.arguments(self.prefix), f"--topic={topic}", "--format=json"])
+                        *self.store.arguments(self.prefix), f"--topic={topic}", "--format=json"],
+                       environment={"LSAN_OPTIONS": "detect_leaks=0"})  # LeakSanitizer cannot work in a traced process
             seconds.append(time.monotonic() - began)
             received = sum(map(int, re.findall(r"= (\d+)$", calls.read_text(), re.MULTILINE)))
             print(f"{megabytes} MB in {len(self.extents(source)) - before} objects: {seconds[-1]:.2f} s, {received} bytes received")
