@@ -12,8 +12,6 @@
 namespace kronika::broker {
 namespace {
 
-// While something is under way.
-constexpr Duration kTransferPoll = std::chrono::milliseconds(20);
 constexpr Duration kStoppingPatience = std::chrono::seconds(1);
 
 }  // namespace
@@ -118,7 +116,7 @@ TransferAnswer LeaderTransfers::StartPreferred(const PartitionId& partition) {
 }
 
 void LeaderTransfers::LookLater() {
-  if (!timer_) timer_ = scope_.RunAfter(kTransferPoll, [this] { Look(); });
+  if (!timer_) timer_ = scope_.RunAfter(kPoll, [this] { Look(); });
 }
 
 void LeaderTransfers::Look() {
@@ -128,14 +126,16 @@ void LeaderTransfers::Look() {
 }
 
 bool LeaderTransfers::Ended(GroupId id, const Transfer& transfer) {
-  const raft::Group* group = environment_.groups.Find(id);
+  raft::Group* group = environment_.groups.Find(id);
   const bool leads = group != nullptr && group->status().role == raft::Role::kLeader;
   const bool led_elsewhere = group != nullptr && !leads && group->status().leader.valid();
   if (led_elsewhere && group->status().leader.broker == transfer.to) {
     ++counters_.completed[std::to_underlying(transfer.reason)];
     return true;
   }
-  const bool given_up = leads && !environment_.groups.Find(id)->node().status().transfer_to.valid();
+  // status() is of the last turn: the successor's request for a vote may have ended the term since.
+  const bool given_up = leads && group->node().role() == raft::Role::kLeader &&
+                        !group->node().status().transfer_to.valid();
   // A successor that stops or dies meanwhile leads nothing, and then this transfer is over.
   const bool lost = !MayLead(transfer.to) && !KRONIKA_PLANTED("lost-successor-waited-for");
   if (group != nullptr && !given_up && !led_elsewhere && !lost &&

@@ -44,6 +44,7 @@ class LeaderTransfers {
  public:
   static constexpr std::size_t kAtOnceMax = 64;
   static constexpr Duration kPatience = std::chrono::seconds(3);
+  static constexpr Duration kPoll = std::chrono::milliseconds(20);  // while one is under way
 
   struct Environment {
     Loop& loop;

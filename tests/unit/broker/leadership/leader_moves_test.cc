@@ -233,6 +233,30 @@ TEST_F(LeaderMoves, APreferredReplicaThatIsDownOrBehindIsNotAvailable) {
             (std::vector<KafkaError>{KafkaError::kPreferredLeaderNotAvailable}));
 }
 
+// The transfers are looked at after the group has taken the request, and before its turn ends.
+TEST_F(LeaderMoves, ATransferIsNotTakenForFailedWhenItsSuccessorAsksForTheVote) {
+  Node& leader = At(1);
+  raft::Group& group = *leader.groups.Find(GroupId{1});
+  const raft::NodeStatus before = group.status();
+  At(2).loop.Pause();
+  leader.loop.RunAfter(LeaderTransfers::kPoll, [&] {
+    group.Step({.type = raft::MessageType::kVote,
+                .from = At(2).groups.Find(GroupId{1})->self(),
+                .to = group.self(),
+                .term = before.term + 1,
+                .log_index = before.last,
+                .log_term = before.term,
+                .transfer = true});
+    At(2).loop.Resume();
+  });
+  ASSERT_EQ(leader.transfers.Start(GroupId{1}, BrokerId{2}, TransferReason::kDisk),
+            TransferAnswer::kStarted);
+  ASSERT_TRUE(RunUntil([&] { return leader.transfers.under_way() == 0; }, seconds(2)));
+  EXPECT_EQ(leader.transfers.counters().failed, 0U);
+  EXPECT_EQ(leader.transfers.counters().completed[std::to_underlying(TransferReason::kDisk)], 1U);
+  EXPECT_EQ(group.status().leader.broker, BrokerId{2});
+}
+
 TEST_F(LeaderMoves, AStoppingBrokerHandsEverythingOver) {
   ASSERT_TRUE(RunUntil([&] { return Controller() != kNoBroker; }, seconds(5)));
   const int stopping = Controller().value;
