@@ -50,9 +50,16 @@ class Loop {
   virtual void Background(Thunk work, Thunk done, Origin origin = Origin::current()) = 0;
   // Says what this turn does from here on, for the log if it is long. `what` outlives the loop.
   virtual void NameTurn(std::string_view what) = 0;
+  // After Now(), and at most `period` later. The real loop counts all periods from its start.
+  virtual Instant EndOfPeriod(Duration period) const = 0;
 
   TimerId RunAfter(Duration delay, Thunk thunk, Origin origin = Origin::current()) {
     return RunAt(Now() + delay, std::move(thunk), origin);
+  }
+  // For a timer that sets itself again. Those whose periods are multiples of each other then share
+  // their wake-ups, which are most of what an idle broker costs. The first run may come early.
+  TimerId RunAfterPeriod(Duration period, Thunk thunk, Origin origin = Origin::current()) {
+    return RunAt(EndOfPeriod(period), std::move(thunk), origin);
   }
 };
 

@@ -39,6 +39,7 @@ class Scope final : public Loop, private Lifetime {
   // Work that was handed over runs to its end; only `done` is dropped.
   void Background(Thunk work, Thunk done, Origin origin = Origin::current()) override;
   void NameTurn(std::string_view what) override { loop_.NameTurn(what); }
+  Instant EndOfPeriod(Duration period) const override { return loop_.EndOfPeriod(period); }
 
  private:
   Loop& loop_;

@@ -56,7 +56,7 @@ void GroupManager::Start(StoreFailedHandler store_failed) {
       [this](BrokerId from, Lane lane, Frame frame) { OnFrame(from, lane, frame); },
       [this](PeerState state) { OnPeer(state); });
   last_tick_ = loop_.Now();
-  tick_timer_ = loop_.RunAfter(options_.tick, [this] { OnTick(); });
+  tick_timer_ = loop_.RunAfterPeriod(options_.tick, [this] { OnTick(); });
 }
 
 void GroupManager::Halt() {
@@ -196,7 +196,7 @@ void GroupManager::OnTick() {
   const bool long_gap = Standstill() > Duration::zero();
   stood_still_ += Standstill();
   last_tick_ = now;
-  tick_timer_ = loop_.RunAfter(options_.tick, [this] { OnTick(); });
+  tick_timer_ = loop_.RunAfterPeriod(options_.tick, [this] { OnTick(); });
   const std::uint64_t aged = gap >= 2 * options_.tick ? 2 : 1;
   peers_.UpdateClock();
   const std::uint64_t ticks = StepDownWhileDiskHangs() ? 0 : aged;

@@ -96,6 +96,8 @@ class SimLoop final : public Loop {
   void Cancel(TimerId id) override;
   void Background(Thunk work, Thunk done, Origin origin = Origin::current()) override;
   void NameTurn(std::string_view) override {}
+  // Each timer keeps the phase that it began with, so that seeds try more orders than a real loop.
+  Instant EndOfPeriod(Duration period) const override { return Now() + period; }
 
   void Pause() { paused_ = true; }
   void Resume();

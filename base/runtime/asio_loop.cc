@@ -210,6 +210,10 @@ void AsioLoop::NameTurn(std::string_view what) {
   impl_->turns.Name(impl_->ReadClock(), {what});
 }
 
+Instant AsioLoop::EndOfPeriod(Duration period) const {
+  return {(Now().since_start / period + 1) * period};
+}
+
 void AsioLoop::Run() {
   RunUntil([] { return false; }, Duration::max());
 }

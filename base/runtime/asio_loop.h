@@ -43,6 +43,7 @@ class AsioLoop final : public Loop {
   void Cancel(TimerId id) override;
   void Background(Thunk work, Thunk done, Origin origin = Origin::current()) override;
   void NameTurn(std::string_view what) override;
+  Instant EndOfPeriod(Duration period) const override;
 
   // Runs until Stop(), also when there is nothing to do; a Stop() that came before counts. May be
   // run again.

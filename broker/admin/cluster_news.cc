@@ -42,7 +42,7 @@ bool ClusterNews::Allowance::Take(Instant now) {
 }
 
 void ClusterNews::OnTimer() {
-  scope_.RunAfter(kNewsPeriod, [this] { OnTimer(); });
+  scope_.RunAfterPeriod(kNewsPeriod, [this] { OnTimer(); });
   const Instant now = environment_.loop.Now();
   for (const BrokerId id : environment_.peers()) {
     Peer& peer = peers_.try_emplace(id, Peer{.since = now}).first->second;

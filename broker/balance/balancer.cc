@@ -62,7 +62,7 @@ Balancer::Balancer(LoadReports::Environment environment, ControllerService& serv
       image_(environment.image),
       scope_(environment.loop),
       reports_(std::move(environment)) {
-  scope_.RunAfter(kIdlePeriod, [this] { OnTimer(); });
+  scope_.RunAfterPeriod(kIdlePeriod, [this] { OnTimer(); });
 }
 
 void Balancer::Describe(Done<std::string> done) {
@@ -73,7 +73,8 @@ void Balancer::Describe(Done<std::string> done) {
 
 void Balancer::OnTimer() {
   Advance();
-  scope_.RunAfter(schedule_ || in_round_ ? kMovingPeriod : kIdlePeriod, [this] { OnTimer(); });
+  scope_.RunAfterPeriod(schedule_ || in_round_ ? kMovingPeriod : kIdlePeriod,
+                        [this] { OnTimer(); });
 }
 
 void Balancer::Advance() {

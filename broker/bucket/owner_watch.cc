@@ -88,7 +88,7 @@ bool OwnerWatch::NeedsClaim() const {
 }
 
 void OwnerWatch::Tick() {
-  scope_.RunAfter(kWatchTick, [this] { Tick(); });
+  scope_.RunAfterPeriod(kWatchTick, [this] { Tick(); });
   const metadata::ImagePtr image = environment_.image();
   if (listing_ || image->format_version < metadata::kVersionOfTiering) return;
   const metadata::OwnerMark newest = NewestMark(image->ownership);

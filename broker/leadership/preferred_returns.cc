@@ -26,7 +26,7 @@ PreferredReturns::PreferredReturns(Environment environment)
       shortages_(environment_.interval) {}
 
 void PreferredReturns::Start() {
-  scope_.RunAfter(look_every_, [this] { Look(); });
+  scope_.RunAfterPeriod(look_every_, [this] { Look(); });
 }
 
 void PreferredReturns::OnPeerLost(BrokerId peer) {
@@ -83,7 +83,7 @@ std::map<GroupId, BrokerId> PreferredReturns::Fit() {
 }
 
 void PreferredReturns::Look() {
-  scope_.RunAfter(look_every_, [this] { Look(); });
+  scope_.RunAfterPeriod(look_every_, [this] { Look(); });
   const auto fit = Fit();
   const Instant now = environment_.loop.Now();
   std::erase_if(candidates_, [&](const auto& item) {

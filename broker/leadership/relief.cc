@@ -15,7 +15,7 @@ constexpr Duration kLookForReason = std::chrono::milliseconds(500);
 }  // namespace
 
 void Relief::Start() {
-  scope_.RunAfter(kLookForReason, [this] { Look(); });
+  scope_.RunAfterPeriod(kLookForReason, [this] { Look(); });
 }
 
 std::optional<TransferReason> Relief::Reason() const {
@@ -28,7 +28,7 @@ std::optional<TransferReason> Relief::Reason() const {
 
 void Relief::Look() {
   const auto reason = Reason();
-  scope_.RunAfter(reason ? kReliefPoll : kLookForReason, [this] { Look(); });
+  scope_.RunAfterPeriod(reason ? kReliefPoll : kLookForReason, [this] { Look(); });
   if (round_) return;
   if (!reason) {
     tried_.clear();

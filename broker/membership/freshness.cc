@@ -29,7 +29,7 @@ std::optional<Duration> Freshness::Age() const {
 
 void Freshness::OnTimer() {
   const bool old = Age().value_or(kAgeMax) >= kAgeMax;
-  scope_.RunAfter(old ? kPeriodWhileOld : kFreshnessPeriod, [this] { OnTimer(); });
+  scope_.RunAfterPeriod(old ? kPeriodWhileOld : kFreshnessPeriod, [this] { OnTimer(); });
   const Instant now = environment_.loop.Now();
   if (environment_.image()->format_version < metadata::kVersionOfRights) {
     if (environment_.registered() && environment_.knows_controller()) confirmed_ = now;

@@ -30,7 +30,7 @@ void ClusterMembership::Start(const metadata::ImagePtr& image) {
 }
 
 void ClusterMembership::OnTimer() {
-  scope_.RunAfter(kMembershipPeriod, [this] { OnTimer(); });
+  scope_.RunAfterPeriod(kMembershipPeriod, [this] { OnTimer(); });
   if (!registered_ && !asking_) Register();
   if (!environment_.service.leads()) return;
   environment_.service.PursueOwnWish(environment_.groups.LevelTicks());

@@ -19,7 +19,7 @@ constexpr std::uint8_t kLimitFormat = 1;
 
 PeerBatchLimits::PeerBatchLimits(Environment environment) : environment_(std::move(environment)) {
   Load();
-  scope_.RunAfter(kLimitsPeriod, [this] { OnTimer(); });
+  scope_.RunAfterPeriod(kLimitsPeriod, [this] { OnTimer(); });
 }
 
 std::optional<std::size_t> PeerBatchLimits::Of(BrokerId peer) const {
@@ -44,7 +44,7 @@ void PeerBatchLimits::Load() {
 }
 
 void PeerBatchLimits::OnTimer() {
-  scope_.RunAfter(kLimitsPeriod, [this] { OnTimer(); });
+  scope_.RunAfterPeriod(kLimitsPeriod, [this] { OnTimer(); });
   for (const auto& [peer, process] : environment_.connected()) {
     const auto asked = asked_.find(peer);
     if (asked == asked_.end() || asked->second != process) Ask(peer, process);

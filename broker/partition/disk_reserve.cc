@@ -32,7 +32,7 @@ void DiskReserve::Ask() {
       OnAnswer(space->free_bytes);
       if (told_) told_(space->free_bytes);
     }
-    scope_.RunAfter(kPeriod, [this] { Ask(); });
+    scope_.RunAfterPeriod(kPeriod, [this] { Ask(); });
   }));
 }
 

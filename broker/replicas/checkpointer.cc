@@ -70,7 +70,7 @@ Checkpointer::~Checkpointer() {
 
 void Checkpointer::Start() {
   due_ = environment_.loop.Now() + kPeriodMax;
-  timer_ = environment_.loop.RunAfter(kLook, [this] { OnTimer(); });
+  timer_ = environment_.loop.RunAfterPeriod(kLook, [this] { OnTimer(); });
 }
 
 void Checkpointer::Stop() {
@@ -79,7 +79,7 @@ void Checkpointer::Stop() {
 }
 
 void Checkpointer::OnTimer() {
-  timer_ = environment_.loop.RunAfter(kLook, [this] { OnTimer(); });
+  timer_ = environment_.loop.RunAfterPeriod(kLook, [this] { OnTimer(); });
   // A seal or the record of a checkpoint may be what failed: no group waits for those, and a broker
   // whose journal takes nothing more must not go on leading (SAFETY D-7).
   if (auto failure = environment_.journal.status().failure) {

@@ -21,7 +21,7 @@ constexpr Duration kRepairTimeout = std::chrono::minutes(10);
 }  // namespace
 
 void ReplicaRepairs::Start() {
-  scope_.RunAfter(kRepairPeriod, [this] { Look(); });
+  scope_.RunAfterPeriod(kRepairPeriod, [this] { Look(); });
 }
 
 void ReplicaRepairs::Look() {

@@ -49,7 +49,7 @@ bool IsLowPriority(const metadata::GroupMembers& members, const ReplicasEnvironm
 
 Replicas::Replicas(ReplicasEnvironment environment)
     : environment_(std::move(environment)), tail_cache_(environment_.tail_cache_bytes) {
-  timer_ = environment_.loop.RunAfter(kTimerPeriod, [this] { OnTimer(); });
+  timer_ = environment_.loop.RunAfterPeriod(kTimerPeriod, [this] { OnTimer(); });
 }
 
 Replicas::~Replicas() {
@@ -212,7 +212,7 @@ bool Replicas::RaiseEpoch(GroupId id, const metadata::Topic& topic) {
 }
 
 void Replicas::OnTimer() {
-  timer_ = environment_.loop.RunAfter(kTimerPeriod, [this] { OnTimer(); });
+  timer_ = environment_.loop.RunAfterPeriod(kTimerPeriod, [this] { OnTimer(); });
   environment_.groups.quiescence().VisitShift(
       next_shift_, [this](raft::Group& group) { due_.insert(group.id()); });
   // Of all others a part: what a reader held, or a disk refused, is tried again some day.

@@ -343,7 +343,7 @@ void Daemon::ServeWhenReady() {
 void Daemon::ServeUntilHeld() {
   if (stopping_) return;
   if (broker_->survivor().WhyHeld().empty()) {
-    loop_.RunAfter(kHeldInterval, [this] { ServeUntilHeld(); });
+    loop_.RunAfterPeriod(kHeldInterval, [this] { ServeUntilHeld(); });
     return;
   }
   StopServing();

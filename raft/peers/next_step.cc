@@ -22,7 +22,7 @@ NextStep::NextStep(Loop& loop, Log& log, PeerTls& tls,
       log_(log),
       tls_(tls),
       peers_(std::move(peers)),
-      timer_(loop.RunAfter(kTick, [this] { Tick(); })) {}
+      timer_(loop.RunAfterPeriod(kTick, [this] { Tick(); })) {}
 
 void NextStep::OnReconnected(BrokerId peer) {
   Trial& trial = trials_[peer];
@@ -32,7 +32,7 @@ void NextStep::OnReconnected(BrokerId peer) {
 }
 
 void NextStep::Tick() {
-  timer_ = loop_.RunAfter(kTick, [this] { Tick(); });
+  timer_ = loop_.RunAfterPeriod(kTick, [this] { Tick(); });
   const bool accepts = tls_.step() == PeerTlsStep::kAccept;
   for (const PeerLanes& lanes : peers_()) {
     if (accepts && lanes.plain > 0) Try(lanes.peer, lanes.address);

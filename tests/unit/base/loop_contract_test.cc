@@ -65,6 +65,28 @@ TEST_P(LoopContract, ATimerNeverFiresEarly) {
   EXPECT_GE(*fired, due);
 }
 
+TEST_P(LoopContract, APeriodEndsAfterNowAndWithinItsLength) {
+  int runs = 0;
+  std::function<void()> again = [&] {
+    const Duration left = loop().EndOfPeriod(milliseconds(3)) - loop().Now();
+    EXPECT_GT(left, Duration::zero());
+    EXPECT_LE(left, milliseconds(3));
+    if (++runs < 5) loop().RunAfterPeriod(milliseconds(3), again);
+  };
+  loop().Post(again);
+  EXPECT_TRUE(RunUntil([&] { return runs == 5; }));
+}
+
+TEST(RealLoop, ALongPeriodEndsTogetherWithAShortOneThatBeganLater) {
+  AsioWorld world;
+  Loop& loop = world.loop();
+  const Instant long_end = loop.EndOfPeriod(milliseconds(250));
+  std::optional<Instant> short_end;
+  loop.RunAfter(milliseconds(7), [&] { short_end = loop.EndOfPeriod(milliseconds(50)); });
+  ASSERT_TRUE(world.RunUntil([&] { return short_end.has_value(); }));
+  EXPECT_EQ((long_end - *short_end) % milliseconds(50), Duration::zero());
+}
+
 TEST_P(LoopContract, ATimerInThePastFiresAtOnce) {
   bool fired = false;
   loop().RunAt(Instant{Duration(-5)}, [&] { fired = true; });
