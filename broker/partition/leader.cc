@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "base/contains.h"
 #include "base/planted.h"
 #include "broker/partition/batch_validation.h"
 #include "broker/partition/confirmations.h"
@@ -89,6 +90,14 @@ std::vector<BrokerId> InSyncNow(const PartitionEnvironment& environment, raft::G
 bool Leader::RefreshInSync() {
   const auto before = std::exchange(in_sync_, InSyncNow(environment_, group_));
   return before != in_sync_;
+}
+
+bool Leader::FollowerHasCaughtUp(const raft::NodeStatus& status) const {
+  if (in_sync_.size() >= status.membership.voters.size()) return false;
+  return std::ranges::any_of(status.replicas, [this](const raft::ReplicaStatus& replica) {
+    return replica.voter && replica.acknowledged && replica.ticks_since_caught_up == 0 &&
+           !Contains(in_sync_, replica.id.broker) && !environment_.disk_is_full(replica.id.broker);
+  });
 }
 
 void Leader::DeleteRecords(std::int64_t before, AppendDone done) {

@@ -71,6 +71,8 @@ class Leader {
   const std::vector<BrokerId>& in_sync() const { return in_sync_; }
   // Whether they changed.
   bool RefreshInSync();
+  // Whether a voter that is not among them has all that this leader has. It allocates nothing.
+  bool FollowerHasCaughtUp(const raft::NodeStatus& status) const;
 
  private:
   // Written beside the loop, and read once it is there.

@@ -341,6 +341,9 @@ void Replica::OnAdvance(const raft::NodeStatus& status) {
   log_.local()->SetDurable(status.durable);
   if (status.serving && !leads_confirmed()) OnStatus(status);
   if (kept_state_) TellState();
+  // Not left to the timer, which takes several rounds for the groups that a broker's return wakes.
+  if (leader_ && leader_->FollowerHasCaughtUp(status) && leader_->RefreshInSync())
+    PublishLeadership();
   if (leader_) leader_->Advance(status);
   if (shares_) shares_->leader().OnApplied();
 }

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/partition/isr.h"
 #include "broker/partition/log_failure.h"
 #include "tests/unit/broker/partition/replica_world.h"
 #include "wal/recompress.h"
@@ -33,6 +34,22 @@ TEST_F(ReplicaTest, OneReplicaTooFewInSyncRefusesABatchBeforeItsAppend) {
   const auto refused = Produce();
   ASSERT_TRUE(refused->has_value());
   EXPECT_EQ((*refused)->error, KafkaError::kNotEnoughReplicas);
+}
+
+TEST_F(ReplicaTest, AFollowerIsInSyncAgainWithTheAcknowledgementThatLevelsIt) {
+  const auto in_sync = [&] { return leader_states_.Find(kGroup)->isr; };
+  Lead(3);
+  for (std::uint64_t tick = 0; tick <= kPresumedTicks; ++tick) {
+    group_->Tick(tick);
+    Acknowledge(kSecond, 1);
+  }
+  partition_->OnTimer();
+  ASSERT_EQ(in_sync(), (std::vector{kSelf.broker, kSecond.broker}));
+  Acknowledge(kThird, 0);
+  EXPECT_EQ(Produce()->value().error, KafkaError::kNotEnoughReplicas);
+  Acknowledge(kThird, 1);
+  EXPECT_EQ(in_sync(), (std::vector{kSelf.broker, kSecond.broker, kThird.broker}));
+  EXPECT_FALSE(Produce()->has_value()) << "it is appended, and waits for the followers";
 }
 
 TEST_F(ReplicaTest, ARetryOfAnAnsweredBatchIsAnsweredAtOnce) {
