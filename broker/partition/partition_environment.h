@@ -1,8 +1,9 @@
-// What the partitions of one broker stand on together; made by Replicas, copied into each Replica.
+// What the partitions of one broker stand on together; made by Replicas, shared by all.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 
 #include "base/disk/kv.h"
@@ -38,7 +39,7 @@ struct PartitionEnvironment {
   PartitionCounters& counters;
   Duration tick;
   // This replica's own data is damaged: it must answer nothing any more (SAFETY A11). Not called
-  // twice; the partition lives on until the turn ends.
+  // twice for a replica; the partition lives on until the turn ends.
   std::function<void(GroupId, const Error&)> fence;
   // A segment could not be written: the process has to end (decision 0009).
   std::function<void(const Error&)> segments_failed;
@@ -60,5 +61,6 @@ struct PartitionEnvironment {
   ShareEnvironment* shares = nullptr;  // none: no share group is served
   Tiering* tiering = nullptr;          // none: this broker has no bucket
 };
+using PartitionEnvironmentPtr = std::shared_ptr<const PartitionEnvironment>;
 
 }  // namespace kronika::broker

@@ -68,7 +68,7 @@ Done<KvBatch> WithStateChanges(PartitionState& state, const std::string& prefix,
 
 }  // namespace
 
-Replica::Replica(PartitionEnvironment environment, wal::Manifest manifest,
+Replica::Replica(PartitionEnvironmentPtr environment, wal::Manifest manifest,
                  metadata::TopicSettings settings)
     : log_(std::move(environment), std::move(manifest), settings) {}
 

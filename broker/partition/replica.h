@@ -30,7 +30,7 @@ class ReplicaTiers;
 
 class Replica final : public Partition, public raft::StateMachine {
  public:
-  Replica(PartitionEnvironment environment, wal::Manifest manifest,
+  Replica(PartitionEnvironmentPtr environment, wal::Manifest manifest,
           metadata::TopicSettings settings);
   ~Replica() override;
 

@@ -43,7 +43,7 @@ wal::LogOptions ReplicaLog::options() const {
       .segment_ms = segment_ms,
       .index_interval_bytes = static_cast<std::uint32_t>(settings_.index_interval_bytes)};
   const bool drops = settings_.remote.uploads && !settings_.compacts;
-  return drops ? FitToLocalRetention(out, settings_.remote, environment_.disk) : out;
+  return drops ? FitToLocalRetention(out, settings_.remote, environment_->disk) : out;
 }
 
 void ReplicaLog::SetSettings(const metadata::TopicSettings& settings) {
@@ -63,14 +63,17 @@ Status ReplicaLog::Load() {
   if (!manifest_.catalog.empty()) {
     KRONIKA_ASSIGN(auto catalog, wal::Catalog::Decode(AsBytes(manifest_.catalog)));
     SetCatalog(std::move(catalog));
-    std::string().swap(manifest_.catalog);
   }
+  wal::Manifest kept{.group = manifest_.group,
+                     .generation = manifest_.generation,
+                     .incarnation = manifest_.incarnation,
+                     .directory = manifest_.directory,
+                     .log_start_offset = manifest_.log_start_offset,
+                     .end_offset = manifest_.end_offset};
   local_ = std::make_unique<wal::PartitionLog>(
-      wal::LogEnvironment{environment_.loop, environment_.files, environment_.open_files,
-                          environment_.tail_cache},
-      options(), manifest_);
-  manifest_.aborted = {};  // the log has them now
-  manifest_.shares = {};
+      wal::LogEnvironment{environment_->loop, environment_->files, environment_->open_files,
+                          environment_->tail_cache},
+      options(), std::exchange(manifest_, std::move(kept)));
   return {};
 }
 
@@ -105,20 +108,21 @@ std::uint64_t ReplicaLog::bytes() const {
 
 void ReplicaLog::RepairOrFence(const Error& error) {
   if (error.code != ErrorCode::kCorruption || KRONIKA_PLANTED("damage-not-fenced")) return;
-  if (environment_.repair && open_log() != nullptr && wal::FindDamage(*local_))
-    return environment_.repair(manifest_.group);
+  if (environment_->repair && open_log() != nullptr && wal::FindDamage(*local_))
+    return environment_->repair(manifest_.group);
   Fence(error);
 }
 
 void ReplicaLog::Fence(const Error& damage) {
-  if (environment_.fence) std::exchange(environment_.fence, nullptr)(manifest_.group, damage);
+  if (environment_->fence && !std::exchange(fenced_, true))
+    environment_->fence(manifest_.group, damage);
 }
 
 void ReplicaLog::OnLogFailure(const Error& error) {
   const LogFailure failure = JudgeLogFailure(error);
   if (failure == LogFailure::kDamaged) RepairOrFence(error);
-  if (failure == LogFailure::kFinal && environment_.segments_failed)
-    std::exchange(environment_.segments_failed, nullptr)(error);
+  if (failure != LogFailure::kFinal || !environment_->segments_failed) return;
+  if (!std::exchange(told_failure_, true)) environment_->segments_failed(error);
 }
 
 void ReplicaLog::OnTimer(bool leads) {
@@ -131,8 +135,8 @@ void ReplicaLog::OnTimer(bool leads) {
 // A replica that is behind takes nothing on a nearly full disk, and would never hear of the entry
 // that lets it free some. What its leader says is committed, so it may go before that.
 void ReplicaLog::FreeWhatIsDeleted() {
-  if (!environment_.disk || !environment_.disk->nearly_full() || !local_) return;
-  const raft::LeaderState* told = environment_.leader_states.Find(group_->id());
+  if (!environment_->disk || !environment_->disk->nearly_full() || !local_) return;
+  const raft::LeaderState* told = environment_->leader_states.Find(group_->id());
   if (!told || told->leader == group_->self().broker) return;
   SetStart(std::min(told->log_start, local_->end_offset()));
 }
@@ -140,7 +144,7 @@ void ReplicaLog::FreeWhatIsDeleted() {
 std::optional<wal::Expiry> ReplicaLog::PlanRetention() const {
   const wal::RetentionRules rules{settings_.retention_ms, settings_.retention_bytes};
   if (!settings_.deletes || rules.keep_all()) return std::nullopt;
-  const std::int64_t now_ms = environment_.loop.WallNowMs();
+  const std::int64_t now_ms = environment_->loop.WallNowMs();
   wal::Expiry expiry = local_->PlanExpiry(rules, now_ms);
   // Age takes no record of which a dead letter is due (safety rule Q11).
   if (expiry.by_age > 0 && shares_.FirstDeadLetter().value_or(INT64_MAX) < expiry.before)
@@ -157,7 +161,7 @@ std::optional<wal::CleaningPlan> ReplicaLog::PlanCompaction() const {
       KRONIKA_PLANTED("compaction-passes-stable-offset") ? high_watermark() : last_stable_offset();
   return local_->PlanCompaction({settings_.dirty_ratio_min, settings_.compaction_lag_min_ms,
                                  settings_.compaction_lag_max_ms, stable},
-                                environment_.loop.WallNowMs());
+                                environment_->loop.WallNowMs());
 }
 
 void ReplicaLog::Compact(const CompactionBudget& budget, wal::CleaningPlan plan,
@@ -165,7 +169,7 @@ void ReplicaLog::Compact(const CompactionBudget& budget, wal::CleaningPlan plan,
   KRONIKA_CHECK(local_ != nullptr, "planned in this turn");
   wal::CompactionTask task;
   task.plan = plan;
-  task.now_ms = environment_.loop.WallNowMs();
+  task.now_ms = environment_->loop.WallNowMs();
   task.delete_retention_ms = settings_.delete_retention_ms;
   task.last_batches = producers_.LastBatches();
   task.seed = budget.seed;
@@ -194,19 +198,20 @@ void ReplicaLog::MakeManifestDurable(Done<void> done, int tries) {
     const bool soon = !made && (made.error().code == ErrorCode::kBusy ||
                                 made.error().code == ErrorCode::kUnavailable);
     if (soon && tries > 0 && local_) {
-      environment_.loop.RunAfter(kTryAgain, [this, owner, tries, done = std::move(done)]() mutable {
-        if (owner.ended()) return done(PartitionClosed());
-        MakeManifestDurable(std::move(done), tries - 1);
-      });
+      environment_->loop.RunAfter(kTryAgain,
+                                  [this, owner, tries, done = std::move(done)]() mutable {
+                                    if (owner.ended()) return done(PartitionClosed());
+                                    MakeManifestDurable(std::move(done), tries - 1);
+                                  });
       return;
     }
     if (!made) return done(std::unexpected(std::move(made).error()));
-    environment_.kv.Apply(std::move(made->batch), Durability::kSynced,
-                          [this, owner, done = std::move(done)](Status stored) mutable {
-                            // What the batch took of the state is in no other one.
-                            if (!stored && !owner.ended()) OnLogFailure(stored.error());
-                            done(std::move(stored));
-                          });
+    environment_->kv.Apply(std::move(made->batch), Durability::kSynced,
+                           [this, owner, done = std::move(done)](Status stored) mutable {
+                             // What the batch took of the state is in no other one.
+                             if (!stored && !owner.ended()) OnLogFailure(stored.error());
+                             done(std::move(stored));
+                           });
   });
 }
 

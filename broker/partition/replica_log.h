@@ -43,14 +43,13 @@ inline std::unexpected<Error> PartitionClosed() {
 
 class ReplicaLog {
  public:
-  ReplicaLog(PartitionEnvironment environment, wal::Manifest manifest,
+  ReplicaLog(PartitionEnvironmentPtr environment, wal::Manifest manifest,
              metadata::TopicSettings settings)
       : environment_(std::move(environment)), manifest_(std::move(manifest)), settings_(settings) {}
 
   void Bind(raft::Group& group) { group_ = &group; }
   void SetDirectory(std::string directory) { manifest_.directory = std::move(directory); }
   void SetSettings(const metadata::TopicSettings& settings);
-  void SetProducerExpiration(std::int64_t ms) { environment_.producer_expiration_ms = ms; }
   // Makes the local log and the states of the manifest. Fails if one of these is unreadable.
   Status Load();
   // A snapshot takes the place of the local log, and then that of the manifest.
@@ -61,7 +60,7 @@ class ReplicaLog {
   Lifetime::Watch watch() const { return lifetime_.watch(); }
   void End() { lifetime_.End(); }
 
-  const PartitionEnvironment& environment() const { return environment_; }
+  const PartitionEnvironment& environment() const { return *environment_; }
   const metadata::TopicSettings& settings() const { return settings_; }
   const wal::Manifest& manifest() const { return manifest_; }
   wal::LogOptions options() const;
@@ -138,11 +137,13 @@ class ReplicaLog {
   void FreeWhatIsDeleted();
   void NoteReplaced();
 
-  PartitionEnvironment environment_;
-  wal::Manifest manifest_;  // as opened; its identity stays true
+  PartitionEnvironmentPtr environment_;
+  wal::Manifest manifest_;  // as opened; only its identity and offsets outlast Load()
   metadata::TopicSettings settings_;
   raft::Group* group_ = nullptr;
   ReplicaState state_ = ReplicaState::kWaitsForFolder;
+  bool fenced_ = false;
+  bool told_failure_ = false;  // of its segments
   bool noting_replaced_ = false;
   bool compaction_is_held_ = false;
   std::unique_ptr<wal::PartitionLog> local_;  // from kReadingState on

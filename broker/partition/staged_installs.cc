@@ -60,7 +60,7 @@ void StagedInstalls::Stage(Index index, const wal::Manifest& manifest, Done<std:
                   done = std::move(done)](Status status) mutable {
     if (!status) return done(std::unexpected(std::move(status).error()));
     self->last_ = staged;
-    self->last_manifest_ = std::move(manifest);
+    self->last_manifest_ = std::make_unique<wal::Manifest>(std::move(manifest));
     done(EncodeStagedInstall(staged));
   };
   const auto durability =
@@ -73,7 +73,7 @@ Result<wal::Manifest> StagedInstalls::Take(Index index, Bytes record) {
   in_store_.insert(staged);  // of an earlier life, perhaps
   if (last_ == staged && last_manifest_) {
     last_.reset();
-    return *std::exchange(last_manifest_, std::nullopt);
+    return std::move(*std::exchange(last_manifest_, nullptr));
   }
   KRONIKA_ASSIGN(auto text, kv_.Get(StagedKey(group_, staged)));
   if (!text) return Corrupt("the store does not hold the manifest that the journal names");

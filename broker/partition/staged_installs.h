@@ -68,7 +68,7 @@ class StagedInstalls : public std::enable_shared_from_this<StagedInstalls> {
   const GroupId group_;
   std::set<StagedInstall> in_store_;
   std::optional<StagedInstall> last_;
-  std::optional<wal::Manifest> last_manifest_;
+  std::unique_ptr<wal::Manifest> last_manifest_;  // most replicas never have one
   bool continues_ = false;
 };
 

@@ -112,12 +112,12 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
     PursueWish(place);
     due_.insert(id);
   }
-  if (awaits_image_) RemoveUnplaced(*image);
+  RemoveUnplaced(*image);
   if (image->applied >= metadata_last_ && !std::exchange(replayed_, true))
     ForgetFencesOfOthers(*image);
   for (const auto& change : delta.topics) {
     if (!change.after || !change.before) continue;
-    auto settings = metadata::ResolveSettings(*change.after, topic_defaults_);
+    const metadata::TopicSettings settings = topic_settings_.Of(change.after);
     for (const auto& partition : change.after->partitions) {
       Replica* replica = FindGroup(partition->group);
       if (!replica) continue;
@@ -152,9 +152,8 @@ void Replicas::Create(const metadata::PartitionRef& place, raft::ReplicaId self,
 void Replicas::Add(Beginning beginning, const metadata::PartitionRef& place) {
   GroupId id = beginning.spec.id;
   metadata::TopicSettings settings;
-  if (place) settings = metadata::ResolveSettings(*place.topic, topic_defaults_);
-  auto machine =
-      std::make_unique<Replica>(MakeEnvironment(), std::move(beginning.manifest), settings);
+  if (place) settings = topic_settings_.Of(place.topic);
+  auto machine = std::make_unique<Replica>(shared_, std::move(beginning.manifest), settings);
   Replica* partition = machine.get();
   if (beginning.staged) partition->snapshots().SwapBeforeOpening(std::move(beginning.staged));
   partition->ahead().Recover(std::move(beginning.written_ahead));
@@ -168,7 +167,7 @@ void Replicas::Place(GroupId group, const metadata::PartitionRef& place) {
   Replica* partition = FindGroup(group);
   if (!partition || !partition->waits_for_folder()) return;
   if (partition->directory().empty()) partition->log().SetDirectory(FolderOf(place));
-  partition->log().SetSettings(metadata::ResolveSettings(*place.topic, topic_defaults_));
+  partition->log().SetSettings(topic_settings_.Of(place.topic));
   KeepState(*partition, place);
   if (folders_.Acquire(partition->directory(), group)) partition->OpenLog();
 }
@@ -295,8 +294,7 @@ PartitionEnvironment Replicas::MakeEnvironment() {
           std::move(fence_soon),
           [this](const Error& error) { environment_.groups.StoreFailed(error); },
           std::chrono::milliseconds(environment_.settings.replica_lag_max_ms),
-          metadata::SettingsInForce(*image_, environment_.self, environment_.settings)
-              .producer_id_expiration_ms,
+          environment_.settings.producer_id_expiration_ms,
           environment_.disk,
           [this](BrokerId broker) {
             return environment_.groups.peers().RoomOf(broker) == raft::DiskRoom::kNearlyFull;
@@ -312,13 +310,14 @@ PartitionEnvironment Replicas::MakeEnvironment() {
 
 void Replicas::TakeConfigs(const metadata::Image& image) {
   const BrokerId self = environment_.self;
-  topic_defaults_ = metadata::TopicDefaultsInForce(image, self, environment_.topic_defaults);
+  topic_settings_.SetDefaults(
+      metadata::TopicDefaultsInForce(image, self, environment_.topic_defaults));
   const auto settings = metadata::SettingsInForce(image, self, environment_.settings);
   compactor_->SetSettings(settings);
+  shared_->producer_expiration_ms = settings.producer_id_expiration_ms;
   for (auto& [group, partition] : partitions_) {
-    partition->log().SetProducerExpiration(settings.producer_id_expiration_ms);
     if (const auto place = image.FindGroup(group))
-      partition->log().SetSettings(metadata::ResolveSettings(*place.topic, topic_defaults_));
+      partition->log().SetSettings(topic_settings_.Of(place.topic));
   }
 }
 

@@ -23,11 +23,13 @@
 #include "base/scope.h"
 #include "broker/partition/batch_checker.h"
 #include "broker/partition/replica.h"
+#include "broker/replicas/awaited_replicas.h"
 #include "broker/replicas/compactor.h"
 #include "broker/replicas/fences.h"
 #include "broker/replicas/folder_table.h"
 #include "broker/replicas/recovery.h"
 #include "broker/replicas/retention.h"
+#include "broker/replicas/settings_cache.h"
 #include "metadata/configs/broker_configs.h"
 #include "metadata/image/observer.h"
 #include "raft/group_manager.h"
@@ -159,6 +161,8 @@ class Replicas final : public Partitions, public metadata::Observer {
                              environment_.segment_descriptors};
   PartitionCounters counters_;
   BatchChecker checker_{environment_.loop, environment_.workers};
+  std::shared_ptr<PartitionEnvironment> shared_ =
+      std::make_shared<PartitionEnvironment>(MakeEnvironment());
   std::map<GroupId, Replica*> partitions_;  // owned by their groups
   Fences fences_{environment_.kv, environment_.log, environment_.self, environment_.directory};
   Index metadata_last_;    // as recovered
@@ -168,9 +172,9 @@ class Replicas final : public Partitions, public metadata::Observer {
   FencedPartition fenced_partition_;
   FolderTable folders_{environment_.loop, environment_.files, open_files_,
                        [this](const std::string& folder) { OnFolderFree(folder); }};
-  bool awaits_image_ = false;  // some replica was placed by a record that the image has not reached
+  AwaitedReplicas awaited_;
   metadata::ImagePtr image_;
-  metadata::ConfigMap topic_defaults_;  // in force
+  SettingsCache topic_settings_;
   std::unique_ptr<Compactor> compactor_ = MakeCompactor();
   std::unique_ptr<Retention> retention_ = MakeRetention();
   GroupId next_shift_;     // of the groups that are awake

@@ -33,6 +33,8 @@ void Replicas::Recover(RecoveredReplicas recovered, const metadata::ImagePtr& im
   for (auto& [id, restart] : recovery.restart) Restart(std::move(restart), image->FindGroup(id));
   ForgetStaged();
   ForgetUnknownStates(recovery);
+  for (const auto& [id, partition] : partitions_)
+    awaited_.Add(id, partition->log().group()->self().incarnation, !partition->directory().empty());
   RemoveUnplaced(*image);
   for (const auto& [id, manifest] : recovery.awaits_files) {
     // As RemoveUnplaced does for a replica that is newer than the image.
@@ -183,22 +185,22 @@ void Replicas::RemoveAll() {
 }
 
 // An install of the metadata may have passed the removal of a replica without its being carried
-// out.
+// out. Each is judged once, by the first image that has its record; later ones bring a delta.
 void Replicas::RemoveUnplaced(const metadata::Image& image) {
   std::vector<GroupId> gone;
-  std::map<std::string, int> users;
-  awaits_image_ = false;
-  for (const auto& [id, partition] : partitions_) {
-    ++users[partition->directory()];
+  for (const GroupId id : awaited_.TakeUpTo(image.applied)) {
     const auto* group = environment_.groups.Find(id);
-    if (!group) continue;
-    if (WasUnplaced(id, group->self(), image)) gone.push_back(id);
-    if (group->self().incarnation.value <= image.applied.value) continue;
-    awaits_image_ = true;
-    // Records that are applied again may make a deleted topic of its name, and delete it again.
-    if (!partition->directory().empty() && !KRONIKA_PLANTED("replay-takes-successors-folder"))
+    if (group && FindGroup(id) && WasUnplaced(id, group->self(), image)) gone.push_back(id);
+  }
+  // Records that are applied again may make a deleted topic of its name, and delete it again.
+  for (const GroupId id : awaited_.with_folder()) {
+    const Replica* partition = FindGroup(id);
+    if (partition && !KRONIKA_PLANTED("replay-takes-successors-folder"))
       folders_.Reserve(partition->directory(), id);
   }
+  if (gone.empty()) return;
+  std::map<std::string, int> users;
+  for (const auto& [id, partition] : partitions_) ++users[partition->directory()];
   for (GroupId id : gone) {
     environment_.log.Info("group {}: its replica here was removed meanwhile", id.value);
     // Its folder goes, too, unless a successor has the name already.

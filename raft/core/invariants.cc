@@ -31,7 +31,7 @@ std::string Invariants::CheckAlone(const Node& node) {
   }
   if (at.writes.durable_index() > log.last()) return "more is durable than the log has";
   if (log.last_term() > at.hard_state.term) return "an entry is newer than the replica's term";
-  if ((at.role == Role::kLeader) != at.leading.has_value()) return "half a leader";
+  if ((at.role == Role::kLeader) != (at.leading != nullptr)) return "half a leader";
   if (!at.leading) return {};
   if (at.leader != at.self) return "a leader that follows another";
   for (const auto& [id, peer] : at.leading->replication().peers()) {

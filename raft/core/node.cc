@@ -106,7 +106,8 @@ void Node::Impl::BecomeFollower(Term next, ReplicaId new_leader) {
 void Node::Impl::BecomeLeader(bool by_transfer) {
   role = Role::kLeader;
   leader = self;
-  leading.emplace(*this, draws_identities ? rng.Next() | 1 : kNoIdentity, by_transfer);
+  leading =
+      std::make_unique<Leader>(*this, draws_identities ? rng.Next() | 1 : kNoIdentity, by_transfer);
 }
 
 void Node::Impl::StepDown() {

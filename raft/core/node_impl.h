@@ -4,6 +4,8 @@
 // Called by the replica's one owner. `leading` exists exactly while the role is kLeader.
 #pragma once
 
+#include <memory>
+
 #include "raft/core/election.h"
 #include "raft/core/follower.h"
 #include "raft/core/leader.h"
@@ -26,7 +28,7 @@ struct Node::Impl final : NodeState, Transitions {
 
   Election election{*this, *this};
   Follower follower{*this};
-  std::optional<Leader> leading;
+  std::unique_ptr<Leader> leading;  // most replicas follow, and save its size
   bool lost_quorum = false;
   bool draws_identities = false;
   Role reported_role = Role::kFollower;  // in the last Ready, as are the next two

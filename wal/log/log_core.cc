@@ -9,6 +9,15 @@
 #include "wal/log/log_recovery.h"
 
 namespace kronika::wal {
+namespace {
+
+// Unlike clear(), it frees their memory.
+template <class... Container>
+void FreeAll(Container&... containers) {
+  (Container().swap(containers), ...);
+}
+
+}  // namespace
 
 LogCore::LogCore(LogEnvironment e, LogOptions o, Manifest manifest)
     : LocalLog(e, o, std::move(manifest)),
@@ -24,6 +33,9 @@ LogCore::LogCore(LogEnvironment e, LogOptions o, Manifest manifest)
                                      [](const auto& segment) { return segment->sparse(); });
     dense_from = sparse == segments.rend() ? FirstOffset(identity) : EndOfSegment(**sparse);
   }
+  // Each checkpoint makes these anew. As opened they would take memory, and be copied by each.
+  FreeAll(identity.segments, identity.epochs, identity.replica, identity.producers, identity.shares,
+          identity.catalog);
 }
 
 void LogCore::Fail(Error error) {

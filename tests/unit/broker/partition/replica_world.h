@@ -57,25 +57,26 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
             .segment_ms = 1'000'000,
             .index_interval_bytes = 4096};
   }
-  PartitionEnvironment Environment() {
-    return {.loop = loop_,
-            .files = files_,
-            .kv = kv_,
-            .open_files = open_files_,
-            .tail_cache = tail_cache_,
-            .leader_states = leader_states_,
-            .log = NullLog(),
-            .counters = counters_,
-            .tick = std::chrono::milliseconds(50),
-            .fence = [this](GroupId, const Error& why) { fences_.push_back(why); },
-            .segments_failed = nullptr,
-            .disk = &reserve_,
-            .disk_is_full = [this](BrokerId) { return disks_are_full_; },
-            .batch_bytes_max =
-                [this](BrokerId broker) {
-                  return journals_.try_emplace(broker, SIZE_MAX).first->second;
-                },
-            .tiering = tiering_};
+  PartitionEnvironmentPtr Environment() {
+    return std::make_shared<PartitionEnvironment>(
+        PartitionEnvironment{.loop = loop_,
+                             .files = files_,
+                             .kv = kv_,
+                             .open_files = open_files_,
+                             .tail_cache = tail_cache_,
+                             .leader_states = leader_states_,
+                             .log = NullLog(),
+                             .counters = counters_,
+                             .tick = std::chrono::milliseconds(50),
+                             .fence = [this](GroupId, const Error& why) { fences_.push_back(why); },
+                             .segments_failed = nullptr,
+                             .disk = &reserve_,
+                             .disk_is_full = [this](BrokerId) { return disks_are_full_; },
+                             .batch_bytes_max =
+                                 [this](BrokerId broker) {
+                                   return journals_.try_emplace(broker, SIZE_MAX).first->second;
+                                 },
+                             .tiering = tiering_});
   }
   wal::Manifest Checkpoint() {
     wal::Manifest out;

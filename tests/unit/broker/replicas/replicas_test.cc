@@ -44,6 +44,32 @@ TEST_F(ReplicasTest, ARecordFromBeforeAReplicaWasPlacedDoesNotRemoveIt) {
   EXPECT_FALSE(log_disk_.groups().contains(kGroup) && log_disk_.groups().at(kGroup).removed);
 }
 
+// The topic is in neither image, so no delta names its replica.
+TEST_F(ReplicasTest, AReplicaGoesWhenAnInstallPassesItsWholeLife) {
+  RecoveredReplicas recovered{.metadata_last = Index{6}};
+  recovered.journal[kGroup] = WithEntries(Replica(1, 6));
+  Recover(1, 1, std::move(recovered));
+  const metadata::ConfigSet other{metadata::ConfigScope::kBroker, "", "log.retention.ms", "5000"};
+  Apply(5, other);
+  EXPECT_NE(manager_->Find(kGroup), nullptr);
+  Apply(9, other);
+  EXPECT_EQ(manager_->Find(kGroup), nullptr);
+  EXPECT_EQ(replicas_->count(), 0U);
+}
+
+TEST_F(ReplicasTest, AReplicaFollowsTheConfigsOfBrokersAndOfItsTopic) {
+  using metadata::ConfigScope;
+  Recover(1, 1, {});
+  ApplyTopicCreated();
+  const ReplicaLog& log = replicas_->FindGroup(kGroup)->log();
+  Apply(7, metadata::ConfigSet{ConfigScope::kBroker, "", "log.retention.ms", "5000"});
+  EXPECT_EQ(log.settings().retention_ms, 5000);
+  Apply(8, metadata::ConfigSet{ConfigScope::kTopic, "t", "retention.ms", "7000"});
+  EXPECT_EQ(log.settings().retention_ms, 7000);
+  Apply(9, metadata::ConfigSet{ConfigScope::kBroker, "", "producer.id.expiration.ms", "60000"});
+  EXPECT_EQ(log.environment().producer_expiration_ms, 60000);
+}
+
 TEST_F(ReplicasTest, AFencedReplicaIsNotFoundedAgainByItsOwnRecord) {
   RecoveredReplicas recovered{.metadata_last = Index{6}};
   recovered.fenced[kGroup] = {Incarnation{6}, "damaged"};
