@@ -9,9 +9,9 @@
 namespace kronika::raft {
 namespace {
 
-// Until the first founder waits like everybody else: within its first election timeout.
-constexpr int kFoundingAsksMax = 10;
-constexpr std::uint64_t kFoundingAskTicks = 2;
+// Until the first voter waits like everybody else: within its first election timeout.
+constexpr int kPreVoteRepeatsMax = 10;
+constexpr std::uint64_t kPreVoteRepeatTicks = 2;
 // Heartbeats: a partition that gets a record now and then stays awake.
 constexpr int kRestedTimes = 4;
 
@@ -83,24 +83,24 @@ void Group::Activate() {
   active_ = true;
   state_machine_->OnStatus(status_);
   host_.StatusChanged(*this);
-  CampaignAsFounder();
+  if (first_life_) CampaignIfFirst();
   host_.MarkDirty(*this);
 }
 
-// The first live founder campaigns at once: whoever creates a topic waits for its leader.
-void Group::CampaignAsFounder() {
-  if (silence_ != Silence::kNone || !first_life_ || !host_.IsFirstLive(*this)) return;
-  founding_asks_left_ = kFoundingAsksMax;
-  node_.Campaign();
+// The first live voter campaigns at once: whoever creates a topic or starts a cluster waits for its
+// leaders. The others ignore it until their own record is durable and they are released, so it
+// repeats its pre-vote.
+void Group::CampaignIfFirst() {
+  if (silence_ != Silence::kNone || !host_.IsFirstLive(*this)) return;
+  pre_vote_repeats_left_ = kPreVoteRepeatsMax;
+  AwakeNode().Campaign();
 }
 
-// A founder ignores requests for its vote until its own record is durable, so the first founder
-// repeats its request. Whoever creates a topic waits for the leader.
-void Group::AskFoundersAgain(std::uint64_t shared) {
-  if (founding_asks_left_ == 0 || shared % kFoundingAskTicks != 0) return;
+void Group::RepeatPreVote(std::uint64_t shared) {
+  if (pre_vote_repeats_left_ == 0 || shared % kPreVoteRepeatTicks != 0) return;
   // A candidate has pre-votes of a majority, and waits for its own record and votes.
   if (node_.role() != Role::kPreCandidate || KRONIKA_PLANTED("founders-are-asked-once")) return;
-  --founding_asks_left_;
+  --pre_vote_repeats_left_;
   node_.Campaign();
 }
 
@@ -133,17 +133,15 @@ void Group::GoOnAlone(Term term, std::uint64_t number) {
 void Group::Release() {
   if (aside_) return;
   if (std::exchange(silence_, Silence::kNone) == Silence::kNone || !active_) return;
-  CampaignAsFounder();
-  // As when the first voter to ask is connected.
   const bool leaderless = !status_.leader.valid() && status_.membership.IsVoter(self_);
-  if (!first_life_ && leaderless && host_.IsFirstLive(*this)) AwakeNode().Campaign();
+  if (first_life_ || leaderless) CampaignIfFirst();
   host_.MarkDirty(*this);
 }
 
 void Group::Tick(std::uint64_t shared) {
   if (!active_ || silence_ != Silence::kNone || adopting_) return;
   node_.Tick(shared);
-  AskFoundersAgain(shared);
+  RepeatPreVote(shared);
   if (node_.HasReady()) host_.MarkDirty(*this);
 }
 
@@ -169,6 +167,8 @@ void Group::Step(Message message) {
     return;  // as if lost: the sender tries again
   if (const auto from = node_.DivergenceFrom(message))
     return host_.Diverged({id_, message.from.broker, *from, !IsElection(message.type)});
+  // A leader is alive. Each further refusal would double the pause before the next campaign (B8).
+  if (message.type == MessageType::kPreVoteResponse && message.busy) pre_vote_repeats_left_ = 0;
   if (message.type == MessageType::kAppend && (adopting_ || !account_.AdmitAppend(message))) {
     AwakeNode().Step(std::move(message), Node::Entries::kRefuse);
   } else {
@@ -282,7 +282,7 @@ void Group::Process() {
 
 void Group::ReadStatus() {
   node_.ReadStatus(status_);
-  if (status_.leader.valid()) founding_asks_left_ = 0;
+  if (status_.leader.valid()) pre_vote_repeats_left_ = 0;
   if (KRONIKA_PLANTED("served-before-applied")) status_.serving = status_.role == Role::kLeader;
 }
 

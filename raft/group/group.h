@@ -200,8 +200,8 @@ class Group : public std::enable_shared_from_this<Group> {
 
  private:
   void Activate();
-  void CampaignAsFounder();
-  void AskFoundersAgain(std::uint64_t shared);
+  void CampaignIfFirst();
+  void RepeatPreVote(std::uint64_t shared);
   void ReadStatus();
   void Persist(Write write);
   void Hold(std::vector<Entry>& committed);
@@ -235,7 +235,7 @@ class Group : public std::enable_shared_from_this<Group> {
   int rested_ = 0;                             // times in a row
   Index rested_at_;
   bool first_life_ = false;
-  int founding_asks_left_ = 0;
+  int pre_vote_repeats_left_ = 0;
   bool adopting_ = false;   // from the call of AdoptInstall to its end
   bool swapping_ = false;   // its record is durable
   bool capturing_ = false;  // a checkpoint waits for the state machine

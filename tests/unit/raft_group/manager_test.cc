@@ -79,6 +79,24 @@ TEST_F(ManagerTest, FoundersThatAreLaterThanTheFirstAreAskedAgain) {
   EXPECT_TRUE(RunUntil(leads, milliseconds(250)));
 }
 
+TEST_F(ManagerTest, VotersThatAreReleasedLaterThanTheFirstAreAskedAgain) {
+  ASSERT_TRUE(RunUntil([&] { return Leader() != nullptr; }, seconds(5)));
+  scheduler_.RunFor(seconds(1));
+  constexpr GroupId kRecovered{8};
+  for (const auto& broker : brokers_) {
+    broker->manager.HoldAll();
+    GroupSpec spec{.id = kRecovered, .self = broker->group().self()};
+    spec.recovered.start.membership = broker->group().status().membership;
+    broker->manager.AddGroup(std::move(spec),
+                             std::make_unique<KeepingMachine>(broker->applied, broker->chunks));
+  }
+  brokers_[0]->manager.ReleasePartitions();
+  scheduler_.RunFor(milliseconds(60));
+  for (const auto& broker : brokers_) broker->manager.ReleasePartitions();
+  const Group& first = *brokers_[0]->manager.Find(kRecovered);
+  EXPECT_TRUE(RunUntil([&] { return first.status().role == Role::kLeader; }, milliseconds(250)));
+}
+
 // One beat of a pair of brokers vouches for all groups that one leads and the other follows.
 TEST_F(ManagerTest, ManyIdleGroupsKeepTheirLeaders) {
   constexpr std::uint32_t kGroups = 150;
