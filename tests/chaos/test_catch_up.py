@@ -139,11 +139,12 @@ class InterruptedCopy(CatchUpTest):
         told = wait_for(all_told, PATIENCE, "health tells the time left", 0.2)[0]
         self.assertEqual(self.RECEIVER + 1, told["broker"])
         # Segments are written behind the acknowledgements. A leader has written all by the time that it sends them.
-        size = sum(max(self.stored(broker, partition) for broker in (0, 1)) for partition in range(self.PARTITIONS))
+        sizes = [max(self.stored(broker, partition) for broker in (0, 1)) for partition in range(self.PARTITIONS)]
         listed = [each for leader in (0, 1) for each in self.cluster.status(leader)["catching_up"]]
         metric = sum(self.cluster.metric(leader, "kronika_catch_up_bytes_left") for leader in (0, 1))
         for left in (told["bytes_left"], sum(each["bytes_left"] for each in listed), metric):
-            self.assertAlmostEqual(0.85, left / size, delta=0.16)
+            print(f"{left} bytes are told as left, of partitions with {sizes}", flush=True)
+            self.assertAlmostEqual(0.85, left / sum(sizes), delta=0.16)
         line = rf"broker 3 is catching up: {self.PARTITIONS} partitions, [\d.]+.iB and about \d+ (s|min|h) left"
         self.assertRegex(self.cluster.command("cluster", "health").stdout, line)
         view = urllib.request.Request(f"http://127.0.0.1:{self.cluster.admin_port(0)}/console/api/cluster", b"", {"X-Kronika-Console": "1"})
