@@ -50,13 +50,17 @@ timed() {
   echo "  $1: ${2/_/ } after $(((${EPOCHREALTIME//[.,]/} - began) / 1000)) ms"
 }
 
+# A broker stays away for longer than replica.lag.time.max.ms, so that it has left the in-sync replicas of every partition.
 try_faults() {
+  local away=11
   timed "kill 2" all_led 0 1
+  sleep "$away"
   timed "restart 2" healthy
   cluster stop >/dev/null
   timed start healthy
   sleep "$settle"
   timed "pause 2" all_led 0 1
+  sleep "$away"
   timed "resume 2" healthy
 }
 
