@@ -194,9 +194,15 @@ void StampTimestamp(MutableBytes batch, TimestampType type, std::int64_t max_tim
       LoadBe<std::int64_t>(batch.data() + kMaxTimestampAt) == max_timestamp) {
     return;
   }
+  const Bytes fields = batch.first(kBatchHeaderBytes).subspan(kAttributesAt);
+  const std::uint32_t before = crc32c::Value(fields);
   StoreBe(batch.data() + kAttributesAt, wanted);
   StoreBe(batch.data() + kMaxTimestampAt, max_timestamp);
-  StoreBe(batch.data() + kCrcAt, ComputeBatchCrc(batch));
+  // A CRC is linear, so the difference of the fields' sums is carried past the records. To sum them
+  // again would hold up the loop, and give a bit that has flipped since their check a valid CRC.
+  const crc32c::Summed rest{.crc = LoadBe<std::uint32_t>(batch.data() + kCrcAt),
+                            .size = static_cast<std::uint32_t>(batch.size() - kBatchHeaderBytes)};
+  StoreBe(batch.data() + kCrcAt, crc32c::Combine(before ^ crc32c::Value(fields), rest));
 }
 
 void StoreBatchHeader(MutableBytes to, const BatchHeader& header) {

@@ -121,6 +121,15 @@ TEST(StampTimestamp, RewritesTypeTimeAndCrc) {
   EXPECT_EQ(header->base_timestamp, 1000);
 }
 
+TEST(StampTimestamp, GivesDamagedRecordsNoValidCrc) {
+  Slice batch = Batch();
+  batch.mutable_bytes().back() ^= std::byte{1};
+  StampTimestamp(batch.mutable_bytes(), TimestampType::kLogAppendTime, 777777);
+  EXPECT_FALSE(ParseCheckedBatch(batch.bytes()));
+  batch.mutable_bytes().back() ^= std::byte{1};
+  EXPECT_TRUE(ParseCheckedBatch(batch.bytes()));
+}
+
 TEST(TransactionMarker, IsOneControlRecord) {
   const Slice batch = BuildTransactionMarker({.producer_id = 5, .producer_epoch = 1}, 42, true, 9);
   const auto header = ParseCheckedBatch(batch.bytes());
