@@ -1,7 +1,7 @@
 // See segment_sink.h.
 #include "broker/replicas/segment_sink.h"
 
-#include <algorithm>
+#include <utility>
 
 #include "base/planted.h"
 #include "metadata/image/format_version.h"
@@ -10,7 +10,7 @@ namespace kronika::broker {
 
 SegmentSink::SegmentSink(Loop& loop, wal::Journal& journal, Replicas& replicas,
                          const Checkpointer& checkpointer, std::uint32_t stored_version)
-    : loop_(loop), journal_(journal), checkpointer_(checkpointer) {
+    : watchdog_(loop), journal_(journal), checkpointer_(checkpointer) {
   if (stored_version >= metadata::kVersionOfReferences ||
       KRONIKA_PLANTED("references-before-the-raise"))
     stored_after_ = 0;
@@ -18,24 +18,8 @@ SegmentSink::SegmentSink(Loop& loop, wal::Journal& journal, Replicas& replicas,
       [this, &replicas](const wal::PayloadRun& run, Done<wal::RunReferences> done) {
         if (!stored_after_ || checkpointer_.counters().completed < *stored_after_) return false;
         Replica* replica = replicas.FindGroup(run.group);
-        return replica != nullptr && replica->ahead().Write(run, Watch(std::move(done)));
+        return replica != nullptr && replica->ahead().Write(run, watchdog_.Watch(std::move(done)));
       });
-}
-
-Done<wal::RunReferences> SegmentSink::Watch(Done<wal::RunReferences> done) {
-  std::erase_if(began_, [](const auto& each) { return each.expired(); });
-  const auto began = std::make_shared<const Instant>(loop_.Now());
-  began_.emplace_back(began);
-  return [began, done = std::move(done)](Result<wal::RunReferences> written) mutable {
-    done(std::move(written));
-  };
-}
-
-bool SegmentSink::Hangs() const {
-  return std::ranges::any_of(began_, [this](const auto& each) {
-    const auto began = each.lock();
-    return began && loop_.Now() - *began > std::chrono::seconds(10);
-  });
 }
 
 // A checkpoint that is under way may have passed the metadata already.

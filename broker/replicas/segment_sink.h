@@ -4,12 +4,11 @@
 // an earlier program then refuses this directory, and does not take its journal for damaged.
 #pragma once
 
-#include <memory>
 #include <optional>
-#include <vector>
 
 #include "broker/replicas/checkpointer.h"
 #include "broker/replicas/replicas.h"
+#include "broker/replicas/write_watchdog.h"
 
 namespace kronika::broker {
 
@@ -23,19 +22,14 @@ class SegmentSink {
   SegmentSink& operator=(const SegmentSink&) = delete;
 
   void OnVersion(std::uint32_t version);
-  // Whether the write of a run has not ended for ten seconds. No checkpoint ends meanwhile, so the
-  // journal will fill (SAFETY B5).
-  bool Hangs() const;
+  bool Hangs() const { return watchdog_.Hangs(); }
 
  private:
-  Done<wal::RunReferences> Watch(Done<wal::RunReferences> done);
-
-  Loop& loop_;
+  WriteWatchdog watchdog_;
   wal::Journal& journal_;
   const Checkpointer& checkpointer_;
   // The version is in the store once so many checkpoints of this life are complete.
   std::optional<std::uint64_t> stored_after_;
-  std::vector<std::weak_ptr<const Instant>> began_;  // each expires with its write's completion
 };
 
 }  // namespace kronika::broker

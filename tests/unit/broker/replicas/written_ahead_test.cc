@@ -1,6 +1,7 @@
 // Replicas with batches that the journal only refers to (SAFETY A19).
 #include <gtest/gtest.h>
 
+#include "broker/replicas/write_watchdog.h"
 #include "tests/unit/broker/replicas/replicas_fixture.h"
 #include "wal/record_builder.h"
 
@@ -83,6 +84,23 @@ TEST_F(WrittenAhead, OnAFullDiskADeletedSegmentGoesOnceTheJournalHasItsLastBatch
   taken({});
   scheduler_.RunFor(std::chrono::seconds(2));
   EXPECT_FALSE(disk_.ReadAll(path));
+}
+
+TEST(WriteWatchdogTest, AWriteHangsFromTenSecondsOnUntilItEnds) {
+  SeededRng rng{1};
+  SimScheduler scheduler{rng};
+  const SimLoop loop{scheduler};
+  WriteWatchdog watchdog(loop);
+  bool told = false;
+  auto slow = watchdog.Watch<void>([&](const Status&) { told = true; });
+  scheduler.RunFor(std::chrono::seconds(9));
+  EXPECT_FALSE(watchdog.Hangs());
+  const auto later = watchdog.Watch<void>([](const Status&) {});
+  scheduler.RunFor(std::chrono::seconds(2));
+  EXPECT_TRUE(watchdog.Hangs());
+  std::exchange(slow, nullptr)({});
+  EXPECT_TRUE(told);
+  EXPECT_FALSE(watchdog.Hangs());
 }
 
 }  // namespace

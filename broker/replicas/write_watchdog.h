@@ -1,0 +1,45 @@
+// WriteWatchdog: knows whether the write of a run to its segment has not ended for ten seconds. No
+// checkpoint ends meanwhile, so the journal will fill (SAFETY B5).
+//
+// On the worker's loop.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "base/loop.h"
+#include "base/planted.h"
+
+namespace kronika::broker {
+
+class WriteWatchdog {
+ public:
+  static constexpr Duration kPatience = std::chrono::seconds(10);
+
+  explicit WriteWatchdog(const Loop& loop) : loop_(loop) {}
+
+  // A write begins. It counts until the completion that is returned is destroyed.
+  template <class T>
+  Done<T> Watch(Done<T> done) {
+    std::erase_if(began_, [](const auto& each) { return each.expired(); });
+    const auto began = std::make_shared<const Instant>(loop_.Now());
+    if (!KRONIKA_PLANTED("segment-write-unwatched")) began_.emplace_back(began);
+    return [began, done = std::move(done)](Result<T> written) mutable { done(std::move(written)); };
+  }
+
+  bool Hangs() const {
+    return std::ranges::any_of(began_, [this](const auto& each) {
+      const auto began = each.lock();
+      return began && loop_.Now() - *began > kPatience;
+    });
+  }
+
+ private:
+  const Loop& loop_;
+  std::vector<std::weak_ptr<const Instant>> began_;
+};
+
+}  // namespace kronika::broker
