@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 #include <utility>
 
 #include "base/runtime/worker_pool.h"
@@ -12,7 +13,8 @@ namespace kronika {
 
 class ThreadWorkers final : public Workers {
  public:
-  ThreadWorkers(Loop& loop, std::size_t threads) : loop_(loop), pool_("worker", threads) {}
+  ThreadWorkers(Loop& loop, std::size_t threads, std::string name = "worker")
+      : loop_(loop), pool_(std::move(name), threads) {}
 
   void Run(Thunk work, Thunk done, Origin origin) override {
     pool_.Submit([this, origin, work = std::move(work), done = std::move(done)]() mutable {

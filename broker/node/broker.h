@@ -79,7 +79,8 @@ struct BrokerSeams {
   raft::Transport& transport;
   Rng& rng;
   Log& log;
-  Workers* workers = nullptr;      // none: the loop checks and gathers records itself
+  Workers* workers = nullptr;      // none: the loop gathers group commits itself
+  Workers* checkers = nullptr;     // none: it checks producers' batches itself
   ObjectStore* objects = nullptr;  // none: the node file names no bucket
 };
 

@@ -176,7 +176,7 @@ void Broker::MakeClusterParts() {
       .make_state = std::move(make_state),
       .disk = &disk_,
       .rng = &seams_.rng,
-      .workers = seams_.workers,
+      .workers = seams_.checkers,
       .tail_cache_bytes = config_.tail_cache_bytes,
       .segment_descriptors = config_.segment_descriptors,
       .repair = std::move(repair),

@@ -5,7 +5,8 @@
 // 1. Verdicts are told in the order of the calls, whichever job ends first: a producer's batches
 //    reach their partition in the order in which they were sent.
 // 2. Batches wait here even after their request has timed out, so they have a bound of their own.
-// 3. Few jobs are with the workers at a time: group commits and peers' frames queue behind them.
+// 3. A job may take long, so these workers do nothing else. Few jobs are with them at a time, and a
+//    stop waits only for those.
 #pragma once
 
 #include <deque>

@@ -93,14 +93,6 @@ std::string DataDirectoryOf(const config::Options& options) {
   return std::filesystem::absolute(options.data_dir).lexically_normal();
 }
 
-// The loop counts as one of them.
-std::unique_ptr<Workers> MakeWorkers(const config::Options& options, Loop& loop, Log& log) {
-  const std::uint32_t count = options.workers.value_or(WorkersFor(UsableCores()));
-  if (count == 1) return nullptr;
-  log.Info("{} workers", count);
-  return std::make_unique<ThreadWorkers>(loop, count - 1);
-}
-
 std::unique_ptr<ObjectStore> MakeObjectStore(const S3Options& storage, Loop& loop, Log& log) {
   if (!storage.configured()) return nullptr;
   log.Info("bucket {} at {}, with keys from {}", storage.location.Describe(), storage.endpoint,
@@ -157,11 +149,17 @@ Daemon::Daemon(const config::Options& options, const DescriptorShares& descripto
       descriptors_(descriptors),
       settings_(metadata::ResolveBrokerSettings(options.broker_defaults)),
       log_(std::move(log)),
-      workers_(MakeWorkers(options, loop_, *log_)),
       rng_(SystemEntropy()),
       process_nonce_(metadata::DrawNonce(rng_)),
       source_(options.node_id, std::string(ThisBuild().version), std::string(ThisBuild().commit)),
-      console_(console) {}
+      console_(console) {
+  const std::uint32_t count = options.workers.value_or(WorkersFor(UsableCores()));
+  if (count == 1) return;
+  log_->Info("{} workers", count);
+  // The loop counts as one of them.
+  workers_ = std::make_unique<ThreadWorkers>(loop_, count - 1);
+  checkers_ = std::make_unique<ThreadWorkers>(loop_, count - 1, "checker");
+}
 
 Daemon::~Daemon() {
   surveyor_.reset();
@@ -295,6 +293,7 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
                           .rng = rng_,
                           .log = *log_,
                           .workers = workers_.get(),
+                          .checkers = checkers_.get(),
                           .objects = objects_.get()},
       BrokerConfigOf(options_, directory_->identity, peer_address, process_nonce_,
                      descriptors_.segment_files),

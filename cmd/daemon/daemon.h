@@ -68,6 +68,8 @@ class Daemon {
   std::unique_ptr<SpdlogLog> log_;
   AsioLoop loop_;
   std::unique_ptr<Workers> workers_;  // null: the loop is the only one
+  // As many again. To decompress a batch may take a second, and no group commit waits for that.
+  std::unique_ptr<Workers> checkers_;
   CryptoPool crypto_{loop_};
   std::shared_ptr<broker::KeyFile> oauth_keys_;
   std::unique_ptr<TlsReloader> client_tls_;  // none: no listener has TLS, nor has the admin port

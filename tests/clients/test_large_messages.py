@@ -1,6 +1,7 @@
 """Records of 32 MiB with the journals as they come; where a replica's journal is smaller, it decides."""
 
 import sys
+from collections import Counter
 from pathlib import Path
 from typing import ClassVar
 
@@ -25,6 +26,18 @@ PRODUCE = """
     producer.produce(topic, letter.encode() * int(size), partition=0, callback=lambda error, message: told.append(error))
     producer.flush(60)
     sys.exit(str(told[0]) if told and told[0] else None if told else "no answer")
+"""
+# Sends ten values of 20 MB, which shrink to about 100 kB each.
+PRODUCE_GZIP = """
+    import sys
+    from confluent_kafka import Producer
+    producer = Producer({"bootstrap.servers": sys.argv[1], "message.max.bytes": 100_000_000, "compression.type": "gzip",
+                         "compression.level": 1, "log_level": 0})
+    told = []
+    for _ in range(10):
+        producer.produce(sys.argv[2], b"0123456789" * 2_000_000, callback=lambda error, message: told.append(error))
+    producer.flush(120)
+    sys.exit(None if told == [None] * 10 else str(told))
 """
 # Prints the first letter and the length of each value.
 CONSUME = """
@@ -94,6 +107,23 @@ class SmallerJournal(ClusterTest):
         self.assertIn("MSG_SIZE_TOO_LARGE", send(6 << 20))
         self.assertEqual("", send(4 << 20))
         wait_for(lambda: end_of_the_smaller() == 2, 20, "the broker with the smaller journal has everything")
+
+
+class LargeWhenDecompressed(ClusterTest):
+    """Threads of their own decompress batches: group commits and answers do not wait behind them."""
+
+    BROKERS = 1
+    SETTINGS: ClassVar = {"disk_reserve_bytes": "0", "workers": "2"}
+
+    def test_the_workers_do_not_decompress(self):
+        topic = self.topic("inflated")
+        self.cluster.command("topic", "create", topic, "-p", "1", "-r", "1")
+        clients.python(PRODUCE_GZIP, self.cluster.bootstrap, topic)
+        busy_ns = Counter()
+        for thread in Path(f"/proc/{self.cluster.pid(0)}/task").iterdir():
+            busy_ns[(thread / "comm").read_text().strip()] += int((thread / "schedstat").read_text().split()[0])
+        self.assertGreater(busy_ns["worker"], 0)
+        self.assertGreater(busy_ns["checker"], 2 * busy_ns["worker"], busy_ns)
 
 
 if __name__ == "__main__":

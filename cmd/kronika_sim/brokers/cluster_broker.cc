@@ -133,7 +133,7 @@ void SimBroker::Run(const metadata::Identity& identity) {
       id_, network_.Attach(id_, *loop_, std::move(greeting)), promises);
   broker_ = std::make_unique<broker::Broker>(
       broker::BrokerSeams{*loop_, *journal_files_, *segment_files_, *kv_, *transport_, *rng_,
-                          *plan_.log, workers_.get(), objects_.get()},
+                          *plan_.log, workers_.get(), workers_.get(), objects_.get()},
       std::move(config),
       broker::Broker::Hooks{.on_fatal = [this](const Error& error) { End(error); },
                             .peer_address =
