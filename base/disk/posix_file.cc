@@ -8,10 +8,12 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <system_error>
 #include <utility>
 
 #include "base/descriptor.h"
+#include "base/planted.h"
 
 namespace kronika {
 namespace {
@@ -36,6 +38,22 @@ std::uint64_t DiskBytesReadByThisThread() {
   rusage usage = {};
   ::getrusage(RUSAGE_THREAD, &usage);
   return static_cast<std::uint64_t>(usage.ru_inblock) * 512;
+}
+
+// Some file systems count no links at all, so the kernel's word for it has to agree.
+bool WasRemoved(int descriptor) {
+  struct stat status{};
+  if (::fstat(descriptor, &status) != 0 || status.st_nlink != 0) return false;
+  std::error_code ignored;
+  const std::string self = "/proc/self/fd/" + std::to_string(descriptor);
+  return std::filesystem::read_symlink(self, ignored).native().ends_with(" (deleted)");
+}
+
+// The kernel syncs a removed file without an error, but no later start finds its bytes.
+Status SyncData(int descriptor, const std::string& path) {
+  if (::fdatasync(descriptor) != 0) return std::unexpected(ErrnoError(errno, "sync", path));
+  if (!WasRemoved(descriptor) || KRONIKA_PLANTED("removed-file-counts-as-synced")) return {};
+  return Fail(ErrorCode::kIo, "the file was removed or replaced while it was being written", path);
 }
 
 }  // namespace
@@ -183,9 +201,7 @@ Status PosixFile::Write(std::uint64_t position, const Slices& slices, Durability
   auto status = CheckAligned(options_, position, slices);
   if (status) status = WriteAll(position, slices);
   if (!status && status.error().code == ErrorCode::kNoSpace && again_when_full) return status;
-  if (status && durability == Durability::kSynced && ::fdatasync(descriptor_) != 0) {
-    status = std::unexpected(ErrnoError(errno, "sync", path_));
-  }
+  if (status && durability == Durability::kSynced) status = SyncData(descriptor_, path_);
   if (status && !options_.direct) ManageCache(position, TotalSize(slices), durability);
   return Conclude(std::move(status));
 }
@@ -226,9 +242,7 @@ Result<Slice> PosixFile::Read(std::uint64_t position, std::size_t size) const {
 
 Status PosixFile::Sync() {
   KRONIKA_TRY(Condemned());
-  Status status;
-  if (::fdatasync(descriptor_) != 0) status = std::unexpected(ErrnoError(errno, "sync", path_));
-  return Conclude(std::move(status));
+  return Conclude(SyncData(descriptor_, path_));
 }
 
 Status PosixFile::Truncate(std::uint64_t size) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 #include "base/planted.h"
@@ -27,6 +28,16 @@ struct FakeHandle {
   FakeHandle& operator=(const FakeHandle&) = delete;
 
   FakeContent& content() { return disk.At(inode).content; }
+  // What a sync answers once the bytes are durable. The file may have been renamed.
+  Status CheckNamed() const {
+    const auto names_it = [this](const auto& each) {
+      const auto names = std::views::values(each.second.entries);
+      return std::ranges::find(names, inode) != names.end();
+    };
+    if (disk.Find(path) == inode || std::ranges::any_of(disk.inodes_, names_it)) return {};
+    return Fail(ErrorCode::kIo, "the file was removed or replaced while it was being written",
+                path);
+  }
   // Remembers the size, and condemns the file after a failed write or sync (files.h rule 5).
   Status Concluded(Status status) {
     size = content().size();
@@ -64,7 +75,9 @@ class FakeFile final : public File {
       auto write = handle.disk.pending_writes_.extract(number);
       if (handle.condemned) return std::unexpected(*handle.condemned);
       if (!aligned) return handle.Concluded(aligned);
-      return handle.Concluded(handle.disk.ApplyWrite(write.mapped(), durability, handle.path));
+      Status written = handle.disk.ApplyWrite(write.mapped(), durability, handle.path);
+      if (written && durability == Durability::kSynced) written = handle.CheckNamed();
+      return handle.Concluded(std::move(written));
     });
   }
 
@@ -98,7 +111,7 @@ class FakeFile final : public File {
         return handle.Concluded(std::unexpected(*fault));
       }
       handle.content().MakeDurable(covered);
-      return {};
+      return handle.Concluded(handle.CheckNamed());
     });
   }
 

@@ -86,8 +86,10 @@ void ClusterWorld::CheckRunning() {
     corruption_.CheckScrubber(*broker);
     if (!broker->ended()) continue;
     const bool is_out = decommission_.Removes(*broker);
-    bool planned = broker->end_reason().find("I/O") != std::string::npos ||
-                   (is_out && broker->end_reason().find("was decommissioned") != std::string::npos);
+    const std::string& reason = broker->end_reason();
+    // Nobody but the broker itself removes a file that it has open.
+    const bool injected = reason.contains("I/O") && !reason.contains("removed or replaced");
+    const bool planned = injected || (is_out && reason.contains("was decommissioned"));
     if (!planned)
       cluster_.Violation(
           fmt::format("broker {} ended: {}", broker->id().value, broker->end_reason()));

@@ -128,6 +128,24 @@ class Damage(ChaosTest):
         self.wait_in_sync(topic)
         self.assertIn(": right", self.kronika("verify", "check", history).stdout)
 
+    def test_folders_that_are_replaced_under_running_brokers_lose_nothing(self):
+        topic = self.create("swapped", 1)
+        before = "b" * 900_000  # less would stay in memory until a checkpoint
+        self.cluster.command("topic", "produce", topic, stdin=before + "\n")
+        segments = [self.cluster.data(broker) / "topics" / f"{topic}-0" / f"{0:020}.log" for broker in range(self.BROKERS)]
+        wait_for(lambda: all(each.exists() and each.stat().st_size > len(before) for each in segments), 30, "all have written the record")
+        for segment in segments:
+            copy = shutil.copytree(segment.parent, self.folder / "copy")
+            shutil.rmtree(segment.parent)
+            shutil.move(copy, segment.parent)
+        self.cluster.command("topic", "produce", topic, stdin="after\n")
+        self.cluster.stop()
+        for broker in range(self.BROKERS):
+            self.assertIn("the file was removed or replaced", self.cluster.log(broker))
+        self.cluster.start()
+        self.wait_in_sync(topic)
+        self.assertEqual([before, "after"], clients.kcat(self.cluster.bootstrap, "-C", "-t", topic, "-e", "-q").split())
+
     def test_a_record_altered_under_right_sums_is_named(self):
         topic, history = self.written("altered")
 

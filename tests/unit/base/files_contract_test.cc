@@ -226,6 +226,19 @@ TEST_P(FilesContract, ARemovedFileIsReadableThroughItsHandle) {
   EXPECT_EQ(at_.Read(**file, 0, 9), "text");
 }
 
+TEST_P(FilesContract, OnlyAFileThatStillHasANameIsSynced) {
+  if (GetParam() == FilesKind::kUring)
+    GTEST_SKIP() << "the ring syncs the journal, and asks for no name";
+  auto kept = at_.Create("kept");
+  auto replaced = at_.Create("replaced");
+  const auto sync = [&](File& file) {
+    return at_.world().Await<void>([&](Done<void> done) { file.Sync(std::move(done)); });
+  };
+  ASSERT_TRUE(at_.Do(&Files::Rename, "kept", "replaced"));
+  EXPECT_TRUE(sync(**kept));
+  EXPECT_EQ(CodeOf(sync(**replaced)), ErrorCode::kIo);
+}
+
 // Catches a Read() or Write() without CheckAligned().
 TEST_P(FilesContract, ADirectFileIsWrittenInPlaceAndAcrossItsEnd) {
   auto file = at_.Create("file", {.direct = true});
