@@ -18,6 +18,7 @@
 #include "broker/replicas/discards.h"
 #include "broker/scrub/scrub_parts.h"
 #include "metadata/identity/additions.h"
+#include "metadata/image/directory_claim.h"
 
 namespace kronika::broker {
 namespace {
@@ -112,7 +113,14 @@ void Broker::TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal
   // An install whose swap the last life did not reach (SAFETY A8).
   const auto& install = stored->metadata_group().install;
   if (!install || install->start.index <= machine_->image()->applied) return go_on(Status());
-  machine_->AdoptInstall(install->start, install->manifest, std::move(go_on));
+  auto adopted = [self = config_.self.broker, go_on = std::move(go_on)](Status status) mutable {
+    if (status || status.error().code != ErrorCode::kNotFound) return go_on(std::move(status));
+    go_on(Fail(ErrorCode::kFenced,
+               "the journal names an install of the metadata that the store does not have, so this "
+               "data directory was rolled back or lost a part" +
+                   metadata::ReplaceAdvice(self)));
+  };
+  machine_->AdoptInstall(install->start, install->manifest, std::move(adopted));
 }
 
 void Broker::Assemble(StoredState& stored) {

@@ -36,8 +36,10 @@ void ReplicaRepairs::Look() {
     if (!state || state->leader == kNoBroker || state->leader == environment_.self) {
       Wait(group,
            "its partition has no leader. If that lasts, most of its replicas are damaged or gone: "
-           "put back what was moved away, while the broker is stopped. If nothing was: `kronika "
-           "cluster recover --dry-run`");
+           "while the broker is stopped, put back what was moved away, or a peer's copy of a "
+           "damaged "
+           "segment (\"Damage\" in check.md). Only if there is neither: `kronika cluster recover "
+           "--dry-run`");
       continue;
     }
     return AskLeader({group, damaged, environment_.loop.Now()}, state->leader);

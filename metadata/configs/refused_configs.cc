@@ -10,6 +10,7 @@ constexpr std::string_view kListeners =
     "listeners are in the node file (listeners, advertised_listeners): change it and restart the "
     "broker";
 constexpr std::string_view kThreads = "the broker has no such threads to count";
+constexpr std::string_view kWorkers = "set workers in the node file";
 constexpr std::string_view kBuffer =
     "compaction has no such buffer: log.cleaner.dedupe.buffer.size "
     "bounds its memory";
@@ -29,8 +30,8 @@ constexpr RefusedConfig kRefusedConfigs[] = {
     {"max.incremental.fetch.session.cache.slots",
      "every client connection may have a fetch session; none is evicted"},
     {"metric.reporters", "metrics are read from /metrics at the admin port"},
-    {"num.io.threads", kThreads},
-    {"num.network.threads", kThreads},
+    {"num.io.threads", kWorkers},
+    {"num.network.threads", kWorkers},
     {"num.recovery.threads.per.data.dir", kThreads},
     {"num.replica.fetchers", kThreads},
     {"principal.builder.class", "set tls_principal_rules in the node file"},

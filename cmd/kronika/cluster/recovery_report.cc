@@ -130,8 +130,14 @@ std::vector<std::string> NotesOn(const RecoveryPlan& plan) {
         "If some of these brokers have served without the others, what only the others "
         "acknowledged may be lost at any offset.");
   }
-  note("These partitions have no sound replica left, and begin empty at offset 0",
-       FirstNames(PartitionsThatAre(plan, Kind::kEmpty)));
+  const std::string lost = FirstNames(PartitionsThatAre(plan, Kind::kEmpty));
+  note("These partitions have no sound replica left, and begin empty at offset 0", lost);
+  if (!lost.empty()) {
+    out.emplace_back(
+        "Damaged replicas of them are deleted, with the records that they still hold. To save "
+        "those "
+        "first, see \"Damage\" in check.md.");
+  }
   if (!plan.image->ownership.marks.empty()) {
     out.push_back(fmt::format(
         "The bucket may have records of tiered topics that are lost here. Before its "
