@@ -9,11 +9,13 @@ set -euo pipefail
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 export KRONIKA_BIN="${KRONIKA_BIN:-$root/build/release/kronika}"
 port=${BASE_PORT:-21092} measured=${SECONDS_EACH:-20} settle=${SETTLE:-30}
+help() { sed -n '2,7s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
+[[ ${1:-} != -h && ${1:-} != --help ]] || { help; exit 0; }
 faults=false
 [[ ${1:-} != --faults ]] || { faults=true; shift; }
 (($# > 0)) || set -- 0 1000 10000
 for wanted in "$@"; do
-  [[ $wanted =~ ^[0-9]+$ ]] || { echo "idle.sh: '$wanted' is no number of partitions: bench/idle.sh 0 1000 10000" >&2; exit 2; }
+  [[ $wanted =~ ^[0-9]+$ ]] || { echo "idle.sh: '$wanted' is no number of partitions" >&2; help >&2; exit 2; }
 done
 dir=$(mktemp -d)
 cluster() { "$root/deploy/cluster.sh" --dir "$dir/cluster" "$@"; }
@@ -77,6 +79,6 @@ for wanted in "$@"; do
   sleep "$measured"
   after=$(busy)
   awk -v n="$there" -v t=$((after - before)) -v s="$measured" -v m="$(memory)" \
-    'BEGIN { printf "%d partitions: %.1f %% of a core, %d MB of memory\n", n, t / s / 1e7, m }'
+    'BEGIN { printf "%d partitions: %.1f %% of a core, %d MiB of memory\n", n, t / s / 1e7, m }'
   if $faults; then try_faults; fi
 done

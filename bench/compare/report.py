@@ -112,8 +112,8 @@ def budget(rounds, load):
 def other_load(rounds):
     """What the rest of the machine did meanwhile, worst row of each system; and what that means."""
     worst = {system: max((figures["other_load_cores"] for one in rounds for name, figures in one.get(system, {}).items()
-                          if name != "states"), default=0.0) for system in ("kafka", "kronika")}
-    line = f"other load at most: {worst['kafka']:.2f} cores beside Kafka, {worst['kronika']:.2f} beside Kronika"
+                          if name != "states"), default=0.0) for system in ("kafka", "kronika") if system in rounds[0]}
+    line = "other load at most: " + ", ".join(f"{cores:.2f} cores beside {system.title()}" for system, cores in worst.items())
     return line + (": TOO MUCH to compare" if max(worst.values()) > OTHER_LOAD_CORES_MAX else "")
 
 

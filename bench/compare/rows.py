@@ -68,7 +68,8 @@ SCENARIOS = (
          follows="saturated", metrics=("p99_ms", "p99_by_alone", "read_mb_per_s", "disk_read_mb"),
          bars=(Bar("p99_ms", 1, False), Bar("p99_by_alone", 3, False, own=True))),
     Load("behind", "half the own saturated rate, a consumer 30 s behind", 6, LARGE_BATCHES, follows="saturated",
-         metrics=("mb_per_s", "p99_ms", "disk_read_mb"), bars=(Bar("p99_ms", 1, False), Bar("disk_read_mb", 1, False))),
+         metrics=("mb_per_s", "p99_ms", "read_by_rate", "disk_read_mb"),
+         bars=(Bar("p99_ms", 1, False), Bar("read_by_rate", 0.95, True, own=True), Bar("disk_read_mb", 1, False))),
     Load("java", "an idempotent Java producer with its defaults, 64 partitions", 64, mb=1500, follows="saturated", metrics=("mb_per_s",),
          bars=(Bar("mb_per_s", 4, True),)),
     Load("compaction", "compaction of 6 million small keys, one replica", 1, metrics=("records_per_s",),
@@ -173,4 +174,4 @@ UNITS = {"mb_per_s": "MB/s", "cpu_s_per_gb": "CPU s/GB", "p50_ms": "p50 ms", "p9
          "leave_error_ms": "std. error", "heartbeats_per_s": "beats/s", "disk_bytes_per_byte": "disk B/B",
          "bound_s_per_gb": "bound s/GB", "p999_ms": "p99.9 ms", "p999_by_p50": "p99.9/p50", "p99_by_alone": "p99/alone",
          "read_mb_per_s": "read MB/s", "disk_read_mb": "disk MB in", "records_per_s": "records/s",
-         "stuck_by_plain": "stuck/plain", "max_ms": "max ms", "pause_s": "s"}
+         "read_by_rate": "read/rate", "stuck_by_plain": "stuck/plain", "max_ms": "max ms", "pause_s": "s"}

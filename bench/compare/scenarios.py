@@ -51,8 +51,8 @@ def behind(system: System, row: Load, scale: float, saturated: Figures) -> Figur
     with ThreadPoolExecutor(1) as pool:
         consumer = pool.submit(measure.run_load, system, reader(row.name, row.partitions, *rate), written=lead["records"])
         found: Figures = measure.run_load(system, load, scale)
-        consumer.result()
-    return found
+        read = consumer.result()
+    return found | {"read_by_rate": read["mb_per_s"] / rate[1]}
 
 
 def java(system: System, row: Load, scale: float, _: Figures) -> Figures:

@@ -51,7 +51,7 @@ class ReportTest(unittest.TestCase):
         self.assertRegex(text, r"mean ms +100 +200 +2\.00× +bar ≤ 1×: MISSED")
 
     def test_other_load_spoils_a_comparison(self):
-        self.assertIn("0.50 beside Kronika: TOO MUCH", report.text(rounds((60,), (50,), 0.5)))
+        self.assertIn("0.50 cores beside Kronika: TOO MUCH", report.text(rounds((60,), (50,), 0.5)))
 
     def test_consumer_groups_stand_beside_loads(self):
         one = {"kronika": {"groups": {"stable_s": 8.0, "commits_per_s": 1500.0, "cpu_s": 4.0, "other_load_cores": 0.1}},
