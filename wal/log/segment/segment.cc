@@ -347,11 +347,14 @@ void Segment::Sync(OpenFiles& files, bool indexes, Done<void> done) {
   for (SegmentFile index : {SegmentFile::kIndex, SegmentFile::kTimeIndex}) {
     if (!indexes || !indexes_unsynced_) continue;
     steps.push_back([self, &files, index](Done<void> next) {
-      self->OpenFile(files, index, [next = std::move(next)](auto file) mutable {
+      self->OpenFile(files, index, [self, next = std::move(next)](auto file) mutable {
         if (!file) return next(std::unexpected(std::move(file).error()));
         auto held = *file;
-        held->Sync(
-            [held, next = std::move(next)](Status status) mutable { next(std::move(status)); });
+        held->Sync([self, held, next = std::move(next)](Status status) mutable {
+          // A repair renames a synced file over this one, whose own sync may then fail.
+          const bool is_replaced = self->damage_ && self->damage_->indexes;
+          next(is_replaced ? Status() : std::move(status));
+        });
       });
     });
   }

@@ -172,6 +172,34 @@ TEST_F(Replicas, IndexesOfAnEarlierLifeAreSyncedWhenTheirSegmentEnds) {
   EXPECT_TRUE(Scrub(own));
 }
 
+// The repair renames a file over the index that the checkpoint has open.
+TEST(IndexRepair, FailsNoCheckpointWheneverThatBegins) {
+  for (int step = 0; step < 100; ++step) {
+    CompactionWorld world(1);
+    for (int i = 0; i < 10; ++i) world.Append(1, 400, 1000);
+    ASSERT_TRUE(world.Checkpoint());
+    world.Restart();
+    world.Append(1, 5000, 1000);
+    world.Settle();
+    ASSERT_TRUE(
+        world.disk().Corrupt(kDirectory + "/" + SegmentFileName(0, SegmentFile::kIndex), 5));
+    ASSERT_FALSE(world.Wait<std::uint64_t>(
+        [&](auto done) { DigestBatches(world.log(), {0, 10}, nullptr, std::move(done)); }));
+    const auto make_durable = [&](Done<void> done) {
+      world.Take(CompactionWorld::Store::kSynced, std::move(done));
+    };
+    Status checkpointed;
+    world.loop().RunAfter(std::chrono::microseconds(50 * step), [&] {
+      make_durable([&](Status status) { checkpointed = std::move(status); });
+    });
+    const Status repaired = world.Wait<void>(
+        [&](auto done) { Repair(world.log(), 0, {nullptr, make_durable}, std::move(done)); });
+    world.Settle();
+    ASSERT_TRUE(checkpointed) << step << ": " << checkpointed.error().Describe();
+    ASSERT_TRUE(repaired) << step << ": " << repaired.error().Describe();
+  }
+}
+
 TEST_F(Replicas, AReaderFindsDamageToo) {
   Fill(100);
   ASSERT_TRUE(own.disk().Corrupt(PathOf(0, SegmentFile::kLog), 100));
