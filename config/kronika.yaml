@@ -67,8 +67,9 @@ data_dir: /var/lib/kronika
 # this is free on the disk of data_dir; reads go on. (size; 0 to 1024GiB)
 # disk_reserve_bytes: 1GiB
 
-# Threads that serve clients and other brokers. One decides; the others read, check, encrypt and
-# send what is large. auto: half of the usable cores, 8 at most. (integer; auto, or 1 to 64)
+# Threads that serve clients and other brokers. One decides; the others read, encrypt and send what
+# is large, and as many again check producers' batches. auto: half of the usable cores, 8 at most.
+# (integer; auto, or 1 to 64)
 # workers: auto
 
 # The ports that may listen beyond this machine although they lack encryption or login. (list; true,

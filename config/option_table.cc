@@ -232,8 +232,9 @@ constexpr OptionDefinition kTable[] = {
        return SetSize(o.disk_reserve_bytes, text, {0, 1024 * kGiB});
      }},
     {"workers", "integer", "auto", "auto, or 1 to 64",
-     "Threads that serve clients and other brokers. One decides; the others read, check, encrypt "
-     "and send what is large. auto: half of the usable cores, 8 at most.",
+     "Threads that serve clients and other brokers. One decides; the others read, encrypt and send "
+     "what is large, and as many again check producers' batches. auto: half of the usable cores, 8 "
+     "at most.",
      &SetWorkers},
     {"allow_insecure", "list", "false", "true, false, or names of listeners, peer, admin",
      "The ports that may listen beyond this machine although they lack encryption or login.",
