@@ -193,7 +193,9 @@ class Majority(DirectoryTest):
         self.kill_all()
         self.keep("newest")
         self.put("older")
-        self.start_all()
+        self.start_all(2)  # the two would wait only a second for it
+        wait_for(lambda: "waiting for quorum" in self.said(2), self.SECONDS, "the third one has recovered")
+        self.start_all(0, 1)
         self.wait_until_told()
         self.assertFalse(self.ready(0) or self.ready(1), "an older state serves beside one that knows better")
         # Two that were restored alone have nobody to tell them, until the third one is back.
