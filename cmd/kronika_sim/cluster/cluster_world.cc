@@ -4,13 +4,32 @@
 
 #include <algorithm>
 
+#include "broker/scrub/scrub_parts.h"
 #include "cmd/kronika_sim/queues/queue_load.h"
+#include "raft/snapshot/install_sender.h"
 #include "wal/remote/download_cache.h"
 
 namespace kronika::sim {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
+
+namespace {
+
+// A damaged segment below the log's start is not repaired, but removed. An install keeps it, and
+// one whose receiver was removed at its last chunk ends only by the sender's patience. The finding
+// ends with the next attempt to repair, 30 s later at most.
+std::string CheckOnceKnownDamageIsGone(SimCluster& cluster) {
+  const auto knows_of_damage = [](const auto& each) {
+    const broker::ScrubParts* scrub = each->running() ? each->broker().scrub() : nullptr;
+    return scrub != nullptr && scrub->repairs.damaged_replicas() > 0;
+  };
+  cluster.RunUntilTrue([&] { return std::ranges::none_of(cluster.brokers(), knows_of_damage); },
+                       raft::kInstallPatience + seconds(35));
+  return RunCheck(cluster);
+}
+
+}  // namespace
 
 ClusterWorld::ClusterWorld(const Scenario& scenario, SeedArguments::Log log)
     : cluster_(scenario, log) {
@@ -28,8 +47,8 @@ SeedReport ClusterWorld::Run() {
     Heal();
     CheckRunning();
     if (!cluster_.Failed()) check_.CheckEverything();
-    if (const std::string found = cluster_.Failed() ? "" : RunCheck(cluster_); !found.empty())
-      cluster_.Violation("the last check finds:" + found);
+    const std::string found = cluster_.Failed() ? "" : CheckOnceKnownDamageIsGone(cluster_);
+    if (!found.empty()) cluster_.Violation("the last check finds:" + found);
     CheckRunning();
     if (tier_check_) tier_check_->CheckCounts();
   }
