@@ -12,6 +12,7 @@
 
 #include "base/loop.h"
 #include "base/planted.h"
+#include "base/result.h"
 
 namespace kronika::broker {
 
