@@ -37,9 +37,8 @@ void ReplicaRepairs::Look() {
       Wait(group,
            "its partition has no leader. If that lasts, most of its replicas are damaged or gone: "
            "while the broker is stopped, put back what was moved away, or a peer's copy of a "
-           "damaged "
-           "segment (\"Damage\" in check.md). Only if there is neither: `kronika cluster recover "
-           "--dry-run`");
+           "damaged segment (\"Damage\" in check.md). Only if there is neither: `kronika cluster "
+           "recover --dry-run`");
       continue;
     }
     return AskLeader({group, damaged, environment_.loop.Now()}, state->leader);

@@ -135,8 +135,7 @@ std::vector<std::string> NotesOn(const RecoveryPlan& plan) {
   if (!lost.empty()) {
     out.emplace_back(
         "Damaged replicas of them are deleted, with the records that they still hold. To save "
-        "those "
-        "first, see \"Damage\" in check.md.");
+        "those first, see \"Damage\" in check.md.");
   }
   if (!plan.image->ownership.marks.empty()) {
     out.push_back(fmt::format(
