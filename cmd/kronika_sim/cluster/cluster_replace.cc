@@ -14,11 +14,12 @@ using std::chrono::seconds;
 
 namespace {
 
-// A copy that nobody else has would be gone for good.
-bool HoldsSingleReplica(const metadata::Image& image, BrokerId broker) {
-  return std::ranges::any_of(AllGroups(image), [&](GroupId id) {
-    const auto* members = image.FindMembers(id);
-    return members->voters.size() == 1 && members->voters.front().broker == broker;
+bool VotesInGroupOf(std::size_t voters, SimBroker& broker) {
+  const metadata::ImagePtr image = broker.broker().Image();
+  return std::ranges::any_of(AllGroups(*image), [&](GroupId id) {
+    const auto& all = image->FindMembers(id)->voters;
+    return all.size() == voters &&
+           std::ranges::find(all, broker.id(), &raft::ReplicaId::broker) != all.end();
   });
 }
 
@@ -70,11 +71,17 @@ void Replacement::LoseDisk() {
   if (cluster_.Failed()) return;
   std::vector<SimBroker*> can_lose;
   for (auto& broker : cluster_.brokers()) {
-    if (!HoldsSingleReplica(*broker->broker().Image(), broker->id()))
-      can_lose.push_back(broker.get());
+    // A copy that nobody else has would be gone for good.
+    if (!VotesInGroupOf(1, *broker)) can_lose.push_back(broker.get());
   }
   if (can_lose.empty()) return;
   SimBroker& victim = *can_lose[cluster_.rng().Below(can_lose.size())];
+  // The mover may have missed a new partition, which takes its two replicas from the topic's first.
+  // It would lose its majority with this disk, and the controller would refuse the replacement.
+  if (VotesInGroupOf(2, victim)) {
+    cluster_.Count("disk of one of two voters spared");
+    return;
+  }
   cluster_.Count("disk lost");
   Uuid directory;
   directory.bytes[0] = static_cast<std::uint8_t>(victim.id().value);
