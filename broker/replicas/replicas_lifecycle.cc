@@ -19,6 +19,13 @@ StoredStates ByPrefix(std::vector<std::pair<std::string, std::string>> pairs) {
   return out;
 }
 
+// Damage that the reading finds fences the replica.
+void ReadFirstBatch(Replica& replica) {
+  replica.Read(
+      {.offset = replica.log().local_start_offset(), .bytes_max = 1, .first_batch_whole = true},
+      [](const ReadResult&) {});
+}
+
 }  // namespace
 
 void Replicas::Recover(RecoveredReplicas recovered, const metadata::ImagePtr& image) {
@@ -124,18 +131,21 @@ void Replicas::KeepState(Replica& partition, const metadata::PartitionRef& place
 }
 
 // A folder that was removed while the broker was off would count as a copy until somebody reads it.
+// `there` was listed before the leftovers were removed, and lacks the folders made since.
 void Replicas::LookForFolders(const std::set<std::string>& there) {
   for (const auto& [group, partition] : partitions_) {
     if (partition->LogBytes() == 0 || there.contains(partition->directory())) continue;
-    if (partition->log().AllInSegments()) {
-      SetAside(group);
+    if (!partition->log().AllInSegments()) {
+      ReadFirstBatch(*partition);
       continue;
     }
-    // What the reading finds fences the replica.
-    partition->Read({.offset = partition->log().local_start_offset(),
-                     .bytes_max = 1,
-                     .first_batch_whole = true},
-                    [](const ReadResult&) {});
+    auto listed = [this, id = group](const Result<std::vector<DirEntry>>& files) {
+      Replica* replica = FindGroup(id);
+      if (files && !KRONIKA_PLANTED("new-folder-taken-for-gone")) return;
+      if (replica == nullptr || replica->LogBytes() == 0) return;
+      replica->log().AllInSegments() ? SetAside(id) : ReadFirstBatch(*replica);
+    };
+    environment_.files.List(partition->directory(), scope_.Guard(std::move(listed)));
   }
 }
 

@@ -30,6 +30,13 @@ inline raft::ReplicaId Replica(std::int32_t broker, std::uint64_t incarnation) {
   return {BrokerId{broker}, Incarnation{incarnation}};
 }
 
+inline raft::RecoveredGroup WithEntries(raft::ReplicaId self) {
+  raft::RecoveredGroup out{.created = raft::Created{.self = self}};
+  out.hard_state = raft::HardState{.term = Term{3}};
+  out.entries = {{.index = Index{1}, .term = Term{3}}, {.index = Index{2}, .term = Term{3}}};
+  return out;
+}
+
 // One broker's replicas over fakes. The image is the one before any record, as after a crash
 // before the first checkpoint.
 class ReplicasTest : public testing::Test {
@@ -71,13 +78,6 @@ class ReplicasTest : public testing::Test {
   }
 
   void Run() { scheduler_.RunFor(std::chrono::milliseconds(100)); }
-
-  static raft::RecoveredGroup WithEntries(raft::ReplicaId self) {
-    raft::RecoveredGroup out{.created = raft::Created{.self = self}};
-    out.hard_state = raft::HardState{.term = Term{3}};
-    out.entries = {{.index = Index{1}, .term = Term{3}}, {.index = Index{2}, .term = Term{3}}};
-    return out;
-  }
 
   SeededRng rng_{1};
   SimScheduler scheduler_{rng_};

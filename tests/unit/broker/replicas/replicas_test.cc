@@ -7,6 +7,7 @@
 
 #include "raft/group/replica_record.h"
 #include "tests/unit/broker/replicas/replicas_fixture.h"
+#include "wal/log/segment/names.h"
 #include "wal/record_builder.h"
 
 namespace kronika::broker::replicas_test {
@@ -188,8 +189,8 @@ TEST_F(ReplicasTest, AnUndeletedTopicIsLedAboveTheFloorOfItsName) {
   EXPECT_EQ(status.leader_epoch, 41);
 }
 
-// What is under way in a folder would bring it back.
-TEST_F(ReplicasTest, ATopicThatIsDeletedWhileItsFilesAreMadeLeavesNoFolder) {
+// A replica whose only batch is committed, and in the journal alone.
+RecoveredReplicas WithBatchInJournal() {
   wal::RecordBuilder builder({});
   builder.Add({.value = "x"});
   Slice batch = builder.Build();
@@ -199,7 +200,12 @@ TEST_F(ReplicasTest, ATopicThatIsDeletedWhileItsFilesAreMadeLeavesNoFolder) {
   recovered.journal[kGroup].hard_state->commit = Index{2};
   recovered.journal[kGroup].entries[1].type = raft::EntryType::kData;
   recovered.journal[kGroup].entries[1].payload = batch;
-  Recover(1, 1, std::move(recovered));
+  return recovered;
+}
+
+// What is under way in a folder would bring it back.
+TEST_F(ReplicasTest, ATopicThatIsDeletedWhileItsFilesAreMadeLeavesNoFolder) {
+  Recover(1, 1, WithBatchInJournal());
   ApplyTopicCreated();
   const auto folder_is_there = [this] {
     std::optional<bool> there;
@@ -213,6 +219,34 @@ TEST_F(ReplicasTest, ATopicThatIsDeletedWhileItsFilesAreMadeLeavesNoFolder) {
   Apply(7, metadata::TopicDeleted{.topic = Directory(100)});
   scheduler_.RunFor(std::chrono::seconds(10));
   EXPECT_FALSE(folder_is_there());
+}
+
+// The start has listed the folders, and still removes leftovers when a replica makes its own.
+class SlowStartTest : public ReplicasTest {
+ protected:
+  void SetUp() override {
+    for (std::uint32_t id = 100; id < 200; ++id)
+      disk_.WriteAll(wal::DeletedDirectory("old-0", GroupId{id}) + "/file", "x");
+    disk_.SetDelays(std::chrono::milliseconds(10), {});
+    ApplyTopicCreated();
+    Recover(1, 1, WithBatchInJournal());
+    bool checkpointed = false;
+    manager_->Find(kGroup)->Checkpoint([&](const auto&) { checkpointed = true; });
+    ASSERT_TRUE(scheduler_.RunUntilTrue([&] { return checkpointed; }, std::chrono::seconds(1)));
+    ASSERT_TRUE(disk_.ReadAll("t-0/00000000000000000000.log"));
+    ASSERT_TRUE(disk_.ReadAll(wal::DeletedDirectory("old-0", GroupId{199}) + "/file"));
+  }
+};
+
+TEST_F(SlowStartTest, AFolderThatIsMadeMeanwhileFencesNobody) {
+  scheduler_.RunFor(std::chrono::seconds(2));
+  EXPECT_TRUE(replicas_->fenced().empty());
+}
+
+TEST_F(SlowStartTest, AFolderThatIsGoneFencesItsReplica) {
+  files_.RemoveAll("t-0", [](const Status&) {});
+  scheduler_.RunFor(std::chrono::seconds(2));
+  EXPECT_TRUE(replicas_->fenced().contains(kGroup));
 }
 
 wal::Manifest ManifestOf(raft::ReplicaId self, Index applied) {
