@@ -1,12 +1,12 @@
-"""Which lines are new for the linters: those added or changed since one commit, committed or not.
+"""What is new for the linters and for the check by clang: what has changed since one commit, committed or not.
 
-clang-tidy takes seconds a file. When the layer `lint` nears its budget, move SINCE to a commit of main on which it has passed.
+Both take seconds a file. When the layer `tidy` or `lint` nears its budget, move SINCE to a commit of main on which both have passed.
 """
 
 import re
 import subprocess
 
-SINCE = "8ba409e6"
+SINCE = "8bc4a7be"
 HUNK = re.compile(r"@@ \S+ \+(\d+)(?:,(\d+))? @@")
 
 
@@ -19,6 +19,15 @@ def unknown(tree):
     return f"this copy of the repository lacks the commit {SINCE}" if git(tree, "cat-file", "-e", SINCE).returncode else None
 
 
+def untracked(tree, *patterns):
+    return git(tree, "ls-files", "--others", "--exclude-standard", "--", *patterns).stdout.splitlines()
+
+
+def changed_files(tree):
+    """The names of the files that are new, deleted or different, if only by a removed line."""
+    return {*git(tree, "diff", "--name-only", "--no-renames", SINCE, "--").stdout.splitlines(), *untracked(tree)}
+
+
 def new_lines(tree, suffixes):
     """{name: the numbers of its new lines}, of the files that have some."""
     patterns = [f"*{suffix}" for suffix in suffixes]
@@ -28,6 +37,6 @@ def new_lines(tree, suffixes):
             name = line[4:]
         elif (hunk := HUNK.match(line)) and hunk[2] != "0":
             found.setdefault(name, set()).update(range(int(hunk[1]), int(hunk[1]) + int(hunk[2] or 1)))
-    for name in git(tree, "ls-files", "--others", "--exclude-standard", "--", *patterns).stdout.splitlines():
+    for name in untracked(tree, *patterns):
         found[name] = set(range(1, len(tree.lines(name)) + 1))
     return found

@@ -37,6 +37,12 @@ class TreeTest(unittest.TestCase):
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(content if isinstance(content, bytes) else content.encode())
 
+    def make_old(self):
+        """Commits what was written, as the commit since which changes count."""
+        for command in ("init", "add .", "-c user.name=test -c user.email=test@localhost -c commit.gpgsign=false commit -m old"):
+            changes.git(Tree(self.root), *command.split()).check_returncode()
+        self.enterContext(mock.patch.object(changes, "SINCE", "HEAD"))
+
     def problems(self, check, **files):
         """The problems that `check` finds in a tree of `files`; in the names __ is / and the last _ is a dot."""
         for name, content in files.items():
@@ -234,6 +240,44 @@ class Clang(TreeTest):
         self.assert_one(self.compiled("// Purpose.\nclass B {\n  int unused_ = 0;\n};\n"), "broker/a.cc:3: private field")
 
 
+class ClangSinceACommit(TreeTest):
+    """broker/a.cc includes a.h, which includes b.h. The other two files would fail if clang saw them."""
+
+    def setUp(self):
+        super().setUp()
+        self.write("build/dev/compile_commands.json", json.dumps([
+            {"file": str(self.root / f"broker/{name}.cc"), "command": f"g++ -I{self.root}"} for name in ("a", "old", "wire", "new")]))
+        if reason := clang.skip(Tree(self.root)):
+            self.skipTest(reason)
+        self.write("broker/a.cc", '#include "broker/a.h"\nint a = B();\n')
+        self.write("broker/a.h", '#include "broker/b.h"\n')
+        self.write("broker/b.h", "// Purpose.\nint B();\n")
+        self.write("broker/old.cc", "int old = Old();\n")
+        self.write("broker/wire.cc", '#include "proto/wire.pb.h"\n')
+        self.make_old()
+
+    def test_unchanged_files_are_left_out(self):
+        self.assertEqual([], self.problems(clang))
+
+    def test_a_new_file(self):
+        self.assert_one(self.problems(clang, broker__new_cc="int b = B();\n"), "broker/new.cc:1: use of undeclared identifier 'B'")
+
+    def test_a_line_is_removed_from_a_header_behind_another(self):
+        self.assert_one(self.problems(clang, broker__b_h="// Purpose.\n"), "broker/a.cc:2: use of undeclared identifier 'B'")
+
+    def test_a_header_is_renamed(self):
+        changes.git(Tree(self.root), "mv", "broker/b.h", "broker/c.h").check_returncode()
+        self.assert_one(self.problems(clang), "broker/a.h:1: 'broker/b.h' file not found")
+
+    def test_the_source_of_a_generated_header_changes(self):
+        self.write("proto/wire.proto", "")
+        self.assert_one(self.problems(clang), "broker/wire.cc:1: 'proto/wire.pb.h' file not found")
+
+    def test_every_file_if_the_repository_lacks_the_commit(self):
+        with mock.patch.object(changes, "SINCE", "no-such-commit"):
+            self.assertEqual(["broker/old.cc", "broker/wire.cc"], [problem.split(":")[0] for problem in self.problems(clang)])
+
+
 class Lint(TreeTest):
     def commit(self, check, name, text):
         """Makes this file the old code."""
@@ -241,9 +285,7 @@ class Lint(TreeTest):
         for settings in (".clang-tidy", ".ruff.toml"):
             self.write(settings, (Path(__file__).resolve().parents[2] / settings).read_text())
         self.write("build/dev/compile_commands.json", json.dumps([{"file": str(self.root / name), "command": "g++ -std=c++23"}]))
-        for command in ("init", "add .", "-c user.name=test -c user.email=test@localhost -c commit.gpgsign=false commit -m old"):
-            changes.git(Tree(self.root), *command.split()).check_returncode()
-        self.enterContext(mock.patch.object(changes, "SINCE", "HEAD"))
+        self.make_old()
         if reason := check.skip(Tree(self.root)):
             self.skipTest(reason)
         self.assertEqual([], self.problems(check))
