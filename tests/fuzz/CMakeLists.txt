@@ -1,5 +1,25 @@
 # libFuzzer targets, one *.cmake each; built by clang with KRONIKA_FUZZ (presets fuzz and asan_short), run by tests/fuzz/run.py.
 
+# Gives `target` and the libraries that it links the counters that guide libFuzzer. They add half to the time that a file takes to compile,
+# so other libraries do without. This is what -fsanitize=fuzzer-no-link stands for, which would not fit the precompiled headers.
+function(kronika_add_coverage target)
+  if(NOT TARGET ${target})
+    return()
+  endif()
+  get_target_property(type ${target} TYPE)
+  get_target_property(imported ${target} IMPORTED)
+  get_target_property(covered ${target} KRONIKA_COVERED)
+  if(imported OR covered OR type STREQUAL INTERFACE_LIBRARY)
+    return()
+  endif()
+  set_target_properties(${target} PROPERTIES KRONIKA_COVERED ON)
+  target_compile_options(${target} PRIVATE -fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp,indirect-calls,stack-depth)
+  get_target_property(libraries ${target} LINK_LIBRARIES)
+  foreach(library ${libraries})
+    kronika_add_coverage(${library})
+  endforeach()
+endfunction()
+
 # kronika_fuzz(NAME SOURCES a.cc ... [DEPS lib ...] [PLANTED bug ...]): the target, a test that it runs clean, and one
 # for each planted bug that it has to find.
 function(kronika_fuzz name)
@@ -7,6 +27,7 @@ function(kronika_fuzz name)
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE kronika_flags ${ARG_DEPS})
   target_link_options(${name} PRIVATE -fsanitize=fuzzer)
+  kronika_add_coverage(${name})
   set(run ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run.py $<TARGET_FILE:${name}>)
   add_test(NAME ${name} COMMAND ${run})
   set_tests_properties(${name} PROPERTIES LABELS fuzz)
