@@ -23,6 +23,8 @@ namespace {
 
 constexpr std::uint64_t kDirectoryId = 5;
 constexpr std::size_t kFileBytesMax = 64 << 10;
+// The header of a commit and the directory of its first records.
+constexpr std::size_t kCommitHeadBytes = kCommitHeaderBytes + 10 * kDirectoryEntryBytes;
 
 // Writes checksums that fit the (mutated) bytes of one commit, as far as its sizes lie within the
 // file.
@@ -163,6 +165,22 @@ extern "C" int LLVMFuzzerInitialize(int* /*argc*/, char*** /*argv*/) {
     std::exit(0);
   }
   return 0;
+}
+
+extern "C" std::size_t LLVMFuzzerMutate(std::uint8_t* data, std::size_t size, std::size_t size_max);
+
+// Most of a journal is payload and padding, and the lengths that recovery reads lie where a block
+// begins. Three mutations of four go there, and leave the rest in its place.
+extern "C" std::size_t LLVMFuzzerCustomMutator(std::uint8_t* data, std::size_t size,
+                                               std::size_t size_max, unsigned seed) {
+  using kronika::kBlockBytes;
+  using kronika::wal::kCommitHeadBytes;
+  if (size <= kBlockBytes || size > size_max || seed % 4 == 0) {
+    return LLVMFuzzerMutate(data, size, size_max);
+  }
+  const std::size_t block = seed / 4 % ((size - 1) / kBlockBytes);
+  LLVMFuzzerMutate(data + 1 + block * kBlockBytes, kCommitHeadBytes, kCommitHeadBytes);
+  return size;
 }
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
