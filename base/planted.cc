@@ -3,8 +3,8 @@
 #if KRONIKA_TEST_BUILD
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <fstream>
-#include <sstream>
 #include <string>
 
 namespace kronika::planted {
@@ -19,9 +19,14 @@ std::string& Active() {
 // Every KRONIKA_PLANTED leaves its whole name, with the literal's end, in the program.
 bool IsInThisProgram(const std::string& bug) {
   std::ifstream file("/proc/self/exe", std::ios::binary);
-  std::ostringstream program;
-  program << file.rdbuf();
-  return program.view().find(bug + '\0') != std::string_view::npos;
+  const std::string literal = bug + '\0';
+  std::string window(literal.size() + (1 << 16), '\0');
+  while (file.read(window.data(), std::ssize(window)) || file.gcount() > 0) {
+    const auto filled = static_cast<std::size_t>(file.gcount());
+    if (::memmem(window.data(), filled, literal.data(), literal.size()) != nullptr) return true;
+    file.seekg(-std::ssize(literal), std::ios::cur);  // the name may lie across two windows
+  }
+  return false;
 }
 }  // namespace
 
