@@ -31,6 +31,17 @@ if(CCACHE AND NOT KRONIKA_PGO)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
 endif()
 
+# The compiler's own archiver: plain `ar` loads every installed compiler's plugin, which takes a quarter of a second for each library.
+if(CMAKE_CXX_COMPILER_AR AND CMAKE_CXX_COMPILER_RANLIB)
+  set(CMAKE_AR ${CMAKE_CXX_COMPILER_AR})
+  set(CMAKE_RANLIB ${CMAKE_CXX_COMPILER_RANLIB})
+endif()
+# A test build links some 70 programs, and mold does that in less than half the time. A release always has the distribution's linker.
+find_program(MOLD mold)
+if(MOLD AND KRONIKA_TEST_BUILD AND NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION)
+  add_link_options(-fuse-ld=mold)
+endif()
+
 add_library(kronika_flags INTERFACE)
 target_include_directories(kronika_flags INTERFACE ${CMAKE_SOURCE_DIR})
 target_compile_options(kronika_flags INTERFACE -Wall -Wextra -Wundef -Wno-missing-field-initializers)
@@ -117,8 +128,8 @@ function(kronika_test name)
   if(KRONIKA_SANITIZE)
     kronika_precompile(${name} test <gtest/gtest.h>)
   elseif(ARG_LAYER MATCHES "^(unit|script)$")
-    # Optimising a unit test takes longer than running it.
-    target_compile_options(${name} PRIVATE -O0)
+    # Optimising a unit test takes longer than running it. GoogleTest names a failure's line without tables of source lines.
+    target_compile_options(${name} PRIVATE -O0 -g0)
     kronika_precompile(${name} unit_test <gtest/gtest.h>)
   else()
     target_compile_options(${name} PRIVATE -Og)

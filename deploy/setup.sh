@@ -28,14 +28,14 @@ test_needs="
 # The console's page is built with these; without them the program has no page.
 page_needs="nodejs=node npm=npm"
 client_needs="kcat|kafkacat=kcat"
-# Tests that miss one of these skip, and say so.
+# Tests that miss one of these skip, and say so. Without mold they are linked more slowly.
 optional_needs="
   $client_needs python3-kafka openjdk-21-jre-headless|openjdk-17-jre-headless|default-jre-headless=java
   haproxy xfsprogs maven=mvn strace=strace curl=curl jq=jq binutils=strings
   iproute2=ip nftables=nft vde-switch|vde2=vde_switch vde-wirefilter|vde2=wirefilter
   debootstrap buildah umoci runc=runc
   python3-snappy python3-lz4 python3-zstandard python3-venv golang-go=go
-  chromium=chromium chromium-driver=chromedriver python3-selenium python3-yaml zsh=zsh fish=fish
+  chromium=chromium chromium-driver=chromedriver python3-selenium python3-yaml zsh=zsh fish=fish mold=mold
 "
 
 say() { echo "setup: $*"; }
