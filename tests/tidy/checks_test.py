@@ -241,16 +241,19 @@ class Clang(TreeTest):
 
 
 class ClangSinceACommit(TreeTest):
-    """broker/a.cc includes a.h, which includes b.h. The other two files would fail if clang saw them."""
+    """broker/a.cc includes a.h, that a generated header, and that b.h. The other two files would fail if clang saw them."""
 
     def setUp(self):
         super().setUp()
         self.write("build/dev/compile_commands.json", json.dumps([
-            {"file": str(self.root / f"broker/{name}.cc"), "command": f"g++ -I{self.root}"} for name in ("a", "old", "wire", "new")]))
+            {"file": str(self.root / f"broker/{name}.cc"), "command": f"g++ -I{self.root} -Igenerated"}
+            for name in ("a", "old", "wire", "new")]))
         if reason := clang.skip(Tree(self.root)):
             self.skipTest(reason)
         self.write("broker/a.cc", '#include "broker/a.h"\nint a = B();\n')
-        self.write("broker/a.h", '#include "broker/b.h"\n')
+        self.write("broker/a.h", '#include "broker/made.h"  // for B\n')
+        self.write("build/dev/generated/broker/made.h", '#include "broker/b.h"\n')
+        self.write(".gitignore", "/build/\n")
         self.write("broker/b.h", "// Purpose.\nint B();\n")
         self.write("broker/old.cc", "int old = Old();\n")
         self.write("broker/wire.cc", '#include "proto/wire.pb.h"\n')
@@ -262,12 +265,12 @@ class ClangSinceACommit(TreeTest):
     def test_a_new_file(self):
         self.assert_one(self.problems(clang, broker__new_cc="int b = B();\n"), "broker/new.cc:1: use of undeclared identifier 'B'")
 
-    def test_a_line_is_removed_from_a_header_behind_another(self):
+    def test_a_line_is_removed_from_a_header_behind_others(self):
         self.assert_one(self.problems(clang, broker__b_h="// Purpose.\n"), "broker/a.cc:2: use of undeclared identifier 'B'")
 
     def test_a_header_is_renamed(self):
         changes.git(Tree(self.root), "mv", "broker/b.h", "broker/c.h").check_returncode()
-        self.assert_one(self.problems(clang), "broker/a.h:1: 'broker/b.h' file not found")
+        self.assert_one(self.problems(clang), "broker/made.h:1: 'broker/b.h' file not found")
 
     def test_the_source_of_a_generated_header_changes(self):
         self.write("proto/wire.proto", "")

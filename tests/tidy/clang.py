@@ -2,7 +2,8 @@
 
 The builds read many files as one unit, in which a file may live on what its neighbour includes. This check takes the flags of build/dev
 and asks clang for its opinion alone (no code is made). It leaves out each file that, with all that it includes, is as it was at the
-commit in changes.py, where it has passed. Ninja runs it, so that a second time looks only at what changed since the first.
+commit in changes.py, where it has passed. New flags do not count: the build of `asan_short` tries them on every unit.
+Ninja runs it, so that a second time looks only at what changed since the first.
 Most of the time goes into headers. So what many files include of the standard library is read once for all, and a large header of ours
 once for all files that include it anyway. The tests, the simulator among them, and that a file includes those standard headers itself,
 are left to the long form's build of the preset `tidy`.
@@ -61,39 +62,42 @@ def standard_headers(tree):
     return "".join(f"#include {header}\n" for header, count in sorted(seen.items()) if count >= FILES_MIN)
 
 
-class Includes:
-    """Which headers a file includes in quotes, also through others."""
+def headers_reached(*folders):
+    """A function that gives the headers that a file includes in quotes, also through others that lie in one of `folders`."""
+    @functools.cache
+    def included(name):
+        path = next((folder / name for folder in folders if (folder / name).is_file()), None)
+        return INCLUDED.findall(path.read_text(errors="replace")) if path else []
 
-    def __init__(self, tree):
-        self.known = set(tree.names)
-        self.direct = functools.cache(lambda name: INCLUDED.findall(tree.text(name)) if name in self.known else [])
-
-    def every(self, name):
-        """With those that the tree lacks: generated or deleted ones."""
-        found, new = set(), set(self.direct(name))
+    def reached(name):
+        found, new = set(), set(included(name))
         while new:
             found |= new
-            new = {each for header in new for each in self.direct(header)} - found
+            new = {each for header in new for each in included(header)} - found
         return found
 
+    return reached
 
-def affected(tree, includes, names):
+
+def affected(tree, names):
     """Those of `names` that may compile differently than at the commit in changes.py; all, if the repository lacks that."""
     if changes.unknown(tree):
         return names
-    changed = changes.changed_files(tree)
+    known, changed = set(tree.names), changes.changed_files(tree)
     generated_anew = any(map(GENERATORS.search, changed))
+    reached = headers_reached(tree.root, compilations_of(tree).parent / "generated")
 
     def is_affected(name):
-        read = includes.every(name) | {name}
-        return read & changed or (generated_anew and read - includes.known)
+        read = reached(name) | {name}
+        return read & changed or (generated_anew and read - known)
 
     return list(filter(is_affected, names))
 
 
-def by_shared_header(tree, includes, names):
+def by_shared_header(tree, names):
     """{header: those of `names` that include it, also through others}, each name once; under None those that share none."""
-    reached = functools.cache(lambda name: includes.every(name) & includes.known)
+    known, in_tree = set(tree.names), headers_reached(tree.root)
+    reached = functools.cache(lambda name: in_tree(name) & known)
     size = functools.cache(lambda header: sum((tree.root / each).stat().st_size for each in {header} | reached(header)))
     groups, left = {}, list(names)
     while True:
@@ -121,16 +125,16 @@ def statement(rule, source, output, flags, precompiled):
 def build_file(tree, folder):
     """The text of a build.ninja that looks at the affected files of the product, in `folder`."""
     out = [RULE.format(folder=shlex.quote(str(compilations_of(tree).parent)), program=PROGRAM)]
-    includes, compiled = Includes(tree), flags_by_file(tree)
-    product = [name for name in compiled if name.startswith(FOLDERS) and not name.startswith(SIMULATOR) and name in includes.known]
+    compiled = flags_by_file(tree)
+    product = [name for name in compiled if name.startswith(FOLDERS) and not name.startswith(SIMULATOR) and name in tree.names]
     files = {}  # flags -> names
-    for name in affected(tree, includes, product):
+    for name in affected(tree, product):
         files.setdefault(ONLY_FOR_CODE.sub("", compiled[name]), []).append(name)
     for number, (flags, names) in enumerate(sorted(files.items())):
         standard = folder / f"standard-{number}.pch" if len(names) >= FILES_MIN else None
         if standard:
             out.append(statement("read", folder / "standard.h", standard, flags, None))
-        for header, users in by_shared_header(tree, includes, names).items():
+        for header, users in by_shared_header(tree, names).items():
             read = standard
             if header:
                 including = folder / header.replace("/", "@")

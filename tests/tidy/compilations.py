@@ -6,7 +6,7 @@ import re
 import shlex
 from pathlib import Path
 
-INCLUDED = re.compile(r'^#include "(.+)"$', re.MULTILINE)
+INCLUDED = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 
 
 def compilations_of(tree):
