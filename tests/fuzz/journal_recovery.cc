@@ -169,8 +169,8 @@ extern "C" int LLVMFuzzerInitialize(int* /*argc*/, char*** /*argv*/) {
 
 extern "C" std::size_t LLVMFuzzerMutate(std::uint8_t* data, std::size_t size, std::size_t size_max);
 
-// Most of a journal is payload and padding, and the lengths that recovery reads lie where a block
-// begins. Three mutations of four go there, and leave the rest in its place.
+// Most of a journal is payload and padding. A commit's header and directory lie where a block
+// begins: three mutations of four go there, and leave the rest in its place.
 extern "C" std::size_t LLVMFuzzerCustomMutator(std::uint8_t* data, std::size_t size,
                                                std::size_t size_max, unsigned seed) {
   using kronika::kBlockBytes;
