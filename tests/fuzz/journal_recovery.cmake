@@ -1,4 +1,5 @@
 kronika_fuzz(fuzz_journal_recovery
   SOURCES journal_recovery.cc
   DEPS kronika_journal
-  PLANTED journal-trusts-length)
+  PLANTED journal-trusts-length
+  ARGS --slow)  # most of its inputs are journals that get replayed

@@ -1,9 +1,9 @@
 """Runs one fuzz target for a while and prints what it did.
 
-    run.py BINARY [--seconds 45] [--planted NAME] [--rate-min 2000]
+    run.py BINARY [--seconds 45] [--planted NAME] [--rate-min 2000] [--slow]
 
 Without --seconds it runs 10 s where KRONIKA_TEST_FORM is short, else 45 s. The short form's targets are not optimised, and need only a
-tenth of the rate.
+tenth of the rate. With --slow a quarter of it is enough.
 Without --planted a crash is a failure, and so is a rate below --rate-min executions a second. With --planted the
 bug must be found, and the search ends there: its 270 s are many times what it takes on average.
 The last line says executions, executions a second and covered edges.
@@ -56,7 +56,9 @@ def main():
     parser.add_argument("--seconds", type=int)
     parser.add_argument("--planted")
     parser.add_argument("--rate-min", type=int, default=200 if SHORT_FORM else 2000)
+    parser.add_argument("--slow", action="store_true")
     options = parser.parse_args()
+    rate_min = options.rate_min // 4 if options.slow else options.rate_min
     seconds = options.seconds or default_seconds(options.planted)
     with tempfile.TemporaryDirectory() as folder:
         began = time.monotonic()
@@ -79,7 +81,7 @@ def main():
     print("%s: %d executions, %d a second, %d covered edges" % (name, executions, rate, edges))
     if options.planted:
         return 0 if crashed else 1
-    return 1 if crashed or rate < options.rate_min else 0
+    return 1 if crashed or rate < rate_min else 0
 
 
 if __name__ == "__main__":
