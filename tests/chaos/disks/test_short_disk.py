@@ -182,12 +182,16 @@ class ShortDisk(ChaosTest):
         self.cluster.restart(1)
         self.wait_until_ready(1)
 
-    def fill(self, topic, megabytes, first=0):
-        """Whether so much was taken, in records that are numbers from `first` on."""
+    def produce(self, topic, megabytes, first, seconds):
+        """Records that are numbers from `first` on. kcat queues them at once, so all of them have to be taken within `seconds`."""
         text = "".join(f"{number:9999}\n" for number in range(first, first + megabytes * RECORDS_PER_MB))
         # With more requests in flight, one that is refused and sent again would lose its place.
-        return run(["kcat", "-b", self.cluster.bootstrap, "-P", "-t", topic, "-p", "0", "-X", "message.timeout.ms=10000",
-                    "-X", "max.in.flight=1"], 60, False, stdin=text).returncode == 0
+        return run(["kcat", "-b", self.cluster.bootstrap, "-P", "-t", topic, "-p", "0", "-X", f"message.timeout.ms={seconds * 1000}",
+                    "-X", "max.in.flight=1"], seconds + 50, False, stdin=text)
+
+    def fill(self, topic, megabytes, first=0):
+        """Whether so much was taken."""
+        return self.produce(topic, megabytes, first, seconds=10).returncode == 0
 
     def limit(self, topic):
         done = self.kronika("topic", "alter", topic, "-c", f"retention.bytes={LIMIT}")
@@ -197,7 +201,8 @@ class ShortDisk(ChaosTest):
         """A topic that fills all disks until nothing more is taken, and then a little is left on them."""
         topic = self.topic(word)
         self.kronika("topic", "create", topic, "-p", "1", "-c", f"segment.bytes={8 * MIB}")
-        self.assertTrue(self.fill(topic, FILLED_MB))
+        done = self.produce(topic, FILLED_MB, first=0, seconds=120)
+        self.assertEqual(0, done.returncode, done.stderr[-1000:])
         for broker in range(self.BROKERS):
             wait_for(lambda at=broker: self.log_bytes(topic, at) > 98 * MIB, 20, f"broker {broker} has written it")
         return topic
