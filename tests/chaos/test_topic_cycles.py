@@ -2,8 +2,8 @@
 checkpoints run. Afterwards every broker has the disk, the folders, the groups, the open files and the memory that it had before,
 and the topic that stayed has every acknowledged record on each of them.
 
-As many cycles as fit into 25 s; the long form makes 10,000. Seen to fail: with folder-removed-in-use (KRONIKA_BIN=build/dev/kronika,
-KRONIKA_PLANTED=...) folders and open files stay.
+As many cycles as fit into 25 s, and at least 500; the long form makes 10,000. Seen to fail: with folder-removed-in-use
+(KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) folders and open files stay.
 """
 
 import json
@@ -33,7 +33,7 @@ CYCLE = """
     import json, sys, time
     from confluent_kafka import Producer
     from confluent_kafka.admin import AdminClient, NewTopic
-    bootstrap, stays, name, seconds, cycles, at_once = *sys.argv[1:4], *map(int, sys.argv[4:])
+    bootstrap, stays, name, seconds, cycles, fewest, at_once = *sys.argv[1:4], *map(int, sys.argv[4:])
     admin = AdminClient({"bootstrap.servers": bootstrap})
     producer = Producer({"bootstrap.servers": bootstrap, "linger.ms": 0, "topic.metadata.refresh.fast.interval.ms": 10})
     end, done, sent, acks, failed = time.monotonic() + seconds, 0, 0, [], []
@@ -46,7 +46,7 @@ CYCLE = """
                 acks.append([message.offset(), number])
         return answer
 
-    while done < cycles and time.monotonic() < end and not failed:
+    while done < cycles and (done < fewest or time.monotonic() < end) and not failed:
         topics = [f"{name}-{done + i}" for i in range(at_once)]
         for answer in admin.create_topics([NewTopic(topic, 1, 3) for topic in topics]).values():
             answer.result()
@@ -89,7 +89,7 @@ class TopicCycles(ChaosTest):
                           "broker_defaults": "{auto.create.topics.enable: false, delete.topic.grace.ms: 500}"}
 
     def cycle(self, stays, name, seconds, cycles):
-        told = json.loads(clients.python(CYCLE, self.cluster.bootstrap, stays, name, seconds, cycles, AT_ONCE,
+        told = json.loads(clients.python(CYCLE, self.cluster.bootstrap, stays, name, seconds, cycles, FEWEST, AT_ONCE,
                                          seconds=seconds + 120))
         self.assertEqual([], told["failed"][:3])
         self.assertEqual(told["sent"], len(told["acks"]))
