@@ -1,15 +1,13 @@
-"""A disk that is really full: producers are refused or the broker ends cleanly, nothing acknowledged is lost, and with room
-again everything goes on. As root, on a small tmpfs in place of one broker's data directory; else skipped.
+"""A disk that is really full: the broker waits or ends cleanly, nothing acknowledged is lost, and with room again everything goes on.
+As root, on a small tmpfs in place of one broker's data directory; else skipped.
 
 disk_reserve_bytes is 0 here, so that nothing stands before ENOSPC; tests/clients/test_settings.py shows the reserve.
-
-Seen to fail: with failed-segments-ignored (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) the broker does not end, and stands
-still with room again, too.
 """
 
 import errno
 import os
 import shutil
+import signal
 import subprocess
 import sys
 import time
@@ -89,6 +87,7 @@ class FullDisk(ChaosTest):
         print(f"with a full disk: broker {self.VICTIM}, which led {led}, {self.still()}; {len(load.acks) - before} records acknowledged in "
               f"{time.monotonic() - begin:.1f} s", flush=True)
         acks = list(load.acks)
+        load.process.signal(signal.SIGSTOP)  # until it is finished: during a slow reading the topic would outgrow the small disk
         self.assert_everything_is_there(load, acks, [i for i in range(self.BROKERS) if i != self.VICTIM], "with a full disk")
         ballast.unlink()
         load.finish()
@@ -96,7 +95,6 @@ class FullDisk(ChaosTest):
         told = [line for line in self.cluster.log(self.VICTIM).splitlines() if " info " not in line]
         print(f"with room again: broker {self.VICTIM} {self.still()}: {told[-1:]}", flush=True)
         self.cluster.start()  # if it ended
-        # Its disk holds no more than a part of all this; what it has must be whole.
         self.wait_in_sync(topic, 60)
         self.assert_everything_is_there(load, load.acks, range(self.BROKERS), "with room again")
 
