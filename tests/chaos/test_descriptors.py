@@ -19,6 +19,7 @@ from cluster import BINARY, SMALL_JOURNAL
 from process import wait_for
 
 CONNECTIONS = 5000  # to each broker
+AT_ONCE = 500  # well within the kernel's backlog
 SOFT, HARD = 1024, 4096
 
 
@@ -74,14 +75,16 @@ class Descriptors(ChaosTest):
         crowd = Crowd()
         self.addCleanup(crowd.leave)
         begin = now_ms()
+        for made in range(AT_ONCE, CONNECTIONS + 1, AT_ONCE):
+            for broker in range(self.BROKERS):
+                crowd.connect(self.cluster.port(broker), AT_ONCE)
+            for broker in range(self.BROKERS):
+                wait_for(lambda b=broker, n=made: self.metric(b, "") + self.metric(b, "_refused_total") >= n, 30,
+                         f"broker {broker} has looked at {made} connections")
         for broker in range(self.BROKERS):
-            crowd.connect(self.cluster.port(broker), CONNECTIONS)
-        for broker in range(self.BROKERS):
-            wait_for(lambda b=broker: self.metric(b, "") + self.metric(b, "_refused_total") >= CONNECTIONS, 30,
-                     f"broker {broker} has looked at every connection")
             self.assertGreater(self.metric(broker, "_refused_total"), 0)
             told = [line for line in self.cluster.log(broker).splitlines() if "a client connection from" in line]
-            self.assertEqual(1, len(told), told)
+            self.assertIn(len(told), range(1, 2 + (now_ms() - begin) // 60_000), f"a line a minute: {told}")
             self.assertIn("LimitNOFILE=", told[0])
         print(f"{CONNECTIONS} connections to each broker after {now_ms() - begin} ms: "
               f"{[self.metric(broker, '') for broker in range(self.BROKERS)]} are open", flush=True)

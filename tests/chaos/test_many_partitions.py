@@ -16,7 +16,7 @@ import clients  # noqa: E402
 import history  # noqa: E402
 import results  # noqa: E402
 from chaos import ChaosTest  # noqa: E402
-from cluster import LONG_FORM, USUAL_JOURNAL
+from cluster import LONG_FORM, SANITIZED, USUAL_JOURNAL
 from process import wait_for  # noqa: E402
 
 
@@ -25,7 +25,8 @@ from process import wait_for  # noqa: E402
 class ManyPartitions(ChaosTest):
     SETTINGS = USUAL_JOURNAL | {"disk_reserve_bytes": "0"}
     PARTITIONS = int(os.environ.get("KRONIKA_TEST_PARTITIONS", "1000"))
-    PATIENCE = 30 + PARTITIONS // 100  # seconds for what concerns every partition
+    # Seconds for what concerns every partition. A sanitized broker does little else in the minute after a kill, while all groups are awake.
+    PATIENCE = (30 + PARTITIONS // 100) * (3 if SANITIZED else 1)
     ROUNDS = 5 if LONG_FORM else 1
     QUIET_SECONDS = 5  # several election timeouts
 
