@@ -32,6 +32,17 @@ bool LeadsAnything(broker::Broker& broker, BrokerId drained = kNoBroker) {
   return out;
 }
 
+// Of partition 0. One that was placed meanwhile has nothing, and gets nothing before there is room.
+std::vector<broker::PartitionStatus> ReplicasWithRecords(SimCluster& cluster, const Uuid& topic) {
+  std::vector<broker::PartitionStatus> out;
+  for (auto& broker : cluster.brokers()) {
+    const auto* replica = broker->running() ? broker->broker().replicas().Find(topic, 0) : nullptr;
+    if (replica != nullptr && replica->Status().high_watermark > 0)
+      out.push_back(replica->Status());
+  }
+  return out;
+}
+
 }  // namespace
 
 bool ShortenDisk(SimCluster& cluster, SimBroker& victim) {
@@ -69,22 +80,21 @@ bool TrimOverFullDisks(SimCluster& cluster, SimBroker&) {
     });
   };
   if (!cluster.RunUntilTrue(full, seconds(3))) return false;
-  const auto starts = [&] {
-    std::vector<std::int64_t> out;
-    for (auto& broker : cluster.brokers()) {
-      const auto* replica =
-          broker->running() ? broker->broker().replicas().Find(log->topic, 0) : nullptr;
-      // One that was placed there meanwhile has nothing, and gets nothing before there is room.
-      if (replica && replica->Status().high_watermark > 0)
-        out.push_back(replica->Status().log_start_offset);
-    }
-    return out;
+  const auto replicas = [&] { return ReplicasWithRecords(cluster, log->topic); };
+  std::int64_t start = -1;
+  for (const auto& replica : replicas()) start = std::max(start, replica.log_start_offset);
+  if (start < 0 || cluster.oracle().End(*log) <= start) return false;
+  const auto moved = [&](const auto& replica) { return replica.log_start_offset > start; };
+  if (cluster.RunUntilTrue([&] { return std::ranges::all_of(replicas(), moved); }, seconds(20)))
+    return true;
+  // A follower whose log ends before that start can do no more than delete all of it.
+  const auto freed = [&](const auto& replica) {
+    return moved(replica) || replica.log_start_offset == replica.high_watermark;
   };
-  const auto before = starts();
-  if (before.empty() || cluster.oracle().End(*log) <= std::ranges::max(before)) return false;
-  const auto moved = [&] { return std::ranges::min(starts()) > std::ranges::max(before); };
-  if (!cluster.RunUntilTrue(moved, seconds(20)))
-    cluster.Violation("nothing can be deleted while the disks are full, so they stay full");
+  if (std::ranges::none_of(replicas(), moved) || !std::ranges::all_of(replicas(), freed)) {
+    cluster.Violation("nothing can be deleted while the disks are full, so they stay full:" +
+                      cluster.DescribeBrokers());
+  }
   return true;
 }
 
