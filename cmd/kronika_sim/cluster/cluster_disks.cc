@@ -32,7 +32,7 @@ bool LeadsAnything(broker::Broker& broker, BrokerId drained = kNoBroker) {
   return out;
 }
 
-// Of partition 0. One that was placed meanwhile has nothing, and gets nothing before there is room.
+// Those of partition 0. A replica that is placed on a full disk stays empty until there is room.
 std::vector<broker::PartitionStatus> ReplicasWithRecords(SimCluster& cluster, const Uuid& topic) {
   std::vector<broker::PartitionStatus> out;
   for (auto& broker : cluster.brokers()) {
@@ -87,13 +87,16 @@ bool TrimOverFullDisks(SimCluster& cluster, SimBroker&) {
   const auto moved = [&](const auto& replica) { return replica.log_start_offset > start; };
   if (cluster.RunUntilTrue([&] { return std::ranges::all_of(replicas(), moved); }, seconds(20)))
     return true;
-  // A follower whose log ends before that start can do no more than delete all of it.
+  // A follower whose log ends at or before that start can do no more than delete all of it.
   const auto freed = [&](const auto& replica) {
     return moved(replica) || replica.log_start_offset == replica.high_watermark;
   };
   if (std::ranges::none_of(replicas(), moved) || !std::ranges::all_of(replicas(), freed)) {
-    cluster.Violation("nothing can be deleted while the disks are full, so they stay full:" +
-                      cluster.DescribeBrokers());
+    std::string logs;
+    for (const auto& replica : replicas())
+      logs += fmt::format(" {}..{}", replica.log_start_offset, replica.high_watermark);
+    cluster.Violation(fmt::format("the disks stay full: the logs{} should start behind {}:{}", logs,
+                                  start, DescribeGroups(cluster.brokers())));
   }
   return true;
 }
