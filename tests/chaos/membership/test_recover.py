@@ -9,7 +9,6 @@ import re
 import shutil
 import sys
 import urllib.request
-from collections import Counter
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
@@ -147,16 +146,18 @@ class Recover(Recovery, ChaosTest):
         beyond = {group["partition"]: group["end_offset"] for group in groups}
         certain = {group["partition"]: group["committed_offset"] for group in groups}
         # What only the survivor had was sent again, and the others may have acknowledged it at another offset.
-        findings = [each for each in findings
-                    if each["finding"] != "moved" or not certain[each["partition"]] <= each["offset"] < beyond[each["partition"]]]
+        for moved in [each for each in findings if each["finding"] == "moved"]:
+            self.assertIn(moved["offset"], range(certain[moved["partition"]], beyond[moved["partition"]]), moved)
+            self.assertGreaterEqual(int(moved["what"].removeprefix("acknowledged at offset ")), certain[moved["partition"]], moved)
+            findings.remove(moved)
+        moved_on_all = sum(map(int, re.findall(r"(\d+) moved", checked.stderr)))  # the findings name only the first
         self.assertEqual({"lost"}, {finding["finding"] for finding in findings})
-        told = {(partition, offset) for partition, offset in acknowledged if offset >= beyond[partition]}
+        behind_the_end = {(partition, offset) for partition, offset in acknowledged if offset >= beyond[partition]}
         for node in (1, 2, 3):
             lost = {(each["partition"], each["offset"] + i) for each in findings if each["broker"] == node for i in range(each["records"])}
             may_differ = {(partition, offset) for partition, offset in lost if certain[partition] <= offset < beyond[partition]}
-            self.assertEqual(set(), lost - may_differ - told)
-            for partition, moved in Counter(partition for partition, _ in told - lost).items():
-                self.assertLessEqual(moved, beyond[partition] - certain[partition], f"records of partition {partition} that are not lost")
+            self.assertEqual(set(), lost - may_differ - behind_the_end)
+            self.assertLessEqual(len(behind_the_end - lost), moved_on_all // self.BROKERS, "what is not lost of these has moved")
         print(f"{len(acknowledged)} acknowledged, {len(lost)} lost as the dry run said, {len(may_differ)} of them replaced", flush=True)
 
     def test_a_rehearsal_on_a_copy_does_not_stop_the_cluster(self):
