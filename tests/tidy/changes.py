@@ -6,7 +6,7 @@ Both take seconds a file. When the layer `tidy` or `lint` nears its budget, move
 import re
 import subprocess
 
-SINCE = "8bc4a7be"
+SINCE = "07f6af91"
 HUNK = re.compile(r"@@ \S+ \+(\d+)(?:,(\d+))? @@")
 
 
