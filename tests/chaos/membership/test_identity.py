@@ -215,12 +215,12 @@ class Majority(DirectoryTest):
     def test_only_an_absent_broker_knows(self):
         """Broker 2 was away while records were written, and an older copy of broker 1 and it are a majority. Broker 0 has them."""
         wait_for(self.all_ready, self.SECONDS, "all brokers are ready")
+        self.cluster.kill(2)  # before the snapshot: else it may note a later write of broker 1, and refuse the copy
         self.cluster.pause(1)
         data = self.cluster.data(1)
         shutil.copytree(data, data.with_name("snapshot"))
         self.cluster.resume(1)
-        wait_for(self.all_ready, self.SECONDS, "all brokers are ready again")
-        self.cluster.kill(2)
+        wait_for(lambda: self.ready(0) and self.ready(1), self.SECONDS, "the two that are left are ready")
         self.produce(5000, 6000)
         time.sleep(1)  # peers write down what was acknowledged within half a second
         self.cluster.kill(0)
