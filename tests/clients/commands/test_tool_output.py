@@ -4,6 +4,7 @@ The links to `kronika` run the scenes; in the long form Kafka's own tools do, to
 """
 
 import datetime
+import json
 import sys
 from pathlib import Path
 
@@ -20,6 +21,12 @@ def each(option, *values):
     return [word for value in values for word in (option, value)]
 
 
+def committed_records(output):
+    """The sum of the newest offsets that a verifiable consumer says it has committed."""
+    commits = [json.loads(line) for line in output.splitlines(True) if '"name":"offsets_committed"' in line and line.endswith("\n")]
+    return sum({told["partition"]: told["offset"] for commit in commits if commit["success"] for told in commit["offsets"]}.values())
+
+
 @clients.needs_kafka_python()
 class GroupScenes:
     SETTINGS = {"broker_defaults": "{group.initial.rebalance.delay.ms: 200}"}
@@ -28,12 +35,12 @@ class GroupScenes:
         members.create(self.cluster.bootstrap, topic, partitions, self.BROKERS)
         members.fill(self.cluster.bootstrap, topic, partitions, values)
 
-    def live_member(self, topic, group):
-        """A Java consumer beside the test, settled."""
+    def live_member(self, topic, group, records):
+        """A Java consumer beside the test that has committed so many records. Its first commit may lack whole partitions."""
         member = Process([TOOL, "tool", "verifiable-consumer", "--bootstrap-server", self.cluster.bootstrap, "--topic", topic,
                           "--group-id", group, "--reset-policy", "earliest"], self.folder / f"{group}.log")
         self.addCleanup(member.stop)
-        wait_for(lambda: '"name":"offsets_committed"' in member.output(), 60, f"a member of {group} has read and committed")
+        wait_for(lambda: committed_records(member.output()) == records, 60, f"a member of {group} has read and committed all records")
         return member
 
     def test_groups(self):
@@ -165,7 +172,7 @@ class GroupScenes:
     @clients.needs("java")
     def test_live_group(self):
         self.create("lived", 3, [f"order {i}" for i in range(9)])
-        member = self.live_member("lived", "live")
+        member = self.live_member("lived", "live", 9)
         scene = Scene(self)
 
         def groups(*words, **options):
