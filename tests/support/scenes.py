@@ -118,4 +118,6 @@ class Scene:
         self.print_times(name)
         recorded = [line for line in file.read_text().splitlines() if not (self.links and JAVA_ONLY.match(line))]
         difference = list(difflib.unified_diff(recorded, text.splitlines(), "recorded", "now", lineterm=""))
-        self.test.assertEqual([], difference, "\n" + "\n".join(difference))
+        changed = [line for line in difference[2:] if line.startswith(("-", "+"))]
+        # The runner's summary shows the last line of a message.
+        self.test.assertEqual([], difference, "\n".join(["", *difference, f"{file.name} differs: {' | '.join(changed)}"]))
