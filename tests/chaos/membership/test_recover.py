@@ -9,6 +9,7 @@ import re
 import shutil
 import sys
 import urllib.request
+from collections import Counter
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
@@ -158,6 +159,8 @@ class Recover(Recovery, ChaosTest):
             may_differ = {(partition, offset) for partition, offset in lost if certain[partition] <= offset < beyond[partition]}
             self.assertEqual(set(), lost - may_differ - behind_the_end)
             self.assertLessEqual(len(behind_the_end - lost), moved_on_all // self.BROKERS, "what is not lost of these has moved")
+            for partition, kept in Counter(partition for partition, _ in behind_the_end - lost).items():
+                self.assertLessEqual(kept, beyond[partition] - certain[partition], f"more of partition {partition} moved than was in doubt")
         print(f"{len(acknowledged)} acknowledged, {len(lost)} lost as the dry run said, {len(may_differ)} of them replaced", flush=True)
 
     def test_a_rehearsal_on_a_copy_does_not_stop_the_cluster(self):
