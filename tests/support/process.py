@@ -3,6 +3,7 @@
 A Process is a group of its own, so that what it started ends with it; nothing is ever found by name.
 """
 
+import json
 import os
 import signal
 import subprocess
@@ -54,6 +55,10 @@ class Process:
 
     def output(self):
         return self.log.read_text(errors="replace")
+
+    def json_lines(self):
+        """The objects that it has printed so far, one a line; a line that is not yet complete is left out."""
+        return [json.loads(line) for line in self.output().splitlines(True) if line.startswith("{") and line.endswith("}\n")]
 
     def signal(self, number):
         if self.running():

@@ -4,7 +4,6 @@ The links to `kronika` run the scenes; in the long form Kafka's own tools do, to
 """
 
 import datetime
-import json
 import sys
 from pathlib import Path
 
@@ -21,9 +20,9 @@ def each(option, *values):
     return [word for value in values for word in (option, value)]
 
 
-def committed_records(output):
+def committed_records(consumer):
     """The sum of the newest offsets that a verifiable consumer says it has committed."""
-    commits = [json.loads(line) for line in output.splitlines(True) if '"name":"offsets_committed"' in line and line.endswith("\n")]
+    commits = [event for event in consumer.json_lines() if event["name"] == "offsets_committed"]
     return sum({told["partition"]: told["offset"] for commit in commits if commit["success"] for told in commit["offsets"]}.values())
 
 
@@ -40,7 +39,7 @@ class GroupScenes:
         member = Process([TOOL, "tool", "verifiable-consumer", "--bootstrap-server", self.cluster.bootstrap, "--topic", topic,
                           "--group-id", group, "--reset-policy", "earliest"], self.folder / f"{group}.log")
         self.addCleanup(member.stop)
-        wait_for(lambda: committed_records(member.output()) == records, 60, f"a member of {group} has read and committed all records")
+        wait_for(lambda: committed_records(member) == records, 60, f"a member of {group} has read and committed all records")
         return member
 
     def test_groups(self):

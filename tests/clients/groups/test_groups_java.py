@@ -3,7 +3,6 @@
 Seen to fail: with leave-without-rebalance (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) what a member had that left is nobody's.
 """
 
-import json
 import signal
 import sys
 from pathlib import Path
@@ -31,8 +30,7 @@ class Member:
         test.addCleanup(self.process.stop)
 
     def told(self, name=None):
-        events = [json.loads(line) for line in self.process.output().splitlines() if line.startswith("{") and line.endswith("}")]
-        return [event for event in events if name in (None, event["name"])]
+        return [event for event in self.process.json_lines() if name in (None, event["name"])]
 
     @property
     def owned(self):

@@ -25,7 +25,7 @@ class Member:
         test.addCleanup(self.process.stop)
 
     def told(self):
-        return [json.loads(line) for line in self.process.output().splitlines() if line.startswith("{")]
+        return self.process.json_lines()
 
     def values(self):
         return [each["value"] for each in self.told() if "value" in each]

@@ -38,7 +38,7 @@ class Member:
         self.process = Process(command, log)
 
     def told(self):
-        return [json.loads(line) for line in self.process.output().splitlines() if line.startswith("{") and line.endswith("}")]
+        return self.process.json_lines()
 
     def values(self):
         return [each["value"] for each in self.told() if "value" in each]
