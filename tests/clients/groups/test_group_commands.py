@@ -156,7 +156,7 @@ class GroupCommands(ClusterTest):
         self.addCleanup(watch.stop)
 
         def lags():
-            return [json.loads(line)["lag"] for line in watch.output().splitlines() if line.endswith("}")]
+            return [each["lag"] for each in watch.json_lines()]
         wait_for(lambda: lags() and lags()[-1] == 0, 20, "no lag is shown")
         members.fill(self.cluster.bootstrap, topic, 1, ["b", "c"])
         wait_for(lambda: lags()[-1] == 2, 20, "the lag is shown")
