@@ -76,6 +76,8 @@ enum class CallKind : std::uint32_t {
   kWriteDeadLetters = 53,  // from a partition's leader to that of the dead-letter topic
   kLoadReport = 60,        // nothing → LoadReport of controller.proto; any broker answers
   kStorageReport = 61,     // nothing → StorageReport of controller.proto; the same
+  kClockDoubt = 70,        // nothing → i64 milliseconds; see replicas/clock_watch.h
+  kOfferCatalog = 71,      // from a follower to its leader; see tiering/catalog_repair.h
 };
 
 // What a leader's broker says of handing a partition over.

@@ -72,6 +72,11 @@ inline constexpr std::uint32_t kVersionOfShareGroups = 11;
 // bucket's owner marks, and the folders that topics adopted or released.
 inline constexpr std::uint32_t kVersionOfTiering = 12;
 
+// An entry can replace a partition's catalog, after lost objects were uploaded again.
+inline constexpr std::uint32_t kVersionOfCatalogRepairs = 13;
+// The store keeps the last reading of the wall clock, and how long that clock stays in doubt.
+inline constexpr std::uint32_t kVersionOfClockRecords = 13;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 

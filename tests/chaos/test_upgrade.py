@@ -26,7 +26,7 @@ from history import NOT_TOLD
 from process import Process, run, wait_for
 
 EARLIER = os.environ.get("KRONIKA_EARLIER", "")
-NEWEST = 12  # metadata version
+NEWEST = 13  # metadata version
 GROUP = "readers"
 MEMBER = """
     import signal, sys, threading
