@@ -18,6 +18,7 @@ struct TierCounters {
   std::uint64_t upload_errors = 0;
   std::uint64_t read_errors = 0;  // objects that were slow, missing or damaged
   std::uint64_t deleted_objects = 0;
+  std::uint64_t lost_objects = 0;  // now: catalogs here name them, and the bucket lacks them
 };
 
 }  // namespace kronika::broker

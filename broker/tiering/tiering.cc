@@ -35,6 +35,7 @@ Duration Tiering::PaceUpload(std::uint64_t bytes) {
 
 void Tiering::OnUploadFailed(std::string_view partition, const Error& error) {
   ++counters_.upload_errors;
+  upload_streak_.OnFailure(environment_.loop.Now(), error.Describe());
   if (const auto count = upload_failures_.Next(environment_.loop.Now())) {
     environment_.log.Warn(
         "uploads fail, and their records stay on the disks ({} since the last such line): {}: {}",

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/rarely.h"
 #include "base/rng.h"
+#include "broker/model/failure_streak.h"
 #include "broker/model/tier_status.h"
 #include "broker/tiering/bucket_owner.h"
 #include "broker/tiering/slots.h"
@@ -45,6 +46,10 @@ class Tiering {
   // For the searches of retention, and for deleting.
   Slots& upkeep() { return upkeep_; }
 
+  // The last error, once uploads have failed for some seconds without a success; else empty.
+  std::string upload_problem() const { return upload_streak_.Problem(environment_.loop.Now()); }
+
+  void OnUploaded() { upload_streak_.OnSuccess(); }
   void OnUploadFailed(std::string_view partition, const Error& error);
   void OnDeleteFailed(const Error& error);
   void OnDeleted() { ++counters_.deleted_objects; }
@@ -56,6 +61,7 @@ class Tiering {
   TierCounters counters_;
   Instant paced_until_;
   Rarely upload_failures_, read_failures_, delete_failures_;
+  FailureStreak upload_streak_;
   wal::RemoteCaches caches_;
   Slots uploads_{environment_.loop, {.jobs = 16, .bytes = 4 * kExtentBytesMax}};
   Slots upkeep_{environment_.loop, {.jobs = 4}};

@@ -188,6 +188,7 @@ void Uploader::Put(const wal::PartitionLog& log) {
 // The slot stays taken during a pause, which bounds the attempts of the whole broker.
 void Uploader::OnPut(const Status& stored) {
   if (stored) {
+    tiering_->OnUploaded();
     extent_bytes_max_ = std::min(extent_bytes_max_ + extent_bytes_max_ / 8, kExtentBytesMax);
   } else if (stored.error().code == ErrorCode::kTimedOut) {
     extent_bytes_max_ = std::max(upload_->plan.bytes / 2, kUploadReadBytes);

@@ -67,6 +67,10 @@ void Answer(const Services& services, const RequestContext&,
   directory.total_bytes = room.total_bytes;
   directory.usable_bytes = room.usable_bytes;
   if (request->include_catch_ups) AddCatchUps(services, response);
+  if (request->include_warnings) {
+    for (HealthWarning& each : services.health_warnings())
+      response.warnings.push_back({.kind = std::string(each.kind), .text = std::move(each.text)});
+  }
   const auto image = services.metadata->Image();
   if (!request->topics) {
     image->topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {

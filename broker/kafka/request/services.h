@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/precise_clock.h"
+#include "broker/model/health_warning.h"
 #include "broker/model/leadership_view.h"
 #include "broker/model/metadata_view.h"
 #include "broker/partition/partition.h"
@@ -88,6 +89,7 @@ struct Services {
   std::function<bool(BrokerId)> is_held = [](BrokerId) { return false; };
   // Whether it is younger than that, which is at most NewGroups::kAgeMax.
   std::function<bool(GroupId, Duration)> is_new_group = [](GroupId, Duration) { return false; };
+  std::function<HealthWarnings()> health_warnings = [] { return HealthWarnings(); };
   std::function<void(LogLevel)> set_log_level = [](LogLevel) {};  // of `log`
   std::function<Instant()> precise_now = &PreciseNow;  // read only under a request_percentage
 };

@@ -1,0 +1,37 @@
+// FailureStreak: tells a problem that lasts from a single failure. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/loop.h"
+
+namespace kronika::broker {
+
+class FailureStreak {
+ public:
+  static constexpr Duration kLastsAfter = std::chrono::seconds(3);
+  // Without a further attempt. It is longer than the store's default deadline.
+  static constexpr Duration kForgottenAfter = std::chrono::minutes(3);
+
+  void OnSuccess() { first_.reset(); }
+  void OnFailure(Instant now, std::string why) {
+    if (!IsOngoing(now)) first_ = now;
+    last_ = now;
+    why_ = std::move(why);
+  }
+  // The last failure's reason if the streak has lasted; else empty.
+  std::string Problem(Instant now) const {
+    return IsOngoing(now) && last_ - *first_ >= kLastsAfter ? why_ : "";
+  }
+
+ private:
+  bool IsOngoing(Instant now) const { return first_ && now - last_ < kForgottenAfter; }
+
+  std::optional<Instant> first_;
+  Instant last_;
+  std::string why_;
+};
+
+}  // namespace kronika::broker
