@@ -17,9 +17,12 @@ struct RestoreChoices {
   bool groups = true;
   bool access = true;  // users, ACLs and the rights mode
   bool dry_run = false;
+  bool accepts_loss = false;  // also one that the command did not request
   // The contents have no users, so the cluster may well refuse their rights mode as a lock-out.
   // That is a warning then.
   bool users_come_later = false;
+  // Whoever found the contents has warned of a loss that needs `accepts_loss`.
+  bool has_unrequested_loss = false;
 };
 
 // The contents with the chosen topics alone, under their new names.

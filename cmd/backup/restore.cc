@@ -8,7 +8,8 @@
 
 #include "base/crc32c.h"
 #include "base/planted.h"
-#include "cmd/backup/formats/words.h"
+#include "base/text/name_list.h"
+#include "cmd/backup/cleanup_forecast.h"
 #include "cmd/backup/load.h"
 #include "cmd/backup/parallel.h"
 #include "cmd/backup/restore_groups.h"
@@ -93,11 +94,12 @@ class TopicRestore {
                 "topic " + topic_.name);
   }
 
-  Status CheckLogs() {
+  Status CheckLogs(const ConfigMap& defaults) {
+    const LossQuery losses = CleanupForecast(topic_, defaults).Query(client::WallMilliseconds());
     std::string sums;
     for (const StoredLog& log : topic_.partitions) {
       const auto known = log.remote ? log.remote->facts : std::nullopt;
-      KRONIKA_ASSIGN(const auto facts, known ? *known : CheckLog(log, watcher_));
+      KRONIKA_ASSIGN(const auto facts, known ? *known : CheckLog(log, watcher_, losses));
       facts_.push_back(facts);
       batch_bytes_max_ = std::max(batch_bytes_max_, facts.batch_bytes_max);
       sums += fmt::format("{} {} {};", log.start, facts.end, facts.crc);
@@ -149,31 +151,18 @@ class TopicRestore {
     return out;
   }
 
-  void WarnOfLosses(const ConfigMap& defaults) const {
-    const auto in_force = [&](std::string_view name) {
-      const auto fallback = defaults.find(metadata::FindTopicConfig(name)->synonym);
-      const std::string value = topic_.InForce(name);
-      return value.empty() && fallback != defaults.end() ? fallback->second : value;
-    };
-    const std::string policy = in_force("cleanup.policy");
-    const std::string retention = in_force("retention.ms");
-    if (policy == "delete" && std::ranges::any_of(facts_, &LogFacts::has_gaps)) {
+  // True: one of them was not requested.
+  bool WarnOfLosses(const ConfigMap& defaults, const ConfigMap& given) const {
+    const CleanupForecast forecast(topic_, defaults);
+    if (forecast.only_deletes() && std::ranges::any_of(facts_, &LogFacts::has_gaps)) {
       watcher_.Warn(
           fmt::format("topic {} was compacted, and its cleanup.policy is delete; "
                       "`kronika topic alter` changes that",
                       topic_.name));
     }
-    Words words(retention);
-    const auto ms = words.Number<std::int64_t>();
-    const auto is_old = [&](const LogFacts& log) {
-      return client::WallMilliseconds() - log.oldest_ms > ms;
-    };
-    if (policy == "compact" || !words.ok() || ms < 0 || std::ranges::none_of(facts_, is_old))
-      return;
-    watcher_.Warn(
-        fmt::format("topic {} has records that are older than its retention.ms of {} and "
-                    "will expire; --config retention.ms=-1 keeps them",
-                    topic_.name, ms));
+    const std::vector<ForecastLoss> losses = forecast.Losses(facts_, given);
+    for (const ForecastLoss& loss : losses) watcher_.Warn(loss.warning);
+    return !std::ranges::all_of(losses, &ForecastLoss::requested);
   }
 
   const std::string& name() const { return topic_.name; }
@@ -256,8 +245,34 @@ Status EndRestore(Cluster& cluster, std::vector<TopicRestore>& topics) {
   return {};
 }
 
+Status CheckLosses(const std::vector<TopicRestore>& topics, const ConfigMap& defaults,
+                   const RestoreChoices& choices) {
+  bool unrequested = choices.has_unrequested_loss;
+  for (const TopicRestore& topic : topics)
+    unrequested = topic.WarnOfLosses(defaults, choices.configs) || unrequested;
+  if (!unrequested || choices.accepts_loss) return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              "nothing was changed, because records would be lost: follow the warnings above, or "
+              "give --accept-loss");
+}
+
+void WarnOfFewReplicas(const Contents& contents, std::size_t brokers, Watcher& watcher) {
+  constexpr std::int16_t kSafeReplicas = 3;
+  std::vector<std::string> names;
+  for (const StoredTopic& topic : contents.topics) {
+    if (topic.replication_factor > 0 && topic.replication_factor < kSafeReplicas)
+      names.push_back(topic.name);
+  }
+  if (names.empty() || std::cmp_less(brokers, kSafeReplicas)) return;
+  watcher.Warn(
+      fmt::format("these topics get fewer than {0} replicas, as in their source, so one lost "
+                  "broker stops them: {1}; --replication-factor {0} changes that",
+                  kSafeReplicas, FirstNames(names)));
+}
+
 // Step 1. Takes the settings out of `contents` where they are not restored.
-Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Watcher& watcher) {
+Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents,
+                                       const RestoreChoices& choices, Watcher& watcher) {
   KRONIKA_TRY(CheckVersion(cluster, metadata::kVersionOfRestore));
   KRONIKA_ASSIGN(const auto info, cluster.Describe(std::nullopt));
   std::set<std::string> others;
@@ -301,8 +316,9 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents, Wat
                 "--command-config, or leave users and ACLs out with --no-access");
   }
   watcher.Begin(Stage::kChecking, offsets);
-  for (TopicRestore& topic : out) KRONIKA_TRY(topic.CheckLogs());
-  for (const TopicRestore& topic : out) topic.WarnOfLosses(defaults);
+  for (TopicRestore& topic : out) KRONIKA_TRY(topic.CheckLogs(defaults));
+  if (!choices.replication_factor) WarnOfFewReplicas(contents, info.brokers.size(), watcher);
+  KRONIKA_TRY(CheckLosses(out, defaults, choices));
   watcher.Begin(Stage::kCopying, offsets);
   return out;
 }
@@ -372,7 +388,7 @@ ConfigMap OwnConfigs(const StoredTopic& topic, const ConfigMap& in_force) {
 Result<Outcomes> Restore(Cluster& cluster, Contents contents, const RestoreChoices& choices,
                          Watcher& watcher) {
   KRONIKA_ASSIGN(auto chosen, Choose(std::move(contents), choices, watcher));
-  KRONIKA_ASSIGN(auto topics, Plan(cluster, chosen, watcher));
+  KRONIKA_ASSIGN(auto topics, Plan(cluster, chosen, choices, watcher));
   WarnOfMissingDeadLetterTopics(chosen, watcher);
   if (choices.dry_run) return OutcomesOf(chosen);
   if (Status done = Carry(cluster, chosen, topics, watcher); !done) {

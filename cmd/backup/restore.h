@@ -2,6 +2,7 @@
 //
 // Blocking, through a Cluster that the caller owns. In this order:
 // 1. All files are read and checked, and the cluster is asked whether it would take the topics.
+//    Records that would be lost are counted, and a loss that nobody requested ends the restore.
 // 2. The topics are created with a mark that names their batches, and keeps producers, retention
 //    and compaction away. A topic that has this mark already is from an interrupted run.
 // 3. The batches follow, then the groups' configs, their offsets, and the other settings. A cluster

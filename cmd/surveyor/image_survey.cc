@@ -12,9 +12,13 @@ namespace {
 backup::StoredTopic StoredTopicOf(const metadata::Topic& topic,
                                   const metadata::ConfigMap& defaults) {
   backup::StoredTopic out{.name = topic.name, .replication_factor = INT16_MAX};
-  for (const auto& partition : topic.partitions)
-    out.replication_factor = std::min(out.replication_factor,
-                                      static_cast<std::int16_t>(partition->members.voters.size()));
+  for (const auto& partition : topic.partitions) {
+    // After a recovery a partition has one voter until the lost brokers are replaced.
+    const metadata::GroupMembers& members = partition->members;
+    const auto& intended = members.wish ? members.wish->voters : members.voters;
+    out.replication_factor =
+        std::min(out.replication_factor, static_cast<std::int16_t>(intended.size()));
+  }
   out.partitions.resize(topic.partitions.size());
   for (const auto& config : DescribeTopicConfigs(topic, defaults)) {
     const std::string_view name = config.definition->name;

@@ -6,8 +6,10 @@
 
 #include "base/text/name_list.h"
 #include "cmd/backup/bucket/group_offsets.h"
+#include "cmd/backup/bucket/orphaned_topics.h"
 #include "cmd/backup/bucket/survey_names.h"
 #include "cmd/backup/bucket/uploaded_log.h"
+#include "cmd/backup/cleanup_forecast.h"
 #include "cmd/backup/leaders.h"
 #include "cmd/backup/parallel.h"
 #include "cmd/client/admin/admin.h"
@@ -39,11 +41,15 @@ class Planner {
   Result<RestorePlan> Run() {
     KRONIKA_ASSIGN(target_, cluster_.Describe(std::nullopt));
     KRONIKA_TRY(ChooseCluster());
+    if (uploads_.survey) KRONIKA_TRY(ChooseSurvey(*uploads_.survey));
+    listed_ = surveys_;
     KRONIKA_ASSIGN(auto newest, TakeSurvey());
     if (!newest) return Fail(ErrorCode::kCorruption, "no survey can be read", bucket_.location());
     newest_ = std::move(*newest);
     if (newest_.contents.topics.empty())
-      watcher_.Warn("cluster " + source_.ToString() + " had no topics at its last survey");
+      watcher_.Warn("cluster " + source_.ToString() +
+                    " had no topics at that survey; --list-surveys shows the others");
+    if (!uploads_.survey) KRONIKA_TRY(WarnOfOrphans());
     plan_.contents = {newest_.contents.cluster_id, newest_.contents.taken_ms,
                       newest_.contents.settings};
     if (choices_.access) plan_.users.assign(newest_.users.begin(), newest_.users.end());
@@ -90,6 +96,43 @@ class Planner {
     });
     if (!surveys_.empty()) return {};
     return Fail(ErrorCode::kNotFound, "the cluster has no survey that is so old", "--generation");
+  }
+
+  Status ChooseSurvey(std::uint64_t number) {
+    while (!surveys_.empty() && surveys_.back().name.number != number) surveys_.pop_back();
+    if (surveys_.empty()) {
+      return Fail(ErrorCode::kNotFound,
+                  "the cluster has no such survey; --list-surveys shows those that it has",
+                  "--survey");
+    }
+    history_max_ = surveys_.back().name.history;
+    return {};
+  }
+
+  Status WarnOfOrphans() {
+    KRONIKA_ASSIGN(const auto orphans, FindOrphanedTopics(bucket_, source_, listed_, newest_));
+    for (const OrphanedTopic& topic : orphans) {
+      if (!choices_.topics.empty() && !choices_.topics.contains(topic.name)) continue;
+      plan_.has_unrequested_loss = true;
+      watcher_.Warn(
+          fmt::format("topic {} with about {} records is left out: the bucket has it, but the "
+                      "cluster forgot it in a claim or a recovery; --survey={} restores it",
+                      topic.name, topic.offsets, topic.survey));
+    }
+    return {};
+  }
+
+  void WarnOfAbandoned(const std::string& partition, const UploadedLog& found) {
+    plan_.has_unrequested_loss = true;
+    std::string advice = "--topic restores other topics alone";
+    for (const ListedSurvey& each : listed_) {
+      if (each.name.history == found.history)
+        advice = fmt::format("--survey={} restores that earlier state", each.name.number);
+    }
+    watcher_.Warn(
+        fmt::format("{}: no upload since the last claim or recovery can be used, so up to {} "
+                    "records may be of a history that the cluster abandoned; {}",
+                    partition, found.log.end - found.log.start, advice));
   }
 
   std::string DescribeClusters(const std::map<Uuid, ListedSurveys>& clusters) const {
@@ -146,13 +189,17 @@ class Planner {
     wanted.Reconfigure(choices_.configs);
     const bool copies = uploads_.copies || source_.ToString() == target_.cluster_id ||
                         wanted.InForce("cleanup.policy").contains("compact");
+    // A survey has all the configs that matter here, so the new cluster's defaults do not count.
+    const LossQuery losses = CleanupForecast(wanted, {}).Query(client::WallMilliseconds());
     searches_.push_back({topic, surveyed, {surveyed.id, copies}});
     for (std::int32_t number = 0; const StoredLog& log : topic.partitions) {
       searches_.back().queries.push_back({.name = fmt::format("{}-{}", topic.name, number),
                                           .folder = {source_, surveyed.id, number},
                                           .start = log.start,
                                           .copies = copies,
-                                          .generation_max = uploads_.generation_max});
+                                          .generation_max = history_max_.generation,
+                                          .claim_max = history_max_.claim,
+                                          .losses = losses});
       ++number;
     }
     const std::string& name = choices_.topics.empty() ? topic.name : choices_.topics.at(topic.name);
@@ -231,17 +278,22 @@ class Planner {
       const auto within = [&](std::int64_t offset) {
         return std::clamp(offset, surveyed.start, surveyed.end);
       };
-      plan_.partitions.push_back(
-          {.where = {topic.name, static_cast<std::int32_t>(at)},
-           .start = log.start,
-           .end = log.end,
-           .youngest_ms = found.youngest_ms,
-           .lost = surveyed.end - surveyed.start - (within(log.end) - within(log.start)),
-           .adopted = IsAdopted(log),
-           .lacks_objects = found.lacks_objects});
+      const bool abandoned =
+          log.start < log.end &&
+          (found.superseded || (search.surveyed.uploads && found.history < history_));
+      const std::int64_t kept = abandoned ? 0 : within(log.end) - within(log.start);
+      plan_.partitions.push_back({.where = {topic.name, static_cast<std::int32_t>(at)},
+                                  .start = log.start,
+                                  .end = log.end,
+                                  .youngest_ms = found.youngest_ms,
+                                  .lost = surveyed.end - surveyed.start - kept,
+                                  .adopted = IsAdopted(log),
+                                  .lacks_objects = found.lacks_objects});
       const bool forked =
           search.surveyed.uploads && log.start < log.end && found.history != history_;
-      if (forked) {
+      if (abandoned) {
+        WarnOfAbandoned(search.queries[at].name, found);
+      } else if (forked) {
         watcher_.Warn(
             fmt::format("{}: a claim or a recovery lies between its last upload and the newest "
                         "survey, so it may have other records than the groups had read",
@@ -295,6 +347,8 @@ class Planner {
   Watcher& watcher_;
   client::ClusterInfo target_;
   Uuid source_;
+  SurveyName::History history_max_{UINT64_MAX, uploads_.generation_max};
+  ListedSurveys listed_;   // up to the chosen one
   ListedSurveys surveys_;  // not taken yet
   StoredSurvey newest_;
   SurveyName::History history_;  // of the surveys that are taken

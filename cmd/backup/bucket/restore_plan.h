@@ -16,6 +16,8 @@ struct UploadChoices {
   bool copies = false;                         // no object is adopted
   bool newest_offsets = false;                 // even if the uploads do not reach their survey
   std::uint64_t generation_max = UINT64_MAX;   // what came after a later recovery is left out
+  // This one counts as the newest. What came after a later claim or recovery is left out.
+  std::optional<std::uint64_t> survey = std::nullopt;
 };
 
 struct PartitionPlan {
@@ -34,6 +36,7 @@ struct RestorePlan {
   std::vector<std::string> users = {};
   std::optional<std::int64_t> offsets_ms = {};  // of the groups' survey; none: no survey is reached
   std::vector<std::string> behind = {};         // the partitions that miss the survey after it
+  bool has_unrequested_loss = false;  // an orphaned topic, or a log of an abandoned history
 };
 
 // `bucket` outlives the plan.

@@ -70,12 +70,13 @@ Result<StoredSurvey> ReadSurvey(const Bucket& bucket, const ListedSurvey& survey
 // Of each run of `width` numbers the oldest stays. It is also the oldest of a wider run, if any is.
 ListedSurveys SurplusSurveys(std::span<const ListedSurvey> all) {
   ListedSurveys out;
-  for (std::size_t at = 1; at < all.size(); ++at) {
+  for (std::size_t at = 1; at + 1 < all.size(); ++at) {
     const SurveyName& before = all[at - 1].name;
     const SurveyName& name = all[at].name;
     const std::uint64_t age =
         all.back().name.number - std::min(name.number, all.back().name.number);
     if (age < kRecentSurveys || name.history != before.history) continue;
+    if (name.history != all[at + 1].name.history) continue;
     const std::uint64_t width = std::bit_floor(age / kSurveysPerDoubling);
     if (name.number / width == before.number / width) out.push_back(all[at]);
   }

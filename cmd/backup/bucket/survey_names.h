@@ -41,6 +41,7 @@ Result<StoredSurvey> ReadSurvey(const Bucket& bucket, const ListedSurvey& survey
 
 // Those that may go. The last 64 stay, and eight for each doubling of the age, counted in surveys.
 // So however far uploads lag, a survey is left that is at most a seventh older than that.
+// The first and the last of each history stay, too.
 ListedSurveys SurplusSurveys(std::span<const ListedSurvey> all);
 
 }  // namespace kronika::backup

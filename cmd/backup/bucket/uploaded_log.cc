@@ -24,6 +24,7 @@ struct ListedExtent {
   std::string Key() const { return folder.Prefix() + name.ToString(); }
   std::int64_t end() const { return name.end_offset; }
   auto chain() const { return std::tuple(name.claim, name.generation, name.chain); }
+  SurveyName::History history() const { return {name.claim, name.generation.value}; }
   auto recency() const { return std::tuple(chain(), name.end_offset, name.nonce); }
 };
 using ListedExtents = std::vector<ListedExtent>;
@@ -60,6 +61,26 @@ bool HasAll(const wal::Span& span, std::uint64_t extents, std::span<const Listed
   return has_last && ends >= extents;
 }
 
+// A span of several extents is taken to have been written at an even rate. `oldest_ms` is the time
+// of the first extent.
+std::int64_t EstimateExpired(const Catalog& catalog, std::int64_t oldest_ms, LossQuery losses) {
+  std::int64_t out = 0;
+  for (const wal::Span& span : catalog.spans) {
+    if (oldest_ms >= losses.expired_before_ms) break;
+    const std::int64_t offsets = span.end_offset - std::max(span.base_offset, catalog.start_offset);
+    if (span.youngest_ms < losses.expired_before_ms) {
+      out += offsets;
+    } else if (span.extents > 1) {
+      const double share = static_cast<double>(losses.expired_before_ms - oldest_ms) /
+                           static_cast<double>(span.youngest_ms - oldest_ms);
+      out += std::max<std::int64_t>(static_cast<std::int64_t>(share * static_cast<double>(offsets)),
+                                    1);
+    }
+    oldest_ms = span.youngest_ms;
+  }
+  return out;
+}
+
 class LogSearch final : private Watcher {
  public:
   LogSearch(const Bucket& bucket, const UploadQuery& query, Watcher& watcher)
@@ -69,9 +90,11 @@ class LogSearch final : private Watcher {
     KRONIKA_ASSIGN(listed_, List(query_.folder));
     std::ranges::sort(listed_, std::greater(), &ListedExtent::recency);
     std::optional<Error> damage;
+    const auto newest =
+        std::ranges::find_if(listed_, [this](const auto& each) { return IsChosen(each); });
     for (const ListedExtent& last : listed_) {
       if (query_.last && query_.last != PinOf(last.name)) continue;
-      if (last.name.generation.value > query_.generation_max) continue;
+      if (!IsChosen(last)) continue;
       const auto broken = broken_from_.find(last.chain());
       if (broken != broken_from_.end() && last.end() >= broken->second) continue;
       auto found = EndingWith(last);
@@ -81,7 +104,8 @@ class LogSearch final : private Watcher {
       if (damage)
         Warn(fmt::format("it ends earlier, at offset {}, because of {}", last.end(),
                          damage->Describe()));
-      (*found)->history = {last.name.claim, last.name.generation.value};
+      (*found)->history = last.history();
+      (*found)->superseded = !query_.last && last.history() < newest->history();
       (*found)->last = PinOf(last.name);
       return std::move(**found);
     }
@@ -93,12 +117,10 @@ class LogSearch final : private Watcher {
                   "the objects with which its restore began are gone: restore into a new cluster",
                   query_.name);
     }
-    const bool all_later = std::ranges::all_of(listed_, [&](const auto& each) {
-      return each.name.generation.value > query_.generation_max;
-    });
     if (!listed_.empty()) {
-      Warn(all_later ? "all its objects are newer than --generation, so it comes back empty"
-                     : "its first upload was not finished, so it comes back empty");
+      Warn(newest == listed_.end()
+               ? "all its objects are newer than --generation or --survey, so it comes back empty"
+               : "its first upload was not finished, so it comes back empty");
     }
     return UploadedLog::EmptyAt(query_.start);
   }
@@ -110,6 +132,11 @@ class LogSearch final : private Watcher {
     return watcher_.Passed(bytes, 0);
   }
   void Warn(const std::string& text) override { watcher_.Warn(query_.name + ": " + text); }
+
+  bool IsChosen(const ListedExtent& extent) const {
+    return extent.name.generation.value <= query_.generation_max &&
+           extent.name.claim <= query_.claim_max;
+  }
 
   Result<ListedExtents> List(const wal::RemoteFolder& folder) {
     ListedExtents out;
@@ -240,11 +267,12 @@ class LogSearch final : private Watcher {
     return first ? first->extent.span.youngest_ms : INT64_MAX;
   }
 
-  static RemoteLog ToAdopt(const Catalog& catalog, std::int64_t oldest_ms) {
+  RemoteLog ToAdopt(const Catalog& catalog, std::int64_t oldest_ms) const {
     RemoteLog out{.catalog = Slice::CopyOf(catalog.Encode())};
     LogFacts facts{.end = catalog.end_offset(),
                    .bytes = catalog.end_position() - catalog.spans.front().position,
-                   .oldest_ms = oldest_ms};
+                   .records = catalog.end_offset() - catalog.start_offset,
+                   .expired = EstimateExpired(catalog, oldest_ms, query_.losses)};
     for (const wal::UnendedTransaction& each : catalog.unended) {
       const Slice marker =
           wal::BuildTransactionMarker({.base_offset = facts.end++,
@@ -285,7 +313,7 @@ class LogSearch final : private Watcher {
     };
     log.remote = remote;
     checked_to_ = log.start;
-    KRONIKA_ASSIGN(remote->facts, CheckLog(log, *this));
+    KRONIKA_ASSIGN(remote->facts, CheckLog(log, *this, query_.losses));
     return {};
   }
 

@@ -21,6 +21,8 @@ struct UploadQuery {
   bool copies = false;                           // also what could be adopted
   std::optional<ExtentPin> last = std::nullopt;  // none: the newest extent
   std::uint64_t generation_max = UINT64_MAX;
+  std::uint64_t claim_max = UINT64_MAX;
+  LossQuery losses = {};
 };
 
 struct UploadedLog {
@@ -30,6 +32,7 @@ struct UploadedLog {
   std::vector<wal::RemoteFolder> adopted = {};
   SurveyName::History history = {};  // of its last extent
   bool lacks_objects = false;        // in its middle
+  bool superseded = false;           // a later history has extents, but none that can be used
 
   static UploadedLog EmptyAt(std::int64_t offset);
 };

@@ -58,6 +58,12 @@ struct StoredTopic {
     const auto other = inherited.find(config);
     return other == inherited.end() ? "" : other->second;
   }
+  // From the starts to the ends of its partitions.
+  std::int64_t CountOffsets() const {
+    std::int64_t out = 0;
+    for (const StoredLog& log : partitions) out += log.end - log.start;
+    return out;
+  }
   // For another cluster: sets `changes`, and drops an inherited compaction that it was spared.
   void Reconfigure(const ConfigMap& changes);
 };

@@ -5,12 +5,22 @@
 #include <utility>
 
 #include "base/crc32c.h"
+#include "wal/record_reader.h"
 
 namespace kronika::backup {
 namespace {
 
 // Filling a gap takes a batch for each 2^31 offsets. Only damage makes one of this size.
 constexpr std::int64_t kGapMax = std::int64_t{1} << 48;
+
+std::int64_t CountKeyless(const Batch& batch) {
+  std::int64_t out = 0;
+  wal::RecordReader reader(batch.bytes.bytes(), batch.header);
+  // A batch with a sound CRC is restored even if its records cannot be parsed.
+  while (const wal::RecordView* record = reader.Next().value_or(nullptr))
+    out += record->key ? 0 : 1;
+  return out;
+}
 
 }  // namespace
 
@@ -54,7 +64,7 @@ Result<std::optional<Batch>> DenseReader::Next() {
   return out;
 }
 
-Result<LogFacts> CheckLog(const StoredLog& log, Watcher& watcher) {
+Result<LogFacts> CheckLog(const StoredLog& log, Watcher& watcher, LossQuery losses) {
   LogFacts out{.end = log.start};
   for (DenseReader reader(log);;) {
     KRONIKA_ASSIGN(const auto batch, reader.Next());
@@ -67,8 +77,12 @@ Result<LogFacts> CheckLog(const StoredLog& log, Watcher& watcher) {
     out.batch_bytes_max = std::max(out.batch_bytes_max, header.total_bytes);
     // The header holds the CRC of the rest.
     out.crc = crc32c::Extend(out.crc, batch->bytes.bytes().first(wal::kBatchHeaderBytes));
-    if (header.max_timestamp >= 0) out.oldest_ms = std::min(out.oldest_ms, header.max_timestamp);
     out.has_gaps = out.has_gaps || header.record_count <= header.last_offset_delta;
+    if (header.control()) continue;
+    out.records += header.record_count;
+    if (header.max_timestamp >= 0 && header.max_timestamp < losses.expired_before_ms)
+      out.expired += header.record_count;
+    if (losses.counts_keyless) out.keyless += CountKeyless(*batch);
   }
 }
 

@@ -36,17 +36,26 @@ class DenseReader {
   std::int64_t first_aborted_ = INT64_MAX;
 };
 
+// Which records to count because the restored topic would delete them.
+struct LossQuery {
+  std::int64_t expired_before_ms = 0;  // since 1970
+  bool counts_keyless = false;         // this decompresses every batch
+};
+
 // What a DenseReader gives of a log.
 struct LogFacts {
   std::int64_t end = 0;  // behind the markers that abort what the log left open
   std::uint64_t bytes = 0;
   std::size_t batch_bytes_max = 0;
   std::uint32_t crc = 0;  // tells logs apart
-  std::int64_t oldest_ms = INT64_MAX;
+  // The records of an adopted log are not read, so these are estimated from its offsets.
+  std::int64_t records = 0;
+  std::int64_t expired = 0;
+  std::int64_t keyless = 0;
   bool has_gaps = false;
   std::int64_t first_aborted = INT64_MAX;  // the first offset of a transaction that it left open
 };
 // Reads all of it.
-Result<LogFacts> CheckLog(const StoredLog& log, Watcher& watcher);
+Result<LogFacts> CheckLog(const StoredLog& log, Watcher& watcher, LossQuery losses = {});
 
 }  // namespace kronika::backup

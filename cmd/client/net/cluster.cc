@@ -59,6 +59,12 @@ bool AllLed(const TopicInfo& topic) {
          std::ranges::all_of(topic.partitions, [](const auto& each) { return each.leader >= 0; });
 }
 
+// The protocol has one code for faults of both tiers.
+std::string_view DefaultTextOf(kafka::KafkaError error) {
+  if (error != kafka::KafkaError::kKafkaStorageError) return kafka::Text(error);
+  return "the broker cannot use its disk or its bucket; see its log and `kronika storage status`";
+}
+
 }  // namespace
 
 const PartitionInfo* TopicInfo::Find(std::int32_t partition) const {
@@ -73,7 +79,7 @@ Error FromKafka(KafkaError error, std::string where, std::string_view detail) {
   if (error == KafkaError::kTopicAlreadyExists) code = ErrorCode::kAlreadyExists;
   if (error == KafkaError::kNotLeaderOrFollower) code = ErrorCode::kNotLeader;
   std::string text = std::string(kafka::Name(error)) + ": ";
-  text += detail.empty() ? kafka::Text(error) : detail;
+  text += detail.empty() ? DefaultTextOf(error) : detail;
   if (LacksRight(error)) {
     code = ErrorCode::kDenied;
     if (text.ends_with('.')) text.pop_back();
@@ -92,7 +98,7 @@ std::string_view DetailOf(const Error& error) {
   const std::string name = std::string(kafka::Name(code)) + ": ";
   std::string_view text = error.text;
   if (text.starts_with(name)) text.remove_prefix(name.size());
-  return text == kafka::Text(code) ? std::string_view() : text;
+  return text == DefaultTextOf(code) ? std::string_view() : text;
 }
 
 Result<ClusterInfo> Cluster::Describe(const std::optional<std::vector<std::string>>& topics) {

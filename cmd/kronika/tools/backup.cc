@@ -60,7 +60,8 @@ std::vector<std::string> ReadTopics(const Arguments& arguments) {
 Result<backup::RestoreChoices> ReadRestoreChoices(const Arguments& arguments) {
   backup::RestoreChoices out{.groups = !arguments.Has("--no-groups"),
                              .access = !arguments.Has("--no-access"),
-                             .dry_run = arguments.Has("--dry-run")};
+                             .dry_run = arguments.Has("--dry-run"),
+                             .accepts_loss = arguments.Has("--accept-loss")};
   for (const std::string& text : ReadTopics(arguments)) {
     const auto names = SplitPair(text, '=').value_or(std::pair(text, text));
     if (!out.topics.insert(names).second)
@@ -90,6 +91,12 @@ int Backup(const Arguments& arguments) {
 }
 
 int Restore(const Arguments& arguments) {
+  for (const char* flag : {"--survey", "--list-surveys"}) {
+    if (arguments.Has(flag) && !NamesBucket(arguments))
+      return UsageError(
+          {ErrorCode::kInvalidArgument, "it needs a cluster's s3://BUCKET/PREFIX", flag});
+  }
+  if (arguments.Has("--list-surveys")) return ShowSurveys(arguments);
   const auto choices = ReadRestoreChoices(arguments);
   if (!choices) return UsageError(choices.error());
   return Run(arguments, "restored",
@@ -142,6 +149,8 @@ constexpr Option kNoGroups{.name = "--no-groups",
                            .help = "Leave out the groups' offsets and configs"};
 constexpr Option kNoAccess{.name = "--no-access",
                            .help = "Leave out users, ACLs and the rights mode"};
+constexpr Option kAcceptLoss{.name = "--accept-loss",
+                             .help = "Go on although the warnings name records that will be lost"};
 
 constexpr Option Rate(std::string_view default_value) {
   return {.name = "--rate",
@@ -185,16 +194,21 @@ CommandList BackupCommands() {
                 {.name = "--generation",
                  .value = "N",
                  .help = "Take a cluster's uploads only up to this generation"},
+                {.name = "--survey",
+                 .value = "N",
+                 .help = "Restore from this survey, not from the newest"},
+                {.name = "--list-surveys", .help = "Only list the bucket's surveys"},
                 {.name = "--copy", .help = "Copy a cluster's uploads, and adopt no object"},
                 {.name = "--newest-offsets",
                  .help = "Give groups their newest offsets, even if uploads lag behind them"},
+                kAcceptLoss,
                 Rate("0"),
                 kDryRunOption}),
            .run = &Restore},
           {.noun = "import",
            .help = "Make topics of a stopped Apache Kafka's log directories, with the same offsets",
            .options = WithClientOptions({kDirectories, kStoredTopics, kConfigs, kReplicas,
-                                         kNoGroups, Rate("0"), kDryRunOption}),
+                                         kNoGroups, kAcceptLoss, Rate("0"), kDryRunOption}),
            .run = &Import},
           {.noun = "export",
            .help = "Write topics into a stopped Apache Kafka's log directories",

@@ -47,6 +47,9 @@ Result<backup::UploadChoices> ReadUploadChoices(const Arguments& arguments) {
   if (arguments.Has("--generation")) {
     KRONIKA_ASSIGN(out.generation_max, ReadNumber(arguments, "--generation", {1, UINT32_MAX}));
   }
+  if (arguments.Has("--survey")) {
+    KRONIKA_ASSIGN(out.survey, ReadNumber(arguments, "--survey", {1, INT64_MAX}));
+  }
   if (!arguments.Has("--from-cluster")) return out;
   const auto id = Uuid::Parse(arguments.Text("--from-cluster"));
   if (!id) return Fail(ErrorCode::kInvalidArgument, id.error().text, "--from-cluster");
@@ -89,7 +92,7 @@ void TellPartitions(const RestorePlan& plan) {
       std::ranges::count_if(plan.partitions, &backup::PartitionPlan::lacks_objects);
   std::fputs(table.ToText().c_str(), stderr);
   PrintMessage(fmt::format(
-      "cluster {} was last surveyed {} ago; {} of the offsets that it had then are not "
+      "cluster {} was surveyed {} ago; {} of the offsets that it had then are not "
       "in the bucket{}",
       plan.contents.cluster_id, AgeOf(plan.contents.taken_ms), lost,
       with_holes == 0 ? ""
@@ -108,7 +111,53 @@ void TellGroups(const RestorePlan& plan) {
                   FirstNames(plan.behind)));
 }
 
+Result<Table> SurveyTable(const backup::Bucket& bucket, const std::optional<Uuid>& only) {
+  Table table({{"CLUSTER", "cluster"},
+               {"SURVEY", "survey", CellKind::kNumber},
+               {"AGE", "age"},
+               {"CLAIM", "claim", CellKind::kNumber},
+               {"GENERATION", "generation", CellKind::kNumber},
+               {"TOPICS", "topics", CellKind::kNumber},
+               {"OFFSETS", "offsets", CellKind::kNumber},
+               {"TAKEN-MS", "taken_ms", CellKind::kNumber, ShownIn::kWide}});
+  KRONIKA_ASSIGN(const auto clusters, backup::ListAllSurveys(bucket));
+  for (const auto& [id, surveys] : clusters) {
+    if (only && id != *only) continue;
+    for (const backup::ListedSurvey& listed : surveys) {
+      const auto survey = ReadSurvey(bucket, listed);
+      if (!survey && !backup::IsOfOneObject(survey.error())) return std::unexpected(survey.error());
+      if (!survey) {
+        PrintMessage("warning: a survey cannot be read: " + survey.error().Describe());
+        continue;
+      }
+      std::int64_t offsets = 0;
+      for (const auto& topic : survey->contents.topics) offsets += topic.CountOffsets();
+      const backup::SurveyName& name = listed.name;
+      table.Add({id.ToString(), std::to_string(name.number), AgeOf(name.taken_ms),
+                 std::to_string(name.history.claim), std::to_string(name.history.generation),
+                 std::to_string(survey->topics.size()), std::to_string(offsets),
+                 std::to_string(name.taken_ms)});
+    }
+  }
+  if (!table.empty()) return table;
+  return Fail(ErrorCode::kNotFound, "no survey was found: check the prefix and --from-cluster",
+              bucket.location());
+}
+
 }  // namespace
+
+int ShowSurveys(const Arguments& arguments) {
+  const auto format = ParseFormat(arguments.Text(kFormatOption.name));
+  if (!format) return UsageError(format.error());
+  const auto uploads = ReadUploadChoices(arguments);
+  if (!uploads) return UsageError(uploads.error());
+  const auto options = BucketOf(arguments, arguments.Text("FOLDER"), kNodeFileFlag);
+  if (!options) return UsageError(options.error());
+  const auto table = SurveyTable(S3Bucket(*options), uploads->cluster);
+  if (!table) return OperationError(table.error());
+  Print(*format, *table);
+  return kExitOk;
+}
 
 bool NamesBucket(const Arguments& arguments) {
   return arguments.Text("FOLDER").starts_with("s3://");
@@ -127,7 +176,7 @@ Result<backup::Outcomes> RestoreFromBucket(const Arguments& arguments,
   KRONIKA_ASSIGN(const auto uploads, ReadUploadChoices(arguments));
   KRONIKA_ASSIGN(auto options, BucketOf(arguments, arguments.Text("FOLDER"), kNodeFileFlag));
   const S3Bucket bucket(std::move(options));
-  if (!uploads.cluster) {
+  if (!uploads.cluster && !uploads.survey) {
     KRONIKA_ASSIGN(auto contents, backup::FindBackup(bucket));
     if (contents) {
       KRONIKA_TRY(WarnOfUploads(bucket, report));
@@ -153,6 +202,7 @@ Result<backup::Outcomes> RestoreFromBucket(const Arguments& arguments,
         plan.contents.cluster_id));
   }
   choices.users_come_later = true;
+  choices.has_unrequested_loss = plan.has_unrequested_loss;
   return backup::Restore(cluster, std::move(plan.contents), choices, report);
 }
 

@@ -19,5 +19,7 @@ Result<backup::Outcomes> BackUpToBucket(const Arguments& arguments, const backup
 Result<backup::Outcomes> RestoreFromBucket(const Arguments& arguments,
                                            backup::RestoreChoices choices, client::Cluster& cluster,
                                            CopyReport& report);
+// `kronika restore --list-surveys`, which needs no cluster. Returns the exit code.
+int ShowSurveys(const Arguments& arguments);
 
 }  // namespace kronika::cmd

@@ -144,6 +144,23 @@ class TwoClusters(ClusterTest):
         self.assertEqual(10_000, offset_of(self.target, topic, 0, LATEST))
         self.assert_same_batches(topic, 1)
 
+    def test_a_loss_that_was_not_asked_for_is_counted_and_needs_a_flag(self):
+        topic, folder = self.create("old", "-p", "1")
+        with backups.leader_of(self.cluster, topic, 0) as leader:
+            self.assertEqual(0, leader.produce(topic, wire.batch([b"a", b"b", b"c"], now_ms=1000))[0])
+        self.cluster.command("topic", "produce", topic, stdin="new\n")
+        self.cluster.command("backup", folder, "--topic", topic)
+        kafka = self.folder / self.topic("kafka")
+        shutil.copytree(next(folder.rglob("*.log")).parent, kafka / f"{topic}-0")
+        (kafka / "meta.properties").touch()
+        for words, loss in ((("import", kafka, "--config=cleanup.policy=delete"), "3 of 4 records will expire"),
+                            (("restore", folder, "--config=cleanup.policy=compact"), "4 of 4 records have no key")):
+            for dry_run in (("--dry-run",), ()):
+                self.assertRegex(self.refused(self.target, *words, *dry_run), f"(?s){loss}.*--accept-loss")
+            self.assertIn(loss, self.target.command(*words, "--dry-run", "--accept-loss").stderr)
+        self.assertIn("3 of 4 records", self.target.command("restore", folder, "--config=retention.ms=3600000", "--dry-run").stderr)
+        self.assertNotIn(topic, self.target.command("topic", "list").stdout)
+
     def test_a_backup_that_fails_leaves_nothing_and_a_damaged_one_changes_nothing(self):
         topic, folder = self.create("failing", megabytes=5)
         slow = self.start(self.cluster, "backup", folder, "--topic", topic, "--rate", "1")

@@ -3,6 +3,8 @@
 #include "cmd/backup/bucket/group_offsets.h"
 #include "cmd/backup/bucket/survey_names.h"
 #include "cmd/backup/bucket/uploaded_log.h"
+#include "cmd/backup/cleanup_forecast.h"
+#include "cmd/client/net/cluster.h"
 #include "tests/unit/cmd/backup_world.h"
 #include "wal/compression.h"
 #include "wal/remote/trailer.h"
@@ -47,6 +49,7 @@ class BackupBucket : public BackupTest, public Bucket {
       bytes += batch.text();
     }
     span.end_position = span.position + bytes.size();
+    span.youngest_ms = 1000 + span.end_offset - 1;
     span.last = next_.span.last;
     span.last.nonce = keys_.size();
     bytes += SealTrailer(trailer);
@@ -190,6 +193,67 @@ TEST_F(BackupBucket, AClaimOutranksALongerHistory) {
   next_.span.last.claim = 1;
   Upload({Plain(2, "b")});
   EXPECT_EQ(Describe(Find({.copies = true}).value().log), "a@0 a@1 b@2");
+}
+
+TEST_F(BackupBucket, AFallbackToAnAbandonedHistoryIsReported) {
+  next_.kind = wal::ChainKind::kBackup;
+  UploadMany(1);
+  const wal::Catalog older_state = catalog_;
+  next_.chain = 1;
+  Upload({Plain(0, "a"), Plain(1, "b")});
+  objects_.erase(keys_[0]);
+  EXPECT_FALSE(Find().value().superseded);
+  catalog_ = older_state;
+  next_.chain = 0;
+  next_.span.last.claim = 1;
+  Upload({Plain(1, "c")});
+  EXPECT_TRUE(Find().value().superseded);
+  const UploadedLog chosen = Find({.claim_max = 0}).value();
+  EXPECT_FALSE(chosen.superseded);
+  EXPECT_EQ(Describe(chosen.log), "a@0 b@1");
+}
+
+TEST_F(BackupBucket, ThinningKeepsTheLastSurveyBeforeAClaim) {
+  ListedSurveys all;
+  for (std::uint64_t number = 1; number <= 1000; ++number)
+    all.push_back({{.history = {.claim = number > 10 ? 1U : 0U}, .number = number}});
+  for (const auto& surplus : SurplusSurveys(all)) EXPECT_NE(surplus.name.number, 10U);
+}
+
+TEST_F(BackupBucket, ExpiredRecordsAreCountedOrEstimated) {
+  UploadMany(100);
+  for (const int expired : {0, 5, 40, 100}) {
+    const LossQuery losses{.expired_before_ms = 1000 + expired};
+    const auto count = [&](bool copies) {
+      const UploadedLog found = Find({.copies = copies, .losses = losses}).value();
+      return found.log.remote->facts.value_or(LogFacts{}).expired;
+    };
+    EXPECT_EQ(count(true), expired);
+    EXPECT_LE(std::abs(count(false) - expired), 1);
+  }
+}
+
+TEST(StorageErrorText, NamesTheBucketToo) {
+  const Error error = client::FromKafka(kafka::KafkaError::kKafkaStorageError, "orders-0");
+  EXPECT_TRUE(error.text.contains("bucket"));
+  EXPECT_EQ(client::DetailOf(error), "");
+}
+
+TEST(CleanupForecastTest, OnlyTheNewClustersDefaultsAreNotRequested) {
+  const LogFacts log{.bytes = 1000, .records = 100};
+  for (const auto& [name, value, count] :
+       {std::tuple("retention.bytes", "300", "70 of 100"),
+        std::tuple("cleanup.policy", "compact", "100 records")}) {
+    const ConfigMap defaults = {{std::string("log.") + name, value}};
+    StoredTopic topic{.name = "orders"};
+    const auto losses = CleanupForecast(topic, defaults).Losses({&log, 1}, {});
+    ASSERT_EQ(losses.size(), 1U);
+    EXPECT_TRUE(losses.front().warning.contains(count));
+    EXPECT_FALSE(losses.front().requested);
+    topic.inherited[name] = value;
+    for (const auto& loss : CleanupForecast(topic, defaults).Losses({&log, 1}, {}))
+      EXPECT_TRUE(loss.requested);
+  }
 }
 
 TEST_F(BackupBucket, AnExtentWithoutBatchesHidesNone) {
