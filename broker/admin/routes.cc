@@ -212,6 +212,10 @@ HttpAnswer AnswerStorage(const HttpRequest& request, const Source& source) {
   return source.Storage({}, request.caller);
 }
 
+HttpAnswer AnswerClaimPreview(const HttpRequest& request, const Source& source) {
+  return source.Storage({.step = StorageRequest::Step::kPreviewClaim}, request.caller);
+}
+
 template <StorageRequest::Step Step>
 HttpAnswer AnswerClaim(const HttpRequest& request, const Source& source) {
   const std::string_view query = request.target.substr(request.path().size());
@@ -269,6 +273,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/v1/balance/mode/*", Need::kAlter, &AnswerBalanceMode},
     {"POST", "/v1/balance/release", Need::kAlter, &AnswerRelease},
     {"GET", "/v1/storage", Need::kDescribe, &AnswerStorage},
+    {"GET", "/v1/storage/losses", Need::kAlter, &AnswerClaimPreview},
     {"POST", "/v1/storage/claim", Need::kAlter, &AnswerClaim<StorageRequest::Step::kClaim>},
     {"POST", "/v1/storage/claim/own", Need::kAlter, &AnswerClaim<StorageRequest::Step::kClaimOwn>},
     {"POST", "/v1/recovery/survey", Need::kRecover, &AnswerSurvey},

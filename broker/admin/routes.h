@@ -32,6 +32,7 @@
 //   POST /v1/balance/release[?partition=N]    the body names the topic
 // For `kronika storage`; docs/bucket-owner.md has their answers:
 //   GET  /v1/storage          what each broker may do to the bucket
+//   GET  /v1/storage/losses   the records that a claim would hide from a restore
 //   POST /v1/storage/claim[/own][?without-marks]
 // For `kronika cluster recover`, in this order. All are POST: a survey holds users' verifiers.
 //   /v1/recovery/survey     what the broker holds (broker/recovery/survey.h)
@@ -114,7 +115,7 @@ struct BalanceRequest {
 
 // One step of `kronika storage`.
 struct StorageRequest {
-  enum class Step : std::uint8_t { kStatus, kClaim, kClaimOwn };
+  enum class Step : std::uint8_t { kStatus, kPreviewClaim, kClaim, kClaimOwn };
   Step step = Step::kStatus;
   bool without_marks = false;
 };

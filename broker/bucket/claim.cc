@@ -48,6 +48,11 @@ void BucketClaim::Run(Options options, Commit commit, Done<void> done) {
   List(0);
 }
 
+void BucketClaim::Preview(Done<std::string> done) const {
+  if (!previewer_) return done(Fail(ErrorCode::kUnavailable, "this broker is starting"));
+  previewer_(std::move(done));
+}
+
 void BucketClaim::List(std::size_t place) {
   if (place == clusters_.size()) {
     return commit_({mark_, {clusters_.begin() + 1, clusters_.end()}},

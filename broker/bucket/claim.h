@@ -6,7 +6,10 @@
 // 3. It writes the claim's mark into each of those places. If that fails, it has to be repeated.
 #pragma once
 
+#include <functional>
 #include <map>
+#include <string>
+#include <utility>
 
 #include "base/lifetime.h"
 #include "broker/bucket/environment.h"
@@ -24,11 +27,17 @@ class BucketClaim {
     bool without_marks = false;
   };
   using Commit = std::function<void(const metadata::BucketClaimed&, Done<void>)>;
+  using Previewer = std::function<void(Done<std::string>)>;
 
   explicit BucketClaim(const BucketEnvironment& environment) : environment_(environment) {}
 
   // kBusy, inside the call: one is under way.
   void Run(Options options, Commit commit, Done<void> done);
+
+  // What a claim would hide from a restore, in the lines of docs/bucket-owner.md. That takes the
+  // bucket's surveys, so the daemon's surveyor does the work.
+  void Preview(Done<std::string> done) const;
+  void SetPreviewer(Previewer previewer) { previewer_ = std::move(previewer); }
 
  private:
   void List(std::size_t place);
@@ -37,6 +46,7 @@ class BucketClaim {
   void End(Status outcome);
 
   const BucketEnvironment& environment_;
+  Previewer previewer_;
   Options options_;
   Commit commit_;
   Done<void> done_;

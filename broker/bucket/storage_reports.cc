@@ -2,15 +2,19 @@
 #include "broker/bucket/storage_reports.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "base/contains.h"
 #include "base/steps.h"
 #include "broker/bucket/bucket_parts.h"
 #include "broker/rpc/calls.h"
+#include "metadata/configs/live_configs.h"
+#include "metadata/configs/topic_configs.h"
 #include "proto/controller.pb.h"
 #include "wal/remote/object_names.h"
 
@@ -30,6 +34,7 @@ std::string LinesOfMetadata(const BucketParts& parts) {
   const metadata::ImagePtr image = parts.environment.image();
   std::string out =
       fmt::format("cluster {} {}\n", image->cluster.ToString(), image->released.size());
+  if (!image->ownership.marks.empty()) out += "marked\n";
   for (const auto& [cluster, folders] : OriginsOf(*image)) {
     const std::string_view why = parts.owner ? parts.owner->WhyNoDeletes(cluster) : kNoStore;
     out +=
@@ -44,11 +49,58 @@ std::string LinesOfMetadata(const BucketParts& parts) {
   return out;
 }
 
+// What needs an operator, in one line; empty: nothing. The grace before deleting does not.
+std::string StorageProblems(const BucketParts& parts) {
+  const OwnerWatch& owner = *parts.owner;
+  std::vector<std::string> out;
+  if (!owner.MayUpload() || owner.NeedsClaim())
+    out.emplace_back(owner.WhyNoDeletes(parts.environment.image()->cluster));
+  if (!owner.problem().empty()) out.push_back(owner.problem());
+  if (const std::string error = parts.tiering->upload_problem(); !error.empty())
+    out.push_back("uploads fail, see `kronika storage check`: " + error);
+  if (const auto lost = parts.tiering->counters().lost_objects; lost > 0)
+    out.push_back(fmt::format("the bucket lacks {} objects, see `kronika cluster check`", lost));
+  std::string line = fmt::to_string(fmt::join(out, "; "));
+  std::ranges::replace(line, '\n', ' ');
+  return line;
+}
+
+// The `state` line of docs/bucket-owner.md, behind the broker's id.
+std::string StateOfStore(const BucketParts& parts, const TierTotals& totals) {
+  if (parts.owner) {
+    const bool uploads = parts.owner->MayUpload() && parts.owner->problem().empty() &&
+                         parts.tiering->upload_problem().empty();
+    return fmt::format("{} {} {} {}", YesOrNo(uploads), totals.bucket_only_offsets,
+                       parts.tiering->counters().lost_objects, StorageProblems(parts));
+  }
+  if (!NeedsBucket(*parts.environment.image(), totals)) return "no 0 -";
+  return fmt::format(
+      "no {0} - {1}, but topics still use the bucket, and {0} records of the partitions that it "
+      "leads are only there: set storage_url again",
+      totals.bucket_only_offsets, kNoStore);
+}
+
 }  // namespace
+
+bool NeedsBucket(const metadata::Image& image, const TierTotals& totals) {
+  if (image.ownership.marks.empty()) return false;
+  if (totals.has_tiered) return true;
+  const metadata::ConfigMap defaults = TopicDefaultsInForce(image, kNoBroker, {});
+  bool tiered = false;
+  image.topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
+    tiered = tiered || ValueInForce(metadata::kRemoteStorageConfig, *topic, defaults) == "true";
+  });
+  return tiered;
+}
 
 void TierTotals::Add(const Replica& replica) {
   const std::optional<TierStatus> tiers = replica.Tiers();
-  if (!tiers || !replica.Status().leads) return;
+  if (!tiers) return;
+  const PartitionStatus status = replica.Status();
+  if (!status.leads) return;
+  has_tiered = true;
+  bucket_only_offsets +=
+      std::max<std::int64_t>(tiers->local_start_offset - status.log_start_offset, 0);
   remote_bytes += tiers->remote_bytes;
   pending_bytes += tiers->pending_bytes;
   upload_lag_ms = std::max(upload_lag_ms, tiers->upload_lag_ms);
@@ -74,8 +126,11 @@ void StorageReports::Make(Done<Slice> done) {
 
 Slice StorageReports::Encode(const TierTotals& totals) const {
   wire::StorageReport report;
+  // A line of its own, which earlier brokers pass on and earlier commands ignore.
+  const std::string state =
+      fmt::format("\nstate {} {}", environment_.self.value, StateOfStore(parts_, totals));
   if (!parts_.owner) {
-    report.set_lines(fmt::format("- no no - - - - {}", kNoStore));
+    report.set_lines(fmt::format("- no no - - - - {}{}", kNoStore, state));
     return Slice::CopyOf(EncodePayload(report));
   }
   const OwnerWatch& owner = *parts_.owner;
@@ -86,10 +141,10 @@ Slice StorageReports::Encode(const TierTotals& totals) const {
   std::ranges::replace(why, '\n', ' ');
   report.set_location(parts_.environment.store->location());
   report.set_finds_marks(owner.FindsMarks());
-  report.set_lines(fmt::format("{} {} {} {} {} {} {} {}", report.location(),
+  report.set_lines(fmt::format("{} {} {} {} {} {} {} {}{}", report.location(),
                                YesOrNo(owner.MayUpload()), YesOrNo(deletes), totals.remote_bytes,
                                totals.pending_bytes, totals.upload_lag_ms,
-                               counters.upload_errors + counters.read_errors, why));
+                               counters.upload_errors + counters.read_errors, why, state));
   return Slice::CopyOf(EncodePayload(report));
 }
 

@@ -9,6 +9,7 @@
 #include "base/scope.h"
 #include "broker/model/tier_status.h"
 #include "broker/replicas/log_walk.h"
+#include "metadata/image/image.h"
 #include "raft/calls.h"
 
 namespace kronika::broker {
@@ -19,10 +20,16 @@ struct BucketParts;
 struct TierTotals {
   std::uint64_t remote_bytes = 0;
   std::uint64_t pending_bytes = 0;
-  std::int64_t upload_lag_ms = 0;  // the longest
+  std::int64_t upload_lag_ms = 0;        // the longest
+  std::int64_t bucket_only_offsets = 0;  // below the local starts
+  bool has_tiered = false;
 
   void Add(const Replica& replica);
 };
+
+// Whether a broker without storage_url is missing something. It is not once the cluster has given
+// its bucket up: no topic is tiered, and no partition led here has records in the bucket.
+bool NeedsBucket(const metadata::Image& image, const TierTotals& totals);
 
 class StorageReports {
  public:

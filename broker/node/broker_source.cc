@@ -77,6 +77,12 @@ Status TakePart(std::string& plan, const admin::RecoveryRequest& request, bool h
   return {};
 }
 
+void PreviewClaim(Broker& broker, const admin::Tell& tell) {
+  broker.bucket_parts().claim->Preview([tell](const Result<std::string>& lines) {
+    tell(lines ? admin::HttpAnswer{.body = *lines} : Refusal(lines.error()));
+  });
+}
+
 void RunClaim(Broker& broker, const admin::StorageRequest& asked, const metadata::Caller& caller,
               const admin::Tell& tell) {
   auto commit = [&broker, caller](const metadata::BucketClaimed& claim, Done<void> done) {
@@ -335,6 +341,8 @@ admin::HttpAnswer BrokerSource::Storage(const admin::StorageRequest& request,
           if (request.step == admin::StorageRequest::Step::kStatus)
             return tell({.body = all.lines});
           if (!all.obstacle.empty()) return tell({.status = 409, .body = all.obstacle + "\n"});
+          if (request.step == admin::StorageRequest::Step::kPreviewClaim)
+            return PreviewClaim(broker, tell);
           RunClaim(broker, request, caller, tell);
         });
   }};

@@ -21,12 +21,9 @@ kronika_library(kronika_commands
     security/rights.cc security/user.cc tools/backup.cc tools/bench.cc tools/child_process.cc tools/copy_report.cc tools/dev.cc
     tools/dev_folder.cc tools/dump.cc tools/journal_batches.cc tools/verify.cc tools/verify_queue.cc tools/verify_transactions.cc
     cluster/broker_can_stop.cc tools/kubernetes.cc group/group_config.cc security/quota.cc storage/storage_owner.cc
-    tools/bucket_restore.cc
-  DEPS kronika_daemon kronika_storage_commands kronika_backup_bucket kronika_verify)
+    tools/bucket_restore.cc storage/bucket_arguments.cc storage/storage_check.cc storage/storage_report.cc
+  DEPS kronika_daemon kronika_backup_bucket kronika_verify)
 target_link_libraries(kronika_commands PRIVATE PkgConfig::ABSL_STRINGS)
-
-kronika_library(kronika_storage_commands SOURCES storage/bucket_arguments.cc storage/storage_check.cc DEPS kronika_daemon)
-kronika_optimize_less(kronika_storage_commands)
 
 add_executable(kronika main.cc ${build_info})
 kronika_sources(kronika commands.cc completion.cc links.cc profile_commands.cc version.cc)

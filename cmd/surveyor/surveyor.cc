@@ -3,12 +3,15 @@
 
 #include <bit>
 #include <ranges>
+#include <utility>
 
 #include "base/text/name_list.h"
+#include "broker/bucket/bucket_parts.h"
 #include "broker/bucket/marks.h"
 #include "broker/node/broker.h"
 #include "broker/node/console_relay.h"
 #include "broker/tiering/bucket_owner.h"
+#include "cmd/surveyor/claim_preview.h"
 #include "cmd/surveyor/gathering.h"
 #include "cmd/surveyor/image_survey.h"
 #include "cmd/surveyor/loop_gate.h"
@@ -137,6 +140,12 @@ class Surveyor::Rounds {
     return CheckNothingStale(last_);
   }
 
+  Result<std::string> PreviewClaim() const {
+    KRONIKA_ASSIGN(const auto image, Image());
+    client::Cluster cluster(RelayOptions());
+    return DescribeClaimLosses(bucket_, *image, cluster);
+  }
+
  private:
   // With what another controller has uploaded.
   Status CatchUp(const backup::ListedSurveys& listed) {
@@ -165,11 +174,15 @@ class Surveyor::Rounds {
     return gate_.Call<Slice>(ask, deadline);
   }
 
+  client::ClientOptions RelayOptions() const {
+    return {.brokers = {config_.self.listeners.front().address},
+            .request_timeout = kAnswerTime,
+            .relay = std::bind_front(&Rounds::Relay, this)};
+  }
+
   // The metadata is read again behind the groups, which may have written to a topic that is new.
   Result<StoredSurvey> Gather(const metadata::Image& first) const {
-    client::Cluster cluster({.brokers = {config_.self.listeners.front().address},
-                             .request_timeout = kAnswerTime,
-                             .relay = std::bind_front(&Rounds::Relay, this)});
+    client::Cluster cluster(RelayOptions());
     KRONIKA_TRY(cluster.DescribeBrokers());
     StoredSurvey groups = SurveyOf(first, config_.self.broker, config_.topic_defaults);
     ReadGroups(cluster, first, last_, groups);
@@ -194,6 +207,8 @@ class Surveyor::Rounds {
 Surveyor::Surveyor(Parts parts)
     : parts_(parts), rounds_(std::make_unique<Rounds>(parts)), scope_(parts.broker.loop()) {
   scope_.Post([this] { Look(); });
+  parts.broker.bucket_parts().claim->SetPreviewer(
+      scope_.Guard([this](Done<std::string> done) { PreviewClaim(std::move(done)); }));
 }
 
 Surveyor::~Surveyor() {
@@ -207,6 +222,17 @@ void Surveyor::Stop() {
 
 Duration Surveyor::Age() const {
   return good_at_ ? scope_.Now() - *good_at_ : Duration::zero();
+}
+
+void Surveyor::PreviewClaim(Done<std::string> done) {
+  if (parts_.broker.bucket_owner()->MayUpload()) return done(std::string());
+  if (previewed_) return done(Fail(ErrorCode::kBusy, "another claim is being prepared"));
+  previewed_ = std::move(done);
+  auto ended = scope_.Guard(
+      [this](const Result<std::string>& lines) { std::exchange(previewed_, nullptr)(lines); });
+  thread_.Submit([this, &loop = parts_.broker.loop(), ended] {
+    loop.Post(std::bind_front(ended, rounds_->PreviewClaim()));
+  });
 }
 
 void Surveyor::Look() {

@@ -2,6 +2,7 @@
 //
 //   list ─▶ groups' offsets ─▶ metadata ─▶ starts and ends ─▶ upload, if changed ─▶ thin out
 //
+// On any broker it also tells what a claim would hide (claim_preview.h).
 // Called on the broker's loop; a round runs on a thread of its own. Invariants:
 // 1. It asks through the console's relay, in the cluster's name, and needs no listener or password.
 // 2. The bucket's owner is asked before each upload and each deletion (safety rule S5).
@@ -15,6 +16,7 @@
 
 #include "base/log.h"
 #include "base/objects/object_store.h"
+#include "base/result.h"
 #include "base/runtime/worker_pool.h"
 #include "base/scope.h"
 #include "cmd/backup/bucket/survey_names.h"
@@ -50,6 +52,7 @@ class Surveyor {
  private:
   class Rounds;
 
+  void PreviewClaim(Done<std::string> done);
   void Look();
   void OnRound(const Status& done, Duration gathering);
 
@@ -60,7 +63,8 @@ class Surveyor {
   backup::SurveyName::History history_;  // when the last round began
   Duration pause_min_{};
   Duration pause_{};
-  std::uint64_t failures_ = 0;  // in a row
+  std::uint64_t failures_ = 0;   // in a row
+  Done<std::string> previewed_;  // of the preview under way
   WorkerPool thread_{"surveyor", 1};
   Scope scope_;
 };

@@ -34,10 +34,16 @@ bool SetsItself(const Topic& topic, std::string_view name) {
   return own != nullptr && ConfigAsBool(*own);
 }
 
+// Its topics may have records there, whatever the node files say now.
+bool HasEverHadBucket(const ControllerView& view) {
+  return view.image.format_version >= kVersionOfTiering &&
+         (view.names_bucket || !view.image.ownership.marks.empty());
+}
+
 std::optional<Refusal> CheckHasBucket(const ControllerView& view) {
   if (const Status known = NeedsFormatVersion(view.image, kVersionOfTiering); !known)
     return RefuseTiering("Tiered storage: " + known.error().text);
-  if (view.names_bucket || !view.image.ownership.marks.empty()) return std::nullopt;
+  if (view.names_bucket) return std::nullopt;
   return RefuseTiering(
       "remote.storage.enable needs a bucket: set storage_url in every broker's node file, and "
       "restart the "
@@ -57,7 +63,7 @@ std::string WhyLimitsConflict(const ConfigsInForce& configs) {
     if (ConfigAsBool(configs.Value("remote.log.copy.disable")))
       return fmt::format(
           "With remote.log.copy.disable=true, local.{0} must be -2 or equal to {0}: new records "
-          "stay on the brokers",
+          "stay on the brokers. Set local.{0}=-2 in the same change",
           name);
   }
   return {};
@@ -76,7 +82,8 @@ std::optional<Refusal> CheckTransition(const ConfigsInForce& before, const Confi
   return RefuseTiering(fmt::format(
       "Switching remote.storage.enable off deletes the records of {} in the bucket, and needs "
       "remote.log.delete.on.disable=true on that topic. To keep them and stop uploads, set "
-      "remote.storage.enable=true and remote.log.copy.disable=true on it",
+      "remote.storage.enable=true and remote.log.copy.disable=true on it, with local.retention.ms "
+      "and local.retention.bytes at -2",
       after.topic.name));
 }
 
@@ -88,8 +95,9 @@ std::optional<Refusal> CheckTiering(const ControllerView& view, const Topic* bef
                        !(before && SetsItself(*before, kRemoteStorageConfig));
   if (enables && after.internal())
     return RefuseTiering(after.name + " is an internal topic, and cannot be tiered");
+  if (auto missing = CheckHasBucket(view); missing && enables) return missing;
   // Without a bucket a default of the node file has no effect.
-  if (auto missing = CheckHasBucket(view)) return enables ? missing : std::nullopt;
+  if (!HasEverHadBucket(view)) return std::nullopt;
   const ConfigMap defaults = TopicDefaultsInForce(view.image, kNoBroker, view.topic_defaults);
   // A conflict that a default brought about does not stand in the way of other changes.
   std::string conflict = WhyLimitsConflict({after, defaults});
@@ -101,8 +109,9 @@ std::optional<Refusal> CheckTiering(const ControllerView& view, const Topic* bef
 std::optional<Refusal> CheckTieringDefault(const ControllerView& view, const ConfigSet& change) {
   const bool switches = change.name == kRemoteStorageConfig;
   if (!switches && change.name != "log.cleanup.policy") return std::nullopt;
-  if (auto missing = CheckHasBucket(view))
-    return switches && change.value == "true" ? missing : std::nullopt;
+  if (auto missing = CheckHasBucket(view); missing && switches && change.value == "true")
+    return missing;
+  if (!HasEverHadBucket(view)) return std::nullopt;
   if (switches && change.value && !change.subject.empty())
     return RefuseTiering(
         "remote.storage.enable is set for all brokers or for a topic, not for one broker");

@@ -15,6 +15,7 @@ import hashlib
 import hmac
 import http.client
 import json
+import re
 import secrets
 import signal
 import tempfile
@@ -169,6 +170,11 @@ class Store:
 
 
 class Garage(Store):
+    def limit_objects(self, count):
+        """Sets the bucket's quota: a number, or "none"."""
+        (bucket,) = re.findall(r"\b[0-9a-f]{16}\b", run([*self._command[:-1], "bucket", "list"]).stdout)
+        run([*self._command[:-1], "bucket", "set-quotas", bucket, "--max-objects", str(count)])
+
     def _configure(self):
         rpc = f"127.0.0.1:{ports.free_port()}"
         keys = {"metadata_dir": f"{self.folder}/meta", "data_dir": f"{self.folder}/data", "db_engine": "sqlite", "replication_factor": 1,

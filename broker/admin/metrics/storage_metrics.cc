@@ -22,11 +22,11 @@ void CollectStoreCalls(admin::MetricsText& out, const ObjectStore* store) {
           "Bytes of objects that were written or read.");
 }
 
-void CollectOwnership(admin::MetricsText& out, const BucketParts& parts) {
+void CollectOwnership(admin::MetricsText& out, const BucketParts& parts, const TierTotals& totals) {
   const metadata::ImagePtr image = parts.environment.image();
   const auto& owner = parts.owner;
   const bool unreached =
-      owner ? !owner->FindsMarks() || !owner->problem().empty() : !image->ownership.marks.empty();
+      owner ? !owner->FindsMarks() || !owner->problem().empty() : NeedsBucket(*image, totals);
   out.Gauge("kronika_storage_configured", owner.has_value(), "1 if the node file names a bucket.");
   out.Gauge("kronika_storage_unreached", unreached,
             "1 while this broker should find the cluster's bucket, and does not.");
@@ -43,7 +43,7 @@ void CollectOwnership(admin::MetricsText& out, const BucketParts& parts) {
 }  // namespace
 
 void CollectStorage(admin::MetricsText& out, const BucketParts& parts, const TierTotals& led) {
-  CollectOwnership(out, parts);
+  CollectOwnership(out, parts, led);
   CollectStoreCalls(out, parts.environment.store);
   out.Gauge("kronika_storage_remote_bytes", led.remote_bytes,
             "Bytes in the bucket, of the partitions led here.");

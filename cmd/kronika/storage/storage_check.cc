@@ -3,12 +3,18 @@
 
 #include <fmt/format.h>
 
+#include <optional>
 #include <thread>
 
+#include "base/disk/read_file.h"
 #include "base/objects/s3_client.h"
+#include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/daemon/node_file.h"
 #include "cmd/kronika/storage/bucket_arguments.h"
+#include "cmd/kronika/storage/storage_report.h"
+#include "metadata/identity/identity_file.h"
+#include "wal/remote/object_names.h"
 
 namespace kronika::cmd {
 namespace {
@@ -18,6 +24,29 @@ constexpr std::size_t kCheckedBytes = std::size_t{2} << 20;
 // A store may show a change late.
 constexpr int kLooksMax = 10;
 constexpr std::chrono::milliseconds kLookInterval{300};
+
+// The broker whose node file is checked.
+struct CheckedBroker {
+  Uuid cluster;
+  AdminAccess admin;
+};
+
+// None: the node file is not that of a formatted broker on this machine, or a URL replaces its own.
+std::optional<CheckedBroker> FindCheckedBroker(const Arguments& arguments,
+                                               const client::Security& security) {
+  if (!arguments.Text(kBucketUrlOption.name).empty()) return std::nullopt;
+  const auto node = LoadNodeFile(arguments);
+  if (!node) return std::nullopt;
+  const auto text = ReadFileBytes(fmt::format("{}/{}", node->data_dir, metadata::kIdentityFile));
+  const auto identity = text ? metadata::DecodeIdentity(*text) : std::unexpected(text.error());
+  if (!identity && identity.error().code != ErrorCode::kNotFound)
+    PrintMessage("warning: the prefix is not compared with the cluster's: " +
+                 identity.error().Describe());
+  if (!identity || identity->cluster.IsZero()) return std::nullopt;
+  HostPort admin = node->admin_listener;
+  if (admin.wildcard()) admin.host = admin.host.contains(':') ? "::1" : "127.0.0.1";
+  return CheckedBroker{identity->cluster, {admin, security}};
+}
 
 class BucketCheck {
  public:
@@ -31,6 +60,11 @@ class BucketCheck {
     });
     Step("checksum", [this] { return client_.CheckThatDamageIsRefused(key_); });
     Step("delete", [this] { return Delete(); });
+  }
+
+  void CompareWith(const CheckedBroker& broker) {
+    key_ = wal::ClusterPrefix(broker.cluster) + "marks/";
+    Step("cluster", [&] { return FindMarks(broker); });
   }
 
   const Table& steps() const { return steps_; }
@@ -48,6 +82,25 @@ class BucketCheck {
           fmt::format("{} {}/{}: {}", name, client_.location(), key_, done.error().text));
     }
     return done.has_value();
+  }
+
+  // A cluster's first bucket has no marks either. Only its metadata tells the two cases apart.
+  Status FindMarks(const CheckedBroker& broker) {
+    KRONIKA_ASSIGN(const auto page, client_.List({.prefix = key_, .keys_max = 1}));
+    if (!page.objects.empty()) return {};
+    const auto shown = ReadStorageReport(broker.admin);
+    if (!shown || shown->cluster != broker.cluster.ToString()) {
+      PrintMessage(
+          fmt::format("warning: {} has no owner marks of cluster {}, so storage_url is wrong "
+                      "unless this is its first bucket. Its broker could not be asked: {}",
+                      client_.location(), broker.cluster.ToString(),
+                      shown ? "another cluster answers" : shown.error().Describe()));
+      return {};
+    }
+    if (!shown->has_marks) return {};
+    return Fail(ErrorCode::kNotFound,
+                "the cluster's owner marks are not below this prefix: compare storage_url with "
+                "`kronika storage status`, or copy the objects as docs/bucket-move.md describes");
   }
 
   Status Read() {
@@ -89,7 +142,7 @@ class BucketCheck {
   }
 
   S3Client client_;
-  const std::string key_ = "check/" + RandomLettersAndDigits(16);
+  std::string key_ = "check/" + RandomLettersAndDigits(16);  // what the present step is about
   const Slice body_ = Slice::CopyOf(RandomBytes(kCheckedBytes));
   bool readable_ = false;
   Table steps_{{{"STEP", "step"},
@@ -106,11 +159,15 @@ int CheckStorage(const Arguments& arguments) {
     PrintError(format ? options.error() : format.error());
     return kExitUsage;
   }
+  const auto security = ReadSecurity(arguments);
+  if (!security) return UsageError(security.error());
   PrintMessage(fmt::format("checking {} at {} in {}, with keys from {}",
                            options->location.Describe(), options->endpoint, options->region,
                            options->DescribeKeySource()));
   BucketCheck check(*options);
   check.Run();
+  const auto broker = FindCheckedBroker(arguments, *security);
+  if (broker && check.problems().empty()) check.CompareWith(*broker);
   Print(*format, check.steps());
   for (const auto& problem : check.problems()) PrintMessage(problem);
   return check.problems().empty() ? kExitOk : kExitError;
@@ -122,7 +179,7 @@ CommandList StorageCheckCommands() {
   return {{.noun = "storage",
            .verb = "check",
            .help = "Write, read, list and delete one object in a bucket; say what is wrong",
-           .options = WithBucketOptions({kBucketUrlOption, kFormatOption}),
+           .options = WithBucketOptions({kBucketUrlOption, kFormatOption, kCommandConfigOption}),
            .run = &CheckStorage}};
 }
 

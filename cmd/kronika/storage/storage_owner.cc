@@ -4,69 +4,19 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <map>
 #include <sstream>
 
+#include "base/text/name_list.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/terminal/question.h"
 #include "cmd/cli/watch.h"
-#include "cmd/kronika/cluster/admin_port.h"
 #include "cmd/kronika/cluster/broker_target.h"
+#include "cmd/kronika/storage/storage_report.h"
 
 namespace kronika::cmd {
 namespace {
-
-struct ShownStorage {
-  std::string cluster;
-  std::int64_t released_count = 0;
-  std::vector<std::string> released;
-  std::vector<std::string> origin_ids;
-  std::vector<std::string> notes;
-  Table brokers{{{"BROKER", "broker", CellKind::kNumber},
-                 {"LOCATION", "location"},
-                 {"UPLOADS", "may_upload", CellKind::kYesOrNo},
-                 {"DELETES", "may_delete", CellKind::kYesOrNo},
-                 {"IN-BUCKET", "remote_bytes", CellKind::kBytes},
-                 {"PENDING", "pending_bytes", CellKind::kBytes},
-                 {"LAG-MS", "upload_lag_ms", CellKind::kNumber},
-                 {"ERRORS", "errors", CellKind::kNumber},
-                 {"WHY-NOT", "why_not", CellKind::kText, ShownIn::kWide}}};
-  Table origins{{{"RESTORED-FROM", "cluster"},
-                 {"FOLDERS", "folders", CellKind::kNumber},
-                 {"CLAIMED", "claimed", CellKind::kYesOrNo},
-                 {"DELETES", "may_delete", CellKind::kYesOrNo},
-                 {"WHY-NOT", "why_not", CellKind::kText, ShownIn::kWide}}};
-};
-
-// `count` words, then the rest of the line.
-std::vector<std::string> StorageRow(std::istream& words, std::size_t count) {
-  std::vector<std::string> row(count);
-  for (std::string& word : row) {
-    words >> word;
-    if (word == "-") word.clear();
-  }
-  std::getline(words >> std::ws, row.emplace_back());
-  return row;
-}
-
-ShownStorage ParseStorage(const std::string& text) {
-  ShownStorage out;
-  std::istringstream lines(text);
-  for (std::string line, kind; std::getline(lines, line);) {
-    std::istringstream words(line);
-    words >> kind;
-    if (kind == "cluster") words >> out.cluster >> out.released_count;
-    if (kind == "released") words >> out.released.emplace_back();
-    const bool origin = kind == "origin";
-    if (!origin && kind != "broker") continue;
-    auto row = StorageRow(words, origin ? 4 : 8);
-    if (origin) out.origin_ids.push_back(row.front());
-    if (!row.back().empty())
-      out.notes.push_back(fmt::format("{} {}: {}", kind, row.front(), row.back()));
-    (origin ? out.origins : out.brokers).Add(std::move(row));
-  }
-  return out;
-}
 
 void PrintStorageForPeople(const ShownStorage& shown, Format format) {
   Print(format, shown.brokers);
@@ -78,6 +28,8 @@ void PrintStorageForPeople(const ShownStorage& shown, Format format) {
     PrintLine("");
     for (const std::string& note : shown.notes) PrintLine(Printable(note));
   }
+  if (!shown.problems.empty()) PrintLine("");
+  for (const std::string& problem : shown.problems) PrintLine("problem: " + Printable(problem));
   if (shown.released.empty()) return;
   PrintLine(fmt::format("\nfolders of deleted topics that are still to be emptied: {}",
                         shown.released_count));
@@ -92,18 +44,9 @@ void PrintStorageDocument(const ShownStorage& shown, Format format) {
   AddField(json, "origins", shown.origins);
   AddField(json, "released_count", shown.released_count);
   AddList(json, "released", shown.released);
+  AddList(json, "problems", shown.problems);
   json.EndObject();
   PrintDocument(format, json.Take());
-}
-
-Result<std::string> AskAboutStorage(const AdminAccess& admin, std::string_view request) {
-  KRONIKA_ASSIGN(auto answer, AskAdminPort(admin.address, request, admin.security));
-  if (answer.status == 200) return std::move(answer.body);
-  const bool earlier = answer.status == 404 || answer.status == 405;
-  return Fail(
-      answer.status == 409 ? ErrorCode::kInvalidArgument : ErrorCode::kUnavailable,
-      earlier ? "this broker runs an earlier release, without tiered storage" : answer.FirstLine(),
-      admin.address.Describe());
 }
 
 int ShowStorageStatus(const Arguments& arguments) {
@@ -112,25 +55,27 @@ int ShowStorageStatus(const Arguments& arguments) {
   const auto format = ParseFormat(arguments.Text("--format"));
   if (!format) return UsageError(format.error());
   return OnceOrWatch(arguments, *format, [&]() -> int {
-    const auto text = AskAboutStorage(*admin, "GET /v1/storage");
-    if (!text) return OperationError(text.error());
-    (ForPeople(*format) ? PrintStorageForPeople : PrintStorageDocument)(ParseStorage(*text),
-                                                                        *format);
-    return kExitOk;
+    const auto shown = ReadStorageReport(*admin);
+    if (!shown) return OperationError(shown.error());
+    (ForPeople(*format) ? PrintStorageForPeople : PrintStorageDocument)(*shown, *format);
+    return arguments.Has("--strict") && !shown->problems.empty() ? kExitUnhealthy : kExitOk;
   });
 }
 
 std::string WhatAClaimAllows(const ShownStorage& shown, bool own_only, bool without_marks) {
   std::string out = fmt::format(
       "this cluster will delete the objects below {0}/ that it does not need, even if a copy of it "
-      "needs them. Every copy stops uploading and deleting. If its disks are an older state, no "
-      "restore reaches the newer records afterwards: first get them back with `kronika restore URL "
+      "needs them. Every copy stops uploading and deleting. If its disks are an older state, a "
+      "restore leaves the newer records out afterwards, and retention deletes them: first get them "
+      "back with `kronika restore URL "
       "--from-cluster={0} --copy --topic OLD=NEW`.",
       shown.cluster);
   if (without_marks) {
-    out +=
+    out += fmt::format(
         " With --without-marks the asked broker's storage_url becomes the bucket, and no object "
-        "moves there: if it is mistyped, the logs are split between two places.";
+        "moves there: {} records have left the disks, and cannot be read unless their objects are "
+        "in that place.",
+        shown.bucket_only_offsets);
   }
   if (own_only) return out;
   for (const std::string& origin : shown.origin_ids) {
@@ -144,20 +89,71 @@ std::string WhatAClaimAllows(const ShownStorage& shown, bool own_only, bool with
   return out;
 }
 
+// True: the claim would orphan topics.
+bool WarnOfHiddenRecords(const std::string& preview, const std::string& cluster) {
+  struct Hidden {
+    std::vector<std::string> topics;
+    std::int64_t offsets = 0;
+  };
+  std::map<std::string, Hidden> by_kind;
+  std::string survey;
+  std::istringstream lines(preview);
+  for (std::string line, kind, topic; std::getline(lines, line);) {
+    std::int64_t offsets = 0;
+    std::istringstream(line) >> kind >> topic >> offsets >> survey;
+    by_kind[kind].topics.push_back(topic);
+    by_kind[kind].offsets += offsets;
+  }
+  for (const auto& [kind, hidden] : by_kind) {
+    PrintMessage(fmt::format(
+        "warning: the claim hides about {} records {}: {}. `kronika restore URL --from-cluster={} "
+        "--survey={}` brings them back",
+        hidden.offsets,
+        kind == "orphaned" ? "of topics that the bucket has and this cluster does not know"
+                           : "that are newer than this cluster's uploads",
+        FirstNames(hidden.topics), cluster, survey));
+  }
+  return by_kind.contains("orphaned");
+}
+
+Status CheckClaimLosses(const AdminAccess& admin, const std::string& cluster, bool accepts_loss) {
+  const auto preview = AskAboutStorage(admin, "GET /v1/storage/losses");
+  if (preview) {
+    if (!WarnOfHiddenRecords(*preview, cluster) || accepts_loss) return {};
+    return Fail(ErrorCode::kInvalidArgument,
+                "nothing was claimed: restore those topics into a newly founded cluster, or give "
+                "them up with --accept-loss");
+  }
+  const Error& error = preview.error();
+  if (error.code == ErrorCode::kInvalidArgument || error.code == ErrorCode::kDenied)
+    return std::unexpected(error);
+  const bool earlier = error.code == ErrorCode::kUnsupported;
+  PrintMessage("warning: the records that the claim would hide cannot be counted: " +
+               (earlier ? "the broker runs an earlier release" : error.Describe()));
+  if (earlier || accepts_loss) return {};
+  return Fail(error.code, "nothing was claimed: try again, or give --accept-loss");
+}
+
 int ClaimStorage(const Arguments& arguments) {
   const auto admin = ReadAdmin(arguments);
   if (!admin) return UsageError(admin.error());
-  const auto text = AskAboutStorage(*admin, "GET /v1/storage");
-  if (!text) return OperationError(text.error());
-  const ShownStorage shown = ParseStorage(*text);
-  PrintStorageForPeople(shown, Format::kTable);
+  const auto shown = ReadStorageReport(*admin);
+  if (!shown) return OperationError(shown.error());
+  PrintStorageForPeople(*shown, Format::kTable);
+  const Status accepted = CheckClaimLosses(*admin, shown->cluster, arguments.Has("--accept-loss"));
+  if (!accepted) return OperationError(accepted.error());
+  const bool dry_run = arguments.Has("--dry-run");
   const bool own_only = arguments.Has("--own-only");
   const bool without_marks = arguments.Has("--without-marks");
-  const bool confirmed = arguments.Has("--yes");
+  const bool confirmed = arguments.Has("--yes") || dry_run;
   const bool can_ask = isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
-  if (!WarnAndAsk(WhatAClaimAllows(shown, own_only, without_marks), confirmed) ||
+  if (!WarnAndAsk(WhatAClaimAllows(*shown, own_only, without_marks), confirmed) ||
       !(confirmed || can_ask))
     return OperationError({ErrorCode::kInvalidArgument, "nothing was claimed; --yes confirms it"});
+  if (dry_run) {
+    PrintLine("dry run; nothing was claimed");
+    return kExitOk;
+  }
   const auto claimed =
       AskAboutStorage(*admin, fmt::format("POST /v1/storage/claim{}{}", own_only ? "/own" : "",
                                           without_marks ? "?without-marks" : ""));
@@ -171,8 +167,11 @@ int ClaimStorage(const Arguments& arguments) {
 CommandList StorageOwnerCommands() {
   return {{.noun = "storage",
            .verb = "status",
-           .help = "Show whether each broker may upload and delete, and what waits for that",
-           .options = WithAdminOptions({kWatchOption, kFormatOption}),
+           .help = "Show whether each broker uploads and deletes, and what hinders it",
+           .options =
+               WithAdminOptions({{.name = "--strict", .help = "Exit with 10 if there is a problem"},
+                                 kWatchOption,
+                                 kFormatOption}),
            .run = &ShowStorageStatus},
           {.noun = "storage",
            .verb = "claim",
@@ -181,6 +180,9 @@ CommandList StorageOwnerCommands() {
                {{.name = "--own-only", .help = "Leave out the clusters that it was restored from"},
                 {.name = "--without-marks",
                  .help = "Also if a broker does not find the cluster's marks"},
+                {.name = "--accept-loss",
+                 .help = "Also if the bucket has topics that the cluster does not know"},
+                {.name = "--dry-run", .help = "Only say what the claim would hide and allow"},
                 {.name = "--yes", .help = "Do not ask"}}),
            .run = &ClaimStorage}};
 }

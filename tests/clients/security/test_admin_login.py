@@ -42,6 +42,7 @@ ROUTES = {
     "/v1/balance/mode/*": ("POST /v1/balance/mode/x", ALTER, 409),
     "/v1/balance/release": ("POST /v1/balance/release?x", ALTER, 400),
     "/v1/storage": ("GET /v1/storage", DESCRIBE, 200),
+    "/v1/storage/losses": ("GET /v1/storage/losses", ALTER, 409),
     "/v1/storage/claim": ("POST /v1/storage/claim", ALTER, 409),
     "/v1/storage/claim/own": ("POST /v1/storage/claim/own", ALTER, 409),
     "/v1/recovery/survey": ("POST /v1/recovery/survey", ALTER, 200),

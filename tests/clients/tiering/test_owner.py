@@ -1,5 +1,6 @@
 """Who may upload to and delete from a real store (safety rule S5). The alerts are in tests/chaos/test_alerts.py."""
 
+import contextlib
 import json
 import shutil
 import sys
@@ -14,7 +15,8 @@ import results
 from cluster import BINARY, SMALL_JOURNAL, Kronika, repeats
 from process import run, wait_for
 
-PERIODS = "{kronika.storage.interval.ms: 100, kronika.storage.delete.grace.ms: 500}"
+PERIODS = "{kronika.storage.interval.ms: 100, kronika.storage.delete.grace.ms: 500, log.retention.check.interval.ms: 200}"
+LARGE = "x" * 600_000
 SEVERAL_GRACES = 2  # seconds
 
 
@@ -34,6 +36,29 @@ def await_rights(cluster, *expected):
     wait_for(lambda: cluster.ready(0) and rights() == expected, 60, f"the brokers may: {expected}")
 
 
+def await_no_problem(cluster):
+    wait_for(lambda: storage(cluster, "status", "--strict", check=False).returncode == 0, 60, "the status has no problem")
+
+
+def restart_with(cluster, broker, keys):
+    cluster.kill(broker)
+    cluster.configure(broker, **keys)
+    cluster.restart(broker)
+    wait_for(lambda: cluster.ready(broker) and cluster.command("cluster", "health", check=False).returncode == 0, 60, "it is healthy")
+
+
+def only_in_bucket(cluster):
+    return sum(each["bucket_only_offsets"] or 0 for each in status(cluster)["brokers"])
+
+
+def push_off_the_disks(cluster):
+    """Adds four records, and waits until the first of them is only in the bucket."""
+    end = describe(cluster)["partitions"][0]["end_offset"]
+    cluster.command("topic", "alter", "orders", "-c", "local.retention.bytes=1", "-c", f"segment.bytes={2**20}")
+    cluster.command("topic", "produce", "orders", stdin=f"{LARGE}\n" * 4)
+    wait_for(lambda: only_in_bucket(cluster) > end and not describe(cluster)["partitions"][0]["pending_bytes"], 60, "they leave the disk")
+
+
 def describe(cluster):
     return json.loads(cluster.command("topic", "describe", "orders", "--format", "json").stdout)
 
@@ -44,15 +69,15 @@ class Owner(unittest.TestCase):
     def setUp(self):
         self.store = self.enterContext(object_stores.Garage())
 
-    def new_cluster(self, brokers):
-        settings = SMALL_JOURNAL | self.store.settings() | {"broker_defaults": PERIODS}
+    def new_cluster(self, brokers, periods=PERIODS):
+        settings = SMALL_JOURNAL | self.store.settings() | {"broker_defaults": periods}
         cluster = Kronika(brokers, settings, self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
         cluster.found()
         self.addCleanup(cluster.stop)
         return cluster
 
-    def start_with_a_tiered_topic(self, brokers):
-        cluster = self.new_cluster(brokers)
+    def start_with_a_tiered_topic(self, brokers, periods=PERIODS):
+        cluster = self.new_cluster(brokers, periods)
         cluster.start()
         cluster.command("topic", "create", "orders", "-c", "remote.storage.enable=true", "-c", "kronika.remote.upload.interval.ms=100")
         cluster.command("topic", "produce", "orders", stdin="first\n")
@@ -115,6 +140,76 @@ class Owner(unittest.TestCase):
         wait_for(lambda: "not in this place" in storage(cluster, "status").stdout, 60, "the status says why")
         storage(cluster, "claim", "--yes", "--without-marks")
         await_rights(cluster, "delete")
+
+    def test_a_check_notices_another_prefix_and_the_bucket_is_given_up(self):
+        cluster = self.start_with_a_tiered_topic(1)
+        check = [BINARY, "storage", "check", "--config", cluster.config(0)]
+        self.assertRegex(run(check).stdout, "cluster +yes")
+        cluster.configure(0, **self.store.settings("tset"))
+        self.assertEqual(1, run(check, check=False).returncode)
+        push_off_the_disks(cluster)
+        await_no_problem(cluster)
+        cluster.command("topic", "alter", "orders", "-c", "remote.log.copy.disable=true", "-c", "local.retention.ms=-2",
+                        "-c", "local.retention.bytes=-2")
+        cluster.stop()
+        self.assertIn("storage_url is wrong unless", run(check).stderr)
+        cluster.configure(0, **dict.fromkeys(self.store.settings()))
+        cluster.start()
+        count = wait_for(lambda: only_in_bucket(cluster), 60, "the partition has a leader")
+        told = storage(cluster, "status", "--strict", check=False)
+        self.assertEqual((10, 1), (told.returncode, cluster.metric(0, "kronika_storage_unreached")))
+        self.assertIn(f"{count} records", told.stdout)
+        off = ("topic", "alter", "orders", "-c", "remote.storage.enable=false", "-c", "remote.log.delete.on.disable=true")
+        for words in ((*off, "--dry-run"), off):
+            self.assertIn(f"deletes {count} records", cluster.command(*words).stderr)
+        wait_for(lambda: describe(cluster)["partitions"][0]["log_start_offset"] == count, 60, "just so many are deleted")
+        cluster.command("topic", "trim", "orders", "--before=5")
+        await_no_problem(cluster)
+        self.assertEqual(0, cluster.metric(0, "kronika_storage_unreached"))
+        self.assertIn("needs a bucket", cluster.command("topic", "create", "new", "-c", "remote.storage.enable=true", check=False).stderr)
+
+    @repeats("BucketOwnerTest")
+    def test_a_move_to_another_bucket_leaves_no_hole(self):
+        """As docs/bucket-move.md says. With the long interval both buckets take uploads at once; with the short one they do not."""
+        for interval in (100, 600_000):
+            with self.subTest(interval=interval), object_stores.Garage() as target:
+                self.move(target, PERIODS.replace("interval.ms: 100", f"interval.ms: {interval}"))
+
+    def move(self, target, periods):
+        def copy():
+            for key in self.store.list():
+                with contextlib.suppress(OSError):  # old marks are deleted meanwhile
+                    target.put(key.replace(object_stores.PREFIX, "moved", 1), self.store.get(key))
+        cluster = self.start_with_a_tiered_topic(3, periods)
+        push_off_the_disks(cluster)
+        copy()
+        push_off_the_disks(cluster)
+        for broker in range(3):
+            restart_with(cluster, broker, target.settings("moved"))
+            cluster.command("topic", "produce", "orders", stdin="meanwhile\n")
+            self.assertEqual(broker < 2, "different storage_url" in storage(cluster, "status").stdout)
+        copy()
+        run([BINARY, "cluster", "check", "--admin", f"127.0.0.1:{cluster.admin_port(0)}"])
+        await_no_problem(cluster)
+        for key in self.store.list():
+            self.store.delete(key)
+        push_off_the_disks(cluster)
+        read = cluster.command("topic", "consume", "orders").stdout.replace(LARGE, "large").split()
+        self.assertEqual(["first", *["large"] * 8, *["meanwhile"] * 3, *["large"] * 4], read)
+        cluster.stop()
+
+    @repeats("the status of a broker without its bucket")
+    def test_the_status_names_why_uploads_fail(self):
+        cluster = self.start_with_a_tiered_topic(1, "{kronika.storage.interval.ms: 600000}")
+        self.store.limit_objects(1)
+        cluster.command("topic", "produce", "orders", stdin="waits\n")
+        wait_for(lambda: not status(cluster)["brokers"][0]["uploads"], 60, "the status says that uploads fail")
+        self.assertTrue(status(cluster)["brokers"][0]["may_upload"])
+        told = storage(cluster, "status", "--strict", check=False)
+        self.assertEqual(10, told.returncode)
+        self.assertRegex(told.stdout, "problem: broker 1: uploads fail.*quota")
+        self.store.limit_objects("none")
+        await_no_problem(cluster)
 
     def test_a_survey_follows_a_claim_at_once(self):
         cluster = self.new_cluster(1)

@@ -59,6 +59,10 @@ def fill(cluster, topic, count, keys=50, size=20):
     clients.kcat(bootstrap_of(cluster), "-P", "-t", topic, "-K:", "-H", "from=test", stdin=lines)
 
 
+def admin(cluster, *words, check=True, stdin=None):
+    return run([BINARY, *words, "--admin", f"127.0.0.1:{cluster.admin_port(0)}"], check=check, stdin=stdin)
+
+
 def values(cluster, topic, isolation="read_committed"):
     return [line.split()[4] for line in backups.records(cluster, topic, isolation)]
 
@@ -120,6 +124,72 @@ class FromGarage(unittest.TestCase):
 
     def extents(self, cluster_id):
         return self.store.list(f"{self.prefix}/{cluster_id}/topics/")
+
+    def surveys(self, cluster):
+        own = f"--from-cluster={cluster.status(0)['broker']['cluster']}"
+        return json.loads(self.restore(cluster, own, "--list-surveys", "--format=json").stdout)
+
+    def test_a_claim_from_older_disks_counts_what_it_hides_and_a_survey_brings_it_back(self):
+        old, new = self.start(), self.start()
+        create(old, "orders")
+        fill(old, "orders", 10)
+        self.await_uploads(old, new)
+        old.stop()
+        saved = shutil.copytree(old.data(0), self.folder / "saved")
+        old.start()
+        create(old, "later")
+        fill(old, "orders", 5)
+        fill(old, "later", 7)
+        self.await_uploads(old, new)
+        self.wipe(old)
+        saved.rename(old.data(0))
+        old.start()
+        wait_for(lambda: old.metric(0, "kronika_storage_disputed"), 60, "the broker knows that it is behind")
+        for flag in ("--yes", "--dry-run"):
+            told = admin(old, "storage", "claim", flag, check=False)
+            self.assertEqual(1, told.returncode)
+            self.assertRegex(told.stderr, r"(?s)about 5 records.*: orders.*about 7 records.*: later.*--accept-loss")
+        survey = re.findall(r"--survey=\d+", told.stderr)[0]
+        admin(old, "storage", "claim", "--dry-run", "--accept-loss")
+        self.assertEqual(10, admin(old, "storage", "status", "--strict", check=False).returncode)
+        before = self.store.list(f"{self.prefix}/")
+        admin(old, "storage", "claim", "--yes", "--accept-loss")
+        self.await_plan(new, r"orders 0 0 10 \S+ 0 ", "is left out", words=("--accept-loss",))
+        self.assertEqual([(0, 2, 22), (1, 1, 10)], [(each["claim"], each["topics"], each["offsets"]) for each in self.surveys(old)[-2:]])
+        self.wipe(old)
+        self.assertRegex(self.restore(new, check=False).stderr, f"(?s)later with about 7 records.*{survey} .*nothing was changed")
+        self.restore(new, "--topic=orders", "--dry-run")
+        for key in self.store.list(f"{self.prefix}/").keys() - before.keys():
+            if "/topics/" in key:
+                self.store.delete(key)
+        self.assertRegex(self.restore(new, "--topic=orders", check=False).stderr, "(?s)15 records may be .* abandoned.*nothing was changed")
+        self.assertIn("no such survey", self.restore(new, "--survey=9999", check=False).stderr)
+        self.restore(new, survey)
+        self.assertEqual((15, 7), (len(values(new, "orders")), len(values(new, "later"))))
+
+    @long_form
+    def test_after_a_recovery_topics_keep_their_replicas_and_a_lost_one_gets_its_name_back(self):
+        old, new = self.start(3), self.start(3)
+        create(old, "orders")
+        old.command("topic", "create", "single", "-p", "3", "-r", "1", *(f"--config={each}" for each in TIERED))
+        for topic in ("orders", "single"):
+            fill(old, topic, 100)
+        self.assertIn("stops them: single;", self.await_uploads(old, new))
+        before = backups.records(old, "single")
+        for broker in (1, 2):
+            old.kill(broker)
+        wait_for(lambda: "in doubt" in admin(old, "cluster", "recover", "--dry-run", check=False).stdout, 60, "the others are missed")
+        admin(old, "cluster", "recover", stdin="give up 2,3\n")
+        wait_for(lambda: old.ready(0), 60, "the survivor serves")
+        old.command("topic", "delete", "single", "--now")
+        self.restore(old, f"--from-cluster={old.status(0)['broker']['cluster']}", "--generation=1", "--topic=single")
+        self.assertEqual(before, backups.records(old, "single"))
+        admin(old, "storage", "claim", "--yes", "--own-only")
+        wait_for(lambda: self.surveys(old)[-1]["claim"] == 1, 60, "a survey follows the claim")
+        self.await_plan(new, "orders 0 0 100", words=("--topic=orders",))
+        self.restore(new, "--topic=orders")
+        (partition,) = json.loads(new.command("topic", "describe", "orders", "--format=json").stdout)["partitions"]
+        self.assertEqual(3, len(partition["replicas"]))
 
     def test_all_disks_are_wiped(self):
         old, new = self.start(3), self.start()

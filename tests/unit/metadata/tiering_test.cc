@@ -63,7 +63,13 @@ TEST_F(TieringRulesTest, EnablingNeedsTheVersionAndABucket) {
   EXPECT_TRUE(Create("t", {on}).contains("needs a bucket"));
   EXPECT_TRUE(Alter("", {on}).contains("needs a bucket"));
   world.Must({BucketMarked{{0, 1, 7}}});
+  EXPECT_TRUE(Create("t", {on}).contains("needs a bucket")) << "it was given up";
+  EXPECT_TRUE(Alter("", {on}).contains("needs a bucket"));
+  names_bucket = true;
   EXPECT_EQ(Create("t", {on}), "");
+  names_bucket = false;
+  EXPECT_TRUE(Alter("t", {off}).contains("delete.on.disable")) << "its records are still guarded";
+  EXPECT_TRUE(Alter("", {{"log.cleanup.policy", "compact"}}).contains("cannot become"));
 }
 
 TEST_F(TieringRulesTest, LocalLimitsCountOnlyWhereTieringIsOn) {

@@ -1,0 +1,56 @@
+// See claim_preview.h.
+#include "cmd/surveyor/claim_preview.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cmd/backup/bucket/orphaned_topics.h"
+#include "cmd/backup/bucket/survey_names.h"
+#include "cmd/client/admin/admin.h"
+
+namespace kronika::surveyor {
+namespace {
+
+// A partition whose leader has not answered by the deadline counts whole.
+std::int64_t CountNewerOffsets(const backup::StoredTopic& surveyed, const metadata::Topic& own,
+                               client::Cluster& cluster, client::Moment deadline) {
+  constexpr std::int64_t kLatestTiered = -5;  // KIP-1005
+  if (client::Now() >= deadline) return surveyed.CountOffsets();
+  const auto last = client::ListKnownOffsets(cluster, own.name, kLatestTiered, deadline).offsets;
+  std::int64_t out = 0;
+  for (std::int32_t number = 0; const backup::StoredLog& log : surveyed.partitions) {
+    const auto found = last.find(number++);
+    const std::int64_t shared = std::max(log.start, found == last.end() ? 0 : found->second + 1);
+    out += std::max<std::int64_t>(log.end - shared, 0);
+  }
+  return out;
+}
+
+}  // namespace
+
+Result<std::string> DescribeClaimLosses(const backup::Bucket& bucket, const metadata::Image& image,
+                                        client::Cluster& cluster) {
+  KRONIKA_ASSIGN(const auto listed, ListSurveys(bucket, image.cluster));
+  KRONIKA_ASSIGN(const auto newest, ReadLastSurvey(bucket, listed));
+  const auto is_known = [&](const Uuid& id) {
+    return image.FindStoredTopic(id) != nullptr ||
+           image.released.Find(metadata::TopicFolder{image.cluster, id}) != nullptr;
+  };
+  KRONIKA_ASSIGN(const auto orphans, FindUnknownTopics(bucket, image.cluster, newest, is_known));
+  std::string out;
+  for (const backup::OrphanedTopic& topic : orphans)
+    out += fmt::format("orphaned {} {} {}\n", topic.name, topic.offsets, topic.survey);
+  const client::Moment deadline = cluster.RequestDeadline();
+  for (const backup::StoredTopic& topic : newest.survey.contents.topics) {
+    const backup::SurveyedTopic& surveyed = newest.survey.topics.at(topic.name);
+    if (!surveyed.uploads || !is_known(surveyed.id)) continue;
+    const metadata::TopicPtr own = image.FindTopic(surveyed.id);  // null: it is deleted here
+    const std::int64_t newer =
+        own ? CountNewerOffsets(topic, *own, cluster, deadline) : topic.CountOffsets();
+    if (newer > 0) out += fmt::format("newer {} {} {}\n", topic.name, newer, newest.number);
+  }
+  return out;
+}
+
+}  // namespace kronika::surveyor
