@@ -54,6 +54,7 @@ metadata::ControllerView ControllerService::View() const {
   for (const BrokerId broker : view.live) {
     if (environment_.short_of_disk && environment_.short_of_disk(broker))
       view.short_of_disk.push_back(broker);
+    if (environment_.is_unfit && environment_.is_unfit(broker)) view.unfit.push_back(broker);
   }
   for (const auto& [broker, abilities] : abilities_) {
     view.batch_bytes_max[broker] = abilities.batch_bytes_max;

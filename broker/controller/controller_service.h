@@ -46,6 +46,7 @@ struct ControllerEnvironment {
   std::function<bool(BrokerId)> short_of_disk = nullptr;   // none: nobody is
   metadata::ConfigMap topic_defaults = {};
   bool names_bucket = false;
+  std::function<bool(BrokerId)> is_unfit = nullptr;  // none: nobody is
 };
 
 class ControllerService {

@@ -42,7 +42,6 @@ void HandOver::Continue() {
 bool HandOver::Step() {
   // What was counted before the limit may have been handed over since.
   if (!round_.last && environment_.loop.Now() >= until_) round_ = {.walk = {}, .last = true};
-  const auto rules = environment_.transfers.rules();
   for (std::size_t left = raft::GroupWalk::kPerStep; left > 0; --left) {
     if (!round_.last && environment_.transfers.under_way() >= LeaderTransfers::kAtOnceMax) {
       scope_.RunAfter(kRound, [this] { Continue(); });
@@ -53,7 +52,7 @@ bool HandOver::Step() {
       EndRound();
       return true;
     }
-    Look(*group, rules);
+    Look(*group, environment_.transfers.RulesFor(group->id()));
   }
   return false;
 }

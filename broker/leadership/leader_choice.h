@@ -7,10 +7,10 @@
 //    was level with the leader within the last moments: handing over to one that lags keeps
 //    producers waiting for as long as it lags.
 // 2. Of several the first in assignment order takes over, so that leaders stay spread over the
-//    brokers. A broker whose disk is short of room refuses producers, and comes after all others;
-//    so does one that its operator set aside.
+//    brokers. A broker that is unfit (fitness.h) comes after all others; so does one that its
+//    operator set aside.
 // 3. A leader returns to its preferred replica only after that one could have led for `settle`
-//    without a break, and few do at once. Each further shortage of its disk doubles that time.
+//    without a break, and few do at once. That time doubles if it is soon unfit again.
 #pragma once
 
 #include <cstddef>
@@ -33,8 +33,7 @@ struct SuccessorRules {
   std::function<bool(BrokerId)> reachable;
   // Alive as the controller says, too: for moments it says so of nobody, while it is new or slow.
   std::function<bool(BrokerId)> may_lead;
-  // Partitions that it leads can be written, as far as that is known, and no operator wants it to
-  // lead nothing.
+  // It is fit to lead this group, as far as that is known, and no operator wants it to lead nothing.
   std::function<bool(BrokerId)> suited;
 };
 
@@ -73,7 +72,7 @@ std::vector<ReturnCandidate> PlanReturns(std::vector<ReturnCandidate> candidates
                                          std::size_t under_way, const ReturnRules& rules,
                                          Instant now);
 
-// Disks that run short again and again: how long leaders stay away from their brokers.
+// Brokers that become unfit again and again: how long leaders stay away from them.
 class Shortages {
  public:
   static constexpr int kPatienceMax = 32;

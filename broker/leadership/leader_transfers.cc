@@ -28,6 +28,8 @@ std::string_view Name(TransferReason reason) {
       return "disk";
     case TransferReason::kDrain:
       return "drain";
+    case TransferReason::kUnfit:
+      return "unfit";
   }
   std::unreachable();
 }
@@ -58,14 +60,18 @@ bool LeaderTransfers::MayLead(BrokerId broker) const {
   return Reachable(broker) && environment_.leadership.IsLive(broker);
 }
 
-SuccessorRules LeaderTransfers::rules() const {
+Impairment LeaderTransfers::ImpairmentOf(UnfitReasons reasons, GroupId group) const {
+  return reasons.ImpairmentOf(reasons.any() && environment_.is_tiered(group));
+}
+
+SuccessorRules LeaderTransfers::RulesFor(GroupId group, Impairment tolerated) const {
   return {.level_ticks = environment_.groups.LevelTicks(),
           .reachable = [this](BrokerId broker) { return Reachable(broker); },
           .may_lead = [this](BrokerId broker) { return MayLead(broker); },
           .suited =
-              [this, image = environment_.image()](BrokerId broker) {
-                return !raft::IsShort(environment_.groups.peers().RoomOf(broker)) &&
-                       metadata::ShouldLead(*image, broker);
+              [this, group, tolerated](BrokerId broker) {
+                return ImpairmentOf(fitness().Of(broker), group) <= tolerated &&
+                       metadata::ShouldLead(*environment_.image(), broker);
               }};
 }
 
@@ -80,7 +86,7 @@ TransferAnswer LeaderTransfers::Start(GroupId id, BrokerId to, TransferReason re
   if (group == nullptr) return TransferAnswer::kNotLeader;
   const raft::NodeStatus status = group->node().status();
   if (status.role != raft::Role::kLeader) return TransferAnswer::kNotLeader;
-  switch (JudgeSuccessor(status, to, rules())) {
+  switch (JudgeSuccessor(status, to, RulesFor(id))) {
     case Fitness::kUnfit:
       return TransferAnswer::kNotAvailable;
     case Fitness::kLags: {
@@ -89,9 +95,9 @@ TransferAnswer LeaderTransfers::Start(GroupId id, BrokerId to, TransferReason re
       return soon ? TransferAnswer::kBusy : TransferAnswer::kNotAvailable;
     }
     case Fitness::kLastResort:
-      // A broker that stops has no choice; its successor hands over again as soon as another
-      // broker is suited.
-      if (reason == TransferReason::kStop) break;
+      // A broker that has to give its leaderships up has chosen the best that there is. Its
+      // successor hands over again as soon as another broker is suited.
+      if (reason != TransferReason::kElection && reason != TransferReason::kReturn) break;
       return TransferAnswer::kNotAvailable;
     case Fitness::kFit:
       break;

@@ -23,6 +23,7 @@
 
 #include "base/loop.h"
 #include "base/scope.h"
+#include "broker/leadership/fitness_monitor.h"
 #include "broker/leadership/leader_choice.h"
 #include "broker/model/leadership_view.h"
 #include "broker/rpc/calls.h"
@@ -31,8 +32,8 @@
 
 namespace kronika::broker {
 
-enum class TransferReason : std::uint8_t { kElection, kReturn, kStop, kDisk, kDrain };
-inline constexpr std::size_t kTransferReasons = 5;
+enum class TransferReason : std::uint8_t { kElection, kReturn, kStop, kDisk, kDrain, kUnfit };
+inline constexpr std::size_t kTransferReasons = 6;
 std::string_view Name(TransferReason reason);
 
 struct TransferCounters {
@@ -53,6 +54,8 @@ class LeaderTransfers {
     std::function<metadata::ImagePtr()> image;
     BrokerId self;
     std::int64_t in_sync_ticks = 0;  // replica.lag.time.max.ms
+    const FitnessMonitor& fitness;
+    std::function<bool(GroupId)> is_tiered;
   };
 
   explicit LeaderTransfers(Environment environment) : environment_(std::move(environment)) {}
@@ -67,7 +70,10 @@ class LeaderTransfers {
   bool UnderWay(GroupId group) const { return under_way_.contains(group); }
   std::size_t under_way(TransferReason reason) const;
   std::size_t under_way() const { return under_way_.size(); }
-  SuccessorRules rules() const;
+  // A broker that is more impaired than `tolerated` is not suited.
+  SuccessorRules RulesFor(GroupId group, Impairment tolerated = Impairment::kNone) const;
+  Impairment ImpairmentOf(UnfitReasons reasons, GroupId group) const;
+  const FitnessMonitor& fitness() const { return environment_.fitness; }
 
   // This broker stops: others hear of it, and nothing is taken over here any more.
   void SayStopping();

@@ -33,12 +33,13 @@ void PreferredReturns::OnPeerLost(BrokerId peer) {
   std::erase_if(candidates_, [&](const auto& item) { return item.second.preferred == peer; });
 }
 
-void PreferredReturns::OnPeerDisk(BrokerId peer, raft::DiskRoom room) {
+void PreferredReturns::NoteFitness(BrokerId peer) {
   const Instant now = environment_.loop.Now();
-  if (raft::IsShort(room)) {
+  const UnfitReasons reasons = environment_.transfers.fitness().Of(peer);
+  if (reasons.any()) {
     shortages_.OnShort(peer, now);
-    OnPeerLost(peer);
-  } else if (room == raft::DiskRoom::kEnough) {
+    if (reasons.ImpairmentOf(false) != Impairment::kNone) OnPeerLost(peer);
+  } else if (environment_.groups.peers().RoomOf(peer) == raft::DiskRoom::kEnough) {
     shortages_.OnRoom(peer, now);
   }
 }
@@ -72,10 +73,10 @@ bool PreferredReturns::StepSearch() {
 std::map<GroupId, BrokerId> PreferredReturns::Fit() {
   FindStrays();
   std::map<GroupId, BrokerId> out;
-  const auto rules = environment_.transfers.rules();
   for (const auto& [id, preferred] : strays_) {
     raft::Group* group = environment_.groups.Find(id);
     if (!group || !group->status().serving) continue;
+    const SuccessorRules rules = environment_.transfers.RulesFor(id);
     if (JudgeSuccessor(group->node().status(), preferred, rules) == Fitness::kFit)
       out.emplace(id, preferred);
   }
@@ -84,6 +85,7 @@ std::map<GroupId, BrokerId> PreferredReturns::Fit() {
 
 void PreferredReturns::Look() {
   scope_.RunAfterPeriod(look_every_, [this] { Look(); });
+  for (const auto& peer : environment_.groups.peers().All()) NoteFitness(peer.id);
   const auto fit = Fit();
   const Instant now = environment_.loop.Now();
   std::erase_if(candidates_, [&](const auto& item) {

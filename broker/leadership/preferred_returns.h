@@ -3,7 +3,7 @@
 //
 // On the worker's loop. Each broker looks at what it leads: it knows best who is level with it. A
 // preferred replica that could have led for one check interval without a break gets its partition;
-// after repeated shortages of its disk it takes longer (leader_choice.h).
+// it takes longer if its broker was unfit repeatedly (leader_choice.h).
 #pragma once
 
 #include <functional>
@@ -36,7 +36,8 @@ class PreferredReturns {
   void Start();
   // Its replicas have to settle anew before they lead.
   void OnPeerLost(BrokerId peer);
-  void OnPeerDisk(BrokerId peer, raft::DiskRoom room);
+  // The peer may have become fit or unfit.
+  void NoteFitness(BrokerId peer);
 
  private:
   struct Search;

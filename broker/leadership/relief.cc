@@ -1,6 +1,8 @@
 // See relief.h.
 #include "broker/leadership/relief.h"
 
+#include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include "base/planted.h"
@@ -9,8 +11,15 @@
 namespace kronika::broker {
 namespace {
 
-constexpr Duration kReliefPoll = std::chrono::milliseconds(100);  // while there is a reason
+constexpr Duration kReliefPoll = std::chrono::milliseconds(100);  // while there is an urgent reason
 constexpr Duration kLookForReason = std::chrono::milliseconds(500);
+
+std::string_view CauseOfRelief(TransferReason reason) {
+  if (reason == TransferReason::kDisk)
+    return "the disk is short of room, or the write of a segment hangs";
+  return reason == TransferReason::kUnfit ? "this broker is unfit to lead"
+                                          : "this broker is to lead nothing, as its operator says";
+}
 
 }  // namespace
 
@@ -21,14 +30,15 @@ void Relief::Start() {
 std::optional<TransferReason> Relief::Reason() const {
   if (environment_.is_set_aside() && !KRONIKA_PLANTED("drained-broker-leads-on"))
     return TransferReason::kDrain;
-  if (environment_.disk_is_short() && !KRONIKA_PLANTED("short-disk-leads-on"))
-    return TransferReason::kDisk;
-  return std::nullopt;
+  const UnfitReasons own = environment_.transfers.fitness().own();
+  if (!own.any() || KRONIKA_PLANTED("short-disk-leads-on")) return std::nullopt;
+  return own.Has(UnfitReason::kShortDisk) ? TransferReason::kDisk : TransferReason::kUnfit;
 }
 
 void Relief::Look() {
   const auto reason = Reason();
-  scope_.RunAfterPeriod(reason ? kReliefPoll : kLookForReason, [this] { Look(); });
+  const bool urgent = reason && (*reason != TransferReason::kUnfit || begun_ > 0);
+  scope_.RunAfterPeriod(urgent ? kReliefPoll : kLookForReason, [this] { Look(); });
   if (round_) return;
   if (!reason) {
     tried_.clear();
@@ -41,39 +51,56 @@ void Relief::Look() {
 }
 
 bool Relief::OfferSome(TransferReason reason) {
-  SuccessorRules rules = environment_.transfers.rules();
-  // A broker that says nothing of its disk may be short, too, and would keep what it gets.
-  rules.suited = [this, others = std::move(rules.suited)](BrokerId broker) {
-    return others(broker) && environment_.groups.peers().RoomOf(broker) == raft::DiskRoom::kEnough;
-  };
   const bool walked = round_->walk.Step(environment_.groups, [&](raft::Group& group) {
-    if (group.id() != kMetadataGroup && Offer(group, reason, rules)) ++round_->begun;
+    if (group.id() != kMetadataGroup && Offer(group, reason)) ++round_->begun;
   });
   if (!walked) return false;
   std::size_t begun = std::exchange(round_, nullptr)->begun;
   raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
   const bool last = begun == 0 && environment_.transfers.under_way(reason) == 0;
-  if (reason == TransferReason::kDrain && metadata != nullptr && last &&
-      Offer(*metadata, reason, rules))
+  if (reason != TransferReason::kDisk && metadata != nullptr && last && Offer(*metadata, reason))
     ++begun;
   Tell(begun);
   return true;
 }
 
-bool Relief::Offer(raft::Group& group, TransferReason reason, const SuccessorRules& rules) {
+bool Relief::Offer(raft::Group& group, TransferReason reason) {
   if (group.status().role != raft::Role::kLeader) {
     tried_.erase(group.id());
     return false;
   }
   if (environment_.transfers.UnderWay(group.id())) return false;
-  const auto tried = tried_.find(group.id());
-  const Successor next = ChooseSuccessor(group.node().status(),
-                                         tried == tried_.end() ? kNoBroker : tried->second, rules);
-  if (!next.suited) return false;
-  if (environment_.transfers.Start(group.id(), next.broker, reason) != TransferAnswer::kStarted)
+  LeaderTransfers& transfers = environment_.transfers;
+  Impairment own = transfers.ImpairmentOf(transfers.fitness().own(), group.id());
+  // Any broker that can write is better than one that may be stopped.
+  if (reason == TransferReason::kDrain) own = std::max(own, Impairment::kNoWrites);
+  const BrokerId next = FindFitter(group, own);
+  if (next == kNoBroker || transfers.Start(group.id(), next, reason) != TransferAnswer::kStarted)
     return false;
-  tried_[group.id()] = next.broker;
+  tried_[group.id()] = next;
   return true;
+}
+
+BrokerId Relief::FindFitter(raft::Group& group, Impairment own) const {
+  if (own == Impairment::kNone) return kNoBroker;
+  const raft::NodeStatus status = group.node().status();
+  const auto tried = tried_.find(group.id());
+  for (const Impairment tolerated :
+       {Impairment::kNone, Impairment::kSlow, Impairment::kNoBucket, Impairment::kNoWrites}) {
+    if (tolerated >= own) break;
+    SuccessorRules rules = environment_.transfers.RulesFor(group.id(), tolerated);
+    // A broker that says nothing of its disk or of the bucket may have the same fault.
+    rules.suited = [this, own, others = std::move(rules.suited)](BrokerId broker) {
+      return others(broker) &&
+             environment_.groups.peers().RoomOf(broker) != raft::DiskRoom::kUnsaid &&
+             (own != Impairment::kNoBucket ||
+              environment_.transfers.fitness().CanUseBucket(broker));
+    };
+    const Successor next =
+        ChooseSuccessor(status, tried == tried_.end() ? kNoBroker : tried->second, rules);
+    if (next.suited) return next.broker;
+  }
+  return kNoBroker;
 }
 
 // One line for all that leave together.
@@ -81,10 +108,7 @@ void Relief::Tell(std::size_t begun) {
   if (begun > 0) {
     begun_ += begun;
   } else if (const std::size_t all = std::exchange(begun_, 0); all > 0) {
-    environment_.log.Info("{}: {} leaderships were offered to others",
-                          told_reason_ == TransferReason::kDisk
-                              ? "the disk is short of room, or the write of a segment hangs"
-                              : "this broker is to lead nothing, as its operator says",
+    environment_.log.Info("{}: {} leaderships were offered to others", CauseOfRelief(told_reason_),
                           all);
   }
 }

@@ -1,14 +1,14 @@
 // Relief: hands everything that this broker leads, coordinators included, to other brokers while
-// it should not lead: its disk is short of room and its partitions take no records, or its
-// operator drained it or takes it out of the cluster.
+// it should not lead: it is unfit (fitness.h), or its operator drained it or takes it out of the
+// cluster.
 //
 // On the worker's loop.
-// 1. Only a level voter takes over, on a broker that says that it can write and that needs no
-//    relief itself. If there is none, the partition stays; with a short disk it refuses its
+// 1. Only a level voter takes over, on a broker that is less impaired than this one, and the least
+//    impaired first. If there is none, the partition stays; with a short disk it refuses its
 //    producers until there is room somewhere.
 // 2. A replica that is elected here meanwhile hands over, too.
-// 3. A short disk does not move the metadata group, whose log is bounded. An operator's word does,
-//    once the partitions are gone: until then the controller stays the same.
+// 3. A short disk does not move the metadata group, whose log is bounded. Other reasons do, once
+//    the partitions are gone: until then the controller stays the same.
 // 4. Leaders come back by themselves (preferred_returns.h).
 #pragma once
 
@@ -31,8 +31,7 @@ class Relief {
     Log& log;
     raft::GroupManager& groups;
     LeaderTransfers& transfers;
-    std::function<bool()> disk_is_short;  // this broker's; also while a segment's write hangs
-    std::function<bool()> is_set_aside;   // by its operator
+    std::function<bool()> is_set_aside;  // by its operator
   };
 
   explicit Relief(Environment environment) : environment_(std::move(environment)) {}
@@ -49,7 +48,9 @@ class Relief {
   // True: the round is over.
   bool OfferSome(TransferReason reason);
   // Whether that was begun.
-  bool Offer(raft::Group& group, TransferReason reason, const SuccessorRules& rules);
+  bool Offer(raft::Group& group, TransferReason reason);
+  // kNoBroker: no voter is less impaired than `own`.
+  BrokerId FindFitter(raft::Group& group, Impairment own) const;
   void Tell(std::size_t begun);
 
   Environment environment_;

@@ -39,7 +39,7 @@ void ClusterMembership::OnTimer() {
   for (const auto& peer : environment_.groups.peers().All()) {
     bool fresh = peer.connected && peer.last_beat_ms >= 0 &&
                  std::chrono::milliseconds(peer.last_beat_ms) < metadata::Liveness::kLimit / 2;
-    if (fresh) environment_.service.Heard(peer.id);
+    if (fresh && !environment_.hangs(peer.id)) environment_.service.Heard(peer.id);
   }
   environment_.service.ProposeNextStep();
   auto live = environment_.service.Live();

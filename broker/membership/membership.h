@@ -30,6 +30,8 @@ class ClusterMembership final : public metadata::Observer {
     metadata::BrokerAbilities abilities;
     // A broker's address is (perhaps newly) known.
     std::function<void(BrokerId, const HostPort&)> peer_address;
+    // Its disk hangs, so it does not count as live although it is heard.
+    std::function<bool(BrokerId)> hangs = [](BrokerId) { return false; };
   };
 
   explicit ClusterMembership(Environment environment) : environment_(std::move(environment)) {}

@@ -6,6 +6,7 @@
 #include "base/steps.h"
 #include "broker/balance/balancer.h"
 #include "broker/bucket/bucket_parts.h"
+#include "broker/bucket/bucket_probe.h"
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
 #include "broker/kafka/rights/recent_rights.h"
@@ -27,6 +28,19 @@ void TellGroups(raft::GroupManager& groups, const metadata::Image& image) {
   groups.peers().SetMetadataIndex(image.applied.value);
   groups.peers().SetGeneration(image.generation);
   if (image.format_version >= metadata::kVersionOfTermIdentities) groups.DrawIdentities();
+}
+
+FitnessMonitor::Observe SymptomsOf(Broker& broker, const SegmentSink& segments) {
+  const auto probe = std::make_shared<BucketProbe>(broker.bucket_parts());
+  return [&broker, &segments, probe](bool test_bucket) {
+    const wal::JournalStatus journal = broker.journal().status();
+    Symptoms out{.journal_write_since = journal.write_since,
+                 .journal_writes = journal.commits,
+                 .segment_write_overdue = segments.Hangs() || broker.checkpointer().Hangs()};
+    if (const auto& space = broker.disk().space()) out.free_bytes = space->free_bytes;
+    probe->Observe(test_bucket, out);
+    return out;
+  };
 }
 
 }  // namespace
@@ -186,6 +200,7 @@ void Broker::Assemble(StoredState& stored) {
   }
   checkpointer_->Start();
   disk_.Start();
+  fitness_->Start(SymptomsOf(*this, *segment_sink_));
   news_->Start();
   started_ = true;
 }
@@ -328,6 +343,7 @@ std::string Broker::NotReadyReason() const {
   if (!started_) return "recovering from disk";
   if (decommissioned()) return metadata::DecommissionedText(config_.self.broker);
   if (std::string held = survivor_->WhyHeld(); !held.empty()) return held;
+  if (fitness_->own().Hangs()) return fitness_->WhyHanging(config_.self.broker);
   const auto with_peers = [this](std::string reason) {
     const std::string peers = UnreachedPeers();
     return peers.empty() ? reason : std::move(reason) + "; " + peers;

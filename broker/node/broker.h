@@ -32,6 +32,7 @@
 #include "broker/coordinator/group/group_coordinator.h"
 #include "broker/coordinator/group/report.h"
 #include "broker/kafka/request/services.h"
+#include "broker/leadership/fitness_monitor.h"
 #include "broker/leadership/hand_over.h"
 #include "broker/leadership/leadership.h"
 #include "broker/leadership/preferred_returns.h"
@@ -168,6 +169,7 @@ class Broker final : private metadata::Observer {
   Checkpointer& checkpointer() { return *checkpointer_; }
   metadata::ImagePtr Image() const { return machine_ ? machine_->image() : nullptr; }
   const LeaderTransfers& transfers() const { return *transfers_; }
+  const FitnessMonitor& fitness() const { return *fitness_; }
   const DiskReserve& disk() const { return disk_; }
   const Leadership& leadership() const { return *leadership_; }
   const ReplicaRepairs& repairs() const { return *repairs_; }
@@ -226,6 +228,7 @@ class Broker final : private metadata::Observer {
   std::unique_ptr<MetadataReplica> metadata_replica_;
   metadata::StateMachine* machine_ = nullptr;  // of metadata_replica_
   std::unique_ptr<PeerAdmission> peer_admission_;
+  std::unique_ptr<FitnessMonitor> fitness_;
   std::unique_ptr<Leadership> leadership_;
   std::unique_ptr<ControllerService> service_;
   std::unique_ptr<ReplacementInquiry> inquiry_;

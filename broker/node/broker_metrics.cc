@@ -26,6 +26,8 @@ constexpr MetricFamily kBuild{"kronika_build_info", MetricType::kGauge,
                               "Always 1; the labels say which program runs."};
 constexpr MetricFamily kGroups{"kronika_groups", MetricType::kGauge,
                                "Raft groups with a replica here, by its role."};
+constexpr MetricFamily kUnfit{"kronika_broker_unfit", MetricType::kGauge,
+                              "1 while this broker is unfit for the reason."};
 constexpr MetricFamily kGained{"kronika_leaderships_gained_total", MetricType::kCounter,
                                "Leaderships that replicas here gained, by how."};
 constexpr MetricFamily kHandedOver{"kronika_leaderships_handed_over_total", MetricType::kCounter,
@@ -190,13 +192,20 @@ void CollectLeaderships(admin::MetricsText& out, const raft::LeadershipCounters&
   out.Sample({{"by", "election"}}, static_cast<double>(gained.by_election));
   out.Sample({{"by", "transfer"}}, static_cast<double>(gained.by_transfer));
   out.Family(kHandedOver);
-  for (const auto reason : {TransferReason::kElection, TransferReason::kReturn,
-                            TransferReason::kStop, TransferReason::kDisk, TransferReason::kDrain}) {
+  for (const auto reason :
+       {TransferReason::kElection, TransferReason::kReturn, TransferReason::kStop,
+        TransferReason::kDisk, TransferReason::kDrain, TransferReason::kUnfit}) {
     out.Sample({{"why", Name(reason)}},
                static_cast<double>(transfers.completed[std::to_underlying(reason)]));
   }
   out.Counter("kronika_leadership_transfers_failed_total", transfers.failed,
               "Transfers of leadership from here that were given up.");
+}
+
+void CollectFitness(admin::MetricsText& out, UnfitReasons own) {
+  out.Family(kUnfit);
+  for (const UnfitReason reason : kUnfitReasons)
+    out.Sample({{"reason", Name(reason)}}, own.Has(reason) ? 1 : 0);
 }
 
 void CollectCompaction(admin::MetricsText& out, const CompactionCounters& counters) {
@@ -373,6 +382,7 @@ admin::HttpAnswer BrokerSource::Metrics() const {
               "Checkpoints of which a step failed.");
   CollectReplicas(out, *broker_);
   CollectLeaderships(out, broker_->groups().leaderships_gained(), broker_->transfers().counters());
+  CollectFitness(out, broker_->fitness().own());
   CollectInstalls(out, *broker_);
   if (const Balancer* balancer = broker_->balancer()) CollectBalancer(out, balancer->counters());
   CollectCoordinators(out, broker_->group_coordinator().counters());

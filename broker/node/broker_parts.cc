@@ -76,6 +76,8 @@ void Broker::MakeGroups(const StoredState& stored) {
       raft::ManagerEnvironment{seams_.loop, seams_.transport, *store_, seams_.rng, seams_.log},
       config_.self.broker, config_.groups);
   groups_->HoldAll();
+  fitness_ = std::make_unique<FitnessMonitor>(
+      FitnessMonitor::Environment{member_, seams_.log, *groups_, config_.self.broker});
   metadata_replica_ = std::make_unique<MetadataReplica>(
       MetadataReplica::Environment{
           {seams_.loop, seams_.kv, seams_.log},
@@ -108,7 +110,8 @@ void Broker::MakeController() {
         return raft::IsShort(broker == config_.self.broker ? disk_.room()
                                                            : groups_->peers().RoomOf(broker));
       },
-      config_.topic_defaults, seams_.objects != nullptr});
+      config_.topic_defaults, seams_.objects != nullptr,
+      [this](BrokerId broker) { return fitness_->Of(broker).any(); }});
   machine_->SetStatusHandler([this](const raft::NodeStatus& status) {
     service_->OnStatus(status);
     if (admin_) admin_->OnNews();
@@ -147,7 +150,8 @@ void Broker::MakeClusterParts() {
   creator_ = std::make_unique<TopicCreator>(seams_.loop, seams_.log, *admin_, settings_);
   membership_ = std::make_unique<ClusterMembership>(
       ClusterMembership::Environment{member_, seams_.log, *groups_, *controller_link_, *service_,
-                                     *leadership_, config_.self, Abilities(), hooks_.peer_address});
+                                     *leadership_, config_.self, Abilities(), hooks_.peer_address,
+                                     [this](BrokerId peer) { return fitness_->Of(peer).Hangs(); }});
   AskForBatchLimits(seams_, *groups_, peer_memory_);
   MakeJoiner();
   MakeCoordinators();
@@ -361,9 +365,14 @@ void Broker::MakeControllerCalls() {
 
 void Broker::MakeLeaderParts() {
   auto image = [this] { return machine_->image(); };
+  auto is_tiered = [this](GroupId group) {
+    Replica* replica = replicas_->FindGroup(group);
+    return replica != nullptr && replica->log().is_tiered();
+  };
   transfers_ = std::make_unique<LeaderTransfers>(LeaderTransfers::Environment{
       running_, *groups_, *leadership_, image, config_.self.broker,
-      std::chrono::milliseconds(settings_.replica_lag_max_ms) / groups_->options().tick});
+      std::chrono::milliseconds(settings_.replica_lag_max_ms) / groups_->options().tick, *fitness_,
+      is_tiered});
   transfers_->Serve();
   elections_ = std::make_unique<Elections>(Elections::Environment{
       seams_.loop, groups_->calls(), *leadership_, image, config_.self.broker, *transfers_});
@@ -391,15 +400,15 @@ void Broker::MakeLeaderParts() {
             return members && (!broker || members->ReplicaOf(*broker).valid());
           }});
   groups_->hooks().peer_lost = [this](BrokerId peer) {
+    fitness_->OnPeerLost(peer);
     transfers_->OnPeerLost(peer);
     returns_->OnPeerLost(peer);
   };
-  groups_->hooks().peer_disk = [this](BrokerId peer, raft::DiskRoom room) {
-    returns_->OnPeerDisk(peer, room);
+  groups_->hooks().peer_disk = [this](BrokerId peer, raft::DiskRoom) {
+    returns_->NoteFitness(peer);
   };
   relief_ = std::make_unique<Relief>(Relief::Environment{
       balancing_, seams_.log, *groups_, *transfers_,
-      [this] { return raft::IsShort(groups_->admission().disk_room()); },
       [this] { return !metadata::ShouldLead(*machine_->image(), config_.self.broker); }});
   relief_->Start();
 }

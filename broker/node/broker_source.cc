@@ -119,7 +119,8 @@ admin::Readiness BrokerSource::Ready() const {
 admin::Readiness BrokerSource::CaughtUp() const {
   // From then on only its own state counts, and not a quorum that others have ended.
   const bool settled = catch_up_ && catch_up_->awaited().empty() && !stopping_ &&
-                       !broker_->decommissioned() && broker_->survivor().WhyHeld().empty();
+                       !broker_->decommissioned() && broker_->survivor().WhyHeld().empty() &&
+                       !broker_->fitness().own().Hangs();
   if (settled) return {.ready = true};
   if (admin::Readiness now = Ready(); !now.ready) return now;
   if (!catch_up_) {

@@ -16,7 +16,9 @@ StopCheck::StopCheck(const Broker& asked, BrokerId stopping, const Quorum& quoru
   const auto settings = metadata::ResolveBrokerSettings(asked.config().broker_defaults);
   std::vector<BrokerId> in_sync;
   for (const QuorumMember& member : quorum.members) {
-    if (!member.heard) continue;
+    if (std::string why = asked.fitness().WhyHanging(member.broker); !why.empty())
+      hanging_[member.broker] = std::move(why);
+    if (!member.heard || hanging_.contains(member.broker)) continue;
     heard_.push_back(member.broker);
     if (member.voter && member.behind_ms <= settings.replica_lag_max_ms)
       in_sync.push_back(member.broker);
@@ -45,6 +47,7 @@ bool StopCheck::AreTooFew(const std::vector<raft::ReplicaId>& voters,
 
 bool StopCheck::Halts(const metadata::GroupMembers& members, const std::vector<BrokerId>& in_sync,
                       std::size_t replicas_min) {
+  if (asked_.fitness().Of(stopping_).Has(UnfitReason::kJournalHangs)) return false;
   return AreTooFew(members.voters, in_sync, replicas_min) ||
          (members.wish && AreTooFew(members.wish->voters, heard_, replicas_min));
 }
@@ -69,6 +72,9 @@ admin::HttpAnswer StopCheck::Write() {
   if (halted_.empty()) return {.body = fmt::format("broker {} can stop\n", stopping_.value)};
   std::string out = fmt::format("broker {} cannot stop without halting {}\n", stopping_.value,
                                 FirstNames(std::move(halted_)));
+  for (const auto& [id, why] : hanging_) {
+    if (missed_.erase(id.value) > 0) out += why + "\n";
+  }
   if (!missed_.empty())
     out += fmt::format("away or behind: broker {}; start it, and let it catch up\n",
                        fmt::join(missed_, ", "));

@@ -5,8 +5,10 @@
 //    hears and that are in sync; a partition also needs min.insync.replicas of them.
 // 2. A reassignment may end meanwhile, so as many of its new voters have to be heard.
 // 3. A partition that is lost does not count: no broker helps it.
+// 4. A broker whose disk hangs counts as away. If its journal does, it can always stop.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -38,6 +40,7 @@ class StopCheck final : public admin::LongAnswer {
   const Broker& asked_;
   const BrokerId stopping_;
   std::vector<BrokerId> heard_;
+  std::map<BrokerId, std::string> hanging_;  // with the advice
   PartitionWalk walk_;
   std::vector<std::string> halted_;
   std::set<std::int32_t> missed_;  // other voters of those, away or behind

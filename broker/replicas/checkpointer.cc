@@ -178,12 +178,13 @@ void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, raft::Group& gr
     if (!status) return GroupFailed(pass, id, std::move(status).error());
     GroupDone(pass, {});
   };
-  group.Checkpoint(scope_.Guard([this, pass, id,
-                                 applied](Result<raft::Group::Checkpointed> captured) {  // 2
+  auto store = scope_.Guard([this, pass, id,
+                             applied](Result<raft::Group::Checkpointed> captured) {  // 2
     if (!captured) return GroupFailed(pass, id, std::move(captured).error());
     pass->applied.emplace_back(id, captured->applied);
     environment_.kv.Apply(std::move(captured->batch), Durability::kBuffered, scope_.Guard(applied));
-  }));
+  });
+  group.Checkpoint(watchdog_.Watch<raft::Group::Checkpointed>(std::move(store)));
 }
 
 void Checkpointer::GroupFailed(const std::shared_ptr<Pass>& pass, GroupId id, Error error) {

@@ -19,6 +19,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/scope.h"
+#include "broker/replicas/write_watchdog.h"
 #include "raft/group_manager.h"
 #include "wal/journal/journal.h"
 
@@ -60,6 +61,8 @@ class Checkpointer {
   const CheckpointerCounters& counters() const { return counters_; }
   // A pass is under way.
   bool running() const { return running_; }
+  // The segments of one group have not become durable for a minute.
+  bool Hangs() const { return watchdog_.Hangs(); }
 
  private:
   struct Pass;
@@ -88,6 +91,7 @@ class Checkpointer {
   Instant not_before_;
   Instant due_;
   CheckpointerCounters counters_;
+  WriteWatchdog watchdog_{environment_.loop, std::chrono::minutes(1)};
   Scope scope_{environment_.loop};
 };
 

@@ -1,5 +1,5 @@
-// WriteWatchdog: knows whether the write of a run to its segment has not ended for ten seconds. No
-// checkpoint ends meanwhile, so the journal will fill (SAFETY B5).
+// WriteWatchdog: knows whether a write to segments has not ended in time. No checkpoint ends
+// meanwhile, so the journal will fill (SAFETY B5).
 //
 // On the worker's loop.
 #pragma once
@@ -20,7 +20,8 @@ class WriteWatchdog {
  public:
   static constexpr Duration kPatience = std::chrono::seconds(10);
 
-  explicit WriteWatchdog(const Loop& loop) : loop_(loop) {}
+  explicit WriteWatchdog(const Loop& loop, Duration patience = kPatience)
+      : loop_(loop), patience_(patience) {}
 
   // A write begins. It counts until the completion that is returned is destroyed.
   template <class T>
@@ -34,12 +35,13 @@ class WriteWatchdog {
   bool Hangs() const {
     return std::ranges::any_of(began_, [this](const auto& each) {
       const auto began = each.lock();
-      return began && loop_.Now() - *began > kPatience;
+      return began && loop_.Now() - *began > patience_;
     });
   }
 
  private:
   const Loop& loop_;
+  const Duration patience_;
   std::vector<std::weak_ptr<const Instant>> began_;
 };
 

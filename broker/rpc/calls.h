@@ -74,6 +74,7 @@ enum class CallKind : std::uint32_t {
   kChangeShares = 51,      // resets and deletions, from the coordinator to the partitions' leader
   kDescribeShares = 52,    // the same way
   kWriteDeadLetters = 53,  // from a partition's leader to that of the dead-letter topic
+  kFitness = 59,           // FitnessReport of controller.proto → the same; any broker answers
   kLoadReport = 60,        // nothing → LoadReport of controller.proto; any broker answers
   kStorageReport = 61,     // nothing → StorageReport of controller.proto; the same
   kClockDoubt = 70,        // nothing → i64 milliseconds; see replicas/clock_watch.h
@@ -86,7 +87,7 @@ enum class TransferAnswer : std::uint8_t {
   kBusy = 1,          // not now: it may be asked again
   kNotLeader = 2,     // it does not lead the partition
   kNotAvailable = 3,  // the preferred replica is not in sync, or its broker is down, stopping, or
-                      // short of disk
+                      // unfit
 };
 
 // A call that a broker makes for one of its clients.

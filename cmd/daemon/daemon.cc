@@ -338,10 +338,10 @@ void Daemon::ServeWhenReady() {
 }
 
 // What a held broker knows of leaders and topics stands still, and would keep clients from asking
-// the brokers that go on.
+// the brokers that go on. The same goes for one whose disk hangs.
 void Daemon::ServeUntilHeld() {
   if (stopping_) return;
-  if (broker_->survivor().WhyHeld().empty()) {
+  if (broker_->survivor().WhyHeld().empty() && !broker_->fitness().own().Hangs()) {
     loop_.RunAfterPeriod(kHeldInterval, [this] { ServeUntilHeld(); });
     return;
   }

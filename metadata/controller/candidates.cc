@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/contains.h"
 #include "metadata/controller/broker_states.h"
 
 namespace kronika::metadata {
@@ -20,7 +21,8 @@ Candidates CandidatesFor(const ControllerView& view) {
     out.brokers.push_back({.id = id,
                            .rack = broker.rack,
                            .live = std::ranges::find(view.live, id) != view.live.end(),
-                           .drained = broker.state == BrokerState::kDrained});
+                           .drained = broker.state == BrokerState::kDrained,
+                           .unfit = Contains(view.unfit, id)});
   }
   return out;
 }

@@ -36,8 +36,8 @@ class TopicPlacer {
     // The topic's own evenness first: a broker that just joined must not lead all of the next
     // topic.
     return Least([&](const PlacementBroker& broker) {
-      return std::tuple(Standing(broker), topic_[broker.id].leaders, load_[broker.id].leaders,
-                        load_[broker.id].replicas, broker.id);
+      return std::tuple(Standing(broker), broker.unfit, topic_[broker.id].leaders,
+                        load_[broker.id].leaders, load_[broker.id].replicas, broker.id);
     });
   }
 
@@ -46,7 +46,7 @@ class TopicPlacer {
     // overall load, so that what a dead leader led is spread over all.
     return Least([&](const PlacementBroker& broker) {
       const bool taken = std::ranges::find(chosen, &broker) != chosen.end();
-      return std::tuple(taken, Standing(broker), SharedRacks(chosen, broker),
+      return std::tuple(taken, Standing(broker), SharedRacks(chosen, broker), broker.unfit,
                         topic_[broker.id].replicas, successors_[{chosen.front()->id, broker.id}],
                         load_[broker.id].replicas, broker.id);
     });

@@ -7,6 +7,7 @@
 // 3. A broker that is not alive gets a replica only where there are fewer living brokers than
 //    replicas, and never the first one. So does one that is drained, but for the dead, which come
 //    after it.
+// 4. An unfit broker gets a replica only where the racks or the number of replicas need it.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +27,7 @@ struct PlacementBroker {
   std::string rack;  // empty = a rack of its own
   bool live = false;
   bool drained = false;
+  bool unfit = false;
 };
 
 // How much two brokers are likely to fail together; 0: not at all. A rack may be written as

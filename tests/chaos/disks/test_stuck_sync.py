@@ -6,6 +6,7 @@ is done, and producers go on. The planted bug beats-over-a-hanging-disk is caugh
 
 import sys
 import time
+import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
@@ -13,7 +14,8 @@ import bounds  # noqa: E402
 import clients  # noqa: E402
 import results  # noqa: E402
 from chaos import ChaosTest, now_ms  # noqa: E402
-from process import Process, wait_for  # noqa: E402
+from cluster import LONG_FORM  # noqa: E402
+from process import Process, run, wait_for  # noqa: E402
 
 DELAY_SECONDS = 5.0
 # Two seconds of patience, and the time of an election.
@@ -74,6 +76,46 @@ class StuckSync(ChaosTest):
         self.wait_in_sync(topic)
         self.assert_load_is_well(load.finish())
         self.assert_everything_is_there(load, load.acks, range(self.BROKERS), "a hanging segment")
+
+    def unfit(self, broker, reason):
+        return f'kronika_broker_unfit{{reason="{reason}"}} 1' in self.cluster.get(broker, "/metrics")
+
+    def probe(self, broker, path):
+        return run(["curl", "-s", f"http://127.0.0.1:{self.cluster.admin_port(broker)}{path}"]).stdout
+
+    @unittest.skipUnless(LONG_FORM, "only in the long form: it takes 40 s")
+    def test_a_slow_leader_hands_over(self):
+        topic = self.create("slow", 1)
+        load = self.load(topic, 1, bytes_per_second=10_000)
+        victim = self.partitions(topic)[0][1] - 1
+        tracer = self.hang_syncs(victim, 0.8)
+        wait_for(lambda: self.unfit(victim, "slow_disk") and self.partitions(topic)[0][1] not in (-1, victim + 1), 30,
+                 "another broker leads")
+        self.assertTrue(self.cluster.ready(victim))
+        tracer.stop()
+        wait_for(lambda: not self.unfit(victim, "slow_disk"), 60, "the broker is fit again")
+        self.assert_load_is_well(load.finish())
+
+    @unittest.skipUnless(LONG_FORM, "only in the long form: it takes 30 s")
+    def test_a_broker_whose_journal_hangs_is_away_until_the_write_ends(self):
+        topic = self.create("hung")
+        wait_for(lambda: self.probe(2, "/readyz/replicas").startswith("ok"), 30, "broker 3 has caught up")
+        load = self.load(topic, bytes_per_second=10_000)
+        tracer = self.hang_syncs(2, 600)
+        for path in ("/readyz", "/readyz/replicas"):
+            wait_for(lambda path=path: "its journal hangs" in self.probe(2, path), 40, f"{path} fails")
+        wait_for(lambda: self.cluster.metric(0, "kronika_brokers_listed") == 2, 20, "broker 3 is not listed")
+        self.assertNotEqual(0, run(["kcat", "-L", "-m", "1", "-b", self.at(2)], check=False).returncode)
+        admin = ("--admin", f"127.0.0.1:{self.cluster.admin_port(0)}")
+        refused = self.cluster.command("broker", "can-stop", "2", *admin, check=False)
+        self.assertIn("its journal hangs", refused.stdout + refused.stderr)
+        self.assertNotIn("let it catch up", refused.stdout + refused.stderr)
+        self.cluster.command("broker", "can-stop", "3", *admin)
+        tracer.stop()
+        self.wait_until_ready(2)
+        self.wait_in_sync(topic)
+        load.finish()
+        self.assert_everything_is_there(load, load.acks, range(self.BROKERS), "a hanging journal")
 
 
 if __name__ == "__main__":

@@ -24,7 +24,7 @@ kronika_test(unit_broker_cluster LAYER unit
     membership/exclusion_test.cc ${planted} controller/replacement_check_test.cc replicas/replica_repairs_test.cc
     admin/cluster_news_test.cc controller/addition_check_test.cc controller/absence_check_test.cc membership/joiner_test.cc
     leadership/leadership_test.cc membership/freshness_test.cc replicas/discards_test.cc leadership/leader_wait_test.cc
-    leadership/new_groups_test.cc
+    leadership/new_groups_test.cc leadership/fitness_test.cc
     membership/peer_batch_limits_test.cc membership/broker_lifecycle_test.cc membership/metadata_replica_test.cc
     membership/peer_admission_test.cc rpc/calls_test.cc
   DEPS kronika_group kronika_membership kronika_replicas kronika_broker_admin kronika_broker_partition kronika_fake_log_store kronika_fakes

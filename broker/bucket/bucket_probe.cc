@@ -1,0 +1,57 @@
+// See bucket_probe.h.
+#include "broker/bucket/bucket_probe.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string_view>
+#include <utility>
+
+namespace kronika::broker {
+namespace {
+
+constexpr Duration kProbePeriod = std::chrono::seconds(5);
+
+}  // namespace
+
+void BucketProbe::Observe(bool wanted, Symptoms& symptoms) {
+  // The cluster has no bucket, or has not begun to use it.
+  if (parts_.environment.image()->ownership.marks.empty()) return;
+  if (!parts_.owner || !parts_.tiering) {
+    symptoms.bucket_problem = "its node file has no storage_url";
+    return;
+  }
+  if (scope_.Now() >= next_request_) {
+    const TierCounters& counters = parts_.tiering->counters();
+    const std::uint64_t errors = counters.upload_errors + counters.read_errors;
+    const bool new_errors = std::exchange(errors_seen_, errors) != errors;
+    if (waiting_) {
+      if (failure_.empty()) failure_ = "the store does not answer";
+    } else if (wanted || new_errors || !parts_.owner->problem().empty() || !Problem().empty()) {
+      SendRequest();
+    }
+  }
+  symptoms.bucket_problem = Problem();
+  std::ranges::replace(symptoms.bucket_problem, '\n', ' ');
+  if (scope_.Now() < works_until_) symptoms.bucket = BucketAccess::kWorks;
+  if (!failure_.empty()) symptoms.bucket = BucketAccess::kFails;
+}
+
+std::string BucketProbe::Problem() const {
+  if (!failure_.empty() || !parts_.owner || !parts_.tiering) return failure_;
+  const std::string_view why = parts_.owner->WhyNoUploads();
+  return std::string(why);
+}
+
+void BucketProbe::SendRequest() {
+  waiting_ = true;
+  next_request_ = scope_.Now() + kProbePeriod;
+  parts_.environment.store->List(
+      {.prefix = parts_.environment.image()->cluster.ToString() + "/probe/", .keys_max = 1},
+      scope_.Guard([this](const Result<ObjectPage>& page) {
+        waiting_ = false;
+        failure_ = page ? "" : page.error().Describe();
+        if (page) works_until_ = scope_.Now() + 2 * kProbePeriod;
+      }));
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,173 @@
+// See fitness.h.
+#include "broker/leadership/fitness.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstddef>
+
+namespace kronika::broker {
+namespace {
+
+constexpr Duration kSymptomLasts = std::chrono::seconds(5);
+constexpr Duration kJournalOverdue = std::chrono::seconds(10);
+constexpr Duration kJournalRecovered = std::chrono::seconds(2);
+
+// File systems refuse writes some time before they report no free byte.
+constexpr std::uint64_t kFullBelowBytes = 1 << 20;
+constexpr std::uint64_t kMayBeFullBelowBytes = 64 << 20;
+
+constexpr std::size_t kWriteSamplesMax = 60;
+constexpr Duration kWriteSampleLife = std::chrono::minutes(1);
+constexpr Duration kLongWriteAge = std::chrono::milliseconds(100);
+constexpr std::size_t kLongSamplesMin = 20;
+constexpr std::size_t kWritesMin = 3;
+
+constexpr Duration kBucketPatience = std::chrono::seconds(10);
+// After an outage each broker finds the store again at its own next retry.
+constexpr Duration kBucketPatienceAfterOutage = std::chrono::seconds(90);
+// A broker that leads nothing uploads nothing, and so cannot tell that its uploads would still
+// fail. Without this time a bucket that refuses all uploads would send leaderships round in circles.
+constexpr Duration kBucketDoubt = std::chrono::minutes(10);
+
+}  // namespace
+
+std::string_view Name(UnfitReason reason) {
+  switch (reason) {
+    case UnfitReason::kSlowDisk:
+      return "slow_disk";
+    case UnfitReason::kNoBucket:
+      return "no_bucket";
+    case UnfitReason::kShortDisk:
+      return "short_disk";
+    case UnfitReason::kSegmentsHang:
+      return "hanging_segments";
+    case UnfitReason::kJournalHangs:
+      return "hanging_journal";
+  }
+  std::unreachable();
+}
+
+Impairment UnfitReasons::ImpairmentOf(bool tiered) const {
+  if (Hangs()) return Impairment::kNoClients;
+  if (Has(UnfitReason::kShortDisk)) return Impairment::kNoWrites;
+  if (tiered && Has(UnfitReason::kNoBucket)) return Impairment::kNoBucket;
+  return Has(UnfitReason::kSlowDisk) ? Impairment::kSlow : Impairment::kNone;
+}
+
+std::string DescribeUnfit(BrokerId broker, UnfitReason reason, const FitnessReport& report) {
+  switch (reason) {
+    case UnfitReason::kSlowDisk:
+      return fmt::format(
+          "broker {0} has a slow disk: its journal writes take about {1} ms, far longer than the "
+          "other brokers'; check the disk, or run `kronika broker decommission {0}`",
+          broker.value, report.write_time.value_or(Duration()) / std::chrono::milliseconds(1));
+    case UnfitReason::kNoBucket:
+      return fmt::format(
+          "broker {} cannot use the bucket while other brokers can: {}; run `kronika storage "
+          "status`",
+          broker.value, report.bucket_problem);
+    case UnfitReason::kShortDisk:
+      return fmt::format(
+          "broker {} is short of disk space; free some, or run `kronika topic alter TOPIC -c "
+          "retention.bytes=N`",
+          broker.value);
+    case UnfitReason::kSegmentsHang:
+    case UnfitReason::kJournalHangs:
+      return fmt::format(
+          "broker {0} serves no clients because the write of {1} hangs; check its disk, and run "
+          "`kronika broker can-stop {0}` at another broker before you restart it",
+          broker.value, reason == UnfitReason::kJournalHangs ? "its journal" : "a segment");
+  }
+  std::unreachable();
+}
+
+bool FitnessJudge::Debounced::Update(bool condition) {
+  differs_for = condition == on ? Duration() : differs_for + kPeriod;
+  if (differs_for >= kSymptomLasts) *this = {.on = condition};
+  return on;
+}
+
+void FitnessJudge::AddSample(const Symptoms& own, const FitnessReports& peers, Instant now) {
+  MeasureWrites(own, now);
+  JudgeDisk(own, peers, now);
+  JudgeBucket(own, peers, now);
+}
+
+bool FitnessJudge::HasSymptoms() const {
+  return report_.reasons.any() || writes_are_long_ || !report_.bucket_problem.empty();
+}
+
+void FitnessJudge::MeasureWrites(const Symptoms& own, Instant now) {
+  // A late sample would measure the processor, not the disk.
+  const bool on_time = now - std::exchange(sampled_at_, now) < 2 * kPeriod;
+  const bool wrote = std::exchange(journal_writes_, own.journal_writes) != own.journal_writes;
+  if (on_time && (wrote || own.journal_write_since))
+    writes_.push_back({now, now - own.journal_write_since.value_or(now), own.journal_writes});
+  while (!writes_.empty() &&
+         (writes_.size() > kWriteSamplesMax || now - writes_.front().at > kWriteSampleLife))
+    writes_.pop_front();
+
+  Duration ages{};
+  std::size_t long_samples = 0, long_writes = 0;
+  std::uint64_t last_long = UINT64_MAX;
+  for (const WriteSample& sample : writes_) {
+    ages += sample.age;
+    if (sample.age < kLongWriteAge) continue;
+    ++long_samples;
+    if (std::exchange(last_long, sample.write) != sample.write) ++long_writes;
+  }
+  writes_are_long_ = slow_.on ? long_samples >= kLongSamplesMin / 2
+                              : long_samples >= std::max(kLongSamplesMin, writes_.size() / 2) &&
+                                    long_writes >= kWritesMin;
+  report_.write_time.reset();
+  // On average a sample meets a write in its middle.
+  if (writes_.size() >= kWritesMin) report_.write_time = 2 * ages / std::ssize(writes_);
+}
+
+bool FitnessJudge::IsSlowerThanMost(const FitnessReports& peers) const {
+  if (!writes_are_long_ || !report_.write_time) return false;
+  const int factor = slow_.on ? 2 : 5;
+  int votes = 0;
+  for (const auto& [id, peer] : peers) {
+    if (peer.write_time && !peer.reasons.Hangs())
+      votes += factor * *peer.write_time < *report_.write_time ? 1 : -1;
+  }
+  return votes > 0;
+}
+
+void FitnessJudge::JudgeDisk(const Symptoms& own, const FitnessReports& peers, Instant now) {
+  UnfitReasons& reasons = report_.reasons;
+  const bool journal_overdue = now - own.journal_write_since.value_or(now) >
+                               (journal_hangs_.on ? kJournalRecovered : kJournalOverdue);
+  std::uint64_t needed_bytes = kFullBelowBytes * (reasons.Has(UnfitReason::kShortDisk) ? 2 : 1);
+  if (journal_overdue || own.segment_write_overdue) needed_bytes = kMayBeFullBelowBytes;
+  const bool full = own.free_bytes < needed_bytes;
+  reasons.Set(UnfitReason::kShortDisk, full);
+  reasons.Set(UnfitReason::kJournalHangs, journal_hangs_.Update(journal_overdue && !full));
+  reasons.Set(UnfitReason::kSegmentsHang,
+              segments_hang_.Update(own.segment_write_overdue && !full));
+  reasons.Set(UnfitReason::kSlowDisk, slow_.Update(IsSlowerThanMost(peers)));
+}
+
+void FitnessJudge::JudgeBucket(const Symptoms& own, const FitnessReports& peers, Instant now) {
+  const auto a_peer = [&](BucketAccess access) {
+    return std::ranges::any_of(peers,
+                               [&](const auto& peer) { return peer.second.bucket == access; });
+  };
+  const bool has_problem = !own.bucket_problem.empty();
+  const bool alone = has_problem && a_peer(BucketAccess::kWorks);
+  alone_without_bucket_ = alone ? alone_without_bucket_ + kPeriod : Duration();
+  outage_was_shared_ =
+      has_problem && (outage_was_shared_ || (!alone && a_peer(BucketAccess::kFails)));
+  const bool unfit =
+      alone_without_bucket_ >= (outage_was_shared_ ? kBucketPatienceAfterOutage : kBucketPatience);
+  if (unfit && own.bucket == BucketAccess::kWorks) bucket_doubted_until_ = now + kBucketDoubt;
+  const bool doubted = has_problem || now < bucket_doubted_until_;
+  report_.reasons.Set(UnfitReason::kNoBucket, unfit);
+  report_.bucket_problem = own.bucket_problem;
+  report_.bucket =
+      doubted && own.bucket == BucketAccess::kWorks ? BucketAccess::kUnknown : own.bucket;
+}
+
+}  // namespace kronika::broker

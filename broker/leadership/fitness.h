@@ -1,0 +1,119 @@
+// FitnessJudge: decides whether this broker is unfit for a part of its work, and why. It compares
+// the broker's own symptoms with what its peers report, since a fault that all have is no reason
+// to move anything.
+//
+// Pure: time is passed in. Source: decision 0058. No safety property rests on it.
+// 1. Durations are counted in samples, so a process that was paused finds nothing overdue.
+// 2. A write that is overdue on a full disk waits for room: the disk is short, and does not hang.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/ids.h"
+#include "base/loop.h"
+
+namespace kronika::broker {
+
+// The numbers travel between brokers.
+enum class UnfitReason : std::uint8_t {
+  kSlowDisk = 0,
+  kNoBucket = 1,
+  kShortDisk = 2,
+  kSegmentsHang = 3,
+  kJournalHangs = 4,
+};
+inline constexpr std::array kUnfitReasons = {UnfitReason::kSlowDisk, UnfitReason::kNoBucket,
+                                             UnfitReason::kShortDisk, UnfitReason::kSegmentsHang,
+                                             UnfitReason::kJournalHangs};
+std::string_view Name(UnfitReason reason);
+
+// What a partition suffers under a leader, from the least to the worst.
+enum class Impairment : std::uint8_t { kNone, kSlow, kNoBucket, kNoWrites, kNoClients };
+
+struct UnfitReasons {
+  std::uint32_t bits = 0;
+
+  bool any() const { return bits != 0; }
+  bool Has(UnfitReason reason) const { return (bits & BitOf(reason)) != 0; }
+  bool Hangs() const { return Has(UnfitReason::kSegmentsHang) || Has(UnfitReason::kJournalHangs); }
+  void Set(UnfitReason reason, bool on) {
+    bits = on ? bits | BitOf(reason) : bits & ~BitOf(reason);
+  }
+  Impairment ImpairmentOf(bool tiered) const;
+  static std::uint32_t BitOf(UnfitReason reason) { return 1U << std::to_underlying(reason); }
+};
+
+// The result of a recent request to the store. The numbers travel between brokers.
+enum class BucketAccess : std::uint8_t { kUnknown = 0, kWorks = 1, kFails = 2 };
+
+// What a broker observes of itself at one moment.
+struct Symptoms {
+  std::optional<Instant> journal_write_since = {};  // none: no write is under way
+  std::uint64_t journal_writes = 0;                 // completed
+  bool segment_write_overdue = false;
+  std::uint64_t free_bytes = UINT64_MAX;
+  std::string bucket_problem = {};  // empty: none
+  BucketAccess bucket = BucketAccess::kUnknown;
+};
+
+// What a broker tells its peers.
+struct FitnessReport {
+  UnfitReasons reasons = {};
+  std::optional<Duration> write_time = {};  // of the journal; none: it wrote too little lately
+  std::string bucket_problem = {};
+  BucketAccess bucket = BucketAccess::kUnknown;
+};
+using FitnessReports = std::map<BrokerId, FitnessReport>;
+
+// One line for an operator, with the cause and the next command.
+std::string DescribeUnfit(BrokerId broker, UnfitReason reason, const FitnessReport& report);
+
+class FitnessJudge {
+ public:
+  static constexpr Duration kPeriod = std::chrono::milliseconds(250);
+
+  // Once every kPeriod.
+  void AddSample(const Symptoms& own, const FitnessReports& peers, Instant now);
+  const FitnessReport& report() const { return report_; }
+  // The broker is unfit, or needs its peers' reports to tell.
+  bool HasSymptoms() const;
+
+ private:
+  // Of a moment at which the journal was in use.
+  struct WriteSample {
+    Instant at;
+    Duration age;  // of the write under way
+    std::uint64_t write = 0;
+  };
+  // Follows a condition once that has lasted for some seconds.
+  struct Debounced {
+    bool on = false;
+    Duration differs_for{};
+    bool Update(bool condition);
+  };
+
+  void MeasureWrites(const Symptoms& own, Instant now);
+  bool IsSlowerThanMost(const FitnessReports& peers) const;
+  void JudgeDisk(const Symptoms& own, const FitnessReports& peers, Instant now);
+  void JudgeBucket(const Symptoms& own, const FitnessReports& peers, Instant now);
+
+  FitnessReport report_;
+  Instant sampled_at_;
+  std::uint64_t journal_writes_ = 0;
+  std::deque<WriteSample> writes_;
+  bool writes_are_long_ = false;
+  Debounced slow_, journal_hangs_, segments_hang_;
+  Duration alone_without_bucket_{};
+  bool outage_was_shared_ = false;
+  Instant bucket_doubted_until_;
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,131 @@
+// See fitness_monitor.h.
+#include "broker/leadership/fitness_monitor.h"
+
+#include <algorithm>
+#include <set>
+
+#include "broker/rpc/calls.h"
+#include "proto/controller.pb.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr std::uint32_t kFitnessKind = std::to_underlying(CallKind::kFitness);
+constexpr Duration kExchangePeriod = std::chrono::seconds(1);
+constexpr Duration kExchangeTimeout = std::chrono::seconds(3);
+constexpr Duration kReportLife = std::chrono::seconds(10);
+
+}  // namespace
+
+void FitnessMonitor::Start(Observe observe) {
+  observe_ = std::move(observe);
+  environment_.groups.calls().SetHandler(
+      kFitnessKind, scope_.Guard([this](BrokerId from, const raft::Call& call, Done<Slice> answer) {
+        TakeReport(from, call.payload);
+        answer(EncodeReport());
+      }));
+  scope_.RunAfterPeriod(FitnessJudge::kPeriod, [this] { Sample(); });
+}
+
+const FitnessReport& FitnessMonitor::ReportOf(BrokerId broker) const {
+  if (broker == environment_.self) return judge_.report();
+  const auto found = peers_.find(broker);
+  return found == peers_.end() ? no_report_ : found->second;
+}
+
+UnfitReasons FitnessMonitor::Of(BrokerId broker) const {
+  UnfitReasons out = ReportOf(broker).reasons;
+  const raft::DiskRoom room = broker == environment_.self
+                                  ? environment_.groups.admission().disk_room()
+                                  : environment_.groups.peers().RoomOf(broker);
+  // Frames call a disk short while a segment hangs, too: earlier releases know no other reason.
+  if (raft::IsShort(room) && !out.Hangs()) out.Set(UnfitReason::kShortDisk, true);
+  return out;
+}
+
+std::string FitnessMonitor::WhyHanging(BrokerId broker) const {
+  const FitnessReport& report = ReportOf(broker);
+  for (const UnfitReason reason : {UnfitReason::kJournalHangs, UnfitReason::kSegmentsHang}) {
+    if (report.reasons.Has(reason)) return DescribeUnfit(broker, reason, report);
+  }
+  return "";
+}
+
+std::vector<UnfitBroker> FitnessMonitor::Unfit() const {
+  std::set<BrokerId> brokers = {environment_.self};
+  for (const auto& peer : environment_.groups.peers().All()) brokers.insert(peer.id);
+  std::vector<UnfitBroker> out;
+  for (const BrokerId id : brokers) {
+    for (const UnfitReason reason : kUnfitReasons) {
+      if (Of(id).Has(reason)) out.push_back({id, reason, DescribeUnfit(id, reason, ReportOf(id))});
+    }
+  }
+  return out;
+}
+
+void FitnessMonitor::Sample() {
+  scope_.RunAfterPeriod(FitnessJudge::kPeriod, [this] { Sample(); });
+  for (auto& [id, age] : report_ages_) {
+    age += FitnessJudge::kPeriod;
+    if (age > kReportLife) peers_.erase(id);
+  }
+  const bool test_bucket = std::ranges::any_of(
+      peers_, [](const auto& peer) { return !peer.second.bucket_problem.empty(); });
+  const Instant now = scope_.Now();
+  const UnfitReasons before = judge_.report().reasons;
+  judge_.AddSample(observe_(test_bucket), peers_, now);
+  LogChanges(before);
+  // It goes on for a moment, so that the peers hear of the recovery.
+  if (judge_.HasSymptoms()) exchange_until_ = now + 2 * kExchangePeriod;
+  const bool changed = before.bits != judge_.report().reasons.bits;
+  if (changed || (now < exchange_until_ && now >= exchange_at_)) ExchangeReports();
+}
+
+void FitnessMonitor::LogChanges(UnfitReasons before) {
+  const FitnessReport& report = judge_.report();
+  for (const UnfitReason reason : kUnfitReasons) {
+    if (before.Has(reason) == report.reasons.Has(reason)) continue;
+    if (before.Has(reason)) {
+      environment_.log.Info("this broker is no longer unfit for the reason {}", Name(reason));
+    } else {
+      environment_.log.Warn("{}", DescribeUnfit(environment_.self, reason, report));
+    }
+  }
+}
+
+void FitnessMonitor::ExchangeReports() {
+  exchange_at_ = scope_.Now() + kExchangePeriod;
+  const Slice report = EncodeReport();
+  for (const auto& peer : environment_.groups.peers().All()) {
+    if (!peer.connected) continue;
+    auto take = scope_.Guard([this, id = peer.id](const Result<Slice>& answer) {
+      if (answer) TakeReport(id, *answer);
+    });
+    environment_.groups.calls().Start(peer.id, kFitnessKind, report, kExchangeTimeout,
+                                      std::move(take));
+  }
+}
+
+Slice FitnessMonitor::EncodeReport() const {
+  const FitnessReport& report = judge_.report();
+  wire::FitnessReport out;
+  out.set_reasons(report.reasons.bits);
+  if (report.write_time)
+    out.set_write_ms(static_cast<std::uint32_t>(*report.write_time / std::chrono::milliseconds(1)));
+  out.set_bucket_problem(report.bucket_problem);
+  out.set_bucket_access(std::to_underlying(report.bucket));
+  return Slice::CopyOf(EncodePayload(out));
+}
+
+void FitnessMonitor::TakeReport(BrokerId peer, const Slice& payload) {
+  const auto in = DecodePayload<wire::FitnessReport>(payload.bytes());
+  if (!in) return;
+  FitnessReport report{.reasons = {in->reasons()}, .bucket_problem = in->bucket_problem()};
+  if (in->has_write_ms()) report.write_time = std::chrono::milliseconds(in->write_ms());
+  if (in->bucket_access() <= std::to_underlying(BucketAccess::kFails))
+    report.bucket = static_cast<BucketAccess>(in->bucket_access());
+  peers_[peer] = std::move(report);
+  report_ages_[peer] = {};
+}
+
+}  // namespace kronika::broker
