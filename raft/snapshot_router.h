@@ -2,6 +2,8 @@
 // the chunks and answers of snapshot/installs.h over the links to the peers. On the manager's loop.
 #pragma once
 
+#include <string>
+
 #include "raft/move_limit.h"
 #include "raft/peer_table.h"
 #include "raft/snapshot/install_receiver.h"
@@ -16,6 +18,7 @@ class SnapshotRouter {
 
   const InstallCounters& installs() const { return counters_; }
   std::vector<CatchUp> CatchUps() const { return sender_.CatchUps(); }
+  std::string WhyFailing(GroupId id, ReplicaId to) const { return sender_.WhyFailing(id, to); }
   void SetCatchUpRate(std::int64_t rate) { sender_.SetRate(rate); }
   void SetLowPriority(GroupId group, bool low) { sender_.SetLowPriority(group, low); }
   // Of what goes to learners of partitions.

@@ -39,6 +39,7 @@ struct Balancer::Round {
   LoadReports::Encoded reports;
   std::shared_ptr<metadata::BalancePlan> plan;
   std::string text;
+  std::vector<BalanceWarning> warnings;
   std::size_t moves_left = 0;
 
   // In the background. What is large is freed here, too.
@@ -48,6 +49,7 @@ struct Balancer::Round {
     const CopyProgress progress = LoadReports::Decode(reports, facts);
     plan = std::make_shared<metadata::BalancePlan>(metadata::PlanBalance(facts));
     if (!askers.empty()) text = PlanText(facts, *plan, progress);
+    warnings = WarningsOf(facts, *plan);
     facts.bytes.clear();
     moves_left = plan->under_way.size() + plan->ready;
     if (plan->ready > kMovesKeptMax)
@@ -98,12 +100,15 @@ bool Balancer::IsFresh(const metadata::ControllerView& view) const {
 
 void Balancer::Observe(const metadata::ControllerView& view) {
   const bool other_mode = std::exchange(mode_, view.image.balance_mode) != view.image.balance_mode;
-  if (presence_.Observe(view.image, view.live, scope_.Now()) || other_mode) EndPlan();
+  const bool other_fitness = std::exchange(unfit_, view.unfit) != view.unfit;
+  if (presence_.Observe(view.image, view.live, scope_.Now()) || other_mode || other_fitness)
+    EndPlan();
 }
 
 void Balancer::EndPlan() {
   ++plans_ended_;
   counters_.plan = {};
+  warnings_.clear();
   schedule_.reset();
   planned_at_.reset();
   service_.SetReplaced({});
@@ -115,11 +120,15 @@ void Balancer::BeginRound(const metadata::ControllerView& view) {
   round->facts = {.image = image_(), .settings = view.settings};
   presence_.Tell(round->facts, scope_.Now());
   if (view.live.empty() || (askers_.empty() && !MayMove(round->facts))) {
+    warnings_.clear();
     counters_.plan = {.waits = mode_ != metadata::BalanceMode::kOff};
     return;
   }
   while (!resting_.empty() && resting_.front().first <= scope_.Now()) resting_.pop_front();
   for (const auto& [until, group] : resting_) round->facts.resting.insert(group);
+  std::erase_if(set_aside_, [&](const auto& each) { return each.second.retry_at <= scope_.Now(); });
+  for (const auto& [group, failed] : set_aside_) round->facts.set_aside[group] = failed.why;
+  round->facts.unfit.insert(view.unfit.begin(), view.unfit.end());
   round->plans_ended = plans_ended_;
   round->askers = std::exchange(askers_, {});
   round->began = scope_.Now();
@@ -137,6 +146,8 @@ void Balancer::EndRound(Round& round) {
     planned_at_ = scope_.Now();
     service_.SetReplaced(round.plan->replaced);
     LogChanges(*round.plan);
+    SetAsideFailedMoves(round);
+    warnings_ = std::move(round.warnings);
     counters_.plan = {.moves_left = round.moves_left,
                       .obstacles = round.plan->obstacles.size(),
                       .waits = mode_ != metadata::BalanceMode::kOff && !round.plan->waits.empty()};
@@ -144,6 +155,20 @@ void Balancer::EndRound(Round& round) {
     ProposeMoves();
   }
   for (auto& done : std::exchange(round.askers, {})) done(round.text);
+}
+
+void Balancer::SetAsideFailedMoves(const Round& round) {
+  constexpr int kSettlingTimes = 12;
+  const std::chrono::milliseconds settle(
+      std::clamp<std::int64_t>(round.facts.settings.balance_settle_ms, 5'000, 300'000));
+  for (const metadata::PlannedMove& move : round.plan->moves) {
+    const auto why = round.facts.failing.find(move.group);
+    if (!move.cancels || why == round.facts.failing.end()) continue;
+    set_aside_[move.group] = {scope_.Now() + kSettlingTimes * settle, why->second};
+    const metadata::PartitionRef place = round.facts.image->FindGroup(move.group);
+    log_.Warn("the move of {}-{} is cancelled, and will be tried again later: {}",
+              place.topic->name, place.partition->number, why->second);
+  }
 }
 
 void Balancer::LogChanges(const metadata::BalancePlan& plan) {

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,6 +17,7 @@
 #include <vector>
 
 #include "broker/balance/load_reports.h"
+#include "broker/balance/plan_text.h"
 #include "broker/balance/presence.h"
 #include "broker/controller/controller_service.h"
 #include "metadata/balance/schedule.h"
@@ -38,9 +40,15 @@ class Balancer {
   // The text (plan_text.h) of a plan that is made after the call. kNotLeader.
   void Describe(Done<std::string> done);
   const BalanceCounters& counters() const { return counters_; }
+  // Of the current plan, so empty unless this broker is the controller.
+  const std::vector<BalanceWarning>& warnings() const { return warnings_; }
 
  private:
   struct Round;
+  struct FailedMove {
+    Instant retry_at;
+    std::string why;
+  };
 
   void OnTimer();
   void Advance();
@@ -50,6 +58,7 @@ class Balancer {
   void EndPlan();
   void BeginRound(const metadata::ControllerView& view);
   void EndRound(Round& round);
+  void SetAsideFailedMoves(const Round& round);
   void LogChanges(const metadata::BalancePlan& plan);
   void ProposeMoves();
   metadata::Records NextMoves(const metadata::ControllerView& view);
@@ -68,6 +77,9 @@ class Balancer {
   std::optional<metadata::MoveSchedule> schedule_;
   std::deque<std::pair<Instant, GroupId>> resting_;  // until when; the oldest first
   std::vector<Done<std::string>> askers_;
+  std::map<GroupId, FailedMove> set_aside_;
+  std::vector<BrokerId> unfit_;
+  std::vector<BalanceWarning> warnings_;
   BalanceCounters counters_;
   std::vector<BrokerId> told_replaced_;
   bool told_moving_ = false;

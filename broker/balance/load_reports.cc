@@ -1,6 +1,8 @@
 // See load_reports.h.
 #include "broker/balance/load_reports.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -8,13 +10,16 @@
 #include "base/contains.h"
 #include "base/steps.h"
 #include "broker/rpc/calls.h"
+#include "broker/scrub/scrub_parts.h"
 #include "proto/controller.pb.h"
+#include "wal/log/local_tier.h"
 
 namespace kronika::broker {
 namespace {
 
 constexpr std::uint32_t kLoadReportKind = std::to_underlying(CallKind::kLoadReport);
 constexpr Duration kLoadReportTimeout = std::chrono::seconds(3);
+constexpr int kFaultsReportedMax = 1000;  // of each kind
 
 // Only confirmed members count: a replica that is being added is behind as a matter of course.
 void NoteBehind(const raft::NodeStatus& leader, const metadata::GroupMembers& members,
@@ -28,6 +33,39 @@ void NoteBehind(const raft::NodeStatus& leader, const metadata::GroupMembers& me
     if (!in_sync && std::ranges::count(report.behind(), replica.id.broker.value) == 0)
       report.add_behind(replica.id.broker.value);
   }
+}
+
+void NoteFindings(const ScrubParts& scrub, const metadata::Image& image, wire::LoadReport& report) {
+  for (const GroupId group : scrub.repairs.DamagedGroups(kFaultsReportedMax))
+    report.add_damaged(group.value);
+  for (const Finding& finding : scrub.scrubber.Differences()) {
+    const metadata::TopicPtr topic = image.FindTopic(finding.topic);
+    const auto number = static_cast<std::size_t>(finding.partition);
+    if (topic && number < topic->partitions.size())
+      report.add_differing(topic->partitions[number]->group.value);
+  }
+}
+
+void NoteFailingMove(const raft::SnapshotRouter& snapshots, GroupId group,
+                     const metadata::GroupMembers& members, wire::LoadReport& report) {
+  if (!members.wish || report.failing_size() >= kFaultsReportedMax) return;
+  for (const raft::ReplicaId voter : members.wish->voters) {
+    std::string error = snapshots.WhyFailing(group, voter);
+    if (error.empty() || Contains(members.voters, voter)) continue;
+    std::ranges::replace(error, '\n', ' ');
+    auto& failing = *report.add_failing();
+    failing.set_group(group.value);
+    failing.set_to(voter.broker.value);
+    failing.set_error(error);
+  }
+}
+
+// What the replica drops when its disk fills (partition/replica_tiers.h).
+std::uint64_t DroppableBytes(const ReplicaLog& log) {
+  const wal::PartitionLog* local = log.open_log();
+  if (!local || !log.reads_bucket() || !log.settings().remote.uploads || log.settings().compacts)
+    return 0;
+  return log.bytes() - std::min(log.bytes(), wal::BytesFrom(*local, log.catalog()->end_offset()));
 }
 
 }  // namespace
@@ -53,16 +91,21 @@ void LoadReports::Make(Done<Slice> done) {
     report.set_copy_bytes_left(report.copy_bytes_left() + copy.bytes_left);
     report.set_copy_bytes_per_second(report.copy_bytes_per_second() + copy.bytes_per_second);
   }
+  if (const ScrubParts* scrub = environment_.scrub())
+    NoteFindings(*scrub, *environment_.image(), report);
   auto step = [this, report = std::move(report), walk = LogWalk(),
                done = std::move(done)]() mutable {
     const metadata::ImagePtr image = environment_.image();
-    const auto add = [&](GroupId id, const Replica& replica) {
+    const bool drops = environment_.can_use_bucket();
+    const auto add = [&](GroupId id, Replica& replica) {
+      if (drops) report.set_uploaded_bytes(report.uploaded_bytes() + DroppableBytes(replica.log()));
       raft::Group* group = environment_.groups.Find(id);
       const auto* members = group && group->status().serving ? image->FindMembers(id) : nullptr;
       if (!members) return;
       report.add_groups(id.value);
       report.add_bytes(replica.LogBytes());
       NoteBehind(group->node().status(), *members, environment_.in_sync_ticks, report);
+      NoteFailingMove(environment_.groups.snapshots(), id, *members, report);
     };
     if (!walk.Step(environment_.replicas, add)) return false;
     done(Slice::CopyOf(EncodePayload(report)));
@@ -97,11 +140,19 @@ CopyProgress LoadReports::Decode(const Encoded& reports, metadata::BalanceFacts&
   for (const auto& [id, bytes] : reports) {
     const auto report = DecodePayload<wire::LoadReport>(bytes.bytes());
     if (!report || report->groups_size() != report->bytes_size()) continue;
-    facts.disks[id] = {report->total_bytes(), report->used_bytes(), report->usable_bytes()};
+    facts.disks[id] = {report->total_bytes(), report->used_bytes(), report->usable_bytes(),
+                       report->uploaded_bytes()};
     for (int i = 0; i < report->groups_size(); ++i)
       facts.bytes[GroupId{report->groups(i)}] = report->bytes(i);
     for (const std::int32_t other : report->behind()) facts.behind.insert(BrokerId{other});
     for (const std::int32_t other : report->held()) facts.held.insert(BrokerId{other});
+    for (const std::uint32_t group : report->differing()) facts.differing.insert(GroupId{group});
+    for (const std::uint32_t group : report->damaged()) facts.damaged.insert(GroupId{group});
+    for (const auto& move : report->failing()) {
+      facts.failing[GroupId{move.group()}] =
+          fmt::format("the copy from broker {} to broker {} keeps failing: {}", id.value, move.to(),
+                      move.error());
+    }
     progress.bytes_left += report->copy_bytes_left();
     progress.bytes_per_second += report->copy_bytes_per_second();
   }

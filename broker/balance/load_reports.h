@@ -16,6 +16,8 @@
 
 namespace kronika::broker {
 
+struct ScrubParts;
+
 // Of all copies from segments that are under way.
 struct CopyProgress {
   std::uint64_t bytes_left = 0;
@@ -32,7 +34,9 @@ class LoadReports {
     std::function<metadata::ImagePtr()> image;
     std::function<bool(BrokerId)> is_held;
     BrokerId self;
-    std::int64_t in_sync_ticks = 0;  // replica.lag.time.max.ms
+    std::int64_t in_sync_ticks = 0;            // replica.lag.time.max.ms
+    std::function<const ScrubParts*()> scrub;  // null once the broker stops
+    std::function<bool()> can_use_bucket;
   };
   using Encoded = std::map<BrokerId, Slice>;
 

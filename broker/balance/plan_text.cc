@@ -65,21 +65,35 @@ std::string BrokerLines(const metadata::BalanceFacts& facts) {
   return out;
 }
 
+std::string ObstacleText(const metadata::Image& image, const std::string& why,
+                         const std::vector<GroupId>& groups) {
+  if (groups.empty()) return why;
+  const metadata::PartitionRef first = image.FindGroup(groups.front());
+  return fmt::format("{} ({}-{}{})", why, first.topic->name, first.partition->number,
+                     groups.size() > 1 ? fmt::format(" and {} more", groups.size() - 1) : "");
+}
+
 std::string ObstacleLines(const metadata::Image& image, const metadata::BalancePlan& plan) {
   std::string out;
-  for (const auto& [why, groups] : plan.obstacles) {
-    out += "obstacle " + why;
-    if (!groups.empty()) {
-      const metadata::PartitionRef first = image.FindGroup(groups.front());
-      out += fmt::format(" ({}-{}{})", first.topic->name, first.partition->number,
-                         groups.size() > 1 ? fmt::format(" and {} more", groups.size() - 1) : "");
-    }
-    out += '\n';
-  }
+  for (const auto& [why, groups] : plan.obstacles)
+    out += fmt::format("obstacle {}\n", ObstacleText(image, why, groups));
   return out;
 }
 
 }  // namespace
+
+std::vector<BalanceWarning> WarningsOf(const metadata::BalanceFacts& facts,
+                                       const metadata::BalancePlan& plan) {
+  constexpr int kOfOneKindMax = 5;
+  std::vector<BalanceWarning> out;
+  if (facts.image->balance_mode == metadata::BalanceMode::kOff) return out;
+  for (const auto& [why, kind] : plan.warnings) {
+    if (std::ranges::count(out, kind, &BalanceWarning::kind) >= kOfOneKindMax) continue;
+    out.push_back({kind, ObstacleText(*facts.image, why, plan.obstacles.at(why)) +
+                             "; see `kronika cluster balance`"});
+  }
+  return out;
+}
 
 std::string PlanText(const metadata::BalanceFacts& facts, const metadata::BalancePlan& plan,
                      const CopyProgress& progress) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "broker/balance/load_reports.h"
 #include "metadata/balance/plan.h"
@@ -10,5 +11,13 @@ namespace kronika::broker {
 
 std::string PlanText(const metadata::BalanceFacts& facts, const metadata::BalancePlan& plan,
                      const CopyProgress& progress);
+
+struct BalanceWarning {
+  metadata::ObstacleKind kind;
+  std::string text;  // cause and next command
+};
+// The plan's blocked repairs and the moves that it has set aside; a few of each kind at most.
+std::vector<BalanceWarning> WarningsOf(const metadata::BalanceFacts& facts,
+                                       const metadata::BalancePlan& plan);
 
 }  // namespace kronika::broker

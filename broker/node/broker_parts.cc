@@ -321,7 +321,9 @@ void Broker::MakeRepairs() {
           balancing_, *groups_, [this](GroupId from) { return replicas_->WalkFrom(from); }, disk_,
           [this] { return machine_->image(); },
           [this](BrokerId peer) { return survivor_->AwaitsOperator(peer); }, config_.self.broker,
-          std::chrono::milliseconds(settings_.replica_lag_max_ms) / groups_->options().tick},
+          std::chrono::milliseconds(settings_.replica_lag_max_ms) / groups_->options().tick,
+          [this] { return scrub_.get(); },
+          [this] { return bucket_owner() && bucket_owner()->MayUpload(); }},
       *service_, seams_.log);
   controller_calls_->SetBalancer(
       [this](Done<std::string> done) { balancer_->Describe(std::move(done)); });

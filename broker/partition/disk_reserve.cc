@@ -25,6 +25,13 @@ std::uint64_t DiskReserve::usable_bytes() const {
   return std::max(space_->free_bytes, reserve_bytes_ + 1) - reserve_bytes_;
 }
 
+bool DiskReserve::ShouldDropUploaded() const {
+  if (!space_) return false;
+  const std::uint64_t size =
+      space_->total_bytes - std::min(space_->total_bytes, space_->reserved_bytes);
+  return RunsShort() || usable_bytes() < size / 5;
+}
+
 void DiskReserve::Ask() {
   files_.Space(scope_.Guard([this](Result<SpaceInfo> space) {
     if (space) {

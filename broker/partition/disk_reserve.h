@@ -43,8 +43,10 @@ class DiskReserve {
   const std::optional<SpaceInfo>& space() const { return space_; }
   // What may be written until producers are refused; 0 while they are.
   std::uint64_t usable_bytes() const;
-  // That is less than a tenth of the disk: time to drop what the bucket has.
+  // That is less than a tenth of the disk: tiered partitions roll small segments.
   bool RunsShort() const { return space_ && usable_bytes() < space_->total_bytes / 10; }
+  // It is less than a fifth: time to drop what the bucket has, so that a repair finds room.
+  bool ShouldDropUploaded() const;
 
  private:
   void Ask();

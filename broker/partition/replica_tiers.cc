@@ -116,7 +116,7 @@ void ReplicaTiers::DropUploaded(wal::PartitionLog& local) {
                                        environment.loop.WallNowMs())
                            .before;
   // The oldest quarter, and at least a segment, until there is room again.
-  if (environment.disk != nullptr && environment.disk->RunsShort()) {
+  if (environment.disk != nullptr && environment.disk->ShouldDropUploaded()) {
     const std::int64_t quarter = (uploaded - local.log_start_offset()) / 4;
     start = std::max(start, wal::EndOfSegmentAt(local, local.log_start_offset() + quarter));
   }

@@ -77,7 +77,8 @@ class CountEvener {
   bool MoveLeader(Item& item) {
     const Ranked from = RankOf(item.places.front());
     for (const Ranked& to : Ascending(item.places)) {
-      if (!Exceeds(from, to) || !KeepsTopicEven(item, *from.second, *to.second)) continue;
+      if (to.second->unfit || !Exceeds(from, to) || !KeepsTopicEven(item, *from.second, *to.second))
+        continue;
       Layout::Places places = item.places;
       std::iter_swap(places.begin(), std::ranges::find(places, to.second));
       layout_.Move(item, std::move(places), reason_);

@@ -6,6 +6,7 @@
 
 #include "base/contains.h"
 #include "base/planted.h"
+#include "metadata/controller/moves.h"
 #include "metadata/controller/placement.h"
 
 namespace kronika::metadata {
@@ -16,6 +17,13 @@ std::int64_t FullestPercent(std::int64_t relieved_above, MoveReason reason) {
   if (reason == MoveReason::kRepair) return (relieved_above + 100) / 2;
   if (reason < MoveReason::kDisk) return relieved_above;
   return relieved_above - (reason == MoveReason::kDisk ? 5 : 10);
+}
+
+// A disk inside its reserve refuses copies until it has really dropped something.
+DiskUse WithoutUploaded(const DiskUse& disk) {
+  const std::uint64_t uploaded =
+      disk.usable_bytes == 0 ? 0 : std::min(disk.uploaded_bytes, disk.used_bytes);
+  return {disk.total_bytes, disk.used_bytes - uploaded, disk.usable_bytes + uploaded};
 }
 
 }  // namespace
@@ -39,7 +47,8 @@ void Layout::AddNodes() {
     const bool live = facts_.disks.contains(id) && !facts_.away_ms.contains(id);
     Node& node = nodes_[id] = {.id = id, .number = racks.size(), .live = live};
     racks.push_back(broker.rack);
-    if (live) node.disk = facts_.disks.at(id);
+    node.unfit = facts_.unfit.contains(id);
+    if (live) node.disk = WithoutUploaded(facts_.disks.at(id));
     if (live && broker.registered && broker.state == BrokerState::kServing)
       targets_.push_back(&node);
   });
@@ -69,9 +78,45 @@ void Layout::AddItem(const Partition& partition) {
       item.led && !pinned && !members.wish && std::ranges::all_of(item.places, &Node::live);
   if (pinned) plan_.pinned.push_back(partition.group);
   Count(item, 1);
-  if (!members.wish) return;
-  PlannedMove move = Shift(item, NodesOf(members.wish->voters), members.wish->reason);
-  for (const raft::ReplicaId voter : members.wish->voters) {
+  if (const std::string why = WhySetAside(partition.group); !why.empty()) {
+    item.movable = false;
+    const bool failed =
+        facts_.failing.contains(partition.group) || facts_.set_aside.contains(partition.group);
+    failed ? Warn(ObstacleKind::kMoveSetAside, why, item) : Obstacle(why, &item);
+  }
+  if (members.wish) AddMoveUnderWay(item, *members.wish);
+}
+
+std::string Layout::WhySetAside(GroupId group) const {
+  if (facts_.differing.contains(group))
+    return "a partition is not moved because its replicas differ; run `kronika cluster check`";
+  for (const auto* failed : {&facts_.failing, &facts_.set_aside}) {
+    if (const auto why = failed->find(group); why != failed->end())
+      return "a move is set aside: " + why->second + "; run `kronika cluster check`";
+  }
+  if (facts_.damaged.contains(group))
+    return "a partition is not moved because a replica is damaged; run `kronika cluster check`";
+  return "";
+}
+
+void Layout::AddMoveUnderWay(Item& item, const MembershipWish& wish) {
+  const GroupId group = item.partition->group;
+  const GroupMembers& members = item.partition->members;
+  const bool stuck = facts_.failing.contains(group) || facts_.differing.contains(group);
+  const bool copies = std::ranges::any_of(wish.voters, [&](raft::ReplicaId voter) {
+    return !Contains(BrokersOf(members.voters), voter.broker);
+  });
+  if (stuck && copies && wish.reason > MoveReason::kRepair && item.led && !item.partition->pinned) {
+    const auto confirmed = BrokersOf(members.voters), wished = BrokersOf(wish.voters);
+    plan_.under_way.push_back(
+        {.group = group, .reason = wish.reason, .from = confirmed, .to = wished, .stuck = true});
+    plan_.moves.push_back(
+        {.group = group, .reason = wish.reason, .from = wished, .to = confirmed, .cancels = true});
+    return;
+  }
+  PlannedMove move = Shift(item, NodesOf(wish.voters), wish.reason);
+  move.stuck = facts_.failing.contains(group);
+  for (const raft::ReplicaId voter : wish.voters) {
     const bool renewed = Contains(move.from, voter.broker) && !Contains(members.voters, voter);
     if (!renewed) continue;
     nodes_.at(voter.broker).incoming_bytes += item.bytes;
@@ -110,6 +155,7 @@ std::int64_t Layout::Overlap(const Places& places, const Node* except, const Nod
 }
 
 bool Layout::HasRoom(const Node& node, const Item& item, MoveReason reason) const {
+  if (node.unfit && reason > MoveReason::kFactor) return false;
   const std::uint64_t on_the_way =
       KRONIKA_PLANTED("incoming-bytes-uncounted") ? 0 : node.incoming_bytes;
   const std::uint64_t added = on_the_way + (Stores(node, item) ? 0 : item.bytes);
@@ -158,6 +204,11 @@ PlannedMove& Layout::MoveReplica(Item& item, Node& from, Node& to, MoveReason re
 void Layout::Obstacle(const std::string& why, const Item* item) {
   std::vector<GroupId>& groups = plan_.obstacles[why];
   if (item) groups.push_back(item->partition->group);
+}
+
+void Layout::Warn(ObstacleKind kind, const std::string& why, const Item& item) {
+  Obstacle(why, &item);
+  plan_.warnings[why] = kind;
 }
 
 }  // namespace kronika::metadata

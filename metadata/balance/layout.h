@@ -24,7 +24,8 @@ class Layout {
     BrokerId id;
     std::size_t number = 0;
     bool live = false;
-    DiskUse disk = {};
+    bool unfit = false;
+    DiskUse disk = {};  // as it would be without the uploaded bytes
     Counts counts = {};
     std::uint64_t bytes = 0;  // of its replicas
     std::uint64_t incoming_bytes = 0;
@@ -38,7 +39,7 @@ class Layout {
     Places places = {};
     std::uint64_t bytes = 0;
     bool led = false;
-    bool movable = false;  // by any goal: it is led, not pinned, not moving, and on live brokers
+    bool movable = false;  // by any goal: led, sound, not pinned, not moving, and on live brokers
     bool planned = false;
   };
   struct TopicItems {
@@ -64,7 +65,7 @@ class Layout {
   static bool Stores(const Node& node, const Item& item);
   // How much `node` shares racks with `places`, in which `except` does not count.
   static std::int64_t Overlap(const Places& places, const Node* except, const Node& node);
-  // The more urgent the reason, the fuller a disk may get.
+  // The more urgent the reason, the fuller a disk may get. An unfit broker has room only for missing replicas.
   bool HasRoom(const Node& node, const Item& item, MoveReason reason) const;
   // Whether `to` has no replica of the partition, has room, and spreads it no worse than `from`.
   bool MayTake(const Item& item, const Node& from, const Node& to, MoveReason reason) const;
@@ -74,10 +75,15 @@ class Layout {
   PlannedMove& MoveReplica(Item& item, Node& from, Node& to, MoveReason reason);
   // `item` is null where no partition is to blame.
   void Obstacle(const std::string& why, const Item* item = nullptr);
+  // An obstacle that health shows, too.
+  void Warn(ObstacleKind kind, const std::string& why, const Item& item);
 
  private:
   void AddNodes();
   void AddItem(const Partition& partition);
+  void AddMoveUnderWay(Item& item, const MembershipWish& wish);
+  // Empty: nothing is known against moving the partition.
+  std::string WhySetAside(GroupId group) const;
   Places NodesOf(const std::vector<raft::ReplicaId>& replicas);
   void Count(const Item& item, std::int64_t sign);
   PlannedMove Shift(Item& item, Places to, MoveReason reason);

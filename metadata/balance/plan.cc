@@ -57,6 +57,11 @@ std::string WhyUnsettled(const BalanceFacts& facts) {
 }
 
 void PursueLaterGoals(Layout& layout, BalanceMode mode) {
+  for (const BrokerId id : layout.facts().unfit) {
+    layout.Obstacle(fmt::format(
+        "broker {} is unfit, and gets only replicas that are missing; run `kronika cluster health`",
+        id.value));
+  }
   CompleteReplicas(layout);
   SpreadOverRacks(layout);
   if (mode != BalanceMode::kRepair) {

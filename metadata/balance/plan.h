@@ -5,6 +5,8 @@
 //    So plans end, also if only their first moves are made.
 // 2. A disk is charged with all that is on its way there, and credited with nothing that leaves.
 // 3. A replica that is replaced in its broker's absence stays as a learner (safety rule A20).
+// 4. A move that keeps failing holds up no other. If it is the balancer's and no repair, it is
+//    cancelled.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +23,8 @@ namespace kronika::metadata {
 struct DiskUse {
   std::uint64_t total_bytes = 0;
   std::uint64_t used_bytes = 0;
-  std::uint64_t usable_bytes = 0;  // until disk_reserve_bytes is reached
+  std::uint64_t usable_bytes = 0;    // until disk_reserve_bytes is reached
+  std::uint64_t uploaded_bytes = 0;  // of the used ones; the broker drops them when it needs room
 };
 
 struct BalanceFacts {
@@ -30,11 +33,16 @@ struct BalanceFacts {
   std::map<BrokerId, std::int64_t> away_ms = {};  // of every broker that is not live
   std::int64_t steady_ms = 0;      // since a broker came, went, restarted or changed its state
   std::set<GroupId> resting = {};  // moved for their size lately; sizes swing with retention
+  std::set<BrokerId> unfit = {};   // decision 0058
+  std::map<GroupId, std::string> set_aside = {};  // their moves failed lately, for these reasons
   // From the brokers' reports:
   std::map<BrokerId, DiskUse> disks = {};
   std::map<GroupId, std::uint64_t> bytes = {};  // of the partitions that have a leader
   std::set<BrokerId> behind = {};               // a replica there is not in sync
   std::set<BrokerId> held = {};
+  std::set<GroupId> differing = {};
+  std::set<GroupId> damaged = {};
+  std::map<GroupId, std::string> failing = {};  // moves under way, with the reasons
 };
 
 struct PlannedMove {
@@ -44,7 +52,11 @@ struct PlannedMove {
   std::vector<BrokerId> to;
   std::uint64_t bytes = 0;  // that are copied
   bool with_next = false;   // the first half of a swap
+  bool stuck = false;       // it is under way, and keeps failing or must not end
+  bool cancels = false;     // it takes a stuck move back
 };
+
+enum class ObstacleKind : std::uint8_t { kBlockedRepair, kMoveSetAside };
 
 struct BalancePlan {
   std::vector<PlannedMove> under_way;  // whoever began them
@@ -54,6 +66,8 @@ struct BalancePlan {
   std::vector<BrokerId> replaced;  // away for so long that others take their replicas and votes
   // What cannot be done and why, with the partitions that it concerns.
   std::map<std::string, std::vector<GroupId>> obstacles;
+  // Those of them that health shows.
+  std::map<std::string, ObstacleKind> warnings;
   std::vector<GroupId> pinned;
 };
 

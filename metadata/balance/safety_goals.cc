@@ -19,12 +19,12 @@ Layout::Node* BestTarget(const Layout& layout, const Layout::Item& item,
                          const Layout::Places& places, const Layout::Node* leaves,
                          MoveReason reason) {
   Layout::Node* best = nullptr;
-  std::tuple<std::int64_t, bool, std::int64_t, std::int64_t> best_rank;
+  std::tuple<std::int64_t, bool, bool, std::int64_t, std::int64_t> best_rank;
   for (Layout::Node* node : layout.targets()) {
     const std::int64_t overlap = Layout::Overlap(places, leaves, *node);
     if (best && overlap > std::get<0>(best_rank)) continue;
     if (Contains(places, node) || !layout.HasRoom(*node, item, reason)) continue;
-    const std::tuple rank(overlap, !Layout::Stores(*node, item),
+    const std::tuple rank(overlap, node->unfit, !Layout::Stores(*node, item),
                           layout.CountsOf(item.topic, *node).replicas, node->counts.replicas);
     if (!best || rank < best_rank) std::tie(best, best_rank) = std::tie(node, rank);
   }
@@ -40,14 +40,17 @@ Layout::Node* Substitute(Layout& layout, const Layout::Item& item, const Layout:
   std::string_view why = "no other broker is there with room for it; add one";
   if (!item.led) {
     why = "the partition has no leader; start that broker, or see recover.md";
+  } else if (layout.facts().differing.contains(item.partition->group)) {
+    why = "the replicas differ; run `kronika cluster check`";
   } else if (members.wish && members.wish->reason == MoveReason::kOperator &&
              item.partition->pinned) {
     why = "an operator is moving the partition there; cancel that move";
   } else if (auto* target = BestTarget(layout, item, places, &absent, MoveReason::kRepair)) {
     return target;
   }
-  layout.Obstacle(
-      fmt::format("a replica on broker {} cannot be replaced: {}", absent.id.value, why), &item);
+  layout.Warn(ObstacleKind::kBlockedRepair,
+              fmt::format("a replica on broker {} cannot be replaced: {}", absent.id.value, why),
+              item);
   return nullptr;
 }
 
@@ -166,6 +169,7 @@ void DropSurplus(Layout& layout) {
   for (Layout::Item& item : layout.items()) {
     const GroupMembers& members = item.partition->members;
     if (members.learners.empty() || members.wish || item.planned || !item.led) continue;
+    if (facts.differing.contains(item.partition->group)) continue;
     if (std::ranges::all_of(members.learners, is_checked))
       layout.Move(item, item.places, MoveReason::kSurplus);
   }

@@ -55,6 +55,7 @@ bool MeetsLargeCopy(const std::vector<const PlannedMove*>& running, const Planne
 MoveSchedule::MoveSchedule(std::shared_ptr<const BalancePlan> plan)
     : plan_(std::move(plan)), left_(std::span(plan_->moves).first(plan_->ready)) {
   for (const PlannedMove& move : plan_->under_way) {
+    if (move.stuck) continue;
     if (running_.size() < kWatchedMax || move.reason == MoveReason::kRepair)
       running_.push_back(&move);
   }
@@ -67,6 +68,9 @@ MoveSchedule::Fit MoveSchedule::FitOf(const Image& image, const PlannedMove& mov
   const auto& wish = place.partition->members.wish;
   if (BrokersOf(wish ? wish->voters : place.partition->members.voters) != move.from)
     return Fit::kNever;
+  if (move.cancels)
+    return wish && wish->reason == move.reason && !place.partition->pinned ? Fit::kNow
+                                                                           : Fit::kNever;
   if (move.reason == MoveReason::kRepair) return Fit::kNow;
   const bool pinned = place.partition->pinned && move.reason != MoveReason::kSurplus &&
                       !KRONIKA_PLANTED("pins-ignored");
@@ -74,6 +78,7 @@ MoveSchedule::Fit MoveSchedule::FitOf(const Image& image, const PlannedMove& mov
 }
 
 bool MoveSchedule::HasPlaceFor(const PlannedMove& move) const {
+  if (move.cancels) return true;
   if (move.reason > MoveReason::kFactor && MeetsLargeCopy(running_, move)) return false;
   if (move.reason != MoveReason::kRepair) return running_.size() < kAtOnceMax;
   return std::cmp_less(std::ranges::count(running_, move.reason, &PlannedMove::reason), kAtOnceMax);

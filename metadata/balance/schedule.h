@@ -2,7 +2,8 @@
 //
 // Pure; any thread. A call looks only at the moves that are under way, and at those that it begins.
 // 1. A move begins while fewer than kAtOnceMax are under way, an operator's and a departure's
-//    included. Those that wait for an absent broker do not count, and for a repair only repairs do.
+//    included. Those that are stuck or wait for an absent broker do not count, and for a repair
+//    only repairs do.
 // 2. Unless replicas are missing, a broker gets one large copy at a time. Each leader paces its
 //    own copies, and many leaders together would flood a new broker.
 // 3. The schedule ends at a partition that is not as the plan expects it.

@@ -15,6 +15,12 @@ constexpr Duration kLookForAwaited = std::chrono::milliseconds(250);
 constexpr Duration kLookAtMoveRate = std::chrono::seconds(5);
 constexpr std::size_t kLookedAtOnce = 2'000;
 constexpr std::size_t kAwaitedInstallsMax = 32;  // beyond kInstallsPerPeerMax
+// A broker that starts refuses installs for some seconds.
+constexpr Duration kFailingAfter = std::chrono::seconds(20);
+constexpr int kFailingRunsMin = 3;
+// The core asks again far sooner, if it still wants the install.
+constexpr Duration kFailuresForgotten = std::chrono::seconds(15);
+constexpr const char* kNotConnected = "the peer is not connected";
 
 std::size_t BytesOf(const InstallSource::Chunk& chunk) {
   return chunk.header.size() + TotalSize(chunk.payload);
@@ -69,6 +75,9 @@ InstallSender::~InstallSender() {
 void InstallSender::Begin(Group& group, ReplicaId to) {
   const Key key{group.id(), to};
   if (runs_.contains(key)) return;
+  if (const auto old = failures_.find(key);
+      old != failures_.end() && loop_.Now() - old->second.last > kFailuresForgotten)
+    failures_.erase(old);
   runs_.emplace(key, std::make_shared<Run>(Run{.group = group.id(),
                                                .from = group.self().incarnation,
                                                .to = to,
@@ -220,7 +229,7 @@ void InstallSender::Send(const RunPtr& run) {
                    .last = run->all_sent};
   if (out.sequence == 0) out.start = run->source->start();
   if (!hooks_.send(run->to.broker, std::move(out)))
-    return End(run, Fail(ErrorCode::kUnavailable, "the peer is not connected"));
+    return End(run, Fail(ErrorCode::kUnavailable, kNotConnected));
   if (run->in_flight.empty()) ExpectAnswer(run);
   run->in_flight.push_back({bytes, TotalSize(chunk.payload), loop_.Now()});
   run->sent_bytes += bytes;
@@ -275,11 +284,14 @@ void InstallSender::End(RunPtr run,
   for (const ChunkInFlight& chunk : run->in_flight) peer.bytes_in_flight -= chunk.bytes;
   if (outcome) {
     const std::string why_full = run->source->WhyFull();
+    failures_.erase(key);
     ++counters_.sent;
     counters_.sent_partial += why_full.empty() ? 1 : 0;
     report_.OnDone(run->group, run->to.broker, why_full, run->sent_bytes);
   } else {
     ++counters_.failed;
+    // A peer that is away says nothing about the install.
+    if (outcome.error().text != kNotConnected) NoteFailure(*run, outcome.error());
     report_.OnFailed(run->group, run->to.broker, outcome.error());
   }
   if (Group* group = hooks_.find(run->group)) {
@@ -287,6 +299,26 @@ void InstallSender::End(RunPtr run,
     hooks_.mark_dirty(*group);
   }
   StartSoon(run->to.broker);
+}
+
+void InstallSender::NoteFailure(const Run& run, const Error& error) {
+  Failures& failures = failures_[{run.group, run.to}];
+  if (failures.count++ == 0) failures.first = loop_.Now();
+  failures.last = loop_.Now();
+  failures.sent_bytes_max = std::max(failures.sent_bytes_max, run.sent_bytes);
+  failures.error = error.text;
+}
+
+std::string InstallSender::WhyFailing(GroupId group, ReplicaId to) const {
+  const auto found = failures_.find({group, to});
+  if (found == failures_.end()) return "";
+  const Failures& failures = found->second;
+  if (failures.count < kFailingRunsMin || failures.last - failures.first < kFailingAfter) return "";
+  // A run that has got further than all before it may well succeed.
+  const auto run = runs_.find(found->first);
+  const bool over = run == runs_.end() ? loop_.Now() - failures.last > kFailuresForgotten
+                                       : run->second->sent_bytes > failures.sent_bytes_max;
+  return over ? "" : failures.error;
 }
 
 std::vector<CatchUp> InstallSender::CatchUps() const {
@@ -315,6 +347,7 @@ void InstallSender::OnPeerLost(BrokerId peer) {
     if (key.second.broker == peer) lost.push_back(run);
   }
   for (const RunPtr& run : lost) End(run, Fail(ErrorCode::kUnavailable, "the stream was lost"));
+  std::erase_if(failures_, [peer](const auto& each) { return each.first.second.broker == peer; });
   peers_[peer].running_max = kInstallsPerOlderPeerMax;  // it may return with another program
 }
 
@@ -322,6 +355,9 @@ void InstallSender::OnGroupGone(GroupId group) {
   low_priority_.erase(group);
   for (auto at = runs_.lower_bound({group, {}}); at != runs_.end() && at->first.first == group;)
     End((at++)->second, Fail(ErrorCode::kUnavailable, "the group is gone"));
+  for (auto at = failures_.lower_bound({group, {}});
+       at != failures_.end() && at->first.first == group;)
+    at = failures_.erase(at);
 }
 
 }  // namespace kronika::raft

@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -64,11 +65,20 @@ class InstallSender {
   void SetLowPriority(GroupId group, bool low);
   // By broker. Looks only at the runs that are under way.
   std::vector<CatchUp> CatchUps() const;
+  // The last error of the installs to that replica if they keep failing; else empty.
+  std::string WhyFailing(GroupId group, ReplicaId to) const;
 
  private:
   struct Run;
   using RunPtr = std::shared_ptr<Run>;
   using Key = std::pair<GroupId, ReplicaId>;
+  // Of the runs to one replica that failed in a row.
+  struct Failures {
+    int count = 0;
+    Instant first, last;
+    std::uint64_t sent_bytes_max = 0;
+    std::string error;
+  };
   struct Peer {
     std::set<Key> queued;  // the metadata, group 0, stands first
     std::set<Key> running;
@@ -94,6 +104,7 @@ class InstallSender {
   void Send(const RunPtr& run);
   void ExpectAnswer(const RunPtr& run);
   void End(RunPtr run, const Status& outcome);
+  void NoteFailure(const Run& run, const Error& error);
 
   Loop& loop_;
   InstallReport report_;
@@ -102,6 +113,7 @@ class InstallSender {
   std::int64_t rate_ = 0;
   std::set<GroupId> low_priority_;
   std::map<Key, RunPtr> runs_;
+  std::map<Key, Failures> failures_;
   std::map<BrokerId, Peer> peers_;
   std::uint64_t next_install_;
   Scope scope_{loop_};

@@ -1,5 +1,6 @@
 // The balancer's goals one by one, when it waits, and what an operator's word does to it.
 #include "metadata/balance/commands.h"
+#include "metadata/controller/candidates.h"
 #include "metadata/controller/departures.h"
 #include "metadata/controller/placement.h"
 #include "metadata/image/format_version.h"
@@ -43,6 +44,79 @@ TEST_F(BalanceTest, NewBrokersGetTheirShareAndNothingMoreIsCopied) {
     EXPECT_EQ(load.replicas, 12);
     EXPECT_EQ(load.leaders, 4);
   }
+}
+
+TEST_F(BalanceTest, AFailingMoveIsCancelledAndTheOthersGoOn) {
+  const Records begun = Schedule().Next(View());
+  const GroupId group = std::get<MembershipWished>(begun.at(0)).group;
+  Must(begun);
+  ASSERT_TRUE(Schedule().Next(View()).empty()) << "one large copy at a time";
+  BalanceFacts facts = Facts();
+  facts.failing[group] = "bad checksum";
+  const auto plan = std::make_shared<BalancePlan>(PlanBalance(facts));
+  ASSERT_EQ(plan->warnings.size(), 1u);
+  EXPECT_TRUE(plan->warnings.begin()->first.contains("bad checksum"));
+  Must(MoveSchedule(plan).Next(View()));
+  EndMoves();
+  EXPECT_FALSE(image->FindMembers(group)->ReplicaOf({4}).valid());
+  EXPECT_FALSE(image->FindGroup(group).partition->pinned);
+  EXPECT_EQ(VotersOn(4), 1);
+  facts = Facts();
+  facts.set_aside[group] = "bad checksum";
+  EXPECT_EQ(std::ranges::count(PlanBalance(facts).moves, group, &PlannedMove::group), 0);
+}
+
+TEST_F(BalanceTest, AnOperatorsFailingMoveStaysAndHoldsUpNoOther) {
+  MoveByHand({{1}, {2}, {4}});
+  BalanceFacts facts = Facts();
+  facts.failing[First().group] = "bad checksum";
+  const Records next = MoveSchedule(std::make_shared<BalancePlan>(PlanBalance(facts))).Next(View());
+  ASSERT_EQ(next.size(), 1u);
+  EXPECT_NE(std::get<MembershipWished>(next[0]).group, First().group);
+}
+
+TEST_F(BalanceTest, DifferingReplicasNeverMoveAndDamagedOnesOnlyForARepair) {
+  const auto moves = [this](std::set<GroupId> BalanceFacts::* finding) {
+    BalanceFacts facts = Facts();
+    (facts.*finding).insert(First().group);
+    const BalancePlan plan = PlanBalance(facts);
+    EXPECT_FALSE(plan.obstacles.empty());
+    return std::ranges::count(plan.moves, First().group, &PlannedMove::group);
+  };
+  EXPECT_EQ(moves(&BalanceFacts::differing), 0);
+  EXPECT_EQ(moves(&BalanceFacts::damaged), 0);
+  silent.insert({3});
+  EXPECT_EQ(moves(&BalanceFacts::differing), 0);
+  EXPECT_EQ(moves(&BalanceFacts::damaged), 1);
+}
+
+TEST_F(BalanceTest, UploadedBytesAreRoomForRepairs) {
+  silent.insert({3});
+  BalanceFacts facts = Facts();
+  facts.disks[{4}] = {100 * kGiB, 90 * kGiB, 9 * kGiB};
+  const BalancePlan blocked = PlanBalance(facts);
+  ASSERT_EQ(blocked.warnings.size(), 1u);
+  EXPECT_EQ(blocked.warnings.begin()->second, ObstacleKind::kBlockedRepair);
+  facts.disks[{4}].uploaded_bytes = 80 * kGiB;
+  const BalancePlan plan = PlanBalance(facts);
+  EXPECT_EQ(std::ranges::count(plan.moves, MoveReason::kRepair, &PlannedMove::reason), 20);
+  EXPECT_TRUE(plan.obstacles.empty());
+}
+
+TEST_F(BalanceTest, AnUnfitBrokerGetsOnlyMissingReplicas) {
+  BalanceFacts facts = Facts();
+  facts.unfit.insert({4});
+  EXPECT_TRUE(PlanBalance(facts).moves.empty());
+  facts.away_ms[{3}] = kLongAgoMs;
+  EXPECT_EQ(PlanBalance(facts).moves.size(), 20u);
+
+  ControllerView view = View();
+  view.unfit.push_back({4});
+  PlacementLoad load;
+  Place(CandidatesFor(view).brokers, 8, 3, load);
+  Place(CandidatesFor(view).brokers, 8, 4, load);
+  EXPECT_EQ(load[{4}].replicas, 8);
+  EXPECT_EQ(load[{4}].leaders, 0);
 }
 
 TEST_F(BalanceTest, LargeReplicasAreSwappedForSmallOnes) {
