@@ -86,6 +86,7 @@ class FullDisk(ChaosTest):
         wait_for(lambda: len(load.read().acks) > before + 5000, 60, "the others acknowledge on")
         print(f"with a full disk: broker {self.VICTIM}, which led {led}, {self.still()}; {len(load.acks) - before} records acknowledged in "
               f"{time.monotonic() - begin:.1f} s", flush=True)
+        wait_for(lambda: not self.led_by(topic, self.VICTIM + 1, 0), 30, "the full broker has handed its partitions over")
         acks = list(load.acks)
         load.process.signal(signal.SIGSTOP)  # until it is finished: during a slow reading the topic would outgrow the small disk
         self.assert_everything_is_there(load, acks, [i for i in range(self.BROKERS) if i != self.VICTIM], "with a full disk")

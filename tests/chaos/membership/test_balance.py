@@ -14,6 +14,7 @@ import clients
 import results
 from chaos import ChaosTest
 from cluster import BINARY, LONG_FORM, SMALL_JOURNAL, repeats
+from damage import flip_bit
 from process import Process, run, wait_for
 
 PATIENCE = 120
@@ -144,6 +145,24 @@ class OneGrowsToThree(BalanceTest):
         self.wait_for_acknowledgements()
         self.cluster.start()
         self.assert_nothing_is_lost()
+
+
+@repeats("BalanceTest.AFailingMoveIsCancelledAndTheOthersGoOn")
+class OneCannotBeCopied(BalanceTest):
+    BROKERS = 1
+
+    def test_its_move_is_cancelled_and_others_move(self):
+        self.cluster.command("topic", "create", TOPIC, "-p", "4", "-r", "1")
+        for partition in range(4):
+            clients.kcat(self.at(0), "-P", "-t", TOPIC, "-p", str(partition), stdin=f"{'x' * 99_999}\n" * 250)
+        self.cluster.stop()
+        flip_bit(min(self.cluster.data(0).glob(f"topics/{TOPIC}-0/*.log")), 1_050_000)
+        self.cluster.start()
+        self.cluster.grow()
+        self.configure("balance.settle.ms=1000")
+        wait_for(lambda: "keeps failing" in str(self.plan()["obstacles"]), PATIENCE, "the plan names the failure", 0.5)
+        wait_for(lambda: self.replicas() == {1: 2, 2: 2}, PATIENCE, "two other partitions have moved", 0.5)
+        self.assertEqual([1], self.places()[0])
 
 
 @repeats("OneOfFourDies")

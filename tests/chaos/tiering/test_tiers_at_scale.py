@@ -47,9 +47,37 @@ class Outage(TieredTest):
         load.finish()
         self.assert_load_is_well(load)
         self.assertEqual(0, writer.wait(60), writer.output())
+        for broker in range(self.BROKERS):
+            self.assertNotIn("cannot use the bucket while", self.cluster.log(broker))
         wait_for(lambda: self.offset(topic, 0, LOCAL_START) > 0, 60, "records leave the disks")
         wait_for(lambda: "KronikaUploadsStalled" not in prometheus.alerts(), 60, "the alert has ended")
         self.cluster.command("verify", "check", history, seconds=300)
+
+
+class OneBrokerLacksTheBucket(TieredTest):
+    PARTITIONS = 3
+
+    def restart_with(self, **keys):
+        self.cluster.configure(2, **keys)
+        self.cluster.restart(2)
+        self.wait_until_ready(2)
+
+    def elect(self, topic):
+        self.cluster.command("cluster", "elect-leaders", check=False)
+        return self.led_by(topic, 3)
+
+    def test_it_leads_no_tiered_partition_until_that_is_mended(self):
+        topic, plain = self.create_tiered(), self.create_tiered("remote.storage.enable=false")
+        self.loaded(topic, acks=500)
+        self.await_uploads(topic)
+        self.restart_with(**self.store.settings("mistyped"))
+        wait_for(lambda: self.elect(plain), 30, "broker 3 leads again", 0.5)
+        wait_for(lambda: self.cluster.metric(2, "kronika_broker_unfit") == 1 and not self.led_by(topic, 3), 30, "it hands over")
+        self.assertFalse(self.elect(topic))
+        self.assertTrue(self.led_by(plain, 3))
+        self.assertTrue(self.cluster.ready(2))
+        self.restart_with(**self.store.settings())
+        wait_for(lambda: self.elect(topic), 30, "it leads a tiered partition again", 0.5)
 
 
 class Move(TieredTest):

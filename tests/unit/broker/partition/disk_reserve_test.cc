@@ -64,6 +64,15 @@ TEST_F(DiskReserveTest, ItSaysWhatMayStillBeWritten) {
   EXPECT_EQ(reserve_.room(), raft::DiskRoom::kNearlyFull);
 }
 
+TEST_F(DiskReserveTest, UploadedSegmentsGoBelowAFifthOfTheDisk) {
+  reserve_.Start();
+  ASSERT_FALSE(LowWith(1100));
+  EXPECT_FALSE(reserve_.ShouldDropUploaded());
+  ASSERT_FALSE(LowWith(950));
+  EXPECT_TRUE(reserve_.ShouldDropUploaded());
+  EXPECT_FALSE(reserve_.RunsShort());
+}
+
 TEST_F(DiskReserveTest, WithAReserveOfZeroNothingIsRefused) {
   DiskReserve none(loop_, files_, NullLog(), 0);
   none.Start();
