@@ -115,7 +115,7 @@ class Move(TieredTest):
         self.delete_for_good(topic)
 
 
-class SmallDisks(TieredTest):
+class SmallDisksTest(TieredTest):
     DISK_BYTES = 512 * MIB
     SETTINGS: ClassVar = {"journal_io": "thread", "disk_reserve_bytes": "64MiB"}
 
@@ -129,6 +129,24 @@ class SmallDisks(TieredTest):
                 raise unittest.SkipTest(f"tmpfs cannot be mounted here: {mounted.stderr.strip()}")
             cls.addClassCleanup(subprocess.run, ["umount", "-l", str(data)], check=False)
 
+
+class RepairOntoFullDisks(SmallDisksTest):
+    BROKERS, PARTITIONS = 4, 4
+    DISK_BYTES = 320 * MIB
+    SETTINGS: ClassVar = SmallDisksTest.SETTINGS | {"disk_reserve_bytes": "8MiB"}
+
+    def test_uploaded_records_make_room(self):
+        topic = self.create_tiered("local.retention.bytes=-2", local_bytes=4 * MIB)
+        load = self.load(topic, bytes_per_second=(4 if SANITIZED else 10) * MIB, record_bytes=16384)
+        wait_for(lambda: self.offset(topic, 0, LOCAL_START) > 0, 300, "the disks have filled", 1)
+        load.finish()
+        self.await_uploads(topic)
+        self.cluster.command("config", "set", "balance.repair.after.ms=3000", "balance.disk.percent=50")
+        self.cluster.kill(3)
+        wait_for(lambda: all(in_sync == [1, 2, 3] for _, _, in_sync in self.partitions(topic, 0)), 120, "three replicas again", 1)
+
+
+class SmallDisks(SmallDisksTest):
     def test_uploaded_records_make_room_before_producers_are_refused(self):
         topic = self.topic()
         self.cluster.command("topic", "create", topic, "-p", str(self.PARTITIONS), "-r", "3", "--config=remote.storage.enable=true")
