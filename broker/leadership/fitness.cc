@@ -104,6 +104,8 @@ void FitnessJudge::MeasureWrites(const Symptoms& own, Instant now) {
   const bool wrote = std::exchange(journal_writes_, own.journal_writes) != own.journal_writes;
   if (on_time && (wrote || own.journal_write_since))
     writes_.push_back({now, now - own.journal_write_since.value_or(now), own.journal_writes});
+  // A hang says nothing of the speed afterwards, and would hide a slow peer.
+  if (journal_hangs_.on) writes_.clear();
   while (!writes_.empty() &&
          (writes_.size() > kWriteSamplesMax || now - writes_.front().at > kWriteSampleLife))
     writes_.pop_front();

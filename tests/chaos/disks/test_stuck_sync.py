@@ -14,7 +14,7 @@ import bounds  # noqa: E402
 import clients  # noqa: E402
 import results  # noqa: E402
 from chaos import ChaosTest, now_ms  # noqa: E402
-from cluster import LONG_FORM  # noqa: E402
+from cluster import BINARY, LONG_FORM  # noqa: E402
 from process import Process, run, wait_for  # noqa: E402
 
 DELAY_SECONDS = 5.0
@@ -107,10 +107,10 @@ class StuckSync(ChaosTest):
         wait_for(lambda: self.cluster.metric(0, "kronika_brokers_listed") == 2, 20, "broker 3 is not listed")
         self.assertNotEqual(0, run(["kcat", "-L", "-m", "1", "-b", self.at(2)], check=False).returncode)
         admin = ("--admin", f"127.0.0.1:{self.cluster.admin_port(0)}")
-        refused = self.cluster.command("broker", "can-stop", "2", *admin, check=False)
+        refused = run([BINARY, "broker", "can-stop", "2", *admin], check=False)
         self.assertIn("its journal hangs", refused.stdout + refused.stderr)
         self.assertNotIn("let it catch up", refused.stdout + refused.stderr)
-        self.cluster.command("broker", "can-stop", "3", *admin)
+        run([BINARY, "broker", "can-stop", "3", *admin])
         tracer.stop()
         self.wait_until_ready(2)
         self.wait_in_sync(topic)
