@@ -39,7 +39,7 @@ void BucketProbe::Observe(bool wanted, Symptoms& symptoms) {
 std::string BucketProbe::Problem() const {
   if (!failure_.empty() || !parts_.owner || !parts_.tiering) return failure_;
   const std::string_view why = parts_.owner->WhyNoUploads();
-  return std::string(why);
+  return why.empty() ? parts_.tiering->upload_problem() : std::string(why);
 }
 
 void BucketProbe::SendRequest() {
