@@ -54,8 +54,11 @@ Status SetKey(Options& options, std::string_view name, std::string_view value,
 
 Result<RawOptions> ReadFile(const Sources& sources) {
   if (!IsPropertiesFile(sources.yaml_name)) return ReadYaml(sources.yaml, sources.yaml_name);
-  KRONIKA_ASSIGN(auto translated, FromServerProperties(ParseProperties(sources.yaml)));
-  return std::move(translated.options);
+  auto translated = FromServerProperties(ParseProperties(sources.yaml));
+  if (translated) return std::move(translated->options);
+  const Error& error = translated.error();
+  if (error.code != ErrorCode::kInvalidArgument) return std::unexpected(error);
+  return Refuse(error.where, error.text, sources.yaml_name);
 }
 
 Status FromFile(Options& options, const Sources& sources) {

@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
+#include "base/text/parse_number.h"
 #include "config/parts.h"
 #include "config/security_properties.h"
 #include "metadata/configs/broker_configs.h"
@@ -16,6 +16,7 @@ namespace kronika::config {
 namespace {
 
 using metadata::ConfigDefinition;
+using metadata::ConfigType;
 
 constexpr std::string_view kOwn = "kronika.";
 
@@ -78,6 +79,24 @@ std::string_view ValueOf(const Properties& properties, std::string_view name) {
   return found == properties.end() ? std::string_view() : found->second;
 }
 
+std::unexpected<Error> RefuseNumber(std::string_view name, std::string_view value) {
+  return Fail(ErrorCode::kInvalidArgument,
+              value.empty() ? "the value is empty; give a number, or remove the line"
+                            : fmt::format("'{}' is not a valid number, or is too large", value),
+              std::string(name));
+}
+
+// Under the name that the file uses, and also for a config whose value would be ignored.
+Status CheckIfNumeric(const ConfigDefinition& config, std::string_view name,
+                      std::string_view value) {
+  const std::string normal = metadata::NormalConfigValue(config, value);
+  const bool is_integer = config.type == ConfigType::kInt || config.type == ConfigType::kLong;
+  if ((is_integer && !ParseWhole<std::int64_t>(normal)) ||
+      (config.type == ConfigType::kDouble && !ParseWhole<double>(normal)))
+    return RefuseNumber(name, value);
+  return {};
+}
+
 class Translation {
  public:
   explicit Translation(const Properties& properties) : properties_(properties) {}
@@ -89,7 +108,7 @@ class Translation {
       if (name == "listeners" || name == "advertised.listeners") {
         TakeListeners(name, value);
       } else {
-        Take(name, value);
+        KRONIKA_TRY(Take(name, value));
       }
     }
     std::ranges::sort(out_.ignored, {}, &IgnoredProperty::name);
@@ -101,9 +120,9 @@ class Translation {
     out_.ignored.push_back({std::string(name), std::string(why)});
   }
 
-  void Take(const std::string& name, const std::string& value) {
+  Status Take(const std::string& name, const std::string& value) {
     // Read together with the listeners.
-    if (name == "controller.listener.names" || name == "listener.security.protocol.map") return;
+    if (name == "controller.listener.names" || name == "listener.security.protocol.map") return {};
     if (name.starts_with(kOwn)) {
       out_.options.values[name.substr(kOwn.size())] = value;
     } else if (name == "log.dirs" || name == "log.dir") {
@@ -111,15 +130,19 @@ class Translation {
     } else if (const auto* same =
                    std::ranges::find(kSame, name, [](auto& row) { return row.first; });
                same != std::end(kSame)) {
+      if (same->second == "node_id" && !ParseWhole<std::int32_t>(value))
+        return RefuseNumber(name, value);
       if (!value.empty()) out_.options.values[std::string(same->second)] = value;
     } else if (const auto* unit = std::ranges::find(kUnits, name, &Unit::name);
                unit != std::end(kUnits)) {
-      TakeTime(*unit, value);
+      return TakeTime(*unit, value);
     } else if (const auto* config = metadata::FindConfig(metadata::BrokerConfigs(), name)) {
+      KRONIKA_TRY(CheckIfNumeric(*config, name, value));
       TakeBrokerDefault(*config, value);
-    } else if (!TakeTopicDefault(name, value)) {
-      Ignore(name, WhyNot(name));
+    } else {
+      return TakeTopicDefault(name, value);
     }
+    return {};
   }
 
   // Kafka takes more words for group.consumer.*, such as Java's classes. They do not stop a start.
@@ -138,27 +161,30 @@ class Translation {
       Ignore(name, "a broker has one data directory; only " + folders.front() + " is used");
   }
 
-  void TakeTime(const Unit& unit, const std::string& value) {
-    std::int64_t count = 0;
-    const char* const end = value.data() + value.size();
-    const bool number = std::from_chars(value.data(), end, count).ptr == end;
-    // What is no number is refused with the config's own name.
-    std::string ms = value;
-    if (number) ms = std::to_string(count < 0 ? -1 : count * unit.ms);
-    out_.options.maps["topic_defaults"][std::string(unit.config)] = ms;
+  Status TakeTime(const Unit& unit, const std::string& value) {
+    const ConfigDefinition& config = *metadata::FindConfig(metadata::TopicConfigs(), unit.config);
+    const auto count = ParseWhole<std::int64_t>(metadata::NormalConfigValue(config, value));
+    if (!count || *count > INT64_MAX / unit.ms) return RefuseNumber(unit.name, value);
+    out_.options.maps["topic_defaults"][std::string(unit.config)] =
+        std::to_string(*count < 0 ? -1 : *count * unit.ms);
+    return {};
   }
 
-  bool TakeTopicDefault(const std::string& name, const std::string& value) {
+  Status TakeTopicDefault(const std::string& name, const std::string& value) {
     const auto table = metadata::TopicConfigs();
     const auto found = std::ranges::find(table, name, &ConfigDefinition::synonym);
-    if (found == table.end()) return false;
+    if (found == table.end()) {
+      Ignore(name, WhyNot(name));
+      return {};
+    }
+    KRONIKA_TRY(CheckIfNumeric(*found, name, value));
     const std::string normal = metadata::NormalConfigValue(*found, value);
     if (found->effect == metadata::ConfigEffect::kNoOp && !metadata::CheckConfig(*found, normal)) {
       Ignore(name, found->documentation);
     } else {
       out_.options.maps["topic_defaults"][std::string(found->name)] = normal;
     }
-    return true;
+    return {};
   }
 
   static std::string_view WhyNot(std::string_view name) {

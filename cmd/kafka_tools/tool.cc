@@ -7,11 +7,13 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "base/text/parse_number.h"
 #include "cmd/cli/build_info.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/client_properties.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
+#include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/tool_words.h"
 
 namespace kronika::cmd {
@@ -57,7 +59,7 @@ Status TakeProperties(config::Properties& properties, client::ClientOptions& opt
   KRONIKA_ASSIGN(options.security, TakeSecurity(properties));
   for (const auto& [name, value] : properties) {
     if (name != "request.timeout.ms") continue;
-    const int ms = std::atoi(value.c_str());
+    const int ms = ParseWhole<int>(JavaTrim(value)).value_or(0);
     if (ms < 1) return Fail(ErrorCode::kInvalidArgument, "'" + value + "' is no time", name);
     options.request_timeout = client::Milliseconds(ms);
   }

@@ -156,8 +156,8 @@ Result<std::int64_t> ParseDuration(std::string_view text) {
     const char letter = in.Letter();
     const bool upper = letter >= 'A' && letter <= 'Z';
     const std::int64_t unit = UnitOf(letter, in_time);
-    good = good && unit != 0 && upper == iso;
-    total += number * unit;
+    good =
+        good && unit != 0 && upper == iso && !__builtin_add_overflow(total, number * unit, &total);
   } while (in.ok() && good && !in.done());
   if (!in.done() || !good) {
     return Fail(ErrorCode::kInvalidArgument,

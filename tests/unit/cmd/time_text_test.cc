@@ -39,6 +39,9 @@ TEST(Duration, RefusesWhatIsNone) {
                            "12345678901s", "5s "}) {
     EXPECT_FALSE(ParseDuration(text)) << text;
   }
+  std::string overflowing;
+  for (int part = 0; part < 200; ++part) overflowing += "999999999d";
+  EXPECT_FALSE(ParseDuration(overflowing));
 }
 
 }  // namespace

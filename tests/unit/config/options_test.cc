@@ -204,5 +204,15 @@ TEST(HostPort, ParsesAndRefuses) {
   EXPECT_TRUE(HostPort::Parse("[::]:1")->wildcard());
 }
 
+TEST(NumericKeys, NoneTakesAMalformedNumber) {
+  for (const OptionDefinition& key : OptionTable()) {
+    if (key.type != "integer" && key.type != "size") continue;
+    for (const char* value : {"", "8x", "18446744073709551624", "17179869185GiB"}) {
+      Options options;
+      EXPECT_FALSE(key.set(options, value)) << key.name << '=' << value;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace kronika::config

@@ -2,6 +2,7 @@
 // what is refused.
 #include "config/server_properties.h"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -127,6 +128,25 @@ TEST(ServerProperties, TakesCapitalsAndBlanksAsKafkaDoes) {
   EXPECT_EQ(options->data_dir, "/data");
   EXPECT_EQ(options->broker_defaults.at("auto.create.topics.enable"), "false");
   EXPECT_FALSE(LoadText("node.id=7\nlog.dirs=/data\ncontroller.listener.names=C\nlisteners=C\n"));
+}
+
+TEST(ServerProperties, AMalformedNumberIsRefusedWithItsFileAndKey) {
+  for (const std::string key : {"log.retention.hours", "log.retention.minutes", "log.roll.hours",
+                                "log.retention.ms", "log.flush.interval.ms", "num.partitions",
+                                "group.consumer.session.timeout.ms", "broker.id"}) {
+    for (const char* value : {"", " ", "-", "7d", "7,", "1.5", "99999999999999999999"}) {
+      const auto options = LoadText(fmt::format("node.id=1\nlog.dirs=/d\n{}={}", key, value));
+      ASSERT_FALSE(options) << key << '=' << value;
+      EXPECT_EQ(options.error().where, "server.properties");
+      EXPECT_TRUE(options.error().text.starts_with(key)) << options.error().text;
+    }
+  }
+}
+
+TEST(ServerProperties, HoursAreConvertedExactlyOrRefused) {
+  const std::string front = "node.id=1\nlog.dirs=/d\nbroker.rack=\nlog.retention.hours=";
+  EXPECT_EQ(LoadText(front + "+2").value().topic_defaults.at("retention.ms"), "7200000");
+  EXPECT_FALSE(LoadText(front + "144115188075855872")) << "2^57 hours wrap around to 0 ms";
 }
 
 }  // namespace
