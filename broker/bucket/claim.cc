@@ -59,8 +59,16 @@ void BucketClaim::List(std::size_t place) {
                    lifetime_.Guard(
                        [this](const Status& committed) { committed ? Write(0) : End(committed); }));
   }
+  // Of an origin, only claims that this one has to exceed matter.
+  MarkPosition from{.claim = mark_.claim};
+  if (place == 0) {
+    const bool needs_earlier_claims =
+        expected_.sequence == kSettledSequence && !options_.without_marks;
+    from =
+        needs_earlier_claims ? MarkPosition{} : StartOfRecentMarks(environment_.image()->ownership);
+  }
   ListMarks(
-      *environment_.store, clusters_[place],
+      *environment_.store, clusters_[place], from,
       lifetime_.Guard([this, place](const Result<Marks>& listed) { OnListed(place, listed); }));
 }
 

@@ -1,6 +1,8 @@
 // See mark_writer.h.
 #include "broker/bucket/mark_writer.h"
 
+#include <algorithm>
+
 #include "base/contains.h"
 #include "base/planted.h"
 
@@ -30,8 +32,42 @@ void MarkWriter::OnListing(const Marks& listed, const MarkVerdict& verdict) {
   }
   if (missing) return Write(newest);
   if (newest.sequence >= kSettledSequence && environment_.loop.Now() < defers_until_) return;
+  if (NeedsDisputeMark(listed, verdict)) return Write({.claim = newest.claim});
   RemoveOldMarks(listed, newest);
+  CheckOlderMarks();
   Commit({newest.claim, newest.sequence + 1, nonce_}, /*writes=*/true);
+}
+
+bool MarkWriter::NeedsDisputeMark(const Marks& listed, const MarkVerdict& verdict) const {
+  const metadata::OwnerMark newest = NewestMark(environment_.image()->ownership);
+  const bool drops_out_soon =
+      verdict.foreign && verdict.foreign->sequence + kRecentMarks / 2 <= newest.sequence;
+  return (drops_out_soon || disputed_claim_ == newest.claim) &&
+         std::ranges::none_of(listed, [&](const metadata::OwnerMark& mark) {
+           return mark.claim == newest.claim && mark.sequence == 0;
+         });
+}
+
+// One block for each new mark, from the newest to the oldest and then again. This finds own marks
+// whose deletion failed, and foreign ones that came very late or under an earlier release.
+void MarkWriter::CheckOlderMarks() {
+  const MarkPosition recent = StartOfRecentMarks(environment_.image()->ownership);
+  if (checking_older_ || recent.sequence == 0) return;
+  if (unchecked_end_ == 0 || unchecked_end_ > recent.sequence) unchecked_end_ = recent.sequence;
+  const MarkPosition block{recent.claim, (unchecked_end_ - 1) / kMarksPerBlock * kMarksPerBlock};
+  checking_older_ = true;
+  auto check = [this, recent, block](Result<Marks> listed) {
+    checking_older_ = false;
+    const metadata::ImagePtr image = environment_.image();
+    const metadata::OwnerMark newest = NewestMark(image->ownership);
+    if (!listed || newest.claim != block.claim) return;
+    std::erase_if(*listed, [&](const auto& mark) { return mark.sequence >= recent.sequence; });
+    const MarkVerdict found = JudgeMarks(image->ownership, newest, *listed);
+    if (found.foreign) disputed_claim_ = block.claim;
+    if (found.own) return RemoveOldMarks(*listed, newest);
+    unchecked_end_ = block.sequence;
+  };
+  ListMarkBlock(*environment_.store, environment_.image()->cluster, block, lifetime_.Guard(check));
 }
 
 void MarkWriter::Commit(const metadata::OwnerMark& mark, bool writes) {
@@ -68,7 +104,7 @@ void MarkWriter::RemoveOldMarks(const Marks& listed, const metadata::OwnerMark& 
   for (const metadata::OwnerMark& mark : listed) {
     if (removing_ == kMarkRemovalsMax) return;
     const bool old = IsOwnMark(image->ownership, mark) && mark.sequence + 1 < newest.sequence;
-    if (!old && mark.claim >= newest.claim) continue;
+    if (!old) continue;
     ++removing_;
     environment_.store->Delete(MarkKey(image->cluster, mark),
                                lifetime_.Guard([this](const Status&) { --removing_; }));

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <memory>
 #include <utility>
 
 #include "base/planted.h"
@@ -18,6 +19,10 @@ constexpr std::size_t kMarkPagesMax = 1'000;
 
 std::string MarksPrefix(const Uuid& cluster) {
   return wal::ClusterPrefix(cluster) + "marks/";
+}
+
+std::string MarksPrefix(const Uuid& cluster, MarkPosition at) {
+  return fmt::format("{}{:010}-{:020}", MarksPrefix(cluster), at.claim, at.sequence);
 }
 
 std::optional<metadata::OwnerMark> ParseMark(const Uuid& cluster, std::string_view key) {
@@ -35,13 +40,14 @@ std::optional<metadata::OwnerMark> ParseMark(const Uuid& cluster, std::string_vi
 
 struct MarkListing {
   Uuid cluster;
+  std::string prefix;
   Done<Marks> done;
   Marks found = {};
   std::size_t pages = 0;
 };
 
 void ListMarksAfter(ObjectStore& store, std::string key, MarkListing listing) {
-  ListRequest request{.prefix = MarksPrefix(listing.cluster), .start_after = std::move(key)};
+  ListRequest request{.prefix = listing.prefix, .start_after = std::move(key)};
   store.List(
       std::move(request), [&store, listing = std::move(listing)](Result<ObjectPage> page) mutable {
         if (!page) return listing.done(std::unexpected(page.error()));
@@ -51,8 +57,7 @@ void ListMarksAfter(ObjectStore& store, std::string key, MarkListing listing) {
         }
         if (!page->truncated) return listing.done(std::move(listing.found));
         if (++listing.pages == kMarkPagesMax)
-          return listing.done(
-              Fail(ErrorCode::kCorruption, "too many objects", MarksPrefix(listing.cluster)));
+          return listing.done(Fail(ErrorCode::kCorruption, "too many objects", listing.prefix));
         ListMarksAfter(store, page->objects.back().key, std::move(listing));
       });
 }
@@ -79,12 +84,45 @@ Standing StandingOf(const MarkVerdict& found, const metadata::OwnerMark& newest,
 }  // namespace
 
 std::string MarkKey(const Uuid& cluster, const metadata::OwnerMark& mark) {
-  return fmt::format("{}{:010}-{:020}-{:016x}", MarksPrefix(cluster), mark.claim, mark.sequence,
-                     mark.nonce);
+  return fmt::format("{}-{:016x}", MarksPrefix(cluster, {mark.claim, mark.sequence}), mark.nonce);
 }
 
-void ListMarks(ObjectStore& store, const Uuid& cluster, Done<Marks> done) {
-  ListMarksAfter(store, {}, {cluster, std::move(done)});
+MarkPosition StartOfRecentMarks(const metadata::Ownership& ownership) {
+  if (ownership.marks.empty()) return {};
+  // The newest mark of a cluster that has yielded has sequence 0.
+  const metadata::OwnerMark furthest = std::ranges::max(ownership.marks);
+  return {furthest.claim, furthest.sequence - std::min(furthest.sequence, kRecentMarks)};
+}
+
+void ListMarks(ObjectStore& store, const Uuid& cluster, MarkPosition from, Done<Marks> done) {
+  const std::string start = MarksPrefix(cluster, from);
+  if (from.sequence == 0)
+    return ListMarksAfter(store, start, {cluster, MarksPrefix(cluster), std::move(done)});
+  struct Halves {
+    Done<Marks> done;
+    std::optional<Result<Marks>> first = {};
+  };
+  const auto join = [halves =
+                         std::make_shared<Halves>(Halves{std::move(done)})](Result<Marks> half) {
+    auto& first = halves->first;
+    if (!first) {
+      first = std::move(half);
+      return;
+    }
+    if (!*first || !half) return halves->done(half ? *first : half);
+    half->insert(half->end(), (*first)->begin(), (*first)->end());
+    std::ranges::sort(*half);
+    halves->done(std::move(half));
+  };
+  ListMarksAfter(store, start, {cluster, MarksPrefix(cluster), join});
+  ListMarksAfter(store, {}, {cluster, MarksPrefix(cluster, {from.claim, 0}), join});
+}
+
+void ListMarkBlock(ObjectStore& store, const Uuid& cluster, MarkPosition within, Done<Marks> done) {
+  static_assert(kMarksPerBlock == 1'000, "three digits");
+  std::string prefix = MarksPrefix(cluster, within);
+  prefix.resize(prefix.size() - 3);
+  ListMarksAfter(store, {}, {cluster, std::move(prefix), std::move(done)});
 }
 
 void PutMark(ObjectStore& store, const Uuid& cluster, const metadata::OwnerMark& mark,

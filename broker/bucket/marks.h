@@ -2,7 +2,7 @@
 //
 //   <cluster id>/marks/<claim>-<sequence>-<nonce>
 //
-// The key says everything; nobody reads a mark's body. Pure, but for the two calls of the store.
+// The key says everything; nobody reads a mark's body. Pure, but for the calls of the store.
 #pragma once
 
 #include <optional>
@@ -20,9 +20,23 @@ using Marks = std::vector<metadata::OwnerMark>;  // ascending
 // place, so it does not show which bucket is the right one.
 inline constexpr std::uint64_t kSettledSequence = 2;
 
+// In a versioned bucket a listing passes over every deleted key in its range. So a regular one
+// begins only this many sequences before the cluster's newest mark.
+inline constexpr std::uint64_t kRecentMarks = 32;
+// Older marks are listed in blocks of this many sequences, whose keys share a prefix.
+inline constexpr std::uint64_t kMarksPerBlock = 1'000;
+
+struct MarkPosition {
+  std::uint64_t claim = 0;
+  std::uint64_t sequence = 0;
+};
+MarkPosition StartOfRecentMarks(const metadata::Ownership& ownership);
+
 std::string MarkKey(const Uuid& cluster, const metadata::OwnerMark& mark);
-// Objects with other names are passed over.
-void ListMarks(ObjectStore& store, const Uuid& cluster, Done<Marks> done);
+// The marks from `from` on, later claims included, and those of its claim with sequence 0. Objects
+// with other names are passed over.
+void ListMarks(ObjectStore& store, const Uuid& cluster, MarkPosition from, Done<Marks> done);
+void ListMarkBlock(ObjectStore& store, const Uuid& cluster, MarkPosition within, Done<Marks> done);
 void PutMark(ObjectStore& store, const Uuid& cluster, const metadata::OwnerMark& mark,
              Done<void> done);
 

@@ -105,7 +105,7 @@ void OwnerWatch::List() {
   asked_at_ = scope_.Now();
   expected_ = NewestMark(image->ownership);
   asked_as_controller_ = environment_.is_controller();
-  ListMarks(*environment_.store, image->cluster,
+  ListMarks(*environment_.store, image->cluster, StartOfRecentMarks(image->ownership),
             scope_.Guard([this](Result<Marks> listed) { OnListed(std::move(listed)); }));
 }
 
@@ -176,7 +176,8 @@ void OwnerWatch::ListOrigins() {
       tenure.confirmed = asked_at;
       if (!HoldsClaim(mark, *listed)) origins_.erase(cluster);
     };
-    ListMarks(*environment_.store, claimed.first, scope_.Guard(take));
+    ListMarks(*environment_.store, claimed.first, {.claim = claimed.second.claim},
+              scope_.Guard(take));
   }
 }
 

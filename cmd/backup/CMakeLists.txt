@@ -10,6 +10,6 @@ kronika_library(kronika_backup
   DEPS kronika_backup_files kronika_lockout)
 kronika_library(kronika_backup_bucket
   SOURCES bucket/bucket.cc bucket/bucket_backup.cc bucket/stored_survey.cc bucket/survey_names.cc bucket/group_offsets.cc
-    bucket/uploaded_log.cc bucket/restore_mark.cc bucket/restore_plan.cc bucket/orphaned_topics.cc
+    bucket/uploaded_log.cc bucket/restore_mark.cc bucket/restore_plan.cc bucket/orphaned_topics.cc bucket/known_surveys.cc
   DEPS kronika_backup kronika_remote_log)
 kronika_optimize_less(kronika_backup_bucket)

@@ -11,6 +11,7 @@
 #include "broker/node/broker.h"
 #include "broker/node/console_relay.h"
 #include "broker/tiering/bucket_owner.h"
+#include "cmd/backup/bucket/known_surveys.h"
 #include "cmd/surveyor/claim_preview.h"
 #include "cmd/surveyor/gathering.h"
 #include "cmd/surveyor/image_survey.h"
@@ -31,6 +32,8 @@ constexpr int kPausePerGathering = 4;
 // An unchanged survey is uploaded this often, so that a restore can tell how long its cluster
 // lived.
 constexpr std::int64_t kUnchangedMsMax = 600'000;
+// After a longer pause, another broker has probably been the controller.
+constexpr std::chrono::hours kKnownSurveysAgeMax{6};
 
 bool IsController(const broker::Broker& broker) {
   return broker.ControllerId() == broker.config().self.broker &&
@@ -110,7 +113,7 @@ class Surveyor::Rounds {
   Duration gathering() const { return gathering_; }
 
   Status Run() {
-    KRONIKA_ASSIGN(const auto listed, ListSurveys(bucket_, config_.cluster));
+    KRONIKA_ASSIGN(const auto listed, List());
     KRONIKA_TRY(CatchUp(listed));
     KRONIKA_ASSIGN(const auto image, Image());
     const backup::SurveyName::History history = HistoryOf(*image);
@@ -136,6 +139,7 @@ class Surveyor::Rounds {
     const client::Moment until = client::Now() + kAnswerTime;
     for (const backup::ListedSurvey& surplus : SurplusSurveys(listed)) {
       if (client::Now() >= until || !bucket_.Delete(surplus.object.key)) break;
+      known_.NoteDeleted(surplus.name);
     }
     return CheckNothingStale(last_);
   }
@@ -147,6 +151,13 @@ class Surveyor::Rounds {
   }
 
  private:
+  Result<backup::ListedSurveys> List() {
+    KRONIKA_ASSIGN(const auto image, Image());
+    if (client::Now() - listed_at_ > kKnownSurveysAgeMax) known_.Clear();
+    listed_at_ = client::Now();
+    return known_.Refresh(HistoryOf(*image));
+  }
+
   // With what another controller has uploaded.
   Status CatchUp(const backup::ListedSurveys& listed) {
     for (const backup::ListedSurvey& each : std::views::reverse(listed)) {
@@ -199,6 +210,8 @@ class Surveyor::Rounds {
   const broker::BrokerConfig config_;
   LoopGate gate_;
   OwnedBucket bucket_;
+  backup::KnownSurveys known_{bucket_, config_.cluster};
+  client::Moment listed_at_;
   StoredSurvey last_;  // the newest that the bucket is known to have
   backup::SurveyName last_name_;
   Duration gathering_{};

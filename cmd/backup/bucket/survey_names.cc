@@ -25,15 +25,19 @@ std::string SurveyName::Key(const Uuid& cluster) const {
                      history.generation, number, taken_ms, nonce);
 }
 
+std::optional<SurveyName> SurveyName::Parse(const Uuid& cluster, std::string_view key) {
+  Words words(key.substr(key.rfind('/') + 1), '-');
+  const SurveyName name{{words.Number<std::uint64_t>(), words.Number<std::uint64_t>()},
+                        words.Number<std::uint64_t>(),
+                        words.Number<std::int64_t>(),
+                        words.Number<std::uint64_t>(16)};
+  return name.Key(cluster) == key ? std::optional(name) : std::nullopt;
+}
+
 Result<ListedSurveys> ListSurveys(const Bucket& bucket, const Uuid& cluster) {
   ListedSurveys out;
   const auto add = [&](const ListedObject& object) {
-    Words words(std::string_view(object.key).substr(object.key.rfind('/') + 1), '-');
-    const SurveyName name{{words.Number<std::uint64_t>(), words.Number<std::uint64_t>()},
-                          words.Number<std::uint64_t>(),
-                          words.Number<std::int64_t>(),
-                          words.Number<std::uint64_t>(16)};
-    if (name.Key(cluster) == object.key) out.push_back({name, object});
+    if (const auto name = SurveyName::Parse(cluster, object.key)) out.push_back({*name, object});
     return Status();
   };
   KRONIKA_TRY(bucket.ForEach(SurveysPrefix(cluster), add));

@@ -5,6 +5,7 @@
 // Any thread; what has a Bucket blocks. Numbers order the surveys, so a wrong clock does no harm.
 #pragma once
 
+#include <optional>
 #include <span>
 
 #include "cmd/backup/bucket/bucket.h"
@@ -26,6 +27,7 @@ struct SurveyName {
   auto operator<=>(const SurveyName&) const = default;
 
   std::string Key(const Uuid& cluster) const;
+  static std::optional<SurveyName> Parse(const Uuid& cluster, std::string_view key);
 };
 
 struct ListedSurvey {

@@ -1,6 +1,7 @@
 // A restore from a cluster's uploads: surveys, the choice of offsets, and the search for each log.
 #include "base/crc32c.h"
 #include "cmd/backup/bucket/group_offsets.h"
+#include "cmd/backup/bucket/known_surveys.h"
 #include "cmd/backup/bucket/survey_names.h"
 #include "cmd/backup/bucket/uploaded_log.h"
 #include "cmd/backup/cleanup_forecast.h"
@@ -112,6 +113,51 @@ TEST_F(BackupBucket, ThinningLeavesASurveyForEveryLag) {
     const std::uint64_t wanted = kept[at].name.number - 1;
     EXPECT_LE(wanted - kept[at - 1].name.number, (kLast - wanted) / 7);
   }
+}
+
+// Ten years of surveys, thinned. Each number that is gone stands for a delete marker.
+class OldSurveys : public BackupBucket {
+ protected:
+  static constexpr std::uint64_t kNewest = 5'256'000;
+  static constexpr Uuid kCluster{{1}};
+  static std::string KeyOf(std::uint64_t number) {
+    return SurveyName{{0, 1}, number}.Key(kCluster);
+  }
+
+  OldSurveys() {
+    objects_[KeyOf(1)];
+    for (std::uint64_t width = 1; width < kNewest / 8; width *= 2) {
+      for (std::uint64_t back = 0; back < std::min<std::uint64_t>(16, kNewest / width); ++back)
+        objects_[KeyOf((kNewest / width - back) * width)];
+    }
+  }
+  static std::uint64_t CountKeysUpTo(const std::string& key) {
+    std::uint64_t count = 0;
+    for (std::uint64_t step = 1U << 22; step > 0; step /= 2) {
+      if (count + step <= kNewest && KeyOf(count + step) <= key) count += step;
+    }
+    return count;
+  }
+  Result<ObjectPage> List(const ListRequest& request) const override {
+    EXPECT_LT(CountKeysUpTo(request.prefix + '~') -
+                  CountKeysUpTo(std::max(request.prefix, request.start_after)),
+              1100U);
+    return BackupBucket::List(request);
+  }
+};
+
+TEST_F(OldSurveys, AreFollowedWithShortListings) {
+  const SurveyName::History after_a_recovery{1, 2};
+  KnownSurveys known(*this, kCluster);
+  const ListedSurveys first = known.Refresh(after_a_recovery).value();
+  EXPECT_EQ(first.back().name.number, kNewest);
+  EXPECT_LT(std::exchange(requests_, {}), 40);
+  const SurveyName next{after_a_recovery, kNewest + 1};
+  objects_[next.Key(kCluster)];
+  const ListedSurveys second = known.Refresh(after_a_recovery).value();
+  EXPECT_EQ(second.back().name, next);
+  EXPECT_LT(second.front().name, first.front().name) << "older ones become known for thinning";
+  EXPECT_EQ(requests_, 2);
 }
 
 TEST_F(BackupBucket, ClustersAreFoundWithoutListingTheirExtents) {

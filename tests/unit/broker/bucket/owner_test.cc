@@ -1,6 +1,8 @@
 // Safety rule S5: clusters of one broker each, with real images, over one fake bucket.
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "base/fake/fake_object_store.h"
 #include "base/fake/sim_loop.h"
 #include "broker/bucket/claim.h"
@@ -30,6 +32,34 @@ ImagePtr Founded(const Uuid& cluster) {
               {metadata::FormatVersionSet{metadata::kFormatVersion}});
 }
 
+// Notes the most deleted keys that one listing passes over, as in a versioned bucket.
+struct VersionedStore final : ObjectStore {
+  explicit VersionedStore(ObjectStore& store) : inner(store) {}
+
+  void Put(std::string key, Slices body, Done<void> done) override {
+    inner.Put(std::move(key), std::move(body), std::move(done));
+  }
+  void Get(std::string key, ByteRange range, Done<Slice> done) override {
+    inner.Get(std::move(key), range, std::move(done));
+  }
+  void List(ListRequest request, Done<ObjectPage> done) override {
+    const auto first = deleted.upper_bound(std::max(request.prefix, request.start_after));
+    passed_max =
+        std::max(passed_max, std::distance(first, deleted.upper_bound(request.prefix + '~')));
+    inner.List(std::move(request), std::move(done));
+  }
+  void Delete(std::string key, Done<void> done) override {
+    deleted.insert(key);
+    inner.Delete(std::move(key), std::move(done));
+  }
+  const std::string& location() const override { return inner.location(); }
+  ObjectCallCounts counts(ObjectCall call) const override { return inner.counts(call); }
+
+  ObjectStore& inner;
+  std::set<std::string> deleted;
+  std::ptrdiff_t passed_max = 0;
+};
+
 struct Node {
   Node(FakeBucket& bucket, ImagePtr first)
       : image(std::move(first)),
@@ -37,7 +67,7 @@ struct Node {
         environment{bucket.loop,
                     NullLog(),
                     bucket.rng,
-                    &store,
+                    &versioned,
                     1s,
                     kGrace,
                     [this] { return image; },
@@ -79,6 +109,7 @@ struct Node {
   const Node* follows = nullptr;  // its image moves only when it catches up
   bool commits = true;
   FakeObjectStore store;
+  VersionedStore versioned{store};
   BucketEnvironment environment;
   OwnerWatch owner{environment};
   FolderSweeper sweeper{environment, owner};
@@ -142,6 +173,37 @@ TEST_F(BucketOwnerTest, ACopyOfTheNewestStateDoesNotOvertakeARunningOriginal) {
   EXPECT_FALSE(Ever(copy, "delete"));
   EXPECT_EQ(copy.May(), "nothing");
   EXPECT_EQ(first->May(), "upload");
+}
+
+TEST_F(BucketOwnerTest, NoListingPassesOverAllDeletedMarks) {
+  scheduler.RunFor(2500s);
+  first->Claim();
+  scheduler.RunFor(kLong);
+  EXPECT_EQ(first->May(), "delete");
+  EXPECT_GT(first->versioned.deleted.size(), 2000U);
+  EXPECT_LE(first->versioned.passed_max, 1000);
+}
+
+TEST_F(BucketOwnerTest, TheMarkOfACopyThatNeverYieldedCountsUntilAClaim) {
+  bucket.objects[MarkKey(kFirst, {0, NewestMark(first->image->ownership).sequence - 2, 7})];
+  ASSERT_TRUE(Ever(*first, "upload"));
+  EXPECT_FALSE(scheduler.RunUntilTrue([&] { return !first->owner.NeedsClaim(); }, kLong));
+  first = std::make_unique<Node>(bucket, first->image);
+  EXPECT_FALSE(Ever(*first, "delete"));
+  EXPECT_EQ(first->May(), "upload");
+  first->Claim();
+  EXPECT_TRUE(Ever(*first, "delete"));
+}
+
+TEST_F(BucketOwnerTest, MarksFarBehindTheNewestAreStillFound) {
+  scheduler.RunFor(1200s);
+  const std::string own = MarkKey(kFirst, {0, 5, NewestMark(first->image->ownership).nonce});
+  bucket.objects[own];
+  EXPECT_FALSE(Ever(*first, "upload"));
+  EXPECT_FALSE(bucket.objects.contains(own));
+  bucket.objects[MarkKey(kFirst, {0, 5, 7})];
+  EXPECT_TRUE(Ever(*first, "upload", 6s));
+  EXPECT_FALSE(Ever(*first, "delete"));
 }
 
 TEST_F(BucketOwnerTest, AClaimByTheCopyStopsTheOriginal) {
