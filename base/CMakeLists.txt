@@ -43,7 +43,7 @@ find_package(CURL 7.88 REQUIRED)
 find_package(pugixml REQUIRED)
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 kronika_library(kronika_s3_formats
-  SOURCES objects/s3_options.cc objects/s3_documents.cc objects/s3_refusal.cc
+  SOURCES objects/s3_options.cc objects/s3_documents.cc objects/s3_refusal.cc objects/s3_signature.cc
   DEPS kronika_base)
 target_link_libraries(kronika_s3_formats PRIVATE pugixml::pugixml PkgConfig::JANSSON)
 kronika_library(kronika_s3

@@ -170,6 +170,13 @@ data_dir: /var/lib/kronika
 # file)
 # storage_ca_file:
 
+# The server-side encryption that uploads ask for. Empty: the bucket's default. (text; AES256,
+# aws:kms or aws:kms:dsse)
+# storage_encryption:
+
+# The KMS key for storage_encryption. Empty: the store chooses one. (text; a key's id, alias or ARN)
+# storage_encryption_kms_key:
+
 # The bucket's keys, as AWS's credentials file or an env file; it may change at any time. If no
 # source of keys is set, the AWS_* variables count. (text; a file)
 # storage_credentials_file:

@@ -338,6 +338,12 @@ constexpr OptionDefinition kTable[] = {
     {"storage_ca_file", "text", "", "a PEM file",
      "The authorities of the store's certificate. Empty: AWS_CA_BUNDLE, or the system's.",
      &SetStorageFile<&S3Options::ca_file>},
+    {"storage_encryption", "text", "", "AES256, aws:kms or aws:kms:dsse",
+     "The server-side encryption that uploads ask for. Empty: the bucket's default.",
+     &SetStorageText<&S3Options::encryption>},
+    {"storage_encryption_kms_key", "text", "", "a key's id, alias or ARN",
+     "The KMS key for storage_encryption. Empty: the store chooses one.",
+     &SetStorageText<&S3Options::kms_key>},
     {"storage_credentials_file", "text", "", "a file",
      "The bucket's keys, as AWS's credentials file or an env file; it may change at any time. If "
      "no source of keys is set, the AWS_* variables count.",
@@ -397,7 +403,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 59);
+static_assert(std::size(kTable) == 61);
 
 struct ByteUnit {
   std::string_view name;

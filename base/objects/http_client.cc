@@ -59,7 +59,6 @@ class Transfer {
       : curl_(curl), easy_(easy), request_(request) {
     SetConnection(options);
     SetMessage();
-    if (request.sign_with != nullptr) SetSignature(*request.sign_with, options.region);
     Set(CURLOPT_HTTPHEADER, headers_);
   }
   ~Transfer() {
@@ -138,29 +137,25 @@ class Transfer {
     Set(CURLOPT_SEEKDATA, this);
   }
 
-  void SetSignature(const S3Keys& keys, std::string_view region) {
-    Set(CURLOPT_AWS_SIGV4, fmt::format("aws:amz:{}:s3", region).c_str());
-    Set(CURLOPT_USERNAME, std::string(keys.id.Reveal()).c_str());
-    Set(CURLOPT_PASSWORD, std::string(keys.secret.Reveal()).c_str());
-    if (!keys.session_token.empty())
-      AddHeader(fmt::format("x-amz-security-token: {}", keys.session_token.Reveal()));
-  }
-
   static std::size_t OnAnswerBytes(char* data, std::size_t, std::size_t bytes, void* transfer) {
     auto& self = *static_cast<Transfer*>(transfer);
     HttpAnswer& answer = self.answer_;
     const MutableBytes into = self.request_.into;
-    std::size_t taken = 0;
-    if (!into.empty() && self.Info<long>(CURLINFO_RESPONSE_CODE) / 100 == 2) {
-      taken = std::min(bytes, into.size() - answer.filled_bytes);
-      std::memcpy(into.data() + answer.filled_bytes, data, taken);
-      answer.filled_bytes += taken;
-    } else {
-      taken = std::min(bytes, self.request_.text_bytes_max - answer.text.size());
-      answer.text.append(data, taken);
+    const long status = self.Info<long>(CURLINFO_RESPONSE_CODE);
+    const bool fills = !into.empty() && status / 100 == 2;
+    std::size_t filled = 0;
+    std::size_t kept = 0;
+    if (fills) {
+      filled = std::min(bytes, into.size() - answer.filled_bytes);
+      std::memcpy(into.data() + answer.filled_bytes, data, filled);
+      answer.filled_bytes += filled;
     }
-    answer.too_long = taken < bytes;
-    return taken;
+    if (!fills || status == 200) {
+      kept = std::min(bytes, self.request_.text_bytes_max - answer.text.size());
+      answer.text.append(data, kept);
+    }
+    if ((fills ? filled : kept) < bytes) answer.too_long = true;
+    return std::max(filled, kept);
   }
 
   static std::size_t OnBodyWanted(char* out, std::size_t, std::size_t room, void* transfer) {

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "base/buffer.h"
-#include "base/objects/s3_options.h"
+#include "base/result.h"
 
 namespace kronika {
 
@@ -29,7 +29,6 @@ struct HttpRequest {
   std::vector<std::string> headers = {};   // "Name: value"
   std::span<const Slice> body = {};        // of PUT and POST
   std::int64_t body_bytes_per_second = 0;  // 0: no limit
-  const S3Keys* sign_with = nullptr;
   MutableBytes into = {};  // if there is one, it takes the body of a successful answer
   std::size_t text_bytes_max = std::size_t{64} << 10;  // of any other body
   bool without_proxy = false;
@@ -37,9 +36,9 @@ struct HttpRequest {
 
 struct HttpAnswer {
   int status = 0;
-  std::string text;
+  std::string text;  // with `into` and status 200, the start of the body: it may be an error
   std::size_t filled_bytes = 0;  // of `into`
-  bool too_long = false;         // the body's end was not read
+  bool too_long = false;         // the body did not fit
   std::string content_range;     // headers; empty if there is none
   std::string etag;
   std::string bucket_region;
@@ -49,7 +48,6 @@ struct HttpAnswer {
 
 struct HttpOptions {
   std::string ca_file;
-  std::string region;  // for signatures
   std::chrono::milliseconds stall_max{};
 };
 

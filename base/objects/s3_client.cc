@@ -10,6 +10,7 @@
 #include "base/crypto/openssl.h"
 #include "base/objects/s3_credentials.h"
 #include "base/objects/s3_refusal.h"
+#include "base/objects/s3_signature.h"
 #include "base/rng.h"
 #include "base/text/base64.h"
 
@@ -76,7 +77,7 @@ Status CheckRange(const HttpAnswer& answer, ByteRange range) {
                           range.position + answer.filled_bytes, range.position + range.bytes));
 }
 
-// Sorted, and without empty values: libcurl 7.88 signs a query as it stands.
+// Sorted by name, as the signature needs it.
 std::string ListQuery(const std::string& root, const ListRequest& request, std::string_view token) {
   std::string out;
   if (!token.empty()) out = fmt::format("continuation-token={}&", PercentEncoded(token));
@@ -99,9 +100,7 @@ struct S3Client::Shared {
 
   explicit Shared(S3Options given)
       : options(std::move(given)),
-        http({.ca_file = options.ca_file,
-              .region = options.region,
-              .stall_max = options.timeout / 4}) {}
+        http({.ca_file = options.ca_file, .stall_max = options.timeout / 4}) {}
 
   const S3Options options;
   HttpClient http;
@@ -222,12 +221,17 @@ class S3Client::Call {
       }
     }
     KRONIKA_ASSIGN(const auto md5_sum, md5.Finish());
-    return HttpRequest{
+    HttpRequest out{
         .method = "PUT",
         .url = url,
         .headers = {"Content-MD5: " + ToBase64(md5_sum), "Content-Type: application/octet-stream",
                     "x-amz-content-sha256: UNSIGNED-PAYLOAD"},
         .body = body};
+    if (!options_.encryption.empty())
+      out.headers.push_back("x-amz-server-side-encryption: " + options_.encryption);
+    if (!options_.kms_key.empty())
+      out.headers.push_back("x-amz-server-side-encryption-aws-kms-key-id: " + options_.kms_key);
+    return out;
   }
 
   Result<HttpAnswer> Send(const HttpRequest& request) {
@@ -252,12 +256,11 @@ class S3Client::Call {
   std::expected<HttpAnswer, S3Refusal> Attempt(HttpRequest request) {
     const auto keys = shared_.credentials.Current(deadline_);
     if (!keys) return std::unexpected(RefusalOf(keys.error()));
-    request.sign_with = &*keys;
+    SignS3Request(request, *keys, options_.region, std::chrono::system_clock::now());
     ++counters_.requests;
     auto answer = shared_.http.Send(request, deadline_);
     if (!answer) return std::unexpected(RefusalOf(answer.error()));
-    // A store that has sent its status early puts an error into the body.
-    const bool late_error = kind_ != ObjectCall::kList && !ParseS3Error(answer->text).code.empty();
+    const bool late_error = FailedAfterStatus(*answer, kind_ == ObjectCall::kList);
     if ((answer->ok() && !late_error) || answer->status == expected_status_)
       return std::move(*answer);
     S3Refusal refusal = ExplainRefusal(*answer, kind_, options_, *keys);

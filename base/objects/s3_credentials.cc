@@ -132,7 +132,8 @@ Result<TemporaryKeys> S3Credentials::AskInstance(HttpDeadline deadline) {
 Result<std::string> S3Credentials::Ask(const HttpRequest& request, const Secret& token,
                                        HttpDeadline deadline) {
   KRONIKA_ASSIGN(auto answer, http_.Send(request, deadline));
-  if (answer.ok()) return std::move(answer.text);
+  if (answer.ok() && !FailedAfterStatus(answer, /*expects_document=*/false))
+    return std::move(answer.text);
   const std::string told =
       fmt::format("{} answered {}", request.url, DescribeAnswer(answer, {token}));
   if (IsPassing(answer)) return Fail(ErrorCode::kUnavailable, told);

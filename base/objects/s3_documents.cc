@@ -130,6 +130,15 @@ S3ErrorDocument ParseS3Error(std::string_view xml) {
           .region = error.child_value("Region")};
 }
 
+bool IsTruncatedDocument(std::string_view xml) {
+  xml = WithoutBlanksAround(xml);
+  for (const std::string_view start : {"<?xml", "<Error", "<ListBucketResult", "<AssumeRole"}) {
+    if (xml.starts_with(start) || start.starts_with(xml))
+      return ParseXml(xml).document_element().empty();
+  }
+  return false;
+}
+
 Result<S3Keys> ParseKeyFile(std::string_view text, const std::string& profile) {
   const auto profiles = ProfilesOf(text);
   const std::string wanted = profile.empty() ? "default" : profile;

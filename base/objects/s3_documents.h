@@ -30,6 +30,8 @@ struct S3ErrorDocument {
   std::string region;
 };
 S3ErrorDocument ParseS3Error(std::string_view xml);
+// Whether the text begins like a document of S3 or STS and is not whole. An empty one does.
+bool IsTruncatedDocument(std::string_view xml);
 
 // AWS's credentials file, or lines such as `export AWS_ACCESS_KEY_ID="..."`. Without a `profile`,
 // the default one or the only one is taken. kDenied.

@@ -13,7 +13,7 @@ namespace {
 
 // Of S3's 1,024 bytes for a key, the rest is left to the callers.
 constexpr std::size_t kPrefixBytesMax = 512;
-constexpr std::size_t kRegionBytesMax = 64;  // libcurl signs with no longer one
+constexpr std::size_t kRegionBytesMax = 64;
 
 using Environment = std::map<std::string, std::string>;
 
@@ -110,6 +110,17 @@ Status CompleteKeySource(S3Options& options, const Environment& environment) {
   return {};
 }
 
+Status CheckEncryption(const S3Options& options) {
+  const bool uses_kms = options.encryption == "aws:kms" || options.encryption == "aws:kms:dsse";
+  if (!uses_kms && !options.encryption.empty() && options.encryption != "AES256")
+    return RefuseOption("storage_encryption: AES256, aws:kms or aws:kms:dsse is expected");
+  if (!uses_kms && !options.kms_key.empty())
+    return RefuseOption("storage_encryption_kms_key: set storage_encryption to aws:kms as well");
+  if (!IsAlphanumericOr(":/_.-", options.kms_key))
+    return RefuseOption("storage_encryption_kms_key: the id, alias or ARN of a key is expected");
+  return {};
+}
+
 }  // namespace
 
 Result<S3Location> S3Location::Parse(std::string_view url) {
@@ -154,6 +165,7 @@ std::string S3Options::DescribeKeySource() const {
 Result<S3Options> CompleteS3Options(S3Options options, const Environment& environment) {
   KRONIKA_TRY(CompleteAddress(options, environment));
   KRONIKA_TRY(CompleteKeySource(options, environment));
+  KRONIKA_TRY(CheckEncryption(options));
   return options;
 }
 

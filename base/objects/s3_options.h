@@ -42,6 +42,10 @@ struct S3Options {
   // Once the store has answered, a call tries until its timeout. For callers that do not retry.
   bool waits_out_outages = false;
 
+  // What uploads ask for, such as "aws:kms". Empty: the bucket's default.
+  std::string encryption;
+  std::string kms_key;
+
   // At most one of these four is set.
   std::string credentials_file;
   std::string web_identity_file;

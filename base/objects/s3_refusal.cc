@@ -48,7 +48,10 @@ constexpr Meaning kMeanings[] = {
     {" BadDigest InvalidDigest XAmzContentSHA256Mismatch IncompleteBody RequestTimeout 408 ",
      ErrorCode::kUnavailable, S3Retry::kSoon,
      "the request did not arrive intact; check the network"},
-    {" QuotaExceeded 507 ", ErrorCode::kUnavailable, S3Retry::kNever, "make room in the store"},
+    {" QuotaExceeded XMinioAdminBucketQuotaExceeded 507 ", ErrorCode::kUnavailable, S3Retry::kNever,
+     "make room in the store, or raise the bucket's quota"},
+    {" KMS.ThrottlingException ThrottlingException ", ErrorCode::kUnavailable, S3Retry::kSlowly,
+     "the key service limits the rate of requests; raise its quota, or use an S3 Bucket Key"},
     {" EntityTooLarge 413 ", ErrorCode::kInvalidArgument, S3Retry::kNever,
      "let the store and its proxies take larger requests"},
     {" InternalError OperationAborted IDPCommunicationError 5xx ", ErrorCode::kUnavailable,
@@ -59,7 +62,15 @@ constexpr Meaning kUnknownMeaning{
     "", ErrorCode::kInvalidArgument, S3Retry::kNever,
     "check that storage_endpoint is the store's S3 API, and storage_path_style"};
 
-const Meaning& MeaningOf(int status, const S3ErrorDocument& document) {
+constexpr Meaning kKmsMeaning{
+    "", ErrorCode::kDenied, S3Retry::kNever,
+    "check that the KMS key exists and is enabled, and that the keys from {keys} have "
+    "kms:GenerateDataKey and kms:Decrypt"};
+constexpr Meaning kLateFailureMeaning{"", ErrorCode::kUnavailable, S3Retry::kSoon,
+                                      "its body was an error or incomplete; if this lasts, see the "
+                                      "store's log, and check storage_endpoint"};
+
+const Meaning& FindMeaning(int status, const S3ErrorDocument& document) {
   for (const std::string& code : {fmt::format(" {} ", document.code), fmt::format(" {} ", status),
                                   fmt::format(" {}xx ", status / 100)}) {
     for (const Meaning& meaning : kMeanings) {
@@ -67,6 +78,19 @@ const Meaning& MeaningOf(int status, const S3ErrorDocument& document) {
     }
   }
   return kUnknownMeaning;
+}
+
+const Meaning& MeaningOf(int status, const S3ErrorDocument& document) {
+  const Meaning& found = FindMeaning(status, document);
+  if (found.retry != S3Retry::kNever) return found;
+  if (status / 100 == 2) return kLateFailureMeaning;
+  // A missing right to the key, and Garage's quota, are AccessDenied: only the message tells.
+  if (document.code.starts_with("KMS.") || document.code.starts_with("kms:") ||
+      document.message.contains("perform: kms:"))
+    return kKmsMeaning;
+  if (status == 403 && document.message.contains("quota is reached"))
+    return FindMeaning(status, {.code = "QuotaExceeded", .message = {}, .region = {}});
+  return found;
 }
 
 // A service may repeat what it was sent.
@@ -106,6 +130,13 @@ S3Refusal ExplainRefusal(const HttpAnswer& answer, ObjectCall call, const S3Opti
 S3Refusal RefusalOf(Error error) {
   const bool passing = error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kTimedOut;
   return {.error = std::move(error), .retry = passing ? S3Retry::kSoon : S3Retry::kNever};
+}
+
+bool FailedAfterStatus(const HttpAnswer& answer, bool expects_document) {
+  if (!answer.ok() || !answer.content_range.empty()) return false;
+  if (answer.too_long && expects_document) return false;  // the client cut it
+  if (WithoutBlanksAround(answer.text).empty()) return expects_document;
+  return IsTruncatedDocument(answer.text) || !ParseS3Error(answer.text).code.empty();
 }
 
 bool IsPassing(const HttpAnswer& answer) {

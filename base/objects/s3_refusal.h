@@ -8,6 +8,7 @@
 
 #include "base/objects/http_client.h"
 #include "base/objects/object_store.h"
+#include "base/objects/s3_options.h"
 
 namespace kronika {
 
@@ -23,6 +24,8 @@ S3Refusal ExplainRefusal(const HttpAnswer& answer, ObjectCall call, const S3Opti
 // Of a request that got no answer.
 S3Refusal RefusalOf(Error error);
 
+// A store that has sent status 200 early reports a failure in the body, or breaks the body off.
+bool FailedAfterStatus(const HttpAnswer& answer, bool expects_document);
 // Whether the same request may succeed later.
 bool IsPassing(const HttpAnswer& answer);
 // "403 AccessDenied (Access Denied)": short, printable, and without `secrets`.

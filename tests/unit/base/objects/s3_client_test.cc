@@ -1,6 +1,7 @@
 // S3Client against a store that misbehaves.
 #include "base/objects/s3_client.h"
 
+#include "base/objects/s3_signature.h"
 #include "tests/unit/base/objects/scripted_server.h"
 
 namespace kronika {
@@ -105,6 +106,12 @@ TEST(S3Client, NamesTheWayOutOfALastingRefusalAndNoSecret) {
       {{404, "<html>a proxy</html>"}, ErrorCode::kInvalidArgument, "storage_endpoint"},
       {Refusing(403, "AccessDenied"), ErrorCode::kDenied, "s3:GetObject"},
       {Refusing(403, "Other", "the-id\nthe-token"), ErrorCode::kDenied, "(*** ***)"},
+      {Refusing(400, "KMS.DisabledException"), ErrorCode::kDenied, "is enabled"},
+      {Refusing(403, "AccessDenied", "may not perform: kms:Decrypt"), ErrorCode::kDenied,
+       "KMS key"},
+      {Refusing(400, "XMinioAdminBucketQuotaExceeded"), ErrorCode::kUnavailable, "make room"},
+      {Refusing(403, "AccessDenied", "size quota is reached"), ErrorCode::kUnavailable,
+       "make room"},
       {Refusing(403, "RequestTimeTooSkewed"), ErrorCode::kDenied, "clock"},
       {{301, "", "x-amz-bucket-region: far-2"}, ErrorCode::kInvalidArgument, "region to far-2"},
       {{307, "", "Location: /elsewhere"}, ErrorCode::kInvalidArgument, "storage_region"}};
@@ -135,6 +142,52 @@ TEST(S3Client, ListsBeyondEmptyPagesButNotForEver) {
 TEST(S3Client, ReadsNoListingOfAnySize) {
   ScriptedServer server{{200, std::string(9 << 20, ' ') + ListingOf({})}};
   EXPECT_TRUE(FailsWith(S3Client(server.Options()).List({}), ErrorCode::kCorruption, "listing"));
+}
+
+// The expected value is botocore's for the same request.
+TEST(S3Signature, CoversAnEncodedPlusAndLeavesTheDefaultPortOut) {
+  HttpRequest request{
+      .url = "https://store.test:443/bucket/?continuation-token=a%2B%2F%3D&list-type=2",
+      .headers = {"x-amz-content-sha256: UNSIGNED-PAYLOAD", "Range: bytes=0-9"}};
+  SignS3Request(request, {Secret("id"), Secret("secret"), Secret("to+ken")}, "test-1",
+                std::chrono::sys_days(2026y / 1 / 2) + 3h + 4min + 5s);
+  EXPECT_EQ(request.headers.back(),
+            "Authorization: AWS4-HMAC-SHA256 Credential=id/20260102/test-1/s3/aws4_request, "
+            "SignedHeaders=host;range;x-amz-content-sha256;x-amz-date;x-amz-security-token, "
+            "Signature=c2a27ce9657d9930d266cb5736bf88836b610feb580eab39e185ea88dd20fa63");
+}
+
+TEST(S3Client, EveryCallIsRetriedAfterAFailureInsideStatus200) {
+  for (const ScriptedAnswer& bad : {Refusing(200, "Unheard"), Refusing(200, "NoSuchKey"),
+                                    ScriptedAnswer{200, "<?xml version=\"1.0\"?><Err"}}) {
+    ScriptedServer server{bad, {200}, bad, {200, "ab"}, bad, {200, ListingOf({})}, bad, {200}};
+    S3Client client(server.Options());
+    EXPECT_TRUE(client.Put("k", {}));
+    EXPECT_EQ(client.Get("k", {0, 2}).value_or(Slice()).text(), "ab");
+    EXPECT_TRUE(client.List({}));
+    EXPECT_TRUE(client.Delete("k"));
+    EXPECT_EQ(server.Requests().size(), 8U);
+  }
+}
+
+TEST(S3Client, ListsAgainAfterAnEmptyOrHalfDocument) {
+  const std::string whole = ListingOf({"root/k"});
+  ScriptedServer server{{200}, {200, whole.substr(0, whole.size() / 2)}, {200, whole}};
+  EXPECT_EQ(S3Client(server.Options()).List({}).value().objects.size(), 1U);
+}
+
+TEST(S3Client, AsksForEncryptionOnlyInUploads) {
+  ScriptedServer server{{200, "a"}};
+  S3Options options = server.Options();
+  options.kms_key = "alias/records";
+  EXPECT_TRUE(FailsWith(CompleteS3Options(options, {}), ErrorCode::kInvalidArgument, "aws:kms"));
+  options.encryption = "aws:kms";
+  S3Client client(CompleteS3Options(options, {}).value());
+  ASSERT_TRUE(client.Put("k", {}) && client.Get("k", {0, 1}));
+  for (const char* part :
+       {"encryption: aws:kms", "key-id: alias/records", ";x-amz-server-side-encryption;"})
+    EXPECT_TRUE(server.Requests().front().contains(part)) << part;
+  EXPECT_FALSE(server.Requests().back().contains("encryption"));
 }
 
 }  // namespace
