@@ -6,11 +6,13 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "base/rng.h"
 
 namespace kronika::broker {
 namespace {
 
 constexpr std::uint64_t kChunkBytes = std::uint64_t{1} << 20;
+constexpr std::uint64_t kFirstCutPauseSeconds = 15;
 
 std::string Path() {
   return std::string(kBallastFile);
@@ -21,21 +23,41 @@ std::string TemporaryPath() {
   return Path() + ".tmp";
 }
 
+// A file system can neither compress these nor share them between chunks.
+Slice RandomChunk(std::uint64_t position, std::uint64_t bytes) {
+  Slice out = Slice::Allocate(bytes, kBlockBytes);
+  std::byte* const data = out.mutable_bytes().data();
+  SeededRng rng(position);
+  for (std::uint64_t at = 0; at + sizeof(std::uint64_t) <= bytes; at += sizeof(std::uint64_t)) {
+    const std::uint64_t word = rng.Next();
+    std::memcpy(data + at, &word, sizeof(word));
+  }
+  return out;
+}
+
 }  // namespace
 
 void Ballast::OnFree(std::uint64_t free_bytes) {
   if (bytes_ == 0 || KRONIKA_PLANTED("no-ballast")) return;
   if (state_ == State::kUnknown) return Find();
-  if (state_ == State::kThere && free_bytes < bytes_ / 4) return GiveBack();
+  if (state_ == State::kBusy) return;
+  const bool may_cut = ++seconds_since_cut_ >= pause_seconds_ && held_bytes_ > kRestBytes;
+  if (may_cut && free_bytes < bytes_ / 4) return GiveBack();
   const std::uint64_t enough = reserve_bytes_ + reserve_bytes_ / 8 + bytes_;
-  if (state_ == State::kMissing && free_bytes >= enough) Make();
+  const bool is_due = held_bytes_ != bytes_ || has_zeros_;
+  if (is_due && free_bytes >= enough) Make();
 }
 
 void Ballast::Find() {
   state_ = State::kBusy;
   files_.Open(Path(), {}, lifetime_.Guard([this](Result<std::unique_ptr<File>> file) {
-    // If there is none, the rest, or one of another disk_reserve_bytes, a new one takes its place.
-    state_ = file && (*file)->Size() == bytes_ ? State::kThere : State::kMissing;
+    state_ = State::kKnown;
+    held_bytes_ = file ? (*file)->Size() : 0;
+    if (!file) return;
+    const std::shared_ptr<File> held = std::move(*file);
+    held->Read(0, kBlockBytes, lifetime_.Guard([this, held](const Result<Slice>& first) {
+      has_zeros_ = first && first->text().find_first_not_of('\0') == std::string_view::npos;
+    }));
   }));
 }
 
@@ -59,11 +81,11 @@ void Ballast::Write(std::shared_ptr<File> file, std::uint64_t written) {
                     lifetime_.Guard([this](Status renamed) { Made(std::move(renamed)); }));
     }));
   }
-  Slice zeros = Slice::Allocate(std::min(kChunkBytes, bytes_ - written), kBlockBytes);
-  std::memset(zeros.mutable_bytes().data(), 0, zeros.size());
-  const std::uint64_t next = written + zeros.size();
+  Slice chunk = RandomChunk(written, std::min(kChunkBytes, bytes_ - written));
+  const std::uint64_t next = written + chunk.size();
+  // Synced, so that each chunk is an extent of its own: btrfs frees only whole ones.
   File& part = *file;
-  part.Write(written, {std::move(zeros)}, Durability::kBuffered,
+  part.Write(written, {std::move(chunk)}, Durability::kSynced,
              lifetime_.Guard([this, file, next](Status status) {
                status ? Write(file, next) : Made(std::move(status));
              }));
@@ -71,23 +93,30 @@ void Ballast::Write(std::shared_ptr<File> file, std::uint64_t written) {
 
 void Ballast::Made(Status status) {
   if (status) {
-    state_ = State::kThere;
+    state_ = State::kKnown;
+    held_bytes_ = bytes_;
+    pause_seconds_ = 0;
+    has_zeros_ = false;
     return;
   }
   log_.Warn("no room can be held on the data directory's disk: {}", status.error().Describe());
   files_.Remove(TemporaryPath(),
-                lifetime_.Guard([this](const Status&) { state_ = State::kMissing; }));
+                lifetime_.Guard([this](const Status&) { state_ = State::kUnknown; }));
 }
 
 void Ballast::GiveBack() {
   state_ = State::kBusy;
+  const std::uint64_t kept = std::max(kRestBytes, held_bytes_ / 2 / kChunkBytes * kChunkBytes);
   log_.Warn("the data directory's disk is full: {} bytes that were held for this are free now",
-            bytes_);
+            held_bytes_ - kept);
+  held_bytes_ = kept;
+  seconds_since_cut_ = 0;
+  pause_seconds_ = std::max(kFirstCutPauseSeconds, 4 * pause_seconds_);
   files_.Open(Path(), {}, lifetime_.Guard([this](Result<std::unique_ptr<File>> file) {
-    state_ = State::kMissing;
+    state_ = State::kKnown;
     if (!file) return;
     const std::shared_ptr<File> held = std::move(*file);
-    held->Truncate(std::min(kRestBytes, bytes_), [held](const Status&) {});
+    held->Truncate(held_bytes_, [held](const Status&) {});
   }));
 }
 

@@ -1,8 +1,11 @@
 // Ballast: a file that holds some room on the data directory's disk and gives it back when there is
 // none. What frees a full disk has to be written first: a manifest without the deleted segments.
 //
-//   free < a quarter of it ──▶ cut to a rest
+//   free < a quarter of it ──▶ cut by half, down to a rest
 //   free >= the reserve, it, and an eighth ──▶ made again
+//
+// A program that has filled the disk also takes what is given back, as long as it runs. So the cuts
+// come after growing pauses: one that comes after its end lets the broker free its own files.
 //
 // On the broker's loop. The rest is for a start on a full disk: the process removes the file then,
 // before anything else.
@@ -35,12 +38,11 @@ class Ballast {
     return std::min(reserve_bytes / 8, kMost) / kBlockBytes * kBlockBytes;
   }
 
-  // Each time that it is known.
+  // Once a second.
   void OnFree(std::uint64_t free_bytes);
 
  private:
-  // kMissing: no more than the rest is there.
-  enum class State : std::uint8_t { kUnknown, kBusy, kMissing, kThere };
+  enum class State : std::uint8_t { kUnknown, kBusy, kKnown };
   void Find();
   void Make();
   void Write(std::shared_ptr<File> file, std::uint64_t written);
@@ -52,6 +54,10 @@ class Ballast {
   const std::uint64_t bytes_;
   const std::uint64_t reserve_bytes_;
   State state_ = State::kUnknown;
+  std::uint64_t held_bytes_ = 0;
+  std::uint64_t pause_seconds_ = 0;  // between the last cut and the next
+  std::uint64_t seconds_since_cut_ = 0;
+  bool has_zeros_ = false;  // as earlier releases wrote it; it is replaced when there is room
   Lifetime lifetime_;
 };
 

@@ -75,7 +75,7 @@ class ShortDisk(ChaosTest):
 
     def holds_room(self, broker):
         held = self.cluster.data(broker) / "room.reserved"
-        return held.exists() and held.stat().st_size > MIB
+        return held.exists() and held.stat().st_size == RESERVE_BYTES // 8
 
     def free(self, broker):
         return shutil.disk_usage(self.cluster.data(broker)).free
