@@ -48,7 +48,7 @@ void LogCore::Fail(Error error) {
 
 void LogCore::Idle() {
   busy = false;
-  if (close && !compacting && !replaced.settling()) return StartClose();
+  if (close && !compacting && !replacing_index && !replaced.settling()) return StartClose();
   Pump();
 }
 

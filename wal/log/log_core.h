@@ -70,7 +70,8 @@ struct LogCore : LocalLog {
   std::unique_ptr<WriteAhead> ahead;  // most logs never need it
   bool prepared = false;
   bool busy = false;
-  Done<void> close;  // set by Close, which begins when nothing is under way
+  Done<void> close;      // set by Close, which begins when nothing is under way
+  bool closing = false;  // from Close on; `close` is empty again once it has begun
   LogFlusher flusher{*this};
   struct DrainWaiter {
     std::size_t bytes;
@@ -85,6 +86,7 @@ struct LogCore : LocalLog {
   bool sparse_appends = false;  // an install of a compacted log: offsets are skipped
   ReplacedSegments replaced;
   bool compacting = false;
+  bool replacing_index = false;  // a repair creates files in the folder, so Close waits
   std::vector<std::weak_ptr<Stream>> streams;
 
  private:

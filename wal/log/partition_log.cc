@@ -210,6 +210,7 @@ Thunk PartitionLog::ReplacedSoFar() {
 
 void PartitionLog::Close(Done<void> done) {
   core_->close = std::move(done);
+  core_->closing = true;
   // Operations under way end first (invariant of Close).
   core_->environment.loop.Post([core = core_] {
     if (!core->busy && !core->closed) core->Idle();

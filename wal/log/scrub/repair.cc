@@ -34,7 +34,9 @@ DamagedPart FirstDamaged(const LogCore& core, std::int64_t from) {
           segment->chunks_loaded() ? segment->chunks()[chunk].base_offset : base;
       if (offset >= from) return {segment, offset, SegmentFile::kLog, chunk};
     }
-    if (damage->indexes && base >= from) return {segment, base, SegmentFile::kIndex};
+    // The indexes of the last segment still grow.
+    if (damage->indexes && base >= from && segment != core.segments.back())
+      return {segment, base, SegmentFile::kIndex};
   }
   return {};
 }
@@ -183,6 +185,8 @@ class RepairRun : public std::enable_shared_from_this<RepairRun> {
     core_->RunSteps(std::move(steps), Then(&RepairRun::IndexesWritten));
   }
   void WriteIndex(SegmentFile file, Done<void> done) {
+    if (core_->closing) return done(ShutDown());
+    core_->replacing_index = true;
     const std::string path = segment_->Path(file);
     const Slice bytes =
         Slice::CopyOf(file == SegmentFile::kIndex ? indexes_.index : indexes_.time_index);
@@ -190,6 +194,7 @@ class RepairRun : public std::enable_shared_from_this<RepairRun> {
     ReplaceSmallFile(core_->environment.files, {core_->identity.directory, index_name_}, bytes,
                      [self = shared_from_this(), file, path, bytes,
                       done = std::move(done)](Status status) mutable {
+                       self->core_->replacing_index = false;
                        if (self->core_->closed) return done(ShutDown());
                        self->core_->environment.open_files.Forget(path);
                        if (status) {
@@ -197,6 +202,7 @@ class RepairRun : public std::enable_shared_from_this<RepairRun> {
                              static_cast<std::uint32_t>(bytes.size()),
                              crc32c::Value(bytes.bytes())};
                        }
+                       if (self->core_->close && !self->core_->busy) self->core_->Idle();
                        done(std::move(status));
                      });
   }

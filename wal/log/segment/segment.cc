@@ -286,8 +286,13 @@ void Segment::IndexDamaged(const Chunk& chunk) {
 
 void Segment::WriteSideFile(OpenFiles& files, SegmentFile file, Done<void> done) {
   auto write = [self = shared_from_this(), file, done = std::move(done)](auto opened) mutable {
-    if (!opened) return done(std::unexpected(std::move(opened).error()));
+    if (!opened && (file == SegmentFile::kSums || opened.error().code != ErrorCode::kNotFound))
+      return done(std::unexpected(std::move(opened).error()));
     const Slice bytes = Slice::CopyOf(std::exchange(self->side(file).pending, {}));
+    if (!opened) {  // invariant 5
+      self->SideFileWritten(file, bytes, nullptr);
+      return done({});
+    }
     const std::uint32_t position = self->side(file).written.bytes;
     auto written = [self, file, bytes, held = *opened,
                     done = std::move(done)](Status status) mutable {
@@ -330,6 +335,31 @@ void Segment::WriteSideFiles(OpenFiles& files, Done<void> done) {
                });
 }
 
+Status Segment::NoteIfIndexIsLost(const Error& error) {
+  if (error.code != ErrorCode::kNotFound) return std::unexpected(error);
+  NoteDamage({ErrorCode::kCorruption, "the index is missing", error.where}).indexes = true;
+  return {};
+}
+
+void Segment::SyncIndex(OpenFiles& files, SegmentFile index, Done<void> done) {
+  auto self = shared_from_this();
+  OpenFile(files, index, [self, &files, index, done = std::move(done)](auto file) mutable {
+    if (!file) return done(self->NoteIfIndexIsLost(file.error()));
+    auto held = *file;
+    held->Sync([self, &files, index, held, done = std::move(done)](const Status& synced) mutable {
+      if (synced) return done({});
+      files.Forget(self->Path(index));
+      // A repair renames a synced file over this one, whose own sync may then fail.
+      if (self->damage_ && self->damage_->indexes) return done({});
+      // So does that of a deleted file. If it is still there, the disk has failed.
+      self->OpenFile(files, index,
+                     [self, synced, done = std::move(done)](const auto& again) mutable {
+                       done(again ? synced : self->NoteIfIndexIsLost(again.error()));
+                     });
+    });
+  });
+}
+
 void Segment::Sync(OpenFiles& files, bool indexes, Done<void> done) {
   std::vector<Step> steps;
   auto self = shared_from_this();
@@ -346,17 +376,8 @@ void Segment::Sync(OpenFiles& files, bool indexes, Done<void> done) {
   }
   for (SegmentFile index : {SegmentFile::kIndex, SegmentFile::kTimeIndex}) {
     if (!indexes || !indexes_unsynced_) continue;
-    steps.push_back([self, &files, index](Done<void> next) {
-      self->OpenFile(files, index, [self, next = std::move(next)](auto file) mutable {
-        if (!file) return next(std::unexpected(std::move(file).error()));
-        auto held = *file;
-        held->Sync([self, held, next = std::move(next)](Status status) mutable {
-          // A repair renames a synced file over this one, whose own sync may then fail.
-          const bool is_replaced = self->damage_ && self->damage_->indexes;
-          next(is_replaced ? Status() : std::move(status));
-        });
-      });
-    });
+    steps.push_back(
+        [self, &files, index](Done<void> next) { self->SyncIndex(files, index, std::move(next)); });
   }
   // Only indexes were made again, and those are not synced while the segment grows.
   if (steps.empty()) return done({});

@@ -9,6 +9,8 @@
 // 4. A segment that a compaction made is found under the name of that compaction, else under
 //    Kafka's; the rename is atomic and comes when no reader uses the files of Kafka's name any
 //    more. A reader holds the segment, so its files stay.
+// 5. A deleted index fails no write and no sync. The manifest describes it as if it were there, so
+//    a start or a scrub finds the loss; it is also noted as damage when the segment ends.
 #pragma once
 
 #include <cstdint>
@@ -131,6 +133,9 @@ class Segment : public std::enable_shared_from_this<Segment> {
                      std::int64_t next_offset, Done<Slice> done, ReadSpeed speed);
   Error ChunkFailed(std::size_t number, Error error);
   void WriteSideFile(OpenFiles& files, SegmentFile file, Done<void> done);
+  void SyncIndex(OpenFiles& files, SegmentFile index, Done<void> done);
+  // Success if `error` of opening an index says that it is gone.
+  Status NoteIfIndexIsLost(const Error& error);
   void SideFileWritten(SegmentFile file, const Slice& bytes, std::shared_ptr<File> opened);
 
   Place place_;

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "compaction_world.h"
+#include "wal/log/log_core.h"
 #include "wal/log/scrub/digest.h"
 #include "wal/log/scrub/repair.h"
 #include "wal/log/segment/names.h"
@@ -197,6 +198,43 @@ TEST(IndexRepair, FailsNoCheckpointWheneverThatBegins) {
     world.Settle();
     ASSERT_TRUE(checkpointed) << step << ": " << checkpointed.error().Describe();
     ASSERT_TRUE(repaired) << step << ": " << repaired.error().Describe();
+  }
+}
+
+// An install swaps the folders after Close. A late repair would create the old folder again.
+TEST(IndexRepair, TouchesNoFileAfterTheLogIsClosed) {
+  for (int step = 0; step < 100; ++step) {
+    CompactionWorld world(1);
+    for (int i = 0; i < 10; ++i) world.Append(1, 400, 1000);
+    world.Append(1, 5000, 1000);
+    ASSERT_TRUE(world.Checkpoint());
+    world.Restart();
+    const std::string index = kDirectory + "/" + SegmentFileName(0, SegmentFile::kIndex);
+    ASSERT_TRUE(world.disk().Corrupt(index, 5));
+    ASSERT_FALSE(world.Wait<std::uint64_t>(
+        [&](auto done) { DigestBatches(world.log(), {0, 10}, nullptr, std::move(done)); }));
+    Repair(world.log(), 0, {nullptr, [](Done<void> done) { done({}); }}, [](const Status&) {});
+    world.scheduler().RunFor(std::chrono::microseconds(50 * step));
+    ASSERT_TRUE(world.Wait<void>([&](auto done) { world.log().Close(std::move(done)); }));
+    const std::string closed = world.disk().ReadAll(index).value();
+    world.Settle();
+    ASSERT_EQ(world.disk().ReadAll(index).value(), closed) << step;
+  }
+}
+
+TEST_F(Replicas, ADeletedIndexOfTheLastSegmentFailsNoCheckpoint) {
+  for (const bool is_open : {true, false}) {
+    Fill(20);
+    const LogEnvironment& environment = own.log().core()->environment;
+    for (const SegmentFile file : {SegmentFile::kIndex, SegmentFile::kTimeIndex}) {
+      const std::string path = PathOf(own.manifest().segments.size() - 1, file);
+      ASSERT_TRUE(
+          own.Wait<void>([&](auto done) { environment.files.Remove(path, std::move(done)); }));
+      if (!is_open) environment.open_files.Forget(path);
+    }
+    ASSERT_NO_FATAL_FAILURE(Fill(100));
+    EXPECT_TRUE(FindDamage(own.log()));
+    ExpectFoundAndRepaired();
   }
 }
 
