@@ -27,7 +27,7 @@ kronika_library(kronika_asio_loop
   DEPS kronika_tls)
 kronika_library(kronika_files
   SOURCES disk/posix_file.cc disk/posix_root.cc disk/thread_files.cc disk/uring.cc disk/uring_files.cc disk/make_files.cc
-    disk/read_pacer.cc disk/space_reclaimer.cc
+    disk/read_pacer.cc disk/space_reclaimer.cc disk/copy_on_write.cc
   DEPS kronika_asio_loop PkgConfig::URING)
 if(KRONIKA_TEST_BUILD)
   kronika_library(kronika_faulty_files SOURCES fake/faulty_files.cc DEPS kronika_base)

@@ -45,13 +45,20 @@ bool MayPass(const rocksdb::Status& status) {
   return status.IsNoSpace() || status.IsIncomplete() || LacksDescriptor(status);
 }
 
-Error ToError(const rocksdb::Status& status, std::string where) {
+// A file that the store needs is corrupt or missing. RocksDB has no single code for that.
+bool IsDamage(const rocksdb::Status& status) {
+  const std::string text = status.ToString();
+  return status.IsCorruption() || status.IsPathNotFound() ||
+         (status.IsInvalidArgument() && text.contains("does not exist"));
+}
+
+Error ToError(const rocksdb::Status& status, const RocksKvOptions& options) {
   ErrorCode code = ErrorCode::kIo;
   if (LacksDescriptor(status)) code = ErrorCode::kBusy;
   if (status.IsCorruption()) code = ErrorCode::kCorruption;
   if (status.IsNoSpace()) code = ErrorCode::kNoSpace;
   if (status.IsBusy() || status.IsTryAgain()) code = ErrorCode::kBusy;
-  return {code, status.ToString(), std::move(where)};
+  return {code, status.ToString() + (IsDamage(status) ? options.damage_advice : ""), options.path};
 }
 
 std::unexpected<Error> Closed(const std::string& where) {
@@ -147,7 +154,7 @@ struct RocksKv::Store {
     auto status = stopped.ok() ? stopped : OpenAgain();
     if (status.ok()) status = WriteAll(batches);
     stopped = MayPass(status) ? status : rocksdb::Status();
-    return status.ok() ? Status{} : std::unexpected(ToError(status, path));
+    return status.ok() ? Status{} : std::unexpected(ToError(status, options));
   }
 
   // Not DB::Resume(): it leaves the log whose write failed in use, over which builds with
@@ -191,8 +198,8 @@ Result<std::unique_ptr<RocksKv>> RocksKv::Open(const RocksKvOptions& options, Lo
   if (!options.read_only) std::filesystem::create_directories(options.path, error);
   if (error) return Fail(ErrorCode::kIo, "make folder: " + error.message(), options.path);
   auto store = std::make_shared<Store>(options);
-  if (const auto status = store->Open(!options.read_only); !status.ok()) {
-    auto failed = ToError(status, options.path);
+  if (const auto status = store->Open(!options.read_only && !options.must_exist); !status.ok()) {
+    auto failed = ToError(status, options);
     if (IsLocked(status)) failed.code = ErrorCode::kBusy;
     return std::unexpected(std::move(failed));
   }
@@ -259,7 +266,7 @@ Result<std::optional<std::string>> RocksKv::Get(std::string_view key) const {
   std::string value;
   auto status = store_->db->Get(rocksdb::ReadOptions(), ToRocks(key), &value);
   if (status.IsNotFound()) return std::nullopt;
-  if (!status.ok()) return std::unexpected(ToError(status, store_->path));
+  if (!status.ok()) return std::unexpected(ToError(status, store_->options));
   return value;
 }
 
@@ -279,7 +286,7 @@ Result<Pairs> RocksKv::Scan(std::string_view prefix) const {
        at->Next()) {
     pairs.emplace(at->key().ToString(), at->value().ToString());
   }
-  if (!at->status().ok()) return std::unexpected(ToError(at->status(), store_->path));
+  if (!at->status().ok()) return std::unexpected(ToError(at->status(), store_->options));
   for (const auto& queued : batches) {
     for (const auto& op : queued->batch.ops) {
       if (!op.key.starts_with(prefix)) continue;

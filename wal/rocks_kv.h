@@ -34,6 +34,8 @@ struct RocksKvOptions {
   std::size_t memtable_bytes = std::size_t{8} << 20;
   std::size_t cache_bytes = std::size_t{8} << 20;
   bool read_only = false;  // as it is now, beside its owner too; no file changes
+  bool must_exist = false;
+  std::string damage_advice = {};  // appended to errors about corrupt or missing files
 };
 
 class RocksKv final : public Kv {

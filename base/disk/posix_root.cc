@@ -11,6 +11,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/disk/copy_on_write.h"
 #include "base/disk/posix_file.h"
 
 namespace kronika {
@@ -66,6 +67,9 @@ Result<std::shared_ptr<PosixFile>> PosixRoot::OpenWith(const std::string& path, 
     descriptor = ::openat(descriptor_, path.c_str(), flags & ~O_EXCL, kFileMode);
   }
   if (descriptor < 0) return Failed((flags & O_CREAT) != 0 ? "create" : "open", path);
+  // Files that are created for direct I/O are the journal's, which are overwritten.
+  if (options.direct && (flags & O_CREAT) != 0)
+    IgnoreError(DisableCopyOnWrite(descriptor), "the next start tries again, and warns");
   struct stat info = {};
   if (::fstat(descriptor, &info) != 0) {
     auto failed = Failed("stat", path);

@@ -309,7 +309,13 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
 
 void Daemon::OnStarted(Status started) {
   if (stopping_) return;
-  if (!started) return GiveUp(started.error());
+  if (!started) {
+    Error& error = started.error();
+    const bool is_damage = error.code == ErrorCode::kCorruption || error.code == ErrorCode::kFenced;
+    if (is_damage && !error.text.contains("`kronika "))
+      error.text += AdviceOnDamage(options_.node_id);
+    return GiveUp(error);
+  }
   log_->Info("recovered");
   admin_->relay().ListenToPeers();
   if (objects_) {

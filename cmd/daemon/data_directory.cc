@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "base/disk/copy_on_write.h"
 #include "base/disk/thread_files.h"
 #include "base/fake/faulty_files.h"
 #include "broker/replicas/ballast.h"
@@ -128,7 +129,45 @@ void GiveBallastBack(const std::string& root, Log& log) {
     log.Warn("the data directory's disk is full: the room that was held for this is free now");
 }
 
+// For files of an earlier release, and for those that were copied here.
+Status DisableCopyOnWriteOfJournal(const std::string& root, Log& log) {
+  const auto folder = std::filesystem::path(root) / "journal";
+  std::error_code error;  // told by whoever opens the folder
+  for (std::filesystem::directory_iterator at(folder, error); !error && at != end(at);
+       at.increment(error)) {
+    if (at->path().extension() != ".wal") continue;
+    // The journal removes what a crash leaves under such a name.
+    const auto rewritten = RewriteWithoutCopyOnWrite(at->path(), folder / "fill-copy.tmp");
+    if (rewritten) {
+      if (*rewritten) log.Info("disabled copy on write for {}", at->path().string());
+      continue;
+    }
+    if (rewritten.error().code != ErrorCode::kUnavailable)
+      return std::unexpected(rewritten.error());
+    log.Warn(
+        "the journal still uses copy on write, so a full disk can stop this broker; make room for "
+        "one journal file and restart: {}",
+        rewritten.error().Describe());
+    break;
+  }
+  return {};
+}
+
+RocksKvOptions StoreOptions(const std::string& root, const metadata::Identity& identity) {
+  return {.path = root + "/store",
+          .must_exist = identity.journal_begun,
+          .damage_advice = ". The store is damaged" + AdviceOnDamage(identity.broker)};
+}
+
 }  // namespace
+
+std::string AdviceOnDamage(BrokerId broker) {
+  return fmt::format(
+      ". Put back any files that were moved or replaced. Otherwise, if the other brokers serve, "
+      "move the whole data directory aside and bring this broker back with `{}`; docs/check.md has "
+      "the other cases",
+      metadata::ReplaceCommand(broker));
+}
 
 Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options& options,
                                                            std::uint64_t process_nonce,
@@ -151,6 +190,7 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
   });
   if (!identity) return std::unexpected(std::move(identity).error());
   KRONIKA_TRY(CheckFolders(root, *identity));
+  KRONIKA_TRY(DisableCopyOnWriteOfJournal(root, log));
   KRONIKA_TRY(PlantFaults(journal, root, loop));
   KRONIKA_ASSIGN(auto segments, ThreadFiles::Make({.root = root + "/topics",
                                                    .threads = kSegmentThreads,
@@ -159,7 +199,7 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
                                                    .pacer = pacer,
                                                    .reclaimer = std::make_shared<SpaceReclaimer>()},
                                                   loop));
-  KRONIKA_ASSIGN(auto store, RocksKv::Open({.path = root + "/store"}, loop));
+  KRONIKA_ASSIGN(auto store, RocksKv::Open(StoreOptions(root, *identity), loop));
   log.Info("broker {} of cluster {}, directory {}, boot epoch {}; journal through {} ({})",
            identity->broker.value, identity->cluster.ToString(), identity->directory.ToString(),
            identity->boot_epoch, Name(journal.io), journal.why);

@@ -38,6 +38,9 @@ struct DataDirectory {
                                                      Log& log);
 };
 
+// Sentences to append to an error after which the store or the journal cannot be used.
+std::string AdviceOnDamage(BrokerId broker);
+
 // Runs the loop until an asynchronous call has answered; `start` is given the completion. kShutdown
 // if the loop was stopped first.
 template <class T, class Start>

@@ -220,7 +220,22 @@ class BadStart(ChaosTest):
             shutil.copytree(data, mixed)
             shutil.rmtree(mixed / part)
             shutil.copytree(early / part, mixed / part)
-            self.refused(self.config(data_dir=mixed), "(journal|checkpoint).*(lost|rolled back|older|recycled|cannot be used)")
+            self.refused(self.config(data_dir=mixed), "(journal|checkpoint).*(lost|rolled back|older|recycled|cannot be used).*--replace 1")
+
+    def test_a_damaged_store_names_the_way_out(self):
+        self.addCleanup(self.cluster.start)
+        self.cluster.kill(self.VICTIM)
+        self.cluster.restart(self.VICTIM)  # a start turns the store's log into a table
+        self.cluster.kill(self.VICTIM)
+        data, copy = self.cluster.data(self.VICTIM), self.scratch / "copy"
+        shutil.copytree(data, copy)
+        for pattern in ("CURRENT", "MANIFEST-*", "*.sst"):
+            for damage in (Path.unlink, lambda file: file.write_bytes(b"x" * file.stat().st_size)):
+                shutil.rmtree(copy / "store")
+                shutil.copytree(data / "store", copy / "store")
+                for file in (copy / "store").glob(pattern):
+                    damage(file)
+                self.refused(self.config(data_dir=copy), "The store is damaged.*--replace 1")
 
 
 if __name__ == "__main__":

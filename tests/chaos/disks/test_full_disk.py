@@ -10,15 +10,17 @@ import shutil
 import signal
 import subprocess
 import sys
+import tempfile
 import time
+import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import clients  # noqa: E402
 import results  # noqa: E402
 from chaos import ChaosTest  # noqa: E402
-from cluster import SMALL_JOURNAL  # noqa: E402
-from process import wait_for
+from cluster import LONG_FORM, SMALL_JOURNAL, Kronika  # noqa: E402
+from process import run, wait_for
 
 DISK_BYTES = 640 * 2**20
 CLEAN_EXIT_CODES = (None, 3)  # it goes on, or it ends with the code of a failed disk
@@ -98,6 +100,61 @@ class FullDisk(ChaosTest):
         self.cluster.start()  # if it ended
         self.wait_in_sync(topic, 60)
         self.assert_everything_is_there(load, load.acks, range(self.BROKERS), "with room again")
+
+
+@unittest.skipUnless(LONG_FORM, "only in the long form")
+@unittest.skipUnless(shutil.which("mkfs.btrfs") and shutil.which("lsattr"), "needs btrfs-progs and e2fsprogs")
+class FullBtrfs(unittest.TestCase):
+    RESERVED_BYTES = 16 * 2**20
+
+    def setUp(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
+        self.cluster = Kronika(1, SMALL_JOURNAL | {"disk_reserve_bytes": 8 * self.RESERVED_BYTES}, folder / "cluster")
+        self.cluster.found()
+        self.data, image = self.cluster.data(0), folder / "image"
+        kept = self.data.rename(folder / "kept")
+        self.data.mkdir()
+        image.touch()
+        os.truncate(image, DISK_BYTES)
+        run(["mkfs.btrfs", image])
+        mounted = run(["mount", "-o", "loop,compress=zstd:1", image, self.data], check=False)
+        if mounted.returncode != 0:
+            self.skipTest(f"btrfs cannot be mounted here: {mounted.stderr.strip()}")
+        self.addCleanup(run, ["umount", self.data])
+        self.addCleanup(self.cluster.stop)
+        shutil.copytree(kept, self.data, dirs_exist_ok=True)
+        self.cluster.start()
+
+    def fill(self):
+        """Returns how many bytes fitted."""
+        descriptor, name = tempfile.mkstemp(dir=self.data)
+        with self.assertRaises(OSError), open(descriptor, "wb", buffering=0) as file:
+            while True:
+                file.write(os.urandom(2**16))
+        run(["sync", "-f", self.data])
+        return Path(name).stat().st_size
+
+    def test_a_copied_journal_takes_writes_on_a_full_disk(self):
+        reserved = self.data / "room.reserved"
+        self.cluster.command("topic", "create", "orders")
+        self.cluster.command("topic", "produce", "orders", stdin="first\n")
+        wait_for(reserved.exists, 30, "room is reserved")
+        self.cluster.kill(0)
+        for file in sorted(self.data.glob("journal/*.wal")):
+            self.assertIn("C", run(["lsattr", file]).stdout.split()[0])
+            content = file.read_bytes()
+            file.unlink()
+            file.write_bytes(content)
+        self.cluster.restart(0)
+        self.cluster.pause(0)
+        self.fill()
+        self.cluster.resume(0)
+        wait_for(lambda: reserved.stat().st_size < self.RESERVED_BYTES, 30, "the reserved room is given back")
+        self.assertGreater(self.fill(), self.RESERVED_BYTES / 4)
+        for limit in range(10**6, 10**6 + 5):
+            self.fill()
+            self.cluster.command("topic", "alter", "orders", "-c", f"retention.bytes={limit}")
+        self.assertIn("first", self.cluster.command("topic", "consume", "orders").stdout)
 
 
 if __name__ == "__main__":
