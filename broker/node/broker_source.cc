@@ -79,7 +79,8 @@ Status TakePart(std::string& plan, const admin::RecoveryRequest& request, bool h
 
 void PreviewClaim(Broker& broker, const admin::Tell& tell) {
   broker.bucket_parts().claim->Preview([tell](const Result<std::string>& lines) {
-    tell(lines ? admin::HttpAnswer{.body = *lines} : Refusal(lines.error()));
+    tell(lines ? admin::HttpAnswer{.body = *lines}
+               : admin::HttpAnswer{.status = 503, .body = lines.error().Describe() + "\n"});
   });
 }
 

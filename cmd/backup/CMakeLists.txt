@@ -9,7 +9,7 @@ kronika_library(kronika_backup
     cleanup_forecast.cc
   DEPS kronika_backup_files kronika_lockout)
 kronika_library(kronika_backup_bucket
-  SOURCES bucket/bucket.cc bucket/bucket_backup.cc bucket/stored_survey.cc bucket/survey_names.cc bucket/group_offsets.cc
-    bucket/uploaded_log.cc bucket/restore_mark.cc bucket/restore_plan.cc bucket/orphaned_topics.cc bucket/known_surveys.cc
+  SOURCES bucket/bucket.cc bucket/bucket_backup.cc bucket/stored_survey.cc bucket/survey_names.cc bucket/known_surveys.cc bucket/group_offsets.cc
+    bucket/uploaded_log.cc bucket/restore_mark.cc bucket/restore_plan.cc bucket/orphaned_topics.cc
   DEPS kronika_backup kronika_remote_log)
 kronika_optimize_less(kronika_backup_bucket)

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "cmd/backup/bucket/known_surveys.h"
 #include "cmd/backup/bucket/orphaned_topics.h"
 #include "cmd/backup/bucket/survey_names.h"
 #include "cmd/client/admin/admin.h"
@@ -27,12 +28,27 @@ std::int64_t CountNewerOffsets(const backup::StoredTopic& surveyed, const metada
   return out;
 }
 
+// A recovered cluster may have written surveys already. What it lost shows only in those before.
+Result<backup::ListedSurveys> SurveysToCompare(const backup::Bucket& bucket,
+                                               const metadata::Image& image) {
+  const auto& marks = image.ownership.marks;
+  const backup::SurveyName::History own{marks.empty() ? 0 : marks.back().claim,
+                                        image.generation.value};
+  if (marks.empty() || image.ownership.generation == image.generation)
+    return backup::KnownSurveys(bucket, image.cluster).Refresh(own);
+  KRONIKA_ASSIGN(auto listed, ListSurveys(bucket, image.cluster));
+  std::erase_if(listed, [&](const auto& survey) { return survey.name.history == own; });
+  return listed;
+}
+
 }  // namespace
 
 Result<std::string> DescribeClaimLosses(const backup::Bucket& bucket, const metadata::Image& image,
                                         client::Cluster& cluster) {
-  KRONIKA_ASSIGN(const auto listed, ListSurveys(bucket, image.cluster));
+  KRONIKA_ASSIGN(const auto listed, SurveysToCompare(bucket, image));
   KRONIKA_ASSIGN(const auto newest, ReadLastSurvey(bucket, listed));
+  if (!listed.empty() && newest.number == 0)
+    return Fail(ErrorCode::kUnavailable, "none of the newest surveys can be read");
   const auto is_known = [&](const Uuid& id) {
     return image.FindStoredTopic(id) != nullptr ||
            image.released.Find(metadata::TopicFolder{image.cluster, id}) != nullptr;

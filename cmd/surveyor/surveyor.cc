@@ -238,7 +238,9 @@ Duration Surveyor::Age() const {
 }
 
 void Surveyor::PreviewClaim(Done<std::string> done) {
-  if (parts_.broker.bucket_owner()->MayUpload()) return done(std::string());
+  const metadata::ImagePtr image = parts_.broker.Image();
+  if (parts_.broker.bucket_owner()->MayUpload() && image->ownership.generation == image->generation)
+    return done(std::string());
   if (previewed_) return done(Fail(ErrorCode::kBusy, "another claim is being prepared"));
   previewed_ = std::move(done);
   auto ended = scope_.Guard(

@@ -65,7 +65,8 @@ int ShowStorageStatus(const Arguments& arguments) {
 std::string WhatAClaimAllows(const ShownStorage& shown, bool own_only, bool without_marks) {
   std::string out = fmt::format(
       "this cluster will delete the objects below {0}/ that it does not need, even if a copy of it "
-      "needs them. Every copy stops uploading and deleting. If its disks are an older state, a "
+      "needs them. Every copy stops uploading and deleting, also from its disks. If its disks are "
+      "an older state, a "
       "restore leaves the newer records out afterwards, and retention deletes them: first get them "
       "back with `kronika restore URL "
       "--from-cluster={0} --copy --topic OLD=NEW`.",
@@ -107,7 +108,7 @@ bool WarnOfHiddenRecords(const std::string& preview, const std::string& cluster)
   for (const auto& [kind, hidden] : by_kind) {
     PrintMessage(fmt::format(
         "warning: the claim hides about {} records {}: {}. `kronika restore URL --from-cluster={} "
-        "--survey={}` brings them back",
+        "--survey={} --copy` brings them back",
         hidden.offsets,
         kind == "orphaned" ? "of topics that the bucket has and this cluster does not know"
                            : "that are newer than this cluster's uploads",
