@@ -2,6 +2,7 @@
 #include "broker/balance/balancer.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/contains.h"
 #include "broker/balance/plan_text.h"
@@ -161,7 +162,8 @@ void Balancer::SetAsideFailedMoves(const Round& round) {
   constexpr int kSettlingTimes = 12;
   const std::chrono::milliseconds settle(
       std::clamp<std::int64_t>(round.facts.settings.balance_settle_ms, 5'000, 300'000));
-  for (const metadata::PlannedMove& move : round.plan->moves) {
+  for (const metadata::PlannedMove& move :
+       round.plan->moves | std::views::take(round.plan->ready)) {
     const auto why = round.facts.failing.find(move.group);
     if (!move.cancels || why == round.facts.failing.end()) continue;
     set_aside_[move.group] = {scope_.Now() + kSettlingTimes * settle, why->second};

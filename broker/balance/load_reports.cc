@@ -41,7 +41,8 @@ void NoteFindings(const ScrubParts& scrub, const metadata::Image& image, wire::L
   for (const Finding& finding : scrub.scrubber.Differences()) {
     const metadata::TopicPtr topic = image.FindTopic(finding.topic);
     const auto number = static_cast<std::size_t>(finding.partition);
-    if (topic && number < topic->partitions.size())
+    // The repair after the loss of that peer must not wait for a comparison with it.
+    if (scrub.environment.IsLive(finding.peer) && topic && number < topic->partitions.size())
       report.add_differing(topic->partitions[number]->group.value);
   }
 }
