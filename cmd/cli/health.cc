@@ -100,7 +100,8 @@ class Judgement {
     Health out{.missing = {missing_.begin(), missing_.end()},
                .short_of_disk = {view_.short_of_disk.begin(), view_.short_of_disk.end()},
                .partitions = std::move(problems_),
-               .catching_up = SumByBroker(view_.catch_ups)};
+               .catching_up = SumByBroker(view_.catch_ups),
+               .warnings = view_.warnings};
     AddReasons(out);
     return out;
   }
@@ -275,6 +276,12 @@ std::vector<std::string> TopicsWithFewReplicas(const client::ClusterInfo& info) 
     if (HasFewReplicas(info, topic)) out.push_back(topic.name);
   }
   return out;
+}
+
+std::string FirstLineOf(const Health& health) {
+  const std::string verdict = health.reasons.empty() ? "healthy" : "unhealthy";
+  return health.warnings.empty() ? verdict
+                                 : verdict + ", " + Count(health.warnings.size(), "warning");
 }
 
 std::string DescribeCatchUp(const CatchUp& catch_up) {

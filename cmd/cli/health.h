@@ -34,6 +34,7 @@ struct HealthView {
   // By broker, how many of its replicas; none that has 0.
   std::map<std::int32_t, std::size_t> differing = {};
   std::map<std::int32_t, std::size_t> damaged = {};
+  std::vector<std::string> warnings = {};  // as the brokers report them
 };
 
 struct PartitionProblem {
@@ -49,7 +50,8 @@ struct Health {
   std::vector<std::int32_t> missing;  // brokers that do not answer, or hold replicas and are gone
   std::vector<std::int32_t> short_of_disk;
   std::vector<PartitionProblem> partitions;
-  std::vector<CatchUp> catching_up = {};  // by broker; no fault by itself
+  std::vector<CatchUp> catching_up = {};   // by broker; no fault by itself
+  std::vector<std::string> warnings = {};  // the brokers'; they make no cluster unhealthy
 };
 
 Health Judge(const HealthView& view);
@@ -66,6 +68,8 @@ std::vector<std::string> Warnings(const WarningView& view);
 // Topics that one lost broker would stop, if the cluster has enough brokers to change that.
 std::vector<std::string> TopicsWithFewReplicas(const client::ClusterInfo& info);
 
+// "healthy", "unhealthy, 2 warnings".
+std::string FirstLineOf(const Health& health);
 // "broker 3 is catching up: 6 partitions, 1.5GiB and about 20 s left".
 std::string DescribeCatchUp(const CatchUp& catch_up);
 // "broker 2 is short of disk", with the way out.

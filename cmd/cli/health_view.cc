@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "base/contains.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/moves.h"
@@ -63,16 +64,20 @@ void ForgetAdded(client::Cluster& cluster, HealthView& view) {
 }
 
 // Kafka's brokers, and Kronika's of earlier releases, tell of none.
-void AskForCatchUps(client::Cluster& cluster, std::int32_t leader, HealthView& view) {
+void AskForCatchUpsAndWarnings(client::Cluster& cluster, std::int32_t leader, HealthView& view) {
   const auto connection = cluster.To(leader);
   if (!connection) return;
   kafka::DescribeLogDirsRequest request;
   request.topics.emplace();  // of no topic
   request.include_catch_ups = true;
+  request.include_warnings = true;
   const auto answer = (*connection)->Call(request, client::Now() + kAnswerMax);
   if (!answer) return cluster.Drop(leader);  // a late answer would be taken for the next request's
   for (const auto& each : answer->catch_ups)
     view.catch_ups.push_back({each.broker_id, each.partitions, each.bytes_left, each.seconds_left});
+  for (const auto& each : answer->warnings) {
+    if (!Contains(view.warnings, each.text)) view.warnings.push_back(each.text);
+  }
 }
 
 // None where the brokers do not note it: Kafka's, and Kronika's before metadata version 6.
@@ -139,7 +144,7 @@ HealthView LookAt(client::Cluster& cluster, client::ClusterInfo info,
     const auto usable = client::UsableBytes(cluster, broker.id, client::Now() + kAnswerMax);
     if (usable && *usable == 0) view.short_of_disk.insert(broker.id);
     if (client::IsDenied(usable)) view.denied = usable.error();
-    if (usable) AskForCatchUps(cluster, broker.id, view);
+    if (usable) AskForCatchUpsAndWarnings(cluster, broker.id, view);
   }
   auto topics = TopicsInDoubt(view);
   if (topics.empty()) return view;

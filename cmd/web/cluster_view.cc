@@ -68,6 +68,7 @@ Status ShowCluster(const Question& question, Inquiry& inquiry, Json& out) {
   out.Set("self", local.self.value);
   out.Set("version", local.version);
   out.Set("reasons", health.reasons);
+  out.Set("warnings", health.warnings);
   std::vector<std::string> catching_up;
   for (const auto& each : health.catching_up) catching_up.push_back(cmd::DescribeCatchUp(each));
   out.Set("catching_up", catching_up);

@@ -74,7 +74,7 @@ class FirstStart(ClusterTest):
         self.assertIn("topic never has 2 replicas and min.insync.replicas=3", never)
         self.assertIn("topic unchosen has 1 replica by default", unchosen)
         told = self.cluster.command("cluster", "health")
-        self.assertEqual(("healthy\n", 2), (told.stdout, told.stderr.count("warning: ")))
+        self.assertEqual(("healthy, 2 warnings\n", 2), (told.stdout, told.stderr.count("warning: ")))
         for warning in (never, unchosen):
             self.cluster.command(*warning.split("`")[1].split()[1:])
         wait_for(lambda: not self.warnings(), 30, "the advice has helped")

@@ -6,6 +6,7 @@
 
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/health_view.h"
+#include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/watch.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/kronika/cluster/cluster_upgrade.h"
@@ -118,14 +119,13 @@ void TellWarnings(const std::vector<std::string>& warnings) {
   constexpr std::size_t kTold = 10;
   std::fflush(stdout);
   for (std::size_t i = 0; i < std::min(warnings.size(), kTold); ++i)
-    std::fprintf(stderr, "kronika: warning: %s\n", warnings[i].c_str());
+    std::fprintf(stderr, "kronika: warning: %s\n", Printable(warnings[i]).c_str());
   if (warnings.size() <= kTold) return;
   std::fprintf(stderr, "kronika: and %zu more; --format json has all warnings\n",
                warnings.size() - kTold);
 }
 
-void PrintHealthJson(Format format, const ClusterInfo& info, const Health& health,
-                     const std::vector<std::string>& warnings) {
+void PrintHealthJson(Format format, const ClusterInfo& info, const Health& health) {
   kafka::JsonText json;
   json.BeginObject();
   AddField(json, "is_healthy", health.reasons.empty());
@@ -135,7 +135,7 @@ void PrintHealthJson(Format format, const ClusterInfo& info, const Health& healt
   AddList(json, "brokers_short_of_disk", health.short_of_disk);
   AddField(json, "partitions", ProblemTable(health));
   AddField(json, "catching_up", CatchUpTable(health));
-  AddList(json, "warnings", warnings);
+  AddList(json, "warnings", health.warnings);
   json.EndObject();
   PrintDocument(format, json.Take());
 }
@@ -152,18 +152,19 @@ int ShowHealth(const Arguments& arguments, Cluster& cluster, Format format) {
   if (!info) return OperationError(info.error());
   const auto judged = JudgeCluster(cluster, *info, static_cast<std::size_t>(*expected));
   if (!judged) return OperationError(judged.error());
-  const Health& health = *judged;
-  const auto warnings = LookForWarnings(cluster, *info);
+  Health health = *judged;
+  for (auto& each : LookForWarnings(cluster, *info)) health.warnings.push_back(std::move(each));
   if (!ForPeople(format)) {
-    PrintHealthJson(format, *info, health, warnings);
+    PrintHealthJson(format, *info, health);
   } else {
-    PrintLine(health.reasons.empty() ? "healthy" : "unhealthy");
+    PrintLine(FirstLineOf(health));
     for (const auto& reason : health.reasons) PrintLine("  " + reason);
     for (const auto& each : health.catching_up) PrintLine("  " + DescribeCatchUp(each));
     if (!health.partitions.empty()) PrintLine("\n" + ProblemTable(health).ToText());
-    TellWarnings(warnings);
+    TellWarnings(health.warnings);
   }
-  return health.reasons.empty() ? kExitOk : kExitUnhealthy;
+  const bool warnings_fail = arguments.Has("--strict") && !health.warnings.empty();
+  return health.reasons.empty() && !warnings_fail ? kExitOk : kExitUnhealthy;
 }
 
 // The election's outcome as far as the metadata tells it. An empty `only` means all topics.
@@ -225,6 +226,7 @@ CommandList ClusterCommands() {
                                       .value = "N",
                                       .help = "Fewer brokers than this are a problem",
                                       .default_value = "0"},
+                                     {.name = "--strict", .help = "Exit code 10 for warnings, too"},
                                      kWatchOption}),
        .run = &Watched<ShowHealth>},
       {.noun = "cluster",

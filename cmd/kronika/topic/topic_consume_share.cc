@@ -105,7 +105,8 @@ class ShareReader {
     if (read && count_ == 0 && !setup_.follow && !interrupt_.Raised()) {
       PrintMessage(fmt::format(
           "share group {0} has no record to give now. Those that `kronika group describe {0}` "
-          "counts as lag are held by others, or wait for their time. Expired ones, and those that "
+          "counts as lag are held by others, wait for their time, or are stuck for a reason that "
+          "`kronika cluster health` names. Expired ones, and those that "
           "have used their deliveries, are done. A new group begins at the topic's end, unless "
           "its config share.auto.offset.reset is earliest",
           setup_.group));

@@ -18,6 +18,16 @@ function Health({ reasons, catchingUp }) {
   );
 }
 
+function Warnings({ lines }) {
+  if (lines.length === 0) return null;
+  return (
+    <section class="notice warn" role="status" aria-label="Warnings">
+      <strong>{lines.length === 1 ? "1 warning" : `${lines.length} warnings`}</strong>
+      {lines.join("\n")}
+    </section>
+  );
+}
+
 function State({ state, alive }) {
   if (state === "gone") return <Badge>gone</Badge>;
   if (!alive) return <Badge kind="bad">{state === "serving" ? "down" : `${state}, down`}</Badge>;
@@ -77,6 +87,7 @@ export function Cluster({ page }) {
       {(data) => (
         <>
           <Health reasons={data.reasons} catchingUp={data.catching_up} />
+          <Warnings lines={data.warnings} />
           <Facts facts={clusterFacts(data)} />
           {data.cluster && <Traffic />}
           <h2>Brokers</h2>

@@ -196,5 +196,13 @@ TEST(Health, WithoutLeaderOrController) {
             "replicas are damaged, as their logs say, or were given up with a lost disk");
 }
 
+TEST(HealthWarnings, TheFirstLineCountsThemAndTheVerdictStays) {
+  HealthView view;
+  view.info.controller = 1;
+  EXPECT_EQ(FirstLineOf(Judge(view)), "healthy");
+  view.warnings = {"broker 1 uploads nothing"};
+  EXPECT_EQ(FirstLineOf(Judge(view)), "healthy, 1 warning");
+}
+
 }  // namespace
 }  // namespace kronika::cmd
