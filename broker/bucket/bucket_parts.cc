@@ -3,18 +3,49 @@
 
 #include <utility>
 
+#include "broker/partition/replica_tiers.h"
+#include "broker/rpc/calls.h"
+
 namespace kronika::broker {
+namespace {
+
+constexpr auto kOfferCall = std::to_underlying(CallKind::kOfferCatalog);
+
+void SendOffer(raft::Calls& calls, BrokerId leader, const std::string& offer, Done<void> done) {
+  calls.Start(leader, kOfferCall, Slice::CopyOf(offer), std::chrono::seconds(5),
+              [done = std::move(done)](const Result<Slice>& answer) mutable {
+                done(answer ? Status() : std::unexpected(answer.error()));
+              });
+}
+
+Result<Slice> AnswerOffer(const FirstReplicaFrom& first_from, Bytes payload) {
+  KRONIKA_ASSIGN(auto offer, CatalogOffer::Decode(payload));
+  Replica* replica = FindWalked(first_from, offer.group);
+  if (replica == nullptr || replica->tiers() == nullptr)
+    return Fail(ErrorCode::kNotLeader, "it has no such tiered replica");
+  KRONIKA_TRY(replica->tiers()->TakeOffer(std::move(offer)));
+  return Slice();
+}
+
+}  // namespace
 
 BucketParts::BucketParts(BucketEnvironment given, StorageReports::Environment for_reports,
                          std::size_t cache_bytes)
-    : environment(std::move(given)), reports(std::move(for_reports), *this) {
+    : environment(std::move(given)), reports(for_reports, *this) {
   OnImage(*environment.image());
   if (environment.store == nullptr) return;
   owner.emplace(environment);
   sweeper.emplace(environment, *owner);
   claim.emplace(environment);
   tiering.emplace(Tiering::Environment{environment.loop, environment.log, environment.rng,
-                                       *environment.store, *owner, cache_bytes, environment.image});
+                                       *environment.store, *owner, environment.gate, cache_bytes,
+                                       environment.image,
+                                       std::bind_front(SendOffer, std::ref(for_reports.calls))});
+  for_reports.calls.SetHandler(
+      kOfferCall,
+      [first_from = for_reports.replicas](BrokerId, const raft::Call& call, Done<Slice> answer) {
+        answer(AnswerOffer(first_from, call.payload.bytes()));
+      });
 }
 
 void BucketParts::OnImage(const metadata::Image& image) {

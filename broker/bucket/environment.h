@@ -7,6 +7,7 @@
 #include "base/loop.h"
 #include "base/objects/object_store.h"
 #include "base/rng.h"
+#include "broker/model/deletion_gate.h"
 #include "metadata/image/image.h"
 
 namespace kronika::broker {
@@ -26,6 +27,7 @@ struct BucketEnvironment {
   std::function<bool()> is_controller;
   // As ControllerService::Submit().
   std::function<void(Decide, Done<Index>)> commit;
+  DeletionGate& gate;
 };
 
 }  // namespace kronika::broker

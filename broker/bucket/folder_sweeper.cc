@@ -59,7 +59,8 @@ void FolderSweeper::PlanRound() {
 }
 
 bool FolderSweeper::MayGoOn() const {
-  return environment_.is_controller() && owner_.MayDelete(jobs_.front().cluster);
+  return environment_.is_controller() && owner_.MayDelete(jobs_.front().cluster) &&
+         environment_.gate.Check();
 }
 
 void FolderSweeper::ListPage() {

@@ -3,7 +3,7 @@
 //
 // On the broker's loop.
 // 1. A release has been in this broker's image for a whole grace, by the steady clock (S4).
-// 2. The owner is asked before each deletion (S5).
+// 2. The owner and the gate are asked before each deletion (S5, G1).
 // 3. A folder is forgotten only when a listing from its start is empty.
 // 4. It holds one page of keys at a time. What fails is tried again in the next round.
 #pragma once

@@ -74,6 +74,11 @@ bool OwnerWatch::Allows(const Tenure& tenure, std::uint64_t claim) const {
   return tenure.claim == claim && long_enough && IsRecent(tenure.confirmed);
 }
 
+std::string OwnerWatch::LastingProblem() const {
+  if (MayUpload() || scope_.Now() - could_upload_at_ < kListingRetryMax) return {};
+  return std::string(WhyNoUploads()) + (problem().empty() ? "" : " (" + problem() + ")");
+}
+
 bool OwnerWatch::FindsMarks() const {
   return standing_ >= Standing::kBehind && IsRecent(listed_at_);
 }
@@ -87,8 +92,20 @@ bool OwnerWatch::NeedsClaim() const {
          standing_ == Standing::kBehind;
 }
 
+// A store that is away must not hold up the retention of the disks (safety rule S6).
+std::optional<bool> OwnerWatch::IsOlderCopy() const {
+  const metadata::ImagePtr image = environment_.image();
+  if (image->ownership.marks.empty()) return false;
+  if (standing_ == Standing::kBehind || HasYielded(image->ownership)) return true;
+  const bool awaits_listing =
+      !has_listed_ && scope_.Now() - first_asked_at_.value_or(scope_.Now()) < kListingRetryMax;
+  const bool is_unjudged = unjudged_ && JudgeMarks(image->ownership, {}, {*unjudged_}).foreign;
+  return awaits_listing || is_unjudged ? std::nullopt : std::optional(false);
+}
+
 void OwnerWatch::Tick() {
   scope_.RunAfterPeriod(kWatchTick, [this] { Tick(); });
+  if (MayUpload()) could_upload_at_ = scope_.Now();
   const metadata::ImagePtr image = environment_.image();
   if (listing_ || image->format_version < metadata::kVersionOfTiering) return;
   const metadata::OwnerMark newest = NewestMark(image->ownership);
@@ -102,6 +119,7 @@ void OwnerWatch::Tick() {
 void OwnerWatch::List() {
   const metadata::ImagePtr image = environment_.image();
   listing_ = true;
+  if (!first_asked_at_) first_asked_at_ = scope_.Now();
   asked_at_ = scope_.Now();
   expected_ = NewestMark(image->ownership);
   asked_as_controller_ = environment_.is_controller();
@@ -116,6 +134,7 @@ void OwnerWatch::OnListed(Result<Marks> listed) {
   if (!first.foreign || first.standing == standing_ || KRONIKA_PLANTED("lagging-image-disputes"))
     return Take(*listed);
   standing_ = Standing::kUnknown;
+  if (first.standing == Standing::kBehind) unjudged_ = first.foreign;
   environment_.catch_up(scope_.Guard([this, marks = std::move(*listed)](const Status& current) {
     if (current) return Take(marks);
     problem_ = "no controller confirms the metadata: " + current.error().text;
@@ -128,6 +147,8 @@ void OwnerWatch::Take(const Marks& listed) {
   // After an outage a copy needs as long as this cluster to make itself known.
   if (!IsRecent(listed_at_)) new_marks_ = 0;
   standing_ = verdict.standing;
+  has_listed_ = true;
+  unjudged_.reset();
   listed_at_ = asked_at_;
   if (NeedsClaim()) {
     tenure_.reset();

@@ -29,10 +29,15 @@ class OwnerWatch final : public BucketOwner {
   std::string_view WhyNoDeletes(const Uuid& cluster) const;
   // The error of the last listing, or of the last write of a mark; empty: none.
   const std::string& problem() const { return problem_.empty() ? writer_.problem() : problem_; }
+  // Why it has not been able to upload for some seconds, with the store's error; else empty.
+  std::string LastingProblem() const;
   // A recent listing has marks of this cluster, or of a copy of it.
   bool FindsMarks() const;
   // Nothing is deleted until an operator acts.
   bool NeedsClaim() const;
+  // The marks show another state of this cluster that is as far or further. None: their first
+  // listing is awaited, for some seconds after a start, or a listing is not judged yet.
+  std::optional<bool> IsOlderCopy() const;
 
  private:
   // Listings without a dispute between them, all under one claim.
@@ -71,6 +76,11 @@ class OwnerWatch final : public BucketOwner {
   std::size_t listing_origins_ = 0;
   std::string problem_;
   Instant well_at_;
+  std::optional<Instant> first_asked_at_;
+  bool has_listed_ = false;
+  // It was listed and is ahead of the image, which may merely lag.
+  std::optional<metadata::OwnerMark> unjudged_;
+  Instant could_upload_at_ = well_at_;
   std::string_view logged_;
   Scope scope_{environment_.loop};
 };

@@ -192,8 +192,13 @@ metadata::Records ControllerService::NextStep(const metadata::ControllerView& vi
 
 metadata::Records ControllerService::RemoveHiddenTopics(
     const metadata::ControllerView& view) const {
+  if (view.image.hidden_names.empty() || environment_.gate == nullptr) return {};
+  const auto permit = environment_.gate->Check();
+  if (!permit) return {};
+  metadata::ControllerView permitted = view;
+  permitted.wall_ms = permit->now_ms().value_or(INT64_MIN);
   metadata::Records out;
-  for (const auto& [topic, why] : metadata::DueRemovals(view, kRemovalsPerDecision)) {
+  for (const auto& [topic, why] : metadata::DueRemovals(permitted, kRemovalsPerDecision)) {
     environment_.log.Info("the deleted topic {} is removed for good: {}; its id was {}",
                           topic->name, why, topic->id.ToString());
     out.emplace_back(metadata::RemovalOf(*topic));

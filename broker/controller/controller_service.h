@@ -22,6 +22,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/scope.h"
+#include "broker/model/deletion_gate.h"
 #include "broker/model/quorum.h"
 #include "metadata/controller/controller.h"
 #include "metadata/controller/liveness.h"
@@ -47,6 +48,7 @@ struct ControllerEnvironment {
   metadata::ConfigMap topic_defaults = {};
   bool names_bucket = false;
   std::function<bool(BrokerId)> is_unfit = nullptr;  // none: nobody is
+  DeletionGate* gate = nullptr;                      // none: no deleted topic ends by itself
 };
 
 class ControllerService {

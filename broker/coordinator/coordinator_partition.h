@@ -25,10 +25,17 @@
 #include "base/loop.h"
 #include "base/scope.h"
 #include "broker/coordinator/ticket.h"
+#include "broker/model/deletion_gate.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/partition_state.h"
 
 namespace kronika::broker {
+
+struct CoordinatorClock {
+  DeletionGate* gate = nullptr;  // none: nothing expires
+  // What a leader dates by a wrong clock of its own would expire early under the next one.
+  std::function<std::int64_t()> agreed_wall_ms = nullptr;  // none: the loop's clock
+};
 
 struct CoordinatorEnvironment {
   Loop& loop;
@@ -40,6 +47,7 @@ struct CoordinatorEnvironment {
   std::function<void()> changed = [] {};
   // The state is being destroyed.
   std::function<void(const PartitionState*)> closed = [](const PartitionState*) {};
+  CoordinatorClock clock = {};
 };
 
 // `Machine` is a pure state machine over `Map`, with Take, OnApplied, OnRefused, Tick and

@@ -26,8 +26,10 @@ Duration CoordinatorPartition<Machine, Map>::StoodStill() const {
 template <class Machine, class Map>
 CoordinatorTime CoordinatorPartition<Machine, Map>::Now() const {
   const Duration steady = environment_.loop.Now().since_start - StoodStill();
+  const CoordinatorClock& clock = environment_.clock;
   return {.steady_ms = std::chrono::duration_cast<std::chrono::milliseconds>(steady).count(),
-          .wall_ms = environment_.loop.WallNowMs()};
+          .wall_ms = clock.agreed_wall_ms ? clock.agreed_wall_ms() : environment_.loop.WallNowMs(),
+          .may_expire = clock.gate != nullptr && clock.gate->AllowsRulesByTime()};
 }
 
 template <class Machine, class Map>

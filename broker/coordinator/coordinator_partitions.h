@@ -28,6 +28,7 @@ class CoordinatorPartitions {
     std::function<metadata::ImagePtr()> image;
     std::function<Partition*(const Uuid& topic, std::int32_t partition)> partition;
     std::function<Duration()> stood_still;  // as CoordinatorEnvironment's
+    CoordinatorClock clock = {};
   };
   CoordinatorPartitions(std::string_view topic, Environment environment)
       : topic_(topic), environment_(std::move(environment)) {}
@@ -43,10 +44,10 @@ class CoordinatorPartitions {
       if (found != states_.end() && found->second == state) states_.erase(found);
     });
     auto partition = [this, where] { return environment_.partition(where.topic, where.number); };
-    auto state =
-        std::make_unique<State>(CoordinatorEnvironment{environment_.loop, partition,
-                                                       environment_.stood_still, changed, closed},
-                                std::forward<More>(more)...);
+    auto state = std::make_unique<State>(
+        CoordinatorEnvironment{environment_.loop, partition, environment_.stood_still, changed,
+                               closed, environment_.clock},
+        std::forward<More>(more)...);
     states_[where] = state.get();
     return state;
   }

@@ -13,6 +13,7 @@ using Ticket = std::uint64_t;
 struct CoordinatorTime {
   std::int64_t steady_ms = 0;
   std::int64_t wall_ms = 0;
+  bool may_expire = true;  // offsets and transactional ids, by the deletion gate
 };
 
 }  // namespace kronika::broker

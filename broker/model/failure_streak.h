@@ -12,8 +12,10 @@ namespace kronika::broker {
 class FailureStreak {
  public:
   static constexpr Duration kLastsAfter = std::chrono::seconds(3);
-  // Without a further attempt. It is longer than the store's default deadline.
-  static constexpr Duration kForgottenAfter = std::chrono::minutes(3);
+
+  // A streak also ends after that long without a failure. The default outlasts the store's deadline.
+  explicit FailureStreak(Duration forgotten_after = std::chrono::minutes(3))
+      : forgotten_after_(forgotten_after) {}
 
   void OnSuccess() { first_.reset(); }
   void OnFailure(Instant now, std::string why) {
@@ -27,8 +29,9 @@ class FailureStreak {
   }
 
  private:
-  bool IsOngoing(Instant now) const { return first_ && now - last_ < kForgottenAfter; }
+  bool IsOngoing(Instant now) const { return first_ && now - last_ < forgotten_after_; }
 
+  const Duration forgotten_after_;
   std::optional<Instant> first_;
   Instant last_;
   std::string why_;

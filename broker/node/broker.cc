@@ -14,8 +14,10 @@
 #include "broker/membership/freshness.h"
 #include "broker/membership/refusal_texts.h"
 #include "broker/model/audit_log.h"
+#include "broker/node/health_warnings.h"
 #include "broker/node/stored_state.h"
 #include "broker/recovery/survivor.h"
+#include "broker/replicas/deletion_guard.h"
 #include "broker/replicas/discards.h"
 #include "broker/scrub/scrub_parts.h"
 #include "metadata/identity/additions.h"
@@ -63,9 +65,8 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
   disk_.SetTold([this](std::uint64_t free_bytes) {
     ballast_.OnFree(free_bytes);
     if (!started_ || fatal_) return;
-    DiscardIfShortOfRoom(
-        {seams_.loop, seams_.log, *admin_, config_.self.broker, config_.disk_reserve_bytes},
-        *Image(), free_bytes);
+    AskToDiscard(discards_->Choose(*Image(), free_bytes), free_bytes, *admin_, seams_.loop,
+                 seams_.log);
   });
 }
 
@@ -138,6 +139,7 @@ void Broker::TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal
 }
 
 void Broker::Assemble(StoredState& stored) {
+  MakeDeletionGuard();
   MakeController();
   GroupStart& start = stored.metadata_group();
   metadata_replica_->Start(
@@ -192,7 +194,7 @@ void Broker::Assemble(StoredState& stored) {
   for (BrokerId peer : config_.first_contacts) groups_->AddPeer(peer);
   groups_->Start([this](const Error& error) { Fatal(error); });
   membership_->Start(image);
-  if (config_.watches_freshness) WatchFreshness();
+  WatchFreshness();
   if (metadata_replica_->joining()) {
     joiner_->Start();
   } else {
@@ -434,7 +436,8 @@ Services Broker::MakeServices() {
       .is_new_group =
           [this](GroupId group, Duration age) {
             return leadership_->new_groups().WasCreatedAfter(group, seams_.loop.Now() + -age);
-          }};
+          },
+      .health_warnings = [this] { return FindHealthWarnings(*this); }};
 }
 
 }  // namespace kronika::broker

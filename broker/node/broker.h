@@ -62,6 +62,8 @@ class AuditLog;
 class Balancer;
 class BucketOwner;
 struct BucketParts;
+class DeletionGuard;
+class Discards;
 class RecentRights;
 class Freshness;
 class LeaderWait;
@@ -101,8 +103,8 @@ struct BrokerConfig {
   std::uint64_t disk_reserve_bytes = 0;  // broker/partition/disk_reserve.h
   std::uint64_t ballast_bytes = 0;       // broker/replicas/ballast.h
   std::size_t segment_descriptors = SIZE_MAX;
-  std::string data_directory = {};  // absolute; as clients are told
-  bool watches_freshness = true;    // false in simulations, where nobody logs in
+  std::string data_directory = {};                            // absolute; as clients are told
+  Duration clock_pause = std::chrono::hours(1);               // broker/replicas/clock_watch.h
   std::uint32_t founding_version = metadata::kFormatVersion;  // lower in simulated upgrades
   std::size_t storage_cache_bytes = 256 << 20;
 };
@@ -170,6 +172,7 @@ class Broker final : private metadata::Observer {
   metadata::ImagePtr Image() const { return machine_ ? machine_->image() : nullptr; }
   const LeaderTransfers& transfers() const { return *transfers_; }
   const FitnessMonitor& fitness() const { return *fitness_; }
+  DeletionGuard& deletion_guard() const { return *deletion_guard_; }
   const DiskReserve& disk() const { return disk_; }
   const Leadership& leadership() const { return *leadership_; }
   const ReplicaRepairs& repairs() const { return *repairs_; }
@@ -190,6 +193,7 @@ class Broker final : private metadata::Observer {
   void OnBrokersChanged(const metadata::Image& image);
   void OnDecommissioned(const std::string& why);
   void MakeGroups(const StoredState& stored);
+  void MakeDeletionGuard();
   void MakeController();
   void MakeClusterParts();
   void MakeCoordinators();
@@ -225,6 +229,7 @@ class Broker final : private metadata::Observer {
   std::unique_ptr<wal::Journal> journal_;
   std::unique_ptr<raft::LogStore> store_;
   std::unique_ptr<raft::GroupManager> groups_;
+  std::unique_ptr<DeletionGuard> deletion_guard_;
   std::unique_ptr<MetadataReplica> metadata_replica_;
   metadata::StateMachine* machine_ = nullptr;  // of metadata_replica_
   std::unique_ptr<PeerAdmission> peer_admission_;
@@ -255,6 +260,7 @@ class Broker final : private metadata::Observer {
   std::unique_ptr<ShareParts> share_parts_;
   std::unique_ptr<BucketParts> bucket_parts_;
   std::unique_ptr<Replicas> replicas_;
+  std::unique_ptr<Discards> discards_;
   std::unique_ptr<ReplicaRepairs> repairs_;
   std::unique_ptr<Watermarks> watermarks_;
   std::unique_ptr<Survivor> survivor_;

@@ -14,6 +14,7 @@
 #include "broker/coordinator/transaction/transactions.h"
 #include "broker/leadership/replica_walk.h"
 #include "broker/node/broker_source.h"
+#include "broker/node/health_warnings.h"
 #include "metadata/configs/live_configs.h"
 
 namespace kronika::broker {
@@ -381,6 +382,7 @@ admin::HttpAnswer BrokerSource::Metrics() const {
   out.Counter("kronika_checkpoints_given_up_total", status.checkpoints.given_up,
               "Checkpoints of which a step failed.");
   CollectReplicas(out, *broker_);
+  CollectHealthWarnings(out, *broker_);
   CollectLeaderships(out, broker_->groups().leaderships_gained(), broker_->transfers().counters());
   CollectFitness(out, broker_->fitness().own());
   CollectInstalls(out, *broker_);

@@ -12,7 +12,9 @@
 #include "broker/node/broker.h"
 #include "broker/node/stored_state.h"
 #include "broker/recovery/survivor.h"
-#include "broker/replicas/retention.h"
+#include "broker/replicas/deletion_guard.h"
+#include "broker/replicas/discards.h"
+#include "broker/replicas/peer_clocks.h"
 #include "broker/scrub/scrub_parts.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/broker_states.h"
@@ -43,18 +45,17 @@ void AskForBatchLimits(const BrokerSeams& seams, raft::GroupManager& groups,
   groups.hooks().peer_entry_bytes_max = [limits](BrokerId peer) { return limits->Of(peer); };
 }
 
-// The agreed clock goes on also while no majority bears it out, and at first it is the own one.
-bool IsAgreedClockConfirmed(const raft::GroupManager& groups, const Loop& loop) {
-  const std::int64_t own_ahead_ms = loop.WallNowMs() - groups.AgreedWallMs();
-  const auto vote = [](std::int64_t ahead_ms) {
-    return std::abs(ahead_ms) <= raft::AgreedClock::kAgreeMs ? 1 : -1;
-  };
-  int votes = vote(own_ahead_ms);
-  for (const auto& peer : groups.peers().All()) {
-    if (groups.peers().HeardWithin(peer.id, kSilence))
-      votes += vote(own_ahead_ms + peer.clock_ahead_ms);
-  }
-  return votes > 0;
+// Succeeds when the image has all that was committed before the call.
+void CatchUpWithController(Admin& admin, const Loop& loop, Done<void> done) {
+  const Instant deadline = loop.Now() + kSilence;
+  admin.Call<op::ConfirmedIndex>(
+      metadata::TheCluster(), {}, deadline,
+      [&loop, deadline, done = std::move(done)](const Result<Nothing>& confirmed) mutable {
+        if (!confirmed) return done(std::unexpected(confirmed.error()));
+        // At its deadline the call succeeds although the index is not applied.
+        done(loop.Now() < deadline ? Status()
+                                   : Fail(ErrorCode::kTimedOut, "this broker is behind"));
+      });
 }
 
 void ReportWish(ControllerLink& controller, const Loop& loop, metadata::MembershipDone done) {
@@ -100,6 +101,40 @@ void Broker::MakeGroups(const StoredState& stored) {
       HelloOf(config_.self, config_.cluster));
 }
 
+void Broker::MakeDeletionGuard() {
+  // Replicas ask while the other parts are made, and while they are destroyed.
+  auto is_held = [this] { return !started_ || running_.ended() || survivor_->held(); };
+  auto may_store = [this, is_held] {
+    return !is_held() && Image()->format_version >= metadata::kVersionOfClockRecords;
+  };
+  auto is_older_copy = [this] {
+    return bucket_parts_->owner ? bucket_parts_->owner->IsOlderCopy()
+                                : HasYielded(Image()->ownership);
+  };
+  auto catch_up = [this](Done<void> done) {
+    if (Image()->format_version >= metadata::kVersionOfRights)
+      return CatchUpWithController(*admin_, seams_.loop, std::move(done));
+    // Such a controller may not know the question.
+    const raft::Group* group = groups_->Find(kMetadataGroup);
+    const bool is_level = group != nullptr && group->status().applied >= group->status().commit;
+    done(is_level ? Status() : Fail(ErrorCode::kUnavailable, "this broker is behind"));
+  };
+  deletion_guard_ = std::make_unique<DeletionGuard>(DeletionGuard::Environment{
+      .log = seams_.log,
+      .clock = {member_, seams_.kv, config_.clock_pause, may_store,
+                [this] { return ClocksAheadMs(*groups_); },
+                [this] { return ConnectedPeers(*groups_); },
+                std::bind_front(AskForClockDoubt, std::ref(groups_->calls()))},
+      .is_held = is_held,
+      .is_older_copy = is_older_copy,
+      .metadata_age = [this] { return MetadataAge(); },
+      .catch_up = catch_up});
+  ServeClockDoubt(groups_->calls(), deletion_guard_->clock());
+  discards_ = std::make_unique<Discards>(Discards::Environment{
+      seams_.loop, *deletion_guard_, config_.self.broker, config_.disk_reserve_bytes,
+      [this](const metadata::Topic& topic) { return ShedUploaded(*replicas_, topic); }});
+}
+
 void Broker::MakeController() {
   service_ = std::make_unique<ControllerService>(ControllerEnvironment{
       seams_.loop, seams_.log, *machine_, settings_, config_.cluster, config_.founders,
@@ -111,7 +146,7 @@ void Broker::MakeController() {
                                                            : groups_->peers().RoomOf(broker));
       },
       config_.topic_defaults, seams_.objects != nullptr,
-      [this](BrokerId broker) { return fitness_->Of(broker).any(); }});
+      [this](BrokerId broker) { return fitness_->Of(broker).any(); }, deletion_guard_.get()});
   machine_->SetStatusHandler([this](const raft::NodeStatus& status) {
     service_->OnStatus(status);
     if (admin_) admin_->OnNews();
@@ -169,6 +204,7 @@ void Broker::MakeClusterParts() {
       .kv = seams_.kv,
       .groups = *groups_,
       .log = seams_.log,
+      .gate = *deletion_guard_,
       .self = config_.self.broker,
       .directory = config_.self.directory,
       .topic_defaults = config_.topic_defaults,
@@ -202,10 +238,11 @@ void Broker::MakeCoordinators() {
     return replicas_->FindStored(topic, number);
   };
   auto stood_still = [this] { return groups_->StoodStill(); };
+  const CoordinatorClock clock{deletion_guard_.get(), [this] { return groups_->AgreedWallMs(); }};
   group_coordinator_ = std::make_unique<GroupCoordinator>(GroupCoordinator::Environment{
-      seams_.loop, seams_.log, seams_.rng, image, partition, stood_still, settings_});
+      seams_.loop, seams_.log, seams_.rng, image, partition, stood_still, settings_, clock});
   transaction_parts_ = std::make_unique<TransactionParts>(
-      TransactionParts::Environment{.replicas = {seams_.loop, image, partition, stood_still},
+      TransactionParts::Environment{.replicas = {seams_.loop, image, partition, stood_still, clock},
                                     .running = running_,
                                     .log = seams_.log,
                                     .peers = groups_->calls(),
@@ -216,26 +253,12 @@ void Broker::MakeCoordinators() {
                                     .process_nonce = config_.self.process_nonce});
   share_parts_ = std::make_unique<ShareParts>(ShareParts::Environment{
       running_, seams_.log, transaction_parts_->calls, *leadership_, *admin_, *group_coordinator_,
-      image, partition, settings_, config_.topic_defaults, config_.self.broker});
-  auto& clock_is_confirmed = share_parts_->for_partitions.clock_is_confirmed;
-  clock_is_confirmed = [this, jumps = ClockDoubt()]() mutable {
-    return jumps.Look(seams_.loop.Now(), groups_->AgreedWallMs(), {}).empty() &&
-           IsAgreedClockConfirmed(*groups_, seams_.loop);
-  };
-  clock_is_confirmed();  // a jump is seen between two calls
+      image, partition, settings_, config_.topic_defaults, config_.self.broker, *deletion_guard_});
 }
 
 void Broker::MakeBucketParts() {
   auto catch_up = [this](Done<void> done) {
-    const Instant deadline = seams_.loop.Now() + kSilence;
-    admin_->Call<op::ConfirmedIndex>(
-        metadata::TheCluster(), {}, deadline,
-        [this, deadline, done = std::move(done)](const Result<Nothing>& confirmed) mutable {
-          if (!confirmed) return done(std::unexpected(confirmed.error()));
-          // At its deadline the call succeeds although the index is not applied.
-          done(seams_.loop.Now() < deadline ? Status()
-                                            : Fail(ErrorCode::kTimedOut, "this broker is behind"));
-        });
+    CatchUpWithController(*admin_, seams_.loop, std::move(done));
   };
   auto commit = [this](const BucketEnvironment::Decide& decide, Done<Index> done) {
     service_->Submit([decide](const auto& view) { return decide(view.image); }, std::move(done));
@@ -250,7 +273,8 @@ void Broker::MakeBucketParts() {
                         .image = [this] { return machine_->image(); },
                         .catch_up = catch_up,
                         .is_controller = [this] { return service_->leads(); },
-                        .commit = commit},
+                        .commit = commit,
+                        .gate = *deletion_guard_},
       StorageReports::Environment{member_, groups_->calls(),
                                   [this](GroupId from) { return replicas_->WalkFrom(from); },
                                   config_.self.broker},
@@ -308,14 +332,16 @@ void Broker::MakeRepairs() {
     for (const auto& [group, replica] : replicas_->fenced()) out.push_back(group);
     return out;
   };
-  repairs_ = std::make_unique<ReplicaRepairs>(ReplicaRepairs::Environment{
-      member_, seams_.log, groups_->calls(), *controller_link_, groups_->leader_states(),
-      [this] { return machine_->image(); }, std::move(fenced), config_.self.broker});
+  repairs_ = std::make_unique<ReplicaRepairs>(
+      ReplicaRepairs::Environment{member_, seams_.log, groups_->calls(), *controller_link_,
+                                  groups_->leader_states(), [this] { return machine_->image(); },
+                                  std::move(fenced), config_.self.broker, *deletion_guard_});
   repairs_->Start();
   scrub_ = std::make_unique<ScrubParts>(ScrubEnvironment{
       seams_.loop, seams_.kv, seams_.log, *groups_, *replicas_, config_.self.broker,
-      [this] { return machine_->image(); }, [this] { return !survivor_->WhyHeld().empty(); },
-      [this](BrokerId peer) { return leadership_->IsLive(peer); }});
+      [this] { return machine_->image(); }, [this] { return survivor_->held(); },
+      [this](BrokerId peer) { return leadership_->IsLive(peer); },
+      bucket_parts_->tiering ? &*bucket_parts_->tiering : nullptr});
   balancer_ = std::make_unique<Balancer>(
       LoadReports::Environment{
           balancing_, *groups_, [this](GroupId from) { return replicas_->WalkFrom(from); }, disk_,

@@ -42,7 +42,21 @@ Status AdoptCatalog(ReplicaLog& log, const ControlEntry& control, Term term) {
   KRONIKA_TRY(SkipEmptyLog(log, control.offset));
   wal::SetLocalStart(*log.local(), control.offset);
   catalog.Adopt(static_cast<std::int32_t>(term.value));
-  log.SetCatalog(std::move(catalog));
+  log.ReplaceCatalog(std::move(catalog));
+  return {};
+}
+
+// A replica may have dropped all that its catalog covers, so a shorter one changes nothing (S1).
+Status RepairCatalog(ReplicaLog& log, const ControlEntry& control) {
+  KRONIKA_ASSIGN(wal::Catalog repaired, DecodeAdopted(control.body, control.offset));
+  if (control.offset > log.local()->end_offset())
+    return Fail(ErrorCode::kCorruption, "its catalog ends beyond the log");
+  if (!log.reads_bucket()) return {};
+  const wal::Catalog& present = *log.catalog();
+  if (repaired.chain != present.chain || control.offset < present.end_offset()) return {};
+  repaired.disabled = present.disabled;
+  repaired.Trim(present.start_offset);
+  log.ReplaceCatalog(std::move(repaired));
   return {};
 }
 
@@ -71,6 +85,9 @@ Result<bool> ApplyControlEntry(ReplicaLog& log, const raft::Entry& entry, bool l
     case ControlKind::kAdopted:
       KRONIKA_TRY(AdoptCatalog(log, control, entry.term));
       return MoveLogStart(log, log.start_offset(), leads);
+    case ControlKind::kCatalogRepaired:
+      KRONIKA_TRY(RepairCatalog(log, control));
+      return false;
     case ControlKind::kTieringDisabled:
       DisableCatalog(log);
       return MoveLogStart(log, control.offset, leads);

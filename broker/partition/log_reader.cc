@@ -136,7 +136,10 @@ void LogReader::OnBucketRead(ReadRequest request, Result<wal::RemoteRange> read,
   if (!read && KRONIKA_PLANTED("bad-object-fences")) log_.RepairOrFence(read.error());
   ReadResult out = EmptyRead(read ? KafkaError::kNone : KafkaError::kKafkaStorageError);
   out.from_bucket = true;
-  if (!read) return done(std::move(out));
+  if (!read) {
+    log_.unreadable_offset() = request.offset;
+    return done(std::move(out));
+  }
   if (read->range.bytes == 0) {
     const bool passed_gap =
         std::exchange(request.offset, read->range.next_offset) < read->range.next_offset;

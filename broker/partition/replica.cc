@@ -66,6 +66,14 @@ Done<KvBatch> WithStateChanges(PartitionState& state, const std::string& prefix,
   };
 }
 
+// The leader checked the batch and a majority committed it; these are other bytes. Going on would
+// make another log of this replica, and ending the process would end it at every start.
+Error DamageOf(const raft::Entry& damaged, const Error& why) {
+  return {ErrorCode::kCorruption,
+          fmt::format("committed entry {} is not what its leader checked: {}", damaged.index.value,
+                      why.Describe())};
+}
+
 }  // namespace
 
 Replica::Replica(PartitionEnvironmentPtr environment, wal::Manifest manifest,
@@ -202,24 +210,28 @@ void Replica::Apply(const raft::Entry& entry) {
   if (entry.type == raft::EntryType::kData) ApplyBatch(entry);
   if (entry.type == raft::EntryType::kControl || entry.type == raft::EntryType::kBackup) {
     const auto moved_start = ApplyControlEntry(log_, entry, leader_ != nullptr);
-    if (!moved_start) return FenceDamaged(entry, moved_start.error());
+    if (!moved_start) return FenceUnreadable(DamageOf(entry, moved_start.error()));
     if (tiers_) tiers_->OnControlApplied();
     if (*moved_start) waiters_.NotifyChanged();
     if (*moved_start && leads_confirmed()) PublishLeadership();
   }
-  if (entry.type != raft::EntryType::kShare) return;
-  if (const auto applied = ApplyShareEntry(log_, entry); !applied)
-    FenceDamaged(entry, applied.error());
+  if (entry.type == raft::EntryType::kShare) {
+    if (const auto applied = ApplyShareEntry(log_, entry); !applied)
+      return FenceUnreadable(DamageOf(entry, applied.error()));
+  }
+  while (!after_entry_.empty() && after_entry_.begin()->first <= entry.index)
+    after_entry_.extract(after_entry_.begin()).mapped()(entry.index);
 }
 
 void Replica::ApplyBatch(const raft::Entry& entry) {
   const auto header = wal::ParseBatchHeader(entry.payload.bytes());
-  if (!header) return FenceDamaged(entry, header.error());
+  if (!header) return FenceUnreadable(DamageOf(entry, header.error()));
   if (header->leader_epoch != static_cast<std::int32_t>(entry.term.value))
-    return FenceDamaged(entry, {ErrorCode::kCorruption, "its batch has another leader epoch"});
+    return FenceUnreadable(
+        DamageOf(entry, {ErrorCode::kCorruption, "its batch has another leader epoch"}));
   const kronika::Status appended =
       log_.local()->Append(entry.payload, entry.index, entry.append_time_ms);
-  if (!appended) return FenceDamaged(entry, appended.error());
+  if (!appended) return FenceUnreadable(DamageOf(entry, appended.error()));
   if (header->control()) return ApplyMarker(entry, *header);
   log_.producers().Apply(entry.index, *header, entry.append_time_ms);
   TellApplied(entry.payload, *header);
@@ -228,7 +240,7 @@ void Replica::ApplyBatch(const raft::Entry& entry) {
 // Which transactions are open and which were aborted is in the manifest, too (SAFETY T2).
 void Replica::ApplyMarker(const raft::Entry& entry, const wal::BatchHeader& header) {
   const auto marker = wal::ParseMarker(entry.payload.bytes(), header);
-  if (!marker) return FenceDamaged(entry, marker.error());
+  if (!marker) return FenceUnreadable(DamageOf(entry, marker.error()));
   const auto unstable_before = log_.producers().first_unstable_offset();
   const auto first_offset = log_.producers().ApplyMarker(
       entry.index, header, marker->coordinator_epoch, entry.append_time_ms);
@@ -244,14 +256,6 @@ void Replica::TellApplied(const Slice& batch, const wal::BatchHeader& header) {
   if (log_.producers().first_unstable_offset())
     return waiters_.NotifyUnstableAppended(batch.size());
   waiters_.NotifyAppended(batch.size());
-}
-
-// The leader checked the batch and a majority committed it; these are other bytes. Going on would
-// make another log of this replica, and ending the process would end it at every start.
-void Replica::FenceDamaged(const raft::Entry& damaged, const Error& why) {
-  FenceUnreadable(
-      {ErrorCode::kCorruption, fmt::format("committed entry {} is not what its leader checked: {}",
-                                           damaged.index.value, why.Describe())});
 }
 
 void Replica::FenceUnreadable(const Error& why) {
@@ -292,10 +296,10 @@ void Replica::Restore(const RestoreRequest& request, AppendDone done) {
   tiers_->Adopt(request, std::move(done));
 }
 
-std::optional<wal::Expiry> Replica::PlanRetention() {
+std::optional<wal::Expiry> Replica::PlanRetention(const DeletionPermit& permit) {
   if (!leads()) return std::nullopt;
-  if (tiers_) return tiers_->PlanRetention();
-  return log_.catalog() ? std::nullopt : log_.PlanRetention();
+  if (tiers_) return tiers_->PlanRetention(permit);
+  return log_.catalog() ? std::nullopt : log_.PlanRetention(permit);
 }
 
 std::optional<TierStatus> Replica::Tiers() const {
@@ -360,10 +364,14 @@ void Replica::TellState() {
                                                         : std::nullopt);
 }
 
-void Replica::OnTimer() {
+ReplicaTiers* Replica::tiers() {
   if (!tiers_ && (log_.catalog() || log_.is_tiered()))
     tiers_ = std::make_unique<ReplicaTiers>(log_, leader_);
-  if (tiers_) tiers_->OnTimer();
+  return tiers_.get();
+}
+
+void Replica::OnTimer() {
+  if (tiers() != nullptr) tiers_->OnTimer();
   log_.OnTimer(leads_confirmed());
   ahead_.OnTimer();
   const bool extent_changed = tiers_ && tiers_->RefreshToldExtent();

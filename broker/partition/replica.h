@@ -12,6 +12,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -47,7 +49,7 @@ class Replica final : public Partition, public raft::StateMachine {
   // Ages what depends on time alone: the ISR, and the log.
   void OnTimer();
   // What retention lets go now; none where this replica does not lead.
-  std::optional<wal::Expiry> PlanRetention();
+  std::optional<wal::Expiry> PlanRetention(const DeletionPermit& permit);
   // The partition leaves this broker: everybody who waits for it is told so.
   void Close();
 
@@ -89,7 +91,12 @@ class Replica final : public Partition, public raft::StateMachine {
   bool PrepareTransfer() override;
   void AdoptInstall(raft::LogStart start, std::string record, Done<void> done) override;
 
+  // Calls `then` right after that entry is applied, or a later one if an install passes over it.
+  using OnEntry = std::function<void(Index)>;
+  void AfterEntry(Index index, OnEntry then) { after_entry_.emplace(index, std::move(then)); }
   ReplicaLog& log() { return log_; }
+  // Null unless its topic is or was tiered.
+  ReplicaTiers* tiers();
   AheadWriter& ahead() { return ahead_; }
   SnapshotInstaller& snapshots() { return snapshots_; }
   const std::string& directory() const { return log_.directory(); }
@@ -108,7 +115,6 @@ class Replica final : public Partition, public raft::StateMachine {
   void ApplyBatch(const raft::Entry& entry);
   void ApplyMarker(const raft::Entry& entry, const wal::BatchHeader& header);
   void TellApplied(const Slice& batch, const wal::BatchHeader& header);
-  void FenceDamaged(const raft::Entry& damaged, const Error& why);
   void FenceUnreadable(const Error& why);
   // False: `read` is an error, and the replica is fenced for it.
   bool CheckReadable(const kronika::Status& read);
@@ -123,6 +129,7 @@ class Replica final : public Partition, public raft::StateMachine {
   SnapshotInstaller snapshots_{log_};
   std::vector<raft::Entry> committed_not_open_;  // wait for the log, in order
   WaitList waiters_;
+  std::multimap<Index, OnEntry> after_entry_;
   std::unique_ptr<Leader> leader_;  // of the term in which this replica serves, or is in doubt
   LogReader reader_{log_, leader_, waiters_};
   std::unique_ptr<ReplicaTiers> tiers_;    // once its topic is tiered

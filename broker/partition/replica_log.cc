@@ -62,7 +62,7 @@ Status ReplicaLog::Load() {
   catalog_.reset();
   if (!manifest_.catalog.empty()) {
     KRONIKA_ASSIGN(auto catalog, wal::Catalog::Decode(AsBytes(manifest_.catalog)));
-    SetCatalog(std::move(catalog));
+    ReplaceCatalog(std::move(catalog));
   }
   wal::Manifest kept{.group = manifest_.group,
                      .generation = manifest_.generation,
@@ -91,6 +91,11 @@ void ReplicaLog::SetStart(std::int64_t offset) {
 
 void ReplicaLog::SetCatalog(wal::Catalog catalog) {
   catalog_ = std::make_shared<wal::Catalog>(std::move(catalog));
+}
+
+void ReplicaLog::ReplaceCatalog(wal::Catalog catalog) {
+  ++catalog_replacements_;
+  SetCatalog(std::move(catalog));
 }
 
 // Retention may have deleted the beginning of an open transaction.
@@ -141,10 +146,11 @@ void ReplicaLog::FreeWhatIsDeleted() {
   SetStart(std::min(told->log_start, local_->end_offset()));
 }
 
-std::optional<wal::Expiry> ReplicaLog::PlanRetention() const {
-  const wal::RetentionRules rules{settings_.retention_ms, settings_.retention_bytes};
+std::optional<wal::Expiry> ReplicaLog::PlanRetention(const DeletionPermit& permit) const {
+  const wal::RetentionRules rules{permit.AgeLimit(settings_.retention_ms),
+                                  settings_.retention_bytes};
   if (!settings_.deletes || rules.keep_all()) return std::nullopt;
-  const std::int64_t now_ms = environment_->loop.WallNowMs();
+  const std::int64_t now_ms = permit.now_ms().value_or(0);
   wal::Expiry expiry = local_->PlanExpiry(rules, now_ms);
   // Age takes no record of which a dead letter is due (safety rule Q11).
   if (expiry.by_age > 0 && shares_.FirstDeadLetter().value_or(INT64_MAX) < expiry.before)
@@ -153,23 +159,23 @@ std::optional<wal::Expiry> ReplicaLog::PlanRetention() const {
   return expiry;
 }
 
-std::optional<wal::CleaningPlan> ReplicaLog::PlanCompaction() const {
+std::optional<wal::CleaningPlan> ReplicaLog::PlanCompaction(std::int64_t below) const {
   if (!settings_.compacts || !open_log() || local_->compacting()) return std::nullopt;
   // A dropped tombstone would bring back the older records of its key, which the bucket keeps.
   if (reads_bucket() || compaction_is_held_) return std::nullopt;
   const std::int64_t stable =
       KRONIKA_PLANTED("compaction-passes-stable-offset") ? high_watermark() : last_stable_offset();
   return local_->PlanCompaction({settings_.dirty_ratio_min, settings_.compaction_lag_min_ms,
-                                 settings_.compaction_lag_max_ms, stable},
+                                 settings_.compaction_lag_max_ms, std::min(stable, below)},
                                 environment_->loop.WallNowMs());
 }
 
-void ReplicaLog::Compact(const CompactionBudget& budget, wal::CleaningPlan plan,
-                         Done<wal::CompactionOutcome> done) {
-  KRONIKA_CHECK(local_ != nullptr, "planned in this turn");
+void ReplicaLog::Compact(const DeletionPermit& permit, const CompactionBudget& budget,
+                         wal::CleaningPlan plan, Done<wal::CompactionOutcome> done) {
+  KRONIKA_CHECK(local_ != nullptr && permit.now_ms(), "planned and permitted in this turn");
   wal::CompactionTask task;
   task.plan = plan;
-  task.now_ms = environment_->loop.WallNowMs();
+  task.now_ms = *permit.now_ms();
   task.delete_retention_ms = settings_.delete_retention_ms;
   task.last_batches = producers_.LastBatches();
   task.seed = budget.seed;

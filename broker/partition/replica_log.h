@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "base/lifetime.h"
+#include "broker/model/deletion_gate.h"
 #include "broker/partition/partition_environment.h"
 #include "broker/partition/state/producer_state.h"
 #include "broker/share/share_state.h"
@@ -106,22 +107,27 @@ class ReplicaLog {
   // A committed move of the log's start, in both tiers.
   void SetStart(std::int64_t offset);
   void SetCatalog(wal::Catalog catalog);
+  // The same for one that may name other objects for the same offsets.
+  void ReplaceCatalog(wal::Catalog catalog);
+  std::uint32_t catalog_replacements() const { return catalog_replacements_; }
+  // The offset of the last read from the bucket that failed, until ReplicaTiers takes it.
+  std::optional<std::int64_t>& unreadable_offset() { return unreadable_offset_; }
 
   // Ages chunks that wait to be written, and frees files that were deleted or replaced.
   void OnTimer(bool leads);
   // What retention lets go now, of an open log; none where the topic keeps all.
-  std::optional<wal::Expiry> PlanRetention() const;
+  std::optional<wal::Expiry> PlanRetention(const DeletionPermit& permit) const;
   // What compaction may and should do now; none where the topic's policy does not have it, or while
   // a pass is under way.
-  std::optional<wal::CleaningPlan> PlanCompaction() const;
+  std::optional<wal::CleaningPlan> PlanCompaction(std::int64_t below = INT64_MAX) const;
   void HoldCompaction(bool held) { compaction_is_held_ = held; }
   struct CompactionBudget {
     SipSeed seed;
     std::size_t map_bytes_max = 0;
     std::uint64_t bytes_per_second = 0;
   };
-  // One pass, as planned in this turn.
-  void Compact(const CompactionBudget& budget, wal::CleaningPlan plan,
+  // One pass, as planned in this turn. The permit has a time.
+  void Compact(const DeletionPermit& permit, const CompactionBudget& budget, wal::CleaningPlan plan,
                Done<wal::CompactionOutcome> done);
   // The manifest of now, durable in the store on its own account.
   void MakeManifestDurable(Done<void> done, int tries = kTriesMax);
@@ -150,6 +156,8 @@ class ReplicaLog {
   ProducerState producers_;                   // with the overlay of the leader, while there is one
   ShareState shares_;
   wal::CatalogPtr catalog_;
+  std::uint32_t catalog_replacements_ = 0;
+  std::optional<std::int64_t> unreadable_offset_;
   Lifetime lifetime_;
 };
 

@@ -1,9 +1,12 @@
 // See replica_shares.h.
 #include "broker/partition/replica_shares.h"
 
+#include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "base/planted.h"
+#include "broker/tiering/tiering.h"
 
 namespace kronika::broker {
 
@@ -50,7 +53,8 @@ ShareLog ReplicaShares::log() const {
           .last_stable_offset = log_.last_stable_offset(),
           .high_watermark = log_.high_watermark(),
           .delivery_headers = log_.settings().delivery_headers,
-          .restoring = log_.settings().restoring};
+          .restoring = log_.settings().restoring,
+          .local_start = log_.local_start_offset()};
 }
 
 Index ReplicaShares::applied() const {
@@ -80,6 +84,19 @@ void ReplicaShares::Read(std::int64_t offset, std::size_t bytes_max, bool read_c
   reader_.Read(request, [done = std::move(done)](ReadResult read) mutable {
     done({read.error, std::move(read.records), std::move(read.aborted)});
   });
+}
+
+// The failed read has left its trailers and failures in the cache, so this search gets as far.
+std::int64_t ReplicaShares::EndOfUnreadable(std::int64_t offset) const {
+  const auto end = std::make_shared<std::int64_t>(log_.local_start_offset());
+  Tiering* tiering = log_.environment().tiering;
+  if (tiering == nullptr || !log_.reads_bucket()) return *end;
+  const auto narrow = [end](const wal::Span& span) {
+    *end = std::min(*end, span.end_offset);
+    return true;
+  };
+  tiering->Open(log_.catalog()).FindExtent(offset, narrow, [](const auto&) {});
+  return *end;
 }
 
 void ReplicaShares::FindTimestamp(std::int64_t timestamp_ms,

@@ -33,6 +33,7 @@ class ReplicaShares final : public ShareHost, private Waiter {
   void Confirm(std::move_only_function<void(bool)> done) override;
   void Read(std::int64_t offset, std::size_t bytes_max, bool read_committed,
             std::move_only_function<void(ShareRead)> done) override;
+  std::int64_t EndOfUnreadable(std::int64_t offset) const override;
   void FindTimestamp(std::int64_t timestamp_ms,
                      std::move_only_function<void(std::optional<std::int64_t>)> done) override;
 

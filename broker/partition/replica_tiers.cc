@@ -15,6 +15,9 @@ namespace {
 
 // Its plan looks at every segment.
 constexpr Duration kDropPeriod = std::chrono::seconds(1);
+constexpr Duration kShedsFor = std::chrono::seconds(10);
+constexpr Duration kRepairPauseMin = std::chrono::seconds(5);
+constexpr Duration kRepairPauseMax = std::chrono::hours(1);
 
 AppendResult NotAdopted(std::string_view why) {
   return {.error = KafkaError::kPolicyViolation,
@@ -25,11 +28,19 @@ AppendResult NotAdopted(std::string_view why) {
 
 ReplicaTiers::ReplicaTiers(ReplicaLog& log, const std::unique_ptr<Leader>& leader)
     : log_(log), leader_(leader) {
-  if (tiering_ != nullptr) remover_.emplace(*tiering_, static_cast<TierHost&>(*this));
+  if (tiering_ == nullptr) return;
+  remover_.emplace(*tiering_, static_cast<TierHost&>(*this));
+  objects_.emplace(*tiering_, static_cast<TierHost&>(*this), [this] {
+    next_drop_ = {};
+    OnTimer();
+  });
 }
 
 void ReplicaTiers::FollowLeadership() {
-  if (leading_ && (!leader_ || leader_->term() != leading_->term)) leading_.reset();
+  if (leading_ && (!leader_ || leader_->term() != leading_->term)) {
+    leading_.reset();
+    repair_.reset();
+  }
   if (!leader_ || leading_) return;
   leading_ =
       std::make_unique<Leading>(leader_->term(), log_.environment(), static_cast<TierHost&>(*this));
@@ -49,7 +60,8 @@ void ReplicaTiers::OnTimer() {
   wal::PartitionLog* local = log_.open_log();
   if (local == nullptr) return;
   local->SetOptions(log_.options());  // they follow the room on the disk
-  if (leading_) leading_->uploader.Advance();
+  if (objects_) FollowLosses();
+  if (leading_ && !repair_) leading_->uploader.Advance();
   log_.HoldCompaction(leading_ && leading_->uploader.HoldsCompaction());
   if (remover_) remover_->Advance();
   if (!leader_) LookUpCatalog(*local);
@@ -76,21 +88,36 @@ void ReplicaTiers::LookUpCatalog(const wal::PartitionLog& local) {
     return;
   const raft::LeaderState* told = environment.leader_states.Find(group_id());
   if (told == nullptr || told->last_extent.empty()) return;
-  if (log_.reads_bucket() && log_.catalog()->end_offset() >= local.end_offset()) return;
+  const CatalogLookup::Loss loss{BlockingLoss(), CurrentCatalog()->end_offset()};
+  if (log_.reads_bucket() && loss.catalog_end >= local.end_offset() && loss.key.empty()) return;
   if (!lookup_) {
-    lookup_ = std::make_unique<CatalogLookup>(
-        *tiering_, [this](const wal::Catalog& found) { TakeCatalog(found); });
+    lookup_ = std::make_unique<CatalogLookup>(*tiering_,
+                                              std::bind_front(&ReplicaTiers::TakeCatalog, this));
   }
-  lookup_->Advance(told->last_extent, local.end_offset());
+  lookup_->Advance(told->last_extent, local.end_offset(), loss);
+}
+
+// The key of a lost object that keeps records on the disk; empty: there is none.
+std::string ReplicaTiers::BlockingLoss() const {
+  const std::vector<LostRange>& lost = objects_->lost();
+  const auto first = std::ranges::upper_bound(lost, local_start_offset(), {}, &LostRange::end);
+  return first != lost.end() && objects_->loss_is_confirmed() ? first->key : "";
 }
 
 // Entries or an install may have come meanwhile. A broker that is held keeps its logs as they are.
-void ReplicaTiers::TakeCatalog(const wal::Catalog& found) {
+void ReplicaTiers::TakeCatalog(const wal::Catalog& found, const std::string& repaired_key) {
   if (leader_ || log_.open_log() == nullptr || log_.group()->silent() ||
-      found.end_offset() > log_.high_watermark() || found.sequence <= CurrentCatalog()->sequence)
+      found.end_offset() > log_.high_watermark())
     return;
+  objects_->Advance();  // a replaced catalog has no confirmed loss
+  const wal::CatalogPtr own = CurrentCatalog();
+  const bool is_longer =
+      std::pair(found.chain, found.end_offset()) > std::pair(own->chain, own->end_offset());
+  const bool is_repaired = !repaired_key.empty() && repaired_key == BlockingLoss() &&
+                           found.end_offset() >= local_start_offset();
+  if (!is_longer && !is_repaired) return;
   const std::int64_t start = std::max(found.start_offset, log_.start_offset());
-  log_.SetCatalog(found);
+  log_.ReplaceCatalog(found);
   log_.SetStart(start);
 }
 
@@ -99,22 +126,93 @@ void ReplicaTiers::OnControlApplied() {
   log_.environment().loop.Post(lifetime_.Guard([this] { OnTimer(); }));
 }
 
-void ReplicaTiers::DropUploaded(wal::PartitionLog& local) {
+bool ReplicaTiers::MayRepair() const {
+  return log_.reads_bucket() && settings().remote.uploads && !log_.group()->silent() &&
+         tiering_->MayRepairCatalogs();
+}
+
+void ReplicaTiers::FollowLosses() {
+  if (const auto offset = std::exchange(log_.unreadable_offset(), std::nullopt))
+    objects_->Suspect(*offset);
+  objects_->Advance();
+  const std::vector<LostRange>& lost = objects_->lost();
+  const Instant now = log_.environment().loop.Now();
+  if (repair_ && !repair_->awaits_commit()) {
+    const bool is_needed = !lost.empty() && lost.back().end > repair_->lost_from() &&
+                           repaired_version_ == objects_->CurrentVersion();
+    if (is_needed && MayRepair() && !repair_->has_ended()) return;
+    repair_.reset();
+    // A store that keeps losing objects is not sent the same records all day.
+    repair_pause_ = std::clamp(2 * repair_pause_, kRepairPauseMin, kRepairPauseMax);
+    next_repair_ = now + repair_pause_;
+    leading_.reset();  // its retention has looked up extents of the former catalog
+    FollowLeadership();
+  }
+  if (lost.empty()) repair_pause_ = {};
+  if (repair_ || !objects_->loss_is_confirmed() || now < next_repair_ ||
+      !tiering_->environment().owner.MayUpload())
+    return;
+  if (leading_ && !log_.reads_bucket()) leading_->uploader.SetBrokenChain(CurrentCatalog()->chain);
+  const auto local = std::ranges::lower_bound(lost, local_start_offset(), {}, &LostRange::first);
+  if (local != lost.end() && MayRepair()) BeginRepair(local->first, std::nullopt);
+}
+
+void ReplicaTiers::BeginRepair(std::int64_t lost_from, std::optional<wal::Catalog> draft) {
+  leading_.reset();  // with an upload that is under way
+  FollowLeadership();
+  auto propose = [this, lost_from](const wal::Catalog& repaired) -> Result<Index> {
+    if (LeaderLog() == nullptr || repaired_version_ != objects_->CurrentVersion())
+      return Fail(ErrorCode::kNotLeader, "the leader or the catalog has changed");
+    log_.environment().log.Info(
+        "{}: offsets {} to {} were uploaded again, because the bucket had lost objects", name(),
+        lost_from, repaired.end_offset() - 1);
+    return log_.group()->Propose(
+        raft::EntryType::kControl,
+        Encode({ControlKind::kCatalogRepaired, repaired.end_offset(), AsBytes(repaired.Encode())}));
+  };
+  repaired_version_ = objects_->CurrentVersion();
+  repair_ = std::make_unique<CatalogRepair>(
+      CatalogRepair::Environment{*tiering_, *this, [this] { return log_.open_log(); }, propose,
+                                 [this] { return log_.group()->status().leader.broker; }},
+      lost_from, std::move(draft));
+}
+
+// The leader goes by what its own store says.
+Status ReplicaTiers::TakeOffer(CatalogOffer offer) {
+  if (objects_ && !repair_) objects_->Suspect(offer.lost_from);
+  OnTimer();
+  if (!objects_ || LeaderLog() == nullptr || repair_ || !MayRepair())
+    return Fail(ErrorCode::kBusy, "it cannot begin a repair now");
+  const std::int64_t from = std::max(offer.lost_from, log_.start_offset());
+  const auto has_offset = [from](const LostRange& range) {
+    return range.first <= from && from < range.end;
+  };
+  if (!objects_->loss_is_confirmed() || std::ranges::none_of(objects_->lost(), has_offset) ||
+      offer.last_nonce != log_.catalog()->spans.back().last.nonce)
+    return Fail(ErrorCode::kBusy, "it has another catalog, or has not found the loss");
+  if (offer.draft.end_offset() < local_start_offset())
+    return Fail(ErrorCode::kNotFound, "it lacks the records behind the draft");
+  BeginRepair(from, std::move(offer.draft));
+  return {};
+}
+
+std::uint64_t ReplicaTiers::ShedUploaded() {
+  wal::PartitionLog* local = log_.open_log();
+  if (local == nullptr || !log_.reads_bucket() || !settings().remote.uploads || !objects_)
+    return log_.bytes();
+  sheds_until_ = log_.environment().loop.Now() + kShedsFor;
+  if (local_start_offset() < log_.catalog()->end_offset()) OnTimer();
+  return wal::BytesFrom(*local, log_.catalog()->end_offset());
+}
+
+std::int64_t ReplicaTiers::PlanDrop(wal::PartitionLog& local, const DeletionPermit& permit) const {
   const PartitionEnvironment& environment = log_.environment();
   const metadata::RemoteSettings& remote = settings().remote;
-  if (!log_.reads_bucket() || !remote.uploads || settings().compacts ||
-      environment.loop.Now() < next_drop_)
-    return;
-  const std::int64_t uploaded =
-      KRONIKA_PLANTED("dropped-before-upload") ? local.end_offset() : log_.catalog()->end_offset();
-  if (local.log_start_offset() >= uploaded || tiering_ == nullptr ||
-      !tiering_->environment().owner.MayDropLocal())
-    return;
-  next_drop_ = environment.loop.Now() + kDropPeriod;
-  std::int64_t start = local
-                           .PlanExpiry({remote.local_retention_ms, remote.local_retention_bytes},
-                                       environment.loop.WallNowMs())
-                           .before;
+  const std::int64_t uploaded = log_.catalog()->end_offset();
+  if (environment.loop.Now() < sheds_until_) return uploaded;
+  const wal::RetentionRules rules{permit.AgeLimit(remote.local_retention_ms),
+                                  remote.local_retention_bytes};
+  std::int64_t start = local.PlanExpiry(rules, permit.now_ms().value_or(0)).before;
   // The oldest quarter, and at least a segment, until there is room again.
   if (environment.disk != nullptr && environment.disk->ShouldDropUploaded()) {
     const std::int64_t quarter = (uploaded - local.log_start_offset()) / 4;
@@ -123,10 +221,29 @@ void ReplicaTiers::DropUploaded(wal::PartitionLog& local) {
   // The peers may have dropped what would repair it.
   if (const auto damage = wal::FindDamage(local); damage && damage->offset < uploaded)
     start = std::max(start, wal::EndOfSegmentAt(local, damage->offset));
-  wal::SetLocalStart(local, std::min(start, uploaded));
+  return std::min(start, uploaded);
 }
 
-std::optional<wal::Expiry> ReplicaTiers::PlanRetention() {
+void ReplicaTiers::DropUploaded(wal::PartitionLog& local) {
+  const PartitionEnvironment& environment = log_.environment();
+  if (!log_.reads_bucket() || !settings().remote.uploads || settings().compacts ||
+      environment.loop.Now() < next_drop_)
+    return;
+  if (KRONIKA_PLANTED("dropped-before-upload"))
+    return wal::SetLocalStart(local, local.end_offset());
+  if (local.log_start_offset() >= log_.catalog()->end_offset() || tiering_ == nullptr ||
+      !tiering_->environment().owner.MayDropLocal())
+    return;
+  const auto permit = tiering_->environment().gate.Check();
+  if (!permit) return;
+  next_drop_ = environment.loop.Now() + kDropPeriod;
+  const std::int64_t wanted =
+      std::min(PlanDrop(local, *permit), repair_ ? repair_->lost_from() : INT64_MAX);
+  const bool is_at_reserve = environment.disk != nullptr && environment.disk->low();
+  wal::SetLocalStart(local, objects_->Droppable(wanted, is_at_reserve));
+}
+
+std::optional<wal::Expiry> ReplicaTiers::PlanRetention(const DeletionPermit& permit) {
   FollowLeadership();
   if (LeaderLog() == nullptr) return std::nullopt;
   if (settings().remote.deletes_uploaded && log_.catalog() && !log_.catalog()->disabled)
@@ -137,15 +254,15 @@ std::optional<wal::Expiry> ReplicaTiers::PlanRetention() {
         "trim` deletes them",
         name(), log_.catalog()->end_offset());
   }
-  std::optional<wal::Expiry> local = log_.PlanRetention();
+  std::optional<wal::Expiry> local = log_.PlanRetention(permit);
   if (!log_.reads_bucket() || !settings().deletes) return local;
   RemoteRetention& retention = leading_->retention;
   // Age takes no record of which a dead letter is due (safety rule Q11).
   const bool keeps_old =
       log_.shares().FirstDeadLetter().value_or(INT64_MAX) < log_.catalog()->end_offset();
-  const std::int64_t before =
-      retention.Plan({keeps_old ? -1 : settings().retention_ms, settings().retention_bytes},
-                     log_.environment().loop.WallNowMs());
+  const std::int64_t before = retention.Plan(
+      {keeps_old ? -1 : permit.AgeLimit(settings().retention_ms), settings().retention_bytes},
+      permit.now_ms().value_or(0));
   // An old segment does not take younger extents with it, which lie before it.
   const bool local_counts =
       local && (local->by_age == 0 || before >= log_.local()->log_start_offset());

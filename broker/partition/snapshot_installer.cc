@@ -45,7 +45,7 @@ class Source final : public raft::InstallSource {
 bool HasNewerCatalog(const ReplicaLog& log, const wal::Manifest& installed) {
   if (!log.catalog() || KRONIKA_PLANTED("install-brings-an-older-catalog")) return false;
   const auto catalog = wal::Catalog::Decode(AsBytes(installed.catalog));
-  return log.catalog()->sequence > (catalog ? catalog->sequence : 0);
+  return log.reads_bucket() && (!catalog || log.catalog()->end_offset() > catalog->end_offset());
 }
 
 class Sink final : public raft::InstallSink {

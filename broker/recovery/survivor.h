@@ -73,6 +73,7 @@ class Survivor {
   // That peer is, by its last hello, which may have come before a restart.
   bool IsHeld(BrokerId peer) const { return held_peers_.contains(peer); }
   // This broker is held as a copy.
+  bool held() const { return hold_.has_value(); }
   bool IsCopy() const { return hold_ && hold_->copy; }
   // That peer is held for either reason. Of a copy only hellos since this broker's start count.
   bool AwaitsOperator(BrokerId peer) const { return IsHeld(peer) || held_copies_.contains(peer); }

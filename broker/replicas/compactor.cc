@@ -45,19 +45,25 @@ bool Compactor::Step() {
     if (search_->dirtiest && plan->dirty_ratio() <= search_->dirty_ratio) return;
     search_->dirtiest = group;
     search_->dirty_ratio = plan->dirty_ratio();
+    search_->end_offset = partition.log().high_watermark();
   };
   if (!search_->walk.Step(environment_.first_from, weigh)) return false;
-  Begin(std::exchange(search_, std::nullopt)->dirtiest);
+  if (search_->dirtiest) {
+    environment_.gate.Confirm(scope_.Guard([this](DeletionGate::Answer permit) { Begin(permit); }));
+  } else {
+    Begin(std::nullopt);
+  }
   return true;
 }
 
-void Compactor::Begin(std::optional<GroupId> group) {
-  if (!group || (environment_.disk && environment_.disk->low()))
+void Compactor::Begin(const DeletionGate::Answer& permit) {
+  const Search search = *std::exchange(search_, std::nullopt);
+  const std::optional<GroupId> group = search.dirtiest;
+  if (!permit || !permit->now_ms() || (environment_.disk && environment_.disk->low()))
     return LookAfter(std::chrono::milliseconds(environment_.settings.cleaner_backoff_ms));
-  // Planned again: the log may have changed or gone since the search came by.
-  const auto found = environment_.first_from(*group);
-  Replica* partition = found && found->group == *group ? found->replica : nullptr;
-  const auto plan = partition ? partition->log().PlanCompaction() : std::nullopt;
+  // Planned again: the log or its configs may have changed since the search came by.
+  Replica* partition = FindWalked(environment_.first_from, *group);
+  const auto plan = partition ? partition->log().PlanCompaction(search.end_offset) : std::nullopt;
   if (!plan || !plan->due) return LookAfter(kBetweenPasses);
   ReplicaLog::CompactionBudget budget{
       .map_bytes_max = static_cast<std::size_t>(environment_.settings.cleaner_map_bytes),
@@ -68,7 +74,7 @@ void Compactor::Begin(std::optional<GroupId> group) {
       [this, group = *group, began = environment_.loop.Now(), directory = partition->directory()](
           Result<wal::CompactionOutcome> outcome) { Ended(group, directory, began, outcome); });
   counters_.running = true;
-  partition->log().Compact(budget, *plan, std::move(ended));
+  partition->log().Compact(*permit, budget, *plan, std::move(ended));
 }
 
 void Compactor::Ended(GroupId group, const std::string& directory, Instant began,

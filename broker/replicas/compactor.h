@@ -6,6 +6,8 @@
 // 2. A pass that fails changes nothing; its log waits a minute, one whose records cannot be read an
 //    hour.
 // 3. While the disk is nearly full no pass begins: it needs room for a run of segments first.
+// 4. A pass takes only records that were there before the gate confirmed the topic's policy. It
+//    dates and removes tombstones, so it is a rule by time.
 #pragma once
 
 #include <functional>
@@ -16,6 +18,7 @@
 #include "base/log.h"
 #include "base/rng.h"
 #include "base/scope.h"
+#include "broker/model/deletion_gate.h"
 #include "broker/replicas/log_walk.h"
 #include "metadata/configs/broker_configs.h"
 
@@ -39,6 +42,7 @@ class Compactor {
     const DiskReserve* disk = nullptr;  // none: room is not looked at
     metadata::BrokerSettings settings;
     FirstReplicaFrom first_from;
+    DeletionGate& gate;
   };
   explicit Compactor(Environment environment);
 
@@ -51,12 +55,13 @@ class Compactor {
     LogWalk walk;
     std::optional<GroupId> dirtiest;
     double dirty_ratio = 0;
+    std::int64_t end_offset = 0;  // of the dirtiest log
   };
   void LookAfter(Duration pause);
   void Look();
   // True: the search is over.
   bool Step();
-  void Begin(std::optional<GroupId> group);
+  void Begin(const DeletionGate::Answer& permit);
   void Ended(GroupId group, const std::string& directory, Instant began,
              const Result<wal::CompactionOutcome>& outcome);
 

@@ -19,6 +19,12 @@ struct WalkedReplica {
 // The replica with the least id that is not below the given one; none behind the last.
 using FirstReplicaFrom = std::function<std::optional<WalkedReplica>(GroupId)>;
 
+// Null: it has gone, or is passed over.
+inline Replica* FindWalked(const FirstReplicaFrom& first_from, GroupId group) {
+  const auto found = first_from(group);
+  return found && found->group == group ? found->replica : nullptr;
+}
+
 class LogWalk {
  public:
   // Replicas and segments together; a replica is never divided.

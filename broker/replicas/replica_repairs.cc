@@ -107,6 +107,7 @@ void ReplicaRepairs::AskLeader(const Repair& repair, BrokerId leader) {
 }
 
 void ReplicaRepairs::AskController(const Repair& repair) {
+  if (!environment_.gate.Check()) return;
   asking_ = true;
   const op::ReplaceReplica::Request request{repair.group, repair.damaged};
   environment_.controller.Ask(

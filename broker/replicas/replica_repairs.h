@@ -21,6 +21,7 @@
 
 #include "base/log.h"
 #include "base/scope.h"
+#include "broker/model/deletion_gate.h"
 #include "broker/rpc/controller_link.h"
 #include "metadata/image/image.h"
 #include "raft/leader_states.h"
@@ -41,6 +42,7 @@ class ReplicaRepairs {
     std::function<metadata::ImagePtr()> image;
     std::function<std::vector<GroupId>()> fenced;  // replicas here
     BrokerId self;
+    DeletionGate& gate;
   };
 
   explicit ReplicaRepairs(Environment environment) : environment_(std::move(environment)) {}

@@ -16,23 +16,9 @@ namespace {
 constexpr Duration kTimerPeriod = std::chrono::milliseconds(250);
 constexpr std::size_t kSweepPeriods = 120;  // 30 s
 constexpr std::size_t kSweptMin = 20;
-constexpr Duration kHeardLately = std::chrono::seconds(2);
 
 std::string FolderOf(const metadata::PartitionRef& place) {
   return wal::PartitionDirectory(place.topic->FolderPrefix(), place.partition->number);
-}
-
-// Only a broker that hears the controller, and has applied all that it told, knows what is wanted
-// now.
-std::string WhyMetadataIsOld(raft::GroupManager& groups, BrokerId self) {
-  const raft::Group* metadata = groups.Find(kMetadataGroup);
-  if (!metadata) return "this broker has not joined the cluster yet";
-  const raft::NodeStatus& status = metadata->status();
-  const BrokerId controller = status.leader.broker;
-  const bool heard =
-      controller == self ? status.serving : groups.peers().HeardWithin(controller, kHeardLately);
-  if (!heard) return "no controller is heard, so limits may have changed";
-  return status.applied < status.commit ? "the metadata is not applied to its end" : "";
 }
 
 // Whether the partition moves only to even the brokers out, and has all its replicas meanwhile.
@@ -336,28 +322,18 @@ std::unique_ptr<Compactor> Replicas::MakeCompactor() {
     if (next && fences_.contains(next->group)) next->replica = nullptr;
     return next;
   };
-  return std::make_unique<Compactor>(
-      Compactor::Environment{environment_.loop, environment_.log, environment_.rng,
-                             environment_.disk, environment_.settings, std::move(each)});
+  return std::make_unique<Compactor>(Compactor::Environment{
+      environment_.loop, environment_.log, environment_.rng, environment_.disk,
+      environment_.settings, std::move(each), environment_.gate});
 }
 
 std::unique_ptr<Retention> Replicas::MakeRetention() {
-  auto clocks_ahead = [this] {
-    std::vector<std::int64_t> out;
-    for (const auto& peer : environment_.groups.peers().All()) {
-      if (environment_.groups.peers().HeardWithin(peer.id, kHeardLately))
-        out.push_back(peer.clock_ahead_ms);
-    }
-    return out;
-  };
   auto allowed = [this] {
     return image_ && metadata::NeedsFormatVersion(*image_, metadata::kVersionOfLogStarts);
   };
   return std::make_unique<Retention>(Retention::Environment{
       environment_.loop, environment_.log, environment_.settings.retention_check_interval_ms,
-      std::move(allowed),
-      [this] { return WhyMetadataIsOld(environment_.groups, environment_.self); },
-      std::move(clocks_ahead), [this](GroupId from) { return WalkFrom(from); },
+      std::move(allowed), environment_.gate, [this](GroupId from) { return WalkFrom(from); },
       [this] { return disk_low(); }});
 }
 

@@ -42,6 +42,7 @@ struct ReplicasEnvironment {
   Kv& kv;
   raft::GroupManager& groups;
   Log& log;
+  DeletionGate& gate;
   BrokerId self;
   Uuid directory;
   metadata::ConfigMap topic_defaults;

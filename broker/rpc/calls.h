@@ -79,6 +79,7 @@ enum class CallKind : std::uint32_t {
   kStorageReport = 61,     // nothing → StorageReport of controller.proto; the same
   kClockDoubt = 70,        // nothing → i64 milliseconds; see replicas/clock_watch.h
   kOfferCatalog = 71,      // from a follower to its leader; see tiering/catalog_repair.h
+  kStateDigest = 72,       // group, index → index, digest; see scrub/state_comparison.h
 };
 
 // What a leader's broker says of handing a partition over.

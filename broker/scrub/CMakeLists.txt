@@ -4,5 +4,5 @@ kronika_library(kronika_scrub_messages
   DEPS kronika_base)
 kronika_library(kronika_scrub
   SOURCES scrub_environment.cc segment_repairs.cc digests.cc scrub_pass.cc scrubber.cc checks.cc
-    fence_check.cc
+    fence_check.cc state_comparison.cc
   DEPS kronika_scrub_messages kronika_replicas)

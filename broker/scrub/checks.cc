@@ -6,6 +6,7 @@
 
 #include "broker/replicas/replicas.h"
 #include "broker/rpc/calls.h"
+#include "broker/tiering/object_watch.h"
 
 namespace kronika::broker {
 namespace {
@@ -115,6 +116,14 @@ Status Checks::Begin(const CheckQuestion& question) {
 void Checks::OnReplica(Check& check, GroupId group, BrokerId peer,
                        const ReplicaComparison::Outcome& outcome) {
   scrubber_.Note(group, peer, outcome);
+  if (const ObjectWatch* objects = environment_.ObjectsOf(group)) {
+    for (const LostRange& range : objects->lost()) {
+      Finding lost = environment_.FindingOf(group, Finding::Kind::kDamaged);
+      lost.offset = range.first;
+      lost.text = objects->Describe(range);
+      check.report.Add(std::move(lost));
+    }
+  }
   if (!outcome.differs_from && outcome.not_compared.empty()) return;
   Finding finding = environment_.FindingOf(
       group, outcome.differs_from ? Finding::Kind::kDiffers : Finding::Kind::kNotCompared);
@@ -123,6 +132,8 @@ void Checks::OnReplica(Check& check, GroupId group, BrokerId peer,
   finding.text = outcome.not_compared;
   if (outcome.differs_from)
     finding.text = outcome.exact ? "the sums of both are right" : "at this offset or a later one";
+  if (outcome.state_differs)
+    finding.text = "the records are equal, but not the share groups' state or the catalog";
   check.report.Add(std::move(finding));
 }
 

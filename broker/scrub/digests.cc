@@ -6,6 +6,7 @@
 #include "base/crypto/siphash.h"
 #include "broker/replicas/replicas.h"
 #include "broker/rpc/calls.h"
+#include "broker/scrub/state_comparison.h"
 #include "metadata/store/store.h"
 
 namespace kronika::broker {
@@ -71,6 +72,7 @@ Digests::Digests(const ScrubEnvironment& environment, SegmentRepairs& repairs)
     });
   };
   environment_.groups.calls().SetHandler(std::to_underlying(CallKind::kDigest), std::move(handler));
+  ServeStates(environment_, scope_);
 }
 
 void Digests::Ask(BrokerId at, DigestQuestion question, Lifetime::Watch owner,

@@ -27,9 +27,10 @@ class ReplicaComparison : public std::enable_shared_from_this<ReplicaComparison>
   };
   struct Outcome {
     std::optional<std::int64_t> differs_from;
-    bool read_whole = true;    // the own replica
-    bool exact = true;         // else the difference lies there or later
-    std::string not_compared;  // why not, or not all of it; empty: it was
+    bool read_whole = true;      // the own replica
+    bool exact = true;           // else the difference lies there or later
+    std::string not_compared;    // why not, or not all of it; empty: it was
+    bool state_differs = false;  // and not the records (state_comparison.h)
   };
   using Ended = std::move_only_function<void(Outcome)>;
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "broker/partition/replica_tiers.h"
 #include "broker/replicas/replicas.h"
 
 namespace kronika::broker {
@@ -17,6 +18,12 @@ ReplicaLog* ScrubEnvironment::FindOpen(const PartitionId& partition) const {
 ReplicaLog* ScrubEnvironment::FindOpen(GroupId group) const {
   Replica* replica = replicas.FindGroup(group);
   return replica != nullptr && replica->log().open_log() != nullptr ? &replica->log() : nullptr;
+}
+
+ObjectWatch* ScrubEnvironment::ObjectsOf(GroupId group) const {
+  Replica* replica = replicas.FindGroup(group);
+  ReplicaTiers* tiers = replica != nullptr ? replica->tiers() : nullptr;
+  return tiers != nullptr ? tiers->objects() : nullptr;
 }
 
 std::vector<BrokerId> ScrubEnvironment::PeersOf(GroupId group) const {

@@ -16,8 +16,10 @@ class GroupManager;
 
 namespace kronika::broker {
 
+class ObjectWatch;
 class ReplicaLog;
 class Replicas;
+class Tiering;
 
 struct ScrubEnvironment {
   Loop& loop;
@@ -29,10 +31,13 @@ struct ScrubEnvironment {
   std::function<metadata::ImagePtr()> image;
   std::function<bool()> held;  // recovery/survivor.h: nothing on this disk may change
   std::function<bool(BrokerId)> controller_hears;
+  const Tiering* tiering = nullptr;  // none: this broker has no bucket
 
   // Null: it is not here, or its log is not open.
   ReplicaLog* FindOpen(const PartitionId& partition) const;
   ReplicaLog* FindOpen(GroupId group) const;
+  // Null: the replica is not here or not tiered, or the broker has no bucket.
+  ObjectWatch* ObjectsOf(GroupId group) const;
   // The group's voters on other brokers, from the next higher id on and round. So each replica is
   // the first peer of one other.
   std::vector<BrokerId> PeersOf(GroupId group) const;

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "broker/replicas/replicas.h"
+#include "broker/scrub/state_comparison.h"
+#include "broker/tiering/object_watch.h"
 
 namespace kronika::broker {
 
@@ -13,6 +15,8 @@ ScrubPass::ScrubPass(const ScrubEnvironment& environment, Digests& digests, Plan
   replicas_ = plan_.groups ? plan_.groups->size() : environment_.replicas.count() + 1;
   scope_.Post([this] { GoOn(); });
 }
+
+ScrubPass::~ScrubPass() = default;
 
 std::optional<GroupId> ScrubPass::TakeNext() {
   if (plan_.groups)
@@ -45,10 +49,7 @@ void ScrubPass::Compare(GroupId group, const PartitionId& partition) {
   };
   auto ended = [this, group, peer, has_peers = !peers.empty()](ReplicaComparison::Outcome outcome) {
     if (has_peers && peer == kNoBroker) outcome.not_compared = "no other replica's broker is live";
-    --running_;
-    ++replicas_done_;
-    if (environment_.PartitionOf(group)) plan_.on_replica(group, peer, outcome);
-    GoOn();
+    CompareState(group, peer, std::move(outcome));
   };
   ReplicaComparison::Run(environment_.loop,
                          {.partition = partition,
@@ -57,6 +58,59 @@ void ScrubPass::Compare(GroupId group, const PartitionId& partition) {
                           .ask = scope_.Guard(ask),
                           .on_read = [this](std::uint64_t bytes) { bytes_read_ += bytes; }},
                          scope_.Guard(ended));
+}
+
+// A replica that wrongly has no state is found by the peer that compares itself with it.
+void ScrubPass::CompareState(GroupId group, BrokerId peer, ReplicaComparison::Outcome outcome) {
+  const ReplicaLog* log = environment_.FindOpen(group);
+  const bool has_state = log != nullptr && (log->catalog() || !log->shares().groups().empty());
+  if (!has_state || peer == kNoBroker || outcome.differs_from || !outcome.not_compared.empty())
+    return EndReplica(group, peer, std::move(outcome));
+  auto compared = [this, group, peer, outcome,
+                   start = log->start_offset()](Result<bool> equal) mutable {
+    // A broker of an earlier release compares only the records.
+    if (!equal && equal.error().code != ErrorCode::kUnsupported)
+      outcome.not_compared = "share state and catalog: " + equal.error().Describe();
+    outcome.state_differs = !equal.value_or(true);
+    if (outcome.state_differs) outcome.differs_from = start;
+    EndReplica(group, peer, std::move(outcome));
+  };
+  CompareStates(StateOn(environment_, scope_, environment_.self, group),
+                StateOn(environment_, scope_, peer, group), std::move(compared));
+}
+
+void ScrubPass::EndReplica(GroupId group, BrokerId peer, ReplicaComparison::Outcome outcome) {
+  CompareWithBucket(
+      group, [this, group, peer, outcome = std::move(outcome)](const Status& audited) mutable {
+        if (!audited)
+          outcome.not_compared = "the bucket cannot be asked: " + audited.error().Describe();
+        if (ObjectWatch* watch = audited ? nullptr : environment_.ObjectsOf(group))
+          watch->CompareLater();
+        --running_;
+        ++replicas_done_;
+        if (environment_.PartitionOf(group)) plan_.on_replica(group, peer, outcome);
+        GoOn();
+      });
+}
+
+void ScrubPass::CompareWithBucket(GroupId group, Done<void> done) {
+  const ReplicaLog* log = environment_.FindOpen(group);
+  if (log == nullptr || !log->catalog() || log->catalog()->spans.empty()) return done({});
+  const ObjectWatch* watch = environment_.ObjectsOf(group);
+  if (watch == nullptr)
+    return done(Fail(ErrorCode::kUnavailable, "this broker has no storage_url"));
+  if (scope_.Now() < store_skipped_until_) return done(std::unexpected(store_failure_));
+  auto audited = [this, group, version = watch->CurrentVersion(), began = scope_.Now(),
+                  done = std::move(done)](const CatalogAudit::Outcome& outcome) mutable {
+    audits_.erase(group);
+    if (ObjectWatch* same = environment_.ObjectsOf(group)) same->Note(version, outcome);
+    if (!outcome.failure) return done({});
+    store_failure_ = *outcome.failure;
+    store_skipped_until_ = scope_.Now() + (scope_.Now() - began);
+    done(std::unexpected(store_failure_));
+  };
+  audits_[group] = std::make_unique<CatalogAudit>(
+      watch->tiering(), CatalogAudit::Query{log->catalog()}, std::move(audited));
 }
 
 }  // namespace kronika::broker

@@ -1,8 +1,10 @@
 // ScrubPass: this broker's replicas, in the order of their groups, each read against its sums and
-// compared with that of the next live peer (replica_comparison.h). It ends with the object.
+// compared with that of the next live peer (replica_comparison.h, state_comparison.h). Its catalog is compared with
+// the bucket. The pass ends with the object.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 
 #include "base/scope.h"
@@ -10,6 +12,8 @@
 #include "broker/scrub/replica_comparison.h"
 
 namespace kronika::broker {
+
+class CatalogAudit;
 
 class ScrubPass {
  public:
@@ -24,6 +28,7 @@ class ScrubPass {
   };
 
   ScrubPass(const ScrubEnvironment& environment, Digests& digests, Plan plan);
+  ~ScrubPass();
 
   std::uint64_t replicas() const { return std::max(replicas_, replicas_done_); }
   std::uint64_t replicas_done() const { return replicas_done_; }
@@ -33,6 +38,9 @@ class ScrubPass {
   void GoOn();
   std::optional<GroupId> TakeNext();
   void Compare(GroupId group, const PartitionId& partition);
+  void CompareState(GroupId group, BrokerId peer, ReplicaComparison::Outcome outcome);
+  void EndReplica(GroupId group, BrokerId peer, ReplicaComparison::Outcome outcome);
+  void CompareWithBucket(GroupId group, Done<void> done);
 
   const ScrubEnvironment& environment_;
   Digests& digests_;
@@ -43,6 +51,9 @@ class ScrubPass {
   std::uint64_t replicas_ = 0;
   std::uint64_t replicas_done_ = 0;
   std::uint64_t bytes_read_ = 0;
+  std::map<GroupId, std::unique_ptr<CatalogAudit>> audits_;
+  Error store_failure_{};
+  Instant store_skipped_until_;  // else each replica would wait for the deadline
   Scope scope_{environment_.loop};
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/replicas/replicas.h"
+#include "broker/tiering/tiering.h"
 #include "metadata/image/format_version.h"
 
 namespace kronika::broker {
@@ -94,6 +95,12 @@ void Scrubber::NoteDamaged() {
   std::vector<GroupId> damaged = repairs_.DamagedGroups(ScrubRecord::kGroupsMax);
   for (const GroupId suspect : suspects_) {
     if (damaged.size() < ScrubRecord::kGroupsMax) damaged.push_back(suspect);
+  }
+  if (environment_.tiering != nullptr) {
+    for (const auto& [group, loss] : environment_.tiering->losses()) {
+      if (damaged.size() >= ScrubRecord::kGroupsMax) break;
+      damaged.push_back(group);
+    }
   }
   if (damaged == record_.damaged) return;
   record_.damaged = std::move(damaged);

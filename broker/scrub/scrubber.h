@@ -4,7 +4,8 @@
 //    restart it goes on with the partition that it had reached a minute before.
 // 2. A difference stays, across restarts, until the two replicas are found equal or one of them is
 //    replaced. It is never repaired: nothing tells which of the two is right.
-// 3. Replicas whose damage was not repaired are read again after a restart or an install.
+// 3. Replicas whose damage was not repaired are read again after a restart or an install, and
+//    those that have lost objects after a restart.
 #pragma once
 
 #include <memory>

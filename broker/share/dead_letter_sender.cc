@@ -1,6 +1,8 @@
 // See dead_letter_sender.h.
 #include "broker/share/dead_letter_sender.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -11,34 +13,54 @@ namespace kronika::broker {
 namespace {
 
 constexpr int kDeadLetterBatchesMax = 32;  // of a broker
+constexpr int kDownloadPollsMax = 15;      // about 5 s
 constexpr std::size_t kOriginalsBytes = 1 << 20;
 constexpr Duration kDeadLetterPauseMin = std::chrono::milliseconds(50);
 constexpr Duration kDeadLetterPauseMax = std::chrono::seconds(2);
 
 }  // namespace
 
+DeadLetterSender::~DeadLetterSender() {
+  SetCounted(false);
+  ClearStuck();
+}
+
 void DeadLetterSender::Send() {
   const RangeMap<Unfinished>& due = environment_.records.dead_letters();
-  if (due.empty() || std::exchange(under_way_, true)) return;
+  if (due.empty()) return ClearStuck();
+  if (std::exchange(under_way_, true)) return;
+  if (due.NextOr(from_, -1) < 0) from_ = 0;
   // A deposed leader would else write letters of records that its successor delivers.
-  auto on_committed =
-      [this, records = due.Within({0, INT64_MAX}, kPerBatchMax)](KafkaError error) mutable {
-        if (error == KafkaError::kNone) Read(std::move(records));
-      };
+  auto on_committed = [this, records = due.Within({std::exchange(from_, 0), INT64_MAX},
+                                                  kPerBatchMax)](KafkaError error) mutable {
+    if (error == KafkaError::kNone) Read(std::move(records));
+  };
   environment_.writer.AwaitCommit(scope_.Guard(std::move(on_committed)));
 }
 
+// A group that reads its dead-letter topic would get the letters of letters, and so on for ever.
+bool DeadLetterSender::WantsLetters() const {
+  const std::string& topic = environment_.settings().dead_letter_topic;
+  const metadata::ImagePtr image = environment_.broker.image();
+  const metadata::PartitionRef own = image->FindGroup(partition_);
+  return !topic.empty() && !(own && own.topic->name == topic);
+}
+
+void DeadLetterSender::DropUnwanted() {
+  auto drop = [this, due = environment_.records.dead_letters().Within({0, INT64_MAX})](
+                  DeletionGate::Answer permit) {
+    if (!permit) return SendAfter(kDeadLetterPauseMax / 4);
+    if (WantsLetters()) return SendAfter({});
+    for (const auto& part : due) environment_.records.DropDeadLetters(*permit, part.range);
+    End({});
+  };
+  environment_.broker.gate.Confirm(scope_.Guard(std::move(drop)));
+}
+
 void DeadLetterSender::Read(std::vector<RangeMap<Unfinished>::Part> records) {
+  if (!WantsLetters()) return DropUnwanted();
   const metadata::ShareSettings& settings = environment_.settings();
   ShareHost& host = environment_.host;
-  // A group that reads its dead-letter topic would get the letters of letters, and so on for ever.
-  const metadata::ImagePtr image = environment_.broker.image();
-  const metadata::PartitionRef own = image->FindGroup(host.group_id());
-  if (settings.dead_letter_topic.empty() ||
-      (own && own.topic->name == settings.dead_letter_topic)) {
-    const OffsetRange all{0, INT64_MAX};
-    return End({&all, 1});
-  }
   auto route = environment_.broker.dead_letters.Route(host.group_id(), settings.dead_letter_topic);
   if (!route) return TryAgain(route.error().text);
   if (environment_.broker.dead_letter_batches >= kDeadLetterBatchesMax)
@@ -55,10 +77,15 @@ void DeadLetterSender::Read(std::vector<RangeMap<Unfinished>::Part> records) {
   auto on_read = [this, first, order = std::move(order)](const ShareRead& read) mutable {
     order.originals = MakeWindow(first, read.batches);
     if (order.originals->Covers(first)) return Build(std::move(order));
-    const bool may_be_downloading = read.error == KafkaError::kNone && pause_ < kDeadLetterPauseMax;
+    const bool may_be_downloading =
+        read.error == KafkaError::kNone && ++downloads_awaited_ < kDownloadPollsMax;
+    const ShareHost& host = environment_.host;
+    const std::int64_t local_start = host.log().local_start;
+    from_ = first;
+    if (!may_be_downloading)
+      from_ = read.error == KafkaError::kNone ? local_start : host.EndOfUnreadable(first);
     if (!may_be_downloading) return TryAgain("its record could not be read");
-    pause_ += kDeadLetterPauseMin;
-    SendAfter(pause_);
+    SendAfter(downloads_awaited_ * kDeadLetterPauseMin);
   };
   host.Read(first, kOriginalsBytes, false, scope_.Guard(std::move(on_read)));
 }
@@ -92,19 +119,27 @@ void DeadLetterSender::End(std::span<const OffsetRange> records) {
   count_max_ = std::min(2 * count_max_, kPerBatchMax);
   batch_bytes_max_ = SIZE_MAX;
   SetCounted(false);
-  pause_ = {};
+  downloads_awaited_ = 0;
+  if (environment_.records.dead_letters().FirstOr(INT64_MAX) != first_at_failure_) {
+    pause_ = {};
+    ClearStuck();
+  }
   under_way_ = false;
   environment_.on_records_ended();
 }
 
 void DeadLetterSender::TryAgain(std::string_view why) {
   ++environment_.broker.counts.dead_letter_failures;
+  first_at_failure_ = environment_.records.dead_letters().FirstOr(-1);
+  downloads_awaited_ = 0;
   pause_ = std::clamp(2 * pause_, kDeadLetterPauseMin, kDeadLetterPauseMax);
-  if (pause_ == kDeadLetterPauseMax && failure_line_.Next(scope_.Now())) {
-    environment_.broker.log.Warn("share group {}: {} dead letters wait for topic {}: {}",
-                                 environment_.group,
-                                 environment_.records.dead_letters().offset_count(),
-                                 environment_.settings().dead_letter_topic, why);
+  if (pause_ == kDeadLetterPauseMax) {
+    std::string& line = environment_.broker.stuck_dead_letters[{partition_, environment_.group}];
+    line = fmt::format("share group {}: {} dead letters wait for topic {}: {}", environment_.group,
+                       environment_.records.dead_letters().offset_count(),
+                       environment_.settings().dead_letter_topic, why);
+    is_stuck_ = true;
+    if (failure_line_.Next(scope_.Now())) environment_.broker.log.Warn("{}", line);
   }
   SendAfter(pause_);
 }
@@ -115,6 +150,11 @@ void DeadLetterSender::SendAfter(Duration pause) {
     under_way_ = false;
     Send();
   });
+}
+
+void DeadLetterSender::ClearStuck() {
+  if (std::exchange(is_stuck_, false))
+    environment_.broker.stuck_dead_letters.erase({partition_, environment_.group});
 }
 
 void DeadLetterSender::SetCounted(bool is_counted) {

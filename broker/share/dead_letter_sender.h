@@ -4,7 +4,7 @@
 //
 // The broker's loop. One batch is under way at a time. A record is done only after its letter is
 // committed, so a failure may repeat letters but loses none (safety rule Q11). It is tried again
-// for as long as it takes.
+// for as long as it takes. Only confirmed metadata shows that a group wants no letters (G1).
 #pragma once
 
 #include <functional>
@@ -30,7 +30,7 @@ class DeadLetterSender {
     std::function<void()> on_records_ended;
   };
   explicit DeadLetterSender(Environment environment) : environment_(std::move(environment)) {}
-  ~DeadLetterSender() { SetCounted(false); }
+  ~DeadLetterSender();
   DeadLetterSender(const DeadLetterSender&) = delete;
   DeadLetterSender& operator=(const DeadLetterSender&) = delete;
 
@@ -40,17 +40,25 @@ class DeadLetterSender {
  private:
   static constexpr std::int64_t kPerBatchMax = 2'000;
 
+  bool WantsLetters() const;
+  void DropUnwanted();
   void Read(std::vector<RangeMap<Unfinished>::Part> records);
   void Build(DeadLetterOrder order);
   void Write(const DeadLetterRoute& route, DeadLetterBatch batch);
   void End(std::span<const OffsetRange> records);
   void TryAgain(std::string_view why);
   void SendAfter(Duration pause);
+  void ClearStuck();
   void SetCounted(bool is_counted);
 
   Environment environment_;
   bool under_way_ = false;
   Duration pause_{};
+  std::int64_t from_ = 0;      // records below it could not be read, and come after the others
+  int downloads_awaited_ = 0;  // reads in a row that found the download unfinished
+  std::int64_t first_at_failure_ = -1;  // later letters that are written do not end its trouble
+  bool is_stuck_ = false;
+  const GroupId partition_ = environment_.host.group_id();
   // The target's leader may take less than this broker knows: by its journal, or its node file.
   std::int64_t count_max_ = kPerBatchMax;
   std::size_t batch_bytes_max_ = SIZE_MAX;

@@ -12,6 +12,7 @@ namespace {
 constexpr OffsetRange kAllOffsets{0, INT64_MAX};
 // A long wait is looked at so often, as the wall clock may be corrected meanwhile.
 constexpr std::int64_t kWallWaitMaxMs = 10'000;
+constexpr Duration kAskGateAgainAfter = std::chrono::seconds(1);
 
 std::int64_t AddMs(std::int64_t time_ms, std::int64_t span_ms) {
   return time_ms > INT64_MAX - span_ms ? INT64_MAX : time_ms + span_ms;
@@ -43,8 +44,9 @@ bool HasExpired(const ReadWindow::Run& run, const wal::BatchHeader& header,
 }  // namespace
 
 InFlightRecords::InFlightRecords(const ShareGroupState& state,
-                                 const metadata::ShareSettings& settings, ShareCounts& counts)
-    : settings_(settings), counts_(counts), cursor_(state.cursor) {
+                                 const metadata::ShareSettings& settings, ShareCounts& counts,
+                                 DeletionGate& gate)
+    : settings_(settings), counts_(counts), gate_(gate), cursor_(state.cursor) {
   for (const auto& [first, part] : state.unfinished) {
     const auto& [range, value] = part;
     if (value.dead_letter != DeadLetterCause::kNone) {
@@ -59,7 +61,7 @@ InFlightRecords::InFlightRecords(const ShareGroupState& state,
 }
 
 std::int64_t InFlightRecords::unfinished() const {
-  return available_.offset_count() + locked() + waiting_count_ + dead_letters_.offset_count();
+  return available_.offset_count() + locked() + waiting() + dead_letters_.offset_count();
 }
 
 std::int64_t InFlightRecords::RoomAtCursor(std::int64_t room) const {
@@ -78,6 +80,10 @@ std::int64_t InFlightRecords::Backlog(std::int64_t end, std::int64_t wall_ms,
 
 std::optional<Instant> InFlightRecords::NextDeadline(Time time) const {
   std::optional<Instant> out = first_expiry_;
+  if (!postponed_until_.empty()) {
+    const Instant first = postponed_until_.begin()->first;
+    out = std::min(out.value_or(first), first);
+  }
   const auto add = [&](std::int64_t wall_ms) {
     const std::int64_t wait_ms =
         std::clamp<std::int64_t>(wall_ms - time.wall_ms, 0, kWallWaitMaxMs);
@@ -115,7 +121,10 @@ bool InFlightRecords::Decide(Free records, const ReadWindow& window, const ReadW
   const ReadWindow::Batch& batch = window.batches[run.batch];
   const std::int64_t wall_ms = request.time.wall_ms;
   OffsetRange& range = records.range;
-  if (run.filtered_out) {
+  const bool has_expired = HasExpired(run, batch.header, settings_, wall_ms);
+  const bool should_end = run.filtered_out || has_expired;
+  const auto permit = should_end ? gate_.Check() : std::nullopt;
+  if (run.filtered_out && permit) {
     counts_.filtered += range.size();
     Take(range);
     End(range);
@@ -129,7 +138,9 @@ bool InFlightRecords::Decide(Free records, const ReadWindow& window, const ReadW
     if (is_young || range.size() <= 0) return false;
   }
   const std::int64_t unfinished_before = unfinished();
-  if (request.may_expire && HasExpired(run, batch.header, settings_, wall_ms)) {
+  if (should_end && !permit) {
+    Postpone(records, request.time.now + kAskGateAgainAfter);
+  } else if (has_expired && permit->now_ms()) {
     counts_.expired += range.size();
     Take(range);
     GiveUp(records, DeadLetterCause::kExpired);
@@ -255,8 +266,21 @@ void InFlightRecords::Wait(Free records, std::int64_t until_ms) {
   unwritten_.Set(records.range, Unfinished{.deliveries = records.value, .not_before_ms = until_ms});
 }
 
+void InFlightRecords::Postpone(Free records, Instant until) {
+  Take(records.range);
+  postponed_.Set(records.range, records.value);
+  postponed_until_.emplace(until, records.range);
+}
+
+void InFlightRecords::PassOver(OffsetRange range, Instant until, std::int64_t room) {
+  for (const Free& records : available_.Within(range)) Postpone(records, until);
+  const OffsetRange fresh{cursor_, range.end};
+  if (range.first <= cursor_ && fresh.size() > 0 && fresh.size() < RoomAtCursor(room))
+    Postpone({fresh, 0}, until);
+}
+
 void InFlightRecords::GiveUp(Free records, DeadLetterCause cause) {
-  if (settings_.dead_letter_topic.empty()) return End(records.range);
+  if (settings_.dead_letter_topic.empty() && gate_.Check()) return End(records.range);
   const Unfinished due{.deliveries = records.value, .dead_letter = cause};
   dead_letters_.Set(records.range, due);
   unwritten_.Set(records.range, due);
@@ -280,6 +304,11 @@ void InFlightRecords::OnTime(Time time) {
     waiting_count_ -= due.range.size();
     available_.Set(due.range, due.value);
   }
+  while (!postponed_until_.empty() && postponed_until_.begin()->first <= time.now) {
+    const OffsetRange due = postponed_until_.extract(postponed_until_.begin()).mapped();
+    for (const Free& records : postponed_.Within(due)) available_.Set(records.range, records.value);
+    postponed_.Erase(due);
+  }
   if (young_batch_ms_ && AddMs(*young_batch_ms_, settings_.delay_ms) <= time.wall_ms)
     young_batch_ms_.reset();
 }
@@ -289,11 +318,24 @@ void InFlightRecords::EndDeadLetters(OffsetRange range) {
   dead_letters_.Erase(range);
 }
 
+void InFlightRecords::DropDeadLetters(const DeletionPermit&, OffsetRange range) {
+  for (const auto& [offsets, due] : dead_letters_.Within(range)) {
+    if (due.dead_letter != DeadLetterCause::kExhausted ||
+        due.deliveries >= settings_.delivery_count_limit)
+      continue;
+    dead_letters_.Erase(offsets);
+    available_.Set(offsets, due.deliveries);
+    unwritten_.Set(offsets, Unfinished{.deliveries = due.deliveries});
+  }
+  EndDeadLetters(range);
+}
+
 void InFlightRecords::Trim(std::int64_t log_start) {
   const OffsetRange deleted{0, log_start};
   const std::int64_t before = unfinished();
   available_.Erase(deleted);
   locked_.Erase(deleted);
+  postponed_.Erase(deleted);
   dead_letters_.Erase(deleted);
   for (auto it = waiting_.begin(); it != waiting_.end();) {
     OffsetRange& range = it->second.range;

@@ -11,6 +11,8 @@
 //    never taken back (Q6).
 // 3. The limit of locks counts locked records, so a stuck record holds up no other.
 // 4. At the bound of unfinished records the cursor stops, and nothing else does (Q12).
+// 5. A config ends a record only with a permit (G1). Without one, a record that is given up becomes
+//    a dead letter that is due, and one that is filtered out or has expired is postponed.
 // Source: KIP-932, KIP-1206, KIP-1222; KAFKA-17541 for smaller redeliveries.
 #pragma once
 
@@ -21,6 +23,7 @@
 #include <vector>
 
 #include "base/loop.h"
+#include "broker/model/deletion_gate.h"
 #include "broker/share/read_window.h"
 #include "broker/share/share_counts.h"
 #include "broker/share/share_state.h"
@@ -69,18 +72,17 @@ class InFlightRecords {
     Holder holder;
     Time time;
     std::int64_t room = 0;  // for more unfinished records, by the partition's bound
-    bool may_expire = false;
   };
 
-  // `settings` may change between calls. It and `counts` outlive this object.
+  // `settings` may change between calls. It, `counts` and `gate` outlive this object.
   InFlightRecords(const ShareGroupState& state, const metadata::ShareSettings& settings,
-                  ShareCounts& counts);
+                  ShareCounts& counts, DeletionGate& gate);
 
   // The lowest offset that might be handed out.
   std::int64_t next_offset() const { return available_.FirstOr(cursor_); }
   std::int64_t cursor() const { return cursor_; }
   std::int64_t locked() const { return locked_.offset_count(); }
-  std::int64_t waiting() const { return waiting_count_; }
+  std::int64_t waiting() const { return waiting_count_ + postponed_.offset_count(); }
   const RangeMap<Unfinished>& dead_letters() const { return dead_letters_; }
   std::int64_t unfinished() const;
   // By how many records the cursor may go on; `room` as Request's.
@@ -99,8 +101,13 @@ class InFlightRecords {
   void ReleaseAll(Holder holder, Time time);
   // Ends locks and waits that are over.
   void OnTime(Time time);
-  // Their dead letters are committed, or no longer wanted.
+  // Their dead letters are committed.
   void EndDeadLetters(OffsetRange range);
+  // The group wants none. Records that a lower limit of deliveries had exhausted are available again.
+  void DropDeadLetters(const DeletionPermit& permit, OffsetRange range);
+  // Records in `range` cannot be read now. The available ones step aside until then, and so do those
+  // at the cursor if that leaves it room to go on. `room` as Request's.
+  void PassOver(OffsetRange range, Instant until, std::int64_t room);
   void Trim(std::int64_t log_start);
 
   bool has_changes() const { return !unwritten_.empty(); }
@@ -128,12 +135,15 @@ class InFlightRecords {
   void ApplyAck(AckType type, const RangeMap<Lock>::Part& held, Time time);
   void Release(const RangeMap<Lock>::Part& held, Time time);
   void Wait(Free records, std::int64_t until_ms);
+  // Nothing is written: the next leader finds them available.
+  void Postpone(Free records, Instant until);
   // As a dead letter, if the group has a topic for those.
   void GiveUp(Free records, DeadLetterCause cause);
   void End(OffsetRange range) { unwritten_.Set(range, std::nullopt); }
 
   const metadata::ShareSettings& settings_;
   ShareCounts& counts_;
+  DeletionGate& gate_;
   std::int64_t cursor_ = 0;
   std::optional<std::int64_t> young_batch_ms_;  // the time of the batch at which the cursor waits
   RangeMap<std::int16_t> available_;
@@ -141,6 +151,8 @@ class InFlightRecords {
   std::optional<Instant> first_expiry_;        // no lock ends earlier
   std::multimap<std::int64_t, Free> waiting_;  // by their time
   std::int64_t waiting_count_ = 0;
+  RangeMap<std::int16_t> postponed_;
+  std::multimap<Instant, OffsetRange> postponed_until_;
   RangeMap<Unfinished> dead_letters_;
   RangeMap<std::optional<Unfinished>> unwritten_;
 };

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "broker/model/deletion_gate.h"
 #include "broker/model/kafka_error.h"
 #include "broker/model/partition_id.h"
 #include "broker/model/transactional.h"
@@ -45,11 +47,12 @@ struct ShareEnvironment {
   std::function<metadata::ImagePtr()> image;
   const metadata::BrokerSettings& defaults;
   DeadLetterTopics& dead_letters;
-  // Whether most clocks that are heard now bear out ShareHost::AgreedWallMs (safety rule C11).
-  std::function<bool()> clock_is_confirmed = [] { return true; };
+  DeletionGate& gate;
   ShareCounts counts = {};
   std::size_t window_bytes = 0;  // that all partitions hold, or are reading (read_window.h)
   int dead_letter_batches = 0;   // that are being read, built or written
+  // Why dead letters have not been written for some seconds, by partition and share group.
+  std::map<std::pair<GroupId, std::string>, std::string> stuck_dead_letters = {};
 };
 
 // The committed records of the partition.
@@ -59,6 +62,7 @@ struct ShareLog {
   std::int64_t high_watermark = 0;
   bool delivery_headers = false;
   bool restoring = false;
+  std::int64_t local_start = 0;  // records below it are read from the bucket
   std::int64_t ReadableEnd(bool read_committed) const {
     return read_committed ? last_stable_offset : high_watermark;
   }
@@ -91,6 +95,8 @@ class ShareHost {
   // At least the batch that has `offset`, if that is readable.
   virtual void Read(std::int64_t offset, std::size_t bytes_max, bool read_committed,
                     std::move_only_function<void(ShareRead)> done) = 0;
+  // A read of `offset` from the bucket has just failed: the next offset that may be readable.
+  virtual std::int64_t EndOfUnreadable(std::int64_t offset) const = 0;
   // Of the first record that is not older. None: it is not known now; -1: there is none.
   virtual void FindTimestamp(std::int64_t timestamp_ms,
                              std::move_only_function<void(std::optional<std::int64_t>)> done) = 0;

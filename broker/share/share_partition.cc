@@ -15,6 +15,9 @@ constexpr std::size_t kWindowReadBytesMin = 4 << 10;
 constexpr std::size_t kAllWindowsBytesMax = 256 << 20;  // half of it for those that are kept
 constexpr Duration kWindowKeptFor = std::chrono::seconds(5);
 constexpr Duration kReadAgainAfter = std::chrono::milliseconds(50);
+constexpr Duration kBucketPatience = std::chrono::seconds(1);
+constexpr Duration kSlowBucketPause = std::chrono::milliseconds(500);
+constexpr Duration kUnreadablePause = std::chrono::seconds(3);
 constexpr int kReadsPerAcquireMax = 16;
 
 }  // namespace
@@ -31,7 +34,7 @@ SharePartition::SharePartition(ShareContext& context, std::string group,
     : context_(context),
       group_(std::move(group)),
       epoch_(state.epoch),
-      records_(state, settings_, context.broker.counts),
+      records_(state, settings_, context.broker.counts, context.broker.gate),
       dead_letters_({context.broker, context.host, context.writer, group_, records_,
                      [this]() -> const auto& { return Settings(); },
                      [this] {
@@ -82,19 +85,20 @@ SharePartition::Acquisition SharePartition::Acquire(Holder holder, ShareBudget& 
     // of those would keep the cursor from moving.
     const bool fits = window_ && (window_is_new_ || window_->Covers(records_.next_offset()));
     if (window_ && (!fits || window_rules_ != Rules())) DropWindow();
+    const std::int64_t wanted = records_.next_offset();
     if (!window_ && !reading_ && read_error_ == KafkaError::kNone) StartRead(budget);
+    const bool passed_over = records_.next_offset() > wanted;
+    if (passed_over && reads < kReadsPerAcquireMax) continue;
+    if (passed_over) read_again_at_ = scope_.Now() + kReadAgainAfter;
     if (!window_) break;
-    const bool may_expire = (settings_.ttl_ms >= 0 || window_rules_.delivery_headers) &&
-                            context_.broker.clock_is_confirmed();
-    const bool at_end =
-        records_.Acquire(*window_, {holder, time(), room(), may_expire}, budget, out.records);
+    const bool at_end = records_.Acquire(*window_, {holder, time(), room()}, budget, out.records);
     window_is_new_ = false;
     Tell(Counted());
     if (at_end || !window_until_ || context_.broker.window_bytes > kAllWindowsBytesMax / 2)
       DropWindow();
     const auto& given = out.records.ranges;
     if (!at_end || (!given.empty() && records_.next_offset() < given.back().offsets.end)) break;
-    if (reads == kReadsPerAcquireMax) {
+    if (reads >= kReadsPerAcquireMax) {
       out.more_soon = true;
       WakeNext();
       break;
@@ -134,11 +138,14 @@ void SharePartition::OnRead(std::int64_t offset, const ShareRead& read) {
     // Retention overtook the read, or the offset lies behind an open transaction.
     const bool passes =
         read.error == KafkaError::kNone || read.error == KafkaError::kOffsetOutOfRange;
-    if (passes) read_again_at_ = scope_.Now() + kReadAgainAfter;
-    if (!passes) read_error_ = read.error;
+    if (!PassOverUnreadable(offset, read.error)) {
+      if (passes) read_again_at_ = scope_.Now() + kReadAgainAfter;
+      if (!passes) read_error_ = read.error;
+    }
     SetWindowBytes(0);
     return EndRead();
   }
+  if (offset < context_.host.log().local_start) awaits_bucket_since_.reset();
   if (!window.batches.empty()) {
     const std::int64_t count = window.range.end - window.batches.front().header.base_offset;
     record_bytes_ = 1 + (window.bytes() / static_cast<std::size_t>(count));
@@ -151,6 +158,21 @@ void SharePartition::OnRead(std::int64_t offset, const ShareRead& read) {
   const auto scanned = std::make_shared<ReadWindow>(std::move(window));
   scope_.Background([scanned, rules = window_rules_] { ScanRecords(*scanned, rules); },
                     [this, scanned] { OnWindow(std::move(*scanned)); });
+}
+
+bool SharePartition::PassOverUnreadable(std::int64_t offset, KafkaError error) {
+  const ShareLog log = context_.host.log();
+  if (offset < log.start || offset >= log.local_start) return false;
+  const Instant now = scope_.Now();
+  if (!awaits_bucket_since_) awaits_bucket_since_ = now;
+  if (error == KafkaError::kKafkaStorageError) {
+    records_.PassOver({offset, context_.host.EndOfUnreadable(offset)}, now + kUnreadablePause,
+                      room());
+  } else if (now - *awaits_bucket_since_ >= kBucketPatience) {
+    records_.PassOver({offset, log.local_start}, now + kSlowBucketPause, room());
+  }
+  Tell(Counted());
+  return records_.next_offset() > offset;
 }
 
 void SharePartition::OnWindow(ReadWindow window) {

@@ -6,6 +6,7 @@
 //    one leaves, the next is.
 // 2. One read is under way at a time, for all fetches. What was slow to get is kept for a few
 //    seconds, within a bound for the whole broker.
+// 3. Records that the bucket does not give step aside for the others (safety rule S6).
 #pragma once
 
 #include <cstdint>
@@ -104,6 +105,8 @@ class SharePartition {
   // It may end inside the call.
   void StartRead(const ShareBudget& budget);
   void OnRead(std::int64_t offset, const ShareRead& read);
+  // A read gave nothing. True: the next one is of a later offset.
+  bool PassOverUnreadable(std::int64_t offset, KafkaError error);
   void OnWindow(ReadWindow window);
   void EndRead();
   void SetWindowBytes(std::size_t bytes);
@@ -135,7 +138,8 @@ class SharePartition {
   bool in_start_read_ = false;
   KafkaError read_error_ = KafkaError::kNone;
   Instant read_again_at_;
-  std::size_t record_bytes_ = 1024;  // on average, in the last read
+  std::optional<Instant> awaits_bucket_since_;  // without one read from there that gave records
+  std::size_t record_bytes_ = 1024;             // on average, in the last read
 
   TimerId timer_;
   std::optional<Instant> timer_at_;

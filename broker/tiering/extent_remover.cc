@@ -5,12 +5,14 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "broker/tiering/oldest_object.h"
 
 namespace kronika::broker {
 namespace {
 
 // Other partitions have their turn between two pages.
 constexpr std::uint32_t kKeysPerPage = 100;
+constexpr std::uint64_t kExtentsListedWhole = 1000;
 constexpr Duration kSweepPauseMax = std::chrono::minutes(1);
 
 }  // namespace
@@ -33,14 +35,30 @@ void ExtentRemover::Advance() {
     in_grace_ = Released::Of(*catalog);
     grace_began_ = now;
   }
-  if (sweep_ || now < next_attempt_ || host_.LeaderLog() == nullptr) return;
+  if (sweep_ || now < next_attempt_ || host_.LeaderLog() == nullptr || !broker.gate.Check()) return;
   swept_.resize(catalog->folders.size());
   for (std::size_t i = 0; i < swept_.size(); ++i) {
     const wal::RemoteFolder& folder = catalog->folders[i].folder;
     if (swept_[i] == deletable_ || !broker.owner.MayDelete(folder.cluster)) continue;
     sweep_ = std::make_unique<Sweep>(i, folder, deletable_);
-    return ListAfter("");
+    return catalog->sequence <= kExtentsListedWhole ? ListAfter("") : ListFromOldest();
   }
+}
+
+void ExtentRemover::ListFromOldest() {
+  const auto key_of = [this](const Released& released) {
+    return KeyBefore(sweep_->folder, released.oldest_chain, released.start_offset);
+  };
+  if (const Released& swept = swept_[sweep_->number]; swept != Released{})
+    return ListAfter(key_of(swept));
+  auto found = [this](Result<std::string> key) {
+    key ? ListAfter(*std::move(key)) : GiveUp(key.error());
+  };
+  tiering_.upkeep().Ask(0, lifetime_.Guard([this, key_of, found](Slot slot) {
+    sweep_->slot = std::move(slot);
+    FindOldestObject(tiering_.environment().store, sweep_->folder, key_of(sweep_->released),
+                     lifetime_.Guard(found));
+  }));
 }
 
 void ExtentRemover::ListAfter(std::string key) {
@@ -60,7 +78,8 @@ void ExtentRemover::ListAfter(std::string key) {
 
 void ExtentRemover::DeleteNext() {
   const Tiering::Environment& broker = tiering_.environment();
-  if (host_.LeaderLog() == nullptr || !broker.owner.MayDelete(sweep_->folder.cluster))
+  if (host_.LeaderLog() == nullptr || !broker.owner.MayDelete(sweep_->folder.cluster) ||
+      !broker.gate.Check())
     return sweep_.reset();
   const std::vector<ListedObject>& objects = sweep_->page.objects;
   for (; sweep_->next < objects.size(); ++sweep_->next) {

@@ -3,8 +3,10 @@
 // On the broker's loop. Every replica counts the grace, by its steady clock; the leader deletes.
 // 1. An object goes by its name alone: it ends at or below the log's start, or is of a released
 //    chain. So objects that were never committed go, too, and nothing has to be remembered.
-// 2. That was so for a whole grace (safety rule S4), and the cluster owns the folder (S5).
-// 3. A listing ends at the first object that stays. What it misses goes with a later one.
+// 2. That was so for a whole grace (safety rule S4), the cluster owns the folder (S5), and the
+//    gate permits it (G1).
+// 3. A listing ends at the first object that stays. In a folder with a long past it begins near the
+//    oldest one, so that delete markers cost nothing.
 #pragma once
 
 #include <vector>
@@ -41,6 +43,7 @@ class ExtentRemover {
     std::size_t next = 0;  // in the page
   };
 
+  void ListFromOldest();
   void ListAfter(std::string key);
   void DeleteNext();
   void GiveUp(const Error& error);

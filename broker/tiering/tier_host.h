@@ -14,13 +14,18 @@ class TierHost {
   virtual wal::PartitionLog* LeaderLog() const = 0;
   // Before the first extent it has only the log's start.
   virtual wal::CatalogPtr CurrentCatalog() const = 0;
+  // Grows whenever the catalog changes by more than an extent or a trim.
+  virtual std::uint32_t catalog_replacements() const = 0;
   virtual const metadata::TopicSettings& settings() const = 0;
   virtual GroupId group_id() const = 0;
   virtual const std::string& name() const = 0;
+  virtual std::int64_t local_start_offset() const = 0;
   virtual std::int64_t last_stable_offset() const = 0;
   virtual std::uint32_t segment_bytes() const = 0;
   virtual std::int64_t now_ms() const = 0;  // by the clock of its entries
   virtual Index applied() const = 0;
+  // For the key of a new object.
+  virtual std::uint64_t NonceOf(std::uint64_t random) const = 0;
   virtual Result<Index> ProposeExtent(const wal::Extent& extent) = 0;
   // Its own segments could not be read.
   virtual void OnReadFailed(const Error& error) = 0;

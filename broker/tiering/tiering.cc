@@ -1,13 +1,18 @@
 // See tiering.h.
 #include "broker/tiering/tiering.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
+
+#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
 namespace {
 
 constexpr std::int64_t kPacedBytesPerSecond = 32 << 20;
+constexpr Duration kAuditRequestGap = std::chrono::milliseconds(10);
 
 }  // namespace
 
@@ -17,13 +22,46 @@ Tiering::Tiering(Environment environment)
               MakeCache(environment_.cache_bytes / 8 * 7)} {}
 
 wal::DownloadCache Tiering::MakeCache(std::size_t bytes) {
-  return {environment_.loop, environment_.store, bytes, [this](const Error& error) {
-            ++counters_.read_errors;
-            if (const auto count = read_failures_.Next(environment_.loop.Now())) {
-              environment_.log.Error("reads from the bucket fail ({} since the last such line): {}",
-                                     *count, error.Describe());
-            }
-          }};
+  return {environment_.loop, environment_.store, bytes,
+          [this](const Error& error) { OnReadFailed(error); }};
+}
+
+void Tiering::OnReadFailed(const Error& error) {
+  ++counters_.read_errors;
+  read_streak_.OnFailure(environment_.loop.Now(), error.Describe());
+  if (const auto count = read_failures_.Next(environment_.loop.Now())) {
+    environment_.log.Error("reads from the bucket fail ({} since the last such line): {}", *count,
+                           error.Describe());
+  }
+}
+
+Duration Tiering::PaceAudit() {
+  const Instant now = environment_.loop.Now();
+  const Instant turn = std::max(audits_paced_until_, now);
+  audits_paced_until_ = turn + kAuditRequestGap;
+  return turn - now;
+}
+
+Instant Tiering::LastAnswerOfStore() {
+  const std::uint64_t bytes = environment_.store.counts(ObjectCall::kGet).bytes;
+  if (std::exchange(downloaded_bytes_, bytes) != bytes) OnAuditAnswered();
+  return audit_answered_at_;
+}
+
+bool Tiering::MayRepairCatalogs() const {
+  return environment_.image()->format_version >= metadata::kVersionOfCatalogRepairs;
+}
+
+void Tiering::SetLoss(GroupId group, Loss loss) {
+  const auto known = losses_.extract(group);
+  if (known) counters_.lost_objects -= known.mapped().objects;
+  if (loss.objects == 0) return;
+  const metadata::PartitionRef place = environment_.image()->FindGroup(group);
+  if (!place) return;
+  loss.text = fmt::format("{}-{}: {}", place.topic->name, place.partition->number, loss.text);
+  if (!known && loss_lines_.Next(environment_.loop.Now())) environment_.log.Error("{}", loss.text);
+  counters_.lost_objects += loss.objects;
+  losses_.emplace(group, std::move(loss));
 }
 
 Duration Tiering::PaceUpload(std::uint64_t bytes) {

@@ -5,10 +5,13 @@
 #pragma once
 
 #include <functional>
+#include <map>
+#include <string>
 
 #include "base/log.h"
 #include "base/rarely.h"
 #include "base/rng.h"
+#include "broker/model/deletion_gate.h"
 #include "broker/model/failure_streak.h"
 #include "broker/model/tier_status.h"
 #include "broker/tiering/bucket_owner.h"
@@ -20,6 +23,10 @@ namespace kronika::broker {
 
 inline constexpr std::uint64_t kExtentBytesMax = 64 << 20;
 
+inline std::uint64_t LastClaimOf(const metadata::Image& image) {
+  return image.ownership.marks.empty() ? 0 : image.ownership.marks.back().claim;
+}
+
 class Tiering {
  public:
   struct Environment {
@@ -28,8 +35,16 @@ class Tiering {
     Rng& rng;
     ObjectStore& store;
     const BucketOwner& owner;
+    DeletionGate& gate;
     std::size_t cache_bytes = 0;
     std::function<metadata::ImagePtr()> image;
+    // Takes an encoded CatalogOffer to a leader; `done` never runs inside the call.
+    std::function<void(BrokerId leader, const std::string& offer, Done<void> done)> offer_catalog;
+  };
+  // Objects of one replica's catalog that the bucket lacks.
+  struct Loss {
+    std::uint64_t objects = 0;
+    std::string text = {};
   };
   explicit Tiering(Environment environment);
 
@@ -45,10 +60,27 @@ class Tiering {
   Duration PaceUpload(std::uint64_t bytes);
   // For the searches of retention, and for deleting.
   Slots& upkeep() { return upkeep_; }
+  // For audits (catalog_audit.h): their single requests, and those that run in the background.
+  Slots& audit_requests() { return audit_requests_; }
+  Slots& comparisons() { return comparisons_; }
+  Slots& rechecks() { return rechecks_; }
+  // How long the next request of a comparison waits. All of the broker share one rate.
+  Duration PaceAudit();
+  void OnAuditAnswered() { audit_answered_at_ = environment_.loop.Now(); }
+  // To an audit, or with a download, which counts as of the first call after it.
+  Instant LastAnswerOfStore();
+  bool MayRepairCatalogs() const;
+
+  // With the partition's name in front of each text.
+  const std::map<GroupId, Loss>& losses() const { return losses_; }
+  void SetLoss(GroupId group, Loss loss);
 
   // The last error, once uploads have failed for some seconds without a success; else empty.
   std::string upload_problem() const { return upload_streak_.Problem(environment_.loop.Now()); }
+  // The same of reads, until none has failed for a while: those of other objects may succeed.
+  std::string read_problem() const { return read_streak_.Problem(environment_.loop.Now()); }
 
+  void OnReadFailed(const Error& error);
   void OnUploaded() { upload_streak_.OnSuccess(); }
   void OnUploadFailed(std::string_view partition, const Error& error);
   void OnDeleteFailed(const Error& error);
@@ -59,12 +91,18 @@ class Tiering {
 
   const Environment environment_;
   TierCounters counters_;
-  Instant paced_until_;
-  Rarely upload_failures_, read_failures_, delete_failures_;
+  Instant paced_until_, audits_paced_until_, audit_answered_at_;
+  std::uint64_t downloaded_bytes_ = 0;
+  std::map<GroupId, Loss> losses_;
+  Rarely upload_failures_, read_failures_, delete_failures_, loss_lines_;
   FailureStreak upload_streak_;
+  FailureStreak read_streak_{std::chrono::seconds(30)};
   wal::RemoteCaches caches_;
   Slots uploads_{environment_.loop, {.jobs = 16, .bytes = 4 * kExtentBytesMax}};
   Slots upkeep_{environment_.loop, {.jobs = 4}};
+  Slots audit_requests_{environment_.loop, {.jobs = 8}};
+  Slots rechecks_{environment_.loop, {.jobs = 4}};
+  Slots comparisons_{environment_.loop, {.jobs = 4}};
 };
 
 }  // namespace kronika::broker

@@ -28,10 +28,6 @@ bool IsOversized(const wal::Catalog& catalog, const wal::PartitionLog& log) {
   return catalog.is_whole() && bytes > kChainBytesMin + 2 * log.bytes();
 }
 
-std::uint64_t LastClaimOf(const metadata::Image& image) {
-  return image.ownership.marks.empty() ? 0 : image.ownership.marks.back().claim;
-}
-
 // A restore goes by the newest object in the topic's own folder. After an adoption there is none,
 // and after a recovery or a claim it may be of a history that was given up.
 bool IsOutranked(const wal::Catalog& catalog, const metadata::Image& image) {
@@ -63,7 +59,7 @@ bool Uploader::NeedsNewChain(const wal::Catalog& catalog, const wal::PartitionLo
       wal::MayContinueAt(wal::BoundsOf(log).removal_horizon, catalog.end_offset()) ||
       checked_ == Checked{catalog.sequence, wal::CountRemovals(log)} ||
       KRONIKA_PLANTED("chain-misses-deletions");
-  return !misses_nothing || IsOversized(catalog, log);
+  return !misses_nothing || broken_chain_ == catalog.chain || IsOversized(catalog, log);
 }
 
 std::optional<Uploader::Plan> Uploader::PlanUpload() const {
@@ -92,7 +88,8 @@ std::optional<Uploader::Plan> Uploader::PlanUpload() const {
   out.is_behind = waiting >= 2 * full || begins || !catalog->is_whole();
   out.is_time =
       std::abs(host_.now_ms() - catalog->committed_ms) >= settings.remote.upload_interval_ms;
-  const bool is_due = out.is_time || from < overdue_to_ || waiting >= full || !catalog->is_whole();
+  const bool is_due = out.is_time || from < overdue_to_ || waiting >= full ||
+                      !catalog->is_whole() || broken_chain_ == catalog->chain;
   return is_due ? std::optional(out) : std::nullopt;
 }
 
@@ -109,7 +106,7 @@ void Uploader::Begin(Slot slot, std::uint64_t granted_bytes) {
   extent.span.last.generation = image->generation;
   extent.span.last.claim = LastClaimOf(*image);
   if (!KRONIKA_PLANTED("key-written-twice"))
-    extent.span.last.nonce = tiering_->environment().rng.Next();
+    extent.span.last.nonce = host_.NonceOf(tiering_->environment().rng.Next());
   upload_ =
       std::make_unique<Upload>(std::move(slot), *plan, wal::CountRemovals(*host_.LeaderLog()),
                                wal::ExtentBuilder(*host_.CurrentCatalog(), std::move(extent)));

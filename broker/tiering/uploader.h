@@ -30,6 +30,8 @@ class Uploader {
   Duration lag() const { return due_ ? scope_.Now() - due_->since : Duration(); }
   // A pass of compaction might make the chain begin again, which is on its way.
   bool HoldsCompaction() const;
+  // The bucket has lost objects of that chain of a compacted log, so a new one begins.
+  void SetBrokenChain(std::uint32_t chain) { broken_chain_ = chain; }
 
  private:
   struct Plan {
@@ -82,6 +84,7 @@ class Uploader {
   // All below has waited for an interval, however many extents it takes.
   std::int64_t overdue_to_ = 0;
   std::optional<Checked> checked_;
+  std::optional<std::uint32_t> broken_chain_;
   std::optional<Due> due_;
   // It shrinks when a PUT runs out of time, so that uploads go on over a slow link.
   std::uint64_t extent_bytes_max_ = kExtentBytesMax;

@@ -251,6 +251,30 @@ groups:
           summary: "Broker {{ $labels.instance }} cannot read records from the bucket"
           runbook: docs/alerts.md#kronikabucketreadsfailing
 
+      - alert: KronikaObjectsLost
+        expr: kronika_storage_lost_objects > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Broker {{ $labels.instance }} finds objects missing from the bucket"
+          runbook: docs/alerts.md#kronikaobjectslost
+
+      - alert: KronikaHealthWarning
+        expr: kronika_health_warning{kind=~"broker_unfit|repair_blocked|move_set_aside"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.instance }} reports {{ $labels.kind }}"
+          runbook: docs/alerts.md#kronikahealthwarning
+
+      - alert: KronikaDeletionsPaused
+        expr: kronika_deletions_paused == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.instance }} has paused retention and compaction"
+          runbook: docs/alerts.md#kronikadeletionspaused
+
       - alert: KronikaBucketUnreached
         expr: kronika_storage_unreached == 1
         for: 5m

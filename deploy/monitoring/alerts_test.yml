@@ -453,6 +453,34 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'kronika_storage_lost_objects{job="kronika", instance="a"}', values: '1x30'}
+      - {series: 'kronika_storage_lost_objects{job="kronika", instance="b"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: KronikaObjectsLost, eval_time: 0m, exp_alerts: []}
+      - alertname: KronikaObjectsLost
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika, instance: a}
+            exp_annotations:
+              summary: Broker a finds objects missing from the bucket
+              runbook: docs/alerts.md#kronikaobjectslost
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_deletions_paused{job="kronika", instance="a", reason="clock"}', values: '1x30'}
+      - {series: 'kronika_deletions_paused{job="kronika", instance="b", reason="clock"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: KronikaDeletionsPaused, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaDeletionsPaused
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a, reason: clock}
+            exp_annotations:
+              summary: Broker a has paused retention and compaction
+              runbook: docs/alerts.md#kronikadeletionspaused
+
+  - interval: 1m
+    input_series:
       - {series: 'kronika_storage_unreached{job="kronika", instance="a"}', values: '1x30'}
       - {series: 'kronika_storage_unreached{job="kronika", instance="b"}', values: '1x2 0x28'}
     alert_rule_test:
@@ -492,3 +520,17 @@ tests:
             exp_annotations:
               summary: Broker a uploads no complete survey for a restore
               runbook: docs/alerts.md#kronikasurveyold
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_health_warning{job="kronika", instance="a", kind="repair_blocked"}', values: '1x30'}
+      - {series: 'kronika_health_warning{job="kronika", instance="b", kind="objects_lost"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: KronikaHealthWarning, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaHealthWarning
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a, kind: repair_blocked}
+            exp_annotations:
+              summary: Broker a reports repair_blocked
+              runbook: docs/alerts.md#kronikahealthwarning

@@ -6,6 +6,8 @@
 #include <algorithm>
 
 #include "base/planted.h"
+#include "metadata/configs/live_configs.h"
+#include "metadata/configs/topic_configs.h"
 #include "metadata/image/losses.h"
 
 namespace kronika::metadata {
@@ -27,12 +29,20 @@ bool IsSurplus(const Image& image, const Topic& topic) {
   return image.FindHiddenTopics(topic.name)[kHiddenLastKept]->id == topic.id;
 }
 
+// Only its brokers know whether the end of such a topic would free their disks.
+bool MayHaveObjects(const ControllerView& view, const Topic& topic, BrokerId broker) {
+  const ConfigMap defaults = TopicDefaultsInForce(view.image, broker, view.topic_defaults);
+  return ResolveSettings(topic, defaults).remote.uploads || !topic.origins.empty() ||
+         topic.Config("remote.log.copy.disable") != nullptr;
+}
+
 }  // namespace
 
 std::string WhyNotKept(const ControllerView& view, const Topic& topic) {
   if (KRONIKA_PLANTED("hidden-topic-in-the-way")) return "";
   for (const BrokerId broker : view.short_of_disk) {
-    if (HasReplicaOn(topic, broker)) return fmt::format("broker {} is short of disk", broker.value);
+    if (HasReplicaOn(topic, broker) && !MayHaveObjects(view, topic, broker))
+      return fmt::format("broker {} is short of disk", broker.value);
   }
   std::string why;
   view.image.brokers.ForEach([&](BrokerId id, const Broker& broker) {

@@ -242,6 +242,7 @@ class SmallDisk(AlertTest):
         self.expect_none("KronikaDiskLow")
         self.leave_free(18 * MIB)
         self.expect("KronikaDiskLow")
+        self.expect("KronikaHealthWarning")
         self.expect("KronikaPartitionsUnwritable", 2)
 
 
@@ -315,11 +316,18 @@ class Bucket(AlertTest):
         self.expect_none("KronikaBucketUnreached")
         self.expect_none("KronikaUploadsStalled")
         self.expect_none("KronikaSurveyOld")
+        first = min(key for key in self.store.list() if "/topics/" in key)
+        saved = self.store.get(first)
+        self.store.delete(first)
+        self.expect("KronikaObjectsLost", meanwhile=lambda: connection.fetch(topic, 0))
+        self.store.put(first, saved)
+        self.expect_none("KronikaObjectsLost")
 
     def test_a_mark_of_a_copy(self):
         own = max(key for key in self.store.list() if "/marks/" in key)
-        self.store.put(own[:-16] + "0" * 16, b"")
+        self.store.put(f"{own[:-37]}{int(own[-37:-17]) + 100:020}-{0:016}", b"")  # of a copy that is further
         self.expect("KronikaBucketDisputed")
+        self.expect("KronikaDeletionsPaused")
         run([BINARY, "storage", "claim", "--yes", "--admin", f"127.0.0.1:{self.cluster.admin_port(0)}"])
         self.expect_none("KronikaBucketDisputed")
 

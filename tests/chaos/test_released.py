@@ -13,6 +13,7 @@ metadata-8.tar.xz has the first, and large batches that the journal of the kille
 metadata-9.tar.xz has the first, pinned, in the balance mode `repair`. metadata-10.tar.xz has the first, quotas and a group's config.
 metadata-11.tar.xz has the first, and a share group with accepted records and a dead letter that is due.
 metadata-12.tar.xz has the first, a tiered topic with its objects, owner marks of a claim, and a released folder.
+metadata-13.tar.xz has the same, the clock's record, and a repaired catalog that only the journal has.
 The test makes each only where the file is missing and REWRITE=1 is set.
 """
 
@@ -22,21 +23,19 @@ import os
 import re
 import shutil
 import sys
-import tarfile
 import tempfile
 import time
-import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import object_stores
-import ports
 import results
 import stepped
 import wire
 from cluster import BINARY, ROOT, SMALL_JOURNAL, TEST_BUILD, Kronika
-from process import Process, run, wait_for
+from process import run, wait_for
+from samples import SampleTest
 
 SAMPLES = ROOT / "tests" / "released"
 LIMITED = "limited"
@@ -47,52 +46,6 @@ REFERENCED = "kronika_journal_bytes_referenced_total"
 
 def produce(port, topic, values):
     run([BINARY, "topic", "produce", topic, "-b", f"127.0.0.1:{port}"], stdin="".join(f"{value}\n" for value in values))
-
-
-class SampleTest(unittest.TestCase):
-    """A subclass names its SAMPLE, the number of its BROKERS, and their DEFAULTS."""
-
-    MORE_KEYS = ()  # lines of the node files
-
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory(prefix="kronika-test-")
-        self.addCleanup(folder.cleanup)
-        self.folder = Path(folder.name)
-        self.port = ports.base_port(self.BROKERS)
-        self.bootstrap = f"127.0.0.1:{self.port}"
-        self.brokers = []
-        self.addCleanup(self.stop)
-        with tarfile.open(self.SAMPLE) as sample:
-            sample.extractall(self.folder)
-        (self.founded,) = self.folder.iterdir()
-
-    def start(self, until="ok", program=(BINARY,)):
-        peers = ",".join(f"{i + 1}@127.0.0.1:{self.port + 100 + i}" for i in range(self.BROKERS))
-        for i in range(self.BROKERS):
-            file = self.founded / f"node{i}" / "kronika.yaml"
-            file.write_text("\n".join((
-                f"node_id: {i + 1}", f"data_dir: {file.parent}/data", f"listeners: PLAINTEXT://127.0.0.1:{self.port + i}",
-                f"peer_listener: 127.0.0.1:{self.port + 100 + i}", f"admin_listener: 127.0.0.1:{self.port + 552 + i}",
-                f"cluster_peers: {peers}", "journal_files: 4", "journal_file_bytes: 16MiB",
-                f"broker_defaults: {self.DEFAULTS}", *self.MORE_KEYS, "")))
-            self.brokers.append(Process([*program, "start", "--config", file], file.parent / "log"))
-        wait_for(lambda: all(self.get(i, "/readyz").startswith(until) for i in range(self.BROKERS)), 30, f"the brokers say {until}")
-
-    def stop(self):
-        for broker in self.brokers:
-            broker.signal(15)
-        for broker in self.brokers:
-            broker.stop()
-        self.brokers.clear()
-
-    def get(self, broker, path):
-        return run(["curl", "-s", f"http://127.0.0.1:{self.port + 552 + broker}{path}"], check=False).stdout
-
-    def ready(self, broker):
-        return self.get(broker, "/readyz").startswith("ok")
-
-    def kronika(self, *words):
-        return run([BINARY, *words, "-b", self.bootstrap]).stdout
 
 
 @clients.needs("kcat")
@@ -447,12 +400,16 @@ class MetadataVersion12(MetadataVersion4):
             cluster.stop()
             cluster.start()
             run([BINARY, "storage", "claim", "--yes", "--admin", f"127.0.0.1:{cluster.admin_port(0)}"])
-            cls.upload(cluster.port(0), cls.VALUES[-1:])
+            cls.upload_last(cluster, store)
             cluster.kill(0)
             for key in store.list():
                 file = cluster.dir / "objects" / key
                 file.parent.mkdir(parents=True, exist_ok=True)
                 file.write_bytes(store.get(key))
+
+    @classmethod
+    def upload_last(cls, cluster, _store):
+        cls.upload(cluster.port(0), cls.VALUES[-1:])
 
     def setUp(self):
         store = self.enterContext(object_stores.Garage())
@@ -466,6 +423,17 @@ class MetadataVersion12(MetadataVersion4):
         self.upload(self.port, ["new"])
         self.assertEqual([*self.VALUES, "new"], self.kronika("topic", "consume", "tiered").split())
         self.assertIn("\nreleased ", self.get(0, "/v1/storage"))
+
+
+class MetadataVersion13(MetadataVersion12):
+    SAMPLE = SAMPLES / "metadata-13.tar.xz"
+
+    @classmethod
+    def upload_last(cls, cluster, store):
+        super().upload_last(cluster, store)
+        store.delete(max(key for key in store.list() if "/topics/" in key))
+        check = [BINARY, "cluster", "check", "--admin", f"127.0.0.1:{cluster.admin_port(0)}"]
+        wait_for(lambda: run(check, check=False).returncode == 0, 30, "the lost object is uploaded again", 1)
 
 
 class Generation2(MetadataVersion4):

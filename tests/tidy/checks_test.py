@@ -12,6 +12,7 @@ import arrows  # noqa: E402
 import changes  # noqa: E402
 import citations  # noqa: E402
 import clang  # noqa: E402
+import deletions  # noqa: E402
 import format as form  # noqa: E402
 import heaps  # noqa: E402
 import lint_cpp  # noqa: E402
@@ -53,6 +54,12 @@ class TreeTest(unittest.TestCase):
     def assert_one(self, problems, text):
         self.assertEqual(len(problems), 1, problems)
         self.assertIn(text, problems[0])
+
+
+class Deletions(TreeTest):
+    def test_only_listed_files_end_data(self):
+        call = "void F() { replica.DeleteRecords(1, done); }\n"
+        self.assert_one(self.problems(deletions, broker__replicas__retention_cc=call, broker__replicas__other_cc=call), "other.cc:1")
 
 
 class Files(TreeTest):

@@ -60,6 +60,8 @@ void CollectStorage(admin::MetricsText& out, const BucketParts& parts, const Tie
   out.Counter("kronika_storage_deleted_objects_total",
               counters.deleted_objects + (parts.sweeper ? parts.sweeper->deleted_objects() : 0),
               "Objects that this broker deleted, without owner marks.");
+  out.Gauge("kronika_storage_lost_objects", counters.lost_objects,
+            "Objects that the catalogs of replicas here name, and the bucket lacks.");
   out.Gauge("kronika_storage_cache_bytes", tiering ? tiering->cached_bytes() : 0,
             "Memory that holds what was read from the bucket.");
 }

@@ -40,8 +40,9 @@ GroupOptions ToGroupOptions(const metadata::BrokerSettings& settings) {
 }
 
 GroupCoordinator::GroupCoordinator(Environment environment)
-    : CoordinatorPartitions(kOffsetsTopic, {environment.loop, environment.image,
-                                            environment.partition, environment.stood_still}),
+    : CoordinatorPartitions(kOffsetsTopic,
+                            {environment.loop, environment.image, environment.partition,
+                             environment.stood_still, environment.clock}),
       environment_(std::move(environment)) {}
 
 std::unique_ptr<PartitionState> GroupCoordinator::MakeState(const metadata::PartitionRef& place) {

@@ -30,6 +30,7 @@ class GroupCoordinator : private CoordinatorPartitions<OffsetsPartition> {
     std::function<Partition*(const Uuid& topic, std::int32_t partition)> partition;
     std::function<Duration()> stood_still;  // as CoordinatorEnvironment's
     metadata::BrokerSettings settings;
+    CoordinatorClock clock = {};
   };
   explicit GroupCoordinator(Environment environment);
 

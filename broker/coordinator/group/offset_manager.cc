@@ -208,7 +208,7 @@ void OffsetManager::StepSweep(GroupTime now) {
 
 OffsetManager::Removal OffsetManager::Find(const std::string& name, const std::set<Uuid>& topics,
                                            GroupTime now) const {
-  if (topics.empty()) return FindExpired(name, now);
+  if (topics.empty()) return now.may_expire ? FindExpired(name, now) : Removal{};
   const auto is_of_them = [&](const StoredOffset& offset) { return topics.contains(offset.topic); };
   return {.keys = KeysWhere(applied_, name, is_of_them)};
 }

@@ -21,6 +21,7 @@ struct ShareParts {
     const metadata::BrokerSettings& settings;
     const metadata::ConfigMap& topic_defaults;
     BrokerId self;
+    DeletionGate& gate;
   };
   explicit ShareParts(const Environment& with);
 

@@ -227,7 +227,8 @@ void TransactionCoordinator::ExpireIds(CoordinatorTime now) {
   const TransactionMap::Ids& ids = applied_.ids();
   auto at = ids.lower_bound(expiry_from_);
   for (int seen = 0; at != ids.end() && seen < kIdsPerExpiryStep; ++at, ++seen) {
-    const bool unused = at->second.updated_ms <= now.wall_ms - options_.id_expiration_ms;
+    const bool unused =
+        now.may_expire && at->second.updated_ms <= now.wall_ms - options_.id_expiration_ms;
     if (unused && !busy_.contains(at->first)) Propose({.id = at->first}, {StoredTransaction{}});
   }
   expiry_from_ = at == ids.end() ? std::string() : at->first;

@@ -22,6 +22,9 @@ enum class ControlKind : std::uint8_t {
   kExtent = 4,           // the body is a wal::Extent that ends at the offset, and is in the bucket
   kAdopted = 5,          // the empty log takes over the wal::Catalog in the body, which ends there
   kTieringDisabled = 6,  // as kLogStart, and wal::Catalog::Disable()
+  // The body is a wal::Catalog that ends at the offset, and takes the place of one that names lost
+  // objects; metadata::kVersionOfCatalogRepairs.
+  kCatalogRepaired = 7,
 };
 
 struct ControlEntry {
@@ -33,7 +36,7 @@ struct ControlEntry {
 Slice Encode(const ControlEntry& entry);
 // kCorruption: it is none that this program knows.
 Result<ControlEntry> DecodeControl(Bytes payload);
-// The body of a kAdopted with this offset. kCorruption.
+// The body of a kAdopted or kCatalogRepaired with this offset. kCorruption.
 Result<wal::Catalog> DecodeAdopted(Bytes body, std::int64_t offset);
 
 }  // namespace kronika::broker

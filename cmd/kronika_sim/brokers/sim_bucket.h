@@ -24,6 +24,10 @@ struct SimBucket {
   SimBucket(SimScheduler& scheduler, std::uint64_t seed) : loop(scheduler), rng(seed) {}
   // For one life of a broker.
   std::unique_ptr<ObjectStore> Connect(Loop& broker_loop);
+  void Heal() {
+    fake.faults = {};
+    missing_class.reset();
+  }
 
   SimLoop loop;
   SeededRng rng;

@@ -84,6 +84,7 @@ void Corruption::AwaitRepair(SimBroker& victim) {
                           seconds(20));
     found = RunCheck(cluster_);
     if (found.empty()) break;
+    if (cluster_.scenario().tiers) cluster_.bucket().Heal();  // the check asks it, too
     cluster_.RunFor(seconds(1));
   }
   if (!found.empty()) cluster_.Violation("a flipped bit is not repaired:" + found);

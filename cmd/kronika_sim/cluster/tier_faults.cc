@@ -121,14 +121,9 @@ void TierFaults::RaiseVersion() {
   operator_.Ask(operator_.world().AnyBroker(), request, 2, answered);
 }
 
-void TierFaults::HealStore() {
-  cluster_.bucket().fake.faults = {};
-  cluster_.bucket().missing_class.reset();
-}
-
 void TierFaults::InjectNext() {
   Rng& rng = cluster_.rng();
-  HealStore();
+  cluster_.bucket().Heal();
   if (dispute_ == Dispute::kOpen && rng.Chance(0.5)) Claim();
   const bool uploads = upgraded_ && dispute_ != Dispute::kOpen && check_.extents() > 0;
   if (uploads && rng.Chance(0.08) && StopStoreWhileSound(cluster_))
@@ -176,7 +171,7 @@ void TierFaults::Claim() {
 }
 
 void TierFaults::Finish() {
-  HealStore();
+  cluster_.bucket().Heal();
   // Under a clock that is behind, segments stay on the disk.
   for (SimBroker* broker : cluster_.Responsive()) broker->loop().SetWallClockOffsetMs(0);
   if (dispute_ == Dispute::kOpen) Claim();

@@ -29,7 +29,6 @@ class TierFaults {
  private:
   enum class Dispute { kNone, kOpen, kClaimed };
 
-  void HealStore();
   void RaiseVersion();
   void PutForeignMark();
   void Claim();

@@ -58,14 +58,16 @@ kronika_test(unit_broker_replicas LAYER unit
   SOURCES partition/pending_appends_test.cc partition/isr_test.cc partition/disk_reserve_test.cc replicas/ballast_test.cc
     replicas/recovery_test.cc replicas/replicas_test.cc replicas/written_ahead_test.cc
     partition/replica_test.cc coordinator/group/offsets_partition_test.cc
-    partition/staged_installs_test.cc partition/batch_checker_test.cc replicas/retention_test.cc ${planted}
+    partition/staged_installs_test.cc partition/batch_checker_test.cc replicas/retention_test.cc replicas/deletion_guard_test.cc
+    ${planted}
   DEPS kronika_replicas kronika_group kronika_fake_log_store kronika_raft_fakes kronika_fakes)
 kronika_test(unit_replica_transactions LAYER unit
   SOURCES partition/replica_transactions_test.cc partition/replica_restore_test.cc partition/replica_log_test.cc
     partition/replica_shares_test.cc replicas/folders_and_fences_test.cc ${planted}
   DEPS kronika_replicas kronika_fake_log_store kronika_raft_fakes kronika_fakes)
 kronika_test(unit_broker_tiering LAYER unit
-  SOURCES tiering/full_follower_test.cc tiering/parts_test.cc tiering/reads_test.cc tiering/upkeep_test.cc ${planted}
+  SOURCES tiering/full_follower_test.cc tiering/lost_objects_test.cc tiering/parts_test.cc tiering/reads_test.cc tiering/upkeep_test.cc
+    ${planted}
   DEPS kronika_replica kronika_fake_log_store kronika_fakes)
 kronika_test(unit_broker_checkpointer LAYER unit
   SOURCES replicas/checkpointer_test.cc node/stored_state_test.cc ${planted}
@@ -74,7 +76,7 @@ kronika_test(unit_broker_peers LAYER unit
   SOURCES membership/admitted_copies_test.cc membership/peer_guard_test.cc membership/refusal_texts_test.cc ${planted}
   DEPS kronika_broker kronika_fakes)
 kronika_test(unit_broker_scrub LAYER unit
-  SOURCES scrub/fence_check_test.cc scrub/messages_test.cc scrub/replica_comparison_test.cc ${planted}
+  SOURCES scrub/fence_check_test.cc scrub/messages_test.cc scrub/replica_comparison_test.cc scrub/state_comparison_test.cc ${planted}
   DEPS kronika_scrub kronika_fakes)
 kronika_test(unit_broker_share LAYER unit
   SOURCES share/share_leader_test.cc share/share_state_test.cc ${planted}

@@ -215,6 +215,13 @@ TEST_F(HiddenTopicsTest, ItHoldsNothingUp) {
   EXPECT_TRUE(goes({}, {}));
 }
 
+TEST_F(HiddenTopicsTest, AShortDiskAloneDoesNotEndATieredOne) {
+  world_.Must({ConfigSet{.subject = "a.b", .name = "remote.storage.enable", .value = "true"}});
+  ControllerView full = View();
+  full.short_of_disk = {{1}};
+  EXPECT_EQ(WhyNotKept(full, *image().FindTopic(id_)), "");
+}
+
 TEST_F(HiddenTopicsTest, SomeDeletionsAreForGoodAtOnce) {
   const ImagePtr before = world_.image;
   const auto is_kept = [&](const ControllerView& view, const DeleteRequest& request) {

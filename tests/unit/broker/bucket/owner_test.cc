@@ -8,6 +8,7 @@
 #include "broker/bucket/claim.h"
 #include "broker/bucket/folder_sweeper.h"
 #include "broker/bucket/owner_watch.h"
+#include "tests/unit/broker/model/fake_gate.h"
 #include "wal/remote/object_names.h"
 
 namespace kronika::broker {
@@ -64,6 +65,7 @@ struct Node {
   Node(FakeBucket& bucket, ImagePtr first)
       : image(std::move(first)),
         store(bucket, bucket.loop),
+        gate(bucket.loop),
         environment{bucket.loop,
                     NullLog(),
                     bucket.rng,
@@ -72,6 +74,7 @@ struct Node {
                     kGrace,
                     [this] { return image; },
                     [this](Done<void> done) {
+                      if (!has_controller) return done(Fail(ErrorCode::kTimedOut, "no controller"));
                       if (follows) image = follows->image;
                       done({});
                     },
@@ -81,7 +84,8 @@ struct Node {
                       if (!records || !commits) return done(Fail(ErrorCode::kUnavailable, "lost"));
                       image = With(image, *records);
                       done(image->applied);
-                    }} {}
+                    },
+                    gate} {}
 
   void Claim(BucketClaim::Options options = {}, bool granted = true) {
     auto commit = [this](const metadata::BucketClaimed& record, Done<void> done) {
@@ -108,8 +112,10 @@ struct Node {
   ImagePtr image;
   const Node* follows = nullptr;  // its image moves only when it catches up
   bool commits = true;
+  bool has_controller = true;
   FakeObjectStore store;
   VersionedStore versioned{store};
+  FakeGate gate;
   BucketEnvironment environment;
   OwnerWatch owner{environment};
   FolderSweeper sweeper{environment, owner};
@@ -315,6 +321,50 @@ TEST_F(BucketOwnerTest, ADeletedTopicsFolderIsEmptiedAfterTheGraceAndForgotten) 
   EXPECT_TRUE(scheduler.RunUntilTrue([&] { return first->image->released.empty(); }, kLong));
   EXPECT_EQ(Count(orders), 0);
   EXPECT_EQ(Count(wal::TopicPrefix(kFirst, kPayments)), 3);
+}
+
+TEST_F(BucketOwnerTest, NoFolderIsEmptiedWhileTheGateRefuses) {
+  first->Create(kOrders);
+  Fill(orders, 3);
+  first->Delete(kOrders);
+  first->gate.is_open = false;
+  scheduler.RunFor(kLong);
+  EXPECT_EQ(Count(orders), 3);
+  first->gate.is_open = true;
+  scheduler.RunFor(5s);
+  EXPECT_EQ(Count(orders), 0);
+}
+
+TEST_F(BucketOwnerTest, AnOlderCopyKnowsItFromItsFirstListingUntilAClaim) {
+  Node copy(bucket, OlderState());
+  EXPECT_FALSE(scheduler.RunUntilTrue([&] { return copy.owner.IsOlderCopy() == false; }, kLong));
+  EXPECT_EQ(first->owner.IsOlderCopy(), false);
+  EXPECT_EQ(Node(bucket, copy.image).owner.IsOlderCopy(), true) << "after a restart";
+  copy.Claim();
+  scheduler.RunFor(5s);
+  EXPECT_EQ(copy.owner.IsOlderCopy(), false);
+}
+
+TEST_F(BucketOwnerTest, AForeignMarkThatWasSeenOnceOutlastsAnOutage) {
+  Node copy(bucket, OlderState());
+  copy.has_controller = false;
+  scheduler.RunFor(1s);
+  bucket.faults.lost_request = 1;
+  scheduler.RunFor(kLong);
+  EXPECT_FALSE(copy.owner.IsOlderCopy().has_value());
+  copy.image = first->image;
+  EXPECT_EQ(copy.owner.IsOlderCopy(), false) << "it had merely lagged";
+}
+
+TEST_F(BucketOwnerTest, ASilentStoreKeepsAStartingBrokerInDoubtOnlyForSeconds) {
+  bucket.faults.lost_request = 1;
+  const Node restarted(bucket, first->image);
+  scheduler.RunFor(9s);
+  EXPECT_FALSE(restarted.owner.IsOlderCopy().has_value());
+  EXPECT_EQ(restarted.owner.LastingProblem(), "");
+  scheduler.RunFor(2s);
+  EXPECT_EQ(restarted.owner.IsOlderCopy(), false);
+  EXPECT_NE(restarted.owner.LastingProblem(), "");
 }
 
 TEST_F(BucketOwnerTest, ARehearsedRestoreDeletesNothingOfItsSource) {

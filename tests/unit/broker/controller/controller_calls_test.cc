@@ -12,6 +12,7 @@
 #include "metadata/store/codec.h"
 #include "raft/fake/fake_log_store.h"
 #include "tests/unit/broker/controller/example_operation.pb.h"
+#include "tests/unit/broker/model/fake_gate.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker::controller_calls_test {
@@ -41,8 +42,9 @@ class ControllerCallsTest : public testing::Test, public raft::GroupHost {
         metadata::StateMachine::Environment{loop_, kv_, NullLog()}, std::nullopt,
         metadata::FoundingImage(cluster, world.voters));
     machine_ = machine.get();
-    service_ = std::make_unique<ControllerService>(
-        ControllerEnvironment{loop_, NullLog(), *machine_, {}, cluster, world.voters});
+    ControllerEnvironment environment{loop_, NullLog(), *machine_, {}, cluster, world.voters};
+    environment.gate = &gate_;
+    service_ = std::make_unique<ControllerService>(std::move(environment));
     calls_ = std::make_unique<ControllerCalls>(
         *service_, rng_, [](const ReplacementRequest&, Done<void> done) { done({}); });
     machine_->SetStatusHandler([this](const auto& status) { service_->OnStatus(status); });
@@ -83,6 +85,7 @@ class ControllerCallsTest : public testing::Test, public raft::GroupHost {
   SeededRng rng_{1};
   SimScheduler scheduler_{rng_};
   SimLoop loop_{scheduler_};
+  FakeGate gate_{loop_};
   FakeKvStore kv_store_{rng_};
   FakeKv kv_{kv_store_, loop_};
   raft::FakeLogDisk disk_;
@@ -93,6 +96,23 @@ class ControllerCallsTest : public testing::Test, public raft::GroupHost {
   std::unique_ptr<ControllerCalls> calls_;
   std::shared_ptr<raft::Group> group_;
 };
+
+TEST_F(ControllerCallsTest, ADeletedTopicOutlastsItsGraceWhileTheGateRefuses) {
+  OnTopic(CallKind::kCreateTopics,
+          EncodePayload(op::CreateTopics::Request{.topics = {{.name = "d", .partitions = 1}}}));
+  OnTopic(CallKind::kDeleteTopics, EncodePayload(op::DeleteTopics::Request{{"d"}}));
+  loop_.SetWallClockOffsetMs(86'400'000);
+  const auto is_kept = [this](bool is_open, bool trusts_clock) {
+    gate_.is_open = is_open;
+    gate_.trusts_clock = trusts_clock;
+    service_->OnImage();
+    scheduler_.RunFor(std::chrono::seconds(1));
+    return machine_->image()->FindHiddenTopic("d") != nullptr;
+  };
+  EXPECT_TRUE(is_kept(false, true));
+  EXPECT_TRUE(is_kept(true, false));
+  EXPECT_FALSE(is_kept(true, true));
+}
 
 // A frame came once more, behind the deletion of what it had created, and the next start found two
 // groups under one topic (kronika-sim cluster, seed 856).

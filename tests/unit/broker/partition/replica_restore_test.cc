@@ -161,7 +161,8 @@ TEST_F(ReplicaRestore, CompactionTakesTheEmptyBatchesAway) {
   settings_.compacts = true;
   EndRestore();
   Checkpoint();
-  partition_->log().Compact({.map_bytes_max = 1 << 16}, partition_->log().PlanCompaction().value(),
+  partition_->log().Compact(gate_.permit(), {.map_bytes_max = 1 << 16},
+                            partition_->log().PlanCompaction().value(),
                             [](const auto& outcome) { EXPECT_TRUE(outcome); });
   scheduler_.RunFor(std::chrono::seconds(2));
   const Slice left = Flatten(Read(*partition_).records);

@@ -49,9 +49,9 @@ TEST_F(ReplicaWithShares, AgeTakesNoRecordWhoseDeadLetterIsDue) {
   Set(1, Unfinished{.dead_letter = DeadLetterCause::kRejected});
   Checkpoint();
   scheduler_.RunFor(std::chrono::seconds(5));
-  EXPECT_FALSE(partition_->PlanRetention());
+  EXPECT_FALSE(partition_->PlanRetention(gate_.permit()));
   Set(1, std::nullopt);
-  EXPECT_TRUE(partition_->PlanRetention());
+  EXPECT_TRUE(partition_->PlanRetention(gate_.permit()));
 }
 
 }  // namespace

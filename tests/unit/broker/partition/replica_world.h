@@ -17,6 +17,7 @@
 #include "base/rng.h"
 #include "broker/partition/replica.h"
 #include "raft/fake/fake_log_store.h"
+#include "tests/unit/broker/model/fake_gate.h"
 #include "wal/record_builder.h"
 
 namespace kronika::broker {
@@ -153,6 +154,7 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
   SeededRng rng_{1};
   SimScheduler scheduler_{rng_};
   SimLoop loop_{scheduler_};
+  FakeGate gate_{loop_};
   FakeDisk disk_{rng_};
   FakeFiles files_{disk_, loop_};
   static constexpr std::uint64_t kReserveBytes = 1 << 20;

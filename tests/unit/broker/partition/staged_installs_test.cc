@@ -16,6 +16,7 @@
 #include "metadata/image/image.h"
 #include "raft/fake/fake_log_store.h"
 #include "raft/fake/fake_transport.h"
+#include "tests/unit/broker/model/fake_gate.h"
 #include "tests/unit/wal/log/log_world.h"
 #include "wal/log/snapshot/install.h"
 
@@ -174,6 +175,7 @@ class World {
     raft::FakeLogStore log;
     std::unique_ptr<raft::Transport> transport;
     raft::GroupManager manager;
+    FakeGate gate{loop};
     std::optional<Replicas> replicas;
   };
 
@@ -209,6 +211,7 @@ class World {
                                                 .kv = life_->kv,
                                                 .groups = life_->manager,
                                                 .log = NullLog(),
+                                                .gate = life_->gate,
                                                 .self = BrokerId{1},
                                                 .directory = Directory(1)});
     RecoveredReplicas recovered{.metadata_last = Index{6}};

@@ -4,7 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
+#include "base/fake/sim_loop.h"
 #include "broker/rpc/operations.h"
+#include "tests/unit/broker/model/fake_gate.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker {
@@ -14,18 +16,51 @@ using metadata::DeleteIntent;
 
 constexpr std::uint64_t kGiB = std::uint64_t{1} << 30;
 
-TEST(Discards, HiddenTopicsHereGoBeforeTheReserveIsReached) {
-  auto world = metadata::World::Registered(2);
-  world.Create({.name = "stays", .assignment = {{BrokerId{1}}}});
-  const Uuid here = world.Create({.name = "here", .assignment = {{BrokerId{1}}}}).id;
-  const Uuid elsewhere = world.Create({.name = "elsewhere", .assignment = {{BrokerId{2}}}}).id;
-  world.Must({metadata::TopicHidden{.topic = here}, metadata::TopicHidden{.topic = elsewhere}});
-  EXPECT_TRUE(TopicsToDiscard(*world.image, {1}, 2 * kGiB, kGiB).empty());
-  EXPECT_EQ(TopicsToDiscard(*world.image, {1}, kGiB / 8, 0).size(), 1u) << "without a reserve";
-  const auto topics = TopicsToDiscard(*world.image, {1}, 2 * kGiB - 1, kGiB);
+class DiscardsTest : public testing::Test {
+ protected:
+  DiscardsTest() {
+    world_.Create({.name = "stays", .assignment = {{BrokerId{1}}}});
+    const Uuid elsewhere = world_.Create({.name = "elsewhere", .assignment = {{BrokerId{2}}}}).id;
+    world_.Must({metadata::TopicHidden{.topic = here_}, metadata::TopicHidden{.topic = elsewhere}});
+  }
+  Discards WithReserve(std::uint64_t bytes) {
+    return Discards({loop_, gate_, {1}, bytes, [this](const auto&) { return not_uploaded_; }});
+  }
+  bool Ends(std::uint64_t free_bytes) {
+    return !discards_.Choose(*world_.image, free_bytes).empty();
+  }
+
+  SeededRng rng_{1};
+  SimScheduler scheduler_{rng_};
+  SimLoop loop_{scheduler_};
+  FakeGate gate_{loop_};
+  metadata::World world_ = metadata::World::Registered(2);
+  const Uuid here_ = world_.Create({.name = "here", .assignment = {{BrokerId{1}}}}).id;
+  std::optional<std::uint64_t> not_uploaded_;
+  Discards discards_ = WithReserve(kGiB);
+};
+
+TEST_F(DiscardsTest, HiddenTopicsHereGoBeforeTheReserveIsReached) {
+  EXPECT_FALSE(Ends(2 * kGiB));
+  EXPECT_EQ(WithReserve(0).Choose(*world_.image, kGiB / 8).size(), 1u) << "without a reserve";
+  const auto topics = discards_.Choose(*world_.image, 2 * kGiB - 1);
   ASSERT_EQ(topics.size(), 1u);
-  EXPECT_EQ(topics[0].id, here);
+  EXPECT_EQ(topics[0].id, here_);
   EXPECT_EQ(topics[0].intent, DeleteIntent::kDiscard);
+  gate_.is_open = false;
+  EXPECT_FALSE(Ends(0));
+}
+
+TEST_F(DiscardsTest, ATieredOneGoesOnlyIfTheDiskStaysShortAndWouldBeRelieved) {
+  not_uploaded_ = kGiB / 2;
+  EXPECT_FALSE(Ends(2 * kGiB - 1));
+  scheduler_.RunFor(Discards::kTieredPatience);
+  EXPECT_FALSE(Ends(2 * kGiB));
+  EXPECT_FALSE(Ends(2 * kGiB - 1)) << "there was room in between";
+  scheduler_.RunFor(Discards::kTieredPatience);
+  EXPECT_FALSE(Ends(kGiB + kGiB / 4));
+  EXPECT_FALSE(Ends(kGiB / 2));
+  EXPECT_TRUE(Ends(kGiB - 1)) << "producers would be taken again";
 }
 
 TEST(Discards, OnlyACallWithIntentsHasMoreBytesThanEarlierProgramsRead) {

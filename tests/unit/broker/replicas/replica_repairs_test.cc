@@ -8,6 +8,7 @@
 #include "base/fake/sim_loop.h"
 #include "broker/controller/testimony.h"
 #include "tests/support/cpp/log_lines.h"
+#include "tests/unit/broker/model/fake_gate.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker::replica_repairs_test {
@@ -57,6 +58,7 @@ class ReplicaRepairsTest : public testing::Test {
   SeededRng rng_{5};
   SimScheduler scheduler_{rng_};
   SimLoop loop_{scheduler_};
+  FakeGate gate_{loop_};
   LogLines log_{LogLevel::kWarn};
   metadata::World world_ = metadata::World::Registered(3);
   raft::LeaderStates leaders_;
@@ -70,7 +72,8 @@ class ReplicaRepairsTest : public testing::Test {
                               },
                               kSelf, [] { return kSelf; }, [](BrokerId) { return true; }}};
   ReplicaRepairs repairs_{{loop_, log_, calls_, controller_, leaders_,
-                           [this] { return world_.image; }, [this] { return fenced_; }, kSelf}};
+                           [this] { return world_.image; }, [this] { return fenced_; }, kSelf,
+                           gate_}};
 };
 
 TEST_F(ReplicaRepairsTest, OneAfterTheOtherIsCopiedAnew) {
@@ -93,6 +96,16 @@ TEST_F(ReplicaRepairsTest, WhatMayBeTheLastCopyStays) {
   ASSERT_EQ(log_.lines.size(), 1u) << "told once";
   EXPECT_NE(log_.lines[0].find("the others are no majority"), std::string::npos) << log_.lines[0];
   majorities_ = {GroupId{2}};
+  scheduler_.RunFor(seconds(2));
+  EXPECT_EQ(placed_.size(), 1u);
+}
+
+TEST_F(ReplicaRepairsTest, NoReplicaIsGivenUpWhileTheGateRefuses) {
+  fenced_ = {GroupId{2}};
+  gate_.is_open = false;
+  scheduler_.RunFor(seconds(10));
+  EXPECT_TRUE(placed_.empty());
+  gate_.is_open = true;
   scheduler_.RunFor(seconds(2));
   EXPECT_EQ(placed_.size(), 1u);
 }

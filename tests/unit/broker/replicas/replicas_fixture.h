@@ -15,6 +15,7 @@
 #include "metadata/image/image.h"
 #include "raft/fake/fake_log_store.h"
 #include "raft/fake/fake_transport.h"
+#include "tests/unit/broker/model/fake_gate.h"
 
 namespace kronika::broker::replicas_test {
 
@@ -51,6 +52,7 @@ class ReplicasTest : public testing::Test {
                                           .kv = kv_,
                                           .groups = *manager_,
                                           .log = NullLog(),
+                                          .gate = gate_,
                                           .self = BrokerId{self},
                                           .directory = Directory(directory),
                                           .disk = &reserve_,
@@ -82,6 +84,7 @@ class ReplicasTest : public testing::Test {
   SeededRng rng_{1};
   SimScheduler scheduler_{rng_};
   SimLoop loop_{scheduler_};
+  FakeGate gate_{loop_};
   FakeDisk disk_{rng_};
   FakeFiles files_{disk_, loop_};
   DiskReserve reserve_{loop_, files_, NullLog(), 1 << 20};  // a test that needs it starts it

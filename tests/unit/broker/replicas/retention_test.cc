@@ -1,41 +1,13 @@
-// Retention: a leader lets old records go, and decides nothing by a clock or metadata in doubt.
+// Retention and compaction let old records go, and decide nothing by a clock or metadata in doubt.
 #include "broker/replicas/retention.h"
 
+#include "broker/replicas/compactor.h"
 #include "tests/unit/broker/partition/replica_world.h"
 
 namespace kronika::broker {
 namespace {
 
-using std::chrono::minutes;
 using std::chrono::seconds;
-
-constexpr std::int64_t kHourMs = 3'600'000;
-
-TEST(ClockDoubt, AMajorityOfTheClocksHasToAgree) {
-  ClockDoubt doubt;
-  EXPECT_EQ(doubt.Look(Instant{}, 0, {}), "") << "a single broker";
-  EXPECT_EQ(doubt.Look(Instant{}, 0, {500, -700}), "");
-  EXPECT_EQ(doubt.Look(Instant{}, 0, {0, kHourMs}), "") << "the other one is wrong";
-  EXPECT_NE(doubt.Look(Instant{}, 0, {-kHourMs, -kHourMs}), "");
-  EXPECT_NE(doubt.Look(Instant{}, 0, {-kHourMs}), "") << "one of two is wrong";
-}
-
-TEST(ClockDoubt, AClockThatJumpedDecidesNothingForAnHour) {
-  ClockDoubt doubt;
-  Instant now{};
-  std::int64_t wall_ms = 0;
-  const auto after = [&](minutes passed, std::int64_t jump_ms) {
-    now = now + passed;
-    wall_ms += std::chrono::duration_cast<std::chrono::milliseconds>(passed).count() + jump_ms;
-    return doubt.Look(now, wall_ms, {0, 0});
-  };
-  EXPECT_EQ(after(minutes(5), 0), "");
-  EXPECT_EQ(after(minutes(5), 2000), "") << "set right by two seconds";
-  EXPECT_EQ(after(minutes(5), kHourMs), "this broker's clock jumped by 3600 s");
-  EXPECT_NE(after(minutes(50), 0), "");
-  EXPECT_EQ(after(minutes(11), 0), "");
-  EXPECT_NE(after(minutes(5), -24 * kHourMs), "");
-}
 
 class RetentionTest : public ReplicaTest {
  protected:
@@ -51,8 +23,7 @@ class RetentionTest : public ReplicaTest {
         .log = NullLog(),
         .check_interval_ms = 10'000,
         .allowed = [this] { return allowed_; },
-        .old_metadata = [this] { return old_metadata_; },
-        .clocks_ahead_ms = [this] { return clocks_; },
+        .gate = gate_,
         .first_from = [this](GroupId from) -> std::optional<WalkedReplica> {
           if (from.value > passed_over_) return std::nullopt;
           return WalkedReplica{from, from.value == passed_over_ ? &*partition_ : nullptr};
@@ -66,13 +37,17 @@ class RetentionTest : public ReplicaTest {
       Acknowledge(kSecond, group_->status().last.value);
     }
   }
+  void SetLimits(const wal::RetentionRules& rules) {
+    metadata::TopicSettings settings = Settings();
+    settings.retention_ms = rules.ms;
+    settings.retention_bytes = rules.bytes;
+    partition_->log().SetSettings(settings);
+  }
   std::int64_t log_start() const { return partition_->Status().log_start_offset; }
 
   std::optional<Retention> retention_;
   std::size_t passed_over_ = 2 * LogWalk::kPerStep;  // so that a check takes several steps
   bool allowed_ = true;
-  std::string old_metadata_;
-  std::vector<std::int64_t> clocks_{0, 0};
 };
 
 TEST_F(RetentionTest, OldRecordsGoAndTheProducerGoesOn) {
@@ -94,16 +69,110 @@ TEST_F(RetentionTest, NothingGoesWhileSomethingIsInDoubt) {
   PassACheck();
   EXPECT_EQ(log_start(), 0) << "an older broker would bring it back";
   allowed_ = true;
-  old_metadata_ = "no controller";
+  gate_.is_open = false;
   PassACheck();
   EXPECT_EQ(log_start(), 0);
-  old_metadata_.clear();
-  clocks_ = {-kHourMs, -kHourMs};
+  gate_.is_open = true;
+  gate_.trusts_clock = false;
   PassACheck();
   EXPECT_EQ(log_start(), 0);
-  clocks_ = {0, 0};
+  gate_.trusts_clock = true;
+  gate_.confirm = [] { return false; };
+  PassACheck();
+  EXPECT_EQ(log_start(), 0);
+  gate_.confirm = [] { return true; };
   PassACheck();
   EXPECT_EQ(log_start(), 1);
+}
+
+TEST_F(RetentionTest, ALimitThatWasRaisedBeforeTheConfirmationCounts) {
+  Start();
+  Produce(0);
+  gate_.confirm = [this] {
+    SetLimits({-1, -1});
+    return true;
+  };
+  PassACheck();
+  EXPECT_EQ(log_start(), 0);
+}
+
+TEST_F(RetentionTest, TheLimitOfSizeNeedsNoClockAndSparesWhatCameAfterTheQuestion) {
+  Start();
+  SetLimits({-1, 0});
+  Produce(0);
+  gate_.trusts_clock = false;
+  gate_.answers_at_once = false;
+  PassACheck();
+  Produce(1);
+  Acknowledge(kSecond, group_->status().last.value);
+  gate_.AnswerWaiting();
+  PassACheck();
+  EXPECT_EQ(log_start(), 1);
+}
+
+class CompactorTest : public ReplicaTest {
+ protected:
+  void SetUp() override {
+    Begin({.voters = {kSelf}});
+    SetPolicy(true);
+    Write();
+  }
+  void SetPolicy(bool compacts) {
+    metadata::TopicSettings settings = Settings();
+    settings.segment_bytes = 4096;
+    settings.compacts = compacts;
+    partition_->log().SetSettings(settings);
+  }
+  // Five segments with one key.
+  void Write() {
+    const std::string value(3000, 'v');
+    for (int i = 0; i < 5; ++i) {
+      Append(wal::RecordBuilder({}).Add({.key = "k", .value = value}).Build());
+      Run();
+    }
+    Checkpoint();
+  }
+  std::uint64_t RemovedWithinAMinute() {
+    scheduler_.RunFor(seconds(60));
+    return compactor_.counters().records_removed;
+  }
+
+  Compactor compactor_{{.loop = loop_,
+                        .log = NullLog(),
+                        .settings = {},
+                        .first_from =
+                            [this](GroupId from) {
+                              return from <= kGroup
+                                         ? std::optional(WalkedReplica{kGroup, partition_})
+                                         : std::nullopt;
+                            },
+                        .gate = gate_}};
+};
+
+TEST_F(CompactorTest, NoPassBeginsWhileSomethingIsInDoubt) {
+  gate_.confirm = [] { return false; };
+  EXPECT_EQ(RemovedWithinAMinute(), 0U);
+  gate_.confirm = [] { return true; };
+  gate_.trusts_clock = false;
+  EXPECT_EQ(RemovedWithinAMinute(), 0U);
+  gate_.trusts_clock = true;
+  EXPECT_EQ(RemovedWithinAMinute(), 3U);
+}
+
+TEST_F(CompactorTest, APolicyThatChangedBeforeTheConfirmationCounts) {
+  gate_.confirm = [this] {
+    SetPolicy(false);
+    return true;
+  };
+  EXPECT_EQ(RemovedWithinAMinute(), 0U);
+}
+
+TEST_F(CompactorTest, APassSparesWhatCameAfterTheQuestion) {
+  gate_.answers_at_once = false;
+  EXPECT_EQ(RemovedWithinAMinute(), 0U);
+  Write();
+  gate_.AnswerWaiting();
+  EXPECT_EQ(RemovedWithinAMinute(), 4U);
 }
 
 }  // namespace

@@ -189,7 +189,7 @@ TEST_F(ShareLeaderTest, ADelayHoldsTheCursorAndALifetimeEndsRecords) {
 }
 
 TEST_F(ShareLeaderTest, NothingExpiresWhileTheClockIsInDoubt) {
-  broker_.clock_is_confirmed = [] { return false; };
+  gate_.trusts_clock = false;
   Open({{"kronika.share.ttl.ms", "1000"}});
   Produce(1, {.timestamp = loop_.WallNowMs() - 5'000});
   EXPECT_EQ(Fetch(kAnn), "0-0*1");
@@ -204,18 +204,14 @@ TEST_F(ShareLeaderTest, ARecordIsDoneOnlyAfterItsDeadLetter) {
   Fetch(kAnn);
   dead_letters_.is_up = false;
   Ack(kAnn, {1, 3}, kReject);
-  const auto work_on = [this] {
-    for (int i = 0; i < 10; ++i) {
-      Commit();
-      Wait(500);
-    }
-  };
-  work_on();
+  WorkOn();
   EXPECT_EQ(Lag(), 3);
+  EXPECT_EQ(broker_.stuck_dead_letters.size(), 1U);
   dead_letters_.is_up = true;
   FailOver();
-  work_on();
+  WorkOn();
   EXPECT_EQ(dead_letters_.letters, (std::vector<std::string>{"1:v", "2:-"}));
+  EXPECT_TRUE(broker_.stuck_dead_letters.empty());
   EXPECT_EQ(Lag(), 1);
 }
 
@@ -251,6 +247,96 @@ TEST_F(ShareLeaderTest, ATransferWaitsBrieflyForAcknowledgements) {
   Ack(kAnn, {0, 2});
   Commit();
   EXPECT_TRUE(leader_->PrepareTransfer());
+}
+
+TEST_F(ShareLeaderTest, OnlyConfirmedMetadataShowsThatNoDeadLetterIsWanted) {
+  Open();
+  Produce(1);
+  Fetch(kAnn);
+  gate_.is_open = false;
+  Ack(kAnn, {0, 1}, kReject);
+  WorkOn();
+  EXPECT_EQ(Lag(), 1);
+  gate_.is_open = true;
+  gate_.confirm = [this] {
+    Configure({{"errors.deadletterqueue.topic.name", "dlq.jobs"}});
+    return true;
+  };
+  WorkOn();
+  EXPECT_EQ(dead_letters_.letters, std::vector<std::string>{"0:-"});
+}
+
+TEST_F(ShareLeaderTest, ARecordThatAStaleLimitExhaustedIsDeliveredAgain) {
+  Open({{"share.delivery.count.limit", "2"}});
+  Produce(2);
+  gate_.is_open = false;
+  Fetch(kAnn);
+  Ack(kAnn, {1, 2}, kReject);
+  Ack(kAnn, {0, 1}, kRelease);
+  EXPECT_EQ(Fetch(kAnn), "0-0*2");
+  Ack(kAnn, {0, 1}, kRelease);
+  EXPECT_EQ(Fetch(kAnn), "");
+  Configure({{"share.delivery.count.limit", "5"}});
+  gate_.is_open = true;
+  WorkOn();
+  EXPECT_EQ(Lag(), 1);
+  EXPECT_EQ(Fetch(kAnn), "0-0*3");
+}
+
+TEST_F(ShareLeaderTest, AStaleFilterOrTimeToLiveEndsNothing) {
+  Open({{"kronika.share.ttl.ms", "1000"}});
+  gate_.is_open = false;
+  Produce(1, {.timestamp = loop_.WallNowMs() - 5'000});
+  Produce(1, {.timestamp = loop_.WallNowMs()});
+  EXPECT_EQ(Fetch(kAnn), "1-1*1");
+  Configure({{"kronika.share.filter", "kind=other"}});
+  Produce(1);
+  EXPECT_EQ(Fetch(kAnn), "");
+  Configure({});
+  WorkOn();
+  EXPECT_EQ(Fetch(kAnn), "0-0*1 2-2*1");
+}
+
+TEST_F(ShareLeaderTest, ARecordInASilentStoreHoldsUpNoLocalOne) {
+  Open();
+  Produce(1);
+  Fetch(kAnn);
+  Ack(kAnn, {0, 1}, kRelease);
+  Produce(2);
+  host_.offsets.local_start = 1;
+  host_.store_is_silent = true;
+  EXPECT_EQ(Fetch(kAnn), "");
+  Wait(1'000);
+  EXPECT_EQ(Fetch(kAnn), "1-2*1");
+  host_.store_is_silent = false;
+  Wait(1'000);
+  EXPECT_EQ(Fetch(kAnn), "0-0*2");
+}
+
+TEST_F(ShareLeaderTest, TheCursorPassesALostObjectWhoseRecordsStayUnfinished) {
+  Open();
+  for (int i = 0; i < 2; ++i) Produce(2);
+  host_.offsets.local_start = 4;
+  host_.lost = {0, 2};
+  EXPECT_EQ(Fetch(kAnn), "2-3*1");
+  Ack(kAnn, {2, 4});
+  Commit();
+  FailOver();
+  host_.lost = {};
+  EXPECT_EQ(Fetch(kAnn), "0-1*1");
+}
+
+TEST_F(ShareLeaderTest, ALetterWhoseRecordIsLostHoldsUpNoOther) {
+  Open({{"errors.deadletterqueue.copy.record.enable", "true"},
+        {"errors.deadletterqueue.topic.name", "dlq.jobs"}});
+  for (int i = 0; i < 2; ++i) Produce(1);
+  Fetch(kAnn);
+  host_.offsets.local_start = 1;
+  host_.lost = {0, 1};
+  Ack(kAnn, {0, 2}, kReject);
+  WorkOn();
+  EXPECT_EQ(dead_letters_.letters, std::vector<std::string>{"1:v"});
+  EXPECT_EQ(Lag(), 1);
 }
 
 }  // namespace

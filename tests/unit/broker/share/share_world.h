@@ -11,6 +11,7 @@
 
 #include "base/fake/sim_loop.h"
 #include "broker/share/share_leader.h"
+#include "tests/unit/broker/model/fake_gate.h"
 #include "wal/record_builder.h"
 
 namespace kronika::broker {
@@ -35,12 +36,15 @@ class FakeShareHost final : public ShareHost {
   void Confirm(std::move_only_function<void(bool)> done) override { done(true); }
   void Read(std::int64_t offset, std::size_t bytes_max, bool read_committed,
             std::move_only_function<void(ShareRead)> done) override {
+    if (offset >= lost.first && offset < lost.end) return done({KafkaError::kKafkaStorageError});
+    if (offset < offsets.local_start && store_is_silent) return done({});
     ShareRead out{.aborted = read_committed ? aborted : std::vector<AbortedFrom>()};
     std::size_t bytes = 0;
     for (auto it = batches_.upper_bound(offset); it != batches_.end() && bytes < bytes_max; ++it)
       bytes += out.batches.emplace_back(it->second).size();
     done(std::move(out));
   }
+  std::int64_t EndOfUnreadable(std::int64_t /*offset*/) const override { return lost.end; }
   void FindTimestamp(std::int64_t /*timestamp_ms*/,
                      std::move_only_function<void(std::optional<std::int64_t>)> done) override {
     done(-1);
@@ -65,6 +69,8 @@ class FakeShareHost final : public ShareHost {
   std::vector<AbortedFrom> aborted;
   std::vector<Slice> uncommitted;
   bool has_room = true;
+  OffsetRange lost = {};  // by the bucket
+  bool store_is_silent = false;
 
  private:
   const Loop& loop_;
@@ -138,6 +144,12 @@ class ShareLeaderTest : public testing::Test {
     leader_->OnApplied();
     scheduler_.RunFor({});
   }
+  void WorkOn() {
+    for (int i = 0; i < 10; ++i) {
+      Commit();
+      Wait(500);
+    }
+  }
   void FailOver() {
     leader_.reset();
     host_.uncommitted.clear();
@@ -170,11 +182,13 @@ class ShareLeaderTest : public testing::Test {
   SeededRng rng_{1};
   SimScheduler scheduler_{rng_};
   SimLoop loop_{scheduler_};
+  FakeGate gate_{loop_};
   metadata::ImagePtr image_ = std::make_shared<metadata::Image>();
   metadata::BrokerSettings defaults_;
   FakeShareHost host_{loop_};
   FakeDeadLetterTopic dead_letters_{loop_};
-  ShareEnvironment broker_{loop_, NullLog(), [this] { return image_; }, defaults_, dead_letters_};
+  ShareEnvironment broker_{loop_,     NullLog(),     [this] { return image_; },
+                           defaults_, dead_letters_, gate_};
   std::unique_ptr<ShareLeader> leader_ = std::make_unique<ShareLeader>(broker_, host_);
 };
 

@@ -83,6 +83,22 @@ TEST_F(FullFollower, DropsWhatIsUploadedAndEndsWithTheLeadersCatalog) {
   EXPECT_EQ(own.CopyCatalog(), catalog());
 }
 
+TEST_F(FullFollower, FindsTheRepairOfALostObjectThatKeepsItFull) {
+  WriteRecords(20);
+  MakeFollower();
+  bucket_.objects.erase(ObjectAt(5));
+  image_->format_version = metadata::kFormatVersion;
+  partition_->tiers()->objects()->Suspect(5);
+  WriteRecords(40);
+  FillDisk();
+  RunFollower(90s);
+  EXPECT_GE(follower_->log().local_start_offset(), 18);
+  for (const raft::Entry& entry : log_disk_.groups().at(kGroup).entries) {
+    if (entry.index > applied_) follower_->Apply(entry);
+  }
+  EXPECT_EQ(follower_->log().CopyCatalog(), catalog());
+}
+
 TEST_F(FullFollower, RefusesAPartialInstallWithAnOlderCatalog) {
   may_upload_ = false;
   WriteRecords(10);

@@ -96,7 +96,8 @@ TEST_F(TieredReplica, AFetchIsWokenWhenItsDownloadHasEnded) {
   Pass(200ms);
   EXPECT_EQ(fetch.woken, 1);
   EXPECT_GT(read(), 0u);
-  EXPECT_EQ(objects_.counts(ObjectCall::kGet).requests, 2u) << "the trailer and the chunk";
+  EXPECT_EQ(objects_.counts(ObjectCall::kGet).requests, 3u)
+      << "the footer before the drop, the trailer and the chunk";
 }
 
 TEST_F(TieredReplica, AReadGoesOnInTheBucketIfItsSegmentIsDropped) {

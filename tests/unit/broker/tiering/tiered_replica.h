@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/fake/fake_object_store.h"
+#include "broker/partition/replica_tiers.h"
 #include "broker/tiering/tiering.h"
 #include "tests/unit/broker/partition/replica_world.h"
 
@@ -12,7 +13,7 @@ using namespace std::chrono_literals;
 class TieredReplica : public ReplicaTest, public BucketOwner {
  public:
   bool MayUpload() const override { return may_upload_; }
-  bool MayDropLocal() const override { return true; }
+  bool MayDropLocal() const override { return is_right_place_; }
   bool MayDelete(const Uuid& cluster) const override { return cluster == owned_; }
   Duration grace() const override { return 20s; }
 
@@ -79,7 +80,8 @@ class TieredReplica : public ReplicaTest, public BucketOwner {
   void CheckRetentionTwice() {
     for (int i = 0; i < 2; ++i) {
       Pass(100ms);
-      if (const auto expiry = partition_->PlanRetention()) DeleteBefore(expiry->before);
+      if (const auto expiry = partition_->PlanRetention(gate_.permit()))
+        DeleteBefore(expiry->before);
     }
   }
 
@@ -113,11 +115,18 @@ class TieredReplica : public ReplicaTest, public BucketOwner {
 
   metadata::TopicSettings settings_ = Settings();
   bool may_upload_ = true;
+  bool is_right_place_ = true;
   Uuid owned_{{1}};
   std::shared_ptr<metadata::Image> image_ = std::make_shared<metadata::Image>();
   FakeBucket bucket_{loop_, rng_};
   FakeObjectStore objects_{bucket_, loop_};
-  Tiering shared_{{loop_, NullLog(), rng_, objects_, *this, 32 << 20, [this] { return image_; }}};
+  Tiering shared_{
+      {loop_, NullLog(), rng_, objects_, *this, gate_, 32 << 20, [this] { return image_; },
+       [this](BrokerId, const std::string& offer, Done<void> done) {
+         loop_.Post([this, offer, done = std::move(done)]() mutable {
+           done(partition_->tiers()->TakeOffer(CatalogOffer::Decode(AsBytes(offer)).value()));
+         });
+       }}};
 
  private:
   void Await(const Answered& answer) {

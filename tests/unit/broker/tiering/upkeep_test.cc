@@ -137,7 +137,8 @@ class CompactedAndUploaded : public TieredReplica {
   void Compact() {
     WriteKeys(6);
     Checkpoint();
-    log().Compact({.map_bytes_max = 1 << 20}, log().PlanCompaction().value_or(wal::CleaningPlan{}),
+    log().Compact(gate_.permit(), {.map_bytes_max = 1 << 20},
+                  log().PlanCompaction().value_or(wal::CleaningPlan{}),
                   [](const auto& outcome) { EXPECT_TRUE(outcome); });
     Pass(2s);
   }
@@ -205,6 +206,16 @@ TEST_F(CompactedAndUploaded, AChainStaysNearTheSizeOfItsLog) {
   for (int round = 0; round < 30; ++round) Compact();
   EXPECT_LT(catalog().end_position(), (64 << 10) + 2 * log().bytes());
   EXPECT_TRUE(catalog().is_whole());
+}
+
+TEST_F(CompactedAndUploaded, AfterAClaimAChainThatLacksObjectsIsReplaced) {
+  WriteKeys(6);
+  const std::uint32_t chain = catalog().chain;
+  bucket_.objects.erase(ObjectAt(0));
+  image_->ownership.marks = {{.claim = 1}};
+  Pass(10s);
+  EXPECT_EQ(catalog().oldest_chain, chain + 1);
+  EXPECT_TRUE(shared_.losses().empty());
 }
 
 }  // namespace kronika::broker::upkeep_test

@@ -55,6 +55,16 @@ TEST_F(OffsetSweeps, TopicsThatAreDeletedDuringASweepAreForgottenByAllGroups) {
   }
 }
 
+TEST_F(OffsetSweeps, NothingExpiresWhileTheGateRefuses) {
+  Store({"g", "t", 0});
+  for (const bool may_expire : {false, true}) {
+    now.may_expire = may_expire;
+    Pass(1'000);
+    PassSteps();
+    EXPECT_EQ(map.CountOffsets("g"), may_expire ? 0U : 1U);
+  }
+}
+
 TEST_F(OffsetSweeps, OffsetsOfSubscribedTopicsStay) {
   Member member{Joining("a")};
   for (int i = 0; i < 20; ++i) {

@@ -296,5 +296,17 @@ TEST_F(OffsetsPartitionTest, AReadThatAnInstallOvertakesIsRefused) {
   EXPECT_EQ(read, KafkaError::kNotLeaderOrFollower);
 }
 
+TEST_F(OffsetsPartitionTest, ItsTimeIsTheAgreedOneAndExpiryFollowsTheGate) {
+  const OffsetsPartition offsets({.loop = loop_,
+                                  .partition = [] { return nullptr; },
+                                  .stood_still = [] { return Duration(); },
+                                  .clock = {&gate_, [] { return 7; }}},
+                                 OffsetsContext{NullLog()});
+  EXPECT_EQ(offsets.Now().wall_ms, 7);
+  EXPECT_TRUE(offsets.Now().may_expire);
+  gate_.trusts_clock = false;
+  EXPECT_FALSE(offsets.Now().may_expire);
+}
+
 }  // namespace
 }  // namespace kronika::broker

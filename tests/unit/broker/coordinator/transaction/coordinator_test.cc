@@ -60,7 +60,7 @@ class TransactionOrder : public testing::Test {
   }
   std::string Pass(std::int64_t ms) {
     for (; ms > 0; ms -= 100) {
-      now_ = {now_.steady_ms + 100, now_.wall_ms + 100};
+      now_ = {now_.steady_ms + 100, now_.wall_ms + 100, now_.may_expire};
       if (coordinator_->NextDeadline() <= now_.steady_ms) coordinator_->Tick(now_);
     }
     return Told();
@@ -195,6 +195,17 @@ TEST_F(TransactionOrder, UnusedIdsExpireAndMakeRoom) {
   EXPECT_EQ(Call(InitProducerCall{1000}, "b"), "id?");
   coordinator_->OnProducerId("b", -1, now_);
   EXPECT_EQ(Told(), "COORDINATOR_NOT_AVAILABLE?");
+}
+
+TEST_F(TransactionOrder, NoIdExpiresWhileTheGateRefuses) {
+  Apply("unused", {.producer = {100, 0}, .updated_ms = now_.wall_ms});
+  Elect();
+  for (const bool may_expire : {false, true}) {
+    now_.may_expire = may_expire;
+    Pass(26'000);
+    Commit();
+    EXPECT_EQ(map_.ids().contains("unused"), !may_expire);
+  }
 }
 
 TEST_F(TransactionOrder, TheMapComesBackFromItsPairs) {

@@ -1,0 +1,136 @@
+// See health_warnings.h.
+#include "broker/node/health_warnings.h"
+
+#include <fmt/format.h>
+
+#include <ranges>
+#include <utility>
+
+#include "broker/balance/balancer.h"
+#include "broker/bucket/bucket_parts.h"
+#include "broker/coordinator/share/share_parts.h"
+#include "broker/node/broker.h"
+#include "broker/replicas/deletion_guard.h"
+
+namespace kronika::broker {
+namespace {
+
+using WarningLines = std::vector<std::string>;
+
+constexpr std::size_t kLinesPerKind = 3;
+
+std::string NameOfBroker(const Broker& broker) {
+  return fmt::format("broker {}", broker.config().self.broker.value);
+}
+
+// `by_partition` is a map, and `text` gives the line for one of its values.
+WarningLines FirstLines(const Broker& broker, const auto& by_partition, const auto& text,
+                        std::string_view rest) {
+  WarningLines out;
+  for (const auto& [key, value] : by_partition | std::views::take(kLinesPerKind))
+    out.push_back(NameOfBroker(broker) + ": " + std::invoke(text, value));
+  if (by_partition.size() > kLinesPerKind)
+    out.push_back(fmt::format("{}: {} partitions in all {}", NameOfBroker(broker),
+                              by_partition.size(), rest));
+  return out;
+}
+
+WarningLines DeletionsPaused(Broker& broker) {
+  const std::string doubt = broker.deletion_guard().DescribeLastingDoubt();
+  if (doubt.empty()) return {};
+  return {NameOfBroker(broker) + " " + doubt};
+}
+
+WarningLines ObjectsLost(Broker& broker) {
+  const auto& tiering = broker.bucket_parts().tiering;
+  if (!tiering) return {};
+  return FirstLines(broker, tiering->losses(), &Tiering::Loss::text,
+                    "have lost objects; `kronika cluster check` lists them");
+}
+
+WarningLines UploadsFailing(Broker& broker) {
+  const BucketParts& parts = broker.bucket_parts();
+  const auto& defaults = broker.config().topic_defaults;
+  const auto by_default = defaults.find(std::string(metadata::kRemoteStorageConfig));
+  const bool has_tiered = by_default != defaults.end() && by_default->second == "true";
+  if (!parts.owner && !NeedsBucket(*broker.Image(), {.has_tiered = has_tiered})) return {};
+  std::string why =
+      parts.owner ? parts.owner->LastingProblem() : "its node file has no storage_url";
+  if (why.empty()) why = parts.tiering->upload_problem();
+  if (why.empty()) return {};
+  return {fmt::format(
+      "{} uploads nothing, so tiered records stay on the disks: {}; see `kronika storage status`",
+      NameOfBroker(broker), why)};
+}
+
+WarningLines BucketReadsFailing(Broker& broker) {
+  const auto& tiering = broker.bucket_parts().tiering;
+  const std::string why = tiering ? tiering->read_problem() : "";
+  if (why.empty()) return {};
+  return {fmt::format("{} fails to read from the bucket: {}; see `kronika cluster check`",
+                      NameOfBroker(broker), why)};
+}
+
+WarningLines DeadLettersStuck(Broker& broker) {
+  return FirstLines(broker, broker.share_parts().for_partitions.stuck_dead_letters, std::identity(),
+                    "have dead letters that wait; its log names their groups");
+}
+
+// Each speaks for itself, unless it hangs and so answers no client.
+WarningLines BrokersUnfit(Broker& broker) {
+  WarningLines out;
+  constexpr std::uint64_t kPlentyBytes = 64 << 20;
+  for (UnfitBroker& each : broker.fitness().Unfit()) {
+    // A segment's write that is overdue makes a disk count as short, until it counts as hanging.
+    if (each.reason == UnfitReason::kShortDisk && broker.disk().usable_bytes() >= kPlentyBytes)
+      continue;
+    if (each.broker == broker.config().self.broker || broker.fitness().Of(each.broker).Hangs())
+      out.push_back(std::move(each.text));
+  }
+  return out;
+}
+
+template <metadata::ObstacleKind kKind>
+WarningLines BalancerObstacles(Broker& broker) {
+  if (broker.balancer() == nullptr) return {};
+  WarningLines out;
+  for (const BalanceWarning& each : broker.balancer()->warnings()) {
+    if (each.kind == kKind) out.push_back(each.text);
+  }
+  return out;
+}
+
+// The names are an interface: they stay.
+constexpr std::pair<std::string_view, WarningLines (*)(Broker&)> kWarningKinds[] = {
+    {"objects_lost", ObjectsLost},
+    {"broker_unfit", BrokersUnfit},
+    {"repair_blocked", BalancerObstacles<metadata::ObstacleKind::kBlockedRepair>},
+    {"move_set_aside", BalancerObstacles<metadata::ObstacleKind::kMoveSetAside>},
+    {"bucket_reads_failing", BucketReadsFailing},
+    {"uploads_failing", UploadsFailing},
+    {"dead_letters_stuck", DeadLettersStuck},
+    {"deletions_paused", DeletionsPaused}};
+
+}  // namespace
+
+HealthWarnings FindHealthWarnings(Broker& broker) {
+  HealthWarnings out;
+  for (const auto& [kind, find] : kWarningKinds) {
+    for (std::string& line : find(broker)) out.push_back({kind, std::move(line)});
+  }
+  return out;
+}
+
+void CollectHealthWarnings(admin::MetricsText& out, Broker& broker) {
+  out.Family({"kronika_health_warning", admin::MetricType::kGauge,
+              "1 while this broker reports a warning of that kind to cluster health."});
+  for (const auto& [kind, find] : kWarningKinds)
+    out.Sample({{"kind", kind}}, find(broker).empty() ? 0 : 1);
+  out.Family({"kronika_deletions_paused", admin::MetricType::kGauge,
+              "1 while automatic deletions have been paused for some seconds, by the reason."});
+  const std::size_t doubt = std::to_underlying(broker.deletion_guard().lasting_doubt());
+  for (std::size_t i = 0; i < kDoubtNames.size(); ++i)
+    out.Sample({{"reason", kDoubtNames.at(i)}}, i == doubt ? 1 : 0);
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,129 @@
+// See state_comparison.h.
+#include "broker/scrub/state_comparison.h"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <utility>
+
+#include "base/crc32c.h"
+#include "broker/replicas/replicas.h"
+#include "broker/rpc/calls.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr auto kStateCall = std::to_underlying(CallKind::kStateDigest);
+constexpr Duration kIndexPatience = std::chrono::milliseconds(500);
+// How many entries ahead of the further replica each attempt aims.
+constexpr std::array<std::uint64_t, 7> kIndexLeads = {0, 4, 16, 64, 256, 1024, 4096};
+
+// A follower with a full disk moves its catalog ahead of its entries (safety rule B11). That is
+// over when it is in sync again.
+bool MayHaveCatalogAhead(const ScrubEnvironment& environment, const ReplicaLog& log) {
+  const raft::LeaderState* state = environment.groups.leader_states().Find(log.group_id());
+  return log.catalog() && (environment.replicas.disk_low() || state == nullptr ||
+                           std::ranges::count(state->isr, environment.self) == 0);
+}
+
+// A trailer's CRC stands for all extents before it.
+std::uint32_t CrcOfState(const ReplicaLog& log) {
+  LeWriter out;
+  out.Blob(log.shares().Encode());
+  const wal::Catalog catalog = log.CopyCatalog();
+  for (const wal::Span& span : catalog.spans)
+    out.Blob(catalog.KeyOf(span)).Int(span.last.trailer_crc);
+  return crc32c::Value(AsBytes(out.out()));
+}
+
+void DigestOwnState(const ScrubEnvironment& environment, Scope& scope, GroupId group, Index at,
+                    Done<StateDigest> done) {
+  auto answer = [&environment, group,
+                 waiting = std::make_shared<Done<StateDigest>>(std::move(done)),
+                 &scope](std::optional<Index> applied) {
+    if (!*waiting) return;
+    const ReplicaLog* log = environment.FindOpen(group);
+    Result<StateDigest> digest = Fail(ErrorCode::kUnavailable, "its replica is not open");
+    if (log != nullptr && MayHaveCatalogAhead(environment, *log)) {
+      digest = Fail(ErrorCode::kUnavailable, "its replica is out of sync, or short of disk");
+    } else if (log != nullptr) {
+      digest = StateDigest{applied.value_or(log->group()->applied_start().index), CrcOfState(*log)};
+    }
+    scope.Post([done = std::exchange(*waiting, nullptr), digest]() mutable { done(digest); });
+  };
+  const ReplicaLog* log = environment.FindOpen(group);
+  if (log == nullptr || log->group()->applied_start().index >= at) return answer(std::nullopt);
+  environment.replicas.FindGroup(group)->AfterEntry(at, scope.Guard(answer));
+  scope.RunAfter(kIndexPatience, [answer] { answer(std::nullopt); });
+}
+
+struct StateRounds : std::enable_shared_from_this<StateRounds> {
+  void Ask(Index at) {
+    awaited = sides.size();
+    for (std::size_t i = 0; i < sides.size(); ++i) {
+      sides.at(i)(at, [self = shared_from_this(), i](Result<StateDigest> digest) {
+        self->digests.at(i) = std::move(digest);
+        if (--self->awaited == 0) self->Judge();
+      });
+    }
+  }
+
+  void Judge() {
+    const auto& [own, peer] = digests;
+    if (!own || !peer) return done(std::unexpected((own ? peer : own).error()));
+    if (own->applied == peer->applied) return done(own->crc == peer->crc);
+    if (attempts == kIndexLeads.size())
+      return done(Fail(ErrorCode::kBusy, "the two are never at the same index"));
+    Ask(std::max(own->applied, peer->applied) + kIndexLeads.at(attempts++));
+  }
+
+  std::array<AskForState, 2> sides;
+  Done<bool> done;
+  std::array<Result<StateDigest>, 2> digests;
+  std::size_t awaited = 0;
+  std::size_t attempts = 0;
+};
+
+}  // namespace
+
+void CompareStates(AskForState own, AskForState peer, Done<bool> done) {
+  const auto rounds = std::make_shared<StateRounds>();
+  rounds->sides = {std::move(own), std::move(peer)};
+  rounds->done = std::move(done);
+  rounds->Ask(Index());
+}
+
+AskForState StateOn(const ScrubEnvironment& environment, Scope& scope, BrokerId broker,
+                    GroupId group) {
+  return [&environment, &scope, broker, group](Index at, Done<StateDigest> done) {
+    if (broker == environment.self)
+      return DigestOwnState(environment, scope, group, at, std::move(done));
+    auto answered = [done = std::move(done)](const Result<Slice>& answer) mutable {
+      if (!answer) return done(std::unexpected(answer.error()));
+      LeReader in(answer->bytes());
+      const StateDigest digest{{in.Int<std::uint64_t>()}, in.Int<std::uint32_t>()};
+      in.ok() ? done(digest) : done(Fail(ErrorCode::kCorruption, "its answer is malformed"));
+    };
+    environment.groups.calls().Start(
+        broker, kStateCall, Slice::CopyOf(LeWriter().Int(group.value).Int(at.value).Take()),
+        10 * kIndexPatience, scope.Guard(std::move(answered)));
+  };
+}
+
+void ServeStates(const ScrubEnvironment& environment, Scope& scope) {
+  auto handler = [&environment, &scope](BrokerId, const raft::Call& call, Done<Slice> answer) {
+    LeReader in(call.payload.bytes());
+    const GroupId group{in.Int<std::uint32_t>()};
+    const Index at{in.Int<std::uint64_t>()};
+    if (!in.ok()) return answer(Fail(ErrorCode::kCorruption, "the question is malformed"));
+    DigestOwnState(
+        environment, scope, group, at,
+        [answer = std::move(answer)](const Result<StateDigest>& digest) mutable {
+          if (!digest) return answer(std::unexpected(digest.error()));
+          answer(Slice::CopyOf(LeWriter().Int(digest->applied.value).Int(digest->crc).Take()));
+        });
+  };
+  environment.groups.calls().SetHandler(kStateCall, scope.Guard(handler));
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,33 @@
+// Compares what two replicas keep beside their records: the state of share groups, and the catalog.
+//
+// On the broker's loop. Both change with the entries, so two digests count only if they are of the
+// same applied index. Where the replicas never rest at one, both are asked for an index to come.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include "base/scope.h"
+#include "broker/scrub/scrub_environment.h"
+
+namespace kronika::broker {
+
+struct StateDigest {
+  Index applied;
+  std::uint32_t crc = 0;
+};
+
+// For the digest as of that index. If the replica is past it, or does not get there within a
+// moment, it gives that of its present index.
+using AskForState = std::function<void(Index at, Done<StateDigest>)>;
+
+// Whether the two are equal. kBusy: they never met at one index.
+void CompareStates(AskForState own, AskForState peer, Done<bool> done);
+
+// Asks the replica on that broker, which may be this one. No answer comes after the scope's end.
+AskForState StateOn(const ScrubEnvironment& environment, Scope& scope, BrokerId broker,
+                    GroupId group);
+// Answers other brokers for as long as the scope lasts.
+void ServeStates(const ScrubEnvironment& environment, Scope& scope);
+
+}  // namespace kronika::broker

@@ -1,0 +1,56 @@
+"""Starts brokers on an unpacked sample of tests/released."""
+
+import tarfile
+import tempfile
+import unittest
+from pathlib import Path
+
+import ports
+from cluster import BINARY
+from process import Process, run, wait_for
+
+
+class SampleTest(unittest.TestCase):
+    """A subclass names its SAMPLE, the number of its BROKERS, and their DEFAULTS."""
+
+    MORE_KEYS = ()  # lines of the node files
+
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory(prefix="kronika-test-")
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+        self.port = ports.base_port(self.BROKERS)
+        self.bootstrap = f"127.0.0.1:{self.port}"
+        self.brokers = []
+        self.addCleanup(self.stop)
+        with tarfile.open(self.SAMPLE) as sample:
+            sample.extractall(self.folder)
+        (self.founded,) = self.folder.iterdir()
+
+    def start(self, until="ok", program=(BINARY,)):
+        peers = ",".join(f"{i + 1}@127.0.0.1:{self.port + 100 + i}" for i in range(self.BROKERS))
+        for i in range(self.BROKERS):
+            file = self.founded / f"node{i}" / "kronika.yaml"
+            file.write_text("\n".join((
+                f"node_id: {i + 1}", f"data_dir: {file.parent}/data", f"listeners: PLAINTEXT://127.0.0.1:{self.port + i}",
+                f"peer_listener: 127.0.0.1:{self.port + 100 + i}", f"admin_listener: 127.0.0.1:{self.port + 552 + i}",
+                f"cluster_peers: {peers}", "journal_files: 4", "journal_file_bytes: 16MiB",
+                f"broker_defaults: {self.DEFAULTS}", *self.MORE_KEYS, "")))
+            self.brokers.append(Process([*program, "start", "--config", file], file.parent / "log"))
+        wait_for(lambda: all(self.get(i, "/readyz").startswith(until) for i in range(self.BROKERS)), 30, f"the brokers say {until}")
+
+    def stop(self):
+        for broker in self.brokers:
+            broker.signal(15)
+        for broker in self.brokers:
+            broker.stop()
+        self.brokers.clear()
+
+    def get(self, broker, path):
+        return run(["curl", "-s", f"http://127.0.0.1:{self.port + 552 + broker}{path}"], check=False).stdout
+
+    def ready(self, broker):
+        return self.get(broker, "/readyz").startswith("ok")
+
+    def kronika(self, *words):
+        return run([BINARY, *words, "-b", self.bootstrap]).stdout
