@@ -21,6 +21,7 @@ constexpr Subcommand kSubcommands[] = {
     {"queues", "the same cluster with transactions and share groups", RunQueues},
     {"tiering", "the same cluster with tiered topics, and a bucket that fails", RunTiering},
     {"balance", "the same cluster, which grows, repairs and balances itself", RunBalance},
+    {"mixed", "the same cluster with any of these features, and configs that change", RunMixed},
     {"operator", "brokers in the hands of somebody who mistypes and repeats", RunOperator},
     {"recovery", "majorities are lost and recovered while old members return", RunRecovery},
 };

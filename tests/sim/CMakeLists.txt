@@ -22,6 +22,7 @@ if(KRONIKA_TEST_BUILD)
   add_test(NAME sim_tiering_planted COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_tiering.sh ${CMAKE_BINARY_DIR} 90)
   add_test(NAME sim_balance_seeds COMMAND kronika-sim balance --seeds 1..3)
   add_test(NAME sim_balance_planted COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_balance.sh ${CMAKE_BINARY_DIR} 20)
+  add_test(NAME sim_mixed_seeds COMMAND kronika-sim mixed --seeds 1..2)
   add_test(NAME sim_operator_seeds COMMAND kronika-sim operator --seeds 1..100)
   # Each planted bug is looked for from the seed on that found it last.
   foreach(planted any-of-two-let-in=76 drained-brokers-count=119 gone-broker-let-in=5 living-broker-replaced=27
@@ -50,15 +51,16 @@ if(KRONIKA_TEST_BUILD)
   add_test(NAME sim_queues_repeatable COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} queues 1 4)
   add_test(NAME sim_tiering_seeds_long COMMAND kronika-sim tiering --seeds 1..1000)
   add_test(NAME sim_tiering_repeatable COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} tiering 1 4)
+  add_test(NAME sim_mixed_seeds_long COMMAND kronika-sim mixed --seeds 1..500)
   add_test(NAME sim_operator_seeds_long COMMAND kronika-sim operator --seeds 1..1000)
   set_tests_properties(sim_recovery_seeds_long sim_core_seeds_long sim_cluster_seeds_long sim_transactions_seeds_long
     sim_queues_seeds_long sim_queues_repeatable sim_tiering_seeds_long sim_tiering_repeatable sim_operator_seeds_long
-    sim_balance_seeds_long PROPERTIES
+    sim_balance_seeds_long sim_mixed_seeds_long PROPERTIES
     LABELS "sim;long" WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(sim_core_seeds sim_core_planted sim_core_repeatable sim_cluster_seeds
     sim_recovery_seeds sim_recovery_repeatable sim_operator_seeds sim_cluster_planted sim_cluster_repeatable
     sim_transactions_seeds sim_transactions_planted sim_transactions_repeatable sim_balance_seeds sim_balance_planted
-    sim_queues_seeds sim_queues_planted sim_tiering_seeds sim_tiering_planted PROPERTIES
+    sim_queues_seeds sim_queues_planted sim_tiering_seeds sim_tiering_planted sim_mixed_seeds PROPERTIES
     LABELS sim WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 endif()
 

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "broker/model/store_keys.h"
+#include "cmd/kronika_sim/brokers/metadata_filter.h"
 #include "cmd/kronika_sim/oracles/cluster_promises.h"
 #include "metadata/identity/identity_file.h"
 
@@ -76,7 +77,7 @@ void SimBroker::Start() {
   journal_files_ = std::make_unique<FakeFiles>(disk_, *loop_);
   segment_files_ = std::make_unique<FakeFiles>(disk_, *loop_);
   kv_ = std::make_unique<FakeKv>(store_, *loop_);
-  if (plan_.bucket) objects_ = plan_.bucket->Connect(*loop_);
+  if (plan_.bucket) objects_ = plan_.bucket->Connect(*loop_, faults_.lacks_bucket);
   metadata::OpenIdentity(
       *journal_files_, {.node_id = id_, .process_nonce = metadata::DrawNonce(*rng_)},
       [this](Result<metadata::Identity> opened) { opened ? Run(*opened) : End(opened.error()); });
@@ -129,8 +130,9 @@ void SimBroker::Run(const metadata::Identity& identity) {
             broker_->OnRefused(by, why);
           }};
   network_.Listen(id_, config.self.peer.Describe());
-  transport_ = std::make_unique<PromiseTransport>(
-      id_, network_.Attach(id_, *loop_, std::move(greeting)), promises);
+  auto filter = std::make_unique<MetadataFilter>(
+      id_, network_.Attach(id_, *loop_, std::move(greeting)), faults_.metadata_lags);
+  transport_ = std::make_unique<PromiseTransport>(id_, std::move(filter), promises);
   broker_ = std::make_unique<broker::Broker>(
       broker::BrokerSeams{*loop_, *journal_files_, *segment_files_, *kv_, *transport_, *rng_,
                           *plan_.log, workers_.get(), workers_.get(), objects_.get()},
@@ -171,6 +173,12 @@ void SimBroker::ServeWhenReady() {
 void SimBroker::StopListening() {
   listens_ = false;
   if (port_) port_->Die();
+}
+
+void SimBroker::FollowFitness() {
+  if (!running() || !port_) return;
+  if (broker_->fitness().own().Hangs()) StopListening();
+  if (ready()) listens_ = true;
 }
 
 void SimBroker::BeginStop() {

@@ -51,6 +51,12 @@ ClusterPlan SmallPlan(std::size_t brokers);
 // For JournalOptions: with some seeds all batches are written ahead, with others the larger runs.
 std::size_t RunBytesMin(std::uint64_t seed);
 
+// They outlast a restart of the broker.
+struct HostFaults {
+  bool metadata_lags = false;
+  bool lacks_bucket = false;
+};
+
 class SimBroker {
  public:
   // A founder, by its place in the plan.
@@ -84,6 +90,9 @@ class SimBroker {
   void Move() { ++moves_; }
   void Pause() { loop_->Pause(); }
   void Resume() { loop_->Resume(); }
+  HostFaults& faults() { return faults_; }
+  // As the daemon, it takes no clients while its writes hang. Whoever makes them hang calls this.
+  void FollowFitness();
 
   bool alive() const { return loop_ != nullptr; }
   bool paused() const { return loop_ && loop_->paused(); }
@@ -133,6 +142,7 @@ class SimBroker {
   SeededRng disk_rng_;
   FakeDisk disk_;
   FakeKvStore store_;
+  HostFaults faults_;
 
   // One life, in the order of their making.
   std::unique_ptr<SeededRng> rng_;

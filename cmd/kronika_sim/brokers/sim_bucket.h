@@ -22,8 +22,8 @@ struct SimBucket {
   static constexpr std::uint32_t kKeyClasses = 8;
 
   SimBucket(SimScheduler& scheduler, std::uint64_t seed) : loop(scheduler), rng(seed) {}
-  // For one life of a broker.
-  std::unique_ptr<ObjectStore> Connect(Loop& broker_loop);
+  // For one life of a broker. While `is_cut_off` holds, none of its requests arrives.
+  std::unique_ptr<ObjectStore> Connect(Loop& broker_loop, const bool& is_cut_off);
   void Heal() {
     fake.faults = {};
     missing_class.reset();
@@ -32,6 +32,7 @@ struct SimBucket {
   SimLoop loop;
   SeededRng rng;
   FakeBucket fake{loop, rng};
+  FakeBucket unreachable{loop, rng, {.lost_request = 1}};
   std::optional<std::uint32_t> missing_class;  // reads find no key whose hash has this remainder
   std::function<void(ObjectCall, const std::string& key)> on_request;  // of all but listings
 };

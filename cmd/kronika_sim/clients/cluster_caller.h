@@ -83,6 +83,8 @@ class SimCaller {
   }
   // Where the last request went; kNoBroker after a failure.
   BrokerId BrokerOf(const Target& target) const;
+  // The next request looks for its broker anew.
+  void Forget(const Target& target) { routes_.erase(target); }
   const std::string& name() const { return client_.name(); }
   const std::string& last_failure() const { return last_failure_; }
 

@@ -162,10 +162,10 @@ void ClusterLoad::Start() {
     trimmer_ = std::make_unique<SimTrimmer>(world_, "x", *log);
     trimmer_->Start();
   }
-  if (!transactions_) recycler_.Start();
+  if (recycles()) recycler_.Start();
   mover_.Start();
-  if (transactions_) return transactions_->Start();
-  if (!world_.tiers) {
+  if (transactions_) transactions_->Start();
+  if (!transactions_ && !world_.tiers) {
     groups_ = std::make_unique<SimGroups>(world_, topics_[0].plan.name, topics_[0].plan.partitions);
     groups_->Start();
   }
@@ -199,8 +199,8 @@ void ClusterLoad::Stop() {
 }
 
 bool ClusterLoad::settled() const {
-  return (transactions_ ? transactions_->settled() : recycler_.settled()) && mover_.rests() &&
-         (!groups_ || groups_->settled()) && (!keyed_ || keyed_->settled()) &&
+  return (!transactions_ || transactions_->settled()) && (!recycles() || recycler_.settled()) &&
+         mover_.rests() && (!groups_ || groups_->settled()) && (!keyed_ || keyed_->settled()) &&
          std::ranges::all_of(producers_, [](const auto& producer) { return producer->settled(); });
 }
 

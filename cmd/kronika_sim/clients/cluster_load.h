@@ -79,6 +79,8 @@ class ClusterLoad {
   std::optional<LogId> trimmed() const;
 
  private:
+  // Transactions have a topic of their own that is deleted, but never brought back.
+  bool recycles() const { return !world_.transactions || world_.undeletes; }
   void Create(std::size_t number);
   void FindId(std::size_t number);
   void AddProducers(const SimTopic& topic, std::int32_t partition);

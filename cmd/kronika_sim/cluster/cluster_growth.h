@@ -17,7 +17,7 @@ namespace kronika::sim {
 class Expansion {
  public:
   explicit Expansion(SimCluster& cluster)
-      : cluster_(cluster), newcomers_(cluster.scenario().newcomers()) {}
+      : cluster_(cluster), newcomers_(cluster.scenario().newcomers) {}
 
   // One step of it, whatever else is wrong.
   void Pursue();

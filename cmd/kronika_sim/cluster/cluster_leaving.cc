@@ -77,7 +77,7 @@ bool Drainer::DrainWhileSound(SimBroker& victim) {
 }
 
 SimBroker* Decommission::Leaver() const {
-  const std::size_t founders = cluster_.scenario().founders();
+  const std::size_t founders = cluster_.scenario().founders;
   const bool is_there =
       founders > Scenario::kBrokersThatStay && cluster_.brokers().size() == founders;
   return is_there ? cluster_.brokers().back().get() : nullptr;

@@ -39,22 +39,39 @@ ClusterWorld::ClusterWorld(const Scenario& scenario, SeedArguments::Log log)
 }
 
 SeedReport ClusterWorld::Run() {
-  if (StartAndCreateTopics()) {
-    cluster_.load().Start();
-    if (cluster_.queues()) cluster_.queues()->Start();
-    if (tier_faults_) tier_faults_->Start();
-    Load();
-    Heal();
-    CheckRunning();
-    if (!cluster_.Failed()) check_.CheckEverything();
-    const std::string found = cluster_.Failed() ? "" : CheckOnceKnownDamageIsGone(cluster_);
-    if (!found.empty()) cluster_.Violation("the last check finds:" + found);
-    CheckRunning();
-    if (tier_check_) tier_check_->CheckCounts();
+  if (Start()) {
+    for (std::uint64_t left = DrawRounds(); left > 0 && !cluster_.Failed(); --left)
+      RunRound([this] { faults_.InjectNext(); });
+    EndFaults();
+    SettleAndCheck();
   }
   SeedReport report = cluster_.TakeReport();
   report.required = tier_faults_ ? TierFaults::RequiredCounts() : faults_.RequiredCounts();
   return report;
+}
+
+bool ClusterWorld::Start() {
+  if (!StartAndCreateTopics()) return false;
+  cluster_.load().Start();
+  if (cluster_.queues()) cluster_.queues()->Start();
+  if (tier_faults_) tier_faults_->Start();
+  return true;
+}
+
+void ClusterWorld::SettleAndCheck() {
+  Settle();
+  CheckRunning();
+  if (!cluster_.Failed()) check_.CheckEverything();
+  const std::string found = cluster_.Failed() ? "" : CheckOnceKnownDamageIsGone(cluster_);
+  if (!found.empty()) cluster_.Violation("the last check finds:" + found);
+  CheckRunning();
+  if (tier_check_) tier_check_->CheckCounts();
+}
+
+void ClusterWorld::StopClientsAndOracles() {
+  cluster_.load().world().loop.Pause();
+  tier_faults_.reset();
+  tier_check_.reset();
 }
 
 bool ClusterWorld::StartAndCreateTopics() {
@@ -75,28 +92,25 @@ std::uint64_t ClusterWorld::DrawRounds() {
   return 4 + cluster_.rng().Below(cluster_.load().transactions() ? 4 : 8);
 }
 
-void ClusterWorld::Load() {
-  const std::uint64_t rounds = DrawRounds();
-  for (std::uint64_t round = 0; round < rounds && !cluster_.Failed(); ++round) {
-    cluster_.RunFor(milliseconds(200 + cluster_.rng().Below(1500)));
-    CheckRunning();
-    if (tier_faults_) tier_faults_->InjectNext();
-    faults_.InjectNext();
-    if (cluster_.scenario().expires() && cluster_.rng().Chance(0.5))
-      JumpClock(cluster_, cluster_.AnyBroker());
-    cluster_.RunFor(milliseconds(100 + cluster_.rng().Below(4000)));
-    CheckRunning();
-    if (cluster_.rng().Chance(0.8)) cluster_.HealFaults();
-    expansion_.Pursue();
-    decommission_.Pursue();
-    balancing_.Pursue();
-    if (cluster_.Failed() || !expansion_.Grown() || decommission_.begun() ||
-        !cluster_.rng().Chance(0.1))
-      continue;
-    cluster_.load().mover().Rest();
-    replacement_.LoseDisk();
-    cluster_.load().mover().Resume();
-  }
+void ClusterWorld::RunRound(const std::function<void()>& inject_fault) {
+  cluster_.RunFor(milliseconds(200 + cluster_.rng().Below(1500)));
+  CheckRunning();
+  if (tier_faults_) tier_faults_->InjectNext();
+  inject_fault();
+  if (cluster_.scenario().jumps_clocks && cluster_.rng().Chance(0.5))
+    JumpClock(cluster_, cluster_.AnyBroker());
+  cluster_.RunFor(milliseconds(100 + cluster_.rng().Below(4000)));
+  CheckRunning();
+  if (cluster_.rng().Chance(0.8)) cluster_.HealFaults();
+  expansion_.Pursue();
+  decommission_.Pursue();
+  balancing_.Pursue();
+  if (cluster_.Failed() || !expansion_.Grown() || decommission_.begun() ||
+      !cluster_.rng().Chance(0.1))
+    return;
+  cluster_.load().mover().Rest();
+  replacement_.LoseDisk();
+  cluster_.load().mover().Resume();
 }
 
 void ClusterWorld::CheckRunning() {
@@ -125,7 +139,7 @@ void ClusterWorld::CheckPeers(SimBroker& broker) {
   }
 }
 
-void ClusterWorld::Heal() {
+void ClusterWorld::EndFaults() {
   if (cluster_.Failed()) return;
   cluster_.HealFaults();
   cluster_.RunFor(seconds(1));
@@ -134,6 +148,10 @@ void ClusterWorld::Heal() {
   drainer_.Undrain();
   expansion_.Finish();
   decommission_.Finish();
+}
+
+void ClusterWorld::Settle() {
+  if (cluster_.Failed()) return;
   cluster_.load().Finish();
   if (cluster_.queues()) cluster_.queues()->Finish();
   balancing_.Finish();
@@ -154,32 +172,34 @@ void ClusterWorld::Heal() {
 
 int RunCluster(const std::vector<std::string>& arguments) {
   return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
-    return ClusterWorld({.seed = seed}, log).Run();
+    return ClusterWorld(CompleteByNumber({.seed = seed}), log).Run();
   });
 }
 
 int RunBalance(const std::vector<std::string>& arguments) {
   return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
-    return ClusterWorld({.seed = seed, .balances = true}, log).Run();
+    return ClusterWorld(CompleteByNumber({.seed = seed, .balances = true}), log).Run();
   });
 }
 
 int RunTransactions(const std::vector<std::string>& arguments) {
   return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
-    return ClusterWorld({.seed = seed, .workload = Workload::kTransactions}, log).Run();
+    return ClusterWorld(CompleteByNumber({.seed = seed, .workload = Workload::kTransactions}), log)
+        .Run();
   });
 }
 
 int RunTiering(const std::vector<std::string>& arguments) {
   return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
     const Workload workload = seed % 3 == 2 ? Workload::kTransactions : Workload::kPlain;
-    return ClusterWorld({.seed = seed, .workload = workload, .tiers = true}, log).Run();
+    return ClusterWorld(CompleteByNumber({.seed = seed, .workload = workload, .tiers = true}), log)
+        .Run();
   });
 }
 
 int RunQueues(const std::vector<std::string>& arguments) {
   return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
-    return ClusterWorld({.seed = seed, .workload = Workload::kQueues}, log).Run();
+    return ClusterWorld(CompleteByNumber({.seed = seed, .workload = Workload::kQueues}), log).Run();
   });
 }
 

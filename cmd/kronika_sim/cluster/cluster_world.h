@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 
 #include "cmd/kronika_sim/cluster/cluster_balance.h"
@@ -27,11 +28,22 @@ class ClusterWorld {
   ClusterWorld(const Scenario& scenario, SeedArguments::Log log);
   SeedReport Run();
 
+  // The steps of Run() in their order, for a world that adds its own between them.
+  bool Start();
+  void RunRound(const std::function<void()>& inject_fault);
+  // Afterwards the cluster has its final brokers, and the clients are still at work.
+  void EndFaults();
+  void SettleAndCheck();
+  // Stops the clients and the checks that rely on one history of the cluster.
+  void StopClientsAndOracles();
+
+  SimCluster& cluster() { return cluster_; }
+  FaultSchedule& faults() { return faults_; }
+
  private:
   bool StartAndCreateTopics();
   std::uint64_t DrawRounds();
-  void Load();
-  void Heal();
+  void Settle();
   void CheckRunning();
   void CheckPeers(SimBroker& broker);
 

@@ -1,7 +1,9 @@
 #include "cmd/kronika_sim/cluster/fault_schedule.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "cmd/kronika_sim/queues/queue_load.h"
 
 namespace kronika::sim {
@@ -72,12 +74,13 @@ FaultSchedule::FaultSchedule(SimCluster& cluster, Drainer& drainer, Corruption& 
       faults_(cluster.scenario().tiers ? WeighForTiering(ClusterFaults(drainer, corruption))
                                        : ClusterFaults(drainer, corruption)),
       aimed_faults_(cluster.queues() ? QueueFaults() : TransactionFaults()) {
-  const auto [seed, workload, balances, tiers] = cluster.scenario();
+  const Scenario& scenario = cluster.scenario();
   // A fault that aims at share groups would wait in peace for the upgrade.
-  if (workload == Workload::kPlain || tiers || cluster.scenario().upgrades_to_queues()) return;
+  if (scenario.workload == Workload::kPlain || scenario.tiers || scenario.upgrades_to_queues)
+    return;
   // The classes take turns, shifted each time round so that each meets every kind of cluster.
   const std::size_t classes = aimed_faults_.size();
-  first_fault_ = &aimed_faults_[(seed + seed / classes) % classes];
+  first_fault_ = &aimed_faults_[(scenario.seed + scenario.seed / classes) % classes];
 }
 
 void FaultSchedule::InjectNext() {
@@ -86,7 +89,14 @@ void FaultSchedule::InjectNext() {
   const auto& faults = aimed ? aimed_faults_ : faults_;
   const Fault& chosen = first_fault_ ? *std::exchange(first_fault_, nullptr)
                                      : faults[cluster_.rng().Below(faults.size())];
+  cluster_.log().Info("next fault: {}, broker {}", chosen.name, victim.id().value);
   if (chosen.inject(cluster_, victim)) cluster_.Count(chosen.name);
+}
+
+const Fault& FaultSchedule::Find(std::string_view name) const {
+  const auto found = std::ranges::find(faults_, name, &Fault::name);
+  KRONIKA_CHECK(found != faults_.end());
+  return *found;
 }
 
 std::set<std::string> FaultSchedule::RequiredCounts() const {

@@ -3,6 +3,7 @@
 
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cmd/kronika_sim/cluster/cluster_damage.h"
@@ -16,6 +17,7 @@ class FaultSchedule {
   FaultSchedule(SimCluster& cluster, Drainer& drainer, Corruption& corruption);
 
   void InjectNext();
+  const Fault& Find(std::string_view name) const;
   // Everything that a full run has to count above 0.
   std::set<std::string> RequiredCounts() const;
 

@@ -1,10 +1,11 @@
-// What the number of a seed decides about its cluster, before anything is drawn.
+// Scenario: which features the cluster of one seed has. It is fixed before the cluster is made.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 
 #include "base/ids.h"
+#include "metadata/image/format_version.h"
 
 namespace kronika::sim {
 
@@ -20,27 +21,28 @@ struct Scenario {
   bool balances = false;  // the balancer waits for seconds instead of minutes
   bool tiers = false;     // there is a bucket, and every topic is tiered
 
-  // Two seeds of five have a compacted topic.
-  bool keyed() const { return workload == Workload::kPlain && seed % 5 < 2; }
-  // One of five has topics with retention, and clocks that jump.
-  bool expires() const { return seed % 5 == 3; }
-  // One of seven with queues begins at the metadata version before theirs.
-  bool upgrades_to_queues() const { return workload == Workload::kQueues && seed % 7 == 1; }
-  bool upgrades_to_tiering() const { return tiers && seed % 7 == 3; }
+  bool keyed = false;    // there is a compacted topic
+  bool trims = false;    // there is a topic whose oldest records are deleted on request
+  bool expires = false;  // there are topics with retention
+  bool adds_partitions = false;
+  bool undeletes = false;
+  bool jumps_clocks = false;  // beside every second fault
   // The faults begin when a catalog has nearly 256 extents, which takes a minute.
-  bool has_long_catalogs() const { return tiers && seed % 29 == 6; }
-  // With a bucket half as many do, which keeps the seeds cheap.
-  bool may_resize() const { return !tiers || seed % 8 < 4; }
-  // Brokers that join.
-  std::size_t newcomers() const { return seed % 4 < (balances ? 3 : 1) && may_resize() ? 2 : 0; }
-  // A fourth one leaves.
-  std::size_t founders() const {
-    return kBrokersThatStay + (seed % 4 == 3 && may_resize() ? 1 : 0);
-  }
+  bool has_long_catalogs = false;
+  std::size_t founders = kBrokersThatStay;  // a fourth one leaves
+  std::size_t newcomers = 0;                // brokers that join
+  std::uint32_t founding_version = metadata::kFormatVersion;
+  // The operator of that feature raises the metadata version.
+  bool upgrades_to_queues = false;
+  bool upgrades_to_tiering = false;
+
   // The broker that comes back at other addresses.
   BrokerId mover() const {
     return BrokerId{static_cast<std::int32_t>(1 + seed % kBrokersThatStay)};
   }
 };
+
+// Takes a scenario with its first four fields, and sets the others by the number of the seed.
+Scenario CompleteByNumber(Scenario out);
 
 }  // namespace kronika::sim

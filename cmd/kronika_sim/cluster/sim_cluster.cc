@@ -46,45 +46,45 @@ std::string Unrest(SimBroker& broker, std::string_view topic, std::int32_t parti
 
 SimCluster::SimCluster(const Scenario& scenario, SeedArguments::Log log)
     : SimEnvironment(scenario.seed, log, /*with_clients=*/true), scenario_(scenario) {
-  const auto [seed, workload, balances, tiers] = scenario;
+  const std::uint64_t seed = scenario.seed;
+  const Workload workload = scenario.workload;
   MakePlan();
-  if (balances)
+  if (scenario.balances)
     plan_.broker_defaults.insert(
         {{"balance.repair.after.ms", "1500"}, {"balance.settle.ms", "500"}});
-  const bool undeletes = seed % 13 >= 11 && workload == Workload::kPlain;
-  if (undeletes) plan_.broker_defaults["delete.topic.grace.ms"] = "800";
+  if (scenario.undeletes) plan_.broker_defaults["delete.topic.grace.ms"] = "800";
   if (workload != Workload::kPlain) PlanTransactions(seed);
-  if (tiers) PlanTiering();
+  if (scenario.tiers) PlanTiering();
   if (seed % 7 < 2) plan_.broker_defaults["scrub.interval.ms"] = "2500";
   // Workers take every batch and group commit, or only the larger ones.
   if (seed % 11 == 0) plan_.job_bytes_min = 1;
   if (seed % 11 == 9) plan_.job_bytes_min = 300;
   if (seed % 9 == 8) plan_.groups.ticked_groups_max = 4;
   clients_ = std::make_unique<SimLoop>(scheduler_);
-  for (std::size_t i = 0; i < scenario_.founders(); ++i) {
+  for (std::size_t i = 0; i < scenario_.founders; ++i) {
     brokers_.push_back(std::make_unique<SimBroker>(scheduler_, network_, rng_, plan_, i));
   }
   wires_ = std::make_unique<SimWires>(*clients_, clients_rng_,
                                       [this](BrokerId id) { return PortOf(id); });
-  load_ = std::make_unique<ClusterLoad>(ClientWorld{
-      .loop = *clients_,
-      .rng = clients_rng_,
-      .wires = *wires_,
-      .oracle = oracle_,
-      .report = report_,
-      .batch_bytes_max = plan_.journal.EntryBytesMax(),
-      .brokers = static_cast<std::int32_t>(scenario_.founders()),
-      .keyed = scenario_.keyed(),
-      .trims = seed % 5 == 4 || (tiers && seed % 5 == 1),
-      .expires = (scenario_.expires() || (tiers && seed % 5 == 2)) && workload == Workload::kPlain,
-      .grows = seed % 5 == 2 && workload == Workload::kPlain && !tiers,
-      .undeletes = undeletes,
-      .transactions = workload != Workload::kPlain,
-      .queues = workload == Workload::kQueues,
-      .tiers = tiers,
-      .before_upgrade = plan_.founding_version < metadata::kVersionOfTransactions,
-      .before_share_groups = scenario_.upgrades_to_queues(),
-      .log = &log_});
+  load_ = std::make_unique<ClusterLoad>(
+      ClientWorld{.loop = *clients_,
+                  .rng = clients_rng_,
+                  .wires = *wires_,
+                  .oracle = oracle_,
+                  .report = report_,
+                  .batch_bytes_max = plan_.journal.EntryBytesMax(),
+                  .brokers = static_cast<std::int32_t>(scenario_.founders),
+                  .keyed = scenario_.keyed,
+                  .trims = scenario_.trims,
+                  .expires = scenario_.expires,
+                  .grows = scenario_.adds_partitions,
+                  .undeletes = scenario_.undeletes,
+                  .transactions = workload != Workload::kPlain,
+                  .queues = workload == Workload::kQueues,
+                  .tiers = scenario_.tiers,
+                  .before_upgrade = plan_.founding_version < metadata::kVersionOfTransactions,
+                  .before_share_groups = scenario_.upgrades_to_queues,
+                  .log = &log_});
   if (workload == Workload::kQueues)
     queues_ = std::make_unique<QueueLoad>(load_->world(), *load_->transactions());
 }
@@ -98,7 +98,7 @@ SimCluster::~SimCluster() {
 }
 
 void SimCluster::MakePlan() {
-  plan_ = SmallPlan(scenario_.founders());
+  plan_ = SmallPlan(scenario_.founders);
   plan_.broker_defaults = {
       {"delete.topic.grace.ms", "0"},
       {"group.initial.rebalance.delay.ms", "50"},
@@ -113,9 +113,10 @@ void SimCluster::MakePlan() {
                    .file_bytes = file_bytes,
                    .first_file_bytes = file_bytes,
                    .run_bytes_min = RunBytesMin(scenario_.seed)};
+  plan_.founding_version = scenario_.founding_version;
   plan_.log = &log_;
   plan_.violate = [this](const std::string& what) { Violation(what); };
-  if (scenario_.keyed()) plan_.broker_defaults["log.cleaner.backoff.ms"] = "150";
+  if (scenario_.keyed) plan_.broker_defaults["log.cleaner.backoff.ms"] = "150";
 }
 
 void SimCluster::PlanTransactions(std::uint64_t seed) {
@@ -125,9 +126,6 @@ void SimCluster::PlanTransactions(std::uint64_t seed) {
        {"log.cleaner.backoff.ms", "150"},
        {"transaction.abort.timed.out.transaction.cleanup.interval.ms", "200"},
        {"transaction.state.log.num.partitions", std::to_string(kCoordinatorPartitions)}});
-  if (scenario_.workload == Workload::kTransactions && seed % 5 == 1)
-    plan_.founding_version = metadata::kVersionOfTransactions - 1;
-  if (scenario_.upgrades_to_queues()) plan_.founding_version = metadata::kVersionOfShareGroups - 1;
   // The coordinators' own topics are compacted as well.
   if (seed % 3 != 0) {
     plan_.topic_defaults = {{"delete.retention.ms", "1000"},
@@ -140,8 +138,6 @@ void SimCluster::PlanTiering() {
   bucket_ = std::make_unique<SimBucket>(scheduler_, rng_.Next());
   plan_.bucket = bucket_.get();
   plan_.storage_cache_bytes = rng_.Chance(0.3) ? 1 << 20 : 4 << 20;
-  plan_.founding_version =
-      scenario_.upgrades_to_tiering() ? metadata::kVersionOfTiering - 1 : metadata::kFormatVersion;
   plan_.broker_defaults.insert(
       {{"kronika.storage.delete.grace.ms", std::to_string(kDeleteGrace.count())},
        {"kronika.storage.interval.ms", std::to_string(kMarkInterval.count())}});
@@ -197,6 +193,8 @@ void SimCluster::HealFaults() {
   wires_->HealAll();
   network_.options = raft::SimNetworkOptions{};
   for (auto& broker : brokers_) {
+    // Raft expects a lane to lose nothing unless it is reset.
+    if (std::exchange(broker->faults(), {}).metadata_lags) network_.ResetAll(broker->id());
     broker->disk().ClearFaults();
     LeaveRoom(*broker, 0);
     broker->disk().SetDelays(std::chrono::microseconds(200), std::chrono::microseconds(150));

@@ -31,9 +31,9 @@ class SimCluster : public SimEnvironment {
   const Scenario& scenario() const { return scenario_; }
   SimWires& wires() { return *wires_; }
   ClusterLoad& load() { return *load_; }
-  // Null but in the seeds of `kronika-sim queues`.
+  // Null without share groups.
   QueueLoad* queues() { return queues_.get(); }
-  // Only in the seeds of `kronika-sim tiering`.
+  // Only if the scenario tiers.
   SimBucket& bucket() { return *bucket_; }
   Oracle& oracle() { return oracle_; }
   void RunFor(Duration duration) { scheduler_.RunFor(duration); }
@@ -44,6 +44,8 @@ class SimCluster : public SimEnvironment {
   const SimBrokers& brokers() const { return brokers_; }
   SimBroker& BrokerOf(BrokerId id) { return *brokers_[static_cast<std::size_t>(id.value - 1)]; }
   SimBroker& AnyBroker() { return *brokers_[rng_.Below(brokers_.size())]; }
+  // Null: nobody listens there.
+  SimPort* PortOf(BrokerId id);
   // Runs, and was not let in yet, as far as was heard; null: there is none.
   SimBroker* joiner() { return joiner_.get(); }
   void StartJoiner();
@@ -80,7 +82,6 @@ class SimCluster : public SimEnvironment {
   void MakePlan();
   void PlanTransactions(std::uint64_t seed);
   void PlanTiering();
-  SimPort* PortOf(BrokerId id);
 
   static constexpr std::int32_t kCoordinatorPartitions = 2;  // of groups, and of transactions
 

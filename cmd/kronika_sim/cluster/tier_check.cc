@@ -128,7 +128,9 @@ void TierCheck::LookAtReplica(SimBroker& broker, const broker::ReplicaLog& log) 
   oracle_.OnCatalog(*catalog);
   if (catalog->serves_reads() && catalog->start_offset == 0)
     extents_ = std::max(extents_, catalog->sequence);
-  if (cluster_.load().keyed() && catalog->kind == wal::ChainKind::kBackup && catalog->is_whole() &&
+  const SimKeyed* keyed = cluster_.load().keyed();
+  if (keyed && catalog->kind == wal::ChainKind::kBackup && catalog->is_whole() &&
+      catalog->folders.back().folder.topic == keyed->log().topic &&
       (!compacted_ || compacted_->sequence < catalog->sequence))
     compacted_ = catalog;
 }

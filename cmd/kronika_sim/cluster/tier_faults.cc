@@ -43,7 +43,8 @@ constexpr StoreFault kStoreFaults[] = {
       .lost_answer = 0.05,
       .damaged_read = 0.05}}};
 
-// As `kronika storage claim` does.
+}  // namespace
+
 bool ClaimThrough(SimCluster& cluster, SimBroker& asked) {
   if (!asked.ready()) return false;
   broker::Broker& broker = asked.broker();
@@ -63,13 +64,11 @@ bool ClaimThrough(SimCluster& cluster, SimBroker& asked) {
   return claimed->value_or(false);
 }
 
-}  // namespace
-
 TierFaults::TierFaults(SimCluster& cluster, TierCheck& check)
     : cluster_(cluster),
       check_(check),
       operator_(cluster.load().world(), "storage-operator"),
-      upgraded_(!cluster.scenario().upgrades_to_tiering()) {}
+      upgraded_(!cluster.scenario().upgrades_to_tiering) {}
 
 std::set<std::string> TierFaults::RequiredCounts() {
   std::set<std::string> out = {"uploads",
@@ -101,7 +100,7 @@ std::set<std::string> TierFaults::RequiredCounts() {
 void TierFaults::Start() {
   if (!upgraded_)
     operator_.After(milliseconds(1000 + cluster_.rng().Below(5000)), [this] { RaiseVersion(); });
-  if (cluster_.scenario().has_long_catalogs())
+  if (cluster_.scenario().has_long_catalogs)
     PollUntil(cluster_, [this] { return check_.extents() > 250; }, seconds(120));
 }
 

@@ -42,6 +42,9 @@ class TierFaults {
   Instant claim_due_;
 };
 
+// As `kronika storage claim` does. Returns whether it has succeeded.
+bool ClaimThrough(SimCluster& cluster, SimBroker& asked);
+
 // tier_outage.cc. The store of a sound cluster is away for seconds. No produce waits for it, nor
 // does a fetch that has local records; uploads go on afterwards, also from full disks. False: the
 // cluster was not sound.

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <iterator>
 
 #include "base/planted.h"
 #include "cmd/kronika_sim/seeds/run_seeds.h"
@@ -10,13 +11,42 @@
 namespace kronika::sim {
 namespace {
 
+struct RunTotal : SeedReport {
+  // For each feature and each later one, whether some seed had both.
+  std::map<std::string, std::map<std::string, bool>> pairs;
+};
+
+void AddPairs(const std::map<std::string, bool>& features, RunTotal& total) {
+  for (auto first = features.begin(); first != features.end(); ++first) {
+    for (auto second = std::next(first); second != features.end(); ++second)
+      total.pairs[first->first][second->first] |= first->second && second->second;
+  }
+}
+
+// Returns whether there are any.
+bool PrintMissingPairs(const RunTotal& total) {
+  bool any = false;
+  for (const auto& [feature, others] : total.pairs) {
+    std::string missing;
+    for (const auto& [other, combined] : others) {
+      if (!combined) missing += (missing.empty() ? "" : ", ") + other;
+    }
+    if (missing.empty()) continue;
+    std::printf("never combined with %s: %s\n", feature.c_str(), missing.c_str());
+    any = true;
+  }
+  if (!any && !total.pairs.empty()) std::puts("every pair of features was combined");
+  return any;
+}
+
 bool RunOne(std::uint64_t seed, const SeedArguments& arguments, const RunSeed& run,
-            SeedReport& total) {
+            RunTotal& total) {
   const SeedReport report = run(seed, arguments.log);
   total.events += report.events;
   total.hash = total.hash * 31 + report.hash;
   for (const auto& [name, count] : report.counts) total.counts[name] += count;
   total.required.insert(report.required.begin(), report.required.end());
+  AddPairs(report.features, total);
   if (report.violation.empty()) return true;
   std::printf("seed %llu: VIOLATION %s\n", static_cast<unsigned long long>(seed),
               report.violation.c_str());
@@ -31,7 +61,7 @@ int HuntBug(const SeedArguments& arguments, const RunSeed& run) {
     std::fflush(stdout);
     const pid_t child = fork();
     if (child == 0) {
-      SeedReport total;
+      RunTotal total;
       const bool clean = RunOne(seed, arguments, run, total);
       std::fflush(stdout);
       _exit(clean ? 0 : 1);
@@ -63,7 +93,7 @@ int RunSeeds(const std::vector<std::string>& arguments, const RunSeed& run) {
     return 2;
 #endif
   }
-  SeedReport total;
+  RunTotal total;
   std::uint64_t failed = 0;
   for (std::uint64_t seed = seeds.first; seed <= seeds.last; ++seed) {
     failed += RunOne(seed, seeds, run, total) ? 0 : 1;
@@ -75,6 +105,7 @@ int RunSeeds(const std::vector<std::string>& arguments, const RunSeed& run) {
   for (const auto& [name, count] : total.counts) {
     std::printf("  %-22s %llu\n", name.c_str(), static_cast<unsigned long long>(count));
   }
+  if (PrintMissingPairs(total) && seeds.last - seeds.first + 1 >= kAllPairsSeeds) ++failed;
   if (seeds.last - seeds.first + 1 < kFullRunSeeds) return failed == 0 ? 0 : 1;
   for (const auto& name : total.required) {
     if (total.counts[name] > 0) continue;

@@ -12,6 +12,8 @@
 namespace kronika::sim {
 
 inline constexpr std::uint64_t kFullRunSeeds = 100;
+// A run of so many seeds has to combine every pair of features.
+inline constexpr std::uint64_t kAllPairsSeeds = 500;
 
 struct SeedReport {
   std::string violation;   // empty: none
@@ -19,6 +21,8 @@ struct SeedReport {
   std::uint64_t events = 0;
   std::map<std::string, std::uint64_t> counts;  // of faults and of what happened
   std::set<std::string> required;  // counts that a run of kFullRunSeeds has to have above 0
+  // Where seeds draw their features: all of them, and whether each took effect in this seed.
+  std::map<std::string, bool> features;
 
   // The first one is kept.
   void Violation(const std::string& what) {

@@ -24,7 +24,10 @@ class SimEnvironment {
   raft::SimNetwork& network() { return network_; }
   Log& log() { return log_; }
 
-  void Violation(const std::string& what) { report_.Violation(what); }
+  void Violation(const std::string& what) {
+    if (!Failed() && !what.empty()) log_.Info("a violation is found");
+    report_.Violation(what);
+  }
   bool Failed() const { return !report_.violation.empty(); }
   void Count(const std::string& name, std::uint64_t times = 1) { report_.counts[name] += times; }
 

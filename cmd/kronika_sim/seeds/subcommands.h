@@ -25,6 +25,7 @@ int RunTransactions(const std::vector<std::string>& arguments);
 int RunQueues(const std::vector<std::string>& arguments);
 int RunTiering(const std::vector<std::string>& arguments);
 int RunBalance(const std::vector<std::string>& arguments);
+int RunMixed(const std::vector<std::string>& arguments);
 int RunRecovery(const std::vector<std::string>& arguments);
 int RunOperator(const std::vector<std::string>& arguments);
 
