@@ -22,7 +22,11 @@ if(KRONIKA_TEST_BUILD)
   add_test(NAME sim_tiering_planted COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_tiering.sh ${CMAKE_BINARY_DIR} 90)
   add_test(NAME sim_balance_seeds COMMAND kronika-sim balance --seeds 1..3)
   add_test(NAME sim_balance_planted COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_balance.sh ${CMAKE_BINARY_DIR} 20)
-  add_test(NAME sim_mixed_seeds COMMAND kronika-sim mixed --seeds 1..2)
+  # Compaction by lagging metadata; older disks beside a newer bucket; dead letters by lagging metadata.
+  foreach(seed 6 9 30)
+    add_test(NAME sim_mixed_seed_${seed} COMMAND kronika-sim mixed --seed ${seed})
+    set_tests_properties(sim_mixed_seed_${seed} PROPERTIES LABELS sim)
+  endforeach()
   add_test(NAME sim_operator_seeds COMMAND kronika-sim operator --seeds 1..100)
   # Each planted bug is looked for from the seed on that found it last.
   foreach(planted any-of-two-let-in=76 drained-brokers-count=119 gone-broker-let-in=5 living-broker-replaced=27
@@ -60,7 +64,7 @@ if(KRONIKA_TEST_BUILD)
   set_tests_properties(sim_core_seeds sim_core_planted sim_core_repeatable sim_cluster_seeds
     sim_recovery_seeds sim_recovery_repeatable sim_operator_seeds sim_cluster_planted sim_cluster_repeatable
     sim_transactions_seeds sim_transactions_planted sim_transactions_repeatable sim_balance_seeds sim_balance_planted
-    sim_queues_seeds sim_queues_planted sim_tiering_seeds sim_tiering_planted sim_mixed_seeds PROPERTIES
+    sim_queues_seeds sim_queues_planted sim_tiering_seeds sim_tiering_planted PROPERTIES
     LABELS sim WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 endif()
 
