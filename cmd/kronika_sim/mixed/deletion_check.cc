@@ -115,6 +115,7 @@ void DeletionCheck::CheckGone(BrokerId broker, std::string_view topic, std::int6
        at != ledger.acknowledged.end() && at->first < end; ++at) {
     if (!allowed.insert(at->first).second) continue;
     cluster_.Count("deletions audited");
+    if (topic == kLimitsTopic) cluster_.Count("expired records audited");
     if (ledger.MayBeGone(at->first, now_ms, clock_error_ms_)) continue;
     const std::int64_t sent_ms = ledger.writes[at->second].sent_ms;
     return cluster_.Violation(fmt::format(

@@ -28,7 +28,7 @@ constexpr FeatureSpec kFeatureSpecs[] = {
      0.35,
      {"moves for repair", "moves for replicas", "moves for leaders", "moves for surplus"}},
     {Feature::kCompaction, "compaction", 0.4, {"keyed batches"}},
-    {Feature::kRetention, "retention", 0.3, {"segments expired"}},
+    {Feature::kRetention, "retention", 0.3, {"segments expired", "expired records audited"}},
     {Feature::kTrims, "trims", 0.3, {"log starts moved"}},
     {Feature::kUndelete, "undelete", 0.3, {"topics undeleted"}},
     {Feature::kResizing, "resizing", 0.35, {"broker added", "broker decommissioned"}},
