@@ -53,13 +53,19 @@ FakeCluster::FakeCluster() : creator(loop, NullLog(), *this, metadata::BrokerSet
       loop, [this] { return image; },
       [this](const Uuid& topic, std::int32_t partition) { return Find(topic, partition); },
       [] { return Duration::zero(); }};
-  groups = std::make_unique<GroupCoordinator>(GroupCoordinator::Environment{
-      loop, NullLog(), rng, here.image, here.partition, here.stood_still, services.settings});
+  groups = std::make_unique<GroupCoordinator>(GroupCoordinator::Environment{loop,
+                                                                            NullLog(),
+                                                                            rng,
+                                                                            here.image,
+                                                                            here.partition,
+                                                                            here.stood_still,
+                                                                            services.settings,
+                                                                            {&deletion_gate}});
   transaction_parts = std::make_unique<TransactionParts>(TransactionParts::Environment{
       here, running, NullLog(), peers, *this, *this, services.settings, services.broker});
   share_parts = std::make_unique<ShareParts>(ShareParts::Environment{
       loop, NullLog(), transaction_parts->calls, *this, *this, *groups, here.image, here.partition,
-      services.settings, services.topic_defaults, services.broker});
+      services.settings, services.topic_defaults, services.broker, deletion_gate});
   services.share_calls = &share_parts->calls;
   services.share_sessions = &share_parts->sessions;
   services.transactions = &transaction_parts->transactions;

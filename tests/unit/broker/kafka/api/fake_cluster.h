@@ -26,6 +26,7 @@
 #include "proto/kafka/frame.h"
 #include "raft/calls.h"
 #include "tests/support/cpp/log_lines.h"
+#include "tests/unit/broker/model/fake_gate.h"
 #include "wal/record_builder.h"
 
 namespace kronika::broker {
@@ -227,6 +228,7 @@ class FakeCluster final : public MetadataView,
   SeededRng rng{1};
   SimScheduler scheduler{rng};
   SimLoop loop{scheduler};
+  FakeGate deletion_gate{loop};
   Scope running{loop};
   // Before the replicas, which answer what still waits when they are destroyed.
   std::vector<std::optional<net::Outcome>> outcomes;
