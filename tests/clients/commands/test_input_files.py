@@ -97,7 +97,7 @@ class InputFiles(unittest.TestCase):
                 text = PROPERTIES.replace("\n", end)
                 self.assertEqual("", run([BINARY, "config", "check", self.file(name, text.encode(encoding))]).stderr)
                 wrong = self.file(name, (text + "num.partitions=zw\u00f6lf").encode(encoding))
-                self.assertIn("value zw\u00f6lf for", self.refusal(f"config check {wrong}"))
+                self.assertIn("num.partitions: 'zw\u00f6lf' is not", self.refusal(f"config check {wrong}"))
 
 
 if __name__ == "__main__":
