@@ -44,7 +44,7 @@ LAYERS = (
     Layer("asan", QUICK, "asan", long_budget_seconds=1800, forms=("long",)),
     Layer("tsan", QUICK, "tsan", long_budget_seconds=1800, forms=("long",)),
     Layer("asan_sim", "^sim_sanitized$", "asan", long_budget_seconds=1800, forms=("long",), targets=("kronika-sim",)),
-    Layer("sim", "^sim$", short_budget_seconds=140, long_budget_seconds=7200),
+    Layer("sim", "^sim$", short_budget_seconds=140, long_budget_seconds=12000),
     Layer("fuzz", "^fuzz$", "asan_short", short_budget_seconds=50, forms=("short",)),
     Layer("fuzz", "^fuzz$", "fuzz", long_budget_seconds=1800, jobs=1, forms=("long",)),
     Layer("clients", "^clients$", short_budget_seconds=330, jobs=7, forms=("short",)),

@@ -14,8 +14,8 @@ share-trimmed-too-far=4
 share-state-not-kept=1
 share-state-not-installed=1
 share-start-not-committed=9
-share-empty-answer-before-start=21
+share-empty-answer-before-start=57
 share-reset-repeated=4
 share-dead-letter-not-awaited=11
-share-bound-ignored=2
+share-bound-ignored=1
 END
