@@ -1,6 +1,7 @@
 """Runs one tidy check over the repository:
 
-    check.py arrows|sizes|heaps|words|look|citations|private_names|planted|switches|secrecy|deletions|format|clang|lint_cpp|lint_python [ROOT]
+    check.py arrows|sizes|heaps|words|look|citations|private_names|planted|switches|secrecy|deletions|
+             format|clang|lint_cpp|lint_python [ROOT]
 
 Prints each problem as file:line: what is wrong and why it matters. Exit codes: 0 clean, 1 problems, 2 usage,
 77 cannot be checked here (the reason is printed).
