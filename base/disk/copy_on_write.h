@@ -14,8 +14,8 @@ namespace kronika {
 Status DisableCopyOnWrite(int descriptor);
 
 // For a file with content, which nobody has open: replaces it atomically with a copy that is made
-// as `temporary` in the same folder. Returns whether that was needed. kIo: the file is replaced, but
-// its folder could not be synced. kUnavailable: it is as it was.
+// as `temporary` in the same folder. Returns whether that was needed. kIo: the file is replaced,
+// but its folder could not be synced. kUnavailable: it is as it was.
 Result<bool> RewriteWithoutCopyOnWrite(const std::filesystem::path& file,
                                        const std::filesystem::path& temporary);
 

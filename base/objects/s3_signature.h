@@ -12,8 +12,8 @@
 namespace kronika {
 
 // Adds Host, x-amz-date, the session token and Authorization, which covers all headers. The request
-// is signed as it is sent, so it must be canonical already: the URL is percent-encoded, its query is
-// sorted, no header repeats or has extra blanks, and x-amz-content-sha256 is among them.
+// is signed as it is sent, so it must be canonical already: the URL is percent-encoded, its query
+// is sorted, no header repeats or has extra blanks, and x-amz-content-sha256 is among them.
 void SignS3Request(HttpRequest& request, const S3Keys& keys, std::string_view region,
                    std::chrono::system_clock::time_point now);
 

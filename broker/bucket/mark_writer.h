@@ -7,8 +7,8 @@
 // 3. A mark that is not listed may be written again, with the same bytes.
 // 4. A process that has just started leaves the next mark to an original that may be running.
 // 5. No foreign mark drops out of the regular listings unless one with sequence 0 stays in them. If
-//    the other side wrote none, this one writes the dispute mark: sequence 0 and nonce 0. It is never
-//    committed, and so is foreign to every cluster.
+//    the other side wrote none, this one writes the dispute mark: sequence 0 and nonce 0. It is
+//    never committed, and so is foreign to every cluster.
 #pragma once
 
 #include <optional>

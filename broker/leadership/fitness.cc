@@ -27,7 +27,8 @@ constexpr Duration kBucketPatience = std::chrono::seconds(10);
 // After an outage each broker finds the store again at its own next retry.
 constexpr Duration kBucketPatienceAfterOutage = std::chrono::seconds(90);
 // A broker that leads nothing uploads nothing, and so cannot tell that its uploads would still
-// fail. Without this time a bucket that refuses all uploads would send leaderships round in circles.
+// fail. Without this time a bucket that refuses all uploads would send leaderships round in
+// circles.
 constexpr Duration kBucketDoubt = std::chrono::minutes(10);
 
 }  // namespace

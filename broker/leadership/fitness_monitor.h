@@ -1,5 +1,6 @@
 // FitnessMonitor: which brokers are unfit and why, for leadership, placement, the balancer and
-// health. It samples this broker's symptoms for its judge (fitness.h), and keeps the peers' reports.
+// health. It samples this broker's symptoms for its judge (fitness.h), and keeps the peers'
+// reports.
 //
 // On the broker's loop.
 // 1. A broker with symptoms exchanges reports with each peer once a second. Others send nothing.

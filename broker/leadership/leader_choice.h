@@ -33,7 +33,8 @@ struct SuccessorRules {
   std::function<bool(BrokerId)> reachable;
   // Alive as the controller says, too: for moments it says so of nobody, while it is new or slow.
   std::function<bool(BrokerId)> may_lead;
-  // It is fit to lead this group, as far as that is known, and no operator wants it to lead nothing.
+  // It is fit to lead this group, as far as that is known, and no operator wants it to lead
+  // nothing.
   std::function<bool(BrokerId)> suited;
 };
 

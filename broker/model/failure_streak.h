@@ -13,7 +13,8 @@ class FailureStreak {
  public:
   static constexpr Duration kLastsAfter = std::chrono::seconds(3);
 
-  // A streak also ends after that long without a failure. The default outlasts the store's deadline.
+  // A streak also ends after that long without a failure. The default outlasts the store's
+  // deadline.
   explicit FailureStreak(Duration forgotten_after = std::chrono::minutes(3))
       : forgotten_after_(forgotten_after) {}
 

@@ -1,6 +1,6 @@
 // ScrubPass: this broker's replicas, in the order of their groups, each read against its sums and
-// compared with that of the next live peer (replica_comparison.h, state_comparison.h). Its catalog is compared with
-// the bucket. The pass ends with the object.
+// compared with that of the next live peer (replica_comparison.h, state_comparison.h). Its catalog
+// is compared with the bucket. The pass ends with the object.
 #pragma once
 
 #include <functional>

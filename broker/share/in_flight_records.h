@@ -103,10 +103,11 @@ class InFlightRecords {
   void OnTime(Time time);
   // Their dead letters are committed.
   void EndDeadLetters(OffsetRange range);
-  // The group wants none. Records that a lower limit of deliveries had exhausted are available again.
+  // The group wants none. Records that a lower limit of deliveries had exhausted are available
+  // again.
   void DropDeadLetters(const DeletionPermit& permit, OffsetRange range);
-  // Records in `range` cannot be read now. The available ones step aside until then, and so do those
-  // at the cursor if that leaves it room to go on. `room` as Request's.
+  // Records in `range` cannot be read now. The available ones step aside until then, and so do
+  // those at the cursor if that leaves it room to go on. `room` as Request's.
   void PassOver(OffsetRange range, Instant until, std::int64_t room);
   void Trim(std::int64_t log_start);
 

@@ -8,8 +8,8 @@
 // 1. What it finds was a leader's committed catalog, and ends inside the follower's log (safety
 //    rule S1). The entries that led to it no longer fit when they come, and change nothing.
 // 2. The same holds for a follower that keeps the records of a lost object, and misses the repair.
-//    It may get a shorter catalog, but only if a newer one than its own no longer names that object:
-//    the entry of the repair is then still to come, and replaces it again.
+//    It may get a shorter catalog, but only if a newer one than its own no longer names that
+//    object: the entry of the repair is then still to come, and replaces it again.
 #pragma once
 
 #include <functional>

@@ -8,8 +8,8 @@
 //
 // On the broker's loop. It lives for one term and one version of the catalog.
 // 1. The draft counts only once it reaches as far as the committed catalog (safety rule S1).
-// 2. An ordinary Uploader writes its objects, under new keys (S2, S3). The objects that it replaces,
-//    and those of a repair that is given up, go when the log's start passes them.
+// 2. An ordinary Uploader writes its objects, under new keys (S2, S3). The objects that it
+//    replaces, and those of a repair that is given up, go when the log's start passes them.
 // 3. A leader uploads nothing else meanwhile: such a trailer would lead back to the lost object.
 #pragma once
 

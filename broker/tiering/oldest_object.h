@@ -13,7 +13,8 @@
 
 namespace kronika::broker {
 
-// A ListRequest::start_after for the extents that end at this offset or later, and for later chains.
+// A ListRequest::start_after for the extents that end at this offset or later, and for later
+// chains.
 std::string KeyBefore(const wal::RemoteFolder& folder, std::uint32_t chain,
                       std::int64_t end_offset);
 

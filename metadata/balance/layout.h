@@ -65,7 +65,8 @@ class Layout {
   static bool Stores(const Node& node, const Item& item);
   // How much `node` shares racks with `places`, in which `except` does not count.
   static std::int64_t Overlap(const Places& places, const Node* except, const Node& node);
-  // The more urgent the reason, the fuller a disk may get. An unfit broker has room only for missing replicas.
+  // The more urgent the reason, the fuller a disk may get. An unfit broker has room only for
+  // missing replicas.
   bool HasRoom(const Node& node, const Item& item, MoveReason reason) const;
   // Whether `to` has no replica of the partition, has room, and spreads it no worse than `from`.
   bool MayTake(const Item& item, const Node& from, const Node& to, MoveReason reason) const;

@@ -1,9 +1,10 @@
-// KnownSurveys: a cluster's list of its own surveys, kept current without listing their whole folder.
-// In a versioned bucket that would pass over every survey that was ever deleted.
+// KnownSurveys: a cluster's list of its own surveys, kept current without listing their whole
+// folder. In a versioned bucket that would pass over every survey that was ever deleted.
 //
 // One thread; it blocks.
 // 1. After Refresh() the list has the newest surveys. Older ones of the same history are added a
-//    block at a time; those of earlier histories may stay unknown, and are then not thinned further.
+//    block at a time; those of earlier histories may stay unknown, and are then not thinned
+//    further.
 // 2. SurplusSurveys() of a partial list names no survey that the whole list would keep.
 #pragma once
 

@@ -23,7 +23,8 @@ class DeletionCheck {
   DeletionCheck(SimCluster& cluster, AuditedLoad& load) : cluster_(cluster), load_(load) {}
 
   void Start();
-  // Reads all records, from the bucket too. The cluster has no faults, and the writers have stopped.
+  // Reads all records, from the bucket too. The cluster has no faults, and the writers have
+  // stopped.
   void CheckEverything();
   // The disks and the ledgers are those of an earlier time, and the bucket is not.
   void OnRollback();

@@ -1,5 +1,5 @@
-// `kronika-sim mixed`: the world of cluster_world.h with freely drawn features, more faults, and the
-// audited clients beside the others. One thread.
+// `kronika-sim mixed`: the world of cluster_world.h with freely drawn features, more faults, and
+// the audited clients beside the others. One thread.
 //
 //   start ─▶ rounds of faults ─▶ disks are copied ─▶ rest, and all checks ─▶ full restarts
 #include <functional>
